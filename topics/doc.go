@@ -9,7 +9,7 @@
 package topics
 
 // Closed codes of header dedup-reason, beside those of the key extractors
-// (README.md). They are metric labels too, so the list never grows by
+// (docs/read.md). They are metric labels too, so the list never grows by
 // input.
 const (
 	CodeScopeMalformed = "scope.malformed"

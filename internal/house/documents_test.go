@@ -252,7 +252,7 @@ func TestDataAtRisk(t *testing.T) {
 }
 
 // TestComplete: operations.md has every metric and tables.md every table and
-// function; message-keys.md, api.md and README have every code.
+// function; message-keys.md, api.md and read.md have every code.
 func TestComplete(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -263,7 +263,7 @@ func TestComplete(t *testing.T) {
 	}{
 		{"docs/operations.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
 		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view|function|type) (dedup_[a-z0-9_]+)`)},
-		{"README.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
+		{"docs/read.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{"docs/message-keys.md", ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
 		{"docs/api.md", ".go", "internal/api/problems.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
 	} {
