@@ -84,7 +84,7 @@ redis:
   circuit:
     errors: 5                             # after so many errors in a row Redis is left alone
     open: 2s                              # for this long
-  fast_queue: 1000000                     # (later) rows that may wait for PostgreSQL
+  fast_queue: 1000000                     # rows of durability: fast that may wait for PostgreSQL; above it a call is answered as strict
 postgres:
   url: ""                                 # must be set: postgres://dedup_app@db:5432/dedup; with standbys add ?target_session_attrs=read-write. TLS: sslmode (disable to verify-full; the default prefer checks no certificate), sslrootcert (who signed the server's certificate), sslcert and sslkey (our own)
   password_file: ""                       # instead of a password in the URL

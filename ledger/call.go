@@ -19,6 +19,9 @@ type Call struct {
 	Shared bool
 	// Fresh: PostgreSQL is to answer, whatever Redis knows (D16).
 	Fresh bool
+	// Claimed: some flow of the ledger scope has durability: fast, so its keys are claimed
+	// in Redis. Fast: this call may be told NEW by that claim.
+	Claimed, Fast bool
 }
 
 // Called is the answer to one Call. Refused is CodeFedByKafka where records of
@@ -31,7 +34,7 @@ type Called struct {
 	// SameAttempt: this attempt was answered before. The answer is that one, and
 	// nothing was counted again.
 	SameAttempt bool
-	// Hot: answered by a fact in Redis. Entry is then as the fact tells it: its origin
+	// Hot: answered by Redis. Entry is then as the fact tells it: its origin
 	// has no client, and its DriftCount is 0.
 	Hot bool
 }
@@ -54,7 +57,7 @@ type Withdrawal struct {
 	Key             Key // Window is not looked at
 	Client, Attempt string
 	Entry           string // as of Call
-	Shared          bool
+	Shared, Claimed bool
 }
 
 // Withdrawer closes rows of API clients by their own word. ErrNotFound: the key has

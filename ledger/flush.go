@@ -7,17 +7,9 @@ import (
 	"time"
 )
 
-// flushWithin flushes and waits no longer than ctx: what was sent is never cancelled,
-// and goes on.
+// flushWithin flushes and waits no longer than ctx.
 func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
-	ended := make(chan error, 1)
-	go func() { ended <- r.flush(ctx, keys) }()
-	select {
-	case err := <-ended:
-		return err
-	case <-ctx.Done():
-		return fmt.Errorf("counting repeats: %w: %w", ErrUnavailable, context.Cause(ctx))
-	}
+	return within(ctx, "counting repeats", func() error { return r.flush(ctx, keys) })
 }
 
 // flush counts what is held of keys by now; nil is all. What got no answer before goes

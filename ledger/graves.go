@@ -31,6 +31,11 @@ type graves struct {
 // it gets it again every second: a fact that another process can read meanwhile is
 // stale by that (D16).
 func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) {
+	if h.cfg.Drain != nil && w.Claimed {
+		if err := h.drainKey(ctx, w.Key); err != nil {
+			return nil, err
+		}
+	}
 	if h.cfg.Repeats != nil {
 		_ = h.cfg.Repeats.Before(ctx, []Key{w.Key}) // counted while the row is open; else in the accounts alone
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 )
@@ -20,6 +21,9 @@ type HotCallerConfig struct {
 	Hot  Recaller // nil: PostgreSQL answers all
 	// Repeats holds what Redis answered. It belongs to whoever made it.
 	Repeats *Repeats
+	// Drain takes the rows of durability: fast; nil: every call is strict. It belongs to
+	// whoever made it.
+	Drain *Drain
 	// Withdraw and Tombs are what Withdraw needs: PostgreSQL, and the tier that is told
 	// of closed rows; nil Tombs: nothing is.
 	Withdraw Withdrawer
@@ -33,14 +37,17 @@ type HotCallerConfig struct {
 }
 
 // HotCaller is a Caller that answers SEEN from facts in Redis where these can tell
-// (D16, Answers), and asks PostgreSQL about all else: it alone says NEW and DRIFT.
+// (D16, Answers), and asks PostgreSQL about all else: it alone says DRIFT, and NEW
+// but to calls of durability: fast.
 // A Redis that is down, slow or empty costs a look-up; PostgreSQL down leaves the
 // answers that Redis can give.
 type HotCaller struct {
 	cfg HotCallerConfig
 
-	mu  sync.Mutex
-	now Clock // of the latest answer of PostgreSQL; zero before the first
+	mu       sync.Mutex
+	now      Clock           // of the latest answer of PostgreSQL; zero before the first
+	back     time.Time       // when that answer was here
+	admitted map[string]bool // ledger scopes that the API is known to feed
 
 	graves graves
 }
@@ -64,11 +71,19 @@ func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 // What Redis knows is taken when PostgreSQL has answered the rest: of a call that is
 // refused for its data, which its caller halves and sends again, nothing is counted.
 func (h *HotCaller) Call(ctx context.Context, calls []Call) (*CallAnswer, error) {
-	r := h.recall(ctx, calls)
+	if h.cfg.Drain != nil && slices.ContainsFunc(calls, func(c Call) bool { return c.Claimed }) {
+		return h.claim(ctx, calls)
+	}
+	return h.answer(ctx, calls, nil)
+}
+
+// answer is Call behind the bids, which found something under some of the keys.
+func (h *HotCaller) answer(ctx context.Context, calls []Call, found met) (*CallAnswer, error) {
+	r := h.recall(ctx, calls, found)
 	out := &CallAnswer{Called: make([]Called, len(calls))}
 	var err error
 	if len(r.rest) > 0 {
-		err = h.ask(ctx, calls, r.rest, out)
+		err = h.ask(ctx, calls, r.rest, found, out)
 	}
 	if len(r.hot) == 0 || errors.Is(err, ErrRejected) {
 		if err != nil {
@@ -78,9 +93,11 @@ func (h *HotCaller) Call(ctx context.Context, calls []Call) (*CallAnswer, error)
 	}
 	left := h.take(calls, r, out)
 	if err == nil && len(left) > 0 {
-		err = h.ask(ctx, calls, left, out)
+		err = h.ask(ctx, calls, left, found, out)
 	}
-	h.cfg.Observe(r.took, r.asked, len(r.hot)-len(left), nil)
+	if r.asked > 0 {
+		h.cfg.Observe(r.took, r.asked, len(r.hot)-len(left), nil)
+	}
 	return out, err
 }
 
@@ -89,22 +106,24 @@ type recalled struct {
 	rest  []int // whom it cannot answer
 	hot   []int // whom it can, in order
 	facts []Fact
-	asked int
+	asked int // 0 where bids have spared the look-up
 	took  time.Duration
 }
 
 // recall asks Redis about the calls that a fact may answer. Those of one key stay
 // together, so that they get their verdicts in order.
-func (h *HotCaller) recall(ctx context.Context, calls []Call) (r recalled) {
+func (h *HotCaller) recall(ctx context.Context, calls []Call, found met) (r recalled) {
 	may, keys := h.mayRecall(calls)
 	clock := h.clock()
-	r.asked = len(may)
+	if !found.hasAll(keys) {
+		r.asked = len(may)
+	}
 	if len(may) == 0 || clock.Postgres.IsZero() {
 		r.rest = all(len(calls))
 		return r
 	}
 	start := time.Now()
-	facts, err := h.cfg.Hot.Recall(ctx, keys)
+	facts, err := h.facts(ctx, keys, found)
 	r.took = time.Since(start)
 	if err != nil { // Redis and its trouble are no error of a call
 		h.cfg.Observe(r.took, r.asked, 0, err)
@@ -129,7 +148,7 @@ func (h *HotCaller) recall(ctx context.Context, calls []Call) (r recalled) {
 			r.rest = append(r.rest, i)
 		}
 	}
-	if len(r.hot) == 0 {
+	if len(r.hot) == 0 && r.asked > 0 {
 		h.cfg.Observe(r.took, r.asked, 0, nil)
 	}
 	return r
@@ -202,12 +221,17 @@ func seenBy(f *Fact, number int64) Called {
 // ask asks PostgreSQL about some of the calls, behind what was answered of their keys.
 // Where that cannot be counted now it asks all the same: a number too low is no wrong
 // verdict.
-func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, out *CallAnswer) error {
+func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, found met, out *CallAnswer) error {
 	asked, keys := make([]Call, len(which)), make([]Key, 0, len(which))
 	for j, i := range which {
 		asked[j] = calls[i]
 		if len(calls[i].Keys) > 0 {
 			keys = append(keys, calls[i].Keys[0])
+		}
+	}
+	if len(found) > 0 {
+		if err := h.cfg.Drain.before(ctx, keys, found); err != nil {
+			return err
 		}
 	}
 	if h.cfg.Repeats != nil {
@@ -233,7 +257,7 @@ func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, out *Cal
 // left out: its row may be over, or closed by a record that took it over.
 func (h *HotCaller) confirm(calls []Call, answer *CallAnswer, local time.Time) {
 	now := Clock{Postgres: answer.Now, Local: local}
-	h.set(now)
+	h.SetClock(now)
 	registrations, results := make([]Registration, 0, len(calls)), make([]Result, 0, len(calls))
 	for i := range answer.Called {
 		if c := &answer.Called[i]; !c.SameAttempt && c.Refused == "" {
@@ -247,27 +271,4 @@ func (h *HotCaller) confirm(calls []Call, answer *CallAnswer, local time.Time) {
 		}
 	}
 	h.cfg.Confirm(facts, now)
-}
-
-// clock is that of the latest answer of PostgreSQL, to a call or to a flush of repeats.
-func (h *HotCaller) clock() Clock {
-	h.mu.Lock()
-	now := h.now
-	h.mu.Unlock()
-	if h.cfg.Repeats == nil {
-		return now
-	}
-	if flushed := h.cfg.Repeats.clock(); flushed.Local.After(now.Local) {
-		return flushed
-	}
-	return now
-}
-
-// set keeps the clock of an answer, if it was asked for behind the one that is there.
-func (h *HotCaller) set(now Clock) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if !now.Postgres.IsZero() && !now.Local.Before(h.now.Local) {
-		h.now = now
-	}
 }

@@ -76,6 +76,13 @@ groups:
           summary: "Redis remembers about {{ $value | humanize }} messages ({{ $labels.gate }}) that PostgreSQL had no row for"
           runbook: docs/runbook.md#forgot
 
+      - alert: DedupFastDoubled
+        expr: sum(increase(dedup_fast_rows_total{outcome="doubled"}[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Redis forgot keys of fast flows: about {{ $value | humanize }} messages were NEW twice; run dedup warm"
+          runbook: docs/runbook.md#fast-doubled
+
       - alert: DedupRecordsLostUnread
         expr: max by (topic) (dedup_gap_records_unacknowledged) > 0
         labels: {severity: page}

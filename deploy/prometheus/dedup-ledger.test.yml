@@ -151,6 +151,22 @@ tests:
               runbook: docs/runbook.md#forgot
       - {alertname: DedupLedgerForgot, eval_time: 125m, exp_alerts: []} # long ago
 
+  - name: Redis forgot keys of a fast flow
+    interval: 1m
+    input_series:
+      - {series: 'dedup_fast_rows_total{outcome="doubled",instance="a"}', values: '0x60 3x120'}
+      - {series: 'dedup_fast_rows_total{outcome="entered",instance="a"}', values: '0+100x180'}
+    alert_rule_test:
+      - {alertname: DedupFastDoubled, eval_time: 60m, exp_alerts: []}
+      - alertname: DedupFastDoubled
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "Redis forgot keys of fast flows: about 3 messages were NEW twice; run dedup warm"
+              runbook: docs/runbook.md#fast-doubled
+      - {alertname: DedupFastDoubled, eval_time: 125m, exp_alerts: []} # long ago
+
   - name: retention was faster
     interval: 1m
     input_series: # each process tells what PostgreSQL tells it

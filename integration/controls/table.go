@@ -19,6 +19,7 @@ const (
 	cold        = "./ledger/cold"
 	rulesOf     = "./internal/rules"
 	contract    = "./ledger"
+	bothTiers   = "./ledger/ledgertest"
 	crash       = "./integration/crash"
 	everyStep   = "TestCrashAtEveryStep"
 )
@@ -647,7 +648,7 @@ const (
 	{
 		name:    "a fact answers a caller of a scope that records feed by another rule",
 		file:    "internal/rules/shared.go",
-		changes: []change{{`	return s.shared[name]`, `	return s.shared[name] && space == ""`}},
+		changes: []change{{`	return n[name].match(space)`, `	return n[name].match("")`}},
 		in:      integration, test: "TestServeSharedScope", says: `actual +: "hot"`,
 	},
 	{
@@ -727,5 +728,35 @@ const (
 		file:    "internal/api/askgaps.go",
 		changes: []change{{`	if !c.AllTenants() {`, `	if !c.AllTenants() && c.Name == "" {`}},
 		in:      "./internal/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
+	},
+	{
+		name:    "fast: a row is in Redis alone",
+		file:    "ledger/drainrows.go",
+		changes: []change{{`d.hold(&row)`, `_ = row`}},
+		in:      bothTiers, test: "TestFastRedisEmptied", says: `every NEW has its row`,
+	},
+	{
+		name:    "fast: a strict call leaves its key free in Redis",
+		file:    "ledger/hot/queuescripts.go",
+		changes: []change{{`  call('SET', KEYS[1], 'reserved', 'PX', '30000')`, ``}},
+		in:      bothTiers, test: "TestFastBesideStrict", says: `one NEW per key`,
+	},
+	{
+		name:    "fast: PostgreSQL is asked before it has the claimed row",
+		file:    "ledger/hotcaller.go",
+		changes: []change{{`if len(found) > 0 {`, `if len(found) > MaxChunk {`}},
+		in:      bothTiers, test: "TestFastRowComesFirst", says: `actual +: "NEW 0"`,
+	},
+	{
+		name:    "fast: a row that is drained twice counts twice",
+		file:    "migrations/sql/00019_fast.sql",
+		changes: []change{{`when r.own then 2`, `when false then 2`}},
+		in:      cold, test: "TestDrain", says: `Not equal`,
+	},
+	{
+		name:    "fast: Redis answers in a scope of Kafka's",
+		file:    "ledger/fastcall.go",
+		changes: []change{{`if !c.Claimed || called.Verdict == 0 {`, `if !c.Claimed || called == nil {`}},
+		in:      integration, test: "TestFast", says: `actual +: "NEW hot"`,
 	},
 }

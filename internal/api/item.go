@@ -215,7 +215,8 @@ func (s *server) question(c *Client, it item, scope topics.Scope, asked *rules.A
 	if it.window > 0 {
 		key.Window = it.window
 	}
-	call := ledger.Call{Named: it.attempt != "", Entry: asked.Entry, Shared: asked.Shared, Fresh: it.fresh}
+	call := ledger.Call{Named: it.attempt != "", Entry: asked.Entry, Shared: asked.Shared, Fresh: it.fresh, Claimed: asked.Claimed}
+	call.Fast = asked.Durability == rules.DurabilityFast && it.durability != rules.DurabilityStrict
 	attempt := it.attempt
 	if !call.Named {
 		attempt = uuid.NewString()

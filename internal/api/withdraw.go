@@ -67,7 +67,7 @@ func (s *server) withdraw(ctx context.Context, in *withdrawInput) (*withdrawOutp
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.CallTimeout)
 	defer stop()
 	e, err := s.cfg.Withdraw.Withdraw(work, ledger.Withdrawal{
-		Key: asked.Key, Client: c.Name, Attempt: it.attempt, Entry: asked.Entry, Shared: asked.Shared,
+		Key: asked.Key, Client: c.Name, Attempt: it.attempt, Entry: asked.Entry, Shared: asked.Shared, Claimed: asked.Claimed,
 	})
 	if err != nil {
 		return nil, s.withdrawProblem(ctx, scope, err)

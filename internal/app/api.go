@@ -72,7 +72,7 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 		return err
 	}
 	c := a.Config.HTTP
-	calls := a.calls(tiers, a.metrics.observe(gate))
+	calls := a.calls(ctx, tiers, a.metrics.observe(gate))
 	input, err := a.Config.Input()
 	if err != nil {
 		return fmt.Errorf("compiling how records are read: %w", err)

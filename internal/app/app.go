@@ -248,7 +248,7 @@ func (a *app) hotConfig(ledgerID string) hot.Config {
 			return c.TLS.Dial(ctx, &net.Dialer{Timeout: redisDial}, network, addr)
 		},
 		Explain: func(err error) string { return explainRedis(c, err) },
-		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout,
+		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout, FastQueue: a.Config.FastQueue(),
 		Circuit: hot.Circuit{Errors: c.Circuit.Errors, Open: c.Circuit.Open}, Log: a.Log,
 	}
 }

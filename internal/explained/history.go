@@ -55,7 +55,7 @@ func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
 		switch {
 		case e.Row != nil:
 			all = append(all, Sentence{At: e.At, Words: accepted(e.Row, events[:i], now, windows)})
-			if !e.Row.ClosedAt.IsZero() {
+			if !e.Row.ClosedAt.IsZero() && e.Row.ClosedBy != ledger.ClosedDoubled {
 				all = append(all, Sentence{At: e.Row.ClosedAt, Words: closed(e.Row)})
 			}
 		case e.Sighting != nil:
@@ -73,7 +73,7 @@ func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
 func Next(events []ledger.Event, now time.Time) string {
 	var last *ledger.Found
 	for i := range events {
-		if events[i].Row != nil {
+		if events[i].Row != nil && events[i].Row.ClosedBy != ledger.ClosedDoubled {
 			last = events[i].Row
 		}
 	}
@@ -93,6 +93,9 @@ func Next(events []ledger.Event, now time.Time) string {
 }
 
 func accepted(row *ledger.Found, before []ledger.Event, now time.Time, windows Windows) string {
+	if row.ClosedBy == ledger.ClosedDoubled {
+		return doubled(row)
+	}
 	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic) + " registered it at " + stamp(row.FirstSeenAt)
 	if row.AliasOf != "" {
 		text += " as a further key of " + row.AliasOf
@@ -120,7 +123,7 @@ func accepted(row *ledger.Found, before []ledger.Event, now time.Time, windows W
 func whyNew(row *ledger.Found, before []ledger.Event) string {
 	for _, e := range slices.Backward(before) {
 		switch last := e.Row; {
-		case last == nil:
+		case last == nil, last.ClosedBy == ledger.ClosedDoubled:
 			continue
 		case !last.ClosedAt.IsZero() && !last.ClosedAt.After(row.FirstSeenAt):
 			return "the registration before it in " + row.Scope + " was closed by " + last.ClosedBy + " at " + stamp(last.ClosedAt)
@@ -131,6 +134,11 @@ func whyNew(row *ledger.Found, before []ledger.Event) string {
 		}
 	}
 	return "the ledger has no registration of this key in " + row.Scope + " before it"
+}
+
+func doubled(row *ledger.Found) string {
+	return "NEW a second time: Redis did not know the key, and the flow has durability: fast, so " + origin(&row.Origin, row.Topic) +
+		" was told NEW at " + stamp(row.FirstSeenAt) + ". The window is that of the other registration."
 }
 
 func closed(row *ledger.Found) string {

@@ -98,3 +98,13 @@ func TestHistory(t *testing.T) {
 		})
 	}
 }
+
+// A second NEW of durability: fast ends no window.
+func TestDoubled(t *testing.T) {
+	t.Parallel()
+	events := []ledger.Event{row(1, nil), row(2, func(f *ledger.Found) { f.ClosedAt, f.ClosedBy = day(2), ledger.ClosedDoubled })}
+	said := History(events, day(3), func(*ledger.Found) string { return "" })
+	require.Len(t, said, 2)
+	require.Contains(t, said[1].Words, "NEW a second time: Redis did not know the key")
+	require.Equal(t, Next(events[:1], day(3)), Next(events, day(3)))
+}

@@ -23,6 +23,8 @@ type Asked struct {
 	// Shared: another flow with entry: both may feed the ledger scope, and so records of
 	// Kafka: PostgreSQL alone answers.
 	Shared bool
+	// Claimed: this flow or another of the ledger scope is fast, so keys are claimed in Redis.
+	Claimed bool
 }
 
 // Ask finds the ledger's key of a key that is known already. One that is canonical
@@ -47,9 +49,10 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 		Key:    ledger.Key{Scope: d.LedgerScope, Key: canonical, Window: d.Window},
 		TTLMax: d.TTLMax, Entry: flow.Entry, Durability: flow.Durability,
 	}
-	asked.Shared = asked.Entry != EntryBoth && k.set.isShared(asked.Key.Scope)
+	asked.Shared = asked.Entry != EntryBoth && k.set.shared.has(asked.Key.Scope)
 	if asked.Entry != EntryAPI || asked.Shared { // two rules may come together so
 		asked.Durability = DurabilityStrict
 	}
+	asked.Claimed = asked.Durability == DurabilityFast || k.set.claimed.has(asked.Key.Scope)
 	return asked, ""
 }

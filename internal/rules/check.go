@@ -12,8 +12,6 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-const comesLater = "comes with a later release; "
-
 // checker collects what is wrong with one rule.
 type checker struct {
 	rule     *Rule
@@ -171,16 +169,10 @@ func (c *checker) hash() {
 }
 
 // durability refuses fast beside any gate but the API's: a record of Kafka may not be
-// kept from clean by what only Redis knows. It has no feature behind it yet either,
-// and taken silently it would promise what nobody does.
+// kept from clean by what only Redis knows.
 func (c *checker) durability() {
 	c.oneOf("durability", c.rule.Durability, DurabilityStrict, DurabilityFast)
-	if c.rule.Durability.Value != DurabilityFast {
-		return
+	if c.rule.IsFast() && c.rule.Entry.Value != EntryAPI {
+		c.report(c.rule.Durability.At, "durability", strconv.Quote(DurabilityFast), "needs entry: api in the same rule")
 	}
-	why := comesLater + "leave it at " + DurabilityStrict
-	if c.rule.Entry.Value != EntryAPI {
-		why = "needs entry: api in the same rule"
-	}
-	c.report(c.rule.Durability.At, "durability", strconv.Quote(DurabilityFast), why)
 }

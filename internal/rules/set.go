@@ -19,7 +19,8 @@ type Set struct {
 	grams *gramIndex
 	flows cache
 
-	shared map[string]bool // namespaces that a flow with entry: both may feed
+	shared  namespaces // that a flow with entry: both may feed
+	claimed namespaces // that a flow with durability: fast may feed
 }
 
 type compiled struct {
@@ -49,6 +50,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 		problems = append(problems, c.problems...)
 	}
 	problems = append(problems, emptied(s.rules)...)
+	problems = append(problems, fastElsewhere(s.rules)...)
 	if len(problems) > 0 {
 		return nil, problems
 	}
@@ -57,7 +59,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 		keys[i] = s.rules[i].key
 	}
 	s.keys, s.grams = newKeyIndex(keys)
-	s.shared = shared(s.rules)
+	s.shared, s.claimed = shared(s.rules), namespacesOf(s.rules, (*Rule).IsFast)
 	s.rules = append(s.rules, compiled{Rule: defaults()})
 	return s, nil
 }

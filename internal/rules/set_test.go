@@ -258,7 +258,6 @@ dedup.yaml:13: flows[12].aliases[1]: "json": needs json_pointers in the same rul
 dedup.yaml:14: flows[13].aliases[1]: "sbdh": named twice
 dedup.yaml:15: flows[14].aliases: is decided before the key is known; beside key only window, namespace, with_date, mode, payload, ttl_max
 dedup.yaml:16: flows[15].window: "401d": out of range; write 1s to 400d
-dedup.yaml:18: flows[17].durability: "fast": comes with a later release; leave it at strict
 dedup.yaml:19: flows[18].durability: "quick": write strict or fast`), "NAMES", names),
 		append(problems, more...).Sorted().Error())
 }

@@ -17,34 +17,49 @@ import "strings"
 //
 // So PostgreSQL alone answers the callers of all flows in such a scope. A namespace too
 // many costs speed alone; rules that have no flow in common are left out.
-func shared(rules []compiled) map[string]bool {
-	var names map[string]bool
-	for i := range rules {
-		n := rules[i].Namespace.Value
-		if n == "" || names[n] {
+func shared(rules []compiled) namespaces {
+	return namespacesOf(rules, func(r *Rule) bool { return r.Entry.Value == EntryBoth })
+}
+
+// namespaces are ledger scopes: by the name of a namespace, the tenants.
+type namespaces map[string]glob
+
+// namespacesOf are those that a flow of such a rule may feed.
+func namespacesOf(rules []compiled, such func(*Rule) bool) namespaces {
+	names := namespaces{}
+	for j := range rules {
+		r := &rules[j]
+		if !such(&r.Rule) {
 			continue
 		}
-		itself, _ := compileGlob("*:"+n, scopeOctets)
-		for j := range rules {
-			both := &rules[j]
-			if both.Entry.Value != EntryBoth || !both.match.meets(rules[i].match) && !both.match.meets(itself) {
-				continue
+		fed := map[string]bool{"": true}
+		for i := range rules {
+			if n := rules[i].Namespace.Value; !fed[n] && r.feeds(&rules[i]) {
+				fed[n], names[n] = true, append(names[n], r.match.anyFlow()...)
 			}
-			if names == nil {
-				names = map[string]bool{}
-			}
-			names[n] = true
-			break
 		}
 	}
 	return names
 }
 
-// isShared reports it of a ledger scope.
-func (s *Set) isShared(space string) bool {
-	if s.shared == nil {
-		return false
+// feeds reports that a flow of r has the namespace of another rule, or is called so.
+func (r *compiled) feeds(o *compiled) bool {
+	itself, _ := compileGlob("*:"+o.Namespace.Value, scopeOctets) // checked when the rules were compiled
+	return r.match.meets(o.match) || r.match.meets(itself)
+}
+
+// anyFlow matches all scopes of the tenants of g.
+func (g glob) anyFlow() (all glob) {
+	for _, a := range g {
+		tenant, _, _ := strings.Cut(a.prefix+a.rest, ":")
+		one, _ := compileGlob(tenant+":*", scopeOctets) // a part of what was compiled
+		all = append(all, one...)
 	}
+	return all
+}
+
+// has reports it of a ledger scope.
+func (n namespaces) has(space string) bool {
 	_, name, _ := strings.Cut(space, ":")
-	return s.shared[name]
+	return n[name].match(space)
 }

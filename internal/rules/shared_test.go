@@ -26,6 +26,7 @@ func TestSharedWithBoth(t *testing.T) {
 		"as4 itself is the namespace":   {[]string{"match=acme:rest namespace=as4 entry=both"}, true},
 		"another namespace":             {[]string{"match=acme:rest namespace=out entry=both", "match=acme:as4 namespace=inv"}, false},
 		"a namespace of another tenant": {[]string{"match=beta:rest entry=both", "match=acme:* namespace=inv"}, false},
+		"all flows of another tenant":   {[]string{"match=beta:* entry=both", "match=*:* namespace=inv"}, false},
 		"its own rule says both":        {[]string{"match=acme:* namespace=inv entry=both"}, false},
 	} {
 		var own []Rule

@@ -118,6 +118,16 @@ func (l *Ledger) Ping(ctx context.Context) error {
 	return nil
 }
 
+// Clock reads PostgreSQL's clock. The errors are those of Ping.
+func (l *Ledger) Clock(ctx context.Context) (ledger.Clock, error) {
+	now := ledger.Clock{Local: time.Now()}
+	if err := l.pool.QueryRow(ctx, "select clock_timestamp()").Scan(&now.Postgres); err != nil {
+		return ledger.Clock{}, classify("reading PostgreSQL's clock", err)
+	}
+	now.Postgres = now.Postgres.UTC()
+	return now, nil
+}
+
 // Check says whether the schema and our rights on it fit this program:
 // ledger.ErrSchema with a sentence that tells what to do, or nil.
 func (l *Ledger) Check(ctx context.Context) error {

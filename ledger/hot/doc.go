@@ -13,6 +13,9 @@
 // the key, above all braces: in Redis Cluster the first {…} of a key chooses its
 // slot, so a partner could heap every message on one node. Every key has a TTL.
 //
+// In a Cluster a hash tag of our own follows, {00} to {ff}: the lowest byte of the
+// CRC-32 of the 22 characters.
+//
 // # Values
 //
 // 88 bytes, integers big endian:
@@ -41,4 +44,13 @@
 // with a later first-seen and to the tombstone of its own row; both are checked
 // and written by one script of one key, so there is no moment in between. A
 // value that claims a first-seen more than an hour ahead of Postgres is foreign.
+//
+// # Claims and the queue
+//
+// With durability: fast a free key gets a claim: the 88 bytes of the fact to come, then
+// ledger scope, key, tenant:flow, source service, client and attempt, each behind a NUL.
+// The same value is appended to the stream <prefix><ledger id>:fast, in a Cluster to the
+// one with the key's tag; its consumer group is "drain". A key about which PostgreSQL is
+// being asked holds the word "reserved" for 30 s. To all but Bid both are foreign, so the
+// fact of whatever row PostgreSQL has replaces them.
 package hot

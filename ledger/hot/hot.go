@@ -41,6 +41,9 @@ type Config struct {
 	TTLCap   time.Duration // longest life of a fact; 0: to the window's end
 	Timeout  time.Duration // of one look-up; 0 means 50 ms
 	Circuit  Circuit
+	// FastQueue is how many rows of durability: fast may wait; 0: no flow has it. With it
+	// TTLCap holds for facts of Kafka records alone: a key that is gone is NEW again.
+	FastQueue int
 	// Explain gives an error of a connection a sentence with the repair, or "";
 	// nil: there is none.
 	Explain func(error) string
@@ -57,6 +60,12 @@ type Hot struct {
 	timeout time.Duration
 	circuit *circuit
 	now     func() time.Time
+
+	// Of durability: fast.
+	bid, take, settle *redis.Script
+	streams           []string
+	fastQueue         int
+	abandoned         time.Duration
 }
 
 // Open makes the client. It connects with the first call, so Redis may be down.
@@ -69,15 +78,23 @@ func Open(cfg Config) (*Hot, error) {
 		return nil, fmt.Errorf("hot: the ledger id: %w", err)
 	}
 	cfg = cfg.withDefaults()
+	base, cluster := cfg.Prefix+cfg.LedgerID+":", len(cfg.Addrs) > 1 && cfg.MasterName == ""
+	grant := Grant(cfg.Username, cfg.Prefix, cluster)
+	if cfg.FastQueue > 0 {
+		grant += " " + FastRules
+	}
 	return &Hot{
 		client:  redis.NewUniversalClient(options(cfg)),
 		script:  newRememberScript(),
-		base:    cfg.Prefix + cfg.LedgerID + ":",
+		base:    base,
 		ledger:  id,
 		cap:     cfg.TTLCap,
 		timeout: cfg.Timeout,
-		circuit: &circuit{cfg: cfg.Circuit, now: time.Now, log: cfg.Log, explain: cfg.Explain, grant: Grant(cfg.Username, cfg.Prefix, len(cfg.Addrs) > 1 && cfg.MasterName == "")},
+		circuit: &circuit{cfg: cfg.Circuit, now: time.Now, log: cfg.Log, explain: cfg.Explain, grant: grant},
 		now:     time.Now,
+
+		bid: redis.NewScript(bidSource), take: redis.NewScript(takeSource), settle: redis.NewScript(settleSource),
+		streams: streamsOf(base, cluster), fastQueue: cfg.FastQueue, abandoned: abandonedAfter,
 	}, nil
 }
 

@@ -30,7 +30,7 @@ func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.Fact, err
 	pipe := h.client.Pipeline()
 	cmds := make([]*redis.StringCmd, len(keys))
 	for i := range keys {
-		cmds[i] = pipe.Get(ctx, keyOf(h.base, keys[i].Scope, keys[i].Key))
+		cmds[i] = pipe.Get(ctx, h.key(keys[i].Scope, keys[i].Key))
 	}
 	_, unsent := pipe.Exec(ctx)
 	failed, err := h.recalled(cmds, keys, facts, unsent)

@@ -63,7 +63,7 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, facts []ledger.Fac
 	values := make([]byte, 0, valueSize*len(facts)) // never grows: each value is a part of it
 	var bad, err error
 	for i := range facts {
-		px := ttl(&facts[i], now, elapsed, h.cap)
+		px := ttl(&facts[i], now, elapsed, h.capOf(&facts[i]))
 		if px <= 0 {
 			continue
 		}
@@ -74,10 +74,17 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, facts []ledger.Fac
 		}
 		out = append(out, write{
 			fact: &facts[i], value: values[start:], px: px,
-			key: keyOf(h.base, facts[i].Scope, facts[i].Key),
+			key: h.key(facts[i].Scope, facts[i].Key),
 		})
 	}
 	return out, bad
+}
+
+func (h *Hot) capOf(f *ledger.Fact) time.Duration {
+	if h.fastQueue > 0 && f.Origin.Gate != ledger.GateKafka {
+		return 0
+	}
+	return h.cap
 }
 
 // ttl is what is left of the row's window in whole milliseconds, rounded down. The
@@ -207,7 +214,7 @@ func (h *Hot) Get(ctx context.Context, scope, key string) (ledger.Fact, bool, er
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
-	value, err := h.client.Get(ctx, keyOf(h.base, scope, key)).Bytes()
+	value, err := h.client.Get(ctx, h.key(scope, key)).Bytes()
 	if errors.Is(err, redis.Nil) || redis.HasErrorPrefix(err, "WRONGTYPE") {
 		value, err = nil, nil // absent, or foreign
 	}

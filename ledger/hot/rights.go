@@ -22,6 +22,9 @@ func Rules(prefix string, cluster bool) []string {
 // memory and evictions are then not there.
 const Optional = "+info"
 
+// FastRules are the rights that durability: fast needs beside Rules.
+const FastRules = "+xlen +xadd +pexpire +xgroup|create +xreadgroup +xautoclaim +xdel +xack"
+
 // Grant is the command that gives a user these rights and takes all others.
 func Grant(user, prefix string, cluster bool) string {
 	if user == "" {

@@ -102,6 +102,12 @@ func TestRealCluster(t *testing.T) {
 	require.NoError(t, b.ScriptFlush(t.Context()).Err())
 	facts[0].RetryCount = 1
 	remember(t, h, now, facts...)
+
+	for _, c := range []*redis.Client{a, b} {
+		setUser(t, c, "dedup", append(Rules("dedup:", true), strings.Fields(FastRules)...)...)
+	}
+	h.fastQueue = 100 * tags
+	requireQueued(t, h, 200) // a claim and its stream share a slot
 }
 
 // Fault card: F02.

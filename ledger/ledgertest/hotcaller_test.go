@@ -32,6 +32,7 @@ type desk struct {
 	hot     *hot.Hot
 	tiers   *ledger.Tiers
 	repeats *ledger.Repeats
+	drain   *ledger.Drain // nil: no call is fast
 	close   func() error
 }
 
@@ -84,6 +85,12 @@ func fill(t *testing.T, s *stores, d *devservices.Database) *stores {
 // says otherwise.
 func (s *stores) desk(t *testing.T, change func(*ledger.RepeatsConfig)) *desk {
 	t.Helper()
+	return s.deskWith(t, change, nil)
+}
+
+// deskWith takes calls of durability: fast too, unless fast is nil.
+func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast func(*ledger.DrainConfig)) *desk {
+	t.Helper()
 	c, err := cold.Open(t.Context(), cold.Config{URL: s.url, MaxConns: 6})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
@@ -93,15 +100,24 @@ func (s *stores) desk(t *testing.T, change func(*ledger.RepeatsConfig)) *desk {
 	if change != nil {
 		change(&cfg)
 	}
+	if fast != nil {
+		drain := ledger.DrainConfig{Queue: d.hot, Cold: c, Confirm: d.tiers.Confirm}
+		fast(&drain)
+		d.drain = ledger.NewDrain(drain)
+		cfg.Cold = d.drain.Ahead(c)
+	}
 	d.repeats = ledger.NewRepeats(cfg)
 	d.HotCaller = ledger.NewHotCaller(ledger.HotCallerConfig{
 		Next: ledger.NewGatherer(ledger.GatherConfig{Next: c, Timeout: 30 * time.Second}), Hot: d.hot, Repeats: d.repeats,
-		Withdraw: c, Tombs: d.hot, Confirm: d.tiers.Confirm,
+		Drain: d.drain, Withdraw: c, Tombs: d.hot, Confirm: d.tiers.Confirm,
 	})
 	d.close = sync.OnceValue(func() error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 30*time.Second)
 		defer cancel()
 		err := d.repeats.Close(ctx)
+		if d.drain != nil {
+			d.drain.Close(ctx)
+		}
 		_ = d.HotCaller.Close(ctx)
 		_ = d.tiers.Close(ctx)
 		return err

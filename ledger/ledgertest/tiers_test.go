@@ -140,7 +140,7 @@ type memory struct {
 func openHot(t *testing.T, c *cold.Ledger, addr string, timeout time.Duration) *hot.Hot {
 	t.Helper()
 	h, err := hot.Open(hot.Config{
-		Addrs: []string{addr}, Prefix: prefix, LedgerID: c.ID().String(), Timeout: timeout,
+		Addrs: []string{addr}, Prefix: prefix, LedgerID: c.ID().String(), Timeout: timeout, FastQueue: 10_000,
 		Circuit: hot.Circuit{Open: 100 * time.Millisecond},
 	})
 	require.NoError(t, err)

@@ -132,6 +132,7 @@ type Redis struct {
 	TTLCap     time.Duration // 0 = facts live to the window's end
 	Timeout    time.Duration
 	Circuit    Circuit
+	FastQueue  int // rows
 }
 
 // Circuit opens after Errors failures in a row and tries again after Open.
@@ -189,6 +190,16 @@ type Metrics struct {
 // by hand the error is setting.Problems.
 func (c *Config) Rules() (*rules.Set, error) {
 	return rules.New(c.Flows, c.BuiltinRules)
+}
+
+// FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.
+func (c *Config) FastQueue() int {
+	for i := range c.Flows {
+		if c.Flows[i].IsFast() {
+			return c.Redis.FastQueue
+		}
+	}
+	return 0
 }
 
 // Contradictions are windows that end while raw still keeps the records: a resend

@@ -130,7 +130,7 @@ func (c *Config) redisKeys() []key {
 		duration("redis.timeout", &r.Timeout, "50ms", time.Millisecond, 10*time.Second),
 		whole("redis.circuit.errors", &r.Circuit.Errors, "5", 1, 1000),
 		duration("redis.circuit.open", &r.Circuit.Open, "2s", 10*time.Millisecond, 10*time.Minute),
-		later("redis.fast_queue", "1000000"),
+		whole("redis.fast_queue", &r.FastQueue, "1000000", 1, 100_000_000),
 	}
 }
 

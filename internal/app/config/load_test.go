@@ -88,7 +88,7 @@ func TestMinimalFile(t *testing.T) {
 func TestBadFile(t *testing.T) {
 	t.Parallel()
 	_, warnings, err := config.Load("testdata/bad.yaml", []string{
-		"DEDUP_PROCESSOR_BATCH_WAIT=0.02s", "DEDUP_REDIS_FAST_QUEUE=5", "DEDUP_KAFKA_BROKER=x", "PATH=/bin",
+		"DEDUP_PROCESSOR_BATCH_WAIT=0.02s", "DEDUP_REDIS_FAST_QUEUE=0", "DEDUP_KAFKA_BROKER=x", "PATH=/bin",
 	})
 	require.Error(t, err)
 	var problems setting.Problems

@@ -80,7 +80,7 @@ func meanings() map[string]string {
 		"redis.timeout":        "the filter never waits for Redis",
 		"redis.circuit.errors": "after so many errors in a row Redis is left alone",
 		"redis.circuit.open":   "for this long",
-		"redis.fast_queue":     "rows that may wait for PostgreSQL",
+		"redis.fast_queue":     "rows of `durability: fast` that may wait for PostgreSQL; above it a call is answered as strict",
 
 		"postgres.url":                   "`postgres://dedup_app@db:5432/dedup`; with standbys add `?target_session_attrs=read-write`. TLS: `sslmode` (`disable` to `verify-full`; the default `prefer` checks no certificate), `sslrootcert` (who signed the server's certificate), `sslcert` and `sslkey` (our own)",
 		"postgres.password_file":         "instead of a password in the URL",

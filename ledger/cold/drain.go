@@ -1,0 +1,95 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"dedupledger/ledger"
+)
+
+var drainFunction = newFunction("dedup_drain_1",
+	"at, states, live_gate, live_client, live_attempt, live_first, live_expires, live_payload, live_retry", 10)
+
+// Drain enters rows of durability: fast in one statement, as ledger.Drainer.
+func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.DrainAnswer, error) {
+	if len(rows) > ledger.MaxChunk {
+		return nil, fmt.Errorf("draining %d rows at once; %d are allowed", len(rows), ledger.MaxChunk)
+	}
+	var d drained
+	if err := l.call(ctx, drainFunction, drainParams(rows), d.read); err != nil {
+		return nil, err
+	}
+	if len(d.states) != len(rows) {
+		return nil, fmt.Errorf("draining %d rows: %w: %d answers", len(rows), ledger.ErrSchema, len(d.states))
+	}
+	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Facts: make([]ledger.Fact, len(rows))}
+	for i := range rows {
+		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.fact(i, rows[i].Fact) //nolint:gosec // 1 to 3
+	}
+	return out, nil
+}
+
+// drained is the function's answer: parallel arrays, by line.
+type drained struct {
+	now             time.Time
+	states          []int16
+	gate            []pgtype.Int2 // of the live row; none at all: each was entered as it is
+	client, attempt []pgtype.Text
+	first, expires  []pgtype.Timestamptz
+	payload         [][]byte
+	retry           []pgtype.Int8
+}
+
+func (d *drained) read(r *row) {
+	for _, dst := range []any{&d.now, &d.states, &d.gate, &d.client, &d.attempt, &d.first, &d.expires, &d.payload, &d.retry} {
+		r.scan(dst)
+	}
+}
+
+// fact is what stands for the key of line i, whose claim is f.
+func (d *drained) fact(i int, f ledger.Fact) ledger.Fact {
+	switch {
+	case d.gate == nil:
+	case !d.gate[i].Valid:
+		f.Closed = true
+	default:
+		f.Origin = ledger.Origin{Gate: ledger.Gate(d.gate[i].Int16), Client: d.client[i].String, Attempt: d.attempt[i].String} //nolint:gosec // 2 or 3
+		f.FirstSeenAt, f.ExpiresAt, f.RetryCount = d.first[i].Time.UTC(), d.expires[i].Time.UTC(), d.retry[i].Int64
+		copy(f.PayloadSHA256[:], d.payload[i])
+	}
+	return f
+}
+
+func drainParams(rows []ledger.Queued) *params {
+	n := len(rows)
+	scope, account, digest, key, first, expires := texts(n), texts(n), int8s(n), keys(n), times(n), times(n)
+	payload, source, client, attempt := byteas(n), texts(n), texts(n), texts(n)
+	for i := range rows {
+		r := &rows[i]
+		scope.text(r.Scope)
+		account.text(r.Account)
+		digest.int64(ledger.Key{Scope: r.Scope, Key: r.Key}.Digest())
+		key.text(r.Key)
+		first.time(r.FirstSeenAt)
+		expires.time(r.ExpiresAt)
+		payload.raw(r.PayloadSHA256[:])
+		source.optional(r.Source)
+		client.text(r.Origin.Client)
+		attempt.text(r.Origin.Attempt)
+	}
+	p := &params{}
+	p.array(pgtype.TextArrayOID, scope)
+	p.array(pgtype.TextArrayOID, account)
+	p.array(pgtype.Int8ArrayOID, digest)
+	p.array(pgtype.TextArrayOID, key)
+	p.array(pgtype.TimestamptzArrayOID, first)
+	p.array(pgtype.TimestamptzArrayOID, expires)
+	p.array(pgtype.ByteaArrayOID, payload)
+	p.array(pgtype.TextArrayOID, source)
+	p.array(pgtype.TextArrayOID, client)
+	p.array(pgtype.TextArrayOID, attempt)
+	return p
+}

@@ -1,0 +1,164 @@
+package ledger
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// bid asks Redis, and holds the rows that it queued. It holds those that were met too:
+// a repeat is answered only where this process can enter the row before it counts it.
+func (d *Drain) bid(ctx context.Context, bids []Bid) []Awarded {
+	awards := d.cfg.Queue.Bid(ctx, bids)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range awards {
+		switch a := &awards[i]; {
+		case a.Ticket != Ticket{}:
+			row := bids[i].Row
+			row.Ticket = a.Ticket
+			d.hold(&row)
+			d.stats.Claimed++
+		case a.Queued != nil:
+			if !d.hold(a.Queued) && !a.Own {
+				a.Fact = Fact{}
+			}
+		case a.Full:
+			d.stats.Full++
+		case a.Err != nil && !bids[i].Strict:
+			d.stats.Failed++
+		}
+	}
+	return awards
+}
+
+// hold is called with the mutex; false: there is no room.
+func (d *Drain) hold(row *Queued) bool {
+	at := place{row.Scope, row.Key}
+	if slices.ContainsFunc(d.held[at], row.is) {
+		return true
+	}
+	if d.count >= d.cfg.Held {
+		return false
+	}
+	d.held[at] = append(d.held[at], row)
+	if d.count++; d.count >= MaxChunk {
+		select {
+		case d.wake <- struct{}{}:
+		default:
+		}
+	}
+	return true
+}
+
+func (q *Queued) is(o *Queued) bool { return sameRow(&q.Fact, &o.Fact) }
+
+// all are the rows that are held; they stay so until they are entered.
+func (d *Drain) all() []Queued {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	rows := make([]Queued, 0, d.count)
+	for _, held := range d.held {
+		for _, row := range held {
+			rows = append(rows, *row)
+		}
+	}
+	return rows
+}
+
+// of are those of some keys.
+func (d *Drain) of(keys []Key) (rows []Queued) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range keys {
+		for _, row := range d.held[place{keys[i].Scope, keys[i].Key}] {
+			rows = append(rows, *row)
+		}
+	}
+	return rows
+}
+
+// enter puts rows into PostgreSQL, and only then takes them off the queue.
+func (d *Drain) enter(ctx context.Context, rows []Queued) error {
+	for len(rows) > 0 {
+		var chunk []Queued
+		chunk, rows = cutChunk(rows)
+		if err := d.enterChunk(ctx, chunk); err != nil {
+			return err
+		}
+		// Where Redis does not hear of it, a sweep brings them again, and they are known.
+		_ = d.cfg.Queue.Settle(ctx, d.release(chunk))
+	}
+	return nil
+}
+
+// cutChunk takes as many as one statement may have: each row once, and no two of one key.
+func cutChunk(rows []Queued) (chunk, rest []Queued) {
+	n := min(len(rows), MaxChunk)
+	chunk, rest = make([]Queued, 0, n), rows[n:]
+	taken := make(map[place]int, n)
+	for i := range n {
+		row := &rows[i]
+		at := place{row.Scope, row.Key}
+		switch j, twice := taken[at]; {
+		case !twice:
+			taken[at] = len(chunk)
+			chunk = append(chunk, *row)
+		case !row.is(&chunk[j]):
+			rest = append(rest, *row)
+		case row.Ticket != Ticket{}:
+			chunk[j].Ticket = row.Ticket
+		}
+	}
+	return chunk, rest
+}
+
+// enterChunk halves what PostgreSQL refuses, and gives a refused row by itself up.
+func (d *Drain) enterChunk(ctx context.Context, rows []Queued) error {
+	local := time.Now()
+	answer, err := d.cfg.Cold.Drain(ctx, rows)
+	switch {
+	case err == nil:
+		d.entered(ctx, rows, answer.States)
+		d.cfg.Confirm(answer.Facts, Clock{Postgres: answer.Now, Local: local})
+		return nil
+	case !errors.Is(err, ErrRejected):
+		return err //nolint:wrapcheck // the tier's own words
+	case len(rows) > 1:
+		return errors.Join(d.enterChunk(ctx, rows[:len(rows)/2]), d.enterChunk(ctx, rows[len(rows)/2:]))
+	}
+	d.note(func(s *DrainStats) { s.Rejected++ })
+	d.cfg.Log.ErrorContext(ctx, "PostgreSQL refuses a row of durability fast; it is given up", "scope", rows[0].Account, "error", err)
+	return nil
+}
+
+func (d *Drain) entered(ctx context.Context, rows []Queued, states []Drained) {
+	var n [DrainDoubled + 1]int64
+	for _, state := range states {
+		n[state]++
+	}
+	d.note(func(s *DrainStats) { s.Entered, s.Doubled = s.Entered+n[DrainEntered], s.Doubled+n[DrainDoubled] })
+	if i := slices.Index(states, DrainDoubled); i >= 0 {
+		d.cfg.Log.WarnContext(ctx, "Redis had forgotten keys, and callers of durability fast were told NEW again: run `dedup warm`",
+			"count", n[DrainDoubled], "scope", rows[i].Account)
+	}
+}
+
+// release lets go of rows, and is where they stand in the queue.
+func (d *Drain) release(rows []Queued) (tickets []Ticket) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for i := range rows {
+		at := place{rows[i].Scope, rows[i].Key}
+		left := slices.DeleteFunc(d.held[at], rows[i].is)
+		d.count -= len(d.held[at]) - len(left)
+		if d.held[at] = left; len(left) == 0 {
+			delete(d.held, at)
+		}
+		if rows[i].Ticket != (Ticket{}) {
+			tickets = append(tickets, rows[i].Ticket)
+		}
+	}
+	return tickets
+}

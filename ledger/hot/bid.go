@@ -1,0 +1,101 @@
+package hot
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dedupledger/ledger"
+)
+
+// Bid claims free keys and queues their rows, in one pipeline, as ledger.Queue. The
+// answers are parallel to the bids.
+func (h *Hot) Bid(ctx context.Context, bids []ledger.Bid) []ledger.Awarded {
+	probe, ok := h.circuit.allow()
+	if !ok {
+		return slices.Repeat([]ledger.Awarded{{Err: ErrCircuitOpen}}, len(bids))
+	}
+	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(bids)-1)*perFact)
+	defer cancel()
+	calls := make([]invocation, len(bids))
+	for i := range bids {
+		calls[i] = h.invocationOf(&bids[i])
+	}
+	awards, outcome := make([]ledger.Awarded, len(bids)), run{}
+	for i, cmd := range h.evalAll(ctx, h.bid, calls) {
+		reply, err := cmd.Text()
+		if err != nil {
+			outcome.fail(1, err)
+			awards[i].Err = fmt.Errorf("claim a key in Redis: %w", err)
+			continue
+		}
+		awards[i] = awarded(&bids[i], calls[i].keys[1], reply)
+	}
+	h.circuit.done(ctx, probe, outcome.verdict(len(bids)))
+	return awards
+}
+
+func (h *Hot) invocationOf(b *ledger.Bid) invocation {
+	var claim []byte
+	if !b.Strict {
+		claim = encodeClaim(&b.Row, h.ledger)
+	}
+	key := h.key(b.Row.Scope, b.Row.Key)
+	window := b.Row.ExpiresAt.Sub(b.Row.FirstSeenAt)
+	return invocation{[]string{key, h.streamBeside(key)}, []any{claim, window.Milliseconds(), max(1, h.fastQueue/len(h.streams))}}
+}
+
+// awarded reads the answer of bidSource.
+func awarded(b *ledger.Bid, stream, reply string) ledger.Awarded {
+	if id, won := strings.CutPrefix(reply, "+"); won {
+		return ledger.Awarded{Ticket: ledger.Ticket{Stream: stream, ID: id}}
+	}
+	value, held := strings.CutPrefix(reply, "=")
+	if !held {
+		return ledger.Awarded{Full: !b.Strict}
+	}
+	var a ledger.Awarded
+	if row, is := decodeClaim(value); is && row.Scope == b.Row.Scope && row.Key == b.Row.Key {
+		a.Queued, value = &row, value[:valueSize]
+	}
+	if f, ours := decode([]byte(value)); ours && !f.Closed {
+		f.Scope, f.Key = b.Row.Scope, b.Row.Key
+		a.Fact, a.Own = f, f.Origin == Short(b.Row.Origin)
+	}
+	return a
+}
+
+// claimTexts is how many texts stand behind the fact in a claim.
+const claimTexts = 6
+
+// encodeClaim is the value of a claim, and of its entry in the stream; nil where the
+// row's times are out of range, which leaves the call to PostgreSQL.
+func encodeClaim(row *ledger.Queued, ledgerID uuid.UUID) []byte {
+	value, err := encode(make([]byte, 0, 3*valueSize), &row.Fact, dedupID(ledgerID, &row.Fact))
+	if err != nil {
+		return nil
+	}
+	for _, text := range [claimTexts]string{row.Scope, row.Key, row.Account, row.Source, row.Origin.Client, row.Origin.Attempt} {
+		value = append(append(value, 0), text...)
+	}
+	return value
+}
+
+// decodeClaim reads one; false says that it is none.
+func decodeClaim(value string) (ledger.Queued, bool) {
+	if len(value) <= valueSize {
+		return ledger.Queued{}, false
+	}
+	f, ours := decode([]byte(value[:valueSize]))
+	texts := strings.Split(value[valueSize+1:], "\x00")
+	if !ours || f.Closed || len(texts) != claimTexts {
+		return ledger.Queued{}, false
+	}
+	f.Scope, f.Key, f.ID = texts[0], texts[1], uuid.Nil
+	f.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: texts[4], Attempt: texts[5]}
+	return ledger.Queued{Fact: f, Account: texts[2], Source: texts[3]}, true
+}

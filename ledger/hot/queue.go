@@ -1,0 +1,90 @@
+package hot
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dedupledger/ledger"
+)
+
+const (
+	// abandonedAfter is how long an entry stays with who took it.
+	abandonedAfter = 3 * time.Second
+	// queueTimeout bounds a call on the queue, for which no caller of the API waits.
+	queueTimeout = 2 * time.Second
+)
+
+// Take hands out at most so many queued rows, as ledger.Queue. The nodes of a Cluster
+// that answer are drained while another does not. An entry that is no row is dropped.
+func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
+	defer cancel()
+	calls, queued, err := h.shares(ctx, int64(most))
+	var foreign []ledger.Ticket
+	for i, cmd := range h.evalAll(ctx, h.take, calls) {
+		entries, failed := cmd.StringSlice()
+		err = cmp.Or(err, failed)
+		for ; len(entries) >= 2; entries = entries[2:] {
+			row, is := decodeClaim(entries[1])
+			if row.Ticket = (ledger.Ticket{Stream: calls[i].keys[0], ID: entries[0]}); is {
+				rows = append(rows, row)
+			} else {
+				foreign = append(foreign, row.Ticket)
+			}
+		}
+	}
+	if err != nil {
+		return rows, queued, fmt.Errorf("take rows from the queue in Redis: %w", err)
+	}
+	return rows, queued, h.Settle(ctx, foreign)
+}
+
+// shares counts the entries of all streams, and says how many to take of which. It begins
+// at any, so that a long one starves no other.
+func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queued int64, err error) {
+	pipe := h.client.Pipeline()
+	lengths := make([]*redis.IntCmd, len(h.streams))
+	for i, stream := range h.streams {
+		lengths[i] = pipe.XLen(ctx, stream)
+	}
+	_, err = pipe.Exec(ctx)
+	for _, i := range rand.Perm(len(h.streams)) { //nolint:gosec // an order, no secret
+		queued += lengths[i].Val()
+		if n := min(lengths[i].Val(), room); n > 0 {
+			calls = append(calls, invocation{h.streams[i : i+1], []any{n, h.abandoned.Milliseconds()}})
+			room -= n
+		}
+	}
+	return calls, queued, err //nolint:wrapcheck // Take says what was attempted
+}
+
+// Settle takes rows off the queue, as ledger.Queue.
+func (h *Hot) Settle(ctx context.Context, tickets []ledger.Ticket) error {
+	if len(tickets) == 0 {
+		return nil
+	}
+	if h.circuit.isOpen() {
+		return ErrCircuitOpen
+	}
+	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(tickets))*perFact)
+	defer cancel()
+	ids := map[string][]any{}
+	for _, t := range tickets {
+		ids[t.Stream] = append(ids[t.Stream], t.ID)
+	}
+	calls := make([]invocation, 0, len(ids))
+	for stream, of := range ids {
+		calls = append(calls, invocation{[]string{stream}, of})
+	}
+	for _, cmd := range h.evalAll(ctx, h.settle, calls) {
+		if err := cmd.Err(); err != nil {
+			return fmt.Errorf("take %d rows off the queue in Redis: %w", len(tickets), err)
+		}
+	}
+	return nil
+}

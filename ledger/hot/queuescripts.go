@@ -1,0 +1,118 @@
+package hot
+
+import (
+	"context"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// allowedSource stands before the scripts of the queue. Redis 7.0 does not name a command
+// that a script's user may not run; call does, as rememberSource tells.
+const allowedSource = `
+local function call(...)
+  local reply = redis.pcall(...)
+  if type(reply) ~= 'table' or not reply.err then
+    return reply
+  end
+  if redis.acl_check_cmd and not redis.acl_check_cmd(...) then
+    error(redis.error_reply("NOPERM this user may call the script, but not " .. select(1, ...) .. " in it"))
+  end
+  error(reply)
+end
+`
+
+// bidSource claims a free key and queues its row. KEYS: the fact's key, the stream of its
+// hash slot. ARGV: the claim (empty: only reserve), its PX, the most entries of the stream.
+// It answers "=" and what is there, "+" and the entry's id, or "r": reserved.
+//
+// A script that fails is not rolled back, so the row is queued first: there is never a
+// claim without one. The stream lives as long as the longest window, 400 days.
+const bidSource = allowedSource + `
+local was = call('GET', KEYS[1])
+if was then
+  return '=' .. was
+end
+if ARGV[1] == '' or call('XLEN', KEYS[2]) >= tonumber(ARGV[3]) then
+  call('SET', KEYS[1], 'reserved', 'PX', '30000')
+  return 'r'
+end
+local id = call('XADD', KEYS[2], '*', 'row', ARGV[1])
+call('PEXPIRE', KEYS[2], '34560000000')
+call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
+return '+' .. id
+`
+
+// takeSource hands out entries by the consumer group, which it makes where Redis has lost
+// it. KEYS: the stream. ARGV: how many at most, and after how many milliseconds those of
+// another taker. It answers id, value, id, value, ….
+//
+// All processes are one consumer: who died is told by how long its entries lie, and no
+// names pile up.
+const takeSource = allowedSource + `
+if call('XLEN', KEYS[1]) == 0 then
+  return {}
+end
+local left = redis.pcall('XAUTOCLAIM', KEYS[1], 'drain', 'any', ARGV[2], '0', 'COUNT', ARGV[1])
+if left.err then
+  if string.find(left.err, 'NOGROUP') then
+    call('XGROUP', 'CREATE', KEYS[1], 'drain', '0')
+  end
+  left = call('XAUTOCLAIM', KEYS[1], 'drain', 'any', ARGV[2], '0', 'COUNT', ARGV[1])
+end
+local out = {}
+local function add(entries)
+  for _, entry in ipairs(entries) do
+    out[#out + 1] = entry[1]
+    out[#out + 1] = entry[2][2]
+  end
+end
+add(left[2])
+local room = tonumber(ARGV[1]) - #left[2]
+local read = room > 0 and call('XREADGROUP', 'GROUP', 'drain', 'any', 'COUNT', room, 'STREAMS', KEYS[1], '>')
+if read then
+  add(read[1][2])
+end
+return out
+`
+
+// settleSource takes entries away. KEYS: the stream. ARGV: their ids. They are deleted
+// first: one that is only acknowledged would never be handed out again, and stay.
+const settleSource = allowedSource + `
+call('XDEL', KEYS[1], unpack(ARGV))
+return call('XACK', KEYS[1], 'drain', unpack(ARGV))
+`
+
+// invocation is one call of a script.
+type invocation struct {
+	keys []string
+	args []any
+}
+
+// evalAll runs a script many times in one pipeline, by its source where a node does not
+// know its hash. Each command has its own answer or error.
+func (h *Hot) evalAll(ctx context.Context, script *redis.Script, calls []invocation) []*redis.Cmd {
+	cmds := make([]*redis.Cmd, len(calls))
+	pipe := h.client.Pipeline()
+	for i, c := range calls {
+		cmds[i] = script.EvalSha(ctx, pipe, c.keys, c.args...)
+	}
+	send(ctx, pipe, cmds)
+	for i, c := range calls {
+		if err := cmds[i].Err(); err != nil && redis.HasErrorPrefix(err, "NOSCRIPT") {
+			cmds[i] = script.Eval(ctx, pipe, c.keys, c.args...)
+		}
+	}
+	send(ctx, pipe, cmds)
+	return cmds
+}
+
+// send gives the pipeline's error to commands that were never sent: of a login that was
+// refused only Exec tells.
+func send(ctx context.Context, pipe redis.Pipeliner, cmds []*redis.Cmd) {
+	_, err := pipe.Exec(ctx)
+	for _, cmd := range cmds {
+		if err != nil && cmd.Err() == nil && cmd.Val() == nil {
+			cmd.SetErr(err)
+		}
+	}
+}
