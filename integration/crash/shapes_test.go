@@ -223,7 +223,8 @@ func (l *lane) chain(m message) []message {
 		return n
 	}
 	l.keys++
-	p, a := fmt.Sprintf("k%d", l.keys), fmt.Sprintf("a%d", l.keys)
+	// With a dot, or "k3" and "2" would be the key of a fresh message of another partition.
+	p, a := fmt.Sprintf("k%d.", l.keys), fmt.Sprintf("a%d.", l.keys)
 	m.aliases = a + "1"
 	return []message{
 		m, with(p+"2", a+"1", false), with(p+"2", a+"2", true), with(p+"3", a+"2 "+a+"1", false), with(a+"1", "", true), with(p+"4", a+"3 "+p+"2", false),
