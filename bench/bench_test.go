@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/ledger"
 )
 
@@ -18,35 +19,35 @@ func TestMessagesAreWhatIsSaid(t *testing.T) {
 	t.Parallel()
 	keyer, err := newKeyer()
 	require.NoError(t, err)
-	all := flows()
+	all := traffic.Flows()
 	require.Len(t, all, scopes)
 	taken := map[int32]bool{}
 	for _, f := range all {
-		require.False(t, taken[f.partition], "scopes share partition %d", f.partition)
-		taken[f.partition] = true
+		require.False(t, taken[f.Partition], "scopes share partition %d", f.Partition)
+		taken[f.Partition] = true
 	}
-	const messages = 3 * resendAfter
+	const messages = 3 * traffic.ResendAfter
 	first := map[ledger.Key]int64{}
 	again := int64(0)
 	for n := range int64(messages) {
-		index, offset := placed(n)
+		index, offset := traffic.Placed(n)
 		r := registration(&all[index], n, offset, keyer)
 		require.Len(t, r.Keys, 1, "message %d: %s", n, r.Reason)
 		require.Equal(t, int64(valueSize), r.Bytes, "message %d", n)
-		require.Equal(t, all[index].scope, r.Keys[0].Scope)
+		require.Equal(t, all[index].Scope, r.Keys[0].Scope)
 		if at, known := first[r.Keys[0]]; known {
 			again++
-			require.Equal(t, original(n), at, "message %d is a resend of another", n)
+			require.Equal(t, traffic.Original(n), at, "message %d is a resend of another", n)
 			continue
 		}
-		require.Equal(t, n, original(n), "message %d is a resend of what was not sent", n)
+		require.Equal(t, n, traffic.Original(n), "message %d is a resend of what was not sent", n)
 		first[r.Keys[0]] = n
-		if n == resendAfter+resendEvery {
-			require.Equal(t, again, resends(n+1))
+		if n == traffic.ResendAfter+traffic.ResendEvery {
+			require.Equal(t, again, traffic.Resends(n+1))
 		}
 	}
-	require.Equal(t, again, resends(messages))
-	require.Zero(t, resends(resendAfter))
+	require.Equal(t, again, traffic.Resends(messages))
+	require.Zero(t, traffic.Resends(traffic.ResendAfter))
 }
 
 func TestFigures(t *testing.T) {

@@ -2,68 +2,34 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
+	"dedupledger/bench/traffic"
 	"dedupledger/topics"
 )
-
-// sink is a raw topic that messages are produced to, as a gateway does: without
-// transactions, so an offset counts records alone.
-type sink struct {
-	client *kgo.Client
-	topic  string
-	flows  []flow
-
-	failed sync.Once
-	err    error // the first refusal; read it behind flush
-}
-
-// send hands message n over.
-func (k *sink) send(ctx context.Context, n int64) {
-	index, _ := placed(n)
-	f := &k.flows[index]
-	k.client.Produce(ctx, &kgo.Record{Topic: k.topic, Partition: f.partition, Key: []byte(f.scope), Value: value(f, n)},
-		func(_ *kgo.Record, err error) {
-			if err != nil {
-				k.failed.Do(func() { k.err = err })
-			}
-		})
-}
-
-// flush waits until all that was handed over is there.
-func (k *sink) flush(ctx context.Context) error {
-	if err := errors.Join(k.client.Flush(ctx), k.err); err != nil {
-		return fmt.Errorf("producing to %s: %w", k.topic, err)
-	}
-	return nil
-}
 
 // fill makes the raw topic of the phases that drain it.
 func (s *stage) fill(ctx context.Context) error {
 	if err := s.makeTopic(ctx, s.raw); err != nil {
 		return err
 	}
-	return s.fillUp(ctx, &sink{client: s.client, topic: s.raw, flows: s.flows})
+	return s.fillUp(ctx, &traffic.Sink{Client: s.client, Topic: s.raw, Flows: s.flows})
 }
 
 // fillUp produces all messages.
-func (s *stage) fillUp(ctx context.Context, k *sink) error {
+func (s *stage) fillUp(ctx context.Context, k *traffic.Sink) error {
 	began := time.Now()
 	for n := range s.o.messages {
-		k.send(ctx, n)
+		k.Send(ctx, n)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
-	if err := k.flush(ctx); err != nil {
+	if err := k.Flush(ctx); err != nil {
 		return err
 	}
-	say("filled %s with %d messages in %s", k.topic, s.o.messages, time.Since(began).Round(time.Second))
+	say("filled %s with %d messages in %s", k.Topic, s.o.messages, time.Since(began).Round(time.Second))
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
 )
 
@@ -146,7 +147,7 @@ func (s *stage) checkAccounts(ctx context.Context, db *devservices.Database, mes
 	if err != nil {
 		return fmt.Errorf("reading the accounts: %w", err)
 	}
-	again := resends(messages)
+	again := traffic.Resends(messages)
 	if fresh != messages-again || seen != again || others != 0 {
 		return fmt.Errorf("of %d messages with %d resends %d were decided NEW, %d SEEN, %d other", messages, again, fresh, seen, others)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -73,13 +74,13 @@ func (s *stage) statements(types *pgtype.Map, from, to int64, keyer rules.Keyer)
 	for at := from; at < to; at += ledger.MaxChunk {
 		var l lines
 		for n := at; n < min(at+ledger.MaxChunk, to); n++ {
-			index, offset := placed(n)
+			index, offset := traffic.Placed(n)
 			f := &s.flows[index]
 			r := registration(f, n, offset, keyer)
 			if len(r.Keys) != 1 {
 				return nil, fmt.Errorf("message %d has no key: %s", n, r.Reason)
 			}
-			l.add(&r, original(n) != n)
+			l.add(&r, traffic.Original(n) != n)
 		}
 		values, err := l.encode(types)
 		if err != nil {

@@ -7,13 +7,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"dedupledger/bench/traffic"
 )
 
-// What is measured, apart from the number of messages (issue: speed and memory).
+// What is measured, apart from the number of messages.
 const (
-	partitions = 12
-	scopes     = 8
-	valueSize  = 500
+	partitions = traffic.Partitions
+	scopes     = traffic.Scopes
+	valueSize  = traffic.ValueSize
 	batch      = 2000 // records per poll and transaction, as processor.batch_records
 )
 

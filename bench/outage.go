@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
 )
 
@@ -27,8 +28,8 @@ type outage struct {
 	*stage
 	name, last string // of the setting, and of the raw topic's last part
 	set        *setting
-	sink       *sink
-	feed       feeder
+	sink       *traffic.Sink
+	feed       traffic.Feeder
 	child      *devservices.Child
 	url        string // of the filter's metrics
 	seen       timeline
@@ -42,7 +43,7 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 	if o.set != nil {
 		defer s.drop(ctx, o.set.db)
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(o.name, o.last), o.sink.topic)...)
+	defer s.dropTopics(context.WithoutCancel(ctx), append(outputsOf(o.name, o.last), o.sink.Topic)...)
 	if err != nil {
 		return f, err
 	}
@@ -51,7 +52,7 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 	}
 	f, err = o.measure(ctx)
 	if err != nil {
-		o.feed.stop()
+		_ = o.feed.End()
 		_ = o.child.Kill() // the error that counts is the first
 		return f, errors.Join(fmt.Errorf("%w; end of its log:\n%s", err, o.child.Log()), s.allBack(ctx))
 	}
@@ -61,7 +62,7 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 	if code := o.child.ExitCode(); code != 0 {
 		return f, fmt.Errorf("exit code %d after it was asked to end; end of its log:\n%s", code, o.child.Log())
 	}
-	return f, s.checkAccounts(ctx, o.set.db, o.feed.sent())
+	return f, s.checkAccounts(ctx, o.set.db, o.feed.Sent())
 }
 
 // prepareOutage makes a raw topic with a backlog. It has a partition for each
@@ -70,15 +71,15 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 func (s *stage) prepareOutage(ctx context.Context, n int) (*outage, error) {
 	flows := slices.Clone(s.flows)
 	for i := range flows {
-		flows[i].partition = int32(i)
+		flows[i].Partition = int32(i)
 	}
 	o := &outage{stage: s, name: s.id + "-outage-" + strconv.Itoa(n), last: s.id + ".outage-" + strconv.Itoa(n)}
-	o.sink = &sink{client: s.client, topic: "raw-ingest." + o.last, flows: flows}
+	o.sink = &traffic.Sink{Client: s.client, Topic: "raw-ingest." + o.last, Flows: flows}
 	var err error
-	if o.set, err = s.prepareFor(ctx, o.name, regexp.QuoteMeta(o.last), scopes, s.create, o.sink.topic); err != nil {
+	if o.set, err = s.prepareFor(ctx, o.name, regexp.QuoteMeta(o.last), scopes, s.create, o.sink.Topic); err != nil {
 		return o, err
 	}
-	if err := s.awaitTopic(ctx, o.sink.topic, scopes); err != nil {
+	if err := s.awaitTopic(ctx, o.sink.Topic, scopes); err != nil {
 		return o, err
 	}
 	return o, s.fillUp(ctx, o.sink)
@@ -96,8 +97,8 @@ func (o *outage) start(ctx context.Context) error {
 	if o.child, err = devservices.StartChild(o.binary, []string{"run", "-c", o.set.config}, env, o.set.log); err != nil {
 		return err //nolint:wrapcheck // likewise
 	}
-	o.feed = feeder{sink: o.sink, rate: o.o.rate}
-	o.feed.start(ctx, o.o.messages)
+	o.feed = traffic.Feeder{Sink: o.sink, Rate: o.o.rate}
+	o.feed.Start(ctx, o.o.messages)
 	return nil
 }
 
@@ -118,14 +119,14 @@ func (o *outage) until(ctx context.Context, come func() (bool, error)) error {
 			return errors.New("the process ended")
 		case <-t.C:
 		}
-		if done := o.offsets(ctx, o.set.group, o.sink.topic); done.sum() > o.done() {
+		if done := o.offsets(ctx, o.set.group, o.sink.Topic); done.sum() > o.done() {
 			moved = time.Now()
 			o.seen = append(o.seen, moment{moved, done})
 		} else if len(o.seen) > 0 {
 			o.seen = append(o.seen, moment{time.Now(), o.seen[len(o.seen)-1].done})
 		}
 		if limit := stuckAfter + o.o.away; time.Since(moved) > limit {
-			return fmt.Errorf("no progress for %s at %d of %d messages", limit, o.done(), o.feed.sent())
+			return fmt.Errorf("no progress for %s at %d of %d messages", limit, o.done(), o.feed.Sent())
 		}
 		if ok, err := come(); ok || err != nil {
 			return err

@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"time"
+
+	"dedupledger/bench/traffic"
 )
 
 // outageSpans are when what happened. caughtUp begins with the first commit
@@ -33,7 +35,7 @@ type outageFigures struct {
 	Each     float64        `json:"seconds_from_postgres_to_commits_in_all_partitions"`
 }
 
-func outageOf(t timeline, m *outageSpans, flows []flow) *outageFigures {
+func outageOf(t timeline, m *outageSpans, flows []traffic.Flow) *outageFigures {
 	of := func(s span) stretchFigures {
 		return stretchFigures{
 			PerSecond: t.rate(s),

@@ -28,19 +28,19 @@ func (o *outage) measure(ctx context.Context) (f figures, err error) {
 			return f, err
 		}
 	}
-	if err := o.feed.end(); err != nil {
+	if err := o.feed.End(); err != nil {
 		return f, err
 	}
 	say("waiting for the rest")
-	if err := o.until(ctx, func() (bool, error) { return o.done() >= o.feed.sent(), nil }); err != nil {
+	if err := o.until(ctx, func() (bool, error) { return o.done() >= o.feed.Sent(), nil }); err != nil {
 		return f, err
 	}
 	u, err := usageOf(o.child.PID())
 	if err != nil {
 		return f, err
 	}
-	x := outageOf(o.seen, &m, o.sink.flows)
-	return figures{Messages: o.feed.sent(), PerSecond: x.Normal.PerSecond, Peak: float64(u.peak) / mb, Outage: x}, nil
+	x := outageOf(o.seen, &m, o.sink.Flows)
+	return figures{Messages: o.feed.Sent(), PerSecond: x.Normal.PerSecond, Peak: float64(u.peak) / mb, Outage: x}, nil
 }
 
 // part is how many messages a stretch takes.
@@ -68,10 +68,10 @@ func (o *outage) stretch(ctx context.Context, s *span, title string, harm func()
 // tell says what a stretch came to, if the filter had enough to do all along.
 func (o *outage) tell(s span, title string) error {
 	say("  %-16s %8.0f msg/s, longest pause %.2f s", title, o.seen.rate(s), o.seen.pause(s, total).Seconds())
-	done, sent := o.seen[len(o.seen)-1].done, o.feed.sent()/scopes
-	for _, f := range o.sink.flows {
-		if done[f.partition] >= sent-batch {
-			return fmt.Errorf("partition %d had nothing left before the stretch %q ended: its rate is not the filter's; raise -messages", f.partition, title)
+	done, sent := o.seen[len(o.seen)-1].done, o.feed.Sent()/scopes
+	for _, f := range o.sink.Flows {
+		if done[f.Partition] >= sent-batch {
+			return fmt.Errorf("partition %d had nothing left before the stretch %q ended: its rate is not the filter's; raise -messages", f.Partition, title)
 		}
 	}
 	return nil
@@ -105,7 +105,7 @@ func (o *outage) withoutRedis(s *span, title string, harm func() error, mend fun
 // done as came meanwhile.
 func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 	say("  PostgreSQL is away for %s", o.o.away)
-	began, before := time.Now(), o.feed.sent()
+	began, before := time.Now(), o.feed.Sent()
 	if err := o.during(ctx, o.server.Stop); err != nil {
 		return err
 	}
@@ -119,9 +119,9 @@ func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 	}); err != nil {
 		return err
 	}
-	missed, from := o.feed.sent()-before, o.seen.at(m.back).done.sum()
+	missed, from := o.feed.Sent()-before, o.seen.at(m.back).done.sum()
 	if err := o.until(ctx, func() (bool, error) {
-		_, moved := o.seen.eachGrown(m.back, o.sink.flows)
+		_, moved := o.seen.eachGrown(m.back, o.sink.Flows)
 		return moved && o.done() >= from+missed, nil
 	}); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -78,13 +79,13 @@ func newKeyer() (rules.Keyer, error) {
 
 // registration is what the filter makes of message n, which lies at offset in
 // the partition of its flow.
-func registration(f *flow, n, offset int64, keyer rules.Keyer) ledger.Registration {
-	v := value(f, n)
+func registration(f *traffic.Flow, n, offset int64, keyer rules.Keyer) ledger.Registration {
+	v := traffic.Value(f, n)
 	r := ledger.Registration{
-		Origin:  ledger.Origin{Gate: ledger.GateKafka, Topic: benchTopic(), Partition: f.partition, Offset: offset},
-		Account: f.scope, Bytes: int64(len(v)), PayloadSHA256: sha256.Sum256(v), HashMode: ledger.HashRaw,
+		Origin:  ledger.Origin{Gate: ledger.GateKafka, Topic: benchTopic(), Partition: f.Partition, Offset: offset},
+		Account: f.Scope, Bytes: int64(len(v)), PayloadSHA256: sha256.Sum256(v), HashMode: ledger.HashRaw,
 	}
-	scope, err := topics.ParseScope(f.scope)
+	scope, err := topics.ParseScope(f.Scope)
 	if err != nil {
 		r.Reason = topics.CodeScopeMalformed
 		return r

@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strconv"
+
+	"dedupledger/bench/traffic"
 )
 
 const (
@@ -51,7 +53,7 @@ type line struct {
 }
 
 func newReport(o *options, s surroundings) *report {
-	r := &report{surroundings: s, Messages: o.messages, Resends: resends(o.messages), Sessions: o.sessions}
+	r := &report{surroundings: s, Messages: o.messages, Resends: traffic.Resends(o.messages), Sessions: o.sessions}
 	if slices.Contains(o.only, titleOutage) {
 		r.Outage = fmt.Sprintf("%d partitions with a backlog, %d messages a second more all along; stretches of %d messages; PostgreSQL away for %s; pauses ± %s",
 			scopes, o.rate, o.messages/backlogParts, o.away, outageEvery)

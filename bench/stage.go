@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
 )
 
@@ -32,12 +33,12 @@ type stage struct {
 	self     string // this program, which is also the copy
 	id       string // of this run, in names of topics, groups and databases
 	raw      string
-	flows    []flow
+	flows    []traffic.Flow
 	secure   *secure // of phase tls, else nil
 }
 
 func newStage(ctx context.Context, o *options) (s *stage, err error) {
-	s = &stage{o: o, id: uuid.NewString()[:8], flows: flows()}
+	s = &stage{o: o, id: uuid.NewString()[:8], flows: traffic.Flows()}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())

@@ -1,6 +1,10 @@
 package main
 
-import "time"
+import (
+	"time"
+
+	"dedupledger/bench/traffic"
+)
 
 // moment is how far the filter was at one time: what its group had committed, by
 // raw partition.
@@ -82,18 +86,18 @@ func ofPartition(partition int32) func(counts) int64 {
 }
 
 // eachPause is the longest pause of any of the flows' partitions.
-func (t timeline) eachPause(s span, flows []flow) (longest time.Duration) {
+func (t timeline) eachPause(s span, flows []traffic.Flow) (longest time.Duration) {
 	for _, f := range flows {
-		longest = max(longest, t.pause(s, ofPartition(f.partition)))
+		longest = max(longest, t.pause(s, ofPartition(f.Partition)))
 	}
 	return longest
 }
 
 // eachGrown is when the last of the flows' partitions had grown; false: one has
 // not.
-func (t timeline) eachGrown(when time.Time, flows []flow) (last time.Duration, ok bool) {
+func (t timeline) eachGrown(when time.Time, flows []traffic.Flow) (last time.Duration, ok bool) {
 	for _, f := range flows {
-		took, ok := t.grown(when, ofPartition(f.partition))
+		took, ok := t.grown(when, ofPartition(f.Partition))
 		if !ok {
 			return 0, false
 		}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/bench/traffic"
 )
 
 // second makes a span or a time of seconds.
@@ -52,7 +54,7 @@ func TestLongestPause(t *testing.T) {
 	} {
 		require.Equal(t, c.want, l.pause(c.span, total), "%v", c.span)
 	}
-	flows := []flow{{partition: 0}, {partition: 1}}
+	flows := []traffic.Flow{{Partition: 0}, {Partition: 1}}
 	require.Equal(t, 5*time.Second, l.eachPause(seconds(4, 5), flows), "of the one that stands longest")
 	require.Equal(t, time.Second, l.eachPause(seconds(4, 6), flows[:1]))
 	require.Zero(t, l[:1].pause(seconds(0, 8), total), "one moment is no pause")
@@ -70,7 +72,7 @@ func TestGrownSince(t *testing.T) {
 	_, ok = l.grown(second(4), total)
 	require.False(t, ok)
 
-	flows := []flow{{partition: 1}, {partition: 0}}
+	flows := []traffic.Flow{{Partition: 1}, {Partition: 0}}
 	_, ok = l.eachGrown(second(0.5), flows)
 	require.False(t, ok, "partition 1 has not moved")
 	l = append(l, moment{second(5), counts{3, 2}})
@@ -104,7 +106,7 @@ func TestOutageFigures(t *testing.T) {
 		normal: [4]span{seconds(1, 11), seconds(21, 31), seconds(41, 51), seconds(71, 81)},
 		killed: seconds(11, 21), frozen: seconds(31, 41), back: second(58.5), caughtUp: seconds(62, 71),
 	}
-	f := outageOf(l, m, []flow{{partition: 0}, {partition: 1}})
+	f := outageOf(l, m, []traffic.Flow{{Partition: 0}, {Partition: 1}})
 	require.InDelta(t, 0.5, f.Killed.Ratio, 1e-9)
 	require.InDelta(t, 1, f.Frozen.Ratio, 1e-9, "of 100 and 60")
 	require.InDelta(t, 2*120/(60+200.), f.CaughtUp.Ratio, 1e-9)
@@ -118,7 +120,7 @@ func TestOutageFigures(t *testing.T) {
 
 func TestDue(t *testing.T) {
 	t.Parallel()
-	require.Zero(t, due(2000, 0))
-	require.Equal(t, int64(500), due(2000, 250*time.Millisecond))
-	require.Equal(t, int64(120_000), due(2000, time.Minute))
+	require.Zero(t, traffic.Due(2000, 0))
+	require.Equal(t, int64(500), traffic.Due(2000, 250*time.Millisecond))
+	require.Equal(t, int64(120_000), traffic.Due(2000, time.Minute))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -21,7 +22,7 @@ type writer struct {
 
 // writtenFlow is a flow with its partition's position, as a session keeps it.
 type writtenFlow struct {
-	*flow
+	*traffic.Flow
 	claim ledger.Claim
 	seq   int64
 	d     ledger.Position
@@ -32,7 +33,7 @@ type writtenFlow struct {
 func (s *stage) newWriter(ctx context.Context, l *cold.Ledger, i, of int) (*writer, error) {
 	w := &writer{cold: l, flows: make([]*writtenFlow, len(s.flows))}
 	for n := i; n < len(s.flows); n += of {
-		f := &writtenFlow{flow: &s.flows[n], claim: ledger.NewClaim()}
+		f := &writtenFlow{Flow: &s.flows[n], claim: ledger.NewClaim()}
 		w.flows[n] = f
 		key := ledger.PositionKey{Partition: f.place(), Topic: s.raw, Group: "bench"}
 		if _, err := l.OpenPosition(ctx, key, f.claim, ledger.Position{}, nil); err != nil {
@@ -43,7 +44,7 @@ func (s *stage) newWriter(ctx context.Context, l *cold.Ledger, i, of int) (*writ
 }
 
 func (f *writtenFlow) place() ledger.Partition {
-	return ledger.Partition{Topic: benchTopic(), Partition: f.partition}
+	return ledger.Partition{Topic: benchTopic(), Partition: f.Partition}
 }
 
 // layOut makes chunks of the writer's own messages in the stretch.
@@ -51,12 +52,12 @@ func (w *writer) layOut(from, to int64, keyer rules.Keyer) {
 	w.next = nil
 	var chunk []ledger.Registration
 	for n := from; n < to; n++ {
-		index, offset := placed(n)
+		index, offset := traffic.Placed(n)
 		f := w.flows[index]
 		if f == nil {
 			continue
 		}
-		chunk = append(chunk, registration(f.flow, n, offset, keyer))
+		chunk = append(chunk, registration(f.Flow, n, offset, keyer))
 		if len(chunk) == ledger.MaxChunk {
 			w.next, chunk = append(w.next, chunk), nil
 		}
@@ -93,7 +94,7 @@ func (w *writer) advance(c *ledger.Chunk) (flows []*writtenFlow) {
 			flows = append(flows, f)
 			c.Advances = append(c.Advances, ledger.Advance{
 				Partition: f.place(), Claim: f.claim, Seq: f.seq, D: f.d, W: f.d,
-				Outputs: ledger.Outputs{"clean.bench": {f.partition: f.d.Offset}, "duplicates": {f.partition: f.d.Offset}},
+				Outputs: ledger.Outputs{"clean.bench": {f.Partition: f.d.Offset}, "duplicates": {f.Partition: f.d.Offset}},
 			})
 			at[o.Partition] = len(flows)
 		}
@@ -104,7 +105,7 @@ func (w *writer) advance(c *ledger.Chunk) (flows []*writtenFlow) {
 
 func (w *writer) of(partition int32) *writtenFlow {
 	for _, f := range w.flows {
-		if f != nil && f.partition == partition {
+		if f != nil && f.Partition == partition {
 			return f
 		}
 	}
