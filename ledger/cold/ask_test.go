@@ -168,10 +168,7 @@ func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	for i := range 36 {
 		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') - make_interval(months => $1) + interval '10 days')`, i)
 	}
-	b.exec(`do $$ declare m regclass; begin
-		for m in select inhrelid::regclass from pg_inherits where inhparent = 'dedup_ledger'::regclass loop
-			execute format('create index on %s (scope, key)', m);
-		end loop; end $$`)
+	b.ensure(cold.Upkeep{IndexAll: true})
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"})
 	now := time.Now().UTC()
@@ -193,6 +190,14 @@ func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, want, months(plan), "%s, %d months:\n%s", name, n, plan)
 			require.NotContains(t, plan, "Seq Scan on dedup_ledger", name)
+			probe := map[string]string{
+				"key":     `(h_idx on .*\n +Index Cond: \(h = |prefix on .*\n +Index Cond: .*scope\S* = .*key\S* = )`,
+				"payload": `payload_sha256_idx on .*\n +Index Cond: \(payload_sha256 = `,
+				"prefix":  `prefix on .*\n +Index Cond: .*scope\S* = .*key\S* >= .*key\S* < `,
+			}[strings.Fields(name)[0]]
+			for table := range strings.FieldsSeq(want) {
+				require.Regexp(t, "Index Scan using "+table+"_"+probe, plan, name)
+			}
 		}
 	}
 }

@@ -21,15 +21,9 @@ type month struct {
 	indexed  bool      // by (scope, key)
 }
 
-// Newest first. An index serves prefixes if it begins with scope and key.
-const monthsSQL = `
-select to_char(to_date(right(c.relname, 7), 'YYYY_MM'), 'YYYY-MM'),
-       exists (select from pg_index x join pg_class xc on xc.oid = x.indexrelid join pg_am am on am.oid = xc.relam
-               where x.indrelid = c.oid and x.indisvalid and x.indpred is null and am.amname = 'btree' and x.indnkeyatts >= 2
-                 and x.indkey[0] = (select attnum from pg_attribute where attrelid = c.oid and attname = 'scope')
-                 and x.indkey[1] = (select attnum from pg_attribute where attrelid = c.oid and attname = 'key'))
-from pg_inherits i join pg_class c on c.oid = i.inhrelid
-where i.inhparent = 'public.dedup_ledger'::regclass and c.relname ~ '^dedup_ledger_[0-9]{4}_[0-9]{2}$' order by 1 desc`
+// Newest first. $1, $2: the first and the last month that is asked about.
+const monthsSQL = `select ` + monthName + `, ` + servesPrefixes + fromMonths + `
+  and ` + monthName + ` between $1 and $2 order by 1 desc`
 
 // In a month with the index: a range of it per scope, which ends at the limit. $1:
 // scopes; $2, $3: the range of keys; $4, $5: from and to. The cursor of this month:
@@ -95,7 +89,7 @@ func (p *prefixed) plan(ctx context.Context) error {
 		}
 		all, err := collect(ctx, s, func(r pgx.CollectableRow) (m month, err error) {
 			return m, r.Scan(&m.name, &m.indexed)
-		}, monthsSQL)
+		}, monthsSQL, nameOfMonth(p.g.Since), nameOfMonth(p.g.Till))
 		if err != nil {
 			return err
 		}
@@ -111,6 +105,11 @@ func (p *prefixed) plan(ctx context.Context) error {
 		}
 		return nil
 	})
+}
+
+// nameOfMonth sorts as the times do, which a year of five digits would not.
+func nameOfMonth(at int64) string {
+	return earlier(micro(at), time.Date(9999, time.December, 1, 0, 0, 0, 0, time.UTC)).Format("2006-01")
 }
 
 func later(a, b time.Time) time.Time {

@@ -1,0 +1,121 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+)
+
+// Upkeep says what Ensure is to make.
+type Upkeep struct {
+	Ahead    int           // months after the current one, at most 24
+	IndexAll bool          // prefix indexes for all months, not only for closed ones
+	Every    time.Duration // between two reports on a build; 0 means 5 s
+	// Say is told of progress, one line at a time and never concurrently.
+	Say func(format string, args ...any)
+}
+
+// keeper is one run of Ensure.
+type keeper struct {
+	Upkeep
+	config Config
+	conn   *pgx.Conn
+	done   ledger.Ensured
+}
+
+// Ensure makes the missing months and prefix indexes, and replaces indexes whose build
+// was interrupted. It blocks no registration and has no time limit but ctx. Of several
+// at once one works and the others wait. c.URL must not lead to a pooler in transaction
+// mode. A role that is not the schema's owner, and a standby, are a ledger.ErrSchema;
+// other errors are those of ListMonths.
+func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
+	conn, err := connectChecked(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	defer hangUp(ctx, conn)
+	set(&u.Every, 5*time.Second)
+	k := &keeper{Upkeep: u, config: c, conn: conn, done: ledger.Ensured{Made: []string{}, Dropped: []string{}, Indexed: []string{}}}
+	for _, step := range []func(context.Context) error{k.requireOwner, k.awaitTurn, k.makeMonths, k.makeIndexes} {
+		if err := step(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return &k.done, nil
+}
+
+const ownerSQL = `
+select current_user, pg_get_userbyid(relowner), pg_has_role(relowner, 'usage'), pg_is_in_recovery()
+from pg_class where oid = 'public.dedup_ledger'::regclass`
+
+// requireOwner refuses also when there is nothing to build: a job with the wrong role
+// is to fail on its first day, not when a month closes.
+func (k *keeper) requireOwner(ctx context.Context) error {
+	var role, owner string
+	var owns, standby bool
+	switch err := k.conn.QueryRow(ctx, ownerSQL).Scan(&role, &owner, &owns, &standby); {
+	case err != nil:
+		return atStart("asking who owns the ledger", err)
+	case !owns:
+		return fmt.Errorf("%w: postgres.url connects as %s, and only the schema's owner may build indexes: connect as %s, as for `dedup migrate up`", ledger.ErrSchema, role, owner)
+	case standby:
+		return fmt.Errorf("%w: PostgreSQL is a standby and takes no writes: name the primary in postgres.url", ledger.ErrSchema)
+	}
+	return nil
+}
+
+const turnEvery = 250 * time.Millisecond
+
+// The keepalives free the lock of a client whose machine is gone.
+const turnSQL = `
+select pg_try_advisory_lock(hashtext('dedup_months_ensure'))
+from set_config('tcp_keepalives_idle', '60', false) a, set_config('tcp_keepalives_interval', '10', false) b`
+
+// awaitTurn takes a lock that ends with the connection; without it the index that
+// another run is building would look like an interrupted one. It polls, because waiting
+// inside a statement is a deadlock:
+//
+//	A has the lock and builds an index
+//	B waits for the lock, and its statement holds a snapshot
+//	A's build waits for all older snapshots to end
+func (k *keeper) awaitTurn(ctx context.Context) error {
+	for first := true; ; first = false {
+		var ours bool
+		if err := k.conn.QueryRow(ctx, turnSQL).Scan(&ours); err != nil {
+			return classify("taking the lock of `dedup months ensure`", err)
+		}
+		if ours {
+			return nil
+		}
+		if first {
+			k.Say("another `dedup months ensure` is at work: waiting for it to end")
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("waiting for another `dedup months ensure`: %w", context.Cause(ctx))
+		case <-time.After(turnEvery):
+		}
+	}
+}
+
+func (k *keeper) makeMonths(ctx context.Context) error {
+	before, err := listMonths(ctx, k.conn)
+	if err != nil {
+		return err
+	}
+	if err := k.conn.QueryRow(ctx, "select dedup_months_1($1)", k.Ahead).Scan(&k.done.HeadroomDays); err != nil {
+		return classify("making months ahead", err)
+	}
+	after, err := listMonths(ctx, k.conn)
+	for _, m := range after {
+		if !slices.ContainsFunc(before, func(b listed) bool { return b.Name == m.Name }) {
+			k.done.Made = append(k.done.Made, m.Name)
+		}
+	}
+	return err
+}

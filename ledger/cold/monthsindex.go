@@ -1,0 +1,118 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+)
+
+// A concurrent build takes long and waits for every older transaction. No
+// registration queues behind it, so it may.
+const patientSQL = `select set_config('statement_timeout', '0', false), set_config('lock_timeout', '0', false)`
+
+// makeIndexes begins with the newest month, which is searched most.
+func (k *keeper) makeIndexes(ctx context.Context) error {
+	months, err := listMonths(ctx, k.conn)
+	if err != nil {
+		return err
+	}
+	if _, err := k.conn.Exec(ctx, patientSQL); err != nil {
+		return classify("lifting the time limits", err)
+	}
+	for _, m := range slices.Backward(months) {
+		if m.State == ledger.MonthDetaching {
+			continue
+		}
+		if err := k.dropUnfinished(ctx, &m); err != nil {
+			return err
+		}
+		if err := k.buildMissing(ctx, &m); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropUnfinished drops also where no index is wanted any more: an invalid one serves
+// no search, and writes may still have to maintain it.
+func (k *keeper) dropUnfinished(ctx context.Context, m *listed) error {
+	if !m.unfinished {
+		return nil
+	}
+	k.Say("%s: dropping the prefix index that an interrupted build left", m.Name)
+	if _, err := k.conn.Exec(ctx, "drop index concurrently if exists "+pgx.Identifier{"public", m.table + prefixSuffix}.Sanitize()); err != nil {
+		return indexFailed(ctx, "dropping the unfinished prefix index of "+m.Name, err)
+	}
+	k.done.Dropped = append(k.done.Dropped, m.Name)
+	return nil
+}
+
+// buildMissing builds concurrently in closed months too: repeats still update them.
+func (k *keeper) buildMissing(ctx context.Context, m *listed) error {
+	if m.PrefixIndex == ledger.IndexValid || m.State != ledger.MonthClosed && !k.IndexAll {
+		return nil
+	}
+	k.Say("%s: building the prefix index of about %d rows", m.Name, m.Rows)
+	stop := k.watch(ctx, m)
+	defer stop()
+	sql := fmt.Sprintf("create index concurrently %s on %s (scope, key)", pgx.Identifier{m.table + prefixSuffix}.Sanitize(), pgx.Identifier{"public", m.table}.Sanitize())
+	if _, err := k.conn.Exec(ctx, sql); err != nil {
+		return indexFailed(ctx, "building the prefix index of "+m.Name, err)
+	}
+	k.done.Indexed = append(k.done.Indexed, m.Name)
+	return nil
+}
+
+func indexFailed(ctx context.Context, attempt string, err error) error {
+	if ctx.Err() != nil {
+		err = fmt.Errorf("%s: %w", attempt, context.Cause(ctx))
+	} else {
+		err = classify(attempt, err)
+	}
+	return fmt.Errorf("%w; finished indexes stay, run `dedup months ensure` again for the rest", err)
+}
+
+// watch reports on a month's build until it is stopped.
+func (k *keeper) watch(ctx context.Context, m *listed) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(k.Every):
+			}
+			if phase := k.phase(ctx, m); ctx.Err() == nil {
+				k.Say("%s: %s", m.Name, phase)
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}
+
+const phaseSQL = `
+select phase || case when phase like 'waiting%' then ', held up by the transaction of server process ' || current_locker_pid
+                     when tuples_total > 0 then ', ' || 100 * tuples_done / tuples_total || '%'
+                     when blocks_total > 0 then ', ' || 100 * blocks_done / blocks_total || '%' else '' end
+from pg_stat_progress_create_index where datname = current_database() and relid = to_regclass($1)`
+
+// phase is how far a build is, in PostgreSQL's words. That it cannot be asked does
+// not stop the build.
+func (k *keeper) phase(ctx context.Context, m *listed) (phase string) {
+	conn, err := Connect(ctx, k.config)
+	if err == nil {
+		defer hangUp(ctx, conn)
+		err = conn.QueryRow(ctx, phaseSQL, "public."+m.table).Scan(&phase)
+	}
+	if err != nil {
+		return "not finished yet"
+	}
+	return phase
+}

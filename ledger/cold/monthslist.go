@@ -1,0 +1,121 @@
+package cold
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+	"dedupledger/migrations"
+)
+
+// Parts of questions about the months; c is a month's table.
+const (
+	// Each search by prefix asks this. "offset 0" makes it one look-up per month: as a
+	// join, with stale statistics of the catalog, it takes longer than the search.
+	fromMonths = `
+from pg_inherits i cross join lateral (select oid, relname, reltuples from pg_class where oid = i.inhrelid offset 0) c
+where i.inhparent = 'public.dedup_ledger'::regclass and c.relname ~ '^dedup_ledger_[0-9]{4}_[0-9]{2}$'`
+
+	monthName = `replace(right(c.relname, 7), '_', '-')`
+
+	// An index serves prefixes if it begins with scope and key, whoever made it.
+	servesPrefixes = `
+(select count(*) > 0 from pg_index x
+        where x.indrelid = c.oid and x.indisvalid and x.indpred is null and x.indnkeyatts >= 2
+          and pg_index_column_has_property(x.indexrelid, 1, 'orderable')
+          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[0]) = 'scope'
+          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[1]) = 'key')`
+)
+
+// prefixSuffix follows a month's table in the name of the index that Ensure builds.
+const prefixSuffix = "_prefix"
+
+// Rows are never deleted, so the higher estimate is the better one: the planner's
+// lags, and the running count is zero on a replica and after a crash.
+const listMonthsSQL = `
+select c.relname, ` + monthName + `, greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)),
+       coalesce(pg_total_relation_size(c.oid), 0) + coalesce(pg_total_relation_size(to_regclass('public.dedup_sighting' || right(c.relname, 8))), 0),
+       case when i.inhdetachpending then 'detaching'
+            when ` + monthName + ` < to_char(now() at time zone 'UTC', 'YYYY-MM') then 'closed'
+            when ` + monthName + ` = to_char(now() at time zone 'UTC', 'YYYY-MM') then 'current' else 'ready' end,
+       ` + servesPrefixes + `,
+       exists (select from pg_index x join pg_class xc on xc.oid = x.indexrelid
+               where x.indrelid = c.oid and not x.indisvalid and xc.relname = c.relname || '` + prefixSuffix + `')` + fromMonths + ` order by 1`
+
+// listed is a month with what Ensure needs to know of it.
+type listed struct {
+	ledger.Month
+	table      string
+	unfinished bool // an invalid index has our name, beside a valid one or not
+}
+
+// ListMonths lists the ledger's months, oldest first. It reads the catalog only, so
+// a role that may only read will do. A schema of another version or a refused login
+// is a ledger.ErrSchema, a server that does not answer a ledger.ErrUnavailable.
+func ListMonths(ctx context.Context, c Config) ([]ledger.Month, error) {
+	conn, err := connectChecked(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	defer hangUp(ctx, conn)
+	all, err := listMonths(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	months := make([]ledger.Month, len(all))
+	for i := range all {
+		months[i] = all[i].Month
+	}
+	return months, nil
+}
+
+func listMonths(ctx context.Context, conn *pgx.Conn) ([]listed, error) {
+	rows, _ := conn.Query(ctx, listMonthsSQL) // CollectRows has the error
+	all, err := pgx.CollectRows(rows, readListed)
+	if err != nil {
+		return nil, classify("listing the months", err)
+	}
+	return all, nil
+}
+
+func readListed(r pgx.CollectableRow) (m listed, err error) {
+	var indexed bool
+	if err := r.Scan(&m.table, &m.Name, &m.Rows, &m.Bytes, &m.State, &indexed, &m.unfinished); err != nil {
+		return m, fmt.Errorf("reading a month: %w", err)
+	}
+	switch {
+	case indexed:
+		m.PrefixIndex = ledger.IndexValid
+	case m.unfinished:
+		m.PrefixIndex = ledger.IndexUnfinished
+	default:
+		m.PrefixIndex = ledger.IndexMissing
+	}
+	return m, nil
+}
+
+// connectChecked connects to a schema that fits this program.
+func connectChecked(ctx context.Context, c Config) (*pgx.Conn, error) {
+	conn, err := Connect(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	if err = migrations.Check(ctx, conn); err == nil {
+		return conn, nil
+	}
+	hangUp(ctx, conn)
+	if version, ok := errors.AsType[*migrations.VersionError](err); ok {
+		return nil, fmt.Errorf("%w: %w", ledger.ErrSchema, version)
+	}
+	return nil, atStart("checking the schema", err)
+}
+
+// hangUp closes a connection and waits for the driver, which cancels an interrupted
+// statement in the background: a program that ended first would leave it running.
+func hangUp(ctx context.Context, conn *pgx.Conn) {
+	_ = conn.Close(context.WithoutCancel(ctx)) // nothing depends on it
+	<-conn.PgConn().CleanupDone()
+}
