@@ -69,7 +69,12 @@ type question struct {
 // ask reads in one snapshot, for at most limit. What is sent is not cancelled with
 // ctx: that would cost the connection.
 func (l *Ledger) ask(ctx context.Context, limit time.Duration, attempt string, do func(context.Context, question) error) error {
-	conn, err := l.search.Acquire(ctx)
+	return askOf(ctx, l.search, limit, attempt, do)
+}
+
+// askOf is ask on a connection of the given pool.
+func askOf(ctx context.Context, pool *pgxpool.Pool, limit time.Duration, attempt string, do func(context.Context, question) error) error {
+	conn, err := pool.Acquire(ctx)
 	if err != nil {
 		return askFailed(attempt, fmt.Errorf("waiting for a connection: %w", err))
 	}

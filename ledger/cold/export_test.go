@@ -133,3 +133,11 @@ const (
 	FlowHoursSQL  = flowHoursSQL
 	OpenItemsSQL  = openItemsSQL
 )
+
+// ExplainStretch is the plan by which FactsIn reads.
+func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.Stretch, scopes []string) (string, error) {
+	return l.explain(ctx, ledger.Page{}, ledger.Span{}, 0, 0, func(ctx context.Context, s question, _ *pager) error {
+		_, err := stretchRows(ctx, s, in, scopes)
+		return err
+	})
+}

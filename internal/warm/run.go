@@ -1,0 +1,107 @@
+package warm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+const (
+	rowsPerPage   = 35 // roughly
+	maxPages      = 64 // of a stretch
+	perSecond     = 10 // stretches, where the rate allows
+	progressEvery = 5 * time.Second
+)
+
+// Source is the ledger, as package cold reads it.
+type Source interface {
+	LiveMonths(ctx context.Context, scopes []string) ([]ledger.Stretch, error)
+	FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error)
+}
+
+// Order says what to warm.
+type Order struct {
+	From   Source
+	To     ledger.Rememberer
+	Scopes []string                         // ledger scopes; nil: all
+	Rate   int                              // facts a second, at least 1
+	Say    func(format string, args ...any) // progress, a line at a time
+}
+
+// Report counts what was sent to Redis, which keeps what it knows better.
+type Report struct {
+	Facts       int `json:"facts"`
+	Uncommitted int `json:"uncommitted"` // rows left out: see ledger.Remembered
+}
+
+type run struct {
+	*Order
+	report      Report
+	read, pages int64
+	due, told   time.Time
+}
+
+// Run warms until all is done, ctx ends or a store fails; the error then says how far
+// it got. Running it again is harmless.
+func Run(ctx context.Context, o *Order) (*Report, error) {
+	months, err := o.From.LiveMonths(ctx, o.Scopes)
+	if err != nil {
+		return nil, err //nolint:wrapcheck // it says what was attempted
+	}
+	r := &run{Order: o, told: time.Now()}
+	for _, m := range months {
+		r.pages += m.To
+	}
+	o.Say("filling Redis, newest keys first, at most %d a second", o.Rate)
+	for _, m := range months {
+		if err := r.month(ctx, m); err != nil {
+			return nil, fmt.Errorf("stopped after %d facts: %w; run `dedup warm` again", r.report.Facts, err)
+		}
+	}
+	return &r.report, nil
+}
+
+// month goes backwards: repeats are mostly of recent messages.
+func (r *run) month(ctx context.Context, m ledger.Stretch) error {
+	step := int64(min(max(r.Rate/perSecond/rowsPerPage, 1), maxPages))
+	for to := m.To; to > 0; to -= step {
+		in := ledger.Stretch{Month: m.Month, From: max(to-step, 0), To: to}
+		if err := r.stretch(ctx, in); err != nil {
+			return err
+		}
+		r.progress(in)
+	}
+	return nil
+}
+
+// stretch waits before it reads, so that what was read is written at once.
+func (r *run) stretch(ctx context.Context, in ledger.Stretch) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(time.Until(r.due)):
+	}
+	began := time.Now()
+	found, err := r.From.FactsIn(ctx, in, r.Scopes)
+	if err != nil {
+		return err //nolint:wrapcheck // it says what was attempted
+	}
+	if _, err := r.To.Remember(ctx, found.Now, found.Facts); err != nil && !errors.Is(err, ledger.ErrOver) {
+		return err //nolint:wrapcheck // likewise
+	}
+	r.due = began.Add(time.Duration(len(found.Facts)) * time.Second / time.Duration(r.Rate))
+	r.report.Facts += len(found.Facts)
+	r.report.Uncommitted += found.Uncommitted
+	return nil
+}
+
+func (r *run) progress(done ledger.Stretch) {
+	r.read += done.To - done.From
+	if time.Since(r.told) >= progressEvery {
+		r.told = time.Now()
+		r.Say("%d%% read, %d facts, now in %s", 100*r.read/r.pages, r.report.Facts, done.Month.UTC().Format("2006-01"))
+	}
+}
