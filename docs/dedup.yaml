@@ -101,7 +101,7 @@ postgres:
 months:
   ahead: 3                                # month partitions made ahead
   keep: 14                                # months that must stay online, checked against the longest window. Nothing is dropped yet
-  prefix_index: closed                    # (later) closed or all months have an index for prefix search
+  prefix_index: closed                    # closed or all months get an index for prefix search from dedup months ensure; all slows registration
 sightings:
   keep_per_key: 100                       # repeats of a key that are kept one by one; later ones are only counted
   loop_threshold: 20                      # repeats of a key within an hour that make a retry loop

@@ -89,10 +89,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 		return err
 	}
 	defer end()
-	o.Say = p.note
-	if p.quiet {
-		o.Say = func(string, ...any) {}
-	}
+	o.Say = p.progress
 	o.Bad = func(problem setting.Problem) { p.note("%s", problem.Error()) }
 	report, failed := app.Import(c.Context(), cfg, o, p.logger(cfg))
 	if report != nil {

@@ -100,6 +100,13 @@ func (p *program) note(format string, args ...any) {
 	_, _ = fmt.Fprintf(p.stderr, format+"\n", args...)
 }
 
+// progress is a note that --quiet leaves out.
+func (p *program) progress(format string, args ...any) {
+	if !p.quiet {
+		p.note(format, args...)
+	}
+}
+
 // load reads the configuration that --config or DEDUP_CONFIG names and the
 // environment. required are the keys the command cannot do without; none named
 // means all that have no default.

@@ -67,7 +67,7 @@ func newRoot(p *program) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return formatsOf(c), cobra.ShellCompDirectiveNoFileComp
 	}) // fails for a flag that is not there
-	commands := []*cobra.Command{newRun(p), newServe(p), newMigrate(p), newTopics(p), newDoctor(p), newConfig(p), newToken(p), newHealthcheck(p), newKey(p), newCheck(p), newSearch(p), newExplain(p), newReport(p), newActions(p), newDismiss(p), newSkip(p), newImport(p), newRepair(p), newDemo(p), newCompletion(p), newVersion(p)}
+	commands := []*cobra.Command{newRun(p), newServe(p), newMigrate(p), newTopics(p), newDoctor(p), newConfig(p), newToken(p), newHealthcheck(p), newKey(p), newCheck(p), newSearch(p), newExplain(p), newReport(p), newActions(p), newDismiss(p), newSkip(p), newImport(p), newMonths(p), newWarm(p), newRepair(p), newDemo(p), newCompletion(p), newVersion(p)}
 	root.AddCommand(commands...)
 	plain := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {

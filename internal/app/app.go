@@ -241,15 +241,20 @@ func (a *app) coldConfig(name string) cold.Config {
 }
 
 func (a *app) hotConfig(ledgerID string) hot.Config {
-	c := a.Config.Redis
+	c := redisConfig(a.Config.Redis, ledgerID, a.Log)
+	c.FastQueue = a.Config.FastQueue()
+	return c
+}
+
+func redisConfig(c config.Redis, ledgerID string, log *slog.Logger) hot.Config {
 	return hot.Config{
 		Addrs: c.Addrs, MasterName: c.MasterName, Username: c.Username,
 		Password: c.Password.Reveal, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			return c.TLS.Dial(ctx, &net.Dialer{Timeout: redisDial}, network, addr)
 		},
 		Explain: func(err error) string { return explainRedis(c, err) },
-		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout, FastQueue: a.Config.FastQueue(),
-		Circuit: hot.Circuit{Errors: c.Circuit.Errors, Open: c.Circuit.Open}, Log: a.Log,
+		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout,
+		Circuit: hot.Circuit{Errors: c.Circuit.Errors, Open: c.Circuit.Open}, Log: log,
 	}
 }
 

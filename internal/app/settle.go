@@ -39,6 +39,15 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 
 // openLedger opens PostgreSQL for a command.
 func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.Logger) (*cold.Ledger, error) {
+	c, err := cold.Open(ctx, commandConfig(cfg, name, log))
+	if err != nil {
+		return nil, ExplainPostgres(cfg.Postgres, err)
+	}
+	return c, nil
+}
+
+// commandConfig is how a command connects to PostgreSQL.
+func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	p := cfg.Postgres
 	files := func() error {
 		f, err := access.PostgresTLS(p.URL.Reveal())
@@ -47,15 +56,11 @@ func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.
 		}
 		return f.Check() //nolint:wrapcheck // likewise
 	}
-	c, err := cold.Open(ctx, cold.Config{
+	return cold.Config{
 		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: files, MaxConns: settleConns,
 		ConnectTimeout: p.Pool.ConnectTimeout, TCPUserTimeout: p.Pool.TCPUserTimeout, LockTimeout: p.LockTimeout,
 		StatementTimeout: p.StatementTimeout, NoStatementCache: !p.StatementCache, ApplicationName: name, Logger: log,
-	})
-	if err != nil {
-		return nil, ExplainPostgres(p, err)
 	}
-	return c, nil
 }
 
 // ExplainSettle makes a refusal of Kafka or PostgreSQL a sentence.

@@ -39,6 +39,16 @@ func newAlternative(text string) alternative {
 	return a
 }
 
+// ScopeGlob compiles a pattern of scopes, written as a rule's match is. The error
+// says what is wrong with the pattern and does not repeat it.
+func ScopeGlob(pattern string) (match func(scope string) bool, err error) {
+	g, err := compileGlob(pattern, scopeOctets)
+	if err != nil {
+		return nil, err
+	}
+	return g.match, nil
+}
+
 func compileGlob(pattern, octets string) (glob, error) {
 	if pattern == "" {
 		return nil, fmt.Errorf("empty glob")

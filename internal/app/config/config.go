@@ -166,7 +166,12 @@ type Pool struct {
 type Months struct {
 	Ahead int // made ahead
 	Keep  int // kept beside the current one; they cover the longest window
+
+	PrefixIndex string // which months `dedup months ensure` indexes: "closed" or "all"
 }
+
+// MaxMonthsAhead is the most months that the schema makes ahead.
+const MaxMonthsAhead = 24
 
 // Sightings are the repeats kept one by one.
 type Sightings struct {

@@ -153,9 +153,9 @@ func (c *Config) postgresKeys() []key {
 
 func (c *Config) ledgerKeys() []key {
 	return []key{
-		whole("months.ahead", &c.Months.Ahead, "3", 1, 24),
+		whole("months.ahead", &c.Months.Ahead, "3", 1, MaxMonthsAhead),
 		whole("months.keep", &c.Months.Keep, "14", 1, 240),
-		later("months.prefix_index", "closed"),
+		choice("months.prefix_index", &c.Months.PrefixIndex, "closed", "closed", "all"),
 		whole("sightings.keep_per_key", &c.Sightings.KeepPerKey, "100", 1, 10_000),
 		whole("sightings.loop_threshold", &c.Sightings.LoopThreshold, "20", 2, 10_000),
 		whole("duplicates.payload_copies", &c.Duplicates.PayloadCopies, "20", 0, 10_000),

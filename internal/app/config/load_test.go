@@ -66,7 +66,7 @@ func TestDefaults(t *testing.T) {
 		Sessions: 4, Slot: "auto", StaticMembership: true, BatchRecords: 2000, ChunkRecords: 500, BatchWait: 20 * time.Millisecond,
 		StallExit: 5 * time.Minute, ShutdownGrace: 25 * time.Second,
 	}, c.Processor)
-	require.Equal(t, config.Months{Ahead: 3, Keep: 14}, c.Months)
+	require.Equal(t, config.Months{Ahead: 3, Keep: 14, PrefixIndex: "closed"}, c.Months)
 	require.True(t, c.BuiltinRules)
 	rules, err := c.Rules()
 	require.NoError(t, err)

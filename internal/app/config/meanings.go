@@ -96,7 +96,7 @@ func meanings() map[string]string {
 
 		"months.ahead":              "month partitions made ahead",
 		"months.keep":               "months that must stay online, checked against the longest window. Nothing is dropped yet ([tables](tables.md#purges))",
-		"months.prefix_index":       "`closed` or `all` months have an index for prefix search",
+		"months.prefix_index":       "`closed` or `all` months get an index for prefix search from `dedup months ensure`; `all` slows registration",
 		"sightings.keep_per_key":    "repeats of a key that are kept one by one; later ones are only counted",
 		"sightings.loop_threshold":  "repeats of a key within an hour that make a retry loop ([runbook](runbook.md#loop))",
 		"duplicates.payload_copies": "so many repeats of a message carry their payload, and so many changed ones; later ones have headers only, with `dedup-payload: omitted`. 0: none. At most `sightings.keep_per_key`",

@@ -27,7 +27,7 @@ redis:
   password:
   ttl_cap: two days
 postgres: {url: "mysql://dedup:hunter2@db/dedup", search_url: "mysql://dedup:hunter2@replica/dedup", password_file: /nowhere/pg, pool: 12}
-months: {keep: 2, prefix_index: all}
+months: {keep: 2, prefix_index: open}
 archive:
   enabled: true
 metrics: [200]
