@@ -50,6 +50,7 @@ func (m *manifests) faults(t *testing.T) (found []string) {
 		return found
 	}
 	m.serving(t, file, say)
+	m.upkeep(say)
 	m.grace(cfg, say)
 	m.ports(cfg, say)
 	m.waysOut(cfg, say)
@@ -67,7 +68,7 @@ type pod struct {
 	container *core.Container
 }
 
-// pods are the filter's, then those of the jobs and of the API.
+// pods are the filter's, then those of the jobs, of the API and of the CronJob.
 func (m *manifests) pods() []pod {
 	all := []pod{{m.filter.Name, m.filter.Spec.Template.Labels, &m.filter.Spec.Template.Spec, nil}}
 	for i := range m.jobs {
@@ -76,6 +77,8 @@ func (m *manifests) pods() []pod {
 	}
 	api := &m.serve.pods
 	all = append(all, pod{api.Name, api.Spec.Template.Labels, &api.Spec.Template.Spec, nil})
+	months := &m.months.Spec.JobTemplate.Spec.Template
+	all = append(all, pod{m.months.Name, months.Labels, &months.Spec, nil})
 	for i := range all {
 		all[i].container = &all[i].spec.Containers[0]
 	}

@@ -23,6 +23,7 @@ import (
 type manifests struct {
 	filter  apps.StatefulSet
 	jobs    []batch.Job
+	months  batch.CronJob
 	config  core.ConfigMap
 	service core.Service
 	budget  policy.PodDisruptionBudget
@@ -48,7 +49,7 @@ func files(t *testing.T) map[string]string {
 		require.NoError(t, err)
 		all[name] = string(text)
 	}
-	require.Len(t, all, 10)
+	require.Len(t, all, 11)
 	return all
 }
 
@@ -61,6 +62,7 @@ func decode(files map[string]string) (*manifests, error) {
 		"statefulset.yaml": &m.filter, "migrate-job.yaml": &migrate, "topics-job.yaml": &topics, "configmap.yaml": &m.config,
 		"service.yaml": &m.service, "poddisruptionbudget.yaml": &m.budget, "networkpolicy.yaml": &m.network,
 		"serve-deployment.yaml": &m.serve.pods, "serve-service.yaml": &m.serve.service, "serve-networkpolicy.yaml": &m.serve.network,
+		"months-cronjob.yaml": &m.months,
 	}
 	for name, text := range files {
 		if into[name] == nil {
@@ -74,6 +76,7 @@ func decode(files map[string]string) (*manifests, error) {
 		{m.filter.APIVersion + " " + m.filter.Kind, "apps/v1 StatefulSet"},
 		{migrate.APIVersion + " " + migrate.Kind, "batch/v1 Job"},
 		{topics.APIVersion + " " + topics.Kind, "batch/v1 Job"},
+		{m.months.APIVersion + " " + m.months.Kind, "batch/v1 CronJob"},
 		{m.config.APIVersion + " " + m.config.Kind, "v1 ConfigMap"},
 		{m.service.APIVersion + " " + m.service.Kind, "v1 Service"},
 		{m.budget.APIVersion + " " + m.budget.Kind, "policy/v1 PodDisruptionBudget"},
@@ -106,7 +109,7 @@ func secured(t *testing.T) map[string]string {
 	all := files(t)
 	optional := regexp.MustCompile(`# ((?:tls|sasl): \{.*|username: .*)`)
 	instead := regexp.MustCompile(`(?m)^( +(?:- )?).*\n +# instead: (.*)$`)
-	for name, count := range map[string][2]int{"configmap.yaml": {4, 1}, "migrate-job.yaml": {0, 1}} {
+	for name, count := range map[string][2]int{"configmap.yaml": {4, 1}, "migrate-job.yaml": {0, 1}, "months-cronjob.yaml": {0, 1}} {
 		text := all[name]
 		require.Len(t, optional.FindAllString(text, -1), count[0], name)
 		require.Len(t, instead.FindAllString(text, -1), count[1], name)
@@ -209,6 +212,12 @@ func TestManifestsBite(t *testing.T) {
 		{"serve-networkpolicy.yaml", "{port: http, protocol: TCP}", "{port: ops, protocol: TCP}", "lets in port ops"},
 		{"serve-networkpolicy.yaml", "[Ingress]", "[Ingress, Egress]", "way out"},
 		{"migrate-job.yaml", "mountPath: /etc/dedup/secrets", "mountPath: /etc/secrets", "no such file"},
+		{"months-cronjob.yaml", "[months, ensure]", "[months, make]", "no such command: dedup months make"},
+		{"months-cronjob.yaml", "dedup_owner@", "dedup_app@", "does not connect as the migration does"},
+		{"months-cronjob.yaml", "key: owner-password", "key: app-password", "does not connect as the migration does"},
+		{"months-cronjob.yaml", "value: closed", "value: open", "write closed or all"},
+		{"months-cronjob.yaml", "Forbid", "Replace", "one run at a time"},
+		{"months-cronjob.yaml", "17 1 * * *", "17 1 1 * *", "not daily"},
 	} {
 		changed := files(t)
 		require.Contains(t, changed[c.file], c.from)
