@@ -25,6 +25,7 @@ type options struct {
 	batch     int // items of one request
 	batchers  int // callers of /batch at a time
 	oneScope  int // callers of one scope
+	rows      int // of the ledger that is searched
 	warmingUp time.Duration
 }
 
@@ -38,6 +39,7 @@ func start() int {
 	flag.IntVar(&o.newRate, "new", 500, "NEW `requests` a second")
 	flag.IntVar(&o.seenRate, "seen", 2000, "SEEN `requests` a second")
 	flag.IntVar(&o.keys, "keys", 100_000, "how many `keys` go through /batch")
+	flag.IntVar(&o.rows, "rows", 10_000_000, "how many `rows` the searched ledger has")
 	flag.Parse()
 	if flag.NArg() > 0 || o.lasts < time.Second || o.newRate < 1 || o.seenRate < 1 || o.keys < o.batch {
 		fmt.Fprintf(os.Stderr, "bench/service: -for at least 1s, -new and -seen at least 1, -keys at least %d, no arguments\n", o.batch)
@@ -64,7 +66,7 @@ func measure(ctx context.Context, o options) (err error) {
 		return err
 	}
 	fmt.Printf("%s\n\n", s.services.Describe())
-	for _, phase := range []func(context.Context, *stage, options) error{strictNew, oneScope, batches, seen, reads} {
+	for _, phase := range []func(context.Context, *stage, options) error{strictNew, oneScope, batches, seen, reads, search} {
 		if err := phase(ctx, s, o); err != nil {
 			return err
 		}
