@@ -102,14 +102,15 @@ func actor(c *Client) string {
 // places are the member of that name: 1 to maxPlaces texts.
 func (o *object) places() []string {
 	var places []string
-	for i, raw := range o.list("places") {
+	list, n := o.list("places", maxPlaces)
+	for i, raw := range list {
 		var text string
 		if err := json.Unmarshal(raw, &text); err != nil || text == "" {
 			o.fault(CodeQueryMalformed, fmt.Sprintf("places[%d]", i), "write topic/partition/offset", nil)
 		}
 		places = append(places, text)
 	}
-	if n := len(places); o.code == "" && (n < 1 || n > maxPlaces) {
+	if o.code == "" && (n < 1 || n > maxPlaces) {
 		o.fault(CodeQueryMalformed, "places", fmt.Sprintf("has %d; write 1 to %d", n, maxPlaces), nil)
 	}
 	return places

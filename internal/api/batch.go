@@ -54,12 +54,12 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
-	items := o.list("items")
+	items, n := o.list("items", s.cfg.BatchLimit)
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
-	if len(items) > s.cfg.BatchLimit {
-		return nil, newProblem(CodeTooLarge, fmt.Sprintf("%d items; at most %d", len(items), s.cfg.BatchLimit))
+	if n > s.cfg.BatchLimit {
+		return nil, newProblem(CodeTooLarge, fmt.Sprintf("%d items; at most %d", n, s.cfg.BatchLimit))
 	}
 	if p := s.limits.take(c, len(items)-1); p != nil { // one was taken when the request came in
 		return nil, p

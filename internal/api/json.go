@@ -9,7 +9,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -29,12 +28,11 @@ var errUnicode = errors.New("no Unicode: bytes that are not UTF-8, or half of a 
 // readObject takes a whole JSON text. It is an object whose members are all read, or
 // holds the fault that it is none.
 func readObject(raw []byte, at string) *object {
-	if json.Valid(raw) && (!utf8.Valid(raw) || halfPair(raw)) {
-		o := &object{at: at}
-		o.fault(CodeJSONMalformed, "", errUnicode.Error(), nil)
-		return o
+	o := readEnvelope(raw, at)
+	if o.members != nil && (!utf8.Valid(raw) || halfPair(raw)) {
+		o.refuse(CodeJSONMalformed, errUnicode.Error())
 	}
-	return readEnvelope(raw, at)
+	return o
 }
 
 // readEnvelope takes an object of which no text is read, but what lies in it is read as
@@ -47,78 +45,37 @@ func readEnvelope(raw []byte, at string) *object {
 	case bytes.TrimLeft(raw, " \t\r\n")[0] != '{':
 		o.fault(CodeJSONMalformed, "", "an object is asked for", nil)
 	default:
-		if err := json.Unmarshal(raw, &o.members); err != nil {
-			o.fault(CodeJSONMalformed, "", "no JSON", nil)
-		} else if countMembers(raw) != len(o.members) {
-			o.members = nil
-			o.fault(CodeJSONMalformed, "", "has a member twice", nil)
-		}
+		o.readMembers(raw)
 	}
 	return o
 }
 
-// countMembers counts those of a valid object itself, however often a name stands
-// there: each has one colon outside of strings. Of two of one name some readers take the
+// maxMembers is far above what any object here has. Each unknown member is named in
+// the answer, which must not grow with the body.
+const maxMembers = 64
+
+// readMembers takes a valid object. Of two members of one name some readers take the
 // first and some the last (RFC 8259 §4), so that a proxy may have let another one pass.
-func countMembers(raw []byte) (n int) {
-	depth, inString := 0, false
-	for i := 0; i < len(raw); i++ {
-		switch c := raw[i]; {
-		case inString && c == '\\':
-			i++
-		case c == '"':
-			inString = !inString
-		case inString:
-		case c == '{' || c == '[':
-			depth++
-		case c == '}' || c == ']':
-			depth--
-		case c == ':' && depth == 1:
-			n++
+func (o *object) readMembers(raw []byte) {
+	o.members = map[string]json.RawMessage{}
+	for quoted, value := range elements(raw) {
+		name := unquote(quoted)
+		if _, twice := o.members[name]; twice {
+			o.refuse(CodeJSONMalformed, "has a member twice")
+			return
 		}
-	}
-	return n
-}
-
-// halfPair finds a \u escape of a surrogate without its other half (RFC 8259 §8.2).
-// The text is valid JSON, so a backslash stands in strings only and has a whole
-// escape behind it.
-func halfPair(raw []byte) bool {
-	for {
-		i := bytes.IndexByte(raw, '\\')
-		if i < 0 {
-			return false
+		if len(o.members) == maxMembers {
+			o.refuse(CodeUnknownMember, fmt.Sprintf("has more than %d members; /openapi.json names the known ones", maxMembers))
+			return
 		}
-		if raw = raw[i:]; raw[1] != 'u' {
-			raw = raw[2:]
-			continue
-		}
-		first := hex4(raw[2:6])
-		raw = raw[6:]
-		if !utf16.IsSurrogate(first) {
-			continue
-		}
-		if len(raw) < 6 || raw[0] != '\\' || raw[1] != 'u' || utf16.DecodeRune(first, hex4(raw[2:6])) == utf8.RuneError {
-			return true
-		}
-		raw = raw[6:]
+		o.members[name] = value
 	}
 }
 
-// hex4 reads four hex digits.
-func hex4(digits []byte) (r rune) {
-	for _, c := range digits {
-		switch {
-		case c <= '9':
-			c -= '0'
-		case c <= 'F':
-			c -= 'A' - 10
-		default:
-			c -= 'a' - 10
-		}
-		r = r<<4 | rune(c)
-	}
-	return r
+// refuse notes a fault of the whole object, of which nothing is read then.
+func (o *object) refuse(code, message string) {
+	o.members = nil
+	o.fault(code, "", message, nil)
 }
 
 // fault notes that a member is wrong; "" is the object itself. The first one gives
@@ -171,11 +128,11 @@ func (o *object) text(member string) (text string, given bool) {
 	if !given {
 		return "", false
 	}
-	if err := json.Unmarshal(raw, &text); err != nil {
+	if raw[0] != '"' {
 		o.fault(CodeJSONMalformed, member, "a string is asked for", nil)
 		return "", false
 	}
-	return text, true
+	return unquote(raw), true
 }
 
 // yes is a member that is true or false.
@@ -214,17 +171,23 @@ func (o *object) whole(member string) (n int64, given bool) {
 // isRange tells a number that a float64 cannot hold from what is none.
 func isRange(raw json.RawMessage) bool { return raw[0] == '-' || raw[0] >= '0' && raw[0] <= '9' }
 
-// list is a member that is an array, each element raw.
-func (o *object) list(member string) (items []json.RawMessage) {
+// list is a member that is an array: how many elements it has, and the first most of
+// them, raw.
+func (o *object) list(member string, most int) (items []json.RawMessage, n int) {
 	raw, given := o.given(member)
-	if !given {
+	switch {
+	case !given:
 		o.fault(CodeJSONMalformed, member, "is missing", nil)
-		return nil
-	}
-	if err := json.Unmarshal(raw, &items); err != nil {
+	case raw[0] != '[':
 		o.fault(CodeJSONMalformed, member, "an array is asked for", nil)
+	default:
+		for _, value := range elements(raw) {
+			if n++; n <= most {
+				items = append(items, value)
+			}
+		}
 	}
-	return items
+	return items, n
 }
 
 // printable refuses a text of a name that is to be stored and shown: 1 to most

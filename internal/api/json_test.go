@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -86,5 +87,53 @@ func FuzzReadItem(f *testing.F) {
 		require.GreaterOrEqual(t, key.Window, rules.MinWindow)
 		require.LessOrEqual(t, key.Window, rules.MaxWindow)
 		require.NotContains(t, q.call.SourceService+q.call.Origin.Attempt, "\x00")
+	})
+}
+
+func BenchmarkReadLargestBody(b *testing.B) {
+	body := []byte(`{"key":"k"` + strings.Repeat(" ", 10<<20) + `}`)
+	b.SetBytes(int64(len(body)))
+	for b.Loop() {
+		readObject(body, "body")
+	}
+}
+
+// TestAnswerDoesNotGrowWithTheFaults: a body of nothing but faults gets a short answer.
+func TestAnswerDoesNotGrowWithTheFaults(t *testing.T) {
+	t.Parallel()
+	var members strings.Builder
+	for i := range 10_000 {
+		fmt.Fprintf(&members, `"%d":0,`, i)
+	}
+	b := setup(t)
+	for _, c := range []struct{ path, body, code string }{
+		{"/v1/check-and-register", `{` + members.String() + `"key":"k"}`, CodeUnknownMember},
+		{"/v1/dismiss", `{"reason":"r","places":[` + strings.Repeat("0,", 10_000) + `0]}`, CodeQueryMalformed},
+	} {
+		answer := b.send(t, "POST", c.path, "all", c.body)
+		require.Equal(t, c.code, answer.body["code"])
+		require.Less(t, len(answer.raw), 16<<10)
+	}
+}
+
+// FuzzElements: objects and arrays fall into the parts that the standard decoder finds.
+func FuzzElements(f *testing.F) {
+	for _, seed := range []string{`{}`, ` [ ] `, `[1, "],\"" ,[[],{}],null]`, `{ "a\u0062" : {"c":[1,2]} , "":"\\" }` + "\n"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, raw []byte) {
+		var array []json.RawMessage
+		if json.Unmarshal(raw, &array) == nil && array != nil {
+			got := []json.RawMessage{}
+			for _, value := range elements(raw) {
+				got = append(got, value)
+			}
+			require.Equal(t, array, got)
+		}
+		if o := readObject(raw, "body"); o.members != nil {
+			var members map[string]json.RawMessage
+			require.NoError(t, json.Unmarshal(raw, &members))
+			require.Equal(t, members, o.members)
+		}
 	})
 }
