@@ -19,7 +19,8 @@ http:
   trusted_proxies: []                     # addresses and networks whose http.user_header is believed
   max_body: 10MiB                         # of one request; larger ones are refused
   batch_limit: 1000                       # items in one batch, at most 1000
-  search_timeout: 5s                      # of one search; then it is ended, and says so
+  call_timeout: 1800ms                    # the longest a registration or withdrawal waits for PostgreSQL; then it is answered with 503. Keep it below the timeout of the callers
+  search_timeout: 5s                      # of one search, or of reading one record from Kafka; then it is ended, and says so
 kafka:
   brokers: []                             # must be set: host:port, several
   group: dedup-ledger                     # consumer group, and prefix of the transactional ids. A raw partition belongs to the group that filtered it first

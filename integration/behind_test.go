@@ -28,7 +28,7 @@ func newBehind(t *testing.T) *behind {
 	t.Helper()
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Flows: `- {match: "acme:both", entry: both}`})
 	s := &behind{bundle: b, pg: pg, filter: b.start(t, 0)}
-	s.api = b.serve(t, patient)
+	s.api = b.serve(t)
 	s.send(t, "known", 4)
 	require.Equal(t, "NEW", s.api.check(t, "", "acme:api", "k", shaOne).verdict())
 	s.copied = b.copyData(t, pg)

@@ -21,8 +21,10 @@ import (
 const (
 	// readyWithin includes a rebalance after a killed predecessor.
 	readyWithin = 90 * time.Second
-	askEvery    = 50 * time.Millisecond
-	shownLog    = 32 << 10
+	// answerWithin ends a request that hangs; no test measures by it.
+	answerWithin = 90 * time.Second
+	askEvery     = 50 * time.Millisecond
+	shownLog     = 32 << 10
 )
 
 // filter is one process of the program: `dedup run`, or `dedup serve`.
@@ -62,11 +64,12 @@ func (b *bundle) launchCommand(t *testing.T, binary, command string, env ...stri
 	port, err := devservices.FreePort()
 	require.NoError(t, err)
 	listen := "127.0.0.1:" + strconv.Itoa(port)
-	env = append([]string{"DEDUP_HTTP_LISTEN=" + listen}, env...)
+	// A busy machine is no outage: a test of these limits sets its own.
+	env = append([]string{"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_HTTP_CALL_TIMEOUT=1m", "DEDUP_HTTP_SEARCH_TIMEOUT=1m"}, env...)
 	f := &filter{
 		url:  "http://" + listen,
 		log:  filepath.Join(b.dir, fmt.Sprintf("%s-%s.log", strings.Fields(command)[0], uuid.NewString()[:4])),
-		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 5 * time.Second},
+		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: answerWithin},
 	}
 	f.child, err = devservices.StartChildIn(environment(env), binary, append(strings.Fields(command), "-c", b.config), f.log)
 	require.NoError(t, err)

@@ -60,7 +60,7 @@ func newRace(t *testing.T) *race {
 	r := &race{
 		b: b, scope: "acme:both", keys: raceKeys(t), callers: 64, each: 4, servers: make([]atomic.Pointer[filter], 2),
 		sent: map[laws.Place]string{},
-		http: &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
+		http: &http.Client{Timeout: answerWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	t.Cleanup(r.http.CloseIdleConnections)
 	for i := range r.servers {

@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -30,7 +29,7 @@ func (b *bundle) launchServe(t *testing.T, env ...string) *filter {
 	t.Helper()
 	binary, err := shared.binary()
 	require.NoError(t, err)
-	return b.launchCommand(t, binary, "serve", append([]string{"DEDUP_KAFKA_BROKERS=127.0.0.1:1"}, env...)...)
+	return b.launchCommand(t, binary, "serve", append([]string{"DEDUP_KAFKA_BROKERS=127.0.0.1:1", patient}, env...)...)
 }
 
 // answered is an answer of the API.
@@ -38,7 +37,6 @@ type answered struct {
 	status int
 	header http.Header
 	body   map[string]any
-	took   time.Duration
 }
 
 // verdict is the answer in short: NEW, SEEN 1, SEEN 2 drift, or a code.
@@ -70,7 +68,6 @@ func (f *filter) post(ctx context.Context, path, token string, body any) (answer
 	if token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
-	start := time.Now()
 	resp, err := f.http.Do(r)
 	if err != nil {
 		return answered{}, err
@@ -80,7 +77,6 @@ func (f *filter) post(ctx context.Context, path, token string, body any) (answer
 	if text, err = io.ReadAll(resp.Body); err != nil {
 		return a, err
 	}
-	a.took = time.Since(start)
 	if err := json.Unmarshal(text, &a.body); err != nil {
 		return a, fmt.Errorf("reading %q: %w", text, err)
 	}
@@ -138,7 +134,7 @@ func TestServe(t *testing.T) {
 func TestRunServesTheAPI(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f := b.start(t, 0)
+	f := b.start(t, 0, patient)
 	b.produce(t, orders("beta:edifact", 0, 3)...)
 	b.check(t)
 	require.Equal(t, "NEW", f.check(t, "", "acme:as4", "1", shaOne).verdict())

@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"dedupledger/internal/devservices/pki"
 
@@ -31,7 +30,8 @@ func writeTokens(t *testing.T, name string, entries ...string) string {
 	if name == "" {
 		name = filepath.Join(t.TempDir(), "tokens.yaml")
 	}
-	require.NoError(t, os.WriteFile(name, []byte("tokens:\n"+strings.Join(entries, "")), 0o600))
+	require.NoError(t, os.WriteFile(name+".new", []byte("tokens:\n"+strings.Join(entries, "")), 0o600))
+	require.NoError(t, os.Rename(name+".new", name)) // a server never reads half of it
 	return name
 }
 
@@ -124,7 +124,7 @@ func TestServeTLS(t *testing.T) {
 			require.NoError(t, err)
 			config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 		}
-		f.http = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}, Timeout: 5 * time.Second}
+		f.http = &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: config}, Timeout: answerWithin}
 	}
 	as(nil)
 	f.awaitReady(t)
@@ -147,7 +147,7 @@ func TestServeTLS(t *testing.T) {
 	keep(issue(ca, "second"))
 	as(nil)
 	f.await(t, readyWithin, func() string { return "the certificate stays the first" }, func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), answerWithin)
 		defer cancel()
 		conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}).DialContext(ctx, "tcp", strings.TrimPrefix(plain, "http://"))
 		if err != nil {

@@ -1,26 +1,34 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
-// unavailable requires that a call which needs PostgreSQL is told so in time.
-func (f *filter) unavailable(t *testing.T, key string) {
+// unavailable requires that a call which needs PostgreSQL is told so.
+func (f *filter) unavailable(t *testing.T, key string) answered {
 	t.Helper()
 	a := f.check(t, "", "acme:as4", key, shaOne)
 	require.Equal(t, http.StatusServiceUnavailable, a.status, "%v", a.body)
 	require.Equal(t, "ledger.unavailable", a.verdict())
 	require.NotEmpty(t, a.header.Get("Retry-After"))
-	// 2 s is the promise; a busy machine gets as long again to say it.
-	require.Less(t, a.took, 4*time.Second)
-	t.Logf("503 after %s", a.took)
+	return a
+}
+
+// insist asks as every caller should: after a 503 again, with the same attempt.
+func (f *filter) insist(t *testing.T, key string) (a answered) {
+	t.Helper()
+	until(t, "a verdict about "+key, func(ctx context.Context) (_ bool, err error) {
+		a, err = f.post(ctx, checkPath, "", map[string]any{"scope": "acme:as4", "key": key, "payloadSha256": shaOne, "attempt": "insisting"})
+		return a.status != http.StatusServiceUnavailable, err
+	})
+	return a
 }
 
 // TestServeWithoutPostgres: stopped or hanging, a call gets 503 and never a guess; it
@@ -29,8 +37,9 @@ func TestServeWithoutPostgres(t *testing.T) {
 	t.Parallel()
 	pg := ownPostgres(t)
 	b := newBundle(t, setup{Postgres: pg})
-	f := b.serve(t, patient)
-	require.Equal(t, "NEW", f.check(t, "", "acme:as4", "before", shaOne).verdict())
+	// Nothing but the call's own limit can end the wait for a statement that hangs.
+	f := b.serve(t, "DEDUP_HTTP_CALL_TIMEOUT=1800ms", "DEDUP_POSTGRES_STATEMENT_TIMEOUT=5m")
+	require.Equal(t, "NEW", f.insist(t, "before").verdict())
 	require.NoError(t, pg.Stop(t.Context()))
 	f.unavailable(t, "while")
 	f.await(t, readyWithin, func() string { return "/readyz does not say that PostgreSQL is away" }, func() bool {
@@ -38,17 +47,17 @@ func TestServeWithoutPostgres(t *testing.T) {
 		return err == nil && code == http.StatusOK && strings.Contains(body, `"postgres":"no answer for`)
 	})
 	require.NoError(t, pg.Start(t.Context()))
-	f.awaitVerdict(t, "", "acme:as4", "while", "NEW")
+	require.Equal(t, "NEW", f.insist(t, "while").verdict())
 
 	require.NoError(t, pg.Pause())
-	f.unavailable(t, "hanging")
+	require.Contains(t, f.unavailable(t, "hanging").body["detail"], "within 1.8s")
 	require.NoError(t, pg.Continue())
 	// The hanging statement may have registered it: then the call is a repeat.
 	f.await(t, readyWithin, func() string { return "no verdict after PostgreSQL went on" }, func() bool {
 		a := f.check(t, "", "acme:as4", "hanging", shaOne)
 		return a.status == http.StatusOK
 	})
-	require.Equal(t, "NEW", f.check(t, "", "acme:as4", "after", shaOne).verdict())
+	require.Equal(t, "NEW", f.insist(t, "after").verdict())
 	f.term(t)
 }
 
@@ -102,7 +111,7 @@ func TestServeWithoutRedis(t *testing.T) {
 func TestTwoServesRace(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	both := []*filter{b.serve(t, patient), b.serve(t, patient)}
+	both := []*filter{b.serve(t), b.serve(t)}
 	const callers, keys = 16, 50
 	var (
 		mu   sync.Mutex

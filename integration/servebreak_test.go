@@ -41,7 +41,7 @@ func (f *filter) dial(t *testing.T) net.Conn {
 	c, err := new(net.Dialer).DialContext(t.Context(), "tcp", u.Host)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = c.Close() })
-	require.NoError(t, c.SetDeadline(time.Now().Add(time.Minute)))
+	require.NoError(t, c.SetDeadline(time.Now().Add(answerWithin)))
 	return c
 }
 
@@ -65,7 +65,7 @@ func (f *filter) batch(t *testing.T, items ...map[string]any) (results []map[str
 func TestServeSizes(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f := b.serve(t, patient)
+	f := b.serve(t)
 	const most = 10 << 20
 	padded := func(key string, size int) string {
 		body := checkBody(key, "")
@@ -115,7 +115,7 @@ func TestServeSizes(t *testing.T) {
 func TestServeForms(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f := b.serve(t, patient)
+	f := b.serve(t)
 	for name, c := range map[string]struct {
 		body string
 		code int
@@ -165,7 +165,7 @@ func TestServeForms(t *testing.T) {
 func TestServePipelined(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f := b.serve(t, patient)
+	f := b.serve(t)
 	c := f.dial(t)
 	var all bytes.Buffer
 	for range 20 {
@@ -190,7 +190,7 @@ func TestServePipelined(t *testing.T) {
 func TestServeOneAttemptManyTimes(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	both := []*filter{b.serve(t, patient), b.serve(t, patient)}
+	both := []*filter{b.serve(t), b.serve(t)}
 	body := map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne, "attempt": "sqs:1"}
 	answers := make([]answered, 64)
 	var all sync.WaitGroup
@@ -219,7 +219,7 @@ func TestServeOneAttemptManyTimes(t *testing.T) {
 func TestServeSlowAndGone(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f := b.serve(t, patient)
+	f := b.serve(t)
 	require.Equal(t, "NEW", f.check(t, "", "acme:as4", "k", shaOne).verdict())
 	before, err := f.metric(t.Context(), "go_goroutines")
 	require.NoError(t, err)

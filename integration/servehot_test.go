@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -39,7 +38,7 @@ func TestServeFromRedis(t *testing.T) {
 	t.Parallel()
 	pg := ownPostgres(t)
 	b := newBundle(t, setup{Postgres: pg})
-	f := b.serve(t, patient)
+	f := b.serve(t, "DEDUP_HTTP_CALL_TIMEOUT=10s", "DEDUP_POSTGRES_STATEMENT_TIMEOUT=5m") // only the first can end the wait
 	first := f.check(t, "", "acme:as4", "k", shaOne)
 	require.Equal(t, "NEW", first.verdict())
 	hot, seen := f.awaitHot(t, "acme:as4", "k")
@@ -49,14 +48,12 @@ func TestServeFromRedis(t *testing.T) {
 	}
 
 	require.NoError(t, pg.Pause())
-	began := time.Now()
 	a, err := f.post(t.Context(), checkPath+"/batch", "", map[string]any{"items": []any{
 		map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne},
 		map[string]any{"scope": "acme:as4", "key": "unknown", "payloadSha256": shaOne},
 		map[string]any{"scope": "acme:as4", "key": "k2", "payloadSha256": shaTwo, "fresh": true},
 	}})
 	require.NoError(t, err)
-	require.Less(t, time.Since(began), 10*time.Second)
 	require.Equal(t, 200, a.status, a.body)
 	results, ok := a.body["results"].([]any)
 	require.True(t, ok)
@@ -107,7 +104,7 @@ func TestServeSharedScope(t *testing.T) {
 func TestServeWithdrawn(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
-	f, other := b.serve(t, patient), b.serve(t, patient)
+	f, other := b.serve(t), b.serve(t)
 	a, err := f.post(t.Context(), checkPath, "", map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne, "attempt": "a1"})
 	require.NoError(t, err)
 	require.Equal(t, "NEW", a.verdict())

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -176,6 +177,17 @@ func TestTheLedgerSaysNo(t *testing.T) {
 		require.NotContains(t, a.body, "retryCount")
 		require.NotContains(t, a.raw, "SQLSTATE", "what went wrong within is for the log")
 	}
+}
+
+// TestNoVerdictWithinTwoSeconds, on a clock that a busy machine does not move.
+func TestNoVerdictWithinTwoSeconds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b, began := setup(t), time.Now()
+		b.ledger.blocked = true
+		requireProblem(t, b.check(t, "gw", questionBody(t)), CodeLedgerUnavailable)
+		require.Equal(t, 1800*time.Millisecond, time.Since(began))
+	})
 }
 
 // TestAClientThatGoesAway takes nothing from a registration in flight.

@@ -86,7 +86,7 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: actMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:         &processor.Again{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:         explained.Flows{Set: set, Input: input},
-		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit,
+		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe,
 	})
 	a.beside(ctx, "rules of the API", a.watchAPIRules)
@@ -103,7 +103,7 @@ func (a *app) records(r routerType) api.Records {
 	}
 	c := a.Config.Kafka
 	reader := places.New(places.Config{
-		Client: append(KafkaOptions(c), a.ClientOptions...), Router: r, Principal: a.principal(),
+		Client: append(KafkaOptions(c), a.ClientOptions...), Router: r, Principal: a.principal(), Within: a.Config.HTTP.SearchTimeout,
 		Most:    int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
 		Explain: func(err error) error { return ExplainKafka(c, err) },
 	})

@@ -54,6 +54,7 @@ type HTTP struct {
 	TrustedProxies []string
 	MaxBody        int64 // bytes of a request
 	BatchLimit     int   // items of a batch
+	CallTimeout    time.Duration
 	SearchTimeout  time.Duration
 }
 

@@ -50,6 +50,7 @@ func (c *Config) httpKeys() []key {
 		list("http.trusted_proxies", &h.TrustedProxies, network),
 		size("http.max_body", &h.MaxBody, "10MiB", kib, gib),
 		whole("http.batch_limit", &h.BatchLimit, "1000", 1, mostBatch),
+		duration("http.call_timeout", &h.CallTimeout, "1800ms", 100*time.Millisecond, 10*time.Minute),
 		duration("http.search_timeout", &h.SearchTimeout, "5s", 100*time.Millisecond, 10*time.Minute),
 	}
 }

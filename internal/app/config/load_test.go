@@ -288,7 +288,7 @@ func TestHTTP(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, config.HTTP{
 		Listen: ":8080", UserHeader: "X-Forwarded-User", TrustedProxies: []string{"10.0.0.7", "10.1.0.0/16", "::1"},
-		MaxBody: 64 << 10, BatchLimit: 10, SearchTimeout: time.Minute, DefaultTenant: "acme",
+		MaxBody: 64 << 10, BatchLimit: 10, CallTimeout: 1800 * time.Millisecond, SearchTimeout: time.Minute, DefaultTenant: "acme",
 	}, c.HTTP)
 }
 

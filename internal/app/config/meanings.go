@@ -18,7 +18,8 @@ func meanings() map[string]string {
 		"http.trusted_proxies":    "addresses and networks whose `http.user_header` is believed",
 		"http.max_body":           "of one request; larger ones are refused",
 		"http.batch_limit":        "items in one batch, at most 1000",
-		"http.search_timeout":     "of one search; then it is ended, and says so",
+		"http.call_timeout":       "the longest a registration or withdrawal waits for PostgreSQL; then it is answered with 503. Keep it below the timeout of the callers",
+		"http.search_timeout":     "of one search, or of reading one record from Kafka; then it is ended, and says so",
 
 		"kafka.brokers":             "`host:port`, several",
 		"kafka.group":               "consumer group, and prefix of the transactional ids. A raw partition belongs to the group that filtered it first ([operations](operations.md#held-partitions))",
