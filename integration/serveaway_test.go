@@ -46,7 +46,9 @@ func TestServeWithoutPostgres(t *testing.T) {
 		code, body, err := f.get(t.Context(), "/readyz")
 		return err == nil && code == http.StatusOK && strings.Contains(body, `"postgres":"no answer for`)
 	})
+	f.awaitMetric(t, "dedup_ledger_blocked_seconds", nil, func(s float64) bool { return s > 0 })
 	require.NoError(t, pg.Start(t.Context()))
+	f.awaitMetric(t, "dedup_ledger_blocked_seconds", nil, func(s float64) bool { return s == 0 })
 	require.Equal(t, "NEW", f.insist(t, "while").verdict())
 
 	require.NoError(t, pg.Pause())

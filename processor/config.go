@@ -101,7 +101,6 @@ type Config struct {
 	BatchWait     time.Duration
 	StallExit     time.Duration
 	ShutdownGrace time.Duration
-	MetricScopes  int // tenant/flow pairs of dedup_scope_messages_total; 0: no such metric
 
 	Principal acl.Principal // who is to be granted what is missing
 
@@ -113,6 +112,7 @@ type Config struct {
 	Leaving  <-chan struct{} // closed when the next stop is for good; nil: never
 	Log      *slog.Logger
 	Registry prometheus.Registerer
+	Counters *Counters // of verdicts; nil: its own, in Registry, and none by scope
 
 	// overdue is after how long an open transaction is told that holds the group's
 	// offset; 0: when its timeout has passed. For tests.

@@ -16,8 +16,7 @@ import (
 // metrics is docs/operations.md as far as the filter goes. All label values known
 // beforehand are born at 0, so that the first increase can be seen.
 type metrics struct {
-	messages      *prometheus.CounterVec
-	scopes        *scopeCounters
+	messages      *Counters
 	invalid       *prometheus.CounterVec
 	observed      *prometheus.CounterVec
 	bytes         *prometheus.CounterVec
@@ -44,8 +43,7 @@ type metrics struct {
 func newMetrics(p *Processor) *metrics {
 	f := factory{p.cfg.Registry}
 	m := &metrics{
-		messages:      f.counter("dedup_messages_total", "Raw records by verdict, counted after the commit.", "status"),
-		scopes:        newScopeCounters(f, p.cfg.MetricScopes),
+		messages:      p.cfg.Counters,
 		invalid:       f.counter("dedup_invalid_total", "INVALID records by closed code.", "code"),
 		observed:      f.counter("dedup_observed_messages_total", "Records that went to clean although they are repeats or INVALID: their flows only observe.", "status"),
 		bytes:         f.counter("dedup_bytes_total", "Bytes of record values.", "direction"),
@@ -71,15 +69,15 @@ func newMetrics(p *Processor) *metrics {
 	f.one(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "Since when PostgreSQL does not answer; 0: it does.",
 	}, func() float64 { return p.Status().Blocked.Seconds() }))
+	if m.messages == nil {
+		m.messages = NewCounters(p.cfg.Registry, 0)
+	}
 	m.bear()
 	return m
 }
 
 // bear makes every label value known beforehand.
 func (m *metrics) bear() {
-	for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
-		m.messages.WithLabelValues(v.String())
-	}
 	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
 		m.observed.WithLabelValues(v.String())
 	}
@@ -161,11 +159,10 @@ func (b *batch) accounts() map[string]*verdicts {
 
 // committed counts a batch, only now: redeliveries would count twice.
 func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
-	var bytes, counts, observed verdicts // bytes by where they went, as verdicts say it where none observes
+	var bytes, observed verdicts // bytes by where they went, as verdicts say it where none observes
 	var endToEnd prometheus.Observer
 	for i := range b.items {
 		it := &b.items[i]
-		counts[it.verdict]++
 		if it.verdict == ledger.Invalid {
 			m.invalid.WithLabelValues(it.reason).Inc()
 		}
@@ -181,10 +178,9 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 		}
 		endToEnd.Observe(max(0, b.committed.Sub(it.rec.Timestamp).Seconds()))
 	}
-	counts.each(func(v ledger.Verdict, n float64) { m.messages.WithLabelValues(v.String()).Add(n) })
 	observed.each(func(v ledger.Verdict, n float64) { m.observed.WithLabelValues(v.String()).Add(n) })
 	for account, of := range b.accounts() {
-		m.scopes.add(account, of)
+		m.messages.add(account, of)
 	}
 	m.bytes.WithLabelValues("in").Add(float64(bytes[0]))
 	m.bytes.WithLabelValues("clean").Add(float64(bytes[ledger.New]))

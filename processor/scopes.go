@@ -38,7 +38,7 @@ func newScopeCounters(f factory, most int) *scopeCounters {
 		return &scopeCounters{}
 	}
 	c := &scopeCounters{
-		vec: f.counter("dedup_scope_messages_total", "Raw records by tenant, flow and verdict, counted after the commit; beyond metrics.scopes pairs: other.",
+		vec: f.counter("dedup_scope_messages_total", "Raw records and API calls by tenant, flow and verdict; beyond metrics.scopes pairs: other.",
 			"tenant", "flow", "status"),
 		most: most, pairs: map[string]byVerdict{},
 	}

@@ -90,6 +90,9 @@ func (s *server) call(ctx context.Context, timeout time.Duration, questions []qu
 			outcomes[i].Problem = refused(&questions[i], answer.Called[i].Refused)
 		default:
 			outcomes[i].Verdict = s.verdictOf(&questions[i], &answer.Called[i])
+			if !answer.Called[i].SameAttempt {
+				s.cfg.Count(calls[i].Account, answer.Called[i].Verdict)
+			}
 		}
 	}
 	return outcomes

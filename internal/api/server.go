@@ -49,6 +49,9 @@ type Config struct {
 	Log *slog.Logger // nil: nothing is logged
 	// Observe is told of each request that an endpoint has answered; nil: nobody is.
 	Observe func(Observed)
+	// Count is told of each verdict with its tenant:flow, but not of an answer that an
+	// attempt gets again; nil: nobody is.
+	Count func(account string, v ledger.Verdict)
 	// Acted is told of each act that was asked for, dry runs apart: one of Acts and of
 	// Outcomes; nil: nobody is.
 	Acted func(kind, outcome string)
@@ -76,6 +79,9 @@ func (c *Config) withDefaults() {
 	}
 	if c.Observe == nil {
 		c.Observe = func(Observed) {}
+	}
+	if c.Count == nil {
+		c.Count = func(string, ledger.Verdict) {}
 	}
 	if c.Acted == nil {
 		c.Acted = func(string, string) {}

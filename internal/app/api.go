@@ -87,7 +87,7 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 		Judge:         &processor.Again{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:         explained.Flows{Set: set, Input: input},
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
-		Log: a.Log.With("component", "api"), Observe: observe,
+		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})
 	a.beside(ctx, "rules of the API", a.watchAPIRules)
 	a.front.open(handler)

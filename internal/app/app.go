@@ -63,6 +63,7 @@ type app struct {
 	admission *admission
 	making    making
 	metrics   *tierMetrics
+	verdicts  *processor.Counters
 	component string // filter, api
 	front     *front // nil: there is no API
 }
@@ -76,6 +77,7 @@ func newApp(o Options, component string) *app {
 	hot.RouteLibraryLog(o.Log.With("component", "redis"))
 	a.reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	a.buildInfo()
+	a.verdicts = processor.NewCounters(a.reg, o.Config.Metrics.Scopes)
 	return a
 }
 
@@ -330,7 +332,7 @@ func (a *app) processorConfig(router routerType, input topics.Input, keyer rules
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
 		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
-		MetricScopes: c.Metrics.Scopes, Router: router, Input: input, Keyer: keyer,
+		Counters: a.verdicts, Router: router, Input: input, Keyer: keyer,
 		Ledger: processor.Ledger{ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers},
 		Log:    a.Log, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
 	}

@@ -3,6 +3,8 @@ package app
 import (
 	"fmt"
 	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // tiersReady is what /readyz of a process without the filter answers from.
@@ -50,6 +52,21 @@ func (r *readiness) cold(err error) {
 	default:
 		t.why = err.Error()
 	}
+}
+
+// showBlocked shows what a filter does, so that the alert holds where the API alone is
+// cut off from PostgreSQL: /readyz stays 200 then.
+func (r *readiness) showBlocked(reg prometheus.Registerer) {
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "dedup_ledger_blocked_seconds", Help: "Since when PostgreSQL does not answer; 0: it does.",
+	}, func() float64 {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.tiers.since.IsZero() {
+			return 0
+		}
+		return time.Since(r.tiers.since).Seconds()
+	}))
 }
 
 // tiersReport is the body of /readyz of a process without the filter.

@@ -21,6 +21,7 @@ const (
 func Serve(ctx context.Context, o Options) (err error) {
 	a := newApp(o, componentAPI)
 	a.ready = newServeReadiness()
+	a.ready.showBlocked(a.reg)
 	defer a.stop(ctx, &err)
 	if err := a.startServe(ctx); err != nil {
 		if ctx.Err() != nil {
