@@ -28,7 +28,7 @@ type PageInput struct {
 
 // TenantInput narrows an answer.
 type TenantInput struct {
-	Tenant string `query:"tenant" maxLength:"40" example:"acme" doc:"this one alone; default: all that the client may ask about"`
+	Tenant string `query:"tenant" maxLength:"40" example:"acme" doc:"a tenant, or a glob, as acme-*; default: all that the client may ask about"`
 }
 
 // Searched is what was looked through.
@@ -73,25 +73,41 @@ func faultyValue(code, at, message, value string) *Problem {
 	return newProblem(code, at+": "+message, Fault{Location: at, Message: message, Value: shown(value)})
 }
 
-// one is a caller that is bound to one tenant for a question.
-type one string
+// among are those of a client's tenants that a question names.
+type among struct {
+	client *Client
+	named  rules.Tenants
+}
 
-func (o one) MayTenant(tenant string) bool { return tenant == string(o) }
-func (o one) AllTenants() bool             { return false }
-func (o one) OnlyTenant() (string, bool)   { return string(o), true }
+func (a among) MayTenant(tenant string) bool {
+	return a.client.MayTenant(tenant) && a.named.Has(tenant)
+}
+func (a among) AllTenants() bool           { return a.client.AllTenants() && a.named.All() }
+func (a among) OnlyTenant() (string, bool) { return a.named.Only() }
 
-// tenants are those that the answer is of.
+// tenants are those that the answer is of. One that is named must be the client's; a
+// glob chooses among the client's.
 func (in *TenantInput) tenants(c *Client) (ledger.Tenants, *Problem) {
 	if in.Tenant == "" {
 		return c, nil
 	}
-	if _, err := topics.ParseScope(in.Tenant + ":x"); err != nil {
-		return nil, faultyValue(CodeScopeMalformed, "query.tenant", "write 1 to 40 characters A-Z a-z 0-9 . _ -", in.Tenant)
+	named, err := rules.NewTenants(in.Tenant)
+	if err != nil {
+		return nil, faultyValue(CodeScopeMalformed, "query.tenant", "write 1 to 40 characters A-Z a-z 0-9 . _ -, or a glob, as acme-*", in.Tenant)
 	}
-	if !c.MayTenant(in.Tenant) {
+	if tenant, only := named.Only(); only && !c.MayTenant(tenant) {
 		return nil, faultyValue(CodeScopeForbidden, "query.tenant", "the client may not ask about this tenant", in.Tenant)
 	}
-	return one(in.Tenant), nil
+	return among{c, named}, nil
+}
+
+// spaceOf is the ledger scope in which a flow keeps its keys that begin with prefix: that
+// of its namespace, if it has one.
+func (s *server) spaceOf(scope topics.Scope, prefix string) string {
+	if flow, known := s.cfg.Flows.Set.Flow(scope.String()); known {
+		return flow.Decide(prefix).LedgerScope
+	}
+	return scope.String()
 }
 
 // keyed finds the ledger's scope and key of those that a person names: those that the

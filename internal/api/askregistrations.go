@@ -68,7 +68,7 @@ func (s *server) registrationsQuery(c *Client, in *registrationsInput) (q *ledge
 		if problem != nil {
 			return nil, problem
 		}
-		q.Scope = scope.String()
+		q.Scope = s.spaceOf(scope, in.Prefix)
 	}
 	if q.Span, problem = in.span(); problem != nil {
 		return nil, problem

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -47,7 +48,7 @@ type Sightings struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Items    []SightingItem `json:"items" nullable:"false" doc:"newest first; none with groupBy"`
-	Groups   []LoopItem     `json:"groups,omitempty" nullable:"false" doc:"with groupBy, the key that began last first"`
+	Groups   []LoopItem     `json:"groups,omitzero" required:"false" nullable:"false" doc:"with groupBy, the key that began last first"`
 	Next     *string        `json:"next" nullable:"true"`
 	Searched Searched       `json:"searched"`
 }
@@ -58,7 +59,7 @@ func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
 		Summary:     "What came and was not NEW: the review list, and the keys in a loop",
-		Description: "The default is the last 30 days.",
+		Description: "The default is the last 30 days; with state=open all of time.",
 	}, RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -85,6 +86,9 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	}
 	if in.MinRepeats != 0 {
 		return nil, faulty(CodeQueryMalformed, "query.minRepeats", "goes with groupBy=key")
+	}
+	if in.State == ledger.ActOpen && in.Since == "" { // the alert counts what waits, however old it is
+		span.Since = time.Unix(0, 0)
 	}
 	a, err := s.cfg.Ask.Sightings(ctx, &ledger.SightingsQuery{
 		Tenants: tenants, Scope: scope, Verdict: verdictNamed(in.Status), State: in.State, Reason: in.Reason, Span: span, Page: in.page(),
