@@ -50,9 +50,6 @@ func TestAskTheLedger(t *testing.T) {
 		laws.CutOrder("acme:edifact", "77002"), laws.Order("beta:edifact", "77001", 5))
 	b.awaitOutputs(t)
 
-	hours := items(t, f.asked(t, "/v1/hours", "tenant", "acme"))
-	require.Len(t, hours, 1)
-	t.Logf("hours: %v", hours[0])
 	key := ask[string](t, b, `select key from dedup_ledger where scope = 'acme:edifact'`)
 	hash := ask[string](t, b, `select encode(payload_sha256, 'hex') from dedup_ledger where scope = 'acme:edifact'`)
 	one := items(t, f.asked(t, "/v1/registrations", "scope", "acme:edifact", "key", key))
@@ -67,7 +64,7 @@ func TestAskTheLedger(t *testing.T) {
 	require.Len(t, items(t, f.asked(t, "/v1/history", "scope", "acme:edifact", "key", key)), 3, "the row and two repeats")
 	open := items(t, f.asked(t, "/v1/sightings", "state", "open"))
 	require.Len(t, open, 2, "a DRIFT and an INVALID wait")
-	require.Empty(t, f.asked(t, "/v1/sightings", "groupBy", "key", "minRepeats", "3")["groups"])
+	require.Equal(t, []any{}, f.asked(t, "/v1/sightings", "groupBy", "key", "minRepeats", "3")["groups"])
 	require.Len(t, f.asked(t, "/v1/sightings", "groupBy", "key", "minRepeats", "2")["groups"], 1)
 
 	server := []string{"DEDUP_SERVER=" + f.url}
@@ -77,7 +74,10 @@ func TestAskTheLedger(t *testing.T) {
 		require.Contains(t, words, word)
 	}
 	require.Contains(t, b.command(t, server, "search", key, "--scope", "acme:edifact"), key)
-	require.Contains(t, b.command(t, server, "report", "--tenant", "acme", "--by", "day"), "acme:edifact  4   1    1     1      1")
+	accounts := b.csv(t, f, "report", "--tenant", "acme", "--by", "day")
+	for column, want := range map[string]int{"in.count": 4, "new.count": 1, "seen.count": 1, "drift.count": 1, "invalid.count": 1} {
+		require.Equal(t, want, total(t, accounts[column]), column) // midnight may lie between them
+	}
 
 	place := ask[string](t, b, `select format('%s/%s/%s', p.topic, s.origin_partition, s.origin_offset) from dedup_sighting s
 		join dedup_position p on p.topic_id = s.origin_topic and p.partition = s.origin_partition where s.status = 'DRIFT'`)

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +26,11 @@ type act struct {
 func newActions(p *program) *cobra.Command {
 	var actor, kind string
 	var span spanFlags
+	list := listing[act]{
+		path: "/v1/actions", head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON"},
+		row:     func(a *act) []string { return []string{a.ID, a.At, a.Actor, a.Kind, a.Place, a.Reason} },
+		columns: "id at actor kind scope key place reason",
+	}
 	c := &cobra.Command{
 		Use:         "actions [flags]",
 		Short:       "what operators did",
@@ -44,37 +48,21 @@ func newActions(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			return askPage(c, p, "/v1/actions", q, []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON"},
-				func(a *act) []string { return []string{a.ID, a.At, a.Actor, a.Kind, a.Place, a.Reason} })
+			return list.run(c, p, q)
 		},
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&actor, "actor", "", "of this `PERSON` or client alone")
 	c.Flags().StringVar(&kind, "kind", "", "of this `KIND` alone, as dismiss")
 	span.add(c)
+	c.Flags().Lookup("since").Usage = sinceUsage + " (default: all of time)"
+	limitFlag(c, &list.limit, defaultRows)
 	return c
 }
 
-// dismissals are what became of each place, as they came and as people read them.
+// dismissals are what became of each place.
 type dismissals struct {
-	raw   json.RawMessage
-	Items []struct {
-		Place   string       `json:"place"`
-		State   string       `json:"state"`
-		What    string       `json:"what"`
-		Action  string       `json:"action"`
-		Problem *api.Problem `json:"problem"`
-	} `json:"items"`
-}
-
-// UnmarshalJSON keeps the text beside what is read of it.
-func (d *dismissals) UnmarshalJSON(text []byte) error {
-	type members dismissals // without this method
-	if err := json.Unmarshal(text, (*members)(d)); err != nil {
-		return err //nolint:wrapcheck // the caller says of what
-	}
-	d.raw = append(json.RawMessage(nil), text...)
-	return nil
+	Items []api.Dismissed `json:"items"`
 }
 
 func (d *dismissals) table(w io.Writer) error {
@@ -109,14 +97,14 @@ func newDismiss(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var answer dismissals
+			var answer kept[dismissals]
 			if err := client.Post(c.Context(), "/v1/dismiss", api.DismissRequest{Places: args, Reason: reason, DryRun: dry}, &answer); err != nil {
 				return err //nolint:wrapcheck // a sentence already
 			}
-			if err := p.print(answer.raw, answer.table); err != nil {
+			if err := p.printAnswer(answer.raw, answer.read.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.read.Items)...); err != nil {
 				return err
 			}
-			for _, item := range answer.Items {
+			for _, item := range answer.read.Items {
 				if item.Problem != nil {
 					return bareError("")
 				}

@@ -23,11 +23,10 @@ func TestSearch(t *testing.T) {
 	require.Equal(t, exitDone, c.run(t, "search", "edifact:1/*", "-o", "json").code)
 	require.Equal(t, "edifact:1/", s.asked.URL.Query().Get("keyPrefix"))
 	c.stdin = []byte("abc")
-	require.Equal(t, exitDone, c.run(t, "search", "--file", "-").code)
-	require.Equal(t, shaOfAbc, s.asked.URL.Query().Get("payloadSha256"))
+	require.Equal(t, o, c.run(t, "search", "--file", "-"), "a row that several queries find is listed once")
 
-	s.answer = `{"items":[],"next":"x","searched":{"notCovered":["2026-11"]}}`
-	o = c.run(t, "search", "edifact:1/*")
+	s.answer = `{"items":[{}],"next":"x","searched":{"notCovered":["2026-11"]}}`
+	o = c.run(t, "search", "edifact:1/*", "--limit", "1")
 	require.Equal(t, exitFailed, o.code)
 	require.Contains(t, o.stderr, "There are more: ")
 	require.Contains(t, o.stderr, "2026-11 is not covered: ")
@@ -38,16 +37,19 @@ func TestAskingUsage(t *testing.T) {
 	t.Parallel()
 	s, c := startAPI(t)
 	for args, want := range map[string]string{
-		"search":                        "one of KEY, PREFIX*, --sha256 and --file is needed",
-		"search k --sha256 " + shaOfAbc: "one of KEY, PREFIX*, --sha256 and --file is needed",
-		"search --sha256 abc":           `--sha256 "abc": write 64 hexadecimal digits`,
-		"search k --since soon":         `--since "soon": write RFC 3339, as 2026-11-28T00:00:00Z, or an age, as 90m or 30d`,
-		"search k --limit 501":          "--limit 501: write 1 to 500",
-		"report --until later":          `--until "later": `,
-		"actions --limit 0":             "--limit 0: write 1 to 500",
-		"dismiss raw-ingest.as2/0/1":    "--reason is needed",
-		"explain acme:as2":              "write a PLACE, as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
-		"dismiss":                       "requires at least 1 arg(s)",
+		"search":                          "one of KEY, PREFIX*, --sha256, --file and --open is needed",
+		"search k --sha256 " + shaOfAbc:   "one of KEY, PREFIX*, --sha256, --file and --open is needed",
+		"search --sha256 abc":             `--sha256 "abc": write 64 hexadecimal digits`,
+		"search k --since soon":           `--since "soon": write RFC 3339, as 2026-11-28T00:00:00Z, a date, or an age, as 90m or 30d`,
+		"search --open seen":              "write drift or invalid",
+		"search *":                        "at least one character",
+		"search k --scope a:* --tenant b": "leave out --tenant",
+		"check --scope a:b --key k --payload - --peek --fresh": "--peek registers nothing",
+		"report --until later":                                 `--until "later": `,
+		"actions --limit -1":                                   "--limit -1: write a number of rows, or 0 for all",
+		"dismiss raw-ingest.as2/0/1":                           "--reason is needed",
+		"explain acme:as2":                                     "write a PLACE, as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
+		"dismiss":                                              "requires at least 1 arg(s)",
 	} {
 		o := c.run(t, strings.Fields(args)...)
 		require.Equal(t, exitUsage, o.code, args)
@@ -98,4 +100,24 @@ func TestActionsAndDismiss(t *testing.T) {
 	require.Equal(t, exitFailed, o.code)
 	require.Equal(t, "raw-ingest.as2/0/1  dismissed  drift                 17\nraw-ingest.as2/0/2  not_found  Nothing waits there.  \n", o.stdout)
 	require.Equal(t, map[string]any{"places": []any{"raw-ingest.as2/0/1", "raw-ingest.as2/0/2"}, "reason": "INC-88", "dryRun": true}, s.body)
+}
+
+// TestPeek: only a row whose window is open by the ledger's clock makes a repeat.
+func TestPeek(t *testing.T) {
+	t.Parallel()
+	s, c := startAPI(t)
+	const open = `"expiresAt":"2001-01-01T00:00:00.001Z",`
+	for row, want := range map[string]int{
+		open + `"payloadSha256":"` + shaOfAbc + `"`: exitSeen,
+		open + `"hashMode":"raw"`:                   exitDrift,
+		open + `"hashMode":"edi"`:                   exitSeen,
+		open + `"closedBy":"withdrawn"`:             exitDone,
+		open + `"forwarded":"never"`:                exitDone,
+		`"expiresAt":"2001-01-01T00:00:00.000Z"`:    exitDone,
+	} {
+		s.answer = `{"items":[{` + row + `}],"searched":{"until":"2001-01-01T00:00:00.000Z"}}`
+		o := c.run(t, "check", "--scope", "acme:as4", "--key", "k", "--sha256", shaOfAbc, "--peek", "--exit-code")
+		require.Equal(t, want, o.code, row)
+		require.Contains(t, o.stdout, "nothing was registered")
+	}
 }

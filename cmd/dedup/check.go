@@ -27,7 +27,7 @@ const (
 // checkFlags are what `dedup check` is told.
 type checkFlags struct {
 	scope, key, payload, sha256, attempt, ttl, source string
-	fresh, exitCode                                   bool
+	peek, fresh, exitCode                             bool
 }
 
 func newCheck(p *program) *cobra.Command {
@@ -45,24 +45,7 @@ func newCheck(p *program) *cobra.Command {
 			"  dedup check --scope acme:sftp --key order-77001 --sha256 \"$(sha256sum < m.edi | cut -c1-64)\" --attempt \"$PWD/m.edi\"",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
-		RunE: func(c *cobra.Command, _ []string) error {
-			body, err := f.request(c, p)
-			if err != nil {
-				return err
-			}
-			client, err := p.client(c)
-			if err != nil {
-				return err
-			}
-			var answer checkAnswer
-			if err := client.Post(c.Context(), "/v1/check-and-register", body, &answer); err != nil {
-				return err //nolint:wrapcheck // a sentence already
-			}
-			if err := p.print(answer.raw, answer.table); err != nil {
-				return err
-			}
-			return answer.exit(f.exitCode)
-		},
+		RunE:        func(c *cobra.Command, _ []string) error { return f.run(c, p) },
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE`: tenant:flow, or the flow alone with a token of one tenant")
@@ -72,9 +55,36 @@ func newCheck(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.attempt, "attempt", "", "`NAME` of this delivery, the same when it is repeated")
 	c.Flags().StringVar(&f.ttl, "ttl", "", "`DURATION` of the window of a NEW, as 30d; without it the flow's")
 	c.Flags().StringVar(&f.source, "source", "", "`SERVICE` that asks, shown to auditors")
+	c.Flags().BoolVar(&f.peek, "peek", false, "tell what the verdict would be; register and count nothing (role read)")
 	c.Flags().BoolVar(&f.fresh, "fresh", false, "ask PostgreSQL, whatever Redis knows")
 	c.Flags().BoolVar(&f.exitCode, "exit-code", false, "exit with 0 for NEW, 3 for SEEN, 4 for DRIFT")
 	return c
+}
+
+const checkColumns = "status payloadHashDrift retryCount scope key id firstSeenAt expiresAt firstPayloadSha256 answeredBy sameAttempt"
+
+func (f *checkFlags) run(c *cobra.Command, p *program) error {
+	body, err := f.request(c, p)
+	if err != nil {
+		return err
+	}
+	client, err := p.client(c)
+	if err != nil {
+		return err
+	}
+	var answer checkAnswer
+	if f.peek {
+		err = peek(c.Context(), client, body, &answer)
+	} else {
+		err = client.Post(c.Context(), "/v1/check-and-register", body, &answer)
+	}
+	if err != nil {
+		return err //nolint:wrapcheck // a sentence already
+	}
+	if err := p.printAnswer(answer.raw, answer.table, checkColumns, answer.raw); err != nil {
+		return err
+	}
+	return answer.exit(f.exitCode)
 }
 
 var sha256Hex = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
@@ -86,6 +96,8 @@ func (f *checkFlags) request(c *cobra.Command, p *program) (*api.CheckRequest, e
 		return nil, usage(c, errors.New("--scope and --key are needed"))
 	case (f.payload == "") == (f.sha256 == ""):
 		return nil, usage(c, errors.New("one of --payload and --sha256 is needed"))
+	case f.peek && (f.attempt+f.ttl+f.source != "" || f.fresh):
+		return nil, usage(c, errors.New("--peek registers nothing: leave out --attempt, --ttl, --source and --fresh"))
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):
 		return nil, usage(c, fmt.Errorf("--sha256 %q: write 64 hexadecimal digits", f.sha256))
 	}
@@ -129,16 +141,17 @@ type checkAnswer struct {
 	Status           string `json:"status"`
 	RetryCount       int64  `json:"retryCount"`
 	PayloadHashDrift bool   `json:"payloadHashDrift"`
-	FirstSeenAt      string `json:"firstSeenAt"`
-	FirstSHA256      string `json:"firstPayloadSha256"`
-	Reason           string `json:"reason"`
-	ID               string `json:"id"`
+	FirstSeenAt      string `json:"firstSeenAt,omitempty"`
+	FirstSHA256      string `json:"firstPayloadSha256,omitempty"`
+	Reason           string `json:"reason,omitempty"`
+	ID               string `json:"id,omitempty"`
 	Scope            string `json:"scope"`
-	LedgerScope      string `json:"ledgerScope"`
+	LedgerScope      string `json:"ledgerScope,omitempty"`
 	Key              string `json:"key"`
-	ExpiresAt        string `json:"expiresAt"`
+	ExpiresAt        string `json:"expiresAt,omitempty"`
 	AnsweredBy       string `json:"answeredBy"`
 	SameAttempt      bool   `json:"sameAttempt"`
+	Peek             bool   `json:"peek"`
 }
 
 // UnmarshalJSON keeps the text beside what is read of it.
@@ -172,6 +185,9 @@ func (a *checkAnswer) table(w io.Writer) error {
 	row("verdict", a.verdict())
 	if a.SameAttempt {
 		row("", "the same attempt was answered so before")
+	}
+	if a.Peek {
+		row("", "only looked: nothing was registered")
 	}
 	row("scope", a.Scope)
 	row("ledger scope", a.LedgerScope)

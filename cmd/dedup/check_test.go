@@ -149,7 +149,7 @@ func TestCheckUsage(t *testing.T) {
 		"--scope a:b --key 1 --ttl 500ms --sha256 " + shaOfAbc:                 `--ttl "500ms": write whole seconds`,
 		"--scope a:b --key 1 --ttl ever --sha256 " + shaOfAbc:                  `--ttl "ever": not a duration`,
 		"--scope a:b --key 1 --server 127.0.0.1:8080 --sha256 " + shaOfAbc:     "write http://host:port or https://host:port",
-		"--scope a:b --key 1 -o csv --sha256 " + shaOfAbc:                      "write table or json",
+		"--scope a:b --key 1 -o xml --sha256 " + shaOfAbc:                      "write table or json",
 		"--scope a:b --key 1 --token-file " + empty + " --sha256 " + shaOfAbc:  "holds no token",
 		"--scope a:b --key 1 --token-file /nowhere/t --sha256 " + shaOfAbc:     "reading the token: open /nowhere/t",
 		"--scope a:b --key 1 --payload /nowhere/m --server http://127.0.0.1:1": "opening the message: open /nowhere/m",

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -14,10 +13,8 @@ import (
 	"dedupledger/topics"
 )
 
-// explanation is what the API says of a key, as it came and as people read it.
+// explanation is what the API says of a key, as far as people read it.
 type explanation struct {
-	raw json.RawMessage
-
 	Next     string `json:"next"`
 	Complete bool   `json:"complete"`
 	Scope    string `json:"scope"`
@@ -38,14 +35,29 @@ type explanation struct {
 	} `json:"place"`
 }
 
-// UnmarshalJSON keeps the text beside what is read of it.
-func (e *explanation) UnmarshalJSON(text []byte) error {
-	type members explanation // without this method
-	if err := json.Unmarshal(text, (*members)(e)); err != nil {
-		return err //nolint:wrapcheck // the caller says of what
+// sentence is a row of jsonl and csv.
+type sentence struct {
+	About string `json:"about"` // place, history, next
+	At    string `json:"at,omitempty"`
+	Words string `json:"words"`
+	Scope string `json:"scope"`
+	Key   string `json:"key"`
+}
+
+func (e *explanation) sentences() (all []any) {
+	add := func(about, at, words string) { all = append(all, sentence{about, at, words, e.Scope, e.Key}) }
+	if e.Place != nil {
+		for _, words := range e.Place.Words {
+			add("place", "", words)
+		}
 	}
-	e.raw = append(json.RawMessage(nil), text...)
-	return nil
+	for _, item := range e.Items {
+		add("history", item.At, item.Words)
+	}
+	if e.Next != "" {
+		add("next", "", e.Next)
+	}
+	return all
 }
 
 // text is the words, and behind them the coordinates.
@@ -119,25 +131,23 @@ func newExplain(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			q.Del("limit")
 			client, err := p.client(c)
 			if err != nil {
 				return err
 			}
-			var answer explanation
+			var answer kept[explanation]
 			if err := client.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
 				return err //nolint:wrapcheck // a sentence already
 			}
-			if err := p.print(answer.raw, answer.text); err != nil {
+			if err := p.printAnswer(answer.raw, answer.read.text, "about at words scope key", answer.read.sentences()...); err != nil {
 				return err
 			}
-			if !answer.Complete {
+			if !answer.read.Complete {
 				p.note("There are more than 500 events; these are the first.")
 			}
 			return nil
 		},
 	}
 	span.add(c)
-	c.Flags().Lookup("limit").Hidden = true
 	return c
 }

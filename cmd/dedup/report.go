@@ -15,12 +15,16 @@ type counted struct {
 func newReport(p *program) *cobra.Command {
 	var tenant, flow, by string
 	var span spanFlags
+	list := listing[account]{
+		path: "/v1/hours", head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: (*account).row,
+		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes",
+	}
 	c := &cobra.Command{
 		Use:   "report [flags]",
 		Short: "in = NEW + SEEN + DRIFT + INVALID, per tenant, flow, hour",
 		Long: "Asks a running `dedup serve` for the accounts of the ledger. Each message is in exactly one of them, once, so\n" +
 			"that what came in is the sum of the verdicts.",
-		Example:     "  dedup report --tenant acme --since 30d --by day",
+		Example:     "  dedup report --tenant acme --since 30d --by day -o csv",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -33,14 +37,15 @@ func newReport(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			return askPage(c, p, "/v1/hours", q, []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, (*account).row)
+			return list.run(c, p, q)
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&tenant, "tenant", "", "this `TENANT` alone")
+	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob, as acme-*")
 	c.Flags().StringVar(&flow, "flow", "", "this `FLOW` alone")
 	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC")
 	span.add(c)
+	limitFlag(c, &list.limit, 0)
 	return c
 }
 

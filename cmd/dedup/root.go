@@ -15,6 +15,7 @@ const (
 	outputTable = "table"
 	outputJSON  = "json"
 	outputLines = "jsonl"
+	outputCSV   = "csv"
 )
 
 // Annotations of a command: the heading it stands under in the help, and what
@@ -50,7 +51,7 @@ func newRoot(p *program) *cobra.Command {
 	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG)")
 	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER, default "+standardServer+")")
 	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` that holds the token for it (DEDUP_TOKEN_FILE)")
-	flags.StringVarP(&p.output, "output", "o", outputTable, "`FORMAT` of what goes to stdout: table or json; of topics tail: table or jsonl")
+	flags.StringVarP(&p.output, "output", "o", outputTable, "`FORMAT` of what goes to stdout: table or json; with [H] also jsonl or csv; of topics tail: table or jsonl")
 	flags.BoolVarP(&p.quiet, "quiet", "q", false, "say nothing but warnings and errors")
 	flags.BoolVarP(&p.verbose, "verbose", "v", false, "log at debug level")
 	flags.BoolP("help", "h", false, "what a command does, with an example")
@@ -85,6 +86,9 @@ func newRoot(p *program) *cobra.Command {
 func formatsOf(c *cobra.Command) []string {
 	if own := c.Annotations[formats]; own != "" {
 		return strings.Fields(own)
+	}
+	if c.Annotations[opens] == opensServer {
+		return []string{outputTable, outputJSON, outputLines, outputCSV}
 	}
 	return []string{outputTable, outputJSON}
 }
