@@ -1,6 +1,9 @@
 package main
 
 import (
+	"bufio"
+	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -80,6 +83,39 @@ func TestDemo(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, left, "the demo leaves nothing behind")
 	require.Empty(t, children(t), "no process is left")
+}
+
+// TestDemoLookAround: the commands that the demo suggests work as they are printed.
+func TestDemoLookAround(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	printed, stdout := io.Pipe()
+	var stderr strings.Builder
+	ended := make(chan int)
+	go func() {
+		code := execute(ctx, &program{args: []string{"demo", "-q"}, environ: os.Environ(), stdout: stdout, stderr: &stderr})
+		_ = stdout.Close()
+		ended <- code
+	}()
+	defer func() {
+		stop()
+		_, _ = io.Copy(io.Discard, printed)
+		code := <-ended
+		require.Equal(t, exitDone, code, stderr.String())
+	}()
+	want := map[string]string{
+		"why?": "^DRIFT", "search": "acme:edifact .*/77001", "review": "DRIFT +acme:edifact", "accounts": "acme:edifact",
+		"your own": "^edifact:.*/77001", "topic": "dedup-status: SEEN",
+	}
+	hint := regexp.MustCompile(`^ +(.+?) +` + regexp.QuoteMeta(os.Args[0]) + ` (.+?) {2}`)
+	for lines := bufio.NewScanner(printed); lines.Scan() && !strings.Contains(lines.Text(), "for real"); {
+		if m := hint.FindStringSubmatch(lines.Text()); m != nil {
+			o := call{}.run(t, strings.Fields(m[2])...)
+			require.Equal(t, exitDone, o.code, "%s: %s", m[2], o.stderr)
+			require.Regexp(t, want[m[1]], o.stdout)
+			delete(want, m[1])
+		}
+	}
+	require.Empty(t, want)
 }
 
 // children are the processes that this one has started and that still run.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,6 +52,7 @@ type demo struct {
 	transcript
 	shown    bool // all parts
 	folder   string
+	drift    string // place of the DRIFT of part 1 in duplicates
 	services *devservices.Embedded
 	registry *registry
 	broker   *broker
@@ -152,13 +154,7 @@ func (d *demo) lookAround(ctx context.Context) error {
 	if err := os.WriteFile(sample, invoice(gln(0), firstControl, 5), 0o644); err != nil { //nolint:gosec // an example
 		return fmt.Errorf("writing the sample: %w", err)
 	}
-	hint := func(what, how, why string) { d.line("   %-9s %-60s %s", what, how, why) }
-	d.line("")
-	d.line("Look around (the demo stays up; Ctrl-C ends it)")
-	hint("health", "http://"+d.front.addr+"/readyz", "and /metrics")
-	hint("your own", d.Command+" key --format auto YOUR-FILE", "for instance "+sample)
-	hint("kafka", d.services.KafkaAddr, "read with isolation level read_committed")
-	hint("ledger", "postgres://dedup_read@"+d.services.PostgresAddr+"/"+d.services.Database.Name, "select * from dedup_ledger_v")
+	d.hints(sample)
 	alive, cancel := d.filter.alive(ctx)
 	defer cancel()
 	<-alive.Done()
@@ -166,6 +162,27 @@ func (d *demo) lookAround(ctx context.Context) error {
 		return context.Cause(alive)
 	}
 	return nil
+}
+
+// hints are commands that work as they are printed.
+func (d *demo) hints(sample string) {
+	hint := func(what, how, why string) { d.line("   %-9s %-60s  %s", what, how, why) }
+	server := ""
+	if !strings.HasSuffix(d.front.addr, ":"+strconv.Itoa(usualPort)) || slices.ContainsFunc(d.Environ, func(v string) bool { return strings.HasPrefix(v, "DEDUP_SERVER=") }) {
+		server = " --server http://" + d.front.addr
+	}
+	d.line("")
+	d.line("Look around (the demo stays up; Ctrl-C ends it)")
+	hint("why?", d.Command+" explain "+d.drift+server, "the DRIFT of part 1")
+	hint("search", d.Command+" search --file "+sample+server, "was this invoice here before?")
+	hint("review", d.Command+" search --open drift"+server, "what waits for a person")
+	hint("accounts", d.Command+" report"+server, "in = NEW + SEEN + DRIFT + INVALID")
+	hint("your own", d.Command+" key --format auto "+sample, "or any file of yours")
+	hint("topic", d.Command+" topics tail duplicates -c "+d.filter.config, "headers first, payload with -v")
+	hint("health", "http://"+d.front.addr+"/readyz", "and /metrics, /openapi.json")
+	hint("kafka", d.services.KafkaAddr, "read with isolation level read_committed")
+	hint("ledger", "postgres://dedup_read@"+d.services.PostgresAddr+"/"+d.services.Database.Name, "select * from dedup_ledger_v")
+	hint("for real", "docker compose up", "see README")
 }
 
 // withLog adds the end of the filter's log to an error it may explain.

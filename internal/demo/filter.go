@@ -46,6 +46,7 @@ func newFilter(folder, program string, environ []string, at *front, e *devservic
 	text := fmt.Sprintf(`log: {level: info, format: text}
 kafka: {brokers: [%q], group: %q, session_timeout: 6s}
 processor: {sessions: %d, slot: "%d", batch_records: 1000, chunk_records: 250}
+http: {search_timeout: 1m}
 redis: {addrs: [%q]}
 postgres: {url: %q}
 `, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL)
