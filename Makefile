@@ -111,6 +111,18 @@ crash: services-if-needed ## break the filter at every step, VISITS times, from 
 controls: services-if-needed ## break each rule of the product and see its test fail
 	@$(GO) run ./internal/devservices/cmd/with-services -- $(GO) run ./integration/controls $(ARGS)
 
+# Takes Python 3.11 or later with venv. make schemathesis ARGS='--seed 8 --max-examples 500'
+VENV := .services/schemathesis
+$(VENV)/installed: integration/testdata/schemathesis.txt
+	python3 -m venv --clear $(VENV)
+	$(VENV)/bin/pip install --quiet --disable-pip-version-check -r $<
+	touch $@
+
+.PHONY: schemathesis
+schemathesis: services-if-needed $(VENV)/installed ## hold a running dedup serve to its OpenAPI document with generated requests
+	SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)' $(GO) run ./internal/devservices/cmd/with-services -- \
+		$(GO) test -tags schemathesis -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
+
 .PHONY: fuzz
 fuzz: ## run each fuzz test for FUZZTIME (30s)
 	@grep -rlE '^func Fuzz' --include='*_test.go' . | sort | while read -r file; do \

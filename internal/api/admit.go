@@ -55,6 +55,9 @@ func (s *server) admitted(c *Client, role Role, hc huma.Context) *Problem {
 	if p := s.limits.take(c, 1); p != nil {
 		return p
 	}
+	if p := checkQuery(hc.URL().RawQuery); p != nil {
+		return p
+	}
 	return mediaType(hc)
 }
 

@@ -58,13 +58,20 @@ func (in *SpanInput) span() (s ledger.Span, problem *Problem) {
 	return s, problem
 }
 
+// latestTime is 9999-01-01 in Unix seconds. The ledger has nothing before 1970 or after
+// it, and an answer could not spell a year of five digits.
+const latestTime = 253370764800
+
 func readTime(text, at string) (time.Time, *Problem) {
 	if text == "" {
 		return time.Time{}, nil
 	}
 	t, err := time.Parse(time.RFC3339, text)
-	if err != nil || t.Year() < 1970 {
+	if err != nil {
 		return time.Time{}, faultyValue(CodeQueryMalformed, at, "write RFC 3339, as 2026-11-29T14:02:11Z", text)
+	}
+	if seconds := min(max(t.Unix(), 0), latestTime); seconds != t.Unix() {
+		t = time.Unix(seconds, 0)
 	}
 	return t, nil
 }

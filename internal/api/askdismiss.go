@@ -15,8 +15,8 @@ import (
 // DismissRequest is the body, for the document.
 type DismissRequest struct {
 	Places []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of raw records, or of their copies in duplicates, dead-letter or clean, where the service reads Kafka; api:client/attempt of calls. In place of a raw topic's name its id will do"`
-	Reason string   `json:"reason" minLength:"1" maxLength:"1000" example:"partner informed"`
-	DryRun bool     `json:"dryRun,omitempty" doc:"the same answer, and nothing is written"`
+	Reason string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner informed"`
+	DryRun bool     `json:"dryRun,omitempty" nullable:"true" doc:"the same answer, and nothing is written"`
 }
 
 // Dismissed is what became of one place.
@@ -119,7 +119,7 @@ func (o *object) places() []string {
 // reason is why a person acts.
 func (o *object) reason() string {
 	text, _ := o.text("reason")
-	if err := printable(strings.TrimSpace(text), maxReason); err != nil && !o.wrong("reason") {
+	if err := printable(text, maxReason); (err != nil || strings.TrimSpace(text) == "") && !o.wrong("reason") {
 		o.fault(CodeReasonMissing, "reason", "write why, in 1 to "+fmt.Sprint(maxReason)+" printable characters", shown(text))
 	}
 	return strings.TrimSpace(text)

@@ -123,6 +123,7 @@ func newServer(cfg Config) *server {
 		Transformers:                 []huma.Transformer{asProblem},
 	})
 	s.routes()
+	s.documentParameters()
 	// huma registers its own model of an error, which no answer has (asProblem).
 	schemas := s.api.OpenAPI().Components.Schemas.Map()
 	delete(schemas, "ErrorModel")

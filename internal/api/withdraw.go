@@ -16,7 +16,7 @@ import (
 type WithdrawRequest struct {
 	Scope   string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"as it was registered"`
 	Key     string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" doc:"as it was registered, or canonical"`
-	Attempt string `json:"attempt,omitempty" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"that was told NEW. Or the header Idempotency-Key"`
+	Attempt string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"that was told NEW. Or the header Idempotency-Key"`
 }
 
 type withdrawInput struct {

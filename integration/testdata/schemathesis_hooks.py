@@ -1,0 +1,40 @@
+"""What the API does by design and OpenAPI cannot say. Any other finding is a failure."""
+
+import re
+
+import schemathesis
+from schemathesis.core.failures import AcceptedNegativeData
+from schemathesis.openapi.checks import RejectedPositiveData
+
+# Details of a 422 to a request that fits the schema.
+BEYOND_A_SCHEMA = [
+    # Parameters that exclude or need each other.
+    r"exactly one of key|leave out (scope|status|format)|write place, or scope|goes with (place|groupBy)",
+    # The attempt comes in the body or in a header, and format=json needs a header.
+    r"whose row is it|differs from attempt in the body|header\.x-dedup-pointers",
+    # The rules of the flow decide.
+    r"durability: write strict",
+    # The limit counts bytes, maxLength characters.
+    r"key: has \d+ bytes",
+    # The braces of a glob must match; partition and offset must fit 32 and 64 bits.
+    r"query\.tenant: write|query\.place: write",
+]
+
+
+def beyond_a_schema(case, problem):
+    detail = problem.get("detail", "")
+    if "the cursor is not of this query" in detail:
+        return bool((case.query or {}).get("cursor"))  # only the server makes cursors
+    if problem["code"] == "reason.missing":
+        return not case.body["reason"].strip()  # dialects of patterns differ on what a blank is
+    return any(re.search(pattern, detail) for pattern in BEYOND_A_SCHEMA)
+
+
+@schemathesis.hook
+def filter_failure(ctx, failure, case, response):
+    if isinstance(failure, RejectedPositiveData) and response.status_code == 422:
+        return not beyond_a_schema(case, response.json())
+    if isinstance(failure, AcceptedNegativeData) and case.path.endswith("/batch"):
+        # A wrong item is refused in its own result, under status 200.
+        return not any("code" in result for result in response.json().get("results", []))
+    return True

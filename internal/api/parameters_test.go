@@ -1,0 +1,23 @@
+package api
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestNoParameterIsPassedOver: each of these would be a wider question than was meant.
+func TestNoParameterIsPassedOver(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for query, says := range map[string]string{
+		"tenant=": "query.tenant: is empty", "until": "query.until: is empty", "tenant=acme&tenant=beta": "given twice",
+		"tenant=%zz": "not URL-encoded", "tenant=acme;flow=as2": "not URL-encoded",
+	} {
+		a := b.get(t, "/v1/hours?"+query)
+		requireProblem(t, a, CodeQueryMalformed)
+		require.Contains(t, a.body["detail"], says)
+	}
+	require.Equal(t, http.StatusOK, b.get(t, "/v1/hours?cursor=&since=0001-01-01T00:00:00Z").status)
+}
