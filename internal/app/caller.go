@@ -19,11 +19,11 @@ func (a *app) calls(ctx context.Context, tiers *ledger.Tiers, observe observer) 
 		counter = drain.Ahead(counter)
 	}
 	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
-		Cold: counter, Confirm: tiers.Confirm, Keep: a.Config.Sightings.KeepPerKey, Log: log,
+		Cold: counter, Confirm: tiers.Confirm, Keep: a.Config.Sightings.KeepPerKey, Log: log, Wait: a.Config.HTTP.CallTimeout / 4,
 	})
 	a.cleanup.onStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: timely{ledger.NewGatherer(ledger.GatherConfig{Next: &observed{next: a.cold, observe: observe}})},
+		Next: timely{ledger.NewGatherer(ledger.GatherConfig{Next: &observed{next: a.cold, observe: observe}, Timeout: a.Config.HTTP.CallTimeout})},
 		Hot:  a.hot, Repeats: repeats, Drain: drain, Withdraw: a.cold, Tombs: a.hot, Confirm: tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { observe(ledger.TierHot, took, err) },
 	})
