@@ -1,11 +1,8 @@
 package main
 
 import (
-	"encoding/csv"
-	"encoding/json"
 	"fmt"
 	"io"
-	"strconv"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -53,7 +50,7 @@ func (p *program) printMonths(months []ledger.Month) error {
 	for i, m := range months {
 		all[i] = monthLine(m)
 	}
-	return p.print(all, map[string]func(io.Writer) error{outputTable: all.table, outputLines: all.jsonl, "csv": all.csv}[p.output])
+	return p.printAnswer(all, all.table, "month rows bytes state prefixIndex", rowsOf(all)...)
 }
 
 func (all monthLines) table(w io.Writer) error {
@@ -63,23 +60,6 @@ func (all monthLines) table(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\n", m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex)
 	}
 	return t.Flush()
-}
-
-func (all monthLines) jsonl(w io.Writer) error {
-	for _, m := range all {
-		if err := json.NewEncoder(w).Encode(m); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (all monthLines) csv(w io.Writer) error {
-	records := [][]string{{"month", "rows", "bytes", "state", "prefixIndex"}}
-	for _, m := range all {
-		records = append(records, []string{m.Name, strconv.FormatInt(m.Rows, 10), strconv.FormatInt(m.Bytes, 10), string(m.State), string(m.PrefixIndex)})
-	}
-	return csv.NewWriter(w).WriteAll(records)
 }
 
 // roughSize is a size for people, in the largest unit of which it has ten.
