@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -85,6 +86,25 @@ func TestFastWithoutAStore(t *testing.T) {
 	require.NoError(t, server.Stop(t.Context()))
 	require.Equal(t, "NEW cold", f.fast(t, "without Redis", nil))
 	require.Equal(t, "SEEN 1 cold", f.fast(t, "k1", nil))
+	f.term(t)
+}
+
+// TestFastWarmed: what the runbook says to do about a Redis that forgot, with a ttl_cap
+// by which it would forget again.
+func TestFastWarmed(t *testing.T) {
+	t.Parallel()
+	server, c := ownRedis(t)
+	b := newBundle(t, setup{Flows: fastFlows, Redis: server.Addr()})
+	f := b.serve(t)
+	require.Equal(t, "NEW cold", f.fast(t, "k", nil))
+	f.term(t)
+	require.NoError(t, c.FlushAll(t.Context()).Err())
+	b.command(t, []string{"DEDUP_REDIS_TTL_CAP=1h"}, "warm")
+	fact := b.factKey(ask[string](t, b, `select ledger_id::text from dedup_meta`), "acme:rest", "hdr:k")
+	require.Greater(t, c.PTTL(t.Context(), fact).Val(), time.Hour)
+	f = b.serve(t)
+	require.Equal(t, "NEW cold", f.fast(t, "first", nil))
+	require.Equal(t, "SEEN 1 hot", f.fast(t, "k", nil))
 	f.term(t)
 }
 

@@ -13,7 +13,7 @@ func (d *Drain) bid(ctx context.Context, bids []Bid) []Awarded {
 	awards := d.cfg.Queue.Bid(ctx, bids)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i := range awards {
+	for i := range bids {
 		switch a := &awards[i]; {
 		case a.Ticket != Ticket{}:
 			row := bids[i].Row

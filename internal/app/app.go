@@ -242,27 +242,22 @@ func (a *app) coldConfig(name string) cold.Config {
 	}
 }
 
-func (a *app) hotConfig(ledgerID string) hot.Config {
-	c := redisConfig(a.Config.Redis, ledgerID, a.Log)
-	c.FastQueue = a.Config.FastQueue()
-	return c
-}
-
-func redisConfig(c config.Redis, ledgerID string, log *slog.Logger) hot.Config {
+func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config {
+	c := cfg.Redis
 	return hot.Config{
 		Addrs: c.Addrs, MasterName: c.MasterName, Username: c.Username,
 		Password: c.Password.Reveal, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			return c.TLS.Dial(ctx, &net.Dialer{Timeout: redisDial}, network, addr)
 		},
 		Explain: func(err error) string { return explainRedis(c, err) },
-		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout,
+		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout, FastQueue: cfg.FastQueue(),
 		Circuit: hot.Circuit{Errors: c.Circuit.Errors, Open: c.Circuit.Open}, Log: log,
 	}
 }
 
 // openHot needs no Redis to be there: the filter starts without it.
 func (a *app) openHot() error {
-	h, err := hot.Open(a.hotConfig(a.cold.ID().String()))
+	h, err := hot.Open(hotConfig(a.Config, a.cold.ID().String(), a.Log))
 	if err != nil {
 		return fmt.Errorf("preparing redis: %w", err)
 	}

@@ -75,7 +75,7 @@ func (p *patient) askRules(ctx context.Context, set *rules.Set, r *doctor.Rules)
 
 func (p *patient) lookAtRedis(ctx context.Context) {
 	id := p.ledger.String()
-	h, err := hot.Open(p.hotConfig(id))
+	h, err := hot.Open(hotConfig(p.Config, id, p.Log))
 	if err != nil {
 		p.failed("redis", "", err)
 		return

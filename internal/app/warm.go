@@ -70,7 +70,7 @@ type warmed struct {
 
 func openWarmed(cfg *config.Config, ledgerID string, log *slog.Logger) (*warmed, error) {
 	hot.RouteLibraryLog(log.With("component", "redis"))
-	c := redisConfig(cfg.Redis, ledgerID, nil) // the error is said once, by the command
+	c := hotConfig(cfg, ledgerID, nil) // the error is said once, by the command
 	c.Timeout = max(c.Timeout, warmTimeout)
 	h, err := hot.Open(c)
 	if err != nil {
