@@ -1,9 +1,11 @@
 package cold_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/ledger"
@@ -71,4 +73,34 @@ func TestDrainOfARepeat(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, b.drains(claim, ledger.DrainKnown).Closed)
 	require.Equal(t, []string{"NEW 0"}, b.asked(ask{key: "k", payload: "a", attempt: "3"}))
+}
+
+// BenchmarkDrain: a chunk of new rows, and a flush of one repeat of each.
+func BenchmarkDrain(b *testing.B) {
+	bundle := setup(b)
+	rows := slices.Repeat([]ledger.Queued{bundle.queued("", "1", 0)}, ledger.MaxChunk)
+	b.Run("rows", func(b *testing.B) {
+		for b.Loop() {
+			for i := range rows {
+				rows[i].Key = uuid.NewString()
+			}
+			_, err := bundle.l.Drain(b.Context(), rows)
+			require.NoError(b, err)
+		}
+	})
+	flush := ledger.RepeatFlush{Process: uuid.New()}
+	for i := range rows {
+		r := &rows[i]
+		flush.Rows = append(flush.Rows, ledger.RepeatedRow{
+			Key: ledger.Key{Scope: r.Scope, Key: r.Key}, FirstSeenAt: r.FirstSeenAt, PayloadSHA256: r.PayloadSHA256,
+			Lines: []ledger.RepeatLine{{At: r.FirstSeenAt, Account: r.Account, Client: "gw", Attempt: "2", Count: 1}},
+		})
+	}
+	b.Run("repeats", func(b *testing.B) {
+		for b.Loop() {
+			flush.Number++
+			_, err := bundle.l.Repeat(b.Context(), &flush)
+			require.NoError(b, err)
+		}
+	})
 }

@@ -94,9 +94,9 @@ begin
 
     v_added := array(
         select sum(x.n) over (partition by x.place, x.first, case when x.place is null then x.i end)::bigint
-        from (select r.i, v_place[r.i] as place, r_first[r.i] as first,
-                     (select coalesce(sum(l_count[c.i]), 0) from (select generate_subscripts(l_row, 1) i, unnest(l_row) nr) c where c.nr = r.i) as n
-              from (select generate_subscripts(r_h, 1) i) r) x order by x.i);
+        from (select c.nr as i, v_place[c.nr] as place, r_first[c.nr] as first, sum(c.n) as n
+              from (select unnest(l_row) nr, unnest(l_count) n union all select generate_subscripts(r_h, 1), 0) c
+              group by c.nr) x order by x.i);
 
     insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, reason, origin_offset, origin_gate, scope, key, status,
                                 payload_sha256, source_service, flow, origin_client, origin_attempt)
