@@ -57,8 +57,9 @@ lint: ## check format and lint rules
 		else $(GO) run $(GOLANGCI)@$(GOLANGCI_VERSION) run ./...; fi
 
 .PHONY: bench
-bench: services-if-needed ## measure throughput against a plain copy, registration and insert
+bench: services-if-needed ## measure the filter, then the API; with ARGS the filter alone
 	$(GO) run ./bench $(ARGS)
+	$(if $(ARGS),,$(GO) run ./bench/service)
 
 # make bench-service ARGS='-for 60s'
 .PHONY: bench-service

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -20,7 +21,11 @@ func client() *http.Client {
 
 // post sends one request; another status than 200 is an error.
 func post(ctx context.Context, c *http.Client, url string, body []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
+	return request(ctx, c, http.MethodPost, url, body)
+}
+
+func request(ctx context.Context, c *http.Client, method, url string, body []byte) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("making a request: %w", err)
 	}
@@ -66,6 +71,7 @@ func open(ctx context.Context, rate int, warmingUp, lasts time.Duration, send fu
 		all latencies
 		wg  sync.WaitGroup
 	)
+	syscall.Sync() // or commits wait for what builds and earlier phases have written
 	began := time.Now()
 	total := int((warmingUp + lasts).Seconds() * float64(rate))
 	for n := range total {

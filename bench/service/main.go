@@ -1,7 +1,7 @@
 // Command service measures `dedup serve` on real Redis and PostgreSQL, which it
 // starts itself, and bare round trips behind the same HTTP stack, in one run:
 //
-//	go run ./bench/service [-for 20s] [-new 500] [-seen 2000] [-keys 20000]
+//	go run ./bench/service [-for 20s] [-new 500] [-seen 2000] [-keys 20000] [-phases new,fast]
 //
 // Requests at a fixed rate are sent when they are due, whether those before have
 // been answered or not (open loop), and their time counts from when they were due.
@@ -13,11 +13,14 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
 
 type options struct {
+	only      []string // names of phases
 	lasts     time.Duration
 	newRate   int // requests a second, each of a key of its own
 	seenRate  int
@@ -37,9 +40,11 @@ func start() int {
 	o := options{batch: 1000, batchers: 4, oneScope: 64, warmingUp: 2 * time.Second}
 	flag.DurationVar(&o.lasts, "for", 20*time.Second, "how `long` each rate is kept")
 	flag.IntVar(&o.newRate, "new", 500, "NEW `requests` a second")
-	flag.IntVar(&o.seenRate, "seen", 2000, "SEEN `requests` a second")
+	flag.IntVar(&o.seenRate, "seen", 2000, "SEEN and fast NEW `requests` a second")
 	flag.IntVar(&o.keys, "keys", 100_000, "how many `keys` go through /batch")
 	flag.IntVar(&o.rows, "rows", 10_000_000, "how many `rows` the searched ledger has")
+	o.only = phaseNames()
+	flag.Func("phases", "which `phases` to run, of "+strings.Join(o.only, ",")+" (default all)", o.choose)
 	flag.Parse()
 	if flag.NArg() > 0 || o.lasts < time.Second || o.newRate < 1 || o.seenRate < 1 || o.keys < o.batch {
 		fmt.Fprintf(os.Stderr, "bench/service: -for at least 1s, -new and -seen at least 1, -keys at least %d, no arguments\n", o.batch)
@@ -54,7 +59,40 @@ func start() int {
 
 func say(format string, args ...any) { fmt.Fprintf(os.Stderr, "bench/service: "+format+"\n", args...) }
 
-// measure runs all phases and prints their figures.
+type phase struct {
+	name    string
+	measure func(context.Context, *stage, options) error
+}
+
+func phases() []phase {
+	return []phase{
+		{"new", strictNew}, {"fast", fastNew}, {"scope", oneScope}, {"batch", batches}, {"seen", seen}, {"reads", reads}, {"filter", besideFilter},
+		{"search", search},
+	}
+}
+
+func phaseNames() (names []string) {
+	for _, p := range phases() {
+		names = append(names, p.name)
+	}
+	return names
+}
+
+// choose reads -phases. Those that ask about known keys bring the one that registers them.
+func (o *options) choose(list string) error {
+	o.only = strings.Split(list, ",")
+	for _, name := range o.only {
+		if !slices.Contains(phaseNames(), name) {
+			return fmt.Errorf("no phase %q; write some of %s", name, strings.Join(phaseNames(), ","))
+		}
+		if name == "seen" || name == "reads" {
+			o.only = append(o.only, "batch")
+		}
+	}
+	return nil
+}
+
+// measure runs the chosen phases and prints their figures.
 func measure(ctx context.Context, o options) (err error) {
 	s, err := newStage(ctx)
 	defer func() {
@@ -66,8 +104,11 @@ func measure(ctx context.Context, o options) (err error) {
 		return err
 	}
 	fmt.Printf("%s\n\n", s.services.Describe())
-	for _, phase := range []func(context.Context, *stage, options) error{strictNew, oneScope, batches, seen, reads, search} {
-		if err := phase(ctx, s, o); err != nil {
+	for _, p := range phases() {
+		if !slices.Contains(o.only, p.name) {
+			continue
+		}
+		if err := p.measure(ctx, s, o); err != nil {
 			return err
 		}
 	}

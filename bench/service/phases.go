@@ -44,28 +44,42 @@ func (s *stage) ask(ctx context.Context, scope, key, status string) error {
 // row behind the same HTTP stack.
 func strictNew(ctx context.Context, s *stage, o options) error {
 	say("NEW at %d requests a second, %s", o.newRate, o.lasts)
-	url, end, err := s.bare(ctx, s.commitOne)
+	bare, err := s.bareLatencies(ctx, o, o.newRate, s.commitOne)
 	if err != nil {
 		return err
 	}
+	ours, err := s.newLatencies(ctx, o, "n")
+	if err != nil {
+		return err
+	}
+	compare("a bare commit of one row", "strict NEW", o.newRate, bare, ours, 2)
+	return nil
+}
+
+// newLatencies are those of new keys that begin so.
+func (s *stage) newLatencies(ctx context.Context, o options, keys string) (latencies, error) {
+	return open(ctx, o.newRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
+		return s.ask(ctx, fmt.Sprintf("acme:new%d", n%50), fmt.Sprint(keys, n), "NEW")
+	})
+}
+
+func (s *stage) bareLatencies(ctx context.Context, o options, rate int, h http.HandlerFunc) (latencies, error) {
+	url, end, err := s.bare(ctx, h)
+	if err != nil {
+		return nil, err
+	}
 	defer end()
-	bare, err := open(ctx, o.newRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
+	return open(ctx, rate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
 		_, err := post(ctx, s.http, url, fmt.Appendf(nil, "%d", n))
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	ours, err := open(ctx, o.newRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
-		return s.ask(ctx, fmt.Sprintf("acme:new%d", n%50), fmt.Sprintf("n%d", n), "NEW")
-	})
-	if err != nil {
-		return err
-	}
-	ratio := float64(ours.at(.99)) / float64(bare.at(.99))
-	fmt.Printf("%-52s %s\n", fmt.Sprintf("a bare commit of one row, %d/s", o.newRate), bare.text())
-	fmt.Printf("%-52s %s   p99 / bare %.2f   goal ≤ 2: %s\n", fmt.Sprintf("strict NEW, %d/s", o.newRate), ours.text(), ratio, met(ratio <= 2))
-	return nil
+}
+
+// compare prints two lines, and the ratio of their p99 beside its goal.
+func compare(baseTitle, title string, rate int, base, ours latencies, goal float64) {
+	ratio := float64(ours.at(.99)) / float64(base.at(.99))
+	fmt.Printf("%-52s %s\n", fmt.Sprintf("%s, %d/s", baseTitle, rate), base.text())
+	fmt.Printf("%-52s %s   p99 × %.2f   goal ≤ %.0f: %s\n", fmt.Sprintf("%s, %d/s", title, rate), ours.text(), ratio, goal, met(ratio <= goal))
 }
 
 // oneScope: callers that wait for each other's lock and are registered together.
@@ -108,36 +122,6 @@ func batches(ctx context.Context, s *stage, o options) error {
 	}
 	rate *= float64(o.batch)
 	fmt.Printf("%-52s %8.0f registrations/s   goal ≥ 10000: %s\n", fmt.Sprintf("strict NEW, %d callers of /batch", o.batchers), rate, met(rate >= 10_000))
-	return nil
-}
-
-// seen: keys of the batches once more, against a bare round trip to Redis behind the
-// same HTTP stack.
-func seen(ctx context.Context, s *stage, o options) error {
-	say("SEEN at %d requests a second, %s", o.seenRate, o.lasts)
-	url, end, err := s.bare(ctx, s.getOne)
-	if err != nil {
-		return err
-	}
-	defer end()
-	bare, err := open(ctx, o.seenRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
-		_, err := post(ctx, s.http, url, fmt.Appendf(nil, "%d", n))
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	known := o.keys / o.batch * o.batch
-	ours, err := open(ctx, o.seenRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
-		at := n % known
-		return s.ask(ctx, fmt.Sprintf("acme:batch%d", at/o.batch%16), fmt.Sprintf("b%d", at), "SEEN")
-	})
-	if err != nil {
-		return err
-	}
-	ratio := float64(ours.at(.99)) / float64(bare.at(.99))
-	fmt.Printf("%-52s %s\n", fmt.Sprintf("a bare GET of Redis, %d/s", o.seenRate), bare.text())
-	fmt.Printf("%-52s %s   p99 / bare %.2f   goal ≤ 3: %s\n", fmt.Sprintf("SEEN, %d/s", o.seenRate), ours.text(), ratio, met(ratio <= 3))
 	return nil
 }
 

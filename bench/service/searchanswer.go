@@ -1,11 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -33,22 +31,13 @@ type searchItem struct {
 
 // registrations asks once; took ends with the answer's last byte.
 func (s *stage) registrations(ctx context.Context, q url.Values) (page *searchPage, took time.Duration, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/v1/registrations?"+q.Encode(), http.NoBody)
-	if err != nil {
-		return nil, 0, fmt.Errorf("making a request: %w", err)
-	}
 	began := time.Now()
-	resp, err := s.http.Do(req)
+	text, err := request(ctx, s.http, http.MethodGet, s.url+"/v1/registrations?"+q.Encode(), nil)
 	if err != nil {
-		return nil, 0, fmt.Errorf("asking: %w", err)
+		return nil, 0, err
 	}
-	defer func() { _ = resp.Body.Close() }()
-	text, err := io.ReadAll(resp.Body)
 	took, page = time.Since(began), &searchPage{}
-	if resp.StatusCode != http.StatusOK {
-		return nil, 0, fmt.Errorf("answered %s: %s", resp.Status, text)
-	}
-	if err = cmp.Or(err, json.Unmarshal(text, page)); err != nil {
+	if err := json.Unmarshal(text, page); err != nil {
 		return nil, 0, fmt.Errorf("reading the answer: %w", err)
 	}
 	return page, took, nil

@@ -30,6 +30,7 @@ type stage struct {
 	server   *devservices.Postgres
 	database *devservices.Database
 	dir      string
+	binary   string
 	child    *devservices.Child
 	url      string
 	http     *http.Client
@@ -44,8 +45,8 @@ func newStage(ctx context.Context) (s *stage, err error) {
 		return s, fmt.Errorf("making a folder: %w", err)
 	}
 	say("building the program")
-	binary := filepath.Join(s.dir, "dedup")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", binary, "dedupledger/cmd/dedup").CombinedOutput(); err != nil {
+	s.binary = filepath.Join(s.dir, "dedup")
+	if out, err := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", s.binary, "dedupledger/cmd/dedup").CombinedOutput(); err != nil {
 		return s, fmt.Errorf("building the program: %w\n%s", err, out)
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
@@ -68,11 +69,34 @@ func newStage(ctx context.Context) (s *stage, err error) {
 	if err := s.prepare(ctx); err != nil {
 		return s, err
 	}
-	return s, s.serve(ctx, binary)
+	return s, s.serve(ctx)
 }
 
-// prepare makes what the bare round trips touch.
+// environment is that of the program; what is added wins.
+func (s *stage) environment(more ...string) []string {
+	return slices.Concat(os.Environ(), []string{
+		"DEDUP_CONFIG=" + filepath.Join(s.dir, "dedup.yaml"), "DEDUP_LOG_FORMAT=text", "DEDUP_POSTGRES_URL=" + s.database.AppURL,
+		"DEDUP_KAFKA_BROKERS=" + strings.Join(s.services.KafkaBrokers, ","),
+		"DEDUP_REDIS_ADDRS=" + s.services.RedisAddr, "DEDUP_REDIS_PREFIX=bench" + strconv.Itoa(os.Getpid()) + ":",
+	}, more)
+}
+
+// command runs the program to its end.
+func (s *stage) command(ctx context.Context, env []string, args ...string) error {
+	cmd := exec.CommandContext(ctx, s.binary, args...)
+	cmd.Env = env
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("running dedup %s: %w\n%s", strings.Join(args, " "), err, out)
+	}
+	return nil
+}
+
+// prepare writes the rules, and makes what the bare round trips touch.
 func (s *stage) prepare(ctx context.Context) error {
+	const rules = `flows: [{match: "acme:fast*", entry: api, durability: fast}]`
+	if err := os.WriteFile(filepath.Join(s.dir, "dedup.yaml"), []byte(rules), 0o600); err != nil {
+		return fmt.Errorf("writing the rules: %w", err)
+	}
 	if _, err := s.pool.Exec(ctx, "create table bare (n text, at timestamptz)"); err != nil {
 		return fmt.Errorf("making a bare table: %w", err)
 	}
@@ -83,22 +107,18 @@ func (s *stage) prepare(ctx context.Context) error {
 }
 
 // serve migrates, and starts `dedup serve`.
-func (s *stage) serve(ctx context.Context, binary string) error {
+func (s *stage) serve(ctx context.Context) error {
 	port, err := devservices.FreePort()
 	if err != nil {
 		return err //nolint:wrapcheck // a sentence already
 	}
 	listen := "127.0.0.1:" + strconv.Itoa(port)
 	s.url = "http://" + listen
-	env := append(os.Environ(), "DEDUP_KAFKA_BROKERS=127.0.0.1:1", "DEDUP_REDIS_ADDRS="+s.services.RedisAddr, "DEDUP_REDIS_PREFIX=bench"+strconv.Itoa(os.Getpid())+":",
-		"DEDUP_HTTP_LISTEN="+listen, "DEDUP_POSTGRES_URL="+s.database.AppURL, "DEDUP_LOG_FORMAT=text")
-	migrate := exec.CommandContext(ctx, binary, "migrate", "up")
-	migrate.Env = append(slices.Clone(env), "DEDUP_POSTGRES_URL="+s.database.OwnerURL)
-	if out, err := migrate.CombinedOutput(); err != nil {
-		return fmt.Errorf("migrating: %w\n%s", err, out)
+	if err := s.command(ctx, s.environment("DEDUP_POSTGRES_URL="+s.database.OwnerURL), "migrate", "up"); err != nil {
+		return err
 	}
 	log := filepath.Join(s.dir, "serve.log")
-	if s.child, err = devservices.StartChildIn(env, binary, []string{"serve"}, log); err != nil {
+	if s.child, err = devservices.StartChildIn(s.environment("DEDUP_HTTP_LISTEN="+listen), s.binary, []string{"serve"}, log); err != nil {
 		return err //nolint:wrapcheck // a sentence already
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)

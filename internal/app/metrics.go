@@ -128,7 +128,7 @@ func requestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	labels := []string{"route", "method", "code"}
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_http_requests_total", Help: "Requests that an endpoint of the API answered."}, labels)
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "dedup_http_request_seconds", Help: "From the headers of a request to its answer.", Buckets: prometheus.ExponentialBuckets(0.0001, 2, 16),
+		Name: "dedup_http_request_seconds", Help: "From the headers of a request to its answer.", Buckets: prometheus.ExponentialBuckets(0.000125, 2, 16),
 	}, labels)
 	endpoints, err := api.Endpoints()
 	if err != nil {

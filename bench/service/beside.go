@@ -1,0 +1,96 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/bench/traffic"
+	"dedupledger/internal/devservices"
+)
+
+// backlog is how many messages the filter's own rate is measured by; the first third
+// warms it and the broker up.
+const backlog = 600_000
+
+// besideFilter: strict NEW while a filter of the same ledger is idle, and while it takes
+// half of what it can, on other scopes.
+func besideFilter(ctx context.Context, s *stage, o options) (err error) {
+	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchCompression(kgo.Lz4Compression()))
+	if err != nil {
+		return fmt.Errorf("opening Kafka: %w", err)
+	}
+	defer producer.Close()
+	sink := &traffic.Sink{Client: producer, Topic: fmt.Sprint("raw-ingest.service", os.Getpid()), Flows: traffic.Flows()}
+	filter, err := s.startFilter(ctx, sink)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, filter.Kill()) }()
+	most, err := s.filterRate(ctx)
+	if err != nil {
+		return fmt.Errorf("%w; end of the filter's log:\n%s", err, filter.Log())
+	}
+	say("NEW at %d requests a second, beside an idle filter and one at %.0f msg/s", o.newRate, most/2)
+	idle, err := s.newLatencies(ctx, o, "idle")
+	if err != nil {
+		return err
+	}
+	feed, began := traffic.Feeder{Sink: sink, Rate: int(most / 2)}, time.Now()
+	feed.Start(ctx, backlog)
+	busy, err := s.newLatencies(ctx, o, "busy")
+	decided, at, counting := s.awaitDecided(ctx, 0)
+	if err := errors.Join(err, counting, feed.End()); err != nil {
+		return err
+	}
+	fmt.Printf("%-52s %8.0f msg/s alone, %.0f beside the calls\n", "the filter", most, float64(decided-backlog)/at.Sub(began).Seconds())
+	compare("strict NEW, the filter idle", "strict NEW, the filter at half its rate", o.newRate, idle, busy, 3)
+	return nil
+}
+
+// startFilter makes the topics, fills the raw one and starts `dedup run`.
+func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*devservices.Child, error) {
+	env := s.environment("DEDUP_HTTP_LISTEN=", "DEDUP_TOPICS_CREATE_REPLICATION=1",
+		fmt.Sprint("DEDUP_KAFKA_GROUP=service", os.Getpid()), fmt.Sprintf(`DEDUP_TOPICS_RAW=^raw-ingest\.(service%d)$`, os.Getpid()))
+	if err := s.command(ctx, env, "topics", "ensure", sink.Topic); err != nil {
+		return nil, err
+	}
+	say("filtering %d messages", backlog)
+	for n := range int64(backlog) {
+		sink.Send(ctx, n)
+	}
+	if err := sink.Flush(ctx); err != nil {
+		return nil, err //nolint:wrapcheck // a sentence already
+	}
+	return devservices.StartChildIn(env, s.binary, []string{"run"}, filepath.Join(s.dir, "filter.log")) //nolint:wrapcheck // likewise
+}
+
+// filterRate is in messages a second, until the backlog is gone.
+func (s *stage) filterRate(ctx context.Context) (float64, error) {
+	from, began, err := s.awaitDecided(ctx, backlog/3)
+	if err != nil {
+		return 0, err
+	}
+	to, ended, err := s.awaitDecided(ctx, backlog)
+	return float64(to-from) / ended.Sub(began).Seconds(), err
+}
+
+// awaitDecided tells how many messages the filter has decided, once they are so many.
+func (s *stage) awaitDecided(ctx context.Context, least int64) (n int64, at time.Time, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+	defer cancel()
+	for tick := time.Tick(100 * time.Millisecond); ; <-tick {
+		if err := s.pool.QueryRow(ctx, "select coalesce(sum(d_offset), 0)::bigint from dedup_position").Scan(&n); err != nil {
+			return 0, time.Time{}, fmt.Errorf("waiting for %d messages to be filtered: %w", least, err)
+		}
+		if n >= least {
+			return n, time.Now(), nil
+		}
+	}
+}

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+)
+
+// seen: keys of the batches once more.
+func seen(ctx context.Context, s *stage, o options) error {
+	known := int64(o.keys / o.batch * o.batch)
+	return s.byRedis(ctx, o, "hot SEEN", `dedup_hot_repeats_total{outcome="answered"}`, func(ctx context.Context, n int) error {
+		at := int64(n) % known
+		return s.ask(ctx, s.batchScope(at, o), fmt.Sprintf("b%d", at), "SEEN")
+	})
+}
+
+// fastNew: each request claims a key, over 16 scopes.
+func fastNew(ctx context.Context, s *stage, o options) error {
+	return s.byRedis(ctx, o, "fast NEW", `dedup_fast_calls_total{outcome="claimed"}`, func(ctx context.Context, n int) error {
+		return s.ask(ctx, fmt.Sprintf("acme:fast%d", n%16), fmt.Sprintf("f%d", n), "NEW")
+	})
+}
+
+// byRedis measures calls that Redis answers, which the series hot counts: as callers see
+// them, against a bare round trip behind the same HTTP stack, and as the server does.
+func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send func(context.Context, int) error) error {
+	say("%s at %d requests a second, %s", title, o.seenRate, o.lasts)
+	bare, err := s.bareLatencies(ctx, o, o.seenRate, s.getOne)
+	if err != nil {
+		return err
+	}
+	warm, err := open(ctx, o.seenRate, 0, 2*o.warmingUp, send) // before the server's counts are read
+	if err != nil {
+		return err
+	}
+	before, err := s.metrics(ctx)
+	if err != nil {
+		return err
+	}
+	ours, err := open(ctx, o.seenRate, 0, o.lasts, func(ctx context.Context, n int) error { return send(ctx, len(warm)+n) })
+	if err != nil {
+		return err
+	}
+	after, err := s.metrics(ctx)
+	if err != nil {
+		return err
+	}
+	compare("a bare GET of Redis", title, o.seenRate, bare, ours, 3)
+	const bucket = `dedup_http_request_seconds_bucket{code="200",method="POST",route="/v1/check-and-register",le=`
+	share := func(series string) float64 {
+		return 100 * (after[series] - before[series]) / (after[bucket+`"+Inf"}`] - before[bucket+`"+Inf"}`])
+	}
+	quick := share(bucket + `"0.001"}`)
+	fmt.Printf("%-52s %.2f %% within 1 ms, %.1f %% by Redis   goal p99 < 1 ms: %s\n", title+", by the server's histogram", quick, share(hot), met(quick >= 99))
+	return nil
+}
+
+// metrics are the server's, by the text of each series.
+func (s *stage) metrics(ctx context.Context) (map[string]float64, error) {
+	text, err := request(ctx, s.http, http.MethodGet, s.url+"/metrics", nil)
+	all := map[string]float64{}
+	for line := range strings.Lines(string(text)) {
+		series, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if n, err := strconv.ParseFloat(value, 64); err == nil {
+			all[series] = n
+		}
+	}
+	return all, err
+}
