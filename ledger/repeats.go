@@ -71,6 +71,7 @@ type RepeatsConfig struct {
 	// Lines is how many may be held; 0 means 10,000. Who comes then is answered by
 	// PostgreSQL.
 	Lines int
+	Early int           // so many lines do not wait for their second; 0 means half of Lines
 	Every time.Duration // between flushes; 0 means 1 s
 	Keep  int           // repeats of a row that are kept one by one (sightings.keep_per_key); 0 means 100
 	// Wait is how long a call waits until what was answered of its key is counted; 0
@@ -90,7 +91,7 @@ type RepeatsStats struct {
 }
 
 // Repeats holds the repeats that Redis answered until PostgreSQL has counted them:
-// every second, when it is half full, for a key before that is asked of PostgreSQL,
+// every second, when many wait, for a key before that is asked of PostgreSQL,
 // and whole at Close.
 type Repeats struct {
 	cfg     RepeatsConfig
@@ -135,6 +136,9 @@ type batch struct {
 func NewRepeats(cfg RepeatsConfig) *Repeats {
 	if cfg.Lines <= 0 {
 		cfg.Lines = defaultRepeatLines
+	}
+	if cfg.Early <= 0 {
+		cfg.Early = cfg.Lines / 2
 	}
 	if cfg.Every <= 0 {
 		cfg.Every = defaultRepeatEvery
@@ -194,7 +198,7 @@ func (r *Repeats) Take(f *Fact, c *Call, at time.Time) (number int64, ok bool) {
 	}
 	k.high, k.tick = number, r.tick
 	r.stats.Answered++
-	if r.held >= r.cfg.Lines/2 {
+	if r.held >= r.cfg.Early {
 		r.signal()
 	}
 	return number, true
@@ -358,7 +362,7 @@ func (r *Repeats) work() {
 			r.forget(r.tick - 2)
 			r.mu.Unlock()
 		case <-r.wake:
-			if failing {
+			if failing || r.Stats().Lines < r.cfg.Early { // or lines in flight have woken it
 				continue // the next tick tries again
 			}
 		}

@@ -36,6 +36,11 @@ const (
 const (
 	defaultQueue   = 16
 	witnessTimeout = 5 * time.Second
+
+	// So many facts keep Redis for about 0.1 ms; so many batches that wait end the pacing.
+	pacedFacts   = 16
+	pacedPause   = time.Millisecond
+	pacedBatches = 4
 )
 
 // TiersConfig is what a two-tier ledger is made of.
@@ -46,6 +51,9 @@ type TiersConfig struct {
 	// Queue is how many batches may wait for Redis; 0 means 16. A batch above
 	// it pushes out the oldest.
 	Queue int
+	// Paced: callers wait for the same Redis, which does one thing at a time. Facts then go
+	// there a few at a time, with pauses, unless they pile up.
+	Paced bool
 	Log   *slog.Logger // nil: nothing is logged
 	// Observe is told of each call to a tier, from the goroutine that made it;
 	// nil: nobody is.
@@ -172,7 +180,7 @@ func (t *Tiers) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		batch, ok, closed := t.next()
 		if ok {
-			t.remember(ctx, batch)
+			t.remember(ctx, t.pace(ctx, batch))
 			continue
 		}
 		if closed {
@@ -183,6 +191,22 @@ func (t *Tiers) work(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// pace tells Redis of a batch piece by piece while there is time, and is what is left.
+func (t *Tiers) pace(ctx context.Context, b remembered) remembered {
+	for t.cfg.Paced && len(b.facts) > pacedFacts && !t.hurried() {
+		t.remember(ctx, remembered{b.now, b.facts[:pacedFacts]})
+		b.facts = b.facts[pacedFacts:]
+		<-time.After(pacedPause)
+	}
+	return b
+}
+
+func (t *Tiers) hurried() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.closed || len(t.queue) >= pacedBatches
 }
 
 func (t *Tiers) next() (batch remembered, ok, closed bool) {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -170,4 +171,21 @@ func TestTiersReportWitnesses(t *testing.T) {
 	require.Contains(t, out.String(), `"count":2`)
 	require.Contains(t, out.String(), `"partition":3,"offset":8804`)
 	require.NotContains(t, out.String(), "secret-key")
+}
+
+// Paced, a batch goes in small pieces, and its rest at once when the process stops.
+func TestTiersPaced(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		hot := &tierStub{}
+		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: hot, Paced: true})
+		var facts []ledger.Fact
+		for n := range int64(100) {
+			facts = append(facts, batch(n)...)
+		}
+		tiers.Confirm(facts, ledger.Clock{})
+		synctest.Wait()
+		require.NoError(t, tiers.Close(t.Context()))
+		require.Equal(t, [][]ledger.Fact{facts[:16], facts[16:]}, hot.batches)
+	})
 }

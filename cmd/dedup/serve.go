@@ -1,8 +1,7 @@
 package main
 
 import (
-	"os"
-	"runtime/debug"
+	"context"
 
 	"github.com/spf13/cobra"
 
@@ -28,17 +27,10 @@ func newServe(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			saveMemory()
-			return app.Serve(c.Context(), app.Options{Config: cfg, Version: version, Log: p.logger(cfg)}) //nolint:wrapcheck // a sentence already
+			ctx, stop := context.WithCancel(c.Context())
+			defer stop()
+			go paceCollector(ctx)
+			return app.Serve(ctx, app.Options{Config: cfg, Version: version, Log: p.logger(cfg)}) //nolint:wrapcheck // a sentence already
 		},
-	}
-}
-
-// saveMemory keeps a server below 100 MB: of its small heap Go's default of 100 lets
-// twice as much stand. GOGC in the environment wins.
-func saveMemory() {
-	const percent = 75
-	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(percent)
 	}
 }

@@ -63,7 +63,7 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 	}
 	gate := ledger.GateAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Log: a.Log.With("component", "hot"), Observe: a.metrics.observe(gate),
+		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Paced: true, Log: a.Log.With("component", "hot"), Observe: a.metrics.observe(gate),
 	})
 	a.metrics.show(gate, tiers)
 	a.cleanup.onStop("facts of the API", tiers.Close)

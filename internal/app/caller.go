@@ -8,6 +8,9 @@ import (
 	"dedupledger/ledger"
 )
 
+// earlyRepeats keeps a flush short, some 5 ms: it holds the locks of its scopes.
+const earlyRepeats = 125
+
 // calls answers the API: SEEN by Redis where that can tell, all else by PostgreSQL,
 // those of one ledger scope together. Facts of what is committed go to Redis. At a
 // stop what Redis answered is counted before its parts are closed.
@@ -19,7 +22,7 @@ func (a *app) calls(ctx context.Context, tiers *ledger.Tiers, observe observer) 
 		counter = drain.Ahead(counter)
 	}
 	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
-		Cold: counter, Confirm: tiers.Confirm, Keep: a.Config.Sightings.KeepPerKey, Log: log, Wait: a.Config.HTTP.CallTimeout / 4,
+		Early: earlyRepeats, Cold: counter, Confirm: tiers.Confirm, Keep: a.Config.Sightings.KeepPerKey, Log: log, Wait: a.Config.HTTP.CallTimeout / 4,
 	})
 	a.cleanup.onStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
