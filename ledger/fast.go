@@ -24,7 +24,7 @@ type Ticket struct{ Stream, ID string }
 // Bid asks Redis for a key that is free.
 type Bid struct {
 	Row Queued
-	// Strict: PostgreSQL is to decide. A free key is reserved for some seconds instead,
+	// Strict: PostgreSQL is to decide. A free key is reserved for the window instead,
 	// which sends everybody else there too.
 	Strict bool
 }

@@ -136,10 +136,11 @@ func (h *HotCaller) facts(ctx context.Context, keys []Key, found met) (facts []F
 	return facts, nil
 }
 
-// drainKey puts into PostgreSQL what any process has queued of a key.
-func (h *HotCaller) drainKey(ctx context.Context, k Key) error {
+// drainKey puts into PostgreSQL what any process has queued of a key. blind: Redis did
+// not say whether another process has.
+func (h *HotCaller) drainKey(ctx context.Context, k Key) (blind bool, err error) {
 	awards := h.cfg.Drain.bid(ctx, []Bid{{Row: Queued{Fact: Fact{Scope: k.Scope, Key: k.Key}}, Strict: true}})
-	return h.cfg.Drain.before(ctx, []Key{k}, met{place{k.Scope, k.Key}: &awards[0]})
+	return awards[0].Err != nil, h.cfg.Drain.before(ctx, []Key{k}, met{place{k.Scope, k.Key}: &awards[0]})
 }
 
 // admit notes a ledger scope in which a call got a verdict, so that its gate is the

@@ -31,8 +31,10 @@ type graves struct {
 // it gets it again every second: a fact that another process can read meanwhile is
 // stale by that (D16).
 func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) {
+	blind := false
 	if h.cfg.Drain != nil && w.Claimed {
-		if err := h.drainKey(ctx, w.Key); err != nil {
+		var err error
+		if blind, err = h.drainKey(ctx, w.Key); err != nil {
 			return nil, err
 		}
 	}
@@ -40,6 +42,9 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 		_ = h.cfg.Repeats.Before(ctx, []Key{w.Key}) // counted while the row is open; else in the accounts alone
 	}
 	e, err := h.cfg.Withdraw.Withdraw(ctx, w)
+	if blind && errors.Is(err, ErrNotFound) {
+		return nil, fmt.Errorf("withdrawing: %w from Redis, where the row may be queued", ErrUnavailable)
+	}
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the tier's own words
 	}

@@ -738,7 +738,7 @@ const (
 	{
 		name:    "fast: a strict call leaves its key free in Redis",
 		file:    "ledger/hot/queuescripts.go",
-		changes: []change{{`  call('SET', KEYS[1], 'reserved', 'PX', '30000')`, ``}},
+		changes: []change{{`  call('SET', KEYS[1], 'reserved', 'PX', ARGV[2])`, ``}},
 		in:      bothTiers, test: "TestFastBesideStrict", says: `one NEW per key`,
 	},
 	{

@@ -12,6 +12,13 @@ import (
 	"dedupledger/ledger"
 )
 
+// linger is how long a key outlives its window, and the last bid for it, where Redis gives
+// NEW. PostgreSQL decides in that time. Without it:
+//
+//	a call meets a fact in its last moment, goes to PostgreSQL and is NEW
+//	the next finds the key free in Redis, and is NEW
+const linger = time.Minute
+
 // Bid claims free keys and queues their rows, in one pipeline, as ledger.Queue. The
 // answers are parallel to the bids.
 func (h *Hot) Bid(ctx context.Context, bids []ledger.Bid) []ledger.Awarded {
@@ -45,8 +52,8 @@ func (h *Hot) invocationOf(b *ledger.Bid) invocation {
 		claim = encodeClaim(&b.Row, h.ledger)
 	}
 	key := h.key(b.Row.Scope, b.Row.Key)
-	window := b.Row.ExpiresAt.Sub(b.Row.FirstSeenAt)
-	return invocation{[]string{key, h.streamBeside(key)}, []any{claim, window.Milliseconds(), max(1, h.fastQueue/len(h.streams))}}
+	life, room := b.Row.ExpiresAt.Sub(b.Row.FirstSeenAt)+linger, max(1, h.fastQueue/len(h.streams))
+	return invocation{[]string{key, h.streamBeside(key)}, []any{claim, life.Milliseconds(), room, linger.Milliseconds()}}
 }
 
 // awarded reads the answer of bidSource.

@@ -51,6 +51,7 @@
 // ledger scope, key, tenant:flow, source service, client and attempt, each behind a NUL.
 // The same value is appended to the stream <prefix><ledger id>:fast, in a Cluster to the
 // one with the key's tag; its consumer group is "drain". A key about which PostgreSQL is
-// being asked holds the word "reserved" for 30 s. To all but Bid both are foreign, so the
-// fact of whatever row PostgreSQL has replaces them.
+// being asked holds the word "reserved". To all but Bid both are foreign, so the
+// fact of whatever row PostgreSQL has replaces them. Both, and facts that are not of Kafka
+// records, then outlive the window and the last bid by a minute.
 package hot

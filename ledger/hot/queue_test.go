@@ -88,7 +88,7 @@ func TestBid(t *testing.T) {
 
 	remember(t, h, clock(), first.Row.Fact)
 	require.Equal(t, ledger.Awarded{Fact: held}, h.Bid(t.Context(), []ledger.Bid{bidFor("k", "2")})[0], "the fact has replaced the claim")
-	require.Greater(t, raw.PTTL(t.Context(), h.key(held.Scope, "k")).Val(), time.Minute, "and outlives ttl_cap")
+	require.Greater(t, raw.PTTL(t.Context(), h.key(held.Scope, "k")).Val(), time.Minute+linger, "and outlives ttl_cap")
 }
 
 // With the rules of the documentation the queue works, and each of them is missed by name.

@@ -22,18 +22,23 @@ end
 `
 
 // bidSource claims a free key and queues its row. KEYS: the fact's key, the stream of its
-// hash slot. ARGV: the claim (empty: only reserve), its PX, the most entries of the stream.
+// hash slot. ARGV: the claim (empty: only reserve), its PX, the most entries of the stream,
+// and linger in milliseconds.
 // It answers "=" and what is there, "+" and the entry's id, or "r": reserved.
+//
+// A reservation lasts as long as a claim: the fact that is to replace it may never come.
+// What a bid meets may send it to PostgreSQL, and so must not run out meanwhile.
 //
 // A script that fails is not rolled back, so the row is queued first: there is never a
 // claim without one. The stream lives as long as the longest window, 400 days.
 const bidSource = allowedSource + `
 local was = call('GET', KEYS[1])
 if was then
+  call('PEXPIRE', KEYS[1], was == 'reserved' and ARGV[2] or ARGV[4], 'GT')
   return '=' .. was
 end
 if ARGV[1] == '' or call('XLEN', KEYS[2]) >= tonumber(ARGV[3]) then
-  call('SET', KEYS[1], 'reserved', 'PX', '30000')
+  call('SET', KEYS[1], 'reserved', 'PX', ARGV[2])
   return 'r'
 end
 local id = call('XADD', KEYS[2], '*', 'row', ARGV[1])

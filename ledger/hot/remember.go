@@ -63,7 +63,7 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, facts []ledger.Fac
 	values := make([]byte, 0, valueSize*len(facts)) // never grows: each value is a part of it
 	var bad, err error
 	for i := range facts {
-		px := ttl(&facts[i], now, elapsed, h.capOf(&facts[i]))
+		px := h.lifeOf(&facts[i], now, elapsed)
 		if px <= 0 {
 			continue
 		}
@@ -80,11 +80,15 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, facts []ledger.Fac
 	return out, bad
 }
 
-func (h *Hot) capOf(f *ledger.Fact) time.Duration {
-	if h.fastQueue > 0 && f.Origin.Gate != ledger.GateKafka {
-		return 0
+// lifeOf is ttl; but a fact without which Redis would say NEW has no cap, and lingers.
+func (h *Hot) lifeOf(f *ledger.Fact, now ledger.Clock, elapsed time.Duration) int64 {
+	if h.fastQueue == 0 || f.Origin.Gate == ledger.GateKafka {
+		return ttl(f, now, elapsed, h.cap)
 	}
-	return h.cap
+	if px := ttl(f, now, elapsed, 0); px > 0 {
+		return px + linger.Milliseconds()
+	}
+	return 0
 }
 
 // ttl is what is left of the row's window in whole milliseconds, rounded down. The
