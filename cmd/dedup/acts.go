@@ -104,6 +104,9 @@ func newDismiss(p *program) *cobra.Command {
 			if err := p.printAnswer(answer.raw, answer.read.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.read.Items)...); err != nil {
 				return err
 			}
+			if dry {
+				c.PrintErrln("dry run: nothing was changed; what is open would be dismissed")
+			}
 			for _, item := range answer.read.Items {
 				if item.Problem != nil {
 					return bareError("")

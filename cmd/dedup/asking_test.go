@@ -99,6 +99,7 @@ func TestActionsAndDismiss(t *testing.T) {
 	o = c.run(t, "dismiss", "raw-ingest.as2/0/1", "raw-ingest.as2/0/2", "--reason", "INC-88", "--dry-run")
 	require.Equal(t, exitFailed, o.code)
 	require.Equal(t, "raw-ingest.as2/0/1  dismissed  drift                 17\nraw-ingest.as2/0/2  not_found  Nothing waits there.  \n", o.stdout)
+	require.Contains(t, o.stderr, "dry run: nothing was changed")
 	require.Equal(t, map[string]any{"places": []any{"raw-ingest.as2/0/1", "raw-ingest.as2/0/2"}, "reason": "INC-88", "dryRun": true}, s.body)
 }
 
