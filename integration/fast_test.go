@@ -101,7 +101,7 @@ func TestFastWarmed(t *testing.T) {
 	require.NoError(t, c.FlushAll(t.Context()).Err())
 	b.command(t, []string{"DEDUP_REDIS_TTL_CAP=1h"}, "warm")
 	fact := b.factKey(ask[string](t, b, `select ledger_id::text from dedup_meta`), "acme:rest", "hdr:k")
-	require.Greater(t, c.PTTL(t.Context(), fact).Val(), time.Hour)
+	require.Greater(t, c.PTTL(t.Context(), fact).Val(), 24*time.Hour)
 	f = b.serve(t)
 	require.Equal(t, "NEW cold", f.fast(t, "first", nil))
 	require.Equal(t, "SEEN 1 hot", f.fast(t, "k", nil))

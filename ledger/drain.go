@@ -51,10 +51,11 @@ type Drain struct {
 	stop context.CancelFunc
 	done chan struct{}
 
-	mu    sync.Mutex
-	held  map[place][]*Queued
-	count int // of held
-	stats DrainStats
+	mu     sync.Mutex
+	held   map[place][]*Queued
+	count  int   // of held
+	missed []Bid // at most cfg.Held
+	stats  DrainStats
 }
 
 // NewDrain starts the worker. Close ends it.
@@ -132,6 +133,9 @@ func (d *Drain) work(ctx context.Context) {
 		case <-sweep.C:
 			own = d.enter(ctx, d.all())
 			err := errors.Join(own, d.sweep(ctx, own == nil))
+			if err == nil {
+				d.reserve(ctx)
+			}
 			d.tell(ctx, said, err)
 			said = err
 			continue

@@ -26,11 +26,33 @@ func (d *Drain) bid(ctx context.Context, bids []Bid) []Awarded {
 			}
 		case a.Full:
 			d.stats.Full++
-		case a.Err != nil && !bids[i].Strict:
-			d.stats.Failed++
+		case a.Err != nil:
+			d.miss(bids[i])
 		}
 	}
 	return awards
+}
+
+// miss keeps a bid that Redis did not answer. It is called with the mutex.
+func (d *Drain) miss(b Bid) {
+	if !b.Strict {
+		d.stats.Failed++
+	}
+	if b.Strict = true; len(d.missed) < d.cfg.Held {
+		d.missed = append(d.missed, b)
+	}
+}
+
+// reserve makes up for them: PostgreSQL has answered those calls, and Redis would take
+// their keys for free. What it misses again is kept again.
+func (d *Drain) reserve(ctx context.Context) {
+	d.mu.Lock()
+	missed := d.missed
+	d.missed = nil
+	d.mu.Unlock()
+	for bids := range slices.Chunk(missed, MaxChunk) {
+		d.bid(ctx, bids)
+	}
 }
 
 // hold is called with the mutex; false: there is no room.

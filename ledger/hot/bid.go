@@ -33,8 +33,9 @@ func (h *Hot) Bid(ctx context.Context, bids []ledger.Bid) []ledger.Awarded {
 		calls[i] = h.invocationOf(&bids[i])
 	}
 	awards, outcome := make([]ledger.Awarded, len(bids)), run{}
-	for i, cmd := range h.evalAll(ctx, h.bid, calls) {
-		reply, err := cmd.Text()
+	cmds := h.evalAll(ctx, h.bid, calls)
+	for i := range bids {
+		reply, err := cmds[i].Text()
 		if err != nil {
 			outcome.fail(1, err)
 			awards[i].Err = fmt.Errorf("claim a key in Redis: %w", err)

@@ -70,6 +70,18 @@ func TestQueue(t *testing.T) {
 	require.Zero(t, raw.XPending(t.Context(), h.streams[0], "drain").Val().Count)
 }
 
+func TestQueueOfAFullRedis(t *testing.T) {
+	t.Parallel()
+	addr := realRedis(t).Addr()
+	h := open(t, addr, func(c *Config) { c.FastQueue = 100 })
+	require.NoError(t, h.Bid(t.Context(), []ledger.Bid{bidFor("k", "1")})[0].Err)
+	require.NoError(t, rawClient(t, addr).ConfigSet(t.Context(), "maxmemory", "1").Err())
+	require.ErrorContains(t, h.Bid(t.Context(), []ledger.Bid{bidFor("l", "1")})[0].Err, "OOM")
+	rows, _ := takeAll(t, h)
+	require.Len(t, rows, 1)
+	require.NoError(t, h.Settle(t.Context(), []ledger.Ticket{rows[0].Ticket}))
+}
+
 func TestBid(t *testing.T) {
 	t.Parallel()
 	addr := realRedis(t).Addr()

@@ -52,8 +52,8 @@ return '+' .. id
 // another taker. It answers id, value, id, value, ….
 //
 // All processes are one consumer: who died is told by how long its entries lie, and no
-// names pile up.
-const takeSource = allowedSource + `
+// names pile up. It runs in a Redis that is full too, for that is how it gets room again.
+const takeSource = "#!lua flags=allow-oom" + allowedSource + `
 if call('XLEN', KEYS[1]) == 0 then
   return {}
 end

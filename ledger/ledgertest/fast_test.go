@@ -206,3 +206,17 @@ func TestFastAnswerOfRedisLost(t *testing.T) {
 	require.Equal(t, "0/0; 0; NEW 3", late.books("k"))
 	require.Equal(t, "0/0; 0; NEW 3", late.books("l"))
 }
+
+// What PostgreSQL answered while Redis was away is not NEW again when it is back.
+func TestFastRedisBack(t *testing.T) {
+	t.Parallel()
+	s := openStores(t)
+	d := s.fastDesk(t, sweeping)
+	d.known("first", 0)
+	require.NoError(t, s.raw.ConfigSet(t.Context(), "maxmemory", "1").Err())
+	require.Equal(t, "NEW 0", d.fast("k", "a", ""))
+	require.Eventually(t, func() bool { return d.tiers.Stats().Failed > 0 }, time.Minute, 5*time.Millisecond, "its fact is lost")
+	require.NoError(t, s.raw.ConfigSet(t.Context(), "maxmemory", "0").Err())
+	require.Eventually(t, func() bool { return s.raw.DBSize(t.Context()).Val() == 2 }, time.Minute, 5*time.Millisecond, "its key is reserved")
+	require.Equal(t, "SEEN 1", d.fast("k", "a", ""))
+}
