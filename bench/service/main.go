@@ -66,7 +66,13 @@ type phase struct {
 
 func phases() []phase {
 	return []phase{
-		{"new", strictNew}, {"fast", fastNew}, {"scope", oneScope}, {"batch", batches}, {"seen", seen}, {"reads", reads}, {"filter", besideFilter},
+		{"new", strictNew},
+		{"fast", fastNew},
+		{"scope", oneScope},
+		{"batch", batches},
+		{"seen", seen},
+		{"reads", reads},
+		{"filter", besideFilter},
 		{"search", search},
 	}
 }
