@@ -217,8 +217,8 @@ func TestNothingLeftToTell(t *testing.T) {
 
 func TestAWholeBatch(t *testing.T) {
 	t.Parallel()
-	// A stand-in runs 2000 scripts slowly, under the race detector for seconds.
-	h := open(t, miniredis.RunT(t).Addr(), func(c *Config) { c.Timeout = time.Minute })
+	// Under the race detector a stand-in takes longer than ioTimeout for 2000 scripts.
+	h := open(t, realRedis(t).Addr(), func(c *Config) { c.Timeout = time.Minute })
 	now := clock()
 	facts := make([]ledger.Fact, 2000)
 	for i := range facts {
