@@ -149,18 +149,20 @@ func TestExplainACopy(t *testing.T) {
 	require.Equal(t, map[string]any{"place": "duplicates/3/9", "status": "SEEN"}, told["copy"])
 	require.Contains(t, words, "Its copy is duplicates/3/9.")
 
-	for why, change := range map[string]func(){
-		"the topic was made again": func() { records.put(t, "raw-ingest.as2/3/2", "acme:as4", "other", topics.HeaderKey, "1@x") },
-		"kept no more": func() {
-			records.fail["raw-ingest.as2/3/2"] = &places.AbsentError{Why: places.Gone, Start: 5}
-		},
+	// In this order: a record that is gone stays gone.
+	for _, step := range []struct {
+		why    string
+		change func()
+	}{
+		{"the topic was made again", func() { records.put(t, "raw-ingest.as2/3/2", "acme:as4", "other", topics.HeaderKey, "1@x") }},
+		{"kept no more", func() { records.fail["raw-ingest.as2/3/2"] = &places.AbsentError{Why: places.Gone, Start: 5} }},
 	} {
-		change()
+		step.change()
 		told, words = explainedPlace(t, b.get(t, "/v1/explain?place=duplicates/3/9"))
 		require.Equal(t, "SEEN", told["status"])
 		require.NotContains(t, told, "today")
 		require.Contains(t, words, "The raw record was not read: ")
-		require.Contains(t, words, why)
+		require.Contains(t, words, step.why)
 	}
 	q := b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery)
 	require.Equal(t, []any{"raw-ingest.as2", []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x"}}}, []any{q.Place.Topic, q.Keys})
