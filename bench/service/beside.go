@@ -19,7 +19,8 @@ import (
 const backlog = 600_000
 
 // besideFilter: strict NEW while a filter of the same ledger is idle, and while it takes
-// half of what it can, on other scopes.
+// half of what it can, on other scopes. Bare commits, which share no table or lock with the
+// filter, tell how much of the difference is the machine's.
 func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.Lz4Compression()))
@@ -38,18 +39,19 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 		return fmt.Errorf("%w; end of the filter's log:\n%s", err, filter.Log())
 	}
 	say("NEW at %d requests a second, beside an idle filter and one at %.0f msg/s", o.newRate, most/2)
-	idle, err := s.newLatencies(ctx, o, "idle")
+	bareIdle, idle, err := s.newLatencies(ctx, o, "idle")
 	if err != nil {
 		return err
 	}
 	feed, began := traffic.Feeder{Sink: sink, Rate: int(most / 2)}, time.Now()
 	feed.Start(ctx, backlog)
-	busy, err := s.newLatencies(ctx, o, "busy")
+	bareBusy, busy, err := s.newLatencies(ctx, o, "busy")
 	decided, at, counting := s.awaitDecided(ctx, 0)
 	if err := errors.Join(err, counting, feed.End()); err != nil {
 		return err
 	}
 	fmt.Printf("%-52s %8.0f msg/s alone, %.0f beside the calls\n", "the filter", most, float64(decided-backlog)/at.Sub(began).Seconds())
+	compare("a bare commit, the filter idle", "a bare commit, the filter at half its rate", o.newRate, bareIdle, bareBusy, 3)
 	compare("strict NEW, the filter idle", "strict NEW, the filter at half its rate", o.newRate, idle, busy, 3)
 	return nil
 }

@@ -26,13 +26,9 @@ func fastNew(ctx context.Context, s *stage, o options) error {
 
 // byRedis measures calls that Redis answers, which the series hot counts: as callers see
 // them, against a bare round trip behind the same HTTP stack, and as the server does.
-func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send func(context.Context, int) error) error {
+func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send sender) error {
 	say("%s at %d requests a second, %s", title, o.seenRate, o.lasts)
-	bare, err := s.bareLatencies(ctx, o, o.seenRate, s.getOne)
-	if err != nil {
-		return err
-	}
-	warm, err := open(ctx, o.seenRate, 0, 2*o.warmingUp, send) // before the server's counts are read
+	p, err := warmPair(ctx, o.seenRate, s.askBare(bareGet), send)
 	if err != nil {
 		return err
 	}
@@ -40,7 +36,7 @@ func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send 
 	if err != nil {
 		return err
 	}
-	ours, err := open(ctx, o.seenRate, 0, o.lasts, func(ctx context.Context, n int) error { return send(ctx, len(warm)+n) })
+	bare, ours, err := p.inTurns(ctx, o.lasts)
 	if err != nil {
 		return err
 	}
@@ -50,19 +46,24 @@ func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send 
 	}
 	compare("a bare GET of Redis", title, o.seenRate, bare, ours, 3)
 	const bucket = `dedup_http_request_seconds_bucket{code="200",method="POST",route="/v1/check-and-register",le=`
-	share := func(series string) float64 {
-		return 100 * (after[series] - before[series]) / (after[bucket+`"+Inf"}`] - before[bucket+`"+Inf"}`])
+	share := func(series, of string) float64 {
+		return 100 * (after[series] - before[series]) / (after[of+`"+Inf"}`] - before[of+`"+Inf"}`])
 	}
-	quick := share(bucket + `"0.001"}`)
-	fmt.Printf("%-52s %.2f %% within 1 ms, %.1f %% by Redis   goal p99 < 1 ms: %s\n", title+", by the server's histogram", quick, share(hot), met(quick >= 99))
+	quick := share(bucket+`"0.001"}`, bucket)
+	fmt.Printf("%-52s %.2f %% within 1 ms (bare: %.2f %%), %.1f %% by Redis   goal p99 < 1 ms: %s\n", title+", by the server's histogram",
+		quick, share(bareBucket+`"0.001"}`, bareBucket), share(hot, bucket), met(quick >= 99))
 	return nil
 }
 
-// metrics are the server's, by the text of each series.
+// metrics are those of both servers, by the text of each series.
 func (s *stage) metrics(ctx context.Context) (map[string]float64, error) {
-	text, err := request(ctx, s.http, http.MethodGet, s.url+"/metrics", nil)
+	ours, err := request(ctx, s.http, http.MethodGet, s.url+"/metrics", nil)
+	if err != nil {
+		return nil, err
+	}
+	bare, err := request(ctx, s.http, http.MethodGet, s.bareURL+"/metrics", nil)
 	all := map[string]float64{}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(string(ours) + string(bare)) {
 		series, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if n, err := strconv.ParseFloat(value, 64); err == nil {
 			all[series] = n

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
@@ -61,9 +60,8 @@ func (l latencies) text() string {
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 
-// open sends rate requests a second for so long, each when it is due. Those of
-// the first time of warming up are not counted.
-func open(ctx context.Context, rate int, warmingUp, lasts time.Duration, send func(ctx context.Context, n int) error) (latencies, error) {
+// open sends rate requests a second for so long, each when it is due.
+func open(ctx context.Context, rate int, lasts time.Duration, send sender) (latencies, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var (
@@ -71,9 +69,8 @@ func open(ctx context.Context, rate int, warmingUp, lasts time.Duration, send fu
 		all latencies
 		wg  sync.WaitGroup
 	)
-	syscall.Sync() // or commits wait for what builds and earlier phases have written
 	began := time.Now()
-	total := int((warmingUp + lasts).Seconds() * float64(rate))
+	total := int(lasts.Seconds() * float64(rate))
 	for n := range total {
 		due := began.Add(time.Duration(n) * time.Second / time.Duration(rate))
 		select {
@@ -88,9 +85,6 @@ func open(ctx context.Context, rate int, warmingUp, lasts time.Duration, send fu
 				return
 			}
 			took := time.Since(due)
-			if due.Sub(began) < warmingUp {
-				return
-			}
 			mu.Lock()
 			defer mu.Unlock()
 			all = append(all, took)

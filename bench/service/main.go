@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,16 +21,15 @@ import (
 )
 
 type options struct {
-	only      []string // names of phases
-	lasts     time.Duration
-	newRate   int // requests a second, each of a key of its own
-	seenRate  int
-	keys      int // registered by /batch, then asked about again
-	batch     int // items of one request
-	batchers  int // callers of /batch at a time
-	oneScope  int // callers of one scope
-	rows      int // of the ledger that is searched
-	warmingUp time.Duration
+	only     []string // names of phases
+	lasts    time.Duration
+	newRate  int // requests a second, each of a key of its own
+	seenRate int
+	keys     int // registered by /batch, then asked about again
+	batch    int // items of one request
+	batchers int // callers of /batch at a time
+	oneScope int // callers of one scope
+	rows     int // of the ledger that is searched
 }
 
 func main() { os.Exit(start()) }
@@ -37,7 +37,7 @@ func main() { os.Exit(start()) }
 func start() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	o := options{batch: 1000, batchers: 4, oneScope: 64, warmingUp: 2 * time.Second}
+	o := options{batch: 1000, batchers: 4, oneScope: 64}
 	flag.DurationVar(&o.lasts, "for", 20*time.Second, "how `long` each rate is kept")
 	flag.IntVar(&o.newRate, "new", 500, "NEW `requests` a second")
 	flag.IntVar(&o.seenRate, "seen", 2000, "SEEN and fast NEW `requests` a second")
@@ -45,7 +45,12 @@ func start() int {
 	flag.IntVar(&o.rows, "rows", 10_000_000, "how many `rows` the searched ledger has")
 	o.only = phaseNames()
 	flag.Func("phases", "which `phases` to run, of "+strings.Join(o.only, ",")+" (default all)", o.choose)
+	bare := flag.String("bare", "", "be the bare server at this `address`; a run starts one by itself")
 	flag.Parse()
+	if *bare != "" {
+		say("%v", serveBare(ctx, *bare))
+		return 1
+	}
 	if flag.NArg() > 0 || o.lasts < time.Second || o.newRate < 1 || o.seenRate < 1 || o.keys < o.batch {
 		fmt.Fprintf(os.Stderr, "bench/service: -for at least 1s, -new and -seen at least 1, -keys at least %d, no arguments\n", o.batch)
 		return 2
@@ -109,6 +114,7 @@ func measure(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
+	debug.SetGCPercent(800) // the callers' own collections would count as the servers' time
 	fmt.Printf("%s\n\n", s.services.Describe())
 	for _, p := range phases() {
 		if !slices.Contains(o.only, p.name) {

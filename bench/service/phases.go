@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"net/http"
 	"strings"
 	"time"
 )
@@ -26,11 +25,15 @@ func item(scope, key string) map[string]any {
 
 // ask sends one question and requires the status.
 func (s *stage) ask(ctx context.Context, scope, key, status string) error {
+	return s.askAt(ctx, s.url+"/v1/check-and-register", scope, key, status)
+}
+
+func (s *stage) askAt(ctx context.Context, url, scope, key, status string) error {
 	body, err := json.Marshal(item(scope, key))
 	if err != nil {
 		return fmt.Errorf("writing a question: %w", err)
 	}
-	text, err := post(ctx, s.http, s.url+"/v1/check-and-register", body)
+	text, err := post(ctx, s.http, url, body)
 	if err != nil {
 		return err
 	}
@@ -44,11 +47,7 @@ func (s *stage) ask(ctx context.Context, scope, key, status string) error {
 // row behind the same HTTP stack.
 func strictNew(ctx context.Context, s *stage, o options) error {
 	say("NEW at %d requests a second, %s", o.newRate, o.lasts)
-	bare, err := s.bareLatencies(ctx, o, o.newRate, s.commitOne)
-	if err != nil {
-		return err
-	}
-	ours, err := s.newLatencies(ctx, o, "n")
+	bare, ours, err := s.newLatencies(ctx, o, "n")
 	if err != nil {
 		return err
 	}
@@ -56,23 +55,15 @@ func strictNew(ctx context.Context, s *stage, o options) error {
 	return nil
 }
 
-// newLatencies are those of new keys that begin so.
-func (s *stage) newLatencies(ctx context.Context, o options, keys string) (latencies, error) {
-	return open(ctx, o.newRate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
+// newLatencies are those of bare commits, and of new keys that begin so.
+func (s *stage) newLatencies(ctx context.Context, o options, keys string) (bare, ours latencies, err error) {
+	p, err := warmPair(ctx, o.newRate, s.askBare(bareCommit), func(ctx context.Context, n int) error {
 		return s.ask(ctx, fmt.Sprintf("acme:new%d", n%50), fmt.Sprint(keys, n), "NEW")
 	})
-}
-
-func (s *stage) bareLatencies(ctx context.Context, o options, rate int, h http.HandlerFunc) (latencies, error) {
-	url, end, err := s.bare(ctx, h)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	defer end()
-	return open(ctx, rate, o.warmingUp, o.lasts, func(ctx context.Context, n int) error {
-		_, err := post(ctx, s.http, url, fmt.Appendf(nil, "%d", n))
-		return err
-	})
+	return p.inTurns(ctx, o.lasts)
 }
 
 // compare prints two lines, and the ratio of their p99 beside its goal.
@@ -123,14 +114,4 @@ func batches(ctx context.Context, s *stage, o options) error {
 	rate *= float64(o.batch)
 	fmt.Printf("%-52s %8.0f registrations/s   goal ≥ 10000: %s\n", fmt.Sprintf("strict NEW, %d callers of /batch", o.batchers), rate, met(rate >= 10_000))
 	return nil
-}
-
-// answer is what a bare handler says.
-func answer(w http.ResponseWriter, err error) {
-	if err != nil {
-		http.Error(w, err.Error(), http.StatusInternalServerError)
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write([]byte(`{"status":"NEW"}`)) // fails when the caller went away
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -33,6 +31,8 @@ type stage struct {
 	binary   string
 	child    *devservices.Child
 	url      string
+	bare     *devservices.Child
+	bareURL  string
 	http     *http.Client
 	pool     *pgxpool.Pool
 	redis    *redis.Client
@@ -69,7 +69,7 @@ func newStage(ctx context.Context) (s *stage, err error) {
 	if err := s.prepare(ctx); err != nil {
 		return s, err
 	}
-	return s, s.serve(ctx)
+	return s, errors.Join(s.serve(ctx), s.startBare(ctx))
 }
 
 // environment is that of the program; what is added wins.
@@ -100,7 +100,7 @@ func (s *stage) prepare(ctx context.Context) error {
 	if _, err := s.pool.Exec(ctx, "create table bare (n text, at timestamptz)"); err != nil {
 		return fmt.Errorf("making a bare table: %w", err)
 	}
-	if err := s.redis.Set(ctx, "bench:bare", strings.Repeat("x", 120), time.Hour).Err(); err != nil {
+	if err := s.redis.Set(ctx, bareKey, strings.Repeat("x", 120), time.Hour).Err(); err != nil {
 		return fmt.Errorf("setting a bare key: %w", err)
 	}
 	return nil
@@ -108,11 +108,10 @@ func (s *stage) prepare(ctx context.Context) error {
 
 // serve migrates, and starts `dedup serve`.
 func (s *stage) serve(ctx context.Context) error {
-	port, err := devservices.FreePort()
+	listen, err := freeAddress()
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
-	listen := "127.0.0.1:" + strconv.Itoa(port)
 	s.url = "http://" + listen
 	if err := s.command(ctx, s.environment("DEDUP_POSTGRES_URL="+s.database.OwnerURL), "migrate", "up"); err != nil {
 		return err
@@ -121,24 +120,24 @@ func (s *stage) serve(ctx context.Context) error {
 	if s.child, err = devservices.StartChildIn(s.environment("DEDUP_HTTP_LISTEN="+listen), s.binary, []string{"serve"}, log); err != nil {
 		return err //nolint:wrapcheck // a sentence already
 	}
+	return s.awaitServer(ctx, s.child, s.url+"/readyz")
+}
+
+func freeAddress() (string, error) {
+	port, err := devservices.FreePort()
+	return "127.0.0.1:" + strconv.Itoa(port), err //nolint:wrapcheck // a sentence already
+}
+
+func (s *stage) awaitServer(ctx context.Context, server *devservices.Child, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	for {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/readyz", http.NoBody)
-		if err != nil {
-			return fmt.Errorf("making a request: %w", err)
-		}
-		if resp, err := s.http.Do(req); err == nil {
-			_, _ = io.Copy(io.Discard, resp.Body)
-			_ = resp.Body.Close()
-			if resp.StatusCode == http.StatusOK {
-				return nil
-			}
+		if _, err := request(ctx, s.http, http.MethodGet, url, nil); err == nil {
+			return nil
 		}
 		select {
 		case <-ctx.Done():
-			text, _ := os.ReadFile(log)
-			return fmt.Errorf("dedup serve is not ready within %s:\n%s", readyWithin, text)
+			return fmt.Errorf("%s is not ready within %s:\n%s", url, readyWithin, server.Log())
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
@@ -208,35 +207,12 @@ func (s *stage) redisCPU(ctx context.Context) (sum float64, err error) {
 	return sum, nil
 }
 
-// bare serves a handler by net/http as the program does, in this process.
-func (s *stage) bare(ctx context.Context, h http.HandlerFunc) (url string, end func(), err error) {
-	var lc net.ListenConfig
-	l, err := lc.Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", nil, fmt.Errorf("listening: %w", err)
-	}
-	srv := &http.Server{Handler: h, ReadHeaderTimeout: 5 * time.Second}
-	go func() { _ = srv.Serve(l) }() // ends with Close
-	return "http://" + l.Addr().String(), func() { _ = srv.Close() }, nil
-}
-
-func (s *stage) commitOne(w http.ResponseWriter, r *http.Request) {
-	body, err := io.ReadAll(r.Body)
-	if err == nil {
-		_, err = s.pool.Exec(r.Context(), "insert into bare values ($1, clock_timestamp())", string(body))
-	}
-	answer(w, err)
-}
-
-func (s *stage) getOne(w http.ResponseWriter, r *http.Request) {
-	_, err := s.redis.Get(r.Context(), "bench:bare").Result()
-	answer(w, err)
-}
-
 func (s *stage) close() error {
 	var errs []error
-	if s.child != nil {
-		errs = append(errs, s.child.Kill())
+	for _, child := range []*devservices.Child{s.child, s.bare} {
+		if child != nil {
+			errs = append(errs, child.Kill())
+		}
 	}
 	if s.pool != nil {
 		s.pool.Close()
