@@ -120,6 +120,7 @@ func measure(ctx context.Context, o options) (err error) {
 		if !slices.Contains(o.only, p.name) {
 			continue
 		}
+		s.wires.hangUp()
 		if err := p.measure(ctx, s, o); err != nil {
 			return err
 		}

@@ -29,11 +29,7 @@ func (s *stage) ask(ctx context.Context, scope, key, status string) error {
 }
 
 func (s *stage) askAt(ctx context.Context, url, scope, key, status string) error {
-	body, err := json.Marshal(item(scope, key))
-	if err != nil {
-		return fmt.Errorf("writing a question: %w", err)
-	}
-	text, err := post(ctx, s.http, url, body)
+	text, err := s.wires.post(ctx, url, []byte(`{"scope":"`+scope+`","key":"`+key+`","payloadSha256":"`+hexOf(key)+`"}`))
 	if err != nil {
 		return err
 	}
@@ -57,6 +53,7 @@ func strictNew(ctx context.Context, s *stage, o options) error {
 
 // newLatencies are those of bare commits, and of new keys that begin so.
 func (s *stage) newLatencies(ctx context.Context, o options, keys string) (bare, ours latencies, err error) {
+	s.wires.hangUp()
 	p, err := warmPair(ctx, o.newRate, s.askBare(bareCommit), func(ctx context.Context, n int) error {
 		return s.ask(ctx, fmt.Sprintf("acme:new%d", n%50), fmt.Sprint(keys, n), "NEW")
 	})

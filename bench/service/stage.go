@@ -34,13 +34,14 @@ type stage struct {
 	bare     *devservices.Child
 	bareURL  string
 	http     *http.Client
+	wires    wires
 	pool     *pgxpool.Pool
 	redis    *redis.Client
 }
 
 // newStage builds the program as it is released, starts the services and serves.
 func newStage(ctx context.Context) (s *stage, err error) {
-	s = &stage{http: client()}
+	s = &stage{http: client(), wires: wires{idle: map[string][]*wire{}}}
 	if s.dir, err = os.MkdirTemp("", "dedup-bench-"); err != nil {
 		return s, fmt.Errorf("making a folder: %w", err)
 	}

@@ -40,7 +40,8 @@ type pair struct {
 func warmPair(ctx context.Context, rate int, bare, ours sender) (*pair, error) {
 	syscall.Sync() // or commits wait for what builds and earlier phases have written
 	p := &pair{rate, side{send: bare}, side{send: ours}}
-	_, _, err := p.inTurns(ctx, turn)
+	_, cold, err := p.inTurns(ctx, turn)
+	say("while warming up: %s", cold.text())
 	return p, err
 }
 
