@@ -48,17 +48,13 @@ func (r *Repeats) waiting(keys []Key) (n int) {
 	return n
 }
 
-// each goes through what is kept of keys, nil is all, until do says enough.
+// each goes through what is kept of keys, nil is all that has lines, until do says enough.
 func (r *Repeats) each(keys []Key, do func(*kept) bool) {
-	if keys == nil {
-		for _, rows := range r.rows {
-			for _, k := range rows {
-				if !do(k) {
-					return
-				}
-			}
+	for e := r.unsent.Front(); keys == nil && e != nil; {
+		k, _ := e.Value.(*kept)
+		if e = e.Next(); !do(k) { // which may take k out
+			return
 		}
-		return
 	}
 	for i := range keys {
 		for _, k := range r.rows[place{keys[i].Scope, keys[i].Key}] {
@@ -124,6 +120,9 @@ func (b *batch) settle(r *Repeats) (repeats int64) {
 		lines := b.flush.Rows[i].Lines
 		k.pending -= len(lines)
 		r.held -= len(lines)
+		if k.tick = r.tick; k.pending == 0 {
+			r.move(k, &r.idle)
+		}
 		for j := range lines {
 			repeats += lines[j].Count
 		}
@@ -133,13 +132,12 @@ func (b *batch) settle(r *Repeats) (repeats int64) {
 
 // counted settles a batch, and tells Redis the counts.
 func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
-	var facts []Fact
+	facts := make([]Fact, 0, len(b.of))
 	now := Clock{Postgres: answer.Now, Local: local}
 	r.mu.Lock()
 	r.now = now
 	r.stats.Flushed += b.settle(r)
 	for i, k := range b.of {
-		k.tick = r.tick
 		if i >= len(answer.Retry) || answer.Retry[i] == 0 {
 			continue
 		}
@@ -176,6 +174,7 @@ func (r *Repeats) cut(keys []Key) (b *batch, n int) {
 		})
 		n += len(k.lines)
 		k.lines = nil
+		r.move(k, nil)
 		return true
 	})
 	return b, n

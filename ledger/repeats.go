@@ -1,10 +1,12 @@
 package ledger
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -105,9 +107,12 @@ type Repeats struct {
 	number int64
 	stuck  []*batch // flushes without an answer, and halves of a refused one: oldest first
 
-	mu     sync.Mutex
-	rows   map[place][]*kept // of a key; several only where it got another row
-	held   int               // lines, those in flight too
+	mu   sync.Mutex
+	rows map[place][]*kept // of a key; several only where it got another row
+	// Every call needs the mutex, so nothing goes through all rows with it. Of *kept, oldest first:
+	unsent list.List // those with lines
+	idle   list.List // those of which nothing is pending
+	held   int       // lines, those in flight too
 	kepts  int
 	tick   int64
 	closed bool
@@ -122,8 +127,9 @@ type kept struct {
 	fact    Fact
 	high    int64 // the highest number of a repeat that is known
 	lines   []RepeatLine
-	pending int   // lines without an answer, those in flight too
-	tick    int64 // of the last use
+	pending int           // lines without an answer, those in flight too
+	tick    int64         // of the last use
+	link    *list.Element // in unsent or idle; nil while all its lines are in flight
 }
 
 // batch is a flush on its way, with the rows it is of.
@@ -192,6 +198,9 @@ func (r *Repeats) Take(f *Fact, c *Call, at time.Time) (number int64, ok bool) {
 		into.Count++
 		into.Bytes += line.Bytes
 	} else {
+		if len(k.lines) == 0 {
+			r.move(k, &r.unsent)
+		}
 		k.lines = append(k.lines, line)
 		k.pending++
 		r.held++
@@ -226,11 +235,32 @@ func (r *Repeats) find(f *Fact) *kept {
 	return nil
 }
 
-// keep makes room for a row. What has nothing to flush goes when there is too much.
+// move takes k out of its list, and puts it at the end of another, or of none.
+func (r *Repeats) move(k *kept, to *list.List) {
+	if k.link != nil {
+		r.unsent.Remove(k.link) // a list leaves alone what is not its own
+		r.idle.Remove(k.link)
+	}
+	if k.link = nil; to != nil {
+		k.link = to.PushBack(k)
+	}
+}
+
+func oldest(l *list.List) *kept {
+	if l.Len() == 0 {
+		return nil
+	}
+	k, _ := l.Front().Value.(*kept)
+	return k
+}
+
+// keep makes room for a row. An old one goes for it, so that a tick finds few to drop; when
+// there are too many, any that has nothing to flush.
 func (r *Repeats) keep(f *Fact) *kept {
 	if r.kepts >= 2*r.cfg.Lines {
-		r.forget(r.tick + 1)
+		r.forget(r.tick+1, 1)
 	}
+	r.forget(r.tick-2, 1)
 	k := &kept{fact: *f}
 	at := place{f.Scope, f.Key}
 	r.rows[at] = append(r.rows[at], k)
@@ -238,23 +268,16 @@ func (r *Repeats) keep(f *Fact) *kept {
 	return k
 }
 
-// forget drops rows that have nothing to flush and were not used since a tick. Until
-// then Redis has been told their count.
-func (r *Repeats) forget(before int64) {
-	for at, rows := range r.rows {
-		left := rows[:0]
-		for _, k := range rows {
-			if k.pending > 0 || k.tick >= before {
-				left = append(left, k)
-			}
-		}
-		r.kepts -= len(rows) - len(left)
-		if len(left) == 0 {
+// forget drops at most so many rows that have nothing to flush and were not used since a
+// tick. Until then Redis has been told their count.
+func (r *Repeats) forget(before int64, most int) {
+	for k := oldest(&r.idle); k != nil && k.tick < before && most > 0; k, most = oldest(&r.idle), most-1 {
+		r.move(k, nil)
+		r.kepts--
+		at := place{k.fact.Scope, k.fact.Key}
+		if r.rows[at] = slices.DeleteFunc(r.rows[at], func(o *kept) bool { return o == k }); len(r.rows[at]) == 0 {
 			delete(r.rows, at)
-			continue
 		}
-		clear(rows[len(left):])
-		r.rows[at] = left
 	}
 }
 
@@ -359,7 +382,7 @@ func (r *Repeats) work() {
 		case <-ticker.C:
 			r.mu.Lock()
 			r.tick++
-			r.forget(r.tick - 2)
+			r.forget(r.tick-3, r.kepts)
 			r.mu.Unlock()
 		case <-r.wake:
 			if failing || r.Stats().Lines < r.cfg.Early { // or lines in flight have woken it

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -389,4 +390,23 @@ func TestHotCaller(t *testing.T) {
 	a, err = ask("k")
 	require.NoError(t, err)
 	require.Equal(t, []string{"NEW"}, verdicts(a))
+}
+
+// What was counted is forgotten after seconds, and the oldest at the bound; what waits never
+// is. A forgotten row is numbered by its fact again, which says 0 here.
+func TestRepeatsForget(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines, c.Early, c.Every = 2, 3, time.Second })
+		for _, key := range []string{"a", "b", "c", "d", "e"} {
+			take(r, key, firstSeen)
+			require.NoError(t, r.Before(t.Context(), apiCall(key).Keys))
+		}
+		require.Equal(t, []int64{2, 1}, []int64{take(r, "b", firstSeen), take(r, "a", firstSeen)})
+		c.failWith(ledger.ErrUnavailable)
+		<-time.After(time.Minute)
+		c.failWith(nil)
+		require.NoError(t, r.Before(t.Context(), apiCall("b").Keys))
+		require.Equal(t, []int64{3, 1}, []int64{take(r, "b", firstSeen), take(r, "e", firstSeen)})
+	})
 }
