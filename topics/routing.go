@@ -33,6 +33,17 @@ func (e *NameError) Error() string {
 	return fmt.Sprintf("%s: %q: %s", e.Field, e.Value, e.Allowed)
 }
 
+// LoopError is a NameError by which an output would be a raw topic.
+type LoopError struct{ NameError }
+
+// Unwrap is the NameError.
+func (e *LoopError) Unwrap() error { return &e.NameError }
+
+func loop(field, value, raw, name string) error {
+	return &LoopError{NameError{field, value, fmt.Sprintf(
+		"must not make a name that topics.raw %q matches, as it could with %q: the filter would read its own output", raw, name)}}
+}
+
 // ErrRoute says that a raw topic has no clean topic: its name does not match
 // the pattern, or the name made from it cannot be used.
 var ErrRoute = errors.New("no route")
@@ -202,10 +213,9 @@ func checkNames(p *pattern, n Names, names []*named) (errs []error) {
 		switch {
 		case f.field == "topics.operator":
 		case both && f.varies:
-			errs = append(errs, &NameError{f.field, f.text, fmt.Sprintf(
-				"must not make a name that topics.raw %q matches, as it could with %q: the filter would read its own output", n.Raw, name)})
+			errs = append(errs, loop(f.field, f.text, n.Raw, name))
 		case both:
-			errs = append(errs, &NameError{"topics.raw", n.Raw, fmt.Sprintf("must not match %s %q", f.field, f.text)})
+			errs = append(errs, &LoopError{NameError{"topics.raw", n.Raw, fmt.Sprintf("must not match %s %q", f.field, f.text)}})
 		}
 		for _, g := range names[:i] {
 			name, both := common(f.prog, g.prog)
@@ -230,8 +240,7 @@ func (n Names) checkClean(p *pattern, names []*named) []error {
 	}
 	var errs []error
 	if name, both := common(results, p.prog); both {
-		errs = append(errs, &NameError{"topics.clean", n.Clean, fmt.Sprintf(
-			"must not make a name that topics.raw %q matches, as it could with %q: the filter would read its own output", n.Raw, name)})
+		errs = append(errs, loop("topics.clean", n.Clean, n.Raw, name))
 	}
 	for _, f := range names {
 		if name, both := common(results, f.prog); both {

@@ -144,3 +144,15 @@ func TestConfigEnv(t *testing.T) {
 		require.Equal(t, v.Name == "DEDUP_REDIS_PASSWORD" || v.Name == "DEDUP_LOG_LEVEL" || v.Name == "DEDUP_POSTGRES_URL" || v.Name == "DEDUP_HTTP_LISTEN", v.Set, v.Name)
 	}
 }
+
+// TestRawPatternMatchesAnOutput: no misuse of the command, but a start that is refused.
+func TestRawPatternMatchesAnOutput(t *testing.T) {
+	t.Parallel()
+	file := "DEDUP_CONFIG=" + configured(t)
+	for _, loop := range []string{"DEDUP_TOPICS_CLEAN=raw-ingest.x.$1", "DEDUP_TOPICS_DUPLICATES=raw-ingest.{tenant}", "DEDUP_TOPICS_DEAD_LETTER=raw-ingest.dead"} {
+		o := call{environ: []string{file, loop}}.run(t, "run")
+		require.Equal(t, exitFailed, o.code, o.stderr)
+		require.Regexp(t, `^.*topics\.raw.* match.*\n$`, o.stderr)
+		require.Equal(t, exitUsage, call{environ: []string{file, loop, "DEDUP_LOG_LEVEL=loud"}}.run(t, "run").code)
+	}
+}

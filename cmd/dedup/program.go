@@ -85,6 +85,9 @@ func (p *program) exit(err error) int {
 		return exitFailed
 	case errors.As(err, &problems):
 		p.note("%s", problems) // one line each, place first, as compilers do
+		if problems.WellWritten() {
+			return exitFailed
+		}
 		return exitUsage
 	case errors.As(err, &usage):
 		p.note("dedup: %s\nSee '%s --help'.", usage, usage.command)

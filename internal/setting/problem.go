@@ -29,6 +29,8 @@ type Problem struct {
 	Path  string // the setting, e.g. flows[4].window; "" for the file itself
 	Value string // quoted, or "" where there is none or it must not be shown
 	Why   string // what is wrong, and what is allowed
+	// Harmful: it is well written, and refused for what it would do.
+	Harmful bool
 }
 
 // Error is one line: place, setting, value, reason; what is empty is left out.
@@ -53,6 +55,11 @@ func (ps Problems) Error() string {
 		lines[i] = p.Error()
 	}
 	return strings.Join(lines, "\n")
+}
+
+// WellWritten says that all of them are Harmful.
+func (ps Problems) WellWritten() bool {
+	return !slices.ContainsFunc(ps, func(p Problem) bool { return !p.Harmful })
 }
 
 // Sorted orders the problems as a reader meets them: the file from top to

@@ -145,6 +145,7 @@ func (l *loader) checkTopics() {
 		}
 		if before.ok(name.Field) {
 			l.report(name.Field, other, name.Value, name.Allowed)
+			l.problems[len(l.problems)-1].Harmful = errors.As(fault, new(*topics.LoopError))
 		}
 	}
 }
