@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"net/http"
 	"strings"
 	"testing"
@@ -64,7 +65,7 @@ func TestExplainCommand(t *testing.T) {
 	s.answer = `{"items":[{"words":"NEW: nobody had it.","at":"2026-11-29T14:02:11.480Z"}],"next":"SEEN, or DRIFT.","complete":false,"scope":"acme:as2","key":"hdr:1@x"}`
 	require.Equal(t, outcome{
 		code:   exitDone,
-		stdout: "2026-11-29T14:02:11.480Z  NEW: nobody had it.\nnext copy  SEEN, or DRIFT.\nscope  acme:as2\nkey    hdr:1@x\n",
+		stdout: "2026-11-29T14:02:11.480Z  NEW: nobody had it.\nnext copy  SEEN, or DRIFT.\nscope      acme:as2\nkey        hdr:1@x\n",
 		stderr: "There are more than 500 events; these are the first.\n",
 	}, c.run(t, "explain", "acme:as2", "1@x"))
 	require.Equal(t, "key=1%40x&scope=acme%3Aas2", s.asked.URL.RawQuery)
@@ -121,4 +122,13 @@ func TestPeek(t *testing.T) {
 		require.Equal(t, want, o.code, row)
 		require.Contains(t, o.stdout, "nothing was registered")
 	}
+}
+
+func TestExplainARecordWithoutAKey(t *testing.T) {
+	t.Parallel()
+	var e explanation
+	require.NoError(t, json.Unmarshal([]byte(`{"place": {"words": ["INVALID."], "sighting": {"scope": "acme:as2"}}}`), &e))
+	var out strings.Builder
+	require.NoError(t, e.text(&out))
+	require.Equal(t, "INVALID.\nscope      acme:as2\n", out.String())
 }

@@ -32,7 +32,18 @@ type explanation struct {
 		Today *struct {
 			PayloadSHA256 string `json:"payloadSha256"`
 		} `json:"today"`
+		Sighting struct {
+			Scope string `json:"scope"`
+		} `json:"sighting"`
 	} `json:"place"`
+}
+
+// scope is that of the key, or of a record that has none.
+func (e *explanation) scope() string {
+	if e.Scope == "" && e.Place != nil {
+		return e.Place.Sighting.Scope
+	}
+	return e.Scope
 }
 
 // sentence is a row of jsonl and csv.
@@ -45,7 +56,7 @@ type sentence struct {
 }
 
 func (e *explanation) sentences() (all []any) {
-	add := func(about, at, words string) { all = append(all, sentence{about, at, words, e.Scope, e.Key}) }
+	add := func(about, at, words string) { all = append(all, sentence{about, at, words, e.scope(), e.Key}) }
 	if e.Place != nil {
 		for _, words := range e.Place.Words {
 			add("place", "", words)
@@ -85,7 +96,7 @@ func (e *explanation) text(w io.Writer) error {
 		}
 	}
 	for _, told := range e.coordinates() {
-		if _, err := fmt.Fprintf(w, "%-7s%s\n", told[0], told[1]); err != nil {
+		if _, err := fmt.Fprintf(w, "%-11s%s\n", told[0], told[1]); err != nil {
 			return err //nolint:wrapcheck // likewise
 		}
 	}
@@ -93,7 +104,7 @@ func (e *explanation) text(w io.Writer) error {
 }
 
 func (e *explanation) coordinates() [][2]string {
-	all := [][2]string{{"scope", e.Scope}, {"key", e.Key}}
+	all := [][2]string{{"scope", e.scope()}, {"key", e.Key}}
 	if e.Place != nil && e.Place.Origin != nil && e.Place.Origin.TopicID != "" {
 		all = append(all, [2]string{"topic", e.Place.Origin.Topic + " " + e.Place.Origin.TopicID})
 	}
