@@ -88,6 +88,6 @@ func (s *server) withdrawProblem(ctx context.Context, scope topics.Scope, err er
 		return newProblem(CodeNotYours, "The row of the key stays as it is.")
 	}
 	s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(CodeLedgerUnavailable, "PostgreSQL did not answer within "+s.cfg.CallTimeout.String()+
+	return newProblem(CodeLedgerUnavailable, "The ledger did not answer within "+s.cfg.CallTimeout.String()+
 		". Whether the row was closed is not known; repeat it, it is harmless.")
 }
