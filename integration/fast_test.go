@@ -102,8 +102,10 @@ func TestFastWarmed(t *testing.T) {
 	b.command(t, []string{"DEDUP_REDIS_TTL_CAP=1h"}, "warm")
 	fact := b.factKey(ask[string](t, b, `select ledger_id::text from dedup_meta`), "acme:rest", "hdr:k")
 	require.Greater(t, c.PTTL(t.Context(), fact).Val(), 24*time.Hour)
+	b.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:as2', 1)`)
 	f = b.serve(t)
-	require.Equal(t, "NEW cold", f.fast(t, "first", nil))
+	require.Equal(t, "NEW hot", f.fast(t, "first", nil), "a process starts with the scopes that the API feeds")
+	require.Equal(t, "scope.fed_by_kafka", f.fast(t, "first", map[string]any{"scope": "acme:as2"}))
 	require.Equal(t, "SEEN 1 hot", f.fast(t, "k", nil))
 	f.term(t)
 }

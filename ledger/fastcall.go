@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// maxAdmitted bounds the ledger scopes of which a process knows that the API feeds them.
-const maxAdmitted = 10_000
+// MaxAdmitted bounds the ledger scopes of which a process knows that the API feeds them.
+const MaxAdmitted = 10_000
 
 // met is what bids found under their keys.
 type met map[place]*Awarded
@@ -146,15 +146,20 @@ func (h *HotCaller) drainKey(ctx context.Context, k Key) (blind bool, err error)
 // admit notes a ledger scope in which a call got a verdict, so that its gate is the
 // API's (D1). Redis cannot know that of a free key: until then PostgreSQL answers.
 func (h *HotCaller) admit(c *Call, called *Called) {
-	if !c.Claimed || called.Verdict == 0 {
-		return
+	if c.Claimed && called.Verdict != 0 {
+		h.Admit(c.Keys[0].Scope)
 	}
+}
+
+// Admit tells of a ledger scope whose gate is the API's. Of more than MaxAdmitted the
+// earlier ones are forgotten.
+func (h *HotCaller) Admit(scope string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.admitted == nil || len(h.admitted) > maxAdmitted {
+	if h.admitted == nil || len(h.admitted) > MaxAdmitted {
 		h.admitted = map[string]bool{}
 	}
-	h.admitted[c.Keys[0].Scope] = true
+	h.admitted[scope] = true
 }
 
 func (h *HotCaller) isAdmitted(scope string) bool {

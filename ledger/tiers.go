@@ -38,9 +38,9 @@ const (
 	witnessTimeout = 5 * time.Second
 
 	// So many facts keep Redis for about 0.1 ms; so many batches that wait end the pacing.
-	pacedFacts   = 16
+	pacedFacts   = 8
 	pacedPause   = time.Millisecond
-	pacedBatches = 4
+	pacedBatches = 8
 )
 
 // TiersConfig is what a two-tier ledger is made of.

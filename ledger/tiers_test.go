@@ -186,6 +186,6 @@ func TestTiersPaced(t *testing.T) {
 		tiers.Confirm(facts, ledger.Clock{})
 		synctest.Wait()
 		require.NoError(t, tiers.Close(t.Context()))
-		require.Equal(t, [][]ledger.Fact{facts[:16], facts[16:]}, hot.batches)
+		require.Equal(t, [][]ledger.Fact{facts[:8], facts[8:]}, hot.batches)
 	})
 }

@@ -17,8 +17,13 @@ func seen(ctx context.Context, s *stage, o options) error {
 	})
 }
 
-// fastNew: each request claims a key, over 16 scopes.
+// fastNew: each request claims a key, over 16 scopes that the ledger knows.
 func fastNew(ctx context.Context, s *stage, o options) error {
+	for n := range 16 {
+		if err := s.ask(ctx, fmt.Sprintf("acme:fast%d", n), "first", "NEW"); err != nil {
+			return err
+		}
+	}
 	return s.byRedis(ctx, o, "fast NEW", `dedup_fast_calls_total{outcome="claimed"}`, func(ctx context.Context, n int) error {
 		return s.ask(ctx, fmt.Sprintf("acme:fast%d", n%16), fmt.Sprintf("f%d", n), "NEW")
 	})

@@ -756,7 +756,7 @@ const (
 	{
 		name:    "fast: Redis answers in a scope of Kafka's",
 		file:    "ledger/fastcall.go",
-		changes: []change{{`if !c.Claimed || called.Verdict == 0 {`, `if !c.Claimed || called == nil {`}},
+		changes: []change{{`if c.Claimed && called.Verdict != 0 {`, `if c.Claimed && called != nil {`}},
 		in:      integration, test: "TestFast", says: `actual +: "NEW hot"`,
 	},
 }

@@ -247,7 +247,7 @@ func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config
 	return hot.Config{
 		Addrs: c.Addrs, MasterName: c.MasterName, Username: c.Username,
 		Password: c.Password.Reveal, Dial: func(ctx context.Context, network, addr string) (net.Conn, error) {
-			return c.TLS.Dial(ctx, &net.Dialer{Timeout: redisDial}, network, addr)
+			return c.TLS.Dial(ctx, &net.Dialer{Timeout: max(redisDial, c.Timeout)}, network, addr)
 		},
 		Explain: func(err error) string { return explainRedis(c, err) },
 		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout, FastQueue: cfg.FastQueue(),

@@ -8,8 +8,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// earlyRepeats keeps a flush short, some 5 ms: it holds the locks of its scopes.
-const earlyRepeats = 125
+// earlyRepeats do not wait for their second. Fewer at a time cost PostgreSQL more in all.
+const earlyRepeats = 2000
 
 // calls answers the API: SEEN by Redis where that can tell, all else by PostgreSQL,
 // those of one ledger scope together. Facts of what is committed go to Redis. At a
@@ -32,6 +32,9 @@ func (a *app) calls(ctx context.Context, tiers *ledger.Tiers, observe observer) 
 	})
 	a.cleanup.onStop("closed rows for Redis", h.Close)
 	showRepeats(a.reg, repeats, h)
+	if drain != nil {
+		a.admitScopes(ctx, h)
+	}
 	a.readClock(ctx, h)
 	a.beside(ctx, "PostgreSQL's clock", func(ctx context.Context) { a.followClock(ctx, h) })
 	return h

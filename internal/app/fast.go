@@ -23,6 +23,20 @@ func (a *app) drain(tiers *ledger.Tiers, log *slog.Logger) *ledger.Drain {
 	return d
 }
 
+// admitScopes lets Redis answer from the first call on. Otherwise a process that starts under
+// load sends all its calls to connections of PostgreSQL that are still to be opened.
+func (a *app) admitScopes(ctx context.Context, h *ledger.HotCaller) {
+	ctx, cancel := context.WithTimeout(ctx, a.Config.Postgres.StatementTimeout)
+	defer cancel()
+	scopes, err := a.cold.APIScopes(ctx)
+	if err != nil {
+		a.Log.Warn("the first calls of each fast flow will be strict", "error", err)
+	}
+	for _, scope := range scopes {
+		h.Admit(scope)
+	}
+}
+
 func showDrain(reg prometheus.Registerer, stats func() ledger.DrainStats) {
 	byOutcome(reg, prometheus.CounterOpts{
 		Name: "dedup_fast_calls_total", Help: "Calls of durability fast that Redis answered NEW, or left to PostgreSQL.",

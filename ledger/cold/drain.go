@@ -32,6 +32,16 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	return out, nil
 }
 
+// APIScopes are at most ledger.MaxAdmitted ledger scopes whose gate is the API's. The errors
+// are those of Ping.
+func (l *Ledger) APIScopes(ctx context.Context) (scopes []string, err error) {
+	const sql = "select array(select scope::text from dedup_scope where gate = $1 limit $2)"
+	if err := l.pool.QueryRow(ctx, sql, int16(ledger.GateAPI), ledger.MaxAdmitted).Scan(&scopes); err != nil {
+		return nil, classify("reading the scopes of the API", err)
+	}
+	return scopes, nil
+}
+
 // drained is the function's answer: parallel arrays, by line.
 type drained struct {
 	now             time.Time

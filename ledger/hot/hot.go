@@ -159,10 +159,10 @@ func options(cfg Config) *redis.UniversalOptions {
 		// A retry inside the client would multiply the timeout; the next batch
 		// is the retry.
 		MaxRetries:    -1,
-		DialTimeout:   dialTimeout,
+		DialTimeout:   max(dialTimeout, cfg.Timeout),
 		DialerRetries: 1,
-		ReadTimeout:   ioTimeout,
-		WriteTimeout:  ioTimeout,
+		ReadTimeout:   max(ioTimeout, cfg.Timeout),
+		WriteTimeout:  max(ioTimeout, cfg.Timeout),
 		// Each call brings its own deadline.
 		ContextTimeoutEnabled: true,
 		PoolSize:              poolSize,

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -17,12 +18,14 @@ const (
 	abandonedAfter = 3 * time.Second
 	// queueTimeout bounds a call on the queue, for which no caller of the API waits.
 	queueTimeout = 2 * time.Second
+	// settledAtOnce entries of a stream keep Redis, and so the callers, for about 0.1 ms.
+	settledAtOnce = 40
 )
 
 // Take hands out at most so many queued rows, as ledger.Queue. The nodes of a Cluster
 // that answer are drained while another does not. An entry that is no row is dropped.
 func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
+	ctx, cancel := context.WithTimeout(ctx, max(queueTimeout, h.timeout))
 	defer cancel()
 	calls, queued, err := h.shares(ctx, int64(most))
 	var foreign []ledger.Ticket
@@ -65,9 +68,15 @@ func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queue
 
 // Settle takes rows off the queue, as ledger.Queue.
 func (h *Hot) Settle(ctx context.Context, tickets []ledger.Ticket) error {
-	if len(tickets) == 0 {
-		return nil
+	for some := range slices.Chunk(tickets, settledAtOnce*len(h.streams)) {
+		if err := h.settleAtOnce(ctx, some); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+func (h *Hot) settleAtOnce(ctx context.Context, tickets []ledger.Ticket) error {
 	if h.circuit.isOpen() {
 		return ErrCircuitOpen
 	}
