@@ -29,7 +29,8 @@ func (b *bundle) launchServe(t *testing.T, env ...string) *filter {
 	t.Helper()
 	binary, err := shared.binary()
 	require.NoError(t, err)
-	return b.launchCommand(t, binary, "serve", append([]string{"DEDUP_KAFKA_BROKERS=127.0.0.1:1", patient}, env...)...)
+	ours := []string{"DEDUP_KAFKA_BROKERS=127.0.0.1:1", "DEDUP_REDIS_TIMEOUT=10s"}
+	return b.launchCommand(t, binary, "serve", append(ours, env...)...)
 }
 
 // answered is an answer of the API.

@@ -65,6 +65,7 @@ func TestTokensAreReadAgain(t *testing.T) {
 
 	writeTokens(t, file, one, tokenEntry("as4-gateway", "two", "[acme]", "[register]"), tokenEntry("auditor", "three", `["*"]`, "[read]"))
 	f.awaitVerdict(t, "two", "as4", "k2", "NEW")
+	b.storedFacts(t, redisClient(t, shared.services.RedisAddr), 2) // or the first fact may answer behind a repeat that PostgreSQL counted
 	require.Equal(t, "SEEN 1", f.check(t, "one", "as4", "k2", shaOne).verdict())
 	require.Equal(t, "auth.role", f.check(t, "three", "acme:as4", "k", shaOne).verdict())
 
@@ -130,6 +131,7 @@ func TestServeTLS(t *testing.T) {
 	f.awaitReady(t)
 	require.Equal(t, "auth.missing", f.check(t, "", "acme:as4", "k", shaOne).verdict())
 	require.Equal(t, "NEW", f.check(t, "s3cret", "acme:as4", "k", shaOne).verdict())
+	b.storedFacts(t, redisClient(t, shared.services.RedisAddr), 1) // or the first fact may answer behind a repeat that PostgreSQL counted
 	gateway := issue(ca, "gw.hub.example")
 	as(&gateway)
 	require.Equal(t, "SEEN 1", f.check(t, "", "as4", "k", shaOne).verdict(), "its one tenant completes the scope")

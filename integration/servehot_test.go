@@ -41,6 +41,7 @@ func TestServeFromRedis(t *testing.T) {
 	f := b.serve(t, "DEDUP_HTTP_CALL_TIMEOUT=10s", "DEDUP_POSTGRES_STATEMENT_TIMEOUT=5m") // only the first can end the wait
 	first := f.check(t, "", "acme:as4", "k", shaOne)
 	require.Equal(t, "NEW", first.verdict())
+	b.storedFacts(t, redisClient(t, shared.services.RedisAddr), 1) // or the first fact may answer behind a repeat that PostgreSQL counted
 	hot, seen := f.awaitHot(t, "acme:as4", "k")
 	require.Equal(t, fmt.Sprintf("SEEN %d", seen), hot.verdict())
 	for _, member := range []string{"id", "firstSeenAt", "expiresAt", "key", "scope"} {

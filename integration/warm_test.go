@@ -32,7 +32,7 @@ func TestWarm(t *testing.T) {
 	t.Parallel()
 	server, c := ownRedis(t)
 	b := newBundle(t, setup{Redis: server.Addr(), Partitions: 1})
-	f, api := b.start(t, 0, patient), b.serve(t, patient)
+	f, api := b.start(t, 0, patient), b.serve(t)
 	b.produce(t, orders("beta:edifact", 0, 100)...)
 	b.check(t)
 	f.term(t)
@@ -84,7 +84,7 @@ func TestWarmWithTheFiltersRights(t *testing.T) {
 func TestWarmAndTombstones(t *testing.T) {
 	t.Parallel()
 	b, c := newBundle(t, setup{Partitions: 1}), redisClient(t, shared.services.RedisAddr)
-	api := b.serve(t, patient)
+	api := b.serve(t)
 	_, err := api.post(t.Context(), checkPath, "", map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne, "attempt": "a1"})
 	require.NoError(t, err)
 	live := b.storedFacts(t, c, 1)

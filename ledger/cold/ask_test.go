@@ -277,12 +277,15 @@ func TestNotCovered(t *testing.T) {
 	require.NoError(t, err)
 	_, err = lock.Exec(t.Context(), fmt.Sprintf("lock table dedup_ledger_%s in access exclusive mode", now.Format("2006_01")))
 	require.NoError(t, err)
-	b.l = b.open(cold.Config{SearchTimeout: 300 * time.Millisecond})
+	patient := b.l
+	b.l = b.open(cold.Config{SearchTimeout: 10 * time.Second, LockTimeout: 20 * time.Second}) // which only the locked month takes
 	a := b.registrations(q)
+	b.l = patient
 	require.Equal(t, []string{now.Format("2006-01")}, a.NotCovered)
 	require.Len(t, a.Items, 1)
 	require.Equal(t, "k0", a.Items[0].Key)
-	_, err = b.l.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: tenants{"*"}, Key: "k1"})
+	hasty := b.open(cold.Config{SearchTimeout: 300 * time.Millisecond})
+	_, err = hasty.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: tenants{"*"}, Key: "k1"})
 	require.ErrorIs(t, err, ledger.ErrTimeout)
 	require.NoError(t, lock.Rollback(t.Context()))
 	require.Len(t, b.registrations(q).Items, 2)

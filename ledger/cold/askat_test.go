@@ -140,9 +140,11 @@ func TestAtUnfinished(t *testing.T) {
 	require.NoError(t, err)
 	_, err = lock.Exec(t.Context(), "lock table dedup_ledger in access exclusive mode")
 	require.NoError(t, err)
-	b.l = b.open(cold.Config{SearchTimeout: 300 * time.Millisecond})
 	require.Equal(t, []string{"DRIFT acme:as2 k"}, toldAt(b.at(raw(0, 1), tenants{"*"})))
+	patient := b.l
+	b.l = b.open(cold.Config{SearchTimeout: 10 * time.Second, LockTimeout: 20 * time.Second})
 	require.True(t, b.at(raw(0, 0), tenants{"*"}).Unfinished)
+	b.l = patient
 	require.NoError(t, lock.Rollback(t.Context()))
 	require.False(t, b.at(raw(0, 0), tenants{"*"}).Unfinished)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -55,7 +56,7 @@ func setup(t testing.TB) *bundle {
 	t.Helper()
 	b := setupEmpty(t)
 	require.NoError(t, migrations.Up(t.Context(), b.url("dedup_owner"), migrations.Options{}))
-	b.l = b.open(cold.Config{})
+	b.l = b.open(cold.Config{SearchTimeout: time.Minute, ConnectTimeout: time.Minute}) // tests of these set their own
 	return b
 }
 

@@ -33,7 +33,7 @@ func open(t *testing.T, addr string, change func(*Config)) *Hot {
 		Addrs: []string{addr}, Prefix: "dedup:", LedgerID: ledgerID,
 		// Shared machines stall for longer than the 50 ms of production; tests
 		// of timeouts set their own.
-		Timeout: 2 * time.Second,
+		Timeout: 10 * time.Second,
 	}
 	if change != nil {
 		change(&cfg)

@@ -91,10 +91,10 @@ func (s *stores) desk(t *testing.T, change func(*ledger.RepeatsConfig)) *desk {
 // deskWith takes calls of durability: fast too, unless fast is nil.
 func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast func(*ledger.DrainConfig)) *desk {
 	t.Helper()
-	c, err := cold.Open(t.Context(), cold.Config{URL: s.url, MaxConns: 6})
+	c, err := cold.Open(t.Context(), cold.Config{URL: s.url, MaxConns: 6, ConnectTimeout: time.Minute})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
-	d := &desk{t: t, cold: c, pool: s.pool, hot: openHot(t, c, s.redis.Addr(), 5*time.Second)}
+	d := &desk{t: t, cold: c, pool: s.pool, hot: openHot(t, c, s.redis.Addr(), 10*time.Second)}
 	d.tiers = ledger.NewTiers(ledger.TiersConfig{Cold: c, Hot: d.hot, Witnesses: c, Queue: 1024})
 	cfg := ledger.RepeatsConfig{Cold: c, Confirm: d.tiers.Confirm, Every: time.Hour, Wait: 30 * time.Second}
 	if change != nil {
@@ -298,6 +298,7 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, 1, d.Graves())
 	require.Equal(t, "NEW 0", d.ask("k", "a", "2"))
+	require.NoError(t, d.tiers.Close(t.Context())) // its fact is lost by now
 	require.NoError(t, s.redis.Start(t.Context()))
 	require.Eventually(t, func() bool { return d.Graves() == 0 }, 20*time.Second, 5*time.Millisecond)
 	require.Equal(t, "SEEN 1", d.ask("k", "a", ""))
