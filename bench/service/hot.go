@@ -8,8 +8,11 @@ import (
 	"strings"
 )
 
-// seen: keys of the batches once more.
+// seen: keys of the batches once more. At their rate Redis may have been told only most.
 func seen(ctx context.Context, s *stage, o options) error {
+	if err := s.command(ctx, s.environment(), "warm", "--scope", "acme:batch*"); err != nil {
+		return err
+	}
 	known := int64(o.keys / o.batch * o.batch)
 	return s.byRedis(ctx, o, "hot SEEN", `dedup_hot_repeats_total{outcome="answered"}`, func(ctx context.Context, n int) error {
 		at := int64(n) % known

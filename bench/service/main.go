@@ -116,6 +116,7 @@ func measure(ctx context.Context, o options) (err error) {
 	}
 	debug.SetGCPercent(800) // the callers' own collections would count as the servers' time
 	fmt.Printf("%s\n\n", s.services.Describe())
+	var rss float64
 	for _, p := range phases() {
 		if !slices.Contains(o.only, p.name) {
 			continue
@@ -124,10 +125,10 @@ func measure(ctx context.Context, o options) (err error) {
 		if err := p.measure(ctx, s, o); err != nil {
 			return err
 		}
-	}
-	rss, err := s.resident()
-	if err != nil {
-		return err
+		if rss, err = s.resident(); err != nil {
+			return err
+		}
+		say("serve had %.0f MB at most by the end of %s", rss, p.name)
 	}
 	fmt.Printf("%-52s %8.0f MB at most   goal ≤ 100: %s\n", "serve, RSS", rss, met(rss <= 100))
 	return nil

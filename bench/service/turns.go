@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"syscall"
 	"time"
@@ -30,6 +31,14 @@ func (s *side) ask(ctx context.Context, rate int, lasts time.Duration) (latencie
 	return took, err
 }
 
+// fillPools asks by so many callers at once that the server opens all its connections.
+func (s *side) fillPools(ctx context.Context) error {
+	const callers, requests = 24, 1000
+	_, err := closed(ctx, callers, time.Hour, requests, func(ctx context.Context, n int64) error { return s.send(ctx, s.sent+int(n)) })
+	s.sent += requests
+	return err
+}
+
 // pair is bare round trips and our calls, at one rate.
 type pair struct {
 	rate       int
@@ -40,8 +49,10 @@ type pair struct {
 func warmPair(ctx context.Context, rate int, bare, ours sender) (*pair, error) {
 	syscall.Sync() // or commits wait for what builds and earlier phases have written
 	p := &pair{rate, side{send: bare}, side{send: ours}}
-	_, cold, err := p.inTurns(ctx, turn)
-	say("while warming up: %s", cold.text())
+	if err := errors.Join(p.bare.fillPools(ctx), p.ours.fillPools(ctx)); err != nil {
+		return nil, err
+	}
+	_, _, err := p.inTurns(ctx, turn)
 	return p, err
 }
 
