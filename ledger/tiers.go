@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 )
@@ -51,6 +52,8 @@ type TiersConfig struct {
 	// Queue is how many batches may wait for Redis; 0 means 16. A batch above
 	// it pushes out the oldest.
 	Queue int
+	// Facts bounds them likewise by their facts in all; 0 does not.
+	Facts int
 	// Paced: callers wait for the same Redis, which does one thing at a time. Facts then go
 	// there a few at a time, with pauses, unless they pile up.
 	Paced bool
@@ -79,6 +82,7 @@ type Tiers struct {
 
 	mu     sync.Mutex
 	queue  []remembered // oldest first, at most cfg.Queue
+	facts  int          // in queue
 	closed bool
 	stats  TiersStats
 }
@@ -128,11 +132,10 @@ func (t *Tiers) Confirm(facts []Fact, now Clock) {
 		t.stats.Dropped += int64(len(facts))
 		return
 	}
-	if len(t.queue) == t.cfg.Queue {
-		t.stats.Dropped += int64(len(t.queue[0].facts))
-		t.queue = append(t.queue[:0], t.queue[1:]...)
+	t.queue, t.facts = append(t.queue, remembered{now: now, facts: facts}), t.facts+len(facts)
+	for len(t.queue) > t.cfg.Queue || t.cfg.Facts > 0 && t.facts > t.cfg.Facts {
+		t.stats.Dropped += int64(len(t.pop().facts))
 	}
-	t.queue = append(t.queue, remembered{now: now, facts: facts})
 	t.signal()
 }
 
@@ -215,21 +218,21 @@ func (t *Tiers) next() (batch remembered, ok, closed bool) {
 	if len(t.queue) == 0 {
 		return remembered{}, false, t.closed
 	}
-	batch = t.queue[0]
-	rest := copy(t.queue, t.queue[1:])
-	t.queue[rest] = remembered{} // or its facts live until the slot is used again
-	t.queue = t.queue[:rest]
-	return batch, true, t.closed
+	return t.pop(), true, t.closed
+}
+
+// pop is called with the mutex held.
+func (t *Tiers) pop() remembered {
+	batch := t.queue[0]
+	t.queue, t.facts = slices.Delete(t.queue, 0, 1), t.facts-len(batch.facts)
+	return batch
 }
 
 func (t *Tiers) dropRest() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var left int64
-	for _, b := range t.queue {
-		left += int64(len(b.facts))
-	}
-	t.queue = nil
+	left := int64(t.facts)
+	t.queue, t.facts = nil, 0
 	t.stats.Dropped += left
 	return left
 }

@@ -189,3 +189,17 @@ func TestTiersPaced(t *testing.T) {
 		require.Equal(t, [][]ledger.Fact{facts[:8], facts[8:]}, hot.batches)
 	})
 }
+
+// Large batches push out the oldest long before there are Queue of them.
+func TestTiersBoundByFacts(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: &tierStub{}, Paced: true, Facts: 100})
+		for _, n := range []int{20, 40, 30, 30, 50} {
+			tiers.Confirm(make([]ledger.Fact, n), ledger.Clock{})
+			synctest.Wait() // the worker pauses within the first
+		}
+		require.NoError(t, tiers.Close(t.Context()))
+		require.Equal(t, []int64{40 + 30, 20 + 30 + 50}, []int64{tiers.Stats().Dropped, tiers.Stats().Remembered})
+	})
+}

@@ -39,5 +39,5 @@ func paceCollector(ctx context.Context) {
 // memoryLimit grows with what is in use, by large payloads or thousands of connections:
 // below that the collector would never rest.
 func memoryLimit(used uint64, ceiling int64) int64 {
-	return min(ceiling, max(serveMemory, 2*int64(used))) //nolint:gosec // bytes of memory
+	return min(ceiling, max(serveMemory, int64(used+used/2))) //nolint:gosec // bytes of memory
 }

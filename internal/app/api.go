@@ -16,9 +16,12 @@ import (
 	"dedupledger/processor"
 )
 
-// apiQueue is how many registrations of API calls may wait for Redis: each has few
-// facts, where a batch of the filter has many.
-const apiQueue = 1024
+// So many registrations of API calls may wait for Redis, with so many facts (some 10 MB):
+// most have one, those of /batch hundreds.
+const (
+	apiQueue = 1024
+	apiFacts = 32_000
+)
 
 // openDoor reads the tokens, before anything is listened on.
 func (a *app) openDoor(ctx context.Context) (*token.Door, error) {
@@ -63,7 +66,8 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 	}
 	gate := ledger.GateAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Paced: true, Log: a.Log.With("component", "hot"), Observe: a.metrics.observe(gate),
+		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiFacts, Paced: true,
+		Log: a.Log.With("component", "hot"), Observe: a.metrics.observe(gate),
 	})
 	a.metrics.show(gate, tiers)
 	a.cleanup.onStop("facts of the API", tiers.Close)
