@@ -41,7 +41,7 @@ linters:
     - usetesting
 
   settings:
-    # The borders of ARCHITECTURE.md. internal/house holds them too, over all
+    # The borders of ARCHITECTURE.md. internal/repocheck holds them too, over all
     # that a package draws in; here the editor shows them at the line.
     depguard:
       rules:
@@ -98,7 +98,7 @@ linters:
             - {pkg: "time$", desc: "msgkey is pure: no clock"}
             - {pkg: context, desc: "msgkey is pure: nothing to wait for"}
         app:
-          files: ["!**/internal/app/**", "!**/cmd/**", "!**/integration/**", "!**/bench/**", "!**/deploy/**", "!**/internal/house/**"]
+          files: ["!**/internal/app/**", "!**/internal/cli/**", "!**/integration/**", "!**/bench/**", "!**/deploy/**", "!**/internal/repocheck/**"]
           deny:
             - {pkg: dedupledger/internal/app, desc: "only cmd, integration and bench stand above app"}
 
@@ -216,7 +216,7 @@ linters:
         linters: [forbidigo]
         text: a test that sleeps
       # What ends a process or prints to a terminal: programs, and TestMain.
-      - path: ^cmd/|^bench/|/cmd/|^integration/(controls|chaos)/|_test\.go$
+      - path: ^cmd/|^bench/|/cmd/|^integration/(mutation|chaos)/|_test\.go$
         linters: [forbidigo]
         text: only main ends the process|data is written to an injected writer
       # A listener on a loopback port waits for nobody.

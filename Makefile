@@ -110,7 +110,7 @@ crash: services-if-needed ## break the filter at every step, VISITS times, from 
 # What the suite is worth: takes minutes, and needs what make test needs.
 .PHONY: controls
 controls: services-if-needed ## break each rule of the product and see its test fail
-	@$(GO) run ./internal/devservices/cmd/with-services -- $(GO) run ./integration/controls $(ARGS)
+	@$(GO) run ./internal/devservices/cmd/with-services -- $(GO) run ./integration/mutation $(ARGS)
 
 # Takes Python 3.11 or later with venv. make schemathesis ARGS='--seed 8 --max-examples 500'
 VENV := .services/schemathesis

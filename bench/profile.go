@@ -9,7 +9,7 @@ import (
 	"runtime/pprof"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // allocationRate is one sample in so many bytes: fine enough for a drain that

@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 )
@@ -46,8 +46,8 @@ func TestAskTheLedger(t *testing.T) {
 	b := newBundle(t, setup{})
 	f := b.serve(t)
 	b.start(t, 0)
-	b.produce(t, laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 6),
-		laws.CutOrder("acme:edifact", "77002"), laws.Order("beta:edifact", "77001", 5))
+	b.produce(t, invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 6),
+		invariants.CutOrder("acme:edifact", "77002"), invariants.Order("beta:edifact", "77001", 5))
 	b.awaitOutputs(t)
 
 	key := ask[string](t, b, `select key from dedup_ledger where scope = 'acme:edifact'`)

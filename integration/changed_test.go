@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 )
@@ -67,7 +67,7 @@ func TestSameIDOtherBytes(t *testing.T) {
 // themselves.
 func interchange(sender, receiver string, counter, quantity int, window time.Duration) message {
 	control := fmt.Sprintf("%09d", counter)
-	value := strings.NewReplacer(laws.EDISender+":14+"+laws.EDIReceiver+":14", sender+"+"+receiver).Replace(string(order("", control, quantity).Value))
+	value := strings.NewReplacer(invariants.EDISender+":14+"+invariants.EDIReceiver+":14", sender+"+"+receiver).Replace(string(order("", control, quantity).Value))
 	return message{
 		Key: "acme:counter", Value: []byte(value),
 		Want: want{Key: "edifact:" + sender + "/" + receiver + "/" + control, Window: window},

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -85,7 +85,7 @@ func (b *bundle) deleteRecords(t *testing.T, topic string, partition int32, befo
 
 // positionsNow are the rows of dedup_position.
 func (b *bundle) positionsNow(ctx context.Context) (map[place]position, error) {
-	o := laws.NewObservation()
+	o := invariants.NewObservation()
 	err := b.observePositions(ctx, o)
 	return o.Positions, err
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -73,7 +73,7 @@ func TestCheckerOnRealTopics(t *testing.T) {
 	b.check(t)
 	f.term(t)
 
-	records, err := laws.ReadCommitted(t.Context(), b.brokers, b.admin, b.clean...)
+	records, err := invariants.ReadCommitted(t.Context(), b.brokers, b.admin, b.clean...)
 	require.NoError(t, err)
 	require.Len(t, records, 3)
 	r := records[1]

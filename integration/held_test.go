@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 
@@ -59,7 +59,7 @@ func (b *bundle) forgetPlaces(gone func(place) bool) (forgotten []place) {
 func (b *bundle) judgeOutputs(t *testing.T) {
 	t.Helper()
 	o := b.observeOnly(t)
-	faults := slices.Concat(laws.LawOne(o), laws.LawTwo(o), laws.NothingLost(o), laws.Verdicts(o), laws.OrderKept(o), laws.Untouched(o), laws.HoursClose(o))
+	faults := slices.Concat(invariants.LawOne(o), invariants.LawTwo(o), invariants.NothingLost(o), invariants.Verdicts(o), invariants.OrderKept(o), invariants.Untouched(o), invariants.HoursClose(o))
 	require.Empty(t, faults)
 }
 
@@ -72,7 +72,7 @@ func (b *bundle) observeOnly(t *testing.T) *observation {
 
 // observation is observe without the books' comparison with raw.
 func (b *bundle) observation(ctx context.Context) (*observation, error) {
-	o := laws.NewObservation()
+	o := invariants.NewObservation()
 	o.Taken = time.Now()
 	for i, name := range b.raw {
 		o.CleanOf[name] = b.clean[i]

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 )
@@ -191,7 +191,7 @@ func (b *bundle) measure(t *testing.T) *meter {
 			fetches := k.client.PollFetches(ctx)
 			now := time.Now()
 			for _, r := range fetches.Records() {
-				if p, err := laws.ParsePlace(header(r, "dedup-origin")); err == nil {
+				if p, err := invariants.ParsePlace(header(r, "dedup-origin")); err == nil {
 					m.seen[p] = now
 				}
 			}

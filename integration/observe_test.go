@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -49,7 +49,7 @@ func (b *bundle) laws(t *testing.T, within time.Duration, stopped bool) error {
 func (b *bundle) observe(ctx context.Context) (*observation, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, outputsWithin, errors.New("reading all topics took too long"))
 	defer cancel()
-	o := laws.NewObservation()
+	o := invariants.NewObservation()
 	for i, name := range b.raw {
 		o.CleanOf[name] = b.clean[i]
 	}
@@ -81,12 +81,12 @@ func (b *bundle) observeRaw(ctx context.Context, o *observation) error {
 		return fmt.Errorf("asking for the ends of raw topics: %w", err)
 	}
 	ends.Each(func(l kadm.ListedOffset) { o.LogEnds[place{Topic: l.Topic, Partition: l.Partition}] = l.Offset })
-	records, err := laws.ReadCommitted(ctx, b.brokers, b.admin, b.raw...)
+	records, err := invariants.ReadCommitted(ctx, b.brokers, b.admin, b.raw...)
 	if err != nil {
 		return err
 	}
 	for _, r := range records {
-		p := laws.PlaceOf(r)
+		p := invariants.PlaceOf(r)
 		o.Epochs[p] = r.LeaderEpoch
 		if o.Sent[p] == nil {
 			return fmt.Errorf("raw record %s is not in the test's books", p)
@@ -99,12 +99,12 @@ func (b *bundle) observeRaw(ctx context.Context, o *observation) error {
 }
 
 func (b *bundle) observeOutputs(ctx context.Context, o *observation) error {
-	records, err := laws.ReadCommitted(ctx, b.brokers, b.admin, b.outputs()...)
+	records, err := invariants.ReadCommitted(ctx, b.brokers, b.admin, b.outputs()...)
 	if err != nil {
 		return err
 	}
 	for _, r := range records {
-		out, err := laws.OutputOf(r)
+		out, err := invariants.OutputOf(r)
 		if err != nil {
 			return err
 		}
@@ -116,8 +116,8 @@ func (b *bundle) observeOutputs(ctx context.Context, o *observation) error {
 func (b *bundle) observeHours(ctx context.Context, o *observation) error {
 	const q = `select scope, status, sum(count)::bigint, sum(bytes)::bigint from dedup_hour group by 1, 2`
 	return b.query(ctx, q, func(rows pgx.Rows) error {
-		var a laws.Account
-		var n laws.Tally
+		var a invariants.Account
+		var n invariants.Tally
 		if err := rows.Scan(&a.Scope, &a.Status, &n.Count, &n.Bytes); err != nil {
 			return err
 		}

@@ -3,7 +3,7 @@ package integration
 import (
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 )
@@ -42,8 +42,8 @@ func TestObservedFlow(t *testing.T) {
 	f.awaitMetric(t, "dedup_observe_rules", nil, func(n float64) bool { return n == 1 })
 	require.Contains(t, b.try(t, nil, "doctor").stdout, "newco:* ("+b.config+":")
 	for n := range 13 {
-		if o := b.outputOf(t, n); o.Kind == laws.Duplicates {
-			require.Equal(t, laws.Header(o.Record, "dedup-scope") == "quiet:as2", laws.Header(o.Record, "dedup-payload") == "omitted")
+		if o := b.outputOf(t, n); o.Kind == invariants.Duplicates {
+			require.Equal(t, invariants.Header(o.Record, "dedup-scope") == "quiet:as2", invariants.Header(o.Record, "dedup-payload") == "omitted")
 		}
 	}
 	f.kill(t)

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -120,7 +120,7 @@ func (b *bundle) goneByKey(t *testing.T, from int32) {
 	t.Helper()
 	of := map[string]int32{}
 	for _, out := range b.observeOnly(t).Outputs {
-		if out.Kind != laws.Clean || out.Origin.Partition < from {
+		if out.Kind != invariants.Clean || out.Origin.Partition < from {
 			continue
 		}
 		key := string(out.Record.Key)
@@ -141,7 +141,7 @@ func (b *bundle) inTheirPartitions(t *testing.T, from int) {
 		late[s.Place] = true
 	}
 	for _, out := range b.observeOnly(t).Outputs {
-		if out.Kind == laws.Clean && late[out.Origin] {
+		if out.Kind == invariants.Clean && late[out.Origin] {
 			require.Equal(t, out.Origin.Partition, out.Record.Partition, "%s in %s", out.Origin, out)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 
@@ -39,7 +39,7 @@ func TestDismissByCopies(t *testing.T) {
 	b := newBundle(t, setup{})
 	f := b.serve(t, b.reading())
 	b.start(t, 0)
-	b.produce(t, laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 6), laws.CutOrder("acme:edifact", "77002"))
+	b.produce(t, invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 6), invariants.CutOrder("acme:edifact", "77002"))
 	b.awaitOutputs(t)
 	server := []string{"DEDUP_SERVER=" + f.url}
 	for n, what := range map[int]string{1: "drift", 2: "dead_letter"} {
@@ -100,7 +100,7 @@ func TestExplainByPlace(t *testing.T) {
 	b := newBundle(t, setup{})
 	f := b.serve(t, b.reading())
 	filter := b.start(t, 0)
-	b.produce(t, laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 6), laws.CutOrder("acme:edifact", "77002"))
+	b.produce(t, invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 6), invariants.CutOrder("acme:edifact", "77002"))
 	b.awaitOutputs(t)
 	server := []string{"DEDUP_SERVER=" + f.url}
 	explain := func(place string) string {
@@ -154,7 +154,7 @@ func TestPayloadByPlace(t *testing.T) {
 	tokens := writeTokens(t, "", tokenEntry("maria", "m", `["*"]`, "[read, payload]"), tokenEntry("beta", "b", "[beta]", "[read, payload]"))
 	f := b.serve(t, b.reading(), "DEDUP_HTTP_TOKENS_FILE="+tokens)
 	b.start(t, 0)
-	b.produce(t, laws.Order("acme:edifact", "77001", 5), laws.Order("acme:edifact", "77001", 6), laws.CutOrder("acme:edifact", "77002"))
+	b.produce(t, invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 6), invariants.CutOrder("acme:edifact", "77002"))
 	b.awaitOutputs(t)
 	get := func(token, place string) (int, http.Header, string) {
 		t.Helper()
@@ -169,7 +169,7 @@ func TestPayloadByPlace(t *testing.T) {
 		return resp.StatusCode, resp.Header, string(body)
 	}
 	drift, dead := b.placeOf(t, 1), b.placeOf(t, 2)
-	require.Equal(t, "omitted", laws.Header(b.outputOf(t, 1).Record, "dedup-payload"))
+	require.Equal(t, "omitted", invariants.Header(b.outputOf(t, 1).Record, "dedup-payload"))
 	for n, place := range map[int]string{1: drift, 2: dead} {
 		code, header, body := get("m", place)
 		require.Equal(t, http.StatusOK, code, body)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -57,7 +57,7 @@ func (b *bundle) book(at time.Time, messages []message, records []*kgo.Record) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for i, m := range messages {
-		b.sent = append(b.sent, sent{Place: laws.PlaceOf(records[i]), Message: m, Raw: records[i].Timestamp, At: at})
+		b.sent = append(b.sent, sent{Place: invariants.PlaceOf(records[i]), Message: m, Raw: records[i].Timestamp, At: at})
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 
 	"github.com/stretchr/testify/require"
@@ -243,7 +243,7 @@ func TestLiar(t *testing.T) {
 	require.ErrorIs(t, c.EndTransaction(ctx, kgo.TryCommit), kerr.UnknownServerError)
 	require.Equal(t, "lied-to", p.awaitLie(t))
 
-	records, err := laws.ReadCommitted(ctx, []string{p.addr()}, adm, "out")
+	records, err := invariants.ReadCommitted(ctx, []string{p.addr()}, adm, "out")
 	require.NoError(t, err)
 	require.Len(t, records, 1)
 }

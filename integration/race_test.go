@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -37,8 +37,8 @@ type race struct {
 	http    *http.Client
 
 	mu    sync.Mutex
-	told  []laws.Told
-	sent  map[laws.Place]string // attempt named by a raw record
+	told  []invariants.Told
+	sent  map[invariants.Place]string // attempt named by a raw record
 	asked atomic.Int64
 }
 
@@ -59,7 +59,7 @@ func newRace(t *testing.T) *race {
 	b := newBundle(t, setup{Flows: `- {match: "acme:both", entry: both}`})
 	r := &race{
 		b: b, scope: "acme:both", keys: raceKeys(t), callers: 64, each: 4, servers: make([]atomic.Pointer[filter], 2),
-		sent: map[laws.Place]string{},
+		sent: map[invariants.Place]string{},
 		http: &http.Client{Timeout: answerWithin, Transport: &http.Transport{MaxIdleConnsPerHost: 64}},
 	}
 	t.Cleanup(r.http.CloseIdleConnections)
@@ -123,20 +123,20 @@ func (r *race) caller(ctx context.Context, rng *rand.Rand, n int) error {
 }
 
 // ask repeats an attempt, at any server, until it has an answer.
-func (r *race) ask(ctx context.Context, rng *rand.Rand, name, attempt string) (laws.Told, error) {
+func (r *race) ask(ctx context.Context, rng *rand.Rand, name, attempt string) (invariants.Told, error) {
 	body, err := json.Marshal(map[string]any{"scope": r.scope, "key": name, "payloadSha256": hexOf(name), "attempt": attempt})
 	if err != nil {
-		return laws.Told{}, err
+		return invariants.Told{}, err
 	}
 	for {
 		answer, code, err := r.post(ctx, r.servers[rng.IntN(len(r.servers))].Load(), body)
 		switch {
 		case ctx.Err() != nil:
-			return laws.Told{}, context.Cause(ctx)
+			return invariants.Told{}, context.Cause(ctx)
 		case err == nil && code == http.StatusOK:
-			return laws.Told{Scope: r.scope, Key: answer.Key, Attempt: "local/" + attempt, Status: answer.Status}, nil
+			return invariants.Told{Scope: r.scope, Key: answer.Key, Attempt: "local/" + attempt, Status: answer.Status}, nil
 		case err == nil && code != http.StatusServiceUnavailable:
-			return laws.Told{}, fmt.Errorf("asking about %s: %d", name, code)
+			return invariants.Told{}, fmt.Errorf("asking about %s: %d", name, code)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (r *race) send(ctx context.Context, name, attempt string) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.sent[laws.PlaceOf(rec)] = attempt
+	r.sent[invariants.PlaceOf(rec)] = attempt
 	return nil
 }
 
@@ -202,15 +202,15 @@ func (r *race) judge(t *testing.T) []error {
 		})
 		return done, nil
 	})
-	records, err := laws.ReadCommitted(t.Context(), r.b.brokers, r.b.admin, r.b.clean[0])
+	records, err := invariants.ReadCommitted(t.Context(), r.b.brokers, r.b.admin, r.b.clean[0])
 	require.NoError(t, err)
-	var emitted []laws.Emitted
+	var emitted []invariants.Emitted
 	for _, rec := range records {
-		origin, err := laws.ParsePlace(laws.Header(rec, "dedup-origin"))
+		origin, err := invariants.ParsePlace(invariants.Header(rec, "dedup-origin"))
 		require.NoError(t, err)
 		attempt, ours := r.sent[origin]
 		require.True(t, ours, "clean has a record of %s, which nobody sent", origin)
-		emitted = append(emitted, laws.Emitted{Scope: r.scope, Key: laws.Header(rec, "dedup-key"), Place: laws.PlaceOf(rec), Attempt: attempt})
+		emitted = append(emitted, invariants.Emitted{Scope: r.scope, Key: invariants.Header(rec, "dedup-key"), Place: invariants.PlaceOf(rec), Attempt: attempt})
 	}
 	news := 0
 	for _, told := range r.told {
@@ -220,7 +220,7 @@ func (r *race) judge(t *testing.T) []error {
 	}
 	t.Logf("%d keys, %d answers, %d NEW; %d raw records, %d clean", r.keys, len(r.told), news, len(r.sent), len(emitted))
 	require.NotEmpty(t, emitted)
-	return laws.OneFirst(r.told, emitted)
+	return invariants.OneFirst(r.told, emitted)
 }
 
 // TestRaceOverBothGates: 64 callers over two `dedup serve`, one of which is killed,

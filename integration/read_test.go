@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -58,7 +58,7 @@ func (k *tracker) readUntil(ctx context.Context, within time.Duration, enough fu
 			return fmt.Errorf("%d outputs still missing after %s: %w", missing, within, err)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
-			if p, err := laws.ParsePlace(header(r, "dedup-origin")); err == nil {
+			if p, err := invariants.ParsePlace(header(r, "dedup-origin")); err == nil {
 				k.seen[p]++
 			}
 		})

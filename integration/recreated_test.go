@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
@@ -64,7 +64,7 @@ func TestRawTopicMadeAgain(t *testing.T) {
 // controller takes for lost for a moment leads with the next one.
 func (b *bundle) firstIDs(t *testing.T, topic uuid.UUID) (ids []string) {
 	t.Helper()
-	records, err := laws.ReadCommitted(t.Context(), b.brokers, kadm.NewClient(b.client), b.raw...)
+	records, err := invariants.ReadCommitted(t.Context(), b.brokers, kadm.NewClient(b.client), b.raw...)
 	require.NoError(t, err)
 	for _, r := range records {
 		if r.Offset < 10 && r.Offset%2 == 0 {
@@ -90,7 +90,7 @@ func (b *bundle) awaitOutputCount(t *testing.T, n int) {
 	t.Helper()
 	last := 0
 	until(t, fmt.Sprintf("%d outputs", n), func(ctx context.Context) (bool, error) {
-		records, err := laws.ReadCommitted(ctx, b.brokers, b.admin, b.outputs()...)
+		records, err := invariants.ReadCommitted(ctx, b.brokers, b.admin, b.outputs()...)
 		last = len(records)
 		return last >= n, err
 	})
@@ -100,7 +100,7 @@ func (b *bundle) awaitOutputCount(t *testing.T, n int) {
 // outputIDs are the dedup-ids in clean.
 func (b *bundle) outputIDs(t *testing.T) (ids []string) {
 	t.Helper()
-	records, err := laws.ReadCommitted(t.Context(), b.brokers, b.admin, b.clean...)
+	records, err := invariants.ReadCommitted(t.Context(), b.brokers, b.admin, b.clean...)
 	require.NoError(t, err)
 	for _, r := range records {
 		ids = append(ids, header(r, "dedup-id"))
@@ -111,7 +111,7 @@ func (b *bundle) outputIDs(t *testing.T) (ids []string) {
 // tallies are the outputs by status.
 func (b *bundle) tallies(t *testing.T) map[string]int {
 	t.Helper()
-	records, err := laws.ReadCommitted(t.Context(), b.brokers, b.admin, b.outputs()...)
+	records, err := invariants.ReadCommitted(t.Context(), b.brokers, b.admin, b.outputs()...)
 	require.NoError(t, err)
 	n := map[string]int{}
 	for _, r := range records {

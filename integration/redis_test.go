@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 
 	"github.com/jackc/pgx/v5"
@@ -177,8 +177,8 @@ func TestRowDeletedWhileItsFactLives(t *testing.T) {
 
 	o, err := b.observe(t.Context())
 	require.NoError(t, err)
-	require.Len(t, laws.LawTwo(o), 1, "the harm is seen by the checker: Postgres forgot, so one key is in clean twice")
-	for _, law := range []func(*observation) []error{laws.LawOne, laws.NothingLost, laws.Verdicts, laws.Repeats, laws.OrderKept, laws.Untouched, laws.OurHeaders, laws.HoursClose} {
+	require.Len(t, invariants.LawTwo(o), 1, "the harm is seen by the checker: Postgres forgot, so one key is in clean twice")
+	for _, law := range []func(*observation) []error{invariants.LawOne, invariants.NothingLost, invariants.Verdicts, invariants.Repeats, invariants.OrderKept, invariants.Untouched, invariants.OurHeaders, invariants.HoursClose} {
 		require.Empty(t, law(o))
 	}
 	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 1}, b.statuses(t))
@@ -187,7 +187,7 @@ func TestRowDeletedWhileItsFactLives(t *testing.T) {
 	b.awaitSQL(t, `select witness_kafka = 1 and witness_api = 0 and witness_last_at is not null and witness_last like 'kafka:%/0/%' from dedup_meta`)
 	log, err := os.ReadFile(f.log)
 	require.NoError(t, err)
-	require.NotContains(t, string(log), laws.EDISender, "a key is the partner's data")
+	require.NotContains(t, string(log), invariants.EDISender, "a key is the partner's data")
 	f.term(t)
 }
 

@@ -245,7 +245,7 @@ func TestMoreSessionsThanPartitions(t *testing.T) {
 
 // TestOrdinal: the number that ends the host name is the slot, and a host without
 // one ends the start. The host's name is the machine's, so the test takes what it
-// finds: the other half is that of internal/app/config.
+// finds: the other half is that of internal/config.
 func TestOrdinal(t *testing.T) {
 	t.Parallel()
 	host, err := os.Hostname()

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -209,7 +209,7 @@ func (b *bundle) judgeUnordered(t *testing.T) {
 	t.Helper()
 	o, err := b.observe(t.Context())
 	require.NoError(t, err)
-	require.Empty(t, slices.Concat(laws.LawOne(o), laws.LawTwo(o), laws.NothingLost(o), laws.Verdicts(o), laws.Repeats(o), laws.Untouched(o), laws.OurHeaders(o), laws.HoursClose(o)))
+	require.Empty(t, slices.Concat(invariants.LawOne(o), invariants.LawTwo(o), invariants.NothingLost(o), invariants.Verdicts(o), invariants.Repeats(o), invariants.Untouched(o), invariants.OurHeaders(o), invariants.HoursClose(o)))
 }
 
 // text is the whole log.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 
@@ -41,7 +41,7 @@ func (b *bundle) ofTheirTenants(t *testing.T) {
 		if tenant == "?" {
 			tenant = "unknown"
 		}
-		if out.Kind != laws.Clean {
+		if out.Kind != invariants.Clean {
 			require.True(t, strings.HasSuffix(out.Record.Topic, "."+tenant), "%s of tenant %s in %s", out.Origin, tenant, out)
 		}
 	}

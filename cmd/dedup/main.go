@@ -4,21 +4,12 @@
 package main
 
 import (
-	"context"
 	"os"
-	"os/signal"
-	"syscall"
+
+	"dedupledger/internal/cli"
 )
 
-func main() { os.Exit(run()) }
+// version is set by the build: -ldflags "-X main.version=...".
+var version = "0.1.0"
 
-// run is the only place where signals are known: they end the context, and a
-// second one ends the process as if nobody listened.
-func run() int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	context.AfterFunc(ctx, stop)
-	return execute(ctx, &program{
-		args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
-	})
-}
+func main() { os.Exit(cli.Main(version)) }

@@ -21,7 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // closing is what internal/app takes at most, behind processor.shutdown_grace,

@@ -8,7 +8,7 @@ import (
 
 	batch "k8s.io/api/batch/v1"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // upkeep: the CronJob runs daily, as the owner, with an environment that is enough.

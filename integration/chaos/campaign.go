@@ -14,7 +14,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 const (
@@ -326,10 +326,10 @@ func (c *campaign) settle(ctx context.Context) error {
 func (c *campaign) awaitHandled(ctx context.Context, names ...string) error {
 	left := 0
 	err := until(ctx, func() (bool, error) {
-		o := laws.NewObservation()
+		o := invariants.NewObservation()
 		for p, epoch := range c.tail.without() {
 			if slices.Contains(names, p.Topic) {
-				o.Sent[p], o.Epochs[p] = &laws.Sent{Place: p}, epoch
+				o.Sent[p], o.Epochs[p] = &invariants.Sent{Place: p}, epoch
 			}
 		}
 		left = len(o.Sent)

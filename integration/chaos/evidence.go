@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // shownKeys of those that a law was broken for: their whole stories.
@@ -19,7 +19,7 @@ const shownKeys = 4
 // evidence tells the stories of keys that laws were broken for: each raw record
 // with its output, each row and each sighting. What broke is seldom to be had a
 // second time.
-func (c *campaign) evidence(ctx context.Context, o *laws.Observation, faults []error) {
+func (c *campaign) evidence(ctx context.Context, o *invariants.Observation, faults []error) {
 	keys := blamed(o, faults)
 	if len(keys) == 0 {
 		return
@@ -43,9 +43,9 @@ func (c *campaign) evidence(ctx context.Context, o *laws.Observation, faults []e
 type storyKey struct{ scope, key string }
 
 // blamed are the keys of the records that faults name, in the faults' order.
-func blamed(o *laws.Observation, faults []error) (keys []storyKey) {
+func blamed(o *invariants.Observation, faults []error) (keys []storyKey) {
 	for _, err := range faults {
-		fault, ok := errors.AsType[*laws.Fault](err)
+		fault, ok := errors.AsType[*invariants.Fault](err)
 		if !ok || o.Sent[fault.Of] == nil {
 			continue
 		}
@@ -57,24 +57,24 @@ func blamed(o *laws.Observation, faults []error) (keys []storyKey) {
 	return keys
 }
 
-func tellRecords(out io.Writer, o *laws.Observation, k storyKey) {
-	outputs := map[laws.Place][]*laws.Output{}
+func tellRecords(out io.Writer, o *invariants.Observation, k storyKey) {
+	outputs := map[invariants.Place][]*invariants.Output{}
 	for _, one := range o.Outputs {
 		outputs[one.Origin] = append(outputs[one.Origin], one)
 	}
-	var all []*laws.Sent
+	var all []*invariants.Sent
 	for _, s := range o.Sent {
 		if s.LedgerScope() == k.scope && s.Want.Key == k.key {
 			all = append(all, s)
 		}
 	}
-	slices.SortFunc(all, func(a, b *laws.Sent) int {
+	slices.SortFunc(all, func(a, b *invariants.Sent) int {
 		return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Place.String(), b.Place.String()))
 	})
 	for _, s := range all {
 		fmt.Fprintf(out, "  %s raw %s epoch %d gone %v", s.At.UTC().Format("15:04:05.000"), s.Place, o.Epochs[s.Place], o.Gone[s.Place])
 		for _, one := range outputs[s.Place] {
-			fmt.Fprintf(out, " → %s %s, first %s of %s", one, one.Status(), laws.Header(one.Record, "dedup-first-origin"), laws.Header(one.Record, "dedup-first-seen-at"))
+			fmt.Fprintf(out, " → %s %s, first %s of %s", one, one.Status(), invariants.Header(one.Record, "dedup-first-origin"), invariants.Header(one.Record, "dedup-first-seen-at"))
 		}
 		fmt.Fprintln(out)
 	}

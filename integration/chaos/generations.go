@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // generations tell raw records apart that have one place after the other: of a
@@ -16,29 +16,29 @@ import (
 // name of its own, which no topic can have: raw-ingest.as2~1.
 type generations struct {
 	mu sync.Mutex
-	of map[laws.Place][]generation // by raw partition; those behind the first
+	of map[invariants.Place][]generation // by raw partition; those behind the first
 	n  int
 }
 
 // generation is one that is not the first.
 type generation struct {
 	name   string
-	from   int64                // its first offset
-	above  int32                // leader epoch: its records have a later one
-	border map[laws.Place]int64 // by output partition: its outputs lie at or behind
+	from   int64                      // its first offset
+	above  int32                      // leader epoch: its records have a later one
+	border map[invariants.Place]int64 // by output partition: its outputs lie at or behind
 }
 
-func partitionOf(topic string, partition int32) laws.Place {
-	return laws.Place{Topic: topic, Partition: partition}
+func partitionOf(topic string, partition int32) invariants.Place {
+	return invariants.Place{Topic: topic, Partition: partition}
 }
 
 // begin a generation, once nothing of the one before comes any more: whoever
 // follows raw has read it to its end, and no filter runs that has any of it.
-func (g *generations) begin(at laws.Place, next generation) {
+func (g *generations) begin(at invariants.Place, next generation) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.of == nil {
-		g.of = map[laws.Place][]generation{}
+		g.of = map[invariants.Place][]generation{}
 	}
 	g.n++
 	next.name, next.border = fmt.Sprintf("%s~%d", at.Topic, g.n), maps.Clone(next.border)
@@ -71,10 +71,10 @@ func (g *generations) names(topic string) []string {
 }
 
 // raw is the place of a raw record.
-func (g *generations) raw(r *kgo.Record) laws.Place {
+func (g *generations) raw(r *kgo.Record) invariants.Place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	p := laws.PlaceOf(r)
+	p := invariants.PlaceOf(r)
 	for _, one := range slices.Backward(g.of[partitionOf(p.Topic, p.Partition)]) {
 		if p.Offset >= one.from && r.LeaderEpoch > one.above {
 			p.Topic = one.name
@@ -85,7 +85,7 @@ func (g *generations) raw(r *kgo.Record) laws.Place {
 }
 
 // origin is the raw place that an output means by its header.
-func (g *generations) origin(told, out laws.Place) laws.Place {
+func (g *generations) origin(told, out invariants.Place) invariants.Place {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, one := range slices.Backward(g.of[partitionOf(told.Topic, told.Partition)]) {
@@ -98,11 +98,11 @@ func (g *generations) origin(told, out laws.Place) laws.Place {
 }
 
 // named are all places that the words of one place may mean, the latest first.
-func (g *generations) named(told laws.Place) (all []laws.Place) {
+func (g *generations) named(told invariants.Place) (all []invariants.Place) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, one := range slices.Backward(g.of[partitionOf(told.Topic, told.Partition)]) {
-		all = append(all, laws.Place{Topic: one.name, Partition: told.Partition, Offset: told.Offset})
+		all = append(all, invariants.Place{Topic: one.name, Partition: told.Partition, Offset: told.Offset})
 	}
 	return append(all, told)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // verdict of a campaign.
@@ -38,15 +38,15 @@ func (c *campaign) judge(ctx context.Context) error {
 	v.blame(c.unsettled)
 	c.lawOne(o, v)
 	c.lawTwo(o, v)
-	for _, law := range []func(*laws.Observation) []error{
-		laws.NothingLost, laws.Verdicts, laws.Repeats, laws.OrderKept, laws.Untouched, laws.OurHeaders, laws.PositionsClose,
+	for _, law := range []func(*invariants.Observation) []error{
+		invariants.NothingLost, invariants.Verdicts, invariants.Repeats, invariants.OrderKept, invariants.Untouched, invariants.OurHeaders, invariants.PositionsClose,
 	} {
 		v.blame(law(o))
 	}
 	if c.losses == 0 {
-		v.blame(laws.HoursClose(o))
+		v.blame(invariants.HoursClose(o))
 	} else {
-		v.blame(laws.HoursSum(o, isShort))
+		v.blame(invariants.HoursSum(o, isShort))
 	}
 	v.blame(c.meter.faults())
 	if err := c.askDatabase(ctx, v); err != nil {
@@ -79,8 +79,8 @@ func (v *verdict) err() error {
 }
 
 // lawOne counts what it finds as lost or doubled.
-func (c *campaign) lawOne(o *laws.Observation, v *verdict) {
-	found := map[laws.Place]int{}
+func (c *campaign) lawOne(o *invariants.Observation, v *verdict) {
+	found := map[invariants.Place]int{}
 	for _, out := range o.Outputs {
 		found[out.Origin]++
 	}
@@ -92,28 +92,28 @@ func (c *campaign) lawOne(o *laws.Observation, v *verdict) {
 			v.doubled++
 		}
 	}
-	v.faults = append(v.faults, laws.LawOne(o)...)
+	v.faults = append(v.faults, invariants.LawOne(o)...)
 }
 
 // lawTwo is held over everything, or per raw partition where PostgreSQL has lost
 // commits: then a key can double across partitions, and that is counted.
-func (c *campaign) lawTwo(o *laws.Observation, v *verdict) {
-	faults := laws.LawTwo(o)
+func (c *campaign) lawTwo(o *invariants.Observation, v *verdict) {
+	faults := invariants.LawTwo(o)
 	if c.losses == 0 {
 		v.doubled += len(faults)
 		v.faults = append(v.faults, faults...)
 		return
 	}
-	byPartition := map[laws.Place][]*laws.Output{}
+	byPartition := map[invariants.Place][]*invariants.Output{}
 	for _, out := range o.Outputs {
-		at := laws.Place{Topic: out.Origin.Topic, Partition: out.Origin.Partition}
+		at := invariants.Place{Topic: out.Origin.Topic, Partition: out.Origin.Partition}
 		byPartition[at] = append(byPartition[at], out)
 	}
 	within := 0
 	for _, outs := range byPartition {
 		part := *o
 		part.Outputs = outs
-		found := laws.LawTwo(&part)
+		found := invariants.LawTwo(&part)
 		within += len(found)
 		v.faults = append(v.faults, found...)
 	}

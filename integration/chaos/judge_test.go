@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // The counts of the table are checked: what is lost, doubled or left open in
@@ -19,20 +19,20 @@ import (
 
 // seenOnce is an observation of two raw records of one key, in two partitions, the
 // second a repeat of the first.
-func seenOnce() *laws.Observation {
-	o := laws.NewObservation()
+func seenOnce() *invariants.Observation {
+	o := invariants.NewObservation()
 	now := time.Now().UTC()
 	o.Taken = now
 	o.TopicIDs["raw"], o.CleanOf["raw"] = uuid.UUID{1}, "clean"
-	for p, kind := range []laws.Kind{laws.Clean, laws.Duplicates} {
-		at := laws.Place{Topic: "raw", Partition: int32(p)}
-		o.Sent[at] = &laws.Sent{Place: at, Message: laws.Keyed("t:rest", "k", []byte("v")), Raw: now, At: now}
+	for p, kind := range []invariants.Kind{invariants.Clean, invariants.Duplicates} {
+		at := invariants.Place{Topic: "raw", Partition: int32(p)}
+		o.Sent[at] = &invariants.Sent{Place: at, Message: invariants.Keyed("t:rest", "k", []byte("v")), Raw: now, At: now}
 		o.Outputs = append(o.Outputs, outputOf(o.Sent[at], kind, now))
 	}
 	return o
 }
 
-func outputOf(s *laws.Sent, kind laws.Kind, first time.Time) *laws.Output {
+func outputOf(s *invariants.Sent, kind invariants.Kind, first time.Time) *invariants.Output {
 	r := &kgo.Record{Topic: string(kind), Partition: s.Place.Partition, Key: []byte(s.Key), Value: s.Value, Timestamp: s.Raw}
 	for name, value := range map[string]string{
 		"dedup-origin": s.Place.String(), "dedup-first-seen-at": first.Format(time.RFC3339Nano),
@@ -40,10 +40,10 @@ func outputOf(s *laws.Sent, kind laws.Kind, first time.Time) *laws.Output {
 	} {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: name, Value: []byte(value)})
 	}
-	return &laws.Output{Kind: kind, Record: r, Origin: s.Place}
+	return &invariants.Output{Kind: kind, Record: r, Origin: s.Place}
 }
 
-func counted(c *campaign, o *laws.Observation) *verdict {
+func counted(c *campaign, o *invariants.Observation) *verdict {
 	v := &verdict{byStatus: map[string]int{}}
 	c.lawOne(o, v)
 	c.lawTwo(o, v)
@@ -61,7 +61,7 @@ func TestVerdictCounts(t *testing.T) {
 	v = counted(&campaign{}, lost)
 	require.Equal(t, 1, v.lost)
 	require.ErrorContains(t, v.err(), "has 0 outputs")
-	lost.Gone[laws.Place{Topic: "raw", Partition: 1}] = true
+	lost.Gone[invariants.Place{Topic: "raw", Partition: 1}] = true
 	require.NoError(t, counted(&campaign{}, lost).err(), "in a recorded gap")
 
 	twice := seenOnce()
@@ -71,8 +71,8 @@ func TestVerdictCounts(t *testing.T) {
 	require.ErrorContains(t, v.err(), "has 2 outputs")
 
 	both := seenOnce()
-	s := both.Sent[laws.Place{Topic: "raw", Partition: 1}]
-	both.Outputs[1] = outputOf(s, laws.Clean, s.At)
+	s := both.Sent[invariants.Place{Topic: "raw", Partition: 1}]
+	both.Outputs[1] = outputOf(s, invariants.Clean, s.At)
 	v = counted(&campaign{}, both)
 	require.Equal(t, 1, v.doubled)
 	require.ErrorContains(t, v.err(), "within one window")
@@ -82,10 +82,10 @@ func TestVerdictCounts(t *testing.T) {
 	require.Equal(t, 1, v.across)
 	for _, p := range []int32{0, 1} {
 		both.Outputs[p].Origin.Partition = 0
-		both.Sent[laws.Place{Topic: "raw", Offset: int64(p)}] = both.Sent[both.Outputs[p].Origin]
+		both.Sent[invariants.Place{Topic: "raw", Offset: int64(p)}] = both.Sent[both.Outputs[p].Origin]
 		both.Outputs[p].Origin.Offset = int64(p)
 	}
-	delete(both.Sent, laws.Place{Topic: "raw", Partition: 1})
+	delete(both.Sent, invariants.Place{Topic: "raw", Partition: 1})
 	v = counted(&campaign{losses: 1}, both)
 	require.Equal(t, 1, v.doubled, "within a partition it is never allowed")
 	require.Error(t, v.err())
@@ -121,8 +121,8 @@ func TestOpenTransactionIsFound(t *testing.T) {
 // is what the reader has seen, and where neither word is true it says none.
 func TestWordIsTheTruth(t *testing.T) {
 	t.Parallel()
-	at := func(offset int64) laws.Place { return laws.Place{Topic: "raw", Offset: offset} }
-	c := &campaign{tail: &tail{gens: &generations{}, done: map[laws.Place]int{at(0): 1, at(1): 1}}}
+	at := func(offset int64) invariants.Place { return invariants.Place{Topic: "raw", Offset: offset} }
+	c := &campaign{tail: &tail{gens: &generations{}, done: map[invariants.Place]int{at(0): 1, at(1): 1}}}
 	for offset := range int64(4) {
 		c.tail.kept = append(c.tail.kept, rawRecord{place: at(offset), epoch: 2})
 	}
@@ -152,7 +152,7 @@ func TestAilments(t *testing.T) {
 // mark, then its output; only the latter is the filters' own time.
 func TestRecoveryTellsRawApart(t *testing.T) {
 	t.Parallel()
-	at := laws.Place{Topic: "raw"}
+	at := invariants.Place{Topic: "raw"}
 	recovery := func(ends, reached int64) (bool, error) {
 		over, cancel := context.WithCancel(t.Context())
 		cancel()

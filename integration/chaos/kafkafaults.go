@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 func killBroker(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
@@ -251,14 +251,14 @@ func expire(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error)
 	before := c.tail.end(name, p)
 	c.note("%s/%d before %d, filters %s", name, p, before, how)
 	c.gaps++
-	gone, err := c.s.admin.DeleteRecords(ctx, offsetsOf(map[laws.Place]int64{partitionOf(name, p): before}))
+	gone, err := c.s.admin.DeleteRecords(ctx, offsetsOf(map[invariants.Place]int64{partitionOf(name, p): before}))
 	err = errors.Join(err, gone.Error())
 	since := time.Now()
 	return since, errors.Join(err, c.crew.startAll(all))
 }
 
 // offsetsOf are offsets by partition, as the client takes them.
-func offsetsOf(all map[laws.Place]int64) (to kadm.Offsets) {
+func offsetsOf(all map[invariants.Place]int64) (to kadm.Offsets) {
 	for at, offset := range all {
 		to.AddOffset(at.Topic, at.Partition, offset, -1)
 	}

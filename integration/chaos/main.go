@@ -2,7 +2,7 @@
 // Redis with a replica and Sentinel (or a Redis Cluster), PostgreSQL with a
 // synchronous standby and two to four filters, with toxiproxy between them. Faults
 // and traffic are drawn from a seed, which is printed first and last; at the end
-// the checker of integration/laws judges every record.
+// the checker of integration/invariants judges every record.
 //
 //	go run ./integration/chaos -minutes 30 -seed 7
 //

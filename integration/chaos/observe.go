@@ -12,17 +12,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // observe reads raw and the outputs; what is expected of a record is found in the
 // books by its id.
-func (c *campaign) observe(ctx context.Context) (*laws.Observation, error) {
+func (c *campaign) observe(ctx context.Context) (*invariants.Observation, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, settleWithin, errors.New("reading all topics took too long"))
 	defer cancel()
-	o := laws.NewObservation()
+	o := invariants.NewObservation()
 	o.Stopped = true
-	for _, step := range []func(context.Context, *laws.Observation) error{c.observeTopics, c.observeRaw, c.observeOutputs, c.observeLedger} {
+	for _, step := range []func(context.Context, *invariants.Observation) error{c.observeTopics, c.observeRaw, c.observeOutputs, c.observeLedger} {
 		if err := step(ctx, o); err != nil {
 			return nil, err
 		}
@@ -32,7 +32,7 @@ func (c *campaign) observe(ctx context.Context) (*laws.Observation, error) {
 }
 
 // observeTopics names the topics, raw ones by all generations of their partitions.
-func (c *campaign) observeTopics(ctx context.Context, o *laws.Observation) error {
+func (c *campaign) observeTopics(ctx context.Context, o *invariants.Observation) error {
 	topics, err := c.s.admin.ListTopics(ctx, c.s.raw...)
 	if err != nil {
 		return fmt.Errorf("asking for topic ids: %w", err)
@@ -58,8 +58,8 @@ func (c *campaign) observeTopics(ctx context.Context, o *laws.Observation) error
 	return nil
 }
 
-func (c *campaign) observeRaw(ctx context.Context, o *laws.Observation) error {
-	raw, err := laws.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.raw...)
+func (c *campaign) observeRaw(ctx context.Context, o *invariants.Observation) error {
+	raw, err := invariants.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.raw...)
 	if err != nil {
 		return fmt.Errorf("reading raw: %w", err)
 	}
@@ -71,7 +71,7 @@ func (c *campaign) observeRaw(ctx context.Context, o *laws.Observation) error {
 		if !ok {
 			return fmt.Errorf("raw record %s is in no book", r.place)
 		}
-		o.Sent[r.place] = &laws.Sent{Place: r.place, Message: b.message, Raw: r.stamp, At: b.at}
+		o.Sent[r.place] = &invariants.Sent{Place: r.place, Message: b.message, Raw: r.stamp, At: b.at}
 		o.Epochs[r.place] = r.epoch
 	}
 	for _, r := range raw {
@@ -82,22 +82,22 @@ func (c *campaign) observeRaw(ctx context.Context, o *laws.Observation) error {
 	return nil
 }
 
-func (c *campaign) observeOutputs(ctx context.Context, o *laws.Observation) error {
-	outputs, err := laws.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.outputs...)
+func (c *campaign) observeOutputs(ctx context.Context, o *invariants.Observation) error {
+	outputs, err := invariants.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.outputs...)
 	if err != nil {
 		return fmt.Errorf("reading the outputs: %w", err)
 	}
-	seen := map[laws.Place]bool{}
+	seen := map[invariants.Place]bool{}
 	for _, r := range slices.Concat(c.saved, outputs) {
-		if seen[laws.PlaceOf(r)] {
+		if seen[invariants.PlaceOf(r)] {
 			continue
 		}
-		seen[laws.PlaceOf(r)] = true
-		out, err := laws.OutputOf(r)
+		seen[invariants.PlaceOf(r)] = true
+		out, err := invariants.OutputOf(r)
 		if err != nil {
 			return fmt.Errorf("reading the outputs: %w", err)
 		}
-		out.Origin = c.tail.gens.origin(out.Origin, laws.PlaceOf(r))
+		out.Origin = c.tail.gens.origin(out.Origin, invariants.PlaceOf(r))
 		c.nameFirst(o, r)
 		o.Outputs = append(o.Outputs, out)
 	}
@@ -107,13 +107,13 @@ func (c *campaign) observeOutputs(ctx context.Context, o *laws.Observation) erro
 // nameFirst puts the generation into what a repeat says of its first: the id
 // beside it tells which one it means. A topic that was gone when the filter
 // started is told by its id.
-func (c *campaign) nameFirst(o *laws.Observation, r *kgo.Record) {
-	told, err := laws.ParsePlace(laws.Header(r, "dedup-first-origin"))
+func (c *campaign) nameFirst(o *invariants.Observation, r *kgo.Record) {
+	told, err := invariants.ParsePlace(invariants.Header(r, "dedup-first-origin"))
 	if err != nil {
 		return // it is no repeat, or the judgement says so
 	}
 	for _, p := range c.mayMean(o, told) {
-		if o.Sent[p] == nil || o.IDOf(p) != laws.Header(r, "dedup-first-id") {
+		if o.Sent[p] == nil || o.IDOf(p) != invariants.Header(r, "dedup-first-id") {
 			continue
 		}
 		for i := range r.Headers {
@@ -126,19 +126,19 @@ func (c *campaign) nameFirst(o *laws.Observation, r *kgo.Record) {
 }
 
 // mayMean are the places that a told one may be of.
-func (c *campaign) mayMean(o *laws.Observation, told laws.Place) (all []laws.Place) {
+func (c *campaign) mayMean(o *invariants.Observation, told invariants.Place) (all []invariants.Place) {
 	if _, err := uuid.Parse(told.Topic); err != nil {
 		return c.tail.gens.named(told)
 	}
 	for name, id := range o.TopicIDs {
 		if id.String() == told.Topic {
-			all = append(all, laws.Place{Topic: name, Partition: told.Partition, Offset: told.Offset})
+			all = append(all, invariants.Place{Topic: name, Partition: told.Partition, Offset: told.Offset})
 		}
 	}
 	return all
 }
 
-func (c *campaign) observeLedger(ctx context.Context, o *laws.Observation) error {
+func (c *campaign) observeLedger(ctx context.Context, o *invariants.Observation) error {
 	db, err := c.s.asAdmin(ctx)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func (c *campaign) observeLedger(ctx context.Context, o *laws.Observation) error
 
 // readGaps marks what lies in a gap, and what nobody had read when its log was
 // destroyed, and has no output.
-func (c *campaign) readGaps(ctx context.Context, o *laws.Observation, db *pgx.Conn) error {
+func (c *campaign) readGaps(ctx context.Context, o *invariants.Observation, db *pgx.Conn) error {
 	if len(o.TopicIDs) == 0 {
 		if err := c.observeTopics(ctx, o); err != nil {
 			return err
@@ -158,7 +158,7 @@ func (c *campaign) readGaps(ctx context.Context, o *laws.Observation, db *pgx.Co
 	if err := o.ReadGaps(ctx, db); err != nil {
 		return fmt.Errorf("reading the gaps: %w", err)
 	}
-	with := map[laws.Place]bool{}
+	with := map[invariants.Place]bool{}
 	for _, out := range o.Outputs {
 		with[out.Origin] = true
 	}
@@ -176,7 +176,7 @@ func (c *campaign) readGaps(ctx context.Context, o *laws.Observation, db *pgx.Co
 
 // save keeps the outputs, which are about to be deleted.
 func (c *campaign) save(ctx context.Context) error {
-	outputs, err := laws.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.outputs...)
+	outputs, err := invariants.ReadCommitted(ctx, c.s.kafka.Addrs(), c.s.admin, c.s.outputs...)
 	if err != nil {
 		return fmt.Errorf("keeping the outputs: %w", err)
 	}

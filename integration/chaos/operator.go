@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // Faults that end by an operator's word.
@@ -207,7 +207,7 @@ func (c *campaign) settleHeld(ctx context.Context, words map[string]int) error {
 		return fmt.Errorf("looking for held partitions: %w", err)
 	}
 	type heldAt struct {
-		at   laws.Place
+		at   invariants.Place
 		w, d spot
 	}
 	var all []heldAt

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // Faults of the raw topics themselves.
@@ -22,24 +22,24 @@ import (
 // it: deleted with their topic, or cut. From d on nothing was decided: no filter
 // has read them, so nobody can record that they are gone.
 type destroyed struct {
-	at   laws.Place // by the generation's name
+	at   invariants.Place // by the generation's name
 	from int64
 	d    spot
 }
 
-func (d *destroyed) undecided(p laws.Place, epoch int32) bool {
+func (d *destroyed) undecided(p invariants.Place, epoch int32) bool {
 	return partitionOf(p.Topic, p.Partition) == d.at && p.Offset >= d.from && !(spot{epoch, p.Offset}).before(d.d)
 }
 
 // resting returns the ends of topics once no transaction is open on them and
 // whoever follows has read up to there.
-func (c *campaign) resting(ctx context.Context, names ...string) (map[laws.Place]int64, error) {
+func (c *campaign) resting(ctx context.Context, names ...string) (map[invariants.Place]int64, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, fmt.Errorf("%v do not come to rest", names))
 	defer cancel()
 	var listed kadm.ListedOffsets
 	err := until(ctx, func() (bool, error) {
 		var err error
-		listed, err = laws.Settled(ctx, c.s.admin, names)
+		listed, err = invariants.Settled(ctx, c.s.admin, names)
 		if ctx.Err() == nil && kerr.IsRetriable(err) {
 			return false, nil // as after an election: the leader does not know yet
 		}
@@ -48,14 +48,14 @@ func (c *campaign) resting(ctx context.Context, names ...string) (map[laws.Place
 	if err != nil {
 		return nil, fmt.Errorf("waiting for open transactions: %w", err)
 	}
-	ends := map[laws.Place]int64{}
+	ends := map[invariants.Place]int64{}
 	listed.Each(func(l kadm.ListedOffset) {
 		ends[partitionOf(l.Topic, l.Partition)] = l.Offset
 	})
 	return ends, c.tail.awaitRead(ctx, ends)
 }
 
-func (c *campaign) restingOutputs(ctx context.Context) (map[laws.Place]int64, error) {
+func (c *campaign) restingOutputs(ctx context.Context) (map[invariants.Place]int64, error) {
 	return c.resting(ctx, c.s.outputs...)
 }
 
@@ -166,7 +166,7 @@ func (c *campaign) remake(ctx context.Context, name string, id uuid.UUID, retire
 }
 
 // supersede begins a generation of every partition of a topic.
-func (c *campaign) supersede(name string, id uuid.UUID, border map[laws.Place]int64, d map[int32]spot) {
+func (c *campaign) supersede(name string, id uuid.UUID, border map[invariants.Place]int64, d map[int32]spot) {
 	for p := range int32(c.s.width(name)) {
 		now := c.tail.gens.now(name, p)
 		c.ids[now] = id
@@ -177,7 +177,7 @@ func (c *campaign) supersede(name string, id uuid.UUID, border map[laws.Place]in
 
 // outputEnds are where the outputs end now. Where filters were killed, nothing of
 // theirs is open any more.
-func (c *campaign) outputEnds(ctx context.Context, killed bool) (map[laws.Place]int64, error) {
+func (c *campaign) outputEnds(ctx context.Context, killed bool) (map[invariants.Place]int64, error) {
 	if killed {
 		return c.restingOutputs(ctx)
 	}
@@ -185,7 +185,7 @@ func (c *campaign) outputEnds(ctx context.Context, killed bool) (map[laws.Place]
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return nil, fmt.Errorf("asking where the outputs end: %w", err)
 	}
-	ends := map[laws.Place]int64{}
+	ends := map[invariants.Place]int64{}
 	listed.Each(func(l kadm.ListedOffset) { ends[partitionOf(l.Topic, l.Partition)] = l.Offset })
 	return ends, nil
 }

@@ -10,15 +10,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // places are offsets by raw partition.
-type places map[laws.Place]int64
+type places map[invariants.Place]int64
 
 // rawRecord is what the judgement needs of a raw record.
 type rawRecord struct {
-	place laws.Place
+	place invariants.Place
 	epoch int32
 	id    string
 	stamp time.Time
@@ -32,9 +32,9 @@ type tail struct {
 	gens   *generations
 
 	mu      sync.Mutex
-	read    map[laws.Place]int64       // partition of any topic -> behind the last record, markers too
-	done    map[laws.Place]int         // raw place -> committed outputs
-	open    map[laws.Place]int32       // raw places without an output -> leader epoch
+	read    map[invariants.Place]int64 // partition of any topic -> behind the last record, markers too
+	done    map[invariants.Place]int   // raw place -> committed outputs
+	open    map[invariants.Place]int32 // raw places without an output -> leader epoch
 	ends    places                     // behind the last raw record
 	reached places                     // behind the last raw record with an output
 	kept    []rawRecord                // all raw records, also those that are gone from raw by now
@@ -52,7 +52,7 @@ func newTail(s *stage) (*tail, error) {
 		return nil, fmt.Errorf("making a reader: %w", err)
 	}
 	return &tail{
-		client: c, s: s, gens: &generations{}, read: map[laws.Place]int64{}, done: map[laws.Place]int{}, open: map[laws.Place]int32{},
+		client: c, s: s, gens: &generations{}, read: map[invariants.Place]int64{}, done: map[invariants.Place]int{}, open: map[invariants.Place]int32{},
 		ends: places{}, reached: places{}, waiting: map[chan struct{}]struct{}{},
 	}, nil
 }
@@ -72,7 +72,7 @@ func (t *tail) take(fetches kgo.Fetches) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	fetches.EachRecord(func(r *kgo.Record) {
-		p := laws.PlaceOf(r)
+		p := invariants.PlaceOf(r)
 		t.read[partitionOf(p.Topic, p.Partition)] = p.Offset + 1
 		switch {
 		case r.Attrs.IsControl():
@@ -92,15 +92,15 @@ func (t *tail) take(fetches kgo.Fetches) {
 
 func (t *tail) takeRaw(r *kgo.Record) {
 	p := t.gens.raw(r)
-	t.kept = append(t.kept, rawRecord{p, r.LeaderEpoch, laws.Header(r, idHeader), r.Timestamp})
+	t.kept = append(t.kept, rawRecord{p, r.LeaderEpoch, invariants.Header(r, idHeader), r.Timestamp})
 	t.ends[partitionOf(p.Topic, p.Partition)] = p.Offset + 1
 	if t.done[p] == 0 {
 		t.open[p] = r.LeaderEpoch
 	}
 }
 
-func (t *tail) takeOutput(r *kgo.Record, p laws.Place) {
-	origin, err := laws.ParsePlace(laws.Header(r, "dedup-origin"))
+func (t *tail) takeOutput(r *kgo.Record, p invariants.Place) {
+	origin, err := invariants.ParsePlace(invariants.Header(r, "dedup-origin"))
 	if err != nil {
 		return // the judgement says so
 	}
@@ -157,7 +157,7 @@ func (t *tail) counts() (sent, done int) {
 }
 
 // without are the raw records that have no output, by their leader epochs.
-func (t *tail) without() map[laws.Place]int32 {
+func (t *tail) without() map[invariants.Place]int32 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return maps.Clone(t.open)
@@ -214,7 +214,7 @@ func (t *tail) awaitBehind(ctx context.Context, mark, is places) error {
 }
 
 // awaitRead returns when the partitions were read up to there.
-func (t *tail) awaitRead(ctx context.Context, to map[laws.Place]int64) error {
+func (t *tail) awaitRead(ctx context.Context, to map[invariants.Place]int64) error {
 	return t.await(ctx, func() (behind string) {
 		for at, end := range to {
 			if t.read[at] < end {

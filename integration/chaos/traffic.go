@@ -11,7 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 )
 
 // idHeader names each record: raw is read back, and what the sender knows of a
@@ -20,7 +20,7 @@ const idHeader = "chaos-id"
 
 // booked is what the sender knows of a record.
 type booked struct {
-	message laws.Message
+	message invariants.Message
 	at      time.Time
 }
 
@@ -37,7 +37,7 @@ type traffic struct {
 	books   map[string]booked
 	aborted int // records in transactions that were not committed, or perhaps not
 
-	recent []laws.Message // of long windows, to be sent again
+	recent []invariants.Message // of long windows, to be sent again
 	n      int
 	chain  int // of keys that lie near each other
 }
@@ -134,7 +134,7 @@ func (t *traffic) renew() {
 
 // transact sends a transaction and commits or aborts it. What became of one that
 // a broker's end interrupted is told by raw.
-func (t *traffic) transact(ctx context.Context, batch []laws.Message, commit bool) error {
+func (t *traffic) transact(ctx context.Context, batch []invariants.Message, commit bool) error {
 	c, err := kgo.NewClient(kgo.SeedBrokers(t.s.kafka.Addrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.TransactionalID("sender-"+t.s.id), kgo.TransactionTimeout(10*time.Second), kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(4<<20))
 	if err != nil {
@@ -160,7 +160,7 @@ func (t *traffic) transact(ctx context.Context, batch []laws.Message, commit boo
 }
 
 // records books the messages and makes records of them.
-func (t *traffic) records(batch []laws.Message) (records []*kgo.Record) {
+func (t *traffic) records(batch []invariants.Message) (records []*kgo.Record) {
 	now := time.Now()
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -174,7 +174,7 @@ func (t *traffic) records(batch []laws.Message) (records []*kgo.Record) {
 			Topic: t.s.raw[m.Topic], Partition: m.Partition, Key: []byte(m.Key), Value: m.Value,
 			Headers: m.Headers, Timestamp: now.Truncate(time.Millisecond),
 		}
-		if m.Key == laws.NoKey {
+		if m.Key == invariants.NoKey {
 			r.Key = nil
 		}
 		records = append(records, r)
@@ -184,9 +184,9 @@ func (t *traffic) records(batch []laws.Message) (records []*kgo.Record) {
 
 // batch draws messages: most of few scopes, a third of them copies, a few that
 // changed, are broken or too large. They go to any partition of either topic.
-func (t *traffic) batch(n int) (batch []laws.Message) {
+func (t *traffic) batch(n int) (batch []invariants.Message) {
 	for len(batch) < n {
-		var m laws.Message
+		var m invariants.Message
 		switch draw := t.rng.IntN(100); {
 		case draw < 30:
 			m = t.fresh()
@@ -246,18 +246,18 @@ func (t *traffic) scope() int {
 	return n
 }
 
-func (t *traffic) fresh() laws.Message {
+func (t *traffic) fresh() invariants.Message {
 	n := t.rng.IntN(1 << 40)
 	scope := t.scope()
-	m := laws.Order(fmt.Sprintf("t%d:edifact", scope), fmt.Sprintf("%d", n), 5)
+	m := invariants.Order(fmt.Sprintf("t%d:edifact", scope), fmt.Sprintf("%d", n), 5)
 	if t.rng.IntN(3) == 0 {
-		m = laws.Keyed(fmt.Sprintf("t%d:rest", scope), fmt.Sprintf("k-%d", n), bytes.Repeat([]byte("x"), 1+t.rng.IntN(600)))
+		m = invariants.Keyed(fmt.Sprintf("t%d:rest", scope), fmt.Sprintf("k-%d", n), bytes.Repeat([]byte("x"), 1+t.rng.IntN(600)))
 	}
 	t.remember(m)
 	return m
 }
 
-func (t *traffic) remember(m laws.Message) {
+func (t *traffic) remember(m invariants.Message) {
 	if len(t.recent) < rememberLast {
 		t.recent = append(t.recent, m)
 	} else {
@@ -271,10 +271,10 @@ const near = 5
 
 // aliased is an order that brings the id of its transport: with the number or the id
 // of one just before, with both, crosswise, or with neither. So they form chains.
-func (t *traffic) aliased() laws.Message {
+func (t *traffic) aliased() invariants.Message {
 	t.chain++
 	number, id := t.chain+t.rng.IntN(near), fmt.Sprintf("id-%d", t.chain+t.rng.IntN(near))
-	m := laws.Order(fmt.Sprintf("t%d:aliased", t.scope()), fmt.Sprintf("%d", number), 5)
+	m := invariants.Order(fmt.Sprintf("t%d:aliased", t.scope()), fmt.Sprintf("%d", number), 5)
 	m.Headers = []kgo.RecordHeader{{Key: "dedup-key", Value: []byte(id)}}
 	m.Want.Aliases = []string{"hdr:" + id}
 	t.remember(m)
@@ -283,44 +283,44 @@ func (t *traffic) aliased() laws.Message {
 
 // watched is of a flow that is only observed: new, a copy of one just before, with
 // other bytes perhaps, or without a key.
-func (t *traffic) watched() laws.Message {
+func (t *traffic) watched() invariants.Message {
 	scope := fmt.Sprintf("t%d:watched", t.scope())
 	if t.rng.IntN(8) == 0 {
-		return laws.Message{Key: scope, Value: []byte("no key"), Want: laws.Want{Code: "key.not_found", Observe: true}}
+		return invariants.Message{Key: scope, Value: []byte("no key"), Want: invariants.Want{Code: "key.not_found", Observe: true}}
 	}
 	t.chain++
-	m := laws.Keyed(scope, fmt.Sprintf("w-%d", t.chain+t.rng.IntN(near)), bytes.Repeat([]byte("w"), 1+t.rng.IntN(2)))
+	m := invariants.Keyed(scope, fmt.Sprintf("w-%d", t.chain+t.rng.IntN(near)), bytes.Repeat([]byte("w"), 1+t.rng.IntN(2)))
 	m.Want.Observe = true
 	t.remember(m)
 	return m
 }
 
 // changed is a copy with another payload.
-func (t *traffic) changed() laws.Message {
+func (t *traffic) changed() invariants.Message {
 	m := t.recent[t.rng.IntN(len(t.recent))]
 	m.Value = append(bytes.Clone(m.Value), '\n')
 	return m
 }
 
 // short is a copy of one of few keys, whose windows end all the time.
-func (t *traffic) short() laws.Message {
-	m := laws.Keyed(fmt.Sprintf("s%d:short", t.rng.IntN(4)), fmt.Sprintf("again-%d", t.rng.IntN(25)), []byte("short"))
+func (t *traffic) short() invariants.Message {
+	m := invariants.Keyed(fmt.Sprintf("s%d:short", t.rng.IntN(4)), fmt.Sprintf("again-%d", t.rng.IntN(25)), []byte("short"))
 	m.Want.Window = shortFor
 	return m
 }
 
-func (t *traffic) broken() laws.Message {
+func (t *traffic) broken() invariants.Message {
 	if t.rng.IntN(2) == 0 {
-		return laws.CutOrder(fmt.Sprintf("t%d:edifact", t.scope()), fmt.Sprintf("%d", t.rng.IntN(1<<40)))
+		return invariants.CutOrder(fmt.Sprintf("t%d:edifact", t.scope()), fmt.Sprintf("%d", t.rng.IntN(1<<40)))
 	}
-	m := laws.Order("no scope", "1", 5)
-	m.Want = laws.Want{Code: "scope.malformed"}
+	m := invariants.Order("no scope", "1", 5)
+	m.Want = invariants.Want{Code: "scope.malformed"}
 	return m
 }
 
-func (t *traffic) oversize() laws.Message {
-	m := laws.Keyed(fmt.Sprintf("t%d:rest", t.scope()), "large", bytes.Repeat([]byte("l"), largest+1+t.rng.IntN(1000)))
-	m.Want = laws.Want{Code: "record.too_large"}
+func (t *traffic) oversize() invariants.Message {
+	m := invariants.Keyed(fmt.Sprintf("t%d:rest", t.scope()), "large", bytes.Repeat([]byte("l"), largest+1+t.rng.IntN(1000)))
+	m.Want = invariants.Want{Code: "record.too_large"}
 	return m
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/integration/laws"
+	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
 )
 
@@ -59,7 +59,7 @@ func truncate(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, erro
 // cutting is one partition that is being cut.
 type cutting struct {
 	c        *campaign
-	at       laws.Place
+	at       invariants.Place
 	replicas []int32 // as they were
 	leader   int32
 	heir     int32

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
 
@@ -83,9 +83,9 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 func (s *server) tellEvents(out *Explanation, a *ledger.History) {
 	now := time.Now()
 	if out.Complete = a.Next == ""; out.Complete {
-		out.Next = explained.Next(a.Events, now)
+		out.Next = explain.Next(a.Events, now)
 	}
-	for _, told := range explained.History(a.Events, now, explained.WindowsOf(s.cfg.Flows.Set)) {
+	for _, told := range explain.History(a.Events, now, explain.WindowsOf(s.cfg.Flows.Set)) {
 		out.Items = append(out.Items, Explained{Words: told.Words, At: Time(told.At)})
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
 
@@ -46,7 +46,7 @@ func TestExplain(t *testing.T) {
 func TestExplainWindows(t *testing.T) {
 	t.Parallel()
 	set := setup(t).cfg.Flows.Set
-	from := explained.WindowsOf(set)
+	from := explain.WindowsOf(set)
 	row := fakeFound()
 	row.Scope, row.Flow = "acme:short", "short"
 	row.ExpiresAt = row.FirstSeenAt.Add(30 * 24 * time.Hour)

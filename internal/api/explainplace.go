@@ -9,7 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/internal/places"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -40,14 +40,14 @@ type PlaceExplained struct {
 type Judgement struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Status        string            `json:"status" enum:"NEW,SEEN,DRIFT,INVALID"`
-	Reason        string            `json:"reason,omitempty" doc:"closed code"`
-	Differs       bool              `json:"differs" doc:"from what is recorded"`
-	Scope         string            `json:"scope" doc:"of the record; ?:? where it cannot be read"`
-	LedgerScope   string            `json:"ledgerScope,omitempty"`
-	Key           string            `json:"key,omitempty"`
-	PayloadSHA256 string            `json:"payloadSha256"`
-	Tried         []explained.Tried `json:"tried,omitempty" nullable:"false" doc:"every extractor of the flow"`
+	Status        string          `json:"status" enum:"NEW,SEEN,DRIFT,INVALID"`
+	Reason        string          `json:"reason,omitempty" doc:"closed code"`
+	Differs       bool            `json:"differs" doc:"from what is recorded"`
+	Scope         string          `json:"scope" doc:"of the record; ?:? where it cannot be read"`
+	LedgerScope   string          `json:"ledgerScope,omitempty"`
+	Key           string          `json:"key,omitempty"`
+	PayloadSHA256 string          `json:"payloadSha256"`
+	Tried         []explain.Tried `json:"tried,omitempty" nullable:"false" doc:"every extractor of the flow"`
 }
 
 // Copy is a record of an output.
@@ -61,7 +61,7 @@ type Copy struct {
 
 // inquiry is one question about a place, and what was found.
 type inquiry struct {
-	explained.Placed
+	explain.Placed
 	client *Client
 	span   ledger.Span
 	asked  ledger.Place

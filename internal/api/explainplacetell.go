@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"time"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -55,7 +55,7 @@ func (s *server) tellKey(ctx context.Context, q *inquiry, out *Explanation) *Pro
 // decideAgain decides by the row that the record registered or was compared with, or
 // where nothing is recorded by the live one. What the ledger itself refused stays so.
 func (s *server) decideAgain(q *inquiry) {
-	t := &explained.Today{ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
+	t := &explain.Today{ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
 	res := ledger.Result{}
 	if row := q.against(); row != nil {
 		res.Entry, t.Against = row.Entry, true
@@ -116,7 +116,7 @@ func (q *inquiry) against() *ledger.Found {
 
 func (s *server) tellPlace(q *inquiry) *PlaceExplained {
 	verdict, reason := q.Verdict()
-	told := &PlaceExplained{Place: q.asked.Text, Copy: q.copy, Reason: reason, Words: q.Words(time.Now(), explained.WindowsOf(s.cfg.Flows.Set))}
+	told := &PlaceExplained{Place: q.asked.Text, Copy: q.copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
 	if verdict != 0 {
 		told.Status = verdict.String()
 	}

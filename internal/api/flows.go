@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -18,7 +18,7 @@ type flowsInput struct {
 	Key   string `query:"key" doc:"canonical key without the date of with_date, or any other, which counts as hdr:<encoded>"`
 }
 
-type flowsOutput struct{ Body explained.Flow }
+type flowsOutput struct{ Body explain.Flow }
 
 func (s *server) flowsRoute() {
 	handle(s, &huma.Operation{
@@ -45,7 +45,7 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error
 			return nil, faulty(rules.KeyEmpty, "query.key", "is empty but for blanks")
 		}
 	}
-	flow, known := explained.OfFlow(s.cfg.Flows.Set, scope.String(), key)
+	flow, known := explain.OfFlow(s.cfg.Flows.Set, scope.String(), key)
 	if !known {
 		return nil, unknownFlow("query.scope")
 	}
@@ -64,7 +64,7 @@ func unknownFlow(at string) *Problem {
 
 // hideOthers leaves out what rules match where it may name other tenants: a rule for
 // {acme,beta}:as2 tells acme that there is a beta.
-func hideOthers(c *Client, scope topics.Scope, settings []explained.Setting) {
+func hideOthers(c *Client, scope topics.Scope, settings []explain.Setting) {
 	if c.AllTenants() {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/topics/msgkey"
 )
 
@@ -20,7 +20,7 @@ type keyInput struct {
 	RawBody []byte `contentType:"*/*"`
 }
 
-type keyOutput struct{ Body *explained.Key }
+type keyOutput struct{ Body *explain.Key }
 
 func (s *server) keyRoute() {
 	handle(s, &huma.Operation{
@@ -53,12 +53,12 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 	return &keyOutput{Body: k}, nil
 }
 
-func keyOfFormat(in *keyInput, header explained.Headers) (*keyOutput, error) {
+func keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, error) {
 	format := in.Format
 	if format == "" {
 		format = msgkey.Auto
 	}
-	extract, err := explained.Extract(format, in.Lenient, header)
+	extract, err := explain.Extract(format, in.Lenient, header)
 	if err == nil {
 		return &keyOutput{Body: extract(in.RawBody)}, nil
 	}
@@ -66,14 +66,14 @@ func keyOfFormat(in *keyInput, header explained.Headers) (*keyOutput, error) {
 		return nil, faulty(CodeFormat, "query.format", "write one of "+strings.Join(msgkey.Names(), ", "))
 	}
 	if option, is := errors.AsType[*msgkey.OptionError](err); is {
-		return nil, faulty(CodeQueryMalformed, "header."+explained.PointersHeader, option.Why)
+		return nil, faulty(CodeQueryMalformed, "header."+explain.PointersHeader, option.Why)
 	}
 	return nil, err
 }
 
 // recordHeaders takes the headers of a request for those of a record: counted from the
 // last, names in any case. What was sent to the service itself is none of them.
-func recordHeaders(h http.Header) explained.Headers {
+func recordHeaders(h http.Header) explain.Headers {
 	return func(name string, back int) ([]byte, bool) {
 		canonical := http.CanonicalHeaderKey(name)
 		if slices.Contains([]string{"Authorization", "Cookie", "Proxy-Authorization"}, canonical) {

@@ -15,7 +15,7 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/google/uuid"
 
-	"dedupledger/internal/explained"
+	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -38,7 +38,7 @@ type Config struct {
 	Records  Records                        // nil: there is no Kafka, and only places of raw records are known
 	Kind     func(topic string) topics.Kind // what a topic is, by its name; nil: none is the filter's
 	Judge    Judge                          // what the filter makes of a record
-	Flows    explained.Flows                // what the rules say, for those who ask why
+	Flows    explain.Flows                  // what the rules say, for those who ask why
 	LedgerID uuid.UUID                      // namespace of the ids of API registrations
 
 	DefaultTenant string        // completes a bare flow where the client is not bound to one tenant; "": none does

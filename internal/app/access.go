@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"dedupledger/internal/access"
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -67,7 +67,7 @@ func KafkaOptions(k config.Kafka) []kgo.Opt {
 				return nil, err //nolint:wrapcheck // the client looks into it
 			}
 			// Not all at once: they were opened at once.
-			return access.NewAging(conn, k.ConnectionLifetime-rand.N(k.ConnectionLifetime/10), time.Now), nil //nolint:gosec // jitter
+			return connect.NewAging(conn, k.ConnectionLifetime-rand.N(k.ConnectionLifetime/10), time.Now), nil //nolint:gosec // jitter
 		}),
 	}
 	if k.SASL.Mechanism != "" {
@@ -105,14 +105,14 @@ func ExplainKafka(k config.Kafka, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
-		return &access.Refusal{Sentence: fmt.Sprintf("Kafka refuses the login of %q by %s: check kafka.sasl.username and its password (kafka.sasl.password_file)",
+		return &connect.Refusal{Sentence: fmt.Sprintf("Kafka refuses the login of %q by %s: check kafka.sasl.username and its password (kafka.sasl.password_file)",
 			k.SASL.Username, k.SASL.Mechanism), Err: err}
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return &access.Refusal{Sentence: fmt.Sprintf("Kafka does not offer %s on this port: set kafka.sasl.mechanism to one that it does", k.SASL.Mechanism), Err: err}
+		return &connect.Refusal{Sentence: fmt.Sprintf("Kafka does not offer %s on this port: set kafka.sasl.mechanism to one that it does", k.SASL.Mechanism), Err: err}
 	case errors.Is(err, kerr.IllegalSaslState):
-		return &access.Refusal{Sentence: "Kafka wants no login, or another one, on this port: check kafka.sasl.mechanism and the port in kafka.brokers", Err: err}
+		return &connect.Refusal{Sentence: "Kafka wants no login, or another one, on this port: check kafka.sasl.mechanism and the port in kafka.brokers", Err: err}
 	}
-	return access.Service{
+	return connect.Service{
 		Name: "Kafka", TLS: k.TLS, Switch: "kafka.tls.enabled", CA: "kafka.tls.ca_file",
 		Cert: "kafka.tls.cert_file", ServerName: "kafka.tls.server_name",
 	}.Explain(err)
@@ -121,19 +121,19 @@ func ExplainKafka(k config.Kafka, err error) error {
 // ExplainPostgres gives an error of a connection to PostgreSQL its sentence.
 func ExplainPostgres(p config.Postgres, err error) error {
 	if why, said := cold.Refused(err); why != "" {
-		return &access.Refusal{Sentence: why, Err: said}
+		return &connect.Refusal{Sentence: why, Err: said}
 	}
 	if errors.Is(err, ledger.ErrSchema) {
 		return err // it has its sentence
 	}
 	if errors.Is(err, migrations.ErrNoTLS) {
-		return &access.Refusal{Sentence: "PostgreSQL does not speak TLS: set ssl in postgresql.conf, or write sslmode=disable in postgres.url", Err: err}
+		return &connect.Refusal{Sentence: "PostgreSQL does not speak TLS: set ssl in postgresql.conf, or write sslmode=disable in postgres.url", Err: err}
 	}
-	files, urlErr := access.PostgresTLS(p.URL.Reveal())
+	files, urlErr := connect.PostgresTLS(p.URL.Reveal())
 	if urlErr != nil {
 		return err
 	}
-	return access.Service{
+	return connect.Service{
 		Name: "PostgreSQL", TLS: files, Switch: "sslmode in postgres.url", CA: "sslrootcert in postgres.url", Cert: "sslcert in postgres.url",
 	}.Explain(err)
 }
@@ -144,10 +144,10 @@ func explainRedis(r config.Redis, err error) string {
 	if redis.IsAuthError(err) {
 		return fmt.Sprintf("Redis refuses the login of %q: check redis.username and redis.password_file", r.Username)
 	}
-	explained := access.Service{
+	explained := connect.Service{
 		Name: "Redis", TLS: r.TLS, Switch: "redis.tls.enabled", CA: "redis.tls.ca_file", Cert: "redis.tls.cert_file",
 	}.Explain(err)
-	if why, ok := errors.AsType[*access.Refusal](explained); ok {
+	if why, ok := errors.AsType[*connect.Refusal](explained); ok {
 		return why.Sentence
 	}
 	return ""
@@ -155,7 +155,7 @@ func explainRedis(r config.Redis, err error) string {
 
 // refused reports whether waiting does not help.
 func refused(err error) bool {
-	r, ok := errors.AsType[*access.Refusal](err)
+	r, ok := errors.AsType[*connect.Refusal](err)
 	return ok && !r.Mends
 }
 
@@ -166,7 +166,7 @@ func (a *app) kafkaOptions() []kgo.Opt {
 
 // postgresFiles says which file of postgres.url cannot be used.
 func (a *app) postgresFiles() error {
-	files, err := access.PostgresTLS(a.Config.Postgres.URL.Reveal())
+	files, err := connect.PostgresTLS(a.Config.Postgres.URL.Reveal())
 	if err != nil || !files.Enabled {
 		return err
 	}
@@ -174,7 +174,7 @@ func (a *app) postgresFiles() error {
 }
 
 // passwordOf is nil where the URL has its own password, or none.
-func passwordOf(p access.Password) func() (string, error) {
+func passwordOf(p connect.Password) func() (string, error) {
 	if p.File == "" {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // TestClientsFindNewLeadersSoon: a client that waits for an election asks again

@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/access"
+	"dedupledger/internal/connect"
 )
 
 // admissionKept is how long a refusal counts that was neither repeated nor
@@ -55,7 +55,7 @@ func (a *admission) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, 
 		delete(a.refused, at)
 		return
 	}
-	r, ok := errors.AsType[*access.Refusal](a.explain(err))
+	r, ok := errors.AsType[*connect.Refusal](a.explain(err))
 	if !ok {
 		return
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // TestAdmission: what holds is the last word of each broker; a broker that is

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"dedupledger/internal/api"
-	"dedupledger/internal/api/token"
-	"dedupledger/internal/explained"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/explain"
 	"dedupledger/internal/places"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -24,12 +24,12 @@ const (
 )
 
 // openDoor reads the tokens, before anything is listened on.
-func (a *app) openDoor(ctx context.Context) (*token.Door, error) {
+func (a *app) openDoor(ctx context.Context) (*auth.Door, error) {
 	c := a.Config.HTTP
 	if a.front == nil {
 		return nil, nil //nolint:nilnil // there is no API
 	}
-	d := &token.Door{UserHeader: c.UserHeader}
+	d := &auth.Door{UserHeader: c.UserHeader}
 	for _, text := range c.TrustedProxies {
 		p, err := prefix(text)
 		if err != nil {
@@ -41,7 +41,7 @@ func (a *app) openDoor(ctx context.Context) (*token.Door, error) {
 		a.Log.Info("no tokens are set (http.tokens_file): the API serves calls over loopback only")
 		return d, nil
 	}
-	file, err := token.Open(c.TokensFile, a.Log.With("component", "api"))
+	file, err := auth.Open(c.TokensFile, a.Log.With("component", "api"))
 	if err != nil {
 		return nil, err //nolint:wrapcheck // its lines are complete
 	}
@@ -60,7 +60,7 @@ func prefix(text string) (netip.Prefix, error) {
 
 // openAPI opens the API behind its front: PostgreSQL and Redis are there, and the
 // rules of this process are the active ones.
-func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) error {
+func (a *app) openAPI(ctx context.Context, door *auth.Door, set *rules.Set) error {
 	if a.front == nil {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (a *app) openAPI(ctx context.Context, door *token.Door, set *rules.Set) err
 		Auth: door, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, LedgerID: a.cold.ID(),
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: actMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:         &processor.Again{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
-		Flows:         explained.Flows{Set: set, Input: input},
+		Flows:         explain.Flows{Set: set, Input: input},
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/internal/importer"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"

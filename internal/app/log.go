@@ -4,7 +4,7 @@ import (
 	"io"
 	"log/slog"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 )
 
 // NewLogger is the program's logger.

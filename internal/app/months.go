@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

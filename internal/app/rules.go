@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"

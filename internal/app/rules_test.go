@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/access"
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
 	"dedupledger/internal/settle"
 	"dedupledger/ledger/cold"
 )
@@ -50,7 +50,7 @@ func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.
 func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	p := cfg.Postgres
 	files := func() error {
-		f, err := access.PostgresTLS(p.URL.Reveal())
+		f, err := connect.PostgresTLS(p.URL.Reveal())
 		if err != nil || !f.Enabled {
 			return err //nolint:wrapcheck // it names the file
 		}

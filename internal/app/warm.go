@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"dedupledger/internal/app/config"
+	"dedupledger/internal/config"
 	"dedupledger/internal/warm"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"

@@ -1,7 +1,7 @@
 package devservices
 
 // The images of the services, for tests in containers and in
-// docker-compose.yml. This is the one place: internal/house compares the others.
+// docker-compose.yml. This is the one place: internal/repocheck compares the others.
 const (
 	KafkaImage    = "apache/kafka:4.3.1"
 	RedisImage    = "redis:7.4.5-alpine"

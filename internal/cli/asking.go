@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/setting"
+)
+
+// spanFlags are the times of a question.
+type spanFlags struct {
+	since, until string
+}
+
+const sinceUsage = "from this `TIME` on: RFC 3339, a date (UTC), or an age as 90m or 30d"
+
+func (f *spanFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.since, "since", "", sinceUsage+" (default: the last 30 days)")
+	c.Flags().StringVar(&f.until, "until", "", "before this `TIME` (default: now)")
+}
+
+// into writes them into a query.
+func (f *spanFlags) into(c *cobra.Command, q url.Values, now time.Time) error {
+	for name, text := range map[string]string{"since": f.since, "until": f.until} {
+		if text == "" {
+			continue
+		}
+		at, err := moment(text, now)
+		if err != nil {
+			return usage(c, fmt.Errorf("--%s %q: %w", name, text, err))
+		}
+		q.Set(name, at.UTC().Format(time.RFC3339Nano))
+	}
+	return nil
+}
+
+// moment is a time that was written, or so long ago.
+func moment(text string, now time.Time) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+		if at, err := time.Parse(layout, text); err == nil {
+			return at, nil
+		}
+	}
+	age, err := setting.Duration(text)
+	if err != nil {
+		return time.Time{}, errors.New("write RFC 3339, as 2026-11-28T00:00:00Z, a date, or an age, as 90m or 30d")
+	}
+	return now.Add(-age), nil
+}

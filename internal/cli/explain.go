@@ -1,0 +1,164 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/topics"
+)
+
+// explanation is what the API says of a key, as far as people read it.
+type explanation struct {
+	Next     string `json:"next"`
+	Complete bool   `json:"complete"`
+	Scope    string `json:"scope"`
+	Key      string `json:"key"`
+	Items    []struct {
+		At    string `json:"at"`
+		Words string `json:"words"`
+	} `json:"items"`
+	Place *struct {
+		Words  []string `json:"words"`
+		Origin *struct {
+			Topic   string `json:"topic"`
+			TopicID string `json:"topicId"`
+		} `json:"origin"`
+		Today *struct {
+			PayloadSHA256 string `json:"payloadSha256"`
+		} `json:"today"`
+		Sighting struct {
+			Scope string `json:"scope"`
+		} `json:"sighting"`
+	} `json:"place"`
+}
+
+// scope is that of the key, or of a record that has none.
+func (e *explanation) scope() string {
+	if e.Scope == "" && e.Place != nil {
+		return e.Place.Sighting.Scope
+	}
+	return e.Scope
+}
+
+// sentence is a row of jsonl and csv.
+type sentence struct {
+	About string `json:"about"` // place, history, next
+	At    string `json:"at,omitempty"`
+	Words string `json:"words"`
+	Scope string `json:"scope"`
+	Key   string `json:"key"`
+}
+
+func (e *explanation) sentences() (all []any) {
+	add := func(about, at, words string) { all = append(all, sentence{about, at, words, e.scope(), e.Key}) }
+	if e.Place != nil {
+		for _, words := range e.Place.Words {
+			add("place", "", words)
+		}
+	}
+	for _, item := range e.Items {
+		add("history", item.At, item.Words)
+	}
+	if e.Next != "" {
+		add("next", "", e.Next)
+	}
+	return all
+}
+
+// text is the words, and behind them the coordinates.
+func (e *explanation) text(w io.Writer) error {
+	if e.Place != nil {
+		for _, words := range e.Place.Words {
+			if _, err := fmt.Fprintln(w, words); err != nil {
+				return err //nolint:wrapcheck // the caller does
+			}
+		}
+		if len(e.Items) > 0 {
+			if _, err := fmt.Fprintln(w, "\nWhat happened to its key:"); err != nil {
+				return err //nolint:wrapcheck // likewise
+			}
+		}
+	}
+	for _, item := range e.Items {
+		if _, err := fmt.Fprintf(w, "%s  %s\n", item.At, item.Words); err != nil {
+			return err //nolint:wrapcheck // the caller does
+		}
+	}
+	if e.Next != "" {
+		if _, err := fmt.Fprintf(w, "next copy  %s\n", e.Next); err != nil {
+			return err //nolint:wrapcheck // likewise
+		}
+	}
+	for _, told := range e.coordinates() {
+		if _, err := fmt.Fprintf(w, "%-11s%s\n", told[0], told[1]); err != nil {
+			return err //nolint:wrapcheck // likewise
+		}
+	}
+	return nil
+}
+
+func (e *explanation) coordinates() [][2]string {
+	all := [][2]string{{"scope", e.scope()}, {"key", e.Key}}
+	if e.Place != nil && e.Place.Origin != nil && e.Place.Origin.TopicID != "" {
+		all = append(all, [2]string{"topic", e.Place.Origin.Topic + " " + e.Place.Origin.TopicID})
+	}
+	if e.Place != nil && e.Place.Today != nil {
+		all = append(all, [2]string{"sha256", e.Place.Today.PayloadSHA256})
+	}
+	return slices.DeleteFunc(all, func(told [2]string) bool { return told[1] == "" })
+}
+
+func newExplain(p *program) *cobra.Command {
+	var span spanFlags
+	c := &cobra.Command{
+		Use:   "explain PLACE | SCOPE KEY",
+		Short: "why did this record or key get its verdict?",
+		Long: "Asks a running `dedup serve` what happened to a key, in words and in order of time: who was first and by which\n" +
+			"rule its window ends, every repeat that is kept, what was closed and by whom, and what the next copy will be.\n" +
+			"With a PLACE, why the record there got its verdict: topic/partition/offset of a raw record or of its copy in\n" +
+			"clean, duplicates or dead-letter, or api:client/attempt of a call. The extractors run again by the rules in\n" +
+			"force, and it says where they differ from what is recorded. Where the raw record is gone the ledger tells;\n" +
+			"what it has no index for is looked for between --since and --until.",
+		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:edifact 'edifact:4098765000014:14/4012345000023:14/77001'",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.RangeArgs(1, 2)),
+		RunE: func(c *cobra.Command, args []string) error {
+			q := url.Values{}
+			if len(args) == 1 {
+				if _, err := topics.ParsePlace(args[0]); err != nil && !strings.HasPrefix(args[0], "api:") {
+					return usage(c, fmt.Errorf("%q: write a PLACE, as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
+				}
+				q.Set("place", args[0])
+			} else {
+				q.Set("scope", args[0])
+				q.Set("key", args[1])
+			}
+			if err := span.into(c, q, time.Now()); err != nil {
+				return err
+			}
+			client, err := p.client(c)
+			if err != nil {
+				return err
+			}
+			var answer kept[explanation]
+			if err := client.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
+				return err //nolint:wrapcheck // a sentence already
+			}
+			if err := p.printAnswer(answer.raw, answer.read.text, "about at words scope key", answer.read.sentences()...); err != nil {
+				return err
+			}
+			if !answer.read.Complete {
+				p.note("There are more than 500 events; these are the first.")
+			}
+			return nil
+		},
+	}
+	span.add(c)
+	return c
+}

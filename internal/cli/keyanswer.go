@@ -1,0 +1,126 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+
+	"dedupledger/internal/explain"
+	"dedupledger/internal/rules"
+	"dedupledger/topics"
+)
+
+// flowAsker asks by the rules of a flow.
+func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
+	e, err := p.explain()
+	if err != nil {
+		return nil, err
+	}
+	scope, err := topics.ParseScope(f.scope)
+	if err != nil {
+		return nil, err //nolint:wrapcheck // it was read before
+	}
+	if _, known := e.Set.Flow(f.scope); !known {
+		return nil, fmt.Errorf("%s: no rule speaks of this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
+	}
+	flows := explain.Flows{Set: e.Set, Input: e.Input}
+	return func(value []byte) *explain.Key { return flows.Key(scope, value, header) }, nil
+}
+
+// text is the field with its place, as "UNB 0020 control reference, byte 57: 77001".
+func fieldText(f *explain.Field) string {
+	name := f.Name
+	switch {
+	case f.Offset != nil:
+		name += fmt.Sprintf(", byte %d", *f.Offset)
+	case f.Header != "" && name != "header "+f.Header:
+		name += ", header " + f.Header
+	}
+	return name + ": " + f.Value
+}
+
+// printKeyed writes one answer; a key with the name of its file where there are
+// several.
+func (p *program) printKeyed(k *explain.Key, several bool) error {
+	if p.output == outputLines {
+		line := json.NewEncoder(p.stdout)
+		line.SetEscapeHTML(false)
+		if err := line.Encode(k); err != nil {
+			return fmt.Errorf("writing the answer: %w", err)
+		}
+		return nil
+	}
+	return p.print(k, func(w io.Writer) error { return printKey(w, k, several) })
+}
+
+func printKey(w io.Writer, k *explain.Key, several bool) error {
+	name := ""
+	if several {
+		name = k.File + "\t"
+	}
+	var err error
+	switch {
+	case k.Flow != nil:
+		return printKeyFlow(w, k, several)
+	case k.Key != "":
+		_, err = fmt.Fprintf(w, "%s%s\n", name, k.Key)
+	case len(k.ControlNumbers) > 0:
+		_, err = fmt.Fprintf(w, "%s%d interchanges, control numbers %s\n", name, len(k.ControlNumbers), strings.Join(k.ControlNumbers, " "))
+	}
+	return err //nolint:wrapcheck // wrapped by print
+}
+
+func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	row := func(name, value string) {
+		if value != "" {
+			_, _ = fmt.Fprintf(t, "%s\t%s\n", name, value) // Flush has the error
+		}
+	}
+	if several {
+		row("file", k.File)
+	}
+	row("flow", k.Flow.Scope)
+	row("key", k.Key)
+	row("no key", k.Code)
+	row("control numbers", strings.Join(k.ControlNumbers, " "))
+	row("aliases", strings.Join(k.Flow.Aliases, " "))
+	row("ledger scope", k.Flow.LedgerScope)
+	row("window", k.Flow.Window)
+	row("sha256", fmt.Sprintf("%s of %d bytes", k.SHA256, k.Size))
+	if k.Flow.CanonicalSHA256 != "" {
+		row(k.Flow.HashMode, k.Flow.CanonicalSHA256)
+	}
+	_, _ = fmt.Fprintln(t, "\ntried\tgives") // likewise
+	for _, x := range k.Flow.Tried {
+		row(triedName(&x), x.Key+x.Code)
+		for _, f := range x.Fields {
+			row("", "  "+fieldText(&f))
+		}
+	}
+	_, _ = fmt.Fprintln(t, "\nsetting\tvalue\tfrom\trule") // likewise
+	for _, s := range k.Flow.Settings {
+		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Name, valueText(s.Value), s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
+	}
+	_, _ = fmt.Fprintln(t) // likewise
+	return t.Flush()       //nolint:wrapcheck // wrapped by print
+}
+
+func triedName(x *explain.Tried) string {
+	switch {
+	case x.Alias:
+		return "alias " + x.Extractor
+	case x.Taken:
+		return x.Extractor + " (the key)"
+	}
+	return x.Extractor
+}
+
+func keysText(glob string) string {
+	if glob == "*" {
+		return ""
+	}
+	return glob
+}

@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/ask"
+	"dedupledger/ledger"
+)
+
+const defaultRows = 100
+
+func limitFlag(c *cobra.Command, limit *int, standard int) {
+	c.Flags().IntVar(limit, "limit", standard, "at most so many `rows`; 0: all")
+}
+
+// page is an answer with rows.
+type page[T any] struct {
+	Items    []kept[T] `json:"items"`
+	Next     *string   `json:"next"`
+	Searched struct {
+		Since      string   `json:"since"`
+		Until      string   `json:"until"`
+		Archive    bool     `json:"archive"`
+		NotCovered []string `json:"notCovered"`
+	} `json:"searched,omitzero"`
+}
+
+// listing asks for rows, page by page, and prints them: as jsonl and csv while they come,
+// so that an export of any length needs the memory of one page.
+type listing[T any] struct {
+	path    string
+	limit   int      // 0: none
+	head    []string // of the table
+	row     func(*T) []string
+	columns string        // of csv
+	wanted  func(*T) bool // nil: all are
+
+	all   page[T]
+	taken int
+	more  bool
+	out   *rowWriter
+}
+
+// run prints the rows of the queries, one after the other. What people need to know of
+// what is not among them goes to stderr.
+func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) error {
+	if l.limit < 0 {
+		return usage(c, fmt.Errorf("--limit %d: write a number of rows, or 0 for all", l.limit))
+	}
+	client, err := p.client(c)
+	if err != nil {
+		return err
+	}
+	l.all.Items, l.out = []kept[T]{}, &rowWriter{p: p, columns: strings.Fields(l.columns)}
+	for i := 0; i < len(queries) && !l.more; i++ {
+		if err := l.follow(c.Context(), client, queries[i]); err != nil {
+			return err
+		}
+	}
+	if !p.byRow() {
+		if err := p.print(&l.all, l.table); err != nil {
+			return err
+		}
+	}
+	return l.tellRest(p)
+}
+
+// follow takes the pages of a query until they end or the limit is reached.
+func (l *listing[T]) follow(ctx context.Context, client *ask.Client, q url.Values) error {
+	for {
+		q.Set("limit", strconv.Itoa(max(1, l.room())))
+		var answer page[T]
+		if err := client.Get(ctx, l.path, q, &answer); err != nil {
+			return err //nolint:wrapcheck // a sentence already
+		}
+		if err := l.take(&answer); err != nil || answer.Next == nil || l.more {
+			return err
+		}
+		q.Set("cursor", *answer.Next)
+	}
+}
+
+// room is how many rows the next page may add.
+func (l *listing[T]) room() int {
+	if l.limit == 0 {
+		return ledger.MaxPage
+	}
+	return min(ledger.MaxPage, l.limit-l.taken)
+}
+
+func (l *listing[T]) take(answer *page[T]) error {
+	wanted := slices.DeleteFunc(answer.Items, func(k kept[T]) bool { return l.wanted != nil && !l.wanted(&k.read) })
+	items := wanted[:min(len(wanted), l.room())]
+	l.taken += len(items)
+	l.more = len(items) < len(wanted) || l.room() == 0 && answer.Next != nil
+	answer.Searched.NotCovered = append(answer.Searched.NotCovered, l.all.Searched.NotCovered...)
+	slices.Sort(answer.Searched.NotCovered)
+	answer.Searched.NotCovered = slices.Compact(answer.Searched.NotCovered)
+	l.all.Next, l.all.Searched = answer.Next, answer.Searched
+	if l.out.p.byRow() {
+		return l.out.write(rowsOf(items)...)
+	}
+	l.all.Items = append(l.all.Items, items...)
+	return nil
+}
+
+func (l *listing[T]) table(w io.Writer) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(t, strings.Join(l.head, "\t")) // Flush has the error
+	for i := range l.all.Items {
+		cells := l.row(&l.all.Items[i].read)
+		for j := range cells {
+			cells[j] = escape([]byte(cells[j]), false)
+		}
+		_, _ = fmt.Fprintln(t, strings.Join(cells, "\t"))
+	}
+	return t.Flush() //nolint:wrapcheck // the caller does
+}
+
+func (l *listing[T]) tellRest(p *program) error {
+	if l.more {
+		p.note("There are more: raise --limit (0: all), or narrow --since and --until.")
+	}
+	for _, month := range l.all.Searched.NotCovered {
+		p.note("%s is not covered: no prefix index before the month closes. Search by whole key, hash or file, or set months.prefix_index: all", month)
+	}
+	if len(l.all.Searched.NotCovered) > 0 {
+		return bareError("")
+	}
+	return nil
+}

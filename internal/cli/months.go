@@ -1,0 +1,78 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/app"
+	"dedupledger/internal/config"
+)
+
+func newMonths(p *program) *cobra.Command {
+	c := &cobra.Command{
+		Use:         "months list|ensure",
+		Short:       "list | ensure: month partitions and their prefix indexes",
+		Long:        "Works on the ledger in postgres.url, the only key of the configuration it needs.",
+		Example:     "  dedup months list -c /etc/dedup.yaml",
+		Annotations: map[string]string{heading: underKeep, opens: opensAll},
+		Args:        noArguments,
+		RunE:        needsCommand,
+
+		DisableFlagsInUseLine: true,
+	}
+	c.AddCommand(newMonthsList(p), newMonthsEnsure(p))
+	return c
+}
+
+func newMonthsEnsure(p *program) *cobra.Command {
+	var ahead int
+	c := &cobra.Command{
+		Use:   "ensure",
+		Short: "make months ahead and build missing prefix indexes",
+		Long: "Makes the current month and those ahead, and builds the index for prefix search in each closed month\n" +
+			"that has none; with months.prefix_index: all, in every month. An index whose build was interrupted is\n" +
+			"built again. Registrations go on meanwhile. Run it daily as the schema's owner, connected to PostgreSQL\n" +
+			"itself and not to a pooler. Several may run at once: one works, the others wait.",
+		Example: "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup months ensure --ahead 6",
+		Args:    arguments(cobra.NoArgs),
+		RunE:    func(c *cobra.Command, _ []string) error { return p.ensureMonths(c, ahead) },
+	}
+	c.Flags().IntVar(&ahead, "ahead", 0, fmt.Sprintf("make `N` months after the current one, 1 to %d (default: months.ahead)", config.MaxMonthsAhead))
+	return c
+}
+
+func (p *program) ensureMonths(c *cobra.Command, ahead int) error {
+	if c.Flags().Changed("ahead") && (ahead < 1 || ahead > config.MaxMonthsAhead) {
+		return usage(c, fmt.Errorf("--ahead %d: write 1 to %d", ahead, config.MaxMonthsAhead))
+	}
+	cfg, err := p.load("postgres.url")
+	if err != nil {
+		return err
+	}
+	cfg.Months.Ahead = cmp.Or(ahead, cfg.Months.Ahead)
+	done, err := app.EnsureMonths(c.Context(), cfg, p.progress, p.logger(cfg))
+	if err != nil {
+		return err //nolint:wrapcheck // a sentence already
+	}
+	answer := (*ensuredMonths)(done)
+	return p.print(answer, answer.write)
+}
+
+// ensuredMonths is the answer of `dedup months ensure`.
+type ensuredMonths struct {
+	Made         []string `json:"made"`
+	Dropped      []string `json:"dropped"`
+	Indexed      []string `json:"indexed"`
+	HeadroomDays int      `json:"headroomDays"`
+}
+
+func (e *ensuredMonths) write(w io.Writer) error {
+	list := func(months []string) string { return cmp.Or(strings.Join(months, " "), "none") }
+	_, err := fmt.Fprintf(w, "months made                 %s\nunfinished indexes dropped  %s\nprefix indexes built        %s\nheadroom                    %d days\n",
+		list(e.Made), list(e.Dropped), list(e.Indexed), e.HeadroomDays)
+	return err
+}

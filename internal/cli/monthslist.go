@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/app"
+	"dedupledger/ledger"
+)
+
+func newMonthsList(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "list",
+		Short: "list the months with their rows, size, state and prefix index",
+		Long: "Lists the months, oldest first, with -o as table, json, jsonl or csv. Rows are PostgreSQL's estimate;\n" +
+			"the size includes indexes and the month's sightings. Any of the ledger's roles may run it.",
+		Example:     "  dedup months list -c /etc/dedup.yaml -o csv",
+		Annotations: map[string]string{formats: "table json jsonl csv"},
+		Args:        arguments(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			cfg, err := p.load("postgres.url")
+			if err != nil {
+				return err
+			}
+			months, err := app.ListMonths(c.Context(), cfg, p.logger(cfg))
+			if err != nil {
+				return err //nolint:wrapcheck // a sentence already
+			}
+			return p.printMonths(months)
+		},
+	}
+}
+
+// monthLine is one line of `dedup months list`.
+type monthLine struct {
+	Name        string            `json:"month"`
+	Rows        int64             `json:"rows"`
+	Bytes       int64             `json:"bytes"`
+	State       ledger.MonthState `json:"state"`
+	PrefixIndex ledger.IndexState `json:"prefixIndex"`
+}
+
+type monthLines []monthLine
+
+func (p *program) printMonths(months []ledger.Month) error {
+	all := make(monthLines, len(months))
+	for i, m := range months {
+		all[i] = monthLine(m)
+	}
+	return p.printAnswer(all, all.table, "month rows bytes state prefixIndex", rowsOf(all)...)
+}
+
+func (all monthLines) table(w io.Writer) error {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	_, _ = fmt.Fprintln(t, "MONTH\tROWS\tSIZE\tSTATE\tPREFIX INDEX") // Flush has the error
+	for _, m := range all {
+		_, _ = fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\n", m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex)
+	}
+	return t.Flush()
+}
+
+// roughSize is a size for people, in the largest unit of which it has ten.
+func roughSize(n int64) string {
+	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
+	for n >= 10<<10 && len(units) > 1 {
+		n, units = n>>10, units[1:]
+	}
+	return fmt.Sprintf("%d %s", n, units[0])
+}

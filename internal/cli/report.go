@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+type counted struct {
+	Count int64 `json:"count"`
+}
+
+func newReport(p *program) *cobra.Command {
+	var tenant, flow, by string
+	var span spanFlags
+	list := listing[account]{
+		path: "/v1/hours", head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: (*account).row,
+		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes",
+	}
+	c := &cobra.Command{
+		Use:   "report [flags]",
+		Short: "in = NEW + SEEN + DRIFT + INVALID, per tenant, flow, hour",
+		Long: "Asks a running `dedup serve` for the accounts of the ledger. Each message is in exactly one of them, once, so\n" +
+			"that what came in is the sum of the verdicts.",
+		Example:     "  dedup report --tenant acme --since 30d --by day -o csv",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.NoArgs),
+		RunE: func(c *cobra.Command, _ []string) error {
+			q := url.Values{"by": {by}}
+			for name, text := range map[string]string{"tenant": tenant, "flow": flow} {
+				if text != "" {
+					q.Set(name, text)
+				}
+			}
+			if err := span.into(c, q, time.Now()); err != nil {
+				return err
+			}
+			return list.run(c, p, q)
+		},
+	}
+	c.Flags().SortFlags = false
+	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob, as acme-*")
+	c.Flags().StringVar(&flow, "flow", "", "this `FLOW` alone")
+	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC")
+	span.add(c)
+	limitFlag(c, &list.limit, 0)
+	return c
+}
+
+// account is one account as far as people read it.
+type account struct {
+	At      string  `json:"at"`
+	Scope   string  `json:"scope"`
+	In      counted `json:"in"`
+	New     counted `json:"new"`
+	Seen    counted `json:"seen"`
+	Drift   counted `json:"drift"`
+	Invalid counted `json:"invalid"`
+}
+
+func (a *account) row() []string {
+	row := []string{a.At, a.Scope}
+	for _, n := range []counted{a.In, a.New, a.Seen, a.Drift, a.Invalid} {
+		row = append(row, fmt.Sprint(n.Count))
+	}
+	return row
+}

@@ -1,0 +1,89 @@
+package config
+
+import (
+	"errors"
+
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/setting"
+)
+
+// checkHTTP looks at what belongs together, and, for a command that listens, at
+// the files.
+func (l *loader) checkHTTP() {
+	l.checkHTTPTLS()
+	l.checkUserHeader()
+	l.checkTokens()
+}
+
+func (l *loader) checkHTTPTLS() {
+	const cert, key, ca = "http.tls.cert_file", "http.tls.key_file", "http.tls.client_ca_file"
+	t := l.config.HTTP.TLS
+	switch {
+	case t.CertFile != "" && t.KeyFile == "":
+		l.report(cert, cert, t.CertFile, "needs its key in "+key)
+		return
+	case t.KeyFile != "" && t.CertFile == "":
+		l.report(key, key, t.KeyFile, "needs its certificate in "+cert)
+		return
+	case t.ClientCAFile != "" && t.CertFile == "":
+		l.report(ca, ca, t.ClientCAFile, "needs TLS: set "+cert+" and "+key)
+		return
+	}
+	if !l.listens() {
+		return
+	}
+	if err := t.Check(); err != nil {
+		l.report(cert, cert, t.CertFile, err.Error())
+	}
+	if err := t.CheckClientCA(); err != nil {
+		l.report(ca, ca, t.ClientCAFile, err.Error())
+	}
+}
+
+// checkUserHeader: a name that anybody may write is nobody's.
+func (l *loader) checkUserHeader() {
+	const header, proxies = "http.user_header", "http.trusted_proxies"
+	h := l.config.HTTP
+	if !l.ok(header, proxies) {
+		return
+	}
+	if h.UserHeader != "" && len(h.TrustedProxies) == 0 {
+		l.report(header, header, h.UserHeader, "needs "+proxies+": whose word it is")
+	}
+	if h.UserHeader == "" && len(h.TrustedProxies) > 0 {
+		l.report(proxies, proxies, "", "set without "+header)
+	}
+}
+
+// checkTokens tells what is wrong in the tokens file by its own lines, and what is
+// wrong with it as a whole by the line that names it.
+func (l *loader) checkTokens() {
+	const key = "http.tokens_file"
+	name := l.config.HTTP.TokensFile
+	if name == "" || !l.listens() {
+		return
+	}
+	_, err := auth.Read(name)
+	problems, _ := errors.AsType[setting.Problems](err)
+	for _, p := range problems {
+		if p.Path == "" && p.At.Line == 0 {
+			l.report(key, key, name, p.Why)
+			continue
+		}
+		l.problems = append(l.problems, p)
+	}
+}
+
+// listens reports whether the command serves HTTP: it asks for http.listen, or,
+// as the filter does, for every store.
+func (l *loader) listens() bool {
+	if l.opens("http.listen") {
+		return true
+	}
+	for _, store := range Required() {
+		if !l.opens(store) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,191 @@
+package explain
+
+import (
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"dedupledger/internal/rules"
+	"dedupledger/internal/setting"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+// Key is what was found in a message.
+type Key struct {
+	_ struct{} `additionalProperties:"true"`
+
+	File      string `json:"file,omitempty"`
+	Key       string `json:"key,omitempty"`
+	Code      string `json:"code,omitempty" doc:"closed code: why there is no key"`
+	Extractor string `json:"extractor,omitempty"`
+	SHA256    string `json:"sha256" pattern:"^[0-9a-f]{64}$" doc:"of the bytes as they are"`
+	Size      int    `json:"size" doc:"bytes"`
+	// ControlNumbers are those of a file that holds several interchanges.
+	ControlNumbers []string `json:"controlNumbers,omitempty" nullable:"false" doc:"of a file that holds several interchanges"`
+
+	Flow *KeyFlow `json:"flow,omitempty" doc:"where a scope was given"`
+}
+
+// KeyFlow is what the rules of a flow make of it.
+type KeyFlow struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Scope           string    `json:"scope"`
+	LedgerScope     string    `json:"ledgerScope"`
+	Window          string    `json:"window,omitempty" doc:"as 30d"`
+	Aliases         []string  `json:"aliases" nullable:"false"`
+	HashMode        string    `json:"hashMode" doc:"raw: there is no hash of a canonical form"`
+	CanonicalSHA256 string    `json:"canonicalSha256,omitempty"`
+	Tried           []Tried   `json:"tried" nullable:"false" doc:"every extractor of the flow"`
+	Settings        []Setting `json:"settings" nullable:"false"`
+}
+
+// Tried is what one extractor said.
+type Tried struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Extractor string  `json:"extractor"`
+	Alias     bool    `json:"alias,omitempty" doc:"of the setting aliases"`
+	Key       string  `json:"key,omitempty"`
+	Taken     bool    `json:"taken,omitempty" doc:"the first key of the chain"`
+	Code      string  `json:"code,omitempty"`
+	Fields    []Field `json:"fields,omitempty" nullable:"false"`
+}
+
+// Field is one of the fields of a key, and where it stands: in a header, or from an
+// octet of the message on. It has neither where it is made of the content or unpacked.
+type Field struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Name   string `json:"name"`
+	Value  string `json:"value"`
+	Header string `json:"header,omitempty"`
+	Offset *int   `json:"offset,omitempty"`
+}
+
+// Headers gives the values of a record's header, as msgkey.Message asks for them.
+type Headers = func(name string, back int) ([]byte, bool)
+
+// PointersHeader stands for json_pointers where no rules are read, a blank between two.
+const PointersHeader = "x-dedup-pointers"
+
+// Extract asks one format, or the chain of auto: the header dedup-key and then what the
+// message looks like. A named format gives its own code, where a chain would say that
+// nobody found its format. The errors are those of msgkey.Options.NewChain.
+func Extract(format string, lenient bool, header Headers) (func(value []byte) *Key, error) {
+	if format == "cloudevents" {
+		format = msgkey.CE
+	}
+	with := msgkey.Options{Lenient: lenient}
+	if pointers, told := header(PointersHeader, 0); told {
+		with.JSONPointers = strings.Fields(string(pointers))
+	}
+	names := []string{format}
+	if format == msgkey.Auto {
+		names = []string{msgkey.Header, msgkey.Auto}
+	}
+	chain, err := with.NewChain(names...)
+	if err != nil {
+		return nil, err //nolint:wrapcheck // its callers say what was asked
+	}
+	return func(value []byte) *Key {
+		m := &msgkey.Message{Value: value, Header: header}
+		if format == msgkey.Auto {
+			found, code := chain.Extract(m)
+			return newKey(found, code, value)
+		}
+		only := chain.Attempts(m)[0]
+		return newKey(only.Found, only.Code, value)
+	}, nil
+}
+
+func newKey(found msgkey.Found, code msgkey.Code, value []byte) *Key {
+	sum := msgkey.PayloadSHA256(value)
+	k := &Key{Key: found.Key, Code: string(code), Extractor: found.Extractor, SHA256: hex.EncodeToString(sum[:]), Size: len(value)}
+	if isSeveral(code) {
+		k.ControlNumbers = msgkey.Interchanges(value)
+	}
+	return k
+}
+
+// isSeveral tells the codes of a file that holds several interchanges.
+func isSeveral(code msgkey.Code) bool {
+	return code == msgkey.EDIFACTMultipleInterchanges || code == msgkey.X12MultipleInterchanges
+}
+
+// Flows asks by the rules of a flow.
+type Flows struct {
+	Set   *rules.Set
+	Input topics.Input // what senders call the headers
+}
+
+// Key shows what the rules of a flow that is known make of a message: every extractor
+// tried, what the key is made of, and the line of each setting.
+func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *Key {
+	renamed := func(name string, back int) ([]byte, bool) { return header(f.Input.Name(name), back) }
+	t := rules.NewKeyer(f.Set).Try(scope, value, renamed)
+	var first msgkey.Found
+	flow := &KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
+	for i := range t.Chain {
+		tried := f.tried(&t.Chain[i])
+		if tried.Code == "" && first.Key == "" {
+			first, tried.Taken = t.Chain[i].Found, true
+		}
+		flow.Tried = append(flow.Tried, tried)
+	}
+	for i := range t.Aliases {
+		tried := f.tried(&t.Aliases[i])
+		tried.Alias = true
+		flow.Tried = append(flow.Tried, tried)
+	}
+	if t.Keyed.HashMode != ledger.HashRaw {
+		flow.CanonicalSHA256 = hex.EncodeToString(t.Keyed.CanonicalSHA256[:])
+	}
+	if t.Keyed.Code == "" {
+		flow.Window = setting.FormatDuration(t.Keyed.Key.Window)
+	}
+	explained, _ := OfFlow(f.Set, scope.String(), first.Key) // of a flow that is known
+	flow.Settings = explained.Settings
+	k := newKey(first, msgkey.Code(t.Keyed.Code), value)
+	k.Key, k.Flow = t.Keyed.Key.Key, flow // with its date
+	// Also where the chain has gone on behind it, to the number of the transport.
+	if slices.ContainsFunc(t.Chain, func(a msgkey.Attempt) bool { return isSeveral(a.Code) }) {
+		k.ControlNumbers = msgkey.Interchanges(value)
+	}
+	return k
+}
+
+func (f Flows) tried(a *msgkey.Attempt) Tried {
+	t := Tried{Extractor: a.Extractor, Key: a.Found.Key, Code: string(a.Code)}
+	if a.Code != "" {
+		return t
+	}
+	if a.Found.Extractor != a.Extractor {
+		t.Extractor += ": " + a.Found.Extractor // what auto has chosen
+	}
+	for i := range a.Fields {
+		t.Fields = append(t.Fields, f.field(&a.Fields[i]))
+	}
+	if date := a.Date; date.Value != "" {
+		date.Name += ", in the key with with_date"
+		t.Fields = append(t.Fields, f.field(&date))
+	}
+	return t
+}
+
+// field names a header as the configuration calls it.
+func (f Flows) field(from *msgkey.KeyField) Field {
+	k := Field{Name: from.Name, Value: from.Value}
+	if from.Header != "" {
+		k.Header = f.Input.Name(from.Header)
+		if _, is := strings.CutPrefix(from.Name, "header "); is {
+			k.Name = "header " + k.Header
+		}
+	}
+	if from.Offset != msgkey.Nowhere {
+		k.Offset = &from.Offset
+	}
+	return k
+}
