@@ -46,13 +46,13 @@ func runCopy(ctx context.Context, args []string) error {
 	f.StringVar(&c.group, "group", "", "consumer group")
 	sessions := f.Int("sessions", 1, "client sessions")
 	if err := f.Parse(args); err != nil {
-		return err //nolint:wrapcheck // printed by the flag set
+		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	for i := range *sessions {
 		g.Go(func() error { return c.session(ctx, i) })
 	}
-	return g.Wait() //nolint:wrapcheck // a sentence already
+	return g.Wait()
 }
 
 // session polls, copies and commits as the filter's session does, with the same

@@ -105,7 +105,7 @@ func (s *stage) drainWith(ctx context.Context, group, program string, args, env 
 func (s *stage) watched(ctx context.Context, taken func(context.Context) int64, program string, args, env []string, log string) (figures, error) {
 	child, err := devservices.StartChild(program, args, env, log)
 	if err != nil {
-		return figures{}, err //nolint:wrapcheck // a sentence already
+		return figures{}, err
 	}
 	d := &drain{stage: s, taken: taken, pid: child.PID(), ended: child.Done()}
 	samples, err := d.watch(ctx, func() {})
@@ -114,7 +114,7 @@ func (s *stage) watched(ctx context.Context, taken func(context.Context) int64, 
 		return figures{}, fmt.Errorf("%w; end of its log:\n%s", err, child.Log())
 	}
 	if err := child.Stop(ctx); err != nil {
-		return figures{}, err //nolint:wrapcheck // likewise
+		return figures{}, err
 	}
 	if code := child.ExitCode(); code != 0 {
 		return figures{}, fmt.Errorf("exit code %d after it was asked to end; end of its log:\n%s", code, child.Log())

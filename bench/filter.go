@@ -116,7 +116,7 @@ type createDatabase func(ctx context.Context, name string) (*devservices.Databas
 func (s *stage) databaseOn(ctx context.Context, create createDatabase, name string) (*devservices.Database, error) {
 	db, err := create(ctx, "bench_"+s.id+"_"+name)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // a sentence already
+		return nil, err
 	}
 	return db, s.command(ctx, []string{"DEDUP_POSTGRES_URL=" + db.OwnerURL}, "migrate", "up")
 }

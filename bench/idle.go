@@ -53,13 +53,13 @@ func (s *stage) idle(ctx context.Context) (f *idleFigures, err error) {
 	defer s.drop(ctx, set.db)
 	port, err := devservices.FreePort()
 	if err != nil {
-		return nil, err //nolint:wrapcheck // a sentence already
+		return nil, err
 	}
 	listen := "127.0.0.1:" + strconv.Itoa(port)
 	began := time.Now()
 	child, err := devservices.StartChild(s.binary, []string{"run", "-c", set.config}, []string{"DEDUP_HTTP_LISTEN=" + listen}, set.log)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // likewise
+		return nil, err
 	}
 	f = &idleFigures{Topics: s.o.idle, Raw: idleRaw, Partitions: idleRaw * partitions, Sessions: s.o.sessions}
 	err = s.watchIdle(ctx, f, child, "http://"+listen+"/readyz", began)
@@ -154,7 +154,7 @@ func (s *stage) runIdle(ctx context.Context) error {
 	}
 	where := s.surroundings(ctx)
 	if s.o.output == "json" {
-		return json.NewEncoder(os.Stdout).Encode(map[string]any{"idle": f, "surroundings": where}) //nolint:wrapcheck // nothing to add
+		return json.NewEncoder(os.Stdout).Encode(map[string]any{"idle": f, "surroundings": where})
 	}
 	f.print(os.Stdout)
 	fmt.Fprintf(os.Stdout, "%s\n%s\n", where.Machine, where.Services)

@@ -53,7 +53,7 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.DurationVar(&o.away, "away", time.Minute, "phase outage: for how `long` PostgreSQL is stopped")
 	phases := f.String("phases", strings.Join(usualPhases(), ","), "which `phases` to run, of "+strings.Join(allPhases(), ",")+"; ratios need both of theirs")
 	if err := f.Parse(args); err != nil {
-		return nil, err //nolint:wrapcheck // printed by the flag set
+		return nil, err
 	}
 	o.only = strings.Split(*phases, ",")
 	if err := o.check(f.Args()); err != nil {

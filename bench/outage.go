@@ -57,7 +57,7 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 		return f, errors.Join(fmt.Errorf("%w; end of its log:\n%s", err, o.child.Log()), s.allBack(ctx))
 	}
 	if err := o.child.Stop(ctx); err != nil {
-		return f, err //nolint:wrapcheck // a sentence already
+		return f, err
 	}
 	if code := o.child.ExitCode(); code != 0 {
 		return f, fmt.Errorf("exit code %d after it was asked to end; end of its log:\n%s", code, o.child.Log())
@@ -89,13 +89,13 @@ func (s *stage) prepareOutage(ctx context.Context, n int) (*outage, error) {
 func (o *outage) start(ctx context.Context) error {
 	port, err := devservices.FreePort()
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	listen := "127.0.0.1:" + strconv.Itoa(port)
 	o.url = "http://" + listen + "/metrics"
 	env := []string{"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_REDIS_ADDRS=" + o.redis.Addr()}
 	if o.child, err = devservices.StartChild(o.binary, []string{"run", "-c", o.set.config}, env, o.set.log); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	o.feed = traffic.Feeder{Sink: o.sink, Rate: o.o.rate}
 	o.feed.Start(ctx, o.o.messages)

@@ -115,7 +115,7 @@ func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 	if err := o.during(ctx, func(ctx context.Context) error {
 		err := o.server.Start(ctx)
 		m.back = time.Now()
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ const allocationRate = 64 << 10
 func (s *stage) profiled(ctx context.Context, set *setting) (f figures, err error) {
 	cfg, _, err := config.Load(set.config, nil)
 	if err != nil {
-		return f, err //nolint:wrapcheck // its lines are complete
+		return f, err
 	}
 	file, err := os.Create(s.o.profile)
 	if err != nil {

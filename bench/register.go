@@ -29,7 +29,7 @@ func (s *stage) register(ctx context.Context, connections int) (figures, error) 
 	defer s.drop(ctx, db)
 	l, err := cold.Open(ctx, cold.Config{URL: db.AppURL, MaxConns: int32(connections), ApplicationName: "bench"})
 	if err != nil {
-		return figures{}, err //nolint:wrapcheck // a sentence already
+		return figures{}, err
 	}
 	defer l.Close()
 	keyer, err := newKeyer()
@@ -61,7 +61,7 @@ func together(ctx context.Context, writers []*writer) error {
 	for _, w := range writers {
 		g.Go(func() error { return w.run(ctx) })
 	}
-	return g.Wait() //nolint:wrapcheck // a sentence already
+	return g.Wait()
 }
 
 func timed(messages int64, took time.Duration) figures {

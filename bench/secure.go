@@ -29,43 +29,43 @@ func (s *stage) startSecure(ctx context.Context) error {
 	say("starting services with TLS")
 	servers, err := pki.NewAuthority("servers")
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	clients, err := pki.NewAuthority("clients")
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	server, err := devservices.IssueServer(servers)
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	client, err := clients.Issue(pki.Leaf{Name: devservices.RoleApp})
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	t := &secure{dir: s.dir}
 	if _, _, err := client.Write(s.dir, "client"); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	for name, content := range map[string][]byte{"ca.crt": servers.PEM, "password": []byte(securePassword)} {
 		if err := pki.WriteFile(t.file(name), content); err != nil {
-			return err //nolint:wrapcheck // likewise
+			return err
 		}
 	}
 	if t.kafka, err = s.services.StartSecureKafka(ctx, devservices.KafkaSecurity{
 		Certificate: server, SuperUsers: []string{secureUser},
 		Users: []devservices.KafkaUser{{Name: secureUser, Password: securePassword, Mechanism: devservices.MechanismScramSHA512}},
 	}); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	if t.redis, err = s.services.StartSecureRedis(ctx, devservices.RedisSecurity{
 		Certificate: server,
 		Users:       []devservices.RedisUser{{Name: secureUser, Password: securePassword, Rules: "~bench:* +evalsha +eval +get +set +info"}},
 	}); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	if t.postgres, err = s.services.StartSecurePostgres(ctx, devservices.PostgresSecurity{Certificate: server, ClientCA: clients.PEM}, postgresMemory()...); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	s.secure, s.services.KafkaBrokers = t, []string{t.kafka.Addr()}
 	return nil
@@ -76,12 +76,12 @@ func (t *secure) file(name string) string { return filepath.Join(t.dir, name) }
 // environ is what the filter's configuration needs beside names.
 func (t *secure) environ(ctx context.Context, db *devservices.Database) ([]string, error) {
 	if err := t.postgres.SetPassword(ctx, devservices.RoleApp, securePassword); err != nil {
-		return nil, err //nolint:wrapcheck // likewise
+		return nil, err
 	}
 	url, err := devservices.SecureURL(db.AppURL, devservices.RoleApp, "sslmode", "verify-full", "sslrootcert", t.file("ca.crt"),
 		"sslcert", t.file("client.crt"), "sslkey", t.file("client.key"))
 	if err != nil {
-		return nil, err //nolint:wrapcheck // likewise
+		return nil, err
 	}
 	return []string{
 		"DEDUP_KAFKA_BROKERS=" + t.kafka.SecureAddr(), "DEDUP_KAFKA_TLS_ENABLED=true", "DEDUP_KAFKA_TLS_CA_FILE=" + t.file("ca.crt"),

@@ -55,14 +55,14 @@ func newStage(ctx context.Context, o *options) (s *stage, err error) {
 		return s, err
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
-		return s, err //nolint:wrapcheck // a sentence already
+		return s, err
 	}
 	if err := s.startPostgres(ctx); err != nil {
 		return s, err
 	}
 	if s.chosen("outage") {
 		if s.redis, err = s.services.StartRedis(ctx); err != nil {
-			return s, err //nolint:wrapcheck // a sentence already
+			return s, err
 		}
 	}
 	if s.chosen("tls") {
@@ -101,7 +101,7 @@ func (s *stage) startPostgres(ctx context.Context) error {
 	}
 	p, err := s.services.StartPostgres(ctx, postgresMemory()...)
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	s.server, s.postgres, s.create = p, p.URL(), p.CreateDatabase
 	return nil

@@ -106,7 +106,7 @@ func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer
 	if err := r.drain.before(ctx, keys, nil); err != nil {
 		return nil, err
 	}
-	return r.next.Repeat(ctx, f) //nolint:wrapcheck // the tier's own words
+	return r.next.Repeat(ctx, f)
 }
 
 // before enters what is held or was met of keys, so that PostgreSQL can be asked about
@@ -161,13 +161,13 @@ func (d *Drain) sweep(ctx context.Context, take bool) error {
 			d.note(func(s *DrainStats) { s.Queued = queued })
 		}
 		if len(rows) == 0 {
-			return err //nolint:wrapcheck // the tier's own words
+			return err
 		}
 		if err := d.enter(ctx, append(d.all(), rows...)); err != nil {
 			return err
 		}
 		if queued <= int64(len(rows)) || len(rows) < most/2 {
-			return err //nolint:wrapcheck // likewise
+			return err
 		}
 	}
 }

@@ -146,7 +146,7 @@ func (d *Drain) enterChunk(ctx context.Context, rows []Queued) error {
 		d.cfg.Confirm(answer.Facts, Clock{Postgres: answer.Now, Local: local})
 		return nil
 	case !errors.Is(err, ErrRejected):
-		return err //nolint:wrapcheck // the tier's own words
+		return err
 	case len(rows) > 1:
 		return errors.Join(d.enterChunk(ctx, rows[:len(rows)/2]), d.enterChunk(ctx, rows[len(rows)/2:]))
 	}

@@ -126,7 +126,7 @@ func (h *HotCaller) facts(ctx context.Context, keys []Key, found met) (facts []F
 	if found.hasAll(keys) {
 		facts = make([]Fact, len(keys))
 	} else if facts, err = h.cfg.Hot.Recall(ctx, keys); err != nil {
-		return nil, err //nolint:wrapcheck // the tier's own words
+		return nil, err
 	}
 	for i := range keys {
 		if a := found[place{keys[i].Scope, keys[i].Key}]; a != nil {

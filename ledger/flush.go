@@ -86,7 +86,7 @@ func (r *Repeats) again(ctx context.Context) error {
 			r.halve(ctx, b, err)
 		default:
 			r.failed()
-			return err //nolint:wrapcheck // the tier's own words
+			return err
 		}
 	}
 	return nil

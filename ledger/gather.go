@@ -61,7 +61,7 @@ func NewGatherer(cfg GatherConfig) *Gatherer {
 func (g *Gatherer) Call(ctx context.Context, calls []Call) (*CallAnswer, error) {
 	scope, one := oneScope(calls)
 	if !one {
-		return g.cfg.Next.Call(ctx, calls) //nolint:wrapcheck // the tier's own words
+		return g.cfg.Next.Call(ctx, calls)
 	}
 	w := &waiting{calls: calls, done: make(chan struct{})}
 	if err := g.enter(ctx, scope, w); err != nil {
@@ -179,7 +179,7 @@ func (g *Gatherer) ask(ctx context.Context, calls []Call) (*CallAnswer, error) {
 	answer, err := g.cfg.Next.Call(ctx, calls)
 	switch {
 	case err != nil:
-		return nil, err //nolint:wrapcheck // the tier's own words
+		return nil, err
 	case len(answer.Called) != len(calls):
 		return nil, fmt.Errorf("registering %d calls: %w: %d answers", len(calls), ErrUnavailable, len(answer.Called))
 	}

@@ -46,7 +46,7 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 		return nil, fmt.Errorf("withdrawing: %w from Redis, where the row may be queued", ErrUnavailable)
 	}
 	if err != nil {
-		return nil, err //nolint:wrapcheck // the tier's own words
+		return nil, err
 	}
 	h.bury(ctx, e)
 	return e, nil

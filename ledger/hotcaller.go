@@ -240,7 +240,7 @@ func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, found me
 	local := time.Now()
 	answer, err := h.cfg.Next.Call(ctx, asked)
 	if err != nil {
-		return err //nolint:wrapcheck // the tier's own words
+		return err
 	}
 	if len(answer.Called) != len(asked) {
 		return fmt.Errorf("registering %d calls: %w: %d answers", len(asked), ErrUnavailable, len(answer.Called))

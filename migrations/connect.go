@@ -41,7 +41,7 @@ func (a *asked) Read(b []byte) (int, error) {
 			return 0, ErrNoTLS
 		}
 	}
-	return n, err //nolint:wrapcheck // a net.Conn's errors are its own
+	return n, err
 }
 
 // attemptsError is a connection that was not made, on one line. The driver has a

@@ -142,7 +142,7 @@ func (s *session) place(ctx context.Context, p *part, g groupOffset, b bounds, o
 		s.m.behind(p.place, st.at.Offset-row.W.Offset)
 		if kept, err := s.cfg.Ledger.Positions.Doubt(ctx, p.id, p.claim); err != nil || !kept {
 			p.retry(0)
-			return err //nolint:wrapcheck // it says what was attempted
+			return err
 		}
 		s.learn(p, lesson{from: row.W, to: st.at, seq: st.seq, outs: row.Outputs})
 	case startVerify:

@@ -134,7 +134,7 @@ func (c *client) heartbeat(ctx context.Context, group string) error {
 		return fmt.Errorf("sending a heartbeat: %w", err)
 	}
 	if err := kerr.ErrorForCode(resp.ErrorCode); !errors.Is(err, kerr.RebalanceInProgress) {
-		return err //nolint:wrapcheck // the caller says what for
+		return err
 	}
 	return nil
 }

@@ -103,7 +103,7 @@ func (s *session) scope(key []byte) (scoped, error) {
 	text := string(key)
 	scope, err := topics.ParseScope(text)
 	if err != nil {
-		return scoped{}, err //nolint:wrapcheck // only that there is one counts
+		return scoped{}, err
 	}
 	if s.scopes == nil || len(s.scopes) >= maxScopesKept {
 		s.scopes = make(map[string]scoped)

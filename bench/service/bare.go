@@ -40,7 +40,7 @@ func (s *stage) startBare(ctx context.Context) error {
 	}
 	env := s.environment("DEDUP_POSTGRES_URL="+s.database.AdminURL, "GOGC=600")
 	if s.bare, err = devservices.StartChildIn(env, self, []string{"-bare", listen}, filepath.Join(s.dir, "bare.log")); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	s.bareURL = "http://" + listen
 	return s.awaitServer(ctx, s.bare, s.bareURL+"/metrics")
@@ -78,7 +78,7 @@ func bareHandler(pool *pgxpool.Pool, hot *redis.Client) http.Handler {
 	bareRoute(api, bareGet, func(ctx context.Context, _ []byte) error { return hot.Get(ctx, bareKey).Err() })
 	bareRoute(api, bareCommit, func(ctx context.Context, body []byte) error {
 		_, err := pool.Exec(ctx, "insert into bare values ($1, clock_timestamp())", string(body))
-		return err //nolint:wrapcheck // it ends the run
+		return err
 	})
 	took, reg := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "bare_seconds", Buckets: []float64{.001}}, nil), prometheus.NewRegistry()
 	reg.MustRegister(took)

@@ -69,9 +69,9 @@ func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*devservic
 		sink.Send(ctx, n)
 	}
 	if err := sink.Flush(ctx); err != nil {
-		return nil, err //nolint:wrapcheck // a sentence already
+		return nil, err
 	}
-	return devservices.StartChildIn(env, s.binary, []string{"run"}, filepath.Join(s.dir, "filter.log")) //nolint:wrapcheck // likewise
+	return devservices.StartChildIn(env, s.binary, []string{"run"}, filepath.Join(s.dir, "filter.log"))
 }
 
 // filterRate is in messages a second, until the backlog is gone.

@@ -84,7 +84,7 @@ func (h history) generate(ctx context.Context, s *stage) error {
 	for i := searchMonths - 1; i >= 0; i-- {
 		all.Go(func() error { return h.fill(ctx, s, i, indexes) })
 	}
-	return all.Wait() //nolint:wrapcheck // fill's own
+	return all.Wait()
 }
 
 // fill loads a month that is not there as a table of its own, without a write-ahead log

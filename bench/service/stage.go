@@ -51,17 +51,17 @@ func newStage(ctx context.Context) (s *stage, err error) {
 		return s, fmt.Errorf("building the program: %w\n%s", err, out)
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
-		return s, err //nolint:wrapcheck // a sentence already
+		return s, err
 	}
 	create := s.services.CreateDatabase
 	if os.Getenv(devservices.EnvPostgres) == "" { // that of the tests has little memory
 		if s.server, err = s.services.StartPostgres(ctx, "shared_buffers=1GB", "wal_buffers=64MB"); err != nil {
-			return s, err //nolint:wrapcheck // a sentence already
+			return s, err
 		}
 		create = s.server.CreateDatabase
 	}
 	if s.database, err = create(ctx, fmt.Sprintf("bench_service_%d", os.Getpid())); err != nil {
-		return s, err //nolint:wrapcheck // a sentence already
+		return s, err
 	}
 	if s.pool, err = pgxpool.New(ctx, s.database.AdminURL); err != nil {
 		return s, fmt.Errorf("opening PostgreSQL: %w", err)
@@ -119,14 +119,14 @@ func (s *stage) serve(ctx context.Context) error {
 	}
 	log := filepath.Join(s.dir, "serve.log")
 	if s.child, err = devservices.StartChildIn(s.environment("DEDUP_HTTP_LISTEN="+listen), s.binary, []string{"serve"}, log); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	return s.awaitServer(ctx, s.child, s.url+"/readyz")
 }
 
 func freeAddress() (string, error) {
 	port, err := devservices.FreePort()
-	return "127.0.0.1:" + strconv.Itoa(port), err //nolint:wrapcheck // a sentence already
+	return "127.0.0.1:" + strconv.Itoa(port), err
 }
 
 func (s *stage) awaitServer(ctx context.Context, server *devservices.Child, url string) error {

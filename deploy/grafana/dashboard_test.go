@@ -103,5 +103,5 @@ func checked(t *testing.T, exprs []string) (said string, err error) {
 	tool, err := exec.LookPath("promtool")
 	require.NoError(t, err, "promtool is missing: `make services` installs Debian's package prometheus; elsewhere install Prometheus")
 	out, err := exec.CommandContext(t.Context(), tool, "check", "rules", file).CombinedOutput()
-	return string(out), err //nolint:wrapcheck // for a test alone
+	return string(out), err
 }

@@ -27,7 +27,7 @@ func promtool(t *testing.T, folder string, args ...string) (said string, err err
 	cmd := exec.CommandContext(t.Context(), tool, args...)
 	cmd.Dir = folder
 	out, err := cmd.CombinedOutput()
-	return string(out), err //nolint:wrapcheck // for a test alone
+	return string(out), err
 }
 
 func TestRules(t *testing.T) {

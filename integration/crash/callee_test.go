@@ -174,5 +174,5 @@ func (c *callee) Remember(ctx context.Context, now ledger.Clock, facts []ledger.
 
 // Get asks Redis. Nothing of the filter does: a control that breaks it would.
 func (c *callee) Get(ctx context.Context, scope, key string) (ledger.Fact, bool, error) {
-	return c.p.lane.world.hot.Get(ctx, scope, key) //nolint:wrapcheck // stands for it
+	return c.p.lane.world.hot.Get(ctx, scope, key)
 }

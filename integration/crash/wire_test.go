@@ -55,7 +55,7 @@ func (p *process) dial(ctx context.Context, network, addr string) (net.Conn, err
 	var d net.Dialer
 	c, err := d.DialContext(ctx, network, addr)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // as the client's own dialer
+		return nil, err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,7 +70,7 @@ func (w *wire) Close() error {
 	w.p.mu.Lock()
 	delete(w.p.conns, w.Conn)
 	w.p.mu.Unlock()
-	return w.Conn.Close() //nolint:wrapcheck // a net.Conn's errors are its own
+	return w.Conn.Close()
 }
 
 // cut is a connection that breaks.
@@ -86,7 +86,7 @@ func (w *wire) Write(b []byte) (int, error) {
 		return 0, errDead
 	}
 	if len(b) < 14 {
-		return w.Conn.Write(b) //nolint:wrapcheck // likewise
+		return w.Conn.Write(b)
 	}
 	key := kmsg.Key(binary.BigEndian.Uint16(b[4:]))
 	r := request{name: nameOf(key, b)}
@@ -111,7 +111,7 @@ func (w *wire) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	w.asked[int32(binary.BigEndian.Uint32(b[8:]))] = r
 	w.mu.Unlock()
-	return w.Conn.Write(b) //nolint:wrapcheck // likewise
+	return w.Conn.Write(b)
 }
 
 func nameOf(key kmsg.Key, b []byte) string {
@@ -138,14 +138,14 @@ func (w *wire) Read(b []byte) (int, error) {
 func (w *wire) next() error {
 	var size [4]byte
 	if _, err := io.ReadFull(w.Conn, size[:]); err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	n := binary.BigEndian.Uint32(size[:])
 	w.answer = make([]byte, 4+n)
 	copy(w.answer, size[:])
 	if _, err := io.ReadFull(w.Conn, w.answer[4:]); err != nil {
 		w.answer = nil
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	id := int32(binary.BigEndian.Uint32(w.answer[4:]))
 	w.mu.Lock()

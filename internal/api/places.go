@@ -53,7 +53,7 @@ func (s *server) read(ctx context.Context, p topics.Place) (*places.Record, erro
 	if s.cfg.Records == nil {
 		return nil, errNoKafka
 	}
-	return s.cfg.Records.Read(ctx, p) //nolint:wrapcheck // its errors are told apart by type
+	return s.cfg.Records.Read(ctx, p)
 }
 
 // errNoKafka says that the service was told of no Kafka.

@@ -64,7 +64,7 @@ func KafkaOptions(k config.Kafka) []kgo.Opt {
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := k.TLS.Dial(ctx, d, network, addr)
 			if err != nil {
-				return nil, err //nolint:wrapcheck // the client looks into it
+				return nil, err
 			}
 			// Not all at once: they were opened at once.
 			return connect.NewAging(conn, k.ConnectionLifetime-rand.N(k.ConnectionLifetime/10), time.Now), nil //nolint:gosec // jitter
@@ -170,7 +170,7 @@ func (a *app) postgresFiles() error {
 	if err != nil || !files.Enabled {
 		return err
 	}
-	return files.Check() //nolint:wrapcheck // it names the file
+	return files.Check()
 }
 
 // passwordOf is nil where the URL has its own password, or none.

@@ -138,7 +138,7 @@ const shownGroups = 20
 func (a *Activation) Print(w io.Writer) error {
 	if a.Was == a.Fingerprint {
 		_, err := fmt.Fprintf(w, "the rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
-		return err //nolint:wrapcheck // wrapped by the caller
+		return err
 	}
 	was := a.Was
 	if was == "" {
@@ -165,5 +165,5 @@ func (a *Activation) Print(w io.Writer) error {
 	} else {
 		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, those with these begin")
 	}
-	return t.Flush() //nolint:wrapcheck // wrapped by the caller
+	return t.Flush()
 }

@@ -43,7 +43,7 @@ func (a *app) openDoor(ctx context.Context) (*auth.Door, error) {
 	}
 	file, err := auth.Open(c.TokensFile, a.Log.With("component", "api"))
 	if err != nil {
-		return nil, err //nolint:wrapcheck // its lines are complete
+		return nil, err
 	}
 	d.File = file
 	a.beside(ctx, "tokens", file.Watch)
@@ -55,7 +55,7 @@ func prefix(text string) (netip.Prefix, error) {
 	if addr, err := netip.ParseAddr(text); err == nil {
 		return netip.PrefixFrom(addr, addr.BitLen()), nil
 	}
-	return netip.ParsePrefix(text) //nolint:wrapcheck // the caller says of what
+	return netip.ParsePrefix(text)
 }
 
 // openAPI opens the API behind its front: PostgreSQL and Redis are there, and the

@@ -75,7 +75,7 @@ func (o *observed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallA
 	start := time.Now()
 	answer, err := o.next.Call(ctx, calls)
 	o.observe(ledger.TierCold, time.Since(start), err)
-	return answer, err //nolint:wrapcheck // the tier's own words
+	return answer, err
 }
 
 // timely answers when its caller's time is over. A statement that was sent is never

@@ -67,10 +67,10 @@ func (p *patient) askRules(ctx context.Context, set *rules.Set, r *doctor.Rules)
 	}
 	active, err := cold.AskRules(ctx, p.conn)
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	r.Ours, r.Active, r.Refused = ours.fingerprint, active.Fingerprint, ours.refused(&active)
-	return doctor.AskRules(ctx, p.conn, r) //nolint:wrapcheck // likewise
+	return doctor.AskRules(ctx, p.conn, r)
 }
 
 func (p *patient) lookAtRedis(ctx context.Context) {

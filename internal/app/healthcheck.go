@@ -62,7 +62,7 @@ func askClient(c *config.Config) (*http.Client, error) {
 	if c.HTTP.TLS.Enabled() && c.HTTP.OpsListen == "" {
 		ours, err := c.HTTP.TLS.Config()
 		if err != nil {
-			return nil, err //nolint:wrapcheck // it names the file
+			return nil, err
 		}
 		transport.TLSClientConfig = &tls.Config{
 			MinVersion:         tls.VersionTLS12,

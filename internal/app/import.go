@@ -67,7 +67,7 @@ func (r *ruled) Import(ctx context.Context, in *ledger.Import) ([]ledger.Importe
 			return nil, err
 		}
 	}
-	return r.Ledger.Import(ctx, in) //nolint:wrapcheck // it stands for the ledger
+	return r.Ledger.Import(ctx, in)
 }
 
 func (r *ruled) look(ctx context.Context) error {

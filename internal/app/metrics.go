@@ -132,7 +132,7 @@ func requestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	}, labels)
 	endpoints, err := api.Endpoints()
 	if err != nil {
-		return nil, err //nolint:wrapcheck // a sentence already
+		return nil, err
 	}
 	for _, e := range endpoints {
 		for _, status := range e.Statuses {

@@ -68,7 +68,7 @@ func (m *making) differences(active *ledger.Rules) ([]string, error) {
 	}
 	theirs, err := rules.ParseMaking(active.Text)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // a sentence already
+		return nil, err
 	}
 	return m.Differences(theirs), nil
 }
@@ -163,7 +163,7 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 	err := p.Run(ctx)
 	cancel(nil)
 	beside.Wait()
-	return err //nolint:wrapcheck // the caller does
+	return err
 }
 
 // watchRules calls deactivated when the active rules are others. While PostgreSQL does not answer, nobody
@@ -204,7 +204,7 @@ type lifetime struct {
 
 func (l *lifetime) Register(c prometheus.Collector) error {
 	if err := l.Registerer.Register(c); err != nil {
-		return err //nolint:wrapcheck // it stands for the registerer
+		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

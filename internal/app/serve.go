@@ -100,5 +100,5 @@ func (a *app) watchCold(ctx context.Context) {
 func (a *app) ping(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, pingTimeout, errors.New("no answer within "+pingTimeout.String()))
 	defer cancel()
-	return a.cold.Ping(ctx) //nolint:wrapcheck // a sentence already
+	return a.cold.Ping(ctx)
 }

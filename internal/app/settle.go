@@ -52,9 +52,9 @@ func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Confi
 	files := func() error {
 		f, err := connect.PostgresTLS(p.URL.Reveal())
 		if err != nil || !f.Enabled {
-			return err //nolint:wrapcheck // it names the file
+			return err
 		}
-		return f.Check() //nolint:wrapcheck // likewise
+		return f.Check()
 	}
 	return cold.Config{
 		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: files, MaxConns: settleConns,

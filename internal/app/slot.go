@@ -61,7 +61,7 @@ func (a *app) readSlot() error {
 	}
 	a.slot, err = a.Config.Processor.SlotOn(host)
 	a.number.Store(int64(a.slot.Number))
-	return err //nolint:wrapcheck // a sentence already
+	return err
 }
 
 // firstName is that of connections made before the slot is known.

@@ -45,7 +45,7 @@ func Warm(ctx context.Context, cfg *config.Config, match func(string) bool, o *w
 		return nil, err
 	}
 	o.From, o.To = l, to
-	return warm.Run(ctx, o) //nolint:wrapcheck // a sentence already
+	return warm.Run(ctx, o)
 }
 
 func matching(ctx context.Context, l *cold.Ledger, match func(string) bool) ([]string, error) {
@@ -54,7 +54,7 @@ func matching(ctx context.Context, l *cold.Ledger, match func(string) bool) ([]s
 	}
 	scopes, err := l.Scopes(ctx)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // it says what was attempted
+		return nil, err
 	}
 	if scopes = slices.DeleteFunc(scopes, func(s string) bool { return !match(s) }); len(scopes) == 0 {
 		return nil, ErrNoScope

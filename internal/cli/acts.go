@@ -74,7 +74,7 @@ func (d *dismissals) table(w io.Writer) error {
 		}
 		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", item.Place, state, detail, item.Action) // Flush has the error
 	}
-	return t.Flush() //nolint:wrapcheck // the caller does
+	return t.Flush()
 }
 
 func newDismiss(p *program) *cobra.Command {
@@ -99,7 +99,7 @@ func newDismiss(p *program) *cobra.Command {
 			}
 			var answer kept[dismissals]
 			if err := client.Post(c.Context(), "/v1/dismiss", api.DismissRequest{Places: args, Reason: reason, DryRun: dry}, &answer); err != nil {
-				return err //nolint:wrapcheck // a sentence already
+				return err
 			}
 			if err := p.printAnswer(answer.raw, answer.read.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.read.Items)...); err != nil {
 				return err

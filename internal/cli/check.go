@@ -79,7 +79,7 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 		err = client.Post(c.Context(), "/v1/check-and-register", body, &answer)
 	}
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	if err := p.printAnswer(answer.raw, answer.table, checkColumns, answer.raw); err != nil {
 		return err
@@ -158,7 +158,7 @@ type checkAnswer struct {
 func (a *checkAnswer) UnmarshalJSON(text []byte) error {
 	type members checkAnswer // without this method
 	if err := json.Unmarshal(text, (*members)(a)); err != nil {
-		return err //nolint:wrapcheck // the caller says of what
+		return err
 	}
 	a.raw = append(json.RawMessage(nil), text...)
 	if a.Status != "NEW" && a.Status != "SEEN" {
@@ -201,7 +201,7 @@ func (a *checkAnswer) table(w io.Writer) error {
 	}
 	row("reason", a.Reason)
 	row("answered by", map[string]string{"hot": "Redis", "cold": "PostgreSQL"}[a.AnsweredBy])
-	return t.Flush() //nolint:wrapcheck // the caller does
+	return t.Flush()
 }
 
 // exit is the code that --exit-code asks for.

@@ -43,10 +43,10 @@ func oneShell(c *cobra.Command, args []string) error {
 func script(root *cobra.Command, shell string, w io.Writer) error {
 	switch shell {
 	case "zsh":
-		return root.GenZshCompletion(w) //nolint:wrapcheck // wrapped by the caller
+		return root.GenZshCompletion(w)
 	case "fish":
-		return root.GenFishCompletion(w, true) //nolint:wrapcheck // likewise
+		return root.GenFishCompletion(w, true)
 	default:
-		return root.GenBashCompletionV2(w, true) //nolint:wrapcheck // likewise
+		return root.GenBashCompletionV2(w, true)
 	}
 }

@@ -108,5 +108,5 @@ func (p *program) explain() (*config.Effective, error) {
 	for _, w := range warnings {
 		p.note("warning: %s", w)
 	}
-	return e, err //nolint:wrapcheck // its lines are complete
+	return e, err
 }

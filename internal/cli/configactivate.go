@@ -37,7 +37,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			}
 			done, err := app.Activate(c.Context(), o)
 			if err != nil {
-				return err //nolint:wrapcheck // a sentence already
+				return err
 			}
 			return p.print(done, done.Print)
 		},

@@ -72,5 +72,5 @@ func printVariables(w io.Writer, all []variable) error {
 		}
 		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\n", v.Name, standard, now) // likewise
 	}
-	return t.Flush() //nolint:wrapcheck // wrapped by print
+	return t.Flush()
 }

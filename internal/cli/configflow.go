@@ -70,7 +70,7 @@ func printFlow(w io.Writer, f *explain.Flow) error {
 	for _, s := range f.Settings {
 		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", s.Name, valueText(s.Value), s.Keys, s.From, ruleText(&s))
 	}
-	return t.Flush() //nolint:wrapcheck // wrapped by print
+	return t.Flush()
 }
 
 // ruleText names the rule: its place in flows, and what it matches.

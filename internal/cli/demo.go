@@ -27,7 +27,7 @@ func newDemo(p *program) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("finding this program's file: %w", err)
 			}
-			return demo.Run(c.Context(), demo.Options{ //nolint:wrapcheck // a sentence already
+			return demo.Run(c.Context(), demo.Options{
 				Program: self, Environ: p.environ, Command: os.Args[0], Version: p.version, Exit: exit, Out: p.stdout,
 				Progress: func(what string) {
 					if !p.quiet {

@@ -37,7 +37,7 @@ func newDoctor(p *program) *cobra.Command {
 			if acls {
 				lines, err := app.MissingRights(c.Context(), cfg)
 				if err != nil {
-					return err //nolint:wrapcheck // a sentence already
+					return err
 				}
 				return p.printRights(lines)
 			}
@@ -47,7 +47,7 @@ func newDoctor(p *program) *cobra.Command {
 			}
 			found, err := app.Doctor(c.Context(), app.DoctorOptions{Config: cfg, Drained: drained, Deep: deep, Say: say})
 			if err != nil {
-				return err //nolint:wrapcheck // likewise
+				return err
 			}
 			return p.printFindings(found)
 		},
@@ -80,7 +80,7 @@ func (p *program) printFindings(found doctor.Findings) error {
 func (p *program) printRights(lines []string) error {
 	err := p.print(append([]string{}, lines...), func(w io.Writer) error {
 		_, err := io.WriteString(w, strings.Join(append(lines, ""), "\n"))
-		return err //nolint:wrapcheck // the caller wraps it
+		return err
 	})
 	if err != nil {
 		return err

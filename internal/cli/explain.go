@@ -76,28 +76,28 @@ func (e *explanation) text(w io.Writer) error {
 	if e.Place != nil {
 		for _, words := range e.Place.Words {
 			if _, err := fmt.Fprintln(w, words); err != nil {
-				return err //nolint:wrapcheck // the caller does
+				return err
 			}
 		}
 		if len(e.Items) > 0 {
 			if _, err := fmt.Fprintln(w, "\nWhat happened to its key:"); err != nil {
-				return err //nolint:wrapcheck // likewise
+				return err
 			}
 		}
 	}
 	for _, item := range e.Items {
 		if _, err := fmt.Fprintf(w, "%s  %s\n", item.At, item.Words); err != nil {
-			return err //nolint:wrapcheck // the caller does
+			return err
 		}
 	}
 	if e.Next != "" {
 		if _, err := fmt.Fprintf(w, "next copy  %s\n", e.Next); err != nil {
-			return err //nolint:wrapcheck // likewise
+			return err
 		}
 	}
 	for _, told := range e.coordinates() {
 		if _, err := fmt.Fprintf(w, "%-11s%s\n", told[0], told[1]); err != nil {
-			return err //nolint:wrapcheck // likewise
+			return err
 		}
 	}
 	return nil
@@ -148,7 +148,7 @@ func newExplain(p *program) *cobra.Command {
 			}
 			var answer kept[explanation]
 			if err := client.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
-				return err //nolint:wrapcheck // a sentence already
+				return err
 			}
 			if err := p.printAnswer(answer.raw, answer.read.text, "about at words scope key", answer.read.sentences()...); err != nil {
 				return err

@@ -20,7 +20,7 @@ func newHealthcheck(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.AskReady(c.Context(), cfg) //nolint:wrapcheck // a sentence already
+			return app.AskReady(c.Context(), cfg)
 		},
 	}
 }

@@ -98,7 +98,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 		}
 	}
 	if failed != nil {
-		return failed //nolint:wrapcheck // a sentence already
+		return failed
 	}
 	if report.Bad > 0 {
 		return fmt.Errorf("%d of %d lines are bad: mend them and import the file again; what is entered is known then", report.Bad, report.Lines)

@@ -20,7 +20,7 @@ func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *expla
 	}
 	scope, err := topics.ParseScope(f.scope)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // it was read before
+		return nil, err
 	}
 	if _, known := e.Set.Flow(f.scope); !known {
 		return nil, fmt.Errorf("%s: no rule speaks of this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
@@ -69,7 +69,7 @@ func printKey(w io.Writer, k *explain.Key, several bool) error {
 	case len(k.ControlNumbers) > 0:
 		_, err = fmt.Fprintf(w, "%s%d interchanges, control numbers %s\n", name, len(k.ControlNumbers), strings.Join(k.ControlNumbers, " "))
 	}
-	return err //nolint:wrapcheck // wrapped by print
+	return err
 }
 
 func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
@@ -105,7 +105,7 @@ func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
 		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Name, valueText(s.Value), s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
 	}
 	_, _ = fmt.Fprintln(t) // likewise
-	return t.Flush()       //nolint:wrapcheck // wrapped by print
+	return t.Flush()
 }
 
 func triedName(x *explain.Tried) string {

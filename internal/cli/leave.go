@@ -33,5 +33,5 @@ func tellToLeave(pid int) error {
 }
 
 func programOf(pid int) (string, error) {
-	return os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "exe")) //nolint:wrapcheck // the caller says what for
+	return os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "exe"))
 }

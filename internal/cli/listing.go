@@ -80,7 +80,7 @@ func (l *listing[T]) follow(ctx context.Context, client *ask.Client, q url.Value
 		q.Set("limit", strconv.Itoa(max(1, l.room())))
 		var answer page[T]
 		if err := client.Get(ctx, l.path, q, &answer); err != nil {
-			return err //nolint:wrapcheck // a sentence already
+			return err
 		}
 		if err := l.take(&answer); err != nil || answer.Next == nil || l.more {
 			return err
@@ -123,7 +123,7 @@ func (l *listing[T]) table(w io.Writer) error {
 		}
 		_, _ = fmt.Fprintln(t, strings.Join(cells, "\t"))
 	}
-	return t.Flush() //nolint:wrapcheck // the caller does
+	return t.Flush()
 }
 
 func (l *listing[T]) tellRest(p *program) error {

@@ -68,7 +68,7 @@ func newMigrateUp(p *program) *cobra.Command {
 			if err == nil && !p.quiet {
 				p.note("the schema is version %d", migrations.Version())
 			}
-			return app.ExplainPostgres(cfg.Postgres, err) //nolint:wrapcheck // a sentence already
+			return app.ExplainPostgres(cfg.Postgres, err)
 		},
 	}
 	c.Flags().Var((*durationFlag)(&lockTimeout), "lock-timeout",
@@ -89,7 +89,7 @@ func newMigrateStatus(p *program) *cobra.Command {
 			}
 			states, err := migrations.Status(c.Context(), url.Reveal())
 			if err != nil {
-				return app.ExplainPostgres(cfg.Postgres, err) //nolint:wrapcheck // a sentence already
+				return app.ExplainPostgres(cfg.Postgres, err)
 			}
 			return p.printStates(states)
 		},
@@ -137,7 +137,7 @@ func newMigratePlan(p *program) *cobra.Command {
 			}
 			planned, err := migrations.Plan(c.Context(), url.Reveal())
 			if err != nil {
-				return app.ExplainPostgres(cfg.Postgres, err) //nolint:wrapcheck // a sentence already
+				return app.ExplainPostgres(cfg.Postgres, err)
 			}
 			return p.print(plannedOf(planned), func(w io.Writer) error { return migrations.WritePlan(w, planned) })
 		},

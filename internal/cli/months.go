@@ -56,7 +56,7 @@ func (p *program) ensureMonths(c *cobra.Command, ahead int) error {
 	cfg.Months.Ahead = cmp.Or(ahead, cfg.Months.Ahead)
 	done, err := app.EnsureMonths(c.Context(), cfg, p.progress, p.logger(cfg))
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	answer := (*ensuredMonths)(done)
 	return p.print(answer, answer.write)

@@ -27,7 +27,7 @@ func newMonthsList(p *program) *cobra.Command {
 			}
 			months, err := app.ListMonths(c.Context(), cfg, p.logger(cfg))
 			if err != nil {
-				return err //nolint:wrapcheck // a sentence already
+				return err
 			}
 			return p.printMonths(months)
 		},

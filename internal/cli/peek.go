@@ -16,7 +16,7 @@ func peek(ctx context.Context, client *ask.Client, call *api.CheckRequest, answe
 	var rows page[found]
 	q := url.Values{"scope": {call.Scope}, "key": {call.Key}, "since": {"1970-01-01T00:00:00Z"}}
 	if err := client.Get(ctx, "/v1/registrations", q, &rows); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	*answer = checkAnswer{Status: ledger.New.String(), Scope: call.Scope, Key: call.Key, AnsweredBy: "cold", Peek: true}
 	for i := range rows.Items {
@@ -26,7 +26,7 @@ func peek(ctx context.Context, client *ask.Client, call *api.CheckRequest, answe
 		}
 	}
 	answer.raw, err = json.Marshal(answer)
-	return err //nolint:wrapcheck // texts and numbers have none
+	return err
 }
 
 // live reports whether the next copy is a repeat of this row. now is the ledger's time;

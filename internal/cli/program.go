@@ -120,7 +120,7 @@ func (p *program) load(required ...string) (*config.Config, error) {
 		p.note("warning: %s", w)
 	}
 	if err != nil {
-		return nil, err //nolint:wrapcheck // its lines are complete
+		return nil, err
 	}
 	switch {
 	case p.verbose:

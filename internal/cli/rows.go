@@ -18,7 +18,7 @@ type kept[T any] struct {
 // UnmarshalJSON is json.Unmarshaler.
 func (k *kept[T]) UnmarshalJSON(text []byte) error {
 	k.raw = bytes.Clone(text)
-	return json.Unmarshal(text, &k.read) //nolint:wrapcheck // the caller says of what
+	return json.Unmarshal(text, &k.read)
 }
 
 // MarshalJSON is the text as it came.
@@ -61,7 +61,7 @@ func (w *rowWriter) lines(rows []any) (err error) {
 	for i := 0; i < len(rows) && err == nil; i++ {
 		err = e.Encode(rows[i])
 	}
-	return err //nolint:wrapcheck // the caller does
+	return err
 }
 
 func (w *rowWriter) records(rows []any) error {
@@ -72,7 +72,7 @@ func (w *rowWriter) records(rows []any) error {
 	for _, row := range rows {
 		raw, err := json.Marshal(row)
 		if err != nil {
-			return err //nolint:wrapcheck // the caller does
+			return err
 		}
 		record := make([]string, len(w.columns))
 		for i, column := range w.columns {
@@ -80,7 +80,7 @@ func (w *rowWriter) records(rows []any) error {
 		}
 		records = append(records, record)
 	}
-	return csv.NewWriter(w.p.stdout).WriteAll(records) //nolint:wrapcheck // likewise
+	return csv.NewWriter(w.p.stdout).WriteAll(records)
 }
 
 // member is the text of the member at a path; "" where there is none.

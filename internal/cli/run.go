@@ -40,7 +40,7 @@ func newRun(p *program) *cobra.Command {
 			}
 			leaving, end := signal.NotifyContext(context.WithoutCancel(c.Context()), syscall.SIGUSR1)
 			defer end()
-			return app.Run(c.Context(), app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), NoAPI: noAPI, Leaving: leaving.Done()}) //nolint:wrapcheck // a sentence already
+			return app.Run(c.Context(), app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), NoAPI: noAPI, Leaving: leaving.Done()})
 		},
 	}
 	c.Flags().BoolVar(&noAPI, "no-api", false, "serve no API at http.listen, but /healthz, /readyz and /metrics")

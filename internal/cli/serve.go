@@ -30,7 +30,7 @@ func newServe(p *program) *cobra.Command {
 			ctx, stop := context.WithCancel(c.Context())
 			defer stop()
 			go paceCollector(ctx)
-			return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg)}) //nolint:wrapcheck // a sentence already
+			return app.Serve(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg)})
 		},
 	}
 }

@@ -46,12 +46,12 @@ func (s *settling) run(c *cobra.Command, do func(context.Context, *settle.Stores
 	}
 	stores, end, err := app.OpenSettle(c.Context(), cfg, s.p.logger(cfg))
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	defer end()
 	report, err := do(c.Context(), stores, s.order)
 	if err != nil {
-		return app.ExplainSettle(cfg, err) //nolint:wrapcheck // a sentence already
+		return app.ExplainSettle(cfg, err)
 	}
 	return s.p.print(report, report.Print)
 }

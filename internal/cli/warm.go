@@ -52,7 +52,7 @@ func (p *program) warm(c *cobra.Command, scope, rate string) (err error) {
 		return fmt.Errorf("--scope %q: %w", scope, err)
 	}
 	if err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	return p.print(r, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "facts of live keys       %d\nleft out, not committed  %d\n", r.Facts, r.Uncommitted)

@@ -12,7 +12,7 @@ import (
 func (p Postgres) ConnString() (setting.Secret, error) {
 	password, err := p.Password.Read()
 	if err != nil || password.Empty() {
-		return p.URL, err //nolint:wrapcheck // it names the file
+		return p.URL, err
 	}
 	u, err := url.Parse(p.URL.Reveal())
 	if err != nil {

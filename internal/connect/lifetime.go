@@ -61,7 +61,7 @@ func (a *Aging) Write(b []byte) (int, error) {
 	}
 	a.awaited++
 	a.mu.Unlock()
-	return a.Conn.Write(b) //nolint:wrapcheck // a net.Conn's errors are its own
+	return a.Conn.Write(b)
 }
 
 // tooOld is called with the mutex held.
@@ -82,7 +82,7 @@ func (a *Aging) Read(b []byte) (int, error) {
 	if alert := a.count(b[:n]); alert {
 		return 0, &PlainToTLSError{}
 	}
-	return n, err //nolint:wrapcheck // likewise
+	return n, err
 }
 
 func (a *Aging) count(b []byte) (alert bool) {

@@ -144,7 +144,7 @@ func (t TLS) Expired(now time.Time) (since time.Time, over bool) {
 // Dial makes a connection; with TLS the handshake is part of it.
 func (t TLS) Dial(ctx context.Context, d *net.Dialer, network, addr string) (net.Conn, error) {
 	if !t.Enabled {
-		return d.DialContext(ctx, network, addr) //nolint:wrapcheck // clients look into net.OpError
+		return d.DialContext(ctx, network, addr)
 	}
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -156,7 +156,7 @@ func (t TLS) Dial(ctx context.Context, d *net.Dialer, network, addr string) (net
 	}
 	conn, err := d.DialContext(ctx, network, addr)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // likewise
+		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, HandshakeTimeout)
 	defer cancel()

@@ -108,7 +108,7 @@ func (d *demo) start(ctx context.Context) error {
 		return fmt.Errorf("opening the temporary folder to its servers: %w", err)
 	}
 	if d.services, err = devservices.StartEmbedded(ctx, devservices.Options{Temp: folder, Progress: d.Progress}); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	d.say("making the ledger and the topics")
 	if d.registry, err = openRegistry(ctx, d.services.Database); err != nil {
@@ -148,7 +148,7 @@ func (d *demo) introduce() {
 // lookAround stays up until ctx ends.
 func (d *demo) lookAround(ctx context.Context) error {
 	if err := d.services.StartRedis(); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	sample := filepath.Join(d.folder, "77001.edi")
 	if err := os.WriteFile(sample, invoice(gln(0), firstControl, 5), 0o644); err != nil { //nolint:gosec // an example

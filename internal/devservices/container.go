@@ -102,12 +102,12 @@ func (s *Server) remove() error {
 	}
 	err := s.box.c.Remove(context.Background())
 	s.box, s.life = nil, nil
-	return err //nolint:wrapcheck // says what was tried
+	return err
 }
 
 func (b *contained) start(ctx context.Context) (life, error) {
 	b.paused = false
-	return b, b.c.Start(ctx) //nolint:wrapcheck // says what was tried
+	return b, b.c.Start(ctx)
 }
 
 func (b *contained) written() string {
@@ -128,7 +128,7 @@ func (b *contained) alive() bool {
 func (b *contained) exit() error {
 	st, err := b.c.State(context.Background())
 	if err != nil {
-		return err //nolint:wrapcheck // says what was tried
+		return err
 	}
 	return fmt.Errorf("exit status %d", st.ExitCode)
 }
@@ -137,7 +137,7 @@ func (b *contained) end(ctx context.Context) error {
 	if err := b.thaw(); err != nil || !b.alive() {
 		return err
 	}
-	return b.c.Stop(ctx) //nolint:wrapcheck // says what was tried
+	return b.c.Stop(ctx)
 }
 
 func (b *contained) kill() error {
@@ -145,7 +145,7 @@ func (b *contained) kill() error {
 		return nil
 	}
 	b.paused = false
-	return b.c.Kill(context.Background()) //nolint:wrapcheck // says what was tried
+	return b.c.Kill(context.Background())
 }
 
 func (b *contained) freeze() error {
@@ -153,7 +153,7 @@ func (b *contained) freeze() error {
 		return nil
 	}
 	b.paused = true
-	return b.c.Pause(context.Background()) //nolint:wrapcheck // says what was tried
+	return b.c.Pause(context.Background())
 }
 
 func (b *contained) thaw() error {
@@ -161,7 +161,7 @@ func (b *contained) thaw() error {
 		return nil
 	}
 	b.paused = false
-	return b.c.Continue(context.Background()) //nolint:wrapcheck // says what was tried
+	return b.c.Continue(context.Background())
 }
 
 // dispose leaves the container to remove, and its data.
@@ -270,7 +270,7 @@ func containPostgres(ctx context.Context, engine Engine, folder string, settings
 func (p *Postgres) copyContained() (copied string, err error) {
 	archive, err := p.box.c.CopyFrom(context.Background(), containedData)
 	if err != nil {
-		return "", err //nolint:wrapcheck // says what was tried
+		return "", err
 	}
 	defer func() { _ = archive.Close() }()
 	f, err := os.CreateTemp(p.folder, "copy-*.tar")
@@ -316,5 +316,5 @@ func (p *Postgres) demoteContained(ctx context.Context) error {
 	if err := errors.Join(w.WriteHeader(&tar.Header{Name: name, Mode: 0o666}), w.Close()); err != nil {
 		return fmt.Errorf("making a standby's file: %w", err)
 	}
-	return p.box.c.CopyTo(ctx, path.Dir(containedData), &archive) //nolint:wrapcheck // says what was tried
+	return p.box.c.CopyTo(ctx, path.Dir(containedData), &archive)
 }

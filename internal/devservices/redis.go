@@ -50,7 +50,7 @@ func (r *Redis) PeerAddr(ctx context.Context) (string, error) {
 		return r.Addr(), nil
 	}
 	host, err := r.box.c.Address(ctx)
-	return net.JoinHostPort(host, strconv.Itoa(redisPort)), err //nolint:wrapcheck // says what was tried
+	return net.JoinHostPort(host, strconv.Itoa(redisPort)), err
 }
 
 // answers is asked first: the client logs a refused connection to a logger that

@@ -111,7 +111,7 @@ func (s *Server) Start(ctx context.Context) error {
 		if s.box != nil && s.portLost() {
 			return fmt.Errorf("starting %s on port %d: %w", s.name, s.ports[0], errPortLost)
 		}
-		return err //nolint:wrapcheck // says what was tried
+		return err
 	}
 	s.life = l
 	if err := s.await(ctx, l); err != nil {

@@ -174,7 +174,7 @@ func (d *Deep) month(ctx context.Context, q Beginner, m *deepMonth, p *progress)
 		}
 		rows, err := tx.Query(ctx, deepSQL, m.from, m.to, fmt.Sprintf("(%d,0)", page), end, deepShown)
 		if err != nil {
-			return err //nolint:wrapcheck // the caller names the month
+			return err
 		}
 		if err := d.take(rows); err != nil {
 			return err
@@ -214,7 +214,7 @@ func (d *Deep) take(rows pgx.Rows) error {
 	d.Digests = slices.Clip(d.Digests[:min(len(d.Digests), deepShown)])
 	d.Overlapping = slices.Clip(d.Overlapping[:min(len(d.Overlapping), deepShown)])
 	d.Aliases = slices.Clip(d.Aliases[:min(len(d.Aliases), deepShown)])
-	return err //nolint:wrapcheck // the caller says what for
+	return err
 }
 
 type progress struct {

@@ -88,7 +88,7 @@ func Extract(format string, lenient bool, header Headers) (func(value []byte) *K
 	}
 	chain, err := with.NewChain(names...)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // its callers say what was asked
+		return nil, err
 	}
 	return func(value []byte) *Key {
 		m := &msgkey.Message{Value: value, Header: header}

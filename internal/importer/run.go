@@ -93,11 +93,11 @@ func (w *work) all(ctx context.Context, r *reader) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return ctx.Err() //nolint:wrapcheck // the caller's sentence takes its place
+			return ctx.Err()
 		case c, more := <-ahead:
 			if !more {
 				<-ended
-				return ctx.Err() //nolint:wrapcheck // likewise
+				return ctx.Err()
 			}
 			if err := w.enter(ctx, c); err != nil {
 				return err

@@ -147,7 +147,7 @@ func (r *Reader) pick(client *kgo.Client, p topics.Place, f *found, got *kmsg.Fe
 				return rec, nil
 			}
 		}
-		return nil, read.Err //nolint:wrapcheck // look's caller does
+		return nil, read.Err
 	}
 	rec, err := all(kgo.ReadCommitted(), false)
 	if rec != nil || err != nil {

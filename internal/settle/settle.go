@@ -87,7 +87,7 @@ func (r *Report) Print(w io.Writer) error {
 		b.WriteString("dry run: nothing was changed\n")
 	}
 	_, err := io.WriteString(w, b.String())
-	return err //nolint:wrapcheck // the caller says what for
+	return err
 }
 
 // plan is what a command has found.

@@ -49,7 +49,7 @@ type run struct {
 func Run(ctx context.Context, o *Order) (*Report, error) {
 	months, err := o.From.LiveMonths(ctx, o.Scopes)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // it says what was attempted
+		return nil, err
 	}
 	r := &run{Order: o, told: time.Now()}
 	for _, m := range months {
@@ -87,10 +87,10 @@ func (r *run) stretch(ctx context.Context, in ledger.Stretch) error {
 	began := time.Now()
 	found, err := r.From.FactsIn(ctx, in, r.Scopes)
 	if err != nil {
-		return err //nolint:wrapcheck // it says what was attempted
+		return err
 	}
 	if _, err := r.To.Remember(ctx, found.Now, found.Facts); err != nil && !errors.Is(err, ledger.ErrOver) {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	r.due = began.Add(time.Duration(len(found.Facts)) * time.Second / time.Duration(r.Rate))
 	r.report.Facts += len(found.Facts)

@@ -112,7 +112,7 @@ func askFailed(attempt string, err error) error {
 func collect[T any](ctx context.Context, q question, read func(pgx.CollectableRow) (T, error), sql string, args ...any) ([]T, error) {
 	rows, err := q.tx.Query(ctx, sql, args...)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // ask does
+		return nil, err
 	}
 	all, err := pgx.CollectRows(rows, read)
 	if err != nil {

@@ -107,7 +107,7 @@ func sourcesOf(ctx context.Context, q question, origins []ledger.Origin) (s sour
 			of.Topic = ledger.TopicID(id)
 			s.names[of.Topic], s.w[of] = name, w
 		}
-		return none, err //nolint:wrapcheck // collect does
+		return none, err
 	}, sourcesSQL, topics)
 	if err != nil {
 		return s, err
@@ -120,7 +120,7 @@ func sourcesOf(ctx context.Context, q question, origins []ledger.Origin) (s sour
 			of.Topic = ledger.TopicID(id)
 			s.gaps[of] = append(s.gaps[of], in)
 		}
-		return none, err //nolint:wrapcheck // collect does
+		return none, err
 	}, gapsOfSQL, topics)
 	return s, err
 }

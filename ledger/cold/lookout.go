@@ -30,10 +30,10 @@ func (l *Ledger) HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.D
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		rows, err := conn.Query(sent, holdWatchSQL, holder, lease)
 		if err != nil {
-			return err //nolint:wrapcheck // said below
+			return err
 		}
 		_, err = pgx.ForEachRow(rows, []any{&text, &now}, func() error { held = true; return nil })
-		return err //nolint:wrapcheck // said below
+		return err
 	})
 	if err != nil {
 		return nil, now, false, l.failed(ctx, "taking the look-out", err)
@@ -58,7 +58,7 @@ func (l *Ledger) KeepLookOut(ctx context.Context, holder uuid.UUID, seen *ledger
 	}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		_, err := conn.Exec(sent, keepWatchSQL, holder, string(text))
-		return err //nolint:wrapcheck // said below
+		return err
 	})
 	if err != nil {
 		return l.failed(ctx, "writing down what the look-out has seen", err)
@@ -70,7 +70,7 @@ func (l *Ledger) KeepLookOut(ctx context.Context, holder uuid.UUID, seen *ledger
 func (l *Ledger) YieldLookOut(ctx context.Context, holder uuid.UUID) error {
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		_, err := conn.Exec(sent, `update dedup_watch set until = '-infinity', holder = null where holder = $1`, holder)
-		return err //nolint:wrapcheck // said below
+		return err
 	})
 	if err != nil {
 		return l.failed(ctx, "giving the look-out back", err)

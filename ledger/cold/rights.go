@@ -78,7 +78,7 @@ func (l *Ledger) checkRights(ctx context.Context) error {
 func (l *Ledger) standing(ctx context.Context) (s standing, err error) {
 	privileges, objects := needs()
 	err = l.pool.QueryRow(ctx, askRights, privileges, objects).Scan(&s.role, &s.database, &s.missing, &s.standby, &s.readOnly, &s.source)
-	return s, err //nolint:wrapcheck // the callers say what for
+	return s, err
 }
 
 // Denied is a ledger.ErrDenied that names the rights which the running filter

@@ -42,7 +42,7 @@ type asker interface {
 func activeRules(ctx context.Context, from asker) (r ledger.Rules, err error) {
 	var text *string
 	if err := from.QueryRow(ctx, activeRulesSQL).Scan(&r.Fingerprint, &text, &r.Since, &r.Empty); err != nil {
-		return ledger.Rules{}, err //nolint:wrapcheck // the callers do
+		return ledger.Rules{}, err
 	}
 	if r.Since = r.Since.UTC(); text != nil {
 		r.Text = []byte(*text)
@@ -84,13 +84,13 @@ func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string,
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}, func(tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, activateRulesSQL, was, r.Fingerprint, string(r.Text))
 		if err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		if tag.RowsAffected() != 1 {
 			return ledger.ErrRulesChanged
 		}
 		_, err = tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
-		return err //nolint:wrapcheck // wrapped below
+		return err
 	})
 	if errors.Is(err, ledger.ErrRulesChanged) {
 		return err
@@ -119,21 +119,21 @@ func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]led
 	counts := map[ledger.LiveKeys]int64{}
 	err := pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "set local statement_timeout = 0; set local timezone = 'UTC'"); err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		rows, err := tx.Query(ctx, liveMonthsSQL)
 		if err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		months, err := pgx.CollectRows(rows, pgx.RowTo[time.Time])
 		if err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		for _, month := range months {
 			say(month.UTC())
 			rows, err := tx.Query(ctx, liveKeysSQL, month)
 			if err != nil {
-				return err //nolint:wrapcheck // wrapped below
+				return err
 			}
 			var k ledger.LiveKeys
 			var n int64
@@ -141,7 +141,7 @@ func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]led
 				counts[k] += n
 				return nil
 			}); err != nil {
-				return err //nolint:wrapcheck // wrapped below
+				return err
 			}
 		}
 		return nil

@@ -93,7 +93,7 @@ func (l *Ledger) Settle(ctx context.Context, a ledger.Action, changes []ledger.C
 			}
 		}
 		_, err := tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
-		return err //nolint:wrapcheck // wrapped below
+		return err
 	})
 	if err != nil {
 		return classify("settling positions", err)
@@ -154,11 +154,11 @@ order by d.origin_epoch, d.origin_offset`
 func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) (all []ledger.Orphan, err error) {
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		rows, err := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset)
 		if err != nil {
-			return err //nolint:wrapcheck // wrapped below
+			return err
 		}
 		all, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (o ledger.Orphan, err error) {
 			o.Origin = ledger.Origin{Gate: ledger.GateKafka, Topic: of.Topic, Partition: of.Partition}
@@ -169,7 +169,7 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 			o.Copies, err = originsOf(copies)
 			return o, err
 		})
-		return err //nolint:wrapcheck // wrapped below
+		return err
 	})
 	if err != nil {
 		return nil, classify("looking for rows of a gap", err)

@@ -40,7 +40,7 @@ func AskStandby(ctx context.Context, conn Querier) (Standby, error) {
 
 func askStandby(ctx context.Context, conn Querier) (s Standby, err error) {
 	err = conn.QueryRow(ctx, standbySQL).Scan(&s.Names, &s.Commit, &s.Seen, &s.Role, &s.Attached)
-	return s, err //nolint:wrapcheck // the caller says what for
+	return s, err
 }
 
 const required = "postgres.require_sync_standby is true, "

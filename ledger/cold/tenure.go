@@ -111,7 +111,7 @@ func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 			return nil, err
 		}
 	}
-	return pgx.ConnectConfig(ctx, config) //nolint:wrapcheck // the callers say what for
+	return pgx.ConnectConfig(ctx, config)
 }
 
 // endZombie ends the server process of a connection that we have given up. The
@@ -123,7 +123,7 @@ func (t *tenure) endZombie(ctx context.Context, old *tenure) error {
 	_, err := t.conn.Exec(ctx, `select pg_terminate_backend(pid, $3) from pg_stat_activity
 		where pid = $1 and backend_start = $2 and usename = current_user`,
 		old.pid, old.since, zombieTimeout.Milliseconds())
-	return err //nolint:wrapcheck // the caller says what for
+	return err
 }
 
 // lockLowest tries one slot after the other.
@@ -164,5 +164,5 @@ func (t *tenure) introduce(ctx context.Context) error {
 	_, err := t.conn.Exec(ctx, `select set_config('application_name', $1, false), set_config('tcp_keepalives_idle', '10', false),
 		set_config('tcp_keepalives_interval', '5', false), set_config('tcp_keepalives_count', '3', false),
 		set_config('tcp_user_timeout', '25000', false)`, fmt.Sprintf("dedup slot %d lock", t.slot))
-	return err //nolint:wrapcheck // the caller says what for
+	return err
 }

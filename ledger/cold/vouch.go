@@ -43,7 +43,7 @@ func (l *Ledger) Vouch(ctx context.Context, as []ledger.Advance) (server string,
 			a, told := &as[i], false
 			if err := conn.QueryRow(sent, vouchSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Claim),
 				a.Seq, a.D.Epoch, a.D.Offset).Scan(&server, &told); err != nil {
-				return err //nolint:wrapcheck // wrapped below
+				return err
 			}
 			if !told {
 				refused = append(refused, a.Partition)

@@ -63,7 +63,7 @@ func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queue
 			room -= n
 		}
 	}
-	return calls, queued, err //nolint:wrapcheck // Take says what was attempted
+	return calls, queued, err
 }
 
 // Settle takes rows off the queue, as ledger.Queue.

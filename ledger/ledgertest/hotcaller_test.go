@@ -427,7 +427,7 @@ func (r renamed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAns
 	for i := range calls {
 		calls[i].Named = true
 	}
-	return r.Caller.Call(ctx, calls) //nolint:wrapcheck // a test's
+	return r.Caller.Call(ctx, calls)
 }
 
 // unnamed is a HotCaller that lets facts answer attempts which the client named.
@@ -437,7 +437,7 @@ func (u unnamed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAns
 	for i := range calls {
 		calls[i].Named = false
 	}
-	return u.HotCaller.Call(ctx, calls) //nolint:wrapcheck // a test's
+	return u.HotCaller.Call(ctx, calls)
 }
 
 // An attempt that the client named is asked of PostgreSQL. Attempt 1 is NEW and its
@@ -487,7 +487,7 @@ func (f *forgetful) Repeat(ctx context.Context, r *ledger.RepeatFlush) (*ledger.
 	if err == nil && f.lose.Add(-1) >= 0 {
 		return nil, fmt.Errorf("lost: %w", ledger.ErrUnavailable)
 	}
-	return a, err //nolint:wrapcheck // a test's
+	return a, err
 }
 
 func TestHotFlushAnswerLost(t *testing.T) {

@@ -81,7 +81,7 @@ func loopback(r *http.Request, from netip.Addr) (api.Client, error) {
 		return api.Client{}, api.ErrAuthUnset
 	}
 	all, err := rules.NewTenants("*")
-	return api.Client{Name: LocalName, Tenants: all, Roles: api.Roles()}, err //nolint:wrapcheck // a glob without a fault
+	return api.Client{Name: LocalName, Tenants: all, Roles: api.Roles()}, err
 }
 
 // peer is the address that the connection comes from; the zero one where it has

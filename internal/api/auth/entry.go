@@ -73,7 +73,7 @@ func memberNames() string {
 
 func (e *entry) readName(w setting.Written) (err error) {
 	if e.client.Name, err = w.AsText(); err != nil {
-		return err //nolint:wrapcheck // a sentence already
+		return err
 	}
 	return NameError(e.client.Name)
 }
@@ -81,7 +81,7 @@ func (e *entry) readName(w setting.Written) (err error) {
 func (e *entry) readSum(w setting.Written) error {
 	text, err := w.AsText()
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	sum, err := hex.DecodeString(text)
 	if err != nil || len(sum) != len(e.sum) || strings.ToLower(text) != text {
@@ -94,7 +94,7 @@ func (e *entry) readSum(w setting.Written) error {
 func (e *entry) readCert(w setting.Written) error {
 	text, err := w.AsText()
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	name, ok := strings.CutPrefix(text, "CN=")
 	if !ok || name == "" || moreOfName.MatchString(name) {
@@ -113,7 +113,7 @@ func (e *entry) readTenants(w setting.Written) error {
 		return errors.New(`an empty list; write [acme, beta-*], or ["*"] for all tenants`)
 	}
 	e.client.Tenants, err = rules.NewTenants(globs...)
-	return err //nolint:wrapcheck // likewise
+	return err
 }
 
 func (e *entry) readRoles(w setting.Written) error {
@@ -154,7 +154,7 @@ func roleNames() string {
 func (e *entry) readRate(w setting.Written) error {
 	text, err := w.AsText()
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	e.client.Rate, err = ParseRate(text)
 	return err
@@ -173,7 +173,7 @@ func ParseRate(text string) (float64, error) {
 func (e *entry) readExpires(w setting.Written) error {
 	text, err := w.AsText()
 	if err != nil {
-		return err //nolint:wrapcheck // likewise
+		return err
 	}
 	if e.expires, err = time.Parse(time.RFC3339, text); err != nil {
 		return errors.New("write a time, as 2027-03-01T00:00:00Z; leave it out for a token that does not expire")

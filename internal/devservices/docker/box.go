@@ -169,5 +169,5 @@ func remove(ctx context.Context, c client.APIClient, id string) error {
 	if errdefs.IsNotFound(err) {
 		return nil
 	}
-	return err //nolint:wrapcheck // the caller says which
+	return err
 }

@@ -91,7 +91,7 @@ func (e *Engine) Create(ctx context.Context, spec devservices.ContainerSpec) (de
 		},
 	})
 	if c == nil {
-		return nil, err //nolint:wrapcheck // the caller says what was wanted
+		return nil, err
 	}
 	return &box{c: c, client: e.provider.Client(), name: spec.Image}, err
 }
