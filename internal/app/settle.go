@@ -8,9 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/admin"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect"
-	"dedupledger/internal/settle"
 	"dedupledger/ledger/cold"
 )
 
@@ -18,7 +18,7 @@ import (
 const settleConns = 2
 
 // OpenSettle opens Kafka and PostgreSQL for a command that settles partitions.
-func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stores *settle.Stores, end func(), err error) {
+func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stores *admin.Stores, end func(), err error) {
 	router, err := cfg.Router()
 	if err != nil {
 		return nil, nil, fmt.Errorf("compiling the topic names: %w", err)
@@ -33,7 +33,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 		c.Close()
 		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
 	}
-	stores = &settle.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group}
+	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group}
 	return stores, func() { cl.Close(); c.Close() }, nil
 }
 

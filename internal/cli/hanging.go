@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/admin"
 	"dedupledger/internal/app"
-	"dedupledger/internal/hanging"
 )
 
 func newTopicsHanging(p *program) *cobra.Command {
@@ -36,11 +36,11 @@ func newTopicsHanging(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o := hanging.Options{
+			o := admin.HangingOptions{
 				Group:  cfg.Kafka.Group,
 				Client: append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-hanging")),
 			}
-			all, err := hanging.Find(c.Context(), o)
+			all, err := admin.FindHanging(c.Context(), o)
 			if err != nil {
 				return app.ExplainKafka(cfg.Kafka, err)
 			}
@@ -49,10 +49,10 @@ func newTopicsHanging(p *program) *cobra.Command {
 			for i := range all {
 				t := hangingOf(&all[i])
 				if end && failed == nil {
-					if all[i].Decision == hanging.Unknown {
+					if all[i].Decision == admin.Unknown {
 						all[i].Decision = assumed
 					}
-					failed = hanging.End(c.Context(), o, &all[i])
+					failed = admin.EndHanging(c.Context(), o, &all[i])
 					t.Ended = failed == nil
 				}
 				report.Transactions = append(report.Transactions, t)
@@ -74,18 +74,18 @@ func newTopicsHanging(p *program) *cobra.Command {
 	return c
 }
 
-func readAssumed(c *cobra.Command, end bool, text string) (hanging.Decision, error) {
+func readAssumed(c *cobra.Command, end bool, text string) (admin.Decision, error) {
 	switch {
 	case text != "" && !end:
-		return hanging.Unknown, usage(c, errors.New("--assume goes with --end"))
+		return admin.Unknown, usage(c, errors.New("--assume goes with --end"))
 	case text == "":
-		return hanging.Unknown, nil
-	case text == hanging.Committed.String():
-		return hanging.Committed, nil
-	case text == hanging.Aborted.String():
-		return hanging.Aborted, nil
+		return admin.Unknown, nil
+	case text == admin.Committed.String():
+		return admin.Committed, nil
+	case text == admin.Aborted.String():
+		return admin.Aborted, nil
 	default:
-		return hanging.Unknown, usage(c, fmt.Errorf("--assume %q: write %s or %s", text, hanging.Committed, hanging.Aborted))
+		return admin.Unknown, usage(c, fmt.Errorf("--assume %q: write %s or %s", text, admin.Committed, admin.Aborted))
 	}
 }
 
@@ -96,15 +96,15 @@ type hangingReport struct {
 }
 
 type hangingTransaction struct {
-	ID       string          `json:"transactionalId"`
-	Producer int64           `json:"producerId"`
-	Epoch    int16           `json:"producerEpoch"`
-	Decision string          `json:"decision"`
-	Ended    bool            `json:"ended"`
-	Places   []hanging.Place `json:"places"`
+	ID       string                `json:"transactionalId"`
+	Producer int64                 `json:"producerId"`
+	Epoch    int16                 `json:"producerEpoch"`
+	Decision string                `json:"decision"`
+	Ended    bool                  `json:"ended"`
+	Places   []admin.OpenPartition `json:"places"`
 }
 
-func hangingOf(t *hanging.Transaction) hangingTransaction {
+func hangingOf(t *admin.Transaction) hangingTransaction {
 	return hangingTransaction{ID: t.ID, Producer: t.Producer, Epoch: t.Epoch, Decision: t.Decision.String(), Places: t.Places}
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/admin"
 	"dedupledger/internal/app"
-	"dedupledger/internal/settle"
 	"dedupledger/ledger"
 )
 
@@ -21,7 +21,7 @@ import (
 // with the stores once they are open.
 type settling struct {
 	p     *program
-	order settle.Order
+	order admin.Order
 }
 
 // flags are those of every command that acts.
@@ -33,7 +33,7 @@ func (s *settling) flags(c *cobra.Command) {
 // longReason bounds what is kept of a reason.
 const longReason = 1000
 
-func (s *settling) run(c *cobra.Command, do func(context.Context, *settle.Stores, settle.Order) (*settle.Report, error)) error {
+func (s *settling) run(c *cobra.Command, do func(context.Context, *admin.Stores, admin.Order) (*admin.Report, error)) error {
 	if err := checkReason(c, s.order.Reason, s.order.DryRun); err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func newSkip(p *program) *cobra.Command {
 			case to < 0:
 				return usage(c, fmt.Errorf("--to %d: write an offset, 0 or more", to))
 			}
-			return s.run(c, func(ctx context.Context, st *settle.Stores, o settle.Order) (*settle.Report, error) {
+			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
 				return st.Skip(ctx, o, topic, partition, to)
 			})
 		},
@@ -118,7 +118,7 @@ func newSkip(p *program) *cobra.Command {
 func newRepair(p *program) *cobra.Command {
 	s := &settling{p: p}
 	var assume string
-	var terms settle.Terms
+	var terms admin.Terms
 	c := &cobra.Command{
 		Use:   "repair [RAW[/PARTITION]]",
 		Short: "settle a held partition by the operator's word",
@@ -143,7 +143,7 @@ func newRepair(p *program) *cobra.Command {
 			if terms.Assume, err = wordOf(assume); err != nil {
 				return usage(c, err)
 			}
-			return s.run(c, func(ctx context.Context, st *settle.Stores, o settle.Order) (*settle.Report, error) {
+			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
 				return st.Repair(ctx, o, topic, partition, terms)
 			})
 		},
@@ -165,7 +165,7 @@ func newTopicsAdopt(p *program) *cobra.Command {
 		Example: "  dedup topics adopt raw-ingest.as2 --reason 'group renamed' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
-			return s.run(c, func(ctx context.Context, st *settle.Stores, o settle.Order) (*settle.Report, error) {
+			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
 				return st.Adopt(ctx, o, args[0])
 			})
 		},
@@ -196,7 +196,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 			if err != nil {
 				return usage(c, err)
 			}
-			return s.run(c, func(ctx context.Context, st *settle.Stores, o settle.Order) (*settle.Report, error) {
+			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
 				return st.Retire(ctx, o, topic, ledger.TopicID(id), word)
 			})
 		},
@@ -207,14 +207,14 @@ func newTopicsRetire(p *program) *cobra.Command {
 }
 
 func assumeFlag(c *cobra.Command, assume *string) {
-	words := []string{string(settle.Committed), string(settle.Aborted)}
+	words := []string{string(admin.AssumeCommitted), string(admin.AssumeAborted)}
 	c.Flags().StringVar(assume, "assume", "", "your `WORD`, committed or aborted, on what was decided and whose outputs are gone")
 	_ = c.RegisterFlagCompletionFunc("assume", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // fails for a flag that is not there
 }
 
-func wordOf(text string) (settle.Word, error) {
-	switch w := settle.Word(text); w {
-	case "", settle.Committed, settle.Aborted:
+func wordOf(text string) (admin.Assumption, error) {
+	switch w := admin.Assumption(text); w {
+	case "", admin.AssumeCommitted, admin.AssumeAborted:
 		return w, nil
 	default:
 		return "", fmt.Errorf("--assume %q: write committed or aborted", text)

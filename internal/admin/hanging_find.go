@@ -1,4 +1,4 @@
-package hanging
+package admin
 
 import (
 	"cmp"
@@ -21,8 +21,8 @@ const (
 	stateTopic   = "__transaction_state"
 )
 
-// Place is a partition that a transaction is open on.
-type Place struct {
+// OpenPartition is a partition that a transaction is open on.
+type OpenPartition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	From      int64  `json:"from"` // offset of its first record there
@@ -36,11 +36,11 @@ type Transaction struct {
 	Producer int64
 	Epoch    int16
 	Decision Decision
-	Places   []Place // by topic and partition
+	Places   []OpenPartition // by topic and partition
 }
 
-// Options say where to look.
-type Options struct {
+// HangingOptions say where to look.
+type HangingOptions struct {
 	Group string // whose transactional ids are looked for, and whose offsets
 	// Client are the options of the Kafka clients: brokers, security.
 	Client []kgo.Opt
@@ -48,14 +48,14 @@ type Options struct {
 
 // finder looks by one client.
 type finder struct {
-	o   *Options
+	o   *HangingOptions
 	cl  *kgo.Client
 	adm *kadm.Client
 }
 
-// Find looks for the group's transactions that are open on a partition although
+// FindHanging looks for the group's transactions that are open on a partition although
 // their coordinator has nothing to do there any more.
-func Find(ctx context.Context, o Options) ([]Transaction, error) {
+func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 	cl, err := kgo.NewClient(o.Client...)
 	if err != nil {
 		return nil, fmt.Errorf("making the Kafka client: %w", err)
@@ -178,11 +178,11 @@ func hangs(open, again map[openAt]int32, ids map[int64]string, told kadm.Describ
 		if found[k] == nil {
 			found[k] = &Transaction{ID: t.TxnID, Producer: at.producer, Epoch: at.epoch}
 		}
-		found[k].Places = append(found[k].Places, Place{at.topic, at.partition, at.from, coordinator})
+		found[k].Places = append(found[k].Places, OpenPartition{at.topic, at.partition, at.from, coordinator})
 	}
 	all := make([]Transaction, 0, len(found))
 	for _, t := range found {
-		slices.SortFunc(t.Places, func(a, b Place) int {
+		slices.SortFunc(t.Places, func(a, b OpenPartition) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 		all = append(all, *t)

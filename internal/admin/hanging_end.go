@@ -1,4 +1,4 @@
-package hanging
+package admin
 
 import (
 	"context"
@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// End writes the markers that are missing (KIP-664's WriteTxnMarkers), as decided.
+// EndHanging writes the markers that are missing (KIP-664's WriteTxnMarkers), as decided.
 // It takes the right ALTER on the cluster. Done twice it does no harm: a marker
 // without an open transaction ends nothing.
-func End(ctx context.Context, o Options, t *Transaction) error {
+func EndHanging(ctx context.Context, o HangingOptions, t *Transaction) error {
 	if t.Decision == Unknown {
 		return fmt.Errorf("what Kafka decided on the transaction of %s, producer %d, epoch %d is not to be found any more: say it by --assume (docs/operations.md, Transactions that hang)", t.ID, t.Producer, t.Epoch)
 	}

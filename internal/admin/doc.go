@@ -1,4 +1,11 @@
-// Package hanging finds the filter's transactions that Kafka has decided on and
+// Package admin is what an operator decides about raw partitions, on the stores
+// directly: dedup skip, dedup repair, dedup topics adopt and retire (ARCHITECTURE
+// §4). Each looks first, and refuses in one sentence where the position is not
+// exact or somebody works on the partition; then it is one transaction in
+// PostgreSQL, with a row in dedup_action. A session that works on the partition
+// all the same is refused by the claim, which the transaction replaces.
+//
+// It also finds the filter's transactions that Kafka has decided on and
 // never ended, and ends them as decided.
 //
 // A transaction ends by a marker in each of its partitions. Kafka 4.3.1 takes a
@@ -15,4 +22,4 @@
 // Its records stay invisible to read_committed, with all behind them, and the
 // group's offset stays unstable. kafka-transactions.sh can only abort it, which
 // would lose what was reported as committed.
-package hanging
+package admin

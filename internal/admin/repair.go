@@ -1,4 +1,4 @@
-package settle
+package admin
 
 import (
 	"context"
@@ -15,8 +15,8 @@ const heldOutputsGone = "outputs_gone"
 
 // Terms are what a person grants to a repair.
 type Terms struct {
-	Assume    Word // on what was decided and may be committed
-	AcceptGap bool // what cannot be had any more is done without
+	Assume    Assumption // on what was decided and may be committed
+	AcceptGap bool       // what cannot be had any more is done without
 }
 
 // Repair settles held partitions whose outputs are gone: all, those of a raw
@@ -86,7 +86,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, of ledger.Standing, o Orde
 	c := ledger.Change{Partition: of.Partition, Claim: of.Claim, Held: true, Outputs: outs}
 	need := ""
 	switch {
-	case g.ours && t.Assume == Aborted:
+	case g.ours && t.Assume == AssumeAborted:
 		return refuse(of, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
 	case g.ours:
 		if !t.AcceptGap {
@@ -94,12 +94,12 @@ func (s *Stores) repair(ctx context.Context, p *plan, of ledger.Standing, o Orde
 				of.W.Offset, g.at.Offset-1, of.HeldWhy)
 		}
 		p.say(of, "learns what is left of the outputs and goes on at %d", g.at.Offset)
-	case t.Assume == Committed:
+	case t.Assume == AssumeCommitted:
 		c.To = &of.D
 		p.say(of, "everything decided, up to %d, counts as committed; goes on at %d or behind the last output that is left", of.D.Offset, of.D.Offset)
-	case t.Assume == Aborted && start.Offset > of.W.Offset && !t.AcceptGap:
+	case t.Assume == AssumeAborted && start.Offset > of.W.Offset && !t.AcceptGap:
 		need = fmt.Sprintf("records %d..%d were deleted, so they cannot come again: with --accept-gap it goes on behind them, and a gap is recorded", of.W.Offset, start.Offset-1)
-	case t.Assume == Aborted:
+	case t.Assume == AssumeAborted:
 		p.say(of, "nothing decided from %d on counts as committed: it comes again, behind the last output that is left", of.W.Offset)
 	default:
 		need = fmt.Sprintf("whether records %d..%d have outputs cannot be told (%s): write --assume committed (they are not handled again; lost if they were not committed) or --assume aborted (they are handled again; doubled if they were)",

@@ -1,4 +1,4 @@
-package settle
+package admin
 
 import (
 	"context"
@@ -9,18 +9,18 @@ import (
 	"dedupledger/ledger"
 )
 
-// Word is the operator's word on what nobody can tell any more.
-type Word string
+// Assumption is the operator's word on what nobody can tell any more.
+type Assumption string
 
 // The words; none given is "".
 const (
-	Committed Word = "committed"
-	Aborted   Word = "aborted"
+	AssumeCommitted Assumption = "committed"
+	AssumeAborted   Assumption = "aborted"
 )
 
 // Retire settles the partitions of a topic that is gone, by its id. What was
 // decided there and has no output is an orphan: the next copy is NEW.
-func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Word) (*Report, error) {
+func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Assumption) (*Report, error) {
 	return s.carryOut(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
 		names, err := s.topicNames(ctx)
 		if err != nil {
@@ -62,7 +62,7 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 	})
 }
 
-func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume Word, again bool) error {
+func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume Assumption, again bool) error {
 	c := ledger.Change{Partition: of.Partition, Claim: of.Claim, To: &of.D, Retire: true}
 	if of.W == of.D {
 		p.say(of, "retired: everything decided, up to %d, is committed", of.W.Offset)
@@ -95,7 +95,7 @@ func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume
 // record's output proves by its id which topic it is of: where the topic was made
 // again repeats may be the new one's, and the gap begins behind the last that
 // was accepted. No row lies in what it has too much.
-func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume Word, again bool) (ledger.Position, error) {
+func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume Assumption, again bool) (ledger.Position, error) {
 	t, err := s.read(ctx, of)
 	switch {
 	case err != nil:
@@ -104,9 +104,9 @@ func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume Wo
 		return t.first.Max(ledger.Position{Epoch: of.D.Epoch, Offset: min(t.highest+1, of.D.Offset)}), nil
 	case t.gone == "":
 		return t.first, nil
-	case assume == Committed:
+	case assume == AssumeCommitted:
 		return of.D, nil
-	case assume == Aborted:
+	case assume == AssumeAborted:
 		return of.W, nil
 	}
 	return ledger.Position{}, refuse(of, "whether records %d..%d have outputs cannot be told: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",

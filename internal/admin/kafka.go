@@ -1,4 +1,4 @@
-package settle
+package admin
 
 import (
 	"context"

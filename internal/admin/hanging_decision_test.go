@@ -1,4 +1,4 @@
-package hanging
+package admin
 
 import (
 	"testing"
@@ -86,5 +86,5 @@ func TestOnlyWhatItsCoordinatorHasDoneWithHangs(t *testing.T) {
 		"dedup-0-1": {TxnID: "dedup-0-1", ProducerID: 2, ProducerEpoch: 8, State: "Ongoing", Topics: kadm.TopicsSet{"clean": {1: {}}}},
 	}
 	all := hangs(map[openAt]int32{lost: 12, alive: 14, gone: 12}, map[openAt]int32{lost: 12, alive: 14}, ids, told)
-	require.Equal(t, []Transaction{{ID: "dedup-0-0", Producer: 1, Epoch: 30, Places: []Place{{Topic: "clean", From: 522, coordinator: 12}}}}, all)
+	require.Equal(t, []Transaction{{ID: "dedup-0-0", Producer: 1, Epoch: 30, Places: []OpenPartition{{Topic: "clean", From: 522, coordinator: 12}}}}, all)
 }
