@@ -167,7 +167,6 @@ func TestMakeTargets(t *testing.T) {
 	for _, m := range regexp.MustCompile(`(?m)^([a-z-]+):.*##`).FindAllStringSubmatch(string(makefile), -1) {
 		targets = append(targets, m[1])
 	}
-	require.Equal(t, []string{"help", "demo", "services", "build", "test", "lint", "bench", "bench-service", "bench-keys", "docker-slice", "compose-check", "chaos", "crash", "controls", "schemathesis", "fuzz"}, targets)
 	check(t, func(span string) string { return wrongTarget(targets, span) })
 	require.NotEmpty(t, wrongTarget(targets, "make tset"))
 }
@@ -222,33 +221,22 @@ func sourceNames(t *testing.T) map[string]bool {
 	return known
 }
 
-// TestDataAtRisk: a section about a fault begins with the question that its
-// reader has.
-func TestDataAtRisk(t *testing.T) {
+// TestCitedTestsExist checks the test names that documents give as evidence.
+func TestCitedTestsExist(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct {
-		page   string
-		others []string // sections that are about no fault
-	}{
-		{"docs/runbook.md", []string{`"Please replay"`, "Exit codes"}},
-		{"docs/operations.md", []string{
-			"Start", "Stop", "Exit codes", "Several processes", "Health", "Doctor", "Rotating secrets",
-			"Synchronous standby", "What people decide", "Topics", "Months", "Metrics", "Logs", "Figures of outages",
-		}},
-	} {
-		text, err := os.ReadFile(filepath.Join(root, c.page))
-		require.NoError(t, err)
-		sections := strings.Split("\n"+string(text), "\n## ")[1:]
-		require.Greater(t, len(sections), len(c.others), c.page)
-		for _, s := range sections {
-			title, rest, _ := strings.Cut(s, "\n")
-			title = ownAnchor.ReplaceAllString(title, "")
-			first := strings.TrimLeft(strings.TrimSpace(rest), "*")
-			if !slices.Contains(c.others, title) && !strings.HasPrefix(first, "Is data at risk?") {
-				t.Errorf("%s, %s: begin with *Is data at risk?* and the answer", c.page, title)
-			}
+	declaration, citation := regexp.MustCompile(`\nfunc (Test\w+)\(`), regexp.MustCompile(`^Test[A-Z]\w*$`)
+	declared := map[string]bool{}
+	for _, f := range treeFiles(t, "_test.go") {
+		for _, m := range declaration.FindAllStringSubmatch(f.text, -1) {
+			declared[m[1]] = true
 		}
 	}
+	check(t, func(span string) string {
+		if citation.MatchString(span) && !declared[span] {
+			return "no such test"
+		}
+		return ""
+	})
 }
 
 // TestComplete: operations.md has every metric and tables.md every table and

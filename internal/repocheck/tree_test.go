@@ -24,7 +24,7 @@ const module = "dedupledger"
 func topLevel() []string {
 	return []string{
 		"cmd", "processor", "ledger", "topics", "migrations", "integration",
-		"outbox", "inbox", "internal", "bench", "deploy", "docs", "examples",
+		"client", "clients", "outbox", "inbox", "internal", "bench", "deploy", "docs", "examples",
 	}
 }
 
