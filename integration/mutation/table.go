@@ -53,7 +53,7 @@ var controls = []control{
 	},
 	{
 		name: "what is only observed is learned as accepted, for it is in clean",
-		file: "processor/learn.go",
+		file: "processor/recovery.go",
 		changes: []change{{
 			`	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
 `, `	if o.ID != uuid.Nil && o.Key != "" {
@@ -181,7 +181,7 @@ var controls = []control{
 	},
 	{
 		name: "every range between outputs taken for a gap",
-		file: "processor/hole.go",
+		file: "processor/recovery_gaps.go",
 		changes: []change{{
 			`	there, err := w.raw.in(ctx, from.Offset, to.Offset)
 	if err`,
@@ -279,7 +279,7 @@ var controls = []control{
 	},
 	{
 		name: "the group is asked for the membership before the claim alone",
-		file: "processor/claim.go",
+		file: "processor/fencing.go",
 		changes: []change{{
 			`	if ours, err := s.member(ctx, claimed); !ours {
 		return nil, errors.Join(err, failed)
@@ -290,7 +290,7 @@ var controls = []control{
 	},
 	{
 		name:    "the group's offset is read before the claim alone",
-		file:    "processor/claim.go",
+		file:    "processor/fencing.go",
 		changes: []change{{`if g, stable := now[p]; !stable || g != before[p] {`, `if g, stable := now[p]; !stable && g != before[p] {`}},
 		in:      unit, test: "TestTheGroupsOffsetIsReadBehindTheClaim", says: `although the offset is about to change`,
 	},
@@ -356,7 +356,7 @@ var controls = []control{
 	},
 	{
 		name: "rows are learned by raw records, whatever their outputs tell",
-		file: "processor/learn.go",
+		file: "processor/recovery.go",
 		changes: []change{
 			{`		Verdict: o.Verdict,
 `, `		Verdict: verdict,
@@ -553,7 +553,7 @@ const (
 	},
 	{
 		name:    "aliases not learned",
-		file:    "processor/learn.go",
+		file:    "processor/recovery.go",
 		changes: []change{{`l.Aliases, l.Matched = o.Aliases, o.Matched`, `l.Matched = o.Matched`}},
 		in:      unit, test: "TestAliasesGoThrough", says: `outputs did not come|Not equal|expected: `,
 	},
@@ -639,7 +639,7 @@ const (
 	},
 	{
 		name: "nobody looks which server PostgreSQL is",
-		file: "processor/vouch.go",
+		file: "processor/insync.go",
 		changes: []change{{`			p.server.Store(&server)
 `, `			_ = server
 `}},
