@@ -7,9 +7,20 @@ GO ?= go
 ARGS ?=
 # Handed to go test: make test TESTFLAGS='-race -run Kill'
 TESTFLAGS ?=
-# What make test looks at.
+# Narrows a test target: make test PACKAGES=./integration
 PACKAGES ?= ./...
 FUZZTIME ?= 30s
+
+# Each set of build flags compiles every dependency again. All targets share
+# this one; the race detector is the only other.
+export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+export CGO_ENABLED ?= 0
+
+# Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
+WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
+SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
+VENV := .services/schemathesis
+SCHEMATHESIS = SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)'
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 GOLANGCI_VERSION := v2.15.0
@@ -27,27 +38,45 @@ demo: ## show the filter at work on built-in parts; ARGS=--exit ends by itself
 	bin/dedup demo $(ARGS)
 
 .PHONY: services
-services: ## install what native Kafka, Redis and PostgreSQL need, and promtool (Debian, as root)
-	internal/devservices/install.sh
+services: ## install native Kafka, Redis, PostgreSQL and the test tools, or list what is missing
+	@internal/devservices/install.sh
 
-# Where services are to be found is said by DEDUP_TEST_*; as root on Debian
-# without any of them, what is missing is installed first.
+# Tests that stop a server start their own, from Docker or natively.
+.PHONY: servers
+servers:
+	@if [ "$$DEDUP_TEST_SERVICES" = native ] || { [ -z "$$DEDUP_TEST_SERVICES" ] && ! docker version >/dev/null 2>&1; }; then \
+		internal/devservices/install.sh --servers; fi
+
 .PHONY: services-if-needed
-services-if-needed:
-	@if [ -z "$$DEDUP_TEST_KAFKA$$DEDUP_TEST_REDIS$$DEDUP_TEST_POSTGRES" ] && [ "$$DEDUP_TEST_SERVICES" != docker ] && \
-		[ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null 2>&1; then \
-		$(MAKE) --no-print-directory services; fi
+services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
 
 .PHONY: build
 build: ## build the static program bin/dedup
 	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o bin/dedup ./cmd/dedup
 
-# One set of services for all test programs. Two programs at a time: the
-# integration tests alone keep two cores busy.
+.PHONY: test-unit
+test-unit: ## run the tests that need no services
+	@$(SUITE) unit $(TESTFLAGS)
+
 .PHONY: test
-test: services-if-needed ## run every test against real Kafka, Redis and PostgreSQL
-	$(GO) run ./internal/devservices/cmd/with-services -- \
-		$(GO) test -p 2 -parallel 6 -timeout 40m $(TESTFLAGS) $(PACKAGES)
+test: servers ## run the unit tests and the quick tests on real Kafka, Redis and PostgreSQL
+	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
+
+.PHONY: test-tools
+test-tools: services $(VENV)/installed ## run the tests that need promtool, Node, PgBouncer, Python or native servers
+	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
+
+.PHONY: test-slow
+test-slow: services ## run the tests with the build tag long
+	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
+
+.PHONY: test-long
+test-long: services ## run test-slow, test with -race, controls, fuzz and docker-slice
+	@docker version >/dev/null 2>&1 || { echo 'make test-long needs a Docker engine; as root on Debian, .ci/run long starts one' >&2; exit 1; }
+	DEDUP_TEST_SERVICES=native $(MAKE) test-slow
+	DEDUP_TEST_SERVICES=native $(MAKE) test TESTFLAGS=-race
+	DEDUP_TEST_SERVICES=native $(MAKE) -j1 controls fuzz
+	$(MAKE) docker-slice
 
 .PHONY: lint
 lint: ## check format and lint rules
@@ -83,8 +112,8 @@ TestPostgresPutBackUnderARunningFilter|TestBrokerRestarts|TestCommitAnsweredWith
 .PHONY: docker-slice
 docker-slice: ## run a slice of the tests with services in containers
 	$(GO) test -tags docker -count=1 ./internal/devservices/docker
-	DEDUP_TEST_SERVICES=docker $(GO) run ./internal/devservices/cmd/with-services -- \
-		$(GO) test -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
+	DEDUP_TEST_SERVICES=docker $(WITH_SERVICES) \
+		$(GO) test -tags long -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
 
 # Takes a Docker engine with Compose; a project, volumes and ports of its own.
 .PHONY: compose-check
@@ -96,7 +125,7 @@ compose-check: build ## run docker-compose.yml with its sample, down and up agai
 SEED ?=
 MINUTES ?= 30
 .PHONY: chaos
-chaos: services-if-needed ## inflict faults on real services for MINUTES (30), drawn from SEED, and judge every record
+chaos: services-if-needed ## inject faults into real services for MINUTES (30) from SEED, and check every record
 	@$(GO) run ./integration/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED)) $(ARGS)
 
 # Real Redis and PostgreSQL, a stand-in for Kafka: CRASH_VISITS and CRASH_SEED
@@ -104,25 +133,23 @@ chaos: services-if-needed ## inflict faults on real services for MINUTES (30), d
 VISITS ?= 10000
 .PHONY: crash
 crash: services-if-needed ## break the filter at every step, VISITS times, from SEED
-	@GOGC=400 CRASH_VISITS=$(VISITS) CRASH_SEED=$(or $(SEED),$(shell date +%s)) $(GO) run ./internal/devservices/cmd/with-services -- \
+	@GOGC=400 CRASH_VISITS=$(VISITS) CRASH_SEED=$(or $(SEED),$(shell date +%s)) $(WITH_SERVICES) \
 		$(GO) test -tags faultpoints -count=1 -v -timeout 30m -run '^TestCrashAtEveryStep$$' ./integration/crash
 
-# What the suite is worth: takes minutes, and needs what make test needs.
+# Mutation tests: make controls ARGS='-run tombstone'
 .PHONY: controls
-controls: services-if-needed ## break each rule of the product and see its test fail
-	@$(GO) run ./internal/devservices/cmd/with-services -- $(GO) run ./integration/mutation $(ARGS)
+controls: services ## apply each mutant and require that its test fails
+	@$(WITH_SERVICES) $(GO) run ./integration/mutation $(ARGS)
 
 # Takes Python 3.11 or later with venv. make schemathesis ARGS='--seed 8 --max-examples 500'
-VENV := .services/schemathesis
 $(VENV)/installed: integration/testdata/schemathesis.txt
 	python3 -m venv --clear $(VENV)
 	$(VENV)/bin/pip install --quiet --disable-pip-version-check -r $<
 	touch $@
 
 .PHONY: schemathesis
-schemathesis: services-if-needed $(VENV)/installed ## hold a running dedup serve to its OpenAPI document with generated requests
-	SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)' $(GO) run ./internal/devservices/cmd/with-services -- \
-		$(GO) test -tags schemathesis -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
+schemathesis: services-if-needed $(VENV)/installed ## check dedup serve against its OpenAPI document with generated requests
+	$(SCHEMATHESIS) $(WITH_SERVICES) $(GO) test -tags tools -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
 
 .PHONY: fuzz
 fuzz: ## run each fuzz test for FUZZTIME (30s)

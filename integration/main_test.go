@@ -2,17 +2,14 @@ package integration
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
-	"path/filepath"
-	"sync"
 	"syscall"
 	"testing"
 
 	"dedupledger/integration/leaks"
+	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 )
@@ -23,7 +20,6 @@ var shared *suite
 
 type suite struct {
 	services *devservices.Services
-	dir      string
 	binary   func() (string, error) // builds the program, once
 }
 
@@ -41,7 +37,7 @@ func run(m *testing.M) int {
 	fmt.Println(s.services.Describe())
 	code := s.run(ctx, m)
 	stop()
-	if err := s.close(); err != nil {
+	if err := s.services.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
 		code = max(code, 1)
 	}
@@ -66,7 +62,7 @@ func (s *suite) run(ctx context.Context, m *testing.M) int {
 		case <-done:
 		case <-ctx.Done():
 			fmt.Fprintln(os.Stderr, "integration: interrupted")
-			if err := s.close(); err != nil {
+			if err := s.services.Close(); err != nil {
 				fmt.Fprintln(os.Stderr, "integration:", err)
 			}
 			os.Exit(interrupted)
@@ -83,25 +79,5 @@ func newSuite(ctx context.Context) (*suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	dir, err := os.MkdirTemp("", "dedup-integration-")
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("making a folder for the program: %w", err), services.Close())
-	}
-	s := &suite{services: services, dir: dir}
-	s.binary = sync.OnceValues(func() (string, error) { return build(ctx, filepath.Join(dir, "dedup")) })
-	return s, nil
-}
-
-func (s *suite) close() error {
-	return errors.Join(s.services.Close(), os.RemoveAll(s.dir))
-}
-
-// build makes the real program, with the race detector: a race found in a crash
-// test is found where it matters.
-func build(ctx context.Context, to string) (string, error) {
-	c := exec.CommandContext(ctx, "go", "build", "-race", "-o", to, "../cmd/dedup")
-	if out, err := c.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return to, nil
+	return &suite{services: services, binary: program.Path}, nil
 }

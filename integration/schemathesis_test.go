@@ -1,4 +1,4 @@
-//go:build schemathesis
+//go:build tools
 
 package integration
 

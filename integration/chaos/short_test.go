@@ -1,9 +1,10 @@
+//go:build long
+
 package main
 
 import (
 	"bytes"
 	"io"
-	"os"
 	"testing"
 	"time"
 
@@ -15,13 +16,7 @@ import (
 // TestShortCampaign is a campaign of three minutes with a fixed seed, on services
 // of its own: faults of each sort, and every record judged.
 func TestShortCampaign(t *testing.T) {
-	t.Parallel()
-	switch {
-	case testing.Short():
-		t.Skip("takes five minutes")
-	case os.Getenv(devservices.EnvServices) == devservices.ServicesDocker:
-		t.Skip("three brokers and a standby are native processes")
-	}
+	t.Setenv(devservices.EnvServices, devservices.ServicesNative) // three brokers and a standby
 	var table bytes.Buffer
 	err := conduct(t.Context(), options{
 		seed: 4, lasts: 3 * time.Minute, rate: 80,

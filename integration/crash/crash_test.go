@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/integration/program"
 	"dedupledger/processor"
 )
 
@@ -56,10 +57,10 @@ func TestCrashAtEveryStep(t *testing.T) {
 	c.run(t)
 }
 
-// underTag runs the test as it is built with the points.
+// underTag reruns the test with the fault points, for a go test without the tag.
 func underTag(t *testing.T) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "test", "-tags", tag, "-count=1", "-v", "-run", "^"+t.Name()+"$", ".")
+	cmd := exec.CommandContext(t.Context(), "go", "test", program.RaceFlag, "-tags", tag, "-count=1", "-v", "-run", "^"+t.Name()+"$", ".")
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	require.NoError(t, cmd.Run())
 }

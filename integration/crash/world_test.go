@@ -15,7 +15,6 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/migrations"
@@ -64,7 +63,10 @@ create trigger crash_poison before insert on dedup_ledger for each row when (new
 func newWorld(t *testing.T) *world {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
-	services, err := devservices.Start(ctx, devservices.Options{Connect: docker.Connect})
+	// Containers reach this suite through DEDUP_TEST_*, as make sets them. That keeps
+	// the Docker client out of the race build.
+	t.Setenv(devservices.EnvServices, devservices.ServicesNative)
+	services, err := devservices.Start(ctx, devservices.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, services.Close()) })
 	db, err := services.CreateDatabase(ctx, fmt.Sprintf("dedup_crash_%d", os.Getpid()))

@@ -1,15 +1,20 @@
 #!/bin/sh
-# Installs what native Kafka, Redis, PostgreSQL and PgBouncer need for tests and
-# benchmarks, promtool, which checks the alerts, and Node, which calls the API as a
-# service does.
+# Installs native Kafka, Redis and PostgreSQL, and the tools of `make test-tools`.
 #
-#   install.sh [FOLDER]     FOLDER: where Kafka's jars go, default .services/kafka under the repository
+#   install.sh [--servers] [FOLDER]
 #
-# Debian packages are installed only by root on a system with apt-get, and only
-# those whose program is missing. Elsewhere what is missing is named, exit 1.
-# Running it again does nothing.
+# --servers leaves the tools out. FOLDER receives Kafka's jars; the default is
+# .services/kafka in the repository.
+#
+# Root on Debian gets the missing packages installed. Anyone else gets one list
+# of them with the install command, and exit 1. The jars need no root.
 set -eu
 
+tools=yes
+if [ "${1:-}" = --servers ]; then
+	tools=
+	shift
+fi
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
 folder=${1:-${DEDUP_SERVICES:-$root/.services}/kafka}
@@ -23,24 +28,33 @@ have_postgres() {
 	command -v initdb >/dev/null 2>&1
 }
 
-missing=
-have_postgres || missing="$missing postgresql-15"
-command -v redis-server >/dev/null 2>&1 || missing="$missing redis-server"
-command -v pgbouncer >/dev/null 2>&1 || [ -x /usr/sbin/pgbouncer ] || missing="$missing pgbouncer"
-command -v node >/dev/null 2>&1 || missing="$missing nodejs"
-command -v promtool >/dev/null 2>&1 || missing="$missing prometheus"
-command -v java >/dev/null 2>&1 || missing="$missing openjdk-17-jre-headless"
-# The tests are built with the race detector, which needs a C compiler.
-command -v gcc >/dev/null 2>&1 || command -v cc >/dev/null 2>&1 || missing="$missing gcc libc6-dev"
-if [ ! -f "$folder/libs/kafka_2.13-$kafka.jar" ]; then
-	command -v mvn >/dev/null 2>&1 || missing="$missing maven"
+have() { command -v "$1" >/dev/null 2>&1; }
+
+missing= formulae=
+need() { missing="$missing $1" formulae="$formulae $2"; } # DEBIAN HOMEBREW
+
+have_postgres || need postgresql postgresql
+have redis-server || need redis-server redis
+have java || need default-jre-headless openjdk
+[ -f "$folder/libs/kafka_2.13-$kafka.jar" ] || have mvn || need maven maven
+if [ -n "$tools" ]; then
+	have pgbouncer || [ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
+	have node || need nodejs node
+	have promtool || need prometheus prometheus
+	python3 -c 'import ensurepip' 2>/dev/null || need python3-venv python
+	have gcc || have cc || need 'gcc libc6-dev' gcc # for the race detector
+	have make || need make make
+	have git || need git git
 fi
 
 if [ -n "$missing" ]; then
-	if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then
-		echo "install.sh: missing:$missing. Install them, or run this as root on Debian." >&2
+	if [ "$(id -u)" != 0 ] || ! have apt-get; then
+		echo "The tests need programs that are not installed. Install them with one of:"
+		echo "  sudo apt-get install --no-install-recommends$missing"
+		echo "  brew install$formulae"
+		[ -n "$tools" ] || echo "Or start Docker: the servers then run in containers."
 		exit 1
-	fi
+	fi >&2
 	echo "install.sh: installing$missing"
 	# The packages' own servers are not wanted: tests start their own on free
 	# ports. policy-rc.d keeps apt from starting them; one that is there stays.
@@ -62,7 +76,6 @@ if [ -n "$missing" ]; then
 fi
 
 if [ -f "$folder/libs/kafka_2.13-$kafka.jar" ]; then
-	echo "install.sh: Kafka $kafka is in $folder/libs"
 	exit 0
 fi
 

@@ -1,0 +1,8 @@
+//go:build !race
+
+package program
+
+const name = "dedup"
+
+// RaceFlag gives a go command the race setting of the calling test.
+const RaceFlag = "-race=false"
