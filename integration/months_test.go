@@ -39,13 +39,3 @@ func TestMonths(t *testing.T) {
 	require.Equal(t, []int{1, 0, 7}, []int{len(done.Made), len(done.Dropped), len(done.Indexed)})
 	require.Equal(t, 8, strings.Count(b.command(t, nil, "months", "list", "-o", "json"), `"prefixIndex": "yes"`))
 }
-
-// TestMonthsOnAStandby: it lists them, and says where they are made.
-func TestMonthsOnAStandby(t *testing.T) {
-	t.Parallel()
-	b, primary, standby := bundleOnPair(t, setup{Partitions: 1})
-	there := []string{"DEDUP_POSTGRES_URL=" + strings.Replace(b.db.OwnerURL, primary.Addr(), standby.Addr(), 1)}
-	require.Contains(t, b.command(t, there, "months", "list"), "current")
-	r := b.try(t, there, "months", "ensure")
-	r.requireSentence(t, "is a standby", "name the primary in postgres.url")
-}

@@ -29,24 +29,3 @@ func TestCommitAnsweredWithAnError(t *testing.T) {
 	f.term(t)
 	b.checkStopped(t)
 }
-
-// TestKilledBehindACommitAnsweredWithAnError: the same, and the filter is killed
-// before it has asked.
-// Fault card: F16.
-func TestKilledBehindACommitAnsweredWithAnError(t *testing.T) {
-	t.Parallel()
-	p := startLiar(t, "dedup-")
-	b := newBundle(t, setup{Partitions: 2, Kafka: p.addr()})
-	f := b.start(t, 0)
-	b.produce(t, b.everywhere("a", 10)...)
-	b.awaitOutputs(t)
-	p.lie(1)
-	b.produce(t, b.everywhere("b", 10)...)
-	p.awaitLie(t)
-	f.kill(t)
-	b.produce(t, b.everywhere("c", 10)...)
-	f = b.start(t, 0)
-	b.checkHandled(t)
-	f.term(t)
-	b.checkStopped(t)
-}

@@ -1,3 +1,5 @@
+//go:build long
+
 package cli
 
 import (
@@ -12,18 +14,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/integration/leaks"
 )
-
-// TestMain also lets the test program be the filter: the demo starts its own
-// file with `run`, which no test run is called with.
-func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "run" {
-		os.Exit(Main(version))
-	}
-	os.Exit(leaks.Run(m))
-}
 
 // What differs from run to run: pids, ports, versions, times, hashes, and how
 // far a kill found the work. Verdicts and sums do not.

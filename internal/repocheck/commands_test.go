@@ -2,13 +2,14 @@ package repocheck
 
 import (
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/program"
 )
 
 // manual is the built program, asked for its help.
@@ -17,15 +18,11 @@ type manual struct {
 	pages   map[string]string // by command, "" for the program itself
 }
 
-// buildProgram builds dedup as a user would.
 func buildProgram(t *testing.T) string {
 	t.Helper()
-	program := filepath.Join(t.TempDir(), "dedup")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", program, "./cmd/dedup")
-	cmd.Dir = root
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(out))
-	return program
+	path, err := program.Path()
+	require.NoError(t, err)
+	return path
 }
 
 // page is the help of a command, or "" if there is no such command.
