@@ -134,12 +134,9 @@ var controls = []control{
 	},
 	{
 		name: "a filter that runs on when other rules are made active",
-		file: "internal/app/rules.go",
+		file: "internal/app/filter.go",
 		changes: []change{{
-			`			deactivated()
-			return
-`, `			return
-`,
+			`leave(); cancel(errDeactivated)`, ``,
 		}},
 		in: integration, test: "TestTwoSetsOfRules", says: `/readyz does not say|not 2 partitions`,
 	},
@@ -458,7 +455,7 @@ const (
 	},
 	{
 		name: "Kafka's password read once",
-		file: "internal/app/access.go",
+		file: "internal/connect/clients/kafka.go",
 		changes: []change{{
 			`	return func(context.Context) (scram.Auth, error) {
 		password, err := s.Password.Reveal()
@@ -510,7 +507,7 @@ const (
 	},
 	{
 		name: "rights on the topics of tenants not looked at",
-		file: "internal/app/rights.go",
+		file: "internal/monitor/acls.go",
 		changes: []change{{`	return append(layout.Lacks(need), r.onScopes(all, names)...), nil`, `	r.onScopes(all, names)
 	return layout.Lacks(need), nil`}},
 		in: integration, test: "TestRightOnATenantsTopic/WRITE", says: `/readyz does not say "lacks WRITE`,
@@ -565,15 +562,15 @@ const (
 	},
 	{
 		name:    "an import by other rules than the active ones",
-		file:    "internal/app/import.go",
-		changes: []change{{`if why := r.making.refused(&active); why != "" {`, `if why := r.making.refused(&active); why == "never" {`}},
+		file:    "internal/rollout/import.go",
+		changes: []change{{`if why := r.Rules.Mismatch(&active); why != "" {`, `if why := r.Rules.Mismatch(&active); why == "never" {`}},
 		in:      integration, test: "TestImportByTheActiveRules", says: `Not equal`,
 	},
 	{
 		name: "an import on an empty ledger leaves the rules unset",
-		file: "internal/app/import.go",
-		changes: []change{{`		if r.dryRun {
-			return nil`, `		if r.dryRun || active.Empty {
+		file: "internal/rollout/import.go",
+		changes: []change{{`		if r.DryRun {
+			return nil`, `		if r.DryRun || active.Empty {
 			return nil`}},
 		in: integration, test: "TestImportByTheActiveRules", says: `Should NOT be empty`,
 	},
@@ -705,9 +702,9 @@ const (
 	},
 	{
 		name: "repeats that Redis answered left uncounted at a stop",
-		file: "internal/app/caller.go",
-		changes: []change{{`	a.cleanup.onStop("repeats that Redis answered", repeats.Close)
-`, `	a.cleanup.onStop("repeats that Redis answered", func(context.Context) error { return nil })
+		file: "internal/register/caller.go",
+		changes: []change{{`	o.OnStop("repeats that Redis answered", repeats.Close)
+`, `	o.OnStop("repeats that Redis answered", func(context.Context) error { return nil })
 `}},
 		in: integration, test: "TestServeStoppedUnderLoad", says: `lost: \d+ repeats were told`,
 	},

@@ -5,15 +5,18 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"time"
 
 	"dedupledger/internal/api"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/monitor"
 	"dedupledger/internal/places"
+	"dedupledger/internal/register"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
+	"dedupledger/topics"
 )
 
 // So many registrations of API calls may wait for Redis, with so many facts (some 10 MB):
@@ -67,16 +70,22 @@ func (a *app) openAPI(ctx context.Context, door *auth.Door, set *rules.Set) erro
 	gate := ledger.GateAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
 		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiFacts, Paced: true,
-		Log: a.Log.With("component", "hot"), Observe: a.metrics.observe(gate),
+		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
-	a.metrics.show(gate, tiers)
+	a.metrics.RegisterMismatches(gate, tiers)
 	a.cleanup.onStop("facts of the API", tiers.Close)
-	observe, err := requestMetrics(a.reg)
+	observe, err := monitor.RequestMetrics(a.reg)
 	if err != nil {
 		return err
 	}
 	c := a.Config.HTTP
-	calls := a.calls(ctx, tiers, a.metrics.observe(gate))
+	calls := register.Start(ctx, &register.Options{
+		Config: a.Config, Store: a.cold, Cache: a.hot, Tiers: tiers, Observe: a.metrics.Observe(gate),
+		Registry: a.reg, Log: a.Log, OnStop: a.cleanup.onStop,
+	})
+	clock := &register.ClockSync{Read: a.cold.Clock, Set: calls.SetClock, Interval: clockInterval}
+	clock.Sync(ctx)
+	a.beside(ctx, "clock sync", clock.Run)
 	input, err := a.Config.Input()
 	if err != nil {
 		return fmt.Errorf("compiling how records are read: %w", err)
@@ -87,71 +96,35 @@ func (a *app) openAPI(ctx context.Context, door *auth.Door, set *rules.Set) erro
 	}
 	handler := api.New(api.Config{
 		Auth: door, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, LedgerID: a.cold.ID(),
-		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: actMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
+		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:         &processor.Again{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:         explain.Flows{Set: set, Input: input},
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})
-	a.beside(ctx, "rules of the API", a.watchAPIRules)
-	a.front.open(handler)
-	a.cleanup.onStop("requests", a.front.stop)
+	a.beside(ctx, "rules of the API", func(ctx context.Context) {
+		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {
+			a.front.Reject(mismatch)
+			a.ready.SetRulesMismatch(mismatch)
+		})
+	})
+	a.front.Open(handler)
+	a.cleanup.onStop("requests", a.front.Stop)
 	return nil
 }
 
 // records reads single records of Kafka, which need not be there; nil where the
 // configuration names none.
-func (a *app) records(r routerType) api.Records {
+func (a *app) records(r *topics.Router) api.Records {
 	if len(a.Config.Kafka.Brokers) == 0 {
 		return nil
 	}
 	c := a.Config.Kafka
 	reader := places.New(places.Config{
-		Client: append(KafkaOptions(c), a.ClientOptions...), Router: r, Principal: a.principal(), Within: a.Config.HTTP.SearchTimeout,
+		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Within: a.Config.HTTP.SearchTimeout,
 		Most:    int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
-		Explain: func(err error) error { return ExplainKafka(c, err) },
+		Explain: func(err error) error { return clients.ExplainKafka(c, err) },
 	})
 	a.cleanup.onStop("records", func(context.Context) error { reader.Close(); return nil })
 	return reader
-}
-
-// watchAPIRules turns requests away while other rules are the active ones, for two
-// sets at once would find two keys for one message. While PostgreSQL does not answer
-// nobody can make others active.
-func (a *app) watchAPIRules(ctx context.Context) {
-	t := time.NewTicker(rulesEvery)
-	defer t.Stop()
-	said := ""
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-t.C:
-		}
-		active, err := a.cold.ActiveRules(ctx)
-		if err == nil && active.Fingerprint == "" {
-			active, err = a.cold.FirstRules(ctx, a.making.rules(), true) // put back to a state before any process
-		}
-		if err != nil {
-			continue
-		}
-		why := a.making.refused(&active)
-		a.front.shut(why)
-		a.ready.notAsked(why)
-		if why != "" && why != said {
-			a.Log.Warn("not serving the API: "+why, "fingerprint", a.making.fingerprint, "active", active.Fingerprint)
-		}
-		if why == "" && said != "" {
-			a.Log.Info("the rules of this process are the active ones now, the API is served", "fingerprint", a.making.fingerprint)
-		}
-		said = why
-	}
-}
-
-// beside runs a loop beside the rest until the clean-up.
-func (a *app) beside(ctx context.Context, name string, loop func(context.Context)) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	done := make(chan struct{})
-	go func() { defer close(done); loop(ctx) }()
-	a.cleanup.onStop(name, func(context.Context) error { cancel(); <-done; return nil })
 }

@@ -2,17 +2,11 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
 
+	"dedupledger/internal/health"
+	"dedupledger/internal/rollout"
 	"dedupledger/internal/rules"
-)
-
-const (
-	// pingEvery and pingTimeout are of the look at PostgreSQL that /readyz tells of.
-	pingEvery   = time.Second
-	pingTimeout = 2 * time.Second
 )
 
 // Serve serves the API without the filter until ctx ends: it opens PostgreSQL and
@@ -20,8 +14,8 @@ const (
 // Run does, and then is ready as long as either answers.
 func Serve(ctx context.Context, o Options) (err error) {
 	a := newApp(o, componentAPI)
-	a.ready = newServeReadiness()
-	a.ready.showBlocked(a.reg)
+	a.ready = health.ForAPI()
+	a.ready.RegisterBlockedMetric(a.reg)
 	defer a.stop(ctx, &err)
 	if err := a.startServe(ctx); err != nil {
 		if ctx.Err() != nil {
@@ -29,7 +23,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 		}
 		return err
 	}
-	a.Log.Info("serving", "fingerprint", a.making.fingerprint)
+	a.Log.Info("serving", "fingerprint", a.making.Fingerprint)
 	<-ctx.Done()
 	a.Log.Info("stopping: requests in hand are answered first")
 	return nil
@@ -50,9 +44,10 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.Log.Info("starting", "version", a.Version, "http", addr.http, "ops", addr.ops)
-	if err := a.openCold(ctx, "dedup api rules "+a.making.fingerprint); err != nil {
+	if err := a.openCold(ctx, "dedup api rules "+a.making.Fingerprint); err != nil {
 		return err
 	}
+	a.watchPostgres(ctx)
 	if err := a.awaitRules(ctx); err != nil {
 		return err
 	}
@@ -60,11 +55,10 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.watchRedis(ctx)
-	a.beside(ctx, "look at PostgreSQL", a.watchCold)
 	if err := a.openAPI(ctx, door, set); err != nil {
 		return err
 	}
-	a.ready.serve(a.hot.Trouble)
+	a.ready.APIStarted(a.hot.Trouble)
 	return nil
 }
 
@@ -74,31 +68,9 @@ func (a *app) compile() (*rules.Set, error) {
 	if err != nil {
 		return nil, fmt.Errorf("compiling the rules: %w", err)
 	}
-	if a.making, err = newMaking(a.Config, set); err != nil {
+	if a.making, err = rollout.NewKeyRules(a.Config, set); err != nil {
 		return nil, err
 	}
-	a.configInfo()
+	a.making.RegisterMetric(a.reg)
 	return set, nil
-}
-
-// watchCold notes whether PostgreSQL answers: /readyz itself looks at no store.
-func (a *app) watchCold(ctx context.Context) {
-	tick := time.NewTicker(pingEvery)
-	defer tick.Stop()
-	for {
-		if err := a.ping(ctx); ctx.Err() == nil {
-			a.ready.cold(err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-	}
-}
-
-func (a *app) ping(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, pingTimeout, errors.New("no answer within "+pingTimeout.String()))
-	defer cancel()
-	return a.cold.Ping(ctx)
 }

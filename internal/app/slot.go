@@ -2,11 +2,9 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 
-	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )
 
@@ -36,7 +34,7 @@ func (s slots) Yield(ctx context.Context) (slot int, err error) {
 }
 
 func (s slots) waitFor(ctx context.Context, try func(context.Context) error) error {
-	return s.retry(ctx, "slot", try, func(err error) bool { return errors.Is(err, ledger.ErrUnavailable) || errors.Is(err, ledger.ErrDenied) })
+	return s.ready.Retry(ctx, s.Log, "slot", try, postgresRetriable)
 }
 
 func (s slots) named(slot int, err error) int {
@@ -50,7 +48,7 @@ func (s slots) named(slot int, err error) int {
 // connectionName is the application_name: who it is, and by which rules it makes
 // keys.
 func (a *app) connectionName(slot int) string {
-	return fmt.Sprintf("dedup slot %d rules %s", slot, a.making.fingerprint)
+	return fmt.Sprintf("dedup slot %d rules %s", slot, a.making.Fingerprint)
 }
 
 // readSlot reads the number off the configuration or the host's name.
@@ -67,7 +65,7 @@ func (a *app) readSlot() error {
 // firstName is that of connections made before the slot is known.
 func (a *app) firstName() string {
 	if a.slot.Auto {
-		return "dedup rules " + a.making.fingerprint
+		return "dedup rules " + a.making.Fingerprint
 	}
 	return a.connectionName(a.slot.Number)
 }

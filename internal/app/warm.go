@@ -13,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/warm"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -99,5 +100,5 @@ func (w *warmed) explain(ctx context.Context, err error) error {
 		// Not hot.Grant, which would take away the rights that durability: fast adds.
 		repair = "grant: ACL SETUSER " + cmp.Or(c.Username, "default") + " " + strings.Join(hot.Rules(c.Prefix, len(c.Addrs) > 1 && c.MasterName == ""), " ")
 	}
-	return fmt.Errorf("cannot write to Redis at %s (%s): %w", strings.Join(c.Addrs, ","), cmp.Or(explainRedis(c, err), repair), err)
+	return fmt.Errorf("cannot write to Redis at %s (%s): %w", strings.Join(c.Addrs, ","), cmp.Or(clients.ExplainRedis(c, err), repair), err)
 }

@@ -127,3 +127,9 @@ func isAlert(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "remote error"
 }
+
+// Permanent reports whether waiting does not help.
+func Permanent(err error) bool {
+	r, ok := errors.AsType[*Refusal](err)
+	return ok && !r.Mends
+}

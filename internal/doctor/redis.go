@@ -21,6 +21,7 @@ type Redis interface {
 	// Check says why Redis takes no facts, as a sentence, or nil.
 	Check(ctx context.Context) error
 	Memory(ctx context.Context) (Memory, error)
+	Close() error
 }
 
 // AskRedis judges Redis and reads its clock.

@@ -1,0 +1,121 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/admin"
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/importer"
+	"dedupledger/internal/rollout"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+// Activate makes the configuration's rules the active ones, and tells first how
+// many live keys they do not find any more.
+func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activation, error) {
+	set, err := o.Config.Rules()
+	if err != nil {
+		return nil, fmt.Errorf("compiling the rules: %w", err)
+	}
+	ours, err := rollout.NewKeyRules(o.Config, set)
+	if err != nil {
+		return nil, err
+	}
+	c := coldConfig(o.Config, "dedup config activate", slog.New(slog.DiscardHandler))
+	c.MaxConns, c.RequireSyncStandby = settleConns, false
+	l, err := cold.Open(ctx, c)
+	if err != nil {
+		return nil, ExplainPostgres(o.Config.Postgres, err)
+	}
+	defer l.Close()
+	out, err := rollout.Activate(ctx, l, set, &ours, o)
+	if err != nil {
+		return nil, ExplainPostgres(o.Config.Postgres, err)
+	}
+	return out, nil
+}
+
+// ListMonths lists the ledger's months, oldest first. Its error is a sentence.
+func ListMonths(ctx context.Context, cfg *config.Config, log *slog.Logger) ([]ledger.Month, error) {
+	months, err := cold.ListMonths(ctx, commandConfig(cfg, "dedup months", log))
+	return months, ExplainPostgres(cfg.Postgres, err)
+}
+
+// EnsureMonths makes the months and prefix indexes that cfg.Months asks for, and tells
+// say of its progress. Its error is a sentence.
+func EnsureMonths(ctx context.Context, cfg *config.Config, say func(string, ...any), log *slog.Logger) (*ledger.Ensured, error) {
+	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log),
+		cold.Upkeep{Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all", Say: say})
+	return done, ExplainPostgres(cfg.Postgres, err)
+}
+
+// OpenSettle opens Kafka and PostgreSQL for a command that settles partitions.
+func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stores *admin.Stores, end func(), err error) {
+	router, err := cfg.Router()
+	if err != nil {
+		return nil, nil, fmt.Errorf("compiling the topic names: %w", err)
+	}
+	c, err := openLedger(ctx, cfg, "dedup settle", log)
+	if err != nil {
+		return nil, nil, err
+	}
+	kafka := append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-settle"))
+	cl, err := kgo.NewClient(kafka...)
+	if err != nil {
+		c.Close()
+		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
+	}
+	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group}
+	return stores, func() { cl.Close(); c.Close() }, nil
+}
+
+// ExplainSettle makes a refusal of Kafka or PostgreSQL a sentence.
+func ExplainSettle(cfg *config.Config, err error) error {
+	if explained := clients.ExplainKafka(cfg.Kafka, err); !errors.Is(explained, err) || explained != err { //nolint:errorlint // is it another one
+		return explained
+	}
+	return ExplainPostgres(cfg.Postgres, err)
+}
+
+// LongestImported is the longest window that `dedup import` takes: the row's month
+// is there until it ends.
+func LongestImported(cfg *config.Config) time.Duration {
+	return min(rules.MaxWindow, cfg.Months.Shortest())
+}
+
+// Import enters what o.In holds, by the rules of the configuration. The report is nil
+// where nothing was begun.
+func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slog.Logger) (*importer.Report, error) {
+	set, err := cfg.Rules()
+	if err != nil {
+		return nil, fmt.Errorf("compiling the rules: %w", err)
+	}
+	ours, err := rollout.NewKeyRules(cfg, set)
+	if err != nil {
+		return nil, err
+	}
+	l, err := openLedger(ctx, cfg, "dedup import", log)
+	if err != nil {
+		return nil, err
+	}
+	defer l.Close()
+	held := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: o.DryRun}
+	if err := held.Check(ctx); err != nil {
+		return nil, ExplainPostgres(cfg.Postgres, err)
+	}
+	o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), held
+	report, err := importer.Run(ctx, o)
+	if err != nil {
+		return report, ExplainPostgres(cfg.Postgres, err)
+	}
+	return report, nil
+}

@@ -1,0 +1,104 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+	"dedupledger/migrations"
+)
+
+// openCold waits for PostgreSQL; a schema or login that does not fit ends the
+// start.
+func (a *app) openCold(ctx context.Context, name string) error {
+	c := a.Config.Postgres
+	err := a.ready.Retry(ctx, a.Log, "postgres", func(ctx context.Context) error {
+		l, err := cold.Open(ctx, coldConfig(a.Config, name, a.Log))
+		a.cold = l
+		return ExplainPostgres(c, err)
+	}, func(err error) bool { return errors.Is(err, ledger.ErrUnavailable) && !connect.Permanent(err) })
+	if err != nil {
+		return err
+	}
+	a.cleanup.onStop("postgres", func(context.Context) error { a.cold.Close(); return nil })
+	return nil
+}
+
+func coldConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
+	c := cfg.Postgres
+	return cold.Config{
+		SearchURL: c.SearchURL.Reveal(), SearchPassword: passwordOf(c.Search().Password), SearchTimeout: cfg.HTTP.SearchTimeout,
+		URL: c.URL.Reveal(), Password: passwordOf(c.Password), Files: func() error { return checkPostgresFiles(c) },
+		MaxConns: int32(c.Pool.Max), Lifetime: c.Pool.Lifetime, ConnectTimeout: c.Pool.ConnectTimeout, //nolint:gosec // bounded by the configuration
+		TCPUserTimeout: c.Pool.TCPUserTimeout, LockTimeout: c.LockTimeout, StatementTimeout: c.StatementTimeout,
+		NoStatementCache: !c.StatementCache, KeepPerKey: cfg.Sightings.KeepPerKey, RequireSyncStandby: c.RequireSyncStandby,
+		ApplicationName: name, Logger: log,
+	}
+}
+
+// settleConns is enough for a command, which does one thing at a time.
+const settleConns = 2
+
+// openLedger opens PostgreSQL for a command.
+func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.Logger) (*cold.Ledger, error) {
+	c, err := cold.Open(ctx, commandConfig(cfg, name, log))
+	if err != nil {
+		return nil, ExplainPostgres(cfg.Postgres, err)
+	}
+	return c, nil
+}
+
+// commandConfig is how a command connects to PostgreSQL.
+func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
+	p := cfg.Postgres
+	return cold.Config{
+		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: func() error { return checkPostgresFiles(p) }, MaxConns: settleConns,
+		ConnectTimeout: p.Pool.ConnectTimeout, TCPUserTimeout: p.Pool.TCPUserTimeout, LockTimeout: p.LockTimeout,
+		StatementTimeout: p.StatementTimeout, NoStatementCache: !p.StatementCache, ApplicationName: name, Logger: log,
+	}
+}
+
+// ExplainPostgres gives an error of a connection to PostgreSQL its sentence.
+func ExplainPostgres(p config.Postgres, err error) error {
+	if why, said := cold.Refused(err); why != "" {
+		return &connect.Refusal{Sentence: why, Err: said}
+	}
+	if errors.Is(err, ledger.ErrSchema) {
+		return err // it has its sentence
+	}
+	if errors.Is(err, migrations.ErrNoTLS) {
+		return &connect.Refusal{Sentence: "PostgreSQL does not speak TLS: set ssl in postgresql.conf, or write sslmode=disable in postgres.url", Err: err}
+	}
+	files, urlErr := connect.PostgresTLS(p.URL.Reveal())
+	if urlErr != nil {
+		return err
+	}
+	return connect.Service{
+		Name: "PostgreSQL", TLS: files, Switch: "sslmode in postgres.url", CA: "sslrootcert in postgres.url", Cert: "sslcert in postgres.url",
+	}.Explain(err)
+}
+
+// postgresFiles says which file of postgres.url cannot be used.
+func checkPostgresFiles(p config.Postgres) error {
+	files, err := connect.PostgresTLS(p.URL.Reveal())
+	if err != nil || !files.Enabled {
+		return err
+	}
+	return files.Check()
+}
+
+// passwordOf is nil where the URL has its own password, or none.
+func passwordOf(p connect.Password) func() (string, error) {
+	if p.File == "" {
+		return nil
+	}
+	return p.Reveal
+}
+
+func postgresRetriable(err error) bool {
+	return errors.Is(err, ledger.ErrUnavailable) || errors.Is(err, ledger.ErrDenied)
+}

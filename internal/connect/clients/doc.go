@@ -1,0 +1,3 @@
+// Package clients turns the configuration into client options and explains
+// connection errors. It is separate from connect, which config imports.
+package clients

@@ -1,0 +1,36 @@
+package clients
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
+)
+
+// ExplainRedis gives an error of a connection to Redis its sentence, or "". Redis
+// never stops the filter, so there is no more to it than the words.
+func ExplainRedis(r config.Redis, err error) string {
+	if redis.IsAuthError(err) {
+		return fmt.Sprintf("Redis refuses the login of %q: check redis.username and redis.password_file", r.Username)
+	}
+	explained := connect.Service{
+		Name: "Redis", TLS: r.TLS, Switch: "redis.tls.enabled", CA: "redis.tls.ca_file", Cert: "redis.tls.cert_file",
+	}.Explain(err)
+	if why, ok := errors.AsType[*connect.Refusal](explained); ok {
+		return why.Sentence
+	}
+	return ""
+}
+
+// RedisDialer connects to Redis, reading the TLS files for each connection.
+func RedisDialer(c config.Redis) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	return func(ctx context.Context, network, addr string) (net.Conn, error) {
+		return c.TLS.Dial(ctx, &net.Dialer{Timeout: max(time.Second, c.Timeout)}, network, addr)
+	}
+}

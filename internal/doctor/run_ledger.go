@@ -1,0 +1,212 @@
+package doctor
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dedupledger/internal/rollout"
+	"dedupledger/internal/rules"
+	"dedupledger/topics"
+)
+
+func (p *patient) lookAtPostgres(ctx context.Context) {
+	p.connect(ctx)
+	if p.conn == nil {
+		return
+	}
+	ctx, cancel := within(ctx)
+	defer cancel()
+	s, err := AskServer(ctx, p.conn)
+	if err != nil {
+		p.failed("postgres", "", err)
+		return
+	}
+	s.Pool = p.Config.Postgres.Pool.Max
+	s.Required = p.Config.Postgres.RequireSyncStandby
+	p.add(s.Judge())
+	before := time.Now()
+	var theirs time.Time
+	if err := p.conn.QueryRow(ctx, "select clock_timestamp()").Scan(&theirs); err == nil {
+		p.clocks = append(p.clocks, Reading{Who: "PostgreSQL", Before: before, Theirs: theirs, After: time.Now()})
+	}
+}
+
+// lookAtRules compares the configuration's rules with the active ones, and with
+// those of the processes at work.
+func (p *patient) lookAtRules(ctx context.Context) {
+	set, err := p.Config.Rules()
+	if err != nil {
+		return // told with the windows
+	}
+	var r Rules
+	for _, rule := range set.Observing() {
+		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
+	}
+	if p.ledger == uuid.Nil {
+		return
+	}
+	ctx, cancel := within(ctx)
+	defer cancel()
+	if err := p.askRules(ctx, set, &r); err != nil {
+		p.failed("rules", "", err)
+		return
+	}
+	p.add(r.Judge())
+}
+
+func (p *patient) askRules(ctx context.Context, set *rules.Set, r *Rules) error {
+	ours, err := rollout.NewKeyRules(p.Config, set)
+	if err != nil {
+		return err
+	}
+	active, err := p.tiers.ActiveRules(ctx, p.conn)
+	if err != nil {
+		return err
+	}
+	r.Ours, r.Active, r.Refused = ours.Fingerprint, active.Fingerprint, ours.Mismatch(&active)
+	return AskRules(ctx, p.conn, r)
+}
+
+func (p *patient) lookAtRedis(ctx context.Context) {
+	id := p.ledger.String()
+	h, err := p.tiers.OpenRedis(id)
+	if err != nil {
+		p.failed("redis", "", err)
+		return
+	}
+	defer func() { _ = h.Close() }() // nothing depends on it
+	fs, clock := AskRedis(ctx, h)
+	p.clocks = append(p.clocks, clock)
+	p.add(fs)
+}
+
+func (p *patient) tellClocks(context.Context) { p.add(JudgeClocks(p.clocks...)) }
+
+func (p *patient) lookAtGroup(ctx context.Context) {
+	if p.adm == nil {
+		return
+	}
+	ctx, cancel := within(ctx)
+	defer cancel()
+	g, err := AskGroup(ctx, p.adm, p.Config.Kafka.Group)
+	if err != nil {
+		p.failed("group", "", p.explain(err))
+		return
+	}
+	p.running = len(g.Members) > 0
+	p.add(g.Judge())
+}
+
+// positions are nil where they cannot be read; that is told.
+func (p *patient) positions(ctx context.Context) *Positions {
+	if p.adm == nil || p.ledger == uuid.Nil {
+		p.found = append(p.found, Finding{Level: Warn, Area: "positions", Text: "not looked at: that needs both Kafka and the ledger"})
+		return nil
+	}
+	ctx, cancel := within(ctx)
+	defer cancel()
+	s := Stores{Kafka: p.adm, Q: p.conn, Ledger: p.ledger, Group: p.Config.Kafka.Group, Router: p.router}
+	all, err := s.AskPositions(ctx)
+	if err != nil {
+		p.failed("positions", "", p.explain(err))
+		return nil
+	}
+	return all
+}
+
+func (p *patient) lookAtPositions(ctx context.Context) {
+	all := p.positions(ctx)
+	if all == nil {
+		return
+	}
+	p.add(all.Judge(time.Now(), p.Config.Kafka.TransactionTimeout, p.running))
+	ctx, cancel := within(ctx)
+	defer cancel()
+	backlog, err := AskBacklog(ctx, p.adm, all.Partitions, RawRetentions(&p.report, p.router.IsRaw))
+	if err != nil {
+		p.failed("lag", "", p.explain(err))
+		return
+	}
+	var shortest time.Duration
+	if set, err := p.Config.Rules(); err == nil {
+		w, _ := set.Windows()
+		shortest = w.Value
+	}
+	p.add(JudgeBacklog(backlog, shortest))
+}
+
+func (p *patient) lookDrained(ctx context.Context) {
+	if all := p.positions(ctx); all != nil {
+		p.add(all.JudgeDrained())
+	}
+}
+
+// lookAtLedger looks at what only the ledger's tables tell.
+func (p *patient) lookAtLedger(ctx context.Context) {
+	if p.ledger == uuid.Nil {
+		return
+	}
+	ctx, cancel := within(ctx)
+	defer cancel()
+	if m, err := AskMonths(ctx, p.conn); err != nil {
+		p.failed("months", "", err)
+	} else {
+		p.add(m.Judge(p.Config.Months.Ahead))
+	}
+	name := p.topicName(ctx)
+	if g, err := AskGaps(ctx, p.conn); err != nil {
+		p.failed("gaps", "", err)
+	} else {
+		p.add(JudgeGaps(g, name))
+	}
+	if w, err := AskWitnesses(ctx, p.conn); err != nil {
+		p.failed("witness", "", err)
+	} else {
+		p.add(w.Judge(name))
+	}
+}
+
+// topicName tells a topic by its id.
+func (p *patient) topicName(ctx context.Context) func(id string) string {
+	names := map[string]string{}
+	if p.adm != nil {
+		var present []string
+		for _, t := range p.report.Present {
+			present = append(present, t.Name)
+		}
+		if l, err := topics.FetchLayout(ctx, p.adm, present...); err == nil {
+			for _, name := range present {
+				if id, ok := l.ID(name); ok {
+					names[id.String()] = name
+				}
+			}
+		}
+	}
+	return func(id string) string {
+		if name, ok := names[id]; ok {
+			return name
+		}
+		return id
+	}
+}
+
+func (p *patient) lookDeep(ctx context.Context) {
+	if !p.Deep || p.ledger == uuid.Nil {
+		return
+	}
+	d, err := AskDeep(ctx, p.conn, p.Say)
+	if err != nil {
+		p.failed("deep", "", err)
+		return
+	}
+	p.add(d.Judge())
+	s, err := AskSpread(ctx, p.conn)
+	if err != nil {
+		p.failed("order", "", err)
+		return
+	}
+	p.add(s.Judge())
+}

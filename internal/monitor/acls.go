@@ -1,0 +1,214 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
+	"dedupledger/processor"
+	"dedupledger/topics"
+	"dedupledger/topics/acl"
+)
+
+// rights looks for rights on Kafka that the filter needs and has not.
+type ACLChecker struct {
+	cl     *kgo.Client
+	adm    *kadm.Client
+	router *topics.Router
+	who    acl.Principal
+	group  string
+	ids    func() []string // transactional ids of this process, under its present slot
+	raw    map[string]bool // raw topics seen: one that may not be seen any more looks as if it were deleted
+	scopes map[string]bool // outputs seen whose names records make: a tenant's, a flow's
+}
+
+// NewACLChecker checks the ACLs of a filter that runs under the given slot.
+func NewACLChecker(cl *kgo.Client, c *config.Config, router *topics.Router, slot func() int) *ACLChecker {
+	ids := func() (ids []string) {
+		for i := range c.Processor.Sessions {
+			ids = append(ids, processor.TransactionalID(c.Kafka.Group, slot(), i))
+		}
+		return ids
+	}
+	return &ACLChecker{
+		cl: cl, adm: kadm.NewClient(cl), router: router, group: c.Kafka.Group, ids: ids,
+		raw: map[string]bool{}, who: clients.Principal(c.Kafka),
+	}
+}
+
+// SawRawTopic reports whether the last Check knew of any raw topic.
+func (r *ACLChecker) SawRawTopic() bool { return len(r.raw) > 0 }
+
+// Check is an *acl.MissingError with all that is missing, another error if
+// nothing can be told, or nil.
+func (r *ACLChecker) Check(ctx context.Context) error {
+	missing, err := r.onTopics(ctx)
+	if err != nil {
+		return err
+	}
+	member, err := r.onGroup(ctx)
+	if err != nil {
+		return err
+	}
+	if missing = append(missing, member...); len(missing) == 0 {
+		return nil
+	}
+	return &acl.MissingError{Principal: r.who, Rights: missing}
+}
+
+// Fatal is an error of check where it ends a start. What is missing on topics
+// of single tenants and flows alone does not, or one tenant would keep all others
+// waiting: their records wait, as they do where the topic is missing.
+func (r *ACLChecker) Fatal(err error) error {
+	lacking, ok := errors.AsType[*acl.MissingError](err)
+	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Right) bool { return x.Resource != acl.Topic || !r.scopes[x.Name.Text] }) {
+		return nil
+	}
+	return err
+}
+
+// onTopics asks with the topics' metadata (KIP-430).
+func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
+	all, err := r.list(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range all.Names() {
+		if r.router.IsRaw(name) {
+			r.raw[name] = true
+		}
+	}
+	need, names := r.needed()
+	layout, err := topics.FetchLayout(ctx, r.adm, names...)
+	if err != nil {
+		return nil, fmt.Errorf("asking for rights: %w", err)
+	}
+	for name := range r.raw {
+		if layout.Count(name) == 0 && !layout.Hidden(name) {
+			delete(r.raw, name) // gone
+		}
+	}
+	return append(layout.Lacks(need), r.onScopes(all, names)...), nil
+}
+
+// onScopes are the rights that are missing on outputs whose names records make,
+// as far as they may be seen. One that is hidden is found with its first record.
+func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights {
+	layout := topics.LayoutOf(all)
+	r.scopes = map[string]bool{}
+	var need acl.Rights
+	for raw := range r.raw {
+		route, err := r.router.Route(raw)
+		if err != nil || !route.PerScope() {
+			continue // an error is told where the topic is assigned
+		}
+		for _, name := range layout.Outputs(route) {
+			if !r.scopes[name] && !slices.Contains(known, name) {
+				r.scopes[name] = true
+				need = append(need, acl.Output(acl.Named(name))...)
+			}
+		}
+	}
+	slices.SortStableFunc(need, func(a, b acl.Right) int { return strings.Compare(a.Name.Text, b.Name.Text) })
+	return layout.Lacks(need)
+}
+
+// list goes past the client's cache, as kadm does when it asks for operations: the
+// cache also holds topics that were asked for by name and denied, and kadm has no
+// list for them.
+func (r *ACLChecker) list(ctx context.Context) (kadm.TopicDetails, error) {
+	all, err := r.adm.ListTopics(kadm.WithAuthorizedOps(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("listing topics: %w", err)
+	}
+	return all, nil
+}
+
+// needed are the rights on the raw topics and their outputs, and the topics.
+func (r *ACLChecker) needed() (need acl.Rights, names []string) {
+	var raw, outputs []acl.Name
+	add := func(to *[]acl.Name, name string) {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+			*to = append(*to, acl.Named(name))
+		}
+	}
+	for name := range r.raw {
+		add(&raw, name)
+		outs, err := r.router.Outputs(name)
+		if err != nil {
+			continue // told where the topic is assigned
+		}
+		for _, out := range outs {
+			add(&outputs, out)
+		}
+	}
+	byName := func(a, b acl.Name) int { return strings.Compare(a.Text, b.Text) }
+	slices.SortFunc(raw, byName)
+	slices.SortFunc(outputs, byName)
+	for _, n := range raw {
+		need = append(need, acl.Raw(n)...)
+	}
+	for _, n := range outputs {
+		need = append(need, acl.Output(n)...)
+	}
+	return need, names
+}
+
+// onGroup asks with requests that are refused in any case and change nothing: a
+// broker looks at the rights first. A heartbeat of nobody is UNKNOWN_MEMBER_ID;
+// a producer id with a timeout of 0 is INVALID_TRANSACTION_TIMEOUT, before a
+// producer of that transactional id would be fenced.
+func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.Rights, err error) {
+	member := acl.Member(r.group)
+	beat := kmsg.NewPtrHeartbeatRequest()
+	beat.Group, beat.MemberID = r.group, "nobody"
+	resp, err := beat.RequestWith(ctx, r.cl)
+	if err == nil {
+		err = kerr.ErrorForCode(resp.ErrorCode)
+	}
+	switch {
+	case errors.Is(err, kerr.GroupAuthorizationFailed):
+		missing = append(missing, member[0])
+	case !answered(err):
+		return nil, fmt.Errorf("asking for rights on group %s: %w", r.group, err)
+	}
+	for _, id := range r.ids() {
+		err := r.askProducer(ctx, id)
+		switch {
+		case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
+			return append(missing, member[1]), nil
+		case !answered(err):
+			return nil, fmt.Errorf("asking for rights on transactional id %s: %w", id, err)
+		}
+	}
+	return missing, nil
+}
+
+func (r *ACLChecker) askProducer(ctx context.Context, id string) error {
+	req := kmsg.NewPtrInitProducerIDRequest()
+	req.TransactionalID, req.TransactionTimeoutMillis = &id, 0
+	resp, err := req.RequestWith(ctx, r.cl)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(resp.ErrorCode)
+}
+
+// answered tells a broker's word from the lack of one.
+func answered(err error) bool {
+	if err == nil {
+		return true
+	}
+	told, ok := errors.AsType[*kerr.Error](err)
+	return ok && !told.Retriable
+}

@@ -1,0 +1,39 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Gaps exports how many offsets lie in unacknowledged gaps.
+type Gaps struct {
+	Count    func(context.Context) (byTopic map[string]int64, err error)
+	Interval time.Duration
+	Registry prometheus.Registerer
+}
+
+// Run polls until ctx ends. The metric keeps its last value if a query fails.
+func (m *Gaps) Run(ctx context.Context) {
+	set := gapsMetric(m.Registry)
+	poll(ctx, m.Interval, func() {
+		if open, err := m.Count(ctx); err == nil {
+			set(open)
+		}
+	})
+}
+
+// gapsMetric shows by raw topic how many offsets nobody has acknowledged, as of
+// the last answer of PostgreSQL.
+func gapsMetric(reg prometheus.Registerer) func(open map[string]int64) {
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "dedup_gap_records_unacknowledged", Help: "Offsets of raw in gaps that nobody has acknowledged.",
+	}, []string{"topic"})
+	reg.MustRegister(g)
+	return func(open map[string]int64) {
+		for topic, n := range open {
+			g.WithLabelValues(topic).Set(float64(n))
+		}
+	}
+}

@@ -1,0 +1,141 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/internal/api"
+	"dedupledger/ledger"
+)
+
+func BuildInfo(reg prometheus.Registerer, version string, components []string) {
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_build_info", Help: "1; the running version."}, []string{"version", "component"})
+	for _, component := range components {
+		g.WithLabelValues(version, component).Set(1)
+	}
+	reg.MustRegister(g)
+}
+
+// MonthsMetric shows for how many days partitions exist.
+func MonthsMetric(reg prometheus.Registerer) func(days int) {
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_months_ahead_days", Help: "Days for which month partitions exist."})
+	reg.MustRegister(g)
+	return func(days int) { g.Set(float64(days)) }
+}
+
+// Observer is told of each call to a tier.
+type Observer = func(tier string, took time.Duration, err error)
+
+// TierMetrics shows both tiers, by the gate through which they are asked.
+type TierMetrics struct {
+	reg   prometheus.Registerer
+	calls *prometheus.CounterVec
+	took  *prometheus.HistogramVec
+}
+
+func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMetrics {
+	m := &TierMetrics{
+		reg:   reg,
+		calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_ledger_requests_total", Help: "Calls of a ledger tier."}, []string{"tier", "outcome"}),
+		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "dedup_ledger_request_seconds", Help: "Time of a call of a ledger tier.", Buckets: prometheus.ExponentialBuckets(0.0005, 2, 15),
+		}, []string{"tier", "gate"}),
+	}
+	for _, tier := range []string{ledger.TierHot, ledger.TierCold} {
+		for _, o := range []string{"ok", "error", "timeout"} {
+			m.calls.WithLabelValues(tier, o)
+		}
+	}
+	reg.MustRegister(m.calls, m.took, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "dedup_hot_circuit_open", Help: "1 while Redis is not asked.",
+	}, func() float64 {
+		if circuitOpen() {
+			return 1
+		}
+		return 0
+	}))
+	return m
+}
+
+// gateLabel is a bounded label.
+func gateLabel(g ledger.Gate) string {
+	if g == ledger.GateAPI {
+		return "api"
+	}
+	return "kafka"
+}
+
+// Observe is told of calls through a gate.
+func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
+	for _, tier := range []string{ledger.TierHot, ledger.TierCold} {
+		m.took.WithLabelValues(tier, gateLabel(gate))
+	}
+	return func(tier string, d time.Duration, err error) {
+		m.took.WithLabelValues(tier, gateLabel(gate)).Observe(d.Seconds())
+		m.calls.WithLabelValues(tier, outcome(err)).Inc()
+	}
+}
+
+// RegisterMismatches shows what the tiers of a gate have counted. They come later than their
+// observer.
+func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
+	m.reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "dedup_hot_disagreements_total", Help: "Live facts of another origin where PostgreSQL had no row; changes no verdict.",
+		ConstLabels: prometheus.Labels{"gate": gateLabel(gate)},
+	}, func() float64 { return float64(t.Stats().Witnesses[gate]) }))
+}
+
+// RequestMetrics shows what the API answers. Every status of every endpoint is born
+// at 0, or no alert could see the first one.
+func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
+	labels := []string{"route", "method", "code"}
+	count := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_http_requests_total", Help: "Requests that an endpoint of the API answered."}, labels)
+	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{
+		Name: "dedup_http_request_seconds", Help: "From the headers of a request to its answer.", Buckets: prometheus.ExponentialBuckets(0.000125, 2, 16),
+	}, labels)
+	endpoints, err := api.Endpoints()
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range endpoints {
+		for _, status := range e.Statuses {
+			count.WithLabelValues(e.Route, e.Method, strconv.Itoa(status))
+		}
+	}
+	reg.MustRegister(count, took)
+	return func(o api.Observed) {
+		code := strconv.Itoa(o.Status)
+		count.WithLabelValues(o.Route, o.Method, code).Inc()
+		took.WithLabelValues(o.Route, o.Method, code).Observe(o.Took.Seconds())
+	}, nil
+}
+
+// ActionMetrics shows what people asked the API to do, each kind and outcome born at 0.
+func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
+	count := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "dedup_actions_total", Help: "Acts of people that the API was asked for, dry runs apart.",
+	}, []string{"kind", "outcome"})
+	for _, kind := range api.Acts() {
+		for _, outcome := range api.Outcomes() {
+			count.WithLabelValues(kind, outcome)
+		}
+	}
+	reg.MustRegister(count)
+	return func(kind, outcome string) { count.WithLabelValues(kind, outcome).Inc() }
+}
+
+// outcome is a bounded label; a refusal is an answer.
+func outcome(err error) string {
+	switch {
+	case err == nil, errors.Is(err, ledger.ErrClaimLost), errors.Is(err, ledger.ErrRejected):
+		return "ok"
+	case errors.Is(err, ledger.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
+		return "timeout"
+	default:
+		return "error"
+	}
+}

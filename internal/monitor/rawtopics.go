@@ -1,0 +1,43 @@
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
+	"dedupledger/topics"
+	"dedupledger/topics/acl"
+)
+
+// errNoRawTopic is what a start waits for when nothing is there to filter.
+var errNoRawTopic = errors.New("no raw topic yet")
+
+func (r *ACLChecker) RequireRawTopic(ctx context.Context, k config.Kafka, log *slog.Logger) error {
+	all, err := r.list(ctx)
+	if err != nil {
+		return fmt.Errorf("listing topics at %v: %w", k.Brokers, clients.ExplainKafka(k, err))
+	}
+	var raw []string
+	for _, name := range all.Names() {
+		if r.router.IsRaw(name) {
+			raw = append(raw, name)
+		}
+	}
+	if len(raw) == 0 {
+		return fmt.Errorf("%w: none matches topics.raw %q; create one with: dedup topics ensure RAW-TOPIC; if there is one it may be hidden, then grant: %s",
+			errNoRawTopic, r.router.Pattern(), r.who.Commands(acl.Raw(r.router.RawNames()))[0])
+	}
+	layout, err := topics.Check(ctx, r.adm, r.router, raw...)
+	if layout == nil {
+		return err
+	}
+	total := 0
+	for _, name := range raw {
+		total += int(layout.Count(name))
+	}
+	log.Info("raw topics", "topics", raw, "partitions", total)
+	return nil
+}

@@ -1,0 +1,203 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+const (
+	leaseIntervals = 3  // polling intervals that a lease lasts
+	maxLoopLine    = 20 // loops that one look tells one by one
+	maxLoops       = 50 // flows of dedup_retry_loop_keys
+	maxTenants     = 200
+	otherLabel     = "other"
+)
+
+// LoopStore holds the monitor's lease and state, and the counts it reads.
+type LoopStore interface {
+	HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LookOut, now time.Time, held bool, err error)
+	KeepLookOut(ctx context.Context, holder uuid.UUID, seen *ledger.LookOut) error
+	YieldLookOut(ctx context.Context, holder uuid.UUID) error
+	OpenItems(ctx context.Context) ([]ledger.OpenItems, error)
+	Resent(ctx context.Context, now time.Time, least int64, watched []ledger.Watched) ([]ledger.Resent, error)
+	FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error)
+}
+
+// RetryLoops looks for retry loops and for what waits for a person. Of all processes
+// on a ledger one looks and shows the metrics.
+type RetryLoops struct {
+	ledger    LoopStore
+	threshold int64
+	interval  time.Duration
+	log       *slog.Logger
+	holder    uuid.UUID
+	open      *prometheus.GaugeVec
+	loops     *prometheus.GaugeVec
+	held      time.Time // when the lease was last taken, by our clock; zero: it is not ours
+}
+
+func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prometheus.Registerer, log *slog.Logger) *RetryLoops {
+	o := &RetryLoops{
+		ledger: l, interval: interval, threshold: int64(threshold), log: log.With("component", "lookout"), holder: uuid.New(),
+		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "dedup_open_items", Help: "Sightings that wait for a person, told by one process of the ledger; at most 10000 are counted.",
+		}, []string{"tenant", "kind"}),
+		loops: prometheus.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "dedup_retry_loop_keys", Help: "Keys that are resent in a loop, told by one process of the ledger.",
+		}, []string{"tenant", "flow"}),
+	}
+	reg.MustRegister(o.open, o.loops)
+	return o
+}
+
+// Run looks until ctx ends, and gives the lease back.
+func (o *RetryLoops) Run(ctx context.Context) {
+	defer o.yield(ctx)
+	poll(ctx, o.interval, func() {
+		if err := o.look(ctx); err != nil && ctx.Err() == nil {
+			o.log.Debug("retry loops and open items were not looked for", "error", err) // that PostgreSQL is away is told elsewhere
+		}
+	})
+}
+
+func (o *RetryLoops) yield(ctx context.Context) {
+	if o.held.IsZero() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+	defer cancel()
+	if err := o.ledger.YieldLookOut(ctx, o.holder); err != nil {
+		o.log.Debug("the look-out was not given back; another process has it when the lease ends", "error", err)
+	}
+}
+
+func (o *RetryLoops) look(ctx context.Context) error {
+	began := time.Now()
+	seen, now, held, err := o.ledger.HoldLookOut(ctx, o.holder, leaseIntervals*o.interval)
+	switch {
+	case err != nil && time.Since(o.held) < leaseIntervals*o.interval:
+		return err
+	case err != nil || !held:
+		o.held = time.Time{}
+		o.open.Reset()
+		o.loops.Reset()
+		return err
+	}
+	o.held = began
+	open, err := o.ledger.OpenItems(ctx)
+	if err != nil {
+		return err
+	}
+	resent, err := o.ledger.Resent(ctx, now, o.threshold, seen.Watched)
+	if err != nil {
+		return err
+	}
+	hours, err := o.ledger.FlowHours(ctx, now, ledger.StormLeast/2)
+	if err != nil {
+		return err
+	}
+	loops, watched := ledger.JudgeLoops(now, o.threshold, seen.Watched, resent)
+	storms, fresh := ledger.JudgeStorms(seen.Storms, hours)
+	o.tell(loops, storms, fresh)
+	o.tellEnds(seen, watched, storms)
+	show(o.open, openSeries(open))
+	show(o.loops, loopSeries(loops, storms))
+	return o.ledger.KeepLookOut(ctx, o.holder, &ledger.LookOut{Watched: watched, Storms: accountsOf(storms)})
+}
+
+// tell says once of each loop who sends, and how often: never the key.
+func (o *RetryLoops) tell(loops []ledger.Looping, storms []ledger.FlowHours, fresh []string) {
+	loops = slices.DeleteFunc(slices.Clone(loops), func(l ledger.Looping) bool { return !l.Fresh })
+	for _, l := range loops[:min(len(loops), maxLoopLine)] {
+		o.log.Warn("a partner resends in a loop", "scope", l.Scope, "flow", l.Flow, "partner", msgkey.Sender(l.Key),
+			"repeats_in_an_hour", l.Repeats, "interval", l.Interval.Round(time.Second).String())
+	}
+	if more := len(loops) - maxLoopLine; more > 0 {
+		o.log.Warn("more keys are resent in a loop", "keys", more)
+	}
+	for _, s := range storms {
+		if slices.Contains(fresh, s.Account) {
+			o.log.Warn("a flow repeats far more than in the 7 days before", "scope", s.Account, "repeats_in_an_hour", int64(s.Repeats),
+				"share", s.Repeats/s.All, "share_before", float64(s.WasRepeats)/float64(s.Were))
+		}
+	}
+}
+
+func (o *RetryLoops) tellEnds(seen *ledger.LookOut, watched []ledger.Watched, storms []ledger.FlowHours) {
+	now := map[[2]string]bool{}
+	for _, w := range watched {
+		now[[2]string{w.Scope, w.Key}] = !w.Since.IsZero()
+	}
+	for _, w := range seen.Watched {
+		if !w.Since.IsZero() && !now[[2]string{w.Scope, w.Key}] {
+			o.log.Info("a retry loop has ended", "scope", w.Scope, "flow", w.Flow, "partner", msgkey.Sender(w.Key), "since", w.Since)
+		}
+	}
+	for _, account := range seen.Storms {
+		if !slices.Contains(accountsOf(storms), account) {
+			o.log.Info("a flow repeats as usual again", "scope", account)
+		}
+	}
+}
+
+func accountsOf(storms []ledger.FlowHours) []string {
+	var all []string
+	for _, s := range storms {
+		all = append(all, s.Account)
+	}
+	return all
+}
+
+// loopSeries are the keys in a loop by tenant and flow; a flow that repeats far
+// more than it used to counts as one, whatever its keys.
+func loopSeries(loops []ledger.Looping, storms []ledger.FlowHours) map[[2]string]int64 {
+	series := map[[2]string]int64{}
+	for _, l := range loops {
+		tenant, _, _ := strings.Cut(l.Scope, ":")
+		series[[2]string{tenant, l.Flow}]++
+	}
+	for _, s := range storms {
+		tenant, flow, _ := strings.Cut(s.Account, ":")
+		series[[2]string{tenant, flow}] = max(series[[2]string{tenant, flow}], 1)
+	}
+	return bounded(series, maxLoops, func([2]string) [2]string { return [2]string{otherLabel, otherLabel} })
+}
+
+func openSeries(open []ledger.OpenItems) map[[2]string]int64 {
+	series := map[[2]string]int64{}
+	for _, i := range open {
+		series[[2]string{i.Tenant, i.Kind}] = i.Count
+	}
+	return bounded(series, maxTenants, func(of [2]string) [2]string { return [2]string{otherLabel, of[1]} })
+}
+
+// bounded keeps the largest series and adds up the rest under other labels.
+func bounded(series map[[2]string]int64, most int, other func(of [2]string) [2]string) map[[2]string]int64 {
+	order := slices.SortedFunc(maps.Keys(series), func(a, b [2]string) int {
+		return cmp.Or(cmp.Compare(series[b], series[a]), slices.Compare(a[:], b[:]))
+	})
+	for _, of := range order[min(len(order), most):] {
+		n := series[of]
+		delete(series, of)
+		series[other(of)] += n
+	}
+	return series
+}
+
+func show(g *prometheus.GaugeVec, series map[[2]string]int64) {
+	g.Reset()
+	for of, n := range series {
+		g.WithLabelValues(of[0], of[1]).Set(float64(n))
+	}
+}

@@ -1,0 +1,58 @@
+package register
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+)
+
+// callerFunc is ledger.Caller.
+type callerFunc func(context.Context, []ledger.Call) (*ledger.CallAnswer, error)
+
+func (f callerFunc) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+	return f(ctx, calls)
+}
+
+// TestTimely: a statement that PostgreSQL keeps holds no caller up.
+func TestTimely(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		goOn := make(chan struct{})
+		b := timely{callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) {
+			<-goOn
+			return &ledger.CallAnswer{}, nil
+		})}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_, err := b.Call(ctx, nil)
+		require.ErrorIs(t, err, ledger.ErrUnavailable)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		close(goOn)
+		answer, err := b.Call(t.Context(), nil)
+		require.NoError(t, err)
+		require.NotNil(t, answer)
+	})
+}
+
+// TestObserved: each call of PostgreSQL is in the metrics, with its outcome.
+func TestObserved(t *testing.T) {
+	t.Parallel()
+	lost := errors.New("lost")
+	var seen []string
+	for _, want := range []error{nil, lost} {
+		o := &observed{
+			next:    callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) { return nil, want }),
+			observe: func(tier string, _ time.Duration, err error) { seen = append(seen, fmt.Sprint(tier, " ", err)) },
+		}
+		_, err := o.Call(t.Context(), nil)
+		require.ErrorIs(t, err, want)
+	}
+	require.Equal(t, []string{"cold <nil>", "cold lost"}, seen)
+}

@@ -1,0 +1,38 @@
+package register
+
+import (
+	"context"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// ClockSync tracks PostgreSQL's clock, which decides whether a cache entry is live.
+// It polls so that an idle process can still answer SEEN when PostgreSQL goes down.
+type ClockSync struct {
+	Read     func(context.Context) (ledger.Clock, error)
+	Set      func(ledger.Clock)
+	Interval time.Duration
+}
+
+// Run keeps the time by which Redis answers, also while no call reaches
+// PostgreSQL: a process that was idle until PostgreSQL went away still says SEEN.
+func (c *ClockSync) Run(ctx context.Context) {
+	for tick := time.Tick(c.Interval); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick:
+			c.Sync(ctx)
+		}
+	}
+}
+
+// Sync leaves the reading of before where PostgreSQL is away, of which others tell.
+func (c *ClockSync) Sync(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, c.Interval)
+	defer cancel()
+	if now, err := c.Read(ctx); err == nil {
+		c.Set(now)
+	}
+}

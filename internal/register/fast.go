@@ -1,0 +1,58 @@
+package register
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/ledger"
+)
+
+// drain brings what Redis answered NEW into PostgreSQL; nil where no rule says
+// durability: fast, so that nobody else needs rights on streams.
+func (o *Options) drain(log *slog.Logger) *ledger.Drain {
+	if o.Config.FastQueue() == 0 {
+		showDrain(o.Registry, func() ledger.DrainStats { return ledger.DrainStats{} })
+		return nil
+	}
+	log.Warn("some flows have durability: fast: where Redis forgets a key, it is NEW again")
+	d := ledger.NewDrain(ledger.DrainConfig{Queue: o.Cache, Cold: o.Store, Confirm: o.Tiers.Confirm, Log: log})
+	o.OnStop("rows of durability fast", func(ctx context.Context) error { d.Close(ctx); return nil })
+	showDrain(o.Registry, d.Stats)
+	return d
+}
+
+// admitScopes lets Redis answer from the first call on. Otherwise a process that starts under
+// load sends all its calls to connections of PostgreSQL that are still to be opened.
+func (o *Options) admitScopes(ctx context.Context, h *ledger.HotCaller) {
+	ctx, cancel := context.WithTimeout(ctx, o.Config.Postgres.StatementTimeout)
+	defer cancel()
+	scopes, err := o.Store.APIScopes(ctx)
+	if err != nil {
+		o.Log.Warn("the first calls of each fast flow will be strict", "error", err)
+	}
+	for _, scope := range scopes {
+		h.Admit(scope)
+	}
+}
+
+func showDrain(reg prometheus.Registerer, stats func() ledger.DrainStats) {
+	byOutcome(reg, prometheus.CounterOpts{
+		Name: "dedup_fast_calls_total", Help: "Calls of durability fast that Redis answered NEW, or left to PostgreSQL.",
+	}, map[string]func() int64{
+		"claimed": func() int64 { return stats().Claimed },
+		"full":    func() int64 { return stats().Full },
+		"failed":  func() int64 { return stats().Failed },
+	})
+	byOutcome(reg, prometheus.CounterOpts{
+		Name: "dedup_fast_rows_total", Help: "Rows of durability fast that this process brought to PostgreSQL.",
+	}, map[string]func() int64{
+		"entered":  func() int64 { return stats().Entered },
+		"doubled":  func() int64 { return stats().Doubled },
+		"rejected": func() int64 { return stats().Rejected },
+	})
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "dedup_fast_queue_rows", Help: "Rows that were answered fast and are not in PostgreSQL yet, of all processes.",
+	}, func() float64 { return float64(stats().Queued) }))
+}

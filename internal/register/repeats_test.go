@@ -1,0 +1,39 @@
+package register
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+)
+
+// flushTimes tells when repeats reach the ledger.
+type flushTimes chan time.Time
+
+func (f flushTimes) Repeat(_ context.Context, flush *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
+	f <- time.Now()
+	return &ledger.RepeatAnswer{Now: time.Now(), Retry: make([]int64, len(flush.Rows))}, nil
+}
+
+// TestRepeatsAreHeldForASecond at most, which is what a killed process loses; on a clock
+// that a busy machine does not move.
+func TestRepeatsAreHeldForASecond(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		flushed := make(flushTimes, 1)
+		r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: flushed, Log: slog.New(slog.DiscardHandler)})
+		fact := ledger.Fact{Scope: "acme:as4", Key: "hdr:k", FirstSeenAt: time.Now(), ExpiresAt: time.Now().Add(time.Hour)}
+		for range 3 {
+			answered := time.Now()
+			_, taken := r.Take(&fact, &ledger.Call{}, answered)
+			require.True(t, taken)
+			require.WithinDuration(t, answered, <-flushed, time.Second)
+		}
+		require.NoError(t, r.Close(t.Context()))
+	})
+}

@@ -1,0 +1,60 @@
+package rollout
+
+import (
+	"log/slog"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
+)
+
+// configInfo shows the fingerprint: two values among processes are two sets of
+// rules at work.
+func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_config_info", Help: "1; fingerprint of the rules that make keys."}, []string{"fingerprint"})
+	g.WithLabelValues(m.Fingerprint).Set(1)
+	reg.MustRegister(g)
+}
+
+// maxWindows bounds the series of dedup_flow_window_seconds.
+const maxWindows = 100
+
+// RegisterWindows shows how long a key is remembered, to draw ages against: the first
+// rules that set a window. Of two for the same the first one holds.
+func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "dedup_flow_window_seconds", Help: "Window of a rule, by its match and key; the first 100 rules that set one.",
+	}, []string{"match", "key"})
+	shown := map[[2]string]bool{}
+	for _, r := range set.Rules() {
+		of := [2]string{r.Match.Value, r.Key.Value}
+		if !r.Window.Set || shown[of] || len(shown) == maxWindows {
+			continue
+		}
+		shown[of] = true
+		g.WithLabelValues(of[0], of[1]).Set(r.Window.Value.Seconds())
+	}
+	reg.MustRegister(g)
+}
+
+// warnObserving says once which rules are not enforced.
+func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) {
+	all := set.Observing()
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules with mode: observe: repeats of what they apply to are in clean, marked."})
+	g.Set(float64(len(all)))
+	reg.MustRegister(g)
+	for _, r := range all {
+		log.Warn("observing, not enforcing: repeats and INVALID go to clean too, marked by dedup-status; one record per key and window (law 2) is not promised there",
+			"match", r.Match.Value, "key", r.Key.Value, "rule", r.Mode.At.String())
+	}
+}
+
+// warnWindows says where the shortest window lies below raw retention: a resend
+// older than that is NEW again while its original can still be read.
+func WarnShortWindow(log *slog.Logger, c *config.Config, set *rules.Set) {
+	shortest, _ := set.Windows()
+	if r := c.Topics.Create.RawRetention; shortest.Set && shortest.Value < r {
+		log.Warn("the shortest window is below raw retention", "window", shortest.Value, "rule", shortest.At, "raw_retention", r)
+	}
+}

@@ -1,0 +1,89 @@
+package rollout
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// Store holds the ledger's active key rules.
+type Store interface {
+	ActiveRules(ctx context.Context) (ledger.Rules, error)
+	FirstRules(ctx context.Context, r ledger.Rules, lost bool) (ledger.Rules, error)
+}
+
+// Watcher compares this process's key rules with the active ones.
+type Watcher struct {
+	Store    Store
+	Rules    *KeyRules
+	Interval time.Duration
+	Log      *slog.Logger
+	// Retry repeats a query for Await while PostgreSQL is unavailable.
+	Retry func(ctx context.Context, query func(context.Context) error) error
+}
+
+// Await blocks until this process's rules are active; on an empty ledger it
+// activates them. It passes each change of the mismatch to changed ("" for none),
+// and logs it after the words in consequence.
+func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mismatch string)) error {
+	matches := w.comparer(consequence, changed)
+	for {
+		var active ledger.Rules
+		err := w.Retry(ctx, func(ctx context.Context) (err error) {
+			active, err = w.Store.FirstRules(ctx, w.Rules.rules(), false)
+			return err
+		})
+		if err != nil || matches(&active) {
+			return err
+		}
+		if !w.sleep(ctx) {
+			return ctx.Err()
+		}
+	}
+}
+
+// Watch reports changes as Await does, until ctx ends. It ignores failed queries:
+// while PostgreSQL is down, nobody can activate other rules.
+func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mismatch string)) {
+	compare := w.comparer(consequence, changed)
+	for w.sleep(ctx) {
+		active, err := w.Store.ActiveRules(ctx)
+		if err == nil && active.Fingerprint == "" {
+			// PostgreSQL was restored to before the first start. The keys that will
+			// be recovered from the outputs were made by this process's rules.
+			active, err = w.Store.FirstRules(ctx, w.Rules.rules(), true)
+		}
+		if err == nil {
+			compare(&active)
+		}
+	}
+}
+
+func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledger.Rules) (match bool) {
+	last := ""
+	return func(active *ledger.Rules) bool {
+		mismatch := w.Rules.Mismatch(active)
+		if mismatch == last {
+			return mismatch == ""
+		}
+		last = mismatch
+		changed(mismatch)
+		if mismatch != "" {
+			w.Log.Warn(consequence+": "+mismatch, "fingerprint", w.Rules.Fingerprint, "active", active.Fingerprint)
+			return false
+		}
+		w.Log.Info("the rules of this process are the active ones now", "fingerprint", w.Rules.Fingerprint)
+		return true
+	}
+}
+
+func (w *Watcher) sleep(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(w.Interval):
+		return true
+	}
+}
