@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 var dismiss = newFunction("dedup_dismiss_1", "state, action, what, scope, key", 10)
@@ -20,7 +21,7 @@ const nothingThere = "none"
 // Dismiss closes what waits at a place.
 func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dismissed, error) {
 	const attempt = "dismissing"
-	if err := allowed(d.Tenants, "", d.Actor, d.Reason, d.Place.Text, d.Place.Topic, d.Place.Client, d.Place.Attempt); err != nil {
+	if err := query.Authorize(d.Tenants, "", d.Actor, d.Reason, d.Place.Text, d.Place.Topic, d.Place.Client, d.Place.Attempt); err != nil {
 		return nil, err
 	}
 	if d.Actor == "" || d.Reason == "" || d.Place.Partition < 0 || d.Place.Offset < 0 || d.Place.Offset == math.MaxInt64 {
@@ -124,13 +125,13 @@ func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uui
 	for i := range topics {
 		ids[i] = topics[i].String()
 	}
-	rows, err := l.pool.Query(ctx, scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, orNull(d.Place.Client), orNull(d.Place.Attempt))
+	rows, err := l.pool.Query(ctx, scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, query.OrNull(d.Place.Client), query.OrNull(d.Place.Attempt))
 	if err == nil {
 		var all []string
 		if all, err = pgx.CollectRows(rows, pgx.RowTo[string]); err == nil {
 			may := []string{}
 			for _, scope := range all {
-				if allowed(d.Tenants, scope) == nil {
+				if query.Authorize(d.Tenants, scope) == nil {
 					may = append(may, scope)
 				}
 			}

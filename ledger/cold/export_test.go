@@ -3,112 +3,17 @@ package cold
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
-
-// ExplainRegistrations are the plans of the look-ups that a question comes to, as the
-// search's own connection makes them.
-func (l *Ledger) ExplainRegistrations(ctx context.Context, q *ledger.RegistrationsQuery) (plan string, err error) {
-	keys := 3
-	if q.Prefix != "" {
-		keys = 4
-	}
-	g, err := newPager(q.Page, keys)
-	if err != nil {
-		return "", err
-	}
-	if q.Prefix != "" {
-		p := &prefixed{l: l, q: q, g: g, end: time.Now().Add(time.Minute), rows: map[string][]found{}, of: func(s question) question { return question{explaining{s.tx, &plan}, s.now} }}
-		if err := p.plan(ctx); err != nil {
-			return "", err
-		}
-		return plan, p.search(ctx)
-	}
-	err = l.ask(ctx, time.Minute, "explaining", func(ctx context.Context, s question) error {
-		g.span(q.Span, s.now, ledger.DefaultSince)
-		s.tx = explaining{s.tx, &plan}
-		_, err := exactRows(ctx, s, q, g)
-		return err
-	})
-	return plan, err
-}
-
-// ExplainSightings is the plan of a list of sightings.
-func (l *Ledger) ExplainSightings(ctx context.Context, q *ledger.SightingsQuery) (string, error) {
-	return l.explain(ctx, q.Page, q.Span, 2, ledger.DefaultSince, func(ctx context.Context, s question, g *pager) error {
-		_, err := sightingRows(ctx, s, q, g)
-		return err
-	})
-}
-
-// ExplainLoops is the plan of the list of keys with many repeats.
-func (l *Ledger) ExplainLoops(ctx context.Context, q *ledger.LoopsQuery) (string, error) {
-	return l.explain(ctx, q.Page, q.Span, 2, ledger.DefaultSince, func(ctx context.Context, s question, g *pager) error {
-		_, err := l.loopRows(ctx, s, q, g)
-		return err
-	})
-}
-
-// ExplainHistory are the plans of a key's history.
-func (l *Ledger) ExplainHistory(ctx context.Context, q *ledger.HistoryQuery) (string, error) {
-	return l.explain(ctx, q.Page, q.Span, 2, 0, func(ctx context.Context, s question, g *pager) error {
-		_, err := eventsOf(ctx, s, q, g)
-		return err
-	})
-}
-
-func (l *Ledger) explain(
-	ctx context.Context, page ledger.Page, span ledger.Span, keys int, since time.Duration, do func(context.Context, question, *pager) error,
-) (plan string, err error) {
-	g, err := newPager(page, keys)
-	if err != nil {
-		return "", err
-	}
-	err = l.ask(ctx, time.Minute, "explaining", func(ctx context.Context, s question) error {
-		g.span(span, s.now, since)
-		s.tx = explaining{s.tx, &plan}
-		return do(ctx, s, g)
-	})
-	return plan, err
-}
-
-// ExplainAt are the plans of what At asks: of reviews, by keys, and between dates.
-func (l *Ledger) ExplainAt(ctx context.Context, q *ledger.AtQuery) (reviews, keys, scans string, err error) {
-	err = l.ask(ctx, time.Minute, "explaining", func(ctx context.Context, s question) error {
-		of, err := placeArgs(ctx, s, q)
-		if err != nil {
-			return err
-		}
-		var g pager
-		g.span(q.Span, s.now, ledger.DefaultSince)
-		tx := s.tx
-		for _, each := range []struct {
-			plan            *string
-			rows, sightings string
-			more            []any
-		}{
-			{&reviews, "", reviewsAtSQL, nil},
-			{&keys, rowsAtKeysSQL, sightingsAtKeysSQL, []any{[]int64{q.Keys[0].Digest()}, []string{q.Keys[0].Scope}, []string{q.Keys[0].Key}}},
-			{&scans, rowsAtSQL, sightingsAtSQL, []any{micro(g.Since), micro(g.Till)}},
-		} {
-			s.tx = explaining{tx, each.plan}
-			if err := readAt(ctx, s, &ledger.At{}, each.rows, each.more, each.sightings, of); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	return reviews, keys, scans, err
-}
 
 // explaining asks for the plan of each query that reads the ledger, beside it.
 type explaining struct {
 	pgx.Tx
-	plan *string
+	plans *[]string
 }
 
 func (e explaining) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
@@ -121,7 +26,7 @@ func (e explaining) Query(ctx context.Context, sql string, args ...any) (pgx.Row
 		if err != nil {
 			return nil, err
 		}
-		*e.plan += strings.Join(lines, "\n") + "\n"
+		(*e.plans)[len(*e.plans)-1] += strings.Join(lines, "\n") + "\n"
 	}
 	return e.Tx.Query(ctx, sql, args...)
 }
@@ -134,10 +39,60 @@ const (
 	OpenItemsSQL  = openItemsSQL
 )
 
-// ExplainStretch is the plan by which FactsIn reads.
+// withPlans returns a copy of r that appends the plans of each transaction to plans.
+func withPlans(r query.Reader, plans *[]string) *query.Reader {
+	r.WrapTx = func(tx pgx.Tx) pgx.Tx {
+		*plans = append(*plans, "")
+		return explaining{tx, plans}
+	}
+	return &r
+}
+
+// ExplainAt returns the plans of At's three lookups: review items, by key and by date.
+func (l *Ledger) ExplainAt(ctx context.Context, q *ledger.AtQuery) (reviews, keys, scans string, err error) {
+	var byKey, byDate []string
+	if _, err := withPlans(*l.search, &byKey).At(ctx, q); err != nil {
+		return "", "", "", err
+	}
+	keyless := *q
+	keyless.Keys = nil
+	if _, err := withPlans(*l.search, &byDate).At(ctx, &keyless); err != nil {
+		return "", "", "", err
+	}
+	return byKey[0], byKey[1], strings.Join(byDate[1:], ""), nil
+}
+
+// ExplainRegistrations runs the query and returns its plans.
+func (l *Ledger) ExplainRegistrations(ctx context.Context, q *ledger.RegistrationsQuery) (string, error) {
+	var plans []string
+	_, err := withPlans(*l.search, &plans).Registrations(ctx, q)
+	return strings.Join(plans, ""), err
+}
+
+// ExplainSightings runs the query and returns its plans.
+func (l *Ledger) ExplainSightings(ctx context.Context, q *ledger.SightingsQuery) (string, error) {
+	var plans []string
+	_, err := withPlans(*l.search, &plans).Sightings(ctx, q)
+	return strings.Join(plans, ""), err
+}
+
+// ExplainLoops runs the query and returns its plans.
+func (l *Ledger) ExplainLoops(ctx context.Context, q *ledger.LoopsQuery) (string, error) {
+	var plans []string
+	_, err := withPlans(*l.search, &plans).Loops(ctx, q)
+	return strings.Join(plans, ""), err
+}
+
+// ExplainHistory runs the query and returns its plans.
+func (l *Ledger) ExplainHistory(ctx context.Context, q *ledger.HistoryQuery) (string, error) {
+	var plans []string
+	_, err := withPlans(*l.search, &plans).History(ctx, q)
+	return strings.Join(plans, ""), err
+}
+
+// ExplainStretch runs the query and returns its plans.
 func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.Stretch, scopes []string) (string, error) {
-	return l.explain(ctx, ledger.Page{}, ledger.Span{}, 0, 0, func(ctx context.Context, s question, _ *pager) error {
-		_, err := stretchRows(ctx, s, in, scopes)
-		return err
-	})
+	var plans []string
+	_, err := withPlans(*l.primary, &plans).FactsIn(ctx, in, scopes)
+	return strings.Join(plans, ""), err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 // A gap that the log start has made takes W and D behind it, in the same
@@ -39,7 +40,7 @@ func (l *Ledger) RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap
 	var positions, made int
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		return conn.QueryRow(sent, gapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition, uuid.UUID(a.Claim),
-			g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), orNull(g.Note),
+			g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note),
 			a.Seq, a.D.Epoch, a.D.Offset).Scan(&positions, &made)
 	})
 	switch {
@@ -93,11 +94,4 @@ func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.Cla
 		return false, l.failed(ctx, fmt.Sprintf("telling why partition %s is held", of), err)
 	}
 	return kept, nil
-}
-
-func orNull(text string) *string {
-	if text == "" {
-		return nil
-	}
-	return &text
 }

@@ -8,26 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 	"dedupledger/migrations"
-)
-
-// Parts of questions about the months; c is a month's table.
-const (
-	// Each search by prefix asks this. "offset 0" makes it one look-up per month: as a
-	// join, with stale statistics of the catalog, it takes longer than the search.
-	fromMonths = `
-from pg_inherits i cross join lateral (select oid, relname, reltuples from pg_class where oid = i.inhrelid offset 0) c
-where i.inhparent = 'public.dedup_ledger'::regclass and c.relname ~ '^dedup_ledger_[0-9]{4}_[0-9]{2}$'`
-
-	monthName = `replace(right(c.relname, 7), '_', '-')`
-
-	// An index serves prefixes if it begins with scope and key, whoever made it.
-	servesPrefixes = `
-(select count(*) > 0 from pg_index x
-        where x.indrelid = c.oid and x.indisvalid and x.indpred is null and x.indnkeyatts >= 2
-          and pg_index_column_has_property(x.indexrelid, 1, 'orderable')
-          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[0]) = 'scope'
-          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[1]) = 'key')`
 )
 
 // prefixSuffix follows a month's table in the name of the index that Ensure builds.
@@ -36,14 +18,14 @@ const prefixSuffix = "_prefix"
 // Rows are never deleted, so the higher estimate is the better one: the planner's
 // lags, and the running count is zero on a replica and after a crash.
 const listMonthsSQL = `
-select c.relname, ` + monthName + `, greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)),
+select c.relname, ` + query.MonthName + `, greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid)),
        coalesce(pg_total_relation_size(c.oid), 0) + coalesce(pg_total_relation_size(to_regclass('public.dedup_sighting' || right(c.relname, 8))), 0),
        case when i.inhdetachpending then 'detaching'
-            when ` + monthName + ` < to_char(now() at time zone 'UTC', 'YYYY-MM') then 'closed'
-            when ` + monthName + ` = to_char(now() at time zone 'UTC', 'YYYY-MM') then 'current' else 'ready' end,
-       ` + servesPrefixes + `,
+            when ` + query.MonthName + ` < to_char(now() at time zone 'UTC', 'YYYY-MM') then 'closed'
+            when ` + query.MonthName + ` = to_char(now() at time zone 'UTC', 'YYYY-MM') then 'current' else 'ready' end,
+       ` + query.ServesPrefixes + `,
        exists (select from pg_index x join pg_class xc on xc.oid = x.indexrelid
-               where x.indrelid = c.oid and not x.indisvalid and xc.relname = c.relname || '` + prefixSuffix + `')` + fromMonths + ` order by 1`
+               where x.indrelid = c.oid and not x.indisvalid and xc.relname = c.relname || '` + prefixSuffix + `')` + query.FromMonths + ` order by 1`
 
 // listed is a month with what Ensure needs to know of it.
 type listed struct {

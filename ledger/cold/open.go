@@ -16,17 +16,19 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 	"dedupledger/migrations"
 )
 
 // Ledger is the cold tier. It is safe for concurrent use.
 type Ledger struct {
-	pool   *pgxpool.Pool
-	search *pgxpool.Pool // of questions; it connects when it is asked
-	config Config
-	log    *slog.Logger
-	id     uuid.UUID
-	name   atomic.Pointer[string] // application_name of new connections
+	pool    *pgxpool.Pool
+	search  *query.Reader // has its own pool, which connects on first use
+	primary *query.Reader // reads through pool
+	config  Config
+	log     *slog.Logger
+	id      uuid.UUID
+	name    atomic.Pointer[string] // application_name of new connections
 
 	behindTold atomic.Int64 // when the log said what callers wait for; nanoseconds of 1970
 }
@@ -56,10 +58,13 @@ func Open(ctx context.Context, c Config) (*Ledger, error) {
 		pool.Close()
 		return nil, atStart("reading the ledger's id", err)
 	}
-	if l.search, err = searchPool(ctx, c, l.id); err != nil {
+	search, err := searchPool(ctx, c, l.id)
+	if err != nil {
 		pool.Close()
 		return nil, err
 	}
+	l.search = &query.Reader{Pool: search, Timeout: c.SearchTimeout, KeepPerKey: c.KeepPerKey, Classify: classify}
+	l.primary = &query.Reader{Pool: pool, Timeout: c.StatementTimeout, KeepPerKey: c.KeepPerKey, Classify: classify}
 	return l, nil
 }
 
@@ -106,7 +111,7 @@ func (l *Ledger) named(before func(context.Context, *pgx.ConnConfig) error) func
 
 // Close waits for what is under way and closes all connections.
 func (l *Ledger) Close() {
-	l.search.Close()
+	l.search.Pool.Close()
 	l.pool.Close()
 }
 

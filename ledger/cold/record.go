@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 const recordSQL = `
@@ -14,7 +15,7 @@ insert into dedup_action (actor, kind, scope, key, place, reason, detail) values
 // Record writes down what a person did that changes nothing. Whoever asks waits for it:
 // what is not recorded is not done.
 func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (id int64, err error) {
-	if err := textual(a.Actor, a.Kind, a.Place, a.Reason, of.Scope, of.Key); err != nil {
+	if err := query.CheckText(a.Actor, a.Kind, a.Place, a.Reason, of.Scope, of.Key); err != nil {
 		return 0, err
 	}
 	detail, err := json.Marshal(a.Detail)
@@ -24,7 +25,7 @@ func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (i
 	// What is sent is not cancelled: a commit that was may have happened.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.config.StatementTimeout)
 	defer cancel()
-	err = l.pool.QueryRow(ctx, recordSQL, a.Actor, a.Kind, orNull(of.Scope), orNull(of.Key), orNull(a.Place), a.Reason, string(detail)).Scan(&id)
+	err = l.pool.QueryRow(ctx, recordSQL, a.Actor, a.Kind, query.OrNull(of.Scope), query.OrNull(of.Key), query.OrNull(a.Place), a.Reason, string(detail)).Scan(&id)
 	if err != nil {
 		return 0, l.failed(ctx, "recording an action", err)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 const standingsSQL = `
@@ -115,7 +116,7 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 		outputs = &text
 	}
 	tag, err := tx.Exec(ctx, changeSQL, uuid.UUID(c.Partition.Topic), c.Partition.Partition, uuid.UUID(c.Claim), c.Held,
-		to.Epoch, to.Offset, outputs, orNull(c.Group), c.Retire)
+		to.Epoch, to.Offset, outputs, query.OrNull(c.Group), c.Retire)
 	switch {
 	case err != nil:
 		return fmt.Errorf("changing the position of %s: %w", c.Partition, err)
@@ -126,7 +127,7 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 	}
 	g := c.Gap
 	_, err = tx.Exec(ctx, settledGapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition,
-		g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), orNull(g.Note))
+		g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note))
 	if err != nil {
 		return fmt.Errorf("recording the gap of %s: %w", c.Partition, err)
 	}

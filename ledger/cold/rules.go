@@ -35,11 +35,7 @@ func AskRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
 	return r, nil
 }
 
-type asker interface {
-	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
-}
-
-func activeRules(ctx context.Context, from asker) (r ledger.Rules, err error) {
+func activeRules(ctx context.Context, from Querier) (r ledger.Rules, err error) {
 	var text *string
 	if err := from.QueryRow(ctx, activeRulesSQL).Scan(&r.Fingerprint, &text, &r.Since, &r.Empty); err != nil {
 		return ledger.Rules{}, err

@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -74,8 +74,8 @@ from unnest($12::text[]) t
 cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d` + sightingsOrder
 
 // Sightings lists what came and was not NEW.
-func (l *Ledger) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
-	if err := allowed(q.Tenants, q.Scope, q.Flow, q.State, q.Reason); err != nil {
+func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
+	if err := Authorize(q.Tenants, q.Scope, q.Flow, q.State, q.Reason); err != nil {
 		return nil, err
 	}
 	g, err := newPager(q.Page, 2, "sightings", q.Scope, q.Flow, q.Verdict, q.State, q.Reason)
@@ -83,7 +83,7 @@ func (l *Ledger) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 		return nil, err
 	}
 	answer := &ledger.Sightings{}
-	err = l.ask(ctx, l.config.SearchTimeout, "listing sightings", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "listing sightings", func(ctx context.Context, s question) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		rows, err := sightingRows(ctx, s, q, g)
 		if err != nil {
@@ -125,9 +125,9 @@ func sightingRows(ctx context.Context, s question, q *ledger.SightingsQuery, g *
 	}
 	var status *string
 	if q.Verdict != 0 {
-		status = orNull(q.Verdict.String())
+		status = OrNull(q.Verdict.String())
 	}
-	return collect(ctx, s, readSeen, sql, micro(g.Since), micro(till), orNull(q.Scope), orNull(q.Flow), status, orNull(q.State), orNull(q.Reason),
+	return collect(ctx, s, readSeen, sql, micro(g.Since), micro(till), OrNull(q.Scope), OrNull(q.Flow), status, OrNull(q.State), OrNull(q.Reason),
 		at, g.key(0), g.key(1), g.limit+1, names)
 }
 

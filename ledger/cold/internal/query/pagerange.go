@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -11,8 +11,8 @@ import (
 )
 
 // Scopes lists all ledger scopes. Its errors are those of FactsIn.
-func (l *Ledger) Scopes(ctx context.Context) (scopes []string, err error) {
-	err = askOf(ctx, l.pool, l.config.StatementTimeout, "listing the scopes", func(ctx context.Context, s question) (err error) {
+func (r *Reader) Scopes(ctx context.Context) (scopes []string, err error) {
+	err = r.ask(ctx, r.Timeout, "listing the scopes", func(ctx context.Context, s question) (err error) {
 		scopes, err = collect(ctx, s, pgx.RowTo[string], "select scope from dedup_scope order by scope")
 		return err
 	})
@@ -21,14 +21,14 @@ func (l *Ledger) Scopes(ctx context.Context) (scopes []string, err error) {
 
 // $1: scopes, null is all.
 const reachedMonthsSQL = `
-select to_timestamp(` + monthName + `, 'YYYY-MM'), 0::bigint, coalesce(pg_relation_size(c.oid), 0) / current_setting('block_size')::bigint` + fromMonths + `
-  and ` + monthName + ` >= (select to_char(now() - make_interval(secs => max(max_window)), 'YYYY-MM') from dedup_scope where $1::text[] is null or scope = any($1))
+select to_timestamp(` + MonthName + `, 'YYYY-MM'), 0::bigint, coalesce(pg_relation_size(c.oid), 0) / current_setting('block_size')::bigint` + FromMonths + `
+  and ` + MonthName + ` >= (select to_char(now() - make_interval(secs => max(max_window)), 'YYYY-MM') from dedup_scope where $1::text[] is null or scope = any($1))
 order by 1 desc`
 
 // LiveMonths are the months that a window of the scopes (nil: all) can reach, newest
 // first, each with all pages that it has now. Its errors are those of FactsIn.
-func (l *Ledger) LiveMonths(ctx context.Context, scopes []string) (months []ledger.Stretch, err error) {
-	err = askOf(ctx, l.pool, l.config.StatementTimeout, "listing the months", func(ctx context.Context, s question) (err error) {
+func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledger.Stretch, err error) {
+	err = r.ask(ctx, r.Timeout, "listing the months", func(ctx context.Context, s question) (err error) {
 		months, err = collect(ctx, s, pgx.RowToStructByPos[ledger.Stretch], reachedMonthsSQL, scopes)
 		return err
 	})
@@ -47,20 +47,20 @@ where d.first_seen_at >= $1 and d.first_seen_at < $2 and d.ctid >= $3::text::tid
 // FactsIn reads the facts of the scopes (nil: all) in a stretch, in one short snapshot
 // of the primary: a replica could tell of a row that is closed by now. A statement that
 // takes too long is a ledger.ErrTimeout, a server that is away a ledger.ErrUnavailable.
-func (l *Ledger) FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error) {
-	r := &ledger.Remembered{Now: ledger.Clock{Local: time.Now()}}
-	err := askOf(ctx, l.pool, l.config.StatementTimeout, "reading live rows", func(ctx context.Context, s question) error {
-		r.Now.Postgres = s.now
+func (r *Reader) FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error) {
+	batch := &ledger.Remembered{Now: ledger.Clock{Local: time.Now()}}
+	err := r.ask(ctx, r.Timeout, "reading live rows", func(ctx context.Context, s question) error {
+		batch.Now.Postgres = s.now
 		rows, err := stretchRows(ctx, s, in, scopes)
 		for i := range rows {
-			remember(r, &rows[i])
+			remember(batch, &rows[i])
 		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return r, nil
+	return batch, nil
 }
 
 func stretchRows(ctx context.Context, s question, in ledger.Stretch, scopes []string) ([]ledger.Found, error) {

@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -29,20 +29,20 @@ const andBehindSQL = `
 order by d.first_seen_at desc, d.scope, d.key, ` + tie + ` limit $10`
 
 // Registrations finds rows by key, prefix or payload hash.
-func (l *Ledger) Registrations(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
-	if err := allowed(q.Tenants, q.Scope, q.Key, q.Prefix); err != nil {
+func (r *Reader) Registrations(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+	if err := Authorize(q.Tenants, q.Scope, q.Key, q.Prefix); err != nil {
 		return nil, err
 	}
 	switch {
 	case q.Key != "" && q.Prefix == "" && q.PayloadSHA256 == nil, q.Key == "" && q.Prefix == "" && q.PayloadSHA256 != nil:
-		return l.exact(ctx, q)
+		return r.exact(ctx, q)
 	case q.Key == "" && q.Prefix != "" && q.PayloadSHA256 == nil:
-		return l.byPrefix(ctx, q)
+		return r.byPrefix(ctx, q)
 	}
 	return nil, fmt.Errorf("%w: one of key, prefix and payload hash is looked for", ledger.ErrQuery)
 }
 
-func (l *Ledger) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
 	var hash [32]byte
 	if q.PayloadSHA256 != nil {
 		hash = *q.PayloadSHA256
@@ -52,7 +52,7 @@ func (l *Ledger) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 		return nil, err
 	}
 	answer := &ledger.Registrations{}
-	err = l.ask(ctx, l.config.SearchTimeout, "looking for registrations", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "looking for registrations", func(ctx context.Context, s question) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		rows, err := exactRows(ctx, s, q, g)
 		if err != nil {
@@ -86,7 +86,7 @@ func exactRows(ctx context.Context, s question, q *ledger.RegistrationsQuery, g 
 		if err != nil {
 			return nil, err
 		}
-		return collect(ctx, s, readFound, byPayloadSQL, append([]any{q.PayloadSHA256[:], names, orNull(q.Scope)}, page...)...)
+		return collect(ctx, s, readFound, byPayloadSQL, append([]any{q.PayloadSHA256[:], names, OrNull(q.Scope)}, page...)...)
 	}
 	scopes, err := scopesOf(ctx, s, q.Tenants, q.Scope)
 	if err != nil {

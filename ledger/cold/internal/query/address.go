@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -55,13 +55,13 @@ order by d.seen_at, ` + tie + ` limit $7`
 const topicIDsSQL = `select distinct p.topic_id::text from dedup_position p where p.topic = $1 or p.topic_id::text = $1`
 
 // At tells what was recorded at a place.
-func (l *Ledger) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
+func (r *Reader) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	if err := mayAskAt(q); err != nil {
 		return nil, err
 	}
 	answer := &ledger.At{}
 	var of []any
-	err := l.ask(ctx, l.config.SearchTimeout, "looking for what is at a place", func(ctx context.Context, s question) (err error) {
+	err := r.ask(ctx, r.Timeout, "looking for what is at a place", func(ctx context.Context, s question) (err error) {
 		if of, err = placeArgs(ctx, s, q); err != nil || of == nil {
 			return err
 		}
@@ -73,9 +73,9 @@ func (l *Ledger) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) 
 	case of == nil: // the ledger knows of no such topic
 		return answer, nil
 	case len(q.Keys) > 0:
-		err = l.atKeys(ctx, q, answer, of)
+		err = r.atKeys(ctx, q, answer, of)
 	case len(answer.Sightings) == 0: // a record has one verdict
-		err = l.scanAt(ctx, q, answer, of)
+		err = r.scanAt(ctx, q, answer, of)
 	}
 	if err != nil {
 		return nil, err
@@ -85,11 +85,11 @@ func (l *Ledger) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) 
 }
 
 func mayAskAt(q *ledger.AtQuery) error {
-	if err := allowed(q.Tenants, "", q.Place.Topic, q.Place.Client, q.Place.Attempt); err != nil {
+	if err := Authorize(q.Tenants, "", q.Place.Topic, q.Place.Client, q.Place.Attempt); err != nil {
 		return err
 	}
 	for _, k := range q.Keys {
-		if err := allowed(q.Tenants, k.Scope, k.Key); err != nil {
+		if err := Authorize(q.Tenants, k.Scope, k.Key); err != nil {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func placeArgs(ctx context.Context, s question, q *ledger.AtQuery) ([]any, error
 			return nil, err
 		}
 	}
-	return []any{ids, q.Place.Partition, q.Place.Offset, orNull(q.Place.Client), orNull(q.Place.Attempt), names, ledger.MaxPage}, nil
+	return []any{ids, q.Place.Partition, q.Place.Offset, OrNull(q.Place.Client), OrNull(q.Place.Attempt), names, ledger.MaxPage}, nil
 }
 
 // readAt adds rows and sightings to an answer; a query that is "" is not asked.
@@ -141,21 +141,21 @@ func readAt(ctx context.Context, s question, answer *ledger.At, rowsSQL string, 
 	return err
 }
 
-func (l *Ledger) atKeys(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
+func (r *Reader) atKeys(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
 	digests, scopes, keys := []int64{}, []string{}, []string{}
 	for _, k := range q.Keys {
 		digests, scopes, keys = append(digests, k.Digest()), append(scopes, k.Scope), append(keys, k.Key)
 	}
-	return l.ask(ctx, l.config.SearchTimeout, "looking for what is at a place", func(ctx context.Context, s question) error {
+	return r.ask(ctx, r.Timeout, "looking for what is at a place", func(ctx context.Context, s question) error {
 		return readAt(ctx, s, answer, rowsAtKeysSQL, []any{digests, scopes, keys}, sightingsAtKeysSQL, of)
 	})
 }
 
 // scanAt reads the months of the dates: of sightings by their time, of rows as they
 // are. Each has half of the time that a search may take.
-func (l *Ledger) scanAt(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
+func (r *Reader) scanAt(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
 	for _, sql := range [][2]string{{"", sightingsAtSQL}, {rowsAtSQL, ""}} {
-		err := l.ask(ctx, l.config.SearchTimeout/2, "looking through the months for a place", func(ctx context.Context, s question) error {
+		err := r.ask(ctx, r.Timeout/2, "looking through the months for a place", func(ctx context.Context, s question) error {
 			var g pager
 			g.span(q.Span, s.now, ledger.DefaultSince)
 			answer.Searched = g.searched()

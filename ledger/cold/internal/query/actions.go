@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -30,8 +30,8 @@ where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= 
 order by d.id desc limit $7`
 
 // Actions lists what people did.
-func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
-	if err := allowed(q.Tenants, "", q.Actor, q.Kind); err != nil {
+func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
+	if err := Authorize(q.Tenants, "", q.Actor, q.Kind); err != nil {
 		return nil, err
 	}
 	g, err := newPager(q.Page, 0, "actions", q.Actor, q.Kind)
@@ -39,7 +39,7 @@ func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 		return nil, err
 	}
 	answer := &ledger.Acts{}
-	err = l.ask(ctx, l.config.SearchTimeout, "listing actions", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "listing actions", func(ctx context.Context, s question) error {
 		g.span(q.Span, s.now, 0)
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {
@@ -49,7 +49,7 @@ func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 		if g.begun {
 			below = g.At // the id: it grows with time
 		}
-		answer.Items, err = collect(ctx, s, readAct, actsSQL, names, micro(g.Since), micro(g.Till), orNull(q.Actor), orNull(q.Kind), below, g.limit+1)
+		answer.Items, err = collect(ctx, s, readAct, actsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1)
 		if err == nil && len(answer.Items) > g.limit {
 			answer.Items = answer.Items[:g.limit]
 			answer.Next = g.next(micro(answer.Items[g.limit-1].ID))
@@ -65,12 +65,12 @@ func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 const actSQL = actColumns + `where d.id = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2))`
 
 // Action is one act.
-func (l *Ledger) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
-	if err := allowed(tenants, ""); err != nil {
+func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
+	if err := Authorize(tenants, ""); err != nil {
 		return nil, err
 	}
 	var act ledger.Act
-	err := l.ask(ctx, l.config.SearchTimeout, "looking for an action", func(ctx context.Context, s question) error {
+	err := r.ask(ctx, r.Timeout, "looking for an action", func(ctx context.Context, s question) error {
 		names, err := tenantNames(ctx, s, tenants)
 		if err != nil {
 			return err

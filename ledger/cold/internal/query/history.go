@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"cmp"
@@ -54,11 +54,11 @@ where d.scope = $1 and d.key = $2 and d.at >= $3 and d.at < $4
 order by d.at, d.id limit $8`
 
 // History tells all that happened to a key.
-func (l *Ledger) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
+func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
 	if q.Scope == "" || q.Key == "" {
 		return nil, fmt.Errorf("%w: a history is of a scope and a key", ledger.ErrQuery)
 	}
-	if err := allowed(q.Tenants, q.Scope, q.Key); err != nil {
+	if err := Authorize(q.Tenants, q.Scope, q.Key); err != nil {
 		return nil, err
 	}
 	g, err := newPager(q.Page, 2, "history", q.Scope, q.Key)
@@ -66,7 +66,7 @@ func (l *Ledger) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.H
 		return nil, err
 	}
 	answer := &ledger.History{}
-	err = l.ask(ctx, l.config.SearchTimeout, "telling a history", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "telling a history", func(ctx context.Context, s question) error {
 		g.span(q.Span, s.now, 0)
 		events, err := eventsOf(ctx, s, q, g)
 		if err != nil {

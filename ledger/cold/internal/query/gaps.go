@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -36,8 +36,8 @@ func readGap(r pgx.CollectableRow) (g ledger.FoundGap, err error) {
 }
 
 // Gaps lists ranges of raw partitions whose records get no output.
-func (l *Ledger) Gaps(ctx context.Context, q *ledger.GapsQuery) (*ledger.Gaps, error) {
-	switch err := allowed(q.Tenants, ""); {
+func (r *Reader) Gaps(ctx context.Context, q *ledger.GapsQuery) (*ledger.Gaps, error) {
+	switch err := Authorize(q.Tenants, ""); {
 	case err != nil:
 		return nil, err
 	case !q.Tenants.AllTenants():
@@ -48,7 +48,7 @@ func (l *Ledger) Gaps(ctx context.Context, q *ledger.GapsQuery) (*ledger.Gaps, e
 		return nil, err
 	}
 	answer := &ledger.Gaps{}
-	err = l.ask(ctx, l.config.SearchTimeout, "listing gaps", func(ctx context.Context, s question) (err error) {
+	err = r.ask(ctx, r.Timeout, "listing gaps", func(ctx context.Context, s question) (err error) {
 		g.span(q.Span, s.now, 0)
 		var below any
 		if g.begun {

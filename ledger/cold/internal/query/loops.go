@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -43,8 +43,8 @@ func readLooping(r pgx.CollectableRow) (l looping, err error) {
 }
 
 // Loops lists keys with many repeats.
-func (l *Ledger) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
-	if err := allowed(q.Tenants, q.Scope); err != nil {
+func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
+	if err := Authorize(q.Tenants, q.Scope); err != nil {
 		return nil, err
 	}
 	if q.MinRepeats < 1 {
@@ -55,9 +55,9 @@ func (l *Ledger) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		return nil, err
 	}
 	answer := &ledger.Loops{}
-	err = l.ask(ctx, l.config.SearchTimeout, "listing loops", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "listing loops", func(ctx context.Context, s question) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
-		all, err := l.loopRows(ctx, s, q, g)
+		all, err := r.loopRows(ctx, s, q, g)
 		if err != nil {
 			return err
 		}
@@ -76,7 +76,7 @@ func (l *Ledger) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 	return answer, nil
 }
 
-func (l *Ledger) loopRows(ctx context.Context, s question, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
+func (r *Reader) loopRows(ctx context.Context, s question, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (l *Ledger) loopRows(ctx context.Context, s question, q *ledger.LoopsQuery,
 	if g.begun {
 		at = micro(g.At)
 	}
-	return collect(ctx, s, readLooping, loopsSQL, micro(g.Since), micro(g.Till), orNull(q.Scope), q.MinRepeats, l.config.KeepPerKey,
+	return collect(ctx, s, readLooping, loopsSQL, micro(g.Since), micro(g.Till), OrNull(q.Scope), q.MinRepeats, r.KeepPerKey,
 		at, g.key(0), g.key(1), names, g.limit+1)
 }
 

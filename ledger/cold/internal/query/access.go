@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 
 // allowed refuses a scope that is not the caller's. Scope "" is allowed: the answer
 // is of the caller's tenants then. texts is what else the question says.
-func allowed(tenants ledger.Tenants, scope string, texts ...string) error {
-	if err := textual(append(texts, scope)...); err != nil {
+func Authorize(tenants ledger.Tenants, scope string, texts ...string) error {
+	if err := CheckText(append(texts, scope)...); err != nil {
 		return err
 	}
 	switch {
@@ -29,7 +29,7 @@ func allowed(tenants ledger.Tenants, scope string, texts ...string) error {
 }
 
 // textual refuses what no column holds.
-func textual(texts ...string) error {
+func CheckText(texts ...string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
 			return fmt.Errorf("%w: text with a zero byte or no UTF-8", ledger.ErrQuery)

@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -22,8 +22,8 @@ type month struct {
 }
 
 // Newest first. $1, $2: the first and the last month that is asked about.
-const monthsSQL = `select ` + monthName + `, ` + servesPrefixes + fromMonths + `
-  and ` + monthName + ` between $1 and $2 order by 1 desc`
+const monthsSQL = `select ` + MonthName + `, ` + ServesPrefixes + FromMonths + `
+  and ` + MonthName + ` between $1 and $2 order by 1 desc`
 
 // In a month with the index: a range of it per scope, which ends at the limit. $1:
 // scopes; $2, $3: the range of keys; $4, $5: from and to. The cursor of this month:
@@ -49,18 +49,17 @@ const behindKey = `
 // prefixed is one search by prefix, month by month: each month has a snapshot and a
 // time limit of its own, so one that is not done takes no other with it.
 type prefixed struct {
-	l      *Ledger
+	r      *Reader
 	q      *ledger.RegistrationsQuery
 	g      *pager
 	scopes []string
 	months []month
 	end    time.Time // of the search timeout, on the local clock
 	rows   map[string][]found
-	open   []string                // months that were not done
-	of     func(question) question // of a test that reads plans; nil
+	open   []string // months that were not done
 }
 
-func (l *Ledger) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
 	if strings.ContainsFunc(q.Prefix, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return nil, fmt.Errorf("%w: keys are of ASCII", ledger.ErrQuery)
 	}
@@ -68,7 +67,7 @@ func (l *Ledger) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*l
 	if err != nil {
 		return nil, err
 	}
-	p := &prefixed{l: l, q: q, g: g, end: time.Now().Add(l.config.SearchTimeout), rows: map[string][]found{}}
+	p := &prefixed{r: r, q: q, g: g, end: time.Now().Add(r.Timeout), rows: map[string][]found{}}
 	if err := p.plan(ctx); err != nil {
 		return nil, err
 	}
@@ -82,7 +81,7 @@ const prefixAttempt = "looking for registrations by prefix"
 
 // plan finds the scopes and the months that are asked about.
 func (p *prefixed) plan(ctx context.Context) error {
-	return p.l.ask(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s question) (err error) {
+	return p.r.ask(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s question) (err error) {
 		p.g.span(p.q.Span, s.now, ledger.DefaultSince)
 		if p.scopes, err = scopesOf(ctx, s, p.q.Tenants, p.q.Scope); err != nil {
 			return err
@@ -165,14 +164,11 @@ func (p *prefixed) ask(ctx context.Context, m month) error {
 	if m.indexed {
 		sql = rangedSQL
 	}
-	args := []any{p.scopes, p.q.Prefix, orNull(above(p.q.Prefix)), m.from, m.to, nil, "", micro(0), "", p.g.limit + 1}
+	args := []any{p.scopes, p.q.Prefix, OrNull(above(p.q.Prefix)), m.from, m.to, nil, "", micro(0), "", p.g.limit + 1}
 	if p.g.begun && p.g.key(0) == m.name {
 		args[5], args[6], args[7], args[8] = p.g.key(1), p.g.key(2), micro(p.g.At), p.g.key(3)
 	}
-	err := p.l.ask(ctx, left, prefixAttempt, func(ctx context.Context, s question) (err error) {
-		if p.of != nil {
-			s = p.of(s)
-		}
+	err := p.r.ask(ctx, left, prefixAttempt, func(ctx context.Context, s question) (err error) {
 		p.rows[m.name], err = collect(ctx, s, readFound, sql, args...)
 		return err
 	})
@@ -196,7 +192,7 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 		last := &rows[p.g.limit-1]
 		answer.Next = p.g.next(last.FirstSeenAt, last.FirstSeenAt.Format("2006-01"), last.Scope, last.Key, last.tie)
 	}
-	err := p.l.ask(ctx, p.l.config.SearchTimeout, prefixAttempt, func(ctx context.Context, s question) (err error) {
+	err := p.r.ask(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s question) (err error) {
 		answer.Items, err = finish(ctx, s, rows)
 		return err
 	})

@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"encoding/base64"
@@ -60,7 +60,7 @@ func newPager(p ledger.Page, keys int, of ...any) (*pager, error) {
 	if err == nil && len(text) <= maxCursor {
 		err = json.Unmarshal(text, &c)
 	}
-	if err != nil || c.Of != g.Of || len(c.Keys) != keys || textual(c.Keys...) != nil {
+	if err != nil || c.Of != g.Of || len(c.Keys) != keys || CheckText(c.Keys...) != nil {
 		return nil, fmt.Errorf("%w: the cursor is not of this question", ledger.ErrQuery)
 	}
 	g.cursor, g.begun = c, true

@@ -1,4 +1,4 @@
-package cold
+package query
 
 import (
 	"context"
@@ -42,8 +42,8 @@ func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 }
 
 // Hours tells the accounts.
-func (l *Ledger) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
-	if err := allowed(q.Tenants, "", q.Flow); err != nil {
+func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
+	if err := Authorize(q.Tenants, "", q.Flow); err != nil {
 		return nil, err
 	}
 	by := q.By
@@ -59,7 +59,7 @@ func (l *Ledger) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 		return nil, err
 	}
 	answer := &ledger.Hours{}
-	err = l.ask(ctx, l.config.SearchTimeout, "telling the accounts", func(ctx context.Context, s question) error {
+	err = r.ask(ctx, r.Timeout, "telling the accounts", func(ctx context.Context, s question) error {
 		g.whole(q.Span, s.now, by)
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {
@@ -70,7 +70,7 @@ func (l *Ledger) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 		if g.begun {
 			from, at = micro(g.At), micro(g.At)
 		}
-		answer.Items, err = collect(ctx, s, readHour, hoursSQL, names, orNull(q.Flow), string(by), from, micro(g.Till), at, g.key(0), g.limit+1)
+		answer.Items, err = collect(ctx, s, readHour, hoursSQL, names, OrNull(q.Flow), string(by), from, micro(g.Till), at, g.key(0), g.limit+1)
 		if err == nil && len(answer.Items) > g.limit {
 			answer.Items = answer.Items[:g.limit]
 			last := &answer.Items[g.limit-1]

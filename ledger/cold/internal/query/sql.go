@@ -1,0 +1,28 @@
+package query
+
+// Parts of questions about the months; c is a month's table.
+const (
+	// Each search by prefix asks this. "offset 0" makes it one look-up per month: as a
+	// join, with stale statistics of the catalog, it takes longer than the search.
+	FromMonths = `
+from pg_inherits i cross join lateral (select oid, relname, reltuples from pg_class where oid = i.inhrelid offset 0) c
+where i.inhparent = 'public.dedup_ledger'::regclass and c.relname ~ '^dedup_ledger_[0-9]{4}_[0-9]{2}$'`
+
+	MonthName = `replace(right(c.relname, 7), '_', '-')`
+
+	// An index serves prefixes if it begins with scope and key, whoever made it.
+	ServesPrefixes = `
+(select count(*) > 0 from pg_index x
+        where x.indrelid = c.oid and x.indisvalid and x.indpred is null and x.indnkeyatts >= 2
+          and pg_index_column_has_property(x.indexrelid, 1, 'orderable')
+          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[0]) = 'scope'
+          and (select attname from pg_attribute where attrelid = c.oid and attnum = x.indkey[1]) = 'key')`
+)
+
+// OrNull maps "" to SQL NULL.
+func OrNull(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}
