@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/sethvargo/go-retry"
 )
 
 // The bounds of Repeats where its configuration names none.
@@ -339,15 +340,17 @@ func (r *Repeats) Close(ctx context.Context) error {
 		close(r.stop)
 	}
 	<-r.done
-	var err error
-	for tries := 0; ; tries++ {
-		if err = r.flushWithin(ctx, nil); err == nil {
+	backoff := retry.WithCappedDuration(min(r.cfg.Every, 1600*time.Millisecond), retry.NewExponential(100*time.Millisecond))
+	for {
+		delay, _ := backoff.Next()
+		err := r.flushWithin(ctx, nil)
+		if err == nil {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return r.leave(err)
-		case <-time.After(min(r.cfg.Every, 100*time.Millisecond<<min(tries, 4))):
+		case <-time.After(delay):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/sethvargo/go-retry"
 )
 
 // params are the arguments of one call, in binary format.
@@ -73,19 +74,22 @@ func (r *row) scan(dst any) {
 // call runs f until it has an answer, or an error that another try on the same
 // terms would not change. read is called with the answer.
 func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row)) error {
-	for try := 0; ; try++ {
+	// Not retry.Do: on cancellation it drops the last error, which callers must classify.
+	backoff := retry.WithMaxRetries(maxTries, retry.NewExponential(10*time.Millisecond))
+	for try := 1; ; try++ {
 		err := l.callOnce(ctx, f, p, read)
 		if err == nil {
 			return nil
 		}
-		if !wroteNothing(err) || try >= maxTries {
+		delay, exhausted := backoff.Next()
+		if exhausted || !wroteNothing(err) {
 			return l.failed(ctx, "calling "+f.name, err)
 		}
-		l.log.DebugContext(ctx, "the ledger is contended, the call is made again", "function", f.name, "sqlstate", sqlstate(err), "try", try+1)
+		l.log.DebugContext(ctx, "the ledger is contended, the call is made again", "function", f.name, "sqlstate", sqlstate(err), "try", try)
 		select {
 		case <-ctx.Done():
 			return l.failed(ctx, "calling "+f.name, err)
-		case <-time.After(backOff(try)):
+		case <-time.After(delay):
 		}
 	}
 }
@@ -93,8 +97,6 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 // maxTries bounds what one call may spend on lock timeouts and deadlocks; then
 // the caller hears ErrUnavailable, and asks again when it sees fit.
 const maxTries = 5
-
-func backOff(try int) time.Duration { return 10 * time.Millisecond << try }
 
 func (l *Ledger) callOnce(ctx context.Context, f function, p *params, read func(*row)) error {
 	return l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
