@@ -6,11 +6,11 @@ import (
 )
 
 // Standing is a row of dedup_position as a command sees it.
-type Standing struct {
+type PartitionState struct {
 	PositionRow
 	Partition Partition
 	Topic     string // as the topic was called when it was claimed last
-	Claim     Claim
+	Claim     FencingToken
 	// Held is why the session that has the claim does not consume the partition,
 	// and HeldWhy its words; "" where none says so.
 	Held, HeldWhy string
@@ -35,11 +35,11 @@ type Recorder interface {
 // partition is refused, and applies the position rule to the new row.
 type Change struct {
 	Partition Partition
-	Claim     Claim     // as it was seen: another one now means that somebody took the partition
-	Held      bool      // the row must still say that it is held
-	To        *Position // W and D are raised to it
-	Outputs   Outputs   // where the outputs of W end, or nil
-	Group     string    // the new owner, or ""
+	Claim     FencingToken // as it was seen: another one now means that somebody took the partition
+	Held      bool         // the row must still say that it is held
+	To        *Position    // W and D are raised to it
+	Outputs   Outputs      // where the outputs of W end, or nil
+	Group     string       // the new owner, or ""
 	Retire    bool
 	Gap       *Gap
 }

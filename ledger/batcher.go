@@ -10,12 +10,12 @@ import (
 
 // The bounds of a Gatherer where its configuration names none.
 const (
-	defaultWaiting       = 10_000
-	defaultGatherTimeout = 2 * time.Second
+	defaultWaiting      = 10_000
+	defaultBatchTimeout = 2 * time.Second
 )
 
 // GatherConfig is what a Gatherer is made of.
-type GatherConfig struct {
+type BatcherConfig struct {
 	Next Caller
 	// Waiting is how many calls of one ledger scope may wait; 0 means 10,000. One
 	// above it is refused with ErrUnavailable.
@@ -29,8 +29,8 @@ type GatherConfig struct {
 // scope is in flight: there is one writer per scope anyway (its lock), and a
 // statement of many costs little more than one of a single call. There is no timer:
 // a call of an idle scope waits for nothing.
-type Gatherer struct {
-	cfg GatherConfig
+type Batcher struct {
+	cfg BatcherConfig
 
 	mu     sync.Mutex
 	scopes map[string][]*waiting // of a scope in flight: who comes next, in order
@@ -38,32 +38,32 @@ type Gatherer struct {
 
 // waiting are the calls of one caller.
 type waiting struct {
-	calls  []Call
-	done   chan struct{} // closed when answer or err is there
-	answer *CallAnswer
-	err    error
+	requests []Request
+	done     chan struct{} // closed when answer or err is there
+	answer   *Response
+	err      error
 }
 
 // NewGatherer makes one; it has nothing to close.
-func NewGatherer(cfg GatherConfig) *Gatherer {
+func NewBatcher(cfg BatcherConfig) *Batcher {
 	if cfg.Waiting <= 0 {
 		cfg.Waiting = defaultWaiting
 	}
 	if cfg.Timeout <= 0 {
-		cfg.Timeout = defaultGatherTimeout
+		cfg.Timeout = defaultBatchTimeout
 	}
-	return &Gatherer{cfg: cfg, scopes: map[string][]*waiting{}}
+	return &Batcher{cfg: cfg, scopes: map[string][]*waiting{}}
 }
 
 // Call answers when the registration that took the calls has ended, or ctx. Calls
 // of several ledger scopes are a batch already and go by themselves. Whether calls
 // were registered whose ctx ended is unknown, as with ErrUnavailable.
-func (g *Gatherer) Call(ctx context.Context, calls []Call) (*CallAnswer, error) {
-	scope, one := oneScope(calls)
+func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, error) {
+	scope, one := oneScope(requests)
 	if !one {
-		return g.cfg.Next.Call(ctx, calls)
+		return g.cfg.Next.Call(ctx, requests)
 	}
-	w := &waiting{calls: calls, done: make(chan struct{})}
+	w := &waiting{requests: requests, done: make(chan struct{})}
 	if err := g.enter(ctx, scope, w); err != nil {
 		return nil, err
 	}
@@ -72,24 +72,24 @@ func (g *Gatherer) Call(ctx context.Context, calls []Call) (*CallAnswer, error) 
 		return w.answer, w.err
 	case <-ctx.Done():
 		g.leave(scope, w)
-		return nil, fmt.Errorf("registering calls: %w: %w", ErrUnavailable, context.Cause(ctx))
+		return nil, fmt.Errorf("registering requests: %w: %w", ErrUnavailable, context.Cause(ctx))
 	}
 }
 
 // oneScope is the ledger scope of calls that have one in common.
-func oneScope(calls []Call) (scope string, one bool) {
-	for i := range calls {
-		keys := calls[i].Keys
+func oneScope(requests []Request) (scope string, one bool) {
+	for i := range requests {
+		keys := requests[i].Keys
 		if len(keys) == 0 || i > 0 && keys[0].Scope != scope {
 			return "", false
 		}
 		scope = keys[0].Scope
 	}
-	return scope, len(calls) > 0
+	return scope, len(requests) > 0
 }
 
 // enter starts the scope's registrations, or waits behind the one in flight.
-func (g *Gatherer) enter(ctx context.Context, scope string, w *waiting) error {
+func (g *Batcher) enter(ctx context.Context, scope string, w *waiting) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	queue, busy := g.scopes[scope]
@@ -99,14 +99,14 @@ func (g *Gatherer) enter(ctx context.Context, scope string, w *waiting) error {
 		return nil
 	}
 	if len(queue) >= g.cfg.Waiting {
-		return fmt.Errorf("registering calls: %w: %d callers wait for this scope already", ErrUnavailable, len(queue))
+		return fmt.Errorf("registering requests: %w: %d requests are already queued for this scope", ErrUnavailable, len(queue))
 	}
 	g.scopes[scope] = append(queue, w)
 	return nil
 }
 
 // leave takes calls back that were not sent yet.
-func (g *Gatherer) leave(scope string, w *waiting) {
+func (g *Batcher) leave(scope string, w *waiting) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	queue := g.scopes[scope]
@@ -119,7 +119,7 @@ func (g *Gatherer) leave(scope string, w *waiting) {
 }
 
 // work registers until nobody waits.
-func (g *Gatherer) work(ctx context.Context, scope string, batch []*waiting) {
+func (g *Batcher) work(ctx context.Context, scope string, batch []*waiting) {
 	for len(batch) > 0 {
 		g.register(ctx, batch)
 		batch = g.next(scope)
@@ -128,12 +128,12 @@ func (g *Gatherer) work(ctx context.Context, scope string, batch []*waiting) {
 
 // next are those who waited, as many as fit into one statement; without any the
 // scope is idle again.
-func (g *Gatherer) next(scope string) (batch []*waiting) {
+func (g *Batcher) next(scope string) (batch []*waiting) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	queue, n := g.scopes[scope], 0
 	for i, w := range queue {
-		if n += len(w.calls); i > 0 && n > MaxChunk {
+		if n += len(w.requests); i > 0 && n > MaxChunk {
 			break
 		}
 		batch = append(batch, w)
@@ -148,12 +148,12 @@ func (g *Gatherer) next(scope string) (batch []*waiting) {
 
 // register asks once for all. Data that the tables refuse is one caller's: then each
 // is asked for by itself.
-func (g *Gatherer) register(ctx context.Context, batch []*waiting) {
-	var calls []Call
+func (g *Batcher) register(ctx context.Context, batch []*waiting) {
+	var requests []Request
 	for _, w := range batch {
-		calls = append(calls, w.calls...)
+		requests = append(requests, w.requests...)
 	}
-	answer, err := g.ask(ctx, calls)
+	answer, err := g.forward(ctx, requests)
 	if errors.Is(err, ErrRejected) && len(batch) > 1 {
 		for _, w := range batch {
 			g.register(ctx, []*waiting{w})
@@ -165,29 +165,29 @@ func (g *Gatherer) register(ctx context.Context, batch []*waiting) {
 		if err != nil {
 			w.err = err
 		} else {
-			n := len(w.calls)
-			w.answer = &CallAnswer{Now: answer.Now, Called: answer.Called[at : at+n : at+n]}
+			n := len(w.requests)
+			w.answer = &Response{Now: answer.Now, Called: answer.Called[at : at+n : at+n]}
 			at += n
 		}
 		close(w.done)
 	}
 }
 
-func (g *Gatherer) ask(ctx context.Context, calls []Call) (*CallAnswer, error) {
+func (g *Batcher) forward(ctx context.Context, requests []Request) (*Response, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, g.cfg.Timeout, fmt.Errorf("no answer within %s", g.cfg.Timeout))
 	defer cancel()
-	answer, err := g.cfg.Next.Call(ctx, calls)
+	answer, err := g.cfg.Next.Call(ctx, requests)
 	switch {
 	case err != nil:
 		return nil, err
-	case len(answer.Called) != len(calls):
-		return nil, fmt.Errorf("registering %d calls: %w: %d answers", len(calls), ErrUnavailable, len(answer.Called))
+	case len(answer.Called) != len(requests):
+		return nil, fmt.Errorf("registering %d requests: %w: got %d results", len(requests), ErrUnavailable, len(answer.Called))
 	}
 	return answer, nil
 }
 
 // Waiting is how many callers wait for a ledger scope: for a metric, and tests.
-func (g *Gatherer) Waiting(scope string) int {
+func (g *Batcher) Waiting(scope string) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.scopes[scope])

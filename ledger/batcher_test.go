@@ -15,29 +15,29 @@ import (
 
 // gate is a caller that tells of each statement and answers when it is let.
 type gate struct {
-	asked chan []ledger.Call
+	asked chan []ledger.Request
 	let   chan error
 }
 
-func newGate() *gate { return &gate{asked: make(chan []ledger.Call), let: make(chan error)} }
+func newGate() *gate { return &gate{asked: make(chan []ledger.Request), let: make(chan error)} }
 
-func (g *gate) Call(_ context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (g *gate) Call(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	g.asked <- calls
 	if err := <-g.let; err != nil {
 		return nil, err
 	}
-	a := &ledger.CallAnswer{Called: make([]ledger.Called, len(calls))}
+	a := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
 		a.Called[i].Entry.Key = calls[i].Keys[0].Key
 	}
 	return a, nil
 }
 
-func call(scope, key string) ledger.Call {
-	return ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: scope, Key: key}}}}
+func call(scope, key string) ledger.Request {
+	return ledger.Request{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: scope, Key: key}}}}
 }
 
-func keysOf(calls []ledger.Call) (keys []string) {
+func keysOf(calls []ledger.Request) (keys []string) {
 	for i := range calls {
 		keys = append(keys, calls[i].Keys[0].Key)
 	}
@@ -46,14 +46,14 @@ func keysOf(calls []ledger.Call) (keys []string) {
 
 // callers asks in goroutines; their answers are the keys that came back, or errors.
 type callers struct {
-	g       *ledger.Gatherer
+	g       *ledger.Batcher
 	all     sync.WaitGroup
 	mu      sync.Mutex
 	answers map[string]error
 }
 
 func (c *callers) ask(ctx context.Context, scope string, keys ...string) {
-	calls := make([]ledger.Call, len(keys))
+	calls := make([]ledger.Request, len(keys))
 	for i := range keys {
 		calls[i] = call(scope, keys[i])
 	}
@@ -75,7 +75,7 @@ func (c *callers) ask(ctx context.Context, scope string, keys ...string) {
 func TestGather(t *testing.T) {
 	t.Parallel()
 	g := newGate()
-	c := &callers{g: ledger.NewGatherer(ledger.GatherConfig{Next: g}), answers: map[string]error{}}
+	c := &callers{g: ledger.NewBatcher(ledger.BatcherConfig{Next: g}), answers: map[string]error{}}
 	c.ask(t.Context(), "t:a", "a1")
 	require.Equal(t, []string{"a1"}, keysOf(<-g.asked))
 	for i := range 5 {
@@ -104,7 +104,7 @@ func TestGather(t *testing.T) {
 func TestGatherKeepsNeighbours(t *testing.T) {
 	t.Parallel()
 	g := newGate()
-	c := &callers{g: ledger.NewGatherer(ledger.GatherConfig{Next: g, Waiting: 3}), answers: map[string]error{}}
+	c := &callers{g: ledger.NewBatcher(ledger.BatcherConfig{Next: g, Waiting: 3}), answers: map[string]error{}}
 	c.ask(t.Context(), "t:a", "first")
 	<-g.asked
 	ctx, cancel := context.WithCancel(t.Context())
@@ -116,7 +116,7 @@ func TestGatherKeepsNeighbours(t *testing.T) {
 		c.ask(t.Context(), "t:a", key)
 		require.Eventually(t, func() bool { return c.g.Waiting("t:a") == i+1 }, 10*time.Second, time.Millisecond)
 	}
-	_, err := c.g.Call(t.Context(), []ledger.Call{call("t:a", "one too many")})
+	_, err := c.g.Call(t.Context(), []ledger.Request{call("t:a", "one too many")})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 	g.let <- nil
 	require.Equal(t, []string{"bad", "good", "more"}, keysOf(<-g.asked))
@@ -142,7 +142,7 @@ func TestGatherKeepsNeighbours(t *testing.T) {
 func TestGatherTellsErrors(t *testing.T) {
 	t.Parallel()
 	g := newGate()
-	c := &callers{g: ledger.NewGatherer(ledger.GatherConfig{Next: g}), answers: map[string]error{}}
+	c := &callers{g: ledger.NewBatcher(ledger.BatcherConfig{Next: g}), answers: map[string]error{}}
 	c.ask(t.Context(), "t:a", "a", "b")
 	<-g.asked
 	g.let <- errors.Join(ledger.ErrUnavailable)
@@ -155,7 +155,7 @@ func TestGatherTellsErrors(t *testing.T) {
 func TestGatherChunks(t *testing.T) {
 	t.Parallel()
 	g := newGate()
-	c := &callers{g: ledger.NewGatherer(ledger.GatherConfig{Next: g}), answers: map[string]error{}}
+	c := &callers{g: ledger.NewBatcher(ledger.BatcherConfig{Next: g}), answers: map[string]error{}}
 	c.ask(t.Context(), "t:a", "first")
 	<-g.asked
 	const many = 300
@@ -179,10 +179,10 @@ func TestGatherChunks(t *testing.T) {
 func TestSeveralScopesGoByThemselves(t *testing.T) {
 	t.Parallel()
 	g := newGate()
-	gather := ledger.NewGatherer(ledger.GatherConfig{Next: g})
+	gather := ledger.NewBatcher(ledger.BatcherConfig{Next: g})
 	done := make(chan error)
 	go func() {
-		_, err := gather.Call(t.Context(), []ledger.Call{call("t:a", "1"), call("t:b", "2")})
+		_, err := gather.Call(t.Context(), []ledger.Request{call("t:a", "1"), call("t:b", "2")})
 		done <- err
 	}()
 	require.Len(t, <-g.asked, 2)

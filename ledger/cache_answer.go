@@ -22,13 +22,13 @@ const (
 //     while the fact of the row before still lives in Redis. So where the rule of
 //     another flow of the ledger scope does. With entry: kafka the caller is refused;
 //   - hashes of a canonical mode are compared: a fact has none.
-func MayRecall(c *Call) bool {
+func MayUseCache(c *Request) bool {
 	switch c.Entry {
 	case "", "auto", "api":
 	default:
 		return false
 	}
-	return !c.Named && !c.Fresh && !c.Shared && c.Origin.Gate == GateAPI && len(c.Keys) == 1 && c.Reason == "" &&
+	return !c.Named && !c.Fresh && !c.Shared && c.Origin.Gate == IngressAPI && len(c.Keys) == 1 && c.Reason == "" &&
 		c.Attempt == "" && c.HashMode == HashRaw
 }
 
@@ -39,8 +39,8 @@ func MayRecall(c *Call) bool {
 // Facts of records do not answer: their scope is Kafka's, and its callers are refused
 // or come with entry: both. Nor do those of imports, which do not tell whose scope it
 // is. A call registers one key, so no row of one is an alias.
-func Answers(f *Fact, c *Call, now Clock, local time.Time) bool {
-	if now.Postgres.IsZero() || !MayRecall(c) {
+func Answers(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
+	if now.Postgres.IsZero() || !MayUseCache(c) {
 		return false
 	}
 	elapsed := now.Elapsed(local)
@@ -48,7 +48,7 @@ func Answers(f *Fact, c *Call, now Clock, local time.Time) bool {
 	switch {
 	case f.Scope != c.Keys[0].Scope, f.Key != c.Keys[0].Key, f.Closed:
 		return false
-	case f.Origin.Gate != GateAPI, f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:
+	case f.Origin.Gate != IngressAPI, f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:
 		return false
 	case f.FirstSeenAt.After(latest): // of a row that no clock can have shown yet
 		return false

@@ -17,20 +17,20 @@ func TestAnswers(t *testing.T) {
 	now := ledger.Clock{Postgres: time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC), Local: local}
 	latest := now.Postgres.Add(10 * time.Second) // asked 10 s later
 	type pair struct {
-		f     ledger.Fact
-		c     ledger.Call
+		f     ledger.CacheEntry
+		c     ledger.Request
 		now   ledger.Clock
 		local time.Time
 	}
 	good := func() *pair {
 		sum := sha256.Sum256([]byte("a"))
 		return &pair{
-			f: ledger.Fact{
-				Scope: "t1:api", Key: "k", Origin: ledger.Origin{Gate: ledger.GateAPI, Attempt: "00"}, PayloadSHA256: sum,
+			f: ledger.CacheEntry{
+				Scope: "t1:api", Key: "k", Origin: ledger.Origin{Gate: ledger.IngressAPI, Attempt: "00"}, PayloadSHA256: sum,
 				HashMode: ledger.HashRaw, FirstSeenAt: now.Postgres.Add(-time.Hour), ExpiresAt: latest.Add(time.Hour),
 			},
-			c: ledger.Call{Registration: ledger.Registration{
-				Origin: ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "1"}, Account: "t1:api",
+			c: ledger.Request{Registration: ledger.Registration{
+				Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}, Account: "t1:api",
 				Keys: []ledger.Key{{Scope: "t1:api", Key: "k", Window: time.Hour}}, PayloadSHA256: sum, HashMode: ledger.HashRaw,
 			}},
 			now: now, local: local.Add(10 * time.Second),
@@ -48,7 +48,7 @@ func TestAnswers(t *testing.T) {
 		"the client named the attempt":  {func(p *pair) { p.c.Named = true }, false},
 		"fresh":                         {func(p *pair) { p.c.Fresh = true }, false},
 		"records may feed its scope":    {func(p *pair) { p.c.Shared = true }, false},
-		"a record's call":               {func(p *pair) { p.c.Origin.Gate = ledger.GateKafka }, false},
+		"a record's call":               {func(p *pair) { p.c.Origin.Gate = ledger.IngressKafka }, false},
 		"no key":                        {func(p *pair) { p.c.Keys = nil }, false},
 		"two keys":                      {func(p *pair) { p.c.Keys = append(p.c.Keys, p.c.Keys[0]) }, false},
 		"an INVALID":                    {func(p *pair) { p.c.Reason = "key.missing" }, false},
@@ -56,12 +56,12 @@ func TestAnswers(t *testing.T) {
 		"a canonical hash is asked for": {func(p *pair) { p.c.HashMode = "edi/1" }, false},
 		"the row has a canonical hash":  {func(p *pair) { p.f.HashMode = "canonical" }, false},
 		"another payload":               {func(p *pair) { p.f.PayloadSHA256[0]++ }, false},
-		"no fact":                       {func(p *pair) { p.f = ledger.Fact{} }, false},
+		"no fact":                       {func(p *pair) { p.f = ledger.CacheEntry{} }, false},
 		"of another key":                {func(p *pair) { p.f.Key = "n" }, false},
 		"of another scope":              {func(p *pair) { p.f.Scope = "t2:api" }, false},
 		"a tombstone":                   {func(p *pair) { p.f.Closed = true }, false},
-		"of a record":                   {func(p *pair) { p.f.Origin.Gate = ledger.GateKafka }, false},
-		"of an import":                  {func(p *pair) { p.f.Origin.Gate = ledger.GateImport }, false},
+		"of a record":                   {func(p *pair) { p.f.Origin.Gate = ledger.IngressKafka }, false},
+		"of an import":                  {func(p *pair) { p.f.Origin.Gate = ledger.IngressImport }, false},
 		"no clock":                      {func(p *pair) { p.now = ledger.Clock{} }, false},
 		"first seen now":                {func(p *pair) { p.f.FirstSeenAt = latest }, true},
 		"first seen later than now":     {func(p *pair) { p.f.FirstSeenAt = latest.Add(time.Microsecond) }, false},

@@ -11,14 +11,14 @@ import (
 
 // Recaller reads facts in the tier that remembers, parallel to the keys; zero where
 // it knows none.
-type Recaller interface {
-	Recall(ctx context.Context, keys []Key) ([]Fact, error)
+type CacheReader interface {
+	Recall(ctx context.Context, keys []Key) ([]CacheEntry, error)
 }
 
 // HotCallerConfig is what a HotCaller is made of.
 type HotCallerConfig struct {
-	Next Caller   // PostgreSQL, by a Gatherer
-	Hot  Recaller // nil: PostgreSQL answers all
+	Next Caller      // PostgreSQL, by a Gatherer
+	Hot  CacheReader // nil: PostgreSQL answers all
 	// Repeats holds what Redis answered. It belongs to whoever made it.
 	Repeats *Repeats
 	// Drain takes the rows of durability: fast; nil: every call is strict. It belongs to
@@ -27,10 +27,10 @@ type HotCallerConfig struct {
 	// Withdraw and Tombs are what Withdraw needs: PostgreSQL, and the tier that is told
 	// of closed rows; nil Tombs: nothing is.
 	Withdraw Withdrawer
-	Tombs    Rememberer
+	Tombs    CacheWriter
 	// Confirm is told the facts of what PostgreSQL answered: Tiers.Confirm; nil:
 	// nobody is.
-	Confirm func(facts []Fact, now Clock)
+	Confirm func(entries []CacheEntry, now Clock)
 	// Observe is told of each look-up in Redis, and how many of its calls that
 	// answered; nil: nobody is.
 	Observe func(took time.Duration, asked, answered int, err error)
@@ -49,19 +49,19 @@ type HotCaller struct {
 	back     time.Time       // when that answer was here
 	admitted map[string]bool // ledger scopes that the API is known to feed
 
-	graves graves
+	tombstones tombstoneQueue
 }
 
 // NewHotCaller makes one. Close ends it; its parts are closed behind it.
 func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 	if cfg.Confirm == nil {
-		cfg.Confirm = func([]Fact, Clock) {}
+		cfg.Confirm = func([]CacheEntry, Clock) {}
 	}
 	if cfg.Observe == nil {
 		cfg.Observe = func(time.Duration, int, int, error) {}
 	}
 	h := &HotCaller{cfg: cfg}
-	h.graves.stop = make(chan struct{})
+	h.tombstones.stop = make(chan struct{})
 	return h
 }
 
@@ -70,20 +70,20 @@ func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 //
 // What Redis knows is taken when PostgreSQL has answered the rest: of a call that is
 // refused for its data, which its caller halves and sends again, nothing is counted.
-func (h *HotCaller) Call(ctx context.Context, calls []Call) (*CallAnswer, error) {
-	if h.cfg.Drain != nil && slices.ContainsFunc(calls, func(c Call) bool { return c.Claimed }) {
-		return h.claim(ctx, calls)
+func (h *HotCaller) Call(ctx context.Context, requests []Request) (*Response, error) {
+	if h.cfg.Drain != nil && slices.ContainsFunc(requests, func(c Request) bool { return c.Claimed }) {
+		return h.callFast(ctx, requests)
 	}
-	return h.answer(ctx, calls, nil)
+	return h.answer(ctx, requests, nil)
 }
 
 // answer is Call behind the bids, which found something under some of the keys.
-func (h *HotCaller) answer(ctx context.Context, calls []Call, found met) (*CallAnswer, error) {
-	r := h.recall(ctx, calls, found)
-	out := &CallAnswer{Called: make([]Called, len(calls))}
+func (h *HotCaller) answer(ctx context.Context, requests []Request, found reservedKeys) (*Response, error) {
+	r := h.lookUp(ctx, requests, found)
+	out := &Response{Called: make([]RequestResult, len(requests))}
 	var err error
 	if len(r.rest) > 0 {
-		err = h.ask(ctx, calls, r.rest, found, out)
+		err = h.forward(ctx, requests, r.rest, found, out)
 	}
 	if len(r.hot) == 0 || errors.Is(err, ErrRejected) {
 		if err != nil {
@@ -91,9 +91,9 @@ func (h *HotCaller) answer(ctx context.Context, calls []Call, found met) (*CallA
 		}
 		return out, nil
 	}
-	left := h.take(calls, r, out)
+	left := h.take(requests, r, out)
 	if err == nil && len(left) > 0 {
-		err = h.ask(ctx, calls, left, found, out)
+		err = h.forward(ctx, requests, left, found, out)
 	}
 	if r.asked > 0 {
 		h.cfg.Observe(r.took, r.asked, len(r.hot)-len(left), nil)
@@ -102,48 +102,48 @@ func (h *HotCaller) answer(ctx context.Context, calls []Call, found met) (*CallA
 }
 
 // recalled is what Redis knows of calls.
-type recalled struct {
-	rest  []int // whom it cannot answer
-	hot   []int // whom it can, in order
-	facts []Fact
-	asked int // 0 where bids have spared the look-up
-	took  time.Duration
+type cacheLookup struct {
+	rest    []int // whom it cannot answer
+	hot     []int // whom it can, in order
+	entries []CacheEntry
+	asked   int // 0 where bids have spared the look-up
+	took    time.Duration
 }
 
 // recall asks Redis about the calls that a fact may answer. Those of one key stay
 // together, so that they get their verdicts in order.
-func (h *HotCaller) recall(ctx context.Context, calls []Call, found met) (r recalled) {
-	may, keys := h.mayRecall(calls)
+func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reservedKeys) (r cacheLookup) {
+	may, keys := h.cacheable(requests)
 	clock := h.clock()
 	if !found.hasAll(keys) {
 		r.asked = len(may)
 	}
 	if len(may) == 0 || clock.Postgres.IsZero() {
-		r.rest = all(len(calls))
+		r.rest = all(len(requests))
 		return r
 	}
 	start := time.Now()
-	facts, err := h.facts(ctx, keys, found)
+	entries, err := h.entries(ctx, keys, found)
 	r.took = time.Since(start)
 	if err != nil { // Redis and its trouble are no error of a call
 		h.cfg.Observe(r.took, r.asked, 0, err)
-		r.rest = all(len(calls))
+		r.rest = all(len(requests))
 		return r
 	}
-	local, cold := time.Now(), map[place]bool{}
+	local, cold := time.Now(), map[scopedKey]bool{}
 	for j, i := range may {
-		if !Answers(&facts[j], &calls[i], clock, local) {
-			cold[placeOf(&calls[i])] = true
+		if !Answers(&entries[j], &requests[i], clock, local) {
+			cold[keyOf(&requests[i])] = true
 		}
 	}
-	answers := make([]bool, len(calls))
+	answers := make([]bool, len(requests))
 	for j, i := range may {
-		if !cold[placeOf(&calls[i])] {
+		if !cold[keyOf(&requests[i])] {
 			answers[i] = true
-			r.hot, r.facts = append(r.hot, i), append(r.facts, facts[j])
+			r.hot, r.entries = append(r.hot, i), append(r.entries, entries[j])
 		}
 	}
-	for i := range calls {
+	for i := range requests {
 		if !answers[i] {
 			r.rest = append(r.rest, i)
 		}
@@ -155,51 +155,51 @@ func (h *HotCaller) recall(ctx context.Context, calls []Call, found met) (r reca
 }
 
 // mayRecall are the calls that a fact may answer.
-func (h *HotCaller) mayRecall(calls []Call) (may []int, keys []Key) {
+func (h *HotCaller) cacheable(requests []Request) (may []int, keys []Key) {
 	if h.cfg.Hot == nil || h.cfg.Repeats == nil {
 		return nil, nil
 	}
-	var never map[place]bool
-	for i := range calls {
-		if !MayRecall(&calls[i]) && len(calls[i].Keys) > 0 && len(calls) > 1 {
+	var never map[scopedKey]bool
+	for i := range requests {
+		if !MayUseCache(&requests[i]) && len(requests[i].Keys) > 0 && len(requests) > 1 {
 			if never == nil {
-				never = map[place]bool{}
+				never = map[scopedKey]bool{}
 			}
-			never[placeOf(&calls[i])] = true
+			never[keyOf(&requests[i])] = true
 		}
 	}
-	for i := range calls {
-		if MayRecall(&calls[i]) && !never[placeOf(&calls[i])] {
-			may, keys = append(may, i), append(keys, calls[i].Keys[0])
+	for i := range requests {
+		if MayUseCache(&requests[i]) && !never[keyOf(&requests[i])] {
+			may, keys = append(may, i), append(keys, requests[i].Keys[0])
 		}
 	}
 	return may, keys
 }
 
-func placeOf(c *Call) place { return place{c.Keys[0].Scope, c.Keys[0].Key} }
+func keyOf(c *Request) scopedKey { return scopedKey{c.Keys[0].Scope, c.Keys[0].Key} }
 
 func all(n int) []int {
-	places := make([]int, n)
-	for i := range places {
-		places[i] = i
+	indexes := make([]int, n)
+	for i := range indexes {
+		indexes[i] = i
 	}
-	return places
+	return indexes
 }
 
 // take says SEEN, and is those that PostgreSQL is to answer after all: at the bound of
 // the repeats, and where a window came to its end meanwhile.
-func (h *HotCaller) take(calls []Call, r recalled, out *CallAnswer) (left []int) {
+func (h *HotCaller) take(requests []Request, r cacheLookup, out *Response) (left []int) {
 	local, clock := time.Now(), h.clock()
 	now := clock.Postgres.Add(clock.Elapsed(local))
 	if out.Now.IsZero() {
 		out.Now = now
 	}
-	cold := map[place]bool{}
+	cold := map[scopedKey]bool{}
 	for j, i := range r.hot {
-		at := placeOf(&calls[i])
-		if !cold[at] && Answers(&r.facts[j], &calls[i], clock, local) {
-			if number, ok := h.cfg.Repeats.Take(&r.facts[j], &calls[i], now); ok {
-				out.Called[i] = seenBy(&r.facts[j], number)
+		at := keyOf(&requests[i])
+		if !cold[at] && Answers(&r.entries[j], &requests[i], clock, local) {
+			if number, ok := h.cfg.Repeats.Take(&r.entries[j], &requests[i], now); ok {
+				out.Called[i] = seenBy(&r.entries[j], number)
 				continue
 			}
 		}
@@ -210,23 +210,23 @@ func (h *HotCaller) take(calls []Call, r recalled, out *CallAnswer) (left []int)
 }
 
 // seenBy is SEEN by a fact.
-func seenBy(f *Fact, number int64) Called {
+func seenBy(f *CacheEntry, number int64) RequestResult {
 	e := Entry{
 		Scope: f.Scope, Key: f.Key, Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, HashMode: f.HashMode,
 		FirstSeenAt: f.FirstSeenAt, ExpiresAt: f.ExpiresAt, RetryCount: number, FactID: f.ID,
 	}
-	return Called{Result: Result{Entry: e, Repeat: number}, Verdict: Seen, Hot: true}
+	return RequestResult{Result: Result{Entry: e, Repeat: number}, Verdict: Seen, Hot: true}
 }
 
 // ask asks PostgreSQL about some of the calls, behind what was answered of their keys.
 // Where that cannot be counted now it asks all the same: a number too low is no wrong
 // verdict.
-func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, found met, out *CallAnswer) error {
-	asked, keys := make([]Call, len(which)), make([]Key, 0, len(which))
+func (h *HotCaller) forward(ctx context.Context, requests []Request, which []int, found reservedKeys, out *Response) error {
+	asked, keys := make([]Request, len(which)), make([]Key, 0, len(which))
 	for j, i := range which {
-		asked[j] = calls[i]
-		if len(calls[i].Keys) > 0 {
-			keys = append(keys, calls[i].Keys[0])
+		asked[j] = requests[i]
+		if len(requests[i].Keys) > 0 {
+			keys = append(keys, requests[i].Keys[0])
 		}
 	}
 	if len(found) > 0 {
@@ -243,7 +243,7 @@ func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, found me
 		return err
 	}
 	if len(answer.Called) != len(asked) {
-		return fmt.Errorf("registering %d calls: %w: %d answers", len(asked), ErrUnavailable, len(answer.Called))
+		return fmt.Errorf("registering %d requests: %w: got %d results", len(asked), ErrUnavailable, len(answer.Called))
 	}
 	out.Now = answer.Now
 	for j, i := range which {
@@ -255,20 +255,20 @@ func (h *HotCaller) ask(ctx context.Context, calls []Call, which []int, found me
 
 // confirm tells Redis what PostgreSQL answered. An answer that was given before is
 // left out: its row may be over, or closed by a record that took it over.
-func (h *HotCaller) confirm(calls []Call, answer *CallAnswer, local time.Time) {
+func (h *HotCaller) confirm(requests []Request, answer *Response, local time.Time) {
 	now := Clock{Postgres: answer.Now, Local: local}
 	h.SetClock(now)
-	registrations, results := make([]Registration, 0, len(calls)), make([]Result, 0, len(calls))
+	registrations, results := make([]Registration, 0, len(requests)), make([]Result, 0, len(requests))
 	for i := range answer.Called {
 		if c := &answer.Called[i]; !c.SameAttempt && c.Refused == "" {
-			registrations, results = append(registrations, calls[i].Registration), append(results, c.Result)
+			registrations, results = append(registrations, requests[i].Registration), append(results, c.Result)
 		}
 	}
-	facts := FactsOf(registrations, results)
+	entries := CacheEntriesOf(registrations, results)
 	if h.cfg.Repeats != nil {
-		for i := range facts {
-			h.cfg.Repeats.Know(&facts[i])
+		for i := range entries {
+			h.cfg.Repeats.Know(&entries[i])
 		}
 	}
-	h.cfg.Confirm(facts, now)
+	h.cfg.Confirm(entries, now)
 }

@@ -7,28 +7,28 @@ package ledger
 // A row made in the batch stays Inserted although later copies of it in the
 // same batch were repeats: Postgres had no row when the batch began, and that is
 // what a witness is compared with.
-func FactsOf(registrations []Registration, results []Result) []Fact {
-	facts := make([]Fact, 0, len(results))
+func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry {
+	entries := make([]CacheEntry, 0, len(results))
 	at := make(map[[2]string]int, len(results))
-	take := func(f Fact) {
+	take := func(f CacheEntry) {
 		id := [2]string{f.Scope, f.Key}
 		j, known := at[id]
 		if !known {
-			at[id] = len(facts)
-			facts = append(facts, f)
+			at[id] = len(entries)
+			entries = append(entries, f)
 			return
 		}
-		if sameRow(&facts[j], &f) {
-			f.Inserted = f.Inserted || facts[j].Inserted
-			f.RetryCount = max(f.RetryCount, facts[j].RetryCount)
+		if sameRow(&entries[j], &f) {
+			f.Inserted = f.Inserted || entries[j].Inserted
+			f.RetryCount = max(f.RetryCount, entries[j].RetryCount)
 		}
-		facts[j] = f
+		entries[j] = f
 	}
 	for i := range min(len(registrations), len(results)) {
 		if len(registrations[i].Keys) == 0 || results[i].Refused != "" || results[i].Entry.Key == "" {
 			continue // nothing of it is in the ledger under a key
 		}
-		f := factOf(&results[i])
+		f := cacheEntryOf(&results[i])
 		if registrations[i].Attempt != "" {
 			f.Inserted = false // Redis may well know the row that it took over: that is no witness
 		}
@@ -38,7 +38,7 @@ func FactsOf(registrations []Registration, results []Result) []Fact {
 			take(f)
 		}
 	}
-	return facts
+	return entries
 }
 
 // aliasesMet are the keys, beside that of the entry, whose row it is as well: all
@@ -53,8 +53,8 @@ func aliasesMet(r *Registration, res *Result) []Key {
 	return nil
 }
 
-func factOf(r *Result) Fact {
-	return Fact{
+func cacheEntryOf(r *Result) CacheEntry {
+	return CacheEntry{
 		Scope: r.Entry.Scope, Key: r.Entry.Key,
 		Origin:        r.Entry.Origin,
 		PayloadSHA256: r.Entry.PayloadSHA256,
@@ -66,6 +66,6 @@ func factOf(r *Result) Fact {
 	}
 }
 
-func sameRow(a, b *Fact) bool {
+func sameRow(a, b *CacheEntry) bool {
 	return a.Origin == b.Origin && a.FirstSeenAt.Equal(b.FirstSeenAt)
 }

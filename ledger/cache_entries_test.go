@@ -10,7 +10,7 @@ import (
 )
 
 func registration(offset int64, key string) ledger.Registration {
-	r := ledger.Registration{Origin: ledger.Origin{Gate: ledger.GateKafka, Offset: offset}, HashMode: ledger.HashRaw}
+	r := ledger.Registration{Origin: ledger.Origin{Gate: ledger.IngressKafka, Offset: offset}, HashMode: ledger.HashRaw}
 	if key != "" {
 		r.Keys = []ledger.Key{{Scope: "t:f", Key: key, Window: time.Hour}}
 	}
@@ -21,7 +21,7 @@ func result(owner int64, key string, first time.Time, repeat int64) ledger.Resul
 	return ledger.Result{
 		Entry: ledger.Entry{
 			Scope: "t:f", Key: key, HashMode: ledger.HashRaw,
-			Origin:      ledger.Origin{Gate: ledger.GateKafka, Offset: owner},
+			Origin:      ledger.Origin{Gate: ledger.IngressKafka, Offset: owner},
 			FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 		},
 		Inserted: repeat == 0, Repeat: repeat,
@@ -43,7 +43,7 @@ func TestFactsOf(t *testing.T) {
 		{Refused: "scope.fed_by_api"},
 		result(1, "a", now, 2), later,
 	}
-	facts := ledger.FactsOf(registrations, results)
+	facts := ledger.CacheEntriesOf(registrations, results)
 	require.Len(t, facts, 2)
 	require.Equal(t, "a", facts[0].Key)
 	require.Equal(t, int64(1), facts[0].Origin.Offset)
@@ -56,7 +56,7 @@ func TestFactsOf(t *testing.T) {
 
 func TestFactsOfARepeatAloneAreNoInsertion(t *testing.T) {
 	t.Parallel()
-	facts := ledger.FactsOf(
+	facts := ledger.CacheEntriesOf(
 		[]ledger.Registration{registration(9, "a")},
 		[]ledger.Result{result(1, "a", time.Unix(1, 0), 3)})
 	require.Len(t, facts, 1)
@@ -66,7 +66,7 @@ func TestFactsOfARepeatAloneAreNoInsertion(t *testing.T) {
 
 func TestFactsOfNothing(t *testing.T) {
 	t.Parallel()
-	require.Empty(t, ledger.FactsOf(nil, nil))
+	require.Empty(t, ledger.CacheEntriesOf(nil, nil))
 }
 
 func TestClockElapsedIsNeverNegative(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 // Fact is what the hot tier remembers of a live row, written only after the
 // commit of what it tells.
-type Fact struct {
+type CacheEntry struct {
 	Scope, Key    string
 	Origin        Origin
 	PayloadSHA256 [32]byte
@@ -25,8 +25,8 @@ type Fact struct {
 
 // Witness is a live fact of another origin where PostgreSQL had no row: a sign
 // that PostgreSQL forgot. It changes no verdict.
-type Witness struct {
-	Fact    Fact   // what was written now
-	Was     Origin // what Redis remembered
+type CacheMismatch struct {
+	Fact    CacheEntry // what was written now
+	Was     Origin     // what Redis remembered
 	WasSeen time.Time
 }

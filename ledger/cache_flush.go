@@ -22,7 +22,7 @@ func (r *Repeats) flush(ctx context.Context, keys []Key) error {
 		return fmt.Errorf("counting repeats: %w: %w", ErrUnavailable, context.Cause(ctx))
 	}
 	for left := r.waiting(keys); ; {
-		if err := r.again(ctx); err != nil {
+		if err := r.sendPending(ctx); err != nil {
 			return err
 		}
 		if left <= 0 {
@@ -41,7 +41,7 @@ func (r *Repeats) flush(ctx context.Context, keys []Key) error {
 func (r *Repeats) waiting(keys []Key) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.each(keys, func(k *kept) bool {
+	r.each(keys, func(k *bufferedRow) bool {
 		n += len(k.lines)
 		return true
 	})
@@ -49,15 +49,15 @@ func (r *Repeats) waiting(keys []Key) (n int) {
 }
 
 // each goes through what is kept of keys, nil is all that has lines, until do says enough.
-func (r *Repeats) each(keys []Key, do func(*kept) bool) {
+func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 	for e := r.unsent.Front(); keys == nil && e != nil; {
-		k, _ := e.Value.(*kept)
+		k, _ := e.Value.(*bufferedRow)
 		if e = e.Next(); !do(k) { // which may take k out
 			return
 		}
 	}
 	for i := range keys {
-		for _, k := range r.rows[place{keys[i].Scope, keys[i].Key}] {
+		for _, k := range r.rows[scopedKey{keys[i].Scope, keys[i].Key}] {
 			if !do(k) {
 				return
 			}
@@ -67,7 +67,7 @@ func (r *Repeats) each(keys []Key, do func(*kept) bool) {
 
 // again sends what waits. A flush that PostgreSQL refuses has written nothing: it is
 // halved, and a refused row by itself is given up.
-func (r *Repeats) again(ctx context.Context) error {
+func (r *Repeats) sendPending(ctx context.Context) error {
 	for len(r.stuck) > 0 {
 		b := r.stuck[0]
 		if b.flush.Number == 0 {
@@ -108,14 +108,14 @@ func (r *Repeats) halve(ctx context.Context, b *batch, why error) {
 		return
 	}
 	r.mu.Lock()
-	lost := b.settle(r)
+	lost := b.release(r)
 	r.stats.Lost += lost
 	r.mu.Unlock()
-	r.cfg.Log.WarnContext(ctx, "PostgreSQL refuses repeats of a row that Redis answered; they are not counted", "count", lost, "error", why)
+	r.cfg.Log.WarnContext(ctx, "PostgreSQL rejected duplicate counts for a cached row; the counts are dropped", "count", lost, "error", why)
 }
 
 // settle takes the lines of a batch off what is held, and is how many repeats they are.
-func (b *batch) settle(r *Repeats) (repeats int64) {
+func (b *batch) release(r *Repeats) (repeats int64) {
 	for i, k := range b.of {
 		lines := b.flush.Rows[i].Lines
 		k.pending -= len(lines)
@@ -132,11 +132,11 @@ func (b *batch) settle(r *Repeats) (repeats int64) {
 
 // counted settles a batch, and tells Redis the counts.
 func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
-	facts := make([]Fact, 0, len(b.of))
+	entries := make([]CacheEntry, 0, len(b.of))
 	now := Clock{Postgres: answer.Now, Local: local}
 	r.mu.Lock()
 	r.now = now
-	r.stats.Flushed += b.settle(r)
+	r.stats.Flushed += b.release(r)
 	for i, k := range b.of {
 		if i >= len(answer.Retry) || answer.Retry[i] == 0 {
 			continue
@@ -147,12 +147,12 @@ func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 			since += k.lines[j].Count
 		}
 		k.high = max(k.high, answer.Retry[i]+since)
-		f := k.fact
+		f := k.entry
 		f.RetryCount = answer.Retry[i]
-		facts = append(facts, f)
+		entries = append(entries, f)
 	}
 	r.mu.Unlock()
-	r.cfg.Confirm(facts, now)
+	r.cfg.Confirm(entries, now)
 }
 
 // cut takes lines for a flush, as many as it may have, and says how many.
@@ -160,7 +160,7 @@ func (r *Repeats) cut(keys []Key) (b *batch, n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	b = &batch{}
-	r.each(keys, func(k *kept) bool {
+	r.each(keys, func(k *bufferedRow) bool {
 		if len(k.lines) == 0 {
 			return true
 		}
@@ -169,8 +169,8 @@ func (r *Repeats) cut(keys []Key) (b *batch, n int) {
 		}
 		b.of = append(b.of, k)
 		b.flush.Rows = append(b.flush.Rows, RepeatedRow{
-			Key: Key{Scope: k.fact.Scope, Key: k.fact.Key}, FirstSeenAt: k.fact.FirstSeenAt,
-			PayloadSHA256: k.fact.PayloadSHA256, Lines: k.lines,
+			Key: Key{Scope: k.entry.Scope, Key: k.entry.Key}, FirstSeenAt: k.entry.FirstSeenAt,
+			PayloadSHA256: k.entry.PayloadSHA256, Lines: k.lines,
 		})
 		n += len(k.lines)
 		k.lines = nil

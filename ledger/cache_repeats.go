@@ -70,7 +70,7 @@ type RepeatAnswer struct {
 type RepeatsConfig struct {
 	Cold Repeater
 	// Confirm is told the rows' counts after a flush, as facts; nil: nobody is.
-	Confirm func(facts []Fact, now Clock)
+	Confirm func(entries []CacheEntry, now Clock)
 	// Lines is how many may be held; 0 means 10,000. Who comes then is answered by
 	// PostgreSQL.
 	Lines int
@@ -109,23 +109,23 @@ type Repeats struct {
 	stuck  []*batch // flushes without an answer, and halves of a refused one: oldest first
 
 	mu   sync.Mutex
-	rows map[place][]*kept // of a key; several only where it got another row
+	rows map[scopedKey][]*bufferedRow // of a key; several only where it got another row
 	// Every call needs the mutex, so nothing goes through all rows with it. Of *kept, oldest first:
-	unsent list.List // those with lines
-	idle   list.List // those of which nothing is pending
-	held   int       // lines, those in flight too
-	kepts  int
-	tick   int64
-	closed bool
-	now    Clock // of the latest flush that was counted
-	stats  RepeatsStats
+	unsent   list.List // those with lines
+	idle     list.List // those of which nothing is pending
+	held     int       // lines, those in flight too
+	rowCount int
+	tick     int64
+	closed   bool
+	now      Clock // of the latest flush that was counted
+	stats    RepeatsStats
 }
 
-type place struct{ scope, key string }
+type scopedKey struct{ scope, key string }
 
 // kept is what is held of a row.
-type kept struct {
-	fact    Fact
+type bufferedRow struct {
+	entry   CacheEntry
 	high    int64 // the highest number of a repeat that is known
 	lines   []RepeatLine
 	pending int           // lines without an answer, those in flight too
@@ -136,7 +136,7 @@ type kept struct {
 // batch is a flush on its way, with the rows it is of.
 type batch struct {
 	flush RepeatFlush
-	of    []*kept
+	of    []*bufferedRow
 }
 
 // NewRepeats starts the worker. Close ends it.
@@ -157,13 +157,13 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 		cfg.Wait = defaultRepeatWait
 	}
 	if cfg.Confirm == nil {
-		cfg.Confirm = func([]Fact, Clock) {}
+		cfg.Confirm = func([]CacheEntry, Clock) {}
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	r := &Repeats{
-		cfg: cfg, process: uuid.New(), rows: map[place][]*kept{},
+		cfg: cfg, process: uuid.New(), rows: map[scopedKey][]*bufferedRow{},
 		turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	go r.work()
@@ -172,7 +172,7 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 
 // Take holds a repeat of the row of f and numbers it: the fact's count and what this
 // process has answered since. false: nothing is held, at the bound or after Close.
-func (r *Repeats) Take(f *Fact, c *Call, at time.Time) (number int64, ok bool) {
+func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	k := r.find(f)
@@ -215,7 +215,7 @@ func (r *Repeats) Take(f *Fact, c *Call, at time.Time) (number int64, ok bool) {
 }
 
 // sum is the line that counts what line does, if it is one that is only counted.
-func (k *kept) sum(line *RepeatLine) *RepeatLine {
+func (k *bufferedRow) sum(line *RepeatLine) *RepeatLine {
 	if k == nil || line.Attempt != "" {
 		return nil
 	}
@@ -227,9 +227,9 @@ func (k *kept) sum(line *RepeatLine) *RepeatLine {
 	return nil
 }
 
-func (r *Repeats) find(f *Fact) *kept {
-	for _, k := range r.rows[place{f.Scope, f.Key}] {
-		if sameRow(&k.fact, f) {
+func (r *Repeats) find(f *CacheEntry) *bufferedRow {
+	for _, k := range r.rows[scopedKey{f.Scope, f.Key}] {
+		if sameRow(&k.entry, f) {
 			return k
 		}
 	}
@@ -237,7 +237,7 @@ func (r *Repeats) find(f *Fact) *kept {
 }
 
 // move takes k out of its list, and puts it at the end of another, or of none.
-func (r *Repeats) move(k *kept, to *list.List) {
+func (r *Repeats) move(k *bufferedRow, to *list.List) {
 	if k.link != nil {
 		r.unsent.Remove(k.link) // a list leaves alone what is not its own
 		r.idle.Remove(k.link)
@@ -247,25 +247,25 @@ func (r *Repeats) move(k *kept, to *list.List) {
 	}
 }
 
-func oldest(l *list.List) *kept {
+func oldest(l *list.List) *bufferedRow {
 	if l.Len() == 0 {
 		return nil
 	}
-	k, _ := l.Front().Value.(*kept)
+	k, _ := l.Front().Value.(*bufferedRow)
 	return k
 }
 
 // keep makes room for a row. An old one goes for it, so that a tick finds few to drop; when
 // there are too many, any that has nothing to flush.
-func (r *Repeats) keep(f *Fact) *kept {
-	if r.kepts >= 2*r.cfg.Lines {
+func (r *Repeats) keep(f *CacheEntry) *bufferedRow {
+	if r.rowCount >= 2*r.cfg.Lines {
 		r.forget(r.tick+1, 1)
 	}
 	r.forget(r.tick-2, 1)
-	k := &kept{fact: *f}
-	at := place{f.Scope, f.Key}
+	k := &bufferedRow{entry: *f}
+	at := scopedKey{f.Scope, f.Key}
 	r.rows[at] = append(r.rows[at], k)
-	r.kepts++
+	r.rowCount++
 	return k
 }
 
@@ -274,9 +274,9 @@ func (r *Repeats) keep(f *Fact) *kept {
 func (r *Repeats) forget(before int64, most int) {
 	for k := oldest(&r.idle); k != nil && k.tick < before && most > 0; k, most = oldest(&r.idle), most-1 {
 		r.move(k, nil)
-		r.kepts--
-		at := place{k.fact.Scope, k.fact.Key}
-		if r.rows[at] = slices.DeleteFunc(r.rows[at], func(o *kept) bool { return o == k }); len(r.rows[at]) == 0 {
+		r.rowCount--
+		at := scopedKey{k.entry.Scope, k.entry.Key}
+		if r.rows[at] = slices.DeleteFunc(r.rows[at], func(o *bufferedRow) bool { return o == k }); len(r.rows[at]) == 0 {
 			delete(r.rows, at)
 		}
 	}
@@ -284,11 +284,11 @@ func (r *Repeats) forget(before int64, most int) {
 
 // Know tells of repeats that PostgreSQL has counted, so that the next number is above
 // them, whether or not Redis has been told.
-func (r *Repeats) Know(f *Fact) {
+func (r *Repeats) Know(f *CacheEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, k := range r.rows[place{f.Scope, f.Key}] {
-		if k.fact.FirstSeenAt.Equal(f.FirstSeenAt) {
+	for _, k := range r.rows[scopedKey{f.Scope, f.Key}] {
+		if k.entry.FirstSeenAt.Equal(f.FirstSeenAt) {
 			k.high = max(k.high, f.RetryCount)
 		}
 	}
@@ -308,7 +308,7 @@ func (r *Repeats) Before(ctx context.Context, keys []Key) error {
 func (r *Repeats) pending(keys []Key) (some bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.each(keys, func(k *kept) bool {
+	r.each(keys, func(k *bufferedRow) bool {
 		some = k.pending > 0
 		return !some
 	})
@@ -360,7 +360,7 @@ func (r *Repeats) leave(err error) error {
 	defer r.mu.Unlock()
 	left := r.stats.Answered - r.stats.Flushed - r.stats.Lost
 	r.stats.Lost += left
-	return fmt.Errorf("counting repeats that Redis answered: %d are left: %w", left, err)
+	return fmt.Errorf("writing buffered duplicate counts to PostgreSQL: %d are left: %w", left, err)
 }
 
 func (r *Repeats) signal() {
@@ -385,7 +385,7 @@ func (r *Repeats) work() {
 		case <-ticker.C:
 			r.mu.Lock()
 			r.tick++
-			r.forget(r.tick-3, r.kepts)
+			r.forget(r.tick-3, r.rowCount)
 			r.mu.Unlock()
 		case <-r.wake:
 			if failing || r.Stats().Lines < r.cfg.Early { // or lines in flight have woken it
@@ -395,9 +395,9 @@ func (r *Repeats) work() {
 		err := r.flush(ctx, nil)
 		switch {
 		case err != nil && !failing:
-			r.cfg.Log.WarnContext(ctx, "repeats that Redis answered are not counted in PostgreSQL; they are kept and tried again", "lines", r.Stats().Lines, "error", err)
+			r.cfg.Log.WarnContext(ctx, "cannot write duplicate counts to PostgreSQL; keeping them in memory and retrying", "lines", r.Stats().Lines, "error", err)
 		case err == nil && failing:
-			r.cfg.Log.InfoContext(ctx, "repeats that Redis answered are counted in PostgreSQL again")
+			r.cfg.Log.InfoContext(ctx, "duplicate counts are reaching PostgreSQL again")
 		}
 		failing = err != nil
 	}

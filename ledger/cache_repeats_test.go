@@ -86,16 +86,16 @@ func repeats(t *testing.T, change func(*ledger.RepeatsConfig)) (*ledger.Repeats,
 
 var firstSeen = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-func apiFact(key string) ledger.Fact {
-	return ledger.Fact{
-		Scope: "t1:api", Key: key, Origin: ledger.Origin{Gate: ledger.GateAPI, Attempt: "00"}, HashMode: ledger.HashRaw,
+func apiFact(key string) ledger.CacheEntry {
+	return ledger.CacheEntry{
+		Scope: "t1:api", Key: key, Origin: ledger.Origin{Gate: ledger.IngressAPI, Attempt: "00"}, HashMode: ledger.HashRaw,
 		PayloadSHA256: sha256.Sum256([]byte("a")), FirstSeenAt: firstSeen, ExpiresAt: firstSeen.Add(24 * time.Hour),
 	}
 }
 
-func apiCall(key string) ledger.Call {
-	return ledger.Call{Registration: ledger.Registration{
-		Origin: ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "1"}, Account: "t1:api", Bytes: 10,
+func apiCall(key string) ledger.Request {
+	return ledger.Request{Registration: ledger.Registration{
+		Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}, Account: "t1:api", Bytes: 10,
 		Keys: []ledger.Key{{Scope: "t1:api", Key: key}}, PayloadSHA256: sha256.Sum256([]byte("a")), HashMode: ledger.HashRaw,
 	}}
 }
@@ -162,9 +162,9 @@ func TestRepeatsAreCountedTogether(t *testing.T) {
 // answers meanwhile. A row that is idle for two flushes is forgotten.
 func TestRepeatsNumbers(t *testing.T) {
 	t.Parallel()
-	var told []ledger.Fact
+	var told []ledger.CacheEntry
 	r, c := repeats(t, func(c *ledger.RepeatsConfig) {
-		c.Confirm = func(f []ledger.Fact, _ ledger.Clock) { told = append(told, f...) }
+		c.Confirm = func(f []ledger.CacheEntry, _ ledger.Clock) { told = append(told, f...) }
 	})
 	require.Equal(t, int64(1), take(r, "k", firstSeen))
 	require.Equal(t, int64(2), take(r, "k", firstSeen))
@@ -300,15 +300,15 @@ func TestRepeatsAtOnce(t *testing.T) {
 
 // memory is a Redis of the facts of some keys.
 type memory struct {
-	facts map[string]ledger.Fact
+	facts map[string]ledger.CacheEntry
 	err   error
 }
 
-func (m *memory) Recall(_ context.Context, keys []ledger.Key) ([]ledger.Fact, error) {
+func (m *memory) Recall(_ context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
 	if m.err != nil {
 		return nil, m.err
 	}
-	facts := make([]ledger.Fact, len(keys))
+	facts := make([]ledger.CacheEntry, len(keys))
 	for i := range keys {
 		facts[i] = m.facts[keys[i].Key]
 	}
@@ -321,19 +321,19 @@ type answering struct {
 	err   error
 }
 
-func (a *answering) Call(_ context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (a *answering) Call(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	a.asked = append(a.asked, keysOf(calls))
 	if a.err != nil {
 		return nil, a.err
 	}
-	out := &ledger.CallAnswer{Now: firstSeen.Add(time.Minute), Called: make([]ledger.Called, len(calls))}
+	out := &ledger.Response{Now: firstSeen.Add(time.Minute), Called: make([]ledger.RequestResult, len(calls))}
 	for i := range out.Called {
 		out.Called[i].Verdict = ledger.New
 	}
 	return out, nil
 }
 
-func verdicts(a *ledger.CallAnswer) (all []string) {
+func verdicts(a *ledger.Response) (all []string) {
 	for i := range a.Called {
 		v := a.Called[i].Verdict.String()
 		if a.Called[i].Hot {
@@ -348,10 +348,10 @@ func verdicts(a *ledger.CallAnswer) (all []string) {
 func TestHotCaller(t *testing.T) {
 	t.Parallel()
 	r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines = 2 })
-	redis, postgres := &memory{facts: map[string]ledger.Fact{"k": apiFact("k")}}, &answering{}
+	redis, postgres := &memory{facts: map[string]ledger.CacheEntry{"k": apiFact("k")}}, &answering{}
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{Next: postgres, Hot: redis, Repeats: r})
-	ask := func(keys ...string) (*ledger.CallAnswer, error) {
-		calls := make([]ledger.Call, len(keys))
+	ask := func(keys ...string) (*ledger.Response, error) {
+		calls := make([]ledger.Request, len(keys))
 		for i, key := range keys {
 			calls[i] = apiCall(key)
 		}

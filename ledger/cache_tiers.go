@@ -17,15 +17,15 @@ type Registrar interface {
 }
 
 // WitnessCounter keeps the number of witnesses where it outlives the process.
-type WitnessCounter interface {
-	CountWitnesses(ctx context.Context, witnesses []Witness) error
+type MismatchCounter interface {
+	CountWitnesses(ctx context.Context, mismatches []CacheMismatch) error
 }
 
 // Rememberer is the tier that remembers: Redis.
-type Rememberer interface {
+type CacheWriter interface {
 	// Remember tells of facts and returns what contradicts them. ErrOver says that
 	// there was nothing left to tell.
-	Remember(ctx context.Context, now Clock, facts []Fact) ([]Witness, error)
+	Remember(ctx context.Context, now Clock, entries []CacheEntry) ([]CacheMismatch, error)
 }
 
 // The tiers, as labels of metrics.
@@ -35,11 +35,11 @@ const (
 )
 
 const (
-	defaultQueue   = 16
-	witnessTimeout = 5 * time.Second
+	defaultQueue    = 16
+	mismatchTimeout = 5 * time.Second
 
 	// So many facts keep Redis for about 0.1 ms; so many batches that wait end the pacing.
-	pacedFacts   = 8
+	pacedEntries = 8
 	pacedPause   = time.Millisecond
 	pacedBatches = 8
 )
@@ -47,8 +47,8 @@ const (
 // TiersConfig is what a two-tier ledger is made of.
 type TiersConfig struct {
 	Cold      Registrar
-	Hot       Rememberer     // nil: nothing is remembered
-	Witnesses WitnessCounter // nil: witnesses are logged and counted in Stats only
+	Hot       CacheWriter     // nil: nothing is remembered
+	Witnesses MismatchCounter // nil: witnesses are logged and counted in Stats only
 	// Queue is how many batches may wait for Redis; 0 means 16. A batch above
 	// it pushes out the oldest.
 	Queue int
@@ -65,11 +65,11 @@ type TiersConfig struct {
 
 // TiersStats are counts since the start of the process.
 type TiersStats struct {
-	Remembered int64          // facts handed to Redis without an error
-	Over       int64          // facts of calls whose windows had all ended before: nothing was sent
-	Failed     int64          // facts of calls that ended with an error
-	Dropped    int64          // facts pushed out of the queue, or left at the end
-	Witnesses  map[Gate]int64 // by the gate of the row written now
+	Remembered int64             // facts handed to Redis without an error
+	Over       int64             // facts of calls whose windows had all ended before: nothing was sent
+	Failed     int64             // facts of calls that ended with an error
+	Dropped    int64             // facts pushed out of the queue, or left at the end
+	Witnesses  map[Ingress]int64 // by the gate of the row written now
 }
 
 // Tiers is the two-tier ledger: PostgreSQL decides, Redis remembers (ARCHITECTURE §2,
@@ -80,16 +80,16 @@ type Tiers struct {
 	done chan struct{} // closed when the worker has ended
 	stop context.CancelFunc
 
-	mu     sync.Mutex
-	queue  []remembered // oldest first, at most cfg.Queue
-	facts  int          // in queue
-	closed bool
-	stats  TiersStats
+	mu      sync.Mutex
+	queue   []pendingWrite // oldest first, at most cfg.Queue
+	entries int            // in queue
+	closed  bool
+	stats   TiersStats
 }
 
-type remembered struct {
-	now   Clock
-	facts []Fact
+type pendingWrite struct {
+	now     Clock
+	entries []CacheEntry
 }
 
 // NewTiers starts the worker that tells Redis. Close ends it.
@@ -105,7 +105,7 @@ func NewTiers(cfg TiersConfig) *Tiers {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	t := &Tiers{cfg: cfg, wake: make(chan struct{}, 1), done: make(chan struct{}), stop: stop}
-	t.stats.Witnesses = map[Gate]int64{}
+	t.stats.Witnesses = map[Ingress]int64{}
 	go t.work(ctx)
 	return t
 }
@@ -122,19 +122,19 @@ func (t *Tiers) Register(ctx context.Context, chunk *Chunk) (*Answer, error) {
 // once, whatever state Redis is in. The caller leaves facts alone afterwards.
 // When the queue is full the oldest batch is dropped: the newest facts are the
 // likeliest to be asked for, and a missing fact costs a look at PostgreSQL.
-func (t *Tiers) Confirm(facts []Fact, now Clock) {
-	if t.cfg.Hot == nil || len(facts) == 0 {
+func (t *Tiers) Confirm(entries []CacheEntry, now Clock) {
+	if t.cfg.Hot == nil || len(entries) == 0 {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
-		t.stats.Dropped += int64(len(facts))
+		t.stats.Dropped += int64(len(entries))
 		return
 	}
-	t.queue, t.facts = append(t.queue, remembered{now: now, facts: facts}), t.facts+len(facts)
-	for len(t.queue) > t.cfg.Queue || t.cfg.Facts > 0 && t.facts > t.cfg.Facts {
-		t.stats.Dropped += int64(len(t.pop().facts))
+	t.queue, t.entries = append(t.queue, pendingWrite{now: now, entries: entries}), t.entries+len(entries)
+	for len(t.queue) > t.cfg.Queue || t.cfg.Facts > 0 && t.entries > t.cfg.Facts {
+		t.stats.Dropped += int64(len(t.pop().entries))
 	}
 	t.signal()
 }
@@ -164,7 +164,7 @@ func (t *Tiers) Close(ctx context.Context) error {
 	t.stop()
 	<-t.done
 	if left := t.dropRest(); left > 0 {
-		return fmt.Errorf("drain the facts for Redis: %d left: %w", left, context.Cause(ctx))
+		return fmt.Errorf("flushing cache entries to Redis: %d left: %w", left, context.Cause(ctx))
 	}
 	return nil
 }
@@ -183,7 +183,7 @@ func (t *Tiers) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		batch, ok, closed := t.next()
 		if ok {
-			t.remember(ctx, t.pace(ctx, batch))
+			t.writeCache(ctx, t.pace(ctx, batch))
 			continue
 		}
 		if closed {
@@ -197,10 +197,10 @@ func (t *Tiers) work(ctx context.Context) {
 }
 
 // pace tells Redis of a batch piece by piece while there is time, and is what is left.
-func (t *Tiers) pace(ctx context.Context, b remembered) remembered {
-	for t.cfg.Paced && len(b.facts) > pacedFacts && !t.hurried() {
-		t.remember(ctx, remembered{b.now, b.facts[:pacedFacts]})
-		b.facts = b.facts[pacedFacts:]
+func (t *Tiers) pace(ctx context.Context, b pendingWrite) pendingWrite {
+	for t.cfg.Paced && len(b.entries) > pacedEntries && !t.hurried() {
+		t.writeCache(ctx, pendingWrite{b.now, b.entries[:pacedEntries]})
+		b.entries = b.entries[pacedEntries:]
 		<-time.After(pacedPause)
 	}
 	return b
@@ -212,43 +212,43 @@ func (t *Tiers) hurried() bool {
 	return t.closed || len(t.queue) >= pacedBatches
 }
 
-func (t *Tiers) next() (batch remembered, ok, closed bool) {
+func (t *Tiers) next() (batch pendingWrite, ok, closed bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.queue) == 0 {
-		return remembered{}, false, t.closed
+		return pendingWrite{}, false, t.closed
 	}
 	return t.pop(), true, t.closed
 }
 
 // pop is called with the mutex held.
-func (t *Tiers) pop() remembered {
+func (t *Tiers) pop() pendingWrite {
 	batch := t.queue[0]
-	t.queue, t.facts = slices.Delete(t.queue, 0, 1), t.facts-len(batch.facts)
+	t.queue, t.entries = slices.Delete(t.queue, 0, 1), t.entries-len(batch.entries)
 	return batch
 }
 
 func (t *Tiers) dropRest() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	left := int64(t.facts)
-	t.queue, t.facts = nil, 0
+	left := int64(t.entries)
+	t.queue, t.entries = nil, 0
 	t.stats.Dropped += left
 	return left
 }
 
 // remember makes one call. An error is counted and observed, not logged: the hot
 // tier logs when it goes and when it is back, and a batch is no event.
-func (t *Tiers) remember(ctx context.Context, b remembered) {
+func (t *Tiers) writeCache(ctx context.Context, b pendingWrite) {
 	start := time.Now()
-	witnesses, err := t.cfg.Hot.Remember(ctx, b.now, b.facts)
+	mismatches, err := t.cfg.Hot.Remember(ctx, b.now, b.entries)
 	over := errors.Is(err, ErrOver)
 	if !over {
 		t.cfg.Observe(TierHot, time.Since(start), err)
 	}
 
 	t.mu.Lock()
-	switch n := int64(len(b.facts)); {
+	switch n := int64(len(b.entries)); {
 	case over:
 		t.stats.Over += n
 	case err == nil:
@@ -256,22 +256,22 @@ func (t *Tiers) remember(ctx context.Context, b remembered) {
 	default:
 		t.stats.Failed += n
 	}
-	for i := range witnesses {
-		t.stats.Witnesses[witnesses[i].Fact.Origin.Gate]++
+	for i := range mismatches {
+		t.stats.Witnesses[mismatches[i].Fact.Origin.Gate]++
 	}
 	t.mu.Unlock()
-	t.report(ctx, witnesses)
+	t.report(ctx, mismatches)
 }
 
 // report tells of witnesses by number and place, never by key: a key is the
 // partner's data.
-func (t *Tiers) report(ctx context.Context, witnesses []Witness) {
-	if len(witnesses) == 0 {
+func (t *Tiers) report(ctx context.Context, mismatches []CacheMismatch) {
+	if len(mismatches) == 0 {
 		return
 	}
-	last := witnesses[len(witnesses)-1]
-	t.cfg.Log.WarnContext(ctx, "Redis held live facts of messages PostgreSQL had no row for; verdicts are PostgreSQL's",
-		"count", len(witnesses),
+	last := mismatches[len(mismatches)-1]
+	t.cfg.Log.WarnContext(ctx, "cache mismatch: Redis has live entries for keys missing from PostgreSQL, which may have lost commits; verdicts follow PostgreSQL",
+		"count", len(mismatches),
 		"topic_id", last.Fact.Origin.Topic.String(),
 		"partition", last.Fact.Origin.Partition,
 		"offset", last.Fact.Origin.Offset,
@@ -284,10 +284,10 @@ func (t *Tiers) report(ctx context.Context, witnesses []Witness) {
 	}
 	// The count outlives a stop: a shutdown in this moment would lose the only
 	// sign that PostgreSQL forgot.
-	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), witnessTimeout,
-		errors.New("counting witnesses took longer than "+witnessTimeout.String()))
+	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), mismatchTimeout,
+		errors.New("counting cache mismatches took longer than "+mismatchTimeout.String()))
 	defer cancel()
-	if err := t.cfg.Witnesses.CountWitnesses(ctx, witnesses); err != nil {
-		t.cfg.Log.WarnContext(ctx, "witnesses were not counted in PostgreSQL", "count", len(witnesses), "error", err)
+	if err := t.cfg.Witnesses.CountWitnesses(ctx, mismatches); err != nil {
+		t.cfg.Log.WarnContext(ctx, "cannot record cache mismatches in PostgreSQL", "count", len(mismatches), "error", err)
 	}
 }

@@ -24,9 +24,9 @@ type tierStub struct {
 	gate chan struct{}
 
 	mu        sync.Mutex
-	batches   [][]ledger.Fact
-	witnesses []ledger.Witness
-	counted   []ledger.Witness
+	batches   [][]ledger.CacheEntry
+	witnesses []ledger.CacheMismatch
+	counted   []ledger.CacheMismatch
 	err       error
 }
 
@@ -34,7 +34,7 @@ func (s *tierStub) Register(context.Context, *ledger.Chunk) (*ledger.Answer, err
 	return &ledger.Answer{Seqs: []int64{7}}, nil
 }
 
-func (s *tierStub) Remember(ctx context.Context, _ ledger.Clock, facts []ledger.Fact) ([]ledger.Witness, error) {
+func (s *tierStub) Remember(ctx context.Context, _ ledger.Clock, facts []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	if s.gate != nil {
 		select {
 		case <-s.gate:
@@ -48,15 +48,15 @@ func (s *tierStub) Remember(ctx context.Context, _ ledger.Clock, facts []ledger.
 	return s.witnesses, s.err
 }
 
-func (s *tierStub) CountWitnesses(_ context.Context, w []ledger.Witness) error {
+func (s *tierStub) CountWitnesses(_ context.Context, w []ledger.CacheMismatch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counted = append(s.counted, w...)
 	return nil
 }
 
-func batch(n int64) []ledger.Fact {
-	return []ledger.Fact{{Scope: "t:f", Key: "secret-key", Origin: ledger.Origin{Gate: ledger.GateKafka, Offset: n}}}
+func batch(n int64) []ledger.CacheEntry {
+	return []ledger.CacheEntry{{Scope: "t:f", Key: "secret-key", Origin: ledger.Origin{Gate: ledger.IngressKafka, Offset: n}}}
 }
 
 func (s *tierStub) offsets() (got []int64) {
@@ -159,7 +159,7 @@ func TestTiersReportWitnesses(t *testing.T) {
 	t.Parallel()
 	f := batch(8804)[0]
 	f.Origin.Topic, f.Origin.Partition = ledger.TopicID{1}, 3
-	s := &tierStub{witnesses: []ledger.Witness{{Fact: f}, {Fact: f}}}
+	s := &tierStub{witnesses: []ledger.CacheMismatch{{Fact: f}, {Fact: f}}}
 	var out bytes.Buffer
 	tiers := ledger.NewTiers(ledger.TiersConfig{
 		Cold: s, Hot: s, Witnesses: s, Log: slog.New(slog.NewJSONHandler(&out, nil)),
@@ -167,7 +167,7 @@ func TestTiersReportWitnesses(t *testing.T) {
 	tiers.Confirm(batch(1), ledger.Clock{})
 	require.NoError(t, tiers.Close(t.Context()))
 	require.Len(t, s.counted, 2)
-	require.Equal(t, map[ledger.Gate]int64{ledger.GateKafka: 2}, tiers.Stats().Witnesses)
+	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 2}, tiers.Stats().Witnesses)
 	require.Contains(t, out.String(), `"count":2`)
 	require.Contains(t, out.String(), `"partition":3,"offset":8804`)
 	require.NotContains(t, out.String(), "secret-key")
@@ -179,14 +179,14 @@ func TestTiersPaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hot := &tierStub{}
 		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: hot, Paced: true})
-		var facts []ledger.Fact
+		var facts []ledger.CacheEntry
 		for n := range int64(100) {
 			facts = append(facts, batch(n)...)
 		}
 		tiers.Confirm(facts, ledger.Clock{})
 		synctest.Wait()
 		require.NoError(t, tiers.Close(t.Context()))
-		require.Equal(t, [][]ledger.Fact{facts[:8], facts[8:]}, hot.batches)
+		require.Equal(t, [][]ledger.CacheEntry{facts[:8], facts[8:]}, hot.batches)
 	})
 }
 
@@ -196,7 +196,7 @@ func TestTiersBoundByFacts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tiers := ledger.NewTiers(ledger.TiersConfig{Hot: &tierStub{}, Paced: true, Facts: 100})
 		for _, n := range []int{20, 40, 30, 30, 50} {
-			tiers.Confirm(make([]ledger.Fact, n), ledger.Clock{})
+			tiers.Confirm(make([]ledger.CacheEntry, n), ledger.Clock{})
 			synctest.Wait() // the worker pauses within the first
 		}
 		require.NoError(t, tiers.Close(t.Context()))

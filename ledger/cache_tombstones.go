@@ -10,15 +10,15 @@ import (
 
 // The bounds of tombstones that Redis did not take yet.
 const (
-	graveEvery   = time.Second
-	graveTimeout = time.Second
-	maxGraves    = 10_000
+	tombstoneRetryInterval = time.Second
+	tombstoneTimeout       = time.Second
+	maxTombstones          = 10_000
 )
 
 // graves are tombstones that Redis did not take yet.
-type graves struct {
+type tombstoneQueue struct {
 	mu      sync.Mutex
-	facts   []Fact
+	entries []CacheEntry
 	working bool
 	closed  bool
 	dropped int64
@@ -43,74 +43,74 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 	}
 	e, err := h.cfg.Withdraw.Withdraw(ctx, w)
 	if blind && errors.Is(err, ErrNotFound) {
-		return nil, fmt.Errorf("withdrawing: %w from Redis, where the row may be queued", ErrUnavailable)
+		return nil, fmt.Errorf("withdrawing: %w: Redis did not respond, and the row may be queued there", ErrUnavailable)
 	}
 	if err != nil {
 		return nil, err
 	}
-	h.bury(ctx, e)
+	h.invalidate(ctx, e)
 	return e, nil
 }
 
 // bury tells Redis that a row was closed.
-func (h *HotCaller) bury(ctx context.Context, e *Entry) {
+func (h *HotCaller) invalidate(ctx context.Context, e *Entry) {
 	if h.cfg.Tombs == nil {
 		return
 	}
-	f := Fact{
+	f := CacheEntry{
 		Scope: e.Scope, Key: e.Key, Origin: e.Origin, PayloadSHA256: e.PayloadSHA256, HashMode: e.HashMode,
 		FirstSeenAt: e.FirstSeenAt, ExpiresAt: e.ExpiresAt, RetryCount: e.RetryCount, Closed: true,
 	}
-	if !h.tomb(ctx, &f) {
-		h.later(f)
+	if !h.writeTombstone(ctx, &f) {
+		h.queueTombstone(f)
 	}
 }
 
 // tomb reports whether Redis has taken it, or need not any more.
-func (h *HotCaller) tomb(ctx context.Context, f *Fact) bool {
+func (h *HotCaller) writeTombstone(ctx context.Context, f *CacheEntry) bool {
 	now := h.clock()
 	if now.Postgres.IsZero() {
 		// Nothing was answered yet. A clock that is late makes the tombstone live longer.
 		now = Clock{Postgres: f.FirstSeenAt, Local: time.Now()}
 	}
-	_, err := h.cfg.Tombs.Remember(ctx, now, []Fact{*f})
+	_, err := h.cfg.Tombs.Remember(ctx, now, []CacheEntry{*f})
 	return err == nil || errors.Is(err, ErrOver)
 }
 
 // later keeps a tombstone until Redis has taken it. The oldest goes at the bound.
-func (h *HotCaller) later(f Fact) {
-	g := &h.graves
+func (h *HotCaller) queueTombstone(f CacheEntry) {
+	g := &h.tombstones
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed {
 		g.dropped++
 		return
 	}
-	if len(g.facts) == maxGraves {
-		g.facts = append(g.facts[:0], g.facts[1:]...)
+	if len(g.entries) == maxTombstones {
+		g.entries = append(g.entries[:0], g.entries[1:]...)
 		g.dropped++
 	}
-	g.facts = append(g.facts, f)
+	g.entries = append(g.entries, f)
 	if !g.working {
 		g.working = true
-		g.done.Go(h.dig)
+		g.done.Go(h.retryTombstones)
 	}
 }
 
 // dig works until there is none left.
-func (h *HotCaller) dig() {
-	g := &h.graves
+func (h *HotCaller) retryTombstones() {
+	g := &h.tombstones
 	for {
 		select {
 		case <-g.stop:
 			return
-		case <-time.After(graveEvery):
+		case <-time.After(tombstoneRetryInterval):
 		}
-		for h.digOne() {
+		for h.retryOldestTombstone() {
 			continue
 		}
 		g.mu.Lock()
-		if len(g.facts) == 0 {
+		if len(g.entries) == 0 {
 			g.working = false
 			g.mu.Unlock()
 			return
@@ -120,46 +120,46 @@ func (h *HotCaller) dig() {
 }
 
 // digOne tells Redis of the oldest, and reports whether it was taken.
-func (h *HotCaller) digOne() bool {
-	g := &h.graves
+func (h *HotCaller) retryOldestTombstone() bool {
+	g := &h.tombstones
 	g.mu.Lock()
-	if len(g.facts) == 0 {
+	if len(g.entries) == 0 {
 		g.mu.Unlock()
 		return false
 	}
-	f := g.facts[0]
+	f := g.entries[0]
 	g.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), graveTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), tombstoneTimeout)
 	defer cancel()
-	if !h.tomb(ctx, &f) {
+	if !h.writeTombstone(ctx, &f) {
 		return false
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if len(g.facts) > 0 && sameRow(&g.facts[0], &f) && g.facts[0].Key == f.Key {
-		g.facts = append(g.facts[:0], g.facts[1:]...)
+	if len(g.entries) > 0 && sameRow(&g.entries[0], &f) && g.entries[0].Key == f.Key {
+		g.entries = append(g.entries[:0], g.entries[1:]...)
 	}
 	return true
 }
 
 // Graves is how many tombstones Redis did not take yet: for a metric.
-func (h *HotCaller) Graves() int {
-	h.graves.mu.Lock()
-	defer h.graves.mu.Unlock()
-	return len(h.graves.facts)
+func (h *HotCaller) PendingTombstones() int {
+	h.tombstones.mu.Lock()
+	defer h.tombstones.mu.Unlock()
+	return len(h.tombstones.entries)
 }
 
 // GravesDropped is how many tombstones Redis will not be told of: for a metric.
-func (h *HotCaller) GravesDropped() int64 {
-	h.graves.mu.Lock()
-	defer h.graves.mu.Unlock()
-	return h.graves.dropped
+func (h *HotCaller) DroppedTombstones() int64 {
+	h.tombstones.mu.Lock()
+	defer h.tombstones.mu.Unlock()
+	return h.tombstones.dropped
 }
 
 // Close tries once more what Redis did not take, at most until ctx ends. The error
 // says how many rows were withdrawn whose facts may still be there.
 func (h *HotCaller) Close(ctx context.Context) error {
-	g := &h.graves
+	g := &h.tombstones
 	g.mu.Lock()
 	if !g.closed {
 		g.closed = true
@@ -167,11 +167,11 @@ func (h *HotCaller) Close(ctx context.Context) error {
 	}
 	g.mu.Unlock()
 	g.done.Wait()
-	for ctx.Err() == nil && h.digOne() {
+	for ctx.Err() == nil && h.retryOldestTombstone() {
 		continue
 	}
-	if left := h.Graves(); left > 0 {
-		return fmt.Errorf("telling Redis of withdrawn rows: %d are left", left)
+	if left := h.PendingTombstones(); left > 0 {
+		return fmt.Errorf("writing tombstones of withdrawn rows to Redis: %d are left", left)
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ import "context"
 
 // Place is where a record lies, as people name it: a record of a raw topic, or a call
 // of the API.
-type Place struct {
+type RecordAddress struct {
 	Topic     string // a raw topic's name, or the text of its id
 	Partition int32
 	Offset    int64
@@ -21,7 +21,7 @@ type Dismissal struct {
 	Tenants       Tenants
 	Actor, Reason string
 	DryRun        bool // the same answer, and nothing is written
-	Place         Place
+	Place         RecordAddress
 }
 
 // What became of a dismissal.

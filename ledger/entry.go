@@ -81,7 +81,7 @@ type Entry struct {
 // Advance moves a raw partition's position together with a chunk (ARCHITECTURE §4).
 type Advance struct {
 	Partition Partition
-	Claim     Claim
+	Claim     FencingToken
 	Seq       int64    // what the session last wrote or read; a lower one in the row is refused
 	D         Position // likewise
 	NewD      Position // behind the last polled record of the chunk
@@ -92,7 +92,7 @@ type Advance struct {
 // Chunk is what one registration statement takes: at most MaxChunk records in
 // poll order, and one Advance per raw partition among them.
 type Chunk struct {
-	Gate          Gate
+	Gate          Ingress
 	Advances      []Advance
 	Registrations []Registration
 }

@@ -23,7 +23,7 @@ type DrainConfig struct {
 	Queue Queue
 	Cold  Drainer
 	// Confirm is told the facts that replace the claims: Tiers.Confirm.
-	Confirm func(facts []Fact, now Clock)
+	Confirm func(entries []CacheEntry, now Clock)
 	Every   time.Duration // between turns; 0 means 100 ms
 	// Held is how many rows this process keeps a copy of; 0 means 10,000. Those above it
 	// are in Redis alone.
@@ -52,9 +52,9 @@ type Drain struct {
 	done chan struct{}
 
 	mu     sync.Mutex
-	held   map[place][]*Queued
-	count  int   // of held
-	missed []Bid // at most cfg.Held
+	held   map[scopedKey][]*Queued
+	count  int           // of held
+	missed []Reservation // at most cfg.Held
 	stats  DrainStats
 }
 
@@ -63,7 +63,7 @@ func NewDrain(cfg DrainConfig) *Drain {
 	cfg.Every, cfg.Held = cmp.Or(cfg.Every, defaultDrainEvery), cmp.Or(cfg.Held, defaultDrainHeld)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	ctx, stop := context.WithCancel(context.Background())
-	d := &Drain{cfg: cfg, wake: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), held: map[place][]*Queued{}}
+	d := &Drain{cfg: cfg, wake: make(chan struct{}, 1), stop: stop, done: make(chan struct{}), held: map[scopedKey][]*Queued{}}
 	go d.work(ctx)
 	return d
 }
@@ -81,10 +81,10 @@ func (d *Drain) Close(ctx context.Context) {
 	d.stop()
 	err := within(ctx, "draining", func() error {
 		<-d.done
-		return d.enter(ctx, d.all())
+		return d.persist(ctx, d.all())
 	})
 	if left := len(d.all()); left > 0 {
-		d.cfg.Log.WarnContext(ctx, "rows of durability fast are left in Redis for another process", "rows", left, "error", err)
+		d.cfg.Log.WarnContext(ctx, "stopping with fast-durability rows still queued in Redis; another process will write them to PostgreSQL", "rows", left, "error", err)
 	}
 }
 
@@ -111,12 +111,12 @@ func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer
 
 // before enters what is held or was met of keys, so that PostgreSQL can be asked about
 // them. It waits no longer than ctx.
-func (d *Drain) before(ctx context.Context, keys []Key, found met) error {
+func (d *Drain) before(ctx context.Context, keys []Key, found reservedKeys) error {
 	rows := append(d.of(keys), found.queued(keys)...)
 	if len(rows) == 0 {
 		return nil
 	}
-	return within(ctx, "draining", func() error { return d.enter(ctx, rows) })
+	return within(ctx, "draining", func() error { return d.persist(ctx, rows) })
 }
 
 // work takes turns until Close. After an error only every tenth is taken.
@@ -131,19 +131,19 @@ func (d *Drain) work(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-sweep.C:
-			own = d.enter(ctx, d.all())
+			own = d.persist(ctx, d.all())
 			err := errors.Join(own, d.sweep(ctx, own == nil))
 			if err == nil {
-				d.reserve(ctx)
+				d.retryMissed(ctx)
 			}
-			d.tell(ctx, said, err)
+			d.logTransition(ctx, said, err)
 			said = err
 			continue
 		case <-turn.C:
 		case <-d.wake:
 		}
 		if own == nil {
-			own = d.enter(ctx, d.all())
+			own = d.persist(ctx, d.all())
 		}
 	}
 }
@@ -163,7 +163,7 @@ func (d *Drain) sweep(ctx context.Context, take bool) error {
 		if len(rows) == 0 {
 			return err
 		}
-		if err := d.enter(ctx, append(d.all(), rows...)); err != nil {
+		if err := d.persist(ctx, append(d.all(), rows...)); err != nil {
 			return err
 		}
 		if queued <= int64(len(rows)) || len(rows) < most/2 {
@@ -173,13 +173,13 @@ func (d *Drain) sweep(ctx context.Context, take bool) error {
 }
 
 // tell logs the first error in a row, and their end.
-func (d *Drain) tell(ctx context.Context, was, err error) {
+func (d *Drain) logTransition(ctx context.Context, was, err error) {
 	switch {
 	case ctx.Err() != nil:
 	case err != nil && was == nil:
-		d.cfg.Log.WarnContext(ctx, "rows of durability fast cannot be drained; they are kept and tried again", "error", err)
+		d.cfg.Log.WarnContext(ctx, "cannot move fast-durability rows from Redis to PostgreSQL; keeping them and retrying", "error", err)
 	case err == nil && was != nil:
-		d.cfg.Log.InfoContext(ctx, "rows of durability fast are drained again")
+		d.cfg.Log.InfoContext(ctx, "fast-durability rows are reaching PostgreSQL again")
 	}
 }
 

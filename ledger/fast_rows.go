@@ -9,32 +9,32 @@ import (
 
 // bid asks Redis, and holds the rows that it queued. It holds those that were met too:
 // a repeat is answered only where this process can enter the row before it counts it.
-func (d *Drain) bid(ctx context.Context, bids []Bid) []Awarded {
-	awards := d.cfg.Queue.Bid(ctx, bids)
+func (d *Drain) reserve(ctx context.Context, reservations []Reservation) []ReservationResult {
+	results := d.cfg.Queue.Bid(ctx, reservations)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for i := range bids {
-		switch a := &awards[i]; {
-		case a.Ticket != Ticket{}:
-			row := bids[i].Row
+	for i := range reservations {
+		switch a := &results[i]; {
+		case a.Ticket != StreamEntryID{}:
+			row := reservations[i].Row
 			row.Ticket = a.Ticket
 			d.hold(&row)
 			d.stats.Claimed++
 		case a.Queued != nil:
 			if !d.hold(a.Queued) && !a.Own {
-				a.Fact = Fact{}
+				a.Fact = CacheEntry{}
 			}
 		case a.Full:
 			d.stats.Full++
 		case a.Err != nil:
-			d.miss(bids[i])
+			d.miss(reservations[i])
 		}
 	}
-	return awards
+	return results
 }
 
 // miss keeps a bid that Redis did not answer. It is called with the mutex.
-func (d *Drain) miss(b Bid) {
+func (d *Drain) miss(b Reservation) {
 	if !b.Strict {
 		d.stats.Failed++
 	}
@@ -45,19 +45,19 @@ func (d *Drain) miss(b Bid) {
 
 // reserve makes up for them: PostgreSQL has answered those calls, and Redis would take
 // their keys for free. What it misses again is kept again.
-func (d *Drain) reserve(ctx context.Context) {
+func (d *Drain) retryMissed(ctx context.Context) {
 	d.mu.Lock()
 	missed := d.missed
 	d.missed = nil
 	d.mu.Unlock()
-	for bids := range slices.Chunk(missed, MaxChunk) {
-		d.bid(ctx, bids)
+	for reservations := range slices.Chunk(missed, MaxChunk) {
+		d.reserve(ctx, reservations)
 	}
 }
 
 // hold is called with the mutex; false: there is no room.
 func (d *Drain) hold(row *Queued) bool {
-	at := place{row.Scope, row.Key}
+	at := scopedKey{row.Scope, row.Key}
 	if slices.ContainsFunc(d.held[at], row.is) {
 		return true
 	}
@@ -94,7 +94,7 @@ func (d *Drain) of(keys []Key) (rows []Queued) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := range keys {
-		for _, row := range d.held[place{keys[i].Scope, keys[i].Key}] {
+		for _, row := range d.held[scopedKey{keys[i].Scope, keys[i].Key}] {
 			rows = append(rows, *row)
 		}
 	}
@@ -102,11 +102,11 @@ func (d *Drain) of(keys []Key) (rows []Queued) {
 }
 
 // enter puts rows into PostgreSQL, and only then takes them off the queue.
-func (d *Drain) enter(ctx context.Context, rows []Queued) error {
+func (d *Drain) persist(ctx context.Context, rows []Queued) error {
 	for len(rows) > 0 {
 		var chunk []Queued
 		chunk, rows = cutChunk(rows)
-		if err := d.enterChunk(ctx, chunk); err != nil {
+		if err := d.persistChunk(ctx, chunk); err != nil {
 			return err
 		}
 		// Where Redis does not hear of it, a sweep brings them again, and they are known.
@@ -119,17 +119,17 @@ func (d *Drain) enter(ctx context.Context, rows []Queued) error {
 func cutChunk(rows []Queued) (chunk, rest []Queued) {
 	n := min(len(rows), MaxChunk)
 	chunk, rest = make([]Queued, 0, n), rows[n:]
-	taken := make(map[place]int, n)
+	taken := make(map[scopedKey]int, n)
 	for i := range n {
 		row := &rows[i]
-		at := place{row.Scope, row.Key}
+		at := scopedKey{row.Scope, row.Key}
 		switch j, twice := taken[at]; {
 		case !twice:
 			taken[at] = len(chunk)
 			chunk = append(chunk, *row)
 		case !row.is(&chunk[j]):
 			rest = append(rest, *row)
-		case row.Ticket != Ticket{}:
+		case row.Ticket != StreamEntryID{}:
 			chunk[j].Ticket = row.Ticket
 		}
 	}
@@ -137,7 +137,7 @@ func cutChunk(rows []Queued) (chunk, rest []Queued) {
 }
 
 // enterChunk halves what PostgreSQL refuses, and gives a refused row by itself up.
-func (d *Drain) enterChunk(ctx context.Context, rows []Queued) error {
+func (d *Drain) persistChunk(ctx context.Context, rows []Queued) error {
 	local := time.Now()
 	answer, err := d.cfg.Cold.Drain(ctx, rows)
 	switch {
@@ -148,10 +148,10 @@ func (d *Drain) enterChunk(ctx context.Context, rows []Queued) error {
 	case !errors.Is(err, ErrRejected):
 		return err
 	case len(rows) > 1:
-		return errors.Join(d.enterChunk(ctx, rows[:len(rows)/2]), d.enterChunk(ctx, rows[len(rows)/2:]))
+		return errors.Join(d.persistChunk(ctx, rows[:len(rows)/2]), d.persistChunk(ctx, rows[len(rows)/2:]))
 	}
 	d.note(func(s *DrainStats) { s.Rejected++ })
-	d.cfg.Log.ErrorContext(ctx, "PostgreSQL refuses a row of durability fast; it is given up", "scope", rows[0].Account, "error", err)
+	d.cfg.Log.ErrorContext(ctx, "PostgreSQL rejected a fast-durability row; the row is dropped", "scope", rows[0].Account, "error", err)
 	return nil
 }
 
@@ -162,23 +162,23 @@ func (d *Drain) entered(ctx context.Context, rows []Queued, states []Drained) {
 	}
 	d.note(func(s *DrainStats) { s.Entered, s.Doubled = s.Entered+n[DrainEntered], s.Doubled+n[DrainDoubled] })
 	if i := slices.Index(states, DrainDoubled); i >= 0 {
-		d.cfg.Log.WarnContext(ctx, "Redis had forgotten keys, and callers of durability fast were told NEW again: run `dedup warm`",
+		d.cfg.Log.WarnContext(ctx, "Redis lost keys, so fast-durability requests got NEW twice: run `dedup warm`",
 			"count", n[DrainDoubled], "scope", rows[i].Account)
 	}
 }
 
 // release lets go of rows, and is where they stand in the queue.
-func (d *Drain) release(rows []Queued) (tickets []Ticket) {
+func (d *Drain) release(rows []Queued) (tickets []StreamEntryID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for i := range rows {
-		at := place{rows[i].Scope, rows[i].Key}
+		at := scopedKey{rows[i].Scope, rows[i].Key}
 		left := slices.DeleteFunc(d.held[at], rows[i].is)
 		d.count -= len(d.held[at]) - len(left)
 		if d.held[at] = left; len(left) == 0 {
 			delete(d.held, at)
 		}
-		if rows[i].Ticket != (Ticket{}) {
+		if rows[i].Ticket != (StreamEntryID{}) {
 			tickets = append(tickets, rows[i].Ticket)
 		}
 	}

@@ -10,7 +10,7 @@ func (e *Entry) ID(ledgerID uuid.UUID) uuid.UUID {
 	if e.FactID != uuid.Nil {
 		return e.FactID
 	}
-	if o := e.Origin; o.Gate != GateKafka {
+	if o := e.Origin; o.Gate != IngressKafka {
 		return uuid.NewSHA1(ledgerID, []byte(o.Client+"/"+o.Attempt+"/"+e.Scope+"/"+e.Key))
 	}
 	return e.Origin.ID()

@@ -141,9 +141,9 @@ func (h *FlowHours) storms(least, factor float64) bool {
 // JudgeStorms says which flows repeat far more than they used to, and which of
 // these it did not say before. One that was told is told until it repeats less
 // than half of that.
-func JudgeStorms(told []string, hours []FlowHours) (storms []FlowHours, fresh []string) {
+func JudgeStorms(reported []string, hours []FlowHours) (storms []FlowHours, fresh []string) {
 	for _, h := range hours {
-		was := slices.Contains(told, h.Account)
+		was := slices.Contains(reported, h.Account)
 		if h.storms(StormLeast, stormFactor) || was && h.storms(StormLeast/2, stormFactor/2.0) {
 			storms = append(storms, h)
 			if !was {
@@ -155,7 +155,7 @@ func JudgeStorms(told []string, hours []FlowHours) (storms []FlowHours, fresh []
 }
 
 // LookOut is what is remembered from look to look, by whoever looks.
-type LookOut struct {
+type LoopMonitorState struct {
 	Watched []Watched `json:"watched,omitempty"`
 	Storms  []string  `json:"storms,omitempty"` // accounts told
 }

@@ -46,20 +46,20 @@ func (p Position) Max(q Position) Position {
 func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Offset, p.Epoch) }
 
 // Gate is the way a registration came in.
-type Gate uint8
+type Ingress uint8
 
 // The gates; the numbers are stored.
 const (
-	GateKafka  Gate = 1
-	GateAPI    Gate = 2
-	GateImport Gate = 3
+	IngressKafka  Ingress = 1
+	IngressAPI    Ingress = 2
+	IngressImport Ingress = 3
 )
 
 // Origin says who registered a key first. Origins are equal when all fields
 // are: of a Kafka record topic id, partition, leader epoch and offset; of an
 // API call client and attempt. A row's origin never changes.
 type Origin struct {
-	Gate            Gate
+	Gate            Ingress
 	Topic           TopicID
 	Partition       int32
 	Epoch           int32

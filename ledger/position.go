@@ -8,10 +8,10 @@ import (
 
 // Claim is the incarnation of the session that works on a partition. Postgres's
 // timeline is kept beside it in the row; both must still be there for a write.
-type Claim uuid.UUID
+type FencingToken uuid.UUID
 
 // NewClaim makes a fresh one.
-func NewClaim() Claim { return Claim(uuid.New()) }
+func NewFencingToken() FencingToken { return FencingToken(uuid.New()) }
 
 // Outputs says where outputs end: topic name -> partition -> next offset.
 // Under OutputCount stands how many partitions the topic had then, of the raw
@@ -46,7 +46,7 @@ type PositionKey struct {
 // Learned is one committed output, read back after Postgres lost commits.
 // Verdict New makes a row of its own origin; the others become a sighting and
 // a count.
-type Learned struct {
+type RecoveredOutput struct {
 	Verdict       Verdict
 	Origin        Origin
 	Account       string
@@ -64,10 +64,10 @@ type Learned struct {
 // Lesson is one step of learning: outputs in order of their origins, then the
 // position behind them. D becomes max(D, To), W becomes To, the row's seq
 // max(seq, Seq)+1. Outputs below the row's D are not counted a second time.
-type Lesson struct {
+type RecoveryBatch struct {
 	Partition Partition
-	Claim     Claim
-	Learned   []Learned
+	Claim     FencingToken
+	Learned   []RecoveredOutput
 	To        Position
 	Seq       int64    // of the group offset's marker in the last lesson, else 0
 	KnownSeq  int64    // of the row, as the session last wrote or read; a lower one is refused

@@ -10,13 +10,13 @@ import (
 var (
 	// ErrTimeout says that a search was not done within its time. Narrower dates
 	// make it shorter.
-	ErrTimeout = errors.New("ledger: the search was not done in time")
+	ErrTimeout = errors.New("ledger: the search timed out")
 	// ErrForbidden refuses a question about a tenant that is not the caller's. Nothing
 	// was looked up.
-	ErrForbidden = errors.New("ledger: this tenant is not the caller's")
+	ErrForbidden = errors.New("ledger: the caller has no access to this tenant")
 	// ErrQuery refuses a question that asks for nothing, or for two things, or whose
 	// cursor is of another question.
-	ErrQuery = errors.New("ledger: this cannot be asked")
+	ErrQuery = errors.New("ledger: invalid query")
 )
 
 // The most rows of one page, and how many there are where nobody says.
@@ -117,15 +117,15 @@ type Registrations struct {
 
 // Asker answers people's questions. All methods return ErrForbidden, ErrQuery,
 // ErrTimeout, or an error of the ledger.
-type Asker interface {
+type Querier interface {
 	Registrations(ctx context.Context, q *RegistrationsQuery) (*Registrations, error)
 	History(ctx context.Context, q *HistoryQuery) (*History, error)
 	Sightings(ctx context.Context, q *SightingsQuery) (*Sightings, error)
 	Loops(ctx context.Context, q *LoopsQuery) (*Loops, error)
 	Hours(ctx context.Context, q *HoursQuery) (*Hours, error)
 	Gaps(ctx context.Context, q *GapsQuery) (*Gaps, error)
-	Actions(ctx context.Context, q *ActionsQuery) (*Acts, error)
+	Actions(ctx context.Context, q *ActionsQuery) (*AuditEvents, error)
 	At(ctx context.Context, q *AtQuery) (*At, error)
 	// Action is one act: ErrNotFound where there is none that the caller may see.
-	Action(ctx context.Context, tenants Tenants, id int64) (*Act, error)
+	Action(ctx context.Context, tenants Tenants, id int64) (*AuditEvent, error)
 }

@@ -9,7 +9,7 @@ package ledger
 // dates, as long as there is time.
 type AtQuery struct {
 	Tenants Tenants
-	Place   Place // Text is not looked at
+	Place   RecordAddress // Text is not looked at
 	// Keys of the record, in their ledger scope, where somebody knows them.
 	Keys []Key
 	// Span is where a record without Keys is looked for; zero as always.

@@ -20,7 +20,7 @@ type Event struct {
 	At       time.Time
 	Row      *Found
 	Sighting *Sighting
-	Act      *Act
+	Act      *AuditEvent
 }
 
 // History is in order of time, oldest first.
@@ -163,7 +163,7 @@ type ActionsQuery struct {
 }
 
 // Act is a row of dedup_action.
-type Act struct {
+type AuditEvent struct {
 	ID         int64
 	At         time.Time
 	Scope, Key string
@@ -172,7 +172,7 @@ type Act struct {
 }
 
 // Acts is a page of them.
-type Acts struct {
-	Items []Act
+type AuditEvents struct {
+	Items []AuditEvent
 	Next  string
 }

@@ -7,7 +7,7 @@ import (
 
 // Call is one question of an API client: register this message, and say whether it
 // was here before. Its origin is (authenticated client, attempt); it has one key.
-type Call struct {
+type Request struct {
 	Registration
 	// Named: the client gave the attempt itself and may send it again, when an answer
 	// was lost. Without it the attempt was made for this call alone.
@@ -27,7 +27,7 @@ type Call struct {
 // Called is the answer to one Call. Refused is CodeFedByKafka where records of
 // Kafka feed the ledger scope (D1), and CodeBehindKafka where they may and a partition
 // is not known to be in the ledger as far as Kafka has committed it (D9): ask again.
-type Called struct {
+type RequestResult struct {
 	Result
 	Verdict Verdict // New, Seen or Drift; none where Refused is set
 	Reason  string  // as JudgeResult gives it
@@ -40,15 +40,15 @@ type Called struct {
 }
 
 // CallAnswer is parallel to the calls.
-type CallAnswer struct {
+type Response struct {
 	Now    time.Time // Postgres's clock after the locks
-	Called []Called
+	Called []RequestResult
 }
 
 // Caller registers calls: at most MaxChunk of them, of any scopes. Several calls of
 // one key get their verdicts in order. The errors are those of a chunk.
 type Caller interface {
-	Call(ctx context.Context, calls []Call) (*CallAnswer, error)
+	Call(ctx context.Context, requests []Request) (*Response, error)
 }
 
 // Withdrawal takes back what an attempt registered: the row is closed, and the

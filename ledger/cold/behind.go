@@ -28,7 +28,7 @@ var callIfKnown = func() function {
 
 // callerEntries are what dedup_behind_1 asks of each scope. asked is false where the
 // rules of all calls keep records of Kafka out, or let no call in.
-func (k *chunk) callerEntries(calls []ledger.Call, open []int) (all *array, asked bool) {
+func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, asked bool) {
 	entries := make([]string, len(k.scopes))
 	for j, i := range open {
 		if !k.keyed(j) {
@@ -67,8 +67,8 @@ func callerEntry(entry string, shared bool) string {
 
 // refuseBehind refuses the calls whose scopes are behind; the others come again without
 // them.
-func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Call, open []int, out *ledger.CallAnswer) (left []int, err error) {
-	l.tellBehind(ctx)
+func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
+	l.logBehind(ctx)
 	entry, _ := k.callerEntries(calls, open)
 	var scopes []int32
 	p := &params{}
@@ -100,9 +100,9 @@ const behindEvery = time.Minute
 
 // tellBehind says for which partitions callers wait: for a filter that reads them, or
 // for a person if they are held or nobody reads them any more.
-func (l *Ledger) tellBehind(ctx context.Context) {
-	now, told := time.Now().UnixNano(), l.behindTold.Load()
-	if now-told < int64(behindEvery) || !l.behindTold.CompareAndSwap(told, now) {
+func (l *Ledger) logBehind(ctx context.Context) {
+	now, told := time.Now().UnixNano(), l.behindLoggedAt.Load()
+	if now-told < int64(behindEvery) || !l.behindLoggedAt.CompareAndSwap(told, now) {
 		return
 	}
 	var places *string
@@ -110,8 +110,8 @@ func (l *Ledger) tellBehind(ctx context.Context) {
 	if err := l.pool.QueryRow(ctx, awaitedSQL).Scan(&places, &n); err != nil || places == nil {
 		return // it is told with the next call, or no more
 	}
-	l.log.Warn("callers get no verdict: records of Kafka may feed their scopes, and for these partitions no filter has found yet that PostgreSQL, as it runs now, knows all that is committed; "+
-		"where none reads them any more: dedup topics retire", "partitions", *places, "shown", n)
+	l.log.Warn("API requests for scopes that Kafka may feed are refused until a filter confirms that PostgreSQL has all committed records of these partitions; "+
+		"if a topic is no longer consumed, run dedup topics retire", "partitions", *places, "shown", n)
 }
 
 var behindFunction = newFunction("dedup_behind_1", "dedup_behind_1", 2)

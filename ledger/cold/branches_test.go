@@ -203,10 +203,10 @@ func TestGate(t *testing.T) {
 	require.Equal(t, "scope.fed_by_api k", b.one(`select reason || ' ' || key from dedup_sighting`))
 	require.Equal(t, "2 1 1", b.one(`select string_agg(gate::text, ' ' order by scope) from dedup_scope`))
 
-	api := &ledger.Chunk{Gate: ledger.GateAPI}
+	api := &ledger.Chunk{Gate: ledger.IngressAPI}
 	for _, scope := range []string{"t1:api", "t1:as2", "t1:new"} {
 		api.Registrations = append(api.Registrations, ledger.Registration{
-			Origin: ledger.Origin{Gate: ledger.GateAPI, Client: "c", Attempt: scope}, Account: scope,
+			Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "c", Attempt: scope}, Account: scope,
 			Keys: []ledger.Key{{Scope: scope, Key: "k", Window: time.Hour}}, HashMode: ledger.HashRaw,
 			PayloadSHA256: sha256.Sum256([]byte("a")),
 		})

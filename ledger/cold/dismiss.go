@@ -25,7 +25,7 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 		return nil, err
 	}
 	if d.Actor == "" || d.Reason == "" || d.Place.Partition < 0 || d.Place.Offset < 0 || d.Place.Offset == math.MaxInt64 {
-		return nil, fmt.Errorf("%w: an act has an actor, a reason and a place", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: an actor, a reason and a valid record address are required", ledger.ErrQuery)
 	}
 	topics, err := l.topicsNamed(ctx, d.Place.Topic)
 	if err != nil {
@@ -138,5 +138,5 @@ func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uui
 			return may, nil
 		}
 	}
-	return nil, l.failed(ctx, "looking for what is at a place", err)
+	return nil, l.failed(ctx, "looking up a record address", err)
 }

@@ -22,8 +22,8 @@ func (b *bundle) dismiss(d ledger.Dismissal) (*ledger.Dismissed, error) {
 	return b.l.Dismiss(b.Context(), &d)
 }
 
-func raw(partition int32, offset int64) ledger.Place {
-	return ledger.Place{Topic: "raw-1", Partition: partition, Offset: offset, Text: "as written"}
+func raw(partition int32, offset int64) ledger.RecordAddress {
+	return ledger.RecordAddress{Topic: "raw-1", Partition: partition, Offset: offset, Text: "as written"}
 }
 
 // What waits is closed with one row of who and why; asked again the answer is the
@@ -45,12 +45,12 @@ func TestDismiss(t *testing.T) {
 	none(ledger.Dismissal{Place: raw(0, 2)}) // SEEN
 	none(ledger.Dismissal{Place: raw(0, 99)})
 	none(ledger.Dismissal{Place: raw(1, 1)})
-	none(ledger.Dismissal{Place: ledger.Place{Topic: "elsewhere", Offset: 1, Text: "x"}})
+	none(ledger.Dismissal{Place: ledger.RecordAddress{Topic: "elsewhere", Offset: 1, Text: "x"}})
 	none(ledger.Dismissal{Place: raw(0, 1), Tenants: tenants{"beta"}})
 	none(ledger.Dismissal{Place: raw(0, 3), Tenants: tenants{"acme"}})
 	none(ledger.Dismissal{Place: raw(0, 4), Tenants: tenants{"acme", "beta"}})
 	for _, d := range []ledger.Dismissal{
-		{Place: raw(0, 1), Actor: "maria"}, {Place: raw(0, -1)}, {Place: ledger.Place{Topic: "a\x00b"}},
+		{Place: raw(0, 1), Actor: "maria"}, {Place: raw(0, -1)}, {Place: ledger.RecordAddress{Topic: "a\x00b"}},
 	} {
 		_, err := b.dismiss(d)
 		require.ErrorIs(t, err, ledger.ErrQuery)
@@ -195,7 +195,7 @@ func TestDismissPlaces(t *testing.T) {
 
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, state, payload_sha256, flow, origin_client, origin_attempt)
 		values (clock_timestamp(), clock_timestamp(), 2, 't1:as4', 'k', 'DRIFT', 'open', sha256('a'), 'as4', 'gateway', 'sqs/1')`)
-	place := ledger.Place{Client: "gateway", Attempt: "sqs/1", Text: "api:gateway/sqs/1"}
+	place := ledger.RecordAddress{Client: "gateway", Attempt: "sqs/1", Text: "api:gateway/sqs/1"}
 	_, err = b.dismiss(ledger.Dismissal{Place: place, Tenants: tenants{"t2"}})
 	require.ErrorIs(t, err, ledger.ErrNotFound)
 	call, err := b.dismiss(ledger.Dismissal{Place: place, Tenants: tenants{"t1"}})

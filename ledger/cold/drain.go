@@ -23,11 +23,11 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 		return nil, err
 	}
 	if len(d.states) != len(rows) {
-		return nil, fmt.Errorf("draining %d rows: %w: %d answers", len(rows), ledger.ErrSchema, len(d.states))
+		return nil, fmt.Errorf("draining %d rows: %w: got %d results", len(rows), ledger.ErrSchema, len(d.states))
 	}
-	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Facts: make([]ledger.Fact, len(rows))}
+	out := &ledger.DrainAnswer{Now: d.now.UTC(), States: make([]ledger.Drained, len(rows)), Facts: make([]ledger.CacheEntry, len(rows))}
 	for i := range rows {
-		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.fact(i, rows[i].Fact) //nolint:gosec // 1 to 3
+		out.States[i], out.Facts[i] = ledger.Drained(d.states[i]), d.cacheEntry(i, rows[i].Fact) //nolint:gosec // 1 to 3
 	}
 	return out, nil
 }
@@ -36,7 +36,7 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 // are those of Ping.
 func (l *Ledger) APIScopes(ctx context.Context) (scopes []string, err error) {
 	const sql = "select array(select scope::text from dedup_scope where gate = $1 limit $2)"
-	if err := l.pool.QueryRow(ctx, sql, int16(ledger.GateAPI), ledger.MaxAdmitted).Scan(&scopes); err != nil {
+	if err := l.pool.QueryRow(ctx, sql, int16(ledger.IngressAPI), ledger.MaxAdmitted).Scan(&scopes); err != nil {
 		return nil, classify("reading the scopes of the API", err)
 	}
 	return scopes, nil
@@ -60,13 +60,13 @@ func (d *drained) read(r *row) {
 }
 
 // fact is what stands for the key of line i, whose claim is f.
-func (d *drained) fact(i int, f ledger.Fact) ledger.Fact {
+func (d *drained) cacheEntry(i int, f ledger.CacheEntry) ledger.CacheEntry {
 	switch {
 	case d.gate == nil:
 	case !d.gate[i].Valid:
 		f.Closed = true
 	default:
-		f.Origin = ledger.Origin{Gate: ledger.Gate(d.gate[i].Int16), Client: d.client[i].String, Attempt: d.attempt[i].String} //nolint:gosec // 2 or 3
+		f.Origin = ledger.Origin{Gate: ledger.Ingress(d.gate[i].Int16), Client: d.client[i].String, Attempt: d.attempt[i].String} //nolint:gosec // 2 or 3
 		f.FirstSeenAt, f.ExpiresAt, f.RetryCount = d.first[i].Time.UTC(), d.expires[i].Time.UTC(), d.retry[i].Int64
 		copy(f.PayloadSHA256[:], d.payload[i])
 	}

@@ -17,14 +17,14 @@ func (b *bundle) queued(key, attempt string, ago time.Duration) ledger.Queued {
 	now, err := b.l.Clock(b.Context())
 	require.NoError(b, err)
 	c, first := ask{key: key, payload: "a", attempt: attempt}.call(), now.Postgres.Add(-ago)
-	return ledger.Queued{Account: c.Account, Source: c.SourceService, Fact: ledger.Fact{
+	return ledger.Queued{Account: c.Account, Source: c.SourceService, Fact: ledger.CacheEntry{
 		Scope: c.Account, Key: key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256, HashMode: c.HashMode,
 		FirstSeenAt: first, ExpiresAt: first.Add(time.Hour),
 	}}
 }
 
 // drains requires a state, and that the row changes nothing when it comes again.
-func (b *bundle) drains(row ledger.Queued, want ledger.Drained) ledger.Fact {
+func (b *bundle) drains(row ledger.Queued, want ledger.Drained) ledger.CacheEntry {
 	b.Helper()
 	const books = `select (select count(*) from dedup_ledger) || ' ' || (select sum(count) from dedup_hour)`
 	a, err := b.l.Drain(b.Context(), []ledger.Queued{row})

@@ -84,7 +84,7 @@ func kind(err error) error {
 	code := sqlstate(err)
 	switch code {
 	case codeClaimLost:
-		return ledger.ErrClaimLost
+		return ledger.ErrFenced
 	case codeBehind:
 		return ledger.ErrBehind
 	case codeCheckViolation:

@@ -91,8 +91,8 @@ func (l *Ledger) ExplainHistory(ctx context.Context, q *ledger.HistoryQuery) (st
 }
 
 // ExplainStretch runs the query and returns its plans.
-func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.Stretch, scopes []string) (string, error) {
+func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.PageRange, scopes []string) (string, error) {
 	var plans []string
-	_, err := withPlans(*l.primary, &plans).FactsIn(ctx, in, scopes)
+	_, err := withPlans(*l.primary, &plans).CacheEntriesIn(ctx, in, scopes)
 	return strings.Join(plans, ""), err
 }

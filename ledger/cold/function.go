@@ -85,7 +85,7 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 		if exhausted || !wroteNothing(err) {
 			return l.failed(ctx, "calling "+f.name, err)
 		}
-		l.log.DebugContext(ctx, "the ledger is contended, the call is made again", "function", f.name, "sqlstate", sqlstate(err), "try", try)
+		l.log.DebugContext(ctx, "lock contention in PostgreSQL; retrying", "function", f.name, "sqlstate", sqlstate(err), "try", try)
 		select {
 		case <-ctx.Done():
 			return l.failed(ctx, "calling "+f.name, err)

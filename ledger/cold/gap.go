@@ -47,7 +47,7 @@ func (l *Ledger) RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap
 	case err != nil:
 		return false, l.failed(ctx, fmt.Sprintf("recording a gap of partition %s", g.Partition), err)
 	case positions == 0:
-		return false, fmt.Errorf("recording a gap of partition %s: %w", g.Partition, ledger.ErrClaimLost)
+		return false, fmt.Errorf("recording a gap of partition %s: %w", g.Partition, ledger.ErrFenced)
 	}
 	return made == 1, nil
 }
@@ -84,14 +84,14 @@ where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = ded
 // Hold tells the row that the session does not consume the partition, and why:
 // a command may then change its position. It counts as long as the claim does;
 // kept is false where that is another by now.
-func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.Claim, reason, why string) (kept bool, err error) {
+func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		tag, err := conn.Exec(sent, holdSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim), reason, why)
 		kept = tag.RowsAffected() > 0
 		return err
 	})
 	if err != nil {
-		return false, l.failed(ctx, fmt.Sprintf("telling why partition %s is held", of), err)
+		return false, l.failed(ctx, fmt.Sprintf("recording why partition %s is blocked", of), err)
 	}
 	return kept, nil
 }

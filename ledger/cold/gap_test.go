@@ -105,7 +105,7 @@ func TestRecordGap(t *testing.T) {
 	require.Equal(t, "7 7", b.one(`select d_offset || ' ' || w_offset from dedup_position`))
 	s.take()
 	_, err := b.l.RecordGap(t.Context(), s.known(), &ledger.Gap{Partition: s.key.Partition, Kind: ledger.GapLogStart})
-	require.ErrorIs(t, err, ledger.ErrClaimLost)
+	require.ErrorIs(t, err, ledger.ErrFenced)
 	require.Equal(t, "2", b.one(`select count(*) from dedup_gap`))
 }
 

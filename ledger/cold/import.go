@@ -22,7 +22,7 @@ func (l *Ledger) Import(ctx context.Context, in *ledger.Import) ([]ledger.Import
 		return nil, err
 	}
 	if len(states) != len(in.Lines) {
-		return nil, fmt.Errorf("importing %d lines: %w: %d answers", len(in.Lines), ledger.ErrSchema, len(states))
+		return nil, fmt.Errorf("importing %d lines: %w: got %d results", len(in.Lines), ledger.ErrSchema, len(states))
 	}
 	out := make([]ledger.Imported, len(states))
 	for i, s := range states {

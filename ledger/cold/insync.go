@@ -14,13 +14,13 @@ import (
 // a restore.
 func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 	if err := l.pool.QueryRow(ctx, "select dedup_server_1()").Scan(&server); err != nil {
-		return "", classify("asking which server PostgreSQL is", err)
+		return "", classify("reading the PostgreSQL server ID", err)
 	}
 	return server, nil
 }
 
 // The conditions are those of a flush: what the session left is what is there.
-const vouchSQL = `
+const markInSyncSQL = `
 with this as (select dedup_server_1() as server),
      same as (select p.known_by is not distinct from this.server as told
               from dedup_position p, this
@@ -41,7 +41,7 @@ func (l *Ledger) Vouch(ctx context.Context, as []ledger.Advance) (server string,
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		for i := range as {
 			a, told := &as[i], false
-			if err := conn.QueryRow(sent, vouchSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Claim),
+			if err := conn.QueryRow(sent, markInSyncSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Claim),
 				a.Seq, a.D.Epoch, a.D.Offset).Scan(&server, &told); err != nil {
 				return err
 			}
@@ -52,26 +52,26 @@ func (l *Ledger) Vouch(ctx context.Context, as []ledger.Advance) (server string,
 		return nil
 	})
 	if err != nil {
-		return "", nil, l.failed(ctx, "vouching for positions", err)
+		return "", nil, l.failed(ctx, "marking partitions in sync", err)
 	}
 	return server, refused, nil
 }
 
-const doubtSQL = `
+const markStaleSQL = `
 update dedup_position p set known_by = '', updated_at = clock_timestamp()
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3`
 
 // Doubt tells the row that Kafka may have committed what is not in the ledger: until
 // somebody vouches for it, calls of the API that records of Kafka could meet get no
 // verdict. kept is false where the row has another claim by now.
-func (l *Ledger) Doubt(ctx context.Context, of ledger.Partition, claim ledger.Claim) (kept bool, err error) {
+func (l *Ledger) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		tag, err := conn.Exec(sent, doubtSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))
+		tag, err := conn.Exec(sent, markStaleSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))
 		kept = tag.RowsAffected() > 0
 		return err
 	})
 	if err != nil {
-		return false, l.failed(ctx, fmt.Sprintf("doubting the position of partition %s", of), err)
+		return false, l.failed(ctx, fmt.Sprintf("marking partition %s stale", of), err)
 	}
 	return kept, nil
 }

@@ -44,7 +44,7 @@ func (n *known) read(r *row) {
 		n.rows[i] = ledger.Entry{
 			Key: keys[i],
 			Origin: ledger.Origin{
-				Gate: ledger.Gate(gate[i]), Topic: topic[i].Bytes, Partition: partition[i].Int32, //nolint:gosec // 1 to 3
+				Gate: ledger.Ingress(gate[i]), Topic: topic[i].Bytes, Partition: partition[i].Int32, //nolint:gosec // 1 to 3
 				Epoch: epoch[i].Int32, Offset: offset[i].Int64,
 				Client: client[i].String, Attempt: attempt[i].String,
 			},
@@ -52,7 +52,7 @@ func (n *known) read(r *row) {
 			FirstSeenAt: first[i].UTC(), ExpiresAt: expires[i].UTC(),
 			RetryCount: retry[i], DriftCount: drift[i],
 		}
-		if n.rows[i].Origin.Gate == ledger.GateAPI {
+		if n.rows[i].Origin.Gate == ledger.IngressAPI {
 			n.rows[i].Origin.Offset = 0 // its place in its statement
 		}
 		copy(n.rows[i].PayloadSHA256[:], payload[i])
@@ -61,12 +61,12 @@ func (n *known) read(r *row) {
 }
 
 // tell answers them as they were answered.
-func (n *known) tell(k *chunk, open []int, called []ledger.Called) {
+func (n *known) fillResults(k *chunk, open []int, called []ledger.RequestResult) {
 	for nth, line := range n.line {
 		j := line - 1
 		row := n.rows[nth]
 		row.Scope = k.Registrations[j].Keys[0].Scope
-		called[open[j]] = ledger.Called{
+		called[open[j]] = ledger.RequestResult{
 			Result:      ledger.Result{Entry: row, Matched: n.matched[nth].String, Repeat: n.repeat[nth]},
 			Verdict:     ledger.Verdict(n.status[nth]), //nolint:gosec // 1 to 3
 			Reason:      n.reason[nth].String,

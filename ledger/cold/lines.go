@@ -66,9 +66,9 @@ func (k *chunk) check() error {
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
 		if r.Origin.Gate != k.Gate {
-			return fmt.Errorf("registration %d has gate %d in a chunk of gate %d", i, r.Origin.Gate, k.Gate)
+			return fmt.Errorf("registration %d has ingress %d in a chunk with ingress %d", i, r.Origin.Gate, k.Gate)
 		}
-		if k.Gate == ledger.GateKafka && (r.Origin.Client != "" || r.Origin.Attempt != "") {
+		if k.Gate == ledger.IngressKafka && (r.Origin.Client != "" || r.Origin.Attempt != "") {
 			return fmt.Errorf("registration %d is a Kafka record and has a client or an attempt", i)
 		}
 		if len(r.Keys) >= 1 && r.HashMode == "" {
@@ -133,18 +133,18 @@ func (k *chunk) layScopes() {
 }
 
 func (k *chunk) layHeads() {
-	type place struct {
+	type scopedKey struct {
 		scope int32
 		key   string
 	}
-	first := make(map[place]int32, len(k.Registrations))
+	first := make(map[scopedKey]int32, len(k.Registrations))
 	k.heads = make([]int32, len(k.Registrations))
 	several := false
 	for i := range k.Registrations {
 		if !k.keyed(i) {
 			continue
 		}
-		at := place{k.scope[i], k.Registrations[i].Keys[0].Key}
+		at := scopedKey{k.scope[i], k.Registrations[i].Keys[0].Key}
 		if first[at] == 0 {
 			first[at] = int32(i + 1)
 		}
@@ -160,7 +160,7 @@ func (k *chunk) layHeads() {
 			continue
 		}
 		for j := 1; j < len(k.Registrations[i].Keys); j++ {
-			at := place{k.scope[i], k.Registrations[i].Keys[j].Key}
+			at := scopedKey{k.scope[i], k.Registrations[i].Keys[j].Key}
 			if first[at] == 0 {
 				next++
 				first[at] = next
@@ -177,23 +177,23 @@ func (k *chunk) checkTakeovers() error {
 	if k.function().name != takeover.name {
 		return nil
 	}
-	type place struct {
+	type scopedKey struct {
 		scope int32
 		key   string
 	}
-	met := make(map[place]bool, len(k.Registrations))
+	met := make(map[scopedKey]bool, len(k.Registrations))
 	for i := range k.Registrations {
 		if !k.keyed(i) {
 			continue
 		}
 		r := &k.Registrations[i]
 		for _, key := range r.Keys {
-			if r.Attempt != "" && met[place{k.scope[i], key.Key}] {
-				return fmt.Errorf("registration %d takes a row over and stands behind another record of its key", i)
+			if r.Attempt != "" && met[scopedKey{k.scope[i], key.Key}] {
+				return fmt.Errorf("registration %d takes a row over but follows another record with the same key", i)
 			}
 		}
 		for _, key := range r.Keys {
-			met[place{k.scope[i], key.Key}] = true
+			met[scopedKey{k.scope[i], key.Key}] = true
 		}
 	}
 	return nil
@@ -222,7 +222,7 @@ func (k *chunk) layAdvances() error {
 		return cmp.Or(bytes.Compare(p.Topic[:], q.Topic[:]), cmp.Compare(p.Partition, q.Partition))
 	})
 	k.advance = make([]int32, len(k.Registrations))
-	if k.Gate != ledger.GateKafka {
+	if k.Gate != ledger.IngressKafka {
 		return nil
 	}
 	numbers := make(map[ledger.Partition]int32, len(k.Advances))
@@ -233,7 +233,7 @@ func (k *chunk) layAdvances() error {
 		o := k.Registrations[i].Origin
 		p := ledger.Partition{Topic: o.Topic, Partition: o.Partition}
 		if numbers[p] == 0 {
-			return fmt.Errorf("registration %d is of partition %s, for which the chunk has no advance", i, p)
+			return fmt.Errorf("registration %d belongs to partition %s, for which the chunk has no advance", i, p)
 		}
 		k.advance[i] = numbers[p]
 	}
@@ -244,7 +244,7 @@ func (k *chunk) layAdvances() error {
 func (k *chunk) wasRefused(scopes, lines []int32) refusals {
 	now := slices.Clone(k.refused)
 	code := codeFedByAPI
-	if k.Gate == ledger.GateAPI {
+	if k.Gate == ledger.IngressAPI {
 		code = codeFedByKafka
 	}
 	for i := range k.Registrations {

@@ -10,43 +10,43 @@ import (
 	"dedupledger/ledger"
 )
 
-const witnessSQL = `
+const mismatchSQL = `
 update dedup_meta set witness_kafka = witness_kafka + $1, witness_api = witness_api + $2,
                       witness_last_at = clock_timestamp(), witness_last = $3`
 
 // CountWitnesses adds to the ledger's count of live facts in Redis that
 // PostgreSQL had no row of, per gate of what was registered instead, and
 // remembers the last.
-func (l *Ledger) CountWitnesses(ctx context.Context, witnesses []ledger.Witness) error {
-	if len(witnesses) == 0 {
+func (l *Ledger) CountWitnesses(ctx context.Context, mismatches []ledger.CacheMismatch) error {
+	if len(mismatches) == 0 {
 		return nil
 	}
 	var kafka, api int64
-	for i := range witnesses {
-		if witnesses[i].Fact.Origin.Gate == ledger.GateAPI {
+	for i := range mismatches {
+		if mismatches[i].Fact.Origin.Gate == ledger.IngressAPI {
 			api++
 		} else {
 			kafka++
 		}
 	}
-	last := describe(&witnesses[len(witnesses)-1])
+	last := describe(&mismatches[len(mismatches)-1])
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		_, err := conn.Exec(sent, witnessSQL, kafka, api, last)
+		_, err := conn.Exec(sent, mismatchSQL, kafka, api, last)
 		return err
 	})
 	if err != nil {
-		return l.failed(ctx, "counting witnesses", err)
+		return l.failed(ctx, "counting cache mismatches", err)
 	}
 	return nil
 }
 
 // describe names where the forgotten message came from, as dedup_ledger_v does.
-func describe(w *ledger.Witness) string {
+func describe(w *ledger.CacheMismatch) string {
 	seen := w.WasSeen.UTC().Format(time.RFC3339)
-	if w.Was.Gate == ledger.GateAPI {
+	if w.Was.Gate == ledger.IngressAPI {
 		return fmt.Sprintf("api:%s/%s seen %s", w.Was.Client, w.Was.Attempt, seen)
 	}
-	if w.Was.Gate == ledger.GateImport {
+	if w.Was.Gate == ledger.IngressImport {
 		return "import seen " + seen
 	}
 	return fmt.Sprintf("kafka:%s/%d/%d/%d seen %s", w.Was.Topic, w.Was.Partition, w.Was.Epoch, w.Was.Offset, seen)

@@ -25,7 +25,7 @@ where holder = $1 or until < clock_timestamp() returning seen, clock_timestamp()
 
 // HoldLookOut takes or keeps the lease of whoever looks, for so long, and answers
 // what was seen before, and PostgreSQL's time. held is false while another has it.
-func (l *Ledger) HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LookOut, now time.Time, held bool, err error) {
+func (l *Ledger) AcquireMonitorLease(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LoopMonitorState, now time.Time, held bool, err error) {
 	var text []byte
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		rows, err := conn.Query(sent, holdWatchSQL, holder, lease)
@@ -36,13 +36,13 @@ func (l *Ledger) HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.D
 		return err
 	})
 	if err != nil {
-		return nil, now, false, l.failed(ctx, "taking the look-out", err)
+		return nil, now, false, l.failed(ctx, "acquiring the retry-loop monitor's lease", err)
 	}
-	seen = &ledger.LookOut{}
+	seen = &ledger.LoopMonitorState{}
 	if held {
 		// Of another version it may not be read: then it begins anew.
 		if json.Unmarshal(text, seen) != nil {
-			seen = &ledger.LookOut{}
+			seen = &ledger.LoopMonitorState{}
 		}
 	}
 	return seen, now.UTC(), held, nil
@@ -51,29 +51,29 @@ func (l *Ledger) HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.D
 const keepWatchSQL = `update dedup_watch set seen = $2::jsonb where holder = $1` //nolint:gosec // no credential
 
 // KeepLookOut writes down what was seen, for the holder.
-func (l *Ledger) KeepLookOut(ctx context.Context, holder uuid.UUID, seen *ledger.LookOut) error {
+func (l *Ledger) SaveMonitorState(ctx context.Context, holder uuid.UUID, seen *ledger.LoopMonitorState) error {
 	text, err := json.Marshal(seen)
 	if err != nil {
-		return fmt.Errorf("writing down what the look-out has seen: %w", err)
+		return fmt.Errorf("encoding the retry-loop monitor's state: %w", err)
 	}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		_, err := conn.Exec(sent, keepWatchSQL, holder, string(text))
 		return err
 	})
 	if err != nil {
-		return l.failed(ctx, "writing down what the look-out has seen", err)
+		return l.failed(ctx, "saving the retry-loop monitor's state", err)
 	}
 	return nil
 }
 
 // YieldLookOut gives the lease back, so that another process looks at once.
-func (l *Ledger) YieldLookOut(ctx context.Context, holder uuid.UUID) error {
+func (l *Ledger) ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) error {
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		_, err := conn.Exec(sent, `update dedup_watch set until = '-infinity', holder = null where holder = $1`, holder)
 		return err
 	})
 	if err != nil {
-		return l.failed(ctx, "giving the look-out back", err)
+		return l.failed(ctx, "releasing the retry-loop monitor's lease", err)
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ cross join lateral (
 func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched []ledger.Watched) ([]ledger.Resent, error) {
 	rows, err := l.pool.Query(ctx, resentSQL, now.Add(-time.Hour), now, min(least, int64(l.config.KeepPerKey)), maxResent)
 	if err != nil {
-		return nil, classify("looking for keys that came again", err)
+		return nil, classify("listing resent keys", err)
 	}
 	var all []ledger.Resent
 	var r ledger.Resent
@@ -112,7 +112,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 		all = append(all, r)
 		return nil
 	}); err != nil {
-		return nil, classify("looking for keys that came again", err)
+		return nil, classify("listing resent keys", err)
 	}
 	for i := range watched {
 		w := &watched[i]
@@ -181,7 +181,7 @@ func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]l
 	rest := 1 - now.Sub(hour).Hours()
 	rows, err := l.pool.Query(ctx, flowHoursSQL, hour, hour.Add(-time.Hour), hour.AddDate(0, 0, -7), rest, float64(least), maxFlows)
 	if err != nil {
-		return nil, classify("looking for flows that repeat", err)
+		return nil, classify("listing flows with many duplicates", err)
 	}
 	var all []ledger.FlowHours
 	var h ledger.FlowHours
@@ -189,7 +189,7 @@ func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]l
 		all = append(all, h)
 		return nil
 	}); err != nil {
-		return nil, classify("looking for flows that repeat", err)
+		return nil, classify("listing flows with many duplicates", err)
 	}
 	return all, nil
 }
@@ -203,7 +203,7 @@ group by 1, 2 order by 1, 2`
 func (l *Ledger) OpenItems(ctx context.Context) ([]ledger.OpenItems, error) {
 	rows, err := l.pool.Query(ctx, openItemsSQL, maxOpen)
 	if err != nil {
-		return nil, classify("counting what is open", err)
+		return nil, classify("counting open review items", err)
 	}
 	var all []ledger.OpenItems
 	var o ledger.OpenItems
@@ -211,7 +211,7 @@ func (l *Ledger) OpenItems(ctx context.Context) ([]ledger.OpenItems, error) {
 		all = append(all, o)
 		return nil
 	}); err != nil {
-		return nil, classify("counting what is open", err)
+		return nil, classify("counting open review items", err)
 	}
 	return all, nil
 }

@@ -27,35 +27,35 @@ func TestOneLooks(t *testing.T) {
 	b := setup(t)
 	for _, l := range []*cold.Ledger{b.l, b.open(cold.Config{NoStatementCache: true})} {
 		a, other := uuid.New(), uuid.New()
-		seen, now, held, err := l.HoldLookOut(t.Context(), a, time.Hour)
+		seen, now, held, err := l.AcquireMonitorLease(t.Context(), a, time.Hour)
 		require.NoError(t, err)
 		require.True(t, held)
 		require.WithinDuration(t, b.now(), now, time.Minute)
 		seen.Watched = []ledger.Watched{{Scope: "t1:as2", Key: "k\n\"", First: now.Truncate(time.Microsecond), Marks: []ledger.Mark{{At: now, Count: 7}}}}
 		seen.Storms = []string{"t1:as2"}
-		require.NoError(t, l.KeepLookOut(t.Context(), a, seen))
+		require.NoError(t, l.SaveMonitorState(t.Context(), a, seen))
 
-		_, _, held, err = l.HoldLookOut(t.Context(), other, time.Hour)
+		_, _, held, err = l.AcquireMonitorLease(t.Context(), other, time.Hour)
 		require.NoError(t, err)
 		require.False(t, held, "another looks")
-		require.NoError(t, l.KeepLookOut(t.Context(), other, &ledger.LookOut{}), "changes nothing")
-		require.NoError(t, l.YieldLookOut(t.Context(), other))
-		again, _, held, err := l.HoldLookOut(t.Context(), a, 0)
+		require.NoError(t, l.SaveMonitorState(t.Context(), other, &ledger.LoopMonitorState{}), "changes nothing")
+		require.NoError(t, l.ReleaseMonitorLease(t.Context(), other))
+		again, _, held, err := l.AcquireMonitorLease(t.Context(), a, 0)
 		require.NoError(t, err)
 		require.True(t, held)
 		require.Equal(t, seen, again)
 
-		again, _, held, err = l.HoldLookOut(t.Context(), other, time.Hour)
+		again, _, held, err = l.AcquireMonitorLease(t.Context(), other, time.Hour)
 		require.NoError(t, err)
 		require.True(t, held, "the lease has ended")
 		require.Equal(t, seen, again)
 		b.exec(`update dedup_watch set seen = '{"watched": 7}'`)
-		require.NoError(t, l.YieldLookOut(t.Context(), other))
-		again, _, held, err = l.HoldLookOut(t.Context(), a, time.Hour)
+		require.NoError(t, l.ReleaseMonitorLease(t.Context(), other))
+		again, _, held, err = l.AcquireMonitorLease(t.Context(), a, time.Hour)
 		require.NoError(t, err)
 		require.True(t, held, "it was given back")
-		require.Equal(t, &ledger.LookOut{}, again, "what cannot be read begins anew")
-		require.NoError(t, l.YieldLookOut(t.Context(), a))
+		require.Equal(t, &ledger.LoopMonitorState{}, again, "what cannot be read begins anew")
+		require.NoError(t, l.ReleaseMonitorLease(t.Context(), a))
 	}
 }
 

@@ -15,7 +15,7 @@ func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int,
 		return conn.QueryRow(sent, "select dedup_months_1($1)", ahead).Scan(&headroomDays)
 	})
 	if err != nil {
-		return 0, l.failed(ctx, "making months ahead", err)
+		return 0, l.failed(ctx, "creating future month partitions", err)
 	}
 	return headroomDays, nil
 }
@@ -33,7 +33,7 @@ func (l *Ledger) Maintain(ctx context.Context, ahead int, every time.Duration, r
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			l.log.WarnContext(ctx, "months were not made ahead; tried again later", "error", err, "in", every)
+			l.log.WarnContext(ctx, "cannot create future month partitions in PostgreSQL; retrying later", "error", err, "in", every)
 		case report != nil:
 			report(days)
 		}

@@ -21,7 +21,7 @@ type Upkeep struct {
 }
 
 // keeper is one run of Ensure.
-type keeper struct {
+type monthMaintainer struct {
 	Upkeep
 	config Config
 	conn   *pgx.Conn
@@ -38,9 +38,9 @@ func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer hangUp(ctx, conn)
+	defer disconnect(ctx, conn)
 	set(&u.Every, 5*time.Second)
-	k := &keeper{Upkeep: u, config: c, conn: conn, done: ledger.Ensured{Made: []string{}, Dropped: []string{}, Indexed: []string{}}}
+	k := &monthMaintainer{Upkeep: u, config: c, conn: conn, done: ledger.Ensured{Made: []string{}, Dropped: []string{}, Indexed: []string{}}}
 	for _, step := range []func(context.Context) error{k.requireOwner, k.awaitTurn, k.makeMonths, k.makeIndexes} {
 		if err := step(ctx); err != nil {
 			return nil, err
@@ -55,16 +55,16 @@ from pg_class where oid = 'public.dedup_ledger'::regclass`
 
 // requireOwner refuses also when there is nothing to build: a job with the wrong role
 // is to fail on its first day, not when a month closes.
-func (k *keeper) requireOwner(ctx context.Context) error {
+func (k *monthMaintainer) requireOwner(ctx context.Context) error {
 	var role, owner string
 	var owns, standby bool
 	switch err := k.conn.QueryRow(ctx, ownerSQL).Scan(&role, &owner, &owns, &standby); {
 	case err != nil:
-		return atStart("asking who owns the ledger", err)
+		return atStart("reading the schema's owner", err)
 	case !owns:
 		return fmt.Errorf("%w: postgres.url connects as %s, and only the schema's owner may build indexes: connect as %s, as for `dedup migrate up`", ledger.ErrSchema, role, owner)
 	case standby:
-		return fmt.Errorf("%w: PostgreSQL is a standby and takes no writes: name the primary in postgres.url", ledger.ErrSchema)
+		return fmt.Errorf("%w: PostgreSQL is a read-only standby: name the primary in postgres.url", ledger.ErrSchema)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ from set_config('tcp_keepalives_idle', '60', false) a, set_config('tcp_keepalive
 //	A has the lock and builds an index
 //	B waits for the lock, and its statement holds a snapshot
 //	A's build waits for all older snapshots to end
-func (k *keeper) awaitTurn(ctx context.Context) error {
+func (k *monthMaintainer) awaitTurn(ctx context.Context) error {
 	for first := true; ; first = false {
 		var ours bool
 		if err := k.conn.QueryRow(ctx, turnSQL).Scan(&ours); err != nil {
@@ -93,7 +93,7 @@ func (k *keeper) awaitTurn(ctx context.Context) error {
 			return nil
 		}
 		if first {
-			k.Say("another `dedup months ensure` is at work: waiting for it to end")
+			k.Say("another `dedup months ensure` is running: waiting for it to end")
 		}
 		select {
 		case <-ctx.Done():
@@ -103,13 +103,13 @@ func (k *keeper) awaitTurn(ctx context.Context) error {
 	}
 }
 
-func (k *keeper) makeMonths(ctx context.Context) error {
+func (k *monthMaintainer) makeMonths(ctx context.Context) error {
 	before, err := listMonths(ctx, k.conn)
 	if err != nil {
 		return err
 	}
 	if err := k.conn.QueryRow(ctx, "select dedup_months_1($1)", k.Ahead).Scan(&k.done.HeadroomDays); err != nil {
-		return classify("making months ahead", err)
+		return classify("creating future month partitions", err)
 	}
 	after, err := listMonths(ctx, k.conn)
 	for _, m := range after {

@@ -14,16 +14,16 @@ import (
 
 // A concurrent build takes long and waits for every older transaction. No
 // registration queues behind it, so it may.
-const patientSQL = `select set_config('statement_timeout', '0', false), set_config('lock_timeout', '0', false)`
+const noTimeoutsSQL = `select set_config('statement_timeout', '0', false), set_config('lock_timeout', '0', false)`
 
 // makeIndexes begins with the newest month, which is searched most.
-func (k *keeper) makeIndexes(ctx context.Context) error {
+func (k *monthMaintainer) makeIndexes(ctx context.Context) error {
 	months, err := listMonths(ctx, k.conn)
 	if err != nil {
 		return err
 	}
-	if _, err := k.conn.Exec(ctx, patientSQL); err != nil {
-		return classify("lifting the time limits", err)
+	if _, err := k.conn.Exec(ctx, noTimeoutsSQL); err != nil {
+		return classify("disabling timeouts", err)
 	}
 	for _, m := range slices.Backward(months) {
 		if m.State == ledger.MonthDetaching {
@@ -41,7 +41,7 @@ func (k *keeper) makeIndexes(ctx context.Context) error {
 
 // dropUnfinished drops also where no index is wanted any more: an invalid one serves
 // no search, and writes may still have to maintain it.
-func (k *keeper) dropUnfinished(ctx context.Context, m *listed) error {
+func (k *monthMaintainer) dropUnfinished(ctx context.Context, m *listed) error {
 	if !m.unfinished {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (k *keeper) dropUnfinished(ctx context.Context, m *listed) error {
 }
 
 // buildMissing builds concurrently in closed months too: repeats still update them.
-func (k *keeper) buildMissing(ctx context.Context, m *listed) error {
+func (k *monthMaintainer) buildMissing(ctx context.Context, m *listed) error {
 	if m.PrefixIndex == ledger.IndexValid || m.State != ledger.MonthClosed && !k.IndexAll {
 		return nil
 	}
@@ -79,7 +79,7 @@ func indexFailed(ctx context.Context, attempt string, err error) error {
 }
 
 // watch reports on a month's build until it is stopped.
-func (k *keeper) watch(ctx context.Context, m *listed) (stop func()) {
+func (k *monthMaintainer) watch(ctx context.Context, m *listed) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -105,10 +105,10 @@ from pg_stat_progress_create_index where datname = current_database() and relid 
 
 // phase is how far a build is, in PostgreSQL's words. That it cannot be asked does
 // not stop the build.
-func (k *keeper) phase(ctx context.Context, m *listed) (phase string) {
+func (k *monthMaintainer) phase(ctx context.Context, m *listed) (phase string) {
 	conn, err := Connect(ctx, k.config)
 	if err == nil {
-		defer hangUp(ctx, conn)
+		defer disconnect(ctx, conn)
 		err = conn.QueryRow(ctx, phaseSQL, "public."+m.table).Scan(&phase)
 	}
 	if err != nil {

@@ -42,7 +42,7 @@ func ListMonths(ctx context.Context, c Config) ([]ledger.Month, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer hangUp(ctx, conn)
+	defer disconnect(ctx, conn)
 	all, err := listMonths(ctx, conn)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func connectChecked(ctx context.Context, c Config) (*pgx.Conn, error) {
 	if err = migrations.Check(ctx, conn); err == nil {
 		return conn, nil
 	}
-	hangUp(ctx, conn)
+	disconnect(ctx, conn)
 	if version, ok := errors.AsType[*migrations.VersionError](err); ok {
 		return nil, fmt.Errorf("%w: %w", ledger.ErrSchema, version)
 	}
@@ -97,7 +97,7 @@ func connectChecked(ctx context.Context, c Config) (*pgx.Conn, error) {
 
 // hangUp closes a connection and waits for the driver, which cancels an interrupted
 // statement in the background: a program that ended first would leave it running.
-func hangUp(ctx context.Context, conn *pgx.Conn) {
+func disconnect(ctx context.Context, conn *pgx.Conn) {
 	_ = conn.Close(context.WithoutCancel(ctx)) // nothing depends on it
 	<-conn.PgConn().CleanupDone()
 }

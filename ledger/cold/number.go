@@ -130,7 +130,7 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		rows, err := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys)
 		if err != nil {
-			return fmt.Errorf("asking: %w", err)
+			return fmt.Errorf("querying: %w", err)
 		}
 		defer rows.Close()
 		for rows.Next() {

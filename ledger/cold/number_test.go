@@ -12,7 +12,7 @@ import (
 
 // chunkOf lays the records of several sessions into one chunk, in that order.
 func chunkOf(sessions []*session, records ...[]rec) *ledger.Chunk {
-	all := &ledger.Chunk{Gate: ledger.GateKafka}
+	all := &ledger.Chunk{Gate: ledger.IngressKafka}
 	for i, s := range sessions {
 		c := s.chunk(records[i]...)
 		all.Registrations, all.Advances = append(all.Registrations, c.Registrations...), append(all.Advances, c.Advances...)

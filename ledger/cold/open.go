@@ -30,7 +30,7 @@ type Ledger struct {
 	id      uuid.UUID
 	name    atomic.Pointer[string] // application_name of new connections
 
-	behindTold atomic.Int64 // when the log said what callers wait for; nanoseconds of 1970
+	behindLoggedAt atomic.Int64 // when the log said what callers wait for; nanoseconds of 1970
 }
 
 // Open connects, checks the schema and reads the ledger's id. A schema of
@@ -143,10 +143,10 @@ func (l *Ledger) Check(ctx context.Context) error {
 	if err != nil && sqlstate(err) != codeNotPermitted { // the rights are told in full
 		return atStart("checking the schema", err)
 	}
-	if err := l.checkRights(ctx); err != nil || !l.config.RequireSyncStandby {
+	if err := l.checkPrivileges(ctx); err != nil || !l.config.RequireSyncStandby {
 		return err
 	}
-	s, err := askStandby(ctx, l.pool)
+	s, err := queryStandby(ctx, l.pool)
 	if err != nil {
 		return atStart("looking for a synchronous standby", err)
 	}

@@ -101,7 +101,7 @@ func outputsText(o ledger.Outputs) (string, error) {
 	}
 	text, err := json.Marshal(o)
 	if err != nil {
-		return "", fmt.Errorf("writing where outputs end: %w", err)
+		return "", fmt.Errorf("encoding output end offsets: %w", err)
 	}
 	return string(text), nil
 }
@@ -115,7 +115,7 @@ func (k *chunk) addLines(p *params) {
 	payload, canonical, mode, source := byteas(n), byteas(n), texts(n), texts(n)
 	client, attempt, takeover := texts(n), texts(n), texts(n)
 	var reasons, modes, sources, takeovers bool
-	kafka := k.Gate == ledger.GateKafka
+	kafka := k.Gate == ledger.IngressKafka
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
 		record.int32(int32(i + 1))

@@ -13,18 +13,18 @@ var plainFunction = newFunction("dedup_call_plain_1", "dedup_call_plain_1", 13)
 
 // isPlain: a call of one key that no rule sends elsewhere. Whether its key is new the
 // function finds out.
-func isPlain(calls []ledger.Call) bool {
+func isPlain(calls []ledger.Request) bool {
 	if len(calls) != 1 {
 		return false
 	}
 	c := &calls[0]
-	return len(c.Keys) == 1 && c.Origin.Gate == ledger.GateAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.Entry != "both" && !c.Shared
+	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.Entry != "both" && !c.Shared
 }
 
 // callPlain registers a call whose key is new, at a third of what the function for
 // chunks takes. None: it is not plain, nothing was written, and that one is to be
 // asked. Most calls are answered here: a repeat is answered by Redis as a rule.
-func (l *Ledger) callPlain(ctx context.Context, c *ledger.Call) (*ledger.CallAnswer, error) {
+func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Response, error) {
 	key := &c.Keys[0]
 	p := &params{}
 	p.text(key.Scope)
@@ -49,7 +49,7 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Call) (*ledger.CallAns
 	if err := l.call(ctx, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
 		return nil, err
 	}
-	called := ledger.Called{Verdict: ledger.New, Result: ledger.Result{Inserted: true}}
+	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}}
 	inserted(&called.Entry, &c.Registration, at.UTC())
-	return &ledger.CallAnswer{Now: at.UTC(), Called: []ledger.Called{called}}, nil
+	return &ledger.Response{Now: at.UTC(), Called: []ledger.RequestResult{called}}, nil
 }

@@ -61,7 +61,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 	one.exec(`alter function dedup_call_1 rename to dedup_call_away`)
 	one.l = one.open(cold.Config{})
 	require.Equal(t, []string{"NEW 0"}, one.asked(ask{key: "another", payload: "a", attempt: "1"}))
-	_, err := one.l.Call(t.Context(), []ledger.Call{ask{key: "another", payload: "a", attempt: "2"}.call()})
+	_, err := one.l.Call(t.Context(), []ledger.Request{ask{key: "another", payload: "a", attempt: "2"}.call()})
 	require.Error(t, err)
 }
 
@@ -80,7 +80,7 @@ func raceOfPlainCalls(b *bundle, round int) (news map[string]int, failed []error
 		all.Go(func() {
 			for k := range keys {
 				key := fmt.Sprintf("r%d-k%d", round, k)
-				a, err := b.l.Call(b.Context(), []ledger.Call{ask{key: key, payload: "a", attempt: fmt.Sprint("-", caller, key)}.call()})
+				a, err := b.l.Call(b.Context(), []ledger.Request{ask{key: key, payload: "a", attempt: fmt.Sprint("-", caller, key)}.call()})
 				mu.Lock()
 				switch {
 				case err != nil:

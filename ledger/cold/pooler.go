@@ -27,12 +27,12 @@ const (
 //
 // Where the pool is busy with others a round can miss both, so there are several,
 // and each look after the slot asks for the process again (tenure.confirm).
-func (s *Slots) requireOwnProcess(ctx context.Context, t *tenure) error {
+func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 	ctx, cancel := answerWithin(ctx)
 	defer cancel()
 	err := t.conn.QueryRow(ctx, `select pid, backend_start from pg_stat_activity where pid = pg_backend_pid()`).Scan(&t.pid, &t.since)
 	if err != nil {
-		return s.failed("asking for the server process of the slot's connection", err)
+		return s.failed("reading the backend PID of the slot's connection", err)
 	}
 	var others []*pgx.Conn
 	defer func() {
@@ -43,7 +43,7 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *tenure) error {
 	for range probeBeside {
 		c, err := s.connect(ctx)
 		if err != nil {
-			return s.failed("connecting beside the slot's connection", err)
+			return s.failed("opening a connection to detect a pooler", err)
 		}
 		others = append(others, c)
 	}
@@ -56,16 +56,16 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *tenure) error {
 }
 
 // probe is one round.
-func (s *Slots) probe(ctx context.Context, t *tenure, others []*pgx.Conn) error {
+func (s *Slots) probe(ctx context.Context, t *slotLock, others []*pgx.Conn) error {
 	for _, c := range others {
 		tx, err := c.Begin(ctx)
 		if err != nil {
-			return s.failed("beginning a transaction beside the slot's connection", err)
+			return s.failed("beginning a transaction to detect a pooler", err)
 		}
 		defer func() { _ = tx.Rollback(ctx) }()
 		var pid int
 		if err := tx.QueryRow(ctx, "select pg_backend_pid()").Scan(&pid); err != nil {
-			return s.failed("asking for the server process of another connection", err)
+			return s.failed("reading a backend PID to detect a pooler", err)
 		}
 		if pid == t.pid {
 			return pooled(t.pid, pid)

@@ -30,7 +30,7 @@ where p.topic_id = $1 and p.partition = $2 and p.group_name <> $5`
 // on every write of an earlier session is refused. found is false where the
 // partition has no position yet. A partition of another consumer group is an
 // *ledger.OtherGroupError and keeps its claim.
-func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger.Claim) (position ledger.PositionRow, found bool, err error) {
+func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (position ledger.PositionRow, found bool, err error) {
 	var outputs string
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		return conn.QueryRow(sent, claimSQL,
@@ -48,7 +48,7 @@ func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger
 		return ledger.PositionRow{}, false, &ledger.OtherGroupError{Partition: key.Partition, Owner: position.Group}
 	}
 	if err := json.Unmarshal([]byte(outputs), &position.Outputs); err != nil {
-		return ledger.PositionRow{}, false, fmt.Errorf("reading where the outputs of %s end: %w", key.Partition, err)
+		return ledger.PositionRow{}, false, fmt.Errorf("decoding the output end offsets of %s: %w", key.Partition, err)
 	}
 	return position, true, nil
 }
@@ -62,7 +62,7 @@ on conflict do nothing`
 // OpenPosition makes the row of a partition that has none, before its first
 // poll: W = D = start. Nobody has vouched for it yet. created is false where somebody made it meanwhile; Claim
 // then tells whose it is.
-func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.Claim, start ledger.Position, out ledger.Outputs) (created bool, err error) {
+func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (created bool, err error) {
 	outputs, err := outputsText(out)
 	if err != nil {
 		return false, err
@@ -106,13 +106,13 @@ func (l *Ledger) Flush(ctx context.Context, advances []ledger.Advance) error {
 				return err
 			}
 			if !applied {
-				refused = append(refused, fmt.Errorf("writing W of partition %s: %w", advances[i].Partition, ledger.ErrClaimLost))
+				refused = append(refused, fmt.Errorf("writing the committed offset of partition %s: %w", advances[i].Partition, ledger.ErrFenced))
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		refused = append(refused, l.failed(ctx, "writing W", err))
+		refused = append(refused, l.failed(ctx, "writing committed offsets", err))
 	}
 	return errors.Join(refused...)
 }

@@ -12,7 +12,7 @@ func TestClaimAndOpen(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{9}, Partition: 2}, Topic: "raw-ingest.as2", Group: "dedup"}
-	claim := ledger.NewClaim()
+	claim := ledger.NewFencingToken()
 	_, found, err := b.l.Claim(t.Context(), key, claim)
 	require.NoError(t, err)
 	require.False(t, found)
@@ -21,18 +21,18 @@ func TestClaimAndOpen(t *testing.T) {
 	created, err := b.l.OpenPosition(t.Context(), key, claim, start, out)
 	require.NoError(t, err)
 	require.True(t, created)
-	created, err = b.l.OpenPosition(t.Context(), key, ledger.NewClaim(), ledger.Position{}, nil)
+	created, err = b.l.OpenPosition(t.Context(), key, ledger.NewFencingToken(), ledger.Position{}, nil)
 	require.NoError(t, err)
 	require.False(t, created, "made already")
 
-	row, found, err := b.l.Claim(t.Context(), key, ledger.NewClaim())
+	row, found, err := b.l.Claim(t.Context(), key, ledger.NewFencingToken())
 	require.NoError(t, err)
 	require.True(t, found)
 	require.Equal(t, ledger.PositionRow{Group: "dedup", D: start, W: start, Outputs: out}, row)
 
 	key.Group = "other"
 	held := b.one(`select claim from dedup_position`)
-	_, _, err = b.l.Claim(t.Context(), key, ledger.NewClaim())
+	_, _, err = b.l.Claim(t.Context(), key, ledger.NewFencingToken())
 	var owned *ledger.OtherGroupError
 	require.ErrorAs(t, err, &owned)
 	require.Equal(t, "dedup", owned.Owner)
@@ -43,7 +43,7 @@ func TestAPositionWithoutAKnownEpochIsRefused(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{9}}, Topic: "raw", Group: "dedup"}
-	_, err := b.l.OpenPosition(t.Context(), key, ledger.NewClaim(), ledger.Position{Epoch: -1}, nil)
+	_, err := b.l.OpenPosition(t.Context(), key, ledger.NewFencingToken(), ledger.Position{Epoch: -1}, nil)
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 }
 
@@ -67,10 +67,10 @@ func TestStaleSessionsAreRefused(t *testing.T) {
 			before := b.one(`select row(array(select p from dedup_position p), (select count(*) from dedup_ledger), array(select h from dedup_hour h))`)
 
 			_, err := b.l.Register(t.Context(), s.chunk(rec{offset: 2, key: "k3", payload: "a"}))
-			require.ErrorIs(t, err, ledger.ErrClaimLost)
+			require.ErrorIs(t, err, ledger.ErrFenced)
 			advance := s.chunk().Advances[0]
 			advance.W = ledger.Position{Offset: 1}
-			require.ErrorIs(t, b.l.Flush(t.Context(), []ledger.Advance{advance}), ledger.ErrClaimLost)
+			require.ErrorIs(t, b.l.Flush(t.Context(), []ledger.Advance{advance}), ledger.ErrFenced)
 			require.Equal(t, before, b.one(`select row(array(select p from dedup_position p), (select count(*) from dedup_ledger), array(select h from dedup_hour h))`))
 		})
 	}
@@ -86,7 +86,7 @@ func TestOneStalePartitionRefusesTheWholeChunk(t *testing.T) {
 	c.Advances = append(o.Advances, c.Advances...)
 	c.Registrations = append(c.Registrations, o.Registrations...)
 	_, err := b.l.Register(t.Context(), c)
-	require.ErrorIs(t, err, ledger.ErrClaimLost)
+	require.ErrorIs(t, err, ledger.ErrFenced)
 	require.Equal(t, "0", b.one(`select count(*) from dedup_ledger`))
 	require.Equal(t, "0", b.one(`select sum(seq) from dedup_position`))
 }
@@ -116,7 +116,7 @@ func TestFlushAppliesWhatIsOurs(t *testing.T) {
 	for i := range advances {
 		advances[i].W, advances[i].Outputs = ledger.Position{Offset: 2}, ledger.Outputs{"clean": {0: 2}}
 	}
-	require.ErrorIs(t, b.l.Flush(t.Context(), advances), ledger.ErrClaimLost)
+	require.ErrorIs(t, b.l.Flush(t.Context(), advances), ledger.ErrFenced)
 	require.Equal(t, "2 0", b.one(`select string_agg(w_offset::text, ' ' order by partition) from dedup_position`))
 
 	advances[1].W, advances[1].Outputs = ledger.Position{Offset: 1}, ledger.Outputs{}

@@ -41,7 +41,7 @@ func needs() (privileges, objects []string) {
 	return privileges, objects
 }
 
-const askRights = `
+const privilegesSQL = `
 with missing as (
 	select 1 as class, ord, upper(p) || ' on ' || o as what
 	from unnest($1::text[], $2::text[]) with ordinality as n(p, o, ord)
@@ -58,7 +58,7 @@ select current_user, current_database(), coalesce((select array_agg(what order b
 	(select source from pg_settings where name = 'default_transaction_read_only')`
 
 // standing is what the role may do, and whether the server takes writes of it.
-type standing struct {
+type roleStatus struct {
 	role, database string
 	missing        []string
 	standby        bool
@@ -67,26 +67,26 @@ type standing struct {
 }
 
 // checkRights says in one sentence why the ledger could not be written, or nil.
-func (l *Ledger) checkRights(ctx context.Context) error {
-	s, err := l.standing(ctx)
+func (l *Ledger) checkPrivileges(ctx context.Context) error {
+	s, err := l.roleStatus(ctx)
 	if err != nil {
-		return atStart("checking our rights", err)
+		return atStart("checking PostgreSQL privileges", err)
 	}
 	return s.judge()
 }
 
-func (l *Ledger) standing(ctx context.Context) (s standing, err error) {
+func (l *Ledger) roleStatus(ctx context.Context) (s roleStatus, err error) {
 	privileges, objects := needs()
-	err = l.pool.QueryRow(ctx, askRights, privileges, objects).Scan(&s.role, &s.database, &s.missing, &s.standby, &s.readOnly, &s.source)
+	err = l.pool.QueryRow(ctx, privilegesSQL, privileges, objects).Scan(&s.role, &s.database, &s.missing, &s.standby, &s.readOnly, &s.source)
 	return s, err
 }
 
 // Denied is a ledger.ErrDenied that names the rights which the running filter
 // misses, with the repair, or nil if it has all.
 func (l *Ledger) Denied(ctx context.Context) error {
-	s, err := l.standing(ctx)
+	s, err := l.roleStatus(ctx)
 	if err != nil {
-		return classify("checking our rights", err)
+		return classify("checking PostgreSQL privileges", err)
 	}
 	if len(s.missing) == 0 {
 		return nil
@@ -109,23 +109,23 @@ func (l *Ledger) failed(ctx context.Context, attempt string, err error) error {
 	return classified
 }
 
-const shownRights = 4
+const shownPrivileges = 4
 
 // shown is what is missing, in a line.
-func (s *standing) shown() string {
-	shown := strings.Join(s.missing[:min(len(s.missing), shownRights)], ", ")
-	if more := len(s.missing) - shownRights; more > 0 {
+func (s *roleStatus) shown() string {
+	shown := strings.Join(s.missing[:min(len(s.missing), shownPrivileges)], ", ")
+	if more := len(s.missing) - shownPrivileges; more > 0 {
 		shown += fmt.Sprintf(" and %d more", more)
 	}
 	return shown
 }
 
-func (s *standing) judge() error {
+func (s *roleStatus) judge() error {
 	switch {
 	case len(s.missing) > 0:
 		return fmt.Errorf("%w: PostgreSQL role %s lacks %s: connect as dedup_app, or make that role and run `dedup migrate up` again, as the schema's owner", ledger.ErrSchema, s.role, s.shown())
 	case s.standby:
-		return fmt.Errorf("%w: PostgreSQL is a standby and takes no writes: name the primary in postgres.url, or all servers with target_session_attrs=read-write; waiting until it is promoted", ledger.ErrUnavailable)
+		return fmt.Errorf("%w: PostgreSQL is a read-only standby: name the primary in postgres.url, or all servers with target_session_attrs=read-write; waiting until it is promoted", ledger.ErrUnavailable)
 	case s.readOnly:
 		return s.judgeReadOnly()
 	}
@@ -134,7 +134,7 @@ func (s *standing) judge() error {
 
 // judgeReadOnly tells a setting that somebody made for this role or database,
 // and that stays, from one of the server, which whoever keeps it takes back.
-func (s *standing) judgeReadOnly() error {
+func (s *roleStatus) judgeReadOnly() error {
 	repair, kind := "", ledger.ErrSchema
 	switch s.source {
 	case "user":
@@ -148,5 +148,5 @@ func (s *standing) judgeReadOnly() error {
 	default:
 		repair, kind = fmt.Sprintf("the server's own setting (%s); waiting until it is off", s.source), ledger.ErrUnavailable
 	}
-	return fmt.Errorf("%w: PostgreSQL takes no writes, default_transaction_read_only is on: %s", kind, repair)
+	return fmt.Errorf("%w: PostgreSQL is read-only, default_transaction_read_only is on: %s", kind, repair)
 }

@@ -13,12 +13,12 @@ import (
 )
 
 // Actions lists audit events, newest first.
-func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
+func (l *Ledger) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.AuditEvents, error) {
 	return l.search.Actions(ctx, q)
 }
 
 // Action returns one audit event.
-func (l *Ledger) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
+func (l *Ledger) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {
 	return l.search.Action(ctx, tenants, id)
 }
 
@@ -53,14 +53,14 @@ func (l *Ledger) Scopes(ctx context.Context) (scopes []string, err error) {
 }
 
 // LiveMonths returns the pages of each month that can hold live rows of scopes (nil means all), newest first.
-func (l *Ledger) LiveMonths(ctx context.Context, scopes []string) (months []ledger.Stretch, err error) {
+func (l *Ledger) LiveMonths(ctx context.Context, scopes []string) (months []ledger.PageRange, err error) {
 	return l.primary.LiveMonths(ctx, scopes)
 }
 
 // FactsIn reads the cache entries of scopes (nil means all) in a page range. It uses the
 // primary, because a replica could return a row that has since been closed.
-func (l *Ledger) FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error) {
-	return l.primary.FactsIn(ctx, in, scopes)
+func (l *Ledger) CacheEntriesIn(ctx context.Context, in ledger.PageRange, scopes []string) (*ledger.CacheBatch, error) {
+	return l.primary.CacheEntriesIn(ctx, in, scopes)
 }
 
 // Registrations finds rows by key, key prefix or payload hash.
@@ -92,7 +92,7 @@ func searchPool(ctx context.Context, c Config, id uuid.UUID) (*pgxpool.Pool, err
 	}
 	pool, err := pgxpool.NewWithConfig(ctx, config)
 	if err != nil {
-		return nil, fmt.Errorf("preparing the PostgreSQL pool of searches: %w", err)
+		return nil, fmt.Errorf("creating the PostgreSQL search pool: %w", err)
 	}
 	return pool, nil
 }
@@ -106,7 +106,7 @@ func sameLedger(id uuid.UUID) func(context.Context, *pgx.Conn) error {
 			return fmt.Errorf("reading the ledger's id: %w", err)
 		}
 		if its != id {
-			return fmt.Errorf("%w: postgres.search_url holds the ledger %s, and postgres.url %s: name a replica of it", ledger.ErrSchema, its, id)
+			return fmt.Errorf("%w: postgres.search_url points to ledger %s but postgres.url to ledger %s: use a replica of postgres.url", ledger.ErrSchema, its, id)
 		}
 		return nil
 	}

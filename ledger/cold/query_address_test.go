@@ -22,7 +22,7 @@ func toldAt(a *ledger.At) (all []string) {
 	return all
 }
 
-func (b *bundle) at(place ledger.Place, who tenants, keys ...string) *ledger.At {
+func (b *bundle) at(place ledger.RecordAddress, who tenants, keys ...string) *ledger.At {
 	b.Helper()
 	q := ledger.AtQuery{Tenants: who, Place: place}
 	for _, key := range keys {
@@ -69,7 +69,7 @@ func TestAt(t *testing.T) {
 	}
 	require.Empty(t, toldAt(b.at(raw(0, 0), all, "k2")))
 	require.Empty(t, toldAt(b.at(raw(1, 0), all)))
-	require.Empty(t, toldAt(b.at(ledger.Place{Topic: "elsewhere"}, all)))
+	require.Empty(t, toldAt(b.at(ledger.RecordAddress{Topic: "elsewhere"}, all)))
 
 	b.exec(`update dedup_position set topic = 'raw-1'`)
 	require.Equal(t, []string{"row acme:as2 a raw-1", "row acme:as2 k raw-1", "row acme:as2 other raw-1"}, toldAt(b.at(raw(0, 0), all)), "of both topics")
@@ -77,7 +77,7 @@ func TestAt(t *testing.T) {
 	byID.Topic = other.key.Partition.Topic.String()
 	require.Equal(t, []string{"row acme:as2 other raw-1"}, toldAt(b.at(byID, all)))
 
-	for _, q := range []ledger.AtQuery{{Place: raw(0, -1)}, {}, {Place: ledger.Place{Client: "gw"}}, {Place: ledger.Place{Topic: "a\x00"}}} {
+	for _, q := range []ledger.AtQuery{{Place: raw(0, -1)}, {}, {Place: ledger.RecordAddress{Client: "gw"}}, {Place: ledger.RecordAddress{Topic: "a\x00"}}} {
 		q.Tenants = all
 		_, err := b.l.At(t.Context(), &q)
 		require.ErrorIs(t, err, ledger.ErrQuery)
@@ -96,7 +96,7 @@ func TestAtOfCalls(t *testing.T) {
 		(clock_timestamp(), clock_timestamp(), 2, 't1:as4', 'k', 'DRIFT', 'open', sha256('a'), 'as4', 'gateway', 'sqs/1'),
 		(clock_timestamp(), clock_timestamp(), 2, 't1:as4', 'k2', 'SEEN', null, sha256('a'), 'as4', 'gateway', 'sqs/1'),
 		(clock_timestamp(), clock_timestamp(), 2, 't1:as4', 'k3', 'SEEN', null, sha256('a'), 'as4', 'gateway', 'sqs/2')`)
-	place := ledger.Place{Client: "gateway", Attempt: "sqs/1"}
+	place := ledger.RecordAddress{Client: "gateway", Attempt: "sqs/1"}
 	require.Equal(t, []string{"DRIFT t1:as4 k"}, toldAt(b.at(place, tenants{"t1"})), "it waits for a person")
 	b.exec(`delete from dedup_sighting where key = 'k'`)
 	require.Equal(t, []string{"SEEN t1:as4 k2"}, toldAt(b.at(place, tenants{"t1"})))

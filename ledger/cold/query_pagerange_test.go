@@ -18,7 +18,7 @@ func (b *bundle) remembered(scopes ...string) (keys []string, uncommitted int) {
 	require.NoError(b, err)
 	for _, m := range all {
 		for page := range m.To {
-			r, err := b.l.FactsIn(b.Context(), ledger.Stretch{Month: m.Month, From: page, To: page + 1}, scopes)
+			r, err := b.l.CacheEntriesIn(b.Context(), ledger.PageRange{Month: m.Month, From: page, To: page + 1}, scopes)
 			require.NoError(b, err)
 			uncommitted += r.Uncommitted
 			for i := range r.Facts {
@@ -77,7 +77,7 @@ func TestAStretchReadsOnlyItsPages(t *testing.T) {
 	require.NotEmpty(t, all)
 	for _, m := range all {
 		require.NotEqual(t, 2001, m.Month.UTC().Year())
-		plan, err := b.l.ExplainStretch(t.Context(), ledger.Stretch{Month: m.Month, To: 64}, []string{"t1:api"})
+		plan, err := b.l.ExplainStretch(t.Context(), ledger.PageRange{Month: m.Month, To: 64}, []string{"t1:api"})
 		require.NoError(t, err)
 		require.Contains(t, plan, "Tid Range Scan")
 		require.Equal(t, m.Month.UTC().Format("dedup_ledger_2006_01"), months(plan))

@@ -79,7 +79,7 @@ func (w *writer) run(b *bundle) error {
 		at = to
 		if w.random.IntN(3) == 0 {
 			at = max(0, to-w.random.IntN(60))
-			claim := ledger.NewClaim()
+			claim := ledger.NewFencingToken()
 			row, _, err := b.l.Claim(b.Context(), w.key, claim)
 			if err != nil {
 				return err

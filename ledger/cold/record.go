@@ -20,7 +20,7 @@ func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (i
 	}
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
-		return 0, fmt.Errorf("writing the detail of an action: %w", err)
+		return 0, fmt.Errorf("encoding an audit event: %w", err)
 	}
 	// What is sent is not cancelled: a commit that was may have happened.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.config.StatementTimeout)

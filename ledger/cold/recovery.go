@@ -14,8 +14,8 @@ var learn = newFunction("dedup_learn_3", "seq, d_epoch, d_offset", 33)
 
 // Learn takes one step of learning in one statement and answers the row's new
 // seq and D. Given a second time it changes nothing but seq.
-func (l *Ledger) Learn(ctx context.Context, lesson *ledger.Lesson) (seq int64, d ledger.Position, err error) {
-	p, err := lessonParams(lesson, l.config.KeepPerKey)
+func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
+	p, err := recoveryParams(batch, l.config.KeepPerKey)
 	if err != nil {
 		return 0, ledger.Position{}, err
 	}
@@ -30,32 +30,32 @@ func (l *Ledger) Learn(ctx context.Context, lesson *ledger.Lesson) (seq int64, d
 	return seq, d, nil
 }
 
-func lessonParams(lesson *ledger.Lesson, keep int) (*params, error) {
-	for i := range lesson.Learned {
-		o := lesson.Learned[i].Origin
-		if o.Topic != lesson.Partition.Topic || o.Partition != lesson.Partition.Partition {
-			return nil, fmt.Errorf("learned output %d is of partition %s/%d in a lesson of %s", i, o.Topic, o.Partition, lesson.Partition)
+func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
+	for i := range batch.Learned {
+		o := batch.Learned[i].Origin
+		if o.Topic != batch.Partition.Topic || o.Partition != batch.Partition.Partition {
+			return nil, fmt.Errorf("recovered output %d belongs to partition %s/%d, but the batch to %s", i, o.Topic, o.Partition, batch.Partition)
 		}
 	}
-	outputs, err := outputsText(lesson.Outputs)
+	outputs, err := outputsText(batch.Outputs)
 	if err != nil {
 		return nil, err
 	}
 	p := &params{}
-	p.uuid(lesson.Partition.Topic)
-	p.int4(lesson.Partition.Partition)
-	p.uuid(lesson.Claim)
-	p.int8(lesson.Seq)
-	p.int8(lesson.KnownSeq)
-	p.int4(lesson.KnownD.Epoch)
-	p.int8(lesson.KnownD.Offset)
-	p.int4(lesson.To.Epoch)
-	p.int8(lesson.To.Offset)
+	p.uuid(batch.Partition.Topic)
+	p.int4(batch.Partition.Partition)
+	p.uuid(batch.Claim)
+	p.int8(batch.Seq)
+	p.int8(batch.KnownSeq)
+	p.int4(batch.KnownD.Epoch)
+	p.int8(batch.KnownD.Offset)
+	p.int4(batch.To.Epoch)
+	p.int8(batch.To.Offset)
 	p.text(outputs)
 	p.int4(int32(keep)) //nolint:gosec // a small setting
-	p.array(pgtype.TextArrayOID, textArray(lessonScopes(lesson.Learned)))
-	addLearned(p, lesson.Learned)
-	addGaps(p, lesson.Gaps)
+	p.array(pgtype.TextArrayOID, textArray(recoveryScopes(batch.Learned)))
+	addRecovered(p, batch.Learned)
+	addGaps(p, batch.Gaps)
 	return p, nil
 }
 
@@ -74,25 +74,25 @@ func addGaps(p *params, gaps []ledger.Range) {
 	p.array(pgtype.Int8ArrayOID, to)
 }
 
-func lessonScopes(learned []ledger.Learned) []string {
+func recoveryScopes(recovered []ledger.RecoveredOutput) []string {
 	var scopes []string
-	for i := range learned {
-		if learned[i].Key.Key != "" {
-			scopes = append(scopes, learned[i].Key.Scope)
+	for i := range recovered {
+		if recovered[i].Key.Key != "" {
+			scopes = append(scopes, recovered[i].Key.Scope)
 		}
 	}
 	slices.Sort(scopes)
 	return slices.Compact(scopes)
 }
 
-func addLearned(p *params, learned []ledger.Learned) {
-	n := len(learned)
+func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
+	n := len(recovered)
 	status, epoch, offset, account := texts(n), int4s(n), int8s(n), texts(n)
 	scope, digest, key, reason, size := texts(n), int8s(n), texts(n), texts(n), int8s(n)
 	payload, source, first, expires, matched := byteas(n), texts(n), times(n), times(n), texts(n)
 	line, aliasDigest, alias := int4s(n), int8s(n), keys(n)
-	for i := range learned {
-		o := &learned[i]
+	for i := range recovered {
+		o := &recovered[i]
 		status.text(o.Verdict.String())
 		epoch.int32(o.Origin.Epoch)
 		offset.int64(o.Origin.Offset)

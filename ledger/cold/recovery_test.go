@@ -10,9 +10,9 @@ import (
 	"dedupledger/ledger"
 )
 
-func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.Learned {
+func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.RecoveredOutput {
 	reg := s.registration(r)
-	o := ledger.Learned{
+	o := ledger.RecoveredOutput{
 		Verdict: v, Origin: reg.Origin, Account: reg.Account, Reason: r.reason, Bytes: reg.Bytes,
 		PayloadSHA256: reg.PayloadSHA256, SourceService: reg.SourceService,
 	}
@@ -26,15 +26,15 @@ func (s *session) learned(v ledger.Verdict, r rec, first time.Time) ledger.Learn
 	return o
 }
 
-func (s *session) learn(to int64, seq int64, learned ...ledger.Learned) (int64, ledger.Position) {
+func (s *session) learn(to int64, seq int64, learned ...ledger.RecoveredOutput) (int64, ledger.Position) {
 	s.b.Helper()
 	newSeq, d, err := s.b.l.Learn(s.b.Context(), s.lesson(to, seq, learned...))
 	require.NoError(s.b, err)
 	return newSeq, d
 }
 
-func (s *session) lesson(to int64, seq int64, learned ...ledger.Learned) *ledger.Lesson {
-	return &ledger.Lesson{
+func (s *session) lesson(to int64, seq int64, learned ...ledger.RecoveredOutput) *ledger.RecoveryBatch {
+	return &ledger.RecoveryBatch{
 		Partition: s.key.Partition, Claim: s.claim, Learned: learned, Seq: seq, KnownSeq: s.seq, KnownD: s.d,
 		To: ledger.Position{Offset: to}, Outputs: ledger.Outputs{"clean": {3: 9}},
 	}
@@ -49,7 +49,7 @@ func TestLearn(t *testing.T) {
 	s := b.session(1, 0)
 	first := ago(40 * 24 * time.Hour) // a month that is not there
 	window := 60 * 24 * time.Hour
-	outputs := []ledger.Learned{
+	outputs := []ledger.RecoveredOutput{
 		s.learned(ledger.New, rec{offset: 0, key: "k", payload: "a", window: window}, first),
 		s.learned(ledger.Seen, rec{offset: 1, key: "k", payload: "a", window: window}, first),
 		s.learned(ledger.Drift, rec{offset: 4, key: "k", payload: "b", window: window}, first),
@@ -126,7 +126,7 @@ func TestLearnUnderALostClaim(t *testing.T) {
 	s := b.session(1, 0)
 	s.take()
 	_, _, err := b.l.Learn(t.Context(), s.lesson(1, 0, s.learned(ledger.New, rec{offset: 0, key: "k"}, ago(0))))
-	require.ErrorIs(t, err, ledger.ErrClaimLost)
+	require.ErrorIs(t, err, ledger.ErrFenced)
 	require.Equal(t, "0", b.one(`select count(*) from dedup_ledger`))
 }
 
@@ -209,19 +209,19 @@ func TestRejectUnderALostClaimOrUndecided(t *testing.T) {
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"})
 	ahead := s.registration(rec{offset: 1, key: "k2", payload: "a"})
-	require.ErrorIs(t, b.l.Reject(t.Context(), s.claim, &ahead, "output.rejected"), ledger.ErrClaimLost)
+	require.ErrorIs(t, b.l.Reject(t.Context(), s.claim, &ahead, "output.rejected"), ledger.ErrFenced)
 	reg := s.registration(rec{offset: 0, key: "k", payload: "a"})
-	require.ErrorIs(t, b.l.Reject(t.Context(), ledger.NewClaim(), &reg, "output.rejected"), ledger.ErrClaimLost)
+	require.ErrorIs(t, b.l.Reject(t.Context(), ledger.NewFencingToken(), &reg, "output.rejected"), ledger.ErrFenced)
 	require.Equal(t, "t1:as2 NEW 1", b.hours())
 }
 
 func TestCountWitnesses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	was := ledger.Origin{Gate: ledger.GateKafka, Topic: ledger.TopicID{7}, Partition: 3, Offset: 12}
-	fact := ledger.Fact{Origin: ledger.Origin{Gate: ledger.GateKafka}, PayloadSHA256: sha256.Sum256(nil)}
+	was := ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{7}, Partition: 3, Offset: 12}
+	fact := ledger.CacheEntry{Origin: ledger.Origin{Gate: ledger.IngressKafka}, PayloadSHA256: sha256.Sum256(nil)}
 	for range 2 {
-		require.NoError(t, b.l.CountWitnesses(t.Context(), []ledger.Witness{{Fact: fact, Was: was}, {Fact: fact, Was: was}}))
+		require.NoError(t, b.l.CountWitnesses(t.Context(), []ledger.CacheMismatch{{Fact: fact, Was: was}, {Fact: fact, Was: was}}))
 	}
 	require.Equal(t, "4 0", b.one(`select witness_kafka || ' ' || witness_api from dedup_meta`))
 	require.Contains(t, b.one(`select witness_last from dedup_meta`), "/3/0/12")

@@ -46,7 +46,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	for range ledger.MaxChunk + 1 {
 		k, err := layOut(c, refused)
 		if err != nil {
-			return nil, fmt.Errorf("laying out a chunk: %w", err)
+			return nil, fmt.Errorf("encoding a chunk: %w", err)
 		}
 		p, err := k.params(l.config.KeepPerKey)
 		if err != nil {
@@ -65,7 +65,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		}
 		refused = k.wasRefused(a.refusedScopes, a.refusedLines)
 	}
-	return nil, fmt.Errorf("registering a chunk: %w: the ledger goes on refusing", ledger.ErrUnavailable)
+	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
 // answer is what dedup_register_3 returns: the repeats (line, the line it is compared
@@ -114,7 +114,7 @@ func (a *answer) read(r *row) {
 	for i := range a.rows {
 		a.rows[i] = ledger.Entry{
 			Origin: ledger.Origin{
-				Gate: ledger.Gate(gate[i]), Topic: topic[i].Bytes, Partition: partition[i].Int32, //nolint:gosec // 1 to 3
+				Gate: ledger.Ingress(gate[i]), Topic: topic[i].Bytes, Partition: partition[i].Int32, //nolint:gosec // 1 to 3
 				Epoch: epoch[i].Int32, Offset: offset[i].Int64,
 				Client: client[i].String, Attempt: attempt[i].String,
 			},
@@ -125,7 +125,7 @@ func (a *answer) read(r *row) {
 		if key != nil {
 			a.rows[i].Key = key[i]
 		}
-		if a.rows[i].Origin.Gate == ledger.GateAPI {
+		if a.rows[i].Origin.Gate == ledger.IngressAPI {
 			a.rows[i].Origin.Offset = 0 // its place in its statement
 		}
 		copy(a.rows[i].PayloadSHA256[:], payload[i])

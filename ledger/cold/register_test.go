@@ -15,14 +15,14 @@ import (
 type session struct {
 	b     *bundle
 	key   ledger.PositionKey
-	claim ledger.Claim
+	claim ledger.FencingToken
 	seq   int64
 	d, w  ledger.Position
 }
 
 func (b *bundle) session(topic byte, partition int32) *session {
 	b.Helper()
-	s := &session{b: b, claim: ledger.NewClaim(), key: ledger.PositionKey{
+	s := &session{b: b, claim: ledger.NewFencingToken(), key: ledger.PositionKey{
 		Partition: ledger.Partition{Topic: ledger.TopicID{topic}, Partition: partition},
 		Topic:     fmt.Sprintf("raw-%d", topic), Group: "dedup",
 	}}
@@ -36,7 +36,7 @@ func (b *bundle) session(topic byte, partition int32) *session {
 // take claims the partition for a new session.
 func (s *session) take() *session {
 	s.b.Helper()
-	n := &session{b: s.b, key: s.key, claim: ledger.NewClaim()}
+	n := &session{b: s.b, key: s.key, claim: ledger.NewFencingToken()}
 	row, found, err := s.b.l.Claim(s.b.Context(), n.key, n.claim)
 	require.NoError(s.b, err)
 	require.True(s.b, found)
@@ -66,7 +66,7 @@ func (s *session) registration(r rec) ledger.Registration {
 	}
 	reg := ledger.Registration{
 		Origin: ledger.Origin{
-			Gate: ledger.GateKafka, Topic: s.key.Partition.Topic, Partition: s.key.Partition.Partition, Offset: r.offset,
+			Gate: ledger.IngressKafka, Topic: s.key.Partition.Topic, Partition: s.key.Partition.Partition, Offset: r.offset,
 		},
 		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
@@ -84,7 +84,7 @@ func (s *session) registration(r rec) ledger.Registration {
 }
 
 func (s *session) chunk(records ...rec) *ledger.Chunk {
-	c := &ledger.Chunk{Gate: ledger.GateKafka}
+	c := &ledger.Chunk{Gate: ledger.IngressKafka}
 	next := s.d
 	for _, r := range records {
 		reg := s.registration(r)

@@ -15,9 +15,9 @@ var reject = newFunction("dedup_reject_2", "1", 17)
 // not take it: its own rows are closed, its account moves, its sighting is open
 // with the reason. A second call changes nothing. A lost claim, and a record
 // that was never decided, are ledger.ErrClaimLost.
-func (l *Ledger) Reject(ctx context.Context, claim ledger.Claim, r *ledger.Registration, reason string) error {
-	if r.Origin.Gate != ledger.GateKafka {
-		return fmt.Errorf("rejecting a record: gate %d is not Kafka's", r.Origin.Gate)
+func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledger.Registration, reason string) error {
+	if r.Origin.Gate != ledger.IngressKafka {
+		return fmt.Errorf("rejecting a record: ingress %d is not Kafka", r.Origin.Gate)
 	}
 	if err := checkAliases(r.Keys); err != nil {
 		return fmt.Errorf("rejecting a record that %w", err)

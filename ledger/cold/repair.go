@@ -12,7 +12,7 @@ import (
 	"dedupledger/ledger/cold/internal/query"
 )
 
-const standingsSQL = `
+const partitionStatesSQL = `
 select p.topic_id, p.partition, p.topic, p.group_name, p.claim, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outputs::text,
        case when p.held_claim = p.claim then coalesce(p.held, '') else '' end,
        case when p.held_claim = p.claim then coalesce(p.held_why, '') else '' end,
@@ -20,30 +20,30 @@ select p.topic_id, p.partition, p.topic, p.group_name, p.claim, p.seq, p.d_epoch
 from dedup_position p `
 
 // Standings lists all positions, by topic and partition.
-func (l *Ledger) Standings(ctx context.Context) ([]ledger.Standing, error) {
-	return l.standings(ctx, "order by p.topic, p.topic_id, p.partition")
+func (l *Ledger) PartitionStates(ctx context.Context) ([]ledger.PartitionState, error) {
+	return l.partitionStates(ctx, "order by p.topic, p.topic_id, p.partition")
 }
 
 // Former lists positions of this partition's number in topics of this name that
 // are gone, and not retired.
-func (l *Ledger) Former(ctx context.Context, key ledger.PositionKey) ([]ledger.Standing, error) {
-	return l.standings(ctx, "where p.topic = $1 and p.partition = $2 and p.topic_id <> $3 and p.retired_at is null order by p.updated_at",
+func (l *Ledger) Former(ctx context.Context, key ledger.PositionKey) ([]ledger.PartitionState, error) {
+	return l.partitionStates(ctx, "where p.topic = $1 and p.partition = $2 and p.topic_id <> $3 and p.retired_at is null order by p.updated_at",
 		key.Topic, key.Partition.Partition, uuid.UUID(key.Partition.Topic))
 }
 
-func (l *Ledger) standings(ctx context.Context, which string, args ...any) ([]ledger.Standing, error) {
-	rows, err := l.pool.Query(ctx, standingsSQL+which, args...)
+func (l *Ledger) partitionStates(ctx context.Context, which string, args ...any) ([]ledger.PartitionState, error) {
+	rows, err := l.pool.Query(ctx, partitionStatesSQL+which, args...)
 	if err != nil {
 		return nil, classify("listing positions", err)
 	}
-	all, err := pgx.CollectRows(rows, standingOf)
+	all, err := pgx.CollectRows(rows, scanPartitionState)
 	if err != nil {
 		return nil, classify("listing positions", err)
 	}
 	return all, nil
 }
 
-func standingOf(r pgx.CollectableRow) (s ledger.Standing, err error) {
+func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err error) {
 	var topic, claim uuid.UUID
 	var outputs string
 	err = r.Scan(&topic, &s.Partition.Partition, &s.Topic, &s.Group, &claim, &s.Seq, &s.D.Epoch, &s.D.Offset,
@@ -51,9 +51,9 @@ func standingOf(r pgx.CollectableRow) (s ledger.Standing, err error) {
 	if err != nil {
 		return s, fmt.Errorf("reading a position: %w", err)
 	}
-	s.Partition.Topic, s.Claim = ledger.TopicID(topic), ledger.Claim(claim)
+	s.Partition.Topic, s.Claim = ledger.TopicID(topic), ledger.FencingToken(claim)
 	if err := json.Unmarshal([]byte(outputs), &s.Outputs); err != nil {
-		return s, fmt.Errorf("reading where the outputs of %s end: %w", s.Partition, err)
+		return s, fmt.Errorf("decoding the output end offsets of %s: %w", s.Partition, err)
 	}
 	return s, nil
 }
@@ -71,7 +71,7 @@ set claim = gen_random_uuid(), timeline = dedup_timeline_1(), seq = p.seq + 1, u
     retired_at = case when $9 then coalesce(p.retired_at, clock_timestamp()) else p.retired_at end
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (not $4 or p.held is not null and p.held_claim = p.claim)`
 
-const settledGapSQL = `
+const repairGapSQL = `
 insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind, note)
 values (clock_timestamp(), $1, $2, $3, $4, $5, $6, $7, $8) on conflict do nothing`
 
@@ -80,10 +80,10 @@ const actionSQL = `insert into dedup_action (actor, kind, place, reason, detail)
 // Settle does what a person decided, with its row in dedup_action, in one
 // transaction. A partition that somebody took since it was looked at is
 // ledger.ErrClaimLost, and nothing is written then.
-func (l *Ledger) Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error {
+func (l *Ledger) Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error {
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
-		return fmt.Errorf("writing the detail of an action: %w", err)
+		return fmt.Errorf("encoding an audit event: %w", err)
 	}
 	// What is sent is not cancelled: a commit that was may have happened.
 	ctx = context.WithoutCancel(ctx)
@@ -97,7 +97,7 @@ func (l *Ledger) Settle(ctx context.Context, a ledger.Action, changes []ledger.C
 		return err
 	})
 	if err != nil {
-		return classify("settling positions", err)
+		return classify("repairing positions", err)
 	}
 	return nil
 }
@@ -121,12 +121,12 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 	case err != nil:
 		return fmt.Errorf("changing the position of %s: %w", c.Partition, err)
 	case tag.RowsAffected() != 1:
-		return fmt.Errorf("changing the position of %s: %w", c.Partition, ledger.ErrClaimLost)
+		return fmt.Errorf("changing the position of %s: %w", c.Partition, ledger.ErrFenced)
 	case c.Gap == nil:
 		return nil
 	}
 	g := c.Gap
-	_, err = tx.Exec(ctx, settledGapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition,
+	_, err = tx.Exec(ctx, repairGapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition,
 		g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note))
 	if err != nil {
 		return fmt.Errorf("recording the gap of %s: %w", c.Partition, err)
@@ -162,7 +162,7 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 			return err
 		}
 		all, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (o ledger.Orphan, err error) {
-			o.Origin = ledger.Origin{Gate: ledger.GateKafka, Topic: of.Topic, Partition: of.Partition}
+			o.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition}
 			var copies []string
 			if err := r.Scan(&o.Scope, &o.Key, &o.Origin.Epoch, &o.Origin.Offset, &o.FirstSeenAt, &copies); err != nil {
 				return o, fmt.Errorf("reading a row: %w", err)
@@ -181,14 +181,14 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 func originsOf(texts []string) ([]ledger.Origin, error) {
 	var all []ledger.Origin
 	for _, text := range texts {
-		o := ledger.Origin{Gate: ledger.GateKafka}
+		o := ledger.Origin{Gate: ledger.IngressKafka}
 		var topic string
 		if _, err := fmt.Sscanf(text, "%36s/%d/%d/%d", &topic, &o.Partition, &o.Epoch, &o.Offset); err != nil {
-			return nil, fmt.Errorf("reading the place of a copy: %w", err)
+			return nil, fmt.Errorf("parsing a duplicate's address: %w", err)
 		}
 		id, err := uuid.Parse(topic)
 		if err != nil {
-			return nil, fmt.Errorf("reading the place of a copy: %w", err)
+			return nil, fmt.Errorf("parsing a duplicate's address: %w", err)
 		}
 		o.Topic = ledger.TopicID(id)
 		all = append(all, o)

@@ -8,9 +8,9 @@ import (
 	"dedupledger/ledger"
 )
 
-func (b *bundle) standing(of ledger.Partition) ledger.Standing {
+func (b *bundle) standing(of ledger.Partition) ledger.PartitionState {
 	b.Helper()
-	all, err := b.l.Standings(b.Context())
+	all, err := b.l.PartitionStates(b.Context())
 	require.NoError(b, err)
 	for _, s := range all {
 		if s.Partition == of {
@@ -18,7 +18,7 @@ func (b *bundle) standing(of ledger.Partition) ledger.Standing {
 		}
 	}
 	require.FailNow(b, "no position", "of %s", of)
-	return ledger.Standing{}
+	return ledger.PartitionState{}
 }
 
 // An act replaces the claim, is written with its row in dedup_action or not at
@@ -37,11 +37,11 @@ func TestSettle(t *testing.T) {
 		Partition: s.key.Partition, Claim: was.Claim, To: &to, Outputs: ledger.Outputs{"clean": {0: 7}},
 		Gap: &ledger.Gap{Partition: s.key.Partition, Kind: ledger.GapSkip, Range: ledger.Range{To: to}},
 	}
-	beside := ledger.Change{Partition: other.key.Partition, Claim: ledger.NewClaim()}
-	require.ErrorIs(t, b.l.Settle(t.Context(), act, []ledger.Change{change, beside}), ledger.ErrClaimLost)
+	beside := ledger.Change{Partition: other.key.Partition, Claim: ledger.NewFencingToken()}
+	require.ErrorIs(t, b.l.Repair(t.Context(), act, []ledger.Change{change, beside}), ledger.ErrFenced)
 	held := change
 	held.Held = true
-	require.ErrorIs(t, b.l.Settle(t.Context(), act, []ledger.Change{held}), ledger.ErrClaimLost, "nobody holds it")
+	require.ErrorIs(t, b.l.Repair(t.Context(), act, []ledger.Change{held}), ledger.ErrFenced, "nobody holds it")
 	require.Equal(t, "0 0", b.one(`select (select count(*) from dedup_action) || ' ' || (select count(*) from dedup_gap)`), "all or nothing")
 	require.Equal(t, was, b.standing(s.key.Partition))
 
@@ -53,12 +53,12 @@ func TestSettle(t *testing.T) {
 
 	require.True(t, s.hold("outputs_gone"))
 	require.Equal(t, "outputs_gone", b.standing(s.key.Partition).Held)
-	require.NoError(t, b.l.Settle(t.Context(), act, []ledger.Change{held}))
+	require.NoError(t, b.l.Repair(t.Context(), act, []ledger.Change{held}))
 	require.Equal(t, `maria skip raw-1/0 why {"orphans": 1}`, b.one(`select concat_ws(' ', actor, kind, place, reason, detail) from dedup_action`))
 	now := b.standing(s.key.Partition)
 	require.Equal(t, []any{to, to, was.Seq + 1, "", ledger.Outputs{"clean": {0: 7}}}, []any{now.W, now.D, now.Seq, now.Held, now.Outputs})
-	require.ErrorIs(t, b.l.Settle(t.Context(), act, []ledger.Change{held}), ledger.ErrClaimLost, "twice")
+	require.ErrorIs(t, b.l.Repair(t.Context(), act, []ledger.Change{held}), ledger.ErrFenced, "twice")
 	_, err = b.l.Register(t.Context(), s.chunk(rec{offset: 1, key: "k1", payload: "a"}))
-	require.ErrorIs(t, err, ledger.ErrClaimLost, "the session that worked on it")
+	require.ErrorIs(t, err, ledger.ErrFenced, "the session that worked on it")
 	require.Equal(t, []string{"NEW"}, other.run(rec{offset: 1, key: "k", payload: "a"}), "of the orphan")
 }

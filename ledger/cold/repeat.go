@@ -33,7 +33,7 @@ func (l *Ledger) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.Rep
 		out.Retry[i] = max(out.Retry[i], 0)
 	}
 	if !out.Again && len(out.Retry) != len(f.Rows) {
-		return nil, fmt.Errorf("counting repeats of %d rows: %w: %d answers", len(f.Rows), ledger.ErrUnavailable, len(out.Retry))
+		return nil, fmt.Errorf("counting duplicates of %d rows: %w: got %d results", len(f.Rows), ledger.ErrUnavailable, len(out.Retry))
 	}
 	return &out, nil
 }

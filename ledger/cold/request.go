@@ -21,20 +21,20 @@ var callFunction = newFunction("dedup_call_1", registerAnswer+", "+knownAnswer, 
 // attempts came again or scopes are fed by the other gate, for the rest, and behind a
 // single call that turned out not to be plain. The errors are those of Register; after
 // one, calls with an attempt of their own may come again.
-func (l *Ledger) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	if len(calls) > ledger.MaxChunk {
-		return nil, fmt.Errorf("%d calls at once; %d are allowed", len(calls), ledger.MaxChunk)
+		return nil, fmt.Errorf("%d requests at once; %d are allowed", len(calls), ledger.MaxChunk)
 	}
 	if isPlain(calls) {
 		if answer, err := l.callPlain(ctx, &calls[0]); err != nil || answer != nil {
 			return answer, err
 		}
 	}
-	out := &ledger.CallAnswer{Called: make([]ledger.Called, len(calls))}
+	out := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
 	open, twins := distinct(calls)
 	for rounds := len(calls) + 1; len(open) > 0; rounds-- {
 		if rounds == 0 {
-			return nil, fmt.Errorf("registering calls: %w: the ledger goes on refusing", ledger.ErrUnavailable)
+			return nil, fmt.Errorf("registering requests: %w: requests still rejected at the retry limit", ledger.ErrUnavailable)
 		}
 		left, err := l.callRound(ctx, calls, open, out)
 		if err != nil {
@@ -51,16 +51,16 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAns
 
 // distinct are the calls to be registered, and those that are one of them once
 // more: the same attempt for the same key.
-func distinct(calls []ledger.Call) (open []int, twins map[int]int) {
-	type place struct{ scope, key, client, attempt string }
-	first := make(map[place]int, len(calls))
+func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
+	type scopedKey struct{ scope, key, client, attempt string }
+	first := make(map[scopedKey]int, len(calls))
 	for i := range calls {
 		c := &calls[i]
 		if len(c.Keys) == 0 {
 			open = append(open, i)
 			continue
 		}
-		at := place{c.Keys[0].Scope, c.Keys[0].Key, c.Origin.Client, c.Origin.Attempt}
+		at := scopedKey{c.Keys[0].Scope, c.Keys[0].Key, c.Origin.Client, c.Origin.Attempt}
 		if of, known := first[at]; known {
 			if twins == nil {
 				twins = map[int]int{}
@@ -75,8 +75,8 @@ func distinct(calls []ledger.Call) (open []int, twins map[int]int) {
 }
 
 // callRound asks once, and returns the calls that have no answer yet.
-func (l *Ledger) callRound(ctx context.Context, calls []ledger.Call, open []int, out *ledger.CallAnswer) (left []int, err error) {
-	c := &ledger.Chunk{Gate: ledger.GateAPI, Registrations: make([]ledger.Registration, len(open))}
+func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
+	c := &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: make([]ledger.Registration, len(open))}
 	named := newArray(pgtype.BoolOID, len(open), 1)
 	for j, i := range open {
 		c.Registrations[j] = calls[i].Registration
@@ -85,7 +85,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Call, open []int,
 	}
 	k, err := layOut(c, make(refusals, len(open)))
 	if err != nil {
-		return nil, fmt.Errorf("laying out calls: %w", err)
+		return nil, fmt.Errorf("encoding requests: %w", err)
 	}
 	k.calls = true
 	p, err := k.params(l.config.KeepPerKey)
@@ -113,7 +113,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Call, open []int,
 	}
 	switch {
 	case len(known.line) > 0:
-		known.tell(k, open, out.Called)
+		known.fillResults(k, open, out.Called)
 		return without(open, func(j int) bool { return slices.Contains(known.line, int32(j+1)) }), nil //nolint:gosec // at most MaxChunk
 	case len(a.refusedScopes) > 0:
 		codes := k.wasRefused(a.refusedScopes, nil)
@@ -122,7 +122,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Call, open []int,
 		}
 		return without(open, func(j int) bool { return codes[j] != "" }), nil
 	}
-	a.tell(k, open, out.Called)
+	a.fillResults(k, open, out.Called)
 	return nil, nil
 }
 
@@ -137,11 +137,11 @@ func without(open []int, answered func(int) bool) (left []int) {
 }
 
 // tell answers calls that were registered now.
-func (a *answer) tell(k *chunk, open []int, called []ledger.Called) {
+func (a *answer) fillResults(k *chunk, open []int, called []ledger.RequestResult) {
 	results, _ := a.results(k)
 	for j, i := range open {
 		res := &results.Results[j]
 		verdict, reason := ledger.JudgeResult(&k.Registrations[j], res)
-		called[i] = ledger.Called{Result: *res, Verdict: verdict, Reason: reason}
+		called[i] = ledger.RequestResult{Result: *res, Verdict: verdict, Reason: reason}
 	}
 }

@@ -22,16 +22,16 @@ type ask struct {
 	shared                       bool
 }
 
-func (a ask) call() ledger.Call {
+func (a ask) call() ledger.Request {
 	if a.scope == "" {
 		a.scope = "t1:api"
 	}
 	if a.window == 0 {
 		a.window = time.Hour
 	}
-	return ledger.Call{
+	return ledger.Request{
 		Registration: ledger.Registration{
-			Origin:  ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: a.attempt},
+			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: a.attempt},
 			Account: a.scope, Keys: []ledger.Key{{Scope: a.scope, Key: a.key, Window: a.window}},
 			PayloadSHA256: sha256.Sum256([]byte(a.payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw",
 		},
@@ -42,7 +42,7 @@ func (a ask) call() ledger.Call {
 // asked are the answers, as "SEEN 2", with "again" where an attempt came again.
 func (b *bundle) asked(asks ...ask) []string {
 	b.Helper()
-	calls := make([]ledger.Call, len(asks))
+	calls := make([]ledger.Request, len(asks))
 	for i := range asks {
 		calls[i] = asks[i].call()
 	}
@@ -200,7 +200,7 @@ func TestTakeover(t *testing.T) {
 	require.Equal(t, []string{"NEW 0"}, b.asked(in))
 	strange, own := s.taking("gw/2", rec{offset: 0, key: "k", payload: "a"}), s.taking("gw/1/x", rec{offset: 1, key: "k", payload: "a"})
 	second := s.taking("gw/1/x", rec{offset: 2, key: "k", payload: "a"})
-	_, err := b.l.Register(t.Context(), &ledger.Chunk{Gate: ledger.GateKafka, Advances: s.chunk().Advances, Registrations: []ledger.Registration{strange, own}})
+	_, err := b.l.Register(t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: s.chunk().Advances, Registrations: []ledger.Registration{strange, own}})
 	require.ErrorContains(t, err, "stands behind another record of its key", "or the row would be closed for the first of them")
 	require.Equal(t, []string{"SEEN"}, s.verdictsOf(strange))
 	require.Equal(t, []string{"NEW"}, s.verdictsOf(own))
@@ -240,12 +240,12 @@ func TestTheSameAttemptAtOnce(t *testing.T) {
 	b := setup(t)
 	ledgers := []*cold.Ledger{b.open(cold.Config{}), b.open(cold.Config{})}
 	const callers, keys = 8, 12
-	answers := make([]*ledger.CallAnswer, callers)
+	answers := make([]*ledger.Response, callers)
 	errs := make([]error, callers)
 	var all sync.WaitGroup
 	for n := range callers {
 		all.Go(func() {
-			calls := make([]ledger.Call, keys)
+			calls := make([]ledger.Request, keys)
 			for k := range calls {
 				calls[k] = ask{key: fmt.Sprint("k", k), payload: "a", attempt: fmt.Sprint("of", n%2)}.call()
 			}

@@ -27,7 +27,7 @@ func (l *Ledger) ActiveRules(ctx context.Context) (ledger.Rules, error) {
 }
 
 // AskRules reads the active rules over a connection of Connect's.
-func AskRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
+func QueryRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
 	r, err := activeRules(ctx, conn)
 	if err != nil {
 		return r, classify("reading the active rules", err)
@@ -73,7 +73,7 @@ where coalesce(fingerprint, '') = $1`
 func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string, r ledger.Rules) error {
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
-		return fmt.Errorf("writing the detail of an action: %w", err)
+		return fmt.Errorf("encoding an audit event: %w", err)
 	}
 	// What is sent is not cancelled: a commit that was may have happened.
 	ctx = context.WithoutCancel(ctx)

@@ -15,7 +15,7 @@ import (
 )
 
 // tenure is a slot held by the advisory lock of a connection.
-type tenure struct {
+type slotLock struct {
 	conn  *pgx.Conn
 	slot  int
 	pid   int       // of the server process
@@ -27,21 +27,21 @@ type tenure struct {
 	watched chan struct{}      // closed when it has ended
 }
 
-func (t *tenure) lose() { t.gone.Do(func() { close(t.lost) }) }
+func (t *slotLock) lose() { t.gone.Do(func() { close(t.lost) }) }
 
-func (t *tenure) end() {
+func (t *slotLock) end() {
 	t.stop()
 	<-t.watched
 }
 
 // confirm asks on the connection itself, which is then known to live. Its
 // deadline is its own: an answer that is not waited for would end it.
-func (t *tenure) confirm(ctx context.Context) error {
+func (t *slotLock) confirm(ctx context.Context) error {
 	ctx, cancel := answerWithin(ctx)
 	defer cancel()
 	var pid int
 	if err := t.conn.QueryRow(ctx, "select pg_backend_pid()").Scan(&pid); err != nil {
-		return classify("looking after the slot's lock", err)
+		return classify("checking the slot lock", err)
 	}
 	if pid != t.pid {
 		return pooled(t.pid, pid)
@@ -55,20 +55,20 @@ func answerWithin(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // open takes a slot on a new connection: that of before where it is free, else
 // the lowest; never but.
-func (s *Slots) open(ctx context.Context, before *tenure, but int) (*tenure, error) {
+func (s *Slots) open(ctx context.Context, before *slotLock, but int) (*slotLock, error) {
 	conn, err := s.connect(ctx)
 	if err != nil {
 		return nil, s.failed("connecting for the slot's lock", err)
 	}
-	t := &tenure{conn: conn, lost: make(chan struct{}), watched: make(chan struct{})}
-	if err := s.settle(ctx, t, before, but); err != nil {
+	t := &slotLock{conn: conn, lost: make(chan struct{}), watched: make(chan struct{})}
+	if err := s.acquire(ctx, t, before, but); err != nil {
 		_ = conn.Close(context.WithoutCancel(ctx))
 		return nil, err
 	}
 	return t, nil
 }
 
-func (s *Slots) settle(ctx context.Context, t, before *tenure, but int) error {
+func (s *Slots) acquire(ctx context.Context, t, before *slotLock, but int) error {
 	if err := s.requireOwnProcess(ctx, t); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 // we closed; it goes on and has first our new connection, then our end of the
 // old one to read. Without this the slot would be found taken, by ourselves, and
 // all sessions rebuilt under another.
-func (t *tenure) endZombie(ctx context.Context, old *tenure) error {
+func (t *slotLock) endZombie(ctx context.Context, old *slotLock) error {
 	_, err := t.conn.Exec(ctx, `select pg_terminate_backend(pid, $3) from pg_stat_activity
 		where pid = $1 and backend_start = $2 and usename = current_user`,
 		old.pid, old.since, zombieTimeout.Milliseconds())
@@ -127,7 +127,7 @@ func (t *tenure) endZombie(ctx context.Context, old *tenure) error {
 }
 
 // lockLowest tries one slot after the other.
-func (s *Slots) lockLowest(ctx context.Context, t *tenure, first, but int) error {
+func (s *Slots) lockLowest(ctx context.Context, t *slotLock, first, but int) error {
 	for n := range inOrder(first, but) {
 		var ours bool
 		if err := t.conn.QueryRow(ctx, "select pg_try_advisory_lock($1, $2)", s.class, n).Scan(&ours); err != nil {
@@ -160,7 +160,7 @@ func inOrder(first, but int) iter.Seq[int] {
 // of Linux): within 10 + 3 × 5 seconds the lock is free. Not sent at start-up,
 // where PgBouncer refuses what it does not know; and not before it is sure that
 // the server process is ours, or the settings would be left to strangers.
-func (t *tenure) introduce(ctx context.Context) error {
+func (t *slotLock) introduce(ctx context.Context) error {
 	_, err := t.conn.Exec(ctx, `select set_config('application_name', $1, false), set_config('tcp_keepalives_idle', '10', false),
 		set_config('tcp_keepalives_interval', '5', false), set_config('tcp_keepalives_count', '3', false),
 		set_config('tcp_user_timeout', '25000', false)`, fmt.Sprintf("dedup slot %d lock", t.slot))

@@ -42,7 +42,7 @@ type Slots struct {
 	class  int32
 
 	mu    sync.Mutex // of what follows, and of the connection
-	held  *tenure    // nil: none yet
+	held  *slotLock  // nil: none yet
 	final error      // what no waiting mends
 }
 
@@ -98,7 +98,7 @@ func (s *Slots) Yield(ctx context.Context) (slot int, err error) {
 func (s *Slots) Close(ctx context.Context) error {
 	s.mu.Lock()
 	t := s.held
-	s.held, s.final = nil, errors.New("the slot was given back")
+	s.held, s.final = nil, errors.New("the slot was released")
 	s.mu.Unlock()
 	if t == nil {
 		return nil
@@ -131,7 +131,7 @@ func (s *Slots) take(ctx context.Context, but int) error {
 
 // watch looks after a tenure: the server's end of an idle connection is heard by
 // asking only.
-func (s *Slots) watch(ctx context.Context, t *tenure) {
+func (s *Slots) watch(ctx context.Context, t *slotLock) {
 	defer close(t.watched)
 	tick := time.NewTicker(slotCheck)
 	defer tick.Stop()
@@ -143,7 +143,7 @@ func (s *Slots) watch(ctx context.Context, t *tenure) {
 		}
 		if err := s.look(ctx, t); err != nil {
 			if ctx.Err() == nil {
-				s.log.Warn("the lock of the slot is lost", "slot", t.slot, "error", err)
+				s.log.Warn("lost the slot lock in PostgreSQL", "slot", t.slot, "error", err)
 				t.lose()
 			}
 			return
@@ -151,7 +151,7 @@ func (s *Slots) watch(ctx context.Context, t *tenure) {
 	}
 }
 
-func (s *Slots) look(ctx context.Context, t *tenure) error {
+func (s *Slots) look(ctx context.Context, t *slotLock) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held != t {

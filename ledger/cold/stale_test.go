@@ -32,7 +32,7 @@ func (s *session) writes() map[string]func() error {
 		"Vouch": func() error {
 			_, refused, err := b.l.Vouch(ctx, []ledger.Advance{*s.known()})
 			if err == nil && len(refused) > 0 {
-				err = ledger.ErrClaimLost
+				err = ledger.ErrFenced
 			}
 			return err
 		},
@@ -51,13 +51,13 @@ func TestReadOnlyIsNoSuccess(t *testing.T) {
 	b.exec(`select pg_terminate_backend(pid) from pg_stat_activity where datname = current_database() and usename = 'dedup_app'`)
 	_ = b.l.Ping(t.Context()) // its connection is gone; the next one cannot write
 	writes := s.writes()
-	writes["Claim"] = func() error { _, _, err := b.l.Claim(t.Context(), s.key, ledger.NewClaim()); return err }
+	writes["Claim"] = func() error { _, _, err := b.l.Claim(t.Context(), s.key, ledger.NewFencingToken()); return err }
 	writes["OpenPosition"] = func() error {
 		_, err := b.l.OpenPosition(t.Context(), ledger.PositionKey{Partition: ledger.Partition{Partition: 9}}, s.claim, ledger.Position{}, nil)
 		return err
 	}
 	writes["Hold"] = func() error { _, err := b.l.Hold(t.Context(), s.key.Partition, s.claim, "topics", ""); return err }
-	writes["CountWitnesses"] = func() error { return b.l.CountWitnesses(t.Context(), []ledger.Witness{{}}) }
+	writes["CountWitnesses"] = func() error { return b.l.CountWitnesses(t.Context(), []ledger.CacheMismatch{{}}) }
 	for name, write := range writes {
 		require.ErrorIs(t, write(), ledger.ErrUnavailable, name)
 	}
@@ -80,7 +80,7 @@ func TestStaleIsNoSuccess(t *testing.T) {
 			if name == "Reject" && back == "seq = 0" {
 				continue // its record is below D: that was decided, and is in the ledger
 			}
-			require.ErrorIs(t, write(), ledger.ErrClaimLost, "%s after %s", name, back)
+			require.ErrorIs(t, write(), ledger.ErrFenced, "%s after %s", name, back)
 		}
 		require.Equal(t, "1", b.one(`select count(*) from dedup_ledger`))
 		require.Equal(t, "0", b.one(`select w_offset from dedup_position`))

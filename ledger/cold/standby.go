@@ -30,15 +30,15 @@ select current_setting('synchronous_standby_names'), current_setting('synchronou
 
 // AskStandby looks for the standbys that commits wait for. Their state is shown to
 // members of pg_read_all_stats only (PostgreSQL, "The Cumulative Statistics System").
-func AskStandby(ctx context.Context, conn Querier) (Standby, error) {
-	s, err := askStandby(ctx, conn)
+func QueryStandby(ctx context.Context, conn Querier) (Standby, error) {
+	s, err := queryStandby(ctx, conn)
 	if err != nil {
 		return Standby{}, classify("looking for a synchronous standby", err)
 	}
 	return s, nil
 }
 
-func askStandby(ctx context.Context, conn Querier) (s Standby, err error) {
+func queryStandby(ctx context.Context, conn Querier) (s Standby, err error) {
 	err = conn.QueryRow(ctx, standbySQL).Scan(&s.Names, &s.Commit, &s.Seen, &s.Role, &s.Attached)
 	return s, err
 }

@@ -18,7 +18,7 @@ func TestRequireSyncStandby(t *testing.T) {
 	require.ErrorIs(t, err, ledger.ErrSchema)
 	require.ErrorContains(t, err, "synchronous_standby_names of PostgreSQL is empty, so commits wait for no standby: name one there, or set postgres.require_sync_standby: false")
 
-	s, err := cold.AskStandby(t.Context(), b.admin)
+	s, err := cold.QueryStandby(t.Context(), b.admin)
 	require.NoError(t, err)
 	require.Equal(t, cold.Standby{Commit: "on", Seen: true, Role: s.Role}, s)
 }

@@ -64,7 +64,7 @@ func (l *Ledger) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.Ent
 	}
 	e := &ledger.Entry{
 		Scope: w.Key.Scope, Key: w.Key.Key,
-		Origin:      ledger.Origin{Gate: ledger.GateAPI, Client: w.Client, Attempt: w.Attempt},
+		Origin:      ledger.Origin{Gate: ledger.IngressAPI, Client: w.Client, Attempt: w.Attempt},
 		FirstSeenAt: first.UTC(), ExpiresAt: expires.UTC(), HashMode: *mode,
 		RetryCount: *retryCount, DriftCount: *drifting,
 	}

@@ -89,7 +89,7 @@ func TestRefusedThenGranted(t *testing.T) {
 	now := clock()
 	f := fact(now, "k", 1)
 	for range 20 {
-		_, err := h.Remember(t.Context(), now, []ledger.Fact{f})
+		_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
 		require.True(t, redis.IsPermissionError(err), err)
 	}
 	require.True(t, h.CircuitOpen())

@@ -73,21 +73,21 @@ func (c *circuit) done(ctx context.Context, probe bool, err error) {
 		// A right that is missing is missing for the next call, too.
 		if refused := redis.IsPermissionError(err); refused || c.errors >= c.cfg.Errors {
 			c.open, c.until = true, c.now().Add(c.cfg.Open)
-			c.tell(ctx, refused)
+			c.logFailure(ctx, refused)
 		}
 	}
 }
 
-func (c *circuit) tell(ctx context.Context, refused bool) {
+func (c *circuit) logFailure(ctx context.Context, refused bool) {
 	if refused {
-		c.log.WarnContext(ctx, "Redis refuses a command to this user; going on without it", "error", c.why, "grant", c.grant)
+		c.log.WarnContext(ctx, "Redis denied a command to this user; continuing without the cache", "error", c.why, "grant", c.grant)
 		return
 	}
 	if c.words != "" {
-		c.log.WarnContext(ctx, "Redis refuses the connection; going on without it", "why", c.words, "error", c.why)
+		c.log.WarnContext(ctx, "Redis refuses the connection; continuing without the cache", "why", c.words, "error", c.why)
 		return
 	}
-	c.log.WarnContext(ctx, "Redis does not answer; going on without it", "errors", c.errors, "error", c.why)
+	c.log.WarnContext(ctx, "Redis is unreachable; continuing without the cache", "errors", c.errors, "error", c.why)
 }
 
 func (c *circuit) probed(ctx context.Context, err error) {
@@ -95,7 +95,7 @@ func (c *circuit) probed(ctx context.Context, err error) {
 	switch {
 	case err == nil:
 		c.reached, c.open, c.errors, c.why, c.words = true, false, 0, nil, ""
-		c.log.InfoContext(ctx, "Redis answers again")
+		c.log.InfoContext(ctx, "Redis is reachable again")
 	case errors.Is(err, context.Canceled): // the caller went away: the next call probes
 	default:
 		// What keeps Redis away may change meanwhile: down, then up with a user
@@ -105,7 +105,7 @@ func (c *circuit) probed(ctx context.Context, err error) {
 		changed := refused && !redis.IsPermissionError(c.why) || words != "" && words != c.words
 		c.until, c.why, c.words = c.now().Add(c.cfg.Open), err, words
 		if changed {
-			c.tell(ctx, refused)
+			c.logFailure(ctx, refused)
 		}
 	}
 }

@@ -31,17 +31,17 @@ const (
 )
 
 // errRange refuses a fact whose times no clock of a ledger can have shown.
-var errRange = errors.New("hot: a fact's times are out of range")
+var errRange = errors.New("hot: a cache entry's timestamps are out of range")
 
 // errOrigin refuses a fact with an ID whose origin is not as Short makes it.
-var errOrigin = errors.New("hot: a fact's origin is not one that was read")
+var errOrigin = errors.New("hot: a cache entry with an ID must have a shortened origin")
 
 // Short is an origin as a fact can tell it: a Kafka record's as it is; of any
 // other gate the gate and, as Attempt, in hex the SHA-256(client ‖ 0 ‖ attempt), of an
 // API call its first 16 bytes. Compare what Get answers with Short of one's own
 // origin.
 func Short(o ledger.Origin) ledger.Origin {
-	if o.Gate == ledger.GateKafka {
+	if o.Gate == ledger.IngressKafka {
 		o.Client, o.Attempt = "", ""
 		return o
 	}
@@ -50,9 +50,9 @@ func Short(o ledger.Origin) ledger.Origin {
 }
 
 func shortOrigin(o ledger.Origin, id uuid.UUID) (b [32]byte) {
-	if o.Gate != ledger.GateKafka {
+	if o.Gate != ledger.IngressKafka {
 		b = sha256.Sum256([]byte(o.Client + "\x00" + o.Attempt))
-		if o.Gate == ledger.GateAPI {
+		if o.Gate == ledger.IngressAPI {
 			copy(b[16:], b[:16])
 			copy(b[:16], id[:])
 		}
@@ -65,12 +65,12 @@ func shortOrigin(o ledger.Origin, id uuid.UUID) (b [32]byte) {
 	return b
 }
 
-func longOrigin(gate ledger.Gate, b []byte) ledger.Origin {
+func longOrigin(gate ledger.Ingress, b []byte) ledger.Origin {
 	switch gate {
-	case ledger.GateKafka:
-	case ledger.GateAPI:
+	case ledger.IngressKafka:
+	case ledger.IngressAPI:
 		return ledger.Origin{Gate: gate, Attempt: hex.EncodeToString(b[16:])}
-	case ledger.GateImport:
+	case ledger.IngressImport:
 		return ledger.Origin{Gate: gate, Attempt: hex.EncodeToString(b)}
 	}
 	o := ledger.Origin{
@@ -85,8 +85,8 @@ func longOrigin(gate ledger.Gate, b []byte) ledger.Origin {
 
 // dedupID is what a fact of an API call keeps of its row's identity, which is made of
 // a client and an attempt that it does not keep. Zero for other gates.
-func dedupID(ledgerID uuid.UUID, f *ledger.Fact) uuid.UUID {
-	if f.Origin.Gate != ledger.GateAPI {
+func dedupID(ledgerID uuid.UUID, f *ledger.CacheEntry) uuid.UUID {
+	if f.Origin.Gate != ledger.IngressAPI {
 		return uuid.Nil
 	}
 	e := ledger.Entry{Scope: f.Scope, Key: f.Key, Origin: f.Origin}
@@ -94,7 +94,7 @@ func dedupID(ledgerID uuid.UUID, f *ledger.Fact) uuid.UUID {
 }
 
 // encode appends a fact's value to dst; on an error dst is as it was.
-func encode(dst []byte, f *ledger.Fact, id uuid.UUID) ([]byte, error) {
+func encode(dst []byte, f *ledger.CacheEntry, id uuid.UUID) ([]byte, error) {
 	first, expires := f.FirstSeenAt.UnixMicro(), f.ExpiresAt.UnixMicro()
 	if first < 0 || first > maxMicros || expires < first || expires > maxMicros {
 		return dst, errRange
@@ -111,7 +111,7 @@ func encode(dst []byte, f *ledger.Fact, id uuid.UUID) ([]byte, error) {
 	b[3] = byte(f.Origin.Gate)
 	binary.BigEndian.PutUint64(b[4:], uint64(first))
 	origin := shortOrigin(f.Origin, id)
-	if f.ID != uuid.Nil && f.Origin.Gate == ledger.GateAPI { // it was read: its origin is short already
+	if f.ID != uuid.Nil && f.Origin.Gate == ledger.IngressAPI { // it was read: its origin is short already
 		copy(origin[:], f.ID[:])
 		if n, err := hex.Decode(origin[16:], []byte(f.Origin.Attempt)); err != nil || n != 16 {
 			return dst[:len(dst)-valueSize], errOrigin
@@ -126,16 +126,16 @@ func encode(dst []byte, f *ledger.Fact, id uuid.UUID) ([]byte, error) {
 
 // decode reads a value; false says that it is not one of ours. Scope, Key and
 // Inserted are not in it.
-func decode(b []byte) (ledger.Fact, bool) {
+func decode(b []byte) (ledger.CacheEntry, bool) {
 	if len(b) != valueSize || b[0] != version || b[1]&^(flagClosed|flagCanonical) != 0 || b[2] != 0 {
-		return ledger.Fact{}, false
+		return ledger.CacheEntry{}, false
 	}
-	gate := ledger.Gate(b[3])
+	gate := ledger.Ingress(b[3])
 	first, expires := binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[44:])
-	if gate < ledger.GateKafka || gate > ledger.GateImport || first > maxMicros || expires < first || expires > maxMicros {
-		return ledger.Fact{}, false
+	if gate < ledger.IngressKafka || gate > ledger.IngressImport || first > maxMicros || expires < first || expires > maxMicros {
+		return ledger.CacheEntry{}, false
 	}
-	f := ledger.Fact{
+	f := ledger.CacheEntry{
 		Origin:      longOrigin(gate, b[12:44]),
 		HashMode:    ledger.HashRaw,
 		FirstSeenAt: time.UnixMicro(int64(first)).UTC(),
@@ -146,7 +146,7 @@ func decode(b []byte) (ledger.Fact, bool) {
 	if b[1]&flagCanonical != 0 {
 		f.HashMode = ModeCanonical
 	}
-	if gate == ledger.GateAPI {
+	if gate == ledger.IngressAPI {
 		copy(f.ID[:], b[12:28])
 	}
 	copy(f.PayloadSHA256[:], b[56:])

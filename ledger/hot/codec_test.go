@@ -25,16 +25,20 @@ func TestValueIsAtMost120Bytes(t *testing.T) {
 func TestEncodeDecode(t *testing.T) {
 	t.Parallel()
 	now := clock()
-	for name, change := range map[string]func(*ledger.Fact){
-		"kafka":          func(*ledger.Fact) {},
-		"tombstone":      func(f *ledger.Fact) { f.Closed = true },
-		"canonical":      func(f *ledger.Fact) { f.HashMode = "edi/1" },
-		"repeats":        func(f *ledger.Fact) { f.RetryCount = 12345 },
-		"no epoch":       func(f *ledger.Fact) { f.Origin.Epoch, f.Origin.Partition = -1, -1 },
-		"far offset":     func(f *ledger.Fact) { f.Origin.Offset = math.MaxInt64 },
-		"api":            func(f *ledger.Fact) { f.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: "c", Attempt: "a"} },
-		"import":         func(f *ledger.Fact) { f.Origin = ledger.Origin{Gate: ledger.GateImport, Attempt: "2024.csv/12"} },
-		"longest window": func(f *ledger.Fact) { f.ExpiresAt = f.FirstSeenAt.Add(400 * 24 * time.Hour) },
+	for name, change := range map[string]func(*ledger.CacheEntry){
+		"kafka":      func(*ledger.CacheEntry) {},
+		"tombstone":  func(f *ledger.CacheEntry) { f.Closed = true },
+		"canonical":  func(f *ledger.CacheEntry) { f.HashMode = "edi/1" },
+		"repeats":    func(f *ledger.CacheEntry) { f.RetryCount = 12345 },
+		"no epoch":   func(f *ledger.CacheEntry) { f.Origin.Epoch, f.Origin.Partition = -1, -1 },
+		"far offset": func(f *ledger.CacheEntry) { f.Origin.Offset = math.MaxInt64 },
+		"api": func(f *ledger.CacheEntry) {
+			f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "c", Attempt: "a"}
+		},
+		"import": func(f *ledger.CacheEntry) {
+			f.Origin = ledger.Origin{Gate: ledger.IngressImport, Attempt: "2024.csv/12"}
+		},
+		"longest window": func(f *ledger.CacheEntry) { f.ExpiresAt = f.FirstSeenAt.Add(400 * 24 * time.Hour) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -53,10 +57,10 @@ func TestEncodeDecode(t *testing.T) {
 func TestEncodeRefusesImpossibleTimes(t *testing.T) {
 	t.Parallel()
 	now := clock()
-	for name, change := range map[string]func(*ledger.Fact){
-		"never seen":           func(f *ledger.Fact) { f.FirstSeenAt = time.Time{} },
-		"expires before seen":  func(f *ledger.Fact) { f.ExpiresAt = f.FirstSeenAt.Add(-time.Second) },
-		"beyond exact numbers": func(f *ledger.Fact) { f.ExpiresAt = time.UnixMicro(maxMicros + 1) },
+	for name, change := range map[string]func(*ledger.CacheEntry){
+		"never seen":           func(f *ledger.CacheEntry) { f.FirstSeenAt = time.Time{} },
+		"expires before seen":  func(f *ledger.CacheEntry) { f.ExpiresAt = f.FirstSeenAt.Add(-time.Second) },
+		"beyond exact numbers": func(f *ledger.CacheEntry) { f.ExpiresAt = time.UnixMicro(maxMicros + 1) },
 	} {
 		f := fact(now, "k", 1)
 		change(&f)
@@ -68,12 +72,12 @@ func TestEncodeRefusesImpossibleTimes(t *testing.T) {
 func TestShortTellsAttemptsApart(t *testing.T) {
 	t.Parallel()
 	api := func(client, attempt string) ledger.Origin {
-		return Short(ledger.Origin{Gate: ledger.GateAPI, Client: client, Attempt: attempt})
+		return Short(ledger.Origin{Gate: ledger.IngressAPI, Client: client, Attempt: attempt})
 	}
 	again := api("a", "b")
 	require.Equal(t, api("a", "b"), again)
 	require.NotEqual(t, api("a", "bc"), api("ab", "c"))
-	require.NotEqual(t, api("a", "b").Gate, Short(ledger.Origin{Gate: ledger.GateImport}).Gate)
+	require.NotEqual(t, api("a", "b").Gate, Short(ledger.Origin{Gate: ledger.IngressImport}).Gate)
 	require.Equal(t, kafkaOrigin(5), Short(kafkaOrigin(5)))
 }
 
@@ -102,11 +106,11 @@ func FuzzFact(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		got, ok := decode(b)
 		if !ok {
-			require.Equal(t, ledger.Fact{}, got)
+			require.Equal(t, ledger.CacheEntry{}, got)
 			return
 		}
 		require.False(t, got.ExpiresAt.Before(got.FirstSeenAt))
-		if got.Origin.Gate == ledger.GateKafka { // of the others the hash cannot be turned back
+		if got.Origin.Gate == ledger.IngressKafka { // of the others the hash cannot be turned back
 			again, err := encode(nil, &got, dedupID(uuid.MustParse(ledgerID), &got))
 			require.NoError(t, err)
 			require.Equal(t, b, again)

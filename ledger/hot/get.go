@@ -16,10 +16,10 @@ import (
 //
 // A fact that was read tells what Redis was told, at some time: the caller compares
 // ExpiresAt with Postgres's clock. Its origin is as Short makes it.
-func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.Fact, error) {
-	facts := make([]ledger.Fact, len(keys))
+func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
+	entries := make([]ledger.CacheEntry, len(keys))
 	if len(keys) == 0 {
-		return facts, nil
+		return entries, nil
 	}
 	probe, ok := h.circuit.allow()
 	if !ok {
@@ -33,20 +33,20 @@ func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.Fact, err
 		cmds[i] = pipe.Get(ctx, h.key(keys[i].Scope, keys[i].Key))
 	}
 	_, unsent := pipe.Exec(ctx)
-	failed, err := h.recalled(cmds, keys, facts, unsent)
+	failed, err := h.decodeReplies(cmds, keys, entries, unsent)
 	if failed < len(keys) {
 		err = nil
 	}
 	h.circuit.done(ctx, probe, err)
 	if err != nil {
-		return nil, fmt.Errorf("recall %d facts from Redis: %w", len(keys), err)
+		return nil, fmt.Errorf("read %d cache entries from Redis: %w", len(keys), err)
 	}
-	return facts, nil
+	return entries, nil
 }
 
 // recalled takes command by command: Exec's error is the first of them, or that
 // nothing was sent.
-func (h *Hot) recalled(cmds []*redis.StringCmd, keys []ledger.Key, facts []ledger.Fact, unsent error) (failed int, first error) {
+func (h *Hot) decodeReplies(cmds []*redis.StringCmd, keys []ledger.Key, entries []ledger.CacheEntry, unsent error) (failed int, first error) {
 	for i, cmd := range cmds {
 		value, err := cmd.Bytes()
 		if err == nil && len(value) == 0 && unsent != nil && !errors.Is(unsent, redis.Nil) {
@@ -55,8 +55,8 @@ func (h *Hot) recalled(cmds []*redis.StringCmd, keys []ledger.Key, facts []ledge
 		switch {
 		case err == nil:
 			if f, ours := decode(value); ours && !f.Closed {
-				facts[i] = f
-				facts[i].Scope, facts[i].Key = keys[i].Scope, keys[i].Key
+				entries[i] = f
+				entries[i].Scope, entries[i].Key = keys[i].Scope, keys[i].Key
 			}
 		case errors.Is(err, redis.Nil), redis.HasErrorPrefix(err, "WRONGTYPE"): // absent, or foreign
 		default:

@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-func keysOf(facts ...ledger.Fact) []ledger.Key {
+func keysOf(facts ...ledger.CacheEntry) []ledger.Key {
 	keys := make([]ledger.Key, len(facts))
 	for i := range facts {
 		keys[i] = ledger.Key{Scope: facts[i].Scope, Key: facts[i].Key}
@@ -25,16 +25,16 @@ func TestRecall(t *testing.T) {
 	addr := realRedis(t).Addr()
 	h, raw := open(t, addr, nil), rawClient(t, addr)
 	now := clock()
-	facts := []ledger.Fact{fact(now, "a", 1), fact(now, "none", 2), fact(now, "closed", 3), fact(now, "list", 4), fact(now, "text", 5), fact(now, "z", 6)}
+	facts := []ledger.CacheEntry{fact(now, "a", 1), fact(now, "none", 2), fact(now, "closed", 3), fact(now, "list", 4), fact(now, "text", 5), fact(now, "z", 6)}
 	facts[0].RetryCount, facts[2].Closed = 7, true
-	facts[5].Origin = ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "1"}
+	facts[5].Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}
 	remember(t, h, now, facts[0], facts[2], facts[5])
 	require.NoError(t, raw.LPush(t.Context(), keyOf(h.base, facts[3].Scope, "list"), "x").Err())
 	require.NoError(t, raw.Set(t.Context(), keyOf(h.base, facts[4].Scope, "text"), "x", time.Hour).Err())
 
 	got, err := h.Recall(t.Context(), keysOf(facts...))
 	require.NoError(t, err)
-	require.Equal(t, []ledger.Fact{stored(facts[0]), {}, {}, {}, {}, stored(facts[5])}, got)
+	require.Equal(t, []ledger.CacheEntry{stored(facts[0]), {}, {}, {}, {}, stored(facts[5])}, got)
 	got, err = h.Recall(t.Context(), nil)
 	require.NoError(t, err)
 	require.Empty(t, got)
@@ -47,7 +47,7 @@ func TestRecalledIsRemembered(t *testing.T) {
 	h := open(t, realRedis(t).Addr(), nil)
 	now := clock()
 	f := fact(now, "k", 1)
-	f.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "1"}
+	f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "1"}
 	remember(t, h, now, f)
 	got, err := h.Recall(t.Context(), keysOf(f))
 	require.NoError(t, err)

@@ -18,7 +18,7 @@ const (
 	defaultTimeout = 50 * time.Millisecond
 	// perFact is added to a batch's timeout for each fact: a batch of 2000 on a
 	// busy machine takes Redis longer than one GET, and nobody waits for it.
-	perFact      = 250 * time.Microsecond
+	perEntry     = 250 * time.Microsecond
 	dialTimeout  = time.Second
 	ioTimeout    = 5 * time.Second // the outer bound; each call's own deadline is shorter
 	poolSize     = 16
@@ -62,10 +62,10 @@ type Hot struct {
 	now     func() time.Time
 
 	// Of durability: fast.
-	bid, take, settle *redis.Script
-	streams           []string
-	fastQueue         int
-	abandoned         time.Duration
+	reserve, take, ack *redis.Script
+	streams            []string
+	fastQueue          int
+	abandoned          time.Duration
 }
 
 // Open makes the client. It connects with the first call, so Redis may be down.
@@ -85,7 +85,7 @@ func Open(cfg Config) (*Hot, error) {
 	}
 	return &Hot{
 		client:  redis.NewUniversalClient(options(cfg)),
-		script:  newRememberScript(),
+		script:  newPutScript(),
 		base:    base,
 		ledger:  id,
 		cap:     cfg.TTLCap,
@@ -93,7 +93,7 @@ func Open(cfg Config) (*Hot, error) {
 		circuit: &circuit{cfg: cfg.Circuit, now: time.Now, log: cfg.Log, explain: cfg.Explain, grant: grant},
 		now:     time.Now,
 
-		bid: redis.NewScript(bidSource), take: redis.NewScript(takeSource), settle: redis.NewScript(settleSource),
+		reserve: redis.NewScript(reserveSource), take: redis.NewScript(takeSource), ack: redis.NewScript(ackSource),
 		streams: streamsOf(base, cluster), fastQueue: cfg.FastQueue, abandoned: abandonedAfter,
 	}, nil
 }
@@ -126,7 +126,7 @@ func (c Config) validate() error {
 		errs = append(errs, fmt.Errorf("hot: prefix %q or ledger id %q holds a brace", c.Prefix, c.LedgerID))
 	}
 	if c.TTLCap < 0 || c.Timeout < 0 || c.Circuit.Errors < 0 || c.Circuit.Open < 0 {
-		errs = append(errs, errors.New("hot: ttl cap, timeout and circuit settings are not negative"))
+		errs = append(errs, errors.New("hot: ttl cap, timeout and circuit settings must not be negative"))
 	}
 	return errors.Join(errs...)
 }

@@ -71,12 +71,12 @@ func clock() ledger.Clock {
 }
 
 func kafkaOrigin(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.GateKafka, Topic: ledger.TopicID{1, 2, 3, 15: 9}, Partition: 3, Epoch: 7, Offset: offset}
+	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1, 2, 3, 15: 9}, Partition: 3, Epoch: 7, Offset: offset}
 }
 
 // fact is a live row made at now by offset, for an hour.
-func fact(now ledger.Clock, key string, offset int64) ledger.Fact {
-	return ledger.Fact{
+func fact(now ledger.Clock, key string, offset int64) ledger.CacheEntry {
+	return ledger.CacheEntry{
 		Scope: "tenant42:as4", Key: key,
 		Origin:        kafkaOrigin(offset),
 		PayloadSHA256: sha256.Sum256(fmt.Append(nil, key, offset)),
@@ -88,7 +88,7 @@ func fact(now ledger.Clock, key string, offset int64) ledger.Fact {
 }
 
 // stored is what Get answers for f.
-func stored(f ledger.Fact) ledger.Fact {
+func stored(f ledger.CacheEntry) ledger.CacheEntry {
 	f.ID = dedupID(uuid.MustParse(ledgerID), &f)
 	f.Origin = Short(f.Origin)
 	f.Inserted = false
@@ -98,7 +98,7 @@ func stored(f ledger.Fact) ledger.Fact {
 	return f
 }
 
-func requireStored(t *testing.T, h *Hot, want ledger.Fact) {
+func requireStored(t *testing.T, h *Hot, want ledger.CacheEntry) {
 	t.Helper()
 	got, ok, err := h.Get(t.Context(), want.Scope, want.Key)
 	require.NoError(t, err)
@@ -106,14 +106,14 @@ func requireStored(t *testing.T, h *Hot, want ledger.Fact) {
 	require.Equal(t, stored(want), got)
 }
 
-func requireAbsent(t *testing.T, h *Hot, f ledger.Fact) {
+func requireAbsent(t *testing.T, h *Hot, f ledger.CacheEntry) {
 	t.Helper()
 	_, ok, err := h.Get(t.Context(), f.Scope, f.Key)
 	require.NoError(t, err)
 	require.False(t, ok, "there is a fact of %s", f.Key)
 }
 
-func remember(t *testing.T, h *Hot, now ledger.Clock, facts ...ledger.Fact) []ledger.Witness {
+func remember(t *testing.T, h *Hot, now ledger.Clock, facts ...ledger.CacheEntry) []ledger.CacheMismatch {
 	t.Helper()
 	w, err := h.Remember(t.Context(), now, facts)
 	require.NoError(t, err)

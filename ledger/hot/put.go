@@ -25,7 +25,7 @@ const (
 
 // write is one fact on its way.
 type write struct {
-	fact  *ledger.Fact
+	entry *ledger.CacheEntry
 	key   string
 	value []byte
 	px    int64 // milliseconds
@@ -38,9 +38,9 @@ type write struct {
 // The error says that some facts were not taken and wraps the first reason; the
 // others were. It is no statement about any message. It is ledger.ErrOver where all
 // were left out, and nothing was sent.
-func (h *Hot) Remember(ctx context.Context, now ledger.Clock, facts []ledger.Fact) ([]ledger.Witness, error) {
+func (h *Hot) Remember(ctx context.Context, now ledger.Clock, entries []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	elapsed := now.Elapsed(h.now())
-	writes, bad := h.writes(now, elapsed, facts)
+	writes, bad := h.writes(now, elapsed, entries)
 	if len(writes) == 0 {
 		return nil, cmp.Or(bad, ledger.ErrOver)
 	}
@@ -48,41 +48,41 @@ func (h *Hot) Remember(ctx context.Context, now ledger.Clock, facts []ledger.Fac
 	if !ok {
 		return nil, ErrCircuitOpen
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(writes))*perFact)
+	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(writes))*perEntry)
 	defer cancel()
 	run := run{hot: h, latest: now.Postgres.Add(elapsed + horizon).UnixMicro()}
 	run.all(ctx, writes)
 	h.circuit.done(ctx, probe, run.verdict(len(writes)))
-	return run.witnesses, errors.Join(bad, run.err(len(writes)))
+	return run.mismatches, errors.Join(bad, run.err(len(writes)))
 }
 
 // writes encodes what is still worth sending. A fact that cannot be encoded is
 // an error of its own and keeps none of the others back.
-func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, facts []ledger.Fact) ([]write, error) {
-	out := make([]write, 0, len(facts))
-	values := make([]byte, 0, valueSize*len(facts)) // never grows: each value is a part of it
+func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, entries []ledger.CacheEntry) ([]write, error) {
+	out := make([]write, 0, len(entries))
+	values := make([]byte, 0, valueSize*len(entries)) // never grows: each value is a part of it
 	var bad, err error
-	for i := range facts {
-		px := h.lifeOf(&facts[i], now, elapsed)
+	for i := range entries {
+		px := h.lifeOf(&entries[i], now, elapsed)
 		if px <= 0 {
 			continue
 		}
 		start := len(values)
-		if values, err = encode(values, &facts[i], dedupID(h.ledger, &facts[i])); err != nil {
+		if values, err = encode(values, &entries[i], dedupID(h.ledger, &entries[i])); err != nil {
 			bad = err
 			continue
 		}
 		out = append(out, write{
-			fact: &facts[i], value: values[start:], px: px,
-			key: h.key(facts[i].Scope, facts[i].Key),
+			entry: &entries[i], value: values[start:], px: px,
+			key: h.key(entries[i].Scope, entries[i].Key),
 		})
 	}
 	return out, bad
 }
 
 // lifeOf is ttl; but a fact without which Redis would say NEW has no cap, and lingers.
-func (h *Hot) lifeOf(f *ledger.Fact, now ledger.Clock, elapsed time.Duration) int64 {
-	if h.fastQueue == 0 || f.Origin.Gate == ledger.GateKafka {
+func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Duration) int64 {
+	if h.fastQueue == 0 || f.Origin.Gate == ledger.IngressKafka {
 		return ttl(f, now, elapsed, h.cap)
 	}
 	if px := ttl(f, now, elapsed, 0); px > 0 {
@@ -94,7 +94,7 @@ func (h *Hot) lifeOf(f *ledger.Fact, now ledger.Clock, elapsed time.Duration) in
 // ttl is what is left of the row's window in whole milliseconds, rounded down. The
 // elapsed time is taken off the cap as well: a fact that waited must not reach
 // beyond the tombstone of a row that was closed meanwhile.
-func ttl(f *ledger.Fact, now ledger.Clock, elapsed, limit time.Duration) int64 {
+func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) int64 {
 	left := f.ExpiresAt.Sub(now.Postgres)
 	if limit > 0 {
 		left = min(left, limit)
@@ -111,11 +111,11 @@ func ttl(f *ledger.Fact, now ledger.Clock, elapsed, limit time.Duration) int64 {
 
 // run is one Remember: its outcome, command by command.
 type run struct {
-	hot       *Hot
-	latest    int64 // highest first-seen that can be true, microseconds
-	witnesses []ledger.Witness
-	failed    int
-	first     error
+	hot        *Hot
+	latest     int64 // highest first-seen that can be true, microseconds
+	mismatches []ledger.CacheMismatch
+	failed     int
+	first      error
 }
 
 // all sends the script by its hash, and its source for what a node answered that
@@ -126,7 +126,7 @@ func (r *run) all(ctx context.Context, writes []write) {
 	if len(unknown) == 0 {
 		return
 	}
-	still := r.pipeline(ctx, unknown, "eval", rememberSource)
+	still := r.pipeline(ctx, unknown, "eval", putSource)
 	r.fail(len(still), redis.ErrNoScript)
 }
 
@@ -158,7 +158,7 @@ func (r *run) pipeline(ctx context.Context, writes []write, call, script string)
 		}
 		switch {
 		case err == nil:
-			r.compare(writes[i].fact, was)
+			r.compare(writes[i].entry, was)
 		case redis.HasErrorPrefix(err, "NOSCRIPT"):
 			unknown = append(unknown, writes[i])
 		default:
@@ -178,7 +178,7 @@ func (r *run) fail(n int, err error) {
 // compare looks for a witness: a fact of another origin that was live when
 // Postgres said it had no row. One with a later first-seen is none: it belongs
 // to a row made after ours had expired, whose fact overtook ours.
-func (r *run) compare(now *ledger.Fact, value string) {
+func (r *run) compare(now *ledger.CacheEntry, value string) {
 	if !now.Inserted || now.Closed {
 		return
 	}
@@ -189,7 +189,7 @@ func (r *run) compare(now *ledger.Fact, value string) {
 	if was.FirstSeenAt.After(now.FirstSeenAt) || !was.ExpiresAt.After(now.FirstSeenAt) {
 		return
 	}
-	r.witnesses = append(r.witnesses, ledger.Witness{Fact: *now, Was: was.Origin, WasSeen: was.FirstSeenAt})
+	r.mismatches = append(r.mismatches, ledger.CacheMismatch{Fact: *now, Was: was.Origin, WasSeen: was.FirstSeenAt})
 }
 
 // verdict is what the circuit is told: a Redis that takes a part, such as a
@@ -205,16 +205,16 @@ func (r *run) err(total int) error {
 	if r.failed == 0 {
 		return nil
 	}
-	return fmt.Errorf("remember %d of %d facts in Redis: %w", r.failed, total, r.first)
+	return fmt.Errorf("write %d of %d cache entries to Redis: %w", r.failed, total, r.first)
 }
 
 // Get reads the fact of a key; false says that Redis knows none. The caller
 // compares ExpiresAt with Postgres's clock and asks Postgres where Closed is
 // set. The fact's origin is as Short makes it.
-func (h *Hot) Get(ctx context.Context, scope, key string) (ledger.Fact, bool, error) {
+func (h *Hot) Get(ctx context.Context, scope, key string) (ledger.CacheEntry, bool, error) {
 	probe, ok := h.circuit.allow()
 	if !ok {
-		return ledger.Fact{}, false, ErrCircuitOpen
+		return ledger.CacheEntry{}, false, ErrCircuitOpen
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
@@ -224,11 +224,11 @@ func (h *Hot) Get(ctx context.Context, scope, key string) (ledger.Fact, bool, er
 	}
 	h.circuit.done(ctx, probe, err)
 	if err != nil {
-		return ledger.Fact{}, false, fmt.Errorf("get a fact from Redis: %w", err)
+		return ledger.CacheEntry{}, false, fmt.Errorf("read a cache entry from Redis: %w", err)
 	}
 	f, ours := decode(value)
 	if !ours {
-		return ledger.Fact{}, false, nil
+		return ledger.CacheEntry{}, false, nil
 	}
 	f.Scope, f.Key = scope, key
 	return f, true, nil

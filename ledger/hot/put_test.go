@@ -38,13 +38,13 @@ func TestRememberAndGet(t *testing.T) {
 func TestTTLIsWhatIsLeftOfTheWindow(t *testing.T) {
 	t.Parallel()
 	now := ledger.Clock{Postgres: time.Unix(1_700_000_000, 0).UTC(), Local: time.Now()}
-	row := func(window, age time.Duration, closed bool) *ledger.Fact {
+	row := func(window, age time.Duration, closed bool) *ledger.CacheEntry {
 		first := now.Postgres.Add(-age)
-		return &ledger.Fact{FirstSeenAt: first, ExpiresAt: first.Add(window), Closed: closed}
+		return &ledger.CacheEntry{FirstSeenAt: first, ExpiresAt: first.Add(window), Closed: closed}
 	}
 	const hour = time.Hour
 	for name, c := range map[string]struct {
-		f              *ledger.Fact
+		f              *ledger.CacheEntry
 		elapsed, limit time.Duration
 		want           time.Duration
 	}{
@@ -74,7 +74,7 @@ func TestRememberSetsNoFreshWindow(t *testing.T) {
 	old.FirstSeenAt, old.ExpiresAt = now.Postgres.Add(-time.Hour), now.Postgres.Add(5*time.Second)
 	gone.FirstSeenAt, gone.ExpiresAt = now.Postgres.Add(-time.Hour), now.Postgres.Add(time.Second)
 	require.Empty(t, remember(t, h, now, long, old, gone))
-	left := func(f ledger.Fact) time.Duration { return m.TTL(keyOf(h.base, f.Scope, f.Key)) }
+	left := func(f ledger.CacheEntry) time.Duration { return m.TTL(keyOf(h.base, f.Scope, f.Key)) }
 	require.LessOrEqual(t, left(long), 30*time.Minute-time.Second)
 	require.LessOrEqual(t, left(old), 4*time.Second)
 	require.Positive(t, left(old))
@@ -124,20 +124,20 @@ func TestWitness(t *testing.T) {
 	was := fact(now, "k", 1)
 	was.FirstSeenAt = now.Postgres.Add(-time.Minute)
 	api := was
-	api.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "7"}
+	api.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "7"}
 	made := fact(now, "k", 2)
 	for name, c := range map[string]struct {
-		was  ledger.Fact
-		now  func(*ledger.Fact)
+		was  ledger.CacheEntry
+		now  func(*ledger.CacheEntry)
 		want bool
 	}{
-		"another origin, no row":     {was, func(*ledger.Fact) {}, true},
-		"another gate, no row":       {api, func(*ledger.Fact) {}, true},
-		"Postgres had the row":       {was, func(f *ledger.Fact) { f.Inserted = false }, false},
-		"its own origin":             {was, func(f *ledger.Fact) { f.Origin = was.Origin }, false},
-		"its own attempt":            {api, func(f *ledger.Fact) { f.Origin = api.Origin }, false},
-		"expired when it was asked":  {was, func(f *ledger.Fact) { f.FirstSeenAt = was.ExpiresAt; f.ExpiresAt = was.ExpiresAt.Add(time.Hour) }, false},
-		"a tombstone is written now": {was, func(f *ledger.Fact) { f.Closed = true }, false},
+		"another origin, no row":     {was, func(*ledger.CacheEntry) {}, true},
+		"another gate, no row":       {api, func(*ledger.CacheEntry) {}, true},
+		"Postgres had the row":       {was, func(f *ledger.CacheEntry) { f.Inserted = false }, false},
+		"its own origin":             {was, func(f *ledger.CacheEntry) { f.Origin = was.Origin }, false},
+		"its own attempt":            {api, func(f *ledger.CacheEntry) { f.Origin = api.Origin }, false},
+		"expired when it was asked":  {was, func(f *ledger.CacheEntry) { f.FirstSeenAt = was.ExpiresAt; f.ExpiresAt = was.ExpiresAt.Add(time.Hour) }, false},
+		"a tombstone is written now": {was, func(f *ledger.CacheEntry) { f.Closed = true }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -152,7 +152,7 @@ func TestWitness(t *testing.T) {
 				require.Empty(t, got)
 				return
 			}
-			require.Equal(t, []ledger.Witness{{Fact: f, Was: Short(c.was.Origin), WasSeen: c.was.FirstSeenAt}}, got)
+			require.Equal(t, []ledger.CacheMismatch{{Fact: f, Was: Short(c.was.Origin), WasSeen: c.was.FirstSeenAt}}, got)
 			requireStored(t, h, f)
 		})
 	}
@@ -196,7 +196,7 @@ func TestAFactOutOfRangeHarmsNoNeighbour(t *testing.T) {
 	now := clock()
 	bad, good := fact(now, "bad", 1), fact(now, "good", 2)
 	bad.FirstSeenAt = time.Time{}
-	_, err := h.Remember(t.Context(), now, []ledger.Fact{bad, good})
+	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{bad, good})
 	require.ErrorIs(t, err, errRange)
 	requireStored(t, h, good)
 	require.False(t, h.CircuitOpen())
@@ -210,7 +210,7 @@ func TestNothingLeftToTell(t *testing.T) {
 	now := clock()
 	over := fact(now, "over", 1)
 	over.FirstSeenAt, over.ExpiresAt = now.Postgres.Add(-2*time.Hour), now.Postgres.Add(-time.Hour)
-	_, err := h.Remember(t.Context(), now, []ledger.Fact{over})
+	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{over})
 	require.ErrorIs(t, err, ledger.ErrOver)
 	require.False(t, h.CircuitOpen())
 }
@@ -220,7 +220,7 @@ func TestAWholeBatch(t *testing.T) {
 	// Under the race detector a stand-in takes longer than ioTimeout for 2000 scripts.
 	h := open(t, realRedis(t).Addr(), func(c *Config) { c.Timeout = time.Minute })
 	now := clock()
-	facts := make([]ledger.Fact, 2000)
+	facts := make([]ledger.CacheEntry, 2000)
 	for i := range facts {
 		facts[i] = fact(now, strconv.Itoa(i), int64(i))
 	}

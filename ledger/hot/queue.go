@@ -19,7 +19,7 @@ const (
 	// queueTimeout bounds a call on the queue, for which no caller of the API waits.
 	queueTimeout = 2 * time.Second
 	// settledAtOnce entries of a stream keep Redis, and so the callers, for about 0.1 ms.
-	settledAtOnce = 40
+	ackBatchSize = 40
 )
 
 // Take hands out at most so many queued rows, as ledger.Queue. The nodes of a Cluster
@@ -28,13 +28,13 @@ func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued 
 	ctx, cancel := context.WithTimeout(ctx, max(queueTimeout, h.timeout))
 	defer cancel()
 	calls, queued, err := h.shares(ctx, int64(most))
-	var foreign []ledger.Ticket
+	var foreign []ledger.StreamEntryID
 	for i, cmd := range h.evalAll(ctx, h.take, calls) {
 		entries, failed := cmd.StringSlice()
 		err = cmp.Or(err, failed)
 		for ; len(entries) >= 2; entries = entries[2:] {
 			row, is := decodeClaim(entries[1])
-			if row.Ticket = (ledger.Ticket{Stream: calls[i].keys[0], ID: entries[0]}); is {
+			if row.Ticket = (ledger.StreamEntryID{Stream: calls[i].keys[0], ID: entries[0]}); is {
 				rows = append(rows, row)
 			} else {
 				foreign = append(foreign, row.Ticket)
@@ -67,32 +67,32 @@ func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queue
 }
 
 // Settle takes rows off the queue, as ledger.Queue.
-func (h *Hot) Settle(ctx context.Context, tickets []ledger.Ticket) error {
-	for some := range slices.Chunk(tickets, settledAtOnce*len(h.streams)) {
-		if err := h.settleAtOnce(ctx, some); err != nil {
+func (h *Hot) Settle(ctx context.Context, entryIDs []ledger.StreamEntryID) error {
+	for some := range slices.Chunk(entryIDs, ackBatchSize*len(h.streams)) {
+		if err := h.ackBatch(ctx, some); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (h *Hot) settleAtOnce(ctx context.Context, tickets []ledger.Ticket) error {
+func (h *Hot) ackBatch(ctx context.Context, entryIDs []ledger.StreamEntryID) error {
 	if h.circuit.isOpen() {
 		return ErrCircuitOpen
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(tickets))*perFact)
+	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(entryIDs))*perEntry)
 	defer cancel()
 	ids := map[string][]any{}
-	for _, t := range tickets {
+	for _, t := range entryIDs {
 		ids[t.Stream] = append(ids[t.Stream], t.ID)
 	}
 	calls := make([]invocation, 0, len(ids))
 	for stream, of := range ids {
 		calls = append(calls, invocation{[]string{stream}, of})
 	}
-	for _, cmd := range h.evalAll(ctx, h.settle, calls) {
+	for _, cmd := range h.evalAll(ctx, h.ack, calls) {
 		if err := cmd.Err(); err != nil {
-			return fmt.Errorf("take %d rows off the queue in Redis: %w", len(tickets), err)
+			return fmt.Errorf("take %d rows off the queue in Redis: %w", len(entryIDs), err)
 		}
 	}
 	return nil

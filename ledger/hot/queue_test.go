@@ -15,10 +15,10 @@ import (
 	"dedupledger/ledger"
 )
 
-func bidFor(key, attempt string) ledger.Bid {
+func bidFor(key, attempt string) ledger.Reservation {
 	f := fact(clock(), key, 0)
-	f.Origin, f.Inserted = ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: attempt}, false
-	return ledger.Bid{Row: ledger.Queued{Fact: f, Account: "tenant42:rest"}}
+	f.Origin, f.Inserted = ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt}, false
+	return ledger.Reservation{Row: ledger.Queued{Fact: f, Account: "tenant42:rest"}}
 }
 
 func takeAll(t *testing.T, h *Hot) (rows []ledger.Queued, queued int64) {
@@ -31,7 +31,7 @@ func takeAll(t *testing.T, h *Hot) (rows []ledger.Queued, queued int64) {
 // requireQueued sends so many rows through the queue, past a taker that dies.
 func requireQueued(t *testing.T, h *Hot, n int) {
 	t.Helper()
-	bids, want, tickets := make([]ledger.Bid, n), make([]ledger.Queued, n), make([]ledger.Ticket, n)
+	bids, want, tickets := make([]ledger.Reservation, n), make([]ledger.Queued, n), make([]ledger.StreamEntryID, n)
 	for i := range bids {
 		bids[i] = bidFor(fmt.Sprintf("{queued}%d", i), "été/1")
 	}
@@ -74,12 +74,12 @@ func TestQueueOfAFullRedis(t *testing.T) {
 	t.Parallel()
 	addr := realRedis(t).Addr()
 	h := open(t, addr, func(c *Config) { c.FastQueue = 100 })
-	require.NoError(t, h.Bid(t.Context(), []ledger.Bid{bidFor("k", "1")})[0].Err)
+	require.NoError(t, h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0].Err)
 	require.NoError(t, rawClient(t, addr).ConfigSet(t.Context(), "maxmemory", "1").Err())
-	require.ErrorContains(t, h.Bid(t.Context(), []ledger.Bid{bidFor("l", "1")})[0].Err, "OOM")
+	require.ErrorContains(t, h.Bid(t.Context(), []ledger.Reservation{bidFor("l", "1")})[0].Err, "OOM")
 	rows, _ := takeAll(t, h)
 	require.Len(t, rows, 1)
-	require.NoError(t, h.Settle(t.Context(), []ledger.Ticket{rows[0].Ticket}))
+	require.NoError(t, h.Settle(t.Context(), []ledger.StreamEntryID{rows[0].Ticket}))
 }
 
 func TestBid(t *testing.T) {
@@ -88,10 +88,10 @@ func TestBid(t *testing.T) {
 	h, raw := open(t, addr, func(c *Config) { c.FastQueue, c.TTLCap = 1, time.Minute }), rawClient(t, addr)
 	first, strict := bidFor("k", "1"), bidFor("strict", "1")
 	strict.Strict = true
-	awards := h.Bid(t.Context(), []ledger.Bid{strict, bidFor("strict", "2"), first, bidFor("k", "1"), bidFor("k", "2"), bidFor("full", "1"), bidFor("full", "2")})
+	awards := h.Bid(t.Context(), []ledger.Reservation{strict, bidFor("strict", "2"), first, bidFor("k", "1"), bidFor("k", "2"), bidFor("full", "1"), bidFor("full", "2")})
 	require.NotEmpty(t, awards[2].Ticket.ID)
 	held := stored(first.Row.Fact)
-	require.Equal(t, []ledger.Awarded{
+	require.Equal(t, []ledger.ReservationResult{
 		{}, {}, {Ticket: awards[2].Ticket}, {Fact: held, Queued: &first.Row, Own: true}, {Fact: held, Queued: &first.Row}, {Full: true}, {},
 	}, awards)
 	for _, key := range raw.Keys(t.Context(), "*").Val() {
@@ -99,7 +99,7 @@ func TestBid(t *testing.T) {
 	}
 
 	remember(t, h, clock(), first.Row.Fact)
-	require.Equal(t, ledger.Awarded{Fact: held}, h.Bid(t.Context(), []ledger.Bid{bidFor("k", "2")})[0], "the fact has replaced the claim")
+	require.Equal(t, ledger.ReservationResult{Fact: held}, h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "2")})[0], "the fact has replaced the claim")
 	require.Greater(t, raw.PTTL(t.Context(), h.key(held.Scope, "k")).Val(), time.Minute+linger, "and outlives ttl_cap")
 }
 
@@ -112,9 +112,9 @@ func TestLeastRightsOfFast(t *testing.T) {
 		rules := slices.DeleteFunc(slices.Clone(all), func(r string) bool { return r == without })
 		setUser(t, rawClient(t, addr), user, append(Rules(prefix, false), rules...)...)
 		h := open(t, addr, func(c *Config) { c.Username, c.Password, c.Prefix, c.FastQueue = user, password("secret"), prefix, 1 })
-		a := h.Bid(t.Context(), []ledger.Bid{bidFor("k", "1")})[0]
+		a := h.Bid(t.Context(), []ledger.Reservation{bidFor("k", "1")})[0]
 		_, _, err := h.Take(t.Context(), 1)
-		if err = cmp.Or(a.Err, err, h.Settle(t.Context(), []ledger.Ticket{a.Ticket})); without == "" {
+		if err = cmp.Or(a.Err, err, h.Settle(t.Context(), []ledger.StreamEntryID{a.Ticket})); without == "" {
 			require.NoError(t, err)
 			continue
 		}

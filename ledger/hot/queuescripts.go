@@ -31,7 +31,7 @@ end
 //
 // A script that fails is not rolled back, so the row is queued first: there is never a
 // claim without one. The stream lives as long as the longest window, 400 days.
-const bidSource = allowedSource + `
+const reserveSource = allowedSource + `
 local was = call('GET', KEYS[1])
 if was then
   call('PEXPIRE', KEYS[1], was == 'reserved' and ARGV[2] or ARGV[4], 'GT')
@@ -82,7 +82,7 @@ return out
 
 // settleSource takes entries away. KEYS: the stream. ARGV: their ids. They are deleted
 // first: one that is only acknowledged would never be handed out again, and stay.
-const settleSource = allowedSource + `
+const ackSource = allowedSource + `
 call('XDEL', KEYS[1], unpack(ARGV))
 return call('XACK', KEYS[1], 'drain', unpack(ARGV))
 `

@@ -35,17 +35,17 @@ func TestTombstoneIsNeverReplacedNotForAMoment(t *testing.T) {
 	}
 }
 
-func raceTombstone(t *testing.T, h *Hot, now ledger.Clock, row, older ledger.Fact) {
+func raceTombstone(t *testing.T, h *Hot, now ledger.Clock, row, older ledger.CacheEntry) {
 	t.Helper()
 	closed := row
 	closed.Closed, closed.Inserted = true, false
 	var stop atomic.Bool
 	var wg sync.WaitGroup
 	var late, seenLive atomic.Int64
-	for _, f := range []ledger.Fact{row, older} {
+	for _, f := range []ledger.CacheEntry{row, older} {
 		wg.Go(func() {
 			for !stop.Load() {
-				if _, err := h.Remember(t.Context(), now, []ledger.Fact{f, f, f}); err != nil {
+				if _, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f, f, f}); err != nil {
 					late.Add(1)
 				}
 			}
@@ -56,7 +56,7 @@ func raceTombstone(t *testing.T, h *Hot, now ledger.Clock, row, older ledger.Fac
 		tombstone := false
 		for range 60 {
 			if !tombstone {
-				if _, err := h.Remember(t.Context(), now, []ledger.Fact{closed}); err != nil {
+				if _, err := h.Remember(t.Context(), now, []ledger.CacheEntry{closed}); err != nil {
 					late.Add(1)
 				}
 			}
@@ -115,7 +115,7 @@ func TestF01RealRedisFull(t *testing.T) {
 	remember(t, h, now, f)
 	require.NoError(t, raw.ConfigSet(t.Context(), "maxmemory", "1").Err())
 	next := fact(now, "k2", 2)
-	w, err := h.Remember(t.Context(), now, []ledger.Fact{next, f})
+	w, err := h.Remember(t.Context(), now, []ledger.CacheEntry{next, f})
 	require.Error(t, err)
 	require.True(t, redis.HasErrorPrefix(errors.Unwrap(err), "OOM") || strings.Contains(err.Error(), "OOM"), err)
 	require.Empty(t, w)
@@ -168,13 +168,13 @@ func TestF03RealRedisComesBack(t *testing.T) {
 		f := fact(now, "k"+strconv.Itoa(i), int64(i))
 		require.NoError(t, o.down())
 		requireWithin(t, "the circuit opens", func() bool {
-			_, err := h.Remember(t.Context(), now, []ledger.Fact{f})
+			_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
 			return errors.Is(err, ErrCircuitOpen)
 		})
 		require.True(t, h.CircuitOpen())
 		require.NoError(t, o.up())
 		requireWithin(t, "it works again", func() bool {
-			_, err := h.Remember(t.Context(), now, []ledger.Fact{f})
+			_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
 			return err == nil
 		})
 		require.False(t, h.CircuitOpen())
@@ -194,7 +194,7 @@ func TestF03RealRedisReadOnlyForAWhile(t *testing.T) {
 	remember(t, h, now, f)
 	host, port, _ := strings.Cut(other.Addr(), ":")
 	require.NoError(t, raw.ReplicaOf(t.Context(), host, port).Err())
-	_, err := h.Remember(t.Context(), now, []ledger.Fact{f})
+	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
 	require.Error(t, err)
 	require.NoError(t, raw.ReplicaOf(t.Context(), "NO", "ONE").Err())
 	remember(t, h, now, f)
@@ -209,7 +209,7 @@ func TestF04RealContextCancelled(t *testing.T) {
 	f := fact(now, "k", 1)
 	ctx, cancel := contextCancelled(t)
 	cancel()
-	_, err := h.Remember(ctx, now, []ledger.Fact{f})
+	_, err := h.Remember(ctx, now, []ledger.CacheEntry{f})
 	require.Error(t, err)
 	require.False(t, h.CircuitOpen())
 	remember(t, h, now, f)
@@ -231,7 +231,7 @@ func TestRealPasswordIsReadAgain(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte("second"), 0o600))
 	require.NoError(t, raw.ClientKillByFilter(t.Context(), "TYPE", "normal", "SKIPME", "yes").Err())
 	requireWithin(t, "a connection with the new password", func() bool {
-		_, err := h.Remember(t.Context(), now, []ledger.Fact{f})
+		_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{f})
 		return err == nil
 	})
 	requireStored(t, h, f)
@@ -259,7 +259,7 @@ func TestRealLoginRefused(t *testing.T) {
 	setUser(t, rawClient(t, addr), "dedup", Rules("dedup:", false)...)
 	h := open(t, addr, func(c *Config) { c.Username, c.Password = "dedup", password("wrong") })
 	now := clock()
-	_, err := h.Remember(t.Context(), now, []ledger.Fact{fact(now, "k", 1)})
+	_, err := h.Remember(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
 	require.True(t, redis.IsAuthError(err), err)
 }
 
@@ -281,7 +281,7 @@ func TestOpenNeedsNoRedis(t *testing.T) {
 	t.Parallel()
 	h := open(t, "127.0.0.1:1", func(c *Config) { c.Timeout = 50 * time.Millisecond })
 	now := clock()
-	w, err := h.Remember(t.Context(), now, []ledger.Fact{fact(now, "k", 1)})
+	w, err := h.Remember(t.Context(), now, []ledger.CacheEntry{fact(now, "k", 1)})
 	require.Error(t, err)
 	require.Empty(t, w)
 	_, ok, err := h.Get(t.Context(), "t:f", "k")
@@ -302,7 +302,7 @@ func BenchmarkRemember(b *testing.B) {
 	b.Cleanup(func() { require.NoError(b, h.Close()) })
 	before, err := h.Stats(b.Context())
 	require.NoError(b, err)
-	facts, n := make([]ledger.Fact, 2000), 0
+	facts, n := make([]ledger.CacheEntry, 2000), 0
 	for b.Loop() {
 		now := clock()
 		for i := range facts {

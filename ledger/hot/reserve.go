@@ -21,33 +21,33 @@ const linger = time.Minute
 
 // Bid claims free keys and queues their rows, in one pipeline, as ledger.Queue. The
 // answers are parallel to the bids.
-func (h *Hot) Bid(ctx context.Context, bids []ledger.Bid) []ledger.Awarded {
+func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
 	probe, ok := h.circuit.allow()
 	if !ok {
-		return slices.Repeat([]ledger.Awarded{{Err: ErrCircuitOpen}}, len(bids))
+		return slices.Repeat([]ledger.ReservationResult{{Err: ErrCircuitOpen}}, len(reservations))
 	}
-	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(bids)-1)*perFact)
+	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(reservations)-1)*perEntry)
 	defer cancel()
-	calls := make([]invocation, len(bids))
-	for i := range bids {
-		calls[i] = h.invocationOf(&bids[i])
+	calls := make([]invocation, len(reservations))
+	for i := range reservations {
+		calls[i] = h.invocationOf(&reservations[i])
 	}
-	awards, outcome := make([]ledger.Awarded, len(bids)), run{}
-	cmds := h.evalAll(ctx, h.bid, calls)
-	for i := range bids {
+	results, outcome := make([]ledger.ReservationResult, len(reservations)), run{}
+	cmds := h.evalAll(ctx, h.reserve, calls)
+	for i := range reservations {
 		reply, err := cmds[i].Text()
 		if err != nil {
 			outcome.fail(1, err)
-			awards[i].Err = fmt.Errorf("claim a key in Redis: %w", err)
+			results[i].Err = fmt.Errorf("reserve a key in Redis: %w", err)
 			continue
 		}
-		awards[i] = awarded(&bids[i], calls[i].keys[1], reply)
+		results[i] = parseReservation(&reservations[i], calls[i].keys[1], reply)
 	}
-	h.circuit.done(ctx, probe, outcome.verdict(len(bids)))
-	return awards
+	h.circuit.done(ctx, probe, outcome.verdict(len(reservations)))
+	return results
 }
 
-func (h *Hot) invocationOf(b *ledger.Bid) invocation {
+func (h *Hot) invocationOf(b *ledger.Reservation) invocation {
 	var claim []byte
 	if !b.Strict {
 		claim = encodeClaim(&b.Row, h.ledger)
@@ -58,15 +58,15 @@ func (h *Hot) invocationOf(b *ledger.Bid) invocation {
 }
 
 // awarded reads the answer of bidSource.
-func awarded(b *ledger.Bid, stream, reply string) ledger.Awarded {
+func parseReservation(b *ledger.Reservation, stream, reply string) ledger.ReservationResult {
 	if id, won := strings.CutPrefix(reply, "+"); won {
-		return ledger.Awarded{Ticket: ledger.Ticket{Stream: stream, ID: id}}
+		return ledger.ReservationResult{Ticket: ledger.StreamEntryID{Stream: stream, ID: id}}
 	}
 	value, held := strings.CutPrefix(reply, "=")
 	if !held {
-		return ledger.Awarded{Full: !b.Strict}
+		return ledger.ReservationResult{Full: !b.Strict}
 	}
-	var a ledger.Awarded
+	var a ledger.ReservationResult
 	if row, is := decodeClaim(value); is && row.Scope == b.Row.Scope && row.Key == b.Row.Key {
 		a.Queued, value = &row, value[:valueSize]
 	}
@@ -104,6 +104,6 @@ func decodeClaim(value string) (ledger.Queued, bool) {
 		return ledger.Queued{}, false
 	}
 	f.Scope, f.Key, f.ID = texts[0], texts[1], uuid.Nil
-	f.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: texts[4], Attempt: texts[5]}
+	f.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: texts[4], Attempt: texts[5]}
 	return ledger.Queued{Fact: f, Account: texts[2], Source: texts[3]}, true
 }

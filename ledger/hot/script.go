@@ -17,7 +17,7 @@ import "github.com/redis/go-redis/v9"
 // script asks (ACL_CHECK_CMD, since 7.0) and answers as for a command.
 //
 // Positions are one higher than in the package documentation: Lua counts from 1.
-const rememberSource = `
+const putSource = `
 local function seen(v)
   local a, b, c, d, e, f, g, h = string.byte(v, 5, 12)
   return ((((((a * 256 + b) * 256 + c) * 256 + d) * 256 + e) * 256 + f) * 256 + g) * 256 + h
@@ -50,4 +50,4 @@ end
 return was
 `
 
-func newRememberScript() *redis.Script { return redis.NewScript(rememberSource) }
+func newPutScript() *redis.Script { return redis.NewScript(putSource) }

@@ -19,9 +19,9 @@ import (
 // tier's way in, and the accounts.
 type Ledger interface {
 	Register(ctx context.Context, chunk *ledger.Chunk) (*ledger.Answer, error)
-	Claim(ctx context.Context, key ledger.PositionKey, claim ledger.Claim) (ledger.PositionRow, bool, error)
-	OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error)
-	Confirm(facts []ledger.Fact, now ledger.Clock)
+	Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error)
+	OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
+	Confirm(facts []ledger.CacheEntry, now ledger.Clock)
 	Accounts(ctx context.Context) (Accounts, error)
 }
 

@@ -29,7 +29,7 @@ func (s *stores) fastDesk(t *testing.T, change func(*ledger.DrainConfig)) *desk 
 
 func sweeping(c *ledger.DrainConfig) { c.Every = 5 * time.Millisecond }
 
-func fastQuestion(key, payload, attempt string) ledger.Call {
+func fastQuestion(key, payload, attempt string) ledger.Request {
 	c := question(key, payload, attempt)
 	c.Entry, c.Claimed, c.Fast = "api", true, true
 	return c
@@ -54,7 +54,7 @@ func TestFast(t *testing.T) {
 	t.Parallel()
 	s := openStores(t)
 	d, other := s.fastDesk(t, nil), s.fastDesk(t, nil)
-	told, err := d.Call(t.Context(), []ledger.Call{fastQuestion("k", "a", "1")})
+	told, err := d.Call(t.Context(), []ledger.Request{fastQuestion("k", "a", "1")})
 	require.NoError(t, err)
 	require.Equal(t, "NEW 0 hot", said(&told.Called[0]))
 	require.Equal(t, "NEW 0 again hot", other.fast("k", "a", "1"))
@@ -67,7 +67,7 @@ func TestFast(t *testing.T) {
 	require.Equal(t, "1/0; 1; NEW 2, SEEN 1", d.books("k"), "and it is entered once")
 	d.drained()
 
-	kept, err := d.cold.Call(t.Context(), []ledger.Call{question("k", "a", "1")})
+	kept, err := d.cold.Call(t.Context(), []ledger.Request{question("k", "a", "1")})
 	require.NoError(t, err)
 	kept.Called[0].Entry.RetryCount = 0
 	require.Equal(t, told.Called[0].Entry, kept.Called[0].Entry)
@@ -79,13 +79,13 @@ func TestFastRowComesFirst(t *testing.T) {
 	s := openStores(t)
 	d, other := s.fastDesk(t, nil), s.fastDesk(t, nil)
 	for key, c := range map[string]struct {
-		change func(*ledger.Call)
+		change func(*ledger.Request)
 		want   string
 	}{
-		"drift":   {func(c *ledger.Call) { c.PayloadSHA256[0]++ }, "DRIFT 1"},
-		"fresh":   {func(c *ledger.Call) { c.Fresh = true }, "SEEN 1"},
-		"attempt": {func(c *ledger.Call) { c.Named = true }, "SEEN 1"},
-		"strict":  {func(c *ledger.Call) { c.Fast, c.Named, c.Origin.Attempt = false, true, "1" }, "NEW 0 again"},
+		"drift":   {func(c *ledger.Request) { c.PayloadSHA256[0]++ }, "DRIFT 1"},
+		"fresh":   {func(c *ledger.Request) { c.Fresh = true }, "SEEN 1"},
+		"attempt": {func(c *ledger.Request) { c.Named = true }, "SEEN 1"},
+		"strict":  {func(c *ledger.Request) { c.Fast, c.Named, c.Origin.Attempt = false, true, "1" }, "NEW 0 again"},
 	} {
 		require.Equal(t, "NEW 0 hot", d.fast(key, "a", "1"))
 		call := fastQuestion(key, "a", "")
@@ -111,7 +111,7 @@ func TestFastWithdrawn(t *testing.T) {
 func TestFastBatchInOrder(t *testing.T) {
 	t.Parallel()
 	d := openStores(t).fastDesk(t, nil)
-	a, err := d.Call(t.Context(), []ledger.Call{
+	a, err := d.Call(t.Context(), []ledger.Request{
 		fastQuestion("k", "a", ""), fastQuestion("l", "a", ""), question("m", "a", ""),
 		fastQuestion("k", "a", ""), fastQuestion("l", "a", ""), fastQuestion("k", "b", ""),
 	})
@@ -134,8 +134,8 @@ func TestFastBesideStrict(t *testing.T) {
 			all.Go(func() {
 				c := fastQuestion(fmt.Sprint("k", k), "a", "")
 				c.Fast = (i+k)%3 > 0
-				var a *ledger.CallAnswer
-				if a, errs[i] = desks[i%2].Call(t.Context(), []ledger.Call{c}); errs[i] == nil {
+				var a *ledger.Response
+				if a, errs[i] = desks[i%2].Call(t.Context(), []ledger.Request{c}); errs[i] == nil {
 					answers[i] = said(&a.Called[0])
 				}
 			})
@@ -185,11 +185,11 @@ type deaf struct {
 	meanwhile func()
 }
 
-func (q deaf) Bid(ctx context.Context, bids []ledger.Bid) []ledger.Awarded {
+func (q deaf) Bid(ctx context.Context, bids []ledger.Reservation) []ledger.ReservationResult {
 	awards := q.Queue.Bid(ctx, bids)
 	q.meanwhile()
 	for i := range awards {
-		awards[i] = ledger.Awarded{Err: context.DeadlineExceeded}
+		awards[i] = ledger.ReservationResult{Err: context.DeadlineExceeded}
 	}
 	return awards
 }

@@ -112,14 +112,14 @@ func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 	res := &r.result
 	if len(r.reg.Keys) == 0 {
 		if res.Inserted || res.Repeat != 0 || res.Refused != "" || res.Entry != (ledger.Entry{}) {
-			h.note("an INVALID record was answered %s", tell(res))
+			h.note("an INVALID record was answered %s", describe(res))
 		}
 		return ledger.Invalid
 	}
 	k := r.reg.Keys[0]
-	if refused := k.Scope == apiScope && r.reg.Origin.Gate == ledger.GateKafka; refused || res.Refused != "" {
+	if refused := k.Scope == apiScope && r.reg.Origin.Gate == ledger.IngressKafka; refused || res.Refused != "" {
 		if !refused || res.Refused != reasonFedByAPI || res.Entry != (ledger.Entry{}) {
-			h.note("%s %s: answered %s in a scope where refused is %t", k.Scope, k.Key, tell(res), refused)
+			h.note("%s %s: answered %s in a scope where refused is %t", k.Scope, k.Key, describe(res), refused)
 		}
 		return ledger.Invalid
 	}
@@ -160,7 +160,7 @@ func (h *history) meet(r *record, now time.Time, fresh bool) *row {
 	}
 	if !sameRow(&known.entry, e) {
 		h.note("%s %s: one row was told as %s and as %s", k.Scope, k.Key,
-			tell(&ledger.Result{Entry: known.entry}), tell(&r.result))
+			describe(&ledger.Result{Entry: known.entry}), describe(&r.result))
 	}
 	if r.result.Inserted {
 		known.inserted++
@@ -170,7 +170,7 @@ func (h *history) meet(r *record, now time.Time, fresh bool) *row {
 			HashMode: r.reg.HashMode, FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
 		}
 		if !sameRow(&made, e) {
-			h.note("%s %s: made as %s by %s at %s for %s", k.Scope, k.Key, tell(&r.result),
+			h.note("%s %s: made as %s by %s at %s for %s", k.Scope, k.Key, describe(&r.result),
 				r.reg.Origin.At(), now.Format(clockFormat), k.Window)
 		}
 	}
@@ -216,7 +216,7 @@ func (h *history) commit(r *record) {
 const clockFormat = "01-02T15:04:05.000000"
 
 // tell is a result in one line, without the hashes in full.
-func tell(r *ledger.Result) string {
+func describe(r *ledger.Result) string {
 	e := &r.Entry
 	if e.Key == "" {
 		return fmt.Sprintf("no row, refused %q", r.Refused)

@@ -108,7 +108,7 @@ func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast
 	}
 	d.repeats = ledger.NewRepeats(cfg)
 	d.HotCaller = ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: ledger.NewGatherer(ledger.GatherConfig{Next: c, Timeout: 30 * time.Second}), Hot: d.hot, Repeats: d.repeats,
+		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: c, Timeout: 30 * time.Second}), Hot: d.hot, Repeats: d.repeats,
 		Drain: d.drain, Withdraw: c, Tombs: d.hot, Confirm: d.tiers.Confirm,
 	})
 	d.close = sync.OnceValue(func() error {
@@ -129,10 +129,10 @@ func (s *stores) deskWith(t *testing.T, change func(*ledger.RepeatsConfig), fast
 var attempts atomic.Int64
 
 // question is a call; without an attempt one is made for it.
-func question(key, payload, attempt string) ledger.Call {
-	c := ledger.Call{
+func question(key, payload, attempt string) ledger.Request {
+	c := ledger.Request{
 		Registration: ledger.Registration{
-			Origin:  ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: attempt},
+			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: attempt},
 			Account: "t1:api", Keys: []ledger.Key{{Scope: "t1:api", Key: key, Window: time.Hour}},
 			PayloadSHA256: sha256.Sum256([]byte(payload)), HashMode: ledger.HashRaw, SourceService: "as4-gw", Bytes: 10,
 		},
@@ -145,7 +145,7 @@ func question(key, payload, attempt string) ledger.Call {
 }
 
 // said is an answer as "SEEN 2 hot".
-func said(c *ledger.Called) string {
+func said(c *ledger.RequestResult) string {
 	s := fmt.Sprintf("%s %d", c.Verdict, c.Repeat)
 	if c.SameAttempt {
 		s += " again"
@@ -157,9 +157,9 @@ func said(c *ledger.Called) string {
 }
 
 // asks is one call's answer.
-func asks(t *testing.T, caller ledger.Caller, c ledger.Call) string {
+func asks(t *testing.T, caller ledger.Caller, c ledger.Request) string {
 	t.Helper()
-	a, err := caller.Call(t.Context(), []ledger.Call{c})
+	a, err := caller.Call(t.Context(), []ledger.Request{c})
 	require.NoError(t, err)
 	require.WithinDuration(t, time.Now(), a.Now, time.Minute)
 	return said(&a.Called[0])
@@ -196,12 +196,12 @@ func booksOf(t *testing.T, pool *pgxpool.Pool, key string) (s string) {
 func TestHotSeen(t *testing.T) {
 	t.Parallel()
 	d := openStores(t).desk(t, nil)
-	first, err := d.Call(t.Context(), []ledger.Call{question("k", "a", "1")})
+	first, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "1")})
 	require.NoError(t, err)
 	require.Equal(t, "NEW 0", said(&first.Called[0]))
 	d.known("k", 0)
 	for i := range 3 {
-		a, err := d.Call(t.Context(), []ledger.Call{question("k", "a", "")})
+		a, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "")})
 		require.NoError(t, err)
 		c := &a.Called[0]
 		require.Equal(t, fmt.Sprintf("SEEN %d hot", i+1), said(c))
@@ -236,7 +236,7 @@ func TestHotBatch(t *testing.T) {
 		require.Equal(t, "NEW 0", d.ask(key, "a", ""))
 		d.known(key, 0)
 	}
-	a, err := d.Call(t.Context(), []ledger.Call{
+	a, err := d.Call(t.Context(), []ledger.Request{
 		question("a", "a", ""), question("b", "a", ""), question("n", "a", ""), question("b", "x", ""), question("a", "a", ""),
 		question("c", "a", "named"), question("c", "a", ""), question("b", "a", ""),
 	})
@@ -296,11 +296,11 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 	require.NoError(t, s.redis.Stop(t.Context()))
 	_, err := d.Withdraw(t.Context(), ledger.Withdrawal{Key: question("k", "a", "1").Keys[0], Client: "gw", Attempt: "1"})
 	require.NoError(t, err)
-	require.Equal(t, 1, d.Graves())
+	require.Equal(t, 1, d.PendingTombstones())
 	require.Equal(t, "NEW 0", d.ask("k", "a", "2"))
 	require.NoError(t, d.tiers.Close(t.Context())) // its fact is lost by now
 	require.NoError(t, s.redis.Start(t.Context()))
-	require.Eventually(t, func() bool { return d.Graves() == 0 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return d.PendingTombstones() == 0 }, 20*time.Second, 5*time.Millisecond)
 	require.Equal(t, "SEEN 1", d.ask("k", "a", ""))
 }
 
@@ -322,7 +322,7 @@ func TestHotRace(t *testing.T) {
 				if n%40 == 39 {
 					payload = fmt.Sprintf("changed-%d-%d", i, n)
 				}
-				a, err := d.Call(t.Context(), []ledger.Call{question(fmt.Sprint("k", (i+n)%keys), payload, "")})
+				a, err := d.Call(t.Context(), []ledger.Request{question(fmt.Sprint("k", (i+n)%keys), payload, "")})
 				if err != nil {
 					t.Error(err)
 					return
@@ -369,7 +369,7 @@ func TestHotRedisStopped(t *testing.T) {
 	}
 	require.NoError(t, s.redis.Start(t.Context()))
 	require.Eventually(t, func() bool {
-		a, err := d.Call(t.Context(), []ledger.Call{question("k", "a", "")})
+		a, err := d.Call(t.Context(), []ledger.Request{question("k", "a", "")})
 		return err == nil && a.Called[0].Verdict == ledger.Seen && a.Called[0].Hot
 	}, 20*time.Second, 20*time.Millisecond)
 	require.NoError(t, d.close())
@@ -395,8 +395,8 @@ func TestHotPostgresStopped(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	for _, c := range []ledger.Call{question("k", "a", ""), question("n", "a", ""), question("k", "b", "")} {
-		_, err := d.Call(ctx, []ledger.Call{c})
+	for _, c := range []ledger.Request{question("k", "a", ""), question("n", "a", ""), question("k", "b", "")} {
+		_, err := d.Call(ctx, []ledger.Request{c})
 		require.ErrorIs(t, err, ledger.ErrUnavailable)
 	}
 	require.NoError(t, s.postgres.Start(t.Context()))
@@ -412,7 +412,7 @@ func TestHotBatchPostgresStopped(t *testing.T) {
 	require.Equal(t, "NEW 0", d.ask("k", "a", "1"))
 	d.known("k", 0)
 	require.NoError(t, s.postgres.Stop(t.Context()))
-	a, err := d.Call(t.Context(), []ledger.Call{question("n", "a", ""), question("k", "a", "")})
+	a, err := d.Call(t.Context(), []ledger.Request{question("n", "a", ""), question("k", "a", "")})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
 	require.NotNil(t, a)
 	require.Equal(t, ledger.Verdict(0), a.Called[0].Verdict)
@@ -423,7 +423,7 @@ func TestHotBatchPostgresStopped(t *testing.T) {
 // renamed gives calls their names back, before PostgreSQL sees them.
 type renamed struct{ ledger.Caller }
 
-func (r renamed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (r renamed) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	for i := range calls {
 		calls[i].Named = true
 	}
@@ -433,7 +433,7 @@ func (r renamed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAns
 // unnamed is a HotCaller that lets facts answer attempts which the client named.
 type unnamed struct{ *ledger.HotCaller }
 
-func (u unnamed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (u unnamed) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	for i := range calls {
 		calls[i].Named = false
 	}

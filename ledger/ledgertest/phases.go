@@ -96,7 +96,7 @@ type follower struct {
 func newFollower() *follower {
 	f := &follower{}
 	f.ref = NewReference(func() time.Time { return f.now })
-	f.ref.gates[apiScope] = ledger.GateAPI
+	f.ref.ingress[apiScope] = ledger.IngressAPI
 	f.ref.count(apiScope, ledger.New, 1) // feedByAPI
 	return f
 }
@@ -117,7 +117,7 @@ func (f *follower) open(ctx context.Context, p *partition) error {
 
 // compare gives the reference the same chunk at the same time. The reference
 // numbers its own seq, so the chunk's is taken out.
-func (f *follower) compare(ctx context.Context, h *history, c *ledger.Chunk, a *ledger.Answer, places []place) {
+func (f *follower) compare(ctx context.Context, h *history, c *ledger.Chunk, a *ledger.Answer, refs []recordRef) {
 	f.now = a.Now
 	same := *c
 	same.Advances = append([]ledger.Advance(nil), c.Advances...)
@@ -129,12 +129,12 @@ func (f *follower) compare(ctx context.Context, h *history, c *ledger.Chunk, a *
 		h.wrong("the reference refuses a chunk that was taken: %w", err)
 		return
 	}
-	for i := range places {
-		r := &places[i].p.log[places[i].i]
-		fresh := !r.reg.Origin.At().Less(places[i].p.d)
+	for i := range refs {
+		r := &refs[i].p.log[refs[i].i]
+		fresh := !r.reg.Origin.At().Less(refs[i].p.d)
 		if !sameResult(&a.Results[i], &want.Results[i], fresh) {
 			h.wrong("%s at %s: answered %s, by the reference %s",
-				r.reg.Origin.At(), a.Now.Format(clockFormat), tell(&a.Results[i]), tell(&want.Results[i]))
+				r.reg.Origin.At(), a.Now.Format(clockFormat), describe(&a.Results[i]), describe(&want.Results[i]))
 		}
 	}
 }

@@ -22,7 +22,7 @@ type Reference struct {
 	clock func() time.Time
 
 	mu        sync.Mutex
-	gates     map[string]ledger.Gate            // by ledger scope
+	ingress   map[string]ledger.Ingress         // by ledger scope
 	rows      map[[2]string]*ledger.Entry       // by scope and key, aliases as well: the latest; live or expired
 	made      map[ledger.Origin]*ledger.Entry   // by who made the row, while it is not closed
 	positions map[ledger.Partition]*refPosition //
@@ -43,14 +43,14 @@ const keepPerRow = 100
 
 type refPosition struct {
 	ledger.PositionRow
-	claim ledger.Claim
+	claim ledger.FencingToken
 }
 
 // NewReference makes an empty one. clock stands for Postgres's.
 func NewReference(clock func() time.Time) *Reference {
 	return &Reference{
 		clock:     clock,
-		gates:     map[string]ledger.Gate{},
+		ingress:   map[string]ledger.Ingress{},
 		rows:      map[[2]string]*ledger.Entry{},
 		made:      map[ledger.Origin]*ledger.Entry{},
 		positions: map[ledger.Partition]*refPosition{},
@@ -122,7 +122,7 @@ func (r *Reference) advance(advances []ledger.Advance) (map[ledger.Partition]led
 	for _, adv := range advances {
 		p := r.positions[adv.Partition]
 		if p == nil || p.claim != adv.Claim || p.Seq < adv.Seq || p.D.Less(adv.D) {
-			return nil, fmt.Errorf("advance %s: %w", adv.Partition, ledger.ErrClaimLost)
+			return nil, fmt.Errorf("advance %s: %w", adv.Partition, ledger.ErrFenced)
 		}
 		before[adv.Partition] = p.D
 	}
@@ -138,16 +138,16 @@ func (r *Reference) advance(advances []ledger.Advance) (map[ledger.Partition]led
 }
 
 // register is one record: its row, found or made, and its verdict.
-func (r *Reference) register(gate ledger.Gate, reg *ledger.Registration, now time.Time, fresh bool, out *ledger.Result) ledger.Verdict {
+func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now time.Time, fresh bool, out *ledger.Result) ledger.Verdict {
 	if len(reg.Keys) == 0 {
 		return ledger.Invalid
 	}
 	k := reg.Keys[0]
-	if g, known := r.gates[k.Scope]; known && g != gate {
+	if g, known := r.ingress[k.Scope]; known && g != gate {
 		out.Refused = reasonFedByAPI
 		return ledger.Invalid
 	}
-	r.gates[k.Scope] = gate
+	r.ingress[k.Scope] = gate
 	row, by := r.meet(reg.Keys, now)
 	if own := r.made[reg.Origin]; own != nil && !fresh {
 		row, by = own, own.Key // also when its window has ended: copies may have been SEEN of it
@@ -246,7 +246,7 @@ func (r *Reference) count(account string, v ledger.Verdict, n int64) {
 }
 
 // Claim writes the claim into the row, if there is one, and answers the row.
-func (r *Reference) Claim(_ context.Context, key ledger.PositionKey, claim ledger.Claim) (ledger.PositionRow, bool, error) {
+func (r *Reference) Claim(_ context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	p := r.positions[key.Partition]
@@ -261,7 +261,7 @@ func (r *Reference) Claim(_ context.Context, key ledger.PositionKey, claim ledge
 }
 
 // OpenPosition makes the row if there is none.
-func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, claim ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error) {
+func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.positions[key.Partition] != nil {
@@ -275,7 +275,7 @@ func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, clai
 }
 
 // Confirm forgets: there is one tier.
-func (r *Reference) Confirm([]ledger.Fact, ledger.Clock) {}
+func (r *Reference) Confirm([]ledger.CacheEntry, ledger.Clock) {}
 
 // Accounts is a copy.
 func (r *Reference) Accounts(context.Context) (Accounts, error) {

@@ -66,7 +66,7 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	if err == nil {
 		for i := range a.Results {
 			if !a.Results[i].Inserted && a.Results[i].Entry.Key != "" {
-				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.GateKafka}
+				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.IngressKafka}
 			}
 		}
 	}
@@ -78,14 +78,14 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 type trustedFact struct {
 	*Reference
 	mu    *sync.Mutex
-	facts map[[2]string]ledger.Fact
+	facts map[[2]string]ledger.CacheEntry
 }
 
 func newTrustedFact() Ledger {
-	return trustedFact{NewReference(running()), new(sync.Mutex), map[[2]string]ledger.Fact{}}
+	return trustedFact{NewReference(running()), new(sync.Mutex), map[[2]string]ledger.CacheEntry{}}
 }
 
-func (l trustedFact) Confirm(facts []ledger.Fact, _ ledger.Clock) {
+func (l trustedFact) Confirm(facts []ledger.CacheEntry, _ ledger.Clock) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, f := range facts {
@@ -123,7 +123,7 @@ func newSplit() Ledger {
 func (l split) of(p ledger.Partition) *Reference { return l[p.Topic[0]%2] }
 
 func (l split) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
-	if c.Gate != ledger.GateKafka {
+	if c.Gate != ledger.IngressKafka {
 		if _, err := l[1].Register(ctx, c); err != nil {
 			return nil, err
 		}
@@ -132,15 +132,15 @@ func (l split) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, e
 	return l.of(c.Advances[0].Partition).Register(ctx, c)
 }
 
-func (l split) Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error) {
+func (l split) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	return l.of(k.Partition).Claim(ctx, k, c)
 }
 
-func (l split) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error) {
+func (l split) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
 	return l.of(k.Partition).OpenPosition(ctx, k, c, start, out)
 }
 
-func (l split) Confirm([]ledger.Fact, ledger.Clock) {}
+func (l split) Confirm([]ledger.CacheEntry, ledger.Clock) {}
 
 func (l split) Accounts(ctx context.Context) (Accounts, error) {
 	sum, _ := l[0].Accounts(ctx)
@@ -164,7 +164,7 @@ type unclaimed struct {
 
 func newUnclaimed() Ledger { return unclaimed{NewReference(running()), new(sync.Map)} }
 
-func (l unclaimed) Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error) {
+func (l unclaimed) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	l.claims.Store(k.Partition, c)
 	return l.Reference.Claim(ctx, k, c)
 }
@@ -174,7 +174,7 @@ func (l unclaimed) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 	same.Advances = slices.Clone(c.Advances)
 	for i := range same.Advances {
 		claim, _ := l.claims.Load(same.Advances[i].Partition)
-		same.Advances[i].Claim, _ = claim.(ledger.Claim)
+		same.Advances[i].Claim, _ = claim.(ledger.FencingToken)
 		same.Advances[i].Seq, same.Advances[i].D = 0, ledger.Position{}
 	}
 	return l.Reference.Register(ctx, &same)

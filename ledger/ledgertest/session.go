@@ -30,7 +30,7 @@ type partition struct {
 	made  traffic
 	log   []record // log[0] is the first uncommitted record
 	next  int      // log[:next] are polled
-	claim ledger.Claim
+	claim ledger.FencingToken
 	seq   int64
 	d, w  ledger.Position
 }
@@ -47,7 +47,7 @@ func newPartition(rng *rand.Rand, topic byte, number int32) *partition {
 // open takes the partition over as a new session does: a fresh claim, the row
 // made if there is none, and everything uncommitted polled again.
 func (p *partition) open(ctx context.Context, under Ledger) error {
-	p.claim = ledger.NewClaim()
+	p.claim = ledger.NewFencingToken()
 	row, found, err := under.Claim(ctx, p.key, p.claim)
 	if err == nil && !found {
 		if _, err = under.OpenPosition(ctx, p.key, p.claim, p.w, nil); err == nil {
@@ -87,46 +87,46 @@ type session struct {
 }
 
 // place is a record of a chunk: its partition and its index in the log there.
-type place struct {
+type recordRef struct {
 	p *partition
 	i int
 }
 
 // chunk polls about n records of some partitions, interleaved, in order within
 // each.
-func (s *session) chunk(n int, chosen []*partition) (ledger.Chunk, []place) {
-	c := ledger.Chunk{Gate: ledger.GateKafka}
-	var places []place
+func (s *session) chunk(n int, chosen []*partition) (ledger.Chunk, []recordRef) {
+	c := ledger.Chunk{Gate: ledger.IngressKafka}
+	var refs []recordRef
 	for _, p := range chosen {
 		from, to := p.poll(max(1, n/len(chosen)))
 		for i := from; i < to; i++ {
-			places = append(places, place{p, i})
+			refs = append(refs, recordRef{p, i})
 		}
 		c.Advances = append(c.Advances, ledger.Advance{
 			Partition: p.key.Partition, Claim: p.claim, Seq: p.seq, D: p.d, W: p.w,
 			NewD: p.log[to-1].reg.Origin.Next(),
 		})
 	}
-	s.interleave(places)
-	for _, at := range places {
+	s.interleave(refs)
+	for _, at := range refs {
 		c.Registrations = append(c.Registrations, at.p.log[at.i].reg)
 	}
-	return c, places
+	return c, refs
 }
 
 // interleave mixes the partitions and keeps the order within each.
-func (s *session) interleave(places []place) {
-	order := make([]*partition, len(places))
+func (s *session) interleave(refs []recordRef) {
+	order := make([]*partition, len(refs))
 	at := map[*partition]int{}
-	for i := range places {
-		order[i] = places[i].p
-		if first, known := at[order[i]]; !known || places[i].i < first {
-			at[order[i]] = places[i].i
+	for i := range refs {
+		order[i] = refs[i].p
+		if first, known := at[order[i]]; !known || refs[i].i < first {
+			at[order[i]] = refs[i].i
 		}
 	}
 	s.rng.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	for i, p := range order {
-		places[i] = place{p, at[p]}
+		refs[i] = recordRef{p, at[p]}
 		at[p]++
 	}
 }
@@ -148,22 +148,22 @@ func (s *session) step(ctx context.Context) error {
 
 // register sends one chunk and hands the answer to the history.
 func (s *session) register(ctx context.Context, n int, chosen []*partition) error {
-	c, places := s.chunk(n, chosen)
+	c, refs := s.chunk(n, chosen)
 	local := time.Now()
 	a, err := s.under.Register(ctx, &c)
 	if err != nil {
-		return fmt.Errorf("register %d records: %w", len(places), err)
+		return fmt.Errorf("register %d records: %w", len(refs), err)
 	}
-	if len(a.Results) != len(places) || len(a.Seqs) != len(c.Advances) {
+	if len(a.Results) != len(refs) || len(a.Seqs) != len(c.Advances) {
 		return fmt.Errorf("%d results and %d seqs for %d records of %d partitions",
-			len(a.Results), len(a.Seqs), len(places), len(c.Advances))
+			len(a.Results), len(a.Seqs), len(refs), len(c.Advances))
 	}
 	s.clock = ledger.Clock{Postgres: a.Now, Local: local}
-	s.made += len(places)
+	s.made += len(refs)
 	if s.also != nil {
-		s.also.compare(ctx, s.h, &c, a, places)
+		s.also.compare(ctx, s.h, &c, a, refs)
 	}
-	for i, at := range places {
+	for i, at := range refs {
 		r := &at.p.log[at.i]
 		s.h.answer(r, a.Now, &a.Results[i], !r.reg.Origin.At().Less(at.p.d))
 	}
@@ -218,7 +218,7 @@ func (s *session) commit() {
 		p.log = append(p.log[:0], p.log[p.next:]...)
 		p.next = 0
 	}
-	s.under.Confirm(ledger.FactsOf(registrations, results), s.clock)
+	s.under.Confirm(ledger.CacheEntriesOf(registrations, results), s.clock)
 }
 
 // takeOver claims a partition anew, then lets the old session send its chunk: a
@@ -257,12 +257,12 @@ func (s *session) refused(ctx context.Context, p *partition, adv ledger.Advance)
 	before := p.next
 	from, to := p.poll(1 + s.rng.IntN(5))
 	adv.Partition, adv.W, adv.NewD = p.key.Partition, p.w, p.log[to-1].reg.Origin.Next()
-	c := ledger.Chunk{Gate: ledger.GateKafka, Advances: []ledger.Advance{adv}}
+	c := ledger.Chunk{Gate: ledger.IngressKafka, Advances: []ledger.Advance{adv}}
 	for i := from; i < to; i++ {
 		c.Registrations = append(c.Registrations, p.log[i].reg)
 	}
 	p.next = before
-	if _, err := s.under.Register(ctx, &c); !errors.Is(err, ledger.ErrClaimLost) {
+	if _, err := s.under.Register(ctx, &c); !errors.Is(err, ledger.ErrFenced) {
 		return fmt.Errorf("a chunk of %s with a lost claim, or ahead of the row, was answered %w", adv.Partition, errOr(err))
 	}
 	return nil

@@ -85,11 +85,11 @@ type twoTiers struct {
 	pool *pgxpool.Pool // the owner's: to read accounts, and to play a Postgres that forgets
 }
 
-func (l *twoTiers) Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error) {
+func (l *twoTiers) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	return l.cold.Claim(ctx, k, c)
 }
 
-func (l *twoTiers) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error) {
+func (l *twoTiers) OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
 	return l.cold.OpenPosition(ctx, k, c, start, out)
 }
 
@@ -284,26 +284,26 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 	t.Parallel()
 	l, m := openTiers(t, healthy)
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{1}}, Topic: "raw-ingest.as2", Group: "dedup"}
-	claim := ledger.NewClaim()
+	claim := ledger.NewFencingToken()
 	_, err := l.OpenPosition(t.Context(), key, claim, ledger.Position{}, nil)
 	require.NoError(t, err)
 	register := func(offset int64) ledger.Result {
 		r := ledger.Registration{
-			Origin:        ledger.Origin{Gate: ledger.GateKafka, Topic: key.Partition.Topic, Offset: offset},
+			Origin:        ledger.Origin{Gate: ledger.IngressKafka, Topic: key.Partition.Topic, Offset: offset},
 			Account:       "tenant1:as2",
 			Keys:          []ledger.Key{{Scope: "tenant1:as2", Key: "hdr:1", Window: time.Hour}},
 			PayloadSHA256: [32]byte{1}, HashMode: ledger.HashRaw,
 		}
 		local := time.Now()
 		a, err := l.Register(t.Context(), &ledger.Chunk{
-			Gate: ledger.GateKafka, Registrations: []ledger.Registration{r},
+			Gate: ledger.IngressKafka, Registrations: []ledger.Registration{r},
 			Advances: []ledger.Advance{{
 				Partition: key.Partition, Claim: claim, Seq: offset,
 				D: ledger.Position{Offset: offset}, NewD: ledger.Position{Offset: offset + 1},
 			}},
 		})
 		require.NoError(t, err)
-		l.Confirm(ledger.FactsOf([]ledger.Registration{r}, a.Results), ledger.Clock{Postgres: a.Now, Local: local})
+		l.Confirm(ledger.CacheEntriesOf([]ledger.Registration{r}, a.Results), ledger.Clock{Postgres: a.Now, Local: local})
 		return a.Results[0]
 	}
 	require.True(t, register(0).Inserted)
@@ -319,7 +319,7 @@ func TestWitnessOfARowPostgresForgot(t *testing.T) {
 	require.True(t, again.Inserted, "PostgreSQL decides")
 	require.Equal(t, int64(2), again.Entry.Origin.Offset)
 	require.NoError(t, l.Close(t.Context()))
-	require.Equal(t, map[ledger.Gate]int64{ledger.GateKafka: 1}, l.Stats().Witnesses)
+	require.Equal(t, map[ledger.Ingress]int64{ledger.IngressKafka: 1}, l.Stats().Witnesses)
 	var kept int64
 	require.NoError(t, l.pool.QueryRow(t.Context(), "select witness_kafka from dedup_meta").Scan(&kept))
 	require.Equal(t, int64(1), kept)
@@ -386,7 +386,7 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 	if err == nil {
 		for i := range a.Results {
 			if !a.Results[i].Inserted && a.Results[i].Entry.Key != "" {
-				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.GateKafka}
+				a.Results[i].Entry.Origin = ledger.Origin{Gate: ledger.IngressKafka}
 			}
 		}
 	}

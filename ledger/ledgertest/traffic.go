@@ -55,7 +55,7 @@ func (t *traffic) record() ledger.Registration {
 	flow := flows[t.rng.IntN(len(flows))]
 	r := ledger.Registration{
 		Origin: ledger.Origin{
-			Gate: ledger.GateKafka, Topic: t.at.Topic, Partition: t.at.Partition,
+			Gate: ledger.IngressKafka, Topic: t.at.Topic, Partition: t.at.Partition,
 			Epoch: t.next.Epoch, Offset: t.next.Offset,
 		},
 		Account:  flow.account,
@@ -153,13 +153,13 @@ func hash(key string, content, form int) [32]byte {
 // feedByAPI makes apiScope an API caller's.
 func (l Load) feedByAPI(ctx context.Context, under Ledger, h *history) error {
 	r := ledger.Registration{
-		Origin:        ledger.Origin{Gate: ledger.GateAPI, Client: "local", Attempt: "1"},
+		Origin:        ledger.Origin{Gate: ledger.IngressAPI, Client: "local", Attempt: "1"},
 		Account:       apiScope,
 		Keys:          []ledger.Key{{Scope: apiScope, Key: "hdr:1", Window: day}},
 		PayloadSHA256: hash("hdr:1", 0, 0),
 		HashMode:      ledger.HashRaw,
 	}
-	a, err := under.Register(ctx, &ledger.Chunk{Gate: ledger.GateAPI, Registrations: []ledger.Registration{r}})
+	a, err := under.Register(ctx, &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: []ledger.Registration{r}})
 	if err != nil {
 		return fmt.Errorf("register by API: %w", err)
 	}

@@ -19,7 +19,7 @@ func Authorize(tenants ledger.Tenants, scope string, texts ...string) error {
 	}
 	switch {
 	case tenants == nil:
-		return fmt.Errorf("%w: nobody asks", ledger.ErrForbidden)
+		return fmt.Errorf("%w: the query names no caller", ledger.ErrForbidden)
 	case scope == "" || tenants.AllTenants():
 		return nil
 	case scope == ledger.UnreadableScope || !tenants.MayTenant(ledger.Tenant(scope)):
@@ -32,7 +32,7 @@ func Authorize(tenants ledger.Tenants, scope string, texts ...string) error {
 func CheckText(texts ...string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-			return fmt.Errorf("%w: text with a zero byte or no UTF-8", ledger.ErrQuery)
+			return fmt.Errorf("%w: text must be valid UTF-8 without NUL bytes", ledger.ErrQuery)
 		}
 	}
 	return nil
@@ -54,7 +54,7 @@ select tenant from s where tenant is not null union select tenant from h where t
 
 // tenantNames are the caller's tenants that the ledger knows; nil: all, also what
 // has no readable one.
-func tenantNames(ctx context.Context, q question, tenants ledger.Tenants) ([]string, error) {
+func tenantNames(ctx context.Context, q snapshot, tenants ledger.Tenants) ([]string, error) {
 	if tenants.AllTenants() {
 		return nil, nil
 	}
@@ -82,7 +82,7 @@ select s.scope from unnest($1::text[]) t cross join lateral (select d.scope from
 
 // scopesOf are the ledger scopes that a question is about: one, or all of the
 // caller's tenants.
-func scopesOf(ctx context.Context, q question, tenants ledger.Tenants, scope string) ([]string, error) {
+func scopesOf(ctx context.Context, q snapshot, tenants ledger.Tenants, scope string) ([]string, error) {
 	if scope != "" {
 		return []string{scope}, nil
 	}

@@ -9,14 +9,14 @@ import (
 	"dedupledger/ledger"
 )
 
-const actColumns = `
+const auditColumns = `
 select d.id, d.at, d.actor, d.kind, coalesce(d.scope, ''), coalesce(d.key, ''), coalesce(d.place, ''), d.reason, d.detail::text
 from dedup_action d `
 
-func readAct(r pgx.CollectableRow) (a ledger.Act, err error) {
+func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 	var detail string
 	if err := r.Scan(&a.ID, &a.At, &a.Actor, &a.Kind, &a.Scope, &a.Key, &a.Place, &a.Reason, &detail); err != nil {
-		return a, fmt.Errorf("reading an act: %w", err)
+		return a, fmt.Errorf("reading an audit event: %w", err)
 	}
 	a.At, a.Detail = a.At.UTC(), []byte(detail)
 	return a, nil
@@ -24,13 +24,13 @@ func readAct(r pgx.CollectableRow) (a ledger.Act, err error) {
 
 // Acts of everybody are read from the last on. What has no scope may concern several
 // tenants: it is told where $1 is null.
-const actsSQL = actColumns + `
+const auditEventsSQL = auditColumns + `
 where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= $2 and d.at < $3
   and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint is null or d.id < $6)
 order by d.id desc limit $7`
 
 // Actions lists what people did.
-func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
+func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.AuditEvents, error) {
 	if err := Authorize(q.Tenants, "", q.Actor, q.Kind); err != nil {
 		return nil, err
 	}
@@ -38,8 +38,8 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 	if err != nil {
 		return nil, err
 	}
-	answer := &ledger.Acts{}
-	err = r.ask(ctx, r.Timeout, "listing actions", func(ctx context.Context, s question) error {
+	answer := &ledger.AuditEvents{}
+	err = r.read(ctx, r.Timeout, "listing actions", func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, 0)
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {
@@ -49,7 +49,7 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 		if g.begun {
 			below = g.At // the id: it grows with time
 		}
-		answer.Items, err = collect(ctx, s, readAct, actsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1)
+		answer.Items, err = collect(ctx, s, readAuditEvent, auditEventsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1)
 		if err == nil && len(answer.Items) > g.limit {
 			answer.Items = answer.Items[:g.limit]
 			answer.Next = g.next(micro(answer.Items[g.limit-1].ID))
@@ -62,20 +62,20 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 	return answer, nil
 }
 
-const actSQL = actColumns + `where d.id = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2))`
+const auditEventSQL = auditColumns + `where d.id = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2))`
 
 // Action is one act.
-func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
+func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {
 	if err := Authorize(tenants, ""); err != nil {
 		return nil, err
 	}
-	var act ledger.Act
-	err := r.ask(ctx, r.Timeout, "looking for an action", func(ctx context.Context, s question) error {
+	var act ledger.AuditEvent
+	err := r.read(ctx, r.Timeout, "looking up an audit event", func(ctx context.Context, s snapshot) error {
 		names, err := tenantNames(ctx, s, tenants)
 		if err != nil {
 			return err
 		}
-		all, err := collect(ctx, s, readAct, actSQL, id, names)
+		all, err := collect(ctx, s, readAuditEvent, auditEventSQL, id, names)
 		if err == nil && len(all) == 0 {
 			err = ledger.ErrNotFound
 		}

@@ -56,13 +56,13 @@ const topicIDsSQL = `select distinct p.topic_id::text from dedup_position p wher
 
 // At tells what was recorded at a place.
 func (r *Reader) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
-	if err := mayAskAt(q); err != nil {
+	if err := validateAt(q); err != nil {
 		return nil, err
 	}
 	answer := &ledger.At{}
 	var of []any
-	err := r.ask(ctx, r.Timeout, "looking for what is at a place", func(ctx context.Context, s question) (err error) {
-		if of, err = placeArgs(ctx, s, q); err != nil || of == nil {
+	err := r.read(ctx, r.Timeout, "looking up a record address", func(ctx context.Context, s snapshot) (err error) {
+		if of, err = addressArgs(ctx, s, q); err != nil || of == nil {
 			return err
 		}
 		return readAt(ctx, s, answer, "", nil, reviewsAtSQL, of)
@@ -84,7 +84,7 @@ func (r *Reader) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) 
 	return answer, nil
 }
 
-func mayAskAt(q *ledger.AtQuery) error {
+func validateAt(q *ledger.AtQuery) error {
 	if err := Authorize(q.Tenants, "", q.Place.Topic, q.Place.Client, q.Place.Attempt); err != nil {
 		return err
 	}
@@ -95,13 +95,13 @@ func mayAskAt(q *ledger.AtQuery) error {
 	}
 	isCall := q.Place.Topic == "" && q.Place.Client != "" && q.Place.Attempt != ""
 	if q.Place.Partition < 0 || q.Place.Offset < 0 || q.Place.Topic == "" && !isCall {
-		return fmt.Errorf("%w: no place", ledger.ErrQuery)
+		return fmt.Errorf("%w: a valid record address is required", ledger.ErrQuery)
 	}
 	return nil
 }
 
 // placeArgs are $1 to $7; nil for a topic that the ledger has no position of.
-func placeArgs(ctx context.Context, s question, q *ledger.AtQuery) ([]any, error) {
+func addressArgs(ctx context.Context, s snapshot, q *ledger.AtQuery) ([]any, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func placeArgs(ctx context.Context, s question, q *ledger.AtQuery) ([]any, error
 }
 
 // readAt adds rows and sightings to an answer; a query that is "" is not asked.
-func readAt(ctx context.Context, s question, answer *ledger.At, rowsSQL string, more []any, sightingsSQL string, of []any) error {
+func readAt(ctx context.Context, s snapshot, answer *ledger.At, rowsSQL string, more []any, sightingsSQL string, of []any) error {
 	args := append(slices.Clone(of), more...)
 	if rowsSQL != "" {
 		rows, err := collect(ctx, s, readFound, rowsSQL, args...)
@@ -146,7 +146,7 @@ func (r *Reader) atKeys(ctx context.Context, q *ledger.AtQuery, answer *ledger.A
 	for _, k := range q.Keys {
 		digests, scopes, keys = append(digests, k.Digest()), append(scopes, k.Scope), append(keys, k.Key)
 	}
-	return r.ask(ctx, r.Timeout, "looking for what is at a place", func(ctx context.Context, s question) error {
+	return r.read(ctx, r.Timeout, "looking up a record address", func(ctx context.Context, s snapshot) error {
 		return readAt(ctx, s, answer, rowsAtKeysSQL, []any{digests, scopes, keys}, sightingsAtKeysSQL, of)
 	})
 }
@@ -155,7 +155,7 @@ func (r *Reader) atKeys(ctx context.Context, q *ledger.AtQuery, answer *ledger.A
 // are. Each has half of the time that a search may take.
 func (r *Reader) scanAt(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
 	for _, sql := range [][2]string{{"", sightingsAtSQL}, {rowsAtSQL, ""}} {
-		err := r.ask(ctx, r.Timeout/2, "looking through the months for a place", func(ctx context.Context, s question) error {
+		err := r.read(ctx, r.Timeout/2, "scanning months for a record address", func(ctx context.Context, s snapshot) error {
 			var g pager
 			g.span(q.Span, s.now, ledger.DefaultSince)
 			answer.Searched = g.searched()

@@ -23,7 +23,7 @@ type cursor struct {
 const maxCursor = 4096
 
 // questionID is a question as a number: a cursor of another one is refused.
-func questionID(parts ...any) uint64 {
+func queryID(parts ...any) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%q", parts)
 	return h.Sum64()
@@ -51,7 +51,7 @@ func newPager(p ledger.Page, keys int, of ...any) (*pager, error) {
 		g.limit = ledger.DefaultPage
 	}
 	g.limit = min(g.limit, ledger.MaxPage)
-	g.Of = questionID(of...)
+	g.Of = queryID(of...)
 	if p.Cursor == "" {
 		return g, nil
 	}
@@ -61,7 +61,7 @@ func newPager(p ledger.Page, keys int, of ...any) (*pager, error) {
 		err = json.Unmarshal(text, &c)
 	}
 	if err != nil || c.Of != g.Of || len(c.Keys) != keys || CheckText(c.Keys...) != nil {
-		return nil, fmt.Errorf("%w: the cursor is not of this question", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: the cursor does not belong to this query", ledger.ErrQuery)
 	}
 	g.cursor, g.begun = c, true
 	return g, nil

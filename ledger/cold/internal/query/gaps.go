@@ -48,7 +48,7 @@ func (r *Reader) Gaps(ctx context.Context, q *ledger.GapsQuery) (*ledger.Gaps, e
 		return nil, err
 	}
 	answer := &ledger.Gaps{}
-	err = r.ask(ctx, r.Timeout, "listing gaps", func(ctx context.Context, s question) (err error) {
+	err = r.read(ctx, r.Timeout, "listing gaps", func(ctx context.Context, s snapshot) (err error) {
 		g.span(q.Span, s.now, 0)
 		var below any
 		if g.begun {

@@ -15,7 +15,7 @@ import (
 const (
 	kindRow      = 1
 	kindSighting = 2
-	kindAct      = 3
+	kindAudit    = 3
 )
 
 // event is one of a history with its place in the order.
@@ -25,7 +25,7 @@ type event struct {
 	tie  string
 	row  *found
 	seen *seen
-	act  *ledger.Act
+	act  *ledger.AuditEvent
 }
 
 func (e *event) compare(f *event) int {
@@ -48,7 +48,7 @@ from (
 where $5::timestamptz is null or d.seen_at > $5 or d.seen_at = $5 and $6 and ` + tie + ` > $7
 order by d.seen_at, ` + tie + ` limit $8`
 
-const historyActsSQL = actColumns + `
+const historyAuditSQL = auditColumns + `
 where d.scope = $1 and d.key = $2 and d.at >= $3 and d.at < $4
   and ($5::timestamptz is null or d.at > $5 or d.at = $5 and $6 and lpad(d.id::text, 19, '0') > $7)
 order by d.at, d.id limit $8`
@@ -56,7 +56,7 @@ order by d.at, d.id limit $8`
 // History tells all that happened to a key.
 func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
 	if q.Scope == "" || q.Key == "" {
-		return nil, fmt.Errorf("%w: a history is of a scope and a key", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: a history requires a scope and a key", ledger.ErrQuery)
 	}
 	if err := Authorize(q.Tenants, q.Scope, q.Key); err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.H
 		return nil, err
 	}
 	answer := &ledger.History{}
-	err = r.ask(ctx, r.Timeout, "telling a history", func(ctx context.Context, s question) error {
+	err = r.read(ctx, r.Timeout, "reading a key's history", func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, 0)
 		events, err := eventsOf(ctx, s, q, g)
 		if err != nil {
@@ -87,9 +87,9 @@ func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.H
 }
 
 // eventsOf are at least the first of the page: each table is asked for so many.
-func eventsOf(ctx context.Context, s question, q *ledger.HistoryQuery, g *pager) (all []event, err error) {
+func eventsOf(ctx context.Context, s snapshot, q *ledger.HistoryQuery, g *pager) (all []event, err error) {
 	from, till := micro(max(g.Since, g.At)), micro(g.Till)
-	page := func(kind int) []any { return behind(g, kind) }
+	page := func(kind int) []any { return afterCursor(g, kind) }
 	h := ledger.Key{Scope: q.Scope, Key: q.Key}.Digest()
 	rows, err := collect(ctx, s, readFound, historyRowsSQL, append([]any{h, q.Scope, q.Key, from, till}, page(kindRow)...)...)
 	if err != nil {
@@ -99,7 +99,7 @@ func eventsOf(ctx context.Context, s question, q *ledger.HistoryQuery, g *pager)
 	if err != nil {
 		return nil, err
 	}
-	acts, err := collect(ctx, s, readAct, historyActsSQL, append([]any{q.Scope, q.Key, from, till}, page(kindAct)...)...)
+	acts, err := collect(ctx, s, readAuditEvent, historyAuditSQL, append([]any{q.Scope, q.Key, from, till}, page(kindAudit)...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func eventsOf(ctx context.Context, s question, q *ledger.HistoryQuery, g *pager)
 		all = append(all, event{at: sightings[i].SeenAt, kind: kindSighting, tie: sightings[i].tie, seen: &sightings[i]})
 	}
 	for i := range acts {
-		all = append(all, event{at: acts[i].At, kind: kindAct, tie: fmt.Sprintf("%019d", acts[i].ID), act: &acts[i]})
+		all = append(all, event{at: acts[i].At, kind: kindAudit, tie: fmt.Sprintf("%019d", acts[i].ID), act: &acts[i]})
 	}
 	slices.SortFunc(all, func(a, b event) int { return a.compare(&b) })
 	return all, nil
@@ -118,7 +118,7 @@ func eventsOf(ctx context.Context, s question, q *ledger.HistoryQuery, g *pager)
 
 // behind are the cursor's arguments for one kind of events: time, whether some of
 // that very time are to come, behind which tie, and the limit.
-func behind(g *pager, kind int) []any {
+func afterCursor(g *pager, kind int) []any {
 	if !g.begun {
 		return []any{nil, false, "", g.limit + 1}
 	}
@@ -132,7 +132,7 @@ func behind(g *pager, kind int) []any {
 	return []any{micro(g.At), true, "", g.limit + 1}
 }
 
-func finishEvents(ctx context.Context, s question, events []event) ([]ledger.Event, error) {
+func finishEvents(ctx context.Context, s snapshot, events []event) ([]ledger.Event, error) {
 	var rows []found
 	var sightings []seen
 	for _, e := range events {

@@ -35,7 +35,7 @@ func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 	err = r.Scan(&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes,
 		&h.Drift.Count, &h.Drift.Bytes, &h.Invalid.Count, &h.Invalid.Bytes)
 	if err != nil {
-		return h, fmt.Errorf("reading an account: %w", err)
+		return h, fmt.Errorf("reading an hourly count: %w", err)
 	}
 	h.At = h.At.UTC()
 	return h, nil
@@ -52,14 +52,14 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 		by = ledger.ByHour
 	case ledger.ByHour, ledger.ByDay, ledger.ByMonth:
 	default:
-		return nil, fmt.Errorf("%w: accounts are by hour, day or month", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: counts can be grouped only by hour, day or month", ledger.ErrQuery)
 	}
 	g, err := newPager(q.Page, 1, "hours", q.Flow, by)
 	if err != nil {
 		return nil, err
 	}
 	answer := &ledger.Hours{}
-	err = r.ask(ctx, r.Timeout, "telling the accounts", func(ctx context.Context, s question) error {
+	err = r.read(ctx, r.Timeout, "reading hourly counts", func(ctx context.Context, s snapshot) error {
 		g.whole(q.Span, s.now, by)
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {

@@ -48,14 +48,14 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		return nil, err
 	}
 	if q.MinRepeats < 1 {
-		return nil, fmt.Errorf("%w: a loop has at least one repeat", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: the minimum number of duplicates must be at least 1", ledger.ErrQuery)
 	}
 	g, err := newPager(q.Page, 2, "loops", q.Scope, q.MinRepeats)
 	if err != nil {
 		return nil, err
 	}
 	answer := &ledger.Loops{}
-	err = r.ask(ctx, r.Timeout, "listing loops", func(ctx context.Context, s question) error {
+	err = r.read(ctx, r.Timeout, "listing loops", func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		all, err := r.loopRows(ctx, s, q, g)
 		if err != nil {
@@ -76,7 +76,7 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 	return answer, nil
 }
 
-func (r *Reader) loopRows(ctx context.Context, s question, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
+func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (r *Reader) loopRows(ctx context.Context, s question, q *ledger.LoopsQuery,
 }
 
 // loopsOf asks the rows, which count all repeats.
-func loopsOf(ctx context.Context, s question, q *ledger.LoopsQuery, g *pager, all []looping) ([]ledger.Loop, error) {
+func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, all []looping) ([]ledger.Loop, error) {
 	batch := &pgx.Batch{}
 	for i := range all {
 		c := &all[i]
@@ -107,7 +107,7 @@ func loopsOf(ctx context.Context, s question, q *ledger.LoopsQuery, g *pager, al
 		})
 	}
 	if err := s.tx.SendBatch(ctx, batch).Close(); err != nil {
-		return nil, fmt.Errorf("asking rows: %w", err)
+		return nil, fmt.Errorf("querying ledger rows: %w", err)
 	}
 	loops := []ledger.Loop{}
 	for _, c := range all {

@@ -12,7 +12,7 @@ import (
 
 // Scopes lists all ledger scopes. Its errors are those of FactsIn.
 func (r *Reader) Scopes(ctx context.Context) (scopes []string, err error) {
-	err = r.ask(ctx, r.Timeout, "listing the scopes", func(ctx context.Context, s question) (err error) {
+	err = r.read(ctx, r.Timeout, "listing the scopes", func(ctx context.Context, s snapshot) (err error) {
 		scopes, err = collect(ctx, s, pgx.RowTo[string], "select scope from dedup_scope order by scope")
 		return err
 	})
@@ -27,9 +27,9 @@ order by 1 desc`
 
 // LiveMonths are the months that a window of the scopes (nil: all) can reach, newest
 // first, each with all pages that it has now. Its errors are those of FactsIn.
-func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledger.Stretch, err error) {
-	err = r.ask(ctx, r.Timeout, "listing the months", func(ctx context.Context, s question) (err error) {
-		months, err = collect(ctx, s, pgx.RowToStructByPos[ledger.Stretch], reachedMonthsSQL, scopes)
+func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledger.PageRange, err error) {
+	err = r.read(ctx, r.Timeout, "listing the months", func(ctx context.Context, s snapshot) (err error) {
+		months, err = collect(ctx, s, pgx.RowToStructByPos[ledger.PageRange], reachedMonthsSQL, scopes)
 		return err
 	})
 	return months, err
@@ -39,7 +39,7 @@ func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledg
 // compared as an expression, or the planner could take the prefix index and read the
 // whole scope for each stretch. Closed rows get no tombstone: it would replace the claim
 // that a fast call has made on the free key since.
-const stretchSQL = rowColumns + `
+const pageRangeSQL = rowColumns + `
 from dedup_ledger d
 where d.first_seen_at >= $1 and d.first_seen_at < $2 and d.ctid >= $3::text::tid and d.ctid < $4::text::tid
   and d.expires_at > $5 and d.closed_at is null and ($6::text[] is null or d.scope || '' = any($6))`
@@ -47,13 +47,13 @@ where d.first_seen_at >= $1 and d.first_seen_at < $2 and d.ctid >= $3::text::tid
 // FactsIn reads the facts of the scopes (nil: all) in a stretch, in one short snapshot
 // of the primary: a replica could tell of a row that is closed by now. A statement that
 // takes too long is a ledger.ErrTimeout, a server that is away a ledger.ErrUnavailable.
-func (r *Reader) FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error) {
-	batch := &ledger.Remembered{Now: ledger.Clock{Local: time.Now()}}
-	err := r.ask(ctx, r.Timeout, "reading live rows", func(ctx context.Context, s question) error {
+func (r *Reader) CacheEntriesIn(ctx context.Context, in ledger.PageRange, scopes []string) (*ledger.CacheBatch, error) {
+	batch := &ledger.CacheBatch{Now: ledger.Clock{Local: time.Now()}}
+	err := r.read(ctx, r.Timeout, "reading live rows", func(ctx context.Context, s snapshot) error {
 		batch.Now.Postgres = s.now
-		rows, err := stretchRows(ctx, s, in, scopes)
+		rows, err := pageRangeRows(ctx, s, in, scopes)
 		for i := range rows {
-			remember(batch, &rows[i])
+			addCacheEntry(batch, &rows[i])
 		}
 		return err
 	})
@@ -63,8 +63,8 @@ func (r *Reader) FactsIn(ctx context.Context, in ledger.Stretch, scopes []string
 	return batch, nil
 }
 
-func stretchRows(ctx context.Context, s question, in ledger.Stretch, scopes []string) ([]ledger.Found, error) {
-	rows, err := collect(ctx, s, readFound, stretchSQL,
+func pageRangeRows(ctx context.Context, s snapshot, in ledger.PageRange, scopes []string) ([]ledger.Found, error) {
+	rows, err := collect(ctx, s, readFound, pageRangeSQL,
 		in.Month, in.Month.UTC().AddDate(0, 1, 0), fmt.Sprintf("(%d,0)", in.From), fmt.Sprintf("(%d,0)", in.To), s.now, scopes)
 	if err != nil {
 		return nil, err
@@ -78,12 +78,12 @@ func stretchRows(ctx context.Context, s question, in ledger.Stretch, scopes []st
 //	A is registered, and its fact written
 //	an output refuses A, and its row is closed without a tombstone
 //	a copy of A is NEW and meets a live fact of another origin: "PostgreSQL forgot"
-func remember(r *ledger.Remembered, row *ledger.Found) {
+func addCacheEntry(r *ledger.CacheBatch, row *ledger.Found) {
 	if row.Forwarded != ledger.ForwardedNone && row.Forwarded != ledger.ForwardedCommitted {
 		r.Uncommitted++
 		return
 	}
-	r.Facts = append(r.Facts, ledger.Fact{
+	r.Facts = append(r.Facts, ledger.CacheEntry{
 		Scope: row.Scope, Key: row.Key, Origin: row.Origin, PayloadSHA256: row.PayloadSHA256, HashMode: row.HashMode,
 		FirstSeenAt: row.FirstSeenAt, ExpiresAt: row.ExpiresAt, RetryCount: row.RetryCount,
 	})

@@ -32,17 +32,17 @@ const rangedSQL = rowColumns + `
 from unnest($1::text[]) x(scope)
 cross join lateral (select d.* from dedup_ledger d
     where d.scope = x.scope and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5
-      and ($6::text is null or (d.scope, d.key) >= ($6, $7))` + behindKey + `
+      and ($6::text is null or (d.scope, d.key) >= ($6, $7))` + afterKey + `
     order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10) d
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
 // In a month without: one scan of it.
 const scannedSQL = rowColumns + `
 from dedup_ledger d
-where d.scope = any($1::text[]) and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5` + behindKey + `
+where d.scope = any($1::text[]) and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5` + afterKey + `
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
-const behindKey = `
+const afterKey = `
       and ($6::text is null or (d.scope, d.key) > ($6, $7)
            or (d.scope, d.key) = ($6, $7) and (d.first_seen_at < $8 or d.first_seen_at = $8 and ` + tie + ` > $9))`
 
@@ -61,7 +61,7 @@ type prefixed struct {
 
 func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
 	if strings.ContainsFunc(q.Prefix, func(r rune) bool { return r > unicode.MaxASCII }) {
-		return nil, fmt.Errorf("%w: keys are of ASCII", ledger.ErrQuery)
+		return nil, fmt.Errorf("%w: a key prefix must be ASCII", ledger.ErrQuery)
 	}
 	g, err := newPager(q.Page, 4, "prefix", q.Scope, q.Prefix)
 	if err != nil {
@@ -81,7 +81,7 @@ const prefixAttempt = "looking for registrations by prefix"
 
 // plan finds the scopes and the months that are asked about.
 func (p *prefixed) plan(ctx context.Context) error {
-	return p.r.ask(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s question) (err error) {
+	return p.r.read(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		p.g.span(p.q.Span, s.now, ledger.DefaultSince)
 		if p.scopes, err = scopesOf(ctx, s, p.q.Tenants, p.q.Scope); err != nil {
 			return err
@@ -134,7 +134,7 @@ func (p *prefixed) search(ctx context.Context) error {
 		if !m.indexed {
 			continue
 		}
-		if err := p.ask(ctx, m); err != nil {
+		if err := p.read(ctx, m); err != nil {
 			return err
 		}
 		if n += len(p.rows[m.name]); n > p.g.limit {
@@ -146,7 +146,7 @@ func (p *prefixed) search(ctx context.Context) error {
 		if m.indexed || m.name < last {
 			continue
 		}
-		if err := p.ask(ctx, m); err != nil {
+		if err := p.read(ctx, m); err != nil {
 			return err
 		}
 	}
@@ -154,7 +154,7 @@ func (p *prefixed) search(ctx context.Context) error {
 }
 
 // ask reads a month, or notes that the time was up.
-func (p *prefixed) ask(ctx context.Context, m month) error {
+func (p *prefixed) read(ctx context.Context, m month) error {
 	left := time.Until(p.end)
 	if left <= 0 {
 		p.open = append(p.open, m.name)
@@ -168,7 +168,7 @@ func (p *prefixed) ask(ctx context.Context, m month) error {
 	if p.g.begun && p.g.key(0) == m.name {
 		args[5], args[6], args[7], args[8] = p.g.key(1), p.g.key(2), micro(p.g.At), p.g.key(3)
 	}
-	err := p.r.ask(ctx, left, prefixAttempt, func(ctx context.Context, s question) (err error) {
+	err := p.r.read(ctx, left, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		p.rows[m.name], err = collect(ctx, s, readFound, sql, args...)
 		return err
 	})
@@ -192,7 +192,7 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 		last := &rows[p.g.limit-1]
 		answer.Next = p.g.next(last.FirstSeenAt, last.FirstSeenAt.Format("2006-01"), last.Scope, last.Key, last.tie)
 	}
-	err := p.r.ask(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s question) (err error) {
+	err := p.r.read(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		answer.Items, err = finish(ctx, s, rows)
 		return err
 	})

@@ -33,19 +33,19 @@ const codeCanceled = "57014"
 // For one transaction, so that a pooler in between keeps nothing of it. Plans are
 // made for the very values, so that months outside of the dates are not opened,
 // and by the indexes, whatever the statistics say of a month that is new.
-const askSettings = `
+const settingsSQL = `
 select clock_timestamp(), set_config('statement_timeout', $1, true), set_config('plan_cache_mode', 'force_custom_plan', true),
        set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('timezone', 'UTC', true)`
 
 // question is one snapshot of the ledger.
-type question struct {
+type snapshot struct {
 	tx  pgx.Tx
 	now time.Time // Postgres's clock
 }
 
 // ask reads in one snapshot, for at most limit. What is sent is not cancelled with
 // ctx: that would cost the connection.
-func (r *Reader) ask(ctx context.Context, limit time.Duration, attempt string, do func(context.Context, question) error) error {
+func (r *Reader) read(ctx context.Context, limit time.Duration, attempt string, do func(context.Context, snapshot) error) error {
 	conn, err := r.Pool.Acquire(ctx)
 	if err != nil {
 		return r.askFailed(attempt, fmt.Errorf("waiting for a connection: %w", err))
@@ -57,9 +57,9 @@ func (r *Reader) ask(ctx context.Context, limit time.Duration, attempt string, d
 		if r.WrapTx != nil {
 			tx = r.WrapTx(tx)
 		}
-		q := question{tx: tx}
+		q := snapshot{tx: tx}
 		var none string
-		if err := tx.QueryRow(sent, askSettings, strconv.FormatInt(max(limit, time.Millisecond).Milliseconds(), 10)).Scan(&q.now, &none, &none, &none, &none, &none); err != nil {
+		if err := tx.QueryRow(sent, settingsSQL, strconv.FormatInt(max(limit, time.Millisecond).Milliseconds(), 10)).Scan(&q.now, &none, &none, &none, &none, &none); err != nil {
 			return fmt.Errorf("setting the limits: %w", err)
 		}
 		q.now = q.now.UTC()
@@ -85,7 +85,7 @@ func (r *Reader) askFailed(attempt string, err error) error {
 }
 
 // collect reads all rows of a query.
-func collect[T any](ctx context.Context, q question, read func(pgx.CollectableRow) (T, error), sql string, args ...any) ([]T, error) {
+func collect[T any](ctx context.Context, q snapshot, read func(pgx.CollectableRow) (T, error), sql string, args ...any) ([]T, error) {
 	rows, err := q.tx.Query(ctx, sql, args...)
 	if err != nil {
 		return nil, err

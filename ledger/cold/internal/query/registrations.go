@@ -13,18 +13,18 @@ import (
 const byKeySQL = rowColumns + `
 from (select unnest($1::bigint[]) h, unnest($2::text[]) scope) x
 cross join lateral (select d.* from dedup_ledger d
-    where d.h = x.h and d.scope = x.scope and d.key = $3 and d.first_seen_at >= $4 and d.first_seen_at < $5) d` + behindSQL
+    where d.h = x.h and d.scope = x.scope and d.key = $3 and d.first_seen_at >= $4 and d.first_seen_at < $5) d` + afterSQL
 
 // By payload: $1 hash, $2 tenants (null is all), $3 scope (null is any).
 const byPayloadSQL = rowColumns + `
 from dedup_ledger d
 where d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5
-  and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andBehindSQL
+  and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andAfterSQL
 
-const behindSQL = `
-where true` + andBehindSQL
+const afterSQL = `
+where true` + andAfterSQL
 
-const andBehindSQL = `
+const andAfterSQL = `
   and ($6::timestamptz is null or d.first_seen_at < $6 or d.first_seen_at = $6 and (d.scope, d.key, ` + tie + `) > ($7, $8, $9))
 order by d.first_seen_at desc, d.scope, d.key, ` + tie + ` limit $10`
 
@@ -39,7 +39,7 @@ func (r *Reader) Registrations(ctx context.Context, q *ledger.RegistrationsQuery
 	case q.Key == "" && q.Prefix != "" && q.PayloadSHA256 == nil:
 		return r.byPrefix(ctx, q)
 	}
-	return nil, fmt.Errorf("%w: one of key, prefix and payload hash is looked for", ledger.ErrQuery)
+	return nil, fmt.Errorf("%w: give exactly one of key, prefix and payload hash", ledger.ErrQuery)
 }
 
 func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
@@ -52,7 +52,7 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 		return nil, err
 	}
 	answer := &ledger.Registrations{}
-	err = r.ask(ctx, r.Timeout, "looking for registrations", func(ctx context.Context, s question) error {
+	err = r.read(ctx, r.Timeout, "looking for registrations", func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		rows, err := exactRows(ctx, s, q, g)
 		if err != nil {
@@ -73,7 +73,7 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 	return answer, nil
 }
 
-func exactRows(ctx context.Context, s question, q *ledger.RegistrationsQuery, g *pager) ([]found, error) {
+func exactRows(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g *pager) ([]found, error) {
 	till := g.Till
 	var at any
 	if g.begun {

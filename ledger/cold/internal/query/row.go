@@ -68,7 +68,7 @@ func (o *originRead) into() []any {
 // origin leaves out the number that sightings of API calls keep in the offset: it is
 // no part of it.
 func (o *originRead) origin() ledger.Origin {
-	all := ledger.Origin{Gate: ledger.Gate(o.gate), Client: o.client, Attempt: o.attempt} //nolint:gosec // 1 to 3
+	all := ledger.Origin{Gate: ledger.Ingress(o.gate), Client: o.client, Attempt: o.attempt} //nolint:gosec // 1 to 3
 	if o.topic != nil {
 		all.Topic, all.Partition, all.Epoch, all.Offset = ledger.TopicID(*o.topic), o.partition, o.epoch, o.offset
 	}
@@ -87,11 +87,11 @@ const sourcesSQL = `select p.topic_id, p.partition, p.topic, p.w_epoch, p.w_offs
 
 const gapsOfSQL = `select g.topic_id, g.partition, g.from_epoch, g.from_offset, g.to_epoch, g.to_offset from dedup_gap g where g.topic_id = any($1::text[]::uuid[])`
 
-func sourcesOf(ctx context.Context, q question, origins []ledger.Origin) (s sources, err error) {
+func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sources, err error) {
 	s = sources{map[ledger.TopicID]string{}, map[ledger.Partition]ledger.Position{}, map[ledger.Partition][]ledger.Range{}}
 	var topics []string
 	for _, o := range origins {
-		if o.Gate == ledger.GateKafka && !slices.Contains(topics, o.Topic.String()) {
+		if o.Gate == ledger.IngressKafka && !slices.Contains(topics, o.Topic.String()) {
 			topics = append(topics, o.Topic.String())
 		}
 	}
@@ -127,7 +127,7 @@ func sourcesOf(ctx context.Context, q question, origins []ledger.Origin) (s sour
 
 // forwarded is pure. closedBy is the row's.
 func (s sources) forwarded(o *ledger.Origin, closedBy string) ledger.Forwarded {
-	if o.Gate != ledger.GateKafka {
+	if o.Gate != ledger.IngressKafka {
 		return ledger.ForwardedNone
 	}
 	of := ledger.Partition{Topic: o.Topic, Partition: o.Partition}
@@ -150,7 +150,7 @@ const (
 )
 
 // finish gives rows what the ledger knows of their origins.
-func finish(ctx context.Context, q question, rows []found) ([]ledger.Found, error) {
+func finish(ctx context.Context, q snapshot, rows []found) ([]ledger.Found, error) {
 	origins := make([]ledger.Origin, len(rows))
 	for i := range rows {
 		origins[i] = rows[i].Origin

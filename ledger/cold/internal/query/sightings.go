@@ -83,7 +83,7 @@ func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 		return nil, err
 	}
 	answer := &ledger.Sightings{}
-	err = r.ask(ctx, r.Timeout, "listing sightings", func(ctx context.Context, s question) error {
+	err = r.read(ctx, r.Timeout, "listing sightings", func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		rows, err := sightingRows(ctx, s, q, g)
 		if err != nil {
@@ -104,7 +104,7 @@ func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 	return answer, nil
 }
 
-func sightingRows(ctx context.Context, s question, q *ledger.SightingsQuery, g *pager) ([]seen, error) {
+func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *pager) ([]seen, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func sightingRows(ctx context.Context, s question, q *ledger.SightingsQuery, g *
 const stateOpen = "open"
 
 // finishSeen gives sightings the names of their topics.
-func finishSeen(ctx context.Context, q question, rows []seen) ([]ledger.Sighting, error) {
+func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting, error) {
 	origins := make([]ledger.Origin, len(rows))
 	for i := range rows {
 		origins[i] = rows[i].Origin
