@@ -2,6 +2,7 @@ package cold_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -96,7 +97,7 @@ const liveRows = `select string_agg(key || coalesce('>' || alias_of, ''), ' ' or
 func TestAliases(t *testing.T) {
 	t.Parallel()
 	for _, c := range aliasCases {
-		for _, size := range []int{len(c.records), 1, 2} {
+		for _, size := range slices.Compact([]int{len(c.records), 2, 1}) {
 			t.Run(fmt.Sprintf("%s/%d", c.name, size), func(t *testing.T) {
 				t.Parallel()
 				b := setup(t)

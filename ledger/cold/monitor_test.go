@@ -72,6 +72,7 @@ func TestResent(t *testing.T) {
 	records = append(records, rec{offset: 24, key: "once", payload: "a"}, rec{offset: 25, key: "once", payload: "b"},
 		rec{offset: 26, key: "old", payload: "a"}, rec{offset: 27, key: "old", payload: "a"}, rec{offset: 28, key: "", payload: "x"})
 	s.run(records...)
+	b.exec(`select dedup_month_1(now() - interval '1 day')`) // the rows may move into last month
 	b.exec(`update dedup_sighting set seen_at = seen_at - interval '61 minutes' where key = 'old'`)
 	now := b.now()
 
@@ -155,7 +156,7 @@ func TestTheLookOutReadsLittle(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 15 {
-		b.exec(`select dedup_month_1(now() - make_interval(days => 30 * $1))`, i)
+		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, scope, key, status, state, payload_sha256, flow)
 		select clock_timestamp() - i * interval '2 minutes', now(), 1, 't' || i % 50 || ':as2', 'k' || i % 1000,

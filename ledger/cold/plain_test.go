@@ -40,8 +40,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 		if n == 200 {
 			for _, b := range []*bundle{one, two} {
 				b.older("90 minutes", "expires_at - interval '90 minutes'", "")
-				b.exec(`update dedup_sighting set seen_at = seen_at - interval '90 minutes', row_first_seen_at = row_first_seen_at - interval '90 minutes'
-				        where date_trunc('month', seen_at) = date_trunc('month', seen_at - interval '90 minutes')`)
+				b.exec(`update dedup_sighting set seen_at = seen_at - interval '90 minutes', row_first_seen_at = row_first_seen_at - interval '90 minutes'`)
 			}
 		}
 		a := ask{
@@ -99,7 +98,7 @@ func raceOfPlainCalls(b *bundle, round int) (news map[string]int, failed []error
 func TestRacingPlainCalls(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	for round := range 5 {
+	for round := range 5 / shrink {
 		news, failed := raceOfPlainCalls(b, round)
 		require.Empty(t, failed)
 		require.Len(t, news, 40)

@@ -28,7 +28,7 @@ func TestTheLookBackTouchesOnlyItsMonths(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 15 {
-		b.exec(`select dedup_month_1(now() - make_interval(days => 30 * $1))`, i)
+		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.session(1, 0)
 	now := time.Now().UTC()

@@ -33,12 +33,45 @@ func run(m *testing.M) int {
 		return 1
 	}
 	server = services.Database.AdminURL
-	code := m.Run()
-	if err := errors.Join(services.Close(), goleak.Find()); err != nil {
+	code := 1
+	if err = createTemplate(); err == nil {
+		code = m.Run()
+	}
+	if err := errors.Join(err, onServer("drop database if exists "+template+" with (force)"), services.Close(), goleak.Find()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	return code
+}
+
+// template is migrated once: copying a database is much cheaper than migrating one.
+var template = fmt.Sprintf("dedup_cold_%d_template", os.Getpid())
+
+func createTemplate() error {
+	if err := onServer("create database " + template + " owner dedup_owner template template0"); err != nil {
+		return err
+	}
+	owner, err := databaseURL(template, "dedup_owner")
+	if err != nil {
+		return err
+	}
+	return migrations.Up(context.Background(), owner, migrations.Options{})
+}
+
+// onServer runs statements as the superuser, outside the tests' databases.
+func onServer(statements ...string) error {
+	ctx := context.Background()
+	conn, err := pgx.Connect(ctx, server)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	for _, sql := range statements {
+		if _, err := conn.Exec(ctx, sql); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 var databases atomic.Int64
@@ -54,8 +87,8 @@ type bundle struct {
 
 func setup(t testing.TB) *bundle {
 	t.Helper()
-	b := setupEmpty(t)
-	require.NoError(t, migrations.Up(t.Context(), b.url("dedup_owner"), migrations.Options{}))
+	b := copyDatabase(t, template)
+	b.exec("update dedup_meta set ledger_id = gen_random_uuid()")
 	b.l = b.open(cold.Config{SearchTimeout: time.Minute, ConnectTimeout: time.Minute}) // tests of these set their own
 	return b
 }
@@ -63,43 +96,47 @@ func setup(t testing.TB) *bundle {
 // setupEmpty has no schema yet, and no ledger.
 func setupEmpty(t testing.TB) *bundle {
 	t.Helper()
+	return copyDatabase(t, "template0")
+}
+
+func copyDatabase(t testing.TB, from string) *bundle {
+	t.Helper()
 	ctx := context.WithoutCancel(t.Context()) // also for the clean-up
 	b := &bundle{TB: t, name: fmt.Sprintf("dedup_cold_%d_%d", os.Getpid(), databases.Add(1))}
-	conn, err := pgx.Connect(ctx, server)
-	require.NoError(t, err)
-	for _, sql := range []string{
-		"create database " + b.name + " owner dedup_owner template template0",
+	err := onServer(
+		"create database "+b.name+" owner dedup_owner template "+from,
 		// Half an hour off, and with daylight saving: the zone must not matter.
-		"alter database " + b.name + " set timezone = 'America/St_Johns'",
-	} {
-		_, err = conn.Exec(ctx, sql)
-		require.NoError(t, err)
-	}
-	require.NoError(t, conn.Close(ctx))
+		"alter database "+b.name+" set timezone = 'America/St_Johns'",
+	)
+	require.NoError(t, err)
 	b.admin, err = pgxpool.New(ctx, b.url(""))
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		b.admin.Close()
-		conn, err := pgx.Connect(ctx, server)
-		require.NoError(t, err)
-		_, err = conn.Exec(ctx, "drop database "+b.name+" with (force)")
-		require.NoError(t, err)
-		require.NoError(t, conn.Close(ctx))
+		require.NoError(t, onServer("drop database "+b.name+" with (force)"))
 	})
 	return b
 }
 
 // url is that of the database for a role; "" is the superuser.
 func (b *bundle) url(role string) string {
-	u, err := url.Parse(server)
+	u, err := databaseURL(b.name, role)
 	require.NoError(b, err)
-	u.Path = "/" + b.name
+	return u
+}
+
+func databaseURL(name, role string) (string, error) {
+	u, err := url.Parse(server)
+	if err != nil {
+		return "", err
+	}
+	u.Path = "/" + name
 	if password, set := u.User.Password(); set && role != "" {
 		u.User = url.UserPassword(role, password)
 	} else if role != "" {
 		u.User = url.User(role)
 	}
-	return u.String()
+	return u.String(), nil
 }
 
 func (b *bundle) open(c cold.Config) *cold.Ledger {

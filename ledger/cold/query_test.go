@@ -166,7 +166,7 @@ func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 36 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') - make_interval(months => $1) + interval '10 days')`, i)
+		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	b.ensure(cold.Upkeep{IndexAll: true})
 	s := b.session(1, 0)
@@ -207,7 +207,7 @@ func TestPlansOfSightingsOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for i := range 36 {
-		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') - make_interval(months => $1) + interval '10 days')`, i)
+		b.exec(`select dedup_month_1(date_trunc('month', now(), 'UTC') + interval '14 days' - make_interval(months => $1))`, i)
 	}
 	s := b.session(1, 0)
 	s.run(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"})

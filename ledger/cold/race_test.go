@@ -124,9 +124,9 @@ func race(b *bundle, writers []*writer) error {
 func TestRacingWriters(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	seed := rand.Uint64()
+	seed := campaignSeed()
 	t.Logf("seed %d", seed)
-	writers := b.writers(6, 1500, seed)
+	writers := b.writers(6, 1500/shrink, seed)
 	require.NoError(t, race(b, writers))
 
 	owners := map[string]int{}
@@ -140,7 +140,7 @@ func TestRacingWriters(t *testing.T) {
 	}
 	require.Equal(t, fmt.Sprint(len(owners)), b.one(`select count(*) from dedup_ledger`))
 	require.Equal(t, "0", b.one(`select count(*) from (select from dedup_ledger group by scope, key having count(*) > 1) x`))
-	require.Equal(t, fmt.Sprint(6*1500), b.one(`select sum(count) from dedup_hour`), "the accounts close")
+	require.Equal(t, fmt.Sprint(6*1500/shrink), b.one(`select sum(count) from dedup_hour`), "the accounts close")
 	require.Equal(t, fmt.Sprint(len(owners)), b.one(`select sum(count) from dedup_hour where status = 'NEW'`))
 	require.Equal(t, b.one(`select sum(retry_count) from dedup_ledger`), b.one(`select sum(count) from dedup_hour where status in ('SEEN', 'DRIFT')`))
 	require.Equal(t, b.one(`select sum(drift_count) from dedup_ledger`), b.one(`select sum(count) from dedup_hour where status = 'DRIFT'`))
@@ -156,9 +156,9 @@ func TestRacingWriters(t *testing.T) {
 func TestRacingWindows(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	seed := rand.Uint64()
+	seed := campaignSeed()
 	t.Logf("seed %d", seed)
-	const records, retaken = 1200, `select count(*) from (select from dedup_ledger group by scope, key having count(*) > 1) x`
+	const records, retaken = 1200 / shrink, `select count(*) from (select from dedup_ledger group by scope, key having count(*) > 1) x`
 	windows := []time.Duration{time.Second, 2 * time.Second, 40 * 24 * time.Hour, 400 * 24 * time.Hour}
 	writers, rounds := b.writers(4, 0, seed), 0
 	for ; rounds == 0 || b.one(retaken) == "0"; rounds++ {
@@ -195,8 +195,8 @@ func TestWithoutTheScopeLockKeysDouble(t *testing.T) {
 	b.exec(strings.Replace(text, lock, "", 1))
 	b.l = b.open(cold.Config{})
 
-	for round := range 20 {
-		writers := b.writers(6, 1500, uint64(round))
+	for round := range 20 * shrink {
+		writers := b.writers(6, 1500/shrink, uint64(round))
 		err := race(b, writers)
 		if err != nil && !errors.Is(err, ledger.ErrUnavailable) {
 			t.Logf("a writer saw it: %v", err)

@@ -20,6 +20,7 @@ func TestColdOnARunningClock(t *testing.T) {
 	t.Parallel()
 	l := load()
 	l.Racing /= 4
+	l.Sequential = max(l.Sequential, 6000) // enough chunks for windows to expire
 	l.Exercise(t, func(t *testing.T) ledgertest.Ledger {
 		under, _ := openTiers(t, func(*testing.T, *cold.Ledger) memory { return memory{} })
 		runClock(t, under.pool)

@@ -31,6 +31,9 @@ var server *devservices.Services
 
 func TestMain(m *testing.M) {
 	hot.RouteLibraryLog(slog.New(slog.DiscardHandler))
+	if fixedSeed && os.Getenv(ledgertest.EnvSeed) == "" {
+		_ = os.Setenv(ledgertest.EnvSeed, "1") // fails only for an invalid name
+	}
 	code := run(m)
 	if code == 0 {
 		if err := leaks.Find(); err != nil {
@@ -181,7 +184,7 @@ func healthy(t *testing.T, c *cold.Ledger) memory {
 	return memory{openHot(t, c, addr, 5*time.Second), raw}
 }
 
-// The load of each variant: together more than a million registrations.
+// The load of each variant: with the build tag long, together more than a million registrations.
 func load() ledgertest.Load {
 	l := ledgertest.DefaultLoad()
 	l.Sequential, l.Racing = 30_000/shrink, 120_000/shrink

@@ -1,5 +1,0 @@
-//go:build !race
-
-package ledgertest_test
-
-const shrink = 1
