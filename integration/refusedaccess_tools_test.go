@@ -72,7 +72,7 @@ func TestRedisAccessRefused(t *testing.T) {
 				code, body, err := f.get(ctx, "/readyz")
 				return code == 200 && strings.Contains(body, sentence), err
 			})
-			f.awaitLog(t, "Redis refuses the connection; going on without it")
+			f.awaitLog(t, "Redis refuses the connection; continuing without the cache")
 			f.term(t)
 		})
 	}

@@ -97,7 +97,7 @@ func TestRedisUserWithoutSet(t *testing.T) {
 	rules := hot.Rules(b.redisPrefix, false)
 	b.setRedisUser(t, slices.DeleteFunc(slices.Clone(rules), func(r string) bool { return r == "+set" })...)
 	f := b.start(t, 0, "DEDUP_REDIS_CIRCUIT_OPEN=10ms")
-	f.awaitLog(t, "Redis refuses a command to this user; going on without it")
+	f.awaitLog(t, "Redis denied a command to this user; continuing without the cache")
 	for i := range 5 {
 		b.produce(t, orders("acme:edifact", i, 2)...)
 		b.awaitOutputs(t)
@@ -111,7 +111,7 @@ func TestRedisUserWithoutSet(t *testing.T) {
 	t.Log(strings.TrimSpace(body))
 	log, err := os.ReadFile(f.log)
 	require.NoError(t, err)
-	require.Equal(t, 1, strings.Count(string(log), "Redis refuses a command"), "%s", log)
+	require.Equal(t, 1, strings.Count(string(log), "Redis denied a command"), "%s", log)
 	require.Contains(t, string(log), hot.Grant(b.redisUser, b.redisPrefix, false))
 
 	b.setRedisUser(t, rules...)
@@ -138,7 +138,7 @@ func TestReadOnlyPostgres(t *testing.T) {
 	b.produce(t, orders("acme:edifact", 0, 5)...)
 	require.NoError(t, pg.Demote(t.Context()))
 	f := b.launch(t, 0)
-	f.awaitReason(t, "PostgreSQL is a standby and takes no writes")
+	f.awaitReason(t, "PostgreSQL is a read-only standby")
 	f.awaitLog(t, "waiting for postgres")
 	require.NoError(t, pg.Promote(t.Context()))
 	f.awaitReady(t)

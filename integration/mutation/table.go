@@ -190,7 +190,7 @@ var controls = []control{
 	},
 	{
 		name: "an act that does not look whether somebody took the partition",
-		file: "ledger/cold/settle.go",
+		file: "ledger/cold/repair.go",
 		changes: []change{{
 			`where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (not $4`,
 			`where p.topic_id = $1 and p.partition = $2 and $3::uuid is not null and (not $4`,
@@ -248,7 +248,7 @@ var controls = []control{
 	},
 	{
 		name: "a fact in Redis trusted for a verdict",
-		file: "ledger/tiers.go",
+		file: "ledger/cache_tiers.go",
 		changes: []change{{
 			`	t.cfg.Observe(TierCold, time.Since(start), err)
 	return answer, err`,
@@ -433,7 +433,7 @@ const (
 	},
 	{
 		name: "a fact that is missing in Redis trusted",
-		file: "ledger/tiers.go",
+		file: "ledger/cache_tiers.go",
 		changes: []change{{
 			`	t.cfg.Observe(TierCold, time.Since(start), err)
 	return answer, err`,
@@ -486,7 +486,7 @@ const (
 	},
 	{
 		name:    "the lock of a slot not taken",
-		file:    "ledger/cold/tenure.go",
+		file:    "ledger/cold/slotlock.go",
 		changes: []change{{`select pg_try_advisory_lock($1, $2)`, `select $1::int is not null and $2::int is not null`}},
 		in:      cold, test: "TestSlotsAtOnce", says: `map\[int\]int\{0:6\}`,
 	},
@@ -630,7 +630,7 @@ const (
 	},
 	{
 		name:    "a session vouches for rows that are not as it left them",
-		file:    "ledger/cold/vouch.go",
+		file:    "ledger/cold/insync.go",
 		changes: []change{{`                and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6)),`, `                and p.seq >= least($4, 0) and (p.d_epoch, p.d_offset) >= (least($5, 0), least($6, 0))),`}, {`and p.seq >= $4 and (p.d_epoch, p.d_offset) >= ($5, $6) and exists`, `and exists`}},
 		in:      cold, test: "TestVouch", says: `Should be|Not equal`,
 	},
@@ -650,13 +650,13 @@ const (
 	},
 	{
 		name:    "callers and records feed one scope, whatever its rule says",
-		file:    "ledger/cold/calls.go",
+		file:    "ledger/cold/request.go",
 		changes: []change{{`c.Registrations[j].Both = calls[i].Entry == "both"`, `c.Registrations[j].Both = calls[i].Entry != "no"`}},
 		in:      cold, test: "TestOneGate", says: `Not equal`,
 	},
 	{
 		name:    "an attempt that comes again taken for a new one",
-		file:    "ledger/cold/calls.go",
+		file:    "ledger/cold/request.go",
 		changes: []change{{`		named.bool(calls[i].Named)`, `		named.bool(calls[i].Named && i < 0)`}},
 		in:      cold, test: "TestCalls", says: `Not equal`,
 	},
@@ -678,25 +678,25 @@ const (
 	},
 	{
 		name:    "a withdrawn row's fact left in Redis",
-		file:    "ledger/graves.go",
-		changes: []change{{`	h.bury(ctx, e)`, `	_ = h.bury`}},
+		file:    "ledger/cache_tombstones.go",
+		changes: []change{{`	h.invalidate(ctx, e)`, `	_ = h.invalidate`}},
 		in:      integration, test: "TestServeWithdrawn", says: `actual +: "SEEN`,
 	},
 	{
 		name:    "a fact says SEEN of another payload",
-		file:    "ledger/answer.go",
+		file:    "ledger/cache_answer.go",
 		changes: []change{{`f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:`, `f.HashMode != HashRaw:`}},
 		in:      contract, test: "TestAnswers", says: `Not equal`,
 	},
 	{
 		name:    "a fact answers an attempt that was answered before",
-		file:    "ledger/answer.go",
+		file:    "ledger/cache_answer.go",
 		changes: []change{{`	return !c.Named && !c.Fresh`, `	return !c.Fresh`}},
 		in:      contract, test: "TestAnswers", says: `Not equal`,
 	},
 	{
 		name:    "a fact answers where records of Kafka may take the row over",
-		file:    "ledger/answer.go",
+		file:    "ledger/cache_answer.go",
 		changes: []change{{`	case "", "auto", "api":`, `	case "", "auto", "api", "both":`}},
 		in:      contract, test: "TestAnswers", says: `Not equal`,
 	},
@@ -728,7 +728,7 @@ const (
 	},
 	{
 		name:    "fast: a row is in Redis alone",
-		file:    "ledger/drainrows.go",
+		file:    "ledger/fast_rows.go",
 		changes: []change{{`d.hold(&row)`, `_ = row`}},
 		in:      bothTiers, test: "TestFastRedisEmptied", says: `every NEW has its row`,
 	},
@@ -740,7 +740,7 @@ const (
 	},
 	{
 		name:    "fast: PostgreSQL is asked before it has the claimed row",
-		file:    "ledger/hotcaller.go",
+		file:    "ledger/cache_caller.go",
 		changes: []change{{`if len(found) > 0 {`, `if len(found) > MaxChunk {`}},
 		in:      bothTiers, test: "TestFastRowComesFirst", says: `actual +: "NEW 0"`,
 	},
@@ -752,7 +752,7 @@ const (
 	},
 	{
 		name:    "fast: Redis answers in a scope of Kafka's",
-		file:    "ledger/fastcall.go",
+		file:    "ledger/fast_request.go",
 		changes: []change{{`if c.Claimed && called.Verdict != 0 {`, `if c.Claimed && called != nil {`}},
 		in:      integration, test: "TestFast", says: `actual +: "NEW hot"`,
 	},

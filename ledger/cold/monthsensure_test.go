@@ -99,7 +99,7 @@ func TestEnsureBesideOthers(t *testing.T) {
 	b.closedMonth("2001-01")
 	first, release := b.heldUpBuild(t.Context())
 	second := b.startEnsure(t.Context(), cold.Upkeep{})
-	second.awaitLine(t, "another `dedup months ensure` is at work: waiting for it to end")
+	second.awaitLine(t, "another `dedup months ensure` is running: waiting for it to end")
 
 	require.Equal(t, []string{"NEW", "SEEN"}, b.session(1, 0).run(rec{offset: 0, key: "k"}, rec{offset: 1, key: "k"}))
 	b.exec("update dedup_ledger_2001_01 set retry_count = retry_count + 1")

@@ -97,7 +97,7 @@ func TestReadOnly(t *testing.T) {
 		b.exec(set)
 		err := open()
 		require.ErrorIs(t, err, ledger.ErrSchema)
-		require.ErrorContains(t, err, "PostgreSQL takes no writes, default_transaction_read_only is on: "+reset)
+		require.ErrorContains(t, err, "PostgreSQL is read-only, default_transaction_read_only is on: "+reset)
 		b.asWriter(reset)
 		require.NoError(t, open())
 	}

@@ -303,7 +303,7 @@ func TestSearchURL(t *testing.T) {
 	l := b.open(cold.Config{SearchURL: other.url("dedup_read")})
 	_, err := l.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: tenants{"*"}, Key: "k"})
 	require.ErrorIs(t, err, ledger.ErrUnavailable)
-	require.ErrorContains(t, err, "postgres.search_url holds the ledger")
+	require.ErrorContains(t, err, "postgres.search_url points to ledger")
 	_, err = cold.Open(t.Context(), cold.Config{URL: b.url("dedup_app"), SearchURL: "postgres://x:secret@h:port/"})
 	require.ErrorContains(t, err, "postgres.search_url")
 	require.NotContains(t, err.Error(), "secret")

@@ -201,7 +201,7 @@ func TestTakeover(t *testing.T) {
 	strange, own := s.taking("gw/2", rec{offset: 0, key: "k", payload: "a"}), s.taking("gw/1/x", rec{offset: 1, key: "k", payload: "a"})
 	second := s.taking("gw/1/x", rec{offset: 2, key: "k", payload: "a"})
 	_, err := b.l.Register(t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: s.chunk().Advances, Registrations: []ledger.Registration{strange, own}})
-	require.ErrorContains(t, err, "stands behind another record of its key", "or the row would be closed for the first of them")
+	require.ErrorContains(t, err, "follows another record with the same key", "or the row would be closed for the first of them")
 	require.Equal(t, []string{"SEEN"}, s.verdictsOf(strange))
 	require.Equal(t, []string{"NEW"}, s.verdictsOf(own))
 	require.Equal(t, []string{"SEEN"}, s.verdictsOf(second))

@@ -64,7 +64,7 @@ func TestLeastRights(t *testing.T) {
 			require.ErrorContains(t, h.Check(t.Context()), named)
 			require.Contains(t, h.Trouble(), "refused: NOPERM")
 			require.Contains(t, h.Trouble(), named)
-			require.Equal(t, []string{"WARN Redis refuses a command to this user; going on without it"}, log.all())
+			require.Equal(t, []string{"WARN Redis denied a command to this user; continuing without the cache"}, log.all())
 		})
 	}
 }
@@ -97,7 +97,7 @@ func TestRefusedThenGranted(t *testing.T) {
 	require.NoError(t, h.Check(t.Context()))
 	remember(t, h, now, f)
 	requireStored(t, h, f)
-	require.Equal(t, []string{"WARN Redis refuses a command to this user; going on without it", "INFO Redis answers again"}, log.all())
+	require.Equal(t, []string{"WARN Redis denied a command to this user; continuing without the cache", "INFO Redis is reachable again"}, log.all())
 }
 
 // Another process's check may still be there.

@@ -101,7 +101,7 @@ func TestCircuitLogsOnceEachWay(t *testing.T) {
 	b.clock = b.clock.Add(b.cfg.Open)
 	b.call(t, nil)
 	b.call(t, nil)
-	require.Equal(t, []string{"WARN Redis does not answer; going on without it", "INFO Redis answers again"}, b.log.all())
+	require.Equal(t, []string{"WARN Redis is unreachable; continuing without the cache", "INFO Redis is reachable again"}, b.log.all())
 }
 
 // A refusal that has a sentence is told with it, once, also where it comes after
@@ -120,7 +120,7 @@ func TestCircuitTellsTheSentence(t *testing.T) {
 	b.call(t, nil)
 	require.Empty(t, b.trouble())
 	require.Equal(t, []string{
-		"WARN Redis does not answer; going on without it", "WARN Redis refuses the connection; going on without it", "INFO Redis answers again",
+		"WARN Redis is unreachable; continuing without the cache", "WARN Redis refuses the connection; continuing without the cache", "INFO Redis is reachable again",
 	}, b.log.all())
 }
 

@@ -180,7 +180,7 @@ func TestF03RealRedisComesBack(t *testing.T) {
 		require.False(t, h.CircuitOpen())
 		requireStored(t, h, f)
 	}
-	warn, info := "WARN Redis does not answer; going on without it", "INFO Redis answers again"
+	warn, info := "WARN Redis is unreachable; continuing without the cache", "INFO Redis is reachable again"
 	require.Equal(t, []string{warn, info, warn, info, warn, info}, log.all())
 }
 
