@@ -10,10 +10,19 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 )
 
+// Authenticator tells who sends a request. Its errors are ErrAuthMissing,
+// ErrAuthInvalid and ErrAuthUnset; any other is a fault of ours and answered with 503.
+type Authenticator interface {
+	Authenticate(r *http.Request) (auth.Client, error)
+}
+
 // admit refuses who may not use an endpoint, before anything is read of the request.
-func (s *server) admit(role Role) func(huma.Context, func(huma.Context)) {
+func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 	return func(hc huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(hc)
 		x := exchangeOf(r.Context())
@@ -31,26 +40,26 @@ func (s *server) admit(role Role) func(huma.Context, func(huma.Context)) {
 	}
 }
 
-func (s *server) authenticated(r *http.Request) (Client, *Problem) {
+func (s *server) authenticated(r *http.Request) (auth.Client, *Problem) {
 	c, err := s.cfg.Auth.Authenticate(r)
 	switch {
 	case err == nil:
 		return c, nil
-	case errors.Is(err, ErrAuthMissing):
-		return c, newProblem(CodeAuthMissing, "Send the header Authorization: Bearer <token>.")
-	case errors.Is(err, ErrAuthUnset):
-		return c, newProblem(CodeAuthMissing, "No tokens are set (http.tokens_file), so only calls over loopback are served, and none that a proxy passed on.")
-	case errors.Is(err, ErrAuthInvalid):
-		return c, newProblem(CodeAuthInvalid, "")
+	case errors.Is(err, auth.ErrAuthMissing):
+		return c, newProblem(client.CodeAuthMissing, "Send the header Authorization: Bearer <token>.")
+	case errors.Is(err, auth.ErrAuthUnset):
+		return c, newProblem(client.CodeAuthMissing, "No tokens are set (http.tokens_file), so only calls over loopback are served, and none that a proxy passed on.")
+	case errors.Is(err, auth.ErrAuthInvalid):
+		return c, newProblem(client.CodeAuthInvalid, "")
 	default:
 		s.log.ErrorContext(r.Context(), "No client can be told", "request_id", exchangeOf(r.Context()).id, "error", err)
-		return c, newProblem(CodeStarting, "The service cannot tell its clients yet.")
+		return c, newProblem(client.CodeStarting, "The service cannot tell its clients yet.")
 	}
 }
 
-func (s *server) admitted(c *Client, role Role, hc huma.Context) *Problem {
+func (s *server) admitted(c *auth.Client, role auth.Role, hc huma.Context) *Problem {
 	if !c.Is(role) {
-		return newProblem(CodeAuthRole, "The client "+c.Name+" lacks the role "+string(role)+".")
+		return newProblem(client.CodeAuthRole, "The client "+c.Name+" lacks the role "+string(role)+".")
 	}
 	if p := s.limits.take(c, 1); p != nil {
 		return p
@@ -73,7 +82,7 @@ func mediaType(hc huma.Context) *Problem {
 	}
 	got, _, err := mime.ParseMediaType(hc.Header("Content-Type"))
 	if _, known := body.Content[got]; err != nil || !known {
-		return newProblem(CodeMediaType, "Send Content-Type: application/json.")
+		return newProblem(client.CodeMediaType, "Send Content-Type: application/json.")
 	}
 	return nil
 }
@@ -81,7 +90,7 @@ func mediaType(hc huma.Context) *Problem {
 const anyType = "*/*"
 
 // clientOf is who sends the request; an endpoint is asked by nobody unknown.
-func clientOf(ctx context.Context) *Client { return &exchangeOf(ctx).client }
+func clientOf(ctx context.Context) *auth.Client { return &exchangeOf(ctx).client }
 
 // asProblem gives huma's own errors our form: of parameters, and of a body that cannot
 // be read. It is a transformer of this API, so that nothing global is replaced.
@@ -95,7 +104,7 @@ func asProblem(_ huma.Context, _ string, v any) (any, error) {
 		return p, nil
 	}
 	for _, d := range e.Errors {
-		f := Fault{Location: d.Location, Message: d.Message}
+		f := client.FieldError{Location: d.Location, Message: d.Message}
 		if text, isText := d.Value.(string); isText && text != "" {
 			f.Value = shown(text)
 		}
@@ -107,17 +116,17 @@ func asProblem(_ huma.Context, _ string, v any) (any, error) {
 func codeOf(status int) string {
 	switch status {
 	case http.StatusBadRequest:
-		return CodeJSONMalformed
+		return client.CodeJSONMalformed
 	case http.StatusRequestTimeout:
-		return CodeRequestTimeout
+		return client.CodeRequestTimeout
 	case http.StatusRequestEntityTooLarge:
-		return CodeTooLarge
+		return client.CodeTooLarge
 	case http.StatusUnsupportedMediaType:
-		return CodeMediaType
+		return client.CodeMediaType
 	case http.StatusUnprocessableEntity:
-		return CodeQueryMalformed
+		return client.CodeQueryMalformed
 	default:
-		return CodeInternal
+		return client.CodeInternal
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -31,21 +33,11 @@ type TenantInput struct {
 	Tenant string `query:"tenant" maxLength:"40" example:"acme" doc:"a tenant, or a glob, as acme-*; default: all that the client may ask about"`
 }
 
-// Searched is what was looked through.
-type Searched struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Since      Time     `json:"since"`
-	Until      Time     `json:"until"`
-	Archive    bool     `json:"archive" doc:"whether archived months were among it"`
-	NotCovered []string `json:"notCovered" nullable:"false" doc:"months, as 2026-11, that a search by prefix did not finish: none of their rows is among the items"`
-}
-
-func searched(s ledger.Span, notCovered []string) Searched {
+func searched(s ledger.Span, notCovered []string) client.SearchRange {
 	if notCovered == nil {
 		notCovered = []string{}
 	}
-	return Searched{Since: Time(s.Since), Until: Time(s.Until), NotCovered: notCovered}
+	return client.SearchRange{Since: client.Time(s.Since), Until: client.Time(s.Until), NotCovered: notCovered}
 }
 
 func (in *PageInput) page() ledger.Page { return ledger.Page{Limit: in.Limit, Cursor: in.Cursor} }
@@ -68,7 +60,7 @@ func readTime(text, at string) (time.Time, *Problem) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return time.Time{}, faultyValue(CodeQueryMalformed, at, "write RFC 3339, as 2026-11-29T14:02:11Z", text)
+		return time.Time{}, faultyValue(client.CodeQueryMalformed, at, "write RFC 3339, as 2026-11-29T14:02:11Z", text)
 	}
 	if seconds := min(max(t.Unix(), 0), latestTime); seconds != t.Unix() {
 		t = time.Unix(seconds, 0)
@@ -77,12 +69,12 @@ func readTime(text, at string) (time.Time, *Problem) {
 }
 
 func faultyValue(code, at, message, value string) *Problem {
-	return newProblem(code, at+": "+message, Fault{Location: at, Message: message, Value: shown(value)})
+	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message, Value: shown(value)})
 }
 
 // among are those of a client's tenants that a question names.
 type among struct {
-	client *Client
+	client *auth.Client
 	named  rules.Tenants
 }
 
@@ -94,16 +86,16 @@ func (a among) OnlyTenant() (string, bool) { return a.named.Only() }
 
 // tenants are those that the answer is of. One that is named must be the client's; a
 // glob chooses among the client's.
-func (in *TenantInput) tenants(c *Client) (ledger.Tenants, *Problem) {
+func (in *TenantInput) tenants(c *auth.Client) (ledger.Tenants, *Problem) {
 	if in.Tenant == "" {
 		return c, nil
 	}
 	named, err := rules.NewTenants(in.Tenant)
 	if err != nil {
-		return nil, faultyValue(CodeScopeMalformed, "query.tenant", "write 1 to 40 characters A-Z a-z 0-9 . _ -, or a glob, as acme-*", in.Tenant)
+		return nil, faultyValue(client.CodeScopeMalformed, "query.tenant", "write 1 to 40 characters A-Z a-z 0-9 . _ -, or a glob, as acme-*", in.Tenant)
 	}
 	if tenant, only := named.Only(); only && !c.MayTenant(tenant) {
-		return nil, faultyValue(CodeScopeForbidden, "query.tenant", "the client may not ask about this tenant", in.Tenant)
+		return nil, faultyValue(client.CodeScopeForbidden, "query.tenant", "the client may not ask about this tenant", in.Tenant)
 	}
 	return among{c, named}, nil
 }
@@ -119,7 +111,7 @@ func (s *server) spaceOf(scope topics.Scope, prefix string) string {
 
 // keyed finds the ledger's scope and key of those that a person names: those that the
 // rules make of them now, or themselves where no rule speaks of the flow any more.
-func (s *server) keyed(c *Client, scopeText, keyText string) (ledger.Key, *Problem) {
+func (s *server) keyed(c *auth.Client, scopeText, keyText string) (ledger.Key, *Problem) {
 	scope, problem := s.scopeOf(c, scopeText, "query.scope")
 	if problem != nil {
 		return ledger.Key{}, problem
@@ -153,21 +145,21 @@ func readSHA256(text, at string) (*[32]byte, *Problem) {
 			return &sum, nil
 		}
 	}
-	return nil, faultyValue(CodePayloadSHA256, at, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", text)
+	return nil, faultyValue(client.CodePayloadSHA256, at, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", text)
 }
 
 // askProblem is what a person is told where the ledger gave no answer.
 func (s *server) askProblem(ctx context.Context, err error) *Problem {
 	switch {
 	case errors.Is(err, ledger.ErrTimeout):
-		return newProblem(CodeSearchTimeout, "Narrow the dates (since, until), or ask by a whole key or hash.")
+		return newProblem(client.CodeSearchTimeout, "Narrow the dates (since, until), or ask by a whole key or hash.")
 	case errors.Is(err, ledger.ErrForbidden):
-		return newProblem(CodeScopeForbidden, "The client may not ask about this tenant.")
+		return newProblem(client.CodeScopeForbidden, "The client may not ask about this tenant.")
 	case errors.Is(err, ledger.ErrQuery):
-		return newProblem(CodeQueryMalformed, "The parameters cannot be asked together, or the cursor is not of this query.")
+		return newProblem(client.CodeQueryMalformed, "The parameters cannot be asked together, or the cursor is not of this query.")
 	case errors.Is(err, ledger.ErrNotFound):
-		return newProblem(CodeNotFound, "The ledger has nothing of it, or not for this client.")
+		return newProblem(client.CodeNotFound, "The ledger has nothing of it, or not for this client.")
 	}
 	s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(CodeLedgerUnavailable, "PostgreSQL did not answer. Ask again.")
+	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL did not answer. Ask again.")
 }

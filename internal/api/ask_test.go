@@ -11,6 +11,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -178,10 +179,10 @@ func TestAskRegistrations(t *testing.T) {
 	}
 	b.ask.asked = nil
 	for query, code := range map[string]string{
-		"": CodeQueryMalformed, "key=a&keyPrefix=b": CodeQueryMalformed, "payloadSha256=" + strings.ToUpper(hashA): CodePayloadSHA256,
-		"payloadSha256=41ab": CodePayloadSHA256, "key=a&limit=501": CodeQueryMalformed, "key=a&since=yesterday": CodeQueryMalformed,
-		"key=%20": rules.KeyEmpty, "key=" + strings.Repeat("x", 4097): rules.KeyTooLong, "keyPrefix=%C3%A4": CodeQueryMalformed,
-		"key=a&tenant=a:b": CodeScopeMalformed, "key=a&scope=:": CodeScopeMalformed, "kee=a": CodeQueryMalformed, "key=a&limit=0": CodeQueryMalformed,
+		"": client.CodeQueryMalformed, "key=a&keyPrefix=b": client.CodeQueryMalformed, "payloadSha256=" + strings.ToUpper(hashA): client.CodePayloadSHA256,
+		"payloadSha256=41ab": client.CodePayloadSHA256, "key=a&limit=501": client.CodeQueryMalformed, "key=a&since=yesterday": client.CodeQueryMalformed,
+		"key=%20": rules.KeyEmpty, "key=" + strings.Repeat("x", 4097): rules.KeyTooLong, "keyPrefix=%C3%A4": client.CodeQueryMalformed,
+		"key=a&tenant=a:b": client.CodeScopeMalformed, "key=a&scope=:": client.CodeScopeMalformed, "kee=a": client.CodeQueryMalformed, "key=a&limit=0": client.CodeQueryMalformed,
 	} {
 		requireProblem(t, b.get(t, "/v1/registrations?"+query), code)
 	}
@@ -223,7 +224,7 @@ func TestAskTenants(t *testing.T) {
 		only, is := tenants().OnlyTenant()
 		require.Equal(t, "beta true", only+" "+map[bool]string{true: "true"}[is])
 		asked := len(b.ask.asked)
-		requireProblem(t, b.send(t, http.MethodGet, path+"&tenant=beta", "auditor", ""), CodeScopeForbidden)
+		requireProblem(t, b.send(t, http.MethodGet, path+"&tenant=beta", "auditor", ""), client.CodeScopeForbidden)
 		require.Len(t, b.ask.asked, asked, "nothing is looked up")
 	}
 }
@@ -238,7 +239,7 @@ func TestAskTheRest(t *testing.T) {
 	require.Contains(t, items(a)[0], "registration")
 	require.Equal(t, "api:gw/sqs/1", items(a)[1].(map[string]any)["sighting"].(map[string]any)["place"])
 	require.Contains(t, items(a)[2], "action")
-	requireProblem(t, b.get(t, "/v1/history?scope=acme:as2"), CodeQueryMalformed)
+	requireProblem(t, b.get(t, "/v1/history?scope=acme:as2"), client.CodeQueryMalformed)
 
 	a = b.get(t, "/v1/sightings?status=DRIFT&state=open&reason=x&scope=acme:as2")
 	q := b.ask.asked[1].(*ledger.SightingsQuery)
@@ -250,14 +251,14 @@ func TestAskTheRest(t *testing.T) {
 	require.Empty(t, items(a))
 	require.Equal(t, []any{20.0, 30.0}, []any{a.body["groups"].([]any)[0].(map[string]any)["repeats"], a.body["groups"].([]any)[0].(map[string]any)["intervalSeconds"]})
 	for _, query := range []string{"status=NEW", "state=closed", "groupBy=scope", "minRepeats=2", "groupBy=key&state=open", "groupBy=key&minRepeats=0"} {
-		requireProblem(t, b.get(t, "/v1/sightings?"+query), CodeQueryMalformed)
+		requireProblem(t, b.get(t, "/v1/sightings?"+query), client.CodeQueryMalformed)
 	}
 
 	a = b.get(t, "/v1/hours?by=day&flow=as2")
 	hours := b.ask.asked[3].(*ledger.HoursQuery)
 	require.Equal(t, []any{ledger.ByDay, "as2"}, []any{hours.By, hours.Flow})
 	require.Equal(t, map[string]any{"count": 3.0, "bytes": "9223372036854775807"}, first(a)["in"])
-	requireProblem(t, b.get(t, "/v1/hours?by=week"), CodeQueryMalformed)
+	requireProblem(t, b.get(t, "/v1/hours?by=week"), client.CodeQueryMalformed)
 
 	a = b.get(t, "/v1/gaps?state=open&limit=7")
 	require.True(t, b.ask.asked[4].(*ledger.GapsQuery).Open)
@@ -267,13 +268,13 @@ func TestAskTheRest(t *testing.T) {
 	require.Equal(t, []any{"known", nil}, []any{gaps[1].(map[string]any)["state"], gaps[1].(map[string]any)["place"]})
 	require.Equal(t, []any{"dismissed", "9223372036854775807"}, []any{gaps[2].(map[string]any)["state"], gaps[2].(map[string]any)["action"]})
 	require.Equal(t, "n", a.body["next"])
-	requireProblem(t, b.get(t, "/v1/gaps?state=known"), CodeQueryMalformed)
+	requireProblem(t, b.get(t, "/v1/gaps?state=known"), client.CodeQueryMalformed)
 
 	a = b.get(t, "/v1/actions?actor=maria&kind=dismiss")
 	require.Equal(t, []any{"9223372036854775807", "maria", map[string]any{"what": "drift"}}, []any{first(a)["id"], first(a)["actor"], first(a)["detail"]})
 	require.Equal(t, "why", b.get(t, "/v1/actions/9223372036854775807").body["reason"])
 	for _, id := range []string{"1", "0", "-1", "x", "92233720368547758070"} {
-		requireProblem(t, b.get(t, "/v1/actions/"+id), CodeNotFound)
+		requireProblem(t, b.get(t, "/v1/actions/"+id), client.CodeNotFound)
 	}
 }
 
@@ -281,8 +282,8 @@ func TestAskTheRest(t *testing.T) {
 func TestAskFailures(t *testing.T) {
 	t.Parallel()
 	for err, code := range map[error]string{
-		ledger.ErrTimeout: CodeSearchTimeout, ledger.ErrQuery: CodeQueryMalformed, ledger.ErrForbidden: CodeScopeForbidden,
-		ledger.ErrUnavailable: CodeLedgerUnavailable, ledger.ErrDenied: CodeLedgerUnavailable,
+		ledger.ErrTimeout: client.CodeSearchTimeout, ledger.ErrQuery: client.CodeQueryMalformed, ledger.ErrForbidden: client.CodeScopeForbidden,
+		ledger.ErrUnavailable: client.CodeLedgerUnavailable, ledger.ErrDenied: client.CodeLedgerUnavailable,
 	} {
 		b := setup(t)
 		b.ask.fail = err
@@ -318,14 +319,14 @@ func TestDismiss(t *testing.T) {
 		}
 		codes = append(codes, problem["code"])
 	}
-	require.Equal(t, []any{CodeNotFound, CodeActionConflict, "-", CodeRecordsUnavailable, CodeQueryMalformed}, codes)
+	require.Equal(t, []any{client.CodeNotFound, client.CodeActionConflict, "-", client.CodeRecordsUnavailable, client.CodeQueryMalformed}, codes)
 	require.Contains(t, a.raw, "kafka.brokers is not set. Name the raw record, as dedup-origin of the copy has it")
 
 	for body, code := range map[string]string{
-		`{"places":["raw/0/1"]}`: CodeReasonMissing, `{"places":["raw/0/1"],"reason":" "}`: CodeReasonMissing, `{"places":[],"reason":"x"}`: CodeQueryMalformed,
-		`{"reason":"x"}`: CodeJSONMalformed, `{"places":[1],"reason":"x"}`: CodeQueryMalformed, `{"places":["a"],"reason":"x","dry":true}`: CodeUnknownMember, `[]`: CodeJSONMalformed,
+		`{"places":["raw/0/1"]}`: client.CodeReasonMissing, `{"places":["raw/0/1"],"reason":" "}`: client.CodeReasonMissing, `{"places":[],"reason":"x"}`: client.CodeQueryMalformed,
+		`{"reason":"x"}`: client.CodeJSONMalformed, `{"places":[1],"reason":"x"}`: client.CodeQueryMalformed, `{"places":["a"],"reason":"x","dry":true}`: client.CodeUnknownMember, `[]`: client.CodeJSONMalformed,
 	} {
 		requireProblem(t, act(body), code)
 	}
-	requireProblem(t, b.send(t, http.MethodPost, "/v1/dismiss", "auditor", `{"places":["raw/0/1"],"reason":"x"}`), CodeAuthRole)
+	requireProblem(t, b.send(t, http.MethodPost, "/v1/dismiss", "auditor", `{"places":["raw/0/1"],"reason":"x"}`), client.CodeAuthRole)
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
 
@@ -18,30 +20,22 @@ type actionsInput struct {
 	PageInput
 }
 
-// Actions is a page of acts.
-type Actions struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Items []ActItem `json:"items" nullable:"false" doc:"latest first"`
-	Next  *string   `json:"next" nullable:"true"`
-}
-
-type actionsOutput struct{ Body Actions }
+type actionsOutput struct{ Body client.ActionPage }
 
 type actionInput struct {
 	ID string `path:"id" maxLength:"20" example:"17"`
 }
 
-type actionOutput struct{ Body ActItem }
+type actionOutput struct{ Body client.Action }
 
 func (s *server) actionsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "actions", Method: http.MethodGet, Path: "/v1/actions", Summary: "What people did",
 		Description: "Acts that may concern several tenants are told to clients of all tenants.",
-	}, RoleRead, s.actions, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.actions, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "action", Method: http.MethodGet, Path: "/v1/actions/{id}", Summary: "One act",
-	}, RoleRead, s.action, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.action, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput, error) {
@@ -57,7 +51,7 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &actionsOutput{Actions{Items: []ActItem{}, Next: next(a.Next)}}
+	out := &actionsOutput{client.ActionPage{Items: []client.Action{}, Next: next(a.Next)}}
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, actOf(&a.Items[i]))
 	}
@@ -67,7 +61,7 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 func (s *server) action(ctx context.Context, in *actionInput) (*actionOutput, error) {
 	id, err := strconv.ParseInt(in.ID, 10, 64)
 	if err != nil || id < 1 {
-		return nil, newProblem(CodeNotFound, "There is no such act.")
+		return nil, newProblem(client.CodeNotFound, "There is no such act.")
 	}
 	a, err := s.cfg.Ask.Action(ctx, clientOf(ctx), id)
 	if err != nil {

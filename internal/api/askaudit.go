@@ -6,6 +6,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
 
@@ -16,33 +18,13 @@ type historyInput struct {
 	PageInput
 }
 
-// HistoryEvent is one thing that happened to a key: one of its members beside the time.
-type HistoryEvent struct {
-	_ struct{} `additionalProperties:"true"`
-
-	At           Time          `json:"at"`
-	Registration *Registration `json:"registration,omitempty" doc:"its first acceptance, with all that became of it"`
-	Sighting     *SightingItem `json:"sighting,omitempty" doc:"a repeat; the first sightings.keep_per_key are kept one by one"`
-	Action       *ActItem      `json:"action,omitempty"`
-}
-
-// History is a page of events.
-type History struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Scope string         `json:"scope" doc:"where the key is unique"`
-	Key   string         `json:"key" doc:"canonical"`
-	Items []HistoryEvent `json:"items" nullable:"false"`
-	Next  *string        `json:"next" nullable:"true"`
-}
-
-type historyOutput struct{ Body History }
+type historyOutput struct{ Body client.HistoryPage }
 
 func (s *server) historyRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "history", Method: http.MethodGet, Path: "/v1/history",
 		Summary: "All that happened to a key, in order of time", Description: "Over all months, closed and expired registrations among it.",
-	}, RoleRead, s.history, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.history, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput, error) {
@@ -59,15 +41,15 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &historyOutput{History{Scope: key.Scope, Key: key.Key, Items: []HistoryEvent{}, Next: next(a.Next)}}
+	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next)}}
 	for _, e := range a.Events {
 		out.Body.Items = append(out.Body.Items, s.eventOf(&e))
 	}
 	return out, nil
 }
 
-func (s *server) eventOf(e *ledger.Event) HistoryEvent {
-	told := HistoryEvent{At: Time(e.At)}
+func (s *server) eventOf(e *ledger.Event) client.HistoryEvent {
+	told := client.HistoryEvent{At: client.Time(e.At)}
 	switch {
 	case e.Row != nil:
 		r := s.registrationOf(e.Row)
@@ -90,43 +72,13 @@ type hoursInput struct {
 	PageInput
 }
 
-// TallyItem is a number of messages and their bytes.
-type TallyItem struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Count int64  `json:"count"`
-	Bytes string `json:"bytes" doc:"a number of 64 bits"`
-}
-
-// HourItem is one account; in = new + seen + drift + invalid.
-type HourItem struct {
-	_ struct{} `additionalProperties:"true"`
-
-	At      Time      `json:"at" doc:"start of the hour, day or month"`
-	Scope   string    `json:"scope" doc:"tenant:flow of the records; ?:? where it could not be read"`
-	In      TallyItem `json:"in"`
-	New     TallyItem `json:"new"`
-	Seen    TallyItem `json:"seen"`
-	Drift   TallyItem `json:"drift"`
-	Invalid TallyItem `json:"invalid"`
-}
-
-// Hours is a page of accounts.
-type Hours struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Items    []HourItem `json:"items" nullable:"false"`
-	Next     *string    `json:"next" nullable:"true"`
-	Searched Searched   `json:"searched" doc:"since and until as they were widened to whole accounts"`
-}
-
-type hoursOutput struct{ Body Hours }
+type hoursOutput struct{ Body client.CountsPage }
 
 func (s *server) hoursRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "hours", Method: http.MethodGet, Path: "/v1/hours",
 		Summary: "The accounts: what came in = NEW + SEEN + DRIFT + INVALID",
-	}, RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error) {
@@ -142,11 +94,11 @@ func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &hoursOutput{Hours{Items: []HourItem{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
 		h := &a.Items[i]
-		out.Body.Items = append(out.Body.Items, HourItem{
-			At: Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
+		out.Body.Items = append(out.Body.Items, client.PeriodCounts{
+			At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
 		})
 	}
 	return out, nil

@@ -8,6 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
 
@@ -21,16 +23,7 @@ type registrationsInput struct {
 	PageInput
 }
 
-// Registrations is a page of rows.
-type Registrations struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Items    []Registration `json:"items" nullable:"false"`
-	Next     *string        `json:"next" nullable:"true" doc:"cursor of the next page, or null"`
-	Searched Searched       `json:"searched"`
-}
-
-type registrationsOutput struct{ Body Registrations }
+type registrationsOutput struct{ Body client.RegistrationPage }
 
 func (s *server) registrationsRoute() {
 	handle(s, &huma.Operation{
@@ -38,7 +31,7 @@ func (s *server) registrationsRoute() {
 		Summary: "Was this here before? By key, key prefix or payload hash",
 		Description: "Exactly one of key, keyPrefix and payloadSha256. The default is the last 30 days. Newest first; " +
 			"by keyPrefix newest month first, and within a month by scope and key.",
-	}, RoleRead, s.registrations, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.registrations, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) registrations(ctx context.Context, in *registrationsInput) (*registrationsOutput, error) {
@@ -50,7 +43,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &registrationsOutput{Registrations{Items: []Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
+	out := &registrationsOutput{client.RegistrationPage{Items: []client.Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, s.registrationOf(&a.Items[i]))
 	}
@@ -58,7 +51,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 }
 
 // registrationsQuery refuses whose tenant it is not before anything else.
-func (s *server) registrationsQuery(c *Client, in *registrationsInput) (q *ledger.RegistrationsQuery, problem *Problem) {
+func (s *server) registrationsQuery(c *auth.Client, in *registrationsInput) (q *ledger.RegistrationsQuery, problem *Problem) {
 	q = &ledger.RegistrationsQuery{Page: in.page(), Prefix: in.Prefix}
 	if q.Tenants, problem = in.tenants(c); problem != nil {
 		return nil, problem
@@ -81,7 +74,7 @@ func (s *server) registrationsQuery(c *Client, in *registrationsInput) (q *ledge
 	}
 	switch {
 	case given != 1:
-		return nil, faulty(CodeQueryMalformed, "query", "write exactly one of key, keyPrefix and payloadSha256")
+		return nil, faulty(client.CodeQueryMalformed, "query", "write exactly one of key, keyPrefix and payloadSha256")
 	case in.Key != "" && in.Scope != "":
 		key, problem := s.keyed(c, in.Scope, in.Key)
 		q.Scope, q.Key = key.Scope, key.Key
@@ -91,7 +84,7 @@ func (s *server) registrationsQuery(c *Client, in *registrationsInput) (q *ledge
 	case in.SHA256 != "":
 		q.PayloadSHA256, problem = readSHA256(in.SHA256, "query.payloadSha256")
 	case strings.ContainsFunc(in.Prefix, func(r rune) bool { return r > unicode.MaxASCII || r <= ' ' }):
-		problem = faultyValue(CodeQueryMalformed, "query.keyPrefix", "canonical keys are printable ASCII, other bytes are written as %C3%A4", in.Prefix)
+		problem = faultyValue(client.CodeQueryMalformed, "query.keyPrefix", "canonical keys are printable ASCII, other bytes are written as %C3%A4", in.Prefix)
 	}
 	return q, problem
 }

@@ -8,11 +8,13 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
 
-func tally(t ledger.Tally) TallyItem {
-	return TallyItem{Count: t.Count, Bytes: strconv.FormatInt(t.Bytes, 10)}
+func tally(t ledger.Tally) client.Tally {
+	return client.Tally{Count: t.Count, Bytes: strconv.FormatInt(t.Bytes, 10)}
 }
 
 type sightingsInput struct {
@@ -27,40 +29,14 @@ type sightingsInput struct {
 	PageInput
 }
 
-// LoopItem is a key that came again and again.
-type LoopItem struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Scope           string  `json:"scope"`
-	Key             string  `json:"key"`
-	Flow            string  `json:"flow"`
-	SourceService   string  `json:"sourceService,omitempty" doc:"of the latest copy that was kept"`
-	Repeats         int64   `json:"repeats" doc:"since firstSeenAt"`
-	Drifts          int64   `json:"drifts" doc:"those among them with another payload"`
-	FirstSeenAt     Time    `json:"firstSeenAt"`
-	LastSeenAt      Time    `json:"lastSeenAt"`
-	IntervalSeconds float64 `json:"intervalSeconds" doc:"mean time between two copies"`
-	Open            bool    `json:"open" doc:"the window is open"`
-}
-
-// Sightings is a page of sightings, or with groupBy of keys.
-type Sightings struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Items    []SightingItem `json:"items" nullable:"false" doc:"newest first; none with groupBy"`
-	Groups   []LoopItem     `json:"groups,omitzero" required:"false" nullable:"false" doc:"with groupBy, the key that began last first"`
-	Next     *string        `json:"next" nullable:"true"`
-	Searched Searched       `json:"searched"`
-}
-
-type sightingsOutput struct{ Body Sightings }
+type sightingsOutput struct{ Body client.SightingPage }
 
 func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
 		Summary:     "What came and was not NEW: the review list, and the keys in a loop",
 		Description: "The default is the last 30 days; with state=open all of time.",
-	}, RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsOutput, error) {
@@ -85,7 +61,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
 	}
 	if in.MinRepeats != 0 {
-		return nil, faulty(CodeQueryMalformed, "query.minRepeats", "goes with groupBy=key")
+		return nil, faulty(client.CodeQueryMalformed, "query.minRepeats", "goes with groupBy=key")
 	}
 	if in.State == ledger.ActOpen && in.Since == "" { // the alert counts what waits, however old it is
 		span.Since = time.Unix(0, 0)
@@ -96,7 +72,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &sightingsOutput{Sightings{Items: []SightingItem{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, sightingOf(&a.Items[i]))
 	}
@@ -117,7 +93,7 @@ const defaultRepeats = 20
 
 func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQuery) (*sightingsOutput, error) {
 	if in.Status != "" || in.State != "" || in.Reason != "" {
-		return nil, faulty(CodeQueryMalformed, "query.groupBy", "leave out status, state and reason")
+		return nil, faulty(client.CodeQueryMalformed, "query.groupBy", "leave out status, state and reason")
 	}
 	if q.MinRepeats == 0 {
 		q.MinRepeats = defaultRepeats
@@ -126,12 +102,12 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
 	}
-	out := &sightingsOutput{Sightings{Items: []SightingItem{}, Groups: []LoopItem{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
 		l := &a.Items[i]
-		out.Body.Groups = append(out.Body.Groups, LoopItem{
+		out.Body.Groups = append(out.Body.Groups, client.RetryLoop{
 			Scope: l.Scope, Key: l.Key, Flow: l.Flow, SourceService: l.SourceService, Repeats: l.Repeats, Drifts: l.Drifts,
-			FirstSeenAt: Time(l.FirstSeenAt), LastSeenAt: Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
+			FirstSeenAt: client.Time(l.FirstSeenAt), LastSeenAt: client.Time(l.LastSeenAt), IntervalSeconds: l.Interval().Seconds(), Open: l.Open,
 		})
 	}
 	return out, nil

@@ -8,38 +8,28 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
-
-// BatchRequest is the body of a batch, for the document.
-type BatchRequest struct {
-	Items []CheckRequest `json:"items" nullable:"false" doc:"at most http.batch_limit (1000)"`
-}
 
 type batchInput struct {
 	Attempt string `header:"Idempotency-Key" doc:"attempt of the items that have none; of several such items of one key each but the first has #2, #3, … behind it"`
 	RawBody []byte `contentType:"application/json"`
 }
 
-// BatchAnswer has one outcome per item, in order.
-type BatchAnswer struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Results []Outcome `json:"results" nullable:"false" doc:"in the order of the items: each a verdict, or the problem that it would be alone"`
-}
-
 // maxBatchAttempt leaves room for the number behind it.
 const maxBatchAttempt = maxAttempt - 10
 
-type batchOutput struct{ Body BatchAnswer }
+type batchOutput struct{ Body client.BatchResponse }
 
 func (s *server) batchRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegisterBatch", Method: http.MethodPost, Path: "/v1/check-and-register/batch",
 		Summary:     "The same for many messages",
 		Description: "An item's fault does not touch the others. Several items of one key get their verdicts in order; two of one scope, key and attempt are one delivery, registered once and answered alike.",
-	}, RoleRegister, s.batch, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
-	documentBody[BatchRequest](s, "/v1/check-and-register/batch")
+	}, auth.RoleRegister, s.batch, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
+	documentBody[client.BatchRequest](s, "/v1/check-and-register/batch")
 }
 
 func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error) {
@@ -59,7 +49,7 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 		return nil, p
 	}
 	if n > s.cfg.BatchLimit {
-		return nil, newProblem(CodeTooLarge, fmt.Sprintf("%d items; at most %d", n, s.cfg.BatchLimit))
+		return nil, newProblem(client.CodeTooLarge, fmt.Sprintf("%d items; at most %d", n, s.cfg.BatchLimit))
 	}
 	if p := s.limits.take(c, len(items)-1); p != nil { // one was taken when the request came in
 		return nil, p
@@ -69,15 +59,19 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 		it, o := readItem(raw, "body.items["+strconv.Itoa(i)+"]")
 		b.add(s, c, i, it, o)
 	}
-	b.ask(ctx, s)
-	return &batchOutput{Body: BatchAnswer{Results: b.outcomes}}, nil
+	for i, outcome := range s.call(ctx, b.questions) {
+		for _, index := range b.places[i] {
+			b.outcomes[index] = outcome
+		}
+	}
+	return &batchOutput{Body: client.BatchResponse{Results: b.outcomes}}, nil
 }
 
 // batch collects the questions of the items that may be asked, and where their
 // answers go.
 type batch struct {
 	attempt   string // of the header, or ""
-	outcomes  []Outcome
+	outcomes  []client.BatchResult
 	questions []question
 	places    [][]int                       // of each question the items it answers
 	asked     map[ledger.Key]map[string]int // attempts that were named -> question
@@ -86,12 +80,12 @@ type batch struct {
 
 func newBatch(items int, attempt string) *batch {
 	return &batch{
-		attempt: attempt, outcomes: make([]Outcome, items),
+		attempt: attempt, outcomes: make([]client.BatchResult, items),
 		asked: map[ledger.Key]map[string]int{}, copies: map[ledger.Key]int{},
 	}
 }
 
-func (b *batch) add(s *server, c *Client, i int, it item, o *object) {
+func (b *batch) add(s *server, c *auth.Client, i int, it item, o *object) {
 	own := it.attempt != ""
 	if !own {
 		it.attempt = b.attempt
@@ -144,24 +138,3 @@ func (b *batch) numbered(key ledger.Key) string {
 		}
 	}
 }
-
-// ask asks in chunks, in order, so that items of one key are judged in order. Once
-// PostgreSQL is away the rest does not wait for it as long again: only what Redis can
-// answer is answered in so short a time.
-func (b *batch) ask(ctx context.Context, s *server) {
-	timeout := s.cfg.CallTimeout
-	for at := 0; at < len(b.questions); at += ledger.MaxChunk {
-		chunk := b.questions[at:min(at+ledger.MaxChunk, len(b.questions))]
-		for i, outcome := range s.call(ctx, timeout, chunk) {
-			for _, place := range b.places[at+i] {
-				b.outcomes[place] = outcome
-			}
-			if outcome.Problem != nil && outcome.Problem.Code == CodeLedgerUnavailable {
-				timeout = s.cfg.CallTimeout / shortTime
-			}
-		}
-	}
-}
-
-// shortTime is the part of a call's time that is left to Redis alone.
-const shortTime = 10

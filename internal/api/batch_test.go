@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -57,8 +58,8 @@ func TestBatch(t *testing.T) {
 		questionBody(t, "key", "b"),
 	})
 	require.Equal(t, []string{
-		"NEW 0", rules.KeyEmpty, "SEEN 1", CodeScopeForbidden, "SEEN 2 drift", CodeJSONMalformed, CodeUnknownMember,
-		CodeJSONMalformed, ledger.CodeFedByKafka, "NEW 0",
+		"NEW 0", rules.KeyEmpty, "SEEN 1", client.CodeScopeForbidden, "SEEN 2 drift", client.CodeJSONMalformed, client.CodeUnknownMember,
+		client.CodeJSONMalformed, ledger.CodeFedByKafka, "NEW 0",
 	}, words(results))
 	require.Equal(t, "body.items[1].key", results[1]["errors"].([]any)[0].(map[string]any)["location"])
 	require.Equal(t, "body.items[7]", results[7]["errors"].([]any)[0].(map[string]any)["location"])
@@ -133,16 +134,16 @@ func TestBatchThatIsNone(t *testing.T) {
 	b := setup(t)
 	many := strings.Repeat("7,", 1000) + "7"
 	for body, code := range map[string]string{
-		`{"items":{}}`:             CodeJSONMalformed,
-		`{}`:                       CodeJSONMalformed,
-		`{"items":null}`:           CodeJSONMalformed,
-		`{"items":[],"item":[]}`:   CodeUnknownMember,
-		`{"items":[` + many + `]}`: CodeTooLarge,
+		`{"items":{}}`:             client.CodeJSONMalformed,
+		`{}`:                       client.CodeJSONMalformed,
+		`{"items":null}`:           client.CodeJSONMalformed,
+		`{"items":[],"item":[]}`:   client.CodeUnknownMember,
+		`{"items":[` + many + `]}`: client.CodeTooLarge,
 	} {
 		requireProblem(t, b.send(t, http.MethodPost, "/v1/check-and-register/batch", "gw", body), code)
 	}
 	a := b.send(t, http.MethodPost, "/v1/check-and-register/batch", "gw", `{"items":[]}`, attemptHeader, strings.Repeat("x", 191))
-	requireProblem(t, a, CodeAttempt)
+	requireProblem(t, a, client.CodeAttempt)
 }
 
 // TestBatchAndTheLedger: one item that the tables cannot take is found and harms no
@@ -159,7 +160,7 @@ func TestBatchAndTheLedger(t *testing.T) {
 	for i, word := range said {
 		want := "NEW 0"
 		if i == 7 {
-			want = CodeRejected
+			want = client.CodeRejected
 		}
 		require.Equal(t, want, word, i)
 	}
@@ -171,7 +172,7 @@ func TestBatchAndTheLedger(t *testing.T) {
 		items[i] = questionBody(t, "key", fmt.Sprint(i))
 	}
 	for _, word := range words(b.batch(t, "gw", items)) {
-		require.Equal(t, CodeLedgerUnavailable, word)
+		require.Equal(t, client.CodeLedgerUnavailable, word)
 	}
 }
 
@@ -184,7 +185,7 @@ func TestBatchWithoutPostgres(t *testing.T) {
 	items := make([]string, 1000)
 	want := make([]string, len(items))
 	for i := range items {
-		items[i], want[i] = questionBody(t, "key", fmt.Sprint(i)), CodeLedgerUnavailable
+		items[i], want[i] = questionBody(t, "key", fmt.Sprint(i)), client.CodeLedgerUnavailable
 	}
 	for _, i := range []int{0, 499, 500, 999} {
 		items[i], want[i] = questionBody(t, "key", "seen"), "SEEN 1"

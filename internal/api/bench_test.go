@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -34,7 +35,7 @@ func BenchmarkRegister(b *testing.B) {
 	set, err := rules.New(nil, true)
 	require.NoError(b, err)
 	handler := New(Config{
-		Auth:  fakeAuth{"gw": {Name: "gw", Tenants: bound(b, "acme"), Roles: Roles()}},
+		Auth:  fakeAuth{"gw": {Name: "gw", Tenants: bound(b, "acme"), Roles: auth.Roles()}},
 		Rules: rules.NewKeyer(set), Ledger: atOnce{},
 	})
 	item := func(i int) string {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"dedupledger/client"
 )
 
 // Endpoint is one of the API's, with all statuses that it answers.
@@ -47,6 +49,6 @@ func Endpoints() ([]Endpoint, error) {
 func Starting(why string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(requestIDHeader, requestID(r))
-		writeProblem(w, newProblem(CodeStarting, why))
+		writeProblem(w, newProblem(client.CodeStarting, why))
 	})
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"dedupledger/internal/api/auth"
 )
 
 // exchange is one request and its answer, as log and metrics see it.
@@ -15,7 +17,7 @@ type exchange struct {
 	id          string // X-Request-Id
 	traceparent string // W3C Trace Context, or ""
 	route       string // of the endpoint, "" where none answered
-	client      Client
+	client      auth.Client
 	header      http.Header // of the request
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
@@ -35,11 +36,11 @@ func TestExplain(t *testing.T) {
 	require.Contains(t, a.body["next"], "The next copy is")
 
 	for _, query := range []string{"", "scope=acme:as2", "key=1@x", "place=raw/0/1&key=1@x", "place=raw", "place=api:x", "place=raw/0/1&since=x", "scope=acme:as2&key=1@x&since=2026-11-01T00:00:00Z"} {
-		requireProblem(t, b.get(t, "/v1/explain?"+query), CodeQueryMalformed)
+		requireProblem(t, b.get(t, "/v1/explain?"+query), client.CodeQueryMalformed)
 	}
 	b.ask.fail = ledger.ErrTimeout
-	requireProblem(t, b.get(t, "/v1/explain?scope=acme:as2&key=1@x"), CodeSearchTimeout)
-	requireProblem(t, setup(t, func(c *Config) { c.Ask = noHistory{} }).get(t, "/v1/explain?scope=acme:as2&key=1@x"), CodeNotFound)
+	requireProblem(t, b.get(t, "/v1/explain?scope=acme:as2&key=1@x"), client.CodeSearchTimeout)
+	requireProblem(t, setup(t, func(c *Config) { c.Ask = noHistory{} }).get(t, "/v1/explain?scope=acme:as2&key=1@x"), client.CodeNotFound)
 }
 
 // TestExplainWindows: a rule is named only where it gives the window that the row has.

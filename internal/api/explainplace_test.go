@@ -8,7 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/places"
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/records"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"
@@ -18,13 +20,13 @@ import (
 // placed is a service with records, whose Judge is the filter's own.
 func placed(t *testing.T) (*testBundle, *fakeRecords) {
 	t.Helper()
-	records := &fakeRecords{fail: map[string]error{}}
+	kafka := &fakeRecords{fail: map[string]error{}}
 	b := setup(t, func(c *Config) {
-		c.Records = records
+		c.Records = kafka
 		c.Judge = &processor.Again{Router: testRouter(t), Keyer: rules.NewKeyer(c.Flows.Set), MaxRecord: 1 << 20}
-		c.Auth.(fakeAuth)["beta"] = Client{Name: "beta", Tenants: bound(t, "beta"), Roles: Roles()}
+		c.Auth.(fakeAuth)["beta"] = auth.Client{Name: "beta", Tenants: bound(t, "beta"), Roles: auth.Roles()}
 	})
-	return b, records
+	return b, kafka
 }
 
 func originAt(offset int64) ledger.Origin {
@@ -71,12 +73,12 @@ func today(told map[string]any) []any {
 // is, and is compared with what is recorded.
 func TestExplainARawPlace(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
+	b, kafka := placed(t)
 	key := []string{topics.HeaderKey, "1@x"}
-	records.put(t, "raw-ingest.as2/3/1", "acme:as4", "one", key...)
-	records.put(t, "raw-ingest.as2/3/2", "acme:as4", "one", key...)
-	records.put(t, "raw-ingest.as2/3/3", "acme:as4", "two", key...)
-	records.put(t, "raw-ingest.as2/3/4", "acme:as4", "no message at all")
+	kafka.put(t, "raw-ingest.as2/3/1", "acme:as4", "one", key...)
+	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "one", key...)
+	kafka.put(t, "raw-ingest.as2/3/3", "acme:as4", "two", key...)
+	kafka.put(t, "raw-ingest.as2/3/4", "acme:as4", "no message at all")
 	row := accepted(1, "one")
 	first := ledger.Event{At: row.FirstSeenAt, Row: row}
 	ask := func(offset string) (map[string]any, string) {
@@ -138,11 +140,11 @@ func TestExplainARawPlace(t *testing.T) {
 // there, the copy's headers and the ledger tell.
 func TestExplainACopy(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
+	b, kafka := placed(t)
 	row := accepted(1, "one")
 	first := ledger.Event{At: row.FirstSeenAt, Row: row}
-	records.put(t, "raw-ingest.as2/3/2", "acme:as4", "one", topics.HeaderKey, "1@x")
-	records.put(t, "duplicates/3/9", "acme:as4", "one", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", "one")...)
+	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "one", topics.HeaderKey, "1@x")
+	kafka.put(t, "duplicates/3/9", "acme:as4", "one", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", "one")...)
 	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, first)
 	told, words := explainedPlace(t, b.get(t, "/v1/explain?place=duplicates/3/9"))
 	require.Equal(t, []any{"SEEN", false}, today(told))
@@ -154,8 +156,8 @@ func TestExplainACopy(t *testing.T) {
 		why    string
 		change func()
 	}{
-		{"the topic was made again", func() { records.put(t, "raw-ingest.as2/3/2", "acme:as4", "other", topics.HeaderKey, "1@x") }},
-		{"kept no more", func() { records.fail["raw-ingest.as2/3/2"] = &places.AbsentError{Why: places.Gone, Start: 5} }},
+		{"the topic was made again", func() { kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "other", topics.HeaderKey, "1@x") }},
+		{"kept no more", func() { kafka.fail["raw-ingest.as2/3/2"] = &records.AbsentError{Why: records.Gone, Start: 5} }},
 	} {
 		step.change()
 		told, words = explainedPlace(t, b.get(t, "/v1/explain?place=duplicates/3/9"))
@@ -168,7 +170,7 @@ func TestExplainACopy(t *testing.T) {
 	require.Equal(t, []any{"raw-ingest.as2", []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x"}}}, []any{q.Place.Topic, q.Keys})
 
 	// Of a dead letter the copy's bytes are judged.
-	records.put(t, "dead-letter/3/1", "acme:as4", "no message", copyHeaders("INVALID", "acme:as4", "raw-ingest.as2/3/2", "no message")...)
+	kafka.put(t, "dead-letter/3/1", "acme:as4", "no message", copyHeaders("INVALID", "acme:as4", "raw-ingest.as2/3/2", "no message")...)
 	invalid := repeat(2, ledger.Invalid, "no message", row)
 	invalid.Key, invalid.RowKey, invalid.Reason = "", "", "edifact.no_unz"
 	b.recorded(nil, []ledger.Sighting{*invalid})
@@ -181,8 +183,8 @@ func TestExplainACopy(t *testing.T) {
 // alone tells.
 func TestExplainWithoutTheRecord(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
-	records.fail["raw-ingest.as2/3/2"] = &places.AbsentError{Why: places.Gone, Start: 5}
+	b, kafka := placed(t)
+	kafka.fail["raw-ingest.as2/3/2"] = &records.AbsentError{Why: records.Gone, Start: 5}
 	row := accepted(1, "one")
 	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, ledger.Event{At: row.FirstSeenAt, Row: row})
 	told, words := explainedPlace(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/2&since=2026-11-01T00:00:00Z"))
@@ -196,30 +198,30 @@ func TestExplainWithoutTheRecord(t *testing.T) {
 	b.recorded(nil, nil)
 	b.ask.at.Unfinished = true
 	a := b.get(t, "/v1/explain?place=raw-ingest.as2/3/2")
-	requireProblem(t, a, CodeNotFound)
+	requireProblem(t, a, client.CodeNotFound)
 	require.Contains(t, a.raw, "narrow since and until")
-	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/7"), CodeNotFound)
-	records.fail["raw-ingest.as2/3/8"] = places.ErrUnavailable
-	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/8"), CodeRecordsUnavailable)
+	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/7"), client.CodeNotFound)
+	kafka.fail["raw-ingest.as2/3/8"] = records.ErrUnavailable
+	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/8"), client.CodeRecordsUnavailable)
 	b.ask.fail = ledger.ErrTimeout
-	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/2"), CodeSearchTimeout)
+	requireProblem(t, b.get(t, "/v1/explain?place=raw-ingest.as2/3/2"), client.CodeSearchTimeout)
 }
 
 // TestExplainKeepsTenantsApart: another tenant's place is answered as one that is not
 // there, to the letter, in whichever topic it lies; the ledger is not asked about it.
 func TestExplainKeepsTenantsApart(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
-	records.put(t, "raw-ingest.as2/3/1", "acme:as4", "one", topics.HeaderKey, "1@x")
-	records.put(t, "raw-ingest.as2/3/2", "not a scope", "one", topics.HeaderKey, "1@x")
-	records.put(t, "duplicates/3/1", "acme:as4", "one", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/1", "one")...)
+	b, kafka := placed(t)
+	kafka.put(t, "raw-ingest.as2/3/1", "acme:as4", "one", topics.HeaderKey, "1@x")
+	kafka.put(t, "raw-ingest.as2/3/2", "not a scope", "one", topics.HeaderKey, "1@x")
+	kafka.put(t, "duplicates/3/1", "acme:as4", "one", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/1", "one")...)
 	// A copy that names this tenant does not open another's raw record.
-	records.put(t, "duplicates/3/2", "beta:as4", "one", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/3/1", "one")...)
+	kafka.put(t, "duplicates/3/2", "beta:as4", "one", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/3/1", "one")...)
 	b.ask.asked = nil
 	told := map[string]bool{}
 	for _, place := range []string{"raw-ingest.as2/3/1", "raw-ingest.as2/3/2", "duplicates/3/1", "duplicates/3/2", "raw-ingest.as2/3/404", "duplicates/3/404"} {
 		a := b.send(t, http.MethodGet, "/v1/explain?place="+place, "beta", "")
-		requireProblem(t, a, CodeNotFound)
+		requireProblem(t, a, client.CodeNotFound)
 		told[a.body["detail"].(string)] = true
 	}
 	require.Equal(t, map[string]bool{nothingThere: true}, told)

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
 
@@ -111,16 +112,16 @@ func (f *fakeLedger) Withdraw(_ context.Context, w ledger.Withdrawal) (*ledger.E
 }
 
 // fakeAuth knows clients by the text of the token.
-type fakeAuth map[string]Client
+type fakeAuth map[string]auth.Client
 
-func (f fakeAuth) Authenticate(r *http.Request) (Client, error) {
+func (f fakeAuth) Authenticate(r *http.Request) (auth.Client, error) {
 	header := r.Header.Get("Authorization")
 	if header == "" {
-		return Client{}, ErrAuthMissing
+		return auth.Client{}, auth.ErrAuthMissing
 	}
 	c, known := f[header]
 	if !known {
-		return Client{}, ErrAuthInvalid
+		return auth.Client{}, auth.ErrAuthInvalid
 	}
 	return c, nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/topics"
@@ -18,13 +20,13 @@ type flowsInput struct {
 	Key   string `query:"key" doc:"canonical key without the date of with_date, or any other, which counts as hdr:<encoded>"`
 }
 
-type flowsOutput struct{ Body explain.Flow }
+type flowsOutput struct{ Body client.Flow }
 
 func (s *server) flowsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "explainFlow", Method: http.MethodGet, Path: "/v1/flows",
 		Summary: "Which rule gives each setting of a flow, by file and line",
-	}, RoleRead, s.flows, http.StatusUnprocessableEntity)
+	}, auth.RoleRead, s.flows, http.StatusUnprocessableEntity)
 }
 
 func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error) {
@@ -55,7 +57,7 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error
 
 // faulty is a problem of one place of a request.
 func faulty(code, at, message string) *Problem {
-	return newProblem(code, at+": "+message, Fault{Location: at, Message: message})
+	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message})
 }
 
 func unknownFlow(at string) *Problem {
@@ -64,7 +66,7 @@ func unknownFlow(at string) *Problem {
 
 // hideOthers leaves out what rules match where it may name other tenants: a rule for
 // {acme,beta}:as2 tells acme that there is a beta.
-func hideOthers(c *Client, scope topics.Scope, settings []explain.Setting) {
+func hideOthers(c *auth.Client, scope topics.Scope, settings []client.FlowSetting) {
 	if c.AllTenants() {
 		return
 	}

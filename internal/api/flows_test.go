@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 )
 
@@ -26,11 +27,11 @@ func TestFlows(t *testing.T) {
 
 	long := strings.Repeat("x", 4097)
 	for query, code := range map[string]string{
-		"?scope=as4:":            CodeScopeMalformed,
+		"?scope=as4:":            client.CodeScopeMalformed,
 		"?scope=as4&key=%20":     rules.KeyEmpty,
 		"?scope=as4&key=" + long: rules.KeyTooLong,
-		"?scope=as4&kee=1":       CodeQueryMalformed,
-		"":                       CodeQueryMalformed,
+		"?scope=as4&kee=1":       client.CodeQueryMalformed,
+		"":                       client.CodeQueryMalformed,
 	} {
 		requireProblem(t, b.send(t, http.MethodGet, "/v1/flows"+query, "auditor", ""), code)
 	}

@@ -8,24 +8,14 @@ import (
 
 	"github.com/google/uuid"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
-
-// CheckRequest is the body of a call, for the document. It is read by readItem.
-type CheckRequest struct {
-	Scope         string  `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"tenant:flow, or the flow alone with a token of one tenant or a default tenant"`
-	Key           string  `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"5f6b1c1e-0a52-4f0e-9c1d-77aa@c2.example" doc:"the message's dedup key, at most 4096 bytes of UTF-8; taken as it is if it is canonical, else it becomes hdr:<encoded>"`
-	PayloadSHA256 string  `json:"payloadSha256" pattern:"^[0-9a-f]{64}$" example:"41ab09c2d5e6f7a8b9c0d1e2f3a4b5c6d7e8f9a0b1c2d3e4f5a6b7c8d9e0f1a2" doc:"SHA-256 of the raw bytes"`
-	TTLSeconds    *int64  `json:"ttlSeconds,omitempty" nullable:"true" minimum:"1" maximum:"34560000" doc:"window from now on, at most the flow's ttl_max; only a NEW uses it"`
-	SourceService *string `json:"sourceService,omitempty" nullable:"true" minLength:"1" maxLength:"40" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"shown to auditors"`
-	Attempt       *string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"sqs:8f0c" doc:"name of the delivery, the same when it is repeated: then the answer is the same. Or the header Idempotency-Key"`
-	Durability    *string `json:"durability,omitempty" nullable:"true" enum:"strict,fast" doc:"may only be stricter than the flow's"`
-	Fresh         *bool   `json:"fresh,omitempty" nullable:"true" doc:"ask PostgreSQL, whatever Redis knows"`
-}
 
 // item is one question as it was read, before anything is known of it.
 type item struct {
@@ -55,8 +45,8 @@ func readItem(raw []byte, at string) (item, *object) {
 	it.key = o.key()
 	it.sha256 = o.sha256("payloadSha256")
 	it.window = o.window("ttlSeconds")
-	it.source = o.name("sourceService", CodeSourceService, maxSource)
-	it.attempt = o.name("attempt", CodeAttempt, maxAttempt)
+	it.source = o.name("sourceService", client.CodeSourceService, maxSource)
+	it.attempt = o.name("attempt", client.CodeAttempt, maxAttempt)
 	it.durability, _ = o.text("durability")
 	it.fresh = o.yes("fresh")
 	return it, o
@@ -72,7 +62,7 @@ func (o *object) required(member, code string) string {
 	return text
 }
 
-func (o *object) scope() string { return o.required("scope", CodeScopeMalformed) }
+func (o *object) scope() string { return o.required("scope", client.CodeScopeMalformed) }
 
 func (o *object) key() string {
 	text := o.required("key", rules.KeyEmpty)
@@ -96,16 +86,16 @@ func (o *object) keyFault(code, text string) {
 
 func (o *object) sha256(member string) (sum [32]byte) {
 	before := len(o.faults)
-	text := o.required(member, CodePayloadSHA256)
+	text := o.required(member, client.CodePayloadSHA256)
 	if len(o.faults) > before {
 		return sum
 	}
 	if len(text) != hex.EncodedLen(len(sum)) || strings.ToLower(text) != text {
-		o.fault(CodePayloadSHA256, member, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", shown(text))
+		o.fault(client.CodePayloadSHA256, member, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", shown(text))
 		return sum
 	}
 	if _, err := hex.Decode(sum[:], []byte(text)); err != nil {
-		o.fault(CodePayloadSHA256, member, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", shown(text))
+		o.fault(client.CodePayloadSHA256, member, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", shown(text))
 	}
 	return sum
 }
@@ -118,7 +108,7 @@ func (o *object) window(member string) time.Duration {
 		return 0
 	}
 	if written < 1 || written > int64(rules.MaxWindow/time.Second) {
-		o.fault(CodeTTL, member, fmt.Sprintf("write 1 to %d", int64(rules.MaxWindow/time.Second)), written)
+		o.fault(client.CodeTTL, member, fmt.Sprintf("write 1 to %d", int64(rules.MaxWindow/time.Second)), written)
 		return 0
 	}
 	return time.Duration(written) * time.Second
@@ -145,18 +135,18 @@ type question struct {
 
 // ask makes a question of an item: whose scope it is, what the rules say, what is
 // wrong with it. o has what was wrong with its members.
-func (s *server) ask(c *Client, it item, o *object) (question, *Problem) {
+func (s *server) ask(c *auth.Client, it item, o *object) (question, *Problem) {
 	scope, asked, problem := s.placed(c, it, o)
 	if problem != nil {
 		return question{}, problem
 	}
 	if it.window > asked.TTLMax {
-		o.fault(CodeTTL, "ttlSeconds", fmt.Sprintf("write 1 to %d: ttl_max of the flow is %s",
+		o.fault(client.CodeTTL, "ttlSeconds", fmt.Sprintf("write 1 to %d: ttl_max of the flow is %s",
 			int64(asked.TTLMax/time.Second), setting.FormatDuration(asked.TTLMax)), int64(it.window/time.Second))
 		return question{}, o.problem()
 	}
 	if d := it.durability; d != "" && d != rules.DurabilityStrict && d != asked.Durability {
-		o.fault(CodeDurability, "durability", "write strict, or leave it out: the flow's is "+asked.Durability, shown(d))
+		o.fault(client.CodeDurability, "durability", "write strict, or leave it out: the flow's is "+asked.Durability, shown(d))
 		return question{}, o.problem()
 	}
 	if asked.Entry == rules.EntryKafka {
@@ -166,12 +156,12 @@ func (s *server) ask(c *Client, it item, o *object) (question, *Problem) {
 }
 
 // placed finds scope and key of what was read, and says all that is wrong with it.
-func (s *server) placed(c *Client, it item, o *object) (scope topics.Scope, asked rules.Asked, problem *Problem) {
+func (s *server) placed(c *auth.Client, it item, o *object) (scope topics.Scope, asked rules.Asked, problem *Problem) {
 	if o.members != nil && !o.wrong("scope") {
 		scope, problem = s.scopeOf(c, it.scope, o.place("scope"))
 		switch {
 		case problem == nil:
-		case problem.Code == CodeScopeForbidden:
+		case problem.Code == client.CodeScopeForbidden:
 			return scope, asked, problem // before anything else is said
 		default:
 			o.fault(problem.Code, "scope", problem.Errors[0].Message, problem.Errors[0].Value)
@@ -210,7 +200,7 @@ func (s *server) asked(scope topics.Scope, key string, o *object) (rules.Asked, 
 
 // question fills in what the ledger takes. An attempt that the client did not name
 // is made for this call, so that nobody can mean it again.
-func (s *server) question(c *Client, it item, scope topics.Scope, asked *rules.Asked) question {
+func (s *server) question(c *auth.Client, it item, scope topics.Scope, asked *rules.Asked) question {
 	key := asked.Key
 	if it.window > 0 {
 		key.Window = it.window

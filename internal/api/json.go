@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"dedupledger/client"
 )
 
 // object reads the members of one JSON object, each by its own name and kind, and
@@ -20,7 +22,7 @@ type object struct {
 	at      string // body, body.items[3]
 	members map[string]json.RawMessage
 	code    string // of the first fault
-	faults  []Fault
+	faults  []client.FieldError
 }
 
 var errUnicode = errors.New("no Unicode: bytes that are not UTF-8, or half of a surrogate pair")
@@ -30,7 +32,7 @@ var errUnicode = errors.New("no Unicode: bytes that are not UTF-8, or half of a 
 func readObject(raw []byte, at string) *object {
 	o := readEnvelope(raw, at)
 	if o.members != nil && (!utf8.Valid(raw) || halfPair(raw)) {
-		o.refuse(CodeJSONMalformed, errUnicode.Error())
+		o.refuse(client.CodeJSONMalformed, errUnicode.Error())
 	}
 	return o
 }
@@ -41,9 +43,9 @@ func readEnvelope(raw []byte, at string) *object {
 	o := &object{at: at}
 	switch {
 	case !json.Valid(raw):
-		o.fault(CodeJSONMalformed, "", "no JSON", nil)
+		o.fault(client.CodeJSONMalformed, "", "no JSON", nil)
 	case bytes.TrimLeft(raw, " \t\r\n")[0] != '{':
-		o.fault(CodeJSONMalformed, "", "an object is asked for", nil)
+		o.fault(client.CodeJSONMalformed, "", "an object is asked for", nil)
 	default:
 		o.readMembers(raw)
 	}
@@ -61,11 +63,11 @@ func (o *object) readMembers(raw []byte) {
 	for quoted, value := range elements(raw) {
 		name := unquote(quoted)
 		if _, twice := o.members[name]; twice {
-			o.refuse(CodeJSONMalformed, "has a member twice")
+			o.refuse(client.CodeJSONMalformed, "has a member twice")
 			return
 		}
 		if len(o.members) == maxMembers {
-			o.refuse(CodeUnknownMember, fmt.Sprintf("has more than %d members; /openapi.json names the known ones", maxMembers))
+			o.refuse(client.CodeUnknownMember, fmt.Sprintf("has more than %d members; /openapi.json names the known ones", maxMembers))
 			return
 		}
 		o.members[name] = value
@@ -84,7 +86,7 @@ func (o *object) fault(code, member, message string, value any) {
 	if o.code == "" {
 		o.code = code
 	}
-	o.faults = append(o.faults, Fault{Location: o.place(member), Message: message, Value: value})
+	o.faults = append(o.faults, client.FieldError{Location: o.place(member), Message: message, Value: value})
 }
 
 func (o *object) place(member string) string {
@@ -111,7 +113,7 @@ func (o *object) problem() *Problem {
 func (o *object) known(names ...string) {
 	for _, name := range slices.Sorted(maps.Keys(o.members)) {
 		if !slices.Contains(names, name) {
-			o.fault(CodeUnknownMember, shown(name), "is not known; known are "+strings.Join(names, ", "), nil)
+			o.fault(client.CodeUnknownMember, shown(name), "is not known; known are "+strings.Join(names, ", "), nil)
 		}
 	}
 }
@@ -129,7 +131,7 @@ func (o *object) text(member string) (text string, given bool) {
 		return "", false
 	}
 	if raw[0] != '"' {
-		o.fault(CodeJSONMalformed, member, "a string is asked for", nil)
+		o.fault(client.CodeJSONMalformed, member, "a string is asked for", nil)
 		return "", false
 	}
 	return unquote(raw), true
@@ -142,7 +144,7 @@ func (o *object) yes(member string) (yes bool) {
 		return false
 	}
 	if err := json.Unmarshal(raw, &yes); err != nil {
-		o.fault(CodeJSONMalformed, member, "true or false is asked for", nil)
+		o.fault(client.CodeJSONMalformed, member, "true or false is asked for", nil)
 	}
 	return yes
 }
@@ -156,13 +158,13 @@ func (o *object) whole(member string) (n int64, given bool) {
 	}
 	var number float64
 	if err := json.Unmarshal(raw, &number); err != nil && !isRange(raw) {
-		o.fault(CodeJSONMalformed, member, "a whole number is asked for", nil)
+		o.fault(client.CodeJSONMalformed, member, "a whole number is asked for", nil)
 		return 0, false
 	} else if err != nil {
 		return 1<<53 - 1, true
 	}
 	if number != math.Trunc(number) {
-		o.fault(CodeJSONMalformed, member, "a whole number is asked for", nil)
+		o.fault(client.CodeJSONMalformed, member, "a whole number is asked for", nil)
 		return 0, false
 	}
 	return int64(max(-1<<53, min(1<<53-1, number))), true
@@ -177,9 +179,9 @@ func (o *object) list(member string, most int) (items []json.RawMessage, n int) 
 	raw, given := o.given(member)
 	switch {
 	case !given:
-		o.fault(CodeJSONMalformed, member, "is missing", nil)
+		o.fault(client.CodeJSONMalformed, member, "is missing", nil)
 	case raw[0] != '[':
-		o.fault(CodeJSONMalformed, member, "an array is asked for", nil)
+		o.fault(client.CodeJSONMalformed, member, "an array is asked for", nil)
 	default:
 		for _, value := range elements(raw) {
 			if n++; n <= most {

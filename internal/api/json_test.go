@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/rules"
 	"dedupledger/topics"
 )
@@ -34,7 +36,7 @@ func TestMemberTwice(t *testing.T) {
 		`{"a":1,"a":1}`: true, `{"a":1,"\u0061":1}`: true, `{"a":null,"a":1}`: true, `{"a":"}","b":1,"a":"{"}`: true,
 	} {
 		o := readObject([]byte(text), "body")
-		require.Equal(t, twice, o.code == CodeJSONMalformed, text)
+		require.Equal(t, twice, o.code == client.CodeJSONMalformed, text)
 		require.Equal(t, twice, o.members == nil, text)
 	}
 
@@ -46,7 +48,7 @@ func TestMemberTwice(t *testing.T) {
 	} {
 		answer := b.send(t, "POST", path, "gw", body)
 		require.Equal(t, 400, answer.status, answer.raw)
-		require.Equal(t, CodeJSONMalformed, answer.body["code"])
+		require.Equal(t, client.CodeJSONMalformed, answer.body["code"])
 	}
 }
 
@@ -64,7 +66,7 @@ func FuzzReadItem(f *testing.F) {
 	set, err := rules.New(nil, true)
 	require.NoError(f, err)
 	s := newServer(Config{Rules: rules.NewKeyer(set)})
-	c := &Client{Name: "gw", Tenants: bound(f, "acme")}
+	c := &auth.Client{Name: "gw", Tenants: bound(f, "acme")}
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		it, o := readItem(raw, "body")
 		q, problem := s.ask(c, it, o)
@@ -107,8 +109,8 @@ func TestAnswerDoesNotGrowWithTheFaults(t *testing.T) {
 	}
 	b := setup(t)
 	for _, c := range []struct{ path, body, code string }{
-		{"/v1/check-and-register", `{` + members.String() + `"key":"k"}`, CodeUnknownMember},
-		{"/v1/dismiss", `{"reason":"r","places":[` + strings.Repeat("0,", 10_000) + `0]}`, CodeQueryMalformed},
+		{"/v1/check-and-register", `{` + members.String() + `"key":"k"}`, client.CodeUnknownMember},
+		{"/v1/dismiss", `{"reason":"r","places":[` + strings.Repeat("0,", 10_000) + `0]}`, client.CodeQueryMalformed},
 	} {
 		answer := b.send(t, "POST", c.path, "all", c.body)
 		require.Equal(t, c.code, answer.body["code"])

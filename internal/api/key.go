@@ -9,6 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/topics/msgkey"
 )
@@ -20,7 +22,7 @@ type keyInput struct {
 	RawBody []byte `contentType:"*/*"`
 }
 
-type keyOutput struct{ Body *explain.Key }
+type keyOutput struct{ Body *client.KeyReport }
 
 func (s *server) keyRoute() {
 	handle(s, &huma.Operation{
@@ -28,7 +30,7 @@ func (s *server) keyRoute() {
 		Summary: "The key and the hashes of a message, as the filter finds them",
 		Description: "The body is the message, its headers are the record's (Message-ID, AS2-From, Content-Type, dedup-key, …). " +
 			"Nothing is stored or looked up. A message without a key is answered with the closed code.",
-	}, RoleRegister, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
+	}, auth.RoleRegister, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
 	s.api.OpenAPI().Paths["/v1/key"].Post.RequestBody.Required = false // no message is one, too: empty_payload
 }
 
@@ -38,7 +40,7 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 		return keyOfFormat(in, header)
 	}
 	if in.Format != "" || in.Lenient {
-		return nil, faulty(CodeQueryMalformed, "query.scope", "takes the flow's own chain and options: leave out format and lenient")
+		return nil, faulty(client.CodeQueryMalformed, "query.scope", "takes the flow's own chain and options: leave out format and lenient")
 	}
 	c := clientOf(ctx)
 	scope, problem := s.scopeOf(c, in.Scope, "query.scope")
@@ -63,10 +65,10 @@ func keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, error) {
 		return &keyOutput{Body: extract(in.RawBody)}, nil
 	}
 	if _, is := errors.AsType[*msgkey.UnknownError](err); is {
-		return nil, faulty(CodeFormat, "query.format", "write one of "+strings.Join(msgkey.Names(), ", "))
+		return nil, faulty(client.CodeFormat, "query.format", "write one of "+strings.Join(msgkey.Names(), ", "))
 	}
 	if option, is := errors.AsType[*msgkey.OptionError](err); is {
-		return nil, faulty(CodeQueryMalformed, "header."+explain.PointersHeader, option.Why)
+		return nil, faulty(client.CodeQueryMalformed, "header."+explain.PointersHeader, option.Why)
 	}
 	return nil, err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/topics/msgkey"
 )
@@ -43,11 +44,11 @@ func TestKey(t *testing.T) {
 	require.Len(t, flow["tried"], 2)
 
 	for query, code := range map[string]string{
-		"?format=edi":               CodeFormat,
-		"?format=json":              CodeQueryMalformed,
-		"?scope=as4&format=edifact": CodeQueryMalformed,
-		"?lenient=perhaps":          CodeQueryMalformed,
-		"?scope=a:b:c":              CodeScopeMalformed,
+		"?format=edi":               client.CodeFormat,
+		"?format=json":              client.CodeQueryMalformed,
+		"?scope=as4&format=edifact": client.CodeQueryMalformed,
+		"?lenient=perhaps":          client.CodeQueryMalformed,
+		"?scope=a:b:c":              client.CodeScopeMalformed,
 	} {
 		requireProblem(t, ask(query, order), code)
 	}

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 )
 
 // limits counts what each client asks, in this process. Clients are those of the
@@ -20,7 +23,7 @@ type limits struct {
 
 // take counts n items. A batch costs what its items do, but at most what a second
 // allows: a larger one could otherwise never be asked.
-func (l *limits) take(c *Client, n int) *Problem {
+func (l *limits) take(c *auth.Client, n int) *Problem {
 	if c.Rate <= 0 || n <= 0 {
 		return nil
 	}
@@ -28,10 +31,10 @@ func (l *limits) take(c *Client, n int) *Problem {
 	if limiter.AllowN(l.now(), min(n, limiter.Burst())) {
 		return nil
 	}
-	return newProblem(CodeRateLimited, "The client "+c.Name+" may ask "+strconv.FormatFloat(c.Rate, 'f', -1, 64)+" a second.")
+	return newProblem(client.CodeRateLimited, "The client "+c.Name+" may ask "+strconv.FormatFloat(c.Rate, 'f', -1, 64)+" a second.")
 }
 
-func (l *limits) limiter(c *Client) *rate.Limiter {
+func (l *limits) limiter(c *auth.Client) *rate.Limiter {
 	burst := max(1, int(math.Ceil(min(c.Rate, math.MaxInt32))))
 	l.mu.Lock()
 	defer l.mu.Unlock()

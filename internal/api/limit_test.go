@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 )
 
 // TestRate: a client has what a second allows, by name, and a batch costs its items.
@@ -13,30 +16,30 @@ func TestRate(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(0, 0)
 	l := limits{now: func() time.Time { return now }}
-	slow := &Client{Name: "slow", Rate: 3}
+	slow := &auth.Client{Name: "slow", Rate: 3}
 	for range 3 {
 		require.Nil(t, l.take(slow, 1))
 	}
 	p := l.take(slow, 1)
-	require.Equal(t, CodeRateLimited, p.Code)
-	require.Equal(t, "1", p.header.Get("Retry-After"))
-	require.Nil(t, l.take(&Client{Name: "other", Rate: 3}, 1))
-	require.Nil(t, l.take(&Client{Name: "free"}, 1_000_000))
+	require.Equal(t, client.CodeRateLimited, p.Code)
+	require.Equal(t, "1", problemResponse{p}.GetHeaders().Get("Retry-After"))
+	require.Nil(t, l.take(&auth.Client{Name: "other", Rate: 3}, 1))
+	require.Nil(t, l.take(&auth.Client{Name: "free"}, 1_000_000))
 	now = now.Add(time.Second)
 	require.Nil(t, l.take(slow, 1000), "never more than a second allows, or it could never be asked")
 	require.NotNil(t, l.take(slow, 1))
 	now = now.Add(time.Second)
-	require.Nil(t, l.take(&Client{Name: "slow", Rate: 5}, 3), "the file was changed")
+	require.Nil(t, l.take(&auth.Client{Name: "slow", Rate: 5}, 3), "the file was changed")
 	now = now.Add(time.Second)
-	require.Nil(t, l.take(&Client{Name: "slow", Rate: 5}, 5))
-	require.NotNil(t, l.take(&Client{Name: "slow", Rate: 5}, 1))
-	require.Nil(t, l.take(&Client{Name: "tiny", Rate: 0.1}, 1))
+	require.Nil(t, l.take(&auth.Client{Name: "slow", Rate: 5}, 5))
+	require.NotNil(t, l.take(&auth.Client{Name: "slow", Rate: 5}, 1))
+	require.Nil(t, l.take(&auth.Client{Name: "tiny", Rate: 0.1}, 1))
 
 	b := setup(t)
 	for range 3 {
 		require.Equal(t, http.StatusOK, b.check(t, "slow", questionBody(t)).status)
 	}
-	requireProblem(t, b.check(t, "slow", questionBody(t)), CodeRateLimited)
+	requireProblem(t, b.check(t, "slow", questionBody(t)), client.CodeRateLimited)
 	require.Len(t, b.ledger.chunks, 3)
 }
 
@@ -46,6 +49,6 @@ func TestLimitsOfTheConfiguration(t *testing.T) {
 	body := questionBody(t)
 	b := setup(t, func(c *Config) { c.MaxBody, c.BatchLimit = int64(len(body)), 1 })
 	require.Equal(t, http.StatusOK, b.check(t, "gw", body).status)
-	requireProblem(t, b.check(t, "gw", body+" "), CodeTooLarge)
-	requireProblem(t, b.send(t, http.MethodPost, "/v1/check-and-register/batch", "gw", `{"items":[1,2]}`), CodeTooLarge)
+	requireProblem(t, b.check(t, "gw", body+" "), client.CodeTooLarge)
+	requireProblem(t, b.send(t, http.MethodPost, "/v1/check-and-register/batch", "gw", `{"items":[1,2]}`), client.CodeTooLarge)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
 	"dedupledger/topics/msgkey"
 )
 
@@ -21,14 +22,14 @@ func checkQuery(raw string) *Problem {
 	}
 	query, err := url.ParseQuery(raw)
 	if err != nil {
-		return faulty(CodeQueryMalformed, "query", "is not URL-encoded: write % as %25 and ; as %3B")
+		return faulty(client.CodeQueryMalformed, "query", "is not URL-encoded: write % as %25 and ; as %3B")
 	}
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		switch values := query[name]; {
 		case len(values) > 1:
-			return faulty(CodeQueryMalformed, "query."+shown(name), "is given twice: write it once")
+			return faulty(client.CodeQueryMalformed, "query."+shown(name), "is given twice: write it once")
 		case values[0] == "" && name != cursorParameter:
-			return faulty(CodeQueryMalformed, "query."+shown(name), "is empty: write a value, or leave it out")
+			return faulty(client.CodeQueryMalformed, "query."+shown(name), "is empty: write a value, or leave it out")
 		}
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
 )
 
 // TestNoParameterIsPassedOver: each of these would be a wider question than was meant.
@@ -16,7 +18,7 @@ func TestNoParameterIsPassedOver(t *testing.T) {
 		"tenant=%zz": "not URL-encoded", "tenant=acme;flow=as2": "not URL-encoded",
 	} {
 		a := b.get(t, "/v1/hours?"+query)
-		requireProblem(t, a, CodeQueryMalformed)
+		requireProblem(t, a, client.CodeQueryMalformed)
 		require.Contains(t, a.body["detail"], says)
 	}
 	require.Equal(t, http.StatusOK, b.get(t, "/v1/hours?cursor=&since=0001-01-01T00:00:00Z").status)

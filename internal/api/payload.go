@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"net/http"
@@ -10,7 +9,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"dedupledger/internal/places"
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -40,7 +40,7 @@ func (s *server) payloadRoute() {
 		Summary: "The bytes of a record, as they came",
 		Description: "From the copy that is named, or where that has left them out from the raw record, if it is the same one still: told by the SHA-256. " +
 			"Each reading is recorded as an act (payload).",
-	}, RolePayload, s.payload, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity)
+	}, auth.RolePayload, s.payload, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity)
 	ok := s.api.OpenAPI().Paths["/v1/sightings/payload"].Get.Responses["200"]
 	ok.Content = map[string]*huma.MediaType{octets: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}
 }
@@ -54,33 +54,21 @@ func (s *server) payload(ctx context.Context, in *payloadInput) (*payloadOutput,
 	return out, nil
 }
 
-// bytesOf is what of a record is handed out.
-type bytesOf struct {
-	of    ledger.Key // for the act; "" where it has none
-	value []byte
-	sum   [32]byte
-	from  topics.Place
-}
-
 func (s *server) handOut(ctx context.Context, text string) (*payloadOutput, *Problem) {
 	c := clientOf(ctx)
 	p, err := topics.ParsePlace(text)
 	if err != nil {
-		return nil, faultyValue(CodeQueryMalformed, "query.place", "write topic/partition/offset", text)
+		return nil, faultyValue(client.CodeQueryMalformed, "query.place", "write topic/partition/offset", text)
 	}
-	rec, err := s.read(ctx, p)
+	b, err := s.inspector.Payload(ctx, c, p)
 	if err != nil {
-		return nil, s.unread(ctx, c, err)
+		return nil, s.inspectProblem(ctx, err)
 	}
-	b, problem := s.bytesOf(ctx, c, rec)
-	if problem != nil {
-		return nil, problem
-	}
-	sum := hex.EncodeToString(b.sum[:])
+	sum := hex.EncodeToString(b.SHA256[:])
 	// What is not recorded is not handed out.
-	id, err := s.cfg.Record.Record(ctx, b.of, &ledger.Action{
+	id, err := s.cfg.Record.Record(ctx, b.Key, &ledger.Action{
 		Actor: actor(c), Kind: ActPayload, Place: text, Reason: "read by " + c.Name,
-		Detail: map[string]any{"from": b.from.String(), "sha256": sum, "bytes": len(b.value)},
+		Detail: map[string]any{"from": b.From.String(), "sha256": sum, "bytes": len(b.Value)},
 	})
 	if err != nil {
 		return nil, s.askProblem(ctx, err)
@@ -89,63 +77,6 @@ func (s *server) handOut(ctx context.Context, text string) (*payloadOutput, *Pro
 		ContentType: octets, Sniff: "nosniff", Policy: "default-src 'none'; sandbox", Cache: "no-store",
 		// A topic's name has letters, digits and . _ - alone: nothing to quote.
 		Disposition: fmt.Sprintf(`attachment; filename="%s-%d-%d.bin"`, p.Topic, p.Partition, p.Offset),
-		Action:      strconv.FormatInt(id, 10), SHA256: sum, Body: b.value,
+		Action:      strconv.FormatInt(id, 10), SHA256: sum, Body: b.Value,
 	}, nil
-}
-
-// bytesOf finds the payload of a record that this client may see.
-func (s *server) bytesOf(ctx context.Context, c *Client, rec *places.Record) (*bytesOf, *Problem) {
-	if rec.Kind == topics.KindRaw {
-		return s.bytesOfRaw(c, rec)
-	}
-	out, err := topics.ReadOutput(rec.Record)
-	switch {
-	case err != nil && !c.AllTenants(), err == nil && !maySee(c, out.Scope):
-		return nil, newProblem(CodeNotFound, nothingThere)
-	case err != nil:
-		return nil, newProblem(CodeNotFound, placeOfRecord(rec).String()+": "+err.Error()+".")
-	}
-	b := &bytesOf{of: s.actKey(out.Scope, out.Key), sum: out.PayloadSHA256}
-	if !out.Reference && sha256.Sum256(rec.Value) == out.PayloadSHA256 {
-		b.value, b.from = rec.Value, placeOfRecord(rec)
-		return b, nil
-	}
-	raw, err := s.read(ctx, out.Origin)
-	switch {
-	case err == nil && isOf(raw, &out):
-		b.value, b.from = raw.Value, placeOfRecord(raw)
-		return b, nil
-	case err == nil: // other bytes: the topic was made again
-		return nil, newProblem(CodePayloadExpired, "The copy has no payload, and another record is at "+out.Origin.String()+" by now.")
-	case goneWords(err) != "":
-		return nil, newProblem(CodePayloadExpired, "The copy has no payload, and "+out.Origin.String()+" is not there any more: "+goneWords(err)+".")
-	}
-	return nil, s.unread(ctx, c, err)
-}
-
-func (s *server) bytesOfRaw(c *Client, rec *places.Record) (*bytesOf, *Problem) {
-	reg := s.cfg.Judge.Registration(rec.Record, rec.Origin())
-	if scope, _ := topics.ParseScope(reg.Account); !maySee(c, scope) {
-		return nil, newProblem(CodeNotFound, nothingThere)
-	}
-	b := &bytesOf{of: ledger.Key{Scope: reg.Account}, value: rec.Value, sum: reg.PayloadSHA256, from: placeOfRecord(rec)}
-	if len(reg.Keys) > 0 {
-		b.of = ledger.Key{Scope: reg.Keys[0].Scope, Key: reg.Keys[0].Key}
-	}
-	return b, nil
-}
-
-// actKey is the ledger's scope and key of a copy, under which the act is found.
-func (s *server) actKey(scope topics.Scope, key string) ledger.Key {
-	if scope.Tenant == "" {
-		return ledger.Key{Scope: ledger.UnreadableScope, Key: key}
-	}
-	if asked, code := s.cfg.Rules.Ask(scope, key); key != "" && code == "" {
-		return ledger.Key{Scope: asked.Key.Scope, Key: key}
-	}
-	return ledger.Key{Scope: scope.String(), Key: key}
-}
-
-func placeOfRecord(rec *places.Record) topics.Place {
-	return topics.Place{Topic: rec.Topic, Partition: rec.Partition, Offset: rec.Offset}
 }

@@ -10,7 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/places"
+	"dedupledger/client"
+	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -34,7 +35,7 @@ func (f *fakeRecorder) Record(_ context.Context, of ledger.Key, a *ledger.Action
 // something that no browser shows; who read them is recorded first.
 func TestPayload(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
+	b, kafka := placed(t)
 	recorder := &fakeRecorder{}
 	acted := map[string]int{}
 	b.cfg.Record, b.cfg.Acted = recorder, func(kind, outcome string) { acted[kind+" "+outcome]++ }
@@ -43,11 +44,11 @@ func TestPayload(t *testing.T) {
 	omitted := func(why string) []string {
 		return append(copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", bytes), topics.HeaderPayload, why)
 	}
-	records.put(t, "duplicates/3/1", "acme:as4", bytes, copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/1", bytes)...)
-	records.put(t, "duplicates/3/2", "acme:as4", "", omitted(topics.PayloadOmitted)...)
-	records.put(t, "dead-letter/3/3", "acme:as4", "", append(copyHeaders("INVALID", "acme:as4", "raw-ingest.as2/3/2", bytes), topics.HeaderPayload, topics.PayloadReference)...)
-	records.put(t, "duplicates/3/4", "acme:as4", "changed on the way", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", bytes)...)
-	records.put(t, "raw-ingest.as2/3/2", "acme:as4", bytes, topics.HeaderKey, "1@x")
+	kafka.put(t, "duplicates/3/1", "acme:as4", bytes, copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/1", bytes)...)
+	kafka.put(t, "duplicates/3/2", "acme:as4", "", omitted(topics.PayloadOmitted)...)
+	kafka.put(t, "dead-letter/3/3", "acme:as4", "", append(copyHeaders("INVALID", "acme:as4", "raw-ingest.as2/3/2", bytes), topics.HeaderPayload, topics.PayloadReference)...)
+	kafka.put(t, "duplicates/3/4", "acme:as4", "changed on the way", copyHeaders("SEEN", "acme:as4", "raw-ingest.as2/3/2", bytes)...)
+	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", bytes, topics.HeaderKey, "1@x")
 	get := func(place string) answer { return b.get(t, "/v1/sightings/payload?place="+place) }
 	for place, from := range map[string]string{
 		"duplicates/3/1": "duplicates/3/1", "duplicates/3/2": "raw-ingest.as2/3/2", "dead-letter/3/3": "raw-ingest.as2/3/2",
@@ -72,21 +73,21 @@ func TestPayload(t *testing.T) {
 	require.Equal(t, map[string]int{"payload done": 5}, acted)
 
 	// The control: a topic that was made again has other bytes at the place.
-	records.put(t, "raw-ingest.as2/3/2", "acme:as4", "another message", topics.HeaderKey, "1@x")
+	kafka.put(t, "raw-ingest.as2/3/2", "acme:as4", "another message", topics.HeaderKey, "1@x")
 	recorder.acts = nil
 	for _, place := range []string{"duplicates/3/2", "dead-letter/3/3", "duplicates/3/4"} {
-		requireProblem(t, get(place), CodePayloadExpired)
+		requireProblem(t, get(place), client.CodePayloadExpired)
 	}
-	records.fail["raw-ingest.as2/3/2"] = &places.AbsentError{Why: places.Gone}
-	requireProblem(t, get("duplicates/3/2"), CodePayloadExpired)
-	records.fail["raw-ingest.as2/3/2"] = places.ErrUnavailable
-	requireProblem(t, get("duplicates/3/2"), CodeRecordsUnavailable)
-	requireProblem(t, get("duplicates/3/404"), CodeNotFound)
-	requireProblem(t, get("duplicates"), CodeQueryMalformed)
+	kafka.fail["raw-ingest.as2/3/2"] = &records.AbsentError{Why: records.Gone}
+	requireProblem(t, get("duplicates/3/2"), client.CodePayloadExpired)
+	kafka.fail["raw-ingest.as2/3/2"] = records.ErrUnavailable
+	requireProblem(t, get("duplicates/3/2"), client.CodeRecordsUnavailable)
+	requireProblem(t, get("duplicates/3/404"), client.CodeNotFound)
+	requireProblem(t, get("duplicates"), client.CodeQueryMalformed)
 	require.Empty(t, recorder.acts, "nothing was handed out")
 
 	recorder.fail = errors.Join(ledger.ErrUnavailable)
-	requireProblem(t, get("duplicates/3/1"), CodeLedgerUnavailable)
+	requireProblem(t, get("duplicates/3/1"), client.CodeLedgerUnavailable)
 	require.Equal(t, map[string]int{"payload done": 5, "payload refused": 6, "payload error": 2}, acted)
 }
 
@@ -94,21 +95,21 @@ func TestPayload(t *testing.T) {
 // recorded of the try.
 func TestPayloadKeepsTenantsApart(t *testing.T) {
 	t.Parallel()
-	b, records := placed(t)
+	b, kafka := placed(t)
 	recorder := &fakeRecorder{}
 	b.cfg.Record = recorder
 	b.handler = New(b.cfg)
-	records.put(t, "duplicates/3/1", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/1", "x")...)
-	records.put(t, "raw-ingest.as2/3/1", "acme:as4", "x", topics.HeaderKey, "1@x")
-	records.put(t, "raw-ingest.as2/3/2", "no scope", "x", topics.HeaderKey, "1@x")
+	kafka.put(t, "duplicates/3/1", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/1", "x")...)
+	kafka.put(t, "raw-ingest.as2/3/1", "acme:as4", "x", topics.HeaderKey, "1@x")
+	kafka.put(t, "raw-ingest.as2/3/2", "no scope", "x", topics.HeaderKey, "1@x")
 	told := map[string]bool{}
 	for _, place := range []string{"duplicates/3/1", "raw-ingest.as2/3/1", "raw-ingest.as2/3/2", "duplicates/3/404"} {
 		a := b.send(t, http.MethodGet, "/v1/sightings/payload?place="+place, "beta", "")
-		requireProblem(t, a, CodeNotFound)
+		requireProblem(t, a, client.CodeNotFound)
 		told[a.body["detail"].(string)] = true
 	}
 	require.Equal(t, map[string]bool{nothingThere: true}, told)
 	require.Empty(t, recorder.acts)
 	require.Equal(t, http.StatusOK, b.send(t, http.MethodGet, "/v1/sightings/payload?place=duplicates/3/1", "all", "").status, "the control")
-	requireProblem(t, b.send(t, http.MethodGet, "/v1/sightings/payload?place=duplicates/3/1", "auditor", ""), CodeAuthRole)
+	requireProblem(t, b.send(t, http.MethodGet, "/v1/sightings/payload?place=duplicates/3/1", "auditor", ""), client.CodeAuthRole)
 }

@@ -5,16 +5,16 @@ import (
 	"errors"
 	"strings"
 
-	"dedupledger/internal/places"
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/explain"
+	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// Records reads single records of the filter's topics; places.Reader does. Its errors
-// are places.AbsentError, places.DeniedError, or wrap places.ErrUnavailable.
-type Records interface {
-	Read(ctx context.Context, p topics.Place) (*places.Record, error)
-}
+// Records reads single Kafka records.
+type Records = explain.Records
 
 // nothingThere is the one answer to a client of some tenants alone, of a place that has
 // no record and of one that has another tenant's. Whose a record is stands in the record,
@@ -23,87 +23,55 @@ type Records interface {
 // can read are told to clients of all tenants, as everywhere.
 const nothingThere = "There is nothing at this place that this client may see: no record, one that is not committed or kept no more, or one of another tenant."
 
-// topicKind tells by its name what a topic is.
-func (s *server) topicKind(topic string) topics.Kind {
-	if s.cfg.Kind == nil {
-		return topics.KindNone
-	}
-	return s.cfg.Kind(topic)
-}
-
 // placeIn reads a place as people write it: topic/partition/offset, or
 // api:client/attempt, whose Topic is "" then.
 func placeIn(text, at string) (ledger.Place, *Problem) {
 	if call, is := strings.CutPrefix(text, apiPlace); is {
-		client, attempt, ok := strings.Cut(call, "/")
-		if !ok || client == "" || attempt == "" {
-			return ledger.Place{}, faultyValue(CodeQueryMalformed, at, "write api:client/attempt", text)
+		name, attempt, ok := strings.Cut(call, "/")
+		if !ok || name == "" || attempt == "" {
+			return ledger.Place{}, faultyValue(client.CodeQueryMalformed, at, "write api:client/attempt", text)
 		}
-		return ledger.Place{Client: client, Attempt: attempt, Text: text}, nil
+		return ledger.Place{Client: name, Attempt: attempt, Text: text}, nil
 	}
 	p, err := topics.ParsePlace(text)
 	if err != nil {
-		return ledger.Place{}, faultyValue(CodeQueryMalformed, at, "write topic/partition/offset", text)
+		return ledger.Place{}, faultyValue(client.CodeQueryMalformed, at, "write topic/partition/offset", text)
 	}
 	return ledger.Place{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset, Text: text}, nil
 }
 
-// read reads a record, whosever it is: what of it is told is the caller's to decide.
-func (s *server) read(ctx context.Context, p topics.Place) (*places.Record, error) {
-	if s.cfg.Records == nil {
-		return nil, errNoKafka
-	}
-	return s.cfg.Records.Read(ctx, p)
-}
-
-// errNoKafka says that the service was told of no Kafka.
-var errNoKafka = errors.New("api: kafka.brokers is not set")
-
 // unread is what a client is told where a record was not read.
-func (s *server) unread(ctx context.Context, c *Client, err error) *Problem {
-	var absent *places.AbsentError
-	var denied *places.DeniedError
+func (s *server) unread(ctx context.Context, c *auth.Client, err error) *Problem {
+	var absent *records.AbsentError
+	var denied *records.DeniedError
 	switch {
-	case errors.Is(err, errNoKafka):
-		return newProblem(CodeRecordsUnavailable, "This service reads no topics: kafka.brokers is not set. Name the raw record, as dedup-origin of the copy has it, or ask by scope and key.")
+	case errors.Is(err, explain.ErrNoKafka):
+		return newProblem(client.CodeRecordsUnavailable, "This service reads no topics: kafka.brokers is not set. Name the raw record, as dedup-origin of the copy has it, or ask by scope and key.")
 	case errors.As(err, &absent) && !c.AllTenants():
-		return newProblem(CodeNotFound, nothingThere)
-	case errors.As(err, &absent) && absent.Why == places.Gone:
-		return newProblem(CodePayloadExpired, absent.Error()+".")
+		return newProblem(client.CodeNotFound, nothingThere)
+	case errors.As(err, &absent) && absent.Why == records.Gone:
+		return newProblem(client.CodePayloadExpired, absent.Error()+".")
 	case errors.As(err, &absent):
-		return newProblem(CodeNotFound, absent.Error()+".")
+		return newProblem(client.CodeNotFound, absent.Error()+".")
 	case errors.As(err, &denied):
 		s.log.ErrorContext(ctx, "A topic may not be read", "request_id", exchangeOf(ctx).id, "error", err)
-		return newProblem(CodeRecordsUnavailable, "The service's Kafka user may not read this topic; its log has the line that grants it.")
+		return newProblem(client.CodeRecordsUnavailable, "The service's Kafka user may not read this topic; its log has the line that grants it.")
 	}
 	s.log.ErrorContext(ctx, "A record was not read", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(CodeRecordsUnavailable, "Kafka did not answer. Ask again.")
+	return newProblem(client.CodeRecordsUnavailable, "Kafka did not answer. Ask again.")
 }
 
-// maySee reports whether a client may be told of a record of this scope. The zero scope
-// is one that nobody can read.
-func maySee(c *Client, scope topics.Scope) bool {
-	return c.AllTenants() || scope.Tenant != "" && c.MayTenant(scope.Tenant)
-}
-
-// rawPlace reads a place, and of a copy, which lies in an output, that of the record
-// itself.
-func (s *server) rawPlace(ctx context.Context, c *Client, text string) (ledger.Place, *Problem) {
-	p, problem := placeIn(text, "place")
-	if problem != nil || p.Topic == "" || s.topicKind(p.Topic) == topics.KindNone || s.topicKind(p.Topic) == topics.KindRaw {
-		return p, problem
-	}
-	rec, err := s.read(ctx, topics.Place{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset})
-	if err != nil {
-		return p, s.unread(ctx, c, err)
-	}
-	of, err := topics.ReadOutput(rec.Record)
+// inspectProblem maps an error of explain.Inspector to a response.
+func (s *server) inspectProblem(ctx context.Context, err error) *Problem {
 	switch {
-	case err != nil && !c.AllTenants(), err == nil && !maySee(c, of.Scope):
-		return p, newProblem(CodeNotFound, nothingThere)
-	case err != nil:
-		return p, newProblem(CodeNotFound, text+": "+err.Error()+".")
+	case errors.Is(err, explain.ErrHidden):
+		return newProblem(client.CodeNotFound, nothingThere)
+	case errors.As(err, new(explain.NotFoundError)):
+		return newProblem(client.CodeNotFound, err.Error())
+	case errors.As(err, new(explain.ExpiredError)):
+		return newProblem(client.CodePayloadExpired, err.Error())
+	case errors.As(err, new(*explain.ReadError)):
+		return s.unread(ctx, clientOf(ctx), err)
 	}
-	p.Topic, p.Partition, p.Offset = of.Origin.Topic, of.Origin.Partition, of.Origin.Offset
-	return p, nil
+	return s.askProblem(ctx, err)
 }

@@ -10,7 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/places"
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
@@ -25,12 +27,12 @@ func testRouter(t *testing.T) *topics.Router {
 
 // fakeRecords is a Kafka of a few records; what it has not is a hole.
 type fakeRecords struct {
-	at    map[string]*places.Record
+	at    map[string]*records.Record
 	fail  map[string]error
 	asked []string
 }
 
-func (f *fakeRecords) Read(_ context.Context, p topics.Place) (*places.Record, error) {
+func (f *fakeRecords) Read(_ context.Context, p topics.Place) (*records.Record, error) {
 	f.asked = append(f.asked, p.String())
 	if err := f.fail[p.String()]; err != nil {
 		return nil, err
@@ -38,7 +40,7 @@ func (f *fakeRecords) Read(_ context.Context, p topics.Place) (*places.Record, e
 	if rec := f.at[p.String()]; rec != nil {
 		return rec, nil
 	}
-	return nil, &places.AbsentError{Place: p, Why: places.Hole}
+	return nil, &records.AbsentError{Place: p, Why: records.Hole}
 }
 
 func headersOf(pairs ...string) (all []kgo.RecordHeader) {
@@ -49,11 +51,11 @@ func headersOf(pairs ...string) (all []kgo.RecordHeader) {
 }
 
 // put keeps a record at a place.
-func (f *fakeRecords) put(t *testing.T, at string, scope, value string, headers ...string) *places.Record {
+func (f *fakeRecords) put(t *testing.T, at string, scope, value string, headers ...string) *records.Record {
 	t.Helper()
 	p, err := topics.ParsePlace(at)
 	require.NoError(t, err)
-	rec := &places.Record{
+	rec := &records.Record{
 		Record: &kgo.Record{
 			Topic: p.Topic, Partition: p.Partition, Offset: p.Offset, LeaderEpoch: 2,
 			Key: []byte(scope), Value: []byte(value), Headers: headersOf(headers...),
@@ -61,7 +63,7 @@ func (f *fakeRecords) put(t *testing.T, at string, scope, value string, headers 
 		TopicID: ledger.TopicID{1}, Kind: testRouter(t).Kind(p.Topic),
 	}
 	if f.at == nil {
-		f.at = map[string]*places.Record{}
+		f.at = map[string]*records.Record{}
 	}
 	f.at[at] = rec
 	return rec
@@ -84,12 +86,12 @@ func copyHeaders(status, scope, origin, value string, more ...string) []string {
 // output it lies.
 func TestDismissByACopy(t *testing.T) {
 	t.Parallel()
-	records := &fakeRecords{}
-	records.put(t, "duplicates/3/1294", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/8831", "x")...)
-	records.put(t, "dead-letter/1/0", "", "x", append(copyHeaders("INVALID", "", "raw-ingest.as2/3/8832", "x"), topics.HeaderReason, "scope.malformed")...)
-	records.put(t, "clean.as2/3/1", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "00000000-0000-0000-0000-00000000000a/3/8833", "x", topics.HeaderID, "7c1e0000-0000-5000-8000-000000000000")...)
-	records.put(t, "clean.as2/3/2", "acme:as4", "x")
-	b := setup(t, func(c *Config) { c.Records = records })
+	kafka := &fakeRecords{}
+	kafka.put(t, "duplicates/3/1294", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/8831", "x")...)
+	kafka.put(t, "dead-letter/1/0", "", "x", append(copyHeaders("INVALID", "", "raw-ingest.as2/3/8832", "x"), topics.HeaderReason, "scope.malformed")...)
+	kafka.put(t, "clean.as2/3/1", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "00000000-0000-0000-0000-00000000000a/3/8833", "x", topics.HeaderID, "7c1e0000-0000-5000-8000-000000000000")...)
+	kafka.put(t, "clean.as2/3/2", "acme:as4", "x")
+	b := setup(t, func(c *Config) { c.Records = kafka })
 	act := func(token, place string) map[string]any {
 		return first(b.send(t, http.MethodPost, "/v1/dismiss", token, `{"places":["`+place+`"],"reason":"x"}`))
 	}
@@ -102,9 +104,9 @@ func TestDismissByACopy(t *testing.T) {
 		require.Equal(t, "17", act("all", place)["action"], place)
 		require.Equal(t, ledger.Place{Topic: want.Topic, Partition: want.Partition, Offset: want.Offset, Text: place}, b.ask.acts[0].Place)
 	}
-	b.ask.acts, records.asked = nil, nil
+	b.ask.acts, kafka.asked = nil, nil
 	problem := act("all", "clean.as2/3/2")["problem"].(map[string]any)
-	require.Equal(t, CodeNotFound, problem["code"])
+	require.Equal(t, client.CodeNotFound, problem["code"])
 	require.Contains(t, problem["detail"], "not an output of the filter")
 	require.Empty(t, b.ask.acts)
 }
@@ -113,16 +115,16 @@ func TestDismissByACopy(t *testing.T) {
 // tenant's record from none, by a word.
 func TestPlacesOfOthersAreNotThere(t *testing.T) {
 	t.Parallel()
-	records := &fakeRecords{fail: map[string]error{}}
-	records.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("DRIFT", "beta:as4", "raw-ingest.as2/3/8831", "x")...)
-	records.put(t, "duplicates/0/2", "", "x", append(copyHeaders("INVALID", "", "raw-ingest.as2/3/8832", "x"), topics.HeaderReason, "scope.malformed")...)
-	records.put(t, "duplicates/0/3", "acme:as4", "x")
-	for why, at := range map[places.Why]string{places.NoTopic: "duplicates/0/4", places.NotYet: "duplicates/0/5", places.Open: "duplicates/0/6", places.Gone: "duplicates/0/7", places.Aborted: "duplicates/0/8"} {
-		records.fail[at] = &places.AbsentError{Why: why}
+	kafka := &fakeRecords{fail: map[string]error{}}
+	kafka.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("DRIFT", "beta:as4", "raw-ingest.as2/3/8831", "x")...)
+	kafka.put(t, "duplicates/0/2", "", "x", append(copyHeaders("INVALID", "", "raw-ingest.as2/3/8832", "x"), topics.HeaderReason, "scope.malformed")...)
+	kafka.put(t, "duplicates/0/3", "acme:as4", "x")
+	for why, at := range map[records.Why]string{records.NoTopic: "duplicates/0/4", records.NotYet: "duplicates/0/5", records.Open: "duplicates/0/6", records.Gone: "duplicates/0/7", records.Aborted: "duplicates/0/8"} {
+		kafka.fail[at] = &records.AbsentError{Why: why}
 	}
 	b := setup(t, func(c *Config) {
-		c.Records = records
-		c.Auth.(fakeAuth)["acme"] = Client{Name: "acme", Tenants: bound(t, "acme"), Roles: Roles()}
+		c.Records = kafka
+		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
 	})
 	told := map[string]bool{}
 	for _, at := range []string{"duplicates/0/1", "duplicates/0/2", "duplicates/0/3", "duplicates/0/4", "duplicates/0/5", "duplicates/0/6", "duplicates/0/7", "duplicates/0/8", "duplicates/0/9"} {
@@ -137,21 +139,21 @@ func TestPlacesOfOthersAreNotThere(t *testing.T) {
 	for at, want := range map[string]string{"duplicates/0/5": "there is no record yet", "duplicates/0/7": "kept no more", "duplicates/0/9": "no record has this offset"} {
 		problem := first(b.send(t, http.MethodPost, "/v1/dismiss", "all", `{"places":["`+at+`"],"reason":"x"}`))["problem"].(map[string]any)
 		require.Contains(t, problem["detail"], want)
-		require.Equal(t, at == "duplicates/0/7", problem["code"] == CodePayloadExpired)
+		require.Equal(t, at == "duplicates/0/7", problem["code"] == client.CodePayloadExpired)
 	}
 }
 
 // TestKafkaDoesNotAnswer: it is told apart from a record that is not there.
 func TestKafkaDoesNotAnswer(t *testing.T) {
 	t.Parallel()
-	records := &fakeRecords{fail: map[string]error{
-		"duplicates/0/1": places.ErrUnavailable,
-		"duplicates/0/2": &places.DeniedError{MissingError: acl.MissingError{Rights: acl.Serve([]acl.Name{acl.Named("duplicates")})}},
+	kafka := &fakeRecords{fail: map[string]error{
+		"duplicates/0/1": records.ErrUnavailable,
+		"duplicates/0/2": &records.DeniedError{MissingError: acl.MissingError{Rights: acl.Serve([]acl.Name{acl.Named("duplicates")})}},
 	}}
-	b := setup(t, func(c *Config) { c.Records = records })
+	b := setup(t, func(c *Config) { c.Records = kafka })
 	for at, want := range map[string]string{"duplicates/0/1": "Kafka did not answer", "duplicates/0/2": "may not read this topic"} {
 		problem := first(b.send(t, http.MethodPost, "/v1/dismiss", "all", `{"places":["`+at+`"],"reason":"x"}`))["problem"].(map[string]any)
-		require.Equal(t, []any{CodeRecordsUnavailable, 503.0}, []any{problem["code"], problem["status"]})
+		require.Equal(t, []any{client.CodeRecordsUnavailable, 503.0}, []any{problem["code"], problem["status"]})
 		require.Contains(t, problem["detail"], want)
 	}
 	require.Contains(t, b.log.String(), "kafka-acls.sh")

@@ -1,51 +1,13 @@
 package api
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"unicode/utf8"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
-)
-
-// Codes of problems; they never change once released. Those of rules and ledger
-// are beside them in kinds.
-const (
-	CodeJSONMalformed      = "json.malformed"
-	CodeUnknownMember      = "body.unknown_member"
-	CodeAuthMissing        = "auth.missing"
-	CodeAuthInvalid        = "auth.invalid"
-	CodeAuthRole           = "auth.role"
-	CodeScopeForbidden     = "scope.forbidden"
-	CodeNotFound           = "not_found"
-	CodeMethodNotAllowed   = "method.not_allowed"
-	CodeRequestTimeout     = "request.timeout"
-	CodeNotYours           = "withdraw.not_yours"
-	CodeActionConflict     = "action.conflict"
-	CodePayloadExpired     = "payload.expired"
-	CodeTooLarge           = "body.too_large"
-	CodeMediaType          = "body.media_type"
-	CodeScopeMalformed     = "scope.malformed"
-	CodeTenantMissing      = "scope.tenant_missing"
-	CodePayloadSHA256      = "payload_sha256.malformed"
-	CodeTTL                = "ttl.out_of_range"
-	CodeSourceService      = "source_service.malformed"
-	CodeAttempt            = "attempt.malformed"
-	CodeDurability         = "durability.not_allowed"
-	CodeFormat             = "format.unknown"
-	CodeReasonMissing      = "reason.missing"
-	CodeQueryMalformed     = "query.malformed"
-	CodeQueryTooWide       = "query.too_wide"
-	CodeRejected           = "ledger.rejected"
-	CodeRateLimited        = "rate.limited"
-	CodeInternal           = "internal"
-	CodeLedgerUnavailable  = "ledger.unavailable"
-	CodeBehindKafka        = "ledger.behind_kafka"
-	CodeStarting           = "starting"
-	CodeSearchTimeout      = "search.timeout"
-	CodeRecordsUnavailable = "records.unavailable"
 )
 
 // kind is what all problems of a code have in common.
@@ -57,49 +19,49 @@ type kind struct {
 // kindOf knows every code; the zero kind is of none.
 func kindOf(code string) kind {
 	switch code {
-	case CodeJSONMalformed:
+	case client.CodeJSONMalformed:
 		return kind{http.StatusBadRequest, "The body is not the JSON that is asked for"}
-	case CodeUnknownMember:
+	case client.CodeUnknownMember:
 		return kind{http.StatusBadRequest, "The body has a member that is not known"}
-	case CodeAuthMissing:
+	case client.CodeAuthMissing:
 		return kind{http.StatusUnauthorized, "Credentials are missing"}
-	case CodeAuthInvalid:
+	case client.CodeAuthInvalid:
 		return kind{http.StatusUnauthorized, "The credentials are unknown or expired"}
-	case CodeAuthRole:
+	case client.CodeAuthRole:
 		return kind{http.StatusForbidden, "The client lacks the role"}
-	case CodeScopeForbidden:
+	case client.CodeScopeForbidden:
 		return kind{http.StatusForbidden, "The client may not ask about this tenant"}
-	case CodeNotFound:
+	case client.CodeNotFound:
 		return kind{http.StatusNotFound, "There is nothing of this name"}
-	case CodeMethodNotAllowed:
+	case client.CodeMethodNotAllowed:
 		return kind{http.StatusMethodNotAllowed, "The path has no such method"}
-	case CodeRequestTimeout:
+	case client.CodeRequestTimeout:
 		return kind{http.StatusRequestTimeout, "The body did not arrive in time"}
 	case ledger.CodeFedByKafka:
 		return kind{http.StatusConflict, "Records of Kafka feed this ledger scope"}
-	case CodeNotYours:
+	case client.CodeNotYours:
 		return kind{http.StatusConflict, "Another client or attempt registered the key"}
-	case CodeActionConflict:
+	case client.CodeActionConflict:
 		return kind{http.StatusConflict, "The place is in another action"}
-	case CodePayloadExpired:
+	case client.CodePayloadExpired:
 		return kind{http.StatusGone, "The payload is kept no more"}
-	case CodeTooLarge:
+	case client.CodeTooLarge:
 		return kind{http.StatusRequestEntityTooLarge, "The body is too large"}
-	case CodeMediaType:
+	case client.CodeMediaType:
 		return kind{http.StatusUnsupportedMediaType, "The body has another media type than is asked for"}
-	case CodeRateLimited:
+	case client.CodeRateLimited:
 		return kind{http.StatusTooManyRequests, "The client asks more often than it may"}
-	case CodeInternal:
+	case client.CodeInternal:
 		return kind{http.StatusInternalServerError, "A fault of the service"}
-	case CodeLedgerUnavailable:
+	case client.CodeLedgerUnavailable:
 		return kind{http.StatusServiceUnavailable, "The ledger cannot answer"}
-	case CodeBehindKafka:
+	case client.CodeBehindKafka:
 		return kind{http.StatusServiceUnavailable, "The ledger learns again what Kafka has committed"}
-	case CodeStarting:
+	case client.CodeStarting:
 		return kind{http.StatusServiceUnavailable, "The service is starting"}
-	case CodeRecordsUnavailable:
+	case client.CodeRecordsUnavailable:
 		return kind{http.StatusServiceUnavailable, "Kafka cannot be asked"}
-	case CodeSearchTimeout:
+	case client.CodeSearchTimeout:
 		return kind{http.StatusGatewayTimeout, "The search did not end in time"}
 	default:
 		return kindOfMember(code)
@@ -109,21 +71,21 @@ func kindOf(code string) kind {
 // kindOfMember knows the codes of what stands at a wrong value in a request.
 func kindOfMember(code string) kind {
 	titles := map[string]string{
-		CodeScopeMalformed: "The scope is not tenant:flow",
-		CodeTenantMissing:  "The scope names no tenant",
-		rules.FlowUnknown:  "No rule speaks of this flow",
-		rules.KeyEmpty:     "The key is empty",
-		rules.KeyTooLong:   "The key is too long",
-		CodePayloadSHA256:  "The payload hash is not 64 lower-case hex digits",
-		CodeTTL:            "ttlSeconds is out of range",
-		CodeSourceService:  "sourceService is not 1 to 40 printable characters",
-		CodeAttempt:        "The attempt is not 1 to 200 printable characters",
-		CodeDurability:     "durability is neither strict nor the flow's",
-		CodeFormat:         "There is no such format",
-		CodeReasonMissing:  "The reason is missing",
-		CodeQueryMalformed: "A query parameter is not as it is asked for",
-		CodeQueryTooWide:   "The query is too wide",
-		CodeRejected:       "The ledger cannot take these values",
+		client.CodeScopeMalformed: "The scope is not tenant:flow",
+		client.CodeTenantMissing:  "The scope names no tenant",
+		rules.FlowUnknown:         "No rule speaks of this flow",
+		rules.KeyEmpty:            "The key is empty",
+		rules.KeyTooLong:          "The key is too long",
+		client.CodePayloadSHA256:  "The payload hash is not 64 lower-case hex digits",
+		client.CodeTTL:            "ttlSeconds is out of range",
+		client.CodeSourceService:  "sourceService is not 1 to 40 printable characters",
+		client.CodeAttempt:        "The attempt is not 1 to 200 printable characters",
+		client.CodeDurability:     "durability is neither strict nor the flow's",
+		client.CodeFormat:         "There is no such format",
+		client.CodeReasonMissing:  "The reason is missing",
+		client.CodeQueryMalformed: "A query parameter is not as it is asked for",
+		client.CodeQueryTooWide:   "The query is too wide",
+		client.CodeRejected:       "The ledger cannot take these values",
 	}
 	if title, known := titles[code]; known {
 		return kind{http.StatusUnprocessableEntity, title}
@@ -131,54 +93,33 @@ func kindOfMember(code string) kind {
 	return kind{}
 }
 
-// Problem is an error as callers see it (RFC 9457).
-type Problem struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Type   string  `json:"type" format:"uri" doc:"urn:dedup-ledger:problem:<code>"`
-	Title  string  `json:"title" doc:"the same for all problems of a code"`
-	Status int     `json:"status" doc:"the HTTP status; of an item of a batch the one it would have alone"`
-	Code   string  `json:"code" doc:"closed list; never changes"`
-	Detail string  `json:"detail,omitempty" doc:"of this problem, for people"`
-	Errors []Fault `json:"errors,omitempty" nullable:"false" doc:"each member that is wrong"`
-
-	header http.Header
-}
-
-// Fault is one member of a request that is wrong.
-type Fault struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Location string `json:"location" doc:"body.items[3].ttlSeconds, query.scope, header.Idempotency-Key"`
-	Message  string `json:"message" doc:"what is allowed"`
-	Value    any    `json:"value,omitempty" doc:"what was sent, at most 100 characters; never a payload"`
-}
-
 // retryAfter is when a caller whom the ledger or a limit turned away may come again.
 const retryAfter = "1"
 
-func newProblem(code, detail string, faults ...Fault) *Problem {
+// Problem is the error type of every handler.
+type Problem = client.Problem
+
+func newProblem(code, detail string, faults ...client.FieldError) *Problem {
 	k := kindOf(code)
-	p := &Problem{Type: "urn:dedup-ledger:problem:" + code, Title: k.title, Status: k.status, Code: code, Detail: detail, Errors: faults}
-	switch k.status {
-	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
-		p.header = http.Header{"Retry-After": {retryAfter}}
-	case http.StatusUnauthorized:
-		p.header = http.Header{"Www-Authenticate": {"Bearer"}}
-	}
-	return p
+	return &Problem{Type: "urn:dedup-ledger:problem:" + code, Title: k.title, Status: k.status, Code: code, Detail: detail, Errors: faults}
 }
 
-func (p *Problem) Error() string { return fmt.Sprintf("%s: %s", p.Code, p.Detail) }
+// problemResponse adds the methods that huma needs to send a Problem.
+type problemResponse struct{ *Problem }
 
-// GetStatus is the HTTP status.
-func (p *Problem) GetStatus() int { return p.Status }
+func (p problemResponse) GetStatus() int { return p.Status }
 
-// GetHeaders are Retry-After and WWW-Authenticate, where they belong to the status.
-func (p *Problem) GetHeaders() http.Header { return p.header }
+func (problemResponse) ContentType(string) string { return problemType }
 
-// ContentType is that of RFC 9457.
-func (p *Problem) ContentType(string) string { return problemType }
+func (p problemResponse) GetHeaders() http.Header {
+	switch p.Status {
+	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
+		return http.Header{"Retry-After": {retryAfter}}
+	case http.StatusUnauthorized:
+		return http.Header{"Www-Authenticate": {"Bearer"}}
+	}
+	return nil
+}
 
 const problemType = "application/problem+json"
 

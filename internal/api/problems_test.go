@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -30,58 +31,58 @@ func TestProblems(t *testing.T) {
 		status            int
 		code, location    string
 	}{
-		{"no JSON", "gw", `{"scope":`, nil, 400, CodeJSONMalformed, "body"},
-		{"no body", "gw", "", []string{"Content-Type", "application/json"}, 400, CodeJSONMalformed, ""},
-		{"no object", "gw", `[]`, nil, 400, CodeJSONMalformed, "body"},
-		{"two texts", "gw", questionBody(t) + questionBody(t), nil, 400, CodeJSONMalformed, "body"},
-		{"a number for a key", "gw", questionBody(t, "key", 7), nil, 400, CodeJSONMalformed, "body.key"},
-		{"a text for a number", "gw", questionBody(t, "ttlSeconds", "60"), nil, 400, CodeJSONMalformed, "body.ttlSeconds"},
-		{"a fraction", "gw", questionBody(t, "ttlSeconds", 1.5), nil, 400, CodeJSONMalformed, "body.ttlSeconds"},
-		{"a text for yes", "gw", questionBody(t, "fresh", "true"), nil, 400, CodeJSONMalformed, "body.fresh"},
-		{"not UTF-8", "gw", strings.Replace(questionBody(t), "1@x", "\xff", 1), nil, 400, CodeJSONMalformed, "body"},
-		{"half a pair", "gw", strings.Replace(questionBody(t), "1@x", `\ud800`, 1), nil, 400, CodeJSONMalformed, "body"},
-		{"the other half", "gw", strings.Replace(questionBody(t), "1@x", `a\udc00\ud800`, 1), nil, 400, CodeJSONMalformed, "body"},
-		{"a mistyped member", "gw", questionBody(t, "ttlSecond", 60), nil, 400, CodeUnknownMember, "body.ttlSecond"},
-		{"a member in another case", "gw", questionBody(t, "Scope", "acme:as4"), nil, 400, CodeUnknownMember, "body.Scope"},
-		{"no credentials", "", questionBody(t), nil, 401, CodeAuthMissing, ""},
-		{"unknown credentials", "who", questionBody(t), nil, 401, CodeAuthInvalid, ""},
-		{"no role", "auditor", questionBody(t), nil, 403, CodeAuthRole, ""},
-		{"another tenant", "gw", questionBody(t, "scope", "beta:as4"), nil, 403, CodeScopeForbidden, "body.scope"},
-		{"another tenant, and more", "gw", questionBody(t, "scope", "beta:as4", "key", "", "ttlSeconds", 0), nil, 403, CodeScopeForbidden, "body.scope"},
-		{"a tenant that nobody has", "gw", questionBody(t, "scope", "no-one:as4"), nil, 403, CodeScopeForbidden, "body.scope"},
+		{"no JSON", "gw", `{"scope":`, nil, 400, client.CodeJSONMalformed, "body"},
+		{"no body", "gw", "", []string{"Content-Type", "application/json"}, 400, client.CodeJSONMalformed, ""},
+		{"no object", "gw", `[]`, nil, 400, client.CodeJSONMalformed, "body"},
+		{"two texts", "gw", questionBody(t) + questionBody(t), nil, 400, client.CodeJSONMalformed, "body"},
+		{"a number for a key", "gw", questionBody(t, "key", 7), nil, 400, client.CodeJSONMalformed, "body.key"},
+		{"a text for a number", "gw", questionBody(t, "ttlSeconds", "60"), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
+		{"a fraction", "gw", questionBody(t, "ttlSeconds", 1.5), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
+		{"a text for yes", "gw", questionBody(t, "fresh", "true"), nil, 400, client.CodeJSONMalformed, "body.fresh"},
+		{"not UTF-8", "gw", strings.Replace(questionBody(t), "1@x", "\xff", 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"half a pair", "gw", strings.Replace(questionBody(t), "1@x", `\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"the other half", "gw", strings.Replace(questionBody(t), "1@x", `a\udc00\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"a mistyped member", "gw", questionBody(t, "ttlSecond", 60), nil, 400, client.CodeUnknownMember, "body.ttlSecond"},
+		{"a member in another case", "gw", questionBody(t, "Scope", "acme:as4"), nil, 400, client.CodeUnknownMember, "body.Scope"},
+		{"no credentials", "", questionBody(t), nil, 401, client.CodeAuthMissing, ""},
+		{"unknown credentials", "who", questionBody(t), nil, 401, client.CodeAuthInvalid, ""},
+		{"no role", "auditor", questionBody(t), nil, 403, client.CodeAuthRole, ""},
+		{"another tenant", "gw", questionBody(t, "scope", "beta:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
+		{"another tenant, and more", "gw", questionBody(t, "scope", "beta:as4", "key", "", "ttlSeconds", 0), nil, 403, client.CodeScopeForbidden, "body.scope"},
+		{"a tenant that nobody has", "gw", questionBody(t, "scope", "no-one:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
 		{"Kafka's flow by rule", "gw", questionBody(t, "scope", "kafka-only"), nil, 409, ledger.CodeFedByKafka, ""},
-		{"a form", "gw", questionBody(t), []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, CodeMediaType, ""},
-		{"no media type", "gw", questionBody(t), []string{"Content-Type", ""}, 415, CodeMediaType, ""},
-		{"too large", "gw", questionBody(t, "key", strings.Repeat("x", 11<<20)), nil, 413, CodeTooLarge, ""},
-		{"no scope", "gw", questionBody(t, "scope", nil), nil, 422, CodeScopeMalformed, "body.scope"},
-		{"an empty scope", "gw", questionBody(t, "scope", ""), nil, 422, CodeScopeMalformed, "body.scope"},
-		{"two colons", "gw", questionBody(t, "scope", "acme:as4:x"), nil, 422, CodeScopeMalformed, "body.scope"},
-		{"no flow", "gw", questionBody(t, "scope", "acme:"), nil, 422, CodeScopeMalformed, "body.scope"},
-		{"a bare flow that is none", "two", questionBody(t, "scope", "a b"), nil, 422, CodeScopeMalformed, "body.scope"},
-		{"which tenant", "two", questionBody(t, "scope", "as4"), nil, 422, CodeTenantMissing, "body.scope"},
+		{"a form", "gw", questionBody(t), []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, client.CodeMediaType, ""},
+		{"no media type", "gw", questionBody(t), []string{"Content-Type", ""}, 415, client.CodeMediaType, ""},
+		{"too large", "gw", questionBody(t, "key", strings.Repeat("x", 11<<20)), nil, 413, client.CodeTooLarge, ""},
+		{"no scope", "gw", questionBody(t, "scope", nil), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"an empty scope", "gw", questionBody(t, "scope", ""), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"two colons", "gw", questionBody(t, "scope", "acme:as4:x"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"no flow", "gw", questionBody(t, "scope", "acme:"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"a bare flow that is none", "two", questionBody(t, "scope", "a b"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"which tenant", "two", questionBody(t, "scope", "as4"), nil, 422, client.CodeTenantMissing, "body.scope"},
 		{"no rule", "all", questionBody(t, "scope", "gamma:as4"), nil, 422, rules.FlowUnknown, "body.scope"},
 		{"no key", "gw", questionBody(t, "key", nil), nil, 422, rules.KeyEmpty, "body.key"},
 		{"an empty key", "gw", questionBody(t, "key", ""), nil, 422, rules.KeyEmpty, "body.key"},
 		{"a blank key", "gw", questionBody(t, "key", " \t\r\n"), nil, 422, rules.KeyEmpty, "body.key"},
 		{"a long key", "gw", questionBody(t, "key", long), nil, 422, rules.KeyTooLong, "body.key"},
-		{"no hash", "gw", questionBody(t, "payloadSha256", nil), nil, 422, CodePayloadSHA256, "body.payloadSha256"},
-		{"an upper-case hash", "gw", questionBody(t, "payloadSha256", strings.ToUpper(hashA)), nil, 422, CodePayloadSHA256, "body.payloadSha256"},
-		{"a short hash", "gw", questionBody(t, "payloadSha256", hashA[:63]), nil, 422, CodePayloadSHA256, "body.payloadSha256"},
-		{"a hash of other letters", "gw", questionBody(t, "payloadSha256", strings.Repeat("g", 64)), nil, 422, CodePayloadSHA256, "body.payloadSha256"},
-		{"no window", "gw", questionBody(t, "ttlSeconds", 0), nil, 422, CodeTTL, "body.ttlSeconds"},
-		{"a window that is over", "gw", questionBody(t, "ttlSeconds", -1), nil, 422, CodeTTL, "body.ttlSeconds"},
-		{"a window above all", "gw", questionBody(t, "ttlSeconds", 34560001), nil, 422, CodeTTL, "body.ttlSeconds"},
-		{"a window above every number", "gw", `{"ttlSeconds":1e999,` + questionBody(t)[1:], nil, 422, CodeTTL, "body.ttlSeconds"},
-		{"a window above the flow's", "gw", questionBody(t, "scope", "short", "ttlSeconds", 864001), nil, 422, CodeTTL, "body.ttlSeconds"},
-		{"a long source", "gw", questionBody(t, "sourceService", strings.Repeat("ä", 41)), nil, 422, CodeSourceService, "body.sourceService"},
-		{"a source with NUL", "gw", questionBody(t, "sourceService", "a\x00"), nil, 422, CodeSourceService, "body.sourceService"},
-		{"an empty attempt", "gw", questionBody(t, "attempt", ""), nil, 422, CodeAttempt, "body.attempt"},
-		{"a long attempt", "gw", questionBody(t, "attempt", strings.Repeat("a", 201)), nil, 422, CodeAttempt, "body.attempt"},
-		{"a long attempt in the header", "gw", questionBody(t), []string{attemptHeader, strings.Repeat("a", 201)}, 422, CodeAttempt, "header.Idempotency-Key"},
-		{"an attempt that is no text", "gw", questionBody(t), []string{attemptHeader, "\xff"}, 422, CodeAttempt, "header.Idempotency-Key"},
-		{"two attempts", "gw", questionBody(t, "attempt", "a"), []string{attemptHeader, "b"}, 422, CodeAttempt, "header.Idempotency-Key"},
-		{"a weaker durability", "gw", questionBody(t, "durability", "fast"), nil, 422, CodeDurability, "body.durability"},
-		{"no durability", "gw", questionBody(t, "durability", "lax"), nil, 422, CodeDurability, "body.durability"},
+		{"no hash", "gw", questionBody(t, "payloadSha256", nil), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"an upper-case hash", "gw", questionBody(t, "payloadSha256", strings.ToUpper(hashA)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"a short hash", "gw", questionBody(t, "payloadSha256", hashA[:63]), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"a hash of other letters", "gw", questionBody(t, "payloadSha256", strings.Repeat("g", 64)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"no window", "gw", questionBody(t, "ttlSeconds", 0), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window that is over", "gw", questionBody(t, "ttlSeconds", -1), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above all", "gw", questionBody(t, "ttlSeconds", 34560001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above every number", "gw", `{"ttlSeconds":1e999,` + questionBody(t)[1:], nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above the flow's", "gw", questionBody(t, "scope", "short", "ttlSeconds", 864001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a long source", "gw", questionBody(t, "sourceService", strings.Repeat("ä", 41)), nil, 422, client.CodeSourceService, "body.sourceService"},
+		{"a source with NUL", "gw", questionBody(t, "sourceService", "a\x00"), nil, 422, client.CodeSourceService, "body.sourceService"},
+		{"an empty attempt", "gw", questionBody(t, "attempt", ""), nil, 422, client.CodeAttempt, "body.attempt"},
+		{"a long attempt", "gw", questionBody(t, "attempt", strings.Repeat("a", 201)), nil, 422, client.CodeAttempt, "body.attempt"},
+		{"a long attempt in the header", "gw", questionBody(t), []string{attemptHeader, strings.Repeat("a", 201)}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"an attempt that is no text", "gw", questionBody(t), []string{attemptHeader, "\xff"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"two attempts", "gw", questionBody(t, "attempt", "a"), []string{attemptHeader, "b"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"a weaker durability", "gw", questionBody(t, "durability", "fast"), nil, 422, client.CodeDurability, "body.durability"},
+		{"no durability", "gw", questionBody(t, "durability", "lax"), nil, 422, client.CodeDurability, "body.durability"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -159,15 +160,15 @@ func TestTheLedgerSaysNo(t *testing.T) {
 		status int
 		code   string
 	}{
-		{func(f *fakeLedger) { f.fail = ledger.ErrUnavailable }, 503, CodeLedgerUnavailable},
-		{func(f *fakeLedger) { f.fail = ledger.ErrSchema }, 503, CodeLedgerUnavailable},
-		{func(f *fakeLedger) { f.fail = errors.New("SQLSTATE 1@x") }, 503, CodeLedgerUnavailable},
-		{func(f *fakeLedger) { f.fail = context.DeadlineExceeded }, 503, CodeLedgerUnavailable},
-		{func(f *fakeLedger) { f.blocked = true }, 503, CodeLedgerUnavailable},
-		{func(f *fakeLedger) { f.reject = "hdr:1@x" }, 422, CodeRejected},
+		{func(f *fakeLedger) { f.fail = ledger.ErrUnavailable }, 503, client.CodeLedgerUnavailable},
+		{func(f *fakeLedger) { f.fail = ledger.ErrSchema }, 503, client.CodeLedgerUnavailable},
+		{func(f *fakeLedger) { f.fail = errors.New("SQLSTATE 1@x") }, 503, client.CodeLedgerUnavailable},
+		{func(f *fakeLedger) { f.fail = context.DeadlineExceeded }, 503, client.CodeLedgerUnavailable},
+		{func(f *fakeLedger) { f.blocked = true }, 503, client.CodeLedgerUnavailable},
+		{func(f *fakeLedger) { f.reject = "hdr:1@x" }, 422, client.CodeRejected},
 		{func(f *fakeLedger) { f.refuse = ledger.CodeFedByKafka }, 409, ledger.CodeFedByKafka},
-		{func(f *fakeLedger) { f.refuse = ledger.CodeBehindKafka }, 503, CodeBehindKafka},
-		{func(f *fakeLedger) { f.refuse = "of.tomorrow" }, 500, CodeInternal},
+		{func(f *fakeLedger) { f.refuse = ledger.CodeBehindKafka }, 503, client.CodeBehindKafka},
+		{func(f *fakeLedger) { f.refuse = "of.tomorrow" }, 500, client.CodeInternal},
 	} {
 		b := setup(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
 		c.change(b.ledger)
@@ -185,7 +186,7 @@ func TestNoVerdictWithinTwoSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, began := setup(t), time.Now()
 		b.ledger.blocked = true
-		requireProblem(t, b.check(t, "gw", questionBody(t)), CodeLedgerUnavailable)
+		requireProblem(t, b.check(t, "gw", questionBody(t)), client.CodeLedgerUnavailable)
 		require.Equal(t, 1800*time.Millisecond, time.Since(began))
 	})
 }
@@ -197,14 +198,14 @@ func TestAClientThatGoesAway(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s := newServer(b.cfg)
-	outcomes := s.call(ctx, time.Second, []question{{call: ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
+	outcomes := s.call(ctx, []question{{call: ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
 	require.NotNil(t, outcomes[0].Verdict)
 }
 
 // TestEveryCodeHasAKind: and none is of no use.
 func TestEveryCodeHasAKind(t *testing.T) {
 	t.Parallel()
-	f, err := parser.ParseFile(token.NewFileSet(), "problems.go", nil, 0)
+	f, err := parser.ParseFile(token.NewFileSet(), "../../client/codes.go", nil, 0)
 	require.NoError(t, err)
 	seen := 0
 	ast.Inspect(f, func(n ast.Node) bool {

@@ -8,6 +8,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/register"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -21,16 +24,16 @@ type registerInput struct {
 	RawBody []byte `contentType:"application/json"`
 }
 
-type registerOutput struct{ Body Verdict }
+type registerOutput struct{ Body client.Verdict }
 
 func (s *server) registerRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegister", Method: http.MethodPost, Path: "/v1/check-and-register",
 		Summary:     "Was this message here before? Registers it if not",
 		Description: "An error is never a verdict: ask again with the same attempt, and the answer is the same.",
-	}, RoleRegister, s.register, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
+	}, auth.RoleRegister, s.register, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
 		http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
-	documentBody[CheckRequest](s, "/v1/check-and-register")
+	documentBody[client.CheckRequest](s, "/v1/check-and-register")
 }
 
 func (s *server) register(ctx context.Context, in *registerInput) (*registerOutput, error) {
@@ -41,7 +44,7 @@ func (s *server) register(ctx context.Context, in *registerInput) (*registerOutp
 	if problem != nil {
 		return nil, problem
 	}
-	outcome := s.call(ctx, s.cfg.CallTimeout, []question{q})[0]
+	outcome := s.call(ctx, []question{q})[0]
 	if outcome.Problem != nil {
 		return nil, outcome.Problem
 	}
@@ -65,78 +68,58 @@ func (o *object) attemptOr(own, header string) string {
 func (o *object) headerFault(message, value string) {
 	at := o.at
 	o.at = "header"
-	o.fault(CodeAttempt, attemptHeader, message, shown(value))
+	o.fault(client.CodeAttempt, attemptHeader, message, shown(value))
 	o.at = at
 }
 
-// call asks the ledger, at most ledger.MaxChunk questions. What it cannot take is
-// found by halving, so that it harms no neighbour.
-func (s *server) call(ctx context.Context, timeout time.Duration, questions []question) []Outcome {
+// call registers the requests and returns one result for each.
+func (s *server) call(ctx context.Context, questions []question) []client.BatchResult {
 	calls := make([]ledger.Call, len(questions))
 	for i := range questions {
 		calls[i] = questions[i].call
 	}
-	answer, err := s.inTime(ctx, timeout, calls)
-	if errors.Is(err, ledger.ErrRejected) && len(calls) > 1 {
-		half := len(questions) / 2
-		return append(s.call(ctx, timeout, questions[:half]), s.call(ctx, timeout, questions[half:])...)
-	}
-	outcomes := make([]Outcome, len(questions))
-	for i := range questions {
+	batch := register.Batch{Ledger: s.cfg.Ledger, Timeout: s.cfg.CallTimeout, OnError: func(err error) {
+		s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
+	}}
+	results := make([]client.BatchResult, len(questions))
+	for i, o := range batch.Register(ctx, calls) {
 		switch {
-		case err != nil && (answer == nil || len(answer.Called) != len(calls) || !answer.Called[i].Hot): // Redis may have answered some
-			outcomes[i].Problem = ledgerProblem(err, s.cfg.CallTimeout)
-		case answer.Called[i].Refused != "":
-			outcomes[i].Problem = refused(&questions[i], answer.Called[i].Refused)
+		case o.Err != nil:
+			results[i].Problem = ledgerProblem(o.Err, s.cfg.CallTimeout)
+		case o.Result.Refused != "":
+			results[i].Problem = refused(&questions[i], o.Result.Refused)
 		default:
-			outcomes[i].Verdict = s.verdictOf(&questions[i], &answer.Called[i])
-			if !answer.Called[i].SameAttempt {
-				s.cfg.Count(calls[i].Account, answer.Called[i].Verdict)
+			results[i].Verdict = s.verdictOf(&questions[i], o.Result)
+			if !o.Result.SameAttempt {
+				s.cfg.Count(calls[i].Account, o.Result.Verdict)
 			}
 		}
 	}
-	return outcomes
+	return results
 }
-
-// inTime asks with a limit of its own. A client that has gone away does not end it:
-// the statement may be committed already, and others may be asked in it.
-func (s *server) inTime(ctx context.Context, timeout time.Duration, calls []ledger.Call) (*ledger.CallAnswer, error) {
-	work, stop := context.WithTimeout(context.WithoutCancel(ctx), timeout)
-	defer stop()
-	answer, err := s.cfg.Ledger.Call(work, calls)
-	if err == nil && len(answer.Called) != len(calls) {
-		err = errAnswer
-	}
-	if err != nil {
-		s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
-	}
-	return answer, err
-}
-
-var errAnswer = errors.New("api: the ledger answered another number of questions than was asked")
 
 // ledgerProblem is what a caller is told where the ledger gave no verdict.
 func ledgerProblem(err error, timeout time.Duration) *Problem {
 	if errors.Is(err, ledger.ErrRejected) {
-		return newProblem(CodeRejected, "Nothing was registered by this call.")
+		return newProblem(client.CodeRejected, "Nothing was registered by this call.")
 	}
-	return newProblem(CodeLedgerUnavailable, "PostgreSQL did not answer within "+timeout.String()+
+	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL did not answer within "+timeout.String()+
 		". Nothing was registered by this call as far as is known; repeat it with the same attempt.")
 }
 
 // behindKafka is a call that gets no answer until PostgreSQL has learned again.
 func behindKafka(scope topics.Scope) *Problem {
-	return newProblem(CodeBehindKafka, scope.String()+": records of Kafka may feed this scope, and no filter has found yet that PostgreSQL knows all that Kafka has committed. "+
+	return newProblem(client.CodeBehindKafka, scope.String()+": records of Kafka may feed this scope, and no filter has found yet that PostgreSQL knows all that Kafka has committed. "+
 		"Nothing was changed by this call; repeat it with the same attempt.")
 }
 
 // refused is a question that the ledger will not take.
 func refused(q *question, code string) *Problem {
 	switch {
-	case code == CodeBehindKafka:
+	case code == client.CodeBehindKafka:
 		return behindKafka(q.scope)
 	case kindOf(code).status == 0:
-		code = CodeInternal
+		code = client.CodeInternal
 	}
 	return newProblem(code, q.scope.String())
 }

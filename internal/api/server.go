@@ -8,28 +8,23 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"reflect"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 	"github.com/google/uuid"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
-	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// Rules say what applies to a key that a caller names; rules.Keyer does.
-type Rules interface {
-	Ask(scope topics.Scope, key string) (asked rules.Asked, code string)
-}
-
 // Config is what the API is made of. What has a default may be left at zero.
 type Config struct {
 	Auth     Authenticator
-	Rules    Rules
+	Rules    explain.Rules
 	Ledger   ledger.Caller
 	Withdraw ledger.Withdrawer
 	Ask      ledger.Asker
@@ -37,7 +32,7 @@ type Config struct {
 	Record   ledger.Recorder
 	Records  Records                        // nil: there is no Kafka, and only places of raw records are known
 	Kind     func(topic string) topics.Kind // what a topic is, by its name; nil: none is the filter's
-	Judge    Judge                          // what the filter makes of a record
+	Judge    explain.Evaluator              // what the filter makes of a record
 	Flows    explain.Flows                  // what the rules say, for those who ask why
 	LedgerID uuid.UUID                      // namespace of the ids of API registrations
 
@@ -89,11 +84,12 @@ func (c *Config) withDefaults() {
 }
 
 type server struct {
-	cfg    Config
-	log    *slog.Logger
-	api    huma.API
-	mux    *http.ServeMux
-	limits limits
+	cfg       Config
+	log       *slog.Logger
+	api       huma.API
+	mux       *http.ServeMux
+	limits    limits
+	inspector *explain.Inspector
 }
 
 // New makes the handler of /v1/ and of /openapi.json. Anything else is 404.
@@ -104,6 +100,7 @@ func New(cfg Config) http.Handler {
 func newServer(cfg Config) *server {
 	cfg.withDefaults()
 	s := &server{cfg: cfg, log: cfg.Log, mux: http.NewServeMux(), limits: limits{now: time.Now}}
+	s.inspector = &explain.Inspector{Ledger: cfg.Ask, Records: cfg.Records, Kind: cfg.Kind, Evaluator: cfg.Judge, Rules: cfg.Rules, Flows: cfg.Flows}
 	s.api = humago.New(s.mux, huma.Config{
 		OpenAPI: &huma.OpenAPI{
 			OpenAPI: "3.1.0",
@@ -112,7 +109,7 @@ func newServer(cfg Config) *server {
 				Description: "One duplicate filter and one ledger for the whole hub. Within v1 there are only additions.",
 			},
 			Components: &huma.Components{
-				Schemas:         huma.NewMapRegistry("#/components/schemas/", huma.DefaultSchemaNamer),
+				Schemas:         newRegistry(),
 				SecuritySchemes: map[string]*huma.SecurityScheme{bearer: {Type: "http", Scheme: "bearer"}},
 			},
 		},
@@ -176,15 +173,15 @@ func (s *server) nowhere(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(allowed) == 0 {
-		writeProblem(w, newProblem(CodeNotFound, "The API is described at /openapi.json."))
+		writeProblem(w, newProblem(client.CodeNotFound, "The API is described at /openapi.json."))
 		return
 	}
 	w.Header()["Allow"] = allowed
-	writeProblem(w, newProblem(CodeMethodNotAllowed, ""))
+	writeProblem(w, newProblem(client.CodeMethodNotAllowed, ""))
 }
 
 func writeProblem(w http.ResponseWriter, p *Problem) {
-	maps.Copy(w.Header(), p.header)
+	maps.Copy(w.Header(), problemResponse{p}.GetHeaders())
 	w.Header().Set("Content-Type", problemType)
 	w.WriteHeader(p.Status)
 	_ = json.NewEncoder(w).Encode(p) // a reader that has gone needs none
@@ -195,7 +192,7 @@ const bodyTimeout = 30 * time.Second
 
 // handle registers an endpoint for clients of a role. failures are the statuses of
 // problems beside 401, 403, 408, 429, 500 and 503, which every endpoint has.
-func handle[I, O any](s *server, op *huma.Operation, role Role, answer func(context.Context, *I) (*O, error), failures ...int) {
+func handle[I, O any](s *server, op *huma.Operation, role auth.Role, answer func(context.Context, *I) (*O, error), failures ...int) {
 	op.Security = []map[string][]string{{bearer: {}}}
 	op.MaxBodyBytes = s.cfg.MaxBody + 1 // huma refuses what has as many
 	op.BodyReadTimeout = bodyTimeout
@@ -207,7 +204,7 @@ func handle[I, O any](s *server, op *huma.Operation, role Role, answer func(cont
 		if err == nil {
 			return out, nil
 		}
-		return nil, s.asProblem(ctx, err)
+		return nil, problemResponse{s.asProblem(ctx, err)}
 	})
 }
 
@@ -217,14 +214,5 @@ func (s *server) asProblem(ctx context.Context, err error) *Problem {
 		return p
 	}
 	s.log.ErrorContext(ctx, "A request failed", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(CodeInternal, "It was logged with the number of this request (X-Request-Id).")
+	return newProblem(client.CodeInternal, "It was logged with the number of this request (X-Request-Id).")
 }
-
-// documentBody names the schema of a body that is read by our own hands.
-func documentBody[T any](s *server, path string) {
-	body := s.api.OpenAPI().Paths[path].Post.RequestBody
-	body.Required = true
-	body.Content["application/json"].Schema = schemaOf[T](s.api.OpenAPI().Components.Schemas)
-}
-
-func schemaOf[T any](r huma.Registry) *huma.Schema { return r.Schema(reflect.TypeFor[T](), true, "") }

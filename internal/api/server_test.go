@@ -13,6 +13,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
@@ -47,14 +49,14 @@ func setup(t *testing.T, changes ...func(*Config)) *testBundle {
 		{Match: on("beta:*")},
 	}, false)
 	require.NoError(t, err)
-	everything := Roles()
+	everything := auth.Roles()
 	b := &testBundle{ledger: newFakeLedger(), ask: &fakeAsk{}, log: &strings.Builder{}}
 	b.cfg = Config{
 		Auth: fakeAuth{
-			"gw":      {Name: "gw", Tenants: bound(t, "acme"), Roles: []Role{RoleRegister}},
+			"gw":      {Name: "gw", Tenants: bound(t, "acme"), Roles: []auth.Role{auth.RoleRegister}},
 			"all":     {Name: "all", Tenants: bound(t, "*"), Roles: everything},
 			"two":     {Name: "two", Tenants: bound(t, "acme", "beta"), Roles: everything},
-			"auditor": {Name: "auditor", Tenants: bound(t, "acme"), Roles: []Role{RoleRead}},
+			"auditor": {Name: "auditor", Tenants: bound(t, "acme"), Roles: []auth.Role{auth.RoleRead}},
 			"slow":    {Name: "slow", Tenants: bound(t, "acme"), Roles: everything, Rate: 3},
 		},
 		Rules: rules.NewKeyer(set), Flows: explain.Flows{Set: set}, Ledger: b.ledger, Withdraw: b.ledger,
@@ -179,13 +181,13 @@ func TestBareScope(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	require.Equal(t, "acme:as4", b.check(t, "gw", questionBody(t, "scope", "as4")).body["scope"])
-	require.Equal(t, CodeTenantMissing, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
-	require.Equal(t, CodeTenantMissing, b.check(t, "all", questionBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, client.CodeTenantMissing, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, client.CodeTenantMissing, b.check(t, "all", questionBody(t, "scope", "as4")).body["code"])
 
 	b = setup(t, func(c *Config) { c.DefaultTenant = "beta" })
 	require.Equal(t, "beta:as4", b.check(t, "all", questionBody(t, "scope", "as4")).body["scope"])
 	require.Equal(t, "acme:as4", b.check(t, "gw", questionBody(t, "scope", "as4")).body["scope"], "the token's own goes first")
 
 	b = setup(t, func(c *Config) { c.DefaultTenant = "gamma" })
-	require.Equal(t, CodeScopeForbidden, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, client.CodeScopeForbidden, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
 }

@@ -9,26 +9,29 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
 )
 
 // foreign are requests about tenant beta, one of each endpoint, with what a client of
 // acme alone is told. An endpoint that is missing here fails the test.
 func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 	return map[string]struct{ query, body, code string }{
-		"POST /v1/check-and-register":       {"", questionBody(t, "scope", "beta:as4"), CodeScopeForbidden},
+		"POST /v1/check-and-register":       {"", questionBody(t, "scope", "beta:as4"), client.CodeScopeForbidden},
 		"POST /v1/check-and-register/batch": {"", `{"items":[` + questionBody(t, "scope", "beta:as4") + `]}`, "in results"},
-		"POST /v1/withdraw":                 {"", `{"scope":"beta:as4","key":"1@x","attempt":"1"}`, CodeScopeForbidden},
-		"POST /v1/key":                      {"?scope=beta:as4", "UNB", CodeScopeForbidden},
-		"GET /v1/flows":                     {"?scope=beta:as4", "", CodeScopeForbidden},
-		"GET /v1/registrations":             {"?scope=beta:as4&key=1@x", "", CodeScopeForbidden},
-		"GET /v1/history":                   {"?scope=beta:as4&key=1@x", "", CodeScopeForbidden},
-		"GET /v1/explain":                   {"?scope=beta:as4&key=1@x", "", CodeScopeForbidden},
-		"GET /v1/sightings/payload":         {"?place=duplicates/0/1", "", CodeNotFound},
-		"GET /v1/sightings":                 {"?scope=beta:as4", "", CodeScopeForbidden},
-		"GET /v1/hours":                     {"?tenant=beta", "", CodeScopeForbidden},
-		"GET /v1/gaps":                      {"", "", CodeScopeForbidden},
-		"GET /v1/actions":                   {"?tenant=beta", "", CodeScopeForbidden},
-		"GET /v1/actions/{id}":              {"", "", CodeNotFound},
+		"POST /v1/withdraw":                 {"", `{"scope":"beta:as4","key":"1@x","attempt":"1"}`, client.CodeScopeForbidden},
+		"POST /v1/key":                      {"?scope=beta:as4", "UNB", client.CodeScopeForbidden},
+		"GET /v1/flows":                     {"?scope=beta:as4", "", client.CodeScopeForbidden},
+		"GET /v1/registrations":             {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
+		"GET /v1/history":                   {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
+		"GET /v1/explain":                   {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
+		"GET /v1/sightings/payload":         {"?place=duplicates/0/1", "", client.CodeNotFound},
+		"GET /v1/sightings":                 {"?scope=beta:as4", "", client.CodeScopeForbidden},
+		"GET /v1/hours":                     {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/gaps":                      {"", "", client.CodeScopeForbidden},
+		"GET /v1/actions":                   {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/actions/{id}":              {"", "", client.CodeNotFound},
 		"POST /v1/dismiss":                  {"", `{"places":["raw/0/1"],"reason":"x"}`, "in items"},
 	}
 }
@@ -50,12 +53,12 @@ func operations(s *server) map[string]*huma.Operation {
 // lacks the role or has no credentials learns nothing, and nothing is looked up.
 func TestTenantsAreApart(t *testing.T) {
 	t.Parallel()
-	records := &fakeRecords{}
-	records.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/0/1", "x")...)
+	kafka := &fakeRecords{}
+	kafka.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/0/1", "x")...)
 	b := setup(t, func(c *Config) {
-		c.Records, c.Record = records, &fakeRecorder{}
-		c.Auth.(fakeAuth)["acme"] = Client{Name: "acme", Tenants: bound(t, "acme"), Roles: Roles()}
-		c.Auth.(fakeAuth)["idle"] = Client{Name: "idle", Tenants: bound(t, "*")}
+		c.Records, c.Record = kafka, &fakeRecorder{}
+		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
+		c.Auth.(fakeAuth)["idle"] = auth.Client{Name: "idle", Tenants: bound(t, "*")}
 	})
 	asked := foreign(t)
 	require.ElementsMatch(t, slices.Collect(maps.Keys(operations(newServer(b.cfg)))), slices.Collect(maps.Keys(asked)))
@@ -67,13 +70,13 @@ func TestTenantsAreApart(t *testing.T) {
 		method, path, _ := strings.Cut(endpoint, " ")
 		a := b.send(t, method, path+c.query, "acme", c.body)
 		switch c.code {
-		case CodeNotFound:
+		case client.CodeNotFound:
 			requireProblem(t, a, c.code)
 		case "in items":
-			require.Equal(t, CodeNotFound, first(a)["problem"].(map[string]any)["code"])
+			require.Equal(t, client.CodeNotFound, first(a)["problem"].(map[string]any)["code"])
 		case "in results":
 			require.Equal(t, http.StatusOK, a.status)
-			require.Equal(t, CodeScopeForbidden, a.body["results"].([]any)[0].(map[string]any)["code"], endpoint)
+			require.Equal(t, client.CodeScopeForbidden, a.body["results"].([]any)[0].(map[string]any)["code"], endpoint)
 		default:
 			require.Equal(t, http.StatusForbidden, a.status, "%s: %s", endpoint, a.raw)
 			requireProblem(t, a, c.code)
@@ -81,9 +84,9 @@ func TestTenantsAreApart(t *testing.T) {
 		for _, leak := range []string{"firstSeen", hashA, "retryCount", "NEW", "SEEN"} {
 			require.NotContains(t, a.raw, leak, endpoint)
 		}
-		requireProblem(t, b.send(t, method, path+c.query, "", c.body), CodeAuthMissing)
-		requireProblem(t, b.send(t, method, path+c.query, "who", c.body), CodeAuthInvalid)
-		requireProblem(t, b.send(t, method, path+c.query, "idle", c.body), CodeAuthRole)
+		requireProblem(t, b.send(t, method, path+c.query, "", c.body), client.CodeAuthMissing)
+		requireProblem(t, b.send(t, method, path+c.query, "who", c.body), client.CodeAuthInvalid)
+		requireProblem(t, b.send(t, method, path+c.query, "idle", c.body), client.CodeAuthRole)
 	}
 	require.Empty(t, b.ledger.chunks, "nothing is looked up")
 	require.Contains(t, b.ledger.rows, [2]string{"beta:as4", "hdr:1@x"}, "not withdrawn")

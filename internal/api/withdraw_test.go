@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -21,13 +22,13 @@ func TestWithdraw(t *testing.T) {
 	mine := `{"scope":"b2b","key":"1@x","attempt":"a"}`
 	a := withdraw("gw", mine)
 	require.Equal(t, http.StatusNotFound, a.status)
-	requireProblem(t, a, CodeNotFound)
+	requireProblem(t, a, client.CodeNotFound)
 
 	fresh := b.check(t, "gw", questionBody(t, "scope", "b2b", "attempt", "a"))
 	for token, body := range map[string]string{"two": strings.Replace(mine, "b2b", "acme:b2b", 1), "gw": strings.Replace(mine, `"a"`, `"b"`, 1)} {
 		a = withdraw(token, body)
 		require.Equal(t, http.StatusConflict, a.status)
-		requireProblem(t, a, CodeNotYours)
+		requireProblem(t, a, client.CodeNotYours)
 	}
 	a = withdraw("gw", `{"scope":"acme:as2","key":"hdr:1@x"}`, attemptHeader, "a") // the same key space
 	require.Equal(t, http.StatusOK, a.status, a.raw)
@@ -35,16 +36,16 @@ func TestWithdraw(t *testing.T) {
 	require.Equal(t, "NEW", b.check(t, "gw", questionBody(t, "scope", "b2b")).body["status"])
 
 	for body, code := range map[string]string{
-		`{"scope":"b2b","key":"1@x"}`:                         CodeAttempt,
+		`{"scope":"b2b","key":"1@x"}`:                         client.CodeAttempt,
 		`{"scope":"b2b","attempt":"a"}`:                       rules.KeyEmpty,
-		`{"scope":"b2b","key":"x","attempt":"a","reason":""}`: CodeUnknownMember,
-		`{"scope":"b2b","key":"x","attempt":7}`:               CodeJSONMalformed,
-		`{`:                                                   CodeJSONMalformed,
+		`{"scope":"b2b","key":"x","attempt":"a","reason":""}`: client.CodeUnknownMember,
+		`{"scope":"b2b","key":"x","attempt":7}`:               client.CodeJSONMalformed,
+		`{`:                                                   client.CodeJSONMalformed,
 	} {
 		requireProblem(t, withdraw("gw", body), code)
 	}
 	b.ledger.fail = ledger.ErrUnavailable
-	requireProblem(t, withdraw("gw", mine), CodeLedgerUnavailable)
+	requireProblem(t, withdraw("gw", mine), client.CodeLedgerUnavailable)
 }
 
 // TestWithdrawBehindKafka: nothing is taken back while records may be missing.
@@ -53,6 +54,6 @@ func TestWithdrawBehindKafka(t *testing.T) {
 	b := setup(t)
 	b.ledger.fail = ledger.ErrBehind
 	a := b.send(t, http.MethodPost, "/v1/withdraw", "gw", `{"scope":"as4","key":"1@x","attempt":"1"}`)
-	requireProblem(t, a, CodeBehindKafka)
+	requireProblem(t, a, client.CodeBehindKafka)
 	require.Equal(t, "1", a.header.Get("Retry-After"))
 }

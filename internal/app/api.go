@@ -11,7 +11,7 @@ import (
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/monitor"
-	"dedupledger/internal/places"
+	"dedupledger/internal/records"
 	"dedupledger/internal/register"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -120,7 +120,7 @@ func (a *app) records(r *topics.Router) api.Records {
 		return nil
 	}
 	c := a.Config.Kafka
-	reader := places.New(places.Config{
+	reader := records.New(records.Config{
 		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Within: a.Config.HTTP.SearchTimeout,
 		Most:    int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
 		Explain: func(err error) error { return clients.ExplainKafka(c, err) },

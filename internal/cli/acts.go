@@ -10,25 +10,17 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/api"
+	"dedupledger/client"
 )
-
-// act is what a person did, as far as people read it.
-type act struct {
-	ID     string `json:"id"`
-	At     string `json:"at"`
-	Actor  string `json:"actor"`
-	Kind   string `json:"kind"`
-	Place  string `json:"place"`
-	Reason string `json:"reason"`
-}
 
 func newActions(p *program) *cobra.Command {
 	var actor, kind string
 	var span spanFlags
-	list := listing[act]{
+	list := listing[client.Action]{
 		path: "/v1/actions", head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON"},
-		row:     func(a *act) []string { return []string{a.ID, a.At, a.Actor, a.Kind, a.Place, a.Reason} },
+		row: func(a *client.Action) []string {
+			return []string{a.ID, a.At.String(), a.Actor, a.Kind, a.Place, a.Reason}
+		},
 		columns: "id at actor kind scope key place reason",
 	}
 	c := &cobra.Command{
@@ -60,10 +52,7 @@ func newActions(p *program) *cobra.Command {
 	return c
 }
 
-// dismissals are what became of each place.
-type dismissals struct {
-	Items []api.Dismissed `json:"items"`
-}
+type dismissals struct{ client.DismissResponse }
 
 func (d *dismissals) table(w io.Writer) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
@@ -93,12 +82,12 @@ func newDismiss(p *program) *cobra.Command {
 			if reason == "" {
 				return usage(c, errors.New("--reason is needed"))
 			}
-			client, err := p.client(c)
+			server, err := p.client(c)
 			if err != nil {
 				return err
 			}
 			var answer kept[dismissals]
-			if err := client.Post(c.Context(), "/v1/dismiss", api.DismissRequest{Places: args, Reason: reason, DryRun: dry}, &answer); err != nil {
+			if err := server.Post(c.Context(), "/v1/dismiss", client.DismissRequest{Places: args, Reason: reason, DryRun: dry}, &answer); err != nil {
 				return err
 			}
 			if err := p.printAnswer(answer.raw, answer.read.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.read.Items)...); err != nil {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -11,9 +12,10 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/api"
+	"dedupledger/client"
 	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
@@ -68,15 +70,15 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 	if err != nil {
 		return err
 	}
-	client, err := p.client(c)
+	server, err := p.client(c)
 	if err != nil {
 		return err
 	}
 	var answer checkAnswer
 	if f.peek {
-		err = peek(c.Context(), client, body, &answer)
+		err = peek(c.Context(), server, body, &answer)
 	} else {
-		err = client.Post(c.Context(), "/v1/check-and-register", body, &answer)
+		err = server.Post(c.Context(), "/v1/check-and-register", body, &answer)
 	}
 	if err != nil {
 		return err
@@ -90,7 +92,7 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 var sha256Hex = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
 
 // request is the body, or a usage error. What the server checks as well is left to it.
-func (f *checkFlags) request(c *cobra.Command, p *program) (*api.CheckRequest, error) {
+func (f *checkFlags) request(c *cobra.Command, p *program) (*client.CheckRequest, error) {
 	switch {
 	case f.scope == "" || f.key == "":
 		return nil, usage(c, errors.New("--scope and --key are needed"))
@@ -101,7 +103,7 @@ func (f *checkFlags) request(c *cobra.Command, p *program) (*api.CheckRequest, e
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):
 		return nil, usage(c, fmt.Errorf("--sha256 %q: write 64 hexadecimal digits", f.sha256))
 	}
-	body := &api.CheckRequest{Scope: f.scope, Key: f.key, PayloadSHA256: strings.ToLower(f.sha256)}
+	body := &client.CheckRequest{Scope: f.scope, Key: f.key, PayloadSHA256: strings.ToLower(f.sha256)}
 	if f.ttl != "" {
 		d, err := setting.Duration(f.ttl)
 		if err == nil && d%time.Second != 0 {
@@ -138,33 +140,17 @@ func (f *checkFlags) request(c *cobra.Command, p *program) (*api.CheckRequest, e
 type checkAnswer struct {
 	raw json.RawMessage
 
-	Status           string `json:"status"`
-	RetryCount       int64  `json:"retryCount"`
-	PayloadHashDrift bool   `json:"payloadHashDrift"`
-	FirstSeenAt      string `json:"firstSeenAt,omitempty"`
-	FirstSHA256      string `json:"firstPayloadSha256,omitempty"`
-	Reason           string `json:"reason,omitempty"`
-	ID               string `json:"id,omitempty"`
-	Scope            string `json:"scope"`
-	LedgerScope      string `json:"ledgerScope,omitempty"`
-	Key              string `json:"key"`
-	ExpiresAt        string `json:"expiresAt,omitempty"`
-	AnsweredBy       string `json:"answeredBy"`
-	SameAttempt      bool   `json:"sameAttempt"`
-	Peek             bool   `json:"peek"`
+	client.Verdict
+	peeked bool
 }
 
-// UnmarshalJSON keeps the text beside what is read of it.
+// UnmarshalJSON implements json.Unmarshaler.
 func (a *checkAnswer) UnmarshalJSON(text []byte) error {
-	type members checkAnswer // without this method
-	if err := json.Unmarshal(text, (*members)(a)); err != nil {
+	if err := json.Unmarshal(text, &a.Verdict); err != nil {
 		return err
 	}
-	a.raw = append(json.RawMessage(nil), text...)
-	if a.Status != "NEW" && a.Status != "SEEN" {
-		return fmt.Errorf("%q is no verdict", a.Status)
-	}
-	return nil
+	a.raw = bytes.Clone(text)
+	return a.Validate()
 }
 
 // verdict is NEW, SEEN or DRIFT.
@@ -186,16 +172,18 @@ func (a *checkAnswer) table(w io.Writer) error {
 	if a.SameAttempt {
 		row("", "the same attempt was answered so before")
 	}
-	if a.Peek {
+	if a.peeked {
 		row("", "only looked: nothing was registered")
 	}
 	row("scope", a.Scope)
 	row("ledger scope", a.LedgerScope)
 	row("key", a.Key)
-	row("id", a.ID)
-	row("first seen", a.FirstSeenAt)
+	if a.ID != uuid.Nil {
+		row("id", a.ID.String())
+	}
+	row("first seen", a.FirstSeenAt.String())
 	row("first sha256", a.FirstSHA256)
-	row("window until", a.ExpiresAt)
+	row("window until", a.ExpiresAt.String())
 	if a.Status != "NEW" {
 		row("repeats", fmt.Sprint(a.RetryCount))
 	}

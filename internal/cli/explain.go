@@ -10,37 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/client"
 	"dedupledger/topics"
 )
 
-// explanation is what the API says of a key, as far as people read it.
-type explanation struct {
-	Next     string `json:"next"`
-	Complete bool   `json:"complete"`
-	Scope    string `json:"scope"`
-	Key      string `json:"key"`
-	Items    []struct {
-		At    string `json:"at"`
-		Words string `json:"words"`
-	} `json:"items"`
-	Place *struct {
-		Words  []string `json:"words"`
-		Origin *struct {
-			Topic   string `json:"topic"`
-			TopicID string `json:"topicId"`
-		} `json:"origin"`
-		Today *struct {
-			PayloadSHA256 string `json:"payloadSha256"`
-		} `json:"today"`
-		Sighting struct {
-			Scope string `json:"scope"`
-		} `json:"sighting"`
-	} `json:"place"`
-}
+type explanation struct{ client.Explanation }
 
 // scope is that of the key, or of a record that has none.
 func (e *explanation) scope() string {
-	if e.Scope == "" && e.Place != nil {
+	if e.Scope == "" && e.Place != nil && e.Place.Sighting != nil {
 		return e.Place.Sighting.Scope
 	}
 	return e.Scope
@@ -63,7 +41,7 @@ func (e *explanation) sentences() (all []any) {
 		}
 	}
 	for _, item := range e.Items {
-		add("history", item.At, item.Words)
+		add("history", item.At.String(), item.Words)
 	}
 	if e.Next != "" {
 		add("next", "", e.Next)
@@ -142,12 +120,12 @@ func newExplain(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			client, err := p.client(c)
+			server, err := p.client(c)
 			if err != nil {
 				return err
 			}
 			var answer kept[explanation]
-			if err := client.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
+			if err := server.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
 				return err
 			}
 			if err := p.printAnswer(answer.raw, answer.read.text, "about at words scope key", answer.read.sentences()...); err != nil {

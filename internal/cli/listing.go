@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/ask"
+	"dedupledger/client"
 	"dedupledger/ledger"
 )
 
@@ -75,7 +75,7 @@ func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) er
 }
 
 // follow takes the pages of a query until they end or the limit is reached.
-func (l *listing[T]) follow(ctx context.Context, client *ask.Client, q url.Values) error {
+func (l *listing[T]) follow(ctx context.Context, client *client.Client, q url.Values) error {
 	for {
 		q.Set("limit", strconv.Itoa(max(1, l.room())))
 		var answer page[T]

@@ -2,48 +2,62 @@ package cli
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"net/url"
+	"time"
 
-	"dedupledger/internal/api"
-	"dedupledger/internal/ask"
+	"github.com/google/uuid"
+
+	"dedupledger/client"
 	"dedupledger/ledger"
 )
 
-// peek tells what a call would be answered, by the key's registrations. Its retryCount
-// is that of the repeats so far.
-func peek(ctx context.Context, client *ask.Client, call *api.CheckRequest, answer *checkAnswer) (err error) {
-	var rows page[found]
-	q := url.Values{"scope": {call.Scope}, "key": {call.Key}, "since": {"1970-01-01T00:00:00Z"}}
-	if err := client.Get(ctx, "/v1/registrations", q, &rows); err != nil {
+// peek predicts a request's verdict from the key's registrations. Its retryCount counts
+// the duplicates so far.
+func peek(ctx context.Context, server *client.Client, req *client.CheckRequest, answer *checkAnswer) (err error) {
+	var rows client.RegistrationPage
+	q := url.Values{"scope": {req.Scope}, "key": {req.Key}, "since": {"1970-01-01T00:00:00Z"}}
+	if err := server.Get(ctx, "/v1/registrations", q, &rows); err != nil {
 		return err
 	}
-	*answer = checkAnswer{Status: ledger.New.String(), Scope: call.Scope, Key: call.Key, AnsweredBy: "cold", Peek: true}
-	for i := range rows.Items {
-		if row := &rows.Items[i].read; row.live(rows.Searched.Until) {
-			answer.repeats(row, call.PayloadSHA256)
-			break
-		}
-	}
-	answer.raw, err = json.Marshal(answer)
+	v := predictVerdict(req, &rows)
+	answer.Verdict, answer.peeked = v, true
+	// A predicted NEW has no row, so the row's fields are omitted.
+	answer.raw, err = json.Marshal(struct {
+		client.Verdict
+		ID          uuid.UUID   `json:"id,omitzero"`
+		FirstSeenAt client.Time `json:"firstSeenAt,omitzero"`
+		ExpiresAt   client.Time `json:"expiresAt,omitzero"`
+		Peek        bool        `json:"peek"`
+	}{v, v.ID, v.FirstSeenAt, v.ExpiresAt, true})
 	return err
 }
 
-// live reports whether the next copy is a repeat of this row. now is the ledger's time;
-// the API's times are of one length and zone, so they compare as texts.
-func (r *found) live(now string) bool {
-	return r.ClosedBy == "" && r.Forwarded != string(ledger.ForwardedNever) && r.ExpiresAt > now
+// predictVerdict applies ledger.Judge to the row that is live by the server's clock.
+func predictVerdict(req *client.CheckRequest, rows *client.RegistrationPage) client.Verdict {
+	v := client.Verdict{Status: client.StatusNew, Scope: req.Scope, Key: req.Key, AnsweredBy: "cold"}
+	incoming := ledger.Registration{Origin: ledger.Origin{Gate: ledger.GateAPI}, PayloadSHA256: decodeHash(req.PayloadSHA256), HashMode: ledger.HashRaw}
+	for i := range rows.Items {
+		row := &rows.Items[i]
+		entry := ledger.Entry{PayloadSHA256: decodeHash(row.PayloadSHA256), HashMode: row.HashMode, ExpiresAt: time.Time(row.ExpiresAt)}
+		if row.ClosedBy != "" || row.Forwarded == string(ledger.ForwardedNever) || !entry.ExpiresAt.After(time.Time(rows.Searched.Until)) {
+			continue
+		}
+		verdict, reason := ledger.Judge(&incoming, &entry)
+		v.Status, v.PayloadHashDrift, v.Reason = client.StatusSeen, verdict == ledger.Drift, reason
+		v.RetryCount, v.ID, v.Key, v.FirstSeenAt, v.ExpiresAt = row.RetryCount, row.ID, row.Key, row.FirstSeenAt, row.ExpiresAt
+		if row.PayloadSHA256 != req.PayloadSHA256 {
+			v.FirstSHA256 = row.PayloadSHA256
+		}
+		break
+	}
+	return v
 }
 
-// repeats makes the answer that of a copy with this hash of its raw bytes.
-func (a *checkAnswer) repeats(row *found, sha256 string) {
-	a.Status, a.RetryCount, a.ID, a.Key = ledger.Seen.String(), row.RetryCount, row.ID, row.Key
-	a.FirstSeenAt, a.ExpiresAt = row.FirstSeenAt, row.ExpiresAt
-	switch {
-	case row.SHA256 == sha256:
-	case row.HashMode == ledger.HashRaw:
-		a.FirstSHA256, a.PayloadHashDrift = row.SHA256, true
-	default:
-		a.FirstSHA256, a.Reason = row.SHA256, ledger.ReasonNotComparable
-	}
+// decodeHash decodes a SHA-256 that the flag parser or the server has validated.
+func decodeHash(text string) (sum [32]byte) {
+	decoded, _ := hex.DecodeString(text)
+	copy(sum[:], decoded)
+	return sum
 }

@@ -6,17 +6,15 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-)
 
-type counted struct {
-	Count int64 `json:"count"`
-}
+	"dedupledger/client"
+)
 
 func newReport(p *program) *cobra.Command {
 	var tenant, flow, by string
 	var span spanFlags
-	list := listing[account]{
-		path: "/v1/hours", head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: (*account).row,
+	list := listing[client.PeriodCounts]{
+		path: "/v1/hours", head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: countsRow,
 		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes",
 	}
 	c := &cobra.Command{
@@ -49,20 +47,9 @@ func newReport(p *program) *cobra.Command {
 	return c
 }
 
-// account is one account as far as people read it.
-type account struct {
-	At      string  `json:"at"`
-	Scope   string  `json:"scope"`
-	In      counted `json:"in"`
-	New     counted `json:"new"`
-	Seen    counted `json:"seen"`
-	Drift   counted `json:"drift"`
-	Invalid counted `json:"invalid"`
-}
-
-func (a *account) row() []string {
-	row := []string{a.At, a.Scope}
-	for _, n := range []counted{a.In, a.New, a.Seen, a.Drift, a.Invalid} {
+func countsRow(a *client.PeriodCounts) []string {
+	row := []string{a.At.String(), a.Scope}
+	for _, n := range []client.Tally{a.In, a.New, a.Seen, a.Drift, a.Invalid} {
 		row = append(row, fmt.Sprint(n.Count))
 	}
 	return row

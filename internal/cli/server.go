@@ -1,25 +1,30 @@
 package cli
 
 import (
+	"fmt"
+	"net/http"
+
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/ask"
+	"dedupledger/client"
 )
 
 const standardServer = "http://127.0.0.1:8080"
 
 // client asks the server that --server or DEDUP_SERVER names, with the token in the
 // file that --token-file or DEDUP_TOKEN_FILE does.
-func (p *program) client(c *cobra.Command) (*ask.Client, error) {
+func (p *program) client(c *cobra.Command) (*client.Client, error) {
 	server := p.orVariable(p.server, "DEDUP_SERVER")
 	if server == "" {
 		server = standardServer
 	}
-	client, err := ask.New(server, p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE"), "dedup/"+p.version)
+	api, err := client.New(server, client.Options{
+		TokenFile: p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE"), UserAgent: "dedup/" + p.version, Transport: hintTransport{},
+	})
 	if err != nil {
 		return nil, usage(c, err)
 	}
-	return client, nil
+	return api, nil
 }
 
 // orVariable is what a flag says, or else the environment.
@@ -29,4 +34,15 @@ func (p *program) orVariable(flag, name string) string {
 	}
 	value, _ := p.lookup(name)
 	return value
+}
+
+// hintTransport adds to connection errors how to select another server.
+type hintTransport struct{}
+
+func (hintTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil {
+		return nil, fmt.Errorf("%w; which server it is, --server or DEDUP_SERVER tells", err)
+	}
+	return response, nil
 }

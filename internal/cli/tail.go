@@ -14,12 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/tail"
+	"dedupledger/internal/records"
 	"dedupledger/topics/acl"
 )
 
 func newTopicsTail(p *program) *cobra.Command {
-	var o tail.Options
+	var o records.TailOptions
 	c := &cobra.Command{
 		Use:   "tail TOPIC...",
 		Short: "the last records of topics, headers first",
@@ -31,8 +31,8 @@ func newTopicsTail(p *program) *cobra.Command {
 		Annotations: map[string]string{formats: outputTable + " " + outputLines},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
-			if o.Last < 0 || o.Last > tail.MaxLast {
-				return usage(c, fmt.Errorf("--lines %d: write 0 to %d", o.Last, tail.MaxLast))
+			if o.Last < 0 || o.Last > records.MaxLast {
+				return usage(c, fmt.Errorf("--lines %d: write 0 to %d", o.Last, records.MaxLast))
 			}
 			cfg, err := p.load("kafka.brokers")
 			if err != nil {
@@ -45,7 +45,7 @@ func newTopicsTail(p *program) *cobra.Command {
 			if p.output == outputLines {
 				show = showJSON
 			}
-			err = tail.Run(c.Context(), o, func(r tail.Record) error { return show(p.stdout, &r) })
+			err = records.Tail(c.Context(), o, func(r records.TailRecord) error { return show(p.stdout, &r) })
 			if err != nil && c.Context().Err() != nil && errors.Is(err, c.Context().Err()) {
 				return nil // Ctrl-C is how it is ended
 			}
@@ -58,7 +58,7 @@ func newTopicsTail(p *program) *cobra.Command {
 }
 
 // showText writes a record for people.
-func showText(w io.Writer, r *tail.Record) error {
+func showText(w io.Writer, r *records.TailRecord) error {
 	var b strings.Builder
 	size := strconv.Itoa(r.Size) + " bytes"
 	if r.Size < 0 {
@@ -144,7 +144,7 @@ func jsonText(b []byte) (text *string, base64 []byte) {
 	}
 }
 
-func showJSON(w io.Writer, r *tail.Record) error {
+func showJSON(w io.Writer, r *records.TailRecord) error {
 	t := tailed{
 		Place:     fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset),
 		Timestamp: timeText(r.Timestamp), Headers: []tailedHeader{}, Size: r.Size,

@@ -8,11 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/tail"
+	"dedupledger/internal/records"
 )
 
-func tailedRecord() *tail.Record {
-	return &tail.Record{Size: 30, Record: &kgo.Record{
+func tailedRecord() *records.TailRecord {
+	return &records.TailRecord{Size: 30, Record: &kgo.Record{
 		Topic: "duplicates", Partition: 3, Offset: 1290, Key: []byte("acme:as2"), Timestamp: time.UnixMilli(1000),
 		Headers: []kgo.RecordHeader{{Key: "dedup-status", Value: []byte("SEEN")}, {Key: "x", Value: []byte("a\x1b[2J\n\xff")}, {Key: "null"}},
 		Value:   []byte("UNB+1'\r\n\x1b]0;x\x07é\n"),

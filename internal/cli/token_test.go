@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/api"
 	"dedupledger/internal/api/auth"
 )
 
@@ -35,7 +34,7 @@ func TestTokenNew(t *testing.T) {
 	require.Equal(t, "as4-gateway", c.Name)
 	require.True(t, c.MayTenant("beta-2"))
 	require.False(t, c.MayTenant("gamma"))
-	require.Equal(t, []api.Role{api.RoleRegister, api.RoleRead}, c.Roles)
+	require.Equal(t, []auth.Role{auth.RoleRegister, auth.RoleRead}, c.Roles)
 	require.InDelta(t, 500, c.Rate, 0)
 	_, err = book.Find(secret, time.Now().Add(91*24*time.Hour))
 	require.ErrorIs(t, err, auth.ErrExpired)

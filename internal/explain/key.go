@@ -5,65 +5,13 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/client"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
-
-// Key is what was found in a message.
-type Key struct {
-	_ struct{} `additionalProperties:"true"`
-
-	File      string `json:"file,omitempty"`
-	Key       string `json:"key,omitempty"`
-	Code      string `json:"code,omitempty" doc:"closed code: why there is no key"`
-	Extractor string `json:"extractor,omitempty"`
-	SHA256    string `json:"sha256" pattern:"^[0-9a-f]{64}$" doc:"of the bytes as they are"`
-	Size      int    `json:"size" doc:"bytes"`
-	// ControlNumbers are those of a file that holds several interchanges.
-	ControlNumbers []string `json:"controlNumbers,omitempty" nullable:"false" doc:"of a file that holds several interchanges"`
-
-	Flow *KeyFlow `json:"flow,omitempty" doc:"where a scope was given"`
-}
-
-// KeyFlow is what the rules of a flow make of it.
-type KeyFlow struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Scope           string    `json:"scope"`
-	LedgerScope     string    `json:"ledgerScope"`
-	Window          string    `json:"window,omitempty" doc:"as 30d"`
-	Aliases         []string  `json:"aliases" nullable:"false"`
-	HashMode        string    `json:"hashMode" doc:"raw: there is no hash of a canonical form"`
-	CanonicalSHA256 string    `json:"canonicalSha256,omitempty"`
-	Tried           []Tried   `json:"tried" nullable:"false" doc:"every extractor of the flow"`
-	Settings        []Setting `json:"settings" nullable:"false"`
-}
-
-// Tried is what one extractor said.
-type Tried struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Extractor string  `json:"extractor"`
-	Alias     bool    `json:"alias,omitempty" doc:"of the setting aliases"`
-	Key       string  `json:"key,omitempty"`
-	Taken     bool    `json:"taken,omitempty" doc:"the first key of the chain"`
-	Code      string  `json:"code,omitempty"`
-	Fields    []Field `json:"fields,omitempty" nullable:"false"`
-}
-
-// Field is one of the fields of a key, and where it stands: in a header, or from an
-// octet of the message on. It has neither where it is made of the content or unpacked.
-type Field struct {
-	_ struct{} `additionalProperties:"true"`
-
-	Name   string `json:"name"`
-	Value  string `json:"value"`
-	Header string `json:"header,omitempty"`
-	Offset *int   `json:"offset,omitempty"`
-}
 
 // Headers gives the values of a record's header, as msgkey.Message asks for them.
 type Headers = func(name string, back int) ([]byte, bool)
@@ -74,7 +22,7 @@ const PointersHeader = "x-dedup-pointers"
 // Extract asks one format, or the chain of auto: the header dedup-key and then what the
 // message looks like. A named format gives its own code, where a chain would say that
 // nobody found its format. The errors are those of msgkey.Options.NewChain.
-func Extract(format string, lenient bool, header Headers) (func(value []byte) *Key, error) {
+func Extract(format string, lenient bool, header Headers) (func(value []byte) *client.KeyReport, error) {
 	if format == "cloudevents" {
 		format = msgkey.CE
 	}
@@ -90,7 +38,7 @@ func Extract(format string, lenient bool, header Headers) (func(value []byte) *K
 	if err != nil {
 		return nil, err
 	}
-	return func(value []byte) *Key {
+	return func(value []byte) *client.KeyReport {
 		m := &msgkey.Message{Value: value, Header: header}
 		if format == msgkey.Auto {
 			found, code := chain.Extract(m)
@@ -101,9 +49,9 @@ func Extract(format string, lenient bool, header Headers) (func(value []byte) *K
 	}, nil
 }
 
-func newKey(found msgkey.Found, code msgkey.Code, value []byte) *Key {
+func newKey(found msgkey.Found, code msgkey.Code, value []byte) *client.KeyReport {
 	sum := msgkey.PayloadSHA256(value)
-	k := &Key{Key: found.Key, Code: string(code), Extractor: found.Extractor, SHA256: hex.EncodeToString(sum[:]), Size: len(value)}
+	k := &client.KeyReport{Key: found.Key, Code: string(code), Extractor: found.Extractor, SHA256: hex.EncodeToString(sum[:]), Size: len(value)}
 	if isSeveral(code) {
 		k.ControlNumbers = msgkey.Interchanges(value)
 	}
@@ -123,11 +71,11 @@ type Flows struct {
 
 // Key shows what the rules of a flow that is known make of a message: every extractor
 // tried, what the key is made of, and the line of each setting.
-func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *Key {
+func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.KeyReport {
 	renamed := func(name string, back int) ([]byte, bool) { return header(f.Input.Name(name), back) }
 	t := rules.NewKeyer(f.Set).Try(scope, value, renamed)
 	var first msgkey.Found
-	flow := &KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
+	flow := &client.KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
 	for i := range t.Chain {
 		tried := f.tried(&t.Chain[i])
 		if tried.Code == "" && first.Key == "" {
@@ -157,8 +105,8 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *Key {
 	return k
 }
 
-func (f Flows) tried(a *msgkey.Attempt) Tried {
-	t := Tried{Extractor: a.Extractor, Key: a.Found.Key, Code: string(a.Code)}
+func (f Flows) tried(a *msgkey.Attempt) client.Extraction {
+	t := client.Extraction{Extractor: a.Extractor, Key: a.Found.Key, Code: string(a.Code)}
 	if a.Code != "" {
 		return t
 	}
@@ -176,8 +124,8 @@ func (f Flows) tried(a *msgkey.Attempt) Tried {
 }
 
 // field names a header as the configuration calls it.
-func (f Flows) field(from *msgkey.KeyField) Field {
-	k := Field{Name: from.Name, Value: from.Value}
+func (f Flows) field(from *msgkey.KeyField) client.KeyField {
+	k := client.KeyField{Name: from.Name, Value: from.Value}
 	if from.Header != "" {
 		k.Header = f.Input.Name(from.Header)
 		if _, is := strings.CutPrefix(from.Name, "header "); is {

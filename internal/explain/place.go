@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/client"
 	"dedupledger/ledger"
 )
 
@@ -13,13 +14,14 @@ type Placed struct {
 	Topic  string // of the origin
 	// Row is what the record registered, Sighting what was kept of it; both nil: nothing
 	// is recorded of it.
-	Row      *ledger.Found
-	Sighting *ledger.Sighting
-	Events   []ledger.Event // of the key that it was judged by, in order of time
-	Copy     string         // the place of its copy, where that was named
-	Without  string         // why the copy has no value: omitted, reference; or ""
-	Unread   string         // why the record itself was not read; "": it was
-	Today    *Today         // nil: there is nothing to judge
+	Row        *ledger.Found
+	Sighting   *ledger.Sighting
+	Events     []ledger.Event       // of the key that it was judged by, in order of time
+	Scope, Key string               // whose history covers the record; Key may be empty
+	History    *ledger.History      // first page; nil without a key
+	Copy       *client.OutputRecord // set if an output record was requested
+	Unread     string               // why the record itself was not read; "": it was
+	Today      *Today               // nil: there is nothing to judge
 	// Searched is what was looked through, where no index could help.
 	Searched   ledger.Span
 	Unfinished bool
@@ -28,13 +30,14 @@ type Placed struct {
 // Today is what the rules in force make of the record, and the decision by the row that
 // it was compared with, or where nothing is recorded by the live one.
 type Today struct {
-	Verdict ledger.Verdict
-	Reason  string
-	Key     string
-	Tried   []Tried
-	ByCopy  bool // the bytes are those of the copy: headers of the sender's that begin with dedup- are not there
-	Against bool // there was a row to decide by
-	RowGone bool // the one that it was compared with is kept no more, so that payloads are not compared again
+	Registration *ledger.Registration
+	Verdict      ledger.Verdict
+	Reason       string
+	Key          string
+	Tried        []client.Extraction
+	ByCopy       bool // the bytes are those of the copy: headers of the sender's that begin with dedup- are not there
+	Against      bool // there was a row to decide by
+	RowGone      bool // the one that it was compared with is kept no more, so that payloads are not compared again
 }
 
 // Verdict is what is recorded, or the zero value.
@@ -76,10 +79,10 @@ func (p *Placed) Words(now time.Time, windows Windows) []string {
 	if p.Row != nil {
 		words = append(words, forwarded(p.Row.Forwarded)...)
 	}
-	if p.Copy != "" {
-		text := "Its copy is " + p.Copy
-		if p.Without != "" {
-			text += ", without the payload (" + p.Without + ")"
+	if p.Copy != nil {
+		text := "Its copy is " + p.Copy.Place
+		if p.Copy.Payload != "" {
+			text += ", without the payload (" + p.Copy.Payload + ")"
 		}
 		words = append(words, text+".")
 	}

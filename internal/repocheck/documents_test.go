@@ -253,7 +253,7 @@ func TestComplete(t *testing.T) {
 		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view|function|type) (dedup_[a-z0-9_]+)`)},
 		{"docs/read.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{"docs/message-keys.md", ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
-		{"docs/api.md", ".go", "internal/api/problems.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
+		{"docs/api.md", ".go", "client/codes.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
 	} {
 		text, err := os.ReadFile(filepath.Join(root, c.page))
 		require.NoError(t, err)

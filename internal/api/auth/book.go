@@ -11,7 +11,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"dedupledger/internal/api"
 	"dedupledger/internal/setting"
 	"dedupledger/internal/setting/yamlfile"
 )
@@ -66,7 +65,7 @@ func parse(name string, text []byte) (*Book, error) {
 // Find is the client of a bearer token: ErrUnknown, ErrExpired, or nil. It
 // compares with every entry, whichever it finds, so that its time tells nothing of
 // the tokens.
-func (b *Book) Find(secret string, now time.Time) (*api.Client, error) {
+func (b *Book) Find(secret string, now time.Time) (*Client, error) {
 	sum := sha256.Sum256([]byte(secret))
 	found := -1
 	for i := range b.entries {
@@ -81,14 +80,14 @@ func (b *Book) Find(secret string, now time.Time) (*api.Client, error) {
 }
 
 // FindCert is the client of a verified client certificate, by its common name.
-func (b *Book) FindCert(commonName string, now time.Time) (*api.Client, error) {
+func (b *Book) FindCert(commonName string, now time.Time) (*Client, error) {
 	if commonName == "" {
 		return nil, ErrUnknown
 	}
 	return b.client(slices.IndexFunc(b.entries, func(e entry) bool { return e.cert == commonName }), now)
 }
 
-func (b *Book) client(i int, now time.Time) (*api.Client, error) {
+func (b *Book) client(i int, now time.Time) (*Client, error) {
 	if i < 0 {
 		return nil, ErrUnknown
 	}

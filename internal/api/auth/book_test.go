@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/api"
 	"dedupledger/internal/api/auth"
 )
 
@@ -47,8 +46,8 @@ tokens:
 	require.InDelta(t, 500, old.Rate, 0)
 	require.True(t, old.MayTenant("beta"))
 	require.False(t, old.MayTenant("gamma"))
-	require.True(t, old.Is(api.RoleRegister))
-	require.False(t, old.Is(api.RoleRead))
+	require.True(t, old.Is(auth.RoleRegister))
+	require.False(t, old.Is(auth.RoleRead))
 	_, one := old.OnlyTenant()
 	require.False(t, one)
 

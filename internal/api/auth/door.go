@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/api"
 	"dedupledger/internal/rules"
 )
 
@@ -29,7 +28,7 @@ type Door struct {
 // Authenticate tells the client of the request's bearer token, or else of its
 // verified client certificate, and the person for whom a trusted proxy speaks. No
 // error holds anything of the token.
-func (d *Door) Authenticate(r *http.Request) (api.Client, error) {
+func (d *Door) Authenticate(r *http.Request) (Client, error) {
 	from := peer(r)
 	c, err := d.client(r, from)
 	if err == nil && d.UserHeader != "" && d.trusts(from) {
@@ -38,7 +37,7 @@ func (d *Door) Authenticate(r *http.Request) (api.Client, error) {
 	return c, err
 }
 
-func (d *Door) client(r *http.Request, from netip.Addr) (api.Client, error) {
+func (d *Door) client(r *http.Request, from netip.Addr) (Client, error) {
 	if d.File == nil {
 		return loopback(r, from)
 	}
@@ -50,19 +49,19 @@ func (d *Door) client(r *http.Request, from netip.Addr) (api.Client, error) {
 	if header := r.Header.Get("Authorization"); header != "" {
 		secret, ok := bearer(header)
 		if !ok {
-			return api.Client{}, api.ErrAuthMissing
+			return Client{}, ErrAuthMissing
 		}
 		return found(book.Find(secret, now()))
 	}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		return found(book.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
 	}
-	return api.Client{}, api.ErrAuthMissing
+	return Client{}, ErrAuthMissing
 }
 
-func found(c *api.Client, err error) (api.Client, error) {
+func found(c *Client, err error) (Client, error) {
 	if err != nil {
-		return api.Client{}, fmt.Errorf("%w: %w", api.ErrAuthInvalid, err)
+		return Client{}, fmt.Errorf("%w: %w", ErrAuthInvalid, err)
 	}
 	return *c, nil
 }
@@ -76,12 +75,12 @@ func bearer(header string) (secret string, ok bool) {
 
 // loopback takes a call from this machine. One that a proxy passed on comes over
 // loopback as well and may be anybody's.
-func loopback(r *http.Request, from netip.Addr) (api.Client, error) {
+func loopback(r *http.Request, from netip.Addr) (Client, error) {
 	if !from.IsLoopback() || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
-		return api.Client{}, api.ErrAuthUnset
+		return Client{}, ErrAuthUnset
 	}
 	all, err := rules.NewTenants("*")
-	return api.Client{Name: LocalName, Tenants: all, Roles: api.Roles()}, err
+	return Client{Name: LocalName, Tenants: all, Roles: Roles()}, err
 }
 
 // peer is the address that the connection comes from; the zero one where it has

@@ -12,8 +12,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/internal/api"
 )
 
 func call(from, authorization string) *http.Request {
@@ -41,8 +39,8 @@ func TestDoor(t *testing.T) {
 		require.Equal(t, "one", c.Name)
 	}
 	for bad, want := range map[string]error{
-		"": api.ErrAuthMissing, "one": api.ErrAuthMissing, "Bearer": api.ErrAuthMissing, "Bearer ": api.ErrAuthMissing, "Basic b25lOm9uZQ==": api.ErrAuthMissing,
-		"Bearer two": api.ErrAuthInvalid, "Bearer one one": api.ErrAuthInvalid,
+		"": ErrAuthMissing, "one": ErrAuthMissing, "Bearer": ErrAuthMissing, "Bearer ": ErrAuthMissing, "Basic b25lOm9uZQ==": ErrAuthMissing,
+		"Bearer two": ErrAuthInvalid, "Bearer one one": ErrAuthInvalid,
 	} {
 		_, err := door.Authenticate(call("127.0.0.1:4000", bad))
 		require.ErrorIs(t, err, want, bad)
@@ -52,7 +50,7 @@ func TestDoor(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "gw", c.Name)
 	_, err = door.Authenticate(withCert(call("192.0.2.1:4000", ""), "other"))
-	require.ErrorIs(t, err, api.ErrAuthInvalid)
+	require.ErrorIs(t, err, ErrAuthInvalid)
 	c, err = door.Authenticate(withCert(call("192.0.2.1:4000", "Bearer one"), "gw"))
 	require.NoError(t, err)
 	require.Equal(t, "one", c.Name, "a token is who calls, the certificate is the way")
@@ -60,7 +58,7 @@ func TestDoor(t *testing.T) {
 	shown := withCert(call("192.0.2.1:4000", ""), "gw")
 	shown.TLS.VerifiedChains = nil
 	_, err = door.Authenticate(shown)
-	require.ErrorIs(t, err, api.ErrAuthMissing, "a certificate that nobody has verified")
+	require.ErrorIs(t, err, ErrAuthMissing, "a certificate that nobody has verified")
 }
 
 func TestWithoutTokensOnlyLoopback(t *testing.T) {
@@ -71,17 +69,17 @@ func TestWithoutTokensOnlyLoopback(t *testing.T) {
 		require.NoError(t, err, from)
 		require.Equal(t, LocalName, c.Name)
 		require.True(t, c.AllTenants())
-		require.Equal(t, api.Roles(), c.Roles)
+		require.Equal(t, Roles(), c.Roles)
 	}
 	for _, from := range []string{"192.0.2.1:4000", "[2001:db8::1]:4000", "@", "", "localhost:80"} {
 		_, err := door.Authenticate(call(from, "Bearer one"))
-		require.ErrorIs(t, err, api.ErrAuthUnset, from)
+		require.ErrorIs(t, err, ErrAuthUnset, from)
 	}
 	for _, header := range []string{"Forwarded", "X-Forwarded-For"} {
 		r := call("127.0.0.1:4000", "")
 		r.Header.Set(header, "192.0.2.1")
 		_, err := door.Authenticate(r)
-		require.ErrorIs(t, err, api.ErrAuthUnset, "through a proxy on this machine")
+		require.ErrorIs(t, err, ErrAuthUnset, "through a proxy on this machine")
 	}
 }
 
@@ -110,5 +108,5 @@ func TestPerson(t *testing.T) {
 	r := call("10.1.2.3:4000", "Bearer two")
 	r.Header.Set("X-Forwarded-User", "one")
 	_, err := door.Authenticate(r)
-	require.ErrorIs(t, err, api.ErrAuthInvalid)
+	require.ErrorIs(t, err, ErrAuthInvalid)
 }

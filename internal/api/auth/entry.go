@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/api"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )
@@ -20,7 +19,7 @@ const maxRate = 1_000_000
 // entry is one token of the file.
 type entry struct {
 	at      setting.Place
-	client  api.Client
+	client  Client
 	sum     [32]byte // of the secret; unless cert is set
 	cert    string   // common name of a client certificate
 	expires time.Time
@@ -126,10 +125,10 @@ func (e *entry) readRoles(w setting.Written) error {
 }
 
 // ParseRoles reads names of roles.
-func ParseRoles(names []string) (roles []api.Role, err error) {
+func ParseRoles(names []string) (roles []Role, err error) {
 	for _, name := range names {
-		role := api.Role(name)
-		if !slices.Contains(api.Roles(), role) {
+		role := Role(name)
+		if !slices.Contains(Roles(), role) {
 			return nil, fmt.Errorf("%q: no such role; write some of %s", name, roleNames())
 		}
 		if slices.Contains(roles, role) {
@@ -145,7 +144,7 @@ func ParseRoles(names []string) (roles []api.Role, err error) {
 
 func roleNames() string {
 	var names []string
-	for _, r := range api.Roles() {
+	for _, r := range Roles() {
 		names = append(names, string(r))
 	}
 	return strings.Join(names, ", ")

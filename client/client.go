@@ -1,9 +1,10 @@
-// Package ask is a client of the API, for the commands that ask a running
-// `dedup serve`.
-package ask
+// Package client calls the dedup-ledger HTTP API and defines its request and response
+// types. The server generates its OpenAPI document from the same types.
+package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,8 +15,6 @@ import (
 	"os"
 	"strings"
 	"time"
-
-	"dedupledger/internal/api"
 )
 
 const (
@@ -26,53 +25,38 @@ const (
 	mostToken  = 4096
 )
 
+// Options configure a Client. All fields are optional.
+type Options struct {
+	// TokenFile holds the bearer token. It is read for every request, so it can be rotated.
+	TokenFile string
+	UserAgent string
+	// Transport replaces http.DefaultTransport, for example to use a client certificate.
+	Transport http.RoundTripper
+}
+
 // Client asks one server.
 type Client struct {
-	server    *url.URL
-	tokenFile string
-	agent     string
-	http      *http.Client
+	server *url.URL
+	opts   Options
+	http   *http.Client
 }
 
 // New makes a client. tokenFile may be "": then no token is sent. It is read for each
 // request. agent is the User-Agent.
-func New(server, tokenFile, agent string) (*Client, error) {
+func New(server string, opts Options) (*Client, error) {
 	u, err := url.Parse(server)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
 		return nil, fmt.Errorf("server %q: write http://host:port or https://host:port", server)
 	}
-	return &Client{server: u, tokenFile: tokenFile, agent: agent, http: &http.Client{
-		Timeout: timeout,
+	return &Client{server: u, opts: opts, http: &http.Client{
+		Timeout:   timeout,
+		Transport: opts.Transport,
 		// A token is for this server.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
 
-// Refused is an answer that is none: the API's problem, as it worded it.
-type Refused struct {
-	api.Problem
-	Server    string
-	RequestID string
-}
-
-// Error is one line, with each member that is wrong.
-func (r *Refused) Error() string {
-	text := r.Code + ": " + r.Title
-	if r.Code == "" {
-		text = fmt.Sprintf("%s answered with HTTP status %d, and not as the API does", r.Server, r.Status)
-	}
-	if r.Detail != "" {
-		text += ": " + r.Detail
-	}
-	if len(r.Errors) > 1 || len(r.Errors) == 1 && !strings.Contains(r.Detail, r.Errors[0].Message) {
-		for _, f := range r.Errors {
-			text += "; " + f.Location + ": " + f.Message
-		}
-	}
-	return text
-}
-
-// Get asks at a path and reads the answer into it. The error is a *Refused where the
+// Get asks at a path and reads the answer into it. The error is a *Error where the
 // server answered.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	return c.send(ctx, http.MethodGet, path, query, nil, into)
@@ -95,7 +79,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 		return fmt.Errorf("asking %s: %w", c.server, err)
 	}
 	r.Header.Set("Accept", "application/json")
-	r.Header.Set("User-Agent", c.agent)
+	r.Header.Set("User-Agent", cmp.Or(c.opts.UserAgent, "dedup-ledger-client"))
 	if body != nil {
 		r.Header.Set("Content-Type", "application/json")
 	}
@@ -104,7 +88,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	}
 	answer, err := c.http.Do(r)
 	if err != nil {
-		return fmt.Errorf("asking the API: %w; which server it is, --server or DEDUP_SERVER tells", err)
+		return fmt.Errorf("asking the API: %w", err)
 	}
 	defer func() { _ = answer.Body.Close() }() // all that is wanted has been read
 	text, err := io.ReadAll(io.LimitReader(answer.Body, mostAnswer+1))
@@ -124,9 +108,9 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 }
 
 func (c *Client) refused(answer *http.Response, text []byte) error {
-	r := &Refused{Server: c.server.String(), RequestID: answer.Header.Get("X-Request-Id")}
+	r := &Error{Server: c.server.String(), RequestID: answer.Header.Get("X-Request-Id")}
 	if json.Unmarshal(text, &r.Problem) != nil || r.Code == "" {
-		r.Problem = api.Problem{} // of a proxy, or of something else
+		r.Problem = Problem{} // of a proxy, or of something else
 	}
 	r.Status = answer.StatusCode
 	return r
@@ -134,10 +118,10 @@ func (c *Client) refused(answer *http.Response, text []byte) error {
 
 // authorize adds the token as the file has it now.
 func (c *Client) authorize(r *http.Request) error {
-	if c.tokenFile == "" {
+	if c.opts.TokenFile == "" {
 		return nil
 	}
-	f, err := os.Open(c.tokenFile)
+	f, err := os.Open(c.opts.TokenFile)
 	if err != nil {
 		return fmt.Errorf("reading the token: %w", err)
 	}
@@ -148,7 +132,7 @@ func (c *Client) authorize(r *http.Request) error {
 	}
 	token := strings.TrimRight(string(text), "\r\n")
 	if token == "" || len(text) > mostToken || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return errors.New(c.tokenFile + " holds no token: it has one line, as dedup token new prints it")
+		return errors.New(c.opts.TokenFile + " holds no token: it has one line, as dedup token new prints it")
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	return nil

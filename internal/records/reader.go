@@ -1,4 +1,4 @@
-package places
+package records
 
 import (
 	"context"

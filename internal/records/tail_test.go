@@ -1,4 +1,4 @@
-package tail_test
+package records_test
 
 import (
 	"bytes"
@@ -11,12 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"go.uber.org/goleak"
 
-	"dedupledger/internal/tail"
+	"dedupledger/internal/records"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func cluster(t *testing.T) (opts []kgo.Opt, client *kgo.Client) {
 	t.Helper()
@@ -44,7 +41,7 @@ func TestNewest(t *testing.T) {
 	}
 	for _, n := range []int{0, 1, 7, 1000} {
 		var got []string
-		err := tail.Run(t.Context(), tail.Options{Topics: []string{"a", "b"}, Last: n, Payload: true, Client: opts}, func(r tail.Record) error {
+		err := records.Tail(t.Context(), records.TailOptions{Topics: []string{"a", "b"}, Last: n, Payload: true, Client: opts}, func(r records.TailRecord) error {
 			got = append(got, string(r.Value))
 			return nil
 		})
@@ -55,8 +52,8 @@ func TestNewest(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 	}
-	err := tail.Run(t.Context(), tail.Options{Topics: []string{"a", "c"}, Last: 1, Client: opts}, nil)
-	var unknown *tail.UnknownTopicError
+	err := records.Tail(t.Context(), records.TailOptions{Topics: []string{"a", "c"}, Last: 1, Client: opts}, nil)
+	var unknown *records.UnknownTopicError
 	require.ErrorAs(t, err, &unknown)
 	require.Equal(t, "c", unknown.Topic)
 }
@@ -68,8 +65,8 @@ func TestBoundedAndFollowed(t *testing.T) {
 	opts, client := cluster(t)
 	require.NoError(t, client.ProduceSync(t.Context(), at("a", 0, 1, bytes.Repeat([]byte("x"), 100<<10)), at("a", 0, 2, nil), at("a", 0, 3, []byte{})).FirstErr())
 	ctx, cancel := context.WithCancel(t.Context())
-	var got []tail.Record
-	err := tail.Run(ctx, tail.Options{Topics: []string{"a"}, Last: 3, Follow: true, Payload: true, Client: opts}, func(r tail.Record) error {
+	var got []records.TailRecord
+	err := records.Tail(ctx, records.TailOptions{Topics: []string{"a"}, Last: 3, Follow: true, Payload: true, Client: opts}, func(r records.TailRecord) error {
 		got = append(got, r)
 		switch len(got) {
 		case 3:
@@ -81,8 +78,8 @@ func TestBoundedAndFollowed(t *testing.T) {
 	})
 	require.NoError(t, err, "told to stop")
 	require.Equal(t, []int{100 << 10, -1, 0, 5}, []int{got[0].Size, got[1].Size, got[2].Size, got[3].Size})
-	require.Len(t, got[0].Value, tail.MaxPayload)
-	require.NoError(t, tail.Run(t.Context(), tail.Options{Topics: []string{"a"}, Last: 4, Client: opts}, func(r tail.Record) error {
+	require.Len(t, got[0].Value, records.MaxPayload)
+	require.NoError(t, records.Tail(t.Context(), records.TailOptions{Topics: []string{"a"}, Last: 4, Client: opts}, func(r records.TailRecord) error {
 		require.Nil(t, r.Value)
 		return nil
 	}))
@@ -96,7 +93,7 @@ func TestFollowsNewPartitions(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	require.NoError(t, client.ProduceSync(ctx, at("a", 0, 0, []byte("first"))).FirstErr())
 	var got []string
-	err := tail.Run(ctx, tail.Options{Topics: []string{"a"}, Last: 1, Follow: true, Payload: true, Client: opts}, func(r tail.Record) error {
+	err := records.Tail(ctx, records.TailOptions{Topics: []string{"a"}, Last: 1, Follow: true, Payload: true, Client: opts}, func(r records.TailRecord) error {
 		got = append(got, fmt.Sprintf("%s/%d %s", r.Topic, r.Partition, r.Value))
 		if len(got) > 1 {
 			cancel()

@@ -1,11 +1,10 @@
-package api
+package explain
 
 import (
 	"context"
-	"encoding/hex"
+	"slices"
 	"time"
 
-	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -27,35 +26,32 @@ func (q *inquiry) keyOf() (scope, key string) {
 	return "", ""
 }
 
-// tellKey tells the history of the record's key, and decides again by it.
-func (s *server) tellKey(ctx context.Context, q *inquiry, out *Explanation) *Problem {
-	if out.Scope, out.Key = q.keyOf(); out.Key != "" {
-		a, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: q.client, Scope: out.Scope, Key: out.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
-		if err != nil {
-			return s.askProblem(ctx, err)
-		}
-		q.Events = a.Events
-		s.tellEvents(out, a)
-		if x := q.Sighting; x != nil && x.RowKey != "" && q.against() == nil && a.Next != "" {
-			// Behind so many events its row was not told: it is asked for alone.
-			at := ledger.Span{Since: x.RowFirstSeenAt, Until: x.RowFirstSeenAt.Add(time.Millisecond)}
-			one, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: q.client, Scope: out.Scope, Key: out.Key, Span: at})
-			if err != nil {
-				return s.askProblem(ctx, err)
-			}
-			q.Events = append(q.Events, one.Events...)
-		}
+// loadHistory loads the first page of events of the record's key.
+func (in *Inspector) loadHistory(ctx context.Context, q *inquiry) (err error) {
+	if q.Scope, q.Key = q.keyOf(); q.Key == "" {
+		return nil
 	}
-	if q.reg != nil {
-		s.decideAgain(q)
+	q.History, err = in.Ledger.History(ctx, &ledger.HistoryQuery{Tenants: q.tenants, Scope: q.Scope, Key: q.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
+	if err != nil {
+		return err
+	}
+	q.Events = q.History.Events
+	if x := q.Sighting; x != nil && x.RowKey != "" && q.against() == nil && q.History.Next != "" {
+		// The original's row is beyond the first page, so fetch it by its time.
+		at := ledger.Span{Since: x.RowFirstSeenAt, Until: x.RowFirstSeenAt.Add(time.Millisecond)}
+		one, err := in.Ledger.History(ctx, &ledger.HistoryQuery{Tenants: q.tenants, Scope: q.Scope, Key: q.Key, Span: at})
+		if err != nil {
+			return err
+		}
+		q.Events = slices.Concat(q.Events, one.Events)
 	}
 	return nil
 }
 
 // decideAgain decides by the row that the record registered or was compared with, or
 // where nothing is recorded by the live one. What the ledger itself refused stays so.
-func (s *server) decideAgain(q *inquiry) {
-	t := &explain.Today{ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
+func (in *Inspector) decideAgain(q *inquiry) {
+	t := &Today{Registration: q.reg, ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
 	res := ledger.Result{}
 	if row := q.against(); row != nil {
 		res.Entry, t.Against = row.Entry, true
@@ -73,15 +69,15 @@ func (s *server) decideAgain(q *inquiry) {
 	case len(q.reg.Keys) > 0 && !t.Against && res.Refused == "":
 		t.Verdict = ledger.New
 	default:
-		t.Verdict, t.Reason = s.cfg.Judge.Decide(q.reg, &res)
+		t.Verdict, t.Reason = in.Evaluator.Decide(q.reg, &res)
 	}
 	if len(q.reg.Keys) > 0 {
 		t.Key = q.reg.Keys[0].Key
 	}
 	if scope, err := topics.ParseScope(q.reg.Account); err == nil && q.reg.Reason != topics.CodeRecordTooLarge {
-		if _, known := s.cfg.Flows.Set.Flow(scope.String()); known {
+		if _, known := in.Flows.Set.Flow(scope.String()); known {
 			header := func(name string, back int) ([]byte, bool) { return topics.Nth(q.raw.Headers, name, back) }
-			t.Tried = s.cfg.Flows.Key(scope, q.raw.Value, header).Flow.Tried
+			t.Tried = in.Flows.Key(scope, q.raw.Value, header).Flow.Tried
 		}
 	}
 	q.Today = t
@@ -112,34 +108,4 @@ func (q *inquiry) against() *ledger.Found {
 		return nil // its row is gone: there is nothing to compare with
 	}
 	return live
-}
-
-func (s *server) tellPlace(q *inquiry) *PlaceExplained {
-	verdict, reason := q.Verdict()
-	told := &PlaceExplained{Place: q.asked.Text, Copy: q.copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
-	if verdict != 0 {
-		told.Status = verdict.String()
-	}
-	if q.Origin.Gate != 0 {
-		o := originOf(&q.Origin, q.Topic)
-		told.Origin = &o
-	}
-	if q.Row != nil {
-		r := s.registrationOf(q.Row)
-		told.Registration = &r
-	}
-	if q.Sighting != nil {
-		x := sightingOf(q.Sighting)
-		told.Sighting = &x
-	}
-	if t := q.Today; t != nil {
-		told.Today = &Judgement{
-			Status: t.Verdict.String(), Reason: t.Reason, Differs: q.Differs(), Scope: q.reg.Account, Key: t.Key,
-			PayloadSHA256: hex.EncodeToString(q.reg.PayloadSHA256[:]), Tried: t.Tried,
-		}
-		if len(q.reg.Keys) > 0 {
-			told.Today.LedgerScope = q.reg.Keys[0].Scope
-		}
-	}
-	return told
 }

@@ -1,4 +1,4 @@
-package tail
+package records
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 // newest reads each partition's last records and keeps the newest of all. One
 // partition after the other: what is kept is twice what is shown, however many
 // there are.
-func newest(ctx context.Context, o *Options, spans map[place]span) ([]Record, error) {
+func newest(ctx context.Context, o *TailOptions, spans map[topicPartition]span) ([]TailRecord, error) {
 	var kept recent
 	for p, s := range spans {
 		found, err := o.last(ctx, p, s)
@@ -38,7 +38,7 @@ func newest(ctx context.Context, o *Options, spans map[place]span) ([]Record, er
 // last reads a partition's last records. Of the offsets at its end some are
 // transaction markers or aborted records, so where too few came it is read again
 // from further back.
-func (o *Options) last(ctx context.Context, p place, s span) (found []Record, err error) {
+func (o *TailOptions) last(ctx context.Context, p topicPartition, s span) (found []TailRecord, err error) {
 	for back := int64(2*o.Last + 16); o.Last > 0 && s.start < s.end; back *= 8 {
 		from := max(s.start, s.end-back)
 		if found, err = o.read(ctx, p, from, s.end); err != nil {
@@ -52,8 +52,8 @@ func (o *Options) last(ctx context.Context, p place, s span) (found []Record, er
 }
 
 // read keeps the last records of a partition between two offsets.
-func (o *Options) read(ctx context.Context, p place, from, end int64) (found []Record, err error) {
-	client, err := o.open(map[place]int64{p: from})
+func (o *TailOptions) read(ctx context.Context, p topicPartition, from, end int64) (found []TailRecord, err error) {
+	client, err := o.open(map[topicPartition]int64{p: from})
 	if err != nil {
 		return nil, err
 	}
@@ -81,8 +81,8 @@ func (o *Options) read(ctx context.Context, p place, from, end int64) (found []R
 
 // follow shows what comes behind the spans, and all of partitions that are added
 // meanwhile.
-func follow(ctx context.Context, o *Options, adm *kadm.Client, spans map[place]span, show func(Record) error) error {
-	from := map[place]int64{}
+func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[topicPartition]span, show func(TailRecord) error) error {
+	from := map[topicPartition]int64{}
 	for p, s := range spans {
 		from[p] = s.end
 	}
@@ -121,10 +121,10 @@ func follow(ctx context.Context, o *Options, adm *kadm.Client, spans map[place]s
 
 // denied are the topics that a fetch was refused of: the right may go between two
 // looks.
-func (o *Options) denied(fetches kgo.Fetches) error {
+func (o *TailOptions) denied(fetches kgo.Fetches) error {
 	var rights acl.Rights
 	fetches.EachError(func(topic string, _ int32, err error) {
-		if r := read(topic); errors.Is(err, kerr.TopicAuthorizationFailed) && !slices.Contains(rights, r) {
+		if r := readACL(topic); errors.Is(err, kerr.TopicAuthorizationFailed) && !slices.Contains(rights, r) {
 			rights = append(rights, r)
 		}
 	})
@@ -142,7 +142,7 @@ func pollFor(ctx context.Context, client *kgo.Client, wait time.Duration) kgo.Fe
 
 // addNew follows partitions that were not there before, from their start: what
 // they hold came since.
-func (o *Options) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Client, known map[place]int64) error {
+func (o *TailOptions) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Client, known map[topicPartition]int64) error {
 	all, err := o.partitions(ctx, adm)
 	if err != nil {
 		return err
@@ -165,20 +165,20 @@ func (o *Options) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Clie
 }
 
 // compare is the order of time; of one time, that of places.
-func compare(a, b Record) int {
+func compare(a, b TailRecord) int {
 	return cmp.Or(a.Timestamp.Compare(b.Timestamp), strings.Compare(a.Topic, b.Topic),
 		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 }
 
 // recent is a heap with the oldest record on top.
-type recent []Record
+type recent []TailRecord
 
 func (h recent) Len() int           { return len(h) }
 func (h recent) Less(i, j int) bool { return compare(h[i], h[j]) < 0 }
 func (h recent) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 
 // Push and Pop are for container/heap.
-func (h *recent) Push(x any) { *h = append(*h, x.(Record)) } //nolint:forcetypeassert // ours alone
+func (h *recent) Push(x any) { *h = append(*h, x.(TailRecord)) } //nolint:forcetypeassert // ours alone
 
 // Pop takes the last.
 func (h *recent) Pop() any {
@@ -189,7 +189,7 @@ func (h *recent) Pop() any {
 }
 
 // add keeps the newest n.
-func (h *recent) add(r Record, n int) {
+func (h *recent) add(r TailRecord, n int) {
 	heap.Push(h, r)
 	if h.Len() > n {
 		heap.Pop(h)

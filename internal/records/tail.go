@@ -1,4 +1,4 @@
-package tail
+package records
 
 import (
 	"context"
@@ -28,7 +28,7 @@ const (
 const lookEvery = 2 * time.Second
 
 // Options say what is shown.
-type Options struct {
+type TailOptions struct {
 	Topics  []string
 	Last    int           // so many of the newest, at most MaxLast
 	Follow  bool          // then what comes, until the context ends
@@ -39,7 +39,7 @@ type Options struct {
 }
 
 // Record is a record with its value cut.
-type Record struct {
+type TailRecord struct {
 	*kgo.Record
 	Size int // of the whole value; -1 for null
 }
@@ -54,7 +54,7 @@ func (e *UnknownTopicError) Error() string {
 	return fmt.Sprintf("topic %q does not exist, or may not be seen; then grant: %s", e.Topic, e.Grant)
 }
 
-type place struct {
+type topicPartition struct {
 	topic     string
 	partition int32
 }
@@ -64,7 +64,7 @@ type span struct{ start, end int64 }
 
 // Run shows the last records, oldest first, then follows. A context that ends
 // while it follows is no error.
-func Run(ctx context.Context, o Options, show func(Record) error) error {
+func Tail(ctx context.Context, o TailOptions, show func(TailRecord) error) error {
 	client, err := kgo.NewClient(o.Client...)
 	if err != nil {
 		return fmt.Errorf("making the Kafka client: %w", err)
@@ -90,11 +90,11 @@ func Run(ctx context.Context, o Options, show func(Record) error) error {
 	return follow(ctx, &o, adm, spans, show)
 }
 
-func read(topic string) acl.Right { return acl.Tail([]acl.Name{acl.Named(topic)})[0] }
+func readACL(topic string) acl.Right { return acl.Tail([]acl.Name{acl.Named(topic)})[0] }
 
 // partitions lists those of the topics, if they are there and may be read: a
 // fetch that is denied would be tried again for ever.
-func (o *Options) partitions(ctx context.Context, adm *kadm.Client) (all []place, err error) {
+func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []topicPartition, err error) {
 	var denied acl.Rights
 	for _, name := range o.Topics {
 		// One after the other: kadm has no answer for any where one is denied.
@@ -106,13 +106,13 @@ func (o *Options) partitions(ctx context.Context, adm *kadm.Client) (all []place
 		case t.Err == nil && len(t.Partitions) > 0:
 			// A broker that does not tell (before KIP-430) denies nothing.
 			if len(t.AuthorizedOperations) > 0 && !slices.Contains(t.AuthorizedOperations, kmsg.ACLOperationRead) {
-				denied = append(denied, read(name))
+				denied = append(denied, readACL(name))
 			}
 			for p := range t.Partitions {
-				all = append(all, place{name, p})
+				all = append(all, topicPartition{name, p})
 			}
 		case t.Err == nil, errors.Is(t.Err, kerr.UnknownTopicOrPartition), errors.Is(t.Err, kerr.TopicAuthorizationFailed), errors.Is(t.Err, kerr.InvalidTopicException):
-			return nil, &UnknownTopicError{name, o.Who.Commands(acl.Rights{read(name)})[0]}
+			return nil, &UnknownTopicError{name, o.Who.Commands(acl.Rights{readACL(name)})[0]}
 		default:
 			return nil, fmt.Errorf("asking Kafka for topic %q: %w", name, t.Err)
 		}
@@ -124,7 +124,7 @@ func (o *Options) partitions(ctx context.Context, adm *kadm.Client) (all []place
 }
 
 // look finds the partitions and what of them is committed.
-func (o *Options) look(ctx context.Context, adm *kadm.Client) (map[place]span, error) {
+func (o *TailOptions) look(ctx context.Context, adm *kadm.Client) (map[topicPartition]span, error) {
 	if _, err := o.partitions(ctx, adm); err != nil {
 		return nil, err
 	}
@@ -137,17 +137,17 @@ func (o *Options) look(ctx context.Context, adm *kadm.Client) (map[place]span, e
 	if err = errors.Join(err, starts.Error(), ends.Error()); err != nil {
 		return nil, fmt.Errorf("asking where %s end: %w", strings.Join(topics, ", "), err)
 	}
-	spans := map[place]span{}
+	spans := map[topicPartition]span{}
 	ends.Each(func(e kadm.ListedOffset) {
 		if s, ok := starts.Lookup(e.Topic, e.Partition); ok {
-			spans[place{e.Topic, e.Partition}] = span{s.Offset, e.Offset}
+			spans[topicPartition{e.Topic, e.Partition}] = span{s.Offset, e.Offset}
 		}
 	})
 	return spans, nil
 }
 
 // open makes a consumer of the partitions from these offsets.
-func (o *Options) open(from map[place]int64) (*kgo.Client, error) {
+func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 	at := map[string]map[int32]kgo.Offset{}
 	for p, offset := range from {
 		if at[p.topic] == nil {
@@ -165,7 +165,7 @@ func (o *Options) open(from map[place]int64) (*kgo.Client, error) {
 }
 
 // cut keeps no more of a record than is shown.
-func (o *Options) cut(r *kgo.Record) Record {
+func (o *TailOptions) cut(r *kgo.Record) TailRecord {
 	size := len(r.Value)
 	if r.Value == nil {
 		size = -1
@@ -182,13 +182,5 @@ func (o *Options) cut(r *kgo.Record) Record {
 	for i, h := range r.Headers {
 		kept.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: clone(h.Value)}
 	}
-	return Record{&kept, size}
-}
-
-// clone keeps null apart from empty.
-func clone(b []byte) []byte {
-	if b == nil {
-		return nil
-	}
-	return append([]byte{}, b...)
+	return TailRecord{&kept, size}
 }

@@ -1,8 +1,7 @@
-package api
+package auth
 
 import (
 	"errors"
-	"net/http"
 	"slices"
 
 	"dedupledger/internal/rules"
@@ -49,14 +48,8 @@ func (c *Client) OnlyTenant() (tenant string, only bool) { return c.Tenants.Only
 
 // Why a request is refused before anything is read of it.
 var (
-	ErrAuthMissing = errors.New("api: no credentials")
-	ErrAuthInvalid = errors.New("api: unknown or expired credentials")
+	ErrAuthMissing = errors.New("auth: no credentials")
+	ErrAuthInvalid = errors.New("auth: unknown or expired credentials")
 	// ErrAuthUnset: there are no tokens, and the caller is not on this machine.
-	ErrAuthUnset = errors.New("api: no tokens are set, only loopback is served")
+	ErrAuthUnset = errors.New("auth: no tokens are set, only loopback is served")
 )
-
-// Authenticator tells who sends a request. Its errors are ErrAuthMissing,
-// ErrAuthInvalid and ErrAuthUnset; any other is a fault of ours and answered with 503.
-type Authenticator interface {
-	Authenticate(r *http.Request) (Client, error)
-}

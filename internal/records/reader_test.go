@@ -1,4 +1,4 @@
-package places_test
+package records_test
 
 import (
 	"bytes"
@@ -12,20 +12,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/places"
+	"dedupledger/internal/records"
 	"dedupledger/topics"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type bundle struct {
-	reader *places.Reader
+	reader *records.Reader
 	opts   []kgo.Opt
 	adm    *kadm.Client
 	fake   *kfake.Cluster
 }
 
-func setup(t *testing.T, change ...func(*places.Config)) *bundle {
+func setup(t *testing.T, change ...func(*records.Config)) *bundle {
 	t.Helper()
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, "raw-ingest.a", "duplicates", "secrets"))
 	require.NoError(t, err)
@@ -33,11 +33,11 @@ func setup(t *testing.T, change ...func(*places.Config)) *bundle {
 	router, err := topics.New(topics.Names{Raw: `^raw-ingest\.(.+)$`, Operator: "dedup-operator", Clean: "clean.$1", Duplicates: "duplicates", DeadLetter: "dead-letter"})
 	require.NoError(t, err)
 	b := &bundle{fake: fake, opts: []kgo.Opt{kgo.SeedBrokers(fake.ListenAddrs()...)}}
-	cfg := places.Config{Client: b.opts, Router: router}
+	cfg := records.Config{Client: b.opts, Router: router}
 	for _, c := range change {
 		c(&cfg)
 	}
-	b.reader = places.New(cfg)
+	b.reader = records.New(cfg)
 	t.Cleanup(b.reader.Close)
 	client := b.client(t)
 	b.adm = kadm.NewClient(client)
@@ -77,9 +77,9 @@ func TestRead(t *testing.T) {
 	require.NoError(t, tx.BeginTransaction())
 	require.NoError(t, tx.ProduceSync(t.Context(), &kgo.Record{Topic: "duplicates", Value: []byte("seven")}).FirstErr())
 
-	read := func(p topics.Place) (string, places.Why) {
+	read := func(p topics.Place) (string, records.Why) {
 		rec, err := b.reader.Read(t.Context(), p)
-		var absent *places.AbsentError
+		var absent *records.AbsentError
 		if err != nil {
 			require.ErrorAs(t, err, &absent)
 			require.NotEmpty(t, absent.Words())
@@ -92,9 +92,9 @@ func TestRead(t *testing.T) {
 	}
 	for offset, want := range []struct {
 		value string
-		why   places.Why
+		why   records.Why
 	}{
-		{"zero", 0}, {"one", 0}, {"", places.Marker}, {"", places.Aborted}, {"", places.Marker}, {"five", 0}, {"", places.Marker}, {"", places.Open}, {"", places.NotYet}, {"", places.NotYet},
+		{"zero", 0}, {"one", 0}, {"", records.Marker}, {"", records.Aborted}, {"", records.Marker}, {"five", 0}, {"", records.Marker}, {"", records.Open}, {"", records.NotYet}, {"", records.NotYet},
 	} {
 		value, why := read(place("duplicates", int64(offset)))
 		require.Equal(t, want.why, why, "offset %d: %s", offset, value)
@@ -102,9 +102,9 @@ func TestRead(t *testing.T) {
 			require.Equal(t, want.value, value)
 		}
 	}
-	for p, want := range map[topics.Place]places.Why{
-		place("secrets", 0): places.NotOurs, place("clean.none", 0): places.NoTopic, {Topic: "duplicates", Partition: 2}: places.NoPartition,
-		place("00000000-0000-0000-0000-00000000000a", 0): places.NoTopic,
+	for p, want := range map[topics.Place]records.Why{
+		place("secrets", 0): records.NotOurs, place("clean.none", 0): records.NoTopic, {Topic: "duplicates", Partition: 2}: records.NoPartition,
+		place("00000000-0000-0000-0000-00000000000a", 0): records.NoTopic,
 	} {
 		_, why := read(p)
 		require.Equal(t, want, why, p)
@@ -114,13 +114,13 @@ func TestRead(t *testing.T) {
 	all, err := b.adm.ListTopics(t.Context(), "duplicates", "secrets")
 	require.NoError(t, err)
 	of := func(topic string) string {
-		rec := places.Record{TopicID: [16]byte(all[topic].ID)}
+		rec := records.Record{TopicID: [16]byte(all[topic].ID)}
 		return rec.TopicID.String()
 	}
 	value, _ := read(place(of("duplicates"), 5))
 	require.Equal(t, "five", value)
 	_, why := read(place(of("secrets"), 0))
-	require.Equal(t, places.NotOurs, why)
+	require.Equal(t, records.NotOurs, why)
 
 	require.NoError(t, tx.EndTransaction(t.Context(), kgo.TryCommit))
 	value, _ = read(place("duplicates", 7))
@@ -129,7 +129,7 @@ func TestRead(t *testing.T) {
 	_, err = b.adm.DeleteRecords(t.Context(), kadm.Offsets{"duplicates": {0: {Topic: "duplicates", Partition: 0, At: 5}}})
 	require.NoError(t, err)
 	words, why := read(place("duplicates", 1))
-	require.Equal(t, places.Gone, why)
+	require.Equal(t, records.Gone, why)
 	require.Equal(t, "the record is kept no more: the partition begins at offset 5", words)
 }
 
@@ -155,27 +155,27 @@ func TestReadIsBounded(t *testing.T) {
 			require.Equal(t, bytes.Repeat([]byte{byte(offset)}, 100<<10), rec.Value)
 		}
 	}
-	small := setup(t, func(c *places.Config) { c.Most = 16 << 10 })
+	small := setup(t, func(c *records.Config) { c.Most = 16 << 10 })
 	require.NoError(t, small.client(t).ProduceSync(t.Context(), &kgo.Record{Topic: "raw-ingest.a", Value: make([]byte, 100<<10)}).FirstErr()) // packs well
 	_, err := small.reader.Read(t.Context(), place("raw-ingest.a", 0))
-	require.ErrorIs(t, err, places.ErrUnavailable)
+	require.ErrorIs(t, err, records.ErrUnavailable)
 	require.ErrorIs(t, err, kgo.ErrMaxDecompress)
 }
 
 // TestKafkaIsAway: no broker is no reason to wait for ever, and none to start one.
 func TestKafkaIsAway(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(c *places.Config) { c.Within = 300 * time.Millisecond })
+	b := setup(t, func(c *records.Config) { c.Within = 300 * time.Millisecond })
 	b.fake.Close()
 	began := time.Now()
 	_, err := b.reader.Read(t.Context(), place("duplicates", 0))
-	require.ErrorIs(t, err, places.ErrUnavailable)
+	require.ErrorIs(t, err, records.ErrUnavailable)
 	require.Less(t, time.Since(began), 5*time.Second)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = b.reader.Read(ctx, place("duplicates", 0))
-	require.ErrorIs(t, err, places.ErrUnavailable)
+	require.ErrorIs(t, err, records.ErrUnavailable)
 	b.reader.Close()
 	_, err = b.reader.Read(t.Context(), place("duplicates", 0))
-	require.ErrorIs(t, err, places.ErrUnavailable)
+	require.ErrorIs(t, err, records.ErrUnavailable)
 }

@@ -1,0 +1,113 @@
+package explain
+
+import (
+	"context"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/records"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// Evaluator makes of a raw record what the filter does; processor.Again does.
+type Evaluator interface {
+	Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration
+	Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
+}
+
+// Records reads single records of the filter's topics; records.Reader does. Its errors
+// are records.AbsentError, records.DeniedError, or wrap records.ErrUnavailable.
+type Records interface {
+	Read(ctx context.Context, p topics.Place) (*records.Record, error)
+}
+
+// Rules say what applies to a key that a caller names; rules.Keyer does.
+type Rules interface {
+	Ask(scope topics.Scope, key string) (asked rules.Asked, code string)
+}
+
+// Ledger is the part of the ledger's query interface that an Inspector needs.
+type Ledger interface {
+	At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error)
+	History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.History, error)
+}
+
+// Inspector looks a record up in Kafka and the ledger on behalf of some tenants.
+// Its errors are ErrHidden, NotFoundError, ExpiredError, *ReadError, or the ledger's.
+type Inspector struct {
+	Ledger    Ledger
+	Records   Records                        // nil without Kafka
+	Kind      func(topic string) topics.Kind // optional
+	Evaluator Evaluator
+	Rules     Rules
+	Flows     Flows
+}
+
+// Inspect explains the record at place. span bounds ledger scans that no index serves.
+func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place ledger.Place, span ledger.Span) (*Placed, error) {
+	q := &inquiry{tenants: tenants, asked: place, span: span}
+	if err := in.find(ctx, q); err != nil {
+		return nil, err
+	}
+	if err := in.loadHistory(ctx, q); err != nil {
+		return nil, err
+	}
+	if q.reg != nil {
+		in.decideAgain(q)
+	}
+	return &q.Placed, nil
+}
+
+// RawPlace maps an output record's address to its raw record's. Other addresses are
+// returned unchanged.
+func (in *Inspector) RawPlace(ctx context.Context, tenants ledger.Tenants, p ledger.Place) (ledger.Place, error) {
+	if p.Topic == "" || in.topicKind(p.Topic) <= topics.KindRaw {
+		return p, nil
+	}
+	rec, err := in.read(ctx, topics.Place{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset})
+	if err != nil {
+		return p, &ReadError{err}
+	}
+	out, err := readOutput(tenants, rec, p.Text)
+	if err != nil {
+		return p, err
+	}
+	p.Topic, p.Partition, p.Offset = out.Origin.Topic, out.Origin.Partition, out.Origin.Offset
+	return p, nil
+}
+
+// readOutput parses an output record's headers and checks access to its tenant.
+func readOutput(tenants ledger.Tenants, rec *records.Record, address string) (topics.Output, error) {
+	out, err := topics.ReadOutput(rec.Record)
+	switch {
+	case err != nil && !tenants.AllTenants(), err == nil && !maySee(tenants, out.Scope):
+		return out, ErrHidden
+	case err != nil:
+		return out, NotFoundError(address + ": " + err.Error() + ".")
+	}
+	return out, nil
+}
+
+// topicKind tells by its name what a topic is.
+func (in *Inspector) topicKind(topic string) topics.Kind {
+	if in.Kind == nil {
+		return topics.KindNone
+	}
+	return in.Kind(topic)
+}
+
+// read reads a record, whosever it is: what of it is told is the caller's to decide.
+func (in *Inspector) read(ctx context.Context, p topics.Place) (*records.Record, error) {
+	if in.Records == nil {
+		return nil, ErrNoKafka
+	}
+	return in.Records.Read(ctx, p)
+}
+
+// maySee reports whether a client may be told of a record of this scope. The zero scope
+// is one that nobody can read.
+func maySee(tenants ledger.Tenants, scope topics.Scope) bool {
+	return tenants.AllTenants() || scope.Tenant != "" && tenants.MayTenant(scope.Tenant)
+}

@@ -1,0 +1,198 @@
+package explain
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/records"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// inquiry is one question about a place, and what was found.
+type inquiry struct {
+	Placed
+	tenants ledger.Tenants
+	span    ledger.Span
+	asked   ledger.Place
+	raw     *records.Record // nil: not read
+	output  *topics.Output  // of the copy
+	reg     *ledger.Registration
+}
+
+// find finds the record and what is recorded of it.
+func (in *Inspector) find(ctx context.Context, q *inquiry) error {
+	if q.asked.Topic == "" {
+		q.Unread = "a call has none"
+		return in.findRecorded(ctx, q, q.asked, nil)
+	}
+	rec, err := in.read(ctx, topics.Place{Topic: q.asked.Topic, Partition: q.asked.Partition, Offset: q.asked.Offset})
+	switch {
+	case err == nil && rec.Kind != topics.KindRaw:
+		return in.findByCopy(ctx, q, rec)
+	case err == nil:
+		return in.findByRaw(ctx, q, rec)
+	}
+	if q.Unread = goneWords(err); q.Unread == "" || in.topicKind(q.asked.Topic) > topics.KindRaw {
+		return &ReadError{err}
+	}
+	return in.findRecorded(ctx, q, q.asked, nil)
+}
+
+// goneWords are why a raw record cannot be read any more, although the ledger may know
+// of it; "" where it may be read another time, or never was there.
+func goneWords(err error) string {
+	var absent *records.AbsentError
+	switch {
+	case errors.Is(err, ErrNoKafka):
+		return "kafka.brokers is not set"
+	case !errors.As(err, &absent):
+		return ""
+	}
+	switch absent.Why {
+	case records.Gone, records.NoTopic, records.NoPartition, records.NotOurs:
+		return absent.Words()
+	case records.NotYet, records.Open, records.Marker, records.Aborted, records.Hole:
+	}
+	return ""
+}
+
+// findByRaw runs the flow's chain again, and asks what is recorded.
+func (in *Inspector) findByRaw(ctx context.Context, q *inquiry, rec *records.Record) error {
+	reg := in.Evaluator.Registration(rec.Record, rec.Origin())
+	if scope, _ := topics.ParseScope(reg.Account); !maySee(q.tenants, scope) {
+		return ErrHidden
+	}
+	q.raw, q.reg = rec, &reg
+	q.Origin, q.Topic = reg.Origin, rec.Topic
+	place := ledger.Place{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
+	if len(reg.Keys) == 0 && q.span == (ledger.Span{}) && !rec.Timestamp.IsZero() {
+		// Where it was a key's once, and no rule finds that any more.
+		q.span = ledger.Span{Since: rec.Timestamp.Add(-time.Hour), Until: rec.Timestamp.Add(7 * 24 * time.Hour)}
+	}
+	return in.findRecorded(ctx, q, place, reg.Keys)
+}
+
+// findByCopy goes on with the raw record that a copy names, or where that is gone with
+// what the copy's headers tell.
+func (in *Inspector) findByCopy(ctx context.Context, q *inquiry, rec *records.Record) error {
+	out, err := readOutput(q.tenants, rec, q.asked.Text)
+	if err != nil {
+		return err
+	}
+	why, _ := topics.Last(rec.Headers, topics.HeaderPayload)
+	status, _ := topics.Last(rec.Headers, topics.HeaderStatus)
+	q.output = &out
+	q.Copy = &client.OutputRecord{Place: q.asked.Text, Status: string(status), Payload: string(why)}
+	raw, err := in.read(ctx, out.Origin)
+	switch {
+	case err == nil && isOf(raw, &out):
+		return in.findByRaw(ctx, q, raw)
+	case err == nil:
+		q.Unread = "another record is at " + out.Origin.String() + ": the topic was made again"
+	default:
+		if q.Unread = goneWords(err); q.Unread == "" {
+			return &ReadError{err}
+		}
+	}
+	return in.findByHeaders(ctx, q, rec)
+}
+
+// isOf reports whether a raw record is the one that a copy was made of. A topic that was
+// made again has others at the same places.
+func isOf(raw *records.Record, out *topics.Output) bool {
+	return raw.Kind == topics.KindRaw && sha256.Sum256(raw.Value) == out.PayloadSHA256
+}
+
+func (in *Inspector) findByHeaders(ctx context.Context, q *inquiry, rec *records.Record) error {
+	out := q.output
+	var keys []ledger.Key
+	if out.Key != "" && out.Scope.Tenant != "" {
+		scope := out.Scope.String()
+		if asked, code := in.Rules.Ask(out.Scope, out.Key); code == "" {
+			scope = asked.Key.Scope
+		}
+		keys = []ledger.Key{{Scope: scope, Key: out.Key}}
+	}
+	place := ledger.Place{Topic: out.Origin.Topic, Partition: out.Origin.Partition, Offset: out.Origin.Offset}
+	q.Origin = ledger.Origin{Gate: ledger.GateKafka, Partition: place.Partition, Offset: place.Offset}
+	if id, err := uuid.Parse(place.Topic); err == nil {
+		q.Origin.Topic = ledger.TopicID(id)
+	}
+	q.Topic = place.Topic
+	if out.Verdict == ledger.Invalid && out.Key == "" && !out.Reference {
+		again := *rec.Record
+		again.Topic, again.Partition, again.Offset, again.Headers = place.Topic, place.Partition, place.Offset, foreignHeaders(rec.Headers)
+		reg := in.Evaluator.Registration(&again, q.Origin)
+		q.reg, q.raw = &reg, &records.Record{Record: &again, Kind: topics.KindRaw}
+	}
+	return in.findRecorded(ctx, q, place, keys)
+}
+
+func foreignHeaders(all []kgo.RecordHeader) (foreign []kgo.RecordHeader) {
+	for _, h := range all {
+		if !topics.Ours(h.Key) {
+			foreign = append(foreign, h)
+		}
+	}
+	return foreign
+}
+
+// findRecorded asks the ledger. Of several topics that had a name, one after the other,
+// the record itself, or its copy's payload, tells which.
+func (in *Inspector) findRecorded(ctx context.Context, q *inquiry, place ledger.Place, keys []ledger.Key) error {
+	at, err := in.Ledger.At(ctx, &ledger.AtQuery{Tenants: q.tenants, Place: place, Keys: keys, Span: q.span})
+	if err != nil {
+		return err
+	}
+	q.Searched, q.Unfinished = at.Searched, at.Unfinished
+	for i := range at.Sightings {
+		if x := &at.Sightings[i]; q.is(&x.Origin, &x.PayloadSHA256) {
+			q.Sighting = x
+		}
+	}
+	for i := range at.Rows {
+		if r := &at.Rows[i]; q.is(&r.Origin, &r.PayloadSHA256) && q.Sighting == nil && (q.Row == nil || r.AliasOf == "") {
+			q.Row = r
+		}
+	}
+	switch {
+	case q.Sighting != nil:
+		q.Origin, q.Topic = q.Sighting.Origin, q.Sighting.Topic
+	case q.Row != nil:
+		q.Origin, q.Topic = q.Row.Origin, q.Row.Topic
+	case q.raw == nil && q.output == nil:
+		return q.nothing()
+	}
+	return nil
+}
+
+func (q *inquiry) is(o *ledger.Origin, sum *[32]byte) bool {
+	switch {
+	case q.raw != nil && q.raw.TopicID != (ledger.TopicID{}):
+		return *o == q.raw.Origin()
+	case q.output != nil:
+		return *sum == q.output.PayloadSHA256
+	}
+	return true
+}
+
+func (q *inquiry) nothing() error {
+	if !q.tenants.AllTenants() {
+		return ErrHidden
+	}
+	text := q.asked.Text + ": the ledger has nothing of it"
+	if q.Unread != "" {
+		text += ", and the record was not read: " + q.Unread
+	}
+	if q.Unfinished {
+		text += "; it was not looked for to the end of the dates: narrow since and until"
+	}
+	return NotFoundError(text + ".")
+}
