@@ -38,12 +38,12 @@ func TestRightsOfCheck(t *testing.T) {
 	check := append([]string{"topics", "check"}, b.raw...)
 	rights := acl.Check(names)
 	b.allow(t, devservices.UserFilter, rights...)
-	ends("check does its work", 0, "there        "+b.clean[0], check...)
+	ends("check does its work", 0, "exists       "+b.clean[0], check...)
 	b.revoke(t, rights...)
 	ends("check without any", 1, "lacks", check...)
 	for _, r := range rights[:2] { // of one topic; the others are alike
 		b.allow(t, devservices.UserFilter, rights...)
-		ends("check does its work again", 0, "there        "+b.clean[0], check...)
+		ends("check does its work again", 0, "exists       "+b.clean[0], check...)
 		b.revoke(t, r)
 		ends("check without "+r.String(), 1, r.Name.Text, check...)
 	}

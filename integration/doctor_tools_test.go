@@ -31,7 +31,7 @@ func TestDoctorTellsTopicAndRight(t *testing.T) {
 	})
 	said := b.doctor(t, 1)
 	requireFindings(t, said,
-		"FAIL topics "+b.clean[0]+" max.message.bytes 1048588 < max_record_bytes 33554432 + 65536: large messages would be parked",
+		"FAIL topics "+b.clean[0]+" max.message.bytes 1048588 < max_record_bytes 33554432 + 65536: large messages would go to dead-letter",
 		"repair: kafka-configs.sh --bootstrap-server "+b.entry()+" --alter --entity-type topics --entity-name "+b.clean[0]+" --add-config max.message.bytes=33619968",
 		"FAIL acl WRITE on transactional id "+b.group+"-* missing", "repair: dedup doctor --acls",
 		"FAIL kafka transactions do not work", "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "3 failures")

@@ -21,7 +21,7 @@ func TestTwoProcessesWithOneSlot(t *testing.T) {
 	require.Equal(t, 1, code, "the older one's exit code")
 	said := log[strings.LastIndex(log, "dedup: "):]
 	t.Logf("exit %d: %s", code, strings.TrimSpace(said))
-	require.Contains(t, said, "another process has the same processor.slot and has taken this one's place; give each process a slot of its own")
+	require.Contains(t, said, "another process has the same processor.slot and has fenced this one; give each process its own slot")
 	g.awaitReady(t)
 	b.produce(t, b.everywhere("b", 20)...)
 	b.checkHandled(t)

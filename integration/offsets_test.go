@@ -49,7 +49,7 @@ func (b *bundle) goesOnBehind(t *testing.T, r reset, told bool) {
 	if told {
 		// Each session that is assigned a partition before its first commit tells.
 		f.awaitMetric(t, "dedup_foreign_offsets_total", nil, func(v float64) bool { return v >= float64(b.partitions) })
-		f.awaitLog(t, "is not obeyed: going on behind the last committed output")
+		f.awaitLog(t, "is ignored: resuming after the last committed output")
 	}
 	f.term(t)
 	b.checkStopped(t)

@@ -70,7 +70,7 @@ func TestPartitionsGrowOutputsFirst(t *testing.T) {
 	l.passMore(t, 200)
 	l.end(t)
 	b.check(t) // partition by partition, in order
-	require.NotContains(t, f.text(t), "another number of partitions")
+	require.NotContains(t, f.text(t), "different partition counts")
 	f.term(t)
 	b.checkStopped(t)
 }
@@ -97,7 +97,7 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 	l.end(t)
 	b.awaitOutputs(t)
 	b.judgeUnordered(t)
-	require.Equal(t, 1, strings.Count(f.text(t), "another number of partitions"), "said once")
+	require.Equal(t, 1, strings.Count(f.text(t), "different partition counts"), "said once")
 	b.goneByKey(t, 4)
 
 	// The repair, and the next start: by partition again.
@@ -110,7 +110,7 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 	b.awaitOutputs(t)
 	b.judgeUnordered(t)
 	b.inTheirPartitions(t, already)
-	require.NotContains(t, f.text(t), "another number of partitions")
+	require.NotContains(t, f.text(t), "different partition counts")
 	f.term(t)
 }
 

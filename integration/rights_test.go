@@ -174,7 +174,7 @@ func TestPostgresRightTakenAwayAndGranted(t *testing.T) {
 		b.asOwner(t, "grant "+c.privilege+" on "+c.on+" to dedup_app")
 		f.awaitReady(t)
 		b.awaitOutputs(t)
-		require.Equal(t, i+1, strings.Count(f.text(t), "the ledger answers again"), "it was red without a break")
+		require.Equal(t, i+1, strings.Count(f.text(t), "PostgreSQL accepts the filter's requests again"), "it was red without a break")
 	}
 	b.check(t)
 	f.term(t)

@@ -34,7 +34,8 @@ func TestConnectionsAge(t *testing.T) {
 	require.Zero(t, rebuilt)
 	log, err := os.ReadFile(f.log)
 	require.NoError(t, err)
-	require.NotContains(t, string(log), "was not committed")
+	require.NotContains(t, string(log), "did not report a commit")
+	require.NotContains(t, string(log), "Kafka broker is unreachable")
 	f.term(t)
 	b.checkStopped(t)
 }

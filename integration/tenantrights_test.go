@@ -61,7 +61,7 @@ func TestRightOnATenantsTopic(t *testing.T) {
 			b.check(t)
 			b.ofTheirTenants(t)
 			f.awaitMetric(t, "dedup_missing_rights", nil, func(v float64) bool { return v == 0 })
-			require.Equal(t, 2, strings.Count(f.text(t), "partition held"), "told once each time")
+			require.Equal(t, 2, strings.Count(f.text(t), "partition is blocked"), "told once each time")
 			f.term(t)
 			b.checkStopped(t)
 		})

@@ -15,7 +15,7 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// deniedError says which topics a broker did not let us write to.
+// deniedError lists the topics on which a broker denied a write.
 type deniedError struct {
 	topics map[string]bool
 	err    error // the first refusal
@@ -27,8 +27,8 @@ func (e *deniedError) Error() string {
 
 func (e *deniedError) Unwrap() error { return e.err }
 
-// refusals collects, from the promises of one transaction, which topics are
-// denied. Promises are called one after the other (kgo.Client.Produce).
+// refusals collects the denied topics of one transaction. It needs no lock,
+// because kgo calls promises serially.
 type refusals struct{ topics map[string]bool }
 
 func (r *refusals) promise(next func(*kgo.Record, error)) func(*kgo.Record, error) {
@@ -43,8 +43,8 @@ func (r *refusals) promise(next func(*kgo.Record, error)) func(*kgo.Record, erro
 	}
 }
 
-// isDenied tells a right that is missing. Somebody took it away while we run, for
-// the start has looked at all of them, and may give it back: it is waited for.
+// isDenied reports whether err is a missing Kafka ACL. Startup checks all ACLs, so
+// it was revoked since and the filter waits for its return.
 func isDenied(err error) bool {
 	for _, e := range []error{
 		kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed,
@@ -57,25 +57,24 @@ func isDenied(err error) bool {
 	return false
 }
 
-// rightsBack waits for what PostgreSQL denied. The claim that a partition starts
-// with needs fewer rights than a registration: without this it would start again
-// and again, and readiness with it.
-func (s *session) rightsBack(ctx context.Context) error {
+// checkPrivileges fails while a denied PostgreSQL privilege is still missing.
+// Starting a partition needs fewer privileges than registering, so readiness would
+// flap without this check.
+func (s *session) checkPrivileges(ctx context.Context) error {
 	if !s.denied {
 		return nil
 	}
 	if err := s.cfg.Ledger.Rights.Denied(ctx); err != nil {
-		return fmt.Errorf("looking whether it is there again: %w", err)
+		return fmt.Errorf("rechecking PostgreSQL privileges: %w", err)
 	}
 	s.denied = false
 	return nil
 }
 
-// holdDenied holds the partitions of a batch that have an output for a topic
-// which may not be written to. Their records stay uncommitted and keep their
-// order; the others of the session go on.
-func (s *session) holdDenied(b *batch, outs []*kgo.Record, denied map[string]acl.Rights) {
-	lacks := map[*part]acl.Rights{}
+// blockDenied blocks the partitions with an output for a denied topic. Their
+// records stay uncommitted and in order, and the other partitions continue.
+func (s *session) blockDenied(b *batch, outs []*kgo.Record, denied map[string]acl.List) {
+	lacks := map[*part]acl.List{}
 	for i := range b.items {
 		p := b.items[i].part
 		for _, r := range denied[outs[i].Topic] {
@@ -84,28 +83,27 @@ func (s *session) holdDenied(b *batch, outs []*kgo.Record, denied map[string]acl
 			}
 		}
 	}
-	for p, rights := range lacks {
-		if p.phase != held {
-			p.lacks = rights
-			s.hold(p, heldRights, s.tellDenied(p, rights))
+	for p, acls := range lacks {
+		if p.phase != blocked {
+			p.lacks = acls
+			s.block(p, blockedACLs, s.deniedMessage(p, acls))
 		}
 	}
 }
 
-// lackedOn are the rights that are missing on topics which a broker did not let
-// us write to: WRITE, and what else is gone by now. A name that a record makes is
-// looked after by nobody else where the topic may not be seen.
-func (s *session) lackedOn(ctx context.Context, denied map[string]bool) map[string]acl.Rights {
+// missingACLs returns WRITE and any other missing ACL for each denied topic. No
+// other check covers a per-scope topic that cannot be described.
+func (s *session) missingACLs(ctx context.Context, denied map[string]bool) map[string]acl.List {
 	names := slices.Sorted(maps.Keys(denied))
-	// Not into the session's own layout: what else has changed is for lookUp.
+	// Leave s.layout alone: lookUp must detect any other change.
 	now, err := topics.FetchLayout(ctx, s.kafka.adm, names...)
 	if err != nil {
-		s.log.Debug("rights on outputs were not looked at", "error", err)
+		s.log.Debug("checking ACLs on output topics failed", "error", err)
 	}
-	lacks := map[string]acl.Rights{}
+	lacks := map[string]acl.List{}
 	for _, name := range names {
 		for _, r := range acl.Output(acl.Named(name)) {
-			if r.Operation == acl.Write || err == nil && len(now.Lacks(acl.Rights{r})) > 0 {
+			if r.Operation == acl.Write || err == nil && len(now.Lacks(acl.List{r})) > 0 {
 				lacks[name] = append(lacks[name], r)
 			}
 		}
@@ -113,9 +111,9 @@ func (s *session) lackedOn(ctx context.Context, denied map[string]bool) map[stri
 	return lacks
 }
 
-// hidden are those of the topics that may not be seen, with the rights on them.
-func (s *session) hidden(names []string) map[string]acl.Rights {
-	lacks := map[string]acl.Rights{}
+// hidden returns the ACLs needed on the topics that cannot be described.
+func (s *session) hidden(names []string) map[string]acl.List {
+	lacks := map[string]acl.List{}
 	for _, name := range names {
 		if s.layout.Hidden(name) {
 			lacks[name] = acl.Output(acl.Named(name))
@@ -124,9 +122,8 @@ func (s *session) hidden(names []string) map[string]acl.Rights {
 	return lacks
 }
 
-// lookForHidden asks for what held partitions wait for and is not among the
-// topics that may be seen: without being asked for by its name, what is hidden
-// looks as if it were missing.
+// lookForHidden requests, by name, the topics that blocked partitions wait for. In
+// a full listing a denied topic looks like a missing one.
 func (s *session) lookForHidden(ctx context.Context, waiting []*part) error {
 	var names []string
 	add := func(name string) {
@@ -150,20 +147,19 @@ func (s *session) lookForHidden(ctx context.Context, waiting []*part) error {
 	return nil
 }
 
-// stillLacks are those of the rights that a held partition needs which are still
-// missing.
-func (s *session) stillLacks(p *part) acl.Rights {
+// stillLacks returns the ACLs that a blocked partition is still missing.
+func (s *session) stillLacks(p *part) acl.List {
 	p.lacks = s.layout.Lacks(p.lacks)
 	return p.lacks
 }
 
-func (s *session) tellDenied(p *part, lacks acl.Rights) string {
+func (s *session) deniedMessage(p *part, lacks acl.List) string {
 	return (&topics.DeniedError{Raw: p.topic, Rights: lacks}).Error() + "; grant: " + strings.Join(s.cfg.Principal.Commands(lacks), " && ")
 }
 
-// stopsFor says whether a partition cannot be worked on for want of a right. One
-// that was held because it met a record for a topic that is denied stays so until
-// all rights are back; another goes on as long as it meets none.
+// stopsFor reports whether missing ACLs block the partition. Once blocked, it
+// waits for all of them. Otherwise a readable partition runs until a record needs
+// a denied topic.
 func (p *part) stopsFor(denied *topics.DeniedError) bool {
-	return denied != nil && (denied.Unread || p.phase == held && p.reason == heldRights)
+	return denied != nil && (denied.Unread || p.phase == blocked && p.reason == blockedACLs)
 }

@@ -27,13 +27,13 @@ func setupRights(t *testing.T) *bundle {
 
 func as(user string) kgo.Opt { return kgo.SASL(plain.Auth{User: user, Pass: user}.AsMechanism()) }
 
-func filterRights() acl.Rights {
+func filterRights() acl.List {
 	return acl.Filter([]acl.Name{acl.Prefix("raw-ingest.")},
 		[]acl.Name{acl.Prefix("clean."), acl.Named("duplicates"), acl.Named("dead-letter")}, "dedup")
 }
 
 // builder says the right to Kafka, to make it or to find it.
-func builder(r acl.Right) *kadm.ACLBuilder {
+func builder(r acl.Entry) *kadm.ACLBuilder {
 	b := kadm.NewACLs().Allow("User:dedup").AllowHosts("*")
 	switch r.Resource {
 	case acl.Topic:
@@ -52,18 +52,18 @@ func builder(r acl.Right) *kadm.ACLBuilder {
 	}[r.Operation])
 }
 
-func (b *bundle) grant(rights ...acl.Right) {
+func (b *bundle) grant(acls ...acl.Entry) {
 	b.t.Helper()
-	for _, r := range rights {
+	for _, r := range acls {
 		made, err := b.adm.CreateACLs(b.t.Context(), builder(r))
 		require.NoError(b.t, err)
 		require.NoError(b.t, made[0].Err)
 	}
 }
 
-func (b *bundle) revoke(rights ...acl.Right) {
+func (b *bundle) revoke(acls ...acl.Entry) {
 	b.t.Helper()
-	for _, r := range rights {
+	for _, r := range acls {
 		gone, err := b.adm.DeleteACLs(b.t.Context(), builder(r))
 		require.NoError(b.t, err)
 		require.Len(b.t, gone[0].Deleted, 1, "%s was granted", r)
@@ -76,16 +76,16 @@ func (b *bundle) revoke(rights ...acl.Right) {
 func TestOutputDenied(t *testing.T) {
 	t.Parallel()
 	b := setupRights(t)
-	write := acl.Right{Resource: acl.Topic, Name: acl.Named("duplicates"), Operation: acl.Write}
-	held := make(chan string, 16)
+	write := acl.Entry{Resource: acl.Topic, Name: acl.Named("duplicates"), Operation: acl.Write}
+	blocked := make(chan string, 16)
 	b.produce(0, "a")
 	b.start(func(c *Config) {
-		c.ClientOptions, c.Log = []kgo.Opt{as("dedup")}, slog.New(&heldWatcher{held})
+		c.ClientOptions, c.Log = []kgo.Opt{as("dedup")}, slog.New(&blockedWatcher{blocked})
 	})
 	b.read(1)
 	b.revoke(write)
 	b.produce(0, "b", "a", "c")
-	require.Equal(t, heldRights, <-held)
+	require.Equal(t, blockedACLs, <-blocked)
 	b.produce(1, "d", "e")
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 d": 1, "clean.as2 e": 1}, b.read(3))
 	b.grant(write)
@@ -99,7 +99,7 @@ func TestOutputDenied(t *testing.T) {
 // Fault card: F15.
 func TestFilterDenied(t *testing.T) {
 	t.Parallel()
-	for name, right := range map[string]acl.Right{
+	for name, right := range map[string]acl.Entry{
 		"group":            acl.Member("dedup")[0],
 		"transactional id": acl.Member("dedup")[1],
 		"raw topic":        acl.Raw(acl.Prefix("raw-ingest."))[0],
@@ -116,7 +116,7 @@ func TestFilterDenied(t *testing.T) {
 			b.revoke(right)
 			b.produce(0, "a", "b")
 			b.produce(1, "c")
-			require.Eventually(t, func() bool { return log.count("AUTHORIZATION_FAILED")+log.count("missing right") > 0 }, 60*time.Second, 5*time.Millisecond)
+			require.Eventually(t, func() bool { return log.count("AUTHORIZATION_FAILED")+log.count("missing ACL") > 0 }, 60*time.Second, 5*time.Millisecond)
 			b.grant(right)
 			require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 b": 1, "clean.as2 c": 1, "duplicates a": 1}, b.read(4))
 		})

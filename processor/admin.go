@@ -15,19 +15,18 @@ import (
 	"dedupledger/topics"
 )
 
-// groupOffsets reads the group's committed offsets with RequireStable
-// (KIP-447). A partition with an open transaction is left out: its offset is
-// about to change, so it is asked for again.
+// groupOffsets reads the group's committed offsets with RequireStable (KIP-447).
+// It omits partitions with an open transaction, whose offsets are about to change.
 func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]groupOffset, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable = true
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = s.cfg.Group
-	index := make(map[place]*part, len(parts))
+	index := make(map[topicPartition]*part, len(parts))
 	byID := make(map[ledger.Partition]*part, len(parts))
 	byTopic := map[string]int{}
 	for _, p := range parts {
-		index[p.place], byID[p.id] = p, p
+		index[p.topicPartition], byID[p.id] = p, p
 		n, ok := byTopic[p.topic]
 		if !ok {
 			n = len(g.Topics)
@@ -44,7 +43,7 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
 	}
 	if len(resp.Groups) != 1 {
-		return nil, fmt.Errorf("reading the group's offsets: %d groups in the answer", len(resp.Groups))
+		return nil, fmt.Errorf("reading the group's offsets: the response has %d groups, expected 1", len(resp.Groups))
 	}
 	if err := kerr.ErrorForCode(resp.Groups[0].ErrorCode); err != nil {
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
@@ -52,7 +51,7 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 	out := make(map[*part]groupOffset, len(parts))
 	for _, t := range resp.Groups[0].Topics {
 		for _, pr := range t.Partitions {
-			p := index[place{t.Topic, pr.Partition}]
+			p := index[topicPartition{t.Topic, pr.Partition}]
 			if p == nil {
 				p = byID[ledger.Partition{Topic: t.TopicID, Partition: pr.Partition}]
 			}
@@ -72,8 +71,8 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 	return out, nil
 }
 
-// judgeOffset tells ours from another tool's: a reset by any tool wipes the
-// marker or leaves it naming another offset.
+// judgeOffset checks whether the filter committed this offset. A reset by another
+// tool erases the marker or leaves it naming a different offset.
 func (s *session) judgeOffset(p *part, offset int64, epoch int32, metadata *string) groupOffset {
 	if metadata == nil {
 		metadata = new(string)
@@ -96,19 +95,19 @@ type bounds struct{ start, end kadm.ListedOffsets }
 func (s *session) rawBounds(ctx context.Context, parts []*part) (bounds, error) {
 	names := topicNames(parts)
 	start, err := s.kafka.adm.ListStartOffsets(ctx, names...)
-	if err != nil && !partly(err) {
+	if err != nil && !isPartial(err) {
 		return bounds{}, fmt.Errorf("listing log starts of %v: %w", names, err)
 	}
 	end, err := s.kafka.adm.ListEndOffsets(ctx, names...)
-	if err != nil && !partly(err) {
+	if err != nil && !isPartial(err) {
 		return bounds{}, fmt.Errorf("listing log ends of %v: %w", names, err)
 	}
 	return bounds{start, end}, nil
 }
 
-// partly tells that some brokers answered. What the others hold is missing from
-// the answer and is waited for alone; the rest can go on.
-func partly(err error) bool {
+// isPartial reports whether only some brokers failed. Partitions on the other
+// brokers can proceed.
+func isPartial(err error) bool {
 	var shards *kadm.ShardErrors
 	return errors.As(err, &shards) && !shards.AllFailed
 }
@@ -131,7 +130,7 @@ func (b bounds) of(p *part) (start, end kadm.ListedOffset, err error) {
 	start, ok := b.start.Lookup(p.topic, p.partition)
 	end, ok2 := b.end.Lookup(p.topic, p.partition)
 	if !ok || !ok2 {
-		return start, end, fmt.Errorf("%s/%d: the broker lists no offsets", p.topic, p.partition)
+		return start, end, fmt.Errorf("%s/%d: the broker returned no offsets", p.topic, p.partition)
 	}
 	return start, end, errors.Join(start.Err, end.Err)
 }
@@ -154,8 +153,7 @@ func (s *session) resolve(ctx context.Context, p *part, offset int64, b bounds) 
 	return ledger.Position{Epoch: es.at(max(offset-1, start.Offset)), Offset: offset}, nil
 }
 
-// epochEnds lists leader epochs with the offset behind their last record,
-// ascending.
+// epochEnds lists leader epochs with their end offsets, in ascending order.
 type epochEnds []ledger.Position
 
 // at is the epoch of the record at offset.
@@ -170,8 +168,7 @@ func (es epochEnds) at(offset int64) int32 {
 	return es[i].Epoch
 }
 
-// epochs asks the leader where each epoch up to last ends, newest first; epochs
-// without records are passed over.
+// epochs fetches the end offset of each epoch up to last, skipping empty epochs.
 func (s *session) epochs(ctx context.Context, p *part, last int32) (epochEnds, error) {
 	var es epochEnds
 	for e := last; e >= 0; {
@@ -192,18 +189,18 @@ func (s *session) epochs(ctx context.Context, p *part, last int32) (epochEnds, e
 	return es, nil
 }
 
-// epochEnd asks the leader for the latest epoch up to this one that it has
-// records of, and where it ends (KIP-320's OffsetForLeaderEpoch).
+// epochEnd returns the end of the latest non-empty epoch at or before epoch
+// (OffsetForLeaderEpoch, KIP-320).
 func (s *session) epochEnd(ctx context.Context, p *part, epoch int32) (end ledger.Position, known bool, err error) {
 	var req kadm.OffsetForLeaderEpochRequest
 	req.Add(p.topic, p.partition, epoch)
 	rs, err := s.kafka.adm.OffsetForLeaderEpoch(ctx, req)
 	if err != nil {
-		return end, false, fmt.Errorf("asking for the epochs of %s/%d: %w", p.topic, p.partition, err)
+		return end, false, fmt.Errorf("fetching the leader epochs of %s/%d: %w", p.topic, p.partition, err)
 	}
 	r, ok := rs[p.topic][p.partition]
 	if !ok || r.Err != nil {
-		return end, false, fmt.Errorf("asking for the epochs of %s/%d: %w", p.topic, p.partition, errors.Join(r.Err, errNoAnswer(ok)))
+		return end, false, fmt.Errorf("fetching the leader epochs of %s/%d: %w", p.topic, p.partition, errors.Join(r.Err, errNoAnswer(ok)))
 	}
 	return ledger.Position{Epoch: r.LeaderEpoch, Offset: r.EndOffset}, r.LeaderEpoch >= 0 && r.EndOffset >= 0, nil
 }
@@ -212,5 +209,5 @@ func errNoAnswer(ok bool) error {
 	if ok {
 		return nil
 	}
-	return errors.New("no answer for the partition")
+	return errors.New("the response omits the partition")
 }

@@ -54,14 +54,14 @@ func TestAliasesGoThrough(t *testing.T) {
 	b.start()
 	want[4], want[5] = "duplicates DRIFT hdr:p4 alias by m:1 with m:1", "clean.as2 NEW hdr:p5  with m:2"
 	require.Equal(t, want, b.byOffset(6))
-	require.Positive(t, b.ledger.lessons)
+	require.Positive(t, b.ledger.recoveryCtx)
 }
 
 // fact is what Redis was told of a key last.
 func (b *bundle) fact(key string) (last ledger.Fact) {
 	b.ledger.mu.Lock()
 	defer b.ledger.mu.Unlock()
-	for _, f := range b.ledger.facts {
+	for _, f := range b.ledger.entries {
 		if f.Key == key {
 			last = f
 		}

@@ -9,49 +9,48 @@ import (
 	"dedupledger/ledger"
 )
 
-// item is one polled record on its way. Its registration and result are the
-// batch's.
+// item is one polled record. Its registration and result point into the batch.
 type item struct {
 	part *part
 	rec  *kgo.Record
 	reg  *ledger.Registration
 
-	observe   bool // the rules say: nothing is dropped
-	noPayload bool // the rules say: repeats go without their value
+	observe   bool // the flow is in observe mode
+	noPayload bool // the flow omits the payload of duplicates
 
 	res     *ledger.Result
 	verdict ledger.Verdict
 	reason  string
 }
 
-// observed reports whether the record goes to clean although it would not in a
-// flow that enforces. Its status tells what would have become of it.
+// observed reports whether the record goes to clean only because its flow is in
+// observe mode.
 func (it *item) observed() bool { return it.observe && observes(it.verdict, it.reason) }
 
-// end is the position behind the item's record.
+// end returns the position after the record.
 func (it *item) end() ledger.Position { return it.reg.Origin.Next() }
 
-// batch is what one Kafka transaction takes. A session has one, whose memory it
-// uses again for the next: nothing outside keeps a part of it.
+// batch holds the records of one Kafka transaction. A session reuses its batch, so
+// callers must not retain any part of it.
 type batch struct {
 	items   []item
-	regs    []ledger.Registration // of items, in their order
-	results []ledger.Result       // likewise, once registered
-	keys    []ledger.Key          // that regs refer to
+	regs    []ledger.Registration // parallel to items
+	results []ledger.Result       // parallel to items; set by register
+	keys    []ledger.Key          // backing store for the keys of regs
 
-	clock                         ledger.Clock // of the first registration: the earliest, so facts never outlive rows
+	clock                         ledger.Clock // from the first chunk, so cache entries never outlive their rows
 	polled, registered, committed time.Time
 }
 
-// reset empties the batch and makes room for n records. Room is never made
-// later, since items point into the slices.
+// reset empties the batch and allocates for n records. The slices must not grow
+// later, because items point into them.
 func (b *batch) reset(n int) {
 	items, regs, results, keys := b.items, b.regs, b.results, b.keys
 	if cap(items) < n {
 		items, regs = make([]item, 0, n), make([]ledger.Registration, 0, n)
 		results, keys = make([]ledger.Result, 0, n), make([]ledger.Key, 0, n)
 	}
-	// What the last batch referred to may be large.
+	// Release the previous batch's records, which may be large.
 	clear(items)
 	clear(regs)
 	clear(results)
@@ -59,7 +58,7 @@ func (b *batch) reset(n int) {
 	*b = batch{items: items[:0], regs: regs[:0], results: results[:0], keys: keys[:0], polled: time.Now()}
 }
 
-// add takes a record, whose registration is still to be filled in.
+// add appends a record with an empty registration.
 func (b *batch) add(p *part, rec *kgo.Record) *item {
 	n := len(b.items)
 	b.regs, b.results = b.regs[:n+1], b.results[:n+1]
@@ -67,8 +66,8 @@ func (b *batch) add(p *part, rec *kgo.Record) *item {
 	return &b.items[n]
 }
 
-// key keeps the keys of a registration: each once, and no more aliases than a
-// record can have. Those of one before keep their place where more room is made.
+// key stores a primary key and up to ledger.MaxAliases distinct aliases. Slices
+// returned earlier stay valid if the store grows.
 func (b *batch) key(k ledger.Key, aliases []string) []ledger.Key {
 	n := len(b.keys)
 	b.keys = append(b.keys, k)
@@ -83,7 +82,7 @@ func (b *batch) key(k ledger.Key, aliases []string) []ledger.Key {
 	return b.keys[n:len(b.keys):len(b.keys)]
 }
 
-// ends is the position behind the last record of each partition in the batch.
+// ends returns the position after the last record of each partition.
 func (b *batch) ends() map[*part]ledger.Position {
 	m := make(map[*part]ledger.Position, 8)
 	for i := range b.items {
@@ -92,8 +91,8 @@ func (b *batch) ends() map[*part]ledger.Position {
 	return m
 }
 
-// chunk is the registration of a stretch of items, with the advance of each of
-// their partitions.
+// chunk builds the ledger request for items[from:to], with a position update for
+// each partition.
 func (b *batch) chunk(from, to int) (*ledger.Chunk, []*part) {
 	items := b.items[from:to]
 	c := &ledger.Chunk{Gate: ledger.GateKafka, Registrations: b.regs[from:to:to]}

@@ -2,17 +2,15 @@ package processor
 
 import "sync"
 
-// bell wakes all sessions of a process that wait before they ask the ledger again,
-// when one of them has had an answer. Each waits longer the longer it asks in
-// vain, up to seconds, and at its own moments, so that the ledger is not asked by all
-// at once; without the bell some partitions would go on seconds behind others.
-type bell struct {
+// broadcast wakes all sessions in backoff as soon as one reaches PostgreSQL.
+// Otherwise some partitions would resume seconds after others.
+type broadcast struct {
 	mu sync.Mutex
 	ch chan struct{}
 }
 
-// next is closed when the bell rings next.
-func (b *bell) next() <-chan struct{} {
+// next returns a channel that the next notify closes.
+func (b *broadcast) next() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ch == nil {
@@ -21,7 +19,7 @@ func (b *bell) next() <-chan struct{} {
 	return b.ch
 }
 
-func (b *bell) ring() {
+func (b *broadcast) notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ch != nil {

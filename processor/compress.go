@@ -8,17 +8,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// lz4Compressor writes LZ4 frames in blocks of 64 KiB, as Kafka's own client
-// does. The client's compressor takes blocks of 4 MiB: two such buffers for each
-// session that compresses, thrown away and made again with the garbage, and
-// compressed outside the processor's caches.
+// lz4Compressor writes LZ4 frames with 64 KiB blocks, like the Java client.
+// franz-go uses 4 MiB blocks, which overflow the CPU caches and need two buffers
+// per session that are reallocated after garbage collections.
 type lz4Compressor struct{ writers sync.Pool }
 
 func newLZ4() *lz4Compressor {
 	return &lz4Compressor{writers: sync.Pool{New: func() any {
 		w := lz4.NewWriter(nil)
 		if err := w.Apply(lz4.BlockSizeOption(lz4.Block64Kb)); err != nil {
-			return err // no writer: the client then sends as it is
+			return err // the client then sends the batch uncompressed
 		}
 		return w
 	}}}

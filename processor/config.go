@@ -14,108 +14,113 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Registrar decides: it registers chunks in PostgreSQL.
+// Registrar registers chunks of records in PostgreSQL.
 type Registrar interface {
-	// Register takes a chunk as one statement. Errors are ledger.ErrClaimLost,
+	// Register runs a chunk as one statement. Errors are ledger.ErrClaimLost,
 	// ErrUnavailable, ErrDenied, ErrRejected or ErrSchema.
 	Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error)
-	// Reject says that an output topic refused a registered record: its row is
-	// closed and its account becomes INVALID.
-	Reject(ctx context.Context, claim ledger.Claim, r *ledger.Registration, reason string) error
+	// Reject closes the row of a record that an output topic rejected and counts the
+	// record as INVALID.
+	Reject(ctx context.Context, token ledger.Claim, r *ledger.Registration, reason string) error
 }
 
-// Positions keeps dedup_position (ARCHITECTURE §4).
+// Positions reads and writes dedup_position (ARCHITECTURE §4).
 type Positions interface {
+	// Claim writes a fencing token and returns the row, if it exists.
 	Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error)
+	// OpenPosition creates the row. It returns false if one exists.
 	OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error)
+	// Flush saves committed offsets and output end offsets.
 	Flush(ctx context.Context, as []ledger.Advance) error
+	// Learn saves a batch of rows recovered from the outputs.
 	Learn(ctx context.Context, l *ledger.Lesson) (seq int64, d ledger.Position, err error)
-	// RecordGap writes a gap down; fresh is false where it is known already. One
-	// of the log start takes W and D behind it.
+	// RecordGap stores a gap; fresh is false if it was already stored. A gap at the
+	// log start also moves the committed and decided offsets past it.
 	RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error)
-	// Former lists positions of topics of this name that are gone, and not retired.
+	// Former lists the unretired positions of deleted topics that had this name.
 	Former(ctx context.Context, k ledger.PositionKey) ([]ledger.Standing, error)
-	// Hold tells the row why the partition is not consumed; kept is false where the
-	// row has another claim by now.
+	// Hold stores why the partition is blocked; kept is false if the fencing token
+	// changed.
 	Hold(ctx context.Context, p ledger.Partition, c ledger.Claim, reason, why string) (kept bool, err error)
-	// Server tells Postgres as it runs now from before a failover, restart or restore.
+	// Server returns an ID that changes when PostgreSQL restarts, fails over or is
+	// restored.
 	Server(ctx context.Context) (string, error)
-	// Vouch tells the rows that nothing of their partitions is missing on the server
-	// that it answers; refused are those that are not as the session left them. Doubt
-	// tells the contrary; kept is as of Hold.
+	// Vouch marks positions as in sync with Kafka on the returned server. refused
+	// lists the rows that differ from what the session last wrote.
 	Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error)
+	// Doubt marks a position as stale; kept is false if the fencing token changed.
 	Doubt(ctx context.Context, p ledger.Partition, c ledger.Claim) (kept bool, err error)
 }
 
-// Rights are the role's on the ledger's tables.
-type Rights interface {
-	// Denied is a ledger.ErrDenied that names what is missing, or nil.
+// Privileges checks the database role's privileges on the ledger.
+type Privileges interface {
+	// Denied returns a ledger.ErrDenied that names the missing privileges, or nil.
 	Denied(ctx context.Context) error
 }
 
-// Memory takes facts after the commit; it never blocks and never fails.
-type Memory interface {
-	Confirm(facts []ledger.Fact, now ledger.Clock)
+// Cache receives cache entries after the commit. It never blocks or fails.
+type Cache interface {
+	Confirm(entries []ledger.Fact, now ledger.Clock)
 }
 
 // Keyer finds a record's key by the flow's rule.
 type Keyer interface {
-	// Key returns the key in its ledger scope, or a closed code, and how the record
-	// is dealt with.
+	// Key returns the key in its ledger scope, or a reason code, with the flow's
+	// options.
 	Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
-	// Observes reports whether a record of a scope whose key is not looked for goes
-	// to clean, marked.
+	// Observes reports whether the scope is in observe mode. It is used for records
+	// rejected before key extraction.
 	Observes(s topics.Scope) bool
-	// LedgerScope is the key space of a key that is known already.
+	// LedgerScope returns the key space of an already extracted key.
 	LedgerScope(s topics.Scope, key string) string
 }
 
-// Ledger is all of the ledger that the processor uses.
+// Ledger holds the ledger operations that the processor uses.
 type Ledger struct {
 	ID        uuid.UUID
 	Registrar Registrar
 	Positions Positions
-	Rights    Rights
-	Memory    Memory
+	Rights    Privileges
+	Memory    Cache
 }
 
-// Config is what a processor needs. Durations and sizes as in docs/configuration.md.
+// Config configures a Processor. docs/configuration.md describes the durations and
+// sizes.
 type Config struct {
-	faultPoints // nothing, but in a program that is built to be broken
+	faultPoints // empty without the build tag faultpoints
 
 	Brokers     []string
 	Group       string
-	Slot        int // of this process, where Slots is nil
+	Slot        int // process number; used if Slots is nil
 	Sessions    int
 	Static      bool          // static membership (KIP-345)
-	Rebalance   time.Duration // below Transaction
+	Rebalance   time.Duration // must be shorter than Transaction
 	Transaction time.Duration
 	Session     time.Duration
 	FetchMax    int32
 	Compression string
 
 	MaxRecord     int64 // bytes, uncompressed
-	PayloadCopies int64 // repeats of a row, and changed ones, that carry their payload
+	PayloadCopies int64 // how many SEEN, and how many DRIFT, copies per row keep their payload
 	BatchRecords  int
 	ChunkRecords  int
 	BatchWait     time.Duration
 	StallExit     time.Duration
 	ShutdownGrace time.Duration
 
-	Principal acl.Principal // who is to be granted what is missing
+	Principal acl.Principal // named in the suggested ACL commands
 
 	Router   *topics.Router
 	Input    topics.Input
 	Ledger   Ledger
 	Keyer    Keyer
-	Slots    Slots           // numbers this process; nil: Slot does
-	Leaving  <-chan struct{} // closed when the next stop is for good; nil: never
+	Slots    Slots           // assigns the process number; nil uses Slot
+	Leaving  <-chan struct{} // close it to leave the group at shutdown; may be nil
 	Log      *slog.Logger
 	Registry prometheus.Registerer
-	Counters *Counters // of verdicts; nil: its own, in Registry, and none by scope
+	Counters *Counters // nil registers new counters without the per-scope metric
 
-	// overdue is after how long an open transaction is told that holds the group's
-	// offset; 0: when its timeout has passed. For tests.
+	// Tests shorten these intervals. Zero selects the default.
 	overdue time.Duration
 
 	// ClientOptions are added to every Kafka client (metrics hooks, tests).

@@ -6,15 +6,15 @@ import (
 	"dedupledger/ledger"
 )
 
-// Counters are dedup_messages_total and dedup_scope_messages_total. A process has one
-// set for both gates, so that the repeat ratio of a flow is the same whichever feeds it.
+// Counters holds dedup_messages_total and dedup_scope_messages_total. The filter
+// and the API share one set, so a flow's duplicate ratio covers both.
 type Counters struct {
 	all    byVerdict
 	scopes *scopeCounters
 }
 
-// NewCounters registers them, born at 0. scopes is how many tenant/flow pairs are told
-// apart; with 0 there is no metric by scope.
+// NewCounters registers the counters at 0. scopes limits the number of tenant/flow
+// label pairs; 0 disables the per-scope metric.
 func NewCounters(reg prometheus.Registerer, scopes int) *Counters {
 	f := factory{reg}
 	c := &Counters{scopes: newScopeCounters(f, scopes)}
@@ -25,7 +25,7 @@ func NewCounters(reg prometheus.Registerer, scopes int) *Counters {
 	return c
 }
 
-// Count counts one verdict of an account (tenant:flow).
+// Count counts one verdict for a scope (tenant:flow).
 func (c *Counters) Count(account string, v ledger.Verdict) {
 	var one verdicts
 	one[v] = 1

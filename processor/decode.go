@@ -9,14 +9,14 @@ import (
 	"dedupledger/topics"
 )
 
-// Codes of records that cannot be judged, beside those of message-keys.
+// Reason codes of INVALID records, in addition to those of package msgkey.
 const (
 	reasonScopeMalformed = "scope.malformed"
 	reasonTooLarge       = topics.CodeRecordTooLarge
 )
 
-// decode makes a record's registration. What cannot be judged goes on through the same
-// steps.
+// decode builds a record's registration. INVALID records pass through the same
+// later steps as valid ones.
 func (s *session) decode(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
 	d := decoder{s.cfg.Input, s.cfg.Keyer, s.cfg.MaxRecord}
 	scope, err := s.scope(s.cfg.Input.Scope(rec))
@@ -27,39 +27,38 @@ func (s *session) decode(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
 	}
 }
 
-// decoder is what decoding needs of the configuration.
+// decoder holds the settings that decoding needs.
 type decoder struct {
 	input     topics.Input
 	keyer     Keyer
 	maxRecord int64
 }
 
-// decode makes a record's registration but for its keys: scope from where the input
-// tells it, key and hash by the flow's rule. What cannot be judged is INVALID with a
-// closed code. tenant is that of the raw topic, "" for any; unread says that the scope's
-// text is none.
-func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origin, tenant string, scope scoped, unread error) (keyed ledger.Keyed) {
+// decode fills in r except for its keys, which it returns. It sets a reason code
+// if the record is INVALID. tenant is the tenant that the raw topic requires, or
+// "" for any. scopeErr is the error from parsing the scope.
+func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origin, tenant string, scope scoped, scopeErr error) (keyed ledger.Keyed) {
 	*r = ledger.Registration{
 		Origin:        o,
 		Account:       ledger.UnreadableScope,
 		Bytes:         int64(len(rec.Value)),
-		PayloadSHA256: sha256.Sum256(rec.Value), // of a null value: the hash of the empty string
+		PayloadSHA256: sha256.Sum256(rec.Value), // a null value hashes as empty
 		HashMode:      ledger.HashRaw,
 		SourceService: d.input.SourceService(rec.Headers),
 	}
-	forged := unread == nil && tenant != "" && scope.Tenant != tenant
+	forged := scopeErr == nil && tenant != "" && scope.Tenant != tenant
 	switch {
 	case forged:
-		// Of the topic's tenant, in accounts and in dead-letter: who writes into
-		// this topic must reach nothing of the tenant he names.
+		// Attribute the record to the topic's tenant. A producer must not reach another
+		// tenant's counts or dead letters by naming that tenant.
 		r.Account = tenant + ":" + scope.Flow
-	case unread == nil:
+	case scopeErr == nil:
 		r.Account = scope.text
 	}
 	switch {
 	case recordSize(rec) > d.maxRecord:
 		r.Reason = reasonTooLarge
-	case unread != nil:
+	case scopeErr != nil:
 		r.Reason = reasonScopeMalformed
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
@@ -90,14 +89,13 @@ type scoped struct {
 	text string
 }
 
-// maxScopesKept bounds what a session remembers of scopes, which anybody who may
-// write to a raw topic chooses.
+// maxScopesKept bounds the scope cache, because producers choose the scopes.
 const maxScopesKept = 1024
 
-// scope reads the text of one. The records of a batch share few, whose text is
-// made once.
+// scope parses a scope. Results are cached, because a batch has few distinct
+// scopes.
 func (s *session) scope(key []byte) (scoped, error) {
-	if known, ok := s.scopes[string(key)]; ok { // looks up without making a string
+	if known, ok := s.scopes[string(key)]; ok { // does not allocate
 		return known, nil
 	}
 	text := string(key)
@@ -112,7 +110,7 @@ func (s *session) scope(key []byte) (scoped, error) {
 	return s.scopes[text], nil
 }
 
-// recordSize is what the record weighs uncompressed: key, value and headers.
+// recordSize returns the uncompressed size of key, value and headers.
 func recordSize(rec *kgo.Record) int64 {
 	n := len(rec.Key) + len(rec.Value)
 	for i := range rec.Headers {

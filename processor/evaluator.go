@@ -7,18 +7,18 @@ import (
 	"dedupledger/topics"
 )
 
-// Again judges a record as the filter does, for those who ask why: it reads the record
-// by the rules of now, and decides by what a row says. It registers nothing.
-type Again struct {
+// Evaluator decodes and judges a record as the filter would under the current
+// rules, without registering it. It backs `dedup explain`.
+type Evaluator struct {
 	Router    *topics.Router
 	Input     topics.Input
 	Keyer     Keyer
 	MaxRecord int64
 }
 
-// Registration is how a raw record asks to be registered. Account is
-// ledger.UnreadableScope where nobody can tell whose it is.
-func (a *Again) Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration {
+// Registration builds the registration for a raw record. Its Account is
+// ledger.UnreadableScope if the scope cannot be parsed.
+func (a *Evaluator) Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration {
 	d := decoder{input: a.Input, keyer: a.Keyer, maxRecord: a.MaxRecord}
 	tenant := ""
 	if route, err := a.Router.Route(rec.Topic); err == nil {
@@ -34,7 +34,8 @@ func (a *Again) Registration(rec *kgo.Record, o ledger.Origin) ledger.Registrati
 	return r
 }
 
-// Decide is the verdict, given the row that one of the keys has, with its closed code.
-func (a *Again) Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
+// Decide returns the verdict and reason code, given the row that matched one of
+// the keys.
+func (a *Evaluator) Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
 	return decide(r, res)
 }

@@ -23,7 +23,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 	route, err := router.Route(raw)
 	require.NoError(t, err)
 	s := &session{cfg: &Config{Keyer: headerKey{}, MaxRecord: 1000}, routes: map[string]*topics.Route{raw: route}}
-	again := Again{Router: router, Keyer: headerKey{}, MaxRecord: 1000}
+	again := Evaluator{Router: router, Keyer: headerKey{}, MaxRecord: 1000}
 	key := []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte("1")}}
 	for name, rec := range map[string]*kgo.Record{
 		"a key":         {Key: []byte("acme:as2"), Headers: key, Value: []byte("x")},

@@ -2,14 +2,13 @@
 
 package processor
 
-// faultPoints is what a program that is built to be broken has more.
+// faultPoints is empty in production builds.
 type faultPoints struct{}
 
-// at names a point between two steps, where a process may die, stand still or be
-// told to stop. In the program that is delivered it is nothing: the compiler
-// leaves no call and no name behind, which integration/crash checks. With the
-// build tag faultpoints it asks Config.Fault.
+// at marks a point where the crash tests may kill, pause or stop the process. With
+// the build tag faultpoints it calls Config.Fault. Otherwise it compiles to
+// nothing, which integration/crash verifies.
 func (*session) at(string)   {}
 func (*client) at(string)    {}
-func (*learner) at(string)   {}
+func (*recovery) at(string)  {}
 func (*Processor) at(string) {}

@@ -2,12 +2,11 @@
 
 package processor
 
-// faultPoints is what a program that is built to be broken has more.
+// faultPoints adds fault injection to Config.
 type faultPoints struct {
-	// Fault is called at each point between two steps with the point's name, from
-	// the goroutine that is there: a session's, a learner's, or one of the Kafka
-	// client's, where the name begins with "told". It may take its time, or never
-	// return. nil: nothing is broken.
+	// Fault, if set, is called with the name of each fault point on the goroutine that
+	// reaches it. Names that begin with "told" come from Kafka client callbacks. Fault
+	// may block indefinitely.
 	Fault func(point string)
 }
 
@@ -19,5 +18,5 @@ func (f faultPoints) ask(point string) {
 
 func (s *session) at(point string)   { s.cfg.ask(point) }
 func (c *client) at(point string)    { c.ask(point) }
-func (w *learner) at(point string)   { w.s.cfg.ask(point) }
+func (w *recovery) at(point string)  { w.s.cfg.ask(point) }
 func (p *Processor) at(point string) { p.cfg.ask(point) }

@@ -40,7 +40,7 @@ func TestASessionWithoutAPartitionEndsItsPredecessorsTransaction(t *testing.T) {
 		c.Slot, c.overdue = 1, time.Nanosecond
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
-	require.Eventually(t, func() bool { return log.count("a partition waits for a transaction") > 0 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return log.count("partition is waiting for an overdue transaction") > 0 }, 20*time.Second, 5*time.Millisecond)
 	b.start(long)
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 b": 1}, b.read(2))
 }

@@ -11,68 +11,69 @@ import (
 	"dedupledger/ledger"
 )
 
-// claim writes a fresh claim into the rows of partitions that are to start, and
-// returns those of which the group's offset, read before, is still the last word. Whoever
-// has a claim may register, so the order matters:
+// fence writes a new fencing token for each partition and returns those whose
+// group offset has not changed since it was read. A token alone would let a stale
+// session register:
 //
-//	filter 1 stands still; its partition goes to filter 0
-//	filter 0 registers a batch: R is SEEN of N
-//	filter 1 goes on, finds its claim refused and reads the group's offset
-//	filter 0 commits the batch; N's window ends
-//	filter 1 claims the partition and registers the batch again: R is NEW
-//	filter 1 hears that it is a member no more, and commits nothing
+//	filter 1 stalls and its partition moves to filter 0
+//	filter 0 registers a batch in which R is a duplicate of N
+//	filter 1 resumes, has its token rejected and reads the group offset
+//	filter 0 commits the batch, and N's window expires
+//	filter 1 writes a new token and registers the batch again: R is NEW
+//	filter 1 finds that it has left the group and commits nothing
 //
-// R lies in duplicates, and copies of it are SEEN of it: nothing is in clean. So
-// between its claim and its first chunk a session asks the group whether it is a
-// member still, and then the offset again. What another had under way by then is
-// refused by the group (KIP-447), is open and waited for, or is in the offset.
+// R is in duplicates, yet later copies count as duplicates of R, so none reaches
+// clean. After writing its token a session therefore confirms its membership and
+// rereads the offset. By then another session's transaction is rejected by the
+// group (KIP-447), still open and awaited, or visible in the offset.
 //
-// An error leaves the rest waiting; those that were claimed before it go on.
-func (s *session) claim(ctx context.Context, ready []*part, offsets map[*part]groupOffset) ([]*part, error) {
+// On error, the partitions fenced so far proceed and the rest wait.
+func (s *session) fence(ctx context.Context, ready []*part, offsets map[*part]groupOffset) ([]*part, error) {
 	if ours, err := s.member(ctx, ready); !ours {
 		return nil, err
 	}
-	claimed, failed := s.claimAll(ctx, ready)
-	if len(claimed) == 0 {
+	fenced, failed := s.fenceAll(ctx, ready)
+	if len(fenced) == 0 {
 		return nil, failed
 	}
-	if ours, err := s.member(ctx, claimed); !ours {
+	if ours, err := s.member(ctx, fenced); !ours {
 		return nil, errors.Join(err, failed)
 	}
-	same, err := s.unchanged(ctx, claimed, offsets)
+	same, err := s.unchanged(ctx, fenced, offsets)
 	return same, errors.Join(err, failed)
 }
 
-func (s *session) claimAll(ctx context.Context, ready []*part) (claimed []*part, err error) {
+func (s *session) fenceAll(ctx context.Context, ready []*part) (fenced []*part, err error) {
 	for _, p := range ready {
-		done, err := s.claimOne(ctx, p)
+		done, err := s.fenceOne(ctx, p)
 		if err != nil {
-			return claimed, err
+			return fenced, err
 		}
 		if done {
-			claimed = append(claimed, p)
+			fenced = append(fenced, p)
 		}
 	}
-	return claimed, nil
+	return fenced, nil
 }
 
 func (s *session) positionKey(p *part) ledger.PositionKey {
 	return ledger.PositionKey{Partition: p.id, Topic: p.topic, Group: s.cfg.Group}
 }
 
-// claimOne holds a partition that another group filters.
-func (s *session) claimOne(ctx context.Context, p *part) (bool, error) {
-	claim := ledger.NewClaim()
-	row, found, err := s.cfg.Ledger.Positions.Claim(ctx, s.positionKey(p), claim)
+// fenceOne writes one fencing token. It blocks a partition that belongs to another
+// group.
+func (s *session) fenceOne(ctx context.Context, p *part) (bool, error) {
+	token := ledger.NewClaim()
+	row, found, err := s.cfg.Ledger.Positions.Claim(ctx, s.positionKey(p), token)
 	var other *ledger.OtherGroupError
 	switch {
 	case errors.As(err, &other):
-		s.hold(p, heldGroup, fmt.Sprintf("filtered by group %q, not %q", other.Owner, s.cfg.Group))
+		s.block(p, blockedGroup, fmt.Sprintf("filtered by group %q, not %q", other.Owner, s.cfg.Group))
 		return false, nil
 	case err != nil:
-		return false, fmt.Errorf("claiming %s/%d: %w", p.topic, p.partition, err)
+		return false, fmt.Errorf("writing the fencing token of %s/%d: %w", p.topic, p.partition, err)
 	}
-	p.claim, p.row, p.vouched = claim, nil, ""
+	p.token, p.row, p.inSyncOn = token, nil, ""
 	if found {
 		p.row = &row
 	}
@@ -80,8 +81,8 @@ func (s *session) claimOne(ctx context.Context, p *part) (bool, error) {
 	return true, nil
 }
 
-// member reports whether the group knows this session as the owner of partitions.
-// If it does not, they wait: the client hears of it with its own next heartbeat.
+// member reports whether this session still owns the partitions. If not, they stay
+// pending until the client's next heartbeat revokes them.
 func (s *session) member(ctx context.Context, ps []*part) (bool, error) {
 	err := s.kafka.heartbeat(ctx, s.cfg.Group)
 	if err == nil && s.kafka.has(ps) {
@@ -89,30 +90,29 @@ func (s *session) member(ctx context.Context, ps []*part) (bool, error) {
 		return true, nil
 	}
 	for _, p := range ps {
-		p.retry(settleWait)
+		p.retry(pendingWait)
 	}
 	if err == nil || staleMember(err) {
-		s.log.Debug("partitions wait: the group has given them to another", "partitions", len(ps), "error", err)
+		s.log.Debug("partitions were reassigned to another member", "partitions", len(ps), "error", err)
 		return false, nil
 	}
-	return false, fmt.Errorf("asking the group for our membership: %w", err)
+	return false, fmt.Errorf("confirming group membership: %w", err)
 }
 
-// staleMember reports whether the group says that its generation has gone on
-// without this session.
+// staleMember reports whether err means that the group has dropped this session.
 func staleMember(err error) bool {
 	return errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration) || errors.Is(err, kerr.FencedInstanceID)
 }
 
-// unchanged are those partitions whose offset in the group is what it was.
-func (s *session) unchanged(ctx context.Context, claimed []*part, before map[*part]groupOffset) (same []*part, err error) {
-	now, err := s.groupOffsets(ctx, claimed)
+// unchanged returns the partitions whose group offset still equals before.
+func (s *session) unchanged(ctx context.Context, fenced []*part, before map[*part]groupOffset) (same []*part, err error) {
+	now, err := s.groupOffsets(ctx, fenced)
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range claimed {
+	for _, p := range fenced {
 		if g, stable := now[p]; !stable || g != before[p] {
-			p.retry(settleWait)
+			p.retry(pendingWait)
 			continue
 		}
 		same = append(same, p)
@@ -121,9 +121,8 @@ func (s *session) unchanged(ctx context.Context, claimed []*part, before map[*pa
 	return same, nil
 }
 
-// heartbeat asks the coordinator whether this member, of this generation, is one
-// of the group. A rebalance under way is no objection: until it is over, what
-// members had is theirs.
+// heartbeat checks this member and generation with the coordinator. A rebalance in
+// progress is not an error: members keep their partitions until it completes.
 func (c *client) heartbeat(ctx context.Context, group string) error {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.Group = group
@@ -139,12 +138,12 @@ func (c *client) heartbeat(ctx context.Context, group string) error {
 	return nil
 }
 
-// has reports whether the client was told of no other owner of partitions.
+// has reports whether all the partitions are still assigned to the client.
 func (c *client) has(ps []*part) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range ps {
-		if !c.mine[p.place] {
+		if !c.mine[p.topicPartition] {
 			return false
 		}
 	}

@@ -33,7 +33,7 @@ func TestAStaleSessionRegistersNothing(t *testing.T) {
 	<-first.asked
 	left, err := b.adm.LeaveGroup(t.Context(), kadm.LeaveGroup("dedup").InstanceIDs(TransactionalID("dedup", 1, 0)))
 	require.NoError(t, errors.Join(err, left.Error()))
-	commits := b.hold(kmsg.TxnOffsetCommit)
+	commits := b.block(kmsg.TxnOffsetCommit)
 	b.start()
 	<-commits.asked
 	require.EqualValues(t, 1, registered.Load())
@@ -55,13 +55,13 @@ func TestTheGroupsOffsetIsReadBehindTheClaim(t *testing.T) {
 	b := setup(t)
 	id := b.onePartition()
 	b.produce(0, "a")
-	claim, registered := b.holdClaim(id, 0)
+	token, registered := b.holdClaim(id, 0)
 	b.start(unaware)
-	<-claim.asked
+	<-token.asked
 	b.leaveOpen("another", id, 1)
 	fetches := b.asked(kmsg.OffsetFetch)
 	before := fetches.Load()
-	claim.release()
+	token.release()
 	require.Eventually(t, func() bool { return fetches.Load() >= before+3 || registered.Load() > 0 }, 20*time.Second, time.Millisecond)
 	require.Zero(t, registered.Load(), "registrations although the offset is about to change")
 	b.abort("another")
@@ -119,7 +119,7 @@ func (b *bundle) holdClaim(topic ledger.TopicID, offset int64) (*paused, *atomic
 }
 
 // hold holds the first request of a kind.
-func (b *bundle) hold(kind kmsg.Key) *paused {
+func (b *bundle) block(kind kmsg.Key) *paused {
 	p := b.paused()
 	b.cluster.ControlKey(kind.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
 		b.cluster.KeepControl()

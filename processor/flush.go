@@ -7,27 +7,27 @@ import (
 	"dedupledger/ledger"
 )
 
-// idle flushes W when nothing came.
+// idle flushes the committed offsets after an empty poll.
 func (s *session) idle(work context.Context) error {
 	s.at("nothing came")
-	s.m.ages.idle(s.parts)
+	s.m.lagCollector.idle(s.parts)
 	for _, p := range s.parts {
 		if p.phase == running {
-			p.w = p.w.Max(p.passed) // nothing read is uncommitted now
+			p.committed = p.committed.Max(p.passed) // everything fetched is committed
 		}
 	}
 	if !s.anyPending() {
-		s.state.nothingInHand()
+		s.state.nothingInFlight()
 	}
 	s.raiseOutputs(work)
 	if err := s.proc.names.catchUp(work, s.kafka.adm, s.cfg.Router); err != nil {
-		s.log.Debug("names of raw topics were not read", "error", err)
+		s.log.Debug("refreshing raw topic names failed", "error", err)
 	}
 	return s.flush(work, false)
 }
 
-// raiseOutputs takes the present ends of all outputs now and then. Nothing is in
-// hand, so whatever comes from here later lies behind them.
+// raiseOutputs periodically refreshes the output end offsets. No batch is in
+// flight, so all future outputs come after them.
 func (s *session) raiseOutputs(ctx context.Context) {
 	if time.Since(s.raised) >= raiseEvery {
 		s.raised = time.Now()
@@ -35,11 +35,11 @@ func (s *session) raiseOutputs(ctx context.Context) {
 	}
 }
 
-// raiseLast does it before a stop. What was committed last ends before its marker
-// otherwise, for as long as nothing runs, and once retention has taken that,
-// learning would take outputs for gone.
+// raiseLast refreshes the output end offsets at shutdown. Otherwise they would
+// stay before the last transaction marker, and after retention deleted it recovery
+// would report missing outputs.
 func (s *session) raiseLast(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, lastLook)
+	ctx, cancel := context.WithTimeout(ctx, finalListTimeout)
 	defer cancel()
 	s.raiseNow(ctx)
 }
@@ -56,7 +56,7 @@ func (s *session) raiseNow(ctx context.Context) {
 	}
 	ends, err := s.outputEnds(ctx, ps)
 	if err != nil {
-		s.log.Debug("ends of outputs were not read", "error", err)
+		s.log.Debug("listing output end offsets failed", "error", err)
 		return
 	}
 	for _, p := range ps {
@@ -64,14 +64,14 @@ func (s *session) raiseNow(ctx context.Context) {
 	}
 }
 
-// flush writes W of the partitions where the row is behind. A refusal means
-// that another session has the partition or that Postgres lost commits: the
-// rule is applied again. At the end nothing is left to apply it to.
+// flush saves the committed offsets that are ahead of their rows. If the ledger
+// rejects them, another session owns the partition or PostgreSQL lost commits, so
+// the start offsets are resolved again. last skips that at shutdown.
 func (s *session) flush(ctx context.Context, last bool) error {
 	var as []ledger.Advance
 	for _, p := range s.parts {
 		if p.phase == running && p.behind() {
-			as = append(as, p.advance(p.d))
+			as = append(as, p.advance(p.decided))
 		}
 	}
 	if len(as) == 0 {
@@ -85,11 +85,11 @@ func (s *session) flush(ctx context.Context, last bool) error {
 		s.ledgerAnswered()
 		for _, p := range s.parts {
 			if p.phase == running {
-				p.wrote, p.d, p.freshOuts = p.w, p.d.Max(p.w), false
+				p.saved, p.decided, p.freshOuts = p.committed, p.decided.Max(p.committed), false
 			}
 		}
 	case last:
-		s.log.Warn("the committed positions were not written; the next start finds them in the group's offsets", "error", err)
+		s.log.Warn("saving committed offsets to PostgreSQL failed. No data is at risk: the next start reads them from Kafka", "error", err)
 	default:
 		s.resync("positions were not flushed")
 		s.afterFailure(ctx, "flushing positions", err)
@@ -98,13 +98,13 @@ func (s *session) flush(ctx context.Context, last bool) error {
 	return nil
 }
 
-// flushQuietly writes W of partitions that are going away. Their next owner may
-// have claimed them already; the refusal is then right.
+// flushQuietly saves the committed offsets of revoked partitions. A rejection is
+// expected if the next owner has already written its fencing token.
 func (s *session) flushQuietly(ctx context.Context, events []event) {
 	var as []ledger.Advance
 	for _, e := range events {
-		if p := s.parts[e.place]; !e.gained && p != nil && p.phase == running && p.wrote.Less(p.w) {
-			as = append(as, p.advance(p.d))
+		if p := s.parts[e.topicPartition]; !e.gained && p != nil && p.phase == running && p.saved.Less(p.committed) {
+			as = append(as, p.advance(p.decided))
 		}
 	}
 	if len(as) == 0 {

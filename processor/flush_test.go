@@ -27,21 +27,21 @@ func TestAFlushIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	l := &countedFlushes{memLedger: newMemLedger()}
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{1}}, Topic: rawTopic, Group: "dedup"}
-	claim := ledger.NewClaim()
-	made, err := l.OpenPosition(t.Context(), key, claim, at(0, 5), ledger.Outputs{})
+	token := ledger.NewClaim()
+	made, err := l.OpenPosition(t.Context(), key, token, at(0, 5), ledger.Outputs{})
 	require.NoError(t, err)
 	require.True(t, made)
-	p := &part{place: place{rawTopic, 0}, id: key.Partition, claim: claim, d: at(0, 5), wrote: at(0, 5)}
+	p := &part{topicPartition: topicPartition{rawTopic, 0}, id: key.Partition, token: token, decided: at(0, 5), saved: at(0, 5)}
 	p.start(at(0, 5), ledger.Outputs{cleanTopic: {0: 7}})
 	s := &session{
 		cfg: &Config{Ledger: Ledger{Positions: l}}, state: &sessionState{},
-		log: slog.New(slog.DiscardHandler), parts: map[place]*part{p.place: p},
+		log: slog.New(slog.DiscardHandler), parts: map[topicPartition]*part{p.topicPartition: p},
 	}
 	for range 3 {
 		require.NoError(t, s.flush(t.Context(), false))
 	}
 	require.Equal(t, 1, l.flushed)
-	p.committed(at(0, 6), ledger.Outputs{cleanTopic: {0: 8}})
+	p.markCommitted(at(0, 6), ledger.Outputs{cleanTopic: {0: 8}})
 	require.NoError(t, s.flush(t.Context(), false))
 	require.Equal(t, 2, l.flushed)
 }

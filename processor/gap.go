@@ -7,28 +7,26 @@ import (
 	"dedupledger/ledger"
 )
 
-// cutBefore is what a record of a later epoch shows to be gone: what was decided
-// behind the last record read, and is not there any more. An unclean election
-// has cut the log:
+// truncatedBefore returns the range of decided records that an unclean election
+// removed before the record at the given position:
 //
-//	records 10 to 19 of epoch 1 are decided; their transaction is never committed
-//	the leader is lost, and one that lacks 15 to 19 takes over, in epoch 2
-//	10 to 14 come again, then 15 of epoch 2: what was 15 to 19 never comes
+//	records 10 to 19 of epoch 1 are decided but never committed
+//	a replica that lacks 15 to 19 becomes leader in epoch 2
+//	10 to 14 are redelivered, followed by 15 of epoch 2
 //
-// Between two records that follow each other in the log nothing else is, so both
-// ends are exact. What is committed was read, whatever became of it, and lies
-// before the range.
-func (p *part) cutBefore(at ledger.Position) (gone ledger.Range, cut bool) {
-	last := p.next.Max(p.w).Max(p.passed)
-	if at.Epoch <= last.Epoch || !last.Less(p.d) {
+// Both ends are exact, because they come from adjacent records. All committed
+// records precede the range.
+func (p *part) truncatedBefore(at ledger.Position) (gone ledger.Range, cut bool) {
+	last := p.next.Max(p.committed).Max(p.passed)
+	if at.Epoch <= last.Epoch || !last.Less(p.decided) {
 		return ledger.Range{}, false
 	}
 	return ledger.Range{From: last, To: at}, true
 }
 
-// recordGaps writes down what the records of a poll have shown to be gone,
-// before any of them is registered: a copy of what is gone is then the first of
-// its key. Where it cannot be written the poll is thrown back.
+// recordGaps stores the gaps found by a poll before its records are registered, so
+// that a resend of a lost record is NEW. On failure the poll is discarded and
+// fetched again.
 func (s *session) recordGaps(stop, work context.Context) (recorded bool, err error) {
 	for _, p := range s.parts {
 		for ; len(p.cut) > 0; p.cut = p.cut[1:] {
@@ -44,10 +42,10 @@ func (s *session) recordGaps(stop, work context.Context) (recorded bool, err err
 
 func (s *session) recordGap(ctx context.Context, p *part, of ledger.Range, kind ledger.GapKind) error {
 	lost := of.Offsets()
-	if p.d.Epoch == of.From.Epoch && kind == ledger.GapEpoch {
-		lost = p.d.Offset - of.From.Offset // later ones were never read
+	if p.decided.Epoch == of.From.Epoch && kind == ledger.GapEpoch {
+		lost = p.decided.Offset - of.From.Offset // later ones were never read
 	}
-	known := p.advance(p.d)
+	known := p.advance(p.decided)
 	fresh, err := s.cfg.Ledger.Positions.RecordGap(ctx, &known, &ledger.Gap{Partition: p.id, Range: of, Kind: kind})
 	if err != nil {
 		return fmt.Errorf("recording a gap of %s/%d: %w", p.topic, p.partition, err)
@@ -57,19 +55,18 @@ func (s *session) recordGap(ctx context.Context, p *part, of ledger.Range, kind 
 		return nil
 	}
 	s.m.gap(p.topic, lost)
-	say := "the log was cut: records were decided, never committed, and are gone; their next copies are NEW"
+	say := "the log was truncated: records that were decided but not committed are lost; their next copies will be NEW"
 	if kind == ledger.GapLogStart {
-		say = "records were deleted before they were read; going on behind them"
+		say = "records were deleted before they were read; resuming at the log start"
 	}
 	s.log.Error(say, "topic", p.topic, "partition", p.partition, "kind", string(kind), "offsets", lost,
 		"from_offset", of.From.Offset, "from_epoch", of.From.Epoch, "to_offset", of.To.Offset, "to_epoch", of.To.Epoch)
 	return nil
 }
 
-// passLogStart goes on where the log starts: what lies between the position and
-// that was deleted, and never read. The position is exact here, and so is the
-// start of the log. Rows whose records are in between were decided and never
-// committed.
+// passLogStart records a gap for records deleted between the position and the log
+// start, then starts the partition there. Both ends are exact. Any ledger rows
+// from that range were never committed.
 func (s *session) passLogStart(ctx context.Context, p *part, at ledger.Position, b bounds, outs ledger.Outputs) {
 	logStart, _, err := b.of(p)
 	if err != nil {
@@ -82,7 +79,7 @@ func (s *session) passLogStart(ctx context.Context, p *part, at ledger.Position,
 		s.later(p, err)
 		return
 	case !at.Less(to):
-		s.hold(p, heldLogStart, fmt.Sprintf("position %d of epoch %d lies before the log start %d, whose epoch is %d: that is another log",
+		s.block(p, blockedLogStart, fmt.Sprintf("position %d (epoch %d) is before the log start %d (epoch %d): the log was replaced",
 			at.Offset, at.Epoch, to.Offset, to.Epoch))
 		return
 	}
@@ -90,47 +87,47 @@ func (s *session) passLogStart(ctx context.Context, p *part, at ledger.Position,
 		s.later(p, err)
 		return
 	}
-	p.wrote, p.d = p.wrote.Max(to), p.d.Max(to)
+	p.saved, p.decided = p.saved.Max(to), p.decided.Max(to)
 	p.start(to, cloneOutputs(outs))
 	s.log.Info("partition starts", "topic", p.topic, "partition", p.partition, "offset", to.Offset, "epoch", to.Epoch)
 }
 
-// tellHeld says in the rows which partitions are held since the last round, so
-// that a command may settle them. Where the row has another claim by now the rule
-// is applied anew: a command has settled it, or another session has it. What
-// could not be written is told when the partition is held again.
-func (s *session) tellHeld(ctx context.Context) {
+// saveBlocked marks newly blocked partitions in their rows, which lets admin
+// commands repair them. If the fencing token has changed, a command or another
+// session intervened and the start is resolved again. A failed write is retried
+// the next time the partition is blocked.
+func (s *session) saveBlocked(ctx context.Context) {
 	for _, p := range s.parts {
-		if p.phase != held || !p.untold {
+		if p.phase != blocked || !p.unsaved {
 			continue
 		}
-		p.untold = false
-		if p.reason == heldGroup || p.claim == (ledger.Claim{}) {
+		p.unsaved = false
+		if p.reason == blockedGroup || p.token == (ledger.Claim{}) {
 			continue
 		}
-		kept, err := s.cfg.Ledger.Positions.Hold(ctx, p.id, p.claim, p.reason, p.why)
+		kept, err := s.cfg.Ledger.Positions.Hold(ctx, p.id, p.token, p.reason, p.why)
 		switch {
 		case err != nil:
-			s.log.Debug("why a partition is held was not written", "topic", p.topic, "partition", p.partition, "error", err)
+			s.log.Debug("saving the reason for a blocked partition failed", "topic", p.topic, "partition", p.partition, "error", err)
 		case !kept:
-			// A command has changed the position: what it waits for may lie before that.
+			// A command may have skipped the record that needed the missing topic.
 			p.needs = nil
 			p.retry(0)
 		}
 	}
 }
 
-// tellFormer says, when a topic that was created again gets its position, what
-// the one before it has left: what was decided there and not committed stays in
-// the way of its copies until a person says that the topic is gone.
-func (s *session) tellFormer(ctx context.Context, key ledger.PositionKey) {
+// logFormer warns about positions left by a deleted topic of the same name. Its
+// uncommitted rows make resends look like duplicates until an operator retires the
+// topic.
+func (s *session) logFormer(ctx context.Context, key ledger.PositionKey) {
 	former, err := s.cfg.Ledger.Positions.Former(ctx, key)
 	if err != nil {
-		s.log.Debug("positions of topics that are gone were not listed", "topic", key.Topic, "error", err)
+		s.log.Debug("listing the positions of deleted topics failed", "topic", key.Topic, "error", err)
 		return
 	}
 	for _, f := range former {
-		s.log.Warn("the raw topic was deleted and created again; it starts anew",
+		s.log.Warn("the raw topic was deleted and created again; starting from a new position",
 			"topic", key.Topic, "partition", f.Partition.Partition, "former_topic_id", f.Partition.Topic.String(),
 			"committed", f.W.Offset, "decided", f.D.Offset,
 			"settle", "dedup topics retire "+key.Topic+"@"+f.Partition.Topic.String())

@@ -7,23 +7,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// observed shows the client every assignment as a whole. The callbacks tell
-// differences only, and one of them can be missing (onRevoked).
+// observed wraps a balancer to capture each full assignment. The callbacks report
+// only differences and can miss one (see onRevoked).
 type observed struct {
 	kgo.GroupBalancer
 	c *client
 }
 
-// ParseSyncAssignment is called with each answer of the group.
+// ParseSyncAssignment is called for each SyncGroup response.
 func (o observed) ParseSyncAssignment(b []byte) (map[string][]int32, error) {
 	m, err := o.GroupBalancer.ParseSyncAssignment(b)
 	if err != nil {
 		return nil, fmt.Errorf("reading the group's assignment: %w", err)
 	}
-	all := make(map[place]bool)
+	all := make(map[topicPartition]bool)
 	for topic, ps := range m {
 		for _, p := range ps {
-			all[place{topic, p}] = true
+			all[topicPartition{topic, p}] = true
 		}
 	}
 	o.c.mu.Lock()
@@ -32,9 +32,8 @@ func (o observed) ParseSyncAssignment(b []byte) (map[string][]int32, error) {
 	return m, nil
 }
 
-// onAssigned pauses what came before anything of it is fetched: the position
-// rule is applied first, by the session's goroutine. It is called after every
-// rebalance, be nothing new assigned.
+// onAssigned pauses new partitions until the session has resolved their start
+// offsets. It runs after every rebalance, even if nothing was added.
 func (c *client) onAssigned(_ context.Context, cl *kgo.Client, added map[string][]int32) {
 	cl.PauseFetchPartitions(added)
 	c.at("told of partitions")
@@ -44,22 +43,19 @@ func (c *client) onAssigned(_ context.Context, cl *kgo.Client, added map[string]
 	if c.synced != nil {
 		for w := range c.mine {
 			if !c.synced[w] {
-				c.note(w, false) // taken by a revoke that was not told
+				c.note(w, false) // revoked without a callback
 			}
 		}
 	}
 	c.append(added, true)
 }
 
-// onRevoked makes the batch in hand stop waiting for the ledger. It is called at
-// the start of every rebalance; while nothing is taken away the batch goes on.
+// onRevoked cancels the in-flight batch if any partition is revoked.
 //
-// It is not called for a second revoke before the next End (the session type
-// returns early), so no correctness rests on it: the claim in the ledger refuses
-// whoever works on a partition that another session took. The next assignment
-// tells what was missed: a session that still held a partition of another's
-// would claim it back whenever it applies the position rule, and two such
-// sessions would refuse each other's chunks for ever.
+// GroupTransactSession skips this callback for a second revoke before the next
+// End, so correctness relies on the fencing token instead. onAssigned catches up
+// on missed revokes. Without that, two sessions would keep overwriting each
+// other's tokens and neither would progress.
 func (c *client) onRevoked(_ context.Context, _ *kgo.Client, gone map[string][]int32) {
 	if len(gone) > 0 {
 		c.at("told of a revoke")
@@ -67,8 +63,8 @@ func (c *client) onRevoked(_ context.Context, _ *kgo.Client, gone map[string][]i
 	}
 }
 
-// onLost is the end of the membership: the next End aborts even if nothing was
-// held.
+// onLost handles a lost membership. The next End aborts even if no partition was
+// assigned.
 func (c *client) onLost(_ context.Context, _ *kgo.Client, gone map[string][]int32) {
 	c.at("told of a loss")
 	c.lose(gone)
@@ -87,25 +83,25 @@ func (c *client) lose(gone map[string][]int32) {
 func (c *client) append(m map[string][]int32, gained bool) {
 	for topic, ps := range m {
 		for _, p := range ps {
-			c.note(place{topic, p}, gained)
+			c.note(topicPartition{topic, p}, gained)
 		}
 	}
 }
 
 // note is called with the mutex held.
-func (c *client) note(w place, gained bool) {
+func (c *client) note(w topicPartition, gained bool) {
 	c.events = append(c.events, event{w, gained})
 	if !gained {
 		delete(c.mine, w)
 		return
 	}
 	if c.mine == nil {
-		c.mine = make(map[place]bool)
+		c.mine = make(map[topicPartition]bool)
 	}
 	c.mine[w] = true
 }
 
-// take hands over what the callbacks left.
+// take drains the events queued by the callbacks.
 func (c *client) take() (events []event, dirty, joined bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -114,7 +110,7 @@ func (c *client) take() (events []event, dirty, joined bool) {
 	return events, dirty, joined
 }
 
-// during is a context for work on one batch that a revoke cancels.
+// during returns a context for one batch, which a revoke cancels.
 func (c *client) during(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	c.mu.Lock()

@@ -37,7 +37,7 @@ func TestAHangingTransactionIsToldAndWaitedFor(t *testing.T) {
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
 	require.Eventually(t, func() bool { return asked.Load() > 20 }, 20*time.Second, 5*time.Millisecond)
-	require.Equal(t, partitions, log.count("a partition waits for a transaction that should have ended"), "each once, not at each look")
+	require.Equal(t, partitions, log.count("partition is waiting for an overdue transaction"), "each once, not at each look")
 	require.Equal(t, partitions, log.count("dedup topics hanging --end"))
 	hangs.Store(false)
 	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
@@ -79,10 +79,10 @@ func TestNothingIsBegunBehindAHangingTransaction(t *testing.T) {
 	hangs.Store(true)
 	b.produce(0, "b")
 	told := func(n int) func() bool {
-		return func() bool { return log.count("a partition waits for a transaction that should have ended") >= n }
+		return func() bool { return log.count("partition is waiting for an overdue transaction") >= n }
 	}
 	require.Eventually(t, told(1), 20*time.Second, 5*time.Millisecond, "while it runs")
-	before := log.count("a partition waits for a transaction that should have ended")
+	before := log.count("partition is waiting for an overdue transaction")
 	stop()
 	b.start(settings)
 	require.Eventually(t, told(before+partitions), 20*time.Second, 5*time.Millisecond, "at the start")
@@ -151,9 +151,9 @@ func TestAnOpenTransactionIsOverdueBehindItsTimeout(t *testing.T) {
 	var p part
 	at := time.Now()
 	look := func(after time.Duration) bool {
-		_, tell := p.awaitStable(at.Add(after), 35*time.Second)
+		_, shouldLog := p.awaitStable(at.Add(after), 35*time.Second)
 		require.Equal(t, pending, p.phase)
-		return tell
+		return shouldLog
 	}
 	require.False(t, look(0))
 	require.False(t, look(35*time.Second))

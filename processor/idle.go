@@ -5,26 +5,23 @@ import (
 	"fmt"
 )
 
-// tellIdle says once, when all sessions of this process have their partitions,
-// that the sessions of all processes together are more than there are raw
-// partitions. Each session is a member of the group, so the group knows the sum;
-// a process that starts last sees that of all. A failure is no reason to stop
-// filtering, and is said at the next start.
-func (s *session) tellIdle(ctx context.Context) {
+// logIdle logs once, after all local sessions have joined, if the group has more
+// sessions than raw partitions. A failed check does not stop the filter.
+func (s *session) logIdle(ctx context.Context) {
 	if s.index != 0 || !s.proc.allJoined() || s.proc.counted.Swap(true) {
 		return
 	}
 	members, partitions, err := s.sums(ctx)
 	switch {
 	case err != nil:
-		s.log.Debug("the sessions of the group were not counted", "error", err)
+		s.log.Debug("counting the group's sessions failed", "error", err)
 	case members > partitions:
 		s.log.Info("more sessions than raw partitions: some stay idle",
 			"sessions", members, "raw_partitions", partitions, "idle", members-partitions, "sessions_here", s.cfg.Sessions)
 	}
 }
 
-// sums are the sessions of the group and the partitions of its raw topics.
+// sums counts the group's members and the raw partitions.
 func (s *session) sums(ctx context.Context) (members, partitions int, err error) {
 	groups, err := s.kafka.adm.DescribeGroups(ctx, s.cfg.Group)
 	if err == nil {

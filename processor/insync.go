@@ -8,16 +8,15 @@ import (
 	"dedupledger/ledger"
 )
 
-// serverEvery is how often a process asks which server PostgreSQL is; timeoutServer
-// how long it waits, beside the sessions.
+// The interval and timeout for polling the PostgreSQL server ID.
 const (
 	serverEvery   = time.Second
 	timeoutServer = 5 * time.Second
 )
 
-// watchServer notices that PostgreSQL failed over, was started again or put back, also
-// while nothing comes. Callers of the API wait for it (ledger.Call): their scopes get
-// no verdict until the sessions have vouched for their partitions on the new server.
+// watchServer detects a PostgreSQL restart, failover or restore, even while idle.
+// API requests for scopes fed by Kafka get no verdict until the sessions have
+// marked their partitions in sync on the new server.
 func (p *Processor) watchServer(ctx context.Context) {
 	t := time.NewTicker(serverEvery)
 	defer t.Stop()
@@ -36,44 +35,44 @@ func (p *Processor) watchServer(ctx context.Context) {
 	}
 }
 
-// vouch tells the rows of partitions that were placed that nothing of theirs is
-// missing, once per server. Where a row is not as it was left the rule is applied
-// again, as after a refused flush: PostgreSQL has lost commits.
-func (s *session) vouch(ctx context.Context) {
+// markInSync marks started partitions as in sync with Kafka, once per server ID.
+// If a row differs from what the session last wrote, PostgreSQL has lost commits
+// and the start offset is resolved again.
+func (s *session) markInSync(ctx context.Context) {
 	var ps []*part
 	var as []ledger.Advance
 	now := s.proc.server.Load()
 	for _, p := range s.parts {
-		placed := p.phase == running || p.phase == held && p.vouched != ""
-		if placed && (p.vouched == "" || now != nil && p.vouched != *now) {
-			ps, as = append(ps, p), append(as, p.advance(p.d))
+		started := p.phase == running || p.phase == blocked && p.inSyncOn != ""
+		if started && (p.inSyncOn == "" || now != nil && p.inSyncOn != *now) {
+			ps, as = append(ps, p), append(as, p.advance(p.decided))
 		}
 	}
-	if len(ps) == 0 || time.Now().Before(s.vouchAgain) {
+	if len(ps) == 0 || time.Now().Before(s.inSyncRetry) {
 		return
 	}
 	server, refused, err := s.cfg.Ledger.Positions.Vouch(ctx, as)
-	if err != nil { // what is consumed meets it too, and tells it
-		s.vouchAgain = time.Now().Add(serverEvery)
-		s.log.Debug("positions were not vouched for", "partitions", len(ps), "error", err)
+	if err != nil { // the next batch reports the same failure
+		s.inSyncRetry = time.Now().Add(serverEvery)
+		s.log.Debug("marking positions in sync failed", "partitions", len(ps), "error", err)
 		return
 	}
-	s.vouchAgain = time.Time{}
+	s.inSyncRetry = time.Time{}
 	s.at("positions vouched for")
 	var lost []*part
 	for _, p := range ps {
-		if p.vouched = server; !slices.Contains(refused, p.id) {
+		if p.inSyncOn = server; !slices.Contains(refused, p.id) {
 			continue
 		}
 		if p.phase == running {
 			lost = append(lost, p)
 		}
-		p.vouched, p.again = "", time.Time{}
+		p.inSyncOn, p.again = "", time.Time{}
 	}
 	if len(lost) == 0 {
 		return
 	}
-	s.log.Info("the position rule is applied again: rows are not as they were left", "partitions", len(lost))
+	s.log.Info("positions changed in PostgreSQL; resolving start offsets again", "partitions", len(lost))
 	for _, p := range lost {
 		p.retry(0)
 	}

@@ -35,6 +35,6 @@ func TestPutBackWhileNothingComes(t *testing.T) {
 	require.Eventually(t, func() bool { return b.known() == "1" }, 10*time.Second, 10*time.Millisecond)
 	b.ledger.mu.Lock()
 	defer b.ledger.mu.Unlock()
-	require.Positive(t, b.ledger.lessons)
+	require.Positive(t, b.ledger.recoveryCtx)
 	require.Contains(t, b.ledger.rows, [2]string{"acme:as2", "hdr:b"})
 }

@@ -10,19 +10,18 @@ import (
 // reasonOutputRejected is the code of a record that an output topic refused.
 const reasonOutputRejected = "output.rejected"
 
-// rejection is what became of a record that an output refused.
+// rejection records how to route a record that an output topic rejected.
 type rejection struct {
 	reason    string
-	reference bool // dead-letter refused it too: without its value, with the present time
+	reference bool // dead-letter rejected it too: drop the value and use the current time
 }
 
-// narrowing finds the record that an output refuses. A broker refuses a whole
-// batch for one record, so the batch is halved: it comes again in smaller
-// transactions, each committing its own offsets in order, until the stretch in
-// which the fault lies has been committed.
+// narrowing bisects a batch to find the record that made a broker reject it. The
+// records are fetched again and committed in order, in smaller transactions, until
+// the failed range is done.
 type narrowing struct {
 	size     int
-	suspects map[*part]ledger.Position // the stretch that failed ends here
+	suspects map[*part]ledger.Position // end of the failed range
 }
 
 // limit is how many records the next poll may take.
@@ -39,7 +38,7 @@ func (n *narrowing) failed(b *batch) {
 	n.suspects = b.ends()
 }
 
-// committed widens again when all of the suspected stretch has passed.
+// committed restores the full batch size once the failed range is committed.
 func (n *narrowing) committed(b *batch) {
 	if n.size == 0 {
 		return
@@ -51,7 +50,7 @@ func (n *narrowing) committed(b *batch) {
 	}
 }
 
-// forget drops the suspicion about a partition.
+// forget removes a partition from the search.
 func (n *narrowing) forget(p *part) {
 	delete(n.suspects, p)
 	if len(n.suspects) == 0 {
@@ -59,12 +58,13 @@ func (n *narrowing) forget(p *part) {
 	}
 }
 
-// isolate answers a data error of a transaction. The batch comes again.
+// isolate handles a transaction that failed because of a record. The batch is then
+// redelivered.
 func (s *session) isolate(ctx context.Context, b *batch, cause error) error {
 	if len(b.items) > 1 {
 		s.narrow.failed(b)
 		s.at("batch halved")
-		s.log.Info("an output refused a record of the batch; it is halved", "records", len(b.items), "error", cause)
+		s.log.Info("an output topic rejected a record; halving the batch to find it", "records", len(b.items), "error", cause)
 		return nil
 	}
 	it := &b.items[0]
@@ -72,31 +72,31 @@ func (s *session) isolate(ctx context.Context, b *batch, cause error) error {
 	switch {
 	case it.verdict != ledger.Invalid:
 		s.at("refusal to be recorded")
-		if err := s.cfg.Ledger.Registrar.Reject(ctx, it.part.claim, it.reg, reasonOutputRejected); err != nil {
+		if err := s.cfg.Ledger.Registrar.Reject(ctx, it.part.token, it.reg, reasonOutputRejected); err != nil {
 			s.afterFailure(ctx, "closing the row of a refused record", err)
 			return fatalOnly(err)
 		}
 		s.at("refusal recorded")
-		s.forgetFact(b, it)
+		s.cacheTombstone(b, it)
 		r = rejection{reason: reasonOutputRejected}
 	case it.observed():
-		// Counted as INVALID already, with the reason it has in the ledger. What
-		// clean refused goes to dead-letter, and is not tried there again.
+		// The ledger has already counted it as INVALID. Clean rejected it, so it goes to
+		// dead-letter.
 		s.at("observed record refused")
 		r = rejection{reason: reasonOutputRejected}
 	case !r.reference:
 		s.at("reference chosen")
 		r = rejection{reason: it.reason, reference: true}
 	default:
-		// Only its topic's settings can mend that. The partition waits, the
-		// others of the session go on in full batches.
-		s.hold(it.part, heldDeadLetter, fmt.Sprintf("dead-letter refuses even a reference to %s: %v", s.placeOf(it), cause))
+		// Only a change of topic settings can fix this. The other partitions continue with
+		// full batches.
+		s.block(it.part, blockedDeadLetter, fmt.Sprintf("the dead-letter topic rejects %s even without its value: %v", s.addressOf(it), cause))
 		s.narrow.forget(it.part)
 		return nil
 	}
 	s.rejected[it.reg.Origin] = r
 	s.narrow.failed(b)
-	s.log.Warn("an output refused a record; it goes to dead-letter", "place", s.placeOf(it), "reason", r.reason,
+	s.log.Warn("an output topic rejected a record; sending it to dead-letter", "place", s.addressOf(it), "reason", r.reason,
 		"reference", r.reference, "error", cause)
 	return nil
 }
@@ -113,14 +113,14 @@ func (s *session) applyRejections(items []item) {
 	}
 }
 
-// forgetFact leaves a tombstone in the hot tier for a row that was closed.
-func (s *session) forgetFact(b *batch, it *item) {
+// cacheTombstone writes a tombstone to the cache for a closed row.
+func (s *session) cacheTombstone(b *batch, it *item) {
 	if it.verdict != ledger.New {
 		return
 	}
-	facts := ledger.FactsOf([]ledger.Registration{*it.reg}, []ledger.Result{*it.res})
-	for i := range facts {
-		facts[i].Closed, facts[i].Inserted = true, false
+	entries := ledger.FactsOf([]ledger.Registration{*it.reg}, []ledger.Result{*it.res})
+	for i := range entries {
+		entries[i].Closed, entries[i].Inserted = true, false
 	}
-	s.cfg.Ledger.Memory.Confirm(facts, b.clock)
+	s.cfg.Ledger.Memory.Confirm(entries, b.clock)
 }

@@ -2,13 +2,12 @@ package processor
 
 import "github.com/twmb/franz-go/pkg/kgo"
 
-// libraryLog passes on what the Kafka client says at WARN and above, and all of
-// it where DEBUG is asked for: at INFO it tells of each metadata update and
-// each transaction, dozens of lines a second under load.
-type libraryLog struct{ kgo.Logger }
+// kafkaLog hides franz-go's INFO lines unless the level is DEBUG. They cover every
+// metadata update and transaction: dozens a second under load.
+type kafkaLog struct{ kgo.Logger }
 
-// Level is what the client asks before it says anything.
-func (l libraryLog) Level() kgo.LogLevel {
+// Level implements kgo.Logger.
+func (l kafkaLog) Level() kgo.LogLevel {
 	if level := l.Logger.Level(); level != kgo.LogLevelInfo {
 		return level
 	}

@@ -18,6 +18,6 @@ func TestLibraryLog(t *testing.T) {
 		slog.LevelError: kgo.LogLevelError,
 	} {
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level}))
-		require.Equal(t, want, libraryLog{kslog.New(log)}.Level(), level)
+		require.Equal(t, want, kafkaLog{kslog.New(log)}.Level(), level)
 	}
 }

@@ -8,40 +8,40 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// ages collects dedup_oldest_unprocessed_seconds and dedup_lag_records. The age
-// is computed when it is asked for: while the ledger does not answer nothing
-// else happens that could raise it, and then it matters most.
-type ages struct {
+// lagCollector exports dedup_oldest_unprocessed_seconds and dedup_lag_records. It
+// computes the age at scrape time, so the age keeps growing while PostgreSQL is
+// down and the loop makes no progress.
+type lagCollector struct {
 	oldest, lag *prometheus.Desc
 
 	mu    sync.Mutex
-	parts map[place]age
+	parts map[topicPartition]age
 }
 
 type age struct {
-	since time.Time // of the oldest record in hand; zero: caught up
+	since time.Time // timestamp of the oldest in-flight record; zero if caught up
 	lag   int64     // records behind the last stable offset
 }
 
-func newAges(reg prometheus.Registerer) *ages {
+func newLagCollector(reg prometheus.Registerer) *lagCollector {
 	labels := []string{"topic", "partition"}
-	a := &ages{
-		oldest: prometheus.NewDesc("dedup_oldest_unprocessed_seconds", "Age of the oldest record that is read and not committed; 0 when caught up.", labels, nil),
+	a := &lagCollector{
+		oldest: prometheus.NewDesc("dedup_oldest_unprocessed_seconds", "Age of the oldest record that was fetched but not committed; 0 when caught up.", labels, nil),
 		lag:    prometheus.NewDesc("dedup_lag_records", "Offsets between the last commit and the last stable offset; a transaction marker counts as one.", labels, nil),
-		parts:  map[place]age{},
+		parts:  map[topicPartition]age{},
 	}
 	reg.MustRegister(a)
 	return a
 }
 
-// Describe names both metrics.
-func (a *ages) Describe(ch chan<- *prometheus.Desc) {
+// Describe implements prometheus.Collector.
+func (a *lagCollector) Describe(ch chan<- *prometheus.Desc) {
 	ch <- a.oldest
 	ch <- a.lag
 }
 
-// Collect shows the partitions of all sessions.
-func (a *ages) Collect(ch chan<- prometheus.Metric) {
+// Collect implements prometheus.Collector.
+func (a *lagCollector) Collect(ch chan<- prometheus.Metric) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := time.Now()
@@ -56,13 +56,13 @@ func (a *ages) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// inHand notes the oldest record of each partition in a batch. A batch that
-// comes again keeps the time of its first coming.
-func (a *ages) inHand(b *batch) {
+// inFlight records the oldest timestamp of each partition in a batch. A redelivery
+// keeps the earlier value.
+func (a *lagCollector) inFlight(b *batch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for i := range b.items {
-		w := b.items[i].part.place
+		w := b.items[i].part.topicPartition
 		if g := a.parts[w]; g.since.IsZero() {
 			g.since = b.items[i].rec.Timestamp
 			a.parts[w] = g
@@ -70,18 +70,18 @@ func (a *ages) inHand(b *batch) {
 	}
 }
 
-// done follows a commit.
-func (a *ages) done(b *batch) {
+// done updates the lag after a commit.
+func (a *lagCollector) done(b *batch) {
 	ends := b.ends()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for p, end := range ends {
-		a.parts[p.place] = age{lag: max(0, p.logEnd-end.Offset)}
+		a.parts[p.topicPartition] = age{lag: max(0, p.logEnd-end.Offset)}
 	}
 }
 
-// idle says that nothing is in hand of the partitions that run.
-func (a *ages) idle(parts map[place]*part) {
+// idle resets the age of running partitions.
+func (a *lagCollector) idle(parts map[topicPartition]*part) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for w, p := range parts {
@@ -91,8 +91,8 @@ func (a *ages) idle(parts map[place]*part) {
 	}
 }
 
-// forget drops the series of a partition that went elsewhere.
-func (a *ages) forget(w place) {
+// forget drops the series of a revoked partition.
+func (a *lagCollector) forget(w topicPartition) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.parts, w)

@@ -12,8 +12,8 @@ import (
 
 const leaveTimeout = 5 * time.Second
 
-// leaves tells whether the end of stop is that of this process's part in the
-// group. A slot that went to another process is left to it.
+// leaves reports whether this shutdown should remove the static members from the
+// group. It does not if another process now has the slot.
 func (p *Processor) leaves(stop context.Context) bool {
 	if !p.cfg.Static || errors.Is(context.Cause(stop), errMoved) {
 		return false
@@ -26,10 +26,10 @@ func (p *Processor) leaves(stop context.Context) bool {
 	}
 }
 
-// leaveGroup takes a static member out of the group, so that its partitions move
-// at once. A failure costs the session timeout and nothing else.
+// leaveGroup removes a static member so that its partitions move at once. On
+// failure they move after the session timeout.
 func (p *Processor) leaveGroup(ctx context.Context, c *client, i int) {
-	ctx, cancel := context.WithTimeoutCause(ctx, leaveTimeout, errors.New("no answer within "+leaveTimeout.String()))
+	ctx, cancel := context.WithTimeoutCause(ctx, leaveTimeout, errors.New("Kafka did not respond within "+leaveTimeout.String()))
 	defer cancel()
 	id := p.transactionalID(i)
 	p.at("group to be left")
@@ -41,10 +41,10 @@ func (p *Processor) leaveGroup(ctx context.Context, c *client, i int) {
 	p.cfg.Log.Info("left the group", "session", i, "instance", id)
 }
 
-// leave ends the heartbeats first, or the client would take the answer to the
-// next one for a reason to join again. The client itself never takes a static
-// member out. The member id is sent beside the name (KIP-345): a younger process
-// that has the name by now is not thrown out.
+// leave sends the LeaveGroup request that franz-go omits for static members. It
+// stops heartbeats first, or the client would rejoin. The request includes the
+// member ID (KIP-345), so it cannot evict a newer process with the same instance
+// ID.
 func (c *client) leave(ctx context.Context, group, instance string) error {
 	cl := c.gts.Client()
 	member, _ := cl.GroupMetadata()
@@ -58,7 +58,7 @@ func (c *client) leave(ctx context.Context, group, instance string) error {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Group, req.MemberID = group, member
 	m := kmsg.NewLeaveGroupRequestMember()
-	m.MemberID, m.InstanceID, m.Reason = member, &instance, new("this process does not come back")
+	m.MemberID, m.InstanceID, m.Reason = member, &instance, new("permanent shutdown")
 	req.Members = append(req.Members, m)
 	resp, err := req.RequestWith(ctx, cl)
 	if err != nil {
@@ -69,7 +69,7 @@ func (c *client) leave(ctx context.Context, group, instance string) error {
 		err = errors.Join(err, kerr.ErrorForCode(m.ErrorCode))
 	}
 	if errors.Is(err, kerr.UnknownMemberID) {
-		return nil // out of it already
+		return nil // already removed
 	}
 	return err
 }

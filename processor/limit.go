@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	outputRoom   = 64 << 10 // what outputs must take above max_record_bytes
-	maxBatchFrom = 90 << 20 // below the client's own limit of a request
+	outputRoom   = 64 << 10 // headroom that outputs need above max_record_bytes
+	maxBatchFrom = 90 << 20 // below franz-go's request size limit
 	minBatch     = 64 << 10
 )
 
-// outputLimit is the largest batch that every output topic takes. The broker
-// refuses a larger one whole, although each of its records might fit.
+// outputLimit returns the largest batch size that every output topic accepts. A
+// broker rejects a larger batch even if each record would fit.
 func (p *Processor) outputLimit(ctx context.Context) (int32, error) {
 	limit := min(p.cfg.MaxRecord+outputRoom, maxBatchFrom)
 	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(p.cfg.Brokers...)}, p.cfg.ClientOptions...)...)
@@ -60,9 +60,9 @@ func (p *Processor) outputLimit(ctx context.Context) (int32, error) {
 	return int32(max(limit, minBatch)), nil // bounded above
 }
 
-// describeEach asks for one topic after the other and leaves out those whose
-// settings may not be read: kadm answers for none where one is denied. A batch
-// that is then too large is halved, as for any output that refuses it.
+// describeEach describes topics one by one and skips denied ones, because kadm
+// fails the whole request if one is denied. If a batch then proves too large, it
+// is bisected.
 func describeEach(ctx context.Context, adm *kadm.Client, names []string) (all kadm.ResourceConfigs, err error) {
 	for _, name := range names {
 		one, err := adm.DescribeTopicConfigs(ctx, name)
@@ -77,7 +77,7 @@ func describeEach(ctx context.Context, adm *kadm.Client, names []string) (all ka
 	return all, nil
 }
 
-// outputsAmong are the topics that any raw topic among them may write to.
+// outputsAmong returns the names that are outputs of any raw topic in names.
 func (p *Processor) outputsAmong(names []string) (outs []string) {
 	var routes []*topics.Route
 	for _, name := range names {

@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	idlePoll     = 500 * time.Millisecond // how long an empty poll waits
-	settlingPoll = 50 * time.Millisecond  // likewise while partitions wait for the rule
-	retryMin     = 100 * time.Millisecond
-	retryMax     = 5 * time.Second
-	raiseEvery   = time.Hour       // far below any retention of outputs
-	lastLook     = 2 * time.Second // at most, of a stop, for the outputs' ends
+	idlePoll         = 500 * time.Millisecond // how long an empty poll waits
+	pendingPoll      = 50 * time.Millisecond  // the same while partitions are pending
+	retryMin         = 100 * time.Millisecond
+	retryMax         = 5 * time.Second
+	raiseEvery       = time.Hour       // must be far shorter than output retention
+	finalListTimeout = 2 * time.Second // limit for listing output end offsets at shutdown
 )
 
 // session is one loop with its own client, group member and transactional id.
@@ -34,35 +34,34 @@ type session struct {
 	kafka  *client
 	layout *topics.Layout
 	routes map[string]*topics.Route   // by raw topic
-	build  map[string]*topics.Builder // likewise
-	ids    map[string]ledger.TopicID  // the incarnation this session's client reads
-	parts  map[place]*part
-	batch  batch             // in hand
-	scopes map[string]scoped // met last, by their text
+	build  map[string]*topics.Builder // by raw topic
+	ids    map[string]ledger.TopicID  // the topic IDs that this client consumes
+	parts  map[topicPartition]*part
+	batch  batch             // in flight
+	scopes map[string]scoped // cache of parsed scopes
 
-	joined bool // the group has told once what is ours: until then it may any moment
+	joined bool // the first assignment has arrived
 
-	lessons  context.Context //nolint:containedctx // the life of the learners this session starts
-	learners sync.WaitGroup
-	learned  chan lessonEnd
+	recoveryCtx context.Context //nolint:containedctx // bounds the recoveries that this session starts
+	recoveries  sync.WaitGroup
+	recovered   chan recoveryResult
 
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
-	failures int             // consecutive, for the back-off
-	answered <-chan struct{} // closed when the ledger has answered any session; nil: nothing is postponed
-	denied   bool            // PostgreSQL: a right was missing when it was last needed
+	failures int             // nil until a failure; reset by a commit
+	answered <-chan struct{} // closed when any session reaches PostgreSQL again; nil if nothing is postponed
+	denied   bool            // the last attempt lacked a PostgreSQL privilege
 	raised   time.Time       // when the outputs' ends were last read
 
-	vouchAgain time.Time // vouching failed, and is not tried before
+	inSyncRetry time.Time // earliest retry of markInSync
 }
 
-// run is one life of a session: until stop, or an error that wants the session
-// rebuilt. work outlives stop by the shutdown grace, so that the batch in hand
-// is finished.
+// run loops until stop ends or an error requires a new session. work outlives stop
+// by the shutdown grace period, so the in-flight batch can finish.
 func (s *session) run(stop, work context.Context) error {
 	var end context.CancelFunc
-	s.lessons, end = context.WithCancel(work)
-	defer s.learners.Wait()
+	s.recoveryCtx, end = context.WithCancel(work)
+	defer s.recoveries.Wait()
 	defer end()
 	for stop.Err() == nil {
 		if err := s.turn(stop, work); err != nil {
@@ -76,7 +75,7 @@ func (s *session) run(stop, work context.Context) error {
 	return err
 }
 
-// turn is one round of the loop.
+// turn is one iteration of the loop.
 func (s *session) turn(stop, work context.Context) error {
 	s.state.moved()
 	s.at("turn begins")
@@ -84,14 +83,14 @@ func (s *session) turn(stop, work context.Context) error {
 		return err
 	}
 	s.wake()
-	if err := s.settle(work); err != nil {
+	if err := s.resolveStarts(work); err != nil {
 		s.postpone(err)
 		if err := fatalOnly(err); err != nil {
 			return err
 		}
 	}
-	s.tellHeld(work)
-	s.vouch(work)
+	s.saveBlocked(work)
+	s.markInSync(work)
 	b, err := s.poll(stop)
 	if err != nil {
 		return err
@@ -105,8 +104,7 @@ func (s *session) turn(stop, work context.Context) error {
 	return s.process(stop, work, b)
 }
 
-// takeEvents follows assignments and revocations, and takes what learners
-// brought.
+// takeEvents applies assignments, revocations and recovery results.
 func (s *session) takeEvents(work context.Context) error {
 	events, dirty, joined := s.kafka.take()
 	s.joined = joined
@@ -122,43 +120,43 @@ func (s *session) takeEvents(work context.Context) error {
 		s.resync("rebalance")
 	}
 	for _, e := range events {
-		s.forget(e.place)
+		s.forget(e.topicPartition)
 		if e.gained {
-			s.parts[e.place] = &part{place: e.place, phase: pending}
+			s.parts[e.topicPartition] = &part{topicPartition: e.topicPartition, phase: pending}
 			s.m.rawTopic(e.topic)
 		}
 	}
 	if len(s.parts) == 0 {
-		s.ledgerAnswered() // nothing is asked any more
+		s.ledgerAnswered() // a session without partitions does not wait for PostgreSQL
 	}
 	for {
 		select {
-		case e := <-s.learned:
-			s.endLesson(work, e)
+		case e := <-s.recovered:
+			s.endRecovery(work, e)
 		default:
 			s.state.note(s.parts, joined)
 			if len(events) > 0 {
 				s.m.partitions(s.index, s.parts)
 			}
-			s.tellIdle(work)
+			s.logIdle(work)
 			return nil
 		}
 	}
 }
 
-func (s *session) forget(w place) {
+func (s *session) forget(w topicPartition) {
 	if p := s.parts[w]; p != nil {
-		if p.stopLearning != nil {
-			p.stopLearning()
+		if p.stopRecovery != nil {
+			p.stopRecovery()
 		}
 		s.narrow.forget(p)
-		s.m.ages.forget(w)
+		s.m.lagCollector.forget(w)
 		s.m.behind(w, 0)
 		delete(s.parts, w)
 	}
 }
 
-// leave drops the series of what this session had: another may have it next.
+// leave drops this session's partitions and their metric series.
 func (s *session) leave() {
 	for w := range s.parts {
 		s.forget(w)
@@ -166,8 +164,8 @@ func (s *session) leave() {
 	s.m.partitions(s.index, s.parts)
 }
 
-// resync applies the position rule to every partition that was running: after
-// anything but a commit the client's own idea of the position is not trusted.
+// resync sends all running partitions back to pending. The client's position can
+// be trusted only after a successful commit.
 func (s *session) resync(why string) {
 	var ps []*part
 	for _, p := range s.parts {
@@ -179,15 +177,15 @@ func (s *session) resync(why string) {
 	s.kafka.pause(ps)
 	s.at("position in doubt")
 	if len(ps) > 0 {
-		s.log.Debug("positions are read anew", "why", why, "partitions", len(ps))
+		s.log.Debug("resolving start offsets again", "why", why, "partitions", len(ps))
 	}
 }
 
-// poll reads a batch of the partitions that run.
+// poll fetches and decodes a batch from the running partitions.
 func (s *session) poll(stop context.Context) (*batch, error) {
 	idle := idlePoll
 	if !s.joined || len(s.waiting()) > 0 || s.anyPending() {
-		idle = settlingPoll
+		idle = pendingPoll
 	}
 	began := time.Now()
 	f := s.kafka.poll(stop, s.narrow.limit(s.cfg.BatchRecords), idle, s.cfg.BatchWait)
@@ -205,7 +203,8 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	for _, r := range f.records {
 		s.admit(b, r)
 	}
-	// Behind the records: those before one that cannot be read came with its error.
+	// Handle errors last: a fetch returns the readable records along with the error
+	// for the next one.
 	if err := s.fetchErrors(f.errs); err != nil {
 		return nil, err
 	}
@@ -213,37 +212,37 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 		s.at("batch polled")
 		s.m.stage("poll", polled.Sub(began))
 		s.m.stage("decode", time.Since(polled))
-		s.m.ages.inHand(b)
+		s.m.lagCollector.inFlight(b)
 	}
 	return b, nil
 }
 
-// admit takes a polled record into the batch, unless its partition does not
-// run, its topic is another incarnation, or it lies below what is committed.
+// admit adds a record to the batch unless its partition is not running, its topic
+// was recreated or it is already committed.
 func (s *session) admit(b *batch, r polledRecord) {
-	p := s.parts[place{r.rec.Topic, r.rec.Partition}]
+	p := s.parts[topicPartition{r.rec.Topic, r.rec.Partition}]
 	if p == nil || p.phase != running {
 		return
 	}
 	if r.topicID != p.id.Topic {
-		p.retry(settleWait)
+		p.retry(pendingWait)
 		s.kafka.pause([]*part{p})
 		s.log.Warn("the topic was created again under the same name", "topic", p.topic, "partition", p.partition)
 		return
 	}
-	p.unread = unread{}
+	p.unread = fetchFailure{}
 	o := ledger.Origin{
 		Gate: ledger.GateKafka, Topic: p.id.Topic, Partition: p.partition,
 		Epoch: max(r.rec.LeaderEpoch, 0), Offset: r.rec.Offset,
 	}
-	if gone, cut := p.cutBefore(o.At()); cut {
+	if gone, cut := p.truncatedBefore(o.At()); cut {
 		p.cut = append(p.cut, gone)
 	}
 	if r.rec.Attrs.IsControl() {
 		p.passed = p.passed.Max(o.Next())
 		return
 	}
-	if below(o.At(), p.w) {
+	if below(o.At(), p.committed) {
 		s.m.belowCommitted(p.topic)
 		return
 	}
@@ -274,9 +273,9 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 
 // commit produces the outputs and commits them with the offsets.
 func (s *session) commit(work context.Context, b *batch) error {
-	outs, held, err := s.complete(work, b)
+	outs, blocked, err := s.complete(work, b)
 	switch {
-	case held:
+	case blocked:
 		return nil
 	case err != nil:
 		s.resync("outputs were not looked up")
@@ -284,12 +283,12 @@ func (s *session) commit(work context.Context, b *batch) error {
 		return fatalOnly(err)
 	}
 	ctx, cancel := s.kafka.during(work)
-	ended, err := s.awaitEnded(ctx, placesOf(outs))
+	ended, err := s.awaitEnded(ctx, partitionsOf(outs))
 	cancel()
 	if !ended {
-		s.resync("a transaction of before has not ended")
+		s.resync("the previous transaction is still open")
 		if err != nil && !errors.Is(err, context.Canceled) {
-			s.afterFailure(work, "looking for the end of the transaction before", err)
+			s.afterFailure(work, "waiting for the previous transaction to end", err)
 		}
 		return fatalOnly(err)
 	}
@@ -314,22 +313,21 @@ func (s *session) commit(work context.Context, b *batch) error {
 		s.resync("an output refused a record")
 		return s.isolate(work, b, dataErr)
 	case errors.As(err, &denied):
-		s.resync("an output topic may not be written to")
-		s.holdDenied(b, outs, s.lackedOn(work, denied.topics))
+		s.resync("writing to an output topic was denied")
+		s.blockDenied(b, outs, s.missingACLs(work, denied.topics))
 		return nil
 	default:
 		s.waitAfterAbort(work, err)
-		// Not known to be aborted: EndTxn may have been applied although its
-		// answer was an error. The coordinator says where the group stands.
-		s.resync("a transaction did not report its commit")
+		// EndTxn may have succeeded despite the error, so read the offsets from the
+		// coordinator.
+		s.resync("the transaction's outcome is unknown")
 		return nil
 	}
 }
 
-// waitAfterAbort slows down what fails again and again. The first abort without
-// an error is a rebalance, as a rule, and the batch may come again at once; a
-// coordinator that refuses the offsets each time would be asked, with the
-// ledger, as fast as both answer.
+// waitAfterAbort backs off after an abort. The first abort without an error is
+// usually a rebalance and is retried at once. Repeated aborts must not become a
+// busy loop against Kafka and PostgreSQL.
 func (s *session) waitAfterAbort(ctx context.Context, err error) {
 	if err == nil && s.failures == 0 {
 		s.failures++
@@ -338,24 +336,25 @@ func (s *session) waitAfterAbort(ctx context.Context, err error) {
 	why := "the transaction was aborted"
 	if err != nil {
 		why = err.Error()
-		s.log.Warn("a transaction was not committed; the batch comes again", "error", err)
+		s.log.Warn("a transaction did not report a commit; resuming from the group's offsets", "error", err)
 	}
 	s.state.notCommitting(why)
 	s.backOff(ctx)
 }
 
-// marks is what the transaction commits for each partition of the batch.
-func (s *session) marks(b *batch) map[place]mark {
-	m := make(map[place]mark, 8)
+// marks returns the offset and marker to commit for each partition.
+func (s *session) marks(b *batch) map[topicPartition]mark {
+	m := make(map[topicPartition]mark, 8)
 	for p, end := range b.ends() {
-		m[p.place] = mark{topic: p.id.Topic, end: end, metadata: topics.Marker{
+		m[p.topicPartition] = mark{topic: p.id.Topic, end: end, metadata: topics.Marker{
 			Ledger: s.cfg.Ledger.ID, Topic: p.id.Topic, Seq: p.seq, Offset: end.Offset,
 		}.String()}
 	}
 	return m
 }
 
-// confirm is all that may only be said after the commit.
+// confirm updates positions, metrics and the cache. It must run only after the
+// commit.
 func (s *session) confirm(b *batch, outs []*kgo.Record) {
 	ends := make(map[*part]ledger.Outputs, 8)
 	for i := range b.items {
@@ -372,15 +371,15 @@ func (s *session) confirm(b *batch, outs []*kgo.Record) {
 		delete(s.rejected, it.reg.Origin)
 	}
 	for p, end := range b.ends() {
-		p.committed(end, ends[p])
+		p.markCommitted(end, ends[p])
 	}
 	s.narrow.committed(b)
 	s.m.committed(s.index, b, outs)
-	s.m.ages.done(b)
+	s.m.lagCollector.done(b)
 	s.state.committed()
 	s.log.Debug("batch committed", "records", len(b.items), "partitions", len(ends),
 		"register", b.registered.Sub(b.polled), "commit", b.committed.Sub(b.registered))
-	s.tellTraces(b)
+	s.logTraces(b)
 	s.at("position moved")
 	s.cfg.Ledger.Memory.Confirm(ledger.FactsOf(b.regs, b.results), b.clock)
 }
@@ -394,7 +393,7 @@ func (s *session) anyPending() bool {
 	return false
 }
 
-// placeOf names a record in logs.
-func (s *session) placeOf(it *item) string {
-	return topics.Place{Topic: it.part.topic, Partition: it.part.partition, Offset: it.rec.Offset}.String()
+// addressOf formats a record's address for logs.
+func (s *session) addressOf(it *item) string {
+	return topics.RecordAddress{Topic: it.part.topic, Partition: it.part.partition, Offset: it.rec.Offset}.String()
 }

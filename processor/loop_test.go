@@ -261,7 +261,7 @@ func TestLedgerBehind(t *testing.T) {
 			}, got)
 			require.Equal(t, 5, b.ledger.count(ledger.New))
 			require.Equal(t, 3, b.ledger.count(ledger.Seen))
-			require.Positive(t, b.ledger.lessons)
+			require.Positive(t, b.ledger.recoveryCtx)
 		})
 	}
 }
@@ -329,22 +329,22 @@ func TestOtherGroupIsRefused(t *testing.T) {
 	stop := b.start()
 	b.read(1)
 	stop()
-	held := make(chan string, 16)
+	blocked := make(chan string, 16)
 	b.start(func(c *Config) {
 		c.Group = "another"
-		c.Log = slog.New(&heldWatcher{held})
+		c.Log = slog.New(&blockedWatcher{blocked})
 	})
-	require.Equal(t, heldGroup, <-held)
+	require.Equal(t, blockedGroup, <-blocked)
 	b.read(1)
 }
 
-// heldWatcher hands over the reasons of held partitions.
-type heldWatcher struct{ reasons chan string }
+// blockedWatcher hands over the reasons of held partitions.
+type blockedWatcher struct{ reasons chan string }
 
-func (h *heldWatcher) Enabled(context.Context, slog.Level) bool { return true }
-func (h *heldWatcher) WithAttrs([]slog.Attr) slog.Handler       { return h }
-func (h *heldWatcher) WithGroup(string) slog.Handler            { return h }
-func (h *heldWatcher) Handle(_ context.Context, r slog.Record) error {
+func (h *blockedWatcher) Enabled(context.Context, slog.Level) bool { return true }
+func (h *blockedWatcher) WithAttrs([]slog.Attr) slog.Handler       { return h }
+func (h *blockedWatcher) WithGroup(string) slog.Handler            { return h }
+func (h *blockedWatcher) Handle(_ context.Context, r slog.Record) error {
 	r.Attrs(func(a slog.Attr) bool {
 		if a.Key == "reason" {
 			select {

@@ -15,22 +15,22 @@ import (
 // the loop on kfake. What PostgreSQL does is tested in ledger/cold and
 // integration.
 type memLedger struct {
-	mu        sync.Mutex
-	rows      map[[2]string]ledger.Entry // aliases too
-	positions map[ledger.Partition]*memPosition
-	counts    map[ledger.Verdict]int
-	closed    map[ledger.Origin]bool
-	facts     []ledger.Fact
-	lessons   int
-	gaps      []ledger.Gap
-	fail      func(*ledger.Chunk) error // before a registration, or nil
-	claiming  func()                    // before a claim, or nil
-	restored  int                       // how often a copy was put back
+	mu          sync.Mutex
+	rows        map[[2]string]ledger.Entry // aliases too
+	positions   map[ledger.Partition]*memPosition
+	counts      map[ledger.Verdict]int
+	closed      map[ledger.Origin]bool
+	entries     []ledger.Fact
+	recoveryCtx int
+	gaps        []ledger.Gap
+	fail        func(*ledger.Chunk) error // before a registration, or nil
+	claiming    func()                    // before a claim, or nil
+	restored    int                       // how often a copy was put back
 }
 
 type memPosition struct {
 	ledger.PositionRow
-	claim ledger.Claim
+	token ledger.Claim
 	known string // the server on which somebody vouched for it
 }
 
@@ -43,7 +43,7 @@ func newMemLedger() *memLedger {
 
 func (m *memLedger) check(a *ledger.Advance) bool {
 	p := m.positions[a.Partition]
-	return p != nil && p.claim == a.Claim && p.Seq >= a.Seq && !p.D.Less(a.D)
+	return p != nil && p.token == a.Claim && p.Seq >= a.Seq && !p.D.Less(a.D)
 }
 
 func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
@@ -147,7 +147,7 @@ func (m *memLedger) Claim(_ context.Context, k ledger.PositionKey, c ledger.Clai
 	if p.Group != k.Group {
 		return ledger.PositionRow{}, false, &ledger.OtherGroupError{Partition: k.Partition, Owner: p.Group}
 	}
-	p.claim = c
+	p.token = c
 	row := p.PositionRow
 	row.Outputs = cloneOutputs(row.Outputs)
 	return row, true, nil
@@ -160,7 +160,7 @@ func (m *memLedger) OpenPosition(_ context.Context, k ledger.PositionKey, c ledg
 		return false, nil
 	}
 	m.positions[k.Partition] = &memPosition{
-		PositionRow: ledger.PositionRow{Group: k.Group, D: start, W: start, Outputs: cloneOutputs(out)}, claim: c,
+		PositionRow: ledger.PositionRow{Group: k.Group, D: start, W: start, Outputs: cloneOutputs(out)}, token: c,
 	}
 	return true, nil
 }
@@ -187,10 +187,10 @@ func (m *memLedger) Learn(_ context.Context, l *ledger.Lesson) (int64, ledger.Po
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[l.Partition]
-	if p == nil || p.claim != l.Claim {
+	if p == nil || p.token != l.Claim {
 		return 0, ledger.Position{}, ledger.ErrClaimLost
 	}
-	m.lessons++
+	m.recoveryCtx++
 	for _, x := range l.Learned {
 		if !x.Origin.At().Less(p.D) {
 			m.counts[x.Verdict]++
@@ -255,21 +255,21 @@ func (m *memLedger) Vouch(_ context.Context, as []ledger.Advance) (server string
 	return server, refused, nil
 }
 
-func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, claim ledger.Claim) (bool, error) {
+func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, token ledger.Claim) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[of]
-	if p == nil || p.claim != claim {
+	if p == nil || p.token != token {
 		return false, nil
 	}
 	p.known = ""
 	return true, nil
 }
 
-func (m *memLedger) Confirm(facts []ledger.Fact, _ ledger.Clock) {
+func (m *memLedger) Confirm(entries []ledger.Fact, _ ledger.Clock) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.facts = append(m.facts, facts...)
+	m.entries = append(m.entries, entries...)
 }
 
 // copyState is a backup; restore puts it back, as a failover that lost commits.

@@ -13,71 +13,71 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// metrics is docs/operations.md as far as the filter goes. All label values known
-// beforehand are born at 0, so that the first increase can be seen.
+// metrics holds the filter's Prometheus metrics. Known label values start at 0, so
+// that their first increase is visible.
 type metrics struct {
-	messages      *Counters
-	invalid       *prometheus.CounterVec
-	observed      *prometheus.CounterVec
-	bytes         *prometheus.CounterVec
-	endToEnd      *prometheus.HistogramVec
-	stages        *prometheus.HistogramVec
-	records       prometheus.Histogram
-	lastCommit    *prometheus.GaugeVec
-	heldParts     *prometheus.GaugeVec
-	behindRecords *prometheus.GaugeVec
-	foreignTotal  *prometheus.CounterVec
-	learnedTotal  *prometheus.CounterVec
-	belowTotal    *prometheus.CounterVec
-	gapTotal      *prometheus.CounterVec
-	orphansTotal  *prometheus.CounterVec
-	sessions      prometheus.Gauge
-	rebuilds      *prometheus.CounterVec
-	rebalances    prometheus.Counter
+	messages       *Counters
+	invalid        *prometheus.CounterVec
+	observed       *prometheus.CounterVec
+	bytes          *prometheus.CounterVec
+	endToEnd       *prometheus.HistogramVec
+	stages         *prometheus.HistogramVec
+	records        prometheus.Histogram
+	lastCommit     *prometheus.GaugeVec
+	blockedParts   *prometheus.GaugeVec
+	behindRecords  *prometheus.GaugeVec
+	foreignTotal   *prometheus.CounterVec
+	recoveredTotal *prometheus.CounterVec
+	belowTotal     *prometheus.CounterVec
+	gapTotal       *prometheus.CounterVec
+	orphansTotal   *prometheus.CounterVec
+	sessions       prometheus.Gauge
+	rebuilds       *prometheus.CounterVec
+	rebalances     prometheus.Counter
 
-	mu   sync.Mutex
-	held map[int]map[[2]string]int
-	ages *ages
+	mu           sync.Mutex
+	blocked      map[int]map[[2]string]int
+	lagCollector *lagCollector
 }
 
 func newMetrics(p *Processor) *metrics {
 	f := factory{p.cfg.Registry}
 	m := &metrics{
-		messages:      p.cfg.Counters,
-		invalid:       f.counter("dedup_invalid_total", "INVALID records by closed code.", "code"),
-		observed:      f.counter("dedup_observed_messages_total", "Records that went to clean although they are repeats or INVALID: their flows only observe.", "status"),
-		bytes:         f.counter("dedup_bytes_total", "Bytes of record values.", "direction"),
-		endToEnd:      f.histogram("dedup_end_to_end_seconds", "Raw record time to commit.", prometheus.ExponentialBuckets(0.005, 2, 16), "topic"),
-		stages:        f.histogram("dedup_batch_seconds", "Time of a batch by stage.", prometheus.ExponentialBuckets(0.001, 2, 14), "stage"),
-		behindRecords: f.gauge("dedup_ledger_behind_records", "Committed in Kafka and lost in PostgreSQL; falls while learning.", "topic", "partition"),
-		lastCommit:    f.gauge("dedup_last_commit_timestamp_seconds", "When the session last committed.", "session"),
-		heldParts:     f.gauge("dedup_held_partitions", "Partitions not consumed until settled.", "topic", "reason"),
-		foreignTotal:  f.counter("dedup_foreign_offsets_total", "Group offsets set by another tool; not obeyed.", "topic"),
-		learnedTotal:  f.counter("dedup_learned_records_total", "Records learned from the outputs.", "topic"),
-		belowTotal:    f.counter("dedup_below_committed_total", "Records read again below the committed position and skipped.", "topic"),
-		gapTotal:      f.counter("dedup_gap_records_total", "Offsets of raw that get no output: deleted before they were read, or cut.", "topic"),
-		orphansTotal:  f.counter("dedup_orphans_total", "Rows decided and never committed that were closed: the next copy was NEW.", "topic"),
-		rebuilds:      f.counter("dedup_session_rebuilds_total", "Client sessions rebuilt after an error.", "reason"),
-		held:          map[int]map[[2]string]int{},
-		ages:          newAges(p.cfg.Registry),
+		messages:       p.cfg.Counters,
+		invalid:        f.counter("dedup_invalid_total", "INVALID records by reason code.", "code"),
+		observed:       f.counter("dedup_observed_messages_total", "Duplicate or INVALID records sent to clean because their flow is in observe mode.", "status"),
+		bytes:          f.counter("dedup_bytes_total", "Bytes of record values.", "direction"),
+		endToEnd:       f.histogram("dedup_end_to_end_seconds", "Time from a raw record's timestamp to its commit.", prometheus.ExponentialBuckets(0.005, 2, 16), "topic"),
+		stages:         f.histogram("dedup_batch_seconds", "Batch processing time by stage.", prometheus.ExponentialBuckets(0.001, 2, 14), "stage"),
+		behindRecords:  f.gauge("dedup_ledger_behind_records", "Records committed in Kafka but missing from PostgreSQL; falls during recovery.", "topic", "partition"),
+		lastCommit:     f.gauge("dedup_last_commit_timestamp_seconds", "Unix time of the session's last commit.", "session"),
+		blockedParts:   f.gauge("dedup_held_partitions", "Blocked partitions, which are not consumed until the cause is fixed.", "topic", "reason"),
+		foreignTotal:   f.counter("dedup_foreign_offsets_total", "Group offsets changed by another tool and ignored.", "topic"),
+		recoveredTotal: f.counter("dedup_learned_records_total", "Records recovered from the output topics.", "topic"),
+		belowTotal:     f.counter("dedup_below_committed_total", "Records read again below the committed position and skipped.", "topic"),
+		gapTotal:       f.counter("dedup_gap_records_total", "Raw offsets that get no output, for example after retention or log truncation.", "topic"),
+		orphansTotal:   f.counter("dedup_orphans_total", "Ledger rows closed because their record was lost before its commit; the next copy was NEW.", "topic"),
+		rebuilds:       f.counter("dedup_session_rebuilds_total", "Client sessions rebuilt after an error.", "reason"),
+		blocked:        map[int]map[[2]string]int{},
+		lagCollector:   newLagCollector(p.cfg.Registry),
 	}
 	m.records = f.one(prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "dedup_batch_records", Help: "Records per batch.", Buckets: prometheus.ExponentialBuckets(1, 2, 14),
 	})).(prometheus.Histogram)
-	m.sessions = f.one(prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_sessions", Help: "Client sessions alive."})).(prometheus.Gauge)
-	m.rebalances = f.one(prometheus.NewCounter(prometheus.CounterOpts{Name: "dedup_rebalances_total", Help: "Rebalances that took partitions away."})).(prometheus.Counter)
+	m.sessions = f.one(prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_sessions", Help: "Open Kafka client sessions."})).(prometheus.Gauge)
+	m.rebalances = f.one(prometheus.NewCounter(prometheus.CounterOpts{Name: "dedup_rebalances_total", Help: "Rebalances that revoked partitions."})).(prometheus.Counter)
 	f.one(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "dedup_ledger_blocked_seconds", Help: "Since when PostgreSQL does not answer; 0: it does.",
+		Name: "dedup_ledger_blocked_seconds", Help: "How long PostgreSQL has been unavailable to the filter; 0 when available.",
 	}, func() float64 { return p.Status().Blocked.Seconds() }))
 	if m.messages == nil {
 		m.messages = NewCounters(p.cfg.Registry, 0)
 	}
-	m.bear()
+	m.initSeries()
 	return m
 }
 
-// bear makes every label value known beforehand.
-func (m *metrics) bear() {
+// initSeries creates the series of all known label values.
+func (m *metrics) initSeries() {
 	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
 		m.observed.WithLabelValues(v.String())
 	}
@@ -95,7 +95,7 @@ func (m *metrics) bear() {
 	}
 }
 
-// invalidCodes are all reasons that a record can be INVALID for.
+// invalidCodes lists every reason code of INVALID records.
 func invalidCodes() []string {
 	codes := []string{
 		topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown,
@@ -107,10 +107,9 @@ func invalidCodes() []string {
 	return codes
 }
 
-// rawTopic makes the counters of a raw topic, when the first partition of it is
-// assigned: what is counted then is an increase.
+// rawTopic creates a topic's series at 0 when its first partition is assigned.
 func (m *metrics) rawTopic(topic string) {
-	for _, c := range []*prometheus.CounterVec{m.foreignTotal, m.learnedTotal, m.belowTotal, m.gapTotal, m.orphansTotal} {
+	for _, c := range []*prometheus.CounterVec{m.foreignTotal, m.recoveredTotal, m.belowTotal, m.gapTotal, m.orphansTotal} {
 		c.WithLabelValues(topic)
 	}
 	m.endToEnd.WithLabelValues(topic)
@@ -125,8 +124,10 @@ func (m *metrics) foreign(topic string)        { m.foreignTotal.WithLabelValues(
 func (m *metrics) belowCommitted(topic string) { m.belowTotal.WithLabelValues(topic).Inc() }
 func (m *metrics) gap(topic string, n int64)   { m.gapTotal.WithLabelValues(topic).Add(float64(n)) }
 func (m *metrics) orphan(topic string)         { m.orphansTotal.WithLabelValues(topic).Inc() }
-func (m *metrics) learned(topic string, n int) { m.learnedTotal.WithLabelValues(topic).Add(float64(n)) }
-func (m *metrics) rebuilt(reason string)       { m.rebuilds.WithLabelValues(reason).Inc() }
+func (m *metrics) recovered(topic string, n int) {
+	m.recoveredTotal.WithLabelValues(topic).Add(float64(n))
+}
+func (m *metrics) rebuilt(reason string) { m.rebuilds.WithLabelValues(reason).Inc() }
 
 // verdicts are counts by verdict.
 type verdicts [ledger.Invalid + 1]int
@@ -139,9 +140,9 @@ func (c *verdicts) each(do func(v ledger.Verdict, n float64)) {
 	}
 }
 
-// accounts counts the batch by account. Records of one come in a row, as a
-// rule, so the map is seldom asked.
-func (b *batch) accounts() map[string]*verdicts {
+// countByScope counts verdicts per scope. Records of a scope are usually adjacent,
+// which saves most map lookups.
+func (b *batch) countByScope() map[string]*verdicts {
 	all := make(map[string]*verdicts, 8)
 	var of *verdicts
 	for i := range b.items {
@@ -157,9 +158,10 @@ func (b *batch) accounts() map[string]*verdicts {
 	return all
 }
 
-// committed counts a batch, only now: redeliveries would count twice.
+// committed counts a batch. Counting before the commit would count redeliveries
+// twice.
 func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
-	var bytes, observed verdicts // bytes by where they went, as verdicts say it where none observes
+	var bytes, observed verdicts // bytes is indexed by the verdict of the destination topic; 0 is input
 	var endToEnd prometheus.Observer
 	for i := range b.items {
 		it := &b.items[i]
@@ -179,7 +181,7 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 		endToEnd.Observe(max(0, b.committed.Sub(it.rec.Timestamp).Seconds()))
 	}
 	observed.each(func(v ledger.Verdict, n float64) { m.observed.WithLabelValues(v.String()).Add(n) })
-	for account, of := range b.accounts() {
+	for account, of := range b.countByScope() {
 		m.messages.add(account, of)
 	}
 	m.bytes.WithLabelValues("in").Add(float64(bytes[0]))
@@ -189,8 +191,8 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 	m.lastCommit.WithLabelValues(strconv.Itoa(session)).SetToCurrentTime()
 }
 
-// behind shows what is left to learn; nothing drops the series.
-func (m *metrics) behind(w place, records int64) {
+// behind sets the number of records left to recover. Zero drops the series.
+func (m *metrics) behind(w topicPartition, records int64) {
 	partition := strconv.Itoa(int(w.partition))
 	if records <= 0 {
 		m.behindRecords.DeleteLabelValues(w.topic, partition)
@@ -199,32 +201,32 @@ func (m *metrics) behind(w place, records int64) {
 	m.behindRecords.WithLabelValues(w.topic, partition).Set(float64(records))
 }
 
-// partitions shows what is held, over all sessions.
-func (m *metrics) partitions(session int, parts map[place]*part) {
+// partitions updates the blocked-partition gauge, summed over sessions.
+func (m *metrics) partitions(session int, parts map[topicPartition]*part) {
 	now := map[[2]string]int{}
 	for _, p := range parts {
-		if ph, reason, _ := p.seen(); ph == held {
+		if ph, reason, _ := p.seen(); ph == blocked {
 			now[[2]string{p.topic, reason}]++
 		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before := m.held[session]
-	m.held[session] = now
+	before := m.blocked[session]
+	m.blocked[session] = now
 	for k := range before {
-		m.showHeld(k)
+		m.showBlocked(k)
 	}
 	for k := range now {
-		m.showHeld(k)
+		m.showBlocked(k)
 	}
 }
 
-func (m *metrics) showHeld(k [2]string) {
+func (m *metrics) showBlocked(k [2]string) {
 	n := 0
-	for _, h := range m.held {
+	for _, h := range m.blocked {
 		n += h[k]
 	}
-	m.heldParts.WithLabelValues(k[0], k[1]).Set(float64(n))
+	m.blockedParts.WithLabelValues(k[0], k[1]).Set(float64(n))
 }
 
 // factory registers with the injected registerer.

@@ -12,21 +12,22 @@ import (
 	"dedupledger/topics"
 )
 
-// namesEvery bounds how often an unknown topic id makes the brokers be asked.
+// namesEvery limits how often an unknown topic ID triggers a metadata request.
 const namesEvery = 30 * time.Second
 
-// names tells the present names of raw topics: the first record of a key may
-// lie in a topic that another session or process reads. Shared by the sessions.
+// names maps raw topic IDs to names. Sessions share it, because a key's first
+// record may be in a topic that another session or process consumes.
 type names struct {
 	mu      sync.RWMutex
 	byID    map[ledger.TopicID]string
-	missing bool // an id was asked for that is not there
+	missing bool // a lookup has missed since the last refresh
 	asked   time.Time
 }
 
 func newNames() *names { return &names{byID: map[ledger.TopicID]string{}} }
 
-// of is the name, or the id's text for a topic that is gone or not known yet.
+// of returns the topic's name, or its ID as text if it is deleted or not yet
+// known.
 func (n *names) of(id ledger.TopicID) string {
 	n.mu.RLock()
 	name, ok := n.byID[id]
@@ -40,7 +41,7 @@ func (n *names) of(id ledger.TopicID) string {
 	return id.String()
 }
 
-// catchUp asks again when an unknown id was met, but not too often.
+// catchUp refreshes the names after a miss, at most once per namesEvery.
 func (n *names) catchUp(ctx context.Context, adm *kadm.Client, r *topics.Router) error {
 	n.mu.RLock()
 	due := n.missing && time.Since(n.asked) > namesEvery
@@ -53,8 +54,8 @@ func (n *names) catchUp(ctx context.Context, adm *kadm.Client, r *topics.Router)
 
 // refresh reads the names of all raw topics.
 func (n *names) refresh(ctx context.Context, adm *kadm.Client, r *topics.Router) error {
-	// Not from the client's cache, which kadm goes past then: it also holds topics
-	// that were asked for by name and denied, and would have no list for them.
+	// WithAuthorizedOps bypasses the metadata cache, where a cached denied topic would
+	// fail the listing.
 	all, err := adm.ListTopics(kadm.WithAuthorizedOps(ctx))
 	if err != nil {
 		return fmt.Errorf("listing raw topics: %w", err)

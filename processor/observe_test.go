@@ -108,7 +108,7 @@ func TestObservedIsNoNewWhenItIsLearned(t *testing.T) {
 	require.Equal(t, map[string]int{
 		"clean.as2 NEW": 3, "clean.as2 SEEN": 2, "clean.as2 DRIFT": 1, "clean.as2 INVALID key.not_found": 1,
 	}, b.told(7))
-	require.Positive(t, b.ledger.lessons)
+	require.Positive(t, b.ledger.recoveryCtx)
 	for verdict, n := range map[ledger.Verdict]int{ledger.New: 3, ledger.Seen: 2, ledger.Drift: 1, ledger.Invalid: 1} {
 		require.Equal(t, n, b.ledger.count(verdict), verdict)
 	}

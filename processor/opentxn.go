@@ -12,38 +12,38 @@ import (
 	"dedupledger/topics"
 )
 
-// errProducer says that the client can produce no more: the session is rebuilt.
-var errProducer = errors.New("the producer id is lost")
+// errProducer means that the client can no longer produce, so the session must be
+// rebuilt.
+var errProducer = errors.New("the Kafka producer ID is no longer usable")
 
 // offsetsTopic keeps the offsets of groups.
 const offsetsTopic = "__consumer_offsets"
 
-// A batch waits so long for the markers of the transaction before it, which the
-// coordinator writes behind its answer: milliseconds, and more on a busy broker.
-// Then its partitions wait as they do for any open transaction (part.awaitStable),
-// and the batch is read again.
+// The coordinator writes transaction markers after it responds, usually within
+// milliseconds. A batch waits up to markerWait for the previous transaction's
+// markers. After that its partitions go back to pending (part.awaitStable) and the
+// batch is fetched again.
 const (
 	markerWait = 3 * time.Second
-	markerLook = 100 * time.Millisecond // at most, between two looks
+	markerPoll = 100 * time.Millisecond // longest pause between checks
 )
 
-// unended are those places where a transaction of this producer is open although
-// none is under way. A new one must not be begun there, nor in the group's offsets: a
-// partition knows one open transaction of a producer, and its next marker ends all
-// that the producer wrote. So where Kafka has left out the end of a transaction
-// (internal/hanging):
+// openTransactions returns the partitions where an earlier transaction of this
+// producer is still open. No new transaction may touch them, because the next
+// marker ends everything that the producer has written there. If Kafka has lost a
+// marker:
 //
-//	batch 1 is committed, the filter is told so, clean gets no marker
-//	batch 2 begins, clean is written to, or only named to the coordinator
-//	batch 2 is aborted: its marker aborts batch 1 in clean, whose offsets are committed
+//	batch 1 commits, but clean gets no marker
+//	batch 2 begins and adds clean to its transaction
+//	batch 2 aborts, which also aborts batch 1 in clean although its offsets are committed
 //
-// The other way round a commit would make visible what was aborted. The group's
-// offsets are looked at where the rights allow it (docs/rights.md).
-func (c *client) unended(ctx context.Context, group string, outs []place) (map[place]bool, error) {
+// Likewise, a commit would expose aborted records. The group's partition of
+// __consumer_offsets is checked too if the ACLs allow it.
+func (c *client) openTransactions(ctx context.Context, group string, outs []topicPartition) (map[topicPartition]bool, error) {
 	id, _, err := c.gts.Client().ProducerID(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("asking for the producer id: %w", context.Cause(ctx))
+			return nil, fmt.Errorf("fetching the producer ID: %w", context.Cause(ctx))
 		}
 		return nil, fmt.Errorf("%w: %w", errProducer, err)
 	}
@@ -54,34 +54,34 @@ func (c *client) unended(ctx context.Context, group string, outs []place) (map[p
 	if n := c.offsetsCount(ctx); n > 0 {
 		set.Add(offsetsTopic, topics.CoordinatorPartition(group, n))
 	}
-	if len(set) == 0 { // the client would take that for all topics
-		return nil, nil //nolint:nilnil // nothing is open nowhere
+	if len(set) == 0 { // kadm treats an empty set as all topics
+		return nil, nil //nolint:nilnil // no partitions to check
 	}
-	told, err := c.adm.DescribeProducers(ctx, set)
+	described, err := c.adm.DescribeProducers(ctx, set)
 	if denied := new(kadm.AuthError); errors.As(err, &denied) && c.offsets > 0 {
 		delete(set, offsetsTopic)
 		c.offsets = -1
-		told, err = c.adm.DescribeProducers(ctx, set)
+		described, err = c.adm.DescribeProducers(ctx, set)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("describing producers: %w", err)
 	}
-	open := map[place]bool{}
-	for _, t := range told {
+	open := map[topicPartition]bool{}
+	for _, t := range described {
 		for _, p := range t.Partitions {
 			if p.Err != nil {
 				return nil, fmt.Errorf("describing the producers of %s/%d: %w", p.Topic, p.Partition, p.Err)
 			}
 			if mine, ok := p.ActiveProducers[id]; ok && mine.CurrentTxnStartOffset >= 0 {
-				open[place{p.Topic, p.Partition}] = true
+				open[topicPartition{p.Topic, p.Partition}] = true
 			}
 		}
 	}
 	return open, nil
 }
 
-// offsetsCount is how many partitions the offsets of groups have; not above 0
-// where the rights do not let it be seen.
+// offsetsCount returns the partition count of __consumer_offsets, or a value below
+// 1 if it cannot be described.
 func (c *client) offsetsCount(ctx context.Context) int {
 	if c.offsets == 0 {
 		all, err := c.adm.ListTopicsWithInternal(ctx, offsetsTopic)
@@ -96,12 +96,12 @@ func (c *client) offsetsCount(ctx context.Context) int {
 	return c.offsets
 }
 
-// awaitEnded returns when nothing of before is open where a batch goes; false:
-// it did not end soon, and the position rule is to wait for it.
-func (s *session) awaitEnded(ctx context.Context, outs []place) (bool, error) {
+// awaitEnded waits until no earlier transaction is open on outs. It returns false
+// if one stays open too long.
+func (s *session) awaitEnded(ctx context.Context, outs []topicPartition) (bool, error) {
 	began, wait := time.Now(), time.Millisecond
 	for {
-		open, err := s.kafka.unended(ctx, s.cfg.Group, outs)
+		open, err := s.kafka.openTransactions(ctx, s.cfg.Group, outs)
 		if err != nil || len(open) == 0 {
 			return err == nil, err
 		}
@@ -113,15 +113,15 @@ func (s *session) awaitEnded(ctx context.Context, outs []place) (bool, error) {
 			return false, nil
 		case <-time.After(wait):
 		}
-		wait = min(3*wait, markerLook)
+		wait = min(3*wait, markerPoll)
 	}
 }
 
-// placesOf are the partitions that records go to.
-func placesOf(outs []*kgo.Record) (all []place) {
-	seen := make(map[place]bool, 8)
+// partitionsOf returns the distinct partitions of the records.
+func partitionsOf(outs []*kgo.Record) (all []topicPartition) {
+	seen := make(map[topicPartition]bool, 8)
 	for _, r := range outs {
-		if w := (place{r.Topic, r.Partition}); !seen[w] {
+		if w := (topicPartition{r.Topic, r.Partition}); !seen[w] {
 			seen[w] = true
 			all = append(all, w)
 		}
@@ -129,8 +129,9 @@ func placesOf(outs []*kgo.Record) (all []place) {
 	return all
 }
 
-// anyOf reports whether a transaction is open where outputs of the partition can go.
-func anyOf(open map[place]bool, outs []place) bool {
+// anyOf reports whether a transaction is open on any of outs or on the group's
+// offsets.
+func anyOf(open map[topicPartition]bool, outs []topicPartition) bool {
 	for _, w := range outs {
 		if open[w] {
 			return true

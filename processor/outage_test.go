@@ -81,11 +81,11 @@ func TestAnIdleFilterKnowsThatTheLedgerIsBack(t *testing.T) {
 		return err == nil && v > 0
 	}, 20*time.Second, 5*time.Millisecond, "blocked")
 	require.Eventually(t, func() bool { return positions.asked.Load() > 3 }, 20*time.Second, 5*time.Millisecond, "asked again")
-	require.Equal(t, 1, log.count("the ledger does not answer"), "not at each try")
+	require.Equal(t, 1, log.count("PostgreSQL is unavailable"), "not at each try")
 	positions.silent.Store(false)
 	require.Eventually(t, func() bool {
 		v, err := gauge(reg, "dedup_ledger_blocked_seconds")
 		return err == nil && v == 0
 	}, 20*time.Second, 5*time.Millisecond, "answering again")
-	require.Eventually(t, func() bool { return log.count("the ledger answers again") == 1 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return log.count("PostgreSQL accepts the filter's requests again") == 1 }, 20*time.Second, 5*time.Millisecond)
 }

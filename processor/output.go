@@ -15,8 +15,8 @@ import (
 	"dedupledger/topics"
 )
 
-// errRecreated says that a raw topic was deleted and made again. The client
-// reads one incarnation for as long as it lives, so the session is rebuilt.
+// errRecreated means that a raw topic was deleted and recreated. A client never
+// adopts a new topic ID, so the session must be rebuilt.
 var errRecreated = errors.New("raw topic was created again under the same name")
 
 // outputs builds the one output of each record, in the order of the batch.
@@ -24,7 +24,7 @@ func (s *session) outputs(b *batch) []*kgo.Record {
 	outs := make([]*kgo.Record, len(b.items))
 	for i := range b.items {
 		it := &b.items[i]
-		f := topics.Facts{
+		f := topics.Decision{
 			Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
 			PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
 			Omit: omits(it.verdict, it.res, it.noPayload, s.cfg.PayloadCopies), Observed: it.observed(),
@@ -45,11 +45,10 @@ func (s *session) outputs(b *batch) []*kgo.Record {
 	return outs
 }
 
-// complete builds the outputs of a batch, or holds the partitions that need a
-// topic that is not there, or may not be seen: its name depends on the record's
-// scope and nobody has made it yet, or granted it, or it was deleted. Then nothing
-// of the batch is produced, and the partitions that are left go on with the next.
-func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, held bool, err error) {
+// complete builds the outputs of a batch. If an output topic is missing or denied,
+// it blocks the partitions that need it and returns no outputs. The other
+// partitions fetch their records again.
+func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, blocked bool, err error) {
 	outs = s.outputs(b)
 	unknown := s.unknown(outs)
 	if len(unknown) == 0 {
@@ -64,15 +63,15 @@ func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, h
 		return outs, false, nil
 	}
 	s.resync("an output topic is missing")
-	s.holdDenied(b, outs, s.hidden(unknown))
+	s.blockDenied(b, outs, s.hidden(unknown))
 	for p, m := range s.missing(b, outs) {
 		p.needs = m
-		s.hold(p, heldTopics, m.Error())
+		s.block(p, blockedTopics, m.Error())
 	}
 	return nil, true, nil
 }
 
-// unknown are the topics of outputs that the layout does not have.
+// unknown returns the output topics that are not in the layout.
 func (s *session) unknown(outs []*kgo.Record) (names []string) {
 	for _, out := range outs {
 		if s.layout.Count(out.Topic) == 0 && !slices.Contains(names, out.Topic) {
@@ -102,7 +101,8 @@ func (s *session) missing(b *batch, outs []*kgo.Record) map[*part]*topics.Missin
 	return missing
 }
 
-// stillAbsent reports whether what a held partition needs is still missing.
+// stillAbsent reports whether a topic that a blocked partition needs is still
+// missing.
 func (s *session) stillAbsent(p *part) bool {
 	if p.needs != nil && slices.ContainsFunc(p.needs.Missing, func(topic string) bool { return s.layout.Count(topic) == 0 && !s.layout.Hidden(topic) }) {
 		return true
@@ -111,8 +111,8 @@ func (s *session) stillAbsent(p *part) bool {
 	return false
 }
 
-// lookUp asks for topics and ids of the session's partitions, and returns those
-// that wait for the rule and whose outputs are all there.
+// lookUp refreshes topic metadata and returns the waiting partitions whose output
+// topics are usable.
 func (s *session) lookUp(ctx context.Context, waiting []*part) ([]*part, error) {
 	all := make([]*part, 0, len(s.parts))
 	for _, p := range s.parts {
@@ -120,7 +120,7 @@ func (s *session) lookUp(ctx context.Context, waiting []*part) ([]*part, error) 
 	}
 	layout, err := topics.Check(ctx, s.kafka.adm, s.cfg.Router, topicNames(all)...)
 	if layout == nil {
-		return nil, fmt.Errorf("looking at topics: %w", err)
+		return nil, fmt.Errorf("checking topics: %w", err)
 	}
 	was := s.layout
 	s.layout = layout
@@ -153,17 +153,17 @@ func (s *session) lookUp(ctx context.Context, waiting []*part) ([]*part, error) 
 		id, ok := layout.ID(p.topic)
 		switch {
 		case p.stopsFor(denied[p.topic]):
-			s.hold(p, heldRights, s.tellDenied(p, denied[p.topic].Rights))
-		case unroutable(faults[p.topic]): // and not looked for, so not in the layout
-			s.hold(p, heldTopics, faults[p.topic].Error())
+			s.block(p, blockedACLs, s.deniedMessage(p, denied[p.topic].Rights))
+		case unroutable(faults[p.topic]): // such a topic is not in the layout
+			s.block(p, blockedTopics, faults[p.topic].Error())
 		case !ok || p.partition >= layout.Count(p.topic):
-			s.hold(p, heldTopics, fmt.Sprintf("raw topic %q is not there", p.topic))
+			s.block(p, blockedTopics, fmt.Sprintf("raw topic %q does not exist", p.topic))
 		case len(s.stillLacks(p)) > 0:
-			s.hold(p, heldRights, s.tellDenied(p, p.lacks))
+			s.block(p, blockedACLs, s.deniedMessage(p, p.lacks))
 		case faults[p.topic] != nil:
-			s.hold(p, heldTopics, faults[p.topic].Error())
+			s.block(p, blockedTopics, faults[p.topic].Error())
 		case s.stillAbsent(p):
-			s.hold(p, heldTopics, p.needs.Error())
+			s.block(p, blockedTopics, p.needs.Error())
 		default:
 			if was, known := s.ids[p.topic]; known && was != id {
 				return nil, fmt.Errorf("%w: %q", errRecreated, p.topic)
@@ -179,7 +179,7 @@ func (s *session) lookUp(ctx context.Context, waiting []*part) ([]*part, error) 
 			ready = append(ready, p)
 		}
 	}
-	s.warnMisfits(ctx)
+	s.warnMismatches(ctx)
 	return ready, nil
 }
 
@@ -188,10 +188,9 @@ func unroutable(err error) bool {
 	return ok
 }
 
-// follow takes a new picture of the topics up for the raw topics that are
-// filtered already. Where partition counts have changed, or an output is gone,
-// outputs may go elsewhere from now on: the partitions stop, so that the row
-// tells of the new places before the first record goes there.
+// follow applies a new layout to the topics already being filtered. If partition
+// counts changed or an output was deleted, their partitions go back to pending, so
+// that the row lists new output partitions before they are used.
 func (s *session) follow(was *topics.Layout, faults map[string]error) error {
 	for raw, route := range s.routes {
 		usable := faults[raw] == nil && s.layout.Complete(route)
@@ -217,8 +216,8 @@ func (s *session) follow(was *topics.Layout, faults map[string]error) error {
 	return nil
 }
 
-// sameCounts reports whether the outputs of a raw topic go where they went. A
-// topic that has come up since changes nothing for the others.
+// sameCounts reports whether a route's partition counts are unchanged. It ignores
+// newly created topics.
 func sameCounts(was, is *topics.Layout, route *topics.Route) bool {
 	for _, topic := range append(was.Outputs(route), route.Raw) {
 		if was.Count(topic) != is.Count(topic) {
@@ -228,8 +227,8 @@ func sameCounts(was, is *topics.Layout, route *topics.Route) bool {
 	return true
 }
 
-// warnCounts tells, once a change, of a clean topic whose partitions are not as
-// many as its raw topic's.
+// warnCounts warns, once per change, if a raw topic and its clean topic differ in
+// partition count.
 func (s *session) warnCounts(was *topics.Layout, route *topics.Route) {
 	raw, clean := s.layout.Count(route.Raw), s.layout.Count(route.Clean)
 	if raw == clean || was != nil && was.Count(route.Raw) == raw && was.Count(route.Clean) == clean {
@@ -237,30 +236,28 @@ func (s *session) warnCounts(was *topics.Layout, route *topics.Route) {
 	}
 	s.proc.warnOnce(fmt.Sprintf("%s %d %d", route.Raw, raw, clean), func() {
 		small, count := topics.Grow(route.Raw, raw, route.Clean, clean)
-		s.log.Warn("a clean topic has another number of partitions than its raw topic: outputs go by record key, and the order of a raw partition is kept per key only",
+		s.log.Warn("the clean and raw topics have different partition counts: outputs are partitioned by record key, so order is preserved only per key",
 			"topic", route.Raw, "partitions", raw, "clean", route.Clean, "clean_partitions", clean,
 			"repair", topics.GrowCommand(s.cfg.Brokers, small, count))
 	})
 }
 
-// warnMisfits tells, each once, of outputs that do not fit their raw topics: by
-// their partitions or by the records they take. Whether clean has as many
-// partitions is told by warnCounts. It is no reason not to filter, nor is a
-// failure to look.
-func (s *session) warnMisfits(ctx context.Context) {
+// warnMismatches warns once about each output with too few partitions or too small
+// a size limit. Neither a mismatch nor a failed check stops the filter.
+func (s *session) warnMismatches(ctx context.Context) {
 	routes := slices.Collect(maps.Values(s.routes))
-	found, err := s.layout.Misfits(ctx, s.kafka.adm, s.cfg.Brokers, s.cfg.MaxRecord, routes...)
+	found, err := s.layout.Mismatches(ctx, s.kafka.adm, s.cfg.Brokers, s.cfg.MaxRecord, routes...)
 	if err != nil {
-		s.log.Debug("the settings of outputs were not looked at", "error", err)
+		s.log.Debug("checking output topic settings failed", "error", err)
 	}
 	for _, m := range found {
 		s.proc.warnOnce(m.Topic+" "+m.Text, func() {
-			s.log.Warn("an output topic does not fit its raw topics", "topic", m.Topic, "why", m.Text, "repair", m.Repair)
+			s.log.Warn("an output topic's settings do not match its raw topics", "topic", m.Topic, "why", m.Text, "repair", m.Repair)
 		})
 	}
 }
 
-// prepare makes what builds the outputs of a raw topic.
+// prepare creates the route and output builder of a raw topic.
 func (s *session) prepare(raw string) (err error) {
 	if s.routes[raw], err = s.cfg.Router.Route(raw); err != nil {
 		return fmt.Errorf("outputs of %q: %w", raw, err)
@@ -288,47 +285,47 @@ func joined(err error) func(func(error) bool) {
 	}
 }
 
-// outputPlaces are the output partitions that can hold outputs of a raw
-// partition: its own number where the counts agree, else any.
-func (s *session) outputPlaces(p *part) []place {
-	var ps []place
+// outputPartitions returns the partitions that may receive a raw partition's
+// outputs: the same number if the counts match, otherwise all.
+func (s *session) outputPartitions(p *part) []topicPartition {
+	var ps []topicPartition
 	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
 		n := s.layout.Count(topic)
 		if n == s.layout.Count(p.topic) {
-			ps = append(ps, place{topic, p.partition})
+			ps = append(ps, topicPartition{topic, p.partition})
 			continue
 		}
 		for i := range n {
-			ps = append(ps, place{topic, i})
+			ps = append(ps, topicPartition{topic, i})
 		}
 	}
 	return ps
 }
 
-// outputBounds are the last stable offsets of all outputs: whatever a session
-// produces from now on lies at or behind them.
+// outputBounds holds the last stable offsets of the outputs. Future outputs are at
+// or after them.
 type outputBounds struct {
 	s    *session
 	ends kadm.ListedOffsets
 }
 
 func (s *session) outputEnds(ctx context.Context, parts []*part) (outputBounds, error) {
-	var all []place
+	var all []topicPartition
 	for _, p := range parts {
-		all = append(all, s.outputPlaces(p)...)
+		all = append(all, s.outputPartitions(p)...)
 	}
-	ends, err := s.kafka.adm.ListCommittedOffsets(ctx, placeTopics(all)...)
-	if err != nil && !partly(err) {
-		return outputBounds{}, fmt.Errorf("listing ends of outputs: %w", err)
+	ends, err := s.kafka.adm.ListCommittedOffsets(ctx, topicsOf(all)...)
+	if err != nil && !isPartial(err) {
+		return outputBounds{}, fmt.Errorf("listing output end offsets: %w", err)
 	}
 	return outputBounds{s, ends}, nil
 }
 
-// of is the outputs' ends for one raw partition. One that cannot be told is
-// left out: reading back would start at its log start.
+// of returns the output end offsets for one raw partition. It omits unknown ones,
+// which recovery then reads from the log start.
 func (o outputBounds) of(p *part) ledger.Outputs {
 	outs := ledger.Outputs{}
-	for _, w := range o.s.outputPlaces(p) {
+	for _, w := range o.s.outputPartitions(p) {
 		l, ok := o.ends.Lookup(w.topic, w.partition)
 		if !ok || l.Err != nil {
 			continue
@@ -342,7 +339,7 @@ func (o outputBounds) of(p *part) ledger.Outputs {
 	return outs
 }
 
-// partitionCounts are those of a raw topic and its outputs.
+// partitionCounts maps a raw topic and its outputs to their partition counts.
 type partitionCounts map[string]int32
 
 func (s *session) counts(p *part) partitionCounts {
@@ -353,8 +350,8 @@ func (s *session) counts(p *part) partitionCounts {
 	return c
 }
 
-// addTo notes the counts where outputs end: learning tells by them whether
-// outputs can have gone elsewhere since.
+// addTo stores the counts with the end offsets, so that recovery can detect a
+// change of partitioning.
 func (c partitionCounts) addTo(outs ledger.Outputs) {
 	for topic, n := range c {
 		if outs[topic] == nil {
@@ -364,8 +361,7 @@ func (c partitionCounts) addTo(outs ledger.Outputs) {
 	}
 }
 
-// grown reports whether a topic's partitions are not those of then; false where
-// nothing is known of then.
+// grown reports whether a topic's partition count differs from a stored one.
 func (c partitionCounts) grown(then ledger.Outputs, topic string) bool {
 	n, known := then[topic][ledger.OutputCount]
 	return known && n != int64(c[topic])

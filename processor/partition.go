@@ -10,76 +10,73 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// place names a raw partition by topic name, as the client does.
-type place struct {
+// topicPartition identifies a partition by topic name.
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-// phase is what a session does with a partition it was assigned.
+// phase is the state of an assigned partition.
 type phase uint8
 
 const (
-	pending  phase = iota + 1 // assigned; the position rule is still to be applied
-	learning                  // reads its outputs back; not consumed
-	held                      // not consumed until something outside changes
-	running                   // consumed
+	pending    phase = iota + 1 // the start offset is not resolved yet
+	recovering                  // ledger rows are being restored from the outputs
+	blocked                     // not consumed until the cause is fixed
+	running                     // consumed
 )
 
 func (p phase) String() string {
 	return [...]string{"none", "pending", "learning", "held", "running"}[p]
 }
 
-// part is what a session knows of one raw partition. Only the session's own
-// goroutine touches it; callbacks of the client leave events instead.
+// part is a session's state for one raw partition. Only the session's goroutine
+// uses it; client callbacks queue events instead.
 type part struct {
-	place
+	topicPartition
 	id    ledger.Partition
 	phase phase
 
-	// Held: a closed reason (metric label) and words for people.
-	reason, why  string
-	untold       bool      // in the row
-	again        time.Time // pending or held: not looked at before
-	unstable     time.Time // since when an open transaction holds the group's offset; zero: none does
-	toldUnstable time.Time // when the log said so
-	// needs are the topics that a held partition waits for, or nil; lacks the
-	// rights on topics that it met a record for.
+	// The reason code and message of a blocked partition.
+	reason, why    string
+	unsaved        bool      // the reason is not in the row yet
+	again          time.Time // earliest retry while pending or blocked
+	unstable       time.Time // start of the wait for an open transaction, or zero
+	unstableLogged time.Time // when that wait was last logged
+	// The missing topics and ACLs that a blocked partition waits for.
 	needs *topics.MissingError
-	lacks acl.Rights
+	lacks acl.List
 
-	claim ledger.Claim
-	// vouched is the server on which the row was told, under this claim, that nothing of
-	// the partition is missing.
-	vouched string
-	row     *ledger.PositionRow // as claimed; nil: there was none
-	seq     int64               // of the row, as last written or read
-	d       ledger.Position     // likewise
-	next    ledger.Position     // where consuming goes on
-	w       ledger.Position     // committed, as this session knows
-	// passed is behind the last control record read. Without it the position of
-	// a partition at rest would stay before the marker of a producer's last
-	// transaction, and once retention has taken that, the log would seem to
-	// start beyond records that nobody read.
+	token ledger.Claim
+	// inSyncOn is the PostgreSQL server ID on which the row was marked in sync under
+	// this token.
+	inSyncOn  string
+	row       *ledger.PositionRow // as read when the token was written; nil if absent
+	seq       int64               // as last written to or read from the row
+	decided   ledger.Position     // as last written to or read from the row
+	next      ledger.Position     // next position to consume
+	committed ledger.Position     // may be ahead of the row
+	// passed is the position after the last control record. Without it an idle
+	// partition would stay before a producer's last transaction marker, and deletion
+	// of that marker would look like lost records.
 	passed ledger.Position
-	cut    []ledger.Range  // of decided records that are gone, to be recorded
-	wrote  ledger.Position // W in the row, as last written or read
-	outs   ledger.Outputs  // where the outputs of w end
-	// freshOuts says that outs tells more than the row does, though W may be the
-	// same: else an output that gets nothing from here would keep its end of
-	// long ago, and once retention has passed that, learning would take its
-	// outputs for gone.
+	cut    []ledger.Range  // truncated ranges still to be recorded as gaps
+	saved  ledger.Position // the row's committed offset
+	outs   ledger.Outputs  // output end offsets at the committed offset
+	// freshOuts is true if outs is newer than the row. Saving it even without a new
+	// commit keeps a rarely used output's offset from falling behind retention, which
+	// recovery would report as deleted outputs.
 	freshOuts bool
 
-	saidForeign foreignOffset // reported already
-	unread      unread        // where fetching failed last, until something is read
+	loggedForeign foreignOffset // reported already
+	unread        fetchFailure  // the last fetch failure; cleared by a successful read
 
 	logEnd int64 // last stable offset, as last fetched
 
-	stopLearning func() // ends the reading back, or nil
+	stopRecovery func() // cancels the running recovery, or nil
 }
 
-// foreignOffset is a group offset that is not ours, as it was reported.
+// foreignOffset is a group offset that another tool changed.
 type foreignOffset struct {
 	found     bool
 	offset    int64
@@ -89,25 +86,24 @@ type foreignOffset struct {
 // start sets a partition running at a position that is known to be committed.
 func (p *part) start(at ledger.Position, outs ledger.Outputs) {
 	p.phase, p.reason, p.why = running, "", ""
-	p.next, p.w, p.passed, p.cut = at, at, at, nil
+	p.next, p.committed, p.passed, p.cut = at, at, at, nil
 	p.outs, p.freshOuts = outs, true
 }
 
-// behind reports whether the row does not tell what this session knows.
-func (p *part) behind() bool { return p.wrote.Less(p.w) || p.freshOuts }
+// behind reports whether the row lags the session's state.
+func (p *part) behind() bool { return p.saved.Less(p.committed) || p.freshOuts }
 
-// hold keeps it from being consumed; it is looked at again after wait.
-func (p *part) hold(reason, why string, wait time.Duration) {
-	p.phase, p.reason, p.why, p.untold = held, reason, why, true
+// block stops consumption and schedules a retry after wait.
+func (p *part) block(reason, why string, wait time.Duration) {
+	p.phase, p.reason, p.why, p.unsaved = blocked, reason, why, true
 	p.again = time.Now().Add(wait)
 }
 
-// awaitStable looks again soon for the end of an open transaction that holds the
-// group's offset or an output. overdue says since when it should have ended: after limit its
-// coordinator has aborted it, if it knows of it; tell is true at first and then
-// each minute.
-func (p *part) awaitStable(now time.Time, limit time.Duration) (overdue time.Duration, tell bool) {
-	p.retry(settleWait)
+// awaitStable schedules another check for an open transaction. overdue is how far
+// the wait exceeds limit, by which the coordinator should have aborted it.
+// shouldLog is true once a minute while it is overdue.
+func (p *part) awaitStable(now time.Time, limit time.Duration) (overdue time.Duration, shouldLog bool) {
+	p.retry(pendingWait)
 	if p.unstable.IsZero() {
 		p.unstable = now
 	}
@@ -115,13 +111,13 @@ func (p *part) awaitStable(now time.Time, limit time.Duration) (overdue time.Dur
 	if overdue <= 0 {
 		return 0, false
 	}
-	if tell = now.Sub(p.toldUnstable) >= time.Minute; tell {
-		p.toldUnstable = now
+	if shouldLog = now.Sub(p.unstableLogged) >= time.Minute; shouldLog {
+		p.unstableLogged = now
 	}
 	p.reason = waitsHanging
-	p.why = fmt.Sprintf("a transaction of this group has been open for %s and should have ended: Kafka may have lost its end; `dedup topics hanging` finds it and `dedup topics hanging --end` ends it",
+	p.why = fmt.Sprintf("a transaction of this group has been open for %s, past its timeout: Kafka may have lost its markers; `dedup topics hanging` finds it and `dedup topics hanging --end` ends it",
 		now.Sub(p.unstable).Round(time.Second))
-	return overdue, tell
+	return overdue, shouldLog
 }
 
 // stable notes that no open transaction holds the group's offset.
@@ -129,35 +125,35 @@ func (p *part) stable() {
 	if p.reason == waitsHanging {
 		p.reason, p.why = "", ""
 	}
-	p.unstable, p.toldUnstable = time.Time{}, time.Time{}
+	p.unstable, p.unstableLogged = time.Time{}, time.Time{}
 }
 
-// retry applies the position rule anew, after wait.
+// retry resolves the start offset again after wait.
 func (p *part) retry(wait time.Duration) {
 	p.phase = pending
 	p.again = time.Now().Add(wait)
 }
 
-// advance is the partition's part of a chunk that ends behind newD.
+// advance builds the position update for a chunk that ends at newD.
 func (p *part) advance(newD ledger.Position) ledger.Advance {
 	return ledger.Advance{
-		Partition: p.id, Claim: p.claim, Seq: p.seq, D: p.d,
-		NewD: p.d.Max(newD).Max(p.w), W: p.w, Outputs: p.outs,
+		Partition: p.id, Claim: p.token, Seq: p.seq, D: p.decided,
+		NewD: p.decided.Max(newD).Max(p.committed), W: p.committed, Outputs: p.outs,
 	}
 }
 
 // took notes that the ledger has applied an advance.
 func (p *part) took(a ledger.Advance, seq int64) {
-	p.seq, p.d, p.wrote = seq, a.NewD, a.W
+	p.seq, p.decided, p.saved = seq, a.NewD, a.W
 }
 
-// committed notes that records up to end have their outputs, which end at outs.
-func (p *part) committed(end ledger.Position, outs ledger.Outputs) {
-	p.w = p.w.Max(end).Max(p.passed)
+// markCommitted records a commit up to end, whose outputs end at outs.
+func (p *part) markCommitted(end ledger.Position, outs ledger.Outputs) {
+	p.committed = p.committed.Max(end).Max(p.passed)
 	p.raise(outs)
 }
 
-// raise moves the outputs' ends up, and reports whether they were lower.
+// raise advances the output end offsets and reports whether any changed.
 func (p *part) raise(outs ledger.Outputs) (rose bool) {
 	for topic, ps := range outs {
 		if p.outs[topic] == nil {
@@ -172,7 +168,7 @@ func (p *part) raise(outs ledger.Outputs) (rose bool) {
 	return rose
 }
 
-// cloneOutputs is a deep copy, for what outlives the partition's own.
+// cloneOutputs returns a deep copy.
 func cloneOutputs(o ledger.Outputs) ledger.Outputs {
 	c := make(ledger.Outputs, len(o))
 	for topic, ps := range o {

@@ -6,25 +6,26 @@ import "dedupledger/ledger"
 // with RequireStable.
 type groupOffset struct {
 	found  bool
-	at     ledger.Position // epoch -1: the offset carries none
+	at     ledger.Position // the epoch is -1 if unknown
 	seq    int64           // of the marker, if any
-	marked bool            // carries a dd1 marker of whatever ledger
-	ours   bool            // the marker names this ledger, this topic id and this very offset
+	marked bool            // has a dd1 marker of any ledger
+	ours   bool            // the marker matches this ledger, topic ID and offset
 }
 
-// startKind is what the rule of ARCHITECTURE §4 asks for.
+// startKind is an outcome of the start rule (ARCHITECTURE §4).
 type startKind uint8
 
 const (
-	startAt     startKind = iota + 1 // consume from at
-	startLearn                       // learn the outputs in [from, at), then consume from at
-	startVerify                      // another tool was here: learn whatever is committed behind from
-	openAt                           // no row: make one at a resolved offset, consume from there
-	openAtStart                      // no row: make one at the log start
-	openLearn                        // no row, yet ours: make one at the log start, learn up to at
+	startAt      startKind = iota + 1 // consume from at
+	startRecover                      // recover [from, at), then consume from at
+	startVerify                       // untrusted offset: recover everything committed after from
+	openAt                            // no row: create it at the group offset
+	openAtStart                       // no row: create it at the log start
+	openRecover                       // no row, but our offset: create it at the log start and recover up to at
 )
 
-// start is the rule's answer. from is W; seq the marker's where learning ends.
+// start is the result of the start rule. from is the row's committed offset, and
+// seq comes from the marker at which recovery ends.
 type start struct {
 	kind startKind
 	from ledger.Position
@@ -32,9 +33,8 @@ type start struct {
 	seq  int64
 }
 
-// decideStart is the table of ARCHITECTURE §4. row is nil when there is none. It is
-// pure; resolving offsets without an epoch is left to the caller, because it
-// asks the broker.
+// decideStart implements the table in ARCHITECTURE §4. row is nil if absent. It is
+// pure, so the caller must resolve offsets that lack an epoch.
 func decideStart(g groupOffset, row *ledger.PositionRow) start {
 	if row == nil {
 		return decideOpen(g)
@@ -43,10 +43,9 @@ func decideStart(g groupOffset, row *ledger.PositionRow) start {
 		return start{kind: startVerify, from: row.W}
 	}
 	if row.D.Less(g.at) || row.Seq < g.seq {
-		// Postgres lost commits: what it once decided is committed in Kafka and
-		// unknown to it now. Only the outputs can tell; raw would make a record
-		// that was SEEN the first of its key.
-		return start{kind: startLearn, from: row.W, at: g.at, seq: g.seq}
+		// PostgreSQL lost commits. Recover from the outputs: replaying the raw topic could
+		// turn a duplicate into the first record of its key.
+		return start{kind: startRecover, from: row.W, at: g.at, seq: g.seq}
 	}
 	return start{kind: startAt, at: row.W.Max(g.at)}
 }
@@ -54,15 +53,14 @@ func decideStart(g groupOffset, row *ledger.PositionRow) start {
 func decideOpen(g groupOffset) start {
 	switch {
 	case g.ours:
-		return start{kind: openLearn, at: g.at, seq: g.seq}
+		return start{kind: openRecover, at: g.at, seq: g.seq}
 	case g.found && !g.marked:
 		return start{kind: openAt, at: g.at}
-	default: // missing, or of a ledger or topic that is gone
+	default: // no offset, or one from another ledger or a deleted topic
 		return start{kind: openAtStart}
 	}
 }
 
-// below reports whether a record lies before what the session knows to be
-// committed: possible only after the client was reset to an older offset. Such
-// a record is skipped before it is registered.
+// below reports whether a record is already committed, which happens only after
+// the client was reset to an older offset. Such records are skipped.
 func below(at, committed ledger.Position) bool { return at.Less(committed) }

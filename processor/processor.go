@@ -16,40 +16,41 @@ import (
 	"dedupledger/topics"
 )
 
-// More rebuilds than this in this time and the process ends: what no rebuild
-// mends, a person should see.
+// The process exits after more than maxRebuilds in rebuildWindow, so that a
+// persistent fault gets noticed.
 const (
 	maxRebuilds   = 10
 	rebuildWindow = 5 * time.Minute
 	watchEvery    = time.Second
 )
 
-// ErrStalled says that a session did not move although the ledger answers.
-var ErrStalled = errors.New("processor: no progress although the ledger answers")
+// ErrStalled means that a session made no progress although PostgreSQL is
+// available.
+var ErrStalled = errors.New("processor: no progress although PostgreSQL is available")
 
 // Processor runs the sessions of one process.
 type Processor struct {
 	cfg     Config
 	m       *metrics
-	slot    atomic.Int64 // changes between the lives of all sessions only
-	counted atomic.Bool  // the group's sessions, once
+	slot    atomic.Int64 // changes only while no session runs
+	counted atomic.Bool  // logIdle has run
 	states  []*sessionState
 	names   *names
-	server  atomic.Pointer[string] // which PostgreSQL is, as last heard; nil: not yet
+	server  atomic.Pointer[string] // latest PostgreSQL server ID; nil until known
 
-	learners chan struct{} // a place per learner that reads
-	bell     bell          // rings when the ledger answers again
+	recoveries chan struct{} // semaphore of size maxRecoveries
+	broadcast  broadcast     // fires when PostgreSQL is available again
 
 	mu     sync.Mutex
-	warned map[string]bool // by raw topic and its counts: as many as operators make
+	warned map[string]bool // keys of warnOnce; grows only with topic changes
 }
 
-// New makes a processor; nothing is connected yet.
+// New creates a processor without connecting.
 func New(cfg Config) *Processor {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, learners: make(chan struct{}, maxLearners)}
+	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, recoveries: make(chan struct{}, maxRecoveries)}
 	p.slot.Store(int64(cfg.Slot))
 	for range cfg.Sessions {
 		p.states = append(p.states, &sessionState{})
@@ -58,8 +59,8 @@ func New(cfg Config) *Processor {
 	return p
 }
 
-// Run filters until ctx ends, then finishes the batch in hand within the
-// shutdown grace. It returns an error that no retry mends, or ErrStalled.
+// Run filters until ctx ends, then finishes in-flight batches within the shutdown
+// grace period. It returns ErrStalled or an error that retrying cannot fix.
 func (p *Processor) Run(ctx context.Context) error {
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -91,8 +92,8 @@ func (p *Processor) runSessions(ctx, work context.Context) error {
 	return err
 }
 
-// waitAll waits for the sessions, or for the watchdog: a stalled session does
-// not end by itself, so the process ends around it.
+// waitAll waits for the sessions or the watchdog. It does not wait for a stalled
+// session, which might never return.
 func (p *Processor) waitAll(g *errgroup.Group, watch <-chan error, done func()) error {
 	ended := make(chan error, 1)
 	go func() { ended <- g.Wait() }()
@@ -110,7 +111,7 @@ func (p *Processor) waitAll(g *errgroup.Group, watch <-chan error, done func()) 
 	}
 }
 
-// watch ends with ErrStalled when a session stands still.
+// watch returns ErrStalled when a session stops making progress.
 func (p *Processor) watch(ctx context.Context) error {
 	t := time.NewTicker(watchEvery)
 	defer t.Stop()
@@ -128,13 +129,13 @@ func (p *Processor) watch(ctx context.Context) error {
 	}
 }
 
-// supervise keeps one session alive: an error rebuilds it under the same
-// identity, which fences what is left of its predecessor.
+// supervise rebuilds a session after an error. It reuses the transactional ID,
+// which fences the previous client.
 func (p *Processor) supervise(stop, work context.Context, i int) error {
 	var rebuilds []time.Time
 	for wait := retryMin; stop.Err() == nil; {
 		began := time.Now()
-		opened, err := p.life(stop, work, i)
+		opened, err := p.runSession(stop, work, i)
 		if err == nil {
 			return nil
 		}
@@ -144,14 +145,14 @@ func (p *Processor) supervise(stop, work context.Context, i int) error {
 		if opened {
 			p.m.rebuilt("end")
 		}
-		if opened && !isDenied(err) { // a right that is missing is waited for, however long
+		if opened && !isDenied(err) { // wait indefinitely for a missing ACL
 			rebuilds = append(within(rebuilds, time.Now().Add(-rebuildWindow)), time.Now())
 			if len(rebuilds) > maxRebuilds {
 				return fmt.Errorf("session %d was rebuilt %d times in %s: %w", i, maxRebuilds, rebuildWindow, err)
 			}
 		}
 		p.states[i].notCommitting(err.Error())
-		p.cfg.Log.Log(stop, p.states[i].levelOf(err), "a session is rebuilt", "session", i, "error", err)
+		p.cfg.Log.Log(stop, p.states[i].levelOf(err), "rebuilding a Kafka session after an error", "session", i, "error", err)
 		if wait = min(2*wait, retryMax); time.Since(began) > time.Minute {
 			wait = 2 * retryMin
 		}
@@ -166,7 +167,7 @@ func (p *Processor) supervise(stop, work context.Context, i int) error {
 	return nil
 }
 
-// warnOnce keeps the sessions of a process from saying the same in turn.
+// warnOnce calls say once per process for each key.
 func (p *Processor) warnOnce(what string, say func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -183,9 +184,9 @@ func within(ts []time.Time, since time.Time) []time.Time {
 	return ts
 }
 
-// life is one session from its client's opening to its closing. opened tells a
-// session that failed from a broker that cannot be reached.
-func (p *Processor) life(stop, work context.Context, i int) (opened bool, err error) {
+// runSession opens a client, runs the loop and closes the client. opened
+// distinguishes a failed session from an unreachable broker.
+func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, err error) {
 	p.at("session begins")
 	limit, err := p.outputLimit(stop)
 	if err != nil {
@@ -205,7 +206,7 @@ func (p *Processor) life(stop, work context.Context, i int) (opened bool, err er
 		proc: p, cfg: &p.cfg, m: p.m, state: st, index: i,
 		log:   p.cfg.Log.With("component", "filter", "session", i),
 		kafka: c, routes: map[string]*topics.Route{}, build: map[string]*topics.Builder{}, ids: map[string]ledger.TopicID{},
-		parts: map[place]*part{}, learned: make(chan lessonEnd),
+		parts: map[topicPartition]*part{}, recovered: make(chan recoveryResult),
 		rejected: map[ledger.Origin]rejection{},
 	}
 	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", limit)

@@ -14,98 +14,98 @@ import (
 	"dedupledger/topics"
 )
 
-// errOutputsGone says that retention has taken outputs that must be read.
-var errOutputsGone = errors.New("outputs are gone")
+// errOutputsGone means that retention deleted outputs needed for recovery.
+var errOutputsGone = errors.New("outputs needed for recovery were deleted")
 
-const learnProgress = 5 * time.Second
+const recoveryProgress = 5 * time.Second
 
-// maxLearners bounds the learners of a process that read at the same time: after
-// a failover of PostgreSQL all its partitions learn at once, and each reader has
-// a client with buffers of its own.
-const maxLearners = 4
+// maxRecoveries limits concurrent recoveries. After a PostgreSQL failover every
+// partition recovers at once, and each needs a client with its own buffers.
+const maxRecoveries = 4
 
-// lesson is what is to be read back of one partition.
-type lesson struct {
-	from   ledger.Position // W: outputs of records at or behind it
+// recoveryRange is the range of a raw partition to recover from the outputs.
+type recoveryRange struct {
+	from   ledger.Position // the row's committed offset
 	to     ledger.Position // the group's offset; unset when verifying
-	seq    int64           // of its marker
-	verify bool            // not ours: up to the highest committed origin there is
-	outs   ledger.Outputs  // where the outputs of W end
-	report func()          // called by the loop if anything was learned, or nil
+	seq    int64           // from the offset's marker
+	verify bool            // the group offset is untrusted: read all committed outputs
+	outs   ledger.Outputs  // output end offsets that correspond to from
+	report func()          // if set, the loop calls it when records were recovered
 }
 
-// lessonEnd is what a learner brings back.
-type lessonEnd struct {
-	place
-	claim ledger.Claim
-	err   error
-	at    ledger.Position // start here
-	seq   int64
-	d     ledger.Position
-	outs  ledger.Outputs
+// recoveryResult is what a finished recovery sends to the loop.
+type recoveryResult struct {
+	topicPartition
+	token   ledger.Claim
+	err     error
+	at      ledger.Position // start here
+	seq     int64
+	decided ledger.Position
+	outs    ledger.Outputs
 
-	report func() // of the lesson, if anything was learned
+	report func() // set only if records were recovered
 }
 
-// told is one committed output of the raw partition.
-type told struct {
-	learned ledger.Learned
-	origin  ledger.Position
-	at      int64 // its own offset in the output partition
+// recoveredOutput is one committed output of the raw partition.
+type recoveredOutput struct {
+	recovered ledger.Learned
+	origin    ledger.Position
+	at        int64 // its own offset in the output partition
 }
 
-// learner reads one partition's outputs back, beside the session's loop: other
-// partitions go on meanwhile. It holds copies; the part stays the loop's.
-type learner struct {
-	s      *session
-	p      part
-	l      lesson
-	epochs epochEnds
-	latest int32
-	places []place
-	counts partitionCounts
+// recovery restores one partition's ledger rows from its outputs while the session
+// processes other partitions. It runs on its own goroutine with a copy of the
+// partition state.
+type recovery struct {
+	s          *session
+	p          part
+	l          recoveryRange
+	epochs     epochEnds
+	latest     int32
+	partitions []topicPartition
+	counts     partitionCounts
 
-	seq   int64
-	d     ledger.Position
-	last  ledger.Position
-	batch []ledger.Learned
-	gaps  []ledger.Range
-	count int64
+	seq     int64
+	decided ledger.Position
+	last    ledger.Position
+	batch   []ledger.Learned
+	gaps    []ledger.Range
+	count   int64
 
-	raw      *rawRecords // where records without an output are looked for, or nil
-	logStart int64       // of raw
+	raw      *rawRecords // nil until checkGap needs it
+	logStart int64       // of the raw partition
 	logEnd   int64
-	taken    bool // retention has taken outputs of before, and a person has said to go on
+	taken    bool // an operator has accepted the loss of deleted outputs
 }
 
-// learn starts a learner; the loop takes its end from s.learned.
-func (s *session) learn(p *part, l lesson) {
-	ctx, cancel := context.WithCancel(s.lessons)
-	p.phase, p.stopLearning = learning, cancel
-	w := &learner{
-		s: s, p: *p, l: l, places: s.learnPlaces(p, l.outs), counts: s.counts(p), seq: p.seq, d: p.d, last: l.from,
+// startRecovery starts a recovery. The result arrives on s.recovered.
+func (s *session) startRecovery(p *part, l recoveryRange) {
+	ctx, cancel := context.WithCancel(s.recoveryCtx)
+	p.phase, p.stopRecovery = recovering, cancel
+	w := &recovery{
+		s: s, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.counts(p), seq: p.seq, decided: p.decided, last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0,
 	}
-	s.learners.Go(func() {
+	s.recoveries.Go(func() {
 		defer cancel()
 		select {
-		case s.learned <- w.inTurn(ctx, s.proc.learners):
-		case <-s.lessons.Done():
+		case s.recovered <- w.inTurn(ctx, s.proc.recoveries):
+		case <-s.recoveryCtx.Done():
 		}
 	})
 }
 
-// learnPlaces are the places where outputs behind W can lie: those of the
-// present partition counts, those that W's ends name, and all of a topic whose
-// count, or that of raw, was another then. What goes by partition now may have
-// gone by key meanwhile.
-func (s *session) learnPlaces(p *part, outs ledger.Outputs) []place {
-	return learnPlaces(p.place, s.counts(p), outs)
+// recoveryPartitions returns the output partitions to read: those in use now,
+// those stored in the row, and every partition of a topic if its count or the raw
+// topic's has changed. In that case outputs may have been partitioned by key in
+// between.
+func (s *session) recoveryPartitions(p *part, outs ledger.Outputs) []topicPartition {
+	return recoveryPartitions(p.topicPartition, s.counts(p), outs)
 }
 
-func learnPlaces(p place, counts partitionCounts, outs ledger.Outputs) (ps []place) {
+func recoveryPartitions(p topicPartition, counts partitionCounts, outs ledger.Outputs) (ps []topicPartition) {
 	add := func(topic string, n int32) {
-		if w := (place{topic, n}); n >= 0 && n < counts[topic] && !slices.Contains(ps, w) {
+		if w := (topicPartition{topic, n}); n >= 0 && n < counts[topic] && !slices.Contains(ps, w) {
 			ps = append(ps, w)
 		}
 	}
@@ -126,39 +126,39 @@ func learnPlaces(p place, counts partitionCounts, outs ledger.Outputs) (ps []pla
 	return ps
 }
 
-// inTurn runs when one of the places is free.
-func (w *learner) inTurn(ctx context.Context, places chan struct{}) lessonEnd {
+// inTurn runs the recovery once the semaphore has room.
+func (w *recovery) inTurn(ctx context.Context, partitions chan struct{}) recoveryResult {
 	select {
-	case places <- struct{}{}:
-		defer func() { <-places }()
+	case partitions <- struct{}{}:
+		defer func() { <-partitions }()
 		return w.run(ctx)
 	case <-ctx.Done():
-		return lessonEnd{place: w.p.place, claim: w.p.claim, err: ctx.Err()}
+		return recoveryResult{topicPartition: w.p.topicPartition, token: w.p.token, err: ctx.Err()}
 	}
 }
 
-func (w *learner) run(ctx context.Context) lessonEnd {
+func (w *recovery) run(ctx context.Context) recoveryResult {
 	w.at("lesson begins")
-	end := lessonEnd{place: w.p.place, claim: w.p.claim}
+	end := recoveryResult{topicPartition: w.p.topicPartition, token: w.p.token}
 	outs, err := w.read(ctx)
 	if err != nil {
 		end.err = err
 		return end
 	}
-	end.at, end.seq, end.d, end.outs = w.last, w.seq, w.d, outs
+	end.at, end.seq, end.decided, end.outs = w.last, w.seq, w.decided, outs
 	if w.count > 0 {
 		end.report = w.l.report
 	}
 	return end
 }
 
-// read learns the range and returns where its outputs end.
-func (w *learner) read(ctx context.Context) (ledger.Outputs, error) {
+// read recovers the range and returns the output end offsets.
+func (w *recovery) read(ctx context.Context) (ledger.Outputs, error) {
 	if err := w.askEpochs(ctx); err != nil {
 		return nil, err
 	}
 	w.at("epochs asked")
-	r, err := w.s.proc.openReader(ctx, w.s.kafka.adm, w.l.outs, w.places, w.keep)
+	r, err := w.s.proc.openReader(ctx, w.s.kafka.adm, w.l.outs, w.partitions, w.keep)
 	if err != nil {
 		return nil, err
 	}
@@ -177,16 +177,16 @@ func (w *learner) read(ctx context.Context) (ledger.Outputs, error) {
 		if err := w.take(ctx, t, r); err != nil {
 			return nil, err
 		}
-		if time.Since(said) > learnProgress {
+		if time.Since(said) > recoveryProgress {
 			said = time.Now()
-			w.s.log.Info("learning from the outputs", "topic", w.p.topic, "partition", w.p.partition,
+			w.s.log.Info("recovering ledger rows from the output topics", "topic", w.p.topic, "partition", w.p.partition,
 				"records", w.count, "at", w.last.Offset, "to", w.l.to.Offset)
 		}
 	}
 	return w.finish(ctx, r)
 }
 
-func (w *learner) askEpochs(ctx context.Context) error {
+func (w *recovery) askEpochs(ctx context.Context) error {
 	b, err := w.s.rawBounds(ctx, []*part{&w.p})
 	if err != nil {
 		return err
@@ -201,99 +201,98 @@ func (w *learner) askEpochs(ctx context.Context) error {
 	return err
 }
 
-// take hands an output over in lessons of a chunk's size. Outputs of one
-// origin come once: laws 1 and the order within a partition see to it; a
-// second one would be a fault to be seen, not to be learned.
-func (w *learner) take(ctx context.Context, t told, r *outputReader) error {
+// take buffers an output and saves each full batch. Outputs arrive once and in
+// order (invariant 1), so a violation is logged and skipped.
+func (w *recovery) take(ctx context.Context, t recoveredOutput, r *outputReader) error {
 	if t.origin.Less(w.last) {
-		w.s.log.Error("two committed outputs of one record, or out of order", "topic", w.p.topic,
+		w.s.log.Error("a record has two committed outputs, or outputs are out of order", "topic", w.p.topic,
 			"partition", w.p.partition, "offset", t.origin.Offset, "after", w.last.Offset)
 		return nil
 	}
-	if err := w.hole(ctx, w.last, t.origin); err != nil {
+	if err := w.checkGap(ctx, w.last, t.origin); err != nil {
 		return err
 	}
-	w.batch = append(w.batch, t.learned)
+	w.batch = append(w.batch, t.recovered)
 	w.last = ledger.Position{Epoch: t.origin.Epoch, Offset: t.origin.Offset + 1}
 	if len(w.batch) < ledger.MaxChunk {
 		return nil
 	}
-	return w.hand(ctx, w.last, 0, w.ends(r))
+	return w.save(ctx, w.last, 0, w.ends(r))
 }
 
-// ends is where the outputs of what was read so far end.
-func (w *learner) ends(r *outputReader) ledger.Outputs {
+// ends returns the output offsets read so far.
+func (w *recovery) ends(r *outputReader) ledger.Outputs {
 	outs := r.ends()
 	w.counts.addTo(outs)
 	return outs
 }
 
-// hand writes a lesson.
-func (w *learner) hand(ctx context.Context, to ledger.Position, seq int64, outs ledger.Outputs) error {
+// save writes a recovery batch to the ledger.
+func (w *recovery) save(ctx context.Context, to ledger.Position, seq int64, outs ledger.Outputs) error {
 	w.at("lesson laid out")
 	newSeq, d, err := w.s.cfg.Ledger.Positions.Learn(ctx, &ledger.Lesson{
-		Partition: w.p.id, Claim: w.p.claim, Learned: w.batch, To: to, Seq: seq, Outputs: outs, Gaps: w.gaps,
-		KnownSeq: w.seq, KnownD: w.d,
+		Partition: w.p.id, Claim: w.p.token, Learned: w.batch, To: to, Seq: seq, Outputs: outs, Gaps: w.gaps,
+		KnownSeq: w.seq, KnownD: w.decided,
 	})
 	if err != nil {
-		return fmt.Errorf("learning: %w", err)
+		return fmt.Errorf("saving recovered rows: %w", err)
 	}
 	w.at("lesson answered")
 	w.count += int64(len(w.batch))
-	w.s.m.learned(w.p.topic, len(w.batch))
+	w.s.m.recovered(w.p.topic, len(w.batch))
 	if !w.l.verify {
-		w.s.m.behind(w.p.place, max(0, w.l.to.Offset-to.Offset))
+		w.s.m.behind(w.p.topicPartition, max(0, w.l.to.Offset-to.Offset))
 	}
-	w.seq, w.d, w.batch, w.gaps = newSeq, d, w.batch[:0], nil
+	w.seq, w.decided, w.batch, w.gaps = newSeq, d, w.batch[:0], nil
 	return nil
 }
 
-// finish writes what is left, with the position behind all of it.
-func (w *learner) finish(ctx context.Context, r *outputReader) (ledger.Outputs, error) {
+// finish saves the remaining rows and the final position.
+func (w *recovery) finish(ctx context.Context, r *outputReader) (ledger.Outputs, error) {
 	outs := w.ends(r)
 	if !w.l.verify {
-		if err := w.hole(ctx, w.last, w.l.to); err != nil {
+		if err := w.checkGap(ctx, w.last, w.l.to); err != nil {
 			return nil, err
 		}
 		w.last = w.last.Max(w.l.to)
 	}
 	if len(w.batch) > 0 || !w.l.verify {
-		if err := w.hand(ctx, w.last, w.l.seq, outs); err != nil {
+		if err := w.save(ctx, w.last, w.l.seq, outs); err != nil {
 			return nil, err
 		}
 	}
 	if w.count > 0 || !w.l.verify {
-		w.s.log.Info("learned from the outputs what PostgreSQL or the group's offset did not tell",
+		w.s.log.Info("recovered ledger rows from the output topics",
 			"topic", w.p.topic, "partition", w.p.partition, "records", w.count, "now_at", w.last.Offset)
 	}
 	return outs, nil
 }
 
-// keep tells whether an output record is one to be learned, and of what origin.
-func (w *learner) keep(rec *kgo.Record) (told, bool) {
+// keep parses an output and reports whether it belongs to the recovery range.
+func (w *recovery) keep(rec *kgo.Record) (recoveredOutput, bool) {
 	o, err := topics.ReadOutput(rec)
 	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != w.p.partition || !o.Origin.In(w.p.topic, w.p.id.Topic) {
-		return told{}, false
+		return recoveredOutput{}, false
 	}
 	epoch := w.epochs.at(o.Origin.Offset)
 	if o.ID != uuid.Nil {
-		// The dedup-id proves topic id and epoch; another one is an output of a
-		// topic of this name that is gone.
+		// dedup-id is derived from the topic ID and epoch. If no epoch matches, the output
+		// came from a deleted topic of the same name.
 		e, ok := o.Epoch(w.p.id.Topic, w.l.from.Epoch, w.latest)
 		if !ok {
-			return told{}, false
+			return recoveredOutput{}, false
 		}
 		epoch = e
 	}
 	at := ledger.Position{Epoch: epoch, Offset: o.Origin.Offset}
 	if at.Less(w.l.from) || !w.l.verify && !at.Less(w.l.to) {
-		return told{}, false
+		return recoveredOutput{}, false
 	}
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
-	return told{origin: at, learned: w.learnedOf(&o, at)}, true
+	return recoveredOutput{origin: at, recovered: w.recordOf(&o, at)}, true
 }
 
-func (w *learner) learnedOf(o *topics.Output, at ledger.Position) ledger.Learned {
+func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.Learned {
 	l := ledger.Learned{
 		Verdict: o.Verdict,
 		Origin: ledger.Origin{
@@ -312,37 +311,37 @@ func (w *learner) learnedOf(o *topics.Output, at ledger.Position) ledger.Learned
 	return l
 }
 
-// endLesson follows a learner that came back.
-func (s *session) endLesson(ctx context.Context, e lessonEnd) {
-	p := s.parts[e.place]
-	if p == nil || p.phase != learning || p.claim != e.claim {
+// endRecovery applies the result of a finished recovery.
+func (s *session) endRecovery(ctx context.Context, e recoveryResult) {
+	p := s.parts[e.topicPartition]
+	if p == nil || p.phase != recovering || p.token != e.token {
 		return
 	}
-	p.stopLearning = nil
+	p.stopRecovery = nil
 	s.at("lesson brought")
 	switch {
 	case errors.Is(e.err, errOutputsGone):
-		s.hold(p, heldOutputsGone, e.err.Error())
+		s.block(p, blockedOutputsGone, e.err.Error())
 	case errors.Is(e.err, ledger.ErrDenied):
 		s.noteFailure("learning", e.err)
 		p.retry(time.Second)
 	case e.err != nil:
-		s.log.Warn("learning stopped; the position is read anew", "topic", p.topic, "partition", p.partition, "error", e.err)
+		s.log.Warn("recovery failed; resolving the start offset again", "topic", p.topic, "partition", p.partition, "error", e.err)
 		p.retry(time.Second)
 	default:
 		if e.report != nil {
 			e.report()
 		}
-		p.seq, p.d, p.wrote = e.seq, e.d, e.at
+		p.seq, p.decided, p.saved = e.seq, e.decided, e.at
 		b, err := s.rawBounds(ctx, []*part{p})
 		if err != nil {
-			s.log.Warn("listing a learned partition's log failed; the position is read anew", "error", err)
+			s.log.Warn("listing offsets after recovery failed; resolving the start offset again", "error", err)
 			p.retry(time.Second)
 			return
 		}
 		s.startAt(ctx, p, e.at, b, e.outs)
-		if err := s.writePlaces(ctx, p, nil); err != nil {
-			s.log.Warn("where the outputs of a learned partition end was not written; the position is read anew", "error", err)
+		if err := s.saveOutputEnds(ctx, p, nil); err != nil {
+			s.log.Warn("saving output end offsets after recovery failed; resolving the start offset again", "error", err)
 			return
 		}
 		s.seekStarted([]*part{p})

@@ -9,20 +9,19 @@ import (
 	"dedupledger/ledger"
 )
 
-// rawRecords tells whether a raw partition has records in a range that has no
-// output. Between outputs there can as well be markers of transactions and
-// records that a producer aborted, which get none. It reads onwards, as the
-// ranges come; most learners never open it.
+// rawRecords checks whether an offset range without outputs contains raw records,
+// rather than only transaction markers and aborted records. It reads forward only
+// and is opened on first use.
 type rawRecords struct {
-	cl     *kgo.Client
-	place  place
-	starts int64 // of the log: what was before it cannot be told
-	ends   int64 // likewise what was behind: an unclean election has cut the log
-	next   int64 // next offset to be seen
-	ahead  []int64
+	cl             *kgo.Client
+	topicPartition topicPartition
+	starts         int64 // log start offset
+	ends           int64 // log end offset, which truncation may have lowered
+	next           int64 // next offset to be seen
+	ahead          []int64
 }
 
-func (p *Processor) openRaw(w place, logStart, logEnd, from int64) (*rawRecords, error) {
+func (p *Processor) openRaw(w topicPartition, logStart, logEnd, from int64) (*rawRecords, error) {
 	from = max(from, logStart)
 	cl, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
@@ -30,19 +29,18 @@ func (p *Processor) openRaw(w place, logStart, logEnd, from int64) (*rawRecords,
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{w.topic: {w.partition: kgo.NewOffset().At(from)}}),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // else the end of a range could not be told from silence
+		kgo.KeepControlRecords(), // needed to detect the end of a range
 		kgo.FetchMaxBytes(min(p.cfg.FetchMax, readerFetch)),
 		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
 	}, p.cfg.ClientOptions...)...)
 	if err != nil {
 		return nil, fmt.Errorf("opening the reader of raw records: %w", err)
 	}
-	return &rawRecords{cl: cl, place: w, starts: logStart, ends: logEnd, next: from}, nil
+	return &rawRecords{cl: cl, topicPartition: w, starts: logStart, ends: logEnd, next: from}, nil
 }
 
-// in reports whether there are records at offsets in [from, to), or were: what is
-// not in the log any more is counted as one. Ranges come in order, and end before
-// what is committed.
+// in reports whether [from, to) contains records. A range that is no longer in the
+// log is assumed to. Ranges must ascend and end at or before the committed offset.
 func (r *rawRecords) in(ctx context.Context, from, to int64) (bool, error) {
 	if from < r.starts || to > r.ends {
 		return true, nil
@@ -91,16 +89,15 @@ func (r *rawRecords) close() {
 	}
 }
 
-// hole looks at a range between outputs that follow each other, and notes it as
-// a gap where raw has records. Where a person has said to go on without outputs
-// that retention has taken (ledger.OutputsTaken) no range says anything: those of
-// one topic are gone, and those of another before and behind them are there.
-func (w *learner) hole(ctx context.Context, from, to ledger.Position) error {
+// checkGap records the range between two consecutive outputs as a gap if it
+// contains raw records. It does nothing after an operator has accepted the loss of
+// outputs (ledger.OutputsTaken), because a missing output then proves nothing.
+func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error {
 	if to.Offset <= from.Offset || !from.Less(to) || w.taken {
 		return nil
 	}
 	if w.raw == nil {
-		raw, err := w.s.proc.openRaw(w.p.place, w.logStart, w.logEnd, from.Offset)
+		raw, err := w.s.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, from.Offset)
 		if err != nil {
 			return err
 		}
@@ -113,7 +110,7 @@ func (w *learner) hole(ctx context.Context, from, to ledger.Position) error {
 	if there {
 		w.gaps = append(w.gaps, ledger.Range{From: from, To: to})
 		w.s.m.gap(w.p.topic, to.Offset-from.Offset)
-		w.s.log.Error("records of raw have no output: a gap is recorded", "topic", w.p.topic, "partition", w.p.partition,
+		w.s.log.Error("raw records have no output; recording a gap", "topic", w.p.topic, "partition", w.p.partition,
 			"from_offset", from.Offset, "to_offset", to.Offset)
 	}
 	return nil

@@ -12,8 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Bounds of what a reader keeps of one output partition that is ahead of the
-// others.
+// Buffered record counts at which an output partition is paused and resumed.
 const (
 	readerPause  = 4000
 	readerResume = 1000
@@ -21,43 +20,41 @@ const (
 
 const (
 	readerFetch = 4 << 20 // bytes that a reader buffers per broker
-	// readerSilence is longer than any transaction of ours lives: what reads
-	// nothing for so long waits behind one that hangs, and makes room.
+	// readerSilence exceeds the lifetime of the filter's transactions. A reader that
+	// gets nothing for this long is stuck at a hanging transaction and lets another
+	// recovery run.
 	readerSilence = 2 * time.Minute
 )
 
-// errReaderSilent says that nothing could be read although there is something.
-var errReaderSilent = errors.New("no output could be read for long: a transaction on an output topic is open and hangs; `dedup topics hanging` finds it and `dedup topics hanging --end` ends it")
+// errReaderSilent means that records exist but could not be read in time.
+var errReaderSilent = errors.New("reading the outputs timed out: a transaction on an output topic is hanging; `dedup topics hanging` finds it and `dedup topics hanging --end` ends it")
 
-// stream is one output partition on its way to the merge.
+// stream buffers one output partition for the merge.
 type stream struct {
-	place
+	topicPartition
 	next    int64 // next offset to be seen, control records included
 	target  int64 // high watermark at the start of reading
-	waiting []told
+	waiting []recoveredOutput
 	paused  bool
 }
 
 func (st *stream) done() bool { return st.next >= st.target }
 
-// outputReader reads committed outputs of one raw partition in the order of
-// their origins. Within one output partition they stand in that order already
-// (one session at a time produces them, poll after poll), so the streams are
-// merged.
-//
-// It reads read_committed up to the high watermarks seen at the start: the
-// fetches themselves wait until no transaction of before is open below them.
+// outputReader returns the committed outputs of one raw partition in raw offset
+// order. Each output partition is already in that order, so it merges them. It
+// reads with read_committed up to the initial high watermarks, which makes it wait
+// for earlier open transactions.
 type outputReader struct {
 	cl      *kgo.Client
-	streams map[place]*stream
-	keep    func(*kgo.Record) (told, bool)
+	streams map[topicPartition]*stream
+	keep    func(*kgo.Record) (recoveredOutput, bool)
 	silence time.Duration
 }
 
-// openReader starts at begin (by output partition; missing: 0). It fails with
-// errOutputsGone where a log starts behind that.
-func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledger.Outputs, of []place, keep func(*kgo.Record) (told, bool)) (*outputReader, error) {
-	names := placeTopics(of)
+// openReader starts at the offsets in begin, or 0 where absent. It returns
+// errOutputsGone if needed outputs were deleted.
+func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledger.Outputs, of []topicPartition, keep func(*kgo.Record) (recoveredOutput, bool)) (*outputReader, error) {
+	names := topicsOf(of)
 	first, err := adm.ListStartOffsets(ctx, names...)
 	if err != nil {
 		return nil, fmt.Errorf("listing output starts: %w", err)
@@ -66,23 +63,23 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 	if err != nil {
 		return nil, fmt.Errorf("listing output ends: %w", err)
 	}
-	r := &outputReader{streams: map[place]*stream{}, keep: keep, silence: readerSilence}
+	r := &outputReader{streams: map[topicPartition]*stream{}, keep: keep, silence: readerSilence}
 	from := map[string]map[int32]kgo.Offset{}
 	for _, w := range of {
 		lo, ok := first.Lookup(w.topic, w.partition)
 		hi, ok2 := last.Lookup(w.topic, w.partition)
 		if !ok || !ok2 || lo.Err != nil || hi.Err != nil {
-			return nil, fmt.Errorf("output %s/%d lists no offsets", w.topic, w.partition)
+			return nil, fmt.Errorf("output %s/%d: the broker returned no offsets", w.topic, w.partition)
 		}
 		at := begin[w.topic][w.partition]
 		if at > hi.Offset {
-			at = lo.Offset // deleted and made again since: none of it is known
+			at = lo.Offset // the topic was recreated
 		}
 		if outputsGone(at, lo.Offset, hi.Offset) {
 			return nil, fmt.Errorf("%w: %s/%d starts at %d, needed from %d", errOutputsGone, w.topic, w.partition, lo.Offset, at)
 		}
 		at = max(at, lo.Offset)
-		r.streams[w] = &stream{place: w, next: at, target: hi.Offset}
+		r.streams[w] = &stream{topicPartition: w, next: at, target: hi.Offset}
 		if at < hi.Offset {
 			if from[w.topic] == nil {
 				from[w.topic] = map[int32]kgo.Offset{}
@@ -99,7 +96,7 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 		kgo.ConsumePartitions(from),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // else the end of a log could not be told from silence
+		kgo.KeepControlRecords(), // needed to detect the log end
 		kgo.FetchMaxBytes(min(p.cfg.FetchMax, readerFetch)),
 		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
 		kgo.FetchMaxWait(250 * time.Millisecond),
@@ -110,15 +107,14 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 	return r, nil
 }
 
-// outputsGone reports whether outputs at or behind an offset may have been deleted,
-// of a log that starts and ends so. A committed output has the marker of its
-// transaction behind it: where the log has grown by one offset alone there is
-// none. As a rule that one is the marker of the last transaction we know of.
+// outputsGone reports whether outputs at or after at may have been deleted from
+// the log [start, end). A committed output is followed by a marker, so a log that
+// grew by only one offset had no further output.
 func outputsGone(at, start, end int64) bool {
 	return at < start && end > at+1
 }
 
-func placeTopics(of []place) []string {
+func topicsOf(of []topicPartition) []string {
 	var names []string
 	seen := map[string]bool{}
 	for _, w := range of {
@@ -130,9 +126,8 @@ func placeTopics(of []place) []string {
 	return names
 }
 
-// next is the committed output with the lowest origin that was not read yet,
-// or false at the end.
-func (r *outputReader) next(ctx context.Context) (told, bool, error) {
+// next returns the unread output with the lowest raw offset, or false at the end.
+func (r *outputReader) next(ctx context.Context) (recoveredOutput, bool, error) {
 	for {
 		var low *stream
 		starved := false
@@ -148,10 +143,10 @@ func (r *outputReader) next(ctx context.Context) (told, bool, error) {
 		switch {
 		case starved:
 			if err := r.fill(ctx); err != nil {
-				return told{}, false, err
+				return recoveredOutput{}, false, err
 			}
 		case low == nil:
-			return told{}, false, nil
+			return recoveredOutput{}, false, nil
 		default:
 			t := low.waiting[0]
 			low.waiting = low.waiting[1:]
@@ -175,7 +170,7 @@ func (r *outputReader) fill(ctx context.Context) error {
 		return fmt.Errorf("reading output %s/%d: %w", e.Topic, e.Partition, e.Err)
 	}
 	fs.EachRecord(func(rec *kgo.Record) {
-		st := r.streams[place{rec.Topic, rec.Partition}]
+		st := r.streams[topicPartition{rec.Topic, rec.Partition}]
 		if st == nil || rec.Offset < st.next {
 			return
 		}
@@ -208,7 +203,7 @@ func (r *outputReader) fill(ctx context.Context) error {
 	return nil
 }
 
-// ends is where the outputs of what was handed out so far end.
+// ends returns the output offsets up to which next has returned everything.
 func (r *outputReader) ends() ledger.Outputs {
 	o := ledger.Outputs{}
 	for _, st := range r.streams {

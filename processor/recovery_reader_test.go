@@ -17,15 +17,15 @@ import (
 // which output came first.
 func TestOutputsAreMergedByPosition(t *testing.T) {
 	t.Parallel()
-	waiting := func(ps ...ledger.Position) []told {
-		var ts []told
+	waiting := func(ps ...ledger.Position) []recoveredOutput {
+		var ts []recoveredOutput
 		for _, p := range ps {
-			ts = append(ts, told{origin: p})
+			ts = append(ts, recoveredOutput{origin: p})
 		}
 		return ts
 	}
 	old, cut := ledger.Position{Epoch: 1, Offset: 9}, ledger.Position{Epoch: 2, Offset: 5}
-	r := &outputReader{streams: map[place]*stream{
+	r := &outputReader{streams: map[topicPartition]*stream{
 		{cleanTopic, 0}:   {waiting: waiting(ledger.Position{Epoch: 1, Offset: 4}, cut)},
 		{"duplicates", 0}: {waiting: waiting(old)},
 	}}
@@ -53,8 +53,8 @@ func TestReadingBehindAHangingTransaction(t *testing.T) {
 	require.NoError(t, cl.BeginTransaction())
 	require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{Topic: "duplicates", Value: []byte("x")}).FirstErr())
 	p := New(Config{Brokers: b.cluster.ListenAddrs(), FetchMax: 1 << 20, Registry: prometheus.NewRegistry()})
-	all := []place{{"duplicates", 0}, {"duplicates", 1}, {"duplicates", 2}}
-	r, err := p.openReader(t.Context(), b.adm, nil, all, func(*kgo.Record) (told, bool) { return told{}, false })
+	all := []topicPartition{{"duplicates", 0}, {"duplicates", 1}, {"duplicates", 2}}
+	r, err := p.openReader(t.Context(), b.adm, nil, all, func(*kgo.Record) (recoveredOutput, bool) { return recoveredOutput{}, false })
 	require.NoError(t, err)
 	defer r.close()
 	r.silence = 100 * time.Millisecond
@@ -77,8 +77,8 @@ func TestOnlyTheMarkerIsGone(t *testing.T) {
 	end, _ := ends.Lookup(cleanTopic, 0)
 	p := New(Config{Brokers: b.cluster.ListenAddrs(), FetchMax: 1 << 20, Registry: prometheus.NewRegistry()})
 	open := func(at int64) (ledger.Outputs, error) {
-		r, err := p.openReader(t.Context(), b.adm, ledger.Outputs{cleanTopic: {0: at}}, []place{{cleanTopic, 0}},
-			func(*kgo.Record) (told, bool) { return told{}, true })
+		r, err := p.openReader(t.Context(), b.adm, ledger.Outputs{cleanTopic: {0: at}}, []topicPartition{{cleanTopic, 0}},
+			func(*kgo.Record) (recoveredOutput, bool) { return recoveredOutput{}, true })
 		if err != nil {
 			return nil, err
 		}
@@ -93,13 +93,13 @@ func TestOnlyTheMarkerIsGone(t *testing.T) {
 	_, err = open(end.Offset - 2)
 	require.ErrorIs(t, err, errOutputsGone, "the last output")
 	for at, gone := range map[int64]bool{end.Offset - 2: true, end.Offset - 1: false, end.Offset: false} {
-		picture := Picture{
+		picture := Snapshot{
 			Partition: ledger.Partition{Topic: ledger.TopicID{1}}, Topic: rawTopic, Offset: -1,
 			Row:    &ledger.PositionRow{Outputs: ledger.Outputs{cleanTopic: {0: at}}},
 			Counts: map[string]int32{rawTopic: 1, cleanTopic: 1},
 			Log:    func(string, int32) (start, last int64, known bool) { return end.Offset, end.Offset, true },
 		}
-		require.Equal(t, gone, picture.Stand().Gone != "", "the doctor, from %d", at)
+		require.Equal(t, gone, picture.State().Gone != "", "the doctor, from %d", at)
 	}
 }
 
@@ -136,13 +136,13 @@ func TestOutputsDeletedWhileStopped(t *testing.T) {
 
 func TestLearnersWaitForAPlace(t *testing.T) {
 	t.Parallel()
-	places := make(chan struct{}, 1)
-	places <- struct{}{}
+	partitions := make(chan struct{}, 1)
+	partitions <- struct{}{}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	w := &learner{p: part{place: place{rawTopic, 1}, claim: ledger.NewClaim()}}
-	end := w.inTurn(ctx, places)
+	w := &recovery{p: part{topicPartition: topicPartition{rawTopic, 1}, token: ledger.NewClaim()}}
+	end := w.inTurn(ctx, partitions)
 	require.ErrorIs(t, end.err, context.Canceled)
-	require.Equal(t, w.p.place, end.place)
-	require.Equal(t, w.p.claim, end.claim)
+	require.Equal(t, w.p.topicPartition, end.topicPartition)
+	require.Equal(t, w.p.token, end.token)
 }

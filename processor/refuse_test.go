@@ -35,13 +35,13 @@ func TestDeadLetterRefusesAReference(t *testing.T) {
 		require.NoError(t, err)
 	}
 	b.produce(0, "big="+strings.Repeat("x", 3000))
-	held := make(chan string, 16)
+	blocked := make(chan string, 16)
 	b.start(func(c *Config) {
 		c.Compression, c.ClientOptions = "none", []kgo.Opt{kgo.ProducerBatchMaxBytes(1 << 20)}
-		c.Log = slog.New(&heldWatcher{held})
+		c.Log = slog.New(&blockedWatcher{blocked})
 	})
-	for reason := range held {
-		if reason == heldDeadLetter {
+	for reason := range blocked {
+		if reason == blockedDeadLetter {
 			break
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"dedupledger/ledger"
 )
 
-// reasonLedgerRejected is the code of a record the tables cannot take.
+// reasonLedgerRejected is the reason code of a record that PostgreSQL cannot
+// store.
 const reasonLedgerRejected = "ledger.rejected"
 
-// register takes the batch through the ledger, chunk by chunk in poll order,
-// and decides each record. On an error nothing of the batch may be produced:
-// it comes again, and redelivery gives the same answer.
+// register registers the batch chunk by chunk in poll order and sets the verdicts.
+// After an error nothing may be produced; redelivery gives the same verdicts.
 func (s *session) register(ctx context.Context, b *batch) error {
 	size := min(s.cfg.ChunkRecords, ledger.MaxChunk)
 	for from := 0; from < len(b.items); {
@@ -30,9 +30,9 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// registerChunk halves a chunk that holds data the ledger rejects, until the
-// single record is found; that one is registered as INVALID instead. A
-// rejected statement has written nothing, so its halves start clean.
+// registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the
+// chunk and registers the offending record as INVALID. A rejected statement has
+// written nothing.
 func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) error {
 	items := b.items[from:to]
 	c, parts := b.chunk(from, to)
@@ -51,7 +51,7 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 		}
 		return s.registerChunk(ctx, b, half, to)
 	case len(items[0].reg.Keys) > 0 || items[0].reg.SourceService != "":
-		s.log.Warn("the ledger rejected a record; it goes to dead-letter", "place", s.placeOf(&items[0]), "error", err)
+		s.log.Warn("PostgreSQL rejected a record; sending it to dead-letter", "place", s.addressOf(&items[0]), "error", err)
 		s.at("record rejected")
 		reg := items[0].reg
 		reg.Keys, reg.Reason, reg.SourceService = nil, reasonLedgerRejected, ""
@@ -70,7 +70,7 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	for i := range items {
 		it := &items[i]
 		it.verdict, it.reason = decide(it.reg, it.res)
-		if it.res.Orphan { // closed now, and not again when the batch comes again
+		if it.res.Orphan { // count now: a redelivery will not report it again
 			s.m.orphan(it.part.topic)
 		}
 	}

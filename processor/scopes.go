@@ -9,51 +9,49 @@ import (
 	"dedupledger/topics"
 )
 
-// Label values of what has no pair of its own.
+// Label values for records without a label pair of their own.
 const (
-	otherScope  = "other" // came when all pairs were taken
+	otherScope  = "other" // the limit of pairs was reached
 	unreadScope = "?"     // the record key is not tenant:flow
 )
 
-// scopeCounters is dedup_scope_messages_total. Record keys come from whoever
-// may write to a raw topic, so the pairs are bounded: the first ones that come
-// keep theirs until the process ends, the rest is "other" (exact figures are in
-// dedup_hour). All verdicts of a pair are born with it, so that the first
-// increase of each can be seen.
+// scopeCounters is dedup_scope_messages_total. Producers choose the scopes, so
+// only the first pairs seen get a series and the rest count as "other". dedup_hour
+// has the exact figures. All verdicts of a pair start at 0, so that their first
+// increase is visible.
 type scopeCounters struct {
-	vec  *prometheus.CounterVec // nil: not wanted
+	vec  *prometheus.CounterVec // nil if disabled
 	most int
 
 	mu    sync.Mutex
-	pairs map[string]byVerdict // by account
+	pairs map[string]byVerdict // by scope
 	other byVerdict
 }
 
 type byVerdict [ledger.Invalid + 1]prometheus.Counter
 
-// newScopeCounters counts at most so many pairs; 0 counts none, and there is no
-// such metric.
+// newScopeCounters tracks up to most pairs. Zero disables the metric.
 func newScopeCounters(f factory, most int) *scopeCounters {
 	if most <= 0 {
 		return &scopeCounters{}
 	}
 	c := &scopeCounters{
-		vec: f.counter("dedup_scope_messages_total", "Raw records and API calls by tenant, flow and verdict; beyond metrics.scopes pairs: other.",
+		vec: f.counter("dedup_scope_messages_total", "Raw records and API calls by tenant, flow and verdict; pairs beyond metrics.scopes count as other.",
 			"tenant", "flow", "status"),
 		most: most, pairs: map[string]byVerdict{},
 	}
-	c.other = c.bear(otherScope, otherScope)
+	c.other = c.initSeries(otherScope, otherScope)
 	return c
 }
 
-func (c *scopeCounters) bear(tenant, flow string) (born byVerdict) {
+func (c *scopeCounters) initSeries(tenant, flow string) (series byVerdict) {
 	for v := ledger.New; v <= ledger.Invalid; v++ {
-		born[v] = c.vec.WithLabelValues(tenant, flow, v.String())
+		series[v] = c.vec.WithLabelValues(tenant, flow, v.String())
 	}
-	return born
+	return series
 }
 
-// add counts what was committed of one account.
+// add counts the committed verdicts of one scope.
 func (c *scopeCounters) add(account string, counts *verdicts) {
 	if c.vec == nil {
 		return
@@ -76,7 +74,7 @@ func (c *scopeCounters) of(account string) byVerdict {
 	if s, err := topics.ParseScope(account); err == nil {
 		tenant, flow = s.Tenant, s.Flow
 	}
-	of = c.bear(tenant, flow)
+	of = c.initSeries(tenant, flow)
 	c.pairs[account] = of
 	return of
 }

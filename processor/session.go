@@ -17,40 +17,39 @@ import (
 	"dedupledger/ledger"
 )
 
-// client is the session's Kafka client with what its callbacks left for the
-// session's goroutine. This file alone calls kgo.
+// client is a session's Kafka client and the events queued by its callbacks.
 type client struct {
 	faultPoints
 	gts      *kgo.GroupTransactSession
 	adm      *kadm.Client
-	instance *string       // of a static member; nil: it is none
-	deliver  time.Duration // within which the outputs of a batch are produced, or not at all
-	produced time.Time     // when the outputs of the last transaction were
-	offsets  int           // partitions of the groups' offsets; 0: not asked yet, -1: not to be seen
+	instance *string       // nil unless membership is static
+	deliver  time.Duration // timeout for producing a batch
+	produced time.Time     // when the last transaction finished producing
+	offsets  int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 
 	mu     sync.Mutex
-	events []event            // in the order they came
-	dirty  bool               // a revoke or loss came: the next End would abort
-	joined bool               // the group has assigned once, be it nothing
-	cancel context.CancelFunc // of the batch in hand
-	mine   map[place]bool     // gained and not lost, as the events tell
-	synced map[place]bool     // the whole of the last assignment; nil: none yet
+	events []event                 // in arrival order
+	dirty  bool                    // a revoke or loss would make the next End abort
+	joined bool                    // an assignment has arrived, possibly empty
+	cancel context.CancelFunc      // cancels the in-flight batch
+	mine   map[topicPartition]bool // the assignment according to events
+	synced map[topicPartition]bool // the last full assignment; nil before the first
 }
 
 // event is a partition gained or lost.
 type event struct {
-	place
+	topicPartition
 	gained bool
 }
 
-// openClient connects, joins nothing yet, and fences whoever had this
-// transactional id. With the client's own, lazy request for a producer id
+// openClient connects and at once fences the previous user of the transactional
+// ID. With franz-go's lazy producer ID request:
 //
 //	a process dies between TxnOffsetCommit and EndTxn
-//	its partitions go to sessions of other ids, which find UNSTABLE_OFFSET_COMMIT
-//	its successor is given no partition: it never produces, so it never fences
+//	its partitions move to other sessions, which get UNSTABLE_OFFSET_COMMIT
+//	its successor gets no partition, so it never produces or fences
 //
-// and those partitions would stand still for the transaction timeout.
+// Those partitions would then stall until the transaction timeout.
 func (p *Processor) openClient(ctx context.Context, i int, maxBatch int32) (*client, error) {
 	c := &client{faultPoints: p.cfg.faultPoints, deliver: p.cfg.Transaction}
 	gts, err := kgo.NewGroupTransactSession(p.clientOptions(i, maxBatch, c)...)
@@ -69,8 +68,8 @@ func (p *Processor) openClient(ctx context.Context, i int, maxBatch int32) (*cli
 	return c, nil
 }
 
-// TransactionalID is that of the ith session of a slot, and its static member's
-// instance id.
+// TransactionalID returns the transactional ID, which is also the group instance
+// ID, of session i of a slot.
 func TransactionalID(group string, slot, i int) string {
 	return fmt.Sprintf("%s-%d-%d", group, slot, i)
 }
@@ -84,7 +83,7 @@ func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
 		kgo.ClientID("dedup-ledger-" + id),
-		kgo.WithLogger(libraryLog{kslog.New(p.cfg.Log.With("component", "kafka", "session", i))}),
+		kgo.WithLogger(kafkaLog{kslog.New(p.cfg.Log.With("component", "kafka", "session", i))}),
 		kgo.ConsumerGroup(p.cfg.Group),
 		kgo.TransactionalID(id),
 		kgo.TransactionTimeout(p.cfg.Transaction),
@@ -94,20 +93,17 @@ func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
 		kgo.ConsumeRegex(),
 		kgo.ConsumeTopics(p.cfg.Router.Pattern()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // a position moves over them too (part.passed)
-		// Where a partition starts is said by SetOffsets, after the position
-		// rule; an offset out of range is an error that applies the rule again,
-		// never a silent jump.
+		kgo.KeepControlRecords(), // positions advance past them (part.passed)
+		// The start rule sets the offsets. An offset out of range must be an error that
+		// reruns the rule, never a silent reset.
 		kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(p.cfg.FetchMax),
-		// What is fetched waits decompressed: with a backlog on all partitions
-		// this, and not FetchMax, is what a session's memory goes by. A larger
-		// record still comes, alone (KIP-74).
+		// Fetched data is buffered decompressed, so under a backlog this limit determines
+		// memory use more than FetchMax does. A larger record is still returned (KIP-74).
 		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 512<<10)),
 		kgo.FetchMaxWait(250 * time.Millisecond),
-		// A raw topic that is new is found by the next look, and the group must
-		// share it out: both within 30 s.
+		// A new raw topic must be discovered and assigned within 30 s.
 		kgo.MetadataMaxAge(20 * time.Second),
 		kgo.AlwaysRetryEOF(),
 		kgo.ProducerLinger(0),
@@ -118,8 +114,8 @@ func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
 		kgo.OnPartitionsRevoked(c.onRevoked),
 		kgo.OnPartitionsLost(c.onLost),
 	}
-	// One set of kafka_* metrics per client: it goes when the client closes, so
-	// a rebuilt session can register its own.
+	// The kafka_* metrics are unregistered when the client closes, so a rebuilt
+	// session can register them again.
 	opts = append(opts, kgo.WithHooks(kprom.NewMetrics("kafka", kprom.Registerer(p.cfg.Registry), kprom.WithClientLabel())))
 	if p.cfg.Static {
 		c.instance = &id
@@ -141,10 +137,10 @@ func compression(name string) kgo.Opt {
 	}
 }
 
-// clearRevoked ends an empty transaction. The session type remembers a revoke
-// until the next End and would abort the next, innocent transaction
-// (franz-go#754). No broker is asked. The client then stands at its own cached
-// offsets, so every partition must be sought anew.
+// clearRevoked aborts an empty transaction, without contacting a broker.
+// GroupTransactSession remembers a revoke until the next End and would abort an
+// unrelated batch (franz-go#754). The abort rewinds the client to its cached
+// offsets, so every partition needs a new seek.
 func (c *client) clearRevoked() error {
 	if err := c.gts.Begin(); err != nil {
 		return fmt.Errorf("beginning the empty transaction after a rebalance: %w", err)
@@ -155,7 +151,7 @@ func (c *client) clearRevoked() error {
 	return nil
 }
 
-// seek lets partitions be consumed from their positions.
+// seek sets the partitions' offsets and resumes fetching.
 func (c *client) seek(parts []*part) {
 	set := make(map[string]map[int32]kgo.EpochOffset)
 	resume := make(map[string][]int32)
@@ -182,10 +178,10 @@ func (c *client) pause(parts []*part) {
 	}
 }
 
-// fetched is what one poll brought.
+// fetched is the result of one poll.
 type fetched struct {
 	records []polledRecord
-	ends    map[place]int64 // last stable offsets, where records came
+	ends    map[topicPartition]int64 // last stable offsets of the fetched partitions
 	errs    []kgo.FetchError
 	closed  bool
 }
@@ -195,7 +191,8 @@ type polledRecord struct {
 	rec     *kgo.Record
 }
 
-// poll waits at most idle for a first record, then at most gather for max.
+// poll waits up to idle for the first record, then up to gather to reach
+// maxRecords.
 func (c *client) poll(ctx context.Context, maxRecords int, idle, gather time.Duration) fetched {
 	var f fetched
 	c.pollOnce(ctx, &f, maxRecords, idle)
@@ -225,9 +222,9 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 	fs.EachTopic(func(t kgo.FetchTopic) {
 		t.EachPartition(func(p kgo.FetchPartition) {
 			if f.ends == nil {
-				f.ends = map[place]int64{}
+				f.ends = map[topicPartition]int64{}
 			}
-			f.ends[place{t.Topic, p.Partition}] = p.LastStableOffset
+			f.ends[topicPartition{t.Topic, p.Partition}] = p.LastStableOffset
 			for _, r := range p.Records {
 				f.records = append(f.records, polledRecord{ledger.TopicID(t.TopicID), r})
 			}
@@ -244,20 +241,20 @@ const (
 	broken                       // an error: rebuild the session, then ask
 )
 
-// transact produces the records and commits them with the offsets in marks, in
-// one transaction. dataErr is a broker's or the client's refusal of a record.
-// Producing ends with work, so that a stop does not wait for a broker that is
-// away; what is begun beyond that is ended.
-func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[place]mark) (o outcome, dataErr, err error) {
-	c.produced = time.Now() // or it does not come to that
+// transact produces outs and commits them with the offsets in marks. dataErr is
+// set if a record was rejected. Cancelling work stops producing, so shutdown does
+// not wait for an unreachable broker, but it never interrupts the end of the
+// transaction.
+func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[topicPartition]mark) (o outcome, dataErr, err error) {
+	c.produced = time.Now() // in case Begin fails
 	if err := c.gts.Begin(); err != nil {
 		return broken, nil, fmt.Errorf("beginning a transaction: %w", err)
 	}
 	c.at("transaction begun")
 	bg := context.Background() // a transaction is never left half ended
-	// Not the client's delivery timeout: that counts from the record's own time,
-	// and an output keeps the time of its raw record. What had waited longer
-	// than the timeout in raw, as after any outage, could never be produced.
+	// franz-go's delivery timeout counts from the record timestamp, and outputs keep
+	// the raw timestamp. With it, a backlog older than the timeout could never be
+	// produced.
 	within, cancel := context.WithTimeout(work, c.deliver)
 	defer cancel()
 	first := kgo.AbortingFirstErrPromise(c.gts.Client())
@@ -281,8 +278,7 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[pl
 	c.at("transaction ended")
 	switch {
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		// A raw topic's offset was refused, and then the transaction aborted. The
-		// position rule finds out whose.
+		// A raw topic's offset commit was denied. resolveStarts finds out which.
 		return unknown, nil, fmt.Errorf("committing offsets: %w", err)
 	case err != nil:
 		return broken, nil, fmt.Errorf("ending the transaction: %w", err)
@@ -308,13 +304,12 @@ type mark struct {
 	metadata string
 }
 
-// stamp makes a commit say exactly the batch. The client would commit its own
-// idea of everything polled, without marker, also of partitions that were sought
-// but not consumed, and would leave out one whose batch ends at the offset it
-// holds for committed: another tool can have set the group there. A commit
-// without offsets is not checked against the group's generation, so a session
-// that was replaced meanwhile could still commit its outputs.
-func stamp(req *kmsg.TxnOffsetCommitRequest, marks map[place]mark) {
+// stamp replaces the request's offsets with exactly those of the batch. The client
+// would omit the marker, include partitions that were only seeked, and drop an
+// offset that it believes is committed, as after an external reset. A transaction
+// without offsets is not checked against the group generation, so a replaced
+// session could then still commit outputs.
+func stamp(req *kmsg.TxnOffsetCommitRequest, marks map[topicPartition]mark) {
 	req.Topics = nil
 	index := make(map[string]int, len(marks))
 	for w, m := range marks {
@@ -332,7 +327,8 @@ func stamp(req *kmsg.TxnOffsetCommitRequest, marks map[place]mark) {
 	}
 }
 
-// isDataError tells a record's own fault from the cluster's (ARCHITECTURE §5).
+// isDataError reports whether a record, rather than the cluster, caused err
+// (ARCHITECTURE §5).
 func isDataError(err error) bool {
 	for _, e := range []error{
 		kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidTimestamp,
@@ -345,9 +341,9 @@ func isDataError(err error) bool {
 	return false
 }
 
-// isFatal tells what no rebuild can mend: another process has this identity, or
-// a setting is refused. A login that is refused is not among it: while the filter
-// runs it may be a password under rotation.
+// isFatal reports whether a rebuild cannot fix err: the instance ID is taken or a
+// setting is invalid. Failed logins are retried, because a password may be in
+// rotation.
 func isFatal(err error) bool {
 	for _, e := range []error{
 		kerr.FencedInstanceID,

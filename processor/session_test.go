@@ -22,7 +22,7 @@ func TestStampCommitsTheBatch(t *testing.T) {
 	foreign.Partitions = append(foreign.Partitions, kmsg.NewTxnOffsetCommitRequestTopicPartition())
 	req.Topics = append(req.Topics, foreign)
 	id := ledger.TopicID{7}
-	stamp(req, map[place]mark{
+	stamp(req, map[topicPartition]mark{
 		{rawTopic, 3}: {topic: id, end: ledger.Position{Epoch: 2, Offset: 40}, metadata: "m"},
 	})
 	require.Len(t, req.Topics, 1)
@@ -106,19 +106,19 @@ func TestAnAssignmentTellsAMissedRevoke(t *testing.T) {
 	c.onRevoked(t.Context(), cl, map[string][]int32{rawTopic: {0}})
 	events, dirty, _ := c.take()
 	require.Len(t, events, 4)
-	require.Equal(t, event{place{rawTopic, 0}, false}, events[3])
+	require.Equal(t, event{topicPartition{rawTopic, 0}, false}, events[3])
 	require.True(t, dirty)
 
 	assignment(t, c, 1) // 2 is gone, and onRevoked was not called
 	c.onAssigned(t.Context(), cl, nil)
 	events, dirty, _ = c.take()
-	require.Equal(t, []event{{place{rawTopic, 2}, false}}, events)
+	require.Equal(t, []event{{topicPartition{rawTopic, 2}, false}}, events)
 	require.False(t, dirty)
 
 	assignment(t, c, 1, 2)
 	c.onAssigned(t.Context(), cl, map[string][]int32{rawTopic: {2}})
 	events, _, _ = c.take()
-	require.Equal(t, []event{{place{rawTopic, 2}, true}}, events)
+	require.Equal(t, []event{{topicPartition{rawTopic, 2}, true}}, events)
 }
 
 // A rebalance that takes nothing away leaves the batch in hand alone; the end of

@@ -6,47 +6,39 @@ import (
 	"fmt"
 )
 
-// Slots numbers the processes of a group by a lock that each holds. Both calls
-// wait while the ledger does not answer, until ctx ends.
+// Slots assigns each process of a group a number, guarded by a lock. While
+// PostgreSQL is unavailable both methods wait until ctx ends.
 type Slots interface {
-	// Hold confirms the slot that is held or, if its lock is lost, takes a free
-	// one. lost is closed when it is not certain any more that the slot is ours.
+	// Hold confirms the current slot, or takes a free one if its lock was lost. lost
+	// is closed when ownership becomes uncertain.
 	Hold(ctx context.Context) (slot int, lost <-chan struct{}, err error)
 	// Yield exchanges the slot for another that is free.
 	Yield(ctx context.Context) (slot int, err error)
 }
 
-// errMoved says that the process has another slot now: its sessions are opened
-// again under it.
-var errMoved = errors.New("processor: another slot")
+// errMoved means that the slot changed and the sessions must be reopened.
+var errMoved = errors.New("processor: the slot changed")
 
-// underSlot runs the sessions as long as the process has one slot.
+// underSlot runs the sessions until the slot changes.
 //
-// A lock can be lost without its holder's knowing, so two processes can take one
-// slot for theirs. No law rests on the lock: it only keeps processes apart that
-// would otherwise fence each other for ever. What happens then:
+// A process can lose its lock unawares, so two processes may use one slot. No
+// invariant depends on the lock. It only stops them from fencing each other
+// forever:
 //
-//	A holds slot 0. Its connection dies; A is not told (a machine that
-//	stood still, a network that drops packets).
-//	PostgreSQL ends the connection: the lock is free.
-//	B starts, takes slot 0, asks for the producer ids g-0-i: A's open
-//	transactions are aborted, and no later one of A's can commit (KIP-98).
-//	B joins as static member g-0-i: the coordinator fences A's members
-//	(KIP-345), so no offset of A's is taken, and B gets A's partitions.
-//	B applies the position rule and writes its claims: a chunk that A still
-//	sends is refused (the claim).
-//	A hears of the first of these that it runs into. Before it opens a session
-//	again it confirms its lock (Hold), finds it lost, and takes another slot;
-//	so it never takes the identity back from B.
+//	A holds slot 0, and its connection dies unnoticed.
+//	PostgreSQL releases the lock.
+//	B takes slot 0 and its transactional IDs, so A cannot commit (KIP-98).
+//	B joins with A's instance IDs and gets A's partitions (KIP-345).
+//	B writes its fencing tokens, so the ledger rejects A's chunks.
+//	A fails, finds its lock lost before reopening, and takes another slot.
 //
-// The last step has a hole: A confirms, then its connection dies, B takes the
-// slot and opens, then A opens and fences B. B, which holds the lock, does not
-// fight for the name: it exchanges its slot for another (Yield). A finds its lock
-// lost with the next look. Both are alone again. The same holds where a process
-// of the group was started with a number: it does not go by the locks.
+// One race remains: A confirms its lock and then loses it, B opens, and A opens
+// and fences B. B then yields the slot although it holds the lock, and A notices
+// its loss at the next check. Yielding also handles a process with a configured
+// slot number, which ignores the locks.
 //
-// While the lock is lost and the ledger away, sessions go on under the slot:
-// they cannot register anything anyhow.
+// While PostgreSQL is down, sessions keep their slot. They cannot register
+// anything then.
 func (p *Processor) underSlot(stop, work context.Context) error {
 	if p.cfg.Slots == nil {
 		return p.runSessions(stop, work)
@@ -70,7 +62,7 @@ func (p *Processor) underSlot(stop, work context.Context) error {
 	case err != nil && !replaced:
 		return err
 	case stop.Err() != nil:
-		return nil //nolint:nilerr // ErrReplaced: there is no place to find any more
+		return nil //nolint:nilerr // ErrReplaced does not matter during shutdown
 	case moved != nil:
 		return moved
 	case replaced:
@@ -79,8 +71,8 @@ func (p *Processor) underSlot(stop, work context.Context) error {
 	return nil
 }
 
-// keepSlot waits for the loss of the lock and takes a slot anew. It returns when
-// that is another one.
+// keepSlot reacquires the lock whenever it is lost. It returns errMoved if it gets
+// a different slot.
 func (p *Processor) keepSlot(ctx context.Context, slot int, lost <-chan struct{}) error {
 	for {
 		select {
@@ -93,15 +85,15 @@ func (p *Processor) keepSlot(ctx context.Context, slot int, lost <-chan struct{}
 		case err != nil:
 			return p.slotError(ctx, err)
 		case now != slot:
-			p.cfg.Log.Warn("the slot went to another process; the sessions are opened again under the next free one", "slot", now, "was", slot)
+			p.cfg.Log.Warn("the slot went to another process; reopening the sessions with the next free slot", "slot", now, "was", slot)
 			return errMoved
 		}
-		p.cfg.Log.Info("the lock of the slot is held again; the sessions go on", "slot", slot)
+		p.cfg.Log.Info("the slot lock was reacquired", "slot", slot)
 		lost = l
 	}
 }
 
-// yieldSlot leaves the slot to the process that was met in it.
+// yieldSlot gives the slot up to the other process that is using it.
 func (p *Processor) yieldSlot(ctx context.Context, slot int, met error) error {
 	now, _, err := p.cfg.Slots.Hold(ctx)
 	if err == nil && now == slot {
@@ -110,19 +102,19 @@ func (p *Processor) yieldSlot(ctx context.Context, slot int, met error) error {
 	if err != nil {
 		return p.slotError(ctx, err)
 	}
-	p.cfg.Log.Warn("another process works under this slot; the sessions are opened again under the next free one", "slot", now, "was", slot, "error", met)
+	p.cfg.Log.Warn("another process is using this slot; reopening the sessions with the next free slot", "slot", now, "was", slot, "error", met)
 	return errMoved
 }
 
 func (p *Processor) slotError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // told to stop while waiting for a slot
+		return nil //nolint:nilerr // shut down while waiting for a slot
 	}
 	return fmt.Errorf("taking a slot: %w", err)
 }
 
-// confirmSlot is asked before a session is opened again: whether the identity it
-// would take is still this process's.
+// confirmSlot checks that the process still owns its slot before a session is
+// reopened.
 func (p *Processor) confirmSlot(ctx context.Context) error {
 	if p.cfg.Slots == nil {
 		return nil

@@ -8,46 +8,46 @@ import (
 	"dedupledger/ledger"
 )
 
-// Picture is what the stores tell of one raw partition at one moment, for those
-// who look on: `dedup doctor` tells by it what the filter would do.
-type Picture struct {
+// Snapshot is the state of one raw partition in Kafka and PostgreSQL. `dedup
+// doctor` uses it to predict what the filter would do.
+type Snapshot struct {
 	Ledger    uuid.UUID
 	Partition ledger.Partition
 	Topic     string
-	// Offset is the group's, -1 where it has none, with its leader epoch and
-	// metadata.
+	// Offset, Epoch and Metadata are the group's committed offset. Offset is -1 if
+	// there is none.
 	Offset   int64
 	Epoch    int32
 	Metadata string
-	Row      *ledger.PositionRow // nil: none
-	// Counts are the partitions of the raw topic and of its outputs, by name.
+	Row      *ledger.PositionRow // nil if there is no row
+	// Counts maps the raw topic and its outputs to their partition counts.
 	Counts map[string]int32
-	// Log is where an output partition starts and ends; false: nobody knows.
+	// Log returns the start and end offsets of an output partition, if known.
 	Log func(topic string, partition int32) (start, end int64, known bool)
 }
 
-// Standing is the rule's answer (ARCHITECTURE §4).
-type Standing struct {
+// PartitionState is the result of the start rule (ARCHITECTURE §4).
+type PartitionState struct {
 	Found bool // the group has an offset
-	Ours  bool // set by the filter, and exact
-	// Learns says that outputs are read back before anything is consumed.
+	Ours  bool // the filter committed that offset
+	// Learns is true if recovery from the outputs must run before consuming.
 	Learns bool
-	From   ledger.Position // W: from where they are, or the zero position
-	At     ledger.Position // where consuming starts; of Learns: at least. Unset where there is no row
-	Gone   string          // what is missing of the outputs that must be read, as Held.Why; "": nothing
+	From   ledger.Position // where recovery begins, or zero
+	At     ledger.Position // where consuming starts; a lower bound with Learns; may be zero without a row
+	Gone   string          // describes deleted outputs that recovery needs, or ""
 }
 
-// Stand applies the rule without touching anything.
-func (p *Picture) Stand() Standing {
+// State applies the start rule. It has no side effects.
+func (p *Snapshot) State() PartitionState {
 	g := judgeOffset(p.Ledger, p.Partition.Topic, p.Offset, p.Epoch, p.Metadata)
 	st := decideStart(g, p.Row)
-	s := Standing{Found: g.found, Ours: g.ours, From: st.from, At: st.at}
+	s := PartitionState{Found: g.found, Ours: g.ours, From: st.from, At: st.at}
 	outs := ledger.Outputs{}
 	switch st.kind {
-	case startLearn, startVerify:
+	case startRecover, startVerify:
 		s.Learns, outs = true, p.Row.Outputs
 		s.At = st.at.Max(st.from)
-	case openLearn:
+	case openRecover:
 		s.Learns = true
 	default: // consumed at once
 	}
@@ -57,9 +57,10 @@ func (p *Picture) Stand() Standing {
 	return s
 }
 
-// gone is the first output that retention has taken (openReader says the same).
-func (p *Picture) gone(outs ledger.Outputs) string {
-	for _, w := range learnPlaces(place{p.Topic, p.Partition.Partition}, p.Counts, outs) {
+// gone describes the first needed output that retention has deleted. It must agree
+// with openReader.
+func (p *Snapshot) gone(outs ledger.Outputs) string {
+	for _, w := range recoveryPartitions(topicPartition{p.Topic, p.Partition.Partition}, p.Counts, outs) {
 		start, end, known := p.Log(w.topic, w.partition)
 		at := outs[w.topic][w.partition]
 		if !known || at > end || !outputsGone(at, start, end) {

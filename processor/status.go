@@ -10,41 +10,41 @@ import (
 	"time"
 )
 
-// Status is what /readyz tells of the filter at one moment.
+// Status is the filter's current state, as reported by /readyz.
 type Status struct {
 	Slot       int
 	Sessions   int
-	Joining    int      // sessions without an answer of the group yet
-	Running    []string // raw partitions consumed, as topic/partition
-	Waiting    []string // pending or learning
-	Stuck      []Held   // those of Waiting that wait for what should have come long ago
-	Held       []Held
-	Blocked    time.Duration // since when the ledger does not answer, or denies a right; 0: it answers
+	Joining    int                // sessions that await their first assignment
+	Running    []string           // raw partitions consumed, as topic/partition
+	Waiting    []string           // pending or recovering
+	Stuck      []BlockedPartition // those in Waiting that await an overdue transaction
+	Held       []BlockedPartition // blocked partitions
+	Blocked    time.Duration      // how long PostgreSQL has been unavailable or denying access, or 0
 	BlockedWhy string
-	Denied     bool          // it does answer, that a right is missing
+	Denied     bool          // Blocked is caused by a missing privilege
 	LastCommit time.Time     // zero: none yet
-	Failing    time.Duration // since when transactions are not committed; 0: they are
+	Failing    time.Duration // how long transactions have been failing, or 0
 	FailingWhy string
 }
 
-// Held is a partition that is not consumed until something outside changes.
-type Held struct{ Partition, Reason, Why string }
+// BlockedPartition is a partition that is not consumed until the cause is fixed.
+type BlockedPartition struct{ Partition, Reason, Why string }
 
 // sessionState is written by a session and read by the watchdog and /readyz.
 type sessionState struct {
-	mu         sync.Mutex
-	live       bool
-	joined     bool      // the group has given it its partitions, be it none
-	turned     time.Time // the last round of the loop began
-	silent     time.Time // since when the ledger does not answer
-	silentTold time.Time // when the log said so
-	silentWhy  string
-	refusing   bool      // silent, for it answers that a right is missing
-	failing    time.Time // since when no transaction is committed
-	failingWhy string
-	deniedTold time.Time // when the log said that a right is missing
-	lastCommit time.Time
-	parts      []partState
+	mu           sync.Mutex
+	live         bool
+	joined       bool      // an assignment has arrived, possibly empty
+	turned       time.Time // start of the last loop iteration
+	downSince    time.Time // start of the PostgreSQL outage
+	downLogged   time.Time // when it was last logged
+	downWhy      string
+	refusing     bool      // the cause is a missing privilege
+	failing      time.Time // when transactions began to fail
+	failingWhy   string
+	deniedLogged time.Time // when a missing ACL was last logged
+	lastCommit   time.Time
+	parts        []partState
 }
 
 type partState struct {
@@ -65,11 +65,11 @@ func (st *sessionState) alive(yes bool) {
 func (st *sessionState) moved() { st.set(func() { st.turned = time.Now() }) }
 func (st *sessionState) committed() {
 	st.set(func() {
-		st.lastCommit, st.failing, st.failingWhy, st.deniedTold = time.Now(), time.Time{}, "", time.Time{}
+		st.lastCommit, st.failing, st.failingWhy, st.deniedLogged = time.Now(), time.Time{}, "", time.Time{}
 	})
 }
 
-func (st *sessionState) nothingInHand() {
+func (st *sessionState) nothingInFlight() {
 	st.set(func() { st.failing, st.failingWhy = time.Time{}, "" })
 }
 
@@ -82,60 +82,62 @@ func (st *sessionState) notCommitting(why string) {
 	})
 }
 
-// levelOf is the level at which the log tells an error. A right that is missing is
-// tried every few seconds and told at first, then each minute; /readyz has it.
+// levelOf returns the log level for err. A missing ACL is retried every few
+// seconds but logged at WARN only once a minute.
 func (st *sessionState) levelOf(err error) slog.Level {
 	if !isDenied(err) {
 		return slog.LevelWarn
 	}
 	st.notCommitting(err.Error())
-	tell := false
+	shouldLog := false
 	st.set(func() {
-		if tell = time.Since(st.deniedTold) >= time.Minute; tell {
-			st.deniedTold = time.Now()
+		if shouldLog = time.Since(st.deniedLogged) >= time.Minute; shouldLog {
+			st.deniedLogged = time.Now()
 		}
 	})
-	if tell {
+	if shouldLog {
 		return slog.LevelWarn
 	}
 	return slog.LevelDebug
 }
 
-// ledgerAnswered says for how long the ledger did not answer; 0: it did.
+// ledgerAnswered ends a PostgreSQL outage and returns its duration, or 0 if there
+// was none.
 func (st *sessionState) ledgerAnswered() (after time.Duration) {
 	st.set(func() {
-		if !st.silent.IsZero() {
-			after = time.Since(st.silent)
+		if !st.downSince.IsZero() {
+			after = time.Since(st.downSince)
 		}
-		st.silent, st.silentTold, st.silentWhy, st.refusing = time.Time{}, time.Time{}, "", false
+		st.downSince, st.downLogged, st.downWhy, st.refusing = time.Time{}, time.Time{}, "", false
 	})
 	return after
 }
 
-// ledgerSilent says whether the log should tell it: at first, then each minute.
-func (st *sessionState) ledgerSilent(err error) (tell bool) {
+// ledgerUnavailable records a PostgreSQL failure. It returns true at most once a
+// minute.
+func (st *sessionState) ledgerUnavailable(err error) (shouldLog bool) {
 	st.set(func() {
 		now := time.Now()
-		if st.silent.IsZero() {
-			st.silent = now
+		if st.downSince.IsZero() {
+			st.downSince = now
 		}
-		if tell = now.Sub(st.silentTold) >= time.Minute; tell {
-			st.silentTold = now
+		if shouldLog = now.Sub(st.downLogged) >= time.Minute; shouldLog {
+			st.downLogged = now
 		}
-		st.silentWhy, st.refusing = err.Error(), false
+		st.downWhy, st.refusing = err.Error(), false
 	})
-	return tell
+	return shouldLog
 }
 
-// ledgerDenies is ledgerSilent for a right that is missing.
-func (st *sessionState) ledgerDenies(err error) (tell bool) {
-	tell = st.ledgerSilent(err)
+// ledgerDenies is ledgerUnavailable for a missing privilege.
+func (st *sessionState) ledgerDenies(err error) (shouldLog bool) {
+	shouldLog = st.ledgerUnavailable(err)
 	st.set(func() { st.refusing = true })
-	return tell
+	return shouldLog
 }
 
-// note keeps what the session's partitions are about.
-func (st *sessionState) note(parts map[place]*part, joined bool) {
+// note publishes the state of the session's partitions.
+func (st *sessionState) note(parts map[topicPartition]*part, joined bool) {
 	ps := make([]partState, 0, len(parts))
 	for _, p := range parts {
 		ph, reason, why := p.seen()
@@ -144,28 +146,27 @@ func (st *sessionState) note(parts map[place]*part, joined bool) {
 	st.set(func() { st.parts, st.joined = ps, joined })
 }
 
-// stalled says for how long no round of the loop has begun although the ledger
-// answers. The client has no max.poll.interval of its own: its heartbeats would
-// go on for ever.
+// stalled returns the time since the last loop iteration, or 0 during a PostgreSQL
+// outage. franz-go has no max.poll.interval and would send heartbeats forever.
 func (st *sessionState) stalled(now time.Time) time.Duration {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	if !st.live || !st.silent.IsZero() {
+	if !st.live || !st.downSince.IsZero() {
 		return 0
 	}
 	return now.Sub(st.turned)
 }
 
-// Status adds up the sessions.
+// Status returns the combined state of all sessions.
 func (p *Processor) Status() Status {
 	out := Status{Slot: int(p.slot.Load())}
 	now := time.Now()
 	for _, st := range p.states {
 		st.addTo(&out, now)
 	}
-	slices.SortFunc(out.Running, byPlace)
-	slices.SortFunc(out.Waiting, byPlace)
-	byPartition := func(a, b Held) int { return byPlace(a.Partition, b.Partition) }
+	slices.SortFunc(out.Running, comparePartitions)
+	slices.SortFunc(out.Waiting, comparePartitions)
+	byPartition := func(a, b BlockedPartition) int { return comparePartitions(a.Partition, b.Partition) }
 	slices.SortFunc(out.Held, byPartition)
 	slices.SortFunc(out.Stuck, byPartition)
 	return out
@@ -180,8 +181,8 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 	if !st.joined {
 		out.Joining++
 	}
-	if !st.silent.IsZero() && now.Sub(st.silent) > out.Blocked {
-		out.Blocked, out.BlockedWhy, out.Denied = now.Sub(st.silent), st.silentWhy, st.refusing
+	if !st.downSince.IsZero() && now.Sub(st.downSince) > out.Blocked {
+		out.Blocked, out.BlockedWhy, out.Denied = now.Sub(st.downSince), st.downWhy, st.refusing
 	}
 	if !st.failing.IsZero() && now.Sub(st.failing) > out.Failing {
 		out.Failing, out.FailingWhy = now.Sub(st.failing), st.failingWhy
@@ -193,19 +194,19 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 		switch p.phase {
 		case running:
 			out.Running = append(out.Running, p.name)
-		case held:
-			out.Held = append(out.Held, Held{p.name, p.reason, p.why})
-		case pending, learning:
+		case blocked:
+			out.Held = append(out.Held, BlockedPartition{p.name, p.reason, p.why})
+		case pending, recovering:
 			out.Waiting = append(out.Waiting, p.name)
 			if p.reason == waitsHanging {
-				out.Stuck = append(out.Stuck, Held{p.name, p.reason, p.why})
+				out.Stuck = append(out.Stuck, BlockedPartition{p.name, p.reason, p.why})
 			}
 		}
 	}
 }
 
-// byPlace orders topic/partition by topic, then by number.
-func byPlace(a, b string) int {
+// comparePartitions orders topic/partition by topic, then by number.
+func comparePartitions(a, b string) int {
 	i, j := strings.LastIndexByte(a, '/'), strings.LastIndexByte(b, '/')
 	if c := strings.Compare(a[:max(i, 0)], b[:max(j, 0)]); c != 0 {
 		return c

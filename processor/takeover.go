@@ -13,8 +13,9 @@ import (
 // maxAttempt is the longest "client/attempt" that an API registration can have.
 const maxAttempt = 200 + 1 + 200
 
-// attemptOf is the API registration that a record says it takes over: its header
-// dedup-attempt, "client/attempt" (D1). Text that no registration can have is none.
+// attemptOf returns the dedup-attempt header ("client/attempt"), which names the
+// API registration that the record takes over. It returns "" if the header is
+// absent or malformed.
 func attemptOf(in topics.Input, headers []kgo.RecordHeader) string {
 	value, ok := in.Header(headers, topics.HeaderAttempt)
 	if !ok || len(value) > maxAttempt || bytes.IndexByte(value, '/') < 1 || bytes.IndexByte(value, 0) >= 0 || !utf8.Valid(value) {
@@ -23,13 +24,13 @@ func attemptOf(in topics.Input, headers []kgo.RecordHeader) string {
 	return string(value)
 }
 
-// beforeTakeover is how many registrations may go into one statement: all, or those
-// before the first that takes a row over and stands behind another record of one of
-// its keys. A row is closed before any record of the statement looks at it:
+// beforeTakeover returns how many registrations fit in one statement. It cuts
+// before a takeover that follows another record with the same key, because a
+// statement closes taken-over rows before judging any record:
 //
-//	a caller of the API has the key k
-//	a copy with k and the caller's own record come in one batch
-//	in one statement, the row is closed, the copy is NEW and the record SEEN
+//	an API client registers key k
+//	a duplicate of k and the client's own record arrive in one batch
+//	in one statement the duplicate would be NEW and the client's record SEEN
 func beforeTakeover(regs []ledger.Registration) int {
 	takes := false
 	for i := range regs {

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	traceHeader = "traceparent" // W3C Trace Context; passed on as every foreign header is
+	traceHeader = "traceparent" // W3C Trace Context; forwarded like any other header
 	longTrace   = 128           // a later version of it may be longer than 55
 )
 
-// tellTraces says at debug what became of each record that carries a trace, by its
-// place: where a trace ends or goes on is found by it.
-func (s *session) tellTraces(b *batch) {
+// logTraces logs, at DEBUG, the address and verdict of each record that has a
+// trace context.
+func (s *session) logTraces(b *batch) {
 	if !s.log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
@@ -23,13 +23,13 @@ func (s *session) tellTraces(b *batch) {
 		it := &b.items[i]
 		value, _ := topics.Last(it.rec.Headers, traceHeader)
 		if trace := traceOf(value); trace != "" {
-			s.log.Debug("record committed", "traceparent", trace, "place", s.placeOf(it), "status", it.verdict.String(), "reason", it.reason)
+			s.log.Debug("record committed", "traceparent", trace, "place", s.addressOf(it), "status", it.verdict.String(), "reason", it.reason)
 		}
 	}
 }
 
-// traceOf is the header if it has its form: version, trace id, parent id and flags,
-// in lower-case hex. Anything else is a sender's text and stays out of the log.
+// traceOf returns the header if it is a well-formed traceparent. Arbitrary
+// producer text must stay out of the log.
 func traceOf(value []byte) string {
 	text := string(value[:min(len(value), longTrace+1)])
 	parts := strings.Split(text, "-")

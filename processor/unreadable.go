@@ -11,11 +11,11 @@ import (
 	"dedupledger/ledger"
 )
 
-// fetchErrors answers what the client could not fetch: per partition the rule
-// is applied again; errors of the whole session rebuild it.
+// fetchErrors retries partitions that failed to fetch and returns errors that
+// require a new session.
 func (s *session) fetchErrors(errs []kgo.FetchError) error {
 	for _, e := range errs {
-		if p := s.parts[place{e.Topic, e.Partition}]; p != nil && e.Topic != "" {
+		if p := s.parts[topicPartition{e.Topic, e.Partition}]; p != nil && e.Topic != "" {
 			if err := s.cannotFetch(p, e.Err); err != nil {
 				return err
 			}
@@ -30,57 +30,52 @@ func (s *session) fetchErrors(errs []kgo.FetchError) error {
 	return nil
 }
 
-// unread is where fetching a partition has failed.
-type unread struct {
-	at   ledger.Position
-	err  error // nil: it has not
-	held bool  // for that
+// fetchFailure is a partition's last failed fetch.
+type fetchFailure struct {
+	at      ledger.Position
+	err     error // nil if there was none
+	blocked bool  // the failure has blocked the partition
 }
 
-func (k unread) why() string {
+func (k fetchFailure) why() string {
 	return fmt.Sprintf("the record at offset %d cannot be read: %v", k.at.Offset, k.err)
 }
 
-// cannotFetch applies the position rule anew, which finds out what has become of
-// the log: it may begin later, or be another one. Where it fails at the same place
-// again the log is as it was and this record cannot be read, as of a batch that
-// was damaged on the broker's disk: then the partition is held, or it would be
-// read anew for ever with nothing but a line in the log.
+// cannotFetch resolves the start offset again, which detects retention and
+// truncation. A second failure at the same offset means an unreadable record, such
+// as a corrupt batch, so it blocks the partition to make that visible.
 //
-// Unless it is the client that holds on to another log:
+// The exception is a stale topic ID:
 //
-//	the session's client knows all raw topics, by their ids; the session has no
-//	partition of this one
-//	the topic is deleted and created again, and the client keeps the id
-//	a rebalance gives the session a partition of it: the rule makes a position
-//	under the new id, the client fetches the old one
+//	the client caches the ID of a raw topic of which it has no partition
+//	the topic is deleted and recreated
+//	a rebalance assigns a partition, and the client fetches with the old ID
 //
-// The rule sees one id only; the session is rebuilt, with a client that has no past.
+// Only a new client fixes that, so the session is rebuilt.
 func (s *session) cannotFetch(p *part, err error) error {
 	was := p.unread
-	p.unread = unread{at: p.next, err: err, held: was.err != nil && was.at == p.next}
-	if p.unread.held && errors.Is(err, kerr.UnknownTopicID) {
+	p.unread = fetchFailure{at: p.next, err: err, blocked: was.err != nil && was.at == p.next}
+	if p.unread.blocked && errors.Is(err, kerr.UnknownTopicID) {
 		return fmt.Errorf("%w: %q: %w", errRecreated, p.topic, err)
 	}
-	if p.unread.held {
-		if why := p.unread.why(); was.held && was.why() == why {
-			p.reason, p.why = heldUnreadable, why // said already
+	if p.unread.blocked {
+		if why := p.unread.why(); was.blocked && was.why() == why {
+			p.reason, p.why = blockedUnreadable, why // already logged
 		}
-		s.hold(p, heldUnreadable, p.unread.why())
+		s.block(p, blockedUnreadable, p.unread.why())
 	} else {
-		s.log.Warn("fetching failed; the position is read anew", "topic", p.topic, "partition", p.partition, "error", err)
+		s.log.Warn("fetching failed; resolving the start offset again", "topic", p.topic, "partition", p.partition, "error", err)
 		p.retry(time.Second)
 	}
 	s.kafka.pause([]*part{p})
 	return nil
 }
 
-// seen is what /readyz and the metrics tell. A partition that is held for a record
-// that cannot be read, and is tried again just now, is held until that record is
-// read: it would seem to be well for a moment of every ten seconds.
+// seen returns the state for /readyz and metrics. An unreadable partition counts
+// as blocked during its retries too, so that readiness does not flap.
 func (p *part) seen() (ph phase, reason, why string) {
-	if p.unread.held && p.phase != held && p.phase != learning {
-		return held, heldUnreadable, p.unread.why()
+	if p.unread.blocked && p.phase != blocked && p.phase != recovering {
+		return blocked, blockedUnreadable, p.unread.why()
 	}
 	return p.phase, p.reason, p.why
 }

@@ -43,19 +43,19 @@ func TestUnreadableBatch(t *testing.T) {
 	b.produce(1, "c")
 	var damage atomic.Bool
 	damage.Store(true)
-	held := make(chan string, 16)
+	blocked := make(chan string, 16)
 	b.start(func(c *Config) {
-		c.Log = slog.New(&heldWatcher{held})
+		c.Log = slog.New(&blockedWatcher{blocked})
 		c.ClientOptions = []kgo.Opt{kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 			return damaging{conn, []byte("damaged"), &damage}, err
 		})}
 	})
-	require.Equal(t, heldUnreadable, <-held)
+	require.Equal(t, blockedUnreadable, <-blocked)
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 c": 1}, b.read(2))
 	damage.Store(false)
 	require.Equal(t, map[string]int{"clean.as2 a": 1, "clean.as2 c": 1, "clean.as2 b": 1, "duplicates a": 1}, b.read(4))
-	require.Empty(t, held, "told once")
+	require.Empty(t, blocked, "told once")
 }
 
 // A session is given a partition of a topic that was made again after its client
@@ -67,7 +67,7 @@ func TestTopicMadeAgainBeforeItsFirstPartition(t *testing.T) {
 	b := setup(t)
 	b.produce(0, "a")
 	var opened atomic.Int32
-	held := make(chan string, 16)
+	blocked := make(chan string, 16)
 	b.cluster.ControlKey(int16(kmsg.InitProducerID), func(kmsg.Request) (kmsg.Response, error, bool) {
 		b.cluster.KeepControl()
 		opened.Add(1)
@@ -93,9 +93,9 @@ func TestTopicMadeAgainBeforeItsFirstPartition(t *testing.T) {
 		return resp, nil, true
 	})
 	b.start(func(c *Config) {
-		c.Log = slog.New(&heldWatcher{held})
+		c.Log = slog.New(&blockedWatcher{blocked})
 		c.ClientOptions = []kgo.Opt{kgo.MetadataMinAge(10 * time.Millisecond)}
 	})
 	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
-	require.Empty(t, held)
+	require.Empty(t, blocked)
 }

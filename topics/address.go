@@ -9,19 +9,18 @@ import (
 	"dedupledger/ledger"
 )
 
-// Place names a record for people and headers: topic/partition/offset. The
-// topic is a name, or the text of its id where the name is not known any more
-// or would not fit into the headers. No topic name holds a slash.
-type Place struct {
+// RecordAddress identifies a record as topic/partition/offset. Topic is the topic
+// ID as text if the name is unknown or too long for the headers.
+type RecordAddress struct {
 	Topic     string
 	Partition int32
 	Offset    int64
 }
 
 // String is topic/partition/offset.
-func (p Place) String() string { return string(p.append(nil)) }
+func (p RecordAddress) String() string { return string(p.append(nil)) }
 
-func (p Place) append(b []byte) []byte {
+func (p RecordAddress) append(b []byte) []byte {
 	b = append(b, p.Topic...)
 	b = append(b, '/')
 	b = strconv.AppendInt(b, int64(p.Partition), 10)
@@ -29,22 +28,22 @@ func (p Place) append(b []byte) []byte {
 	return strconv.AppendInt(b, p.Offset, 10)
 }
 
-// In reports whether the place lies in the topic of that name or id.
-func (p Place) In(name string, id ledger.TopicID) bool {
+// In reports whether the record is in the topic with that name or ID.
+func (p RecordAddress) In(name string, id ledger.TopicID) bool {
 	return p.Topic == name || p.Topic == id.String()
 }
 
-// ParsePlace reads what String writes and nothing else, so that one record has
-// one spelling.
-func ParsePlace(text string) (Place, error) {
+// ParseRecordAddress accepts only the format of String, so each address has one
+// spelling.
+func ParseRecordAddress(text string) (RecordAddress, error) {
 	topic, rest, ok1 := strings.Cut(text, "/")
 	partition, offset, ok2 := strings.Cut(rest, "/")
 	p, ok3 := parseNumber(partition, math.MaxInt32)
 	o, ok4 := parseNumber(offset, math.MaxInt64)
 	if !ok1 || !ok2 || !ok3 || !ok4 || !validName(topic) {
-		return Place{}, fmt.Errorf("place %.300q: not topic/partition/offset", text)
+		return RecordAddress{}, fmt.Errorf("record address %.300q: expected topic/partition/offset", text)
 	}
-	return Place{Topic: topic, Partition: int32(p), Offset: o}, nil //nolint:gosec // bounded above
+	return RecordAddress{Topic: topic, Partition: int32(p), Offset: o}, nil //nolint:gosec // bounded above
 }
 
 // parseNumber reads a decimal number from 0 to limit without sign or leading
@@ -68,8 +67,8 @@ func validName(name string) bool {
 	return name != "" && len(name) <= maxTopicName && name != "." && name != ".." && nameText(name)
 }
 
-// nameText reports whether a text is of Kafka's alphabet for topic names, which
-// is that of scopes.
+// nameText reports whether text uses only the characters allowed in topic names
+// and scopes.
 func nameText(text string) bool {
 	for i := range len(text) {
 		if !scopeByte(text[i]) {

@@ -12,7 +12,7 @@ import (
 	"dedupledger/topics"
 )
 
-func aliasFacts(v ledger.Verdict, reason, matched string, aliases ...string) *topics.Facts {
+func aliasFacts(v ledger.Verdict, reason, matched string, aliases ...string) *topics.Decision {
 	f := facts(v, reason)
 	f.Matched = matched
 	for _, key := range aliases {

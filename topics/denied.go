@@ -10,18 +10,18 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// DeniedError says which rights on a raw topic and its outputs are missing.
+// DeniedError lists the missing ACLs on a raw topic and its outputs.
 type DeniedError struct {
 	Raw    string
-	Rights acl.Rights
-	// Unread says that the raw topic may not be read, or one of the topics not
-	// even be seen: then none of its partitions can be worked on. Without it,
-	// those go on whose records need no right that is missing.
+	Rights acl.List
+	// Unread is true if the raw topic cannot be read or an output cannot be described,
+	// which blocks every partition. Otherwise only partitions that need a missing ACL
+	// are blocked.
 	Unread bool
 }
 
 func (e *DeniedError) Error() string {
-	return fmt.Sprintf("raw topic %q: missing right: %s", e.Raw, e.Rights)
+	return fmt.Sprintf("raw topic %q: missing ACL: %s", e.Raw, e.Rights)
 }
 
 func (l *Layout) denied(raw string, outputs []string) *DeniedError {
@@ -37,13 +37,13 @@ func (l *Layout) denied(raw string, outputs []string) *DeniedError {
 	return e
 }
 
-// Hidden reports whether a topic that was asked for may not be seen. Whether it
-// is there Kafka does not tell then.
+// Hidden reports whether describing a requested topic was denied. Kafka then does
+// not reveal whether it exists.
 func (l *Layout) Hidden(topic string) bool { return l.hidden[topic] }
 
-// Lacks are those of the rights that the brokers deny (KIP-430). A topic that is
-// not there, and a broker that does not tell, deny nothing.
-func (l *Layout) Lacks(rights acl.Rights) (missing acl.Rights) {
+// Lacks returns the ACLs that the brokers deny (KIP-430). Missing topics and
+// brokers that report no authorized operations deny nothing.
+func (l *Layout) Lacks(rights acl.List) (missing acl.List) {
 	for _, r := range rights {
 		info, there := l.topics[r.Name.Text]
 		switch {
@@ -56,16 +56,15 @@ func (l *Layout) Lacks(rights acl.Rights) (missing acl.Rights) {
 	return missing
 }
 
-// lacksCompare are the rights that Ensure misses to look at topics. To see one
-// that is not there Describe is needed, too: without it Kafka does not tell the
-// two apart.
-func (l *Layout) lacksCompare(names []string) (missing acl.Rights) {
+// lacksCompare returns the ACLs that Ensure lacks to inspect the topics. It needs
+// Describe even to find that a topic is missing.
+func (l *Layout) lacksCompare(names []string) (missing acl.List) {
 	for _, name := range names {
 		o := acl.DescribeConfigs
 		if l.hidden[name] {
 			o = acl.Describe
 		}
-		missing = append(missing, l.Lacks(acl.Rights{{Resource: acl.Topic, Name: acl.Named(name), Operation: o}})...)
+		missing = append(missing, l.Lacks(acl.List{{Resource: acl.Topic, Name: acl.Named(name), Operation: o}})...)
 	}
 	return missing
 }

@@ -49,19 +49,19 @@ func TestCheckTellsMissingRights(t *testing.T) {
 		"raw-ingest.b": {describe}, "clean.b": {read, write, describeC},
 		"raw-ingest.c": {read},
 	}, "raw-ingest.a", "clean.a", "duplicates", "dead-letter", "raw-ingest.b", "clean.b", "raw-ingest.c", "clean.c")
-	right := func(topic string, o acl.Operation) acl.Right {
-		return acl.Right{Resource: acl.Topic, Name: acl.Named(topic), Operation: o}
+	right := func(topic string, o acl.Operation) acl.Entry {
+		return acl.Entry{Resource: acl.Topic, Name: acl.Named(topic), Operation: o}
 	}
-	all := func(topic string) acl.Rights { return acl.Output(acl.Named(topic)) }
+	all := func(topic string) acl.List { return acl.Output(acl.Named(topic)) }
 	layout, err := topics.Check(t.Context(), adm, newRouter(t), "raw-ingest.a")
 	var denied *topics.DeniedError
 	require.ErrorAs(t, err, &denied)
-	require.Equal(t, append(acl.Rights{right("duplicates", acl.Write)}, all("dead-letter")...), denied.Rights)
+	require.Equal(t, append(acl.List{right("duplicates", acl.Write)}, all("dead-letter")...), denied.Rights)
 	require.True(t, denied.Unread, "dead-letter may not be seen")
 	require.True(t, layout.Hidden("dead-letter"))
 	require.NotErrorAs(t, err, new(*topics.MissingError), "what is hidden may be there")
 	require.EqualValues(t, 2, layout.Count("clean.a"), "the layout is there nevertheless")
-	require.ErrorContains(t, err, `raw topic "raw-ingest.a": missing right: WRITE on topic duplicates, READ on topic dead-letter`)
+	require.ErrorContains(t, err, `raw topic "raw-ingest.a": missing ACL: WRITE on topic duplicates, READ on topic dead-letter`)
 
 	_, err = topics.Check(t.Context(), adm, newRouter(t), "raw-ingest.b")
 	require.ErrorAs(t, err, &denied)
@@ -73,7 +73,7 @@ func TestCheckTellsMissingRights(t *testing.T) {
 	}, "raw-ingest.a", "clean.a", "duplicates", "dead-letter")
 	_, err = topics.Check(t.Context(), adm, newRouter(t), "raw-ingest.a")
 	require.ErrorAs(t, err, &denied)
-	require.Equal(t, acl.Rights{right("duplicates", acl.Write)}, denied.Rights)
+	require.Equal(t, acl.List{right("duplicates", acl.Write)}, denied.Rights)
 	require.False(t, denied.Unread, "what is no duplicate goes on")
 }
 
@@ -113,11 +113,11 @@ func TestLayoutOfListedTopics(t *testing.T) {
 	listed, err := adm.ListTopics(kadm.WithAuthorizedOps(t.Context()))
 	require.NoError(t, err)
 	layout := topics.LayoutOf(listed)
-	var need acl.Rights
+	var need acl.List
 	for _, topic := range []string{"duplicates.acme", "duplicates.beta", "duplicates.gamma"} {
 		need = append(need, acl.Output(acl.Named(topic))...)
 	}
-	require.Equal(t, acl.Rights{{Resource: acl.Topic, Name: acl.Named("duplicates.acme"), Operation: acl.Write}}, layout.Lacks(need))
+	require.Equal(t, acl.List{{Resource: acl.Topic, Name: acl.Named("duplicates.acme"), Operation: acl.Write}}, layout.Lacks(need))
 	require.EqualValues(t, 2, layout.Count("duplicates.beta"))
 	require.Zero(t, layout.Count("duplicates.gamma"))
 }

@@ -1,16 +1,13 @@
-// Package topics is the wire contract of the filter: which clean topic belongs
-// to a raw one, the names and the grammar of the record headers, how an output
-// record is built from a raw one and read back, and how the topics are created
-// and checked.
+// Package topics defines the filter's Kafka contract: routing from raw to output
+// topics, record headers, building and parsing output records, and creating and
+// checking topics.
 //
-// Nothing here judges a message or talks to the ledger; a [Builder] writes what
-// the ledger and the decision have said. Of kgo only the record type is used;
-// the calls to Kafka, in Ensure, Check and FetchLayout, go through kadm.
+// It computes no verdicts and never contacts the ledger. A [Builder] only encodes
+// a [Decision]. All Kafka requests go through kadm.
 package topics
 
-// Closed codes of header dedup-reason, beside those of the key extractors
-// (docs/read.md). They are metric labels too, so the list never grows by
-// input.
+// Reason codes for the dedup-reason header, in addition to those of package
+// msgkey. The set is fixed, so they are safe as metric labels.
 const (
 	CodeScopeMalformed = "scope.malformed"
 	CodeTenantMismatch = "scope.tenant_mismatch"
@@ -27,9 +24,9 @@ const (
 	maxKey              = 200
 	maxScopePart        = 40
 	maxSourceService    = 40
-	maxReason           = 64  // the longest code known has half of it
-	maxTopicName        = 249 // Kafka's, whose own is that of file names
+	maxReason           = 64  // about twice the longest code
+	maxTopicName        = 249 // Kafka's limit
 	maxOurHeaders       = 1 << 10
-	maxWithAliases      = 1280     // of a record that has aliases, or is a repeat by one
-	maxReferenceCarries = 32 << 10 // key and foreign headers of a reference
+	maxWithAliases      = 1280     // for a record that has or matched an alias
+	maxReferenceCarries = 32 << 10 // key and producer headers of a reference
 )

@@ -19,8 +19,8 @@ const (
 	visiblePause   = 50 * time.Millisecond
 )
 
-// ReplicationError says that the cluster is too small for the replication of
-// new topics.
+// ReplicationError means that the cluster has too few brokers for the replication
+// factor.
 type ReplicationError struct {
 	Replication int16
 	Brokers     []string
@@ -31,10 +31,9 @@ func (e *ReplicationError) Error() string {
 		e.Replication, strings.Join(e.Brokers, ", "), len(e.Brokers))
 }
 
-// Ensure creates what is missing of the plan's topics and compares the settings
-// of all of them. It changes no topic that is there: a mismatch is reported
-// with the command that repairs it, and is no error. What was created before an
-// error is in the report.
+// Ensure creates the plan's missing topics and checks the settings of all of them.
+// It never alters an existing topic: mismatches are reported with a repair command
+// and are not errors. After an error the report lists what was already created.
 func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
 	report := Report{DryRun: p.DryRun, CheckOnly: p.CheckOnly, Pattern: p.Router.Pattern()}
 	meta, err := freshMetadata(ctx, adm)
@@ -63,7 +62,7 @@ func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
 	return report, nil
 }
 
-// look tells what is missing and what does not fit, and creates nothing.
+// look reports missing topics and mismatches without creating anything.
 func (r *Report) look(ctx context.Context, adm *kadm.Client, p *Plan, states []*topicState) error {
 	var there []*topicState
 	for _, t := range states {
@@ -85,9 +84,9 @@ func (r *Report) look(ctx context.Context, adm *kadm.Client, p *Plan, states []*
 	return nil
 }
 
-// states looks the plan's topics up among those that exist. unread are the rights
-// that a partial look goes on without; topics that it cannot see are left out.
-func (p *Plan) states(ctx context.Context, adm *kadm.Client, existing []string) (states []*topicState, unread acl.Rights, err error) {
+// states looks up the plan's topics. A partial check omits topics that it cannot
+// describe and returns the missing ACLs in unread.
+func (p *Plan) states(ctx context.Context, adm *kadm.Client, existing []string) (states []*topicState, unread acl.List, err error) {
 	raws, err := p.raws(existing)
 	if err != nil {
 		return nil, nil, err
@@ -115,7 +114,7 @@ func (p *Plan) states(ctx context.Context, adm *kadm.Client, existing []string) 
 		return nil, nil, &acl.MissingError{Principal: p.principal(), Rights: unread}
 	}
 	for _, t := range states {
-		t.unread = slices.ContainsFunc(unread, func(r acl.Right) bool { return r.Name.Text == t.name })
+		t.unread = slices.ContainsFunc(unread, func(r acl.Entry) bool { return r.Name.Text == t.name })
 	}
 	return slices.DeleteFunc(states, func(t *topicState) bool { return have.hidden[t.name] }), unread, nil
 }
@@ -144,8 +143,7 @@ func (r *Report) create(ctx context.Context, adm *kadm.Client, states []*topicSt
 		if !r.DryRun {
 			err := createTopic(ctx, adm, t, r.principal)
 			if errors.Is(err, kerr.TopicAlreadyExists) {
-				// Another ensure was faster between our look and our call. What it
-				// made is compared like any topic that was there.
+				// A concurrent Ensure created it. Check it like any existing topic.
 				if err := r.awaitVisible(ctx, adm, []string{t.name}); err != nil {
 					return err
 				}
@@ -178,7 +176,7 @@ func createTopic(ctx context.Context, adm *kadm.Client, t *topicState, who acl.P
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.ClusterAuthorizationFailed):
-		missing := acl.Rights{{Resource: acl.Topic, Name: acl.Named(t.name), Operation: acl.Create}}
+		missing := acl.List{{Resource: acl.Topic, Name: acl.Named(t.name), Operation: acl.Create}}
 		return fmt.Errorf("creating topic %q: %w: %w", t.name, &acl.MissingError{Principal: who, Rights: missing}, err)
 	case resp.ErrMessage != "":
 		return fmt.Errorf("creating topic %q: %w: %s", t.name, err, resp.ErrMessage)
@@ -187,7 +185,7 @@ func createTopic(ctx context.Context, adm *kadm.Client, t *topicState, who acl.P
 	}
 }
 
-// reload takes a topic that came up meanwhile as it is.
+// reload fetches the state of a concurrently created topic.
 func (t *topicState) reload(ctx context.Context, adm *kadm.Client) error {
 	l, err := FetchLayout(ctx, adm, t.name)
 	if err != nil {
@@ -198,11 +196,10 @@ func (t *topicState) reload(ctx context.Context, adm *kadm.Client) error {
 	return nil
 }
 
-// awaitVisible waits until all brokers answer for the topics. The controller
-// has created them, each broker learns of it a moment later; a filter that asks
-// a late one would exit because of missing outputs. The client sends such
-// requests to its brokers in turn, N in random order and then a seed, so 2N+1
-// good answers in a row have asked each of N once.
+// awaitVisible waits until every broker knows the new topics. A filter that asked
+// a lagging broker would exit for missing outputs. The client rotates through its
+// N brokers in random order and then a seed, so 2N+1 consecutive successes cover
+// all of them.
 func (r *Report) awaitVisible(ctx context.Context, adm *kadm.Client, names []string) error {
 	good := 0
 	err := until(ctx, func() (bool, error) {
@@ -210,7 +207,7 @@ func (r *Report) awaitVisible(ctx context.Context, adm *kadm.Client, names []str
 			l, err := FetchLayout(ctx, adm, names...)
 			if err != nil || len(l.topics) < len(names) {
 				good = 0
-				return false, err // most often "no leader yet": asked again
+				return false, err // usually no leader yet; retried
 			}
 			good++
 		}
@@ -222,10 +219,10 @@ func (r *Report) awaitVisible(ctx context.Context, adm *kadm.Client, names []str
 	return nil
 }
 
-// until repeats look, with pauses, until it is done or visibleTimeout is over;
-// then it tells look's last error too.
+// until polls look until it is done. After visibleTimeout it returns a timeout
+// joined with the last error.
 func until(ctx context.Context, look func() (done bool, err error)) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, visibleTimeout, fmt.Errorf("not within %s", visibleTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, visibleTimeout, fmt.Errorf("timed out after %s", visibleTimeout))
 	defer cancel()
 	tick := time.NewTicker(visiblePause)
 	defer tick.Stop()
@@ -242,7 +239,7 @@ func until(ctx context.Context, look func() (done bool, err error)) error {
 	}
 }
 
-// describe fills in the settings of topics that were there before.
+// describe fetches the settings of existing topics.
 func describe(ctx context.Context, adm *kadm.Client, states []*topicState) error {
 	byName := map[string]*topicState{}
 	var names []string
@@ -253,12 +250,12 @@ func describe(ctx context.Context, adm *kadm.Client, states []*topicState) error
 		}
 	}
 	if len(names) == 0 {
-		return nil // kadm would take no names for all
+		return nil // kadm treats an empty list as all topics
 	}
 	var configs kadm.ResourceConfigs
 	err := until(ctx, func() (done bool, err error) {
 		configs, err = adm.DescribeTopicConfigs(ctx, names...)
-		// A broker that has not heard of a new topic denies it: asked again.
+		// Retry if a broker does not know a new topic yet.
 		late := slices.ContainsFunc(configs, func(c kadm.ResourceConfig) bool {
 			return errors.Is(c.Err, kerr.UnknownTopicOrPartition)
 		})

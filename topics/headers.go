@@ -13,7 +13,7 @@ import (
 const (
 	HeaderKey         = "dedup-key"     // in: explicit key; out: the final key
 	HeaderScope       = "dedup-scope"   // in: where scope_from says so; out: tenant:flow
-	HeaderAttempt     = "dedup-attempt" // in only: client/attempt of an API registration
+	HeaderAttempt     = "dedup-attempt" // input only: client/attempt of an API registration
 	HeaderAction      = "dedup-action"  // on the operator topic only
 	HeaderID          = "dedup-id"      // UUIDv5 of the accepted record: the reader's idempotency key
 	HeaderStatus      = "dedup-status"
@@ -25,49 +25,45 @@ const (
 	HeaderFirstSHA256 = "dedup-first-payload-sha256"
 	HeaderSHA256      = "dedup-payload-sha256" // of the raw bytes, lower-case hex
 	HeaderRetryCount  = "dedup-retry-count"
-	HeaderReason      = "dedup-reason"        // a closed code, never a message
-	HeaderMatched     = "dedup-matched"       // the key by which it is a repeat, where an alias had part in it
-	HeaderAliases     = "dedup-aliases"       // the record's keys beside HeaderKey, a blank between two
+	HeaderReason      = "dedup-reason"        // a reason code, never free text
+	HeaderMatched     = "dedup-matched"       // the key that matched, if an alias was involved
+	HeaderAliases     = "dedup-aliases"       // the record's other keys, separated by spaces
 	HeaderPayload     = "dedup-payload"       // PayloadReference, PayloadOmitted: the value is not the payload
-	HeaderBytes       = "dedup-payload-bytes" // beside HeaderPayload: the size of the raw value, decimal
+	HeaderBytes       = "dedup-payload-bytes" // with HeaderPayload: the raw value's size in decimal
 	HeaderReplayID    = "dedup-replay-id"
 )
 
 // Values of HeaderPayload.
 const (
 	PayloadReference = "reference" // dead letter that could not carry the value
-	PayloadOmitted   = "omitted"   // repeat above duplicates.payload_copies
+	PayloadOmitted   = "omitted"   // duplicate beyond duplicates.payload_copies
 )
 
-// StatusReleased is the status of a held copy that an operator let through.
-// The others are those of ledger.Verdict.
+// StatusReleased is the status of a duplicate that an operator released. The other
+// statuses are those of ledger.Verdict.
 const StatusReleased = "RELEASED"
 
 const ourPrefix = "dedup-"
 
-// TimeLayout is how headers spell a time: RFC 3339, UTC, with microseconds.
-// Learning makes rows from these headers (ARCHITECTURE §4), and a row's times have
-// PostgreSQL's microseconds; with milliseconds a learned row would differ from
-// the one that was lost, and its window would end earlier than promised.
+// TimeLayout is the time format of headers: RFC 3339 in UTC with microseconds.
+// Recovery rebuilds rows from these headers, so less than PostgreSQL's precision
+// would shorten their windows.
 const TimeLayout = "2006-01-02T15:04:05.000000Z07:00"
 
-// Ours reports whether a header belongs to the filter: its name begins with
-// "dedup-", in any case. Kafka compares names byte by byte, but gateways that
-// copy HTTP headers write Dedup-Key, and readers whose header maps ignore case
-// would take a forged Dedup-Id for ours. So incoming ones are read and dropped
-// without regard to case; what the filter writes is always lower case.
+// Ours reports whether a header name starts with "dedup-", ignoring case. Gateways
+// that copy HTTP headers write Dedup-Key, and a case-insensitive consumer would
+// trust a forged Dedup-Id. The filter itself writes lower case.
 func Ours(name string) bool {
 	return len(name) >= len(ourPrefix) && strings.EqualFold(name[:len(ourPrefix)], ourPrefix)
 }
 
-// Last is the value of the last header of that name, in any case: of repeats
-// the last counts, as Java's lastHeader has it. A header with a nil value is
-// there, with a nil value.
+// Last returns the value of the last header with that name, ignoring case. A
+// header with a nil value counts as present.
 func Last(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
 	return Nth(headers, name, 0)
 }
 
-// Nth is the value of a header of that name, counted from the last, which is 0.
+// Nth is like Last but skips the last back matches.
 func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bool) {
 	for _, h := range slices.Backward(headers) {
 		if len(h.Key) != len(name) || !strings.EqualFold(h.Key, name) {
@@ -81,7 +77,7 @@ func Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bo
 	return nil, false
 }
 
-// countForeign is the number of headers that are passed on.
+// countForeign counts the producer's headers, which are forwarded.
 func countForeign(headers []kgo.RecordHeader) int {
 	n := 0
 	for i := range headers {
@@ -92,8 +88,8 @@ func countForeign(headers []kgo.RecordHeader) int {
 	return n
 }
 
-// appendForeign passes foreign headers on: order, repeats, case, empty names
-// and nil values as they came. The values are shared, not copied.
+// appendForeign appends the producer's headers unchanged and in order. Values are
+// shared, not copied.
 func appendForeign(dst, headers []kgo.RecordHeader) []kgo.RecordHeader {
 	for i := range headers {
 		if !Ours(headers[i].Key) {
@@ -103,8 +99,8 @@ func appendForeign(dst, headers []kgo.RecordHeader) []kgo.RecordHeader {
 	return dst
 }
 
-// appendTime writes a time in TimeLayout. Every output has two, and the general
-// formatter reads the layout anew for each.
+// appendTime appends t in TimeLayout. It avoids time.AppendFormat, which would
+// parse the layout twice per output.
 func appendTime(b []byte, t time.Time) []byte {
 	t = t.UTC()
 	year, month, day := t.Date()
@@ -121,7 +117,7 @@ func appendTime(b []byte, t time.Time) []byte {
 	return append(appendDigits(b, t.Nanosecond()/1000, 6), 'Z')
 }
 
-// appendDigits writes the last so many decimal digits of n, with leading zeros.
+// appendDigits appends n, zero-padded or cut to its last digits.
 func appendDigits(b []byte, n, digits int) []byte {
 	b = append(b, "000000"[:digits]...)
 	for i := len(b) - 1; n > 0 && digits > 0; i, digits = i-1, digits-1 {

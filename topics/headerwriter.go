@@ -16,24 +16,23 @@ const (
 	hashLength     = 64
 	numberLength   = 19                        // of an int64
 	sizeLength     = 10                        // of an int32
-	placeLength    = 1 + 10 + 1 + numberLength // behind the topic
+	addressLength  = 1 + 10 + 1 + numberLength // excluding the topic
 	statusLength   = len(StatusReleased)
 	headerOverhead = 10 // two varint lengths of a header on the wire, at most
 
-	// valueFixed is what our values of one record need at most, beside key,
-	// scope, reason and topic names.
-	valueFixed = statusLength + 2*placeLength + 2*timeLength + uuidLength + 2*hashLength + numberLength + len(PayloadReference) + sizeLength
+	// valueFixed bounds the size of a record's header values, excluding key, scope,
+	// reason and topic names.
+	valueFixed = statusLength + 2*addressLength + 2*timeLength + uuidLength + 2*hashLength + numberLength + len(PayloadReference) + sizeLength
 
-	// cleanFixed is valueFixed of a clean record, beside its own topic's name too.
-	cleanFixed = statusLength + placeLength + 2*timeLength + uuidLength + hashLength
+	// cleanFixed is the same bound for a clean record.
+	cleanFixed = statusLength + addressLength + 2*timeLength + uuidLength + hashLength
 
-	// cleanNames are the names of our headers of a clean record, beside that of its
-	// aliases.
+	// cleanNames is the size of a clean record's header names, excluding the alias
+	// headers.
 	cleanNames = len(HeaderKey) + len(HeaderScope) + len(HeaderID) + len(HeaderStatus) + len(HeaderOrigin) +
 		len(HeaderFirstSeenAt) + len(HeaderExpiresAt) + len(HeaderSHA256) + len(HeaderReason)
 
-	// duplicateFixed is what the headers of a duplicate need at most, names
-	// included, beside key, scope, reason and topic names.
+	// duplicateFixed is valueFixed plus the header names of a duplicate.
 	duplicateFixed = valueFixed + len(HeaderKey) + len(HeaderScope) + len(HeaderStatus) + len(HeaderOrigin) +
 		len(HeaderFirstSeenAt) + len(HeaderExpiresAt) + len(HeaderFirstOrigin) + len(HeaderFirstID) +
 		len(HeaderFirstSHA256) + len(HeaderSHA256) + len(HeaderRetryCount) + len(HeaderReason) + len(HeaderPayload) + len(HeaderBytes)
@@ -42,17 +41,17 @@ const (
 // widest is valueFixed with two topics' names or ids.
 func widest(in *kgo.Record) int { return valueFixed + 2*max(len(in.Topic), uuidLength) }
 
-// headerWriter puts all our values of a record into one buffer and all headers
-// into one slice: two allocations, whatever the number of headers. Values are
-// cut out with their capacity, so that appending to one cannot reach the next.
+// headerWriter builds a record's headers with two allocations. The values share
+// one buffer, and their capacity is capped so that appending to one cannot
+// overwrite the next.
 type headerWriter struct {
 	headers []kgo.RecordHeader
 	buf     []byte
 }
 
-// newHeaderWriter starts with the foreign headers and makes room for ours: so
-// many, with fixed bytes beside key, scope and reason.
-func newHeaderWriter(in *kgo.Record, f *Facts, ours, fixed int) headerWriter {
+// newHeaderWriter copies the producer's headers and reserves room for ours more.
+// fixed is their size excluding keys, scope and reason.
+func newHeaderWriter(in *kgo.Record, f *Decision, ours, fixed int) headerWriter {
 	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f)
 	w := headerWriter{
 		headers: make([]kgo.RecordHeader, 0, countForeign(in.Headers)+ours),
@@ -62,8 +61,8 @@ func newHeaderWriter(in *kgo.Record, f *Facts, ours, fixed int) headerWriter {
 	return w
 }
 
-// aliasesLength is what the header of the aliases takes, name included.
-func aliasesLength(f *Facts) int {
+// aliasesLength returns the size of the aliases header, including its name.
+func aliasesLength(f *Decision) int {
 	if len(f.Aliases) == 0 {
 		return 0
 	}
@@ -74,14 +73,14 @@ func aliasesLength(f *Facts) int {
 	return n
 }
 
-func matchedLength(f *Facts) int {
+func matchedLength(f *Decision) int {
 	if f.Matched == "" {
 		return 0
 	}
 	return len(HeaderMatched) + len(f.Matched)
 }
 
-// aliases writes the keys with a blank between two: no key has one.
+// aliases writes the keys separated by spaces, which keys cannot contain.
 func (w *headerWriter) aliases(keys []ledger.Key) {
 	if len(keys) == 0 {
 		return
@@ -96,7 +95,7 @@ func (w *headerWriter) aliases(keys []ledger.Key) {
 	w.add(HeaderAliases, len(w.buf), b)
 }
 
-// add takes the buffer's new end, from byte start on, as the value.
+// add appends a header whose value is buf[start:].
 func (w *headerWriter) add(name string, start int, buf []byte) {
 	w.buf = buf
 	w.headers = append(w.headers, kgo.RecordHeader{Key: name, Value: buf[start:len(buf):len(buf)]})
@@ -117,8 +116,8 @@ func (w *headerWriter) number(name string, n int64) {
 	w.add(name, len(w.buf), strconv.AppendInt(w.buf, n, 10))
 }
 
-// without says why there is no value here, and how long it was: the bytes of
-// dedup_hour are learned from it.
+// without records why the payload is absent, and its size, which recovery needs
+// for dedup_hour.
 func (w *headerWriter) without(why string, bytes int) {
 	w.text(HeaderPayload, why)
 	w.number(HeaderBytes, int64(bytes))
@@ -137,11 +136,11 @@ func (w *headerWriter) uuid(name string, id uuid.UUID) {
 	w.add(name, len(w.buf), b)
 }
 
-func (w *headerWriter) place(name, topic string, o ledger.Origin) {
-	w.add(name, len(w.buf), Place{topic, o.Partition, o.Offset}.append(w.buf))
+func (w *headerWriter) address(name, topic string, o ledger.Origin) {
+	w.add(name, len(w.buf), RecordAddress{topic, o.Partition, o.Offset}.append(w.buf))
 }
 
-// window tells when the row was made and when its window ends.
+// window writes the row's first-seen and expiry times.
 func (w *headerWriter) window(e *ledger.Entry) {
 	w.add(HeaderFirstSeenAt, len(w.buf), appendTime(w.buf, e.FirstSeenAt))
 	w.add(HeaderExpiresAt, len(w.buf), appendTime(w.buf, e.ExpiresAt))

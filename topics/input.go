@@ -12,15 +12,14 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Where a raw record may tell its scope.
+// Sources of a raw record's scope.
 const (
 	ScopeFromKey    = "key"    // the record key
 	ScopeFromHeader = "header" // the header dedup-scope, or what it is renamed to
 )
 
-// Input is how raw records are read: where the scope stands, and what senders
-// call the headers that the filter reads. The zero Input takes the scope from
-// the record key and every header by its own name.
+// Input says where raw records carry their scope and how producers name the
+// headers. The zero value uses the record key and the default names.
 type Input struct {
 	scopeFrom []string
 	names     map[string]string // the filter's name, in lower case -> the sender's
@@ -31,12 +30,13 @@ func ownHeaders() []string {
 	return []string{HeaderKey, HeaderScope, HeaderSourceService, HeaderAttempt}
 }
 
-// inputHeaders are all that it reads of one, those of transports included.
+// inputHeaders lists every header that the filter reads, including transport
+// headers.
 func inputHeaders() []string { return append(ownHeaders(), msgkey.HeaderNames()...) }
 
-// NewInput takes topics.scope_from and topics.header_names. The error joins a
-// NameError for each fault: a rename that has no effect, or that lets one header
-// of the sender be read as two.
+// NewInput validates topics.scope_from and topics.header_names. It joins a
+// NameError for each problem, such as a rename with no effect or one header mapped
+// twice.
 func NewInput(scopeFrom []string, names map[string]string) (Input, error) {
 	in := Input{scopeFrom: scopeFrom, names: make(map[string]string, len(names))}
 	errs := checkScopeFrom(scopeFrom)
@@ -53,7 +53,7 @@ func NewInput(scopeFrom []string, names map[string]string) (Input, error) {
 }
 
 func checkScopeFrom(from []string) (errs []error) {
-	allowed := fmt.Sprintf("write [%s], [%s], or both in the order in which they count", ScopeFromKey, ScopeFromHeader)
+	allowed := fmt.Sprintf("write [%s], [%s], or both in order of precedence", ScopeFromKey, ScopeFromHeader)
 	for i, f := range from {
 		if f != ScopeFromKey && f != ScopeFromHeader || slices.Contains(from[:i], f) {
 			errs = append(errs, &NameError{"topics.scope_from", f, allowed})
@@ -62,38 +62,38 @@ func checkScopeFrom(from []string) (errs []error) {
 	return errs
 }
 
-// refuse says what is wrong with one rename, or nothing.
+// refuse returns why a rename is invalid, or "".
 func (in Input) refuse(name, to string) string {
 	switch {
 	case !slices.Contains(inputHeaders(), name):
-		return "no header that the filter reads; left of the colon write " + strings.Join(inputHeaders(), ", ")
+		return "the filter does not read this header; the key must be one of " + strings.Join(inputHeaders(), ", ")
 	case strings.TrimSpace(to) == "" || strings.TrimSpace(to) != to:
-		return "right of the colon write the sender's header, without blanks around it"
+		return "the value must be the producer's header name, without surrounding spaces"
 	case Ours(to):
-		return "right of the colon write a header of the sender's; those that begin with dedup- are the filter's own"
+		return "the value must not start with dedup-, which is reserved for the filter"
 	case name == HeaderScope && !slices.Contains(in.scopeFrom, ScopeFromHeader):
-		return "topics.scope_from does not name header, so this one is never read"
+		return "has no effect unless topics.scope_from includes header"
 	default:
 		return ""
 	}
 }
 
-// checkOneToOne: a header of the sender's that counts as two of our own says one
-// thing at least that was not meant. One of a transport may be two things: a
-// Message-ID as the explicit key, one header for account and client.
+// checkOneToOne rejects a producer header mapped to two of the filter's own
+// headers. Transport headers may be shared, as when Message-ID is also the
+// explicit key.
 func (in Input) checkOneToOne() (errs []error) {
 	read := map[string]string{}
 	for _, name := range ownHeaders() {
 		to := strings.ToLower(in.Name(name))
 		if other, taken := read[to]; taken {
-			errs = append(errs, &NameError{"topics.header_names", name + ": " + in.Name(name), "is read as " + other + " already; one header cannot be two"})
+			errs = append(errs, &NameError{"topics.header_names", name + ": " + in.Name(name), "is read as " + other + " already; a header can be mapped only once"})
 		}
 		read[to] = name
 	}
 	return errs
 }
 
-// Name is what the sender calls a header that the filter reads.
+// Name returns the producer's name for a header that the filter reads.
 func (in Input) Name(ours string) string {
 	if to, ok := in.names[ours]; ok {
 		return to
@@ -101,23 +101,19 @@ func (in Input) Name(ours string) string {
 	return ours
 }
 
-// Header is the last value of a header that the filter knows by this name,
-// under the name that senders give it; otherwise as Last.
+// Header is like [Last] but applies the configured renames.
 func (in Input) Header(headers []kgo.RecordHeader, name string) (value []byte, ok bool) {
 	return in.Nth(headers, name, 0)
 }
 
-// Nth is the value of such a header, counted from the last, which is 0.
+// Nth is like the function [Nth] but applies the configured renames.
 func (in Input) Nth(headers []kgo.RecordHeader, name string, back int) (value []byte, ok bool) {
 	return Nth(headers, in.Name(name), back)
 }
 
-// Scope is the text in which the record tells its scope: of the places that
-// scope_from names, in its order, the first that says anything. A null or empty
-// key, and a missing, null or empty header, say nothing. What says something
-// decides, readable or not: a mistyped key must not fall through to a header
-// that was meant for something else. The text is not checked (ParseScope), and
-// nil where no place says anything.
+// Scope returns the unparsed scope from the first non-empty source in scope_from,
+// or nil. A malformed value still wins: a mistyped key must not fall through to a
+// header meant for something else.
 func (in Input) Scope(rec *kgo.Record) []byte {
 	if len(in.scopeFrom) == 0 {
 		return rec.Key
@@ -134,8 +130,8 @@ func (in Input) Scope(rec *kgo.Record) []byte {
 	return nil
 }
 
-// SourceService is the text of the last source-service header, as SourceService
-// has it, under the name that senders give it.
+// SourceService is like the function [SourceService] but applies the configured
+// renames.
 func (in Input) SourceService(headers []kgo.RecordHeader) string {
 	value, _ := in.Header(headers, HeaderSourceService)
 	return sourceText(value)

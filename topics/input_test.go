@@ -86,12 +86,12 @@ func TestInputRefuses(t *testing.T) {
 		"no place":         {[]string{"topic"}, nil, "topics.scope_from", "[key]"},
 		"twice":            {[]string{"key", "key"}, nil, "topics.scope_from", "[key]"},
 		"no header of us":  {nil, map[string]string{"message": "X"}, "topics.header_names", "write dedup-key, dedup-scope, source-service"},
-		"an output header": {nil, map[string]string{"dedup-id": "X"}, "topics.header_names", "no header that the filter reads"},
-		"empty":            {nil, map[string]string{"dedup-key": ""}, "topics.header_names", "the sender's header"},
-		"blanks around":    {nil, map[string]string{"dedup-key": " x"}, "topics.header_names", "without blanks"},
-		"to one of ours":   {nil, map[string]string{"source-service": "Dedup-Id"}, "topics.header_names", "the filter's own"},
-		"two to one":       {nil, map[string]string{"dedup-key": "X-Id", "source-service": "x-ID"}, "topics.header_names", "cannot be two"},
-		"to another":       {nil, map[string]string{"dedup-key": "Source-Service"}, "topics.header_names", "cannot be two"},
+		"an output header": {nil, map[string]string{"dedup-id": "X"}, "topics.header_names", "does not read this header"},
+		"empty":            {nil, map[string]string{"dedup-key": ""}, "topics.header_names", "the producer's header"},
+		"blanks around":    {nil, map[string]string{"dedup-key": " x"}, "topics.header_names", "without surrounding spaces"},
+		"to one of ours":   {nil, map[string]string{"source-service": "Dedup-Id"}, "topics.header_names", "reserved for the filter"},
+		"two to one":       {nil, map[string]string{"dedup-key": "X-Id", "source-service": "x-ID"}, "topics.header_names", "mapped only once"},
+		"to another":       {nil, map[string]string{"dedup-key": "Source-Service"}, "topics.header_names", "mapped only once"},
 		"scope not read":   {[]string{"key"}, map[string]string{"dedup-scope": "X-Scope"}, "topics.header_names", "topics.scope_from"},
 	} {
 		_, err := topics.NewInput(c.from, c.names)

@@ -5,20 +5,18 @@ import "regexp/syntax"
 // nameBytes is Kafka's alphabet for topic names.
 const nameBytes = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
-// pair is a state of two programs read side by side.
+// pair is a state of the product of two automata.
 type pair struct{ a, b uint32 }
 
-// step remembers how a pair was reached, to spell the name that leads there.
+// step records how a pair was reached, to reconstruct the name.
 type step struct {
 	from pair
 	char byte
 }
 
-// common looks for a topic name that both programs match, and returns one of
-// the shortest. It walks the product of the two automata, which has at most
-// len(a.Inst)*len(b.Inst) states, so the answer "none" is a proof. Assertions
-// inside a pattern (^, $, \b) are taken as met: that can only find a name too
-// many, never miss one.
+// common returns a shortest topic name that both programs match. It searches their
+// whole product automaton, so a negative result is a proof. Assertions (^, $, \b)
+// are assumed to hold, which can cause false positives but no false negatives.
 func common(a, b *syntax.Prog) (name string, found bool) {
 	if len(a.Inst) == 0 || len(b.Inst) == 0 {
 		return "", false
@@ -52,7 +50,7 @@ func common(a, b *syntax.Prog) (name string, found bool) {
 			c := nameBytes[i]
 			if x.MatchRune(rune(c)) && y.MatchRune(rune(c)) {
 				enter(pair{x.Out, y.Out}, step{from: p, char: c})
-				break // where both go next does not depend on the character
+				break // the next state does not depend on the character
 			}
 		}
 	}

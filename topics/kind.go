@@ -2,10 +2,10 @@ package topics
 
 import "regexp/syntax"
 
-// Kind is what a topic is to the filter.
+// Kind is a topic's role in the filter.
 type Kind uint8
 
-// The kinds; the zero value is none of the filter's.
+// Topic kinds. KindNone is a topic that the filter does not use.
 const (
 	KindNone Kind = iota
 	KindRaw
@@ -14,7 +14,7 @@ const (
 	KindDeadLetter
 )
 
-// String is for people.
+// String returns the kind's display name.
 func (k Kind) String() string {
 	switch k {
 	case KindRaw:
@@ -30,11 +30,11 @@ func (k Kind) String() string {
 	return "none"
 }
 
-// kinds are the programs of every name that the outputs can have. New has proved that
-// no two of them have one in common.
+// kinds matches the possible names of each output. New verifies that they are
+// disjoint.
 type kinds struct{ clean, duplicates, deadLetter *syntax.Prog }
 
-// Kind tells by its name alone what a topic is, whether or not it is there.
+// Kind classifies a topic by name, whether or not it exists.
 func (r *Router) Kind(topic string) Kind {
 	if !validName(topic) {
 		return KindNone

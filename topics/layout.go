@@ -14,33 +14,31 @@ import (
 	"dedupledger/ledger"
 )
 
-// Layout is what the processor has to know of raw topics and their outputs: how
-// many partitions there are and which incarnation a name means. It is a picture
-// of one moment; a topic that is deleted and made again has another id.
+// Layout is a snapshot of the IDs, partition counts and permitted operations of
+// raw and output topics. A recreated topic has a new ID.
 type Layout struct {
 	topics map[string]topicInfo
 	names  map[ledger.TopicID]string
-	hidden map[string]bool // asked for, and denied without a word whether they are there
+	hidden map[string]bool // describing was denied, so existence is unknown
 }
 
 type topicInfo struct {
 	id         ledger.TopicID
 	partitions int32
 	replicas   int
-	allowed    []kadm.ACLOperation // to this client; empty where the broker does not tell
+	allowed    []kadm.ACLOperation // empty if the broker does not report them
 }
 
-// Count is the number of partitions, 0 for a topic that is not there.
+// Count returns the partition count, or 0 for a missing topic.
 func (l *Layout) Count(topic string) int32 { return l.topics[topic].partitions }
 
-// ID is Kafka's id of the topic; false for a topic that is not there.
+// ID returns the topic ID, or false for a missing topic.
 func (l *Layout) ID(topic string) (ledger.TopicID, bool) {
 	info, ok := l.topics[topic]
 	return info.id, ok
 }
 
-// Name is the topic's name, or the text of the id where no topic of the layout
-// has it (any more).
+// Name returns the topic's name, or the ID as text if it is not in the layout.
 func (l *Layout) Name(id ledger.TopicID) string {
 	if name, ok := l.names[id]; ok {
 		return name
@@ -62,8 +60,8 @@ func newLayout() *Layout {
 	return &Layout{topics: map[string]topicInfo{}, names: map[ledger.TopicID]string{}, hidden: map[string]bool{}}
 }
 
-// LayoutOf is the layout of topics that were listed with what may be done with
-// them. Those of which a broker had nothing to tell are left out.
+// LayoutOf builds a layout from topics listed with their authorized operations. It
+// skips topics with errors.
 func LayoutOf(listed kadm.TopicDetails) *Layout {
 	l := newLayout()
 	for name, t := range listed {
@@ -74,12 +72,12 @@ func LayoutOf(listed kadm.TopicDetails) *Layout {
 	return l
 }
 
-// FetchLayout asks the brokers, not the client's cache, for the named topics.
-// Topics that do not exist are left out; no topic is created by asking.
+// FetchLayout fetches the named topics, bypassing the client's cache. Missing
+// topics are omitted and never auto-created.
 func FetchLayout(ctx context.Context, adm *kadm.Client, topics ...string) (*Layout, error) {
 	l := newLayout()
 	if len(topics) == 0 {
-		return l, nil // kadm would take no names for all
+		return l, nil // kadm treats an empty list as all topics
 	}
 	meta, err := freshMetadata(ctx, adm, topics...)
 	switch {
@@ -94,8 +92,8 @@ func FetchLayout(ctx context.Context, adm *kadm.Client, topics ...string) (*Layo
 	return l, nil
 }
 
-// takeEach asks for one topic after the other: kadm has no answer for any of them
-// where one is denied.
+// takeEach fetches topics one by one, because kadm fails the whole request if one
+// is denied.
 func (l *Layout) takeEach(ctx context.Context, adm *kadm.Client, topics []string) error {
 	for _, name := range topics {
 		meta, err := freshMetadata(ctx, adm, name)
@@ -113,8 +111,8 @@ func (l *Layout) takeEach(ctx context.Context, adm *kadm.Client, topics []string
 	return nil
 }
 
-// FetchOutputs is the layout of raw topics and all their outputs. Where names
-// depend on scopes, every topic there is has to be looked at.
+// FetchOutputs fetches the layout of raw topics and their outputs. Per-scope
+// output names require listing every topic.
 func FetchOutputs(ctx context.Context, adm *kadm.Client, routes []*Route) (*Layout, error) {
 	var names []string
 	for _, route := range routes {
@@ -141,7 +139,7 @@ func fetchMatching(ctx context.Context, adm *kadm.Client, routes []*Route) (*Lay
 	if err := l.take(meta); err != nil {
 		return nil, err
 	}
-	// What may not be seen is not among all, and looks as if it were missing.
+	// A full listing omits denied topics, so request the absent ones by name.
 	var unseen []string
 	for _, r := range routes {
 		unseen = append(unseen, slices.DeleteFunc(append(r.Known(), r.Raw), l.has)...)
@@ -149,13 +147,12 @@ func fetchMatching(ctx context.Context, adm *kadm.Client, routes []*Route) (*Lay
 	return l, l.Extend(ctx, adm, unseen...)
 }
 
-// freshMetadata goes past the client's cache of five seconds: kadm does so when
-// authorized operations are asked for. A cached answer could deny a topic that
-// was just created, or name the id of one that was just replaced.
+// freshMetadata bypasses the client's five-second cache by requesting authorized
+// operations. Cached metadata could omit a new topic or return a stale ID.
 func freshMetadata(ctx context.Context, adm *kadm.Client, topics ...string) (kadm.Metadata, error) {
 	meta, err := adm.Metadata(kadm.WithAuthorizedOps(ctx), topics...)
 	if err != nil {
-		return kadm.Metadata{}, fmt.Errorf("asking Kafka for its topics: %w", err)
+		return kadm.Metadata{}, fmt.Errorf("fetching Kafka topic metadata: %w", err)
 	}
 	return meta, nil
 }
@@ -166,7 +163,7 @@ func (l *Layout) take(meta kadm.Metadata) error {
 		case errors.Is(t.Err, kerr.UnknownTopicOrPartition):
 			continue
 		case t.Err != nil:
-			return fmt.Errorf("asking Kafka for topic %q: %w", name, t.Err)
+			return fmt.Errorf("fetching Kafka metadata of topic %q: %w", name, t.Err)
 		}
 		l.add(name, infoOf(t))
 	}
@@ -187,8 +184,7 @@ func replicas(t kadm.TopicDetail) int {
 	return 0
 }
 
-// Outputs are the outputs of a raw topic that are there: those it needs, and
-// those of any scope. Sorted.
+// Outputs returns a route's existing output topics for all scopes, sorted.
 func (l *Layout) Outputs(route *Route) []string {
 	var names []string
 	for name := range l.topics {
@@ -200,12 +196,12 @@ func (l *Layout) Outputs(route *Route) []string {
 	return names
 }
 
-// Complete reports whether a raw topic and the outputs it needs are there.
+// Complete reports whether a raw topic and its required outputs exist.
 func (l *Layout) Complete(route *Route) bool {
 	return !slices.ContainsFunc(append(route.Known(), route.Raw), func(name string) bool { return l.Count(name) == 0 })
 }
 
-// Extend asks for topics that may have come up since, and adds those that have.
+// Extend fetches the topics and adds those that exist.
 func (l *Layout) Extend(ctx context.Context, adm *kadm.Client, topics ...string) error {
 	more, err := FetchLayout(ctx, adm, topics...)
 	if err != nil {
@@ -219,8 +215,8 @@ func (l *Layout) Extend(ctx context.Context, adm *kadm.Client, topics ...string)
 	return nil
 }
 
-// MissingError says which output topics of a raw topic do not exist; Scopes are
-// the scopes that they belong to, where a name depends on one.
+// MissingError lists a raw topic's missing outputs and, for per-scope names, the
+// scopes that need them.
 type MissingError struct {
 	Raw     string
 	Missing []string
@@ -232,7 +228,7 @@ func (e *MissingError) Error() string {
 		e.Raw, strings.Join(e.Missing, ", "), e.Raw, scopeFlags(e.Scopes))
 }
 
-// scopeFlags name scopes to `topics ensure`.
+// scopeFlags formats scopes as flags of `dedup topics ensure`.
 func scopeFlags(scopes []Scope) string {
 	var b strings.Builder
 	for _, s := range scopes {
@@ -241,7 +237,7 @@ func scopeFlags(scopes []Scope) string {
 	return b.String()
 }
 
-// RouteError says that a raw topic cannot have outputs; it wraps ErrRoute.
+// RouteError means that a raw topic has no valid route. It wraps ErrRoute.
 type RouteError struct {
 	Raw string
 	Err error
@@ -250,12 +246,10 @@ type RouteError struct {
 func (e *RouteError) Error() string { return e.Err.Error() }
 func (e *RouteError) Unwrap() error { return e.Err }
 
-// Check looks whether the outputs of the raw topics are there and what may be
-// done with them, and returns the layout of raw topics and outputs together. The
-// error joins, for each raw topic, a *DeniedError where rights are missing, a
-// *MissingError where outputs are, and a *RouteError where there can be none: one
-// such topic says nothing of the others. Without a layout the error is of the
-// asking. A raw topic that is not there is no error: it has nothing to filter yet.
+// Check returns the layout of the raw topics and their outputs. The error joins a
+// *DeniedError, *MissingError or *RouteError for each affected raw topic; the
+// others remain usable. A nil layout means that the request failed. A missing raw
+// topic is not an error.
 func Check(ctx context.Context, adm *kadm.Client, r *Router, raw ...string) (*Layout, error) {
 	var routes []*Route
 	var errs []error

@@ -13,10 +13,9 @@ import (
 
 const markerPrefix = "dd1:"
 
-// Marker is the metadata of every offset the filter commits (ARCHITECTURE §4):
-// dd1:<ledger id>:<topic id>:<seq>:<offset>. It is set in the commit itself,
-// so it is atomic with the transaction; a reset by any tool wipes it or leaves
-// it beside another offset.
+// Marker is the metadata of every offset that the filter commits: dd1:<ledger
+// id>:<topic id>:<seq>:<offset> (ARCHITECTURE §4). It is atomic with the
+// transaction. An external reset erases it or leaves it on a different offset.
 type Marker struct {
 	Ledger uuid.UUID
 	Topic  ledger.TopicID
@@ -38,15 +37,14 @@ func (m Marker) String() string {
 	return string(b)
 }
 
-// Names reports whether a group offset is ours: the marker names this ledger,
-// this incarnation of the topic and this very offset. Only then it is exact.
+// Names reports whether the marker matches this ledger, topic ID and offset.
 func (m Marker) Names(ledgerID uuid.UUID, topic ledger.TopicID, offset int64) bool {
 	return m.Ledger == ledgerID && m.Topic == topic && m.Offset == offset
 }
 
-// Exact reads a group offset as the broker tells it: whether it is exact, set by
-// the filter for this ledger and this incarnation of the topic, and with which
-// seq. One without a leader epoch is not.
+// Exact reports whether the filter committed a group offset for this ledger and
+// topic ID, and returns its sequence number. An offset without a leader epoch is
+// never exact.
 func Exact(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch int32, metadata string) (seq int64, exact bool) {
 	m, err := ParseMarker(metadata)
 	if err != nil || epoch < 0 || !m.Names(ledgerID, topic, offset) {
@@ -55,9 +53,9 @@ func Exact(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch int32, 
 	return m.Seq, true
 }
 
-// Marked reports whether a commit's metadata carries a marker of any ledger,
-// readable or not. A group offset that is not ours and marked was moved by a
-// tool that kept the metadata, or belongs to another ledger or topic.
+// Marked reports whether metadata has the marker prefix. A marked offset that is
+// not exact was moved by a tool that kept the metadata, or belongs to another
+// ledger or topic.
 func Marked(metadata string) bool { return strings.HasPrefix(metadata, markerPrefix) }
 
 // ParseMarker reads what String writes, and nothing else.
@@ -88,8 +86,8 @@ func ParseMarker(metadata string) (Marker, error) {
 	return Marker{Ledger: ledgerID, Topic: ledger.TopicID(topic), Seq: seq, Offset: offset}, nil
 }
 
-// parseUUID takes the one spelling the filter writes: 36 characters, lower
-// case. uuid.Parse alone would take URNs, braces and upper case too.
+// parseUUID accepts only the 36-character lower-case form. uuid.Parse also accepts
+// URNs, braces and upper case.
 func parseUUID(text string) (uuid.UUID, bool) {
 	id, err := uuid.Parse(text)
 	return id, err == nil && id.String() == text

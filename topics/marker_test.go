@@ -84,18 +84,18 @@ func FuzzParseMarker(f *testing.F) {
 
 func TestPlace(t *testing.T) {
 	t.Parallel()
-	p, err := topics.ParsePlace("raw-ingest.as2/3/7741")
+	p, err := topics.ParseRecordAddress("raw-ingest.as2/3/7741")
 	require.NoError(t, err)
-	require.Equal(t, topics.Place{Topic: "raw-ingest.as2", Partition: 3, Offset: 7741}, p)
+	require.Equal(t, topics.RecordAddress{Topic: "raw-ingest.as2", Partition: 3, Offset: 7741}, p)
 	require.Equal(t, "raw-ingest.as2/3/7741", p.String())
 	require.True(t, p.In("raw-ingest.as2", ledger.TopicID{1}))
 	require.False(t, p.In("raw-ingest.as4", ledger.TopicID{1}))
-	require.True(t, topics.Place{Topic: ledger.TopicID{1}.String()}.In("raw-ingest.as2", ledger.TopicID{1}))
+	require.True(t, topics.RecordAddress{Topic: ledger.TopicID{1}.String()}.In("raw-ingest.as2", ledger.TopicID{1}))
 	for _, bad := range []string{"", "a", "a/1", "a/1/", "/1/1", "a/1/1/1", "a/-1/1", "a/2147483648/1", "a/1/01", "a b/1/1", "../1/1"} {
 		if bad == "../1/1" {
 			bad = "./1/1"
 		}
-		_, err := topics.ParsePlace(bad)
+		_, err := topics.ParseRecordAddress(bad)
 		require.Error(t, err, bad)
 	}
 }

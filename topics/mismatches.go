@@ -11,12 +11,11 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Misfits are the duplicates and dead-letter topics that have fewer partitions
-// than a raw topic of the routes (clean topics: Count and Grow), and the outputs
-// that have, where their settings may be read, a max.message.bytes below
-// maxRecordBytes + Overhead, each with its repair. Brokers as host:port, for the
-// repairs. An error is of the asking, beside what was found without it.
-func (l *Layout) Misfits(ctx context.Context, adm *kadm.Client, brokers []string, maxRecordBytes int64, routes ...*Route) ([]Mismatch, error) {
+// Mismatches reports duplicates and dead-letter topics with fewer partitions than
+// a raw topic, and outputs whose max.message.bytes, if readable, is below
+// maxRecordBytes + Overhead. brokers (host:port) appear in the repair commands. If
+// a request fails, it returns partial results with the error.
+func (l *Layout) Mismatches(ctx context.Context, adm *kadm.Client, brokers []string, maxRecordBytes int64, routes ...*Route) ([]Mismatch, error) {
 	raws, outs := l.pairs(routes)
 	err := l.sizes(ctx, adm, outs)
 	c := comparison{plan: &Plan{MaxRecordBytes: maxRecordBytes, Bootstrap: strings.Join(brokers, ",")}}
@@ -29,7 +28,7 @@ func (l *Layout) Misfits(ctx context.Context, adm *kadm.Client, brokers []string
 	return c.found, err
 }
 
-// pairs are the raw topics, by name, and their outputs that are there, sorted.
+// pairs returns the raw topics by name and their existing outputs, sorted.
 func (l *Layout) pairs(routes []*Route) (raws map[string]*topicState, outs []*topicState) {
 	raws = map[string]*topicState{}
 	byName := map[string]*topicState{}
@@ -51,18 +50,18 @@ func (l *Layout) pairs(routes []*Route) (raws map[string]*topicState, outs []*to
 	return raws, outs
 }
 
-// sizes fills in the settings of those topics whose settings may be read.
+// sizes fetches max.message.bytes where the ACLs allow it.
 func (l *Layout) sizes(ctx context.Context, adm *kadm.Client, states []*topicState) error {
 	byName := map[string]*topicState{}
 	var names []string
 	for _, t := range states {
-		if right := (acl.Right{Resource: acl.Topic, Name: acl.Named(t.name), Operation: acl.DescribeConfigs}); len(l.Lacks(acl.Rights{right})) == 0 {
+		if right := (acl.Entry{Resource: acl.Topic, Name: acl.Named(t.name), Operation: acl.DescribeConfigs}); len(l.Lacks(acl.List{right})) == 0 {
 			byName[t.name] = t
 			names = append(names, t.name)
 		}
 	}
 	if len(names) == 0 {
-		return nil // kadm would take no names for all
+		return nil // kadm treats an empty list as all topics
 	}
 	configs, err := adm.DescribeTopicConfigs(ctx, names...)
 	if err != nil {

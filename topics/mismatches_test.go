@@ -20,7 +20,7 @@ func TestMisfitsWithoutDescribeConfigs(t *testing.T) {
 	router := newRouter(t)
 	layout, err := topics.Check(t.Context(), adm, router, "raw-ingest.a")
 	require.Error(t, err, "the right is missing")
-	found, err := layout.Misfits(t.Context(), adm, []string{"k:1"}, 32<<20, route(t, router, "raw-ingest.a"))
+	found, err := layout.Mismatches(t.Context(), adm, []string{"k:1"}, 32<<20, route(t, router, "raw-ingest.a"))
 	require.NoError(t, err)
 	var of []string
 	for _, m := range found {

@@ -1,12 +1,12 @@
 package topics
 
-// Partition says where the output of a raw record goes. Where both topics have
-// as many partitions it is the record's own: order is kept, and a session
-// writes only to partitions of its own, so that a dead session's open
-// transaction holds up no reader of the others. Else it goes by the record
-// key, as Kafka's default partitioner does it (murmur2, high bit masked), so
-// that a scope stays in one partition; a record without a key goes by its raw
-// partition, and not at random, so that its redelivery meets the same one.
+// Partition returns the output partition of a raw record.
+//
+// With equal partition counts it is the raw partition. That preserves order, and a
+// dead session's open transaction delays only its own partitions. Otherwise the
+// key is hashed as by Kafka's default partitioner, so a scope stays in one
+// partition. A record without a key is mapped by its raw partition, so redelivery
+// is deterministic.
 func Partition(key []byte, rawPartition, rawCount, outCount int32) int32 {
 	switch {
 	case rawCount == outCount || outCount < 1:

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// pattern is the raw pattern with what is needed to reason about it.
+// pattern is topics.raw in parsed and compiled form.
 type pattern struct {
 	re   *regexp.Regexp
 	tree *syntax.Regexp
@@ -18,10 +18,9 @@ type pattern struct {
 
 const allowedPattern = `must be anchored on both sides, as in '^raw-ingest\.(.+)$'; put alternatives in brackets: '^(a|b)\.(.+)$'`
 
-// parsePattern wants ^ first and $ last in the whole pattern. `^a|b$` has both
-// signs, but matches "axx" and "xxb": the tree tells, not the text. An
-// unanchored pattern matches anywhere in a name, so that clean.raw-ingest.x
-// would be filtered again.
+// parsePattern requires a fully anchored pattern; otherwise clean.raw-ingest.x
+// would be filtered again. It checks the syntax tree, because `^a|b$` looks
+// anchored but matches "axx" and "xxb".
 func parsePattern(text string) (*pattern, error) {
 	bad := func(allowed string) (*pattern, error) {
 		return nil, &NameError{"topics.raw", text, allowed}
@@ -45,7 +44,8 @@ func parsePattern(text string) (*pattern, error) {
 	return &pattern{re: re, tree: tree, prog: prog}, nil
 }
 
-// parseTenant wants ^ first and one group; nil for no pattern.
+// parseTenant requires a leading ^ and one group. It returns nil for an empty
+// pattern.
 func parseTenant(text string) (*regexp.Regexp, error) {
 	if text == "" {
 		return nil, nil //nolint:nilnil // any tenant
@@ -61,15 +61,15 @@ func parseTenant(text string) (*regexp.Regexp, error) {
 	return re, nil
 }
 
-// expansions is a program for every name the template can make: its literal
-// text, and in the place of each group the group's own expression. That is more
-// than the groups can hold together, never less, which is the safe side.
+// expansions compiles a program for every name that the template can produce,
+// replacing each group reference with that group's expression. The result may
+// match too many names but never too few.
 func (p *pattern) expansions(template string) (*syntax.Prog, error) {
 	var b strings.Builder
 	for rest := template; rest != ""; {
 		text, after, isGroup := strings.Cut(rest, "$")
 		if !nameText(text) {
-			return nil, errors.New("may hold only a-z A-Z 0-9 . _ - and groups such as $1")
+			return nil, errors.New("may contain only a-z A-Z 0-9 . _ - and groups such as $1")
 		}
 		b.WriteString(regexp.QuoteMeta(text))
 		if !isGroup {
@@ -89,8 +89,7 @@ func (p *pattern) expansions(template string) (*syntax.Prog, error) {
 	return program("^(?:" + b.String() + ")$")
 }
 
-// groupName takes the name behind a $ as regexp.Expand does: in braces, or as
-// many letters, digits and underscores as there are.
+// groupName parses the name after a $ as regexp.Expand does.
 func groupName(s string) (name, rest string, err error) {
 	if strings.HasPrefix(s, "{") {
 		name, rest, ok := strings.Cut(s[1:], "}")
@@ -109,8 +108,8 @@ func groupName(s string) (name, rest string, err error) {
 	return s[:n], s[n:], nil
 }
 
-// group finds what a reference stands for. A reference to no group would
-// expand to nothing, silently: `clean.$1_x` is the group "1_x".
+// group resolves a group reference. An unknown one would silently expand to
+// nothing: `clean.$1_x` refers to the group "1_x".
 func (p *pattern) group(name string) (*syntax.Regexp, error) {
 	n, err := strconv.Atoi(name)
 	if err == nil && n == 0 {

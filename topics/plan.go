@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Overhead is how much larger than max_record_bytes the outputs' largest batch
-// must be: room for key, foreign headers, ours and the batch's own.
+// Overhead is the room that output topics need above max_record_bytes for the key,
+// headers and batch framing.
 const Overhead = 64 << 10
 
 // The topic settings of Kafka that Ensure sets and compares.
@@ -26,10 +26,9 @@ const (
 
 var settingOrder = []string{cfgCleanup, cfgRetention, cfgMaxBytes, cfgMinISR, cfgTimeType, cfgAfterMax, cfgBeforeMax}
 
-// Create is what a missing topic gets: the block topics.create of the
-// configuration. Partitions are those of raw topics, and of duplicates and
-// dead-letter unless a raw topic has more; a clean topic has as many as its raw
-// one.
+// Create holds the settings for new topics (topics.create). Partitions applies to
+// raw topics, and to duplicates and dead-letter unless a raw topic has more. A
+// clean topic gets its raw topic's count.
 type Create struct {
 	Partitions          int32
 	Replication         int16
@@ -39,18 +38,18 @@ type Create struct {
 	DeadLetterRetention time.Duration
 }
 
-// Plan is what Ensure is to see to.
+// Plan describes the topics that Ensure creates or checks.
 type Plan struct {
 	Router         *Router
-	Raw            []string // named raw topics, created where missing; those that exist and match come on top
-	Scopes         []Scope  // whose outputs are created too, where names depend on scopes
+	Raw            []string // raw topics to create; existing matches are always included
+	Scopes         []Scope  // scopes whose per-scope outputs are created
 	MaxRecordBytes int64
 	Create         Create
-	CheckOnly      bool   // look, and tell what is missing with the command that makes it
-	Partial        bool   // with CheckOnly: what may not be read is told (Report.Unread), not refused
+	CheckOnly      bool   // only report missing topics, with the commands that create them
+	Partial        bool   // with CheckOnly: list missing ACLs in Report.Unread instead of failing
 	DryRun         bool   // report what would be created, create nothing
 	Bootstrap      string // host:port,… for the repair commands
-	Principal      string // likewise: User:…, or "" where only the broker knows it
+	Principal      string // User:… for the repair commands; "" if unknown
 }
 
 // role is what a topic is for; it decides settings and checks.
@@ -72,11 +71,11 @@ type topicState struct {
 	partitions  int32
 	replication int
 	settings    map[string]string
-	unread      bool // settings may not be read
+	unread      bool // reading the settings is denied
 }
 
-// wanted lists the topics of the plan in the order of their creation: outputs
-// first, so that a filter that is running never meets a raw topic without them.
+// wanted lists the plan's topics in creation order. Outputs come first, so a
+// running filter never sees a raw topic without them.
 func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 	var outputs, inputs []*topicState
 	byName := map[string]*topicState{}
@@ -110,8 +109,8 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 	return append(outputs, inputs...)
 }
 
-// outputs are those a raw topic needs, those of the plan's scopes, and those of
-// other scopes that are there.
+// outputs returns a route's required outputs, those of the plan's scopes and any
+// others that exist.
 func (p *Plan) outputs(route *Route, have *Layout) []string {
 	names := route.Known()
 	for _, s := range p.Scopes {
@@ -125,7 +124,7 @@ func (p *Plan) outputs(route *Route, have *Layout) []string {
 	return names
 }
 
-// command is what makes a missing topic.
+// command returns the command that creates a missing topic.
 func (p *Plan) command(t *topicState) string {
 	raws := t.raw
 	if t.role == roleRaw {
@@ -144,8 +143,7 @@ func (p *Plan) state(name string, r role, partitions int32, have *Layout) *topic
 	return t
 }
 
-// settings are written out in full, the defaults too: what a broker has for
-// default is the operator's and can be anything.
+// settings sets every value explicitly, because broker defaults vary.
 func (p *Plan) settings(r role) map[string]string {
 	retention := [...]time.Duration{p.Create.RawRetention, p.Create.CleanRetention, p.Create.DuplicatesRetention, p.Create.DeadLetterRetention}[r]
 	minISR := "1"

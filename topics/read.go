@@ -21,36 +21,35 @@ var (
 	ErrForeignRecord = errors.New("not an output of the filter")
 	// ErrMalformed says that a header of the filter is missing or cannot be read:
 	// somebody else wrote the record, or changed it.
-	ErrMalformed = errors.New("header of an output is malformed")
+	ErrMalformed = errors.New("malformed output header")
 )
 
-// Output is what a committed output record tells of the raw record it was made
-// from. Learning makes ledger rows of it (ARCHITECTURE §4).
+// Output holds the parsed headers of an output record. Recovery rebuilds ledger
+// rows from it (ARCHITECTURE §4).
 type Output struct {
 	Verdict  ledger.Verdict // New too for a released copy
 	Released bool
-	Origin   Place     // of the raw record; its topic may be an id's text, see Place.In
-	ID       uuid.UUID // dedup-id: of all that is in clean, zero elsewhere
-	// Scope is tenant:flow as the record had it, zero where it could not be
-	// read; the ledger scope is a matter of the rules.
+	Origin   RecordAddress // the raw record; see RecordAddress.In
+	ID       uuid.UUID     // dedup-id; zero outside clean
+	// Scope is the record's tenant:flow, or zero if it was malformed. The rules map it
+	// to a ledger scope.
 	Scope         Scope
 	Key           string   // "" for an INVALID without one
-	Aliases       []string // keys beside Key; all of a NEW, perhaps none of the others
-	Matched       string   // the key by which it is a repeat, where an alias had part in it
+	Aliases       []string // complete for NEW; may be omitted otherwise
+	Matched       string   // the key that matched, if an alias was involved
 	Reason        string
 	PayloadSHA256 [32]byte
 	FirstSeenAt   time.Time // of the row, UTC; zero for INVALID
 	ExpiresAt     time.Time
 	SourceService string
-	Bytes         int64  // of the raw value; 0 where it is not here and nothing tells
+	Bytes         int64  // size of the raw value; 0 if unknown
 	Reference     bool   // the value is not the payload
-	ReplayID      string // a copy by command: not to be learned
+	ReplayID      string // set on replayed copies, which recovery skips
 }
 
-// ReadOutput reads our headers of an output record back. Of repeats the last
-// counts, which is ours. Headers may be forged: whatever they hold, what comes
-// back is within the bounds of the tables, or the error wraps ErrForeignRecord
-// or ErrMalformed. Values are never in the error's text.
+// ReadOutput parses the filter's headers, using the last of each name. Headers may
+// be forged, so it returns only values that the ledger can store, or an error
+// wrapping ErrForeignRecord or ErrMalformed. Errors never include header values.
 func ReadOutput(rec *kgo.Record) (Output, error) {
 	_, hasStatus := Last(rec.Headers, HeaderStatus)
 	_, hasOrigin := Last(rec.Headers, HeaderOrigin)
@@ -59,7 +58,7 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 	}
 	r := headerReader{headers: rec.Headers}
 	o := Output{
-		Origin:        r.place(HeaderOrigin),
+		Origin:        r.address(HeaderOrigin),
 		Reason:        r.reason(),
 		PayloadSHA256: r.hash(HeaderSHA256),
 		SourceService: SourceService(rec.Headers),
@@ -81,16 +80,15 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 	return o, nil
 }
 
-// Epoch finds the leader epoch of an accepted record's origin, which has no
-// header of its own: the dedup-id was made of it (ARCHITECTURE §3), so it is the one
-// epoch in [from, to] that gives this id. False where the record has no id, or
-// it was made by another topic id or epoch. Partition and offset are the origin's.
+// Epoch finds the raw record's leader epoch, which has no header, by searching
+// [from, to] for the one that yields the dedup-id (ARCHITECTURE §3). It returns
+// false if there is no ID or no match.
 func (o *Output) Epoch(topic ledger.TopicID, from, to int32) (int32, bool) {
 	if o.ID == uuid.Nil {
 		return 0, false
 	}
-	// From the youngest: learning looks at the newest part of a topic. In int64,
-	// as to may be the largest int32 and from the smallest.
+	// Search newest first, since recovery reads recent records. int64 avoids overflow
+	// at the bounds.
 	for e := int64(to); e >= int64(from); e-- {
 		origin := ledger.Origin{Topic: topic, Partition: o.Origin.Partition, Epoch: int32(e), Offset: o.Origin.Offset} //nolint:gosec // between two int32
 		if origin.ID() == o.ID {
@@ -100,7 +98,7 @@ func (o *Output) Epoch(topic ledger.TopicID, from, to int32) (int32, bool) {
 	return 0, false
 }
 
-// headerReader keeps the first fault, so that the reading above stays a list.
+// headerReader keeps the first error, so callers need only one check.
 type headerReader struct {
 	headers []kgo.RecordHeader
 	err     error
@@ -117,11 +115,11 @@ func (r *headerReader) last(name string) string {
 	return string(value)
 }
 
-// readJudged reads what a NEW, SEEN or DRIFT has; a NEW also its id.
+// readJudged parses the headers of a NEW, SEEN or DRIFT record.
 func (r *headerReader) readJudged(o *Output) {
 	o.Scope = r.scope()
 	if o.Key = r.key(); o.Key == "" {
-		r.fail(HeaderKey, "there")
+		r.fail(HeaderKey, "present")
 	}
 	o.Aliases = r.aliases(o.Key)
 	o.Matched = r.keyOf(HeaderMatched)
@@ -133,8 +131,8 @@ func (r *headerReader) readJudged(o *Output) {
 	o.ID = r.id(o.Verdict == ledger.New)
 }
 
-// id is of every record in clean. Repeats and INVALID are there where their flow
-// only observes.
+// id parses dedup-id. Every record in clean has one, including those sent there by
+// observe mode.
 func (r *headerReader) id(must bool) uuid.UUID {
 	text := r.last(HeaderID)
 	if text == "" && !must {
@@ -147,8 +145,8 @@ func (r *headerReader) id(must bool) uuid.UUID {
 	return id
 }
 
-// readInvalid reads what an INVALID may have: no row, so no times; perhaps no
-// key, perhaps no scope, and an id where it is in clean.
+// readInvalid parses an INVALID record, which has no times and may lack key, scope
+// and ID.
 func (r *headerReader) readInvalid(o *Output) {
 	o.ID = r.id(false)
 	o.Key = r.key()
@@ -156,7 +154,7 @@ func (r *headerReader) readInvalid(o *Output) {
 		o.Scope = r.scope()
 	}
 	if o.Reason == "" {
-		r.fail(HeaderReason, "there")
+		r.fail(HeaderReason, "present")
 	}
 }
 
@@ -178,8 +176,8 @@ func (r *headerReader) status() (v ledger.Verdict, released bool) {
 	}
 }
 
-func (r *headerReader) place(name string) Place {
-	p, err := ParsePlace(r.last(name))
+func (r *headerReader) address(name string) RecordAddress {
+	p, err := ParseRecordAddress(r.last(name))
 	if err != nil {
 		r.fail(name, "topic/partition/offset")
 	}
@@ -194,8 +192,8 @@ func (r *headerReader) scope() Scope {
 	return s
 }
 
-// key takes at most 200 visible ASCII characters: what the column holds. The
-// grammar within is msgkey's.
+// key accepts up to 200 visible ASCII characters, the column's limit. Package
+// msgkey defines the grammar.
 func (r *headerReader) key() string { return r.keyOf(HeaderKey) }
 
 func (r *headerReader) keyOf(name string) string {
@@ -215,7 +213,7 @@ func isKey(text string) bool {
 	return ok
 }
 
-// aliases takes what a record can have: distinct keys, other than its primary key.
+// aliases accepts distinct keys that differ from the primary key.
 func (r *headerReader) aliases(key string) []string {
 	text := r.last(HeaderAliases)
 	if text == "" {
@@ -239,13 +237,13 @@ func (r *headerReader) reason() string {
 		ok = 'a' <= c && c <= 'z' || '0' <= c && c <= '9' || c == '.' || c == '_' || c == '-' || c == '/'
 	}
 	if !ok {
-		r.fail(HeaderReason, "a closed code")
+		r.fail(HeaderReason, "a reason code")
 		return ""
 	}
 	return reason
 }
 
-// size takes what no Kafka record can exceed. Outputs of version 0.1 have none.
+// size parses the payload size. Outputs of version 0.1 have none.
 func (r *headerReader) size() int64 {
 	text := r.last(HeaderBytes)
 	if text == "" {
@@ -271,12 +269,12 @@ func (r *headerReader) hash(name string) (sum [32]byte) {
 	return sum
 }
 
-// time takes RFC 3339 with up to nine decimals and keeps the microseconds that
-// PostgreSQL stores. Years outside 1970 to 9999 are no registration's.
+// time parses an RFC 3339 time in the years 1970 to 9999 and truncates it to
+// microseconds.
 func (r *headerReader) time(name string) time.Time {
 	t, err := time.Parse(time.RFC3339Nano, r.last(name))
 	if err != nil || t.UTC().Year() < 1970 || t.UTC().Year() > 9999 {
-		r.fail(name, "a time by RFC 3339")
+		r.fail(name, "an RFC 3339 time")
 		return time.Time{}
 	}
 	return time.UnixMicro(t.UnixMicro()).UTC()

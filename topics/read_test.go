@@ -24,7 +24,7 @@ func TestReadOutputIsTheInverse(t *testing.T) {
 		got, err := topics.ReadOutput(b.Output(in, f))
 		require.NoError(t, err)
 		want := topics.Output{
-			Verdict: v, Origin: topics.Place{Topic: "raw-ingest.as2", Partition: 3, Offset: 8790},
+			Verdict: v, Origin: topics.RecordAddress{Topic: "raw-ingest.as2", Partition: 3, Offset: 8790},
 			Scope: topics.Scope{Tenant: "acme", Flow: "as2"}, Key: f.Key, Reason: "hash.edi", PayloadSHA256: f.PayloadSHA256,
 			FirstSeenAt: at.UTC(), ExpiresAt: at.UTC().Add(60 * 24 * time.Hour), SourceService: "as2-gw-1", Bytes: 7,
 		}

@@ -71,8 +71,8 @@ var (
 	at      = time.Date(2026, 11, 27, 10, 30, 2, 114007000, time.FixedZone("CET", 3600))
 )
 
-func facts(v ledger.Verdict, reason string) *topics.Facts {
-	f := &topics.Facts{
+func facts(v ledger.Verdict, reason string) *topics.Decision {
+	f := &topics.Decision{
 		Origin: ledger.Origin{Gate: ledger.GateKafka, Topic: topicID, Partition: 3, Epoch: 5, Offset: 8790},
 		Scope:  "acme:as2", Key: "edifact:4098765000014:14/4012345000023:14/77001",
 		Verdict: v, Reason: reason, PayloadSHA256: sha256.Sum256(nil), Repeat: 3,
@@ -305,7 +305,7 @@ func TestNewBuilderWantsCounts(t *testing.T) {
 	_, err = newBuilderOf(t, r, topics.NewLayout(map[string]topics.TopicInfo{
 		"clean.as2": {Partitions: 3}, "duplicates": {Partitions: 3}, "dead-letter": {Partitions: 3},
 	}), "raw-ingest.as2")
-	require.ErrorContains(t, err, "its partitions are not known")
+	require.ErrorContains(t, err, "the partition count is unknown")
 }
 
 func BenchmarkOutput(b *testing.B) {

@@ -8,19 +8,19 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Report is what Ensure did, or would do, and found.
+// Report is the result of Ensure.
 type Report struct {
 	DryRun     bool
 	CheckOnly  bool
 	Pattern    string     // topics.raw
 	Created    []NewTopic // in the order of creation
-	Present    []NewTopic // that were there, without settings
+	Present    []NewTopic // existing topics, without settings
 	Mismatches []Mismatch
-	Settings   map[string]map[string]string // by topic, of a check: those that could be read
-	Unread     acl.Rights                   // of a partial check: what it lacked to see or compare topics
+	Settings   map[string]map[string]string // with CheckOnly: the readable settings by topic
+	Unread     acl.List                     // with Partial: the ACLs missing for a full check
 
 	brokers   int           // of the cluster
-	principal acl.Principal // who asks
+	principal acl.Principal // the client's principal
 }
 
 // NewTopic is a topic with what it was, or would be, created with.
@@ -29,7 +29,7 @@ type NewTopic struct {
 	Partitions  int32
 	Replication int
 	Settings    map[string]string
-	Repair      string // of one that is missing: the command that makes it
+	Repair      string // the command that creates a missing topic
 }
 
 func (t NewTopic) String() string {
@@ -43,14 +43,13 @@ func (t NewTopic) String() string {
 	return b.String()
 }
 
-// Print writes the report for people: a line per topic, then a line per
-// mismatch with its repair below.
+// Print writes one line per topic, then each mismatch with its repair command.
 func (r *Report) Print(w io.Writer) error {
 	var b strings.Builder
 	created := "created      "
 	present := "unchanged    "
 	if r.CheckOnly {
-		present = "there        "
+		present = "exists       "
 	}
 	if r.DryRun {
 		created = "would create "

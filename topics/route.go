@@ -15,10 +15,9 @@ type Route struct {
 	writes                 *regexp.Regexp // duplicates and dead-letters of any scope
 }
 
-// Route makes the names that belong to a raw topic. It compiles expressions: ask
-// once per topic, not per record. New has proved that no name is a raw topic;
-// the checks here hold whatever that proof has overlooked, and the length, which
-// depends on the raw topic's. Errors wrap ErrRoute.
+// Route derives a raw topic's output names. It compiles regular expressions, so
+// call it once per topic. It repeats New's loop check as a safeguard and checks
+// name lengths, which depend on the raw name. Errors wrap ErrRoute.
 func (r *Router) Route(raw string) (*Route, error) {
 	match := r.raw.re.FindStringSubmatchIndex(raw)
 	if match == nil {
@@ -52,23 +51,23 @@ func (r *Router) Route(raw string) (*Route, error) {
 		return nil, fmt.Errorf("outputs of topic %q: %w: %w", raw, err, ErrRoute)
 	}
 	if t.writes.MatchString(t.Clean) {
-		return nil, fmt.Errorf("topics.clean %q makes %q of topic %q, which is one of duplicates or dead-letter: %w", r.names.Clean, t.Clean, raw, ErrRoute)
+		return nil, fmt.Errorf("topics.clean %q yields %q for topic %q, which is a duplicates or dead-letter topic: %w", r.names.Clean, t.Clean, raw, ErrRoute)
 	}
 	return t, nil
 }
 
-// tenantOf is the tenant that the raw topic's name tells.
+// tenantOf extracts the tenant from a raw topic's name.
 func (r *Router) tenantOf(raw string) (string, error) {
 	if r.tenant == nil {
 		return "", nil
 	}
 	match := r.tenant.FindStringSubmatch(raw)
 	if match == nil {
-		return "", fmt.Errorf("topic %q does not match topics.tenant_from_topic %q, so nobody knows its tenant; rename the topic or widen the pattern: %w",
+		return "", fmt.Errorf("topic %q does not match topics.tenant_from_topic %q, so its tenant is unknown; rename the topic or widen the pattern: %w",
 			raw, r.names.TenantFromTopic, ErrRoute)
 	}
 	if _, err := ParseScope(match[1] + ":x"); err != nil {
-		return "", fmt.Errorf("topics.tenant_from_topic %q makes tenant %.80q of topic %q, and no record can have it: %w", r.names.TenantFromTopic, match[1], raw, ErrRoute)
+		return "", fmt.Errorf("topics.tenant_from_topic %q yields the invalid tenant %.80q for topic %q: %w", r.names.TenantFromTopic, match[1], raw, ErrRoute)
 	}
 	return match[1], nil
 }
@@ -76,11 +75,11 @@ func (r *Router) tenantOf(raw string) (string, error) {
 func (r *Router) checkClean(t *Route) error {
 	switch {
 	case !validName(t.Clean):
-		return fmt.Errorf("topics.clean %q makes %.300q of topic %q, which is no topic name: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
+		return fmt.Errorf("topics.clean %q yields %.300q for topic %q, which is not a valid topic name: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
 	case r.IsRaw(t.Clean):
-		return fmt.Errorf("topics.clean %q makes %q of topic %q, which would be filtered again: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
+		return fmt.Errorf("topics.clean %q yields %q for topic %q, which would be filtered again: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
 	case t.Clean == r.names.Operator:
-		return fmt.Errorf("topics.clean %q makes %q of topic %q, which is topics.operator: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
+		return fmt.Errorf("topics.clean %q yields %q for topic %q, which is topics.operator: %w", r.names.Clean, t.Clean, t.Raw, ErrRoute)
 	default:
 		return nil
 	}
@@ -90,13 +89,13 @@ func (r *Router) checkClean(t *Route) error {
 // expression of its names.
 func (r *Router) checkFilled(t *Route, out *template) (string, error) {
 	refuse := func(why string) (string, error) {
-		return "", fmt.Errorf("%s %q %s of topic %q: %w", out.field, out.text, why, t.Raw, ErrRoute)
+		return "", fmt.Errorf("%s %q %s for topic %q: %w", out.field, out.text, why, t.Raw, ErrRoute)
 	}
 	if longest := out.longest(); longest > maxTopicName {
 		return refuse(fmt.Sprintf("makes names of up to %d characters, more than the %d of a topic name,", longest, maxTopicName))
 	}
 	if name := out.name(Scope{}); !validName(name) {
-		return refuse(fmt.Sprintf("makes %.300q, which is no topic name,", name))
+		return refuse(fmt.Sprintf("yields %.300q, which is not a valid topic name,", name))
 	}
 	expression, err := out.expression(nil)
 	if err != nil {
@@ -118,9 +117,9 @@ func (t *Route) Duplicates(s Scope) string { return t.duplicates.name(s) }
 // DeadLetter is where an INVALID goes; the zero Scope is one that cannot be read.
 func (t *Route) DeadLetter(s Scope) string { return t.deadLetter.name(s) }
 
-// Known are the outputs that the raw topic needs before its first record: clean,
-// duplicates unless they depend on the record, and the dead-letter topic of what
-// has no readable scope. In that order, and no name twice.
+// Known returns the outputs required before the first record, in order: clean,
+// duplicates unless it is per scope, and the dead-letter topic for malformed
+// scopes.
 func (t *Route) Known() []string {
 	known := []string{t.Clean}
 	if !t.duplicates.perScope() {
@@ -132,11 +131,10 @@ func (t *Route) Known() []string {
 // PerScope reports whether an output depends on the record's scope.
 func (t *Route) PerScope() bool { return t.duplicates.perScope() || t.deadLetter.perScope() }
 
-// MayWrite reports whether the topic can be an output of the raw topic, whatever
-// records come.
+// MayWrite reports whether topic can be an output of this route for any scope.
 func (t *Route) MayWrite(topic string) bool { return topic == t.Clean || t.writes.MatchString(topic) }
 
-// Of are the outputs that a scope needs beside those of Known.
+// Of returns the outputs that a scope needs in addition to Known.
 func (t *Route) Of(s Scope) []string {
 	var names []string
 	for _, name := range []string{t.Duplicates(s), t.DeadLetter(s)} {

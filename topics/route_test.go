@@ -166,6 +166,6 @@ func TestTenantFromTopic(t *testing.T) {
 	require.ErrorContains(t, err, "does not match topics.tenant_from_topic")
 	_, err = r.Route("raw-ingest." + strings.Repeat("t", 41) + ".as2")
 	require.ErrorIs(t, err, topics.ErrRoute)
-	require.ErrorContains(t, err, "no record can have it")
+	require.ErrorContains(t, err, "invalid tenant")
 	require.Empty(t, route(t, newRouter(t), "raw-ingest.acme.as2").Tenant)
 }

@@ -10,8 +10,7 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Names are the topic settings as the configuration has them (docs/configuration.md,
-// block topics).
+// Names holds the topic names from the topics block of the configuration.
 type Names struct {
 	Raw        string // pattern, anchored on both sides: '^raw-ingest\.(.+)$'
 	Operator   string // internal raw topic: dedup-operator
@@ -23,8 +22,8 @@ type Names struct {
 	TenantFromTopic string
 }
 
-// NameError is one setting that cannot be: Field as the configuration spells
-// it, and what is allowed instead.
+// NameError is an invalid setting. Field is its configuration key, and Allowed
+// describes the valid values.
 type NameError struct {
 	Field, Value, Allowed string
 }
@@ -33,7 +32,7 @@ func (e *NameError) Error() string {
 	return fmt.Sprintf("%s: %q: %s", e.Field, e.Value, e.Allowed)
 }
 
-// LoopError is a NameError by which an output would be a raw topic.
+// LoopError is a NameError for an output that would match the raw pattern.
 type LoopError struct{ NameError }
 
 // Unwrap is the NameError.
@@ -48,7 +47,8 @@ func loop(field, value, raw, name string) error {
 // the pattern, or the name made from it cannot be used.
 var ErrRoute = errors.New("no route")
 
-// Router knows the names. It holds no state and is safe for concurrent use.
+// Router maps raw topics to their outputs. It is immutable and safe for concurrent
+// use.
 type Router struct {
 	names      Names
 	raw        *pattern
@@ -58,11 +58,10 @@ type Router struct {
 	kinds      kinds
 }
 
-// New compiles the names once and refuses what could make the filter read its
-// own outputs: no name that a template can produce, nor the operator topic,
-// matches the raw pattern; and no two of them can be one topic. Whatever tenant
-// and flow a record has, the name is one that Kafka takes, and no other tenant's
-// where {tenant} is in it. The error joins a NameError for each fault.
+// New compiles and validates the names. No output or operator topic may match the
+// raw pattern or collide with another. Every scope must yield a valid topic name,
+// and {tenant} must keep tenants apart. The error joins a NameError for each
+// problem.
 func New(n Names) (*Router, error) {
 	var errs []error
 	if !validName(n.Operator) {
@@ -93,14 +92,14 @@ func New(n Names) (*Router, error) {
 	errs = append(errs, n.checkClean(pattern, names)...)
 	clean, err := pattern.expansions(n.Clean)
 	if len(errs) == 0 && err != nil {
-		errs = append(errs, &NameError{"topics.clean", n.Clean, err.Error()}) // checkClean has said so
+		errs = append(errs, &NameError{"topics.clean", n.Clean, err.Error()}) // checkClean normally reports this
 	}
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
 	return &Router{
 		names: n, raw: pattern, duplicates: duplicates, deadLetter: deadLetter, tenant: tenant,
-		kinds: kinds{clean, names[1].prog, names[2].prog}, // behind the operator topic
+		kinds: kinds{clean, names[1].prog, names[2].prog}, // names[0] is the operator topic
 	}, nil
 }
 
@@ -114,8 +113,8 @@ func appendError(errs []error, err error) []error {
 // Pattern is the raw pattern, for the consumer's subscription.
 func (r *Router) Pattern() string { return r.names.Raw }
 
-// RawNames is what the names of all raw topics begin with, or every topic where
-// the pattern fixes no beginning.
+// RawNames returns the ACL resource that covers all raw topics: the pattern's
+// literal prefix, or "*" if it has none.
 func (r *Router) RawNames() acl.Name {
 	re, err := regexp.Compile(strings.TrimPrefix(r.names.Raw, "^"))
 	if err != nil {
@@ -133,13 +132,13 @@ func (r *Router) Operator() string { return r.names.Operator }
 // IsRaw reports whether the topic is to be filtered.
 func (r *Router) IsRaw(topic string) bool { return r.raw.re.MatchString(topic) }
 
-// PerTenant and PerFlow report whether an output's name depends on the record's
-// tenant and flow: then not all outputs of a raw topic are known beforehand.
+// PerTenant reports whether an output name depends on the record's tenant. If so,
+// not all outputs are known in advance.
 func (r *Router) PerTenant() bool {
 	return r.duplicates.uses(pieceTenant) || r.deadLetter.uses(pieceTenant)
 }
 
-// PerFlow is PerTenant of the flow.
+// PerFlow reports whether an output name depends on the record's flow.
 func (r *Router) PerFlow() bool {
 	return r.duplicates.uses(pieceFlow) || r.deadLetter.uses(pieceFlow)
 }
@@ -163,7 +162,7 @@ func (r *Router) Outputs(raw string) ([]string, error) {
 	return route.Known(), nil
 }
 
-// named is an output's setting with the program of every name it can make.
+// named is an output setting with a program that matches all its possible names.
 type named struct {
 	field, text string
 	prog        *syntax.Prog
@@ -172,7 +171,7 @@ type named struct {
 
 const allowedName = "must be a topic name: 1 to 249 characters of a-z A-Z 0-9 . _ -"
 
-// named makes a template's program; nil for one that could not be read.
+// named compiles a template. It returns nil for one that failed to parse.
 func (p *pattern) named(t *template) (*named, error) {
 	if len(t.pieces) == 0 {
 		return nil, nil //nolint:nilnil // reported already
@@ -191,7 +190,7 @@ func (p *pattern) named(t *template) (*named, error) {
 	}
 	for _, no := range []string{".", ".."} {
 		if _, both := common(prog, literal(no)); both {
-			return nil, fmt.Errorf("could make %q, which is no topic name; put text before the variables, as in duplicates.{tenant}", no)
+			return nil, fmt.Errorf("could make %q, which is not a valid topic name; put text before the variables, as in duplicates.{tenant}", no)
 		}
 	}
 	return &named{t.field, t.text, prog, varies}, nil
@@ -205,8 +204,8 @@ func (p *pattern) groupExpression(name string) (string, error) {
 	return sub.String(), nil
 }
 
-// checkNames holds duplicates and dead-letter against the raw pattern, against
-// the operator topic and against each other.
+// checkNames checks duplicates and dead-letter against the raw pattern, the
+// operator topic and each other.
 func checkNames(p *pattern, n Names, names []*named) (errs []error) {
 	for i, f := range names {
 		name, both := common(f.prog, p.prog)

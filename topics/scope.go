@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// ErrScope says that a text is not tenant:flow; its closed code is
-// CodeScopeMalformed.
-var ErrScope = errors.New("scope is not tenant:flow, both of 1 to 40 characters A-Z a-z 0-9 . _ -")
+// ErrScope means that a scope is malformed. Its reason code is CodeScopeMalformed.
+var ErrScope = errors.New("scope is not tenant:flow, each 1 to 40 characters of A-Z a-z 0-9 . _ -")
 
 // Scope is tenant:flow, the record key of a raw topic.
 type Scope struct{ Tenant, Flow string }
@@ -15,10 +14,9 @@ type Scope struct{ Tenant, Flow string }
 // String is the spelling in record keys and headers.
 func (s Scope) String() string { return s.Tenant + ":" + s.Flow }
 
-// ParseScope reads tenant:flow. Both parts are 1 to 40 characters of
-// [A-Za-z0-9._-] with exactly one colon between them; case matters. The parts
-// share text's memory, so a caller that has the text pays for nothing more.
-// Errors wrap ErrScope and never carry the text: it may be anything.
+// ParseScope parses tenant:flow without copying. Each part is 1 to 40 characters
+// of [A-Za-z0-9._-] and is case-sensitive. Errors wrap ErrScope and omit the text,
+// which is untrusted.
 func ParseScope(text string) (Scope, error) {
 	colon := -1
 	for i := range len(text) {

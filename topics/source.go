@@ -7,14 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// HeaderSourceService is a foreign header: who handed the message in. It is
-// passed on untouched; its cleaned text is stored with the row.
+// HeaderSourceService names the service that submitted the message. It is
+// forwarded unchanged, and a sanitized copy is stored in the row.
 const HeaderSourceService = "source-service"
 
-// SourceService is the text of the last source-service header as the tables
-// take it: NUL and each byte that is not UTF-8 become U+FFFD (PostgreSQL
-// refuses both, and one such record must not fail its chunk), cut to 40
-// characters; "" without the header. Clean text costs one copy.
+// SourceService returns the last source-service header cut to 40 characters, or
+// "". NUL and invalid UTF-8 become U+FFFD, because PostgreSQL would reject the
+// whole chunk.
 func SourceService(headers []kgo.RecordHeader) string {
 	value, _ := Last(headers, HeaderSourceService)
 	return sourceText(value)
@@ -33,7 +32,7 @@ func cleanText(s string, limit int) string {
 		return s
 	}
 	out := make([]rune, 0, limit)
-	for _, r := range s { // a broken byte arrives here as U+FFFD, one by one
+	for _, r := range s { // each invalid byte decodes as U+FFFD
 		if len(out) == limit {
 			break
 		}

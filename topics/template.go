@@ -8,14 +8,14 @@ import (
 	"strings"
 )
 
-// Unknown takes the place of {tenant} and {flow} where the scope cannot be read.
+// Unknown replaces {tenant} and {flow} when the scope is malformed.
 const Unknown = "unknown"
 
 // pieceKind is what a part of a template stands for.
 type pieceKind uint8
 
 const (
-	pieceText   pieceKind = iota + 1 // itself
+	pieceText   pieceKind = iota + 1 // literal text
 	pieceGroup                       // a group of topics.raw, by name or number
 	pieceTenant                      // the record's tenant
 	pieceFlow
@@ -26,24 +26,24 @@ type piece struct {
 	text string
 }
 
-// scopePart is what tenants and flows are made of. Names are proved against
-// longer ones than there can be, which is the safe side.
+// scopePart matches a tenant or flow. It ignores the length limit, which only
+// makes the collision checks stricter.
 const scopePart = "[A-Za-z0-9._-]+"
 
-// template is a topic name with places for what is known of a raw topic ($1)
-// and of a record ({tenant}, {flow}).
+// template is a topic name with variables from the raw topic ($1) and the record
+// ({tenant}, {flow}).
 type template struct {
 	field, text string
 	pieces      []piece
-	// parts is the character that ends or begins {tenant} where the name has
-	// other variables, else 0: a tenant that holds it could be given the name of
-	// another ("a.b" and flow "c", "a" and flow "b.c").
+	// parts is the character that separates {tenant} from other variables, or 0. A
+	// tenant containing it could collide with another: "a.b" with flow "c", and "a"
+	// with flow "b.c".
 	parts byte
 }
 
 const allowedTemplate = "must be a topic name of a-z A-Z 0-9 . _ -, with $1 for groups of topics.raw, {tenant} and {flow}"
 
-// parseTemplate reads a template without asking what its groups are.
+// parseTemplate parses a template without resolving its groups.
 func parseTemplate(field, text string) (t template, err error) {
 	t = template{field: field, text: text}
 	refuse := func(allowed string) (template, error) { return t, &NameError{field, text, allowed} }
@@ -86,8 +86,8 @@ func nextPiece(s string) (p piece, rest string, err error) {
 	return piece{pieceText, s[:n]}, s[n:], nil
 }
 
-// separate finds the character that keeps tenants apart, and says why there is
-// none where there must be one.
+// separate finds the tenant separator. It returns a message if one is required but
+// missing.
 func (t *template) separate() string {
 	at, before, after := -1, false, false
 	for i, p := range t.pieces {
@@ -146,9 +146,8 @@ func (t *template) uses(kind pieceKind) bool {
 	return false
 }
 
-// expression is a regular expression for every name the template can make.
-// group tells that of a group: for the whole pattern its own expression, which
-// is more than the groups can hold together, never less.
+// expression returns a regular expression that matches at least every name that
+// the template can produce. group supplies each group's expression.
 func (t *template) expression(group func(name string) (string, error)) (string, error) {
 	var b strings.Builder
 	b.WriteString("^(?:")
@@ -183,8 +182,8 @@ func (t *template) fill(group func(name string) string) template {
 	return filled
 }
 
-// name is the topic of a scope, the groups having been filled in. The zero
-// scope is one that cannot be read.
+// name returns a scope's topic from a filled template. The zero Scope stands for a
+// malformed one.
 func (t *template) name(s Scope) string {
 	if s.Tenant == "" || t.parts != 0 && strings.IndexByte(s.Tenant, t.parts) >= 0 {
 		s.Tenant = Unknown
@@ -206,8 +205,7 @@ func (t *template) name(s Scope) string {
 	return b.String()
 }
 
-// makes reports whether the name is one of this template's, the groups having
-// been filled in.
+// makes reports whether a filled template can produce name.
 func (t *template) makes(name string) bool {
 	expression, err := t.expression(nil)
 	if err != nil {
@@ -221,11 +219,11 @@ func (t *template) makes(name string) bool {
 func program(expression string) (*syntax.Prog, error) {
 	tree, err := syntax.Parse(expression, syntax.Perl)
 	if err != nil {
-		return nil, fmt.Errorf("cannot be understood: %w", err)
+		return nil, fmt.Errorf("cannot be parsed: %w", err)
 	}
 	prog, err := syntax.Compile(tree.Simplify())
 	if err != nil {
-		return nil, fmt.Errorf("cannot be understood: %w", err)
+		return nil, fmt.Errorf("cannot be compiled: %w", err)
 	}
 	return prog, nil
 }

@@ -29,7 +29,7 @@ var controls = []control{
 		name: "a transaction begun behind one of ours that hangs",
 		file: "processor/loop.go",
 		changes: []change{{
-			`	ended, err := s.awaitEnded(ctx, placesOf(outs))
+			`	ended, err := s.awaitEnded(ctx, partitionsOf(outs))
 `, `	ended, err := ctx != nil, error(nil)
 `,
 		}},
@@ -39,7 +39,7 @@ var controls = []control{
 		name: "a partition started behind a transaction of ours that hangs",
 		file: "processor/assign.go",
 		changes: []change{{
-			`!stable || anyOf(open, s.outputPlaces(p)) {`, `!stable || len(open) < 0 {`,
+			`!stable || anyOf(open, s.outputPartitions(p)) {`, `!stable || len(open) < 0 {`,
 		}},
 		in: unit, test: "TestNothingIsBegunBehindAHangingTransaction", says: `while it runs|at the start`,
 	},
@@ -47,7 +47,7 @@ var controls = []control{
 		name: "a topic that the client has the old id of is held as unreadable",
 		file: "processor/unreadable.go",
 		changes: []change{{
-			`if p.unread.held && errors.Is(err, kerr.UnknownTopicID) {`, `if p.unread.held && errors.Is(err, kerr.UnknownTopicID) && p == nil {`,
+			`if p.unread.blocked && errors.Is(err, kerr.UnknownTopicID) {`, `if p.unread.blocked && errors.Is(err, kerr.UnknownTopicID) && p == nil {`,
 		}},
 		in: unit, test: "TestTopicMadeAgainBeforeItsFirstPartition", says: `outputs did not come`,
 	},
@@ -219,7 +219,7 @@ var controls = []control{
 				`	outside := kgo.PreCommitFnContext(bg, func(req *kmsg.OffsetCommitRequest) error {
 		for _, t := range req.Topics {
 			for i := range t.Partitions {
-				if m, ok := marks[place{t.Topic, t.Partitions[i].Partition}]; ok {
+				if m, ok := marks[topicPartition{t.Topic, t.Partitions[i].Partition}]; ok {
 					p := &t.Partitions[i]
 					p.Offset, p.LeaderEpoch, p.Metadata = m.end.Offset, m.end.Epoch, kmsg.StringPtr(m.metadata)
 				}
@@ -271,14 +271,14 @@ var controls = []control{
 	{
 		name:    "(false, nil) is an abort",
 		file:    "processor/loop.go",
-		changes: []change{{`		s.resync("a transaction did not report its commit")`, ``}},
+		changes: []change{{`		s.resync("the transaction's outcome is unknown")`, ``}},
 		in:      integration, test: "TestCommitAnsweredWithAnError", says: `law 1: .* has 2 outputs`,
 	},
 	{
 		name: "the group is asked for the membership before the claim alone",
 		file: "processor/fencing.go",
 		changes: []change{{
-			`	if ours, err := s.member(ctx, claimed); !ours {
+			`	if ours, err := s.member(ctx, fenced); !ours {
 		return nil, errors.Join(err, failed)
 	}
 `, ``,
@@ -313,8 +313,8 @@ var controls = []control{
 		name: "W written before the commit",
 		file: "processor/partition.go",
 		changes: []change{{
-			`NewD: p.d.Max(newD).Max(p.w), W: p.w, Outputs: p.outs,`,
-			`NewD: p.d.Max(newD).Max(p.w), W: p.d.Max(newD).Max(p.w), Outputs: p.outs,`,
+			`NewD: p.decided.Max(newD).Max(p.committed), W: p.committed, Outputs: p.outs,`,
+			`NewD: p.decided.Max(newD).Max(p.committed), W: p.decided.Max(newD).Max(p.committed), Outputs: p.outs,`,
 		}},
 		in: crash, test: everyStep, says: `lost: .* without an output`,
 	},
@@ -378,15 +378,15 @@ var controls = []control{
 		name: "no row before the first poll",
 		file: "processor/assign.go",
 		changes: []change{
-			{`	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.claim, at, outs)
-`, `	claim, made, err := p.claim, true, error(nil)
+			{`	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
+`, `	token, made, err := p.token, true, error(nil)
 	s.cfg.Ledger.Registrar = &rowWithChunk{s.cfg.Ledger.Registrar, func() error {
-		_, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, claim, at, outs)
+		_, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, token, at, outs)
 		return err
 	}}
 `},
 			{`const (
-	heldWait `, `type rowWithChunk struct {
+	blockedWait `, `type rowWithChunk struct {
 	Registrar
 	open func() error
 }
@@ -400,7 +400,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 }
 
 const (
-	heldWait `},
+	blockedWait `},
 		},
 		in: unit, test: "TestTheFirstStartIsWrittenDownBeforeTheFirstPoll", says: `Messages: +\t(gaps|outputs did not come)`,
 	},
@@ -408,7 +408,7 @@ const (
 		name: "a partition that has no row is taken for new",
 		file: "processor/position.go",
 		changes: []change{{
-			`return start{kind: openLearn, at: g.at, seq: g.seq}`,
+			`return start{kind: openRecover, at: g.at, seq: g.seq}`,
 			`return start{kind: openAt, at: g.at}`,
 		}},
 		in: unit, test: "TestLedgerBehind/everything_forgotten=true", says: `actual +: .*"clean\.as2 a":2`,
@@ -515,7 +515,7 @@ const (
 	{
 		name:    "a record for a topic that is hidden waits for nothing",
 		file:    "processor/output.go",
-		changes: []change{{`	s.holdDenied(b, outs, s.hidden(unknown))`, `	_ = s.hidden(unknown)`}},
+		changes: []change{{`	s.blockDenied(b, outs, s.hidden(unknown))`, `	_ = s.hidden(unknown)`}},
 		in:      integration, test: "TestRightOnATenantsTopic/all", says: `/readyz does not say .*rights`,
 	},
 	{

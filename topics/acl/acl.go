@@ -1,5 +1,5 @@
-// Package acl names rights on Kafka: which ones the program needs, how a missing
-// one is told, and the kafka-acls.sh line that grants it. It asks nobody.
+// Package acl lists the Kafka ACLs that each command needs and formats the
+// kafka-acls.sh commands that grant them. It does no I/O.
 package acl
 
 import (
@@ -7,19 +7,18 @@ import (
 	"strings"
 )
 
-// Resource is a kind of thing that Kafka guards, spelled as the option of
-// kafka-acls.sh.
+// Resource is a Kafka resource type, spelled as in kafka-acls.sh.
 type Resource string
 
-// The kinds that the filter deals with.
+// The resource types that the filter uses.
 const (
 	Topic           Resource = "topic"
 	Group           Resource = "group"
 	TransactionalID Resource = "transactional-id"
 )
 
-// Operation is spelled as kafka-acls.sh takes it. Read and Write bring Describe
-// with them (KIP-253), so no table asks for it beside them.
+// Operation is an ACL operation, spelled as in kafka-acls.sh. Read and Write imply
+// Describe.
 type Operation string
 
 // The operations that the filter and its commands need.
@@ -31,7 +30,7 @@ const (
 	DescribeConfigs Operation = "DescribeConfigs"
 )
 
-// Name is a resource's name, or the beginning of many.
+// Name is a literal or prefixed resource name.
 type Name struct {
 	Text     string
 	Prefixed bool // Text is a prefix (KIP-290)
@@ -40,17 +39,17 @@ type Name struct {
 // Named is exactly one resource.
 func Named(text string) Name { return Name{Text: text} }
 
-// Prefix is every resource whose name begins so.
+// Prefix matches every resource whose name starts with text.
 func Prefix(text string) Name { return Name{Text: text, Prefixed: true} }
 
-// Right is one operation on a resource.
-type Right struct {
+// Entry allows one operation on a resource.
+type Entry struct {
 	Resource  Resource
 	Name      Name
 	Operation Operation
 }
 
-func (r Right) String() string {
+func (r Entry) String() string {
 	name := r.Name.Text
 	if r.Name.Prefixed {
 		name += "*"
@@ -58,7 +57,7 @@ func (r Right) String() string {
 	return fmt.Sprintf("%s on %s %s", r.Operation.name(), strings.ReplaceAll(string(r.Resource), "-", " "), name)
 }
 
-// name is how Kafka's own documents and logs write it.
+// name returns the spelling used in Kafka's documentation and logs.
 func (o Operation) name() string {
 	if o == DescribeConfigs {
 		return "DESCRIBE_CONFIGS"
@@ -66,11 +65,11 @@ func (o Operation) name() string {
 	return strings.ToUpper(string(o))
 }
 
-// Rights of one principal.
-type Rights []Right
+// List holds the ACL entries of one principal.
+type List []Entry
 
-// String lists them in a sentence.
-func (rs Rights) String() string {
+// String joins the entries with commas.
+func (rs List) String() string {
 	texts := make([]string, len(rs))
 	for i, r := range rs {
 		texts[i] = r.String()
@@ -78,19 +77,19 @@ func (rs Rights) String() string {
 	return strings.Join(texts, ", ")
 }
 
-// Principal is who is granted something, and by way of which broker.
+// Principal is the user and the bootstrap servers to name in grant commands.
 type Principal struct {
 	Name      string // User:dedup; "" where only the broker knows it
 	Bootstrap string // host:port,…
 }
 
-// unknownPrincipal stands in a command for a name that the person who runs it
-// has to fill in: of a client certificate or a token only the broker tells it.
+// unknownPrincipal is a placeholder for the operator to fill in. Only the broker
+// knows the principal of a certificate or token.
 const unknownPrincipal = "User:NAME"
 
-// Commands are the kafka-acls.sh lines that grant the rights, one per resource,
-// in the order of the first right on each.
-func (p Principal) Commands(rs Rights) []string {
+// Commands returns one kafka-acls.sh command per resource, in order of first
+// appearance.
+func (p Principal) Commands(rs List) []string {
 	type key struct {
 		resource Resource
 		name     Name
@@ -128,7 +127,7 @@ func (p Principal) command(resource Resource, name Name, operations []Operation)
 	return b.String()
 }
 
-// shell quotes what a shell would take apart: a certificate's name has spaces.
+// shell quotes s for a shell if needed. Certificate names contain spaces.
 func shell(s string) string {
 	if s != "" && strings.Trim(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._:-") == "" {
 		return s
@@ -136,11 +135,11 @@ func shell(s string) string {
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
-// MissingError says which rights a principal lacks, all at once, and how to
+// MissingError lists all the ACLs that a principal lacks and the commands that
 // grant them.
 type MissingError struct {
 	Principal Principal
-	Rights    Rights
+	Rights    List
 }
 
 func (e *MissingError) Error() string {

@@ -12,7 +12,7 @@ func TestMissingRightsInOneSentence(t *testing.T) {
 	t.Parallel()
 	err := &acl.MissingError{
 		Principal: acl.Principal{Name: "User:dedup", Bootstrap: "kafka-1:9092,kafka-2:9092"},
-		Rights: acl.Rights{
+		Rights: acl.List{
 			{Resource: acl.Topic, Name: acl.Named("duplicates"), Operation: acl.Read},
 			{Resource: acl.TransactionalID, Name: acl.Prefix("dedup-ledger-"), Operation: acl.Write},
 			{Resource: acl.Topic, Name: acl.Named("duplicates"), Operation: acl.DescribeConfigs},

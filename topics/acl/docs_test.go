@@ -18,7 +18,7 @@ func TestDocumentedCommands(t *testing.T) {
 	require.NoError(t, err)
 	raw := acl.Prefix("raw-ingest.")
 	outputs := []acl.Name{acl.Prefix("clean."), acl.Named("duplicates"), acl.Named("dead-letter")}
-	for who, rights := range map[string]acl.Rights{
+	for who, rights := range map[string]acl.List{
 		"User:dedup":        acl.Filter([]acl.Name{raw}, outputs, "dedup-ledger"),
 		"User:dedup-topics": acl.Ensure(append([]acl.Name{raw}, outputs...)),
 	} {
@@ -36,7 +36,7 @@ func TestDocumentedRows(t *testing.T) {
 	page, err := os.ReadFile("../../docs/rights.md")
 	require.NoError(t, err)
 	one := []acl.Name{acl.Named("duplicates")}
-	for row, rights := range map[string]acl.Rights{
+	for row, rights := range map[string]acl.List{
 		"| `dedup topics ensure` | every topic it may make | %s |":                               acl.Ensure(one),
 		"| `dedup topics check` | every topic it looks for, missing ones too | %s |":             acl.Check(one),
 		"| `dedup doctor` | those of the filter; topics `raw-ingest.*` | %s |":                   acl.Doctor(one),

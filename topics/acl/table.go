@@ -1,26 +1,26 @@
 package acl
 
-// The tables of docs/rights.md. They are the least there is: a test takes each
-// right away in turn and requires that it is missed.
+// These lists are minimal: a test revokes each entry in turn and expects a
+// failure.
 
-// Raw are the filter's rights on a topic that it reads.
-func Raw(topic Name) Rights { return Rights{{Topic, topic, Read}} }
+// Raw returns the filter's ACLs on a raw topic.
+func Raw(topic Name) List { return List{{Topic, topic, Read}} }
 
-// Output are its rights on a topic that it writes to: read to learn after a loss,
-// DescribeConfigs for max.message.bytes.
-func Output(topic Name) Rights {
-	return Rights{{Topic, topic, Read}, {Topic, topic, Write}, {Topic, topic, DescribeConfigs}}
+// Output returns the filter's ACLs on an output topic. Read is for recovery and
+// DescribeConfigs is for max.message.bytes.
+func Output(topic Name) List {
+	return List{{Topic, topic, Read}, {Topic, topic, Write}, {Topic, topic, DescribeConfigs}}
 }
 
-// Member are its rights in its consumer group, and on the transactional ids that
-// begin with the group's name. A transactional producer needs no IdempotentWrite.
-func Member(group string) Rights {
-	return Rights{{Group, Named(group), Read}, {TransactionalID, Prefix(group + "-"), Write}}
+// Member returns the filter's ACLs on its group and transactional IDs. A
+// transactional producer does not need IdempotentWrite.
+func Member(group string) List {
+	return List{{Group, Named(group), Read}, {TransactionalID, Prefix(group + "-"), Write}}
 }
 
-// Filter is all of it.
-func Filter(raw, outputs []Name, group string) Rights {
-	var all Rights
+// Filter returns all the ACLs that the filter needs.
+func Filter(raw, outputs []Name, group string) List {
+	var all List
 	for _, n := range raw {
 		all = append(all, Raw(n)...)
 	}
@@ -30,45 +30,44 @@ func Filter(raw, outputs []Name, group string) Rights {
 	return append(all, Member(group)...)
 }
 
-// Ensure are the rights of `dedup topics ensure` on every topic that it may
-// make; those on topics that it compares are the last two.
-func Ensure(topics []Name) Rights {
-	var all Rights
+// Ensure returns the ACLs for `dedup topics ensure`. Existing topics do not need
+// Create.
+func Ensure(topics []Name) List {
+	var all List
 	for _, n := range topics {
-		all = append(all, Right{Topic, n, Create}, Right{Topic, n, Describe}, Right{Topic, n, DescribeConfigs})
+		all = append(all, Entry{Topic, n, Create}, Entry{Topic, n, Describe}, Entry{Topic, n, DescribeConfigs})
 	}
 	return all
 }
 
-// Check are the rights of `dedup topics check` on every topic that it looks for.
-func Check(topics []Name) Rights {
-	var all Rights
+// Check returns the ACLs for `dedup topics check`.
+func Check(topics []Name) List {
+	var all List
 	for _, n := range topics {
-		all = append(all, Right{Topic, n, Describe}, Right{Topic, n, DescribeConfigs})
+		all = append(all, Entry{Topic, n, Describe}, Entry{Topic, n, DescribeConfigs})
 	}
 	return all
 }
 
-// Doctor are the rights that `dedup doctor` has use for beside the filter's: to
-// compare the retention of raw topics.
-func Doctor(raw []Name) Rights {
-	var all Rights
+// Doctor returns the extra ACLs that let `dedup doctor` check the retention of raw
+// topics.
+func Doctor(raw []Name) List {
+	var all List
 	for _, n := range raw {
-		all = append(all, Right{Topic, n, DescribeConfigs})
+		all = append(all, Entry{Topic, n, DescribeConfigs})
 	}
 	return all
 }
 
-// Serve are the rights of the API on every topic of the filter's, where places of
-// records are asked about. It is in no group.
-func Serve(topics []Name) Rights { return Tail(topics) }
+// Serve returns the ACLs that the API needs to read records by address. It joins
+// no group.
+func Serve(topics []Name) List { return Tail(topics) }
 
-// Tail are the rights of `dedup topics tail` on the topics it shows. It is in no
-// group.
-func Tail(topics []Name) Rights {
-	var all Rights
+// Tail returns the ACLs for `dedup topics tail`. It joins no group.
+func Tail(topics []Name) List {
+	var all List
 	for _, n := range topics {
-		all = append(all, Right{Topic, n, Read})
+		all = append(all, Entry{Topic, n, Read})
 	}
 	return all
 }

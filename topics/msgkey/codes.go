@@ -1,7 +1,7 @@
 package msgkey
 
-// Code says why there is no key. The list is closed, so a Code may be a metric
-// label and a header value; "" means that there is a key.
+// Code is the reason why a message has no key, or "" if it has one. The set is
+// fixed, so codes are safe as metric labels and header values.
 type Code string
 
 // Codes of the chain and of the clean-up every format shares.

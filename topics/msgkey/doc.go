@@ -1,5 +1,5 @@
-// Package msgkey turns a message's octets into its dedup key, or into a closed
-// code that says why there is none. It also holds the payload hashes.
+// Package msgkey extracts a deduplication key from a message, or returns a reason
+// code if it has none. It also computes payload hashes.
 //
 // An extractor reads the key of one format: header (the explicit key), edifact
 // (ISO 9735 UNB), x12 (X12.5 ISA), ubl and cii (EN 16931 invoices), sbdh
@@ -23,5 +23,5 @@
 // The package is pure: no I/O, no clock, no state. Work is one linear scan of
 // the value, and memory does not grow with the number of segments.
 //
-// A further format is one file with its extractor and one line in table.
+// A further format is one file with its extractor and one entry in the extractor table.
 package msgkey
