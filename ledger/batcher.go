@@ -8,35 +8,33 @@ import (
 	"time"
 )
 
-// The bounds of a Gatherer where its configuration names none.
+// Defaults of BatcherConfig.
 const (
 	defaultWaiting      = 10_000
 	defaultBatchTimeout = 2 * time.Second
 )
 
-// GatherConfig is what a Gatherer is made of.
+// BatcherConfig configures a Batcher.
 type BatcherConfig struct {
 	Next Caller
-	// Waiting is how many calls of one ledger scope may wait; 0 means 10,000. One
-	// above it is refused with ErrUnavailable.
+	// Waiting limits the queue per ledger scope; 0 means 10,000. Further requests get ErrUnavailable.
 	Waiting int
-	// Timeout is how long one registration of gathered calls may take; 0 means 2 s.
-	// It is not that of a caller: one who gives up takes nothing from the others.
+	// Timeout limits one batch; 0 means 2 s. It is independent of callers' deadlines, so one
+	// cancellation does not fail the others.
 	Timeout time.Duration
 }
 
-// Gatherer registers calls together that come while a registration of their ledger
-// scope is in flight: there is one writer per scope anyway (its lock), and a
-// statement of many costs little more than one of a single call. There is no timer:
-// a call of an idle scope waits for nothing.
+// Batcher combines requests that arrive while their ledger scope has a registration in
+// flight. The scope lock serializes writers anyway, and a batch costs little more than one
+// request. An idle scope adds no delay.
 type Batcher struct {
 	cfg BatcherConfig
 
 	mu     sync.Mutex
-	scopes map[string][]*waiting // of a scope in flight: who comes next, in order
+	scopes map[string][]*waiting // queue of each busy scope
 }
 
-// waiting are the calls of one caller.
+// waiting holds one caller's requests.
 type waiting struct {
 	requests []Request
 	done     chan struct{} // closed when answer or err is there
@@ -44,7 +42,7 @@ type waiting struct {
 	err      error
 }
 
-// NewGatherer makes one; it has nothing to close.
+// NewBatcher returns a Batcher. It needs no closing.
 func NewBatcher(cfg BatcherConfig) *Batcher {
 	if cfg.Waiting <= 0 {
 		cfg.Waiting = defaultWaiting
@@ -55,9 +53,8 @@ func NewBatcher(cfg BatcherConfig) *Batcher {
 	return &Batcher{cfg: cfg, scopes: map[string][]*waiting{}}
 }
 
-// Call answers when the registration that took the calls has ended, or ctx. Calls
-// of several ledger scopes are a batch already and go by themselves. Whether calls
-// were registered whose ctx ended is unknown, as with ErrUnavailable.
+// Call implements Caller. Requests that span scopes bypass batching. If ctx ends first,
+// the outcome is unknown.
 func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, error) {
 	scope, one := oneScope(requests)
 	if !one {
@@ -76,7 +73,7 @@ func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, erro
 	}
 }
 
-// oneScope is the ledger scope of calls that have one in common.
+// oneScope returns the ledger scope that all requests share, if any.
 func oneScope(requests []Request) (scope string, one bool) {
 	for i := range requests {
 		keys := requests[i].Keys
@@ -88,7 +85,7 @@ func oneScope(requests []Request) (scope string, one bool) {
 	return scope, len(requests) > 0
 }
 
-// enter starts the scope's registrations, or waits behind the one in flight.
+// enter starts a worker for an idle scope, or joins its queue.
 func (g *Batcher) enter(ctx context.Context, scope string, w *waiting) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -105,7 +102,7 @@ func (g *Batcher) enter(ctx context.Context, scope string, w *waiting) error {
 	return nil
 }
 
-// leave takes calls back that were not sent yet.
+// leave removes requests that have not been sent.
 func (g *Batcher) leave(scope string, w *waiting) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -118,7 +115,7 @@ func (g *Batcher) leave(scope string, w *waiting) {
 	}
 }
 
-// work registers until nobody waits.
+// work registers batches until the queue is empty.
 func (g *Batcher) work(ctx context.Context, scope string, batch []*waiting) {
 	for len(batch) > 0 {
 		g.register(ctx, batch)
@@ -126,8 +123,7 @@ func (g *Batcher) work(ctx context.Context, scope string, batch []*waiting) {
 	}
 }
 
-// next are those who waited, as many as fit into one statement; without any the
-// scope is idle again.
+// next dequeues one statement's requests, or marks the scope idle.
 func (g *Batcher) next(scope string) (batch []*waiting) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -146,8 +142,7 @@ func (g *Batcher) next(scope string) (batch []*waiting) {
 	return batch
 }
 
-// register asks once for all. Data that the tables refuse is one caller's: then each
-// is asked for by itself.
+// register sends a batch. After a data error it retries each caller alone, so only the offender fails.
 func (g *Batcher) register(ctx context.Context, batch []*waiting) {
 	var requests []Request
 	for _, w := range batch {
@@ -186,7 +181,7 @@ func (g *Batcher) forward(ctx context.Context, requests []Request) (*Response, e
 	return answer, nil
 }
 
-// Waiting is how many callers wait for a ledger scope: for a metric, and tests.
+// Waiting returns the number of callers queued for a ledger scope.
 func (g *Batcher) Waiting(scope string) int {
 	g.mu.Lock()
 	defer g.mu.Unlock()

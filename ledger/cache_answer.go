@@ -2,26 +2,21 @@ package ledger
 
 import "time"
 
-// answerMargin is kept from the end of a window: SEEN is said of a row that lives
-// when the answer arrives. clockDrift is added to it, per time carried forward: how
-// far the local clock may lag behind Postgres's.
+// The cache stops answering answerMargin before a window ends, so the row is still live
+// when SEEN arrives. The margin grows with elapsed time to allow for clock drift.
 const (
 	answerMargin = time.Second
-	clockDrift   = 1000 // one in so many; clocks are specified to one in 5,000 or better
+	clockDrift   = 1000 // 1 part in 1,000; real clocks drift by 1 in 5,000 or less
 )
 
-// MayRecall reports whether a fact of Redis may answer a call at all (D16). Only
-// Postgres may where
+// MayUseCache reports whether Redis may answer a request. PostgreSQL must answer if:
 //
-//   - the client named the attempt: it may have been answered before, and gets that
-//     answer. Attempt 1 was NEW and its window ended, attempt 2 made the next row and
-//     its fact; attempt 1 again is NEW, and by that fact it would be SEEN and lost;
-//   - the client asks for it (fresh);
-//   - the rule lets records of Kafka in (entry: both): one that took the row over may
-//     never be committed, or be refused by an output, and then the next copy is NEW,
-//     while the fact of the row before still lives in Redis. So where the rule of
-//     another flow of the ledger scope does. With entry: kafka the caller is refused;
-//   - hashes of a canonical mode are compared: a fact has none.
+//   - the client named the attempt. A retry must get its original NEW, even if a
+//     later attempt has since created and cached another row;
+//   - the client asked for a fresh answer;
+//   - Kafka may feed the ledger scope. A record that took the row over may never
+//     commit, which frees the key while the old entry is still cached;
+//   - the flow compares canonical hashes, which the cache does not store.
 func MayUseCache(c *Request) bool {
 	switch c.Entry {
 	case "", "auto", "api":
@@ -32,13 +27,12 @@ func MayUseCache(c *Request) bool {
 		c.Attempt == "" && c.HashMode == HashRaw
 }
 
-// Answers reports whether a fact says SEEN to a call that MayRecall: one of a live
-// row of the same key and payload that a call of the API registered. now is the clock
-// of any answer of Postgres, carried forward to local. It is pure.
+// Answers reports whether a cache entry proves that a request is SEEN: the row is live,
+// came through the API, and has the same key and payload. now is any reading of
+// PostgreSQL's clock, extrapolated to local. It is pure.
 //
-// Facts of records do not answer: their scope is Kafka's, and its callers are refused
-// or come with entry: both. Nor do those of imports, which do not tell whose scope it
-// is. A call registers one key, so no row of one is an alias.
+// Kafka and import entries never answer, because they do not show that the API may use the
+// scope. API rows have one key, so none is an alias.
 func Answers(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
 	if now.Postgres.IsZero() || !MayUseCache(c) {
 		return false
@@ -50,7 +44,7 @@ func Answers(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
 		return false
 	case f.Origin.Gate != IngressAPI, f.HashMode != HashRaw, f.PayloadSHA256 != c.PayloadSHA256:
 		return false
-	case f.FirstSeenAt.After(latest): // of a row that no clock can have shown yet
+	case f.FirstSeenAt.After(latest): // dated in the future
 		return false
 	default:
 		return latest.Add(answerMargin + elapsed/clockDrift).Before(f.ExpiresAt)

@@ -9,50 +9,43 @@ import (
 	"time"
 )
 
-// Recaller reads facts in the tier that remembers, parallel to the keys; zero where
-// it knows none.
+// CacheReader returns one cache entry per key, zero for a miss.
 type CacheReader interface {
 	Recall(ctx context.Context, keys []Key) ([]CacheEntry, error)
 }
 
-// HotCallerConfig is what a HotCaller is made of.
+// HotCallerConfig configures a HotCaller.
 type HotCallerConfig struct {
-	Next Caller      // PostgreSQL, by a Gatherer
-	Hot  CacheReader // nil: PostgreSQL answers all
-	// Repeats holds what Redis answered. It belongs to whoever made it.
+	Next Caller      // PostgreSQL, through a Batcher
+	Hot  CacheReader // nil disables cache reads
+	// Repeats buffers duplicates answered from the cache. The caller closes it.
 	Repeats *Repeats
-	// Drain takes the rows of durability: fast; nil: every call is strict. It belongs to
-	// whoever made it.
+	// Drain writes fast-durability rows; nil makes every request strict. The caller closes it.
 	Drain *Drain
-	// Withdraw and Tombs are what Withdraw needs: PostgreSQL, and the tier that is told
-	// of closed rows; nil Tombs: nothing is.
+	// Withdraw closes rows in PostgreSQL. Tombs, if set, receives their tombstones.
 	Withdraw Withdrawer
 	Tombs    CacheWriter
-	// Confirm is told the facts of what PostgreSQL answered: Tiers.Confirm; nil:
-	// nobody is.
+	// Confirm, if set, receives PostgreSQL's results for caching; see Tiers.Confirm.
 	Confirm func(entries []CacheEntry, now Clock)
-	// Observe is told of each look-up in Redis, and how many of its calls that
-	// answered; nil: nobody is.
+	// Observe, if set, is called after each Redis lookup.
 	Observe func(took time.Duration, asked, answered int, err error)
 }
 
-// HotCaller is a Caller that answers SEEN from facts in Redis where these can tell
-// (D16, Answers), and asks PostgreSQL about all else: it alone says DRIFT, and NEW
-// but to calls of durability: fast.
-// A Redis that is down, slow or empty costs a look-up; PostgreSQL down leaves the
-// answers that Redis can give.
+// HotCaller is a Caller that answers SEEN from the cache where Answers allows it, and NEW
+// for durability: fast. Everything else goes to PostgreSQL. A Redis failure costs one
+// lookup; during a PostgreSQL outage cache hits still succeed.
 type HotCaller struct {
 	cfg HotCallerConfig
 
 	mu       sync.Mutex
-	now      Clock           // of the latest answer of PostgreSQL; zero before the first
-	back     time.Time       // when that answer was here
+	now      Clock           // latest reading; zero before the first
+	back     time.Time       // when that reading arrived
 	admitted map[string]bool // ledger scopes that the API is known to feed
 
 	tombstones tombstoneQueue
 }
 
-// NewHotCaller makes one. Close ends it; its parts are closed behind it.
+// NewHotCaller returns a HotCaller. Close it before its dependencies.
 func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 	if cfg.Confirm == nil {
 		cfg.Confirm = func([]CacheEntry, Clock) {}
@@ -65,11 +58,10 @@ func NewHotCaller(cfg HotCallerConfig) *HotCaller {
 	return h
 }
 
-// Call answers as Caller. With an error the answer may be there all the same: it
-// holds what Redis answered, and calls without a verdict got none.
+// Call implements Caller. It may return partial results from Redis together with an error.
 //
-// What Redis knows is taken when PostgreSQL has answered the rest: of a call that is
-// refused for its data, which its caller halves and sends again, nothing is counted.
+// Cache hits are counted only after PostgreSQL has answered the rest, so a rejected batch
+// can be bisected and resent without double counting.
 func (h *HotCaller) Call(ctx context.Context, requests []Request) (*Response, error) {
 	if h.cfg.Drain != nil && slices.ContainsFunc(requests, func(c Request) bool { return c.Claimed }) {
 		return h.callFast(ctx, requests)
@@ -77,7 +69,7 @@ func (h *HotCaller) Call(ctx context.Context, requests []Request) (*Response, er
 	return h.answer(ctx, requests, nil)
 }
 
-// answer is Call behind the bids, which found something under some of the keys.
+// answer handles requests that Redis reservations left unresolved.
 func (h *HotCaller) answer(ctx context.Context, requests []Request, found reservedKeys) (*Response, error) {
 	r := h.lookUp(ctx, requests, found)
 	out := &Response{Called: make([]RequestResult, len(requests))}
@@ -101,17 +93,17 @@ func (h *HotCaller) answer(ctx context.Context, requests []Request, found reserv
 	return out, err
 }
 
-// recalled is what Redis knows of calls.
+// cacheLookup splits requests into cache hits and misses.
 type cacheLookup struct {
-	rest    []int // whom it cannot answer
-	hot     []int // whom it can, in order
+	rest    []int // indexes of misses
+	hot     []int // indexes of hits, in order
 	entries []CacheEntry
-	asked   int // 0 where bids have spared the look-up
+	asked   int // 0 if reservations made the lookup unnecessary
 	took    time.Duration
 }
 
-// recall asks Redis about the calls that a fact may answer. Those of one key stay
-// together, so that they get their verdicts in order.
+// lookUp reads the cache. Requests for one key go to the same tier, which keeps their
+// verdicts in order.
 func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reservedKeys) (r cacheLookup) {
 	may, keys := h.cacheable(requests)
 	clock := h.clock()
@@ -125,7 +117,7 @@ func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reserv
 	start := time.Now()
 	entries, err := h.entries(ctx, keys, found)
 	r.took = time.Since(start)
-	if err != nil { // Redis and its trouble are no error of a call
+	if err != nil { // fall back to PostgreSQL
 		h.cfg.Observe(r.took, r.asked, 0, err)
 		r.rest = all(len(requests))
 		return r
@@ -154,7 +146,7 @@ func (h *HotCaller) lookUp(ctx context.Context, requests []Request, found reserv
 	return r
 }
 
-// mayRecall are the calls that a fact may answer.
+// cacheable returns the requests that the cache may answer.
 func (h *HotCaller) cacheable(requests []Request) (may []int, keys []Key) {
 	if h.cfg.Hot == nil || h.cfg.Repeats == nil {
 		return nil, nil
@@ -186,8 +178,8 @@ func all(n int) []int {
 	return indexes
 }
 
-// take says SEEN, and is those that PostgreSQL is to answer after all: at the bound of
-// the repeats, and where a window came to its end meanwhile.
+// take answers hits with SEEN. It returns those left for PostgreSQL because the buffer is
+// full or the window has ended.
 func (h *HotCaller) take(requests []Request, r cacheLookup, out *Response) (left []int) {
 	local, clock := time.Now(), h.clock()
 	now := clock.Postgres.Add(clock.Elapsed(local))
@@ -209,7 +201,7 @@ func (h *HotCaller) take(requests []Request, r cacheLookup, out *Response) (left
 	return left
 }
 
-// seenBy is SEEN by a fact.
+// seenBy builds a SEEN result from a cache entry.
 func seenBy(f *CacheEntry, number int64) RequestResult {
 	e := Entry{
 		Scope: f.Scope, Key: f.Key, Origin: f.Origin, PayloadSHA256: f.PayloadSHA256, HashMode: f.HashMode,
@@ -218,9 +210,8 @@ func seenBy(f *CacheEntry, number int64) RequestResult {
 	return RequestResult{Result: Result{Entry: e, Repeat: number}, Verdict: Seen, Hot: true}
 }
 
-// ask asks PostgreSQL about some of the calls, behind what was answered of their keys.
-// Where that cannot be counted now it asks all the same: a number too low is no wrong
-// verdict.
+// forward sends requests to PostgreSQL after flushing pending writes for their keys. A
+// failed duplicate flush is ignored: it lowers a count but changes no verdict.
 func (h *HotCaller) forward(ctx context.Context, requests []Request, which []int, found reservedKeys, out *Response) error {
 	asked, keys := make([]Request, len(which)), make([]Key, 0, len(which))
 	for j, i := range which {
@@ -253,8 +244,8 @@ func (h *HotCaller) forward(ctx context.Context, requests []Request, which []int
 	return nil
 }
 
-// confirm tells Redis what PostgreSQL answered. An answer that was given before is
-// left out: its row may be over, or closed by a record that took it over.
+// confirm caches PostgreSQL's results. It skips replayed attempts, whose rows may have
+// expired or been taken over.
 func (h *HotCaller) confirm(requests []Request, answer *Response, local time.Time) {
 	now := Clock{Postgres: answer.Now, Local: local}
 	h.SetClock(now)

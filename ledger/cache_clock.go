@@ -2,8 +2,8 @@ package ledger
 
 import "time"
 
-// SetClock tells of a reading of PostgreSQL's clock that has just come back. Without one
-// Redis answers nobody; each answer to a call is one too.
+// SetClock records a fresh reading of PostgreSQL's clock. The cache is unused until the
+// first reading; every PostgreSQL response supplies another.
 func (h *HotCaller) SetClock(now Clock) {
 	back := time.Now()
 	h.mu.Lock()
@@ -13,7 +13,7 @@ func (h *HotCaller) SetClock(now Clock) {
 	}
 }
 
-// clock is that of the latest answer of PostgreSQL, to a call or to a flush of repeats.
+// clock returns the latest reading, from a request or a duplicate flush.
 func (h *HotCaller) clock() Clock {
 	h.mu.Lock()
 	now := h.now
@@ -27,8 +27,8 @@ func (h *HotCaller) clock() Clock {
 	return now
 }
 
-// earliest is a time that PostgreSQL's clock has passed, so that a row which is dated by
-// it does not lie in the future when it arrives. Zero before the first reading.
+// earliest returns a lower bound of PostgreSQL's clock, so rows are never dated in the
+// future. It is zero before the first reading.
 func (h *HotCaller) earliest() time.Time {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -1,12 +1,10 @@
 package ledger
 
-// FactsOf is what the hot tier is told of a batch: one fact per key, aliases as
-// well, its last state. Call it only with the answers of committed registrations, results in
-// the order of their registrations. It is pure.
+// CacheEntriesOf returns the final state of each key and alias in a committed batch.
+// results is parallel to registrations. It is pure.
 //
-// A row made in the batch stays Inserted although later copies of it in the
-// same batch were repeats: Postgres had no row when the batch began, and that is
-// what a witness is compared with.
+// A row created in the batch stays Inserted even if duplicates follow, because mismatch
+// detection compares with the state before the batch.
 func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry {
 	entries := make([]CacheEntry, 0, len(results))
 	at := make(map[[2]string]int, len(results))
@@ -26,11 +24,11 @@ func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry
 	}
 	for i := range min(len(registrations), len(results)) {
 		if len(registrations[i].Keys) == 0 || results[i].Refused != "" || results[i].Entry.Key == "" {
-			continue // nothing of it is in the ledger under a key
+			continue // the record has no row
 		}
 		f := cacheEntryOf(&results[i])
 		if registrations[i].Attempt != "" {
-			f.Inserted = false // Redis may well know the row that it took over: that is no witness
+			f.Inserted = false // the row taken over may be cached; that is no mismatch
 		}
 		take(f)
 		for _, alias := range aliasesMet(&registrations[i], &results[i]) {
@@ -41,8 +39,8 @@ func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry
 	return entries
 }
 
-// aliasesMet are the keys, beside that of the entry, whose row it is as well: all
-// that a record has made or owns, or the one by which it is a repeat.
+// aliasesMet returns the other keys known to share the row: the owner's aliases, or the
+// key a duplicate matched.
 func aliasesMet(r *Registration, res *Result) []Key {
 	if res.Entry.Origin == r.Origin {
 		return r.Keys[1:]
@@ -62,7 +60,7 @@ func cacheEntryOf(r *Result) CacheEntry {
 		FirstSeenAt:   r.Entry.FirstSeenAt,
 		ExpiresAt:     r.Entry.ExpiresAt,
 		RetryCount:    max(r.Entry.RetryCount, r.Repeat),
-		Inserted:      r.Inserted && !r.Orphan, // of an orphan's row Redis may well know: that is no witness
+		Inserted:      r.Inserted && !r.Orphan, // a cached orphan is no mismatch
 	}
 }
 

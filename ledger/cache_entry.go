@@ -6,8 +6,7 @@ import (
 	"github.com/google/uuid"
 )
 
-// Fact is what the hot tier remembers of a live row, written only after the
-// commit of what it tells.
+// CacheEntry is the cached form of a row. It is written only after the commit.
 type CacheEntry struct {
 	Scope, Key    string
 	Origin        Origin
@@ -16,17 +15,17 @@ type CacheEntry struct {
 	FirstSeenAt   time.Time
 	ExpiresAt     time.Time
 	RetryCount    int64
-	Inserted      bool // the row was made in this batch: a live fact of another origin is then a witness
-	// ID is the row's dedup-id (Entry.ID) in a fact of an API call that was read: its
-	// origin tells no client then. Zero in all others.
+	Inserted      bool // created in this batch, so a live entry of another origin is a mismatch
+	// ID is the dedup-id of an API entry read from Redis, whose origin has no client.
+	// Otherwise it is zero.
 	ID     uuid.UUID
 	Closed bool // a tombstone: the row was closed before it expired
 }
 
-// Witness is a live fact of another origin where PostgreSQL had no row: a sign
-// that PostgreSQL forgot. It changes no verdict.
+// CacheMismatch is a live cache entry for a key that PostgreSQL had no row for, which
+// suggests lost commits. It changes no verdict.
 type CacheMismatch struct {
 	Fact    CacheEntry // what was written now
-	Was     Origin     // what Redis remembered
+	Was     Origin     // what Redis held
 	WasSeen time.Time
 }

@@ -12,8 +12,8 @@ func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
 	return within(ctx, "counting repeats", func() error { return r.flush(ctx, keys) })
 }
 
-// flush counts what is held of keys by now; nil is all. What got no answer before goes
-// first, under its number.
+// flush writes the buffered duplicates of keys (nil means all). Unconfirmed batches go
+// first, with their original numbers.
 func (r *Repeats) flush(ctx context.Context, keys []Key) error {
 	select {
 	case r.turn <- struct{}{}:
@@ -37,7 +37,7 @@ func (r *Repeats) flush(ctx context.Context, keys []Key) error {
 	}
 }
 
-// waiting is how many lines are held of keys that were not sent yet.
+// waiting returns the number of unsent lines for keys.
 func (r *Repeats) waiting(keys []Key) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,11 +48,11 @@ func (r *Repeats) waiting(keys []Key) (n int) {
 	return n
 }
 
-// each goes through what is kept of keys, nil is all that has lines, until do says enough.
+// each visits the rows of keys (nil means all with unsent lines) until do returns false.
 func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 	for e := r.unsent.Front(); keys == nil && e != nil; {
 		k, _ := e.Value.(*bufferedRow)
-		if e = e.Next(); !do(k) { // which may take k out
+		if e = e.Next(); !do(k) { // do may unlink k
 			return
 		}
 	}
@@ -65,8 +65,8 @@ func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 	}
 }
 
-// again sends what waits. A flush that PostgreSQL refuses has written nothing: it is
-// halved, and a refused row by itself is given up.
+// sendPending sends queued batches. A rejected batch wrote nothing; it is bisected and the
+// offending row dropped.
 func (r *Repeats) sendPending(ctx context.Context) error {
 	for len(r.stuck) > 0 {
 		b := r.stuck[0]
@@ -114,7 +114,7 @@ func (r *Repeats) halve(ctx context.Context, b *batch, why error) {
 	r.cfg.Log.WarnContext(ctx, "PostgreSQL rejected duplicate counts for a cached row; the counts are dropped", "count", lost, "error", why)
 }
 
-// settle takes the lines of a batch off what is held, and is how many repeats they are.
+// release removes a batch from the buffer and returns its number of duplicates.
 func (b *batch) release(r *Repeats) (repeats int64) {
 	for i, k := range b.of {
 		lines := b.flush.Rows[i].Lines
@@ -130,7 +130,7 @@ func (b *batch) release(r *Repeats) (repeats int64) {
 	return repeats
 }
 
-// counted settles a batch, and tells Redis the counts.
+// counted releases a written batch and caches the new counts.
 func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 	entries := make([]CacheEntry, 0, len(b.of))
 	now := Clock{Postgres: answer.Now, Local: local}
@@ -141,7 +141,7 @@ func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 		if i >= len(answer.Retry) || answer.Retry[i] == 0 {
 			continue
 		}
-		// What was answered since is above it.
+		// Add the duplicates answered since the batch was cut.
 		since := int64(0)
 		for j := range k.lines {
 			since += k.lines[j].Count
@@ -155,7 +155,7 @@ func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 	r.cfg.Confirm(entries, now)
 }
 
-// cut takes lines for a flush, as many as it may have, and says how many.
+// cut takes the next batch from the buffer and returns its line count.
 func (r *Repeats) cut(keys []Key) (b *batch, n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

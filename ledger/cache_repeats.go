@@ -14,105 +14,101 @@ import (
 	"github.com/sethvargo/go-retry"
 )
 
-// The bounds of Repeats where its configuration names none.
+// Defaults of RepeatsConfig.
 const (
 	defaultRepeatLines = 10_000
 	defaultRepeatEvery = time.Second
 	defaultRepeatKeep  = 100
 	defaultRepeatWait  = 500 * time.Millisecond
-	// maxRepeatLines is how many lines one flush has.
+	// maxRepeatLines limits the size of one flush.
 	maxRepeatLines = 2000
 )
 
-// Repeater is the tier that counts repeats: PostgreSQL.
+// Repeater is the tier that counts duplicates: PostgreSQL.
 type Repeater interface {
-	// Repeat counts a flush. The errors are those of a chunk; after ErrUnavailable
-	// the same flush comes again and counts once.
+	// Repeat writes a flush idempotently, so it can be retried after ErrUnavailable. Errors
+	// are as for Registrar.
 	Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer, error)
 }
 
-// RepeatFlush is what one statement counts. One process sends one at a time.
+// RepeatFlush is one statement's duplicates. A process has at most one in flight.
 type RepeatFlush struct {
 	Process uuid.UUID
-	Number  int64 // 1 and upwards, by process; one that comes again has its number again
+	Number  int64 // per-process sequence from 1; unchanged on retry
 	Rows    []RepeatedRow
 }
 
-// RepeatedRow is a row and the repeats of it that Redis answered.
+// RepeatedRow is a row and the duplicates of it that Redis answered.
 type RepeatedRow struct {
-	Key           Key // Window is not looked at
+	Key           Key // Window is ignored
 	FirstSeenAt   time.Time
-	PayloadSHA256 [32]byte // of the repeats, as of the row
+	PayloadSHA256 [32]byte // shared by the row and its duplicates
 	Lines         []RepeatLine
 }
 
-// RepeatLine is one repeat, or, with a Count above 1 or without an attempt, so many of
-// one account and hour that are only counted.
+// RepeatLine is one duplicate or, without an attempt, a total for one flow and hour.
 type RepeatLine struct {
-	At              time.Time // Postgres's clock, carried forward
+	At              time.Time // extrapolated from PostgreSQL's clock
 	Account         string    // tenant:flow
 	Client, Attempt string
 	Source          string
 	Count, Bytes    int64
 }
 
-// RepeatAnswer is what a flush came to.
+// RepeatAnswer is the outcome of a flush.
 type RepeatAnswer struct {
-	Now time.Time // Postgres's clock after the locks
-	// Again: it was counted before; nothing was written, and Retry is empty.
+	Now time.Time // PostgreSQL's clock after the locks
+	// Again means that the flush was already applied. Retry is then empty.
 	Again bool
-	// Retry is parallel to the rows: their repeats by now; 0: the row is gone or
-	// closed, and the accounts and sightings alone were kept.
+	// Retry is each row's new duplicate count. It is 0 for a missing or closed row, for which
+	// only hourly counts and events were written.
 	Retry []int64
 }
 
-// RepeatsConfig is what Repeats is made of.
+// RepeatsConfig configures Repeats.
 type RepeatsConfig struct {
 	Cold Repeater
-	// Confirm is told the rows' counts after a flush, as facts; nil: nobody is.
+	// Confirm, if set, receives updated cache entries after a flush.
 	Confirm func(entries []CacheEntry, now Clock)
-	// Lines is how many may be held; 0 means 10,000. Who comes then is answered by
-	// PostgreSQL.
+	// Lines limits the buffer; 0 means 10,000. When it is full, PostgreSQL answers.
 	Lines int
-	Early int           // so many lines do not wait for their second; 0 means half of Lines
+	Early int           // flush early at this many lines; 0 means half of Lines
 	Every time.Duration // between flushes; 0 means 1 s
-	Keep  int           // repeats of a row that are kept one by one (sightings.keep_per_key); 0 means 100
-	// Wait is how long a call waits until what was answered of its key is counted; 0
-	// means 500 ms.
+	Keep  int           // duplicates of a row that are kept one by one (sightings.keep_per_key); 0 means 100
+	// Wait limits how long a request waits for its key's flush; 0 means 500 ms.
 	Wait time.Duration
 	Log  *slog.Logger // nil: nothing is logged
 }
 
-// RepeatsStats are counts since the start of the process, and what is held now.
+// RepeatsStats holds counters since process start, and the buffer size.
 type RepeatsStats struct {
-	Answered int64 // repeats taken in
-	Flushed  int64 // repeats that PostgreSQL counted
-	Lost     int64 // repeats that PostgreSQL refuses, or that were left at the end
+	Answered int64 // duplicates buffered
+	Flushed  int64 // duplicates that PostgreSQL counted
+	Lost     int64 // duplicates rejected by PostgreSQL or left at shutdown
 	Failed   int64 // flushes that ended with an error
-	Full     int64 // repeats not taken in, at the bound
-	Lines    int   // held now
+	Full     int64 // duplicates refused by a full buffer
+	Lines    int   // currently buffered
 }
 
-// Repeats holds the repeats that Redis answered until PostgreSQL has counted them:
-// every second, when many wait, for a key before that is asked of PostgreSQL,
-// and whole at Close.
+// Repeats buffers duplicates answered from the cache until PostgreSQL has counted them. It
+// flushes periodically, when filling up, before a key goes to PostgreSQL, and on Close.
 type Repeats struct {
 	cfg     RepeatsConfig
 	process uuid.UUID
-	turn    chan struct{} // held by who flushes
-	wake    chan struct{} // holds one token while there is much to flush
+	turn    chan struct{} // flush lock
+	wake    chan struct{} // requests an early flush
 	stop    chan struct{}
 	done    chan struct{}
 
-	// With the turn:
+	// Guarded by turn.
 	number int64
-	stuck  []*batch // flushes without an answer, and halves of a refused one: oldest first
+	stuck  []*batch // unconfirmed or bisected batches, oldest first
 
 	mu   sync.Mutex
-	rows map[scopedKey][]*bufferedRow // of a key; several only where it got another row
-	// Every call needs the mutex, so nothing goes through all rows with it. Of *kept, oldest first:
-	unsent   list.List // those with lines
-	idle     list.List // those of which nothing is pending
+	rows map[scopedKey][]*bufferedRow // several per key only if it was registered again
+	// These lists of *bufferedRow, oldest first, avoid scanning all rows under mu.
+	unsent   list.List // rows with unsent lines
+	idle     list.List // rows with nothing pending
 	held     int       // lines, those in flight too
 	rowCount int
 	tick     int64
@@ -123,17 +119,17 @@ type Repeats struct {
 
 type scopedKey struct{ scope, key string }
 
-// kept is what is held of a row.
+// bufferedRow holds one row's pending duplicates.
 type bufferedRow struct {
 	entry   CacheEntry
-	high    int64 // the highest number of a repeat that is known
+	high    int64 // highest known duplicate ordinal
 	lines   []RepeatLine
 	pending int           // lines without an answer, those in flight too
 	tick    int64         // of the last use
 	link    *list.Element // in unsent or idle; nil while all its lines are in flight
 }
 
-// batch is a flush on its way, with the rows it is of.
+// batch is a flush and its rows.
 type batch struct {
 	flush RepeatFlush
 	of    []*bufferedRow
@@ -170,8 +166,8 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 	return r
 }
 
-// Take holds a repeat of the row of f and numbers it: the fact's count and what this
-// process has answered since. false: nothing is held, at the bound or after Close.
+// Take buffers a duplicate of f and returns its ordinal: the cached count plus those
+// answered here since. ok is false if the buffer is full or closed.
 func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -184,7 +180,7 @@ func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, o
 		At: at, Account: c.Account, Client: c.Origin.Client, Attempt: c.Origin.Attempt, Source: c.SourceService,
 		Count: 1, Bytes: c.Bytes,
 	}
-	if number > int64(r.cfg.Keep) { // it has no sighting
+	if number > int64(r.cfg.Keep) { // counted only, without an event
 		line.Client, line.Attempt, line.Source = "", "", ""
 	}
 	into := k.sum(&line)
@@ -214,7 +210,7 @@ func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, o
 	return number, true
 }
 
-// sum is the line that counts what line does, if it is one that is only counted.
+// sum returns the total that a count-only line can be added to, or nil.
 func (k *bufferedRow) sum(line *RepeatLine) *RepeatLine {
 	if k == nil || line.Attempt != "" {
 		return nil
@@ -236,10 +232,10 @@ func (r *Repeats) find(f *CacheEntry) *bufferedRow {
 	return nil
 }
 
-// move takes k out of its list, and puts it at the end of another, or of none.
+// move unlinks k and appends it to the list to, unless that is nil.
 func (r *Repeats) move(k *bufferedRow, to *list.List) {
 	if k.link != nil {
-		r.unsent.Remove(k.link) // a list leaves alone what is not its own
+		r.unsent.Remove(k.link) // no-op if k is in the other list
 		r.idle.Remove(k.link)
 	}
 	if k.link = nil; to != nil {
@@ -255,8 +251,8 @@ func oldest(l *list.List) *bufferedRow {
 	return k
 }
 
-// keep makes room for a row. An old one goes for it, so that a tick finds few to drop; when
-// there are too many, any that has nothing to flush.
+// keep adds a row. It evicts an old idle row to spread the cleanup cost, or any idle row
+// at the size limit.
 func (r *Repeats) keep(f *CacheEntry) *bufferedRow {
 	if r.rowCount >= 2*r.cfg.Lines {
 		r.forget(r.tick+1, 1)
@@ -269,8 +265,7 @@ func (r *Repeats) keep(f *CacheEntry) *bufferedRow {
 	return k
 }
 
-// forget drops at most so many rows that have nothing to flush and were not used since a
-// tick. Until then Redis has been told their count.
+// forget evicts up to most idle rows last used before a tick. Their counts have reached Redis by then.
 func (r *Repeats) forget(before int64, most int) {
 	for k := oldest(&r.idle); k != nil && k.tick < before && most > 0; k, most = oldest(&r.idle), most-1 {
 		r.move(k, nil)
@@ -282,8 +277,7 @@ func (r *Repeats) forget(before int64, most int) {
 	}
 }
 
-// Know tells of repeats that PostgreSQL has counted, so that the next number is above
-// them, whether or not Redis has been told.
+// Know records PostgreSQL's count, so the next ordinal exceeds it even if the cache lags.
 func (r *Repeats) Know(f *CacheEntry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -294,8 +288,8 @@ func (r *Repeats) Know(f *CacheEntry) {
 	}
 }
 
-// Before waits until what was answered of keys is counted, so that what PostgreSQL
-// says of them next is not below it. It gives up with ctx, and after Wait.
+// Before flushes the duplicates of keys, so PostgreSQL's next count includes them. It
+// gives up after Wait or when ctx ends.
 func (r *Repeats) Before(ctx context.Context, keys []Key) error {
 	if !r.pending(keys) {
 		return nil
@@ -330,7 +324,7 @@ func (r *Repeats) Stats() RepeatsStats {
 	return s
 }
 
-// Close flushes all, at most until ctx ends. It takes nothing more in.
+// Close stops accepting duplicates and flushes until done or ctx ends.
 func (r *Repeats) Close(ctx context.Context) error {
 	r.mu.Lock()
 	already := r.closed
@@ -370,7 +364,7 @@ func (r *Repeats) signal() {
 	}
 }
 
-// work flushes until Close. An error is logged when it is the first in a row.
+// work flushes until Close, logging only the first of consecutive errors.
 func (r *Repeats) work() {
 	defer close(r.done)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -388,7 +382,7 @@ func (r *Repeats) work() {
 			r.forget(r.tick-3, r.rowCount)
 			r.mu.Unlock()
 		case <-r.wake:
-			if failing || r.Stats().Lines < r.cfg.Early { // or lines in flight have woken it
+			if failing || r.Stats().Lines < r.cfg.Early { // in-flight lines can cause a stale wake-up
 				continue // the next tick tries again
 			}
 		}

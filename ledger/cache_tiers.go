@@ -16,15 +16,14 @@ type Registrar interface {
 	Register(ctx context.Context, chunk *Chunk) (*Answer, error)
 }
 
-// WitnessCounter keeps the number of witnesses where it outlives the process.
+// MismatchCounter persists the number of cache mismatches.
 type MismatchCounter interface {
 	CountWitnesses(ctx context.Context, mismatches []CacheMismatch) error
 }
 
-// Rememberer is the tier that remembers: Redis.
+// CacheWriter writes to the Redis cache.
 type CacheWriter interface {
-	// Remember tells of facts and returns what contradicts them. ErrOver says that
-	// there was nothing left to tell.
+	// Remember writes entries and returns mismatches. It returns ErrOver if all had expired.
 	Remember(ctx context.Context, now Clock, entries []CacheEntry) ([]CacheMismatch, error)
 }
 
@@ -38,42 +37,40 @@ const (
 	defaultQueue    = 16
 	mismatchTimeout = 5 * time.Second
 
-	// So many facts keep Redis for about 0.1 ms; so many batches that wait end the pacing.
+	// pacedEntries occupy Redis for about 0.1 ms. Pacing stops at a backlog of pacedBatches.
 	pacedEntries = 8
 	pacedPause   = time.Millisecond
 	pacedBatches = 8
 )
 
-// TiersConfig is what a two-tier ledger is made of.
+// TiersConfig configures Tiers.
 type TiersConfig struct {
 	Cold      Registrar
-	Hot       CacheWriter     // nil: nothing is remembered
-	Witnesses MismatchCounter // nil: witnesses are logged and counted in Stats only
-	// Queue is how many batches may wait for Redis; 0 means 16. A batch above
-	// it pushes out the oldest.
+	Hot       CacheWriter     // nil disables caching
+	Witnesses MismatchCounter // nil: mismatches appear only in the log and Stats
+	// Queue limits the batches waiting for Redis; 0 means 16. Overflow drops the oldest.
 	Queue int
-	// Facts bounds them likewise by their facts in all; 0 does not.
+	// Facts limits the total queued entries; 0 means no limit.
 	Facts int
-	// Paced: callers wait for the same Redis, which does one thing at a time. Facts then go
-	// there a few at a time, with pauses, unless they pile up.
+	// Paced writes a few entries at a time unless there is a backlog, so writes do not delay
+	// API lookups in single-threaded Redis.
 	Paced bool
 	Log   *slog.Logger // nil: nothing is logged
-	// Observe is told of each call to a tier, from the goroutine that made it;
-	// nil: nobody is.
+	// Observe, if set, is called after each call to a tier, on that goroutine.
 	Observe func(tier string, took time.Duration, err error)
 }
 
 // TiersStats are counts since the start of the process.
 type TiersStats struct {
-	Remembered int64             // facts handed to Redis without an error
-	Over       int64             // facts of calls whose windows had all ended before: nothing was sent
-	Failed     int64             // facts of calls that ended with an error
-	Dropped    int64             // facts pushed out of the queue, or left at the end
-	Witnesses  map[Ingress]int64 // by the gate of the row written now
+	Remembered int64             // entries written
+	Over       int64             // entries skipped because their whole batch had expired
+	Failed     int64             // entries in failed writes
+	Dropped    int64             // entries dropped on overflow or shutdown
+	Witnesses  map[Ingress]int64 // cache mismatches by the new row's ingress
 }
 
-// Tiers is the two-tier ledger: PostgreSQL decides, Redis remembers (ARCHITECTURE §2,
-// law 4). Nothing that Redis says, or fails to say, reaches an Answer.
+// Tiers registers in PostgreSQL and fills the Redis cache in the background. Redis never
+// influences an Answer.
 type Tiers struct {
 	cfg  TiersConfig
 	wake chan struct{} // holds one token while there may be work
@@ -92,7 +89,7 @@ type pendingWrite struct {
 	entries []CacheEntry
 }
 
-// NewTiers starts the worker that tells Redis. Close ends it.
+// NewTiers starts the cache writer. Close stops it.
 func NewTiers(cfg TiersConfig) *Tiers {
 	if cfg.Queue <= 0 {
 		cfg.Queue = defaultQueue
@@ -110,7 +107,7 @@ func NewTiers(cfg TiersConfig) *Tiers {
 	return t
 }
 
-// Register asks PostgreSQL, and it alone.
+// Register registers a chunk using only PostgreSQL.
 func (t *Tiers) Register(ctx context.Context, chunk *Chunk) (*Answer, error) {
 	start := time.Now()
 	answer, err := t.cfg.Cold.Register(ctx, chunk)
@@ -118,10 +115,9 @@ func (t *Tiers) Register(ctx context.Context, chunk *Chunk) (*Answer, error) {
 	return answer, err
 }
 
-// Confirm hands the facts of a committed batch to the worker and returns at
-// once, whatever state Redis is in. The caller leaves facts alone afterwards.
-// When the queue is full the oldest batch is dropped: the newest facts are the
-// likeliest to be asked for, and a missing fact costs a look at PostgreSQL.
+// Confirm queues a committed batch for caching without blocking, and takes ownership of
+// entries. Overflow drops the oldest batch: recent keys are likelier to be read, and a
+// miss only costs a query.
 func (t *Tiers) Confirm(entries []CacheEntry, now Clock) {
 	if t.cfg.Hot == nil || len(entries) == 0 {
 		return
@@ -148,8 +144,7 @@ func (t *Tiers) Stats() TiersStats {
 	return s
 }
 
-// Close waits until the queue is empty, at most until ctx ends; then the call in
-// hand is cancelled and what is left is dropped. Dropping loses no verdict.
+// Close drains the queue until ctx ends, then drops the rest. No verdict is lost.
 func (t *Tiers) Close(ctx context.Context) error {
 	t.mu.Lock()
 	t.closed = true
@@ -169,8 +164,7 @@ func (t *Tiers) Close(ctx context.Context) error {
 	return nil
 }
 
-// signal is called with the mutex held; the channel's one place makes it never
-// block, and a token that is already there says the same.
+// signal wakes the worker without blocking. The caller holds t.mu.
 func (t *Tiers) signal() {
 	select {
 	case t.wake <- struct{}{}:
@@ -196,7 +190,7 @@ func (t *Tiers) work(ctx context.Context) {
 	}
 }
 
-// pace tells Redis of a batch piece by piece while there is time, and is what is left.
+// pace writes small pieces while there is no backlog, and returns the rest.
 func (t *Tiers) pace(ctx context.Context, b pendingWrite) pendingWrite {
 	for t.cfg.Paced && len(b.entries) > pacedEntries && !t.hurried() {
 		t.writeCache(ctx, pendingWrite{b.now, b.entries[:pacedEntries]})
@@ -237,8 +231,7 @@ func (t *Tiers) dropRest() int64 {
 	return left
 }
 
-// remember makes one call. An error is counted and observed, not logged: the hot
-// tier logs when it goes and when it is back, and a batch is no event.
+// writeCache writes one batch. Errors are only counted, because package hot logs outages.
 func (t *Tiers) writeCache(ctx context.Context, b pendingWrite) {
 	start := time.Now()
 	mismatches, err := t.cfg.Hot.Remember(ctx, b.now, b.entries)
@@ -263,8 +256,7 @@ func (t *Tiers) writeCache(ctx context.Context, b pendingWrite) {
 	t.report(ctx, mismatches)
 }
 
-// report tells of witnesses by number and place, never by key: a key is the
-// partner's data.
+// report logs mismatches by count and address. Keys are partner data and are never logged.
 func (t *Tiers) report(ctx context.Context, mismatches []CacheMismatch) {
 	if len(mismatches) == 0 {
 		return
@@ -282,8 +274,7 @@ func (t *Tiers) report(ctx context.Context, mismatches []CacheMismatch) {
 	if t.cfg.Witnesses == nil {
 		return
 	}
-	// The count outlives a stop: a shutdown in this moment would lose the only
-	// sign that PostgreSQL forgot.
+	// Ignore shutdown: this count may be the only evidence of lost commits.
 	ctx, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), mismatchTimeout,
 		errors.New("counting cache mismatches took longer than "+mismatchTimeout.String()))
 	defer cancel()

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// The bounds of tombstones that Redis did not take yet.
+// Limits of the tombstone retry queue.
 const (
 	tombstoneRetryInterval = time.Second
 	tombstoneTimeout       = time.Second
 	maxTombstones          = 10_000
 )
 
-// graves are tombstones that Redis did not take yet.
+// tombstoneQueue holds tombstones whose write to Redis failed.
 type tombstoneQueue struct {
 	mu      sync.Mutex
 	entries []CacheEntry
@@ -26,10 +26,9 @@ type tombstoneQueue struct {
 	done    sync.WaitGroup
 }
 
-// Withdraw closes the row as Withdrawer, and leaves its tombstone in Redis before it
-// answers, so that no caller is SEEN by its fact behind it. A Redis that does not take
-// it gets it again every second: a fact that another process can read meanwhile is
-// stale by that (D16).
+// Withdraw implements Withdrawer. It writes a tombstone before returning, so the cache
+// stops answering SEEN. A failed write is retried every second; until then other processes
+// may read the stale entry.
 func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) {
 	blind := false
 	if h.cfg.Drain != nil && w.Claimed {
@@ -39,7 +38,7 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 		}
 	}
 	if h.cfg.Repeats != nil {
-		_ = h.cfg.Repeats.Before(ctx, []Key{w.Key}) // counted while the row is open; else in the accounts alone
+		_ = h.cfg.Repeats.Before(ctx, []Key{w.Key}) // after closing, duplicates reach only the hourly counts
 	}
 	e, err := h.cfg.Withdraw.Withdraw(ctx, w)
 	if blind && errors.Is(err, ErrNotFound) {
@@ -52,7 +51,7 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 	return e, nil
 }
 
-// bury tells Redis that a row was closed.
+// invalidate writes or queues the tombstone of a closed row.
 func (h *HotCaller) invalidate(ctx context.Context, e *Entry) {
 	if h.cfg.Tombs == nil {
 		return
@@ -66,18 +65,18 @@ func (h *HotCaller) invalidate(ctx context.Context, e *Entry) {
 	}
 }
 
-// tomb reports whether Redis has taken it, or need not any more.
+// writeTombstone reports whether the tombstone was written or has expired.
 func (h *HotCaller) writeTombstone(ctx context.Context, f *CacheEntry) bool {
 	now := h.clock()
 	if now.Postgres.IsZero() {
-		// Nothing was answered yet. A clock that is late makes the tombstone live longer.
+		// No clock reading yet. An earlier time only lengthens the tombstone's TTL.
 		now = Clock{Postgres: f.FirstSeenAt, Local: time.Now()}
 	}
 	_, err := h.cfg.Tombs.Remember(ctx, now, []CacheEntry{*f})
 	return err == nil || errors.Is(err, ErrOver)
 }
 
-// later keeps a tombstone until Redis has taken it. The oldest goes at the bound.
+// queueTombstone schedules a retry, dropping the oldest tombstone if the queue is full.
 func (h *HotCaller) queueTombstone(f CacheEntry) {
 	g := &h.tombstones
 	g.mu.Lock()
@@ -97,7 +96,7 @@ func (h *HotCaller) queueTombstone(f CacheEntry) {
 	}
 }
 
-// dig works until there is none left.
+// retryTombstones runs until the queue is empty or closed.
 func (h *HotCaller) retryTombstones() {
 	g := &h.tombstones
 	for {
@@ -119,7 +118,7 @@ func (h *HotCaller) retryTombstones() {
 	}
 }
 
-// digOne tells Redis of the oldest, and reports whether it was taken.
+// retryOldestTombstone reports whether it wrote a tombstone.
 func (h *HotCaller) retryOldestTombstone() bool {
 	g := &h.tombstones
 	g.mu.Lock()
@@ -142,22 +141,22 @@ func (h *HotCaller) retryOldestTombstone() bool {
 	return true
 }
 
-// Graves is how many tombstones Redis did not take yet: for a metric.
+// PendingTombstones returns the number of tombstones awaiting retry.
 func (h *HotCaller) PendingTombstones() int {
 	h.tombstones.mu.Lock()
 	defer h.tombstones.mu.Unlock()
 	return len(h.tombstones.entries)
 }
 
-// GravesDropped is how many tombstones Redis will not be told of: for a metric.
+// DroppedTombstones returns the number of tombstones that will never be written.
 func (h *HotCaller) DroppedTombstones() int64 {
 	h.tombstones.mu.Lock()
 	defer h.tombstones.mu.Unlock()
 	return h.tombstones.dropped
 }
 
-// Close tries once more what Redis did not take, at most until ctx ends. The error
-// says how many rows were withdrawn whose facts may still be there.
+// Close retries pending tombstones once, until ctx ends. The error counts withdrawn rows
+// that may still be cached.
 func (h *HotCaller) Close(ctx context.Context) error {
 	g := &h.tombstones
 	g.mu.Lock()

@@ -2,18 +2,16 @@ package ledger
 
 import "time"
 
-// Stretch is a run of PostgreSQL's pages in one month of the ledger: what can be read
-// without an index and without reading the rest.
+// PageRange is a run of heap pages in one month partition. Reading it needs no index.
 type PageRange struct {
-	Month    time.Time // its first moment
+	Month    time.Time // start of the month
 	From, To int64     // page numbers; To is not part of it
 }
 
-// Remembered is what the hot tier may be told of a Stretch.
+// CacheBatch holds the cache entries of a PageRange.
 type CacheBatch struct {
 	Facts []CacheEntry // of live rows; none is Inserted
 	Now   Clock
-	// Uncommitted counts live rows that have no fact, because the output of their record
-	// is not known to be committed.
+	// Uncommitted counts live rows skipped because their output is not known to be committed.
 	Uncommitted int
 }

@@ -2,57 +2,54 @@ package ledger
 
 import "context"
 
-// Place is where a record lies, as people name it: a record of a raw topic, or a call
-// of the API.
+// RecordAddress identifies a record in a raw topic, or an API request.
 type RecordAddress struct {
-	Topic     string // a raw topic's name, or the text of its id
+	Topic     string // raw topic name or ID
 	Partition int32
 	Offset    int64
-	// Client and Attempt are of a call; Topic is "" then.
+	// Client and Attempt identify an API request; Topic is then empty.
 	Client, Attempt string
-	// Text is how the act is recorded: as the place was written.
+	// Text is the address as the user typed it, for the audit log.
 	Text string
 }
 
-// Dismissal closes what waits for a person at a place: open drifts, dead letters and,
-// where the place has neither and the caller may see all tenants, the gap that it
-// lies in. Nothing is sent.
+// Dismissal closes the open drifts and dead letters at an address. If there are none and
+// the caller may see all tenants, it acknowledges the gap there. Nothing is produced.
 type Dismissal struct {
 	Tenants       Tenants
 	Actor, Reason string
-	DryRun        bool // the same answer, and nothing is written
+	DryRun        bool // return the result without writing
 	Place         RecordAddress
 }
 
-// What became of a dismissal.
+// Values of Dismissed.State.
 const (
-	ActDismissed = "dismissed" // by this act or by one before, whose id it then is
-	ActOpen      = "open"      // of a dry run: it would be dismissed
-	// ActReleased and ActRedriven: another act has it.
+	ActDismissed = "dismissed" // now or earlier; Action identifies the event
+	ActOpen      = "open"      // dry run: it would be dismissed
+	// ActReleased and ActRedriven mean that another action closed the item.
 	ActReleased = "released"
 	ActRedriven = "redriven"
-	// ActAmbiguous: several topics of this name have something there. Write the topic's
-	// id in place of its name.
+	// ActAmbiguous means that several topics of this name match. Use the topic ID.
 	ActAmbiguous = "ambiguous"
 )
 
-// What waits.
+// Values of Dismissed.What.
 const (
 	WhatDrift      = "drift"
 	WhatDeadLetter = "dead_letter"
 	WhatGap        = "gap"
 )
 
-// Dismissed is the answer. Asked again it is the same.
+// Dismissed is the result of a Dismissal. Repeating it returns the same result.
 type Dismissed struct {
 	State      string
 	Action     int64 // in dedup_action; 0 where nothing was done
 	What       string
-	Scope, Key string // "" of a gap
+	Scope, Key string // empty for a gap
 }
 
-// Dismisser acts by a person's word. ErrNotFound: nothing waits or has waited at the
-// place, or it is not the caller's; the two are not told apart.
+// Dismisser closes review items. It returns ErrNotFound both for a missing item and for
+// another tenant's.
 type Dismisser interface {
 	Dismiss(ctx context.Context, d *Dismissal) (*Dismissed, error)
 }

@@ -11,11 +11,10 @@ import (
 // MaxChunk is the largest number of registrations in one Chunk.
 const MaxChunk = 500
 
-// MaxAliases is how many keys a record may have beside its primary key. Clean
-// records carry all of them, and our headers stay below 1 KiB.
+// MaxAliases limits a record's additional keys, so that clean-topic headers stay below 1 KiB.
 const MaxAliases = 2
 
-// UnreadableScope is the account of records whose scope cannot be read.
+// UnreadableScope is the scope under which records with a malformed scope are counted.
 const UnreadableScope = "?:?"
 
 // HashRaw is the mode of a plain SHA-256 of the value. Hashes of two modes are
@@ -32,61 +31,61 @@ type Key struct {
 // Digest is the first 8 bytes of SHA-256(scope ‖ 0 ‖ key), big endian, as the
 // column h. It only finds candidates; scope and key are always compared too.
 func (k Key) Digest() int64 {
-	var text [maxScope + 1 + maxKey]byte // longer ones, which no table takes, go to the heap
+	var text [maxScope + 1 + maxKey]byte // only invalid, longer keys allocate
 	b := append(text[:0], k.Scope...)
 	b = append(b, 0)
 	sum := sha256.Sum256(append(b, k.Key...))
-	return int64(binary.BigEndian.Uint64(sum[:8])) //nolint:gosec // a digest: the sign carries nothing
+	return int64(binary.BigEndian.Uint64(sum[:8])) //nolint:gosec // the sign of a digest is irrelevant
 }
 
-// The most characters that the tables take.
+// Column limits, in characters.
 const (
 	maxScope = 81
 	maxKey   = 200
 )
 
-// Registration is one record as it asks to be registered.
+// Registration is one record to register.
 type Registration struct {
 	Origin  Origin
 	Account string // tenant:flow the record is counted under, or UnreadableScope
 	// Keys are the primary key and then at most MaxAliases aliases, in one ledger
 	// scope and with one window. Empty: the record is INVALID and Reason says why.
 	Keys            []Key
-	Reason          string // closed code of an INVALID
+	Reason          string // reason code of an INVALID
 	Bytes           int64  // size of the record's value
 	PayloadSHA256   [32]byte
 	CanonicalSHA256 [32]byte // of HashMode; unset where HashMode is HashRaw
 	HashMode        string   // HashRaw, or the mode of CanonicalSHA256
 	SourceService   string   // at most 40 characters of valid UTF-8 without NUL, or ""
 	Attempt         string   // "client/attempt" of the API registration this record takes over, or ""
-	Both            bool     // its rule says entry: both, so it may come through the other gate than its scope
+	Both            bool     // entry: both; the record may use either ingress
 }
 
-// Entry is a ledger row as a registration met or made it.
+// Entry is the ledger row that a registration found or created.
 type Entry struct {
 	Scope, Key      string
 	Origin          Origin
 	PayloadSHA256   [32]byte
 	CanonicalSHA256 [32]byte
 	HashMode        string
-	FirstSeenAt     time.Time // UTC, Postgres's clock
+	FirstSeenAt     time.Time // UTC, PostgreSQL's clock
 	ExpiresAt       time.Time
-	RetryCount      int64 // repeats so far, SEEN and DRIFT alike
+	RetryCount      int64 // duplicates so far, SEEN and DRIFT alike
 	DriftCount      int64
-	// FactID is the row's dedup-id where a fact in Redis told of it: its origin has no
-	// client then. Zero where the row itself was read.
+	// FactID is the row's dedup-id if it came from the cache, whose origins have no client.
+	// Otherwise it is zero.
 	FactID uuid.UUID
 }
 
-// Advance moves a raw partition's position together with a chunk (ARCHITECTURE §4).
+// Advance moves a raw partition's position together with a chunk.
 type Advance struct {
 	Partition Partition
 	Claim     FencingToken
 	Seq       int64    // what the session last wrote or read; a lower one in the row is refused
-	D         Position // likewise
-	NewD      Position // behind the last polled record of the chunk
-	W         Position // what the session knows to be committed
-	Outputs   Outputs  // where the outputs of W end
+	D         Position // decided offset, checked like Seq
+	NewD      Position // decided offset after this chunk
+	W         Position // committed offset
+	Outputs   Outputs  // output end offsets at W
 }
 
 // Chunk is what one registration statement takes: at most MaxChunk records in
@@ -97,32 +96,28 @@ type Chunk struct {
 	Registrations []Registration
 }
 
-// Result is the answer to one registration.
+// Result is the outcome of one registration.
 type Result struct {
-	// Entry is the live row that one of its keys has, or the one made by this very
-	// record. Of a row that is an alias it is that of the primary key beside it,
-	// where repeats are counted.
+	// Entry is the live row that matched or was created. For an alias it is the primary key's
+	// row, which holds the counters.
 	Entry Entry
-	// Matched is the key by which the record is a repeat, where an alias had part in
-	// it: one of its keys, and one of the row's record. "" where it is the primary key
-	// of both.
+	// Matched is the shared key if an alias was involved, or "" if the primary keys matched.
 	Matched  string
 	Inserted bool  // made by this record in this call
-	Orphan   bool  // the row before was an orphan, which this call closed
-	Repeat   int64 // number of repeats including this one; 0 for the first and its redelivery
-	// Copy is the number of repeats of this one's kind including it: with the
-	// row's payload, or with another one. It stays a record's own when it comes
-	// again, as Repeat does, as long as its sighting is kept (sightings.keep_per_key).
+	Orphan   bool  // this call closed an orphaned row of the key
+	Repeat   int64 // number of duplicates including this one; 0 for the first and its redelivery
+	// Copy is the record's ordinal among the row's duplicates with the same verdict. Like
+	// Repeat, it is stable on redelivery if its event is stored (sightings.keep_per_key).
 	Copy int64
-	// Refused is the closed code for a record the ledger will not register
-	// ("scope.fed_by_api", D1); Entry is then empty and the record is INVALID.
+	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
+	// Entry is then empty and the record is INVALID.
 	Refused string
 }
 
-// Answer is what a chunk came to. Results and Seqs are parallel to the chunk's
-// Registrations and Advances; Results of INVALID registrations are empty.
+// Answer is the outcome of a Chunk. Results and Seqs are parallel to Registrations and
+// Advances. INVALID records have empty results.
 type Answer struct {
-	Now     time.Time // Postgres's clock after the locks
+	Now     time.Time // PostgreSQL's clock after the locks
 	Seqs    []int64
 	Results []Result
 }

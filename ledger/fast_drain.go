@@ -10,50 +10,49 @@ import (
 	"time"
 )
 
-// The bounds of a Drain where its configuration names none.
+// Defaults of DrainConfig.
 const (
 	defaultDrainEvery = 100 * time.Millisecond
 	defaultDrainHeld  = 10_000
-	// sweepsApart is how many turns lie between two looks at the queue in Redis.
+	// sweepsApart is the number of ticks between sweeps of the Redis queue.
 	sweepsApart = 10
 )
 
-// DrainConfig is what a Drain is made of.
+// DrainConfig configures a Drain.
 type DrainConfig struct {
 	Queue Queue
 	Cold  Drainer
-	// Confirm is told the facts that replace the claims: Tiers.Confirm.
+	// Confirm receives the cache entries that replace reservations; see Tiers.Confirm.
 	Confirm func(entries []CacheEntry, now Clock)
-	Every   time.Duration // between turns; 0 means 100 ms
-	// Held is how many rows this process keeps a copy of; 0 means 10,000. Those above it
-	// are in Redis alone.
+	Every   time.Duration // write interval; 0 means 100 ms
+	// Held limits the rows buffered in memory; 0 means 10,000. Further rows exist only in Redis.
 	Held int
 	Log  *slog.Logger // nil: nothing is logged
 }
 
-// DrainStats are counts since the start of the process, and what waits now.
+// DrainStats holds counters since process start, and the queue length.
 type DrainStats struct {
 	Claimed  int64 // NEW by Redis
-	Full     int64 // fast calls left to PostgreSQL because the queue was full
-	Failed   int64 // fast calls left to PostgreSQL because Redis gave no answer
+	Full     int64 // requests sent to PostgreSQL because the queue was full
+	Failed   int64 // requests sent to PostgreSQL because Redis failed
 	Entered  int64 // rows that this process put into PostgreSQL
-	Doubled  int64 // likewise, of keys that were NEW twice
-	Rejected int64 // rows that PostgreSQL refuses, and that were given up
-	Queued   int64 // rows in the queue at the last look, of all processes
+	Doubled  int64 // rows whose key was NEW twice
+	Rejected int64 // rows dropped because PostgreSQL rejected them
+	Queued   int64 // shared queue length at the last sweep
 }
 
-// Drain brings the rows of durability: fast into PostgreSQL. Each has two ways there, so
-// that either Redis or the process may be lost: the copy of the process that answered,
-// which goes at the next turn, and the queue in Redis, which every process sweeps.
+// Drain writes fast-durability rows to PostgreSQL. Each row is both buffered in the
+// answering process and queued in Redis, which every process sweeps, so it survives the
+// loss of either.
 type Drain struct {
 	cfg  DrainConfig
-	wake chan struct{} // holds one token while a whole chunk waits
+	wake chan struct{} // signals that a full chunk is buffered
 	stop context.CancelFunc
 	done chan struct{}
 
 	mu     sync.Mutex
 	held   map[scopedKey][]*Queued
-	count  int           // of held
+	count  int           // rows in held
 	missed []Reservation // at most cfg.Held
 	stats  DrainStats
 }
@@ -75,8 +74,7 @@ func (d *Drain) Stats() DrainStats {
 	return d.stats
 }
 
-// Close enters what this process holds, at most until ctx ends. What it cannot stays in
-// Redis, for the next process.
+// Close writes buffered rows until ctx ends. The rest stays in Redis for another process.
 func (d *Drain) Close(ctx context.Context) {
 	d.stop()
 	err := within(ctx, "draining", func() error {
@@ -88,8 +86,7 @@ func (d *Drain) Close(ctx context.Context) {
 	}
 }
 
-// Ahead is next with the rows of this process entered before each flush: repeats are
-// counted at rows that are there.
+// Ahead wraps next so that buffered rows are written before their duplicates are counted.
 func (d *Drain) Ahead(next Repeater) Repeater { return drainedFirst{d, next} }
 
 type drainedFirst struct {
@@ -97,7 +94,7 @@ type drainedFirst struct {
 	next  Repeater
 }
 
-// Repeat is Repeater.
+// Repeat implements Repeater.
 func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer, error) {
 	keys := make([]Key, len(f.Rows))
 	for i := range f.Rows {
@@ -109,8 +106,8 @@ func (r drainedFirst) Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer
 	return r.next.Repeat(ctx, f)
 }
 
-// before enters what is held or was met of keys, so that PostgreSQL can be asked about
-// them. It waits no longer than ctx.
+// before writes the pending rows of keys, so that PostgreSQL can decide on them. It
+// returns when ctx ends.
 func (d *Drain) before(ctx context.Context, keys []Key, found reservedKeys) error {
 	rows := append(d.of(keys), found.queued(keys)...)
 	if len(rows) == 0 {
@@ -119,7 +116,7 @@ func (d *Drain) before(ctx context.Context, keys []Key, found reservedKeys) erro
 	return within(ctx, "draining", func() error { return d.persist(ctx, rows) })
 }
 
-// work takes turns until Close. After an error only every tenth is taken.
+// work runs until Close. After an error it retries only at each sweep.
 func (d *Drain) work(ctx context.Context) {
 	defer close(d.done)
 	turn, sweep := time.NewTicker(d.cfg.Every), time.NewTicker(sweepsApart*d.cfg.Every)
@@ -148,8 +145,8 @@ func (d *Drain) work(ctx context.Context) {
 	}
 }
 
-// sweep enters what is in the queue, of any process; without take it only counts. The
-// rows of this process do not wait behind a long queue.
+// sweep writes rows queued by any process, or only counts them if take is false. Local
+// rows join every batch, so a long queue cannot delay them.
 func (d *Drain) sweep(ctx context.Context, take bool) error {
 	most := 0
 	if take {
@@ -172,7 +169,7 @@ func (d *Drain) sweep(ctx context.Context, take bool) error {
 	}
 }
 
-// tell logs the first error in a row, and their end.
+// logTransition logs the start and end of a run of failures.
 func (d *Drain) logTransition(ctx context.Context, was, err error) {
 	switch {
 	case ctx.Err() != nil:
@@ -189,7 +186,7 @@ func (d *Drain) note(change func(*DrainStats)) {
 	change(&d.stats)
 }
 
-// within waits for do no longer than ctx: what was sent is never cancelled, and goes on.
+// within waits for do until ctx ends. do keeps running, because sent statements are never cancelled.
 func within(ctx context.Context, what string, do func() error) error {
 	ended := make(chan error, 1)
 	go func() { ended <- do() }()

@@ -6,20 +6,17 @@ import (
 	"time"
 )
 
-// MaxAdmitted bounds the ledger scopes of which a process knows that the API feeds them.
+// MaxAdmitted limits how many API-fed scopes a process tracks.
 const MaxAdmitted = 10_000
 
-// met is what bids found under their keys.
+// reservedKeys holds reservation results by key.
 type reservedKeys map[scopedKey]*ReservationResult
 
-// claim answers NEW by Redis where the key of a fast call is free, and the rest as
-// any other call.
+// callFast answers NEW from Redis for fast requests with a free key, and handles the rest
+// normally. Strict requests in the scope reserve too, to prevent this race:
 //
-// A strict call in such a scope bids too, or one key would be NEW twice without any
-// fault:
-//
-//	a strict call is NEW by PostgreSQL; its fact is on its way
-//	a fast call finds the key free in Redis, and is NEW
+//	a strict request gets NEW from PostgreSQL and is not yet cached
+//	a fast request finds the key free in Redis and gets NEW
 func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response, error) {
 	out := &Response{Called: make([]RequestResult, len(requests))}
 	found := h.reserve(ctx, requests, out)
@@ -30,8 +27,8 @@ func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response
 			continue
 		}
 		c := requests[i]
-		// The answer of Redis was lost, and another process may have drained the row by
-		// now: that is an attempt which comes again.
+		// If Redis's reply was lost, another process may already have written the row, so treat
+		// this as a retried attempt.
 		c.Named = c.Named || c.Claimed && (found[keyOf(&c)].Err != nil || found[keyOf(&c)].Own)
 		rest, indexes = append(rest, c), append(indexes, i)
 	}
@@ -51,7 +48,7 @@ func (h *HotCaller) callFast(ctx context.Context, requests []Request) (*Response
 	return out, err
 }
 
-// bid answers the calls that get their key, or have it already.
+// reserve answers the requests that acquire or already own their key.
 func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Response) reservedKeys {
 	out.Now = h.earliest()
 	var reservations []Reservation
@@ -82,7 +79,7 @@ func (h *HotCaller) reserve(ctx context.Context, requests []Request, out *Respon
 	return found
 }
 
-// note keeps of several bids for one key the one that most needs PostgreSQL.
+// note stores a key's result, keeping an earlier error or own reservation.
 func (m reservedKeys) note(at scopedKey, a *ReservationResult) {
 	if was := m[at]; was == nil || was.Err == nil && !was.Own {
 		m[at] = a
@@ -93,7 +90,7 @@ func (m reservedKeys) hasAll(keys []Key) bool {
 	return !slices.ContainsFunc(keys, func(k Key) bool { return m[scopedKey{k.Scope, k.Key}] == nil })
 }
 
-// queued are the rows that were met under these keys and may not be in PostgreSQL.
+// queued returns the rows found under keys that may not be in PostgreSQL yet.
 func (m reservedKeys) queued(keys []Key) (rows []Queued) {
 	for i := range keys {
 		if a := m[scopedKey{keys[i].Scope, keys[i].Key}]; a != nil && a.Queued != nil {
@@ -114,14 +111,14 @@ func queuedOf(c *Request, now time.Time) Queued {
 	}
 }
 
-// newBy is NEW by a claim in Redis.
+// newBy builds a NEW result from a reservation.
 func newBy(f *CacheEntry, again bool) RequestResult {
 	c := seenBy(f, 0)
 	c.Verdict, c.SameAttempt = New, again
 	return c
 }
 
-// facts are those of keys; Redis is asked unless bids have told of them all.
+// entries returns the cache entries of keys, skipping Redis if reservations returned them all.
 func (h *HotCaller) entries(ctx context.Context, keys []Key, found reservedKeys) (entries []CacheEntry, err error) {
 	if found.hasAll(keys) {
 		entries = make([]CacheEntry, len(keys))
@@ -136,23 +133,22 @@ func (h *HotCaller) entries(ctx context.Context, keys []Key, found reservedKeys)
 	return entries, nil
 }
 
-// drainKey puts into PostgreSQL what any process has queued of a key. blind: Redis did
-// not say whether another process has.
+// drainKey writes a key's queued row to PostgreSQL. blind means that Redis failed, so
+// another process may still have one queued.
 func (h *HotCaller) drainKey(ctx context.Context, k Key) (blind bool, err error) {
 	results := h.cfg.Drain.reserve(ctx, []Reservation{{Row: Queued{Fact: CacheEntry{Scope: k.Scope, Key: k.Key}}, Strict: true}})
 	return results[0].Err != nil, h.cfg.Drain.before(ctx, []Key{k}, reservedKeys{scopedKey{k.Scope, k.Key}: &results[0]})
 }
 
-// admit notes a ledger scope in which a call got a verdict, so that its gate is the
-// API's (D1). Redis cannot know that of a free key: until then PostgreSQL answers.
+// admit marks a scope as API-fed once a request gets a verdict. Until then PostgreSQL must
+// answer, because Redis does not know a scope's ingress.
 func (h *HotCaller) admit(c *Request, called *RequestResult) {
 	if c.Claimed && called.Verdict != 0 {
 		h.Admit(c.Keys[0].Scope)
 	}
 }
 
-// Admit tells of a ledger scope whose gate is the API's. Of more than MaxAdmitted the
-// earlier ones are forgotten.
+// Admit marks a ledger scope as API-fed. The set is reset when it exceeds MaxAdmitted.
 func (h *HotCaller) Admit(scope string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// bid asks Redis, and holds the rows that it queued. It holds those that were met too:
-// a repeat is answered only where this process can enter the row before it counts it.
+// reserve reserves keys in Redis and buffers the queued rows. It also buffers rows queued
+// by others, which must be written before their duplicates are counted.
 func (d *Drain) reserve(ctx context.Context, reservations []Reservation) []ReservationResult {
 	results := d.cfg.Queue.Bid(ctx, reservations)
 	d.mu.Lock()
@@ -33,7 +33,7 @@ func (d *Drain) reserve(ctx context.Context, reservations []Reservation) []Reser
 	return results
 }
 
-// miss keeps a bid that Redis did not answer. It is called with the mutex.
+// miss saves a failed reservation for retry. The caller holds d.mu.
 func (d *Drain) miss(b Reservation) {
 	if !b.Strict {
 		d.stats.Failed++
@@ -43,8 +43,8 @@ func (d *Drain) miss(b Reservation) {
 	}
 }
 
-// reserve makes up for them: PostgreSQL has answered those calls, and Redis would take
-// their keys for free. What it misses again is kept again.
+// retryMissed repeats failed reservations. PostgreSQL decided those requests, and Redis
+// would otherwise treat their keys as free.
 func (d *Drain) retryMissed(ctx context.Context) {
 	d.mu.Lock()
 	missed := d.missed
@@ -55,7 +55,7 @@ func (d *Drain) retryMissed(ctx context.Context) {
 	}
 }
 
-// hold is called with the mutex; false: there is no room.
+// hold buffers a row and reports whether it fit. The caller holds d.mu.
 func (d *Drain) hold(row *Queued) bool {
 	at := scopedKey{row.Scope, row.Key}
 	if slices.ContainsFunc(d.held[at], row.is) {
@@ -76,7 +76,7 @@ func (d *Drain) hold(row *Queued) bool {
 
 func (q *Queued) is(o *Queued) bool { return sameRow(&q.Fact, &o.Fact) }
 
-// all are the rows that are held; they stay so until they are entered.
+// all returns a copy of the buffered rows.
 func (d *Drain) all() []Queued {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -89,7 +89,7 @@ func (d *Drain) all() []Queued {
 	return rows
 }
 
-// of are those of some keys.
+// of returns the buffered rows of keys.
 func (d *Drain) of(keys []Key) (rows []Queued) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -101,7 +101,7 @@ func (d *Drain) of(keys []Key) (rows []Queued) {
 	return rows
 }
 
-// enter puts rows into PostgreSQL, and only then takes them off the queue.
+// persist writes rows to PostgreSQL and only then acknowledges them in Redis.
 func (d *Drain) persist(ctx context.Context, rows []Queued) error {
 	for len(rows) > 0 {
 		var chunk []Queued
@@ -109,13 +109,13 @@ func (d *Drain) persist(ctx context.Context, rows []Queued) error {
 		if err := d.persistChunk(ctx, chunk); err != nil {
 			return err
 		}
-		// Where Redis does not hear of it, a sweep brings them again, and they are known.
+		// A lost ack is harmless: a sweep redelivers the rows and the insert is idempotent.
 		_ = d.cfg.Queue.Settle(ctx, d.release(chunk))
 	}
 	return nil
 }
 
-// cutChunk takes as many as one statement may have: each row once, and no two of one key.
+// cutChunk splits off one statement's rows, at most one per key.
 func cutChunk(rows []Queued) (chunk, rest []Queued) {
 	n := min(len(rows), MaxChunk)
 	chunk, rest = make([]Queued, 0, n), rows[n:]
@@ -136,7 +136,7 @@ func cutChunk(rows []Queued) (chunk, rest []Queued) {
 	return chunk, rest
 }
 
-// enterChunk halves what PostgreSQL refuses, and gives a refused row by itself up.
+// persistChunk bisects a rejected chunk and drops the offending row.
 func (d *Drain) persistChunk(ctx context.Context, rows []Queued) error {
 	local := time.Now()
 	answer, err := d.cfg.Cold.Drain(ctx, rows)
@@ -167,7 +167,7 @@ func (d *Drain) entered(ctx context.Context, rows []Queued, states []Drained) {
 	}
 }
 
-// release lets go of rows, and is where they stand in the queue.
+// release removes rows from the buffer and returns their stream entry IDs.
 func (d *Drain) release(rows []Queued) (tickets []StreamEntryID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -2,27 +2,26 @@ package ledger
 
 import "fmt"
 
-// GapKind says how a gap came about; stored, a closed list.
+// GapKind is the cause of a gap. The values are stored.
 type GapKind string
 
-// The kinds.
+// Values of GapKind.
 const (
-	GapLogStart GapKind = "log_start" // retention took records before they were read
-	GapEpoch    GapKind = "epoch"     // an unclean election cut the log; what was there was decided and never committed
+	GapLogStart GapKind = "log_start" // retention deleted unread records
+	GapEpoch    GapKind = "epoch"     // an unclean election truncated decided, uncommitted records
 	GapSkip     GapKind = "skip"      // dedup skip
 	GapRetired  GapKind = "retired"   // dedup topics retire
-	GapNoOutput GapKind = "no_output" // learning found records in raw and no output of them
+	GapNoOutput GapKind = "no_output" // recovery found raw records without an output
 )
 
-// Range is part of a partition, by positions: From belongs to it, To does not.
+// Range is the interval [From, To) of a partition.
 type Range struct{ From, To Position }
 
 // Contains reports whether a record at p lies in the range.
 func (r Range) Contains(p Position) bool { return !p.Less(r.From) && p.Less(r.To) }
 
-// Offsets is how many offsets the range spans; markers and records that were
-// aborted are among them. A range that goes back in offsets, where a log was
-// cut, has as many as were cut at least: none that is known.
+// Offsets returns the range's length, including transaction markers and aborted records.
+// It is 0 if truncation made offsets go backwards.
 func (r Range) Offsets() int64 { return max(0, r.To.Offset-r.From.Offset) }
 
 func (r Range) String() string { return fmt.Sprintf("%s..%s", r.From, r.To) }
@@ -34,5 +33,5 @@ type Gap struct {
 	Partition Partition
 	Range
 	Kind GapKind
-	Note string // for people, or ""
+	Note string // optional explanation
 }

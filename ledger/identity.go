@@ -2,10 +2,9 @@ package ledger
 
 import "github.com/google/uuid"
 
-// ID is the dedup-id of what made this row (ARCHITECTURE §3): of a Kafka record that
-// of its origin, of all others UUIDv5 (RFC 9562 §5.5) in the namespace of the
-// ledger's id, over "client/attempt/ledger scope/key". A client's name has no slash,
-// so two rows of one ledger never share one by their text.
+// ID returns the row's dedup-id: Origin.ID for a Kafka record, otherwise the UUIDv5 (RFC
+// 9562 §5.5) of "client/attempt/ledger scope/key" in the ledger ID's namespace. Client
+// names contain no slash.
 func (e *Entry) ID(ledgerID uuid.UUID) uuid.UUID {
 	if e.FactID != uuid.Nil {
 		return e.FactID

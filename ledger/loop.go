@@ -6,55 +6,53 @@ import (
 	"time"
 )
 
-// Bounds of what is remembered of loops from look to look.
+// Limits of the retry-loop monitor.
 const (
-	MaxWatched = 200 // keys of which counts are kept
-	StormLeast = 100 // repeats in an hour, below which a share says nothing
+	MaxWatched = 200 // tracked keys
+	StormLeast = 100 // minimum duplicates per hour for a storm
 
 	loopHour    = time.Hour
-	markEvery   = 5 * time.Minute // between two counts that are kept
-	stormFactor = 5               // times its own share of the week before
+	markEvery   = 5 * time.Minute // sampling interval
+	stormFactor = 5               // multiple of the previous week's duplicate ratio
 )
 
-// Resent is a key that came again, as PostgreSQL has it now.
+// Resent is the current state of a resent key.
 type Resent struct {
 	Scope, Key     string // ledger scope and primary key of the row
 	Flow           string
 	First          time.Time // when the row was made
-	Sightings      int64     // repeats within the hour that were kept one by one
+	Sightings      int64     // stored duplicate events in the last hour
 	Oldest, Newest time.Time // the first and the last of these
-	Count          int64     // all repeats of the row, kept or only counted
-	Last           time.Time // when it came last
+	Count          int64     // all duplicates of the row, kept or only counted
+	Last           time.Time // time of the latest duplicate
 }
 
-// Mark is how often a row had been repeated at a moment.
+// Mark is a sample of a row's duplicate count.
 type Mark struct {
 	At    time.Time `json:"at"`
 	Count int64     `json:"count"`
 }
 
-// Watched is a key that came often: sightings are kept up to a number only, so
-// how often it came in the last hour is told by the counts of before.
+// Watched is a frequently resent key. Stored events are capped, so its hourly rate comes from samples.
 type Watched struct {
 	Scope string    `json:"scope"`
 	Key   string    `json:"key"`
 	Flow  string    `json:"flow"`
 	First time.Time `json:"first"`
-	Since time.Time `json:"since,omitzero"` // it is told as a loop; zero: it is not
+	Since time.Time `json:"since,omitzero"` // when it was reported as a loop, or zero
 	Marks []Mark    `json:"marks,omitempty"`
 }
 
-// Looping is a key that comes again and again.
+// Looping is a key in a retry loop.
 type Looping struct {
 	Watched
 	Repeats  int64         // within the hour, give or take five minutes
 	Interval time.Duration // between two copies, on average
-	Fresh    bool          // it was no loop at the look before
+	Fresh    bool          // newly detected
 }
 
-// JudgeLoops says which keys are in a loop: repeated so many times within an hour,
-// and then until they come less than half as often. seen are the keys of watched,
-// as they are now, and those that have come often since.
+// JudgeLoops finds retry loops. A loop starts at threshold duplicates per hour and ends
+// below half of that. seen holds the current state of watched keys and new candidates.
 func JudgeLoops(now time.Time, threshold int64, watched []Watched, seen []Resent) (loops []Looping, watch []Watched) {
 	before := make(map[[2]string]*Watched, len(watched))
 	for i := range watched {
@@ -78,34 +76,34 @@ func JudgeLoops(now time.Time, threshold int64, watched []Watched, seen []Resent
 			}
 			loops = append(loops, Looping{Watched: w, Repeats: n, Interval: interval, Fresh: fresh})
 		case now.Sub(r.Last) > loopHour:
-			continue // it has ended long ago
+			continue // idle for over an hour
 		default:
 			w.Since = time.Time{}
 		}
 		w.Marks = marked(w.Marks, Mark{now, r.Count})
 		watch = append(watch, w)
 	}
-	// Those told stay before those that may come to it.
+	// Prefer reported loops to candidates when truncating.
 	slices.SortStableFunc(watch, func(a, b Watched) int {
 		return cmp.Or(cmp.Compare(b.Since.Unix(), a.Since.Unix()), cmp.Compare(a.Scope, b.Scope), cmp.Compare(a.Key, b.Key))
 	})
 	return loops, watch[:min(len(watch), MaxWatched)]
 }
 
-// within is how often the key came in the last hour, and how far apart.
+// within returns the last hour's duplicate count and mean interval.
 func (r *Resent) within(now time.Time, marks []Mark) (n int64, interval time.Duration) {
 	n = r.Sightings
 	if n > 1 {
 		interval = r.Newest.Sub(r.Oldest) / time.Duration(n-1)
 	}
-	base := Mark{At: r.First} // nothing had come again
+	base := Mark{At: r.First} // no duplicates yet
 	for _, m := range marks {
 		if now.Sub(m.At) >= loopHour || base.At.Equal(r.First) {
 			base = m
 		}
 	}
 	if base.At.Equal(r.First) && now.Sub(r.First) > loopHour {
-		return n, interval // what was counted before the hour is not known
+		return n, interval // no baseline sample
 	}
 	if counted := r.Count - base.Count; counted > n {
 		return counted, r.Last.Sub(base.At) / time.Duration(counted)
@@ -113,7 +111,7 @@ func (r *Resent) within(now time.Time, marks []Mark) (n int64, interval time.Dur
 	return n, interval
 }
 
-// marked keeps the counts of an hour, and the one before them.
+// marked adds a sample and keeps the last hour's, plus one older.
 func marked(marks []Mark, m Mark) []Mark {
 	marks = slices.Clone(marks)
 	for len(marks) > 1 && m.At.Sub(marks[1].At) >= loopHour {
@@ -125,22 +123,20 @@ func marked(marks []Mark, m Mark) []Mark {
 	return marks
 }
 
-// FlowHours are the accounts of a flow: of the last hour, and of the 7 days before.
+// FlowHours holds a flow's counts for the last hour and the previous 7 days.
 type FlowHours struct {
 	Account          string  // tenant:flow
 	Repeats, All     float64 // of the last hour; INVALID is in neither
 	WasRepeats, Were int64   // of the week before
 }
 
-// storms reports whether the flow repeats five times as much as it used to. A flow
-// without a week before is compared with nothing.
+// storms reports whether the duplicate ratio is factor times last week's. It is false without history.
 func (h *FlowHours) storms(least, factor float64) bool {
 	return h.Repeats >= least && h.Were > 0 && h.Repeats*float64(h.Were) >= factor*float64(h.WasRepeats)*h.All
 }
 
-// JudgeStorms says which flows repeat far more than they used to, and which of
-// these it did not say before. One that was told is told until it repeats less
-// than half of that.
+// JudgeStorms returns the flows with an unusual duplicate ratio, and which of them are
+// new. A reported storm lasts until it falls below half the threshold.
 func JudgeStorms(reported []string, hours []FlowHours) (storms []FlowHours, fresh []string) {
 	for _, h := range hours {
 		was := slices.Contains(reported, h.Account)
@@ -154,14 +150,13 @@ func JudgeStorms(reported []string, hours []FlowHours) (storms []FlowHours, fres
 	return storms, fresh
 }
 
-// LookOut is what is remembered from look to look, by whoever looks.
+// LoopMonitorState is what the retry-loop monitor persists between runs.
 type LoopMonitorState struct {
 	Watched []Watched `json:"watched,omitempty"`
-	Storms  []string  `json:"storms,omitempty"` // accounts told
+	Storms  []string  `json:"storms,omitempty"` // flows already reported
 }
 
-// OpenItems are the sightings of a tenant that wait for a person: "drift" or
-// "invalid".
+// OpenItems counts a tenant's events awaiting review. Kind is "drift" or "invalid".
 type OpenItems struct {
 	Tenant, Kind string
 	Count        int64

@@ -9,15 +9,15 @@ type Month struct {
 	PrefixIndex IndexState
 }
 
-// MonthState is where a month stands by PostgreSQL's clock.
+// MonthState is a month's state by PostgreSQL's clock.
 type MonthState string
 
 // The states of a month.
 const (
 	MonthClosed    MonthState = "closed" // it has ended; its counters still move
 	MonthCurrent   MonthState = "current"
-	MonthReady     MonthState = "ready"     // made ahead
-	MonthDetaching MonthState = "detaching" // on its way out of the ledger
+	MonthReady     MonthState = "ready"     // created in advance
+	MonthDetaching MonthState = "detaching" // being detached
 )
 
 // IndexState says whether an index serves the prefix searches of a month.
@@ -30,8 +30,7 @@ const (
 	IndexUnfinished IndexState = "unfinished" // its build is running, or was interrupted
 )
 
-// Ensured is what making months and their indexes has changed. The lists hold names
-// of months and are never nil.
+// Ensured lists the months that maintenance changed. The slices are never nil.
 type Ensured struct {
 	Made         []string
 	Dropped      []string // an unfinished prefix index was removed

@@ -15,7 +15,7 @@ type TopicID [16]byte
 // String is the id as a UUID, the spelling the tables use.
 func (t TopicID) String() string { return uuid.UUID(t).String() }
 
-// Partition is one partition of one incarnation of a topic.
+// Partition identifies a partition by topic ID.
 type Partition struct {
 	Topic     TopicID
 	Partition int32
@@ -23,8 +23,8 @@ type Partition struct {
 
 func (p Partition) String() string { return fmt.Sprintf("%s/%d", p.Topic, p.Partition) }
 
-// Position is a place in a partition: leader epoch and offset of the next
-// record, as Kafka's committed offsets are. Compared epoch first (ARCHITECTURE §4).
+// Position is the leader epoch and offset of the next record, like a committed offset in
+// Kafka. Epochs are compared first.
 type Position struct {
 	Epoch  int32
 	Offset int64
@@ -35,7 +35,7 @@ func (p Position) Less(q Position) bool {
 	return p.Epoch < q.Epoch || (p.Epoch == q.Epoch && p.Offset < q.Offset)
 }
 
-// Max is the later of both.
+// Max returns the later position.
 func (p Position) Max(q Position) Position {
 	if p.Less(q) {
 		return q
@@ -45,19 +45,18 @@ func (p Position) Max(q Position) Position {
 
 func (p Position) String() string { return fmt.Sprintf("%d@%d", p.Offset, p.Epoch) }
 
-// Gate is the way a registration came in.
+// Ingress is the path by which a registration arrived.
 type Ingress uint8
 
-// The gates; the numbers are stored.
+// Values of Ingress. The numbers are stored.
 const (
 	IngressKafka  Ingress = 1
 	IngressAPI    Ingress = 2
 	IngressImport Ingress = 3
 )
 
-// Origin says who registered a key first. Origins are equal when all fields
-// are: of a Kafka record topic id, partition, leader epoch and offset; of an
-// API call client and attempt. A row's origin never changes.
+// Origin identifies who registered a key first: a Kafka record by topic ID, partition,
+// leader epoch and offset, or an API request by client and attempt. It never changes.
 type Origin struct {
 	Gate            Ingress
 	Topic           TopicID
@@ -70,13 +69,13 @@ type Origin struct {
 // At is the position of a Kafka record itself.
 func (o Origin) At() Position { return Position{Epoch: o.Epoch, Offset: o.Offset} }
 
-// Next is the position behind a Kafka record.
+// Next returns the position after a Kafka record.
 func (o Origin) Next() Position { return Position{Epoch: o.Epoch, Offset: o.Offset + 1} }
 
 // ID is the dedup-id of what this origin registered: UUIDv5 (RFC 9562 §5.5) in
-// the namespace of the topic id, over "partition/epoch/offset" (ARCHITECTURE §3).
+// the namespace of the topic id, over "partition/epoch/offset".
 func (o Origin) ID() uuid.UUID {
-	// As uuid.NewSHA1 does, on the stack: each accepted record has an id.
+	// Equivalent to uuid.NewSHA1, without allocating for every record.
 	var text [len(o.Topic) + 10 + 1 + 10 + 1 + 19]byte
 	b := append(text[:0], o.Topic[:]...)
 	b = append(strconv.AppendInt(b, int64(o.Partition), 10), '/')

@@ -6,46 +6,43 @@ import (
 	"github.com/google/uuid"
 )
 
-// Claim is the incarnation of the session that works on a partition. Postgres's
-// timeline is kept beside it in the row; both must still be there for a write.
+// FencingToken identifies the session that owns a partition. A write requires both the
+// token and PostgreSQL's timeline to match the row.
 type FencingToken uuid.UUID
 
-// NewClaim makes a fresh one.
+// NewFencingToken returns a random token.
 func NewFencingToken() FencingToken { return FencingToken(uuid.New()) }
 
-// Outputs says where outputs end: topic name -> partition -> next offset.
-// Under OutputCount stands how many partitions the topic had then, of the raw
-// topic too: where counts agree outputs go by partition, else by key, and counts
-// grow.
+// Outputs maps topic name and partition to the output end offset. It also stores each
+// topic's partition count, including the raw topic's, because routing depends on whether
+// the counts matched at the time.
 type Outputs map[string]map[int32]int64
 
-// OutputCount is the place of a topic's number of partitions among its ends.
+// OutputCount is the Outputs key of a topic's partition count.
 const OutputCount int32 = -1
 
-// OutputsTaken stands under the raw topic where retention has taken outputs
-// before the ends and a person has said to go on without them: that none is found
-// there says nothing.
+// OutputsTaken is set under the raw topic when an operator accepted that retention deleted
+// outputs. A missing output then proves nothing.
 const OutputsTaken int32 = -2
 
 // PositionRow is dedup_position of one raw partition.
 type PositionRow struct {
 	Group   string // consumer group that owns the partition
 	Seq     int64
-	D       Position // decided: set with each chunk, before its outputs
-	W       Position // committed: W ≤ truth ≤ D
-	Outputs Outputs  // where the outputs of W end
+	D       Position // decided offset: set with each chunk, before its outputs
+	W       Position // committed offset: W ≤ Kafka's committed offset ≤ D
+	Outputs Outputs  // output end offsets at W
 }
 
-// PositionKey names a partition for the ledger and for people.
+// PositionKey identifies a partition and its consumer.
 type PositionKey struct {
 	Partition Partition
 	Topic     string // the topic's present name
 	Group     string // the asking session's consumer group
 }
 
-// Learned is one committed output, read back after Postgres lost commits.
-// Verdict New makes a row of its own origin; the others become a sighting and
-// a count.
+// RecoveredOutput is a committed output read back after PostgreSQL lost commits. NEW
+// restores a row; other verdicts restore an event and a count.
 type RecoveredOutput struct {
 	Verdict       Verdict
 	Origin        Origin
@@ -61,17 +58,17 @@ type RecoveredOutput struct {
 	ExpiresAt     time.Time
 }
 
-// Lesson is one step of learning: outputs in order of their origins, then the
-// position behind them. D becomes max(D, To), W becomes To, the row's seq
-// max(seq, Seq)+1. Outputs below the row's D are not counted a second time.
+// RecoveryBatch holds recovered outputs in origin order and the position after them. D
+// becomes max(D, To), W becomes To, and seq max(seq, Seq)+1. Outputs below the stored D
+// are not counted again.
 type RecoveryBatch struct {
 	Partition Partition
 	Claim     FencingToken
 	Learned   []RecoveredOutput
 	To        Position
-	Seq       int64    // of the group offset's marker in the last lesson, else 0
+	Seq       int64    // from the group offset's marker in the last batch, else 0
 	KnownSeq  int64    // of the row, as the session last wrote or read; a lower one is refused
-	KnownD    Position // likewise
-	Outputs   Outputs  // where the outputs of To end
-	Gaps      []Range  // in which raw has, or had, records and no output was found
+	KnownD    Position // checked like KnownSeq
+	Outputs   Outputs  // output end offsets at To
+	Gaps      []Range  // raw records without an output
 }

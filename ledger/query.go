@@ -8,34 +8,29 @@ import (
 )
 
 var (
-	// ErrTimeout says that a search was not done within its time. Narrower dates
-	// make it shorter.
+	// ErrTimeout means that a search timed out. A narrower time range is faster.
 	ErrTimeout = errors.New("ledger: the search timed out")
-	// ErrForbidden refuses a question about a tenant that is not the caller's. Nothing
-	// was looked up.
+	// ErrForbidden means that the caller has no access to the tenant. Nothing was read.
 	ErrForbidden = errors.New("ledger: the caller has no access to this tenant")
-	// ErrQuery refuses a question that asks for nothing, or for two things, or whose
-	// cursor is of another question.
+	// ErrQuery means that a query has missing or conflicting criteria, or another query's cursor.
 	ErrQuery = errors.New("ledger: invalid query")
 )
 
-// The most rows of one page, and how many there are where nobody says.
+// Maximum and default page sizes, in rows.
 const (
 	MaxPage     = 500
 	DefaultPage = 100
 )
 
-// DefaultSince is how far back a search goes where nobody says.
+// DefaultSince is how far back a search goes by default.
 const DefaultSince = 30 * 24 * time.Hour
 
-// Tenants says whose part of the ledger a caller may see. It is part of each
-// question and is asked before anything is looked up.
+// Tenants is a caller's tenant access. Every query checks it before reading.
 type Tenants interface {
 	MayTenant(tenant string) bool
-	// AllTenants: the caller may see also what has no readable tenant (UnreadableScope)
-	// and what belongs to several.
+	// AllTenants also grants UnreadableScope and data shared between tenants.
 	AllTenants() bool
-	// OnlyTenant is the tenant of a caller who is bound to one.
+	// OnlyTenant returns the tenant of a single-tenant caller.
 	OnlyTenant() (tenant string, only bool)
 }
 
@@ -45,22 +40,20 @@ func Tenant(scope string) string {
 	return tenant
 }
 
-// Span is a time from Since up to, and without, Until, on Postgres's clock. Zero:
-// DefaultSince before now, and now.
+// Span is the interval [Since, Until) on PostgreSQL's clock. The zero value covers the
+// last DefaultSince.
 type Span struct{ Since, Until time.Time }
 
-// Page is a part of an answer: at most Limit rows (0 is DefaultPage) behind Cursor,
-// which the answer before gave as Next. Rows that were there when the first page
-// was asked for are neither skipped nor repeated while others are added.
+// Page selects up to Limit rows (0 means DefaultPage) after Cursor, the previous page's
+// Next. Concurrent inserts never cause existing rows to be skipped or repeated.
 type Page struct {
 	Limit  int
 	Cursor string
 }
 
-// RegistrationsQuery asks for rows of the ledger, by exactly one of Key (with Scope
-// or in all ledger scopes of the tenants), Prefix (likewise) and PayloadSHA256.
-// Registrations come newest first; by Prefix newest month first and within a month
-// by scope and key.
+// RegistrationsQuery finds rows by exactly one of Key, Prefix and PayloadSHA256, in Scope
+// or in all of the caller's scopes. Results are newest first; prefix results are ordered
+// by month, newest first, then by scope and key.
 type RegistrationsQuery struct {
 	Tenants       Tenants
 	Scope         string // ledger scope, or ""
@@ -71,33 +64,31 @@ type RegistrationsQuery struct {
 	Page
 }
 
-// Forwarded says what became of an accepted record.
+// Forwarded says whether an accepted record reached the clean topic.
 type Forwarded string
 
-// What is known of it.
+// Values of Forwarded.
 const (
-	ForwardedCommitted Forwarded = "committed" // below W: its clean record is committed
-	// ForwardedPending records are at or above W. W may lag: the record can be committed.
+	ForwardedCommitted Forwarded = "committed" // below the committed offset
+	// ForwardedPending records are at or above the stored committed offset, which may lag Kafka.
 	ForwardedPending Forwarded = "pending"
-	// ForwardedNever records have no clean record and get none: they lie in a gap, or
-	// an output refused them.
+	// ForwardedNever records lie in a gap or were rejected by an output topic.
 	ForwardedNever   Forwarded = "never"
-	ForwardedUnknown Forwarded = "unknown" // the ledger has no position of the partition
-	// ForwardedNone is for registrations that are no record of Kafka's.
+	ForwardedUnknown Forwarded = "unknown" // the partition has no stored position
+	// ForwardedNone marks registrations that did not come from Kafka.
 	ForwardedNone Forwarded = ""
 )
 
-// Found is a row of the ledger as a person asks for it. Times are UTC, on Postgres's
-// clock, to the microsecond.
+// Found is a ledger row in a query result. Times are UTC microseconds on PostgreSQL's clock.
 type Found struct {
 	Entry
-	LastSeenAt    time.Time // of the latest repeat, or FirstSeenAt
+	LastSeenAt    time.Time // of the latest duplicate, or FirstSeenAt
 	ClosedAt      time.Time // zero while it is not closed
-	ClosedBy      string    // closed code, or ""
+	ClosedBy      string    // reason code, or ""
 	AliasOf       string    // primary key of the message, where Key is an alias
 	SourceService string
 	Flow          string // of the record; the ledger scope may be that of a namespace
-	Topic         string // of the origin, as it was called when it was claimed last; "" where nobody knows
+	Topic         string // last known name of the origin's topic, or ""
 	Forwarded     Forwarded
 }
 
@@ -108,15 +99,15 @@ func (f *Found) Live(at time.Time) bool { return f.ClosedAt.IsZero() && at.Befor
 type Registrations struct {
 	Items []Found
 	Next  string // "" at the end
-	// Searched is the time that was asked about; Until is of the first page.
+	// Searched is the time range, fixed by the first page.
 	Searched Span
-	// NotCovered are months, as 2026-11, that a search by prefix did not finish: they
-	// have no index for it and the time was up. None of their rows is among Items.
+	// NotCovered lists months, such as 2026-11, in which a prefix search timed out. Items has
+	// none of their rows.
 	NotCovered []string
 }
 
-// Asker answers people's questions. All methods return ErrForbidden, ErrQuery,
-// ErrTimeout, or an error of the ledger.
+// Querier runs audit queries. Methods return ErrForbidden, ErrQuery, ErrTimeout or another
+// error of this package.
 type Querier interface {
 	Registrations(ctx context.Context, q *RegistrationsQuery) (*Registrations, error)
 	History(ctx context.Context, q *HistoryQuery) (*History, error)
@@ -126,6 +117,6 @@ type Querier interface {
 	Gaps(ctx context.Context, q *GapsQuery) (*Gaps, error)
 	Actions(ctx context.Context, q *ActionsQuery) (*AuditEvents, error)
 	At(ctx context.Context, q *AtQuery) (*At, error)
-	// Action is one act: ErrNotFound where there is none that the caller may see.
+	// Action returns one audit event, or ErrNotFound if the caller may not see it.
 	Action(ctx context.Context, tenants Tenants, id int64) (*AuditEvent, error)
 }

@@ -1,27 +1,24 @@
 package ledger
 
-// AtQuery asks what was recorded of the record or the call at a place. Where a topic's
-// name has been that of several, one after the other, it is what was recorded of each.
+// AtQuery finds what was recorded for a record address, in every topic that has had that name.
 //
-// What waits or has waited for a person, DRIFT and INVALID, is found by its place. No
-// index has the places of the others, which are nearly all: with a Key they are found by
-// that; without, and where nothing waits or has waited, they are looked for between the
-// dates, as long as there is time.
+// Only DRIFT and INVALID events are indexed by address. Others are found through Keys or,
+// without keys, by scanning Span until the timeout.
 type AtQuery struct {
 	Tenants Tenants
-	Place   RecordAddress // Text is not looked at
-	// Keys of the record, in their ledger scope, where somebody knows them.
+	Place   RecordAddress // Text is ignored
+	// Keys are the record's keys, if known.
 	Keys []Key
-	// Span is where a record without Keys is looked for; zero as always.
+	// Span bounds the scan for a record without Keys.
 	Span
 }
 
-// At is what was recorded at a place, oldest first.
+// At is what was recorded for an address, oldest first.
 type At struct {
-	Rows      []Found    // that it registered
-	Sightings []Sighting // of it
-	// Searched is what was looked through for a record without keys; else it is zero.
-	// Unfinished: the time was up before the end of it, so that there may be more.
+	Rows      []Found    // rows the record registered
+	Sightings []Sighting // its duplicate or invalid events
+	// Searched is the scanned range, or zero without a scan. Unfinished means that the scan
+	// timed out and results may be missing.
 	Searched   Span
 	Unfinished bool
 }

@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// HistoryQuery asks for all that the ledger knows of a key, over all of time unless
-// a span is given.
+// HistoryQuery selects all events of a key, over all time unless Span is set.
 type HistoryQuery struct {
 	Tenants    Tenants
 	Scope, Key string // ledger scope, canonical key
@@ -14,8 +13,8 @@ type HistoryQuery struct {
 	Page
 }
 
-// Event is one thing that happened to a key: exactly one of its pointers is set. A
-// row's time is its first acceptance.
+// Event is one item of a key's history. Exactly one pointer is set. A row is dated by its
+// first acceptance.
 type Event struct {
 	At       time.Time
 	Row      *Found
@@ -23,23 +22,23 @@ type Event struct {
 	Act      *AuditEvent
 }
 
-// History is in order of time, oldest first.
+// History is a page of events, oldest first.
 type History struct {
 	Events []Event
 	Next   string
 }
 
-// Sighting is a repeat or an INVALID as it was kept (dedup_sighting): the first
-// sightings.keep_per_key of a row, later ones are only counted.
+// Sighting is a duplicate or invalid event in dedup_sighting. The first
+// sightings.keep_per_key of a row are stored; later ones are only counted.
 type Sighting struct {
 	SeenAt         time.Time
-	Scope          string // ledger scope; of an INVALID without a key the record's own, or UnreadableScope
+	Scope          string // ledger scope; without a key, the record's scope or UnreadableScope
 	Key            string // "" where an INVALID had none
 	Flow           string
 	Verdict        Verdict
 	State          string // of the review: open, released, dismissed, redriven; "" for a SEEN
-	Action         int64  // the act that closed it, in dedup_action, or 0
-	Reason         string // closed code, or ""
+	Action         int64  // ID of the audit event that closed it, or 0
+	Reason         string // reason code, or ""
 	PayloadSHA256  [32]byte
 	SourceService  string
 	Origin         Origin
@@ -49,29 +48,28 @@ type Sighting struct {
 	Matched        string    // as Result.Matched
 }
 
-// SightingsQuery asks for sightings, newest first. Zero fields do not select.
+// SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
 type SightingsQuery struct {
 	Tenants Tenants
 	Scope   string
 	Flow    string
 	Verdict Verdict
-	State   string // "open": an index serves it
+	State   string // "open" uses an index
 	Reason  string
 	Span
 	Page
 }
 
-// Sightings is a page of them.
+// Sightings is a page of duplicate and invalid events.
 type Sightings struct {
 	Items    []Sighting
 	Next     string
 	Searched Span
 }
 
-// LoopsQuery asks for keys with many repeats: rows that have at least MinRepeats
-// sightings in the span (or as many as are kept of a row) and as many repeats in
-// all, the latest in the span too. A row whose kept sightings all lie before the
-// span is not found.
+// LoopsQuery selects rows with at least MinRepeats duplicates, and that many stored events
+// (capped by sightings.keep_per_key) in the span. It misses rows whose stored events all
+// precede the span.
 type LoopsQuery struct {
 	Tenants    Tenants
 	Scope      string
@@ -80,13 +78,13 @@ type LoopsQuery struct {
 	Page
 }
 
-// Loop is a key that came again and again.
+// Loop is a key that was resent many times.
 type Loop struct {
 	Scope, Key    string
 	Flow          string
 	SourceService string // of the latest sighting kept
 	Repeats       int64  // of the row, since FirstSeenAt
-	Drifts        int64  // those among them with another payload
+	Drifts        int64  // duplicates with a different payload
 	FirstSeenAt   time.Time
 	LastSeenAt    time.Time
 	Open          bool // the row's window is open
@@ -107,18 +105,17 @@ type Loops struct {
 	Searched Span
 }
 
-// By is how long one account is.
+// By is the period by which counts are grouped.
 type By string
 
-// The lengths; days and months are those of UTC.
+// Values of By. Days and months are in UTC.
 const (
 	ByHour  By = "hour"
 	ByDay   By = "day"
 	ByMonth By = "month"
 )
 
-// HoursQuery asks for the accounts. Since goes back to the start of its hour, day or
-// month and Until on to the end of it, so that each account is whole.
+// HoursQuery selects verdict counts. The span is widened to whole periods.
 type HoursQuery struct {
 	Tenants Tenants
 	Flow    string // "" for all
@@ -127,18 +124,18 @@ type HoursQuery struct {
 	Page
 }
 
-// Tally is what was decided of one verdict.
+// Tally counts the records and bytes of one verdict.
 type Tally struct{ Count, Bytes int64 }
 
-// Hour is one account: of a tenant:flow (UnreadableScope where it could not be
-// read, told to callers of all tenants only) and an hour, day or month.
+// Hour holds the counts of one tenant:flow for an hour, day or month. UnreadableScope is
+// visible only with access to all tenants.
 type Hour struct {
 	At                        time.Time
 	Scope                     string
 	New, Seen, Drift, Invalid Tally
 }
 
-// In is all that came in: NEW + SEEN + DRIFT + INVALID.
+// In returns the total: NEW + SEEN + DRIFT + INVALID.
 func (h *Hour) In() Tally {
 	return Tally{
 		Count: h.New.Count + h.Seen.Count + h.Drift.Count + h.Invalid.Count,
@@ -153,16 +150,16 @@ type Hours struct {
 	Searched Span // as widened
 }
 
-// ActionsQuery asks what people did, latest first. Acts without a scope are told to
-// callers of all tenants only: they may concern several.
+// ActionsQuery selects audit events, newest first. Events without a scope may concern
+// several tenants, so they require access to all.
 type ActionsQuery struct {
 	Tenants     Tenants
 	Actor, Kind string
-	Span        // Since of the zero value: from the first
+	Span        // a zero Since means all time
 	Page
 }
 
-// Act is a row of dedup_action.
+// AuditEvent is a row of dedup_action.
 type AuditEvent struct {
 	ID         int64
 	At         time.Time
@@ -171,7 +168,7 @@ type AuditEvent struct {
 	Detail json.RawMessage
 }
 
-// Acts is a page of them.
+// AuditEvents is a page of audit events.
 type AuditEvents struct {
 	Items []AuditEvent
 	Next  string

@@ -2,32 +2,31 @@ package ledger
 
 import "time"
 
-// GapsQuery asks for gaps, latest first. A gap is of a raw partition, whose records are
-// of many tenants: it is told to callers of all tenants alone, others get ErrForbidden.
+// GapsQuery selects gaps, newest first. Partitions are shared between tenants, so callers
+// without access to all get ErrForbidden.
 type GapsQuery struct {
 	Tenants Tenants
-	Open    bool // only those that wait for a person
+	Open    bool // only gaps that await review
 	Span
 	Page
 }
 
-// FoundGap is a gap as the ledger keeps it.
+// FoundGap is a stored gap.
 type FoundGap struct {
 	Gap
 	ID             int64
 	Topic          string // as Found.Topic
 	FoundAt        time.Time
-	AcknowledgedAt time.Time // zero: nobody has
-	Action         int64     // the act that acknowledged it, or 0
+	AcknowledgedAt time.Time // zero if unacknowledged
+	Action         int64     // ID of the acknowledging audit event, or 0
 }
 
-// Open reports whether it waits for a person. One that a command has made is known to
-// somebody.
+// Open reports whether the gap awaits review. Gaps made by an operator do not.
 func (g *FoundGap) Open() bool {
 	return g.AcknowledgedAt.IsZero() && g.Kind != GapSkip && g.Kind != GapRetired
 }
 
-// Gaps is a page of them.
+// Gaps is a page of gaps.
 type Gaps struct {
 	Items []FoundGap
 	Next  string

@@ -5,71 +5,65 @@ import (
 	"time"
 )
 
-// Call is one question of an API client: register this message, and say whether it
-// was here before. Its origin is (authenticated client, attempt); it has one key.
+// Request is an API client's registration of one key. Its origin is the authenticated
+// client and the attempt ID.
 type Request struct {
 	Registration
-	// Named: the client gave the attempt itself and may send it again, when an answer
-	// was lost. Without it the attempt was made for this call alone.
+	// Named means that the client chose the attempt ID and may retry with it. Otherwise the ID
+	// was generated for this request.
 	Named bool
-	// Entry is the rule's setting entry: "auto", "kafka", "api" or "both"; "" is "auto".
+	// Entry is the rule's ingress setting: "auto" (also ""), "kafka", "api" or "both".
 	Entry string
-	// Shared: Entry is not "both", but that of another flow of the ledger scope is, so
-	// that records of Kafka may feed it.
+	// Shared means that another flow of the ledger scope has entry: both, so Kafka may feed it.
 	Shared bool
-	// Fresh: PostgreSQL is to answer, whatever Redis knows (D16).
+	// Fresh bypasses the cache.
 	Fresh bool
-	// Claimed: some flow of the ledger scope has durability: fast, so its keys are claimed
-	// in Redis. Fast: this call may be told NEW by that claim.
+	// Claimed means that a flow of the ledger scope has durability: fast, so its keys are
+	// reserved in Redis. Fast lets that reservation answer NEW.
 	Claimed, Fast bool
 }
 
-// Called is the answer to one Call. Refused is CodeFedByKafka where records of
-// Kafka feed the ledger scope (D1), and CodeBehindKafka where they may and a partition
-// is not known to be in the ledger as far as Kafka has committed it (D9): ask again.
+// RequestResult is the result of one Request. Refused is CodeFedByKafka if Kafka feeds the
+// scope, or the retryable CodeBehindKafka if PostgreSQL may be missing committed records.
 type RequestResult struct {
 	Result
 	Verdict Verdict // New, Seen or Drift; none where Refused is set
 	Reason  string  // as JudgeResult gives it
-	// SameAttempt: this attempt was answered before. The answer is that one, and
-	// nothing was counted again.
+	// SameAttempt marks the replayed result of an earlier attempt. Nothing was counted again.
 	SameAttempt bool
-	// Hot: answered by Redis. Entry is then as the fact tells it: its origin
-	// has no client, and its DriftCount is 0.
+	// Hot marks a result from Redis. Its Entry has no client and a DriftCount of 0.
 	Hot bool
 }
 
-// CallAnswer is parallel to the calls.
+// Response holds one result per request, in order.
 type Response struct {
-	Now    time.Time // Postgres's clock after the locks
+	Now    time.Time // PostgreSQL's clock after the locks
 	Called []RequestResult
 }
 
-// Caller registers calls: at most MaxChunk of them, of any scopes. Several calls of
-// one key get their verdicts in order. The errors are those of a chunk.
+// Caller registers up to MaxChunk requests of any scopes. Requests for one key are decided
+// in order. Errors are as for Registrar.
 type Caller interface {
 	Call(ctx context.Context, requests []Request) (*Response, error)
 }
 
-// Withdrawal takes back what an attempt registered: the row is closed, and the
-// next copy is NEW.
+// Withdrawal undoes an attempt's registration: the row is closed and the next copy is NEW.
 type Withdrawal struct {
-	Key             Key // Window is not looked at
+	Key             Key // Window is ignored
 	Client, Attempt string
-	Entry           string // as of Call
+	Entry           string // see Request
 	Shared, Claimed bool
 }
 
-// Withdrawer closes rows of API clients by their own word. ErrNotFound: the key has
-// no row; ErrNotYours: its row is of another client or attempt; ErrBehind: a record of
-// Kafka may have taken the row over, of which PostgreSQL does not know (D9). Doing it
-// twice is harmless.
+// Withdrawer closes a row at its client's request, idempotently. It returns ErrNotFound if
+// there is no row, ErrNotYours if another client or attempt owns it, and ErrBehind if
+// PostgreSQL may have missed a takeover by a Kafka record.
 type Withdrawer interface {
 	Withdraw(ctx context.Context, w Withdrawal) (*Entry, error)
 }
 
-// The closed codes of a gate that came second (D1), and of calls that get no verdict
-// until PostgreSQL has learned again what Kafka has committed (D9).
+// Reason codes for a scope that belongs to the other ingress, and for requests refused
+// until PostgreSQL has recovered what Kafka committed.
 const (
 	CodeFedByAPI    = "scope.fed_by_api"
 	CodeFedByKafka  = "scope.fed_by_kafka"

@@ -1,6 +1,6 @@
 package ledger
 
-// Verdict is what the ledger says of a record.
+// Verdict is the ledger's decision on a record.
 type Verdict uint8
 
 // The verdicts; the zero value is none.
@@ -30,11 +30,10 @@ func (v Verdict) String() string {
 // ReasonNotComparable marks a SEEN whose hash has another mode than the row's.
 const ReasonNotComparable = "hash.not_comparable"
 
-// ReasonAlias marks a repeat that is one by an alias, where nothing else is to be
-// said of it.
+// ReasonAlias marks a duplicate matched by an alias, if no other reason applies.
 const ReasonAlias = "alias"
 
-// JudgeResult is the verdict on a registered record by the answer to it.
+// JudgeResult returns the verdict for a registration's result.
 func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	v, reason = Judge(r, &res.Entry)
 	if reason == "" && v != New && res.Matched != "" {
@@ -43,10 +42,9 @@ func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	return v, reason
 }
 
-// Judge is the verdict on a record given the live row of its key (ARCHITECTURE §4).
-// It is pure: crash, abort, zombie, other batch borders and any order of
-// processes meet the same row and get the same answer. reason is a closed code
-// or "".
+// Judge returns the verdict on a record given its key's live row, and an optional reason
+// code. It is pure, so crashes, aborts, zombies and batch boundaries cannot change the
+// result.
 func Judge(r *Registration, e *Entry) (v Verdict, reason string) {
 	if e.Origin == r.Origin {
 		return New, ""

@@ -8,18 +8,15 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// array is a one-dimensional PostgreSQL array in binary format: number of
-// dimensions, a flag for nulls, the element's type, length, lower bound, then
-// each element behind its length. Written by hand because a chunk carries 30 of
-// them with 500 elements each, and the general encoder looks up a plan for each
-// element.
+// array encodes a one-dimensional PostgreSQL array in binary format: dimensions, null
+// flag, element type, length, lower bound, then length-prefixed elements. A chunk has 30
+// arrays of 500 elements, and pgx would look up a plan for each element.
 //
-// Nothing is allocated before the first element that is not null: most arrays
-// of a chunk that may be left out are.
+// Allocation waits for the first non-null element, because most optional arrays have none.
 type array struct {
 	buf   []byte
 	oid   uint32
-	size  int // room to make
+	size  int // initial capacity
 	n     uint32
 	nulls bool
 }
@@ -30,7 +27,7 @@ func newArray(oid uint32, n, size int) *array {
 	return &array{oid: oid, size: arrayHeader + n*(size+4)}
 }
 
-// start makes room and writes the nulls so far.
+// start allocates the buffer and writes the leading nulls.
 func (a *array) start() {
 	a.buf = make([]byte, arrayHeader, a.size)
 	binary.BigEndian.PutUint32(a.buf[8:], a.oid)
@@ -39,7 +36,7 @@ func (a *array) start() {
 	}
 }
 
-// element begins one of so many bytes.
+// element writes an element's length prefix.
 func (a *array) element(length int) {
 	if a.buf == nil {
 		a.start()

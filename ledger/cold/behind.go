@@ -11,10 +11,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// callIfKnown is callFunction for scopes that records of Kafka may feed: its gate, the
-// first argument, is an answer of dedup_caller_1, which ends the statement where
-// PostgreSQL may lack what Kafka has committed (D9). In one statement: asked before, it
-// could be put back from a copy between the two.
+// callIfKnown is callFunction for scopes that Kafka may feed. dedup_caller_1 aborts the
+// statement if PostgreSQL may be missing committed records. A separate check would race
+// with a restore.
 var callIfKnown = func() function {
 	marks := []string{fmt.Sprintf("dedup_caller_1($2, $%d)", registerArgs+1)}
 	for i := 1; i <= registerArgs; i++ {
@@ -26,8 +25,8 @@ var callIfKnown = func() function {
 	}
 }()
 
-// callerEntries are what dedup_behind_1 asks of each scope. asked is false where the
-// rules of all calls keep records of Kafka out, or let no call in.
+// callerEntries returns each scope's ingress for dedup_behind_1. asked is false if no
+// scope needs the check.
 func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, asked bool) {
 	entries := make([]string, len(k.scopes))
 	for j, i := range open {
@@ -53,8 +52,8 @@ func (k *chunk) callerEntries(calls []ledger.Request, open []int) (all *array, a
 	return all, asked
 }
 
-// callerEntry is what dedup_behind_1 asks of a caller's rule: whether records of Kafka
-// may feed the scope, "both", or perhaps do, "auto"; "": they do not.
+// callerEntry returns "both" if Kafka may feed the scope, "auto" if that depends on the
+// first writer, and otherwise "".
 func callerEntry(entry string, shared bool) string {
 	switch {
 	case entry == "both" || shared:
@@ -65,8 +64,7 @@ func callerEntry(entry string, shared bool) string {
 	return ""
 }
 
-// refuseBehind refuses the calls whose scopes are behind; the others come again without
-// them.
+// refuseBehind refuses requests whose scopes are stale and returns the rest for retry.
 func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
 	l.logBehind(ctx)
 	entry, _ := k.callerEntries(calls, open)
@@ -95,11 +93,11 @@ select string_agg(x.place, ' '), count(*) from (
     select p.topic || '/' || p.partition || coalesce(' (' || case when p.held_claim = p.claim then p.held end || ')', '') as place
     from dedup_position p where p.known_by <> dedup_server_1() and p.retired_at is null order by p.topic, p.partition limit 10) x`
 
-// behindEvery is how often the log says what callers wait for.
+// behindEvery rate-limits the warning about stale partitions.
 const behindEvery = time.Minute
 
-// tellBehind says for which partitions callers wait: for a filter that reads them, or
-// for a person if they are held or nobody reads them any more.
+// logBehind logs the stale partitions. They need a running filter, or an operator if they
+// are blocked or no longer consumed.
 func (l *Ledger) logBehind(ctx context.Context) {
 	now, told := time.Now().UnixNano(), l.behindLoggedAt.Load()
 	if now-told < int64(behindEvery) || !l.behindLoggedAt.CompareAndSwap(told, now) {
@@ -108,7 +106,7 @@ func (l *Ledger) logBehind(ctx context.Context) {
 	var places *string
 	var n int
 	if err := l.pool.QueryRow(ctx, awaitedSQL).Scan(&places, &n); err != nil || places == nil {
-		return // it is told with the next call, or no more
+		return // best effort
 	}
 	l.log.Warn("API requests for scopes that Kafka may feed are refused until a filter confirms that PostgreSQL has all committed records of these partitions; "+
 		"if a topic is no longer consumed, run dedup topics retire", "partitions", *places, "shown", n)

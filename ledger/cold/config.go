@@ -11,11 +11,9 @@ type Config struct {
 	// URL is postgres://user@host:port/database; never logged. Its files
 	// (sslrootcert, sslcert, sslkey) are read again for every connection.
 	URL string
-	// Password is asked for every connection, so a rotated one needs no restart;
-	// nil: the URL's own.
+	// Password is called for every connection, so rotation needs no restart. nil uses the URL's password.
 	Password func() (string, error)
-	// Files says what is wrong with the URL's files, by name: the driver does not
-	// tell them apart. nil: the driver says it.
+	// Files, if set, checks the URL's TLS files and names the faulty one, which the driver does not.
 	Files func() error
 
 	MaxConns         int32         // 12
@@ -25,11 +23,10 @@ type Config struct {
 	LockTimeout      time.Duration // for a scope; retried; 5 s
 	StatementTimeout time.Duration // 15 s
 
-	// SearchURL is where people's questions go, a replica for instance; "": URL. They
-	// have connections of their own in any case, at most SearchConns (4), which are
-	// made when they are asked for.
+	// SearchURL is the server for audit queries, such as a replica; "" means URL. Searches
+	// always have their own lazy pool of SearchConns (4) connections.
 	SearchURL string
-	// SearchPassword is Password of SearchURL; where that is "", Password is.
+	// SearchPassword is the Password for SearchURL, if that is set.
 	SearchPassword func() (string, error)
 	SearchConns    int32
 	SearchTimeout  time.Duration // 5 s
@@ -45,7 +42,7 @@ type Config struct {
 	RequireSyncStandby bool
 
 	ApplicationName string // "dedup"
-	KeepPerKey      int    // repeats kept one by one, later ones are only counted; 100
+	KeepPerKey      int    // duplicates kept one by one, later ones are only counted; 100
 	Logger          *slog.Logger
 }
 

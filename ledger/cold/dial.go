@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// dialer makes a dead peer known within seconds: keepalives for an idle
-// connection, the user timeout for one that waits for its data to arrive.
-// Without them a black-holed server holds a session for a quarter of an hour.
+// dialer detects a dead peer within seconds, by keepalives and the TCP user timeout.
+// Otherwise a black-holed server would stall a session for 15 minutes.
 func dialer(c Config) *net.Dialer {
 	return &net.Dialer{
 		Timeout: c.ConnectTimeout,

@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// setUserTimeout is Linux's alone; elsewhere keepalives have to do.
+// setUserTimeout does nothing outside Linux; only keepalives apply.
 func setUserTimeout(syscall.RawConn, time.Duration) error { return nil }

@@ -15,10 +15,10 @@ import (
 
 var dismiss = newFunction("dedup_dismiss_1", "state, action, what, scope, key", 10)
 
-// nothingThere is the state that dedup_dismiss_1 alone answers.
+// nothingThere is the state that dedup_dismiss_1 returns if no item matches.
 const nothingThere = "none"
 
-// Dismiss closes what waits at a place.
+// Dismiss closes the review items at an address.
 func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dismissed, error) {
 	const attempt = "dismissing"
 	if err := query.Authorize(d.Tenants, "", d.Actor, d.Reason, d.Place.Text, d.Place.Topic, d.Place.Client, d.Place.Attempt); err != nil {
@@ -108,7 +108,7 @@ func (l *Ledger) topicsNamed(ctx context.Context, name string) ([]uuid.UUID, err
 	return nil, l.failed(ctx, "looking for a topic's ids", err)
 }
 
-// A sighting's scope never changes, so it may be looked at before the act.
+// An event's scope never changes, so it can be read before the update.
 const scopesAtSQL = `
 select distinct s.scope from dedup_sighting s
 where s.origin_topic = any($1::text[]::uuid[]) and s.origin_partition = $2 and s.origin_offset = $3 and s.state is not null
@@ -116,7 +116,7 @@ union
 select s.scope from dedup_sighting s
 where s.origin_client = $4 and s.origin_attempt = $5 and s.origin_client is not null and s.state is not null`
 
-// scopesAt are the scopes of a place that the caller may see; nil: all.
+// scopesAt returns the caller's scopes at an address, or nil for unrestricted access.
 func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uuid.UUID) ([]string, error) {
 	if d.Tenants.AllTenants() {
 		return nil, nil

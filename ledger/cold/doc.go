@@ -1,7 +1,7 @@
-// Package cold is the ledger on PostgreSQL: the truth about who registered a
-// key first and how far each raw partition was decided.
+// Package cold implements the ledger on PostgreSQL, the source of truth for keys and
+// partition positions.
 //
-// Everything that decides is one SQL function and one statement with autocommit
-// (migrations, ARCHITECTURE §5): no lock is ever held while PostgreSQL waits for this
-// program, and an answer that got lost is asked for again by the same origin.
+// Each decision is one SQL function call with autocommit, so no lock is held while
+// PostgreSQL waits for the client. If a response is lost, a retry with the same origin
+// gets the same verdict.
 package cold

@@ -13,7 +13,7 @@ import (
 var drainFunction = newFunction("dedup_drain_1",
 	"at, states, live_gate, live_client, live_attempt, live_first, live_expires, live_payload, live_retry", 10)
 
-// Drain enters rows of durability: fast in one statement, as ledger.Drainer.
+// Drain implements ledger.Drainer in one statement.
 func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.DrainAnswer, error) {
 	if len(rows) > ledger.MaxChunk {
 		return nil, fmt.Errorf("draining %d rows at once; %d are allowed", len(rows), ledger.MaxChunk)
@@ -32,8 +32,7 @@ func (l *Ledger) Drain(ctx context.Context, rows []ledger.Queued) (*ledger.Drain
 	return out, nil
 }
 
-// APIScopes are at most ledger.MaxAdmitted ledger scopes whose gate is the API's. The errors
-// are those of Ping.
+// APIScopes returns up to ledger.MaxAdmitted API-fed ledger scopes. Errors are as for Ping.
 func (l *Ledger) APIScopes(ctx context.Context) (scopes []string, err error) {
 	const sql = "select array(select scope::text from dedup_scope where gate = $1 limit $2)"
 	if err := l.pool.QueryRow(ctx, sql, int16(ledger.IngressAPI), ledger.MaxAdmitted).Scan(&scopes); err != nil {
@@ -46,7 +45,7 @@ func (l *Ledger) APIScopes(ctx context.Context) (scopes []string, err error) {
 type drained struct {
 	now             time.Time
 	states          []int16
-	gate            []pgtype.Int2 // of the live row; none at all: each was entered as it is
+	gate            []pgtype.Int2 // of the live row; nil if all rows were inserted unchanged
 	client, attempt []pgtype.Text
 	first, expires  []pgtype.Timestamptz
 	payload         [][]byte
@@ -59,7 +58,7 @@ func (d *drained) read(r *row) {
 	}
 }
 
-// fact is what stands for the key of line i, whose claim is f.
+// cacheEntry returns the entry that replaces the reservation f of line i.
 func (d *drained) cacheEntry(i int, f ledger.CacheEntry) ledger.CacheEntry {
 	switch {
 	case d.gate == nil:

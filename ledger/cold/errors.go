@@ -31,8 +31,7 @@ const (
 	codeNoSchema             = "3F000"
 )
 
-// classify wraps err with what was attempted and with the ledger's error that
-// tells the caller what to do.
+// classify wraps err with the operation and the matching error of package ledger.
 func classify(attempt string, err error) error {
 	err = migrations.Brief(err)
 	if why := LoginRefused(err); why != "" {
@@ -41,9 +40,8 @@ func classify(attempt string, err error) error {
 	return fmt.Errorf("%s: %w: %w", attempt, kind(err), err)
 }
 
-// atStart is classify for a start: a refused login or a right that is missing is
-// then a mistake to be told at once, while later it may be a password under
-// rotation, or a right that comes back.
+// atStart is classify for startup, when a refused login or missing privilege is fatal.
+// Later either may be temporary.
 func atStart(attempt string, err error) error {
 	err = migrations.Brief(err)
 	if why := LoginRefused(err); why != "" {
@@ -55,8 +53,7 @@ func atStart(attempt string, err error) error {
 	return classify(attempt, err)
 }
 
-// Refused is a sentence for a start that PostgreSQL refuses, with the repair, and
-// the server's own words; "" where it is no refusal.
+// Refused explains a refused connection and returns the server's error. why is empty for other errors.
 func Refused(err error) (why string, said error) {
 	refused, ok := errors.AsType[*pgconn.PgError](err)
 	if !ok {
@@ -68,8 +65,8 @@ func Refused(err error) (why string, said error) {
 	return LoginRefused(err), refused
 }
 
-// LoginRefused is a sentence for a login that PostgreSQL refuses, or "". It says
-// no more than the server does: whether the user is there is a secret.
+// LoginRefused explains a refused login, or returns "". Like the server, it does not
+// reveal whether the user exists.
 func LoginRefused(err error) string {
 	switch code := sqlstate(err); {
 	case code == codeInvalidPassword:
@@ -108,17 +105,14 @@ func kind(err error) error {
 	return ledger.ErrUnavailable
 }
 
-// namesConstraint tells a row that a check does not let pass from one that no
-// partition takes, which has the same SQLSTATE: a month that is there and not
-// attached. That is no fault of the record's, or of any; as a verdict it would
-// send all records to dead-letter.
+// namesConstraint distinguishes a check violation from a missing partition, which has the
+// same SQLSTATE. Blaming records for a detached month would dead-letter all of them.
 func namesConstraint(err error) bool {
 	refused, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && refused.ConstraintName != "" && refused.TableName != "dedup_position"
 }
 
-// wroteNothing tells the refusals after which the same call may be made again
-// on the same terms: the server has answered, and has rolled back.
+// wroteNothing reports whether the server rolled back because of contention, so a retry is safe.
 func wroteNothing(err error) bool {
 	switch sqlstate(err) {
 	case codeLockNotAvailable, codeDeadlock, codeSerializationFailure:
@@ -127,8 +121,7 @@ func wroteNothing(err error) bool {
 	return false
 }
 
-// lostPrimary tells that the connection is to a server that cannot write: a
-// primary that became a standby. Kept in the pool, it would go on failing.
+// lostPrimary reports whether the server no longer accepts writes. Its connection must leave the pool.
 func lostPrimary(err error) bool {
 	switch sqlstate(err) {
 	case codeReadOnly, codeInRecovery:

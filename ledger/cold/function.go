@@ -71,8 +71,7 @@ func (r *row) scan(dst any) {
 	r.next++
 }
 
-// call runs f until it has an answer, or an error that another try on the same
-// terms would not change. read is called with the answer.
+// call runs f, retrying on lock contention, and passes the result to read.
 func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row)) error {
 	// Not retry.Do: on cancellation it drops the last error, which callers must classify.
 	backoff := retry.WithMaxRetries(maxTries, retry.NewExponential(10*time.Millisecond))
@@ -94,8 +93,7 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 	}
 }
 
-// maxTries bounds what one call may spend on lock timeouts and deadlocks; then
-// the caller hears ErrUnavailable, and asks again when it sees fit.
+// maxTries limits retries after lock timeouts and deadlocks; then the caller gets ErrUnavailable.
 const maxTries = 5
 
 func (l *Ledger) callOnce(ctx context.Context, f function, p *params, read func(*row)) error {
@@ -123,10 +121,8 @@ func (l *Ledger) callOnce(ctx context.Context, f function, p *params, read func(
 	})
 }
 
-// send waits for a connection as long as ctx allows, but what is sent then
-// waits for the server and its own deadline only: a cancelled statement may
-// have committed all the same, and a wait for a synchronous standby that is
-// cancelled reports a success that is none.
+// send honours ctx only while waiting for a connection. A cancelled statement may still
+// commit, and cancelling a wait for a synchronous standby reports a false success.
 func (l *Ledger) send(ctx context.Context, do func(context.Context, *pgxpool.Conn) error) error {
 	conn, err := l.pool.Acquire(ctx)
 	if err != nil {

@@ -12,9 +12,8 @@ import (
 	"dedupledger/ledger/cold/internal/query"
 )
 
-// A gap that the log start has made takes W and D behind it, in the same
-// statement. Otherwise a session that dies here would find the log start further
-// on, and record the first part twice.
+// A log-start gap advances both offsets in the same statement. Otherwise a crash here
+// would record part of the gap twice.
 const gapSQL = `
 with p as (
     update dedup_position p
@@ -33,9 +32,8 @@ g as (
     returning 1)
 select (select count(*) from p), (select count(*) from g)`
 
-// RecordGap writes a gap down, for the session that works on the partition and
-// knows of it what a says. fresh is false where the gap is known already. A gap
-// of the log start takes W and D behind it.
+// RecordGap stores a gap, fenced by a. fresh is false if it was already known. A log-start
+// gap also advances the decided and committed offsets.
 func (l *Ledger) RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error) {
 	var positions, made int
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
@@ -52,14 +50,14 @@ func (l *Ledger) RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap
 	return made == 1, nil
 }
 
-// A gap that somebody has made by a command is known to a person.
+// Gaps made by an operator need no acknowledgement.
 const openGapsSQL = `
 select p.topic, coalesce(sum(greatest(g.to_offset - g.from_offset, 0)) filter (
     where g.acknowledged_at is null and g.kind not in ('skip', 'retired')), 0)::bigint
 from dedup_gap g join dedup_position p using (topic_id, partition) group by p.topic`
 
-// OpenGaps are the offsets in gaps that nobody has acknowledged, by raw topic. A
-// topic with gaps of which all are acknowledged has 0.
+// OpenGaps returns the number of offsets in unacknowledged gaps, for each raw topic that
+// has had a gap.
 func (l *Ledger) OpenGaps(ctx context.Context) (map[string]int64, error) {
 	open := map[string]int64{}
 	rows, err := l.pool.Query(ctx, openGapsSQL)
@@ -81,9 +79,8 @@ const holdSQL = `
 update dedup_position p set held = $4, held_why = $5, held_claim = p.claim, updated_at = clock_timestamp()
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()`
 
-// Hold tells the row that the session does not consume the partition, and why:
-// a command may then change its position. It counts as long as the claim does;
-// kept is false where that is another by now.
+// Hold marks a partition as blocked, which lets admin commands change its position. The
+// mark lasts as long as the fencing token; kept is false if that changed.
 func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		tag, err := conn.Exec(sent, holdSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim), reason, why)

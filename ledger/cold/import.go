@@ -11,8 +11,7 @@ import (
 
 var importLines = newFunction("dedup_import_1", "states", 9)
 
-// Import enters lines in one statement; the answer is parallel to them. The same
-// lines may come again after any error: those that were entered are known then.
+// Import inserts lines in one statement and returns an outcome for each. It is safe to retry.
 func (l *Ledger) Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error) {
 	if len(in.Lines) > ledger.MaxChunk {
 		return nil, fmt.Errorf("importing %d lines at once; %d are allowed", len(in.Lines), ledger.MaxChunk)

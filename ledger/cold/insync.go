@@ -10,8 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Server tells PostgreSQL as it runs now from the same before a failover, a restart or
-// a restore.
+// Server returns an ID that changes on restart, failover or restore.
 func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 	if err := l.pool.QueryRow(ctx, "select dedup_server_1()").Scan(&server); err != nil {
 		return "", classify("reading the PostgreSQL server ID", err)
@@ -19,7 +18,7 @@ func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 	return server, nil
 }
 
-// The conditions are those of a flush: what the session left is what is there.
+// Fenced like flushSQL.
 const markInSyncSQL = `
 with this as (select dedup_server_1() as server),
      same as (select p.known_by is not distinct from this.server as told
@@ -33,10 +32,8 @@ with this as (select dedup_server_1() as server),
               returning 1)
 select this.server, coalesce((select told from same), false) or exists (select from tell) from this`
 
-// Vouch tells the rows that nothing of their partitions is missing, as far as the
-// sessions know that work on them: calls of the API may be answered. refused are those
-// whose rows are not as the session left them: PostgreSQL has lost commits, or another
-// session has the partition. server is where it was told.
+// Vouch marks partitions as in sync with Kafka, so API requests can be answered. It
+// returns the server ID and the partitions that were fenced or lost commits.
 func (l *Ledger) Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		for i := range as {
@@ -61,9 +58,8 @@ const markStaleSQL = `
 update dedup_position p set known_by = '', updated_at = clock_timestamp()
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3`
 
-// Doubt tells the row that Kafka may have committed what is not in the ledger: until
-// somebody vouches for it, calls of the API that records of Kafka could meet get no
-// verdict. kept is false where the row has another claim by now.
+// Doubt marks a partition as stale. Until Vouch, API requests for scopes that Kafka may
+// feed are refused. kept is false if the fencing token changed.
 func (l *Ledger) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		tag, err := conn.Exec(sent, markStaleSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))

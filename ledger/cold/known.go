@@ -8,7 +8,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// known are attempts that were answered before: parallel arrays, by line.
+// known holds the results of retried attempts as parallel arrays.
 type known struct {
 	line    []int32
 	status  []int16 // as ledger.Verdict
@@ -53,14 +53,14 @@ func (n *known) read(r *row) {
 			RetryCount: retry[i], DriftCount: drift[i],
 		}
 		if n.rows[i].Origin.Gate == ledger.IngressAPI {
-			n.rows[i].Origin.Offset = 0 // its place in its statement
+			n.rows[i].Origin.Offset = 0 // only an ordinal within the statement
 		}
 		copy(n.rows[i].PayloadSHA256[:], payload[i])
 		copy(n.rows[i].CanonicalSHA256[:], canonical[i])
 	}
 }
 
-// tell answers them as they were answered.
+// fillResults replays the original results.
 func (n *known) fillResults(k *chunk, open []int, called []ledger.RequestResult) {
 	for nth, line := range n.line {
 		j := line - 1

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// The closed codes with which the ledger itself makes a record INVALID.
+// The reason codes with which the ledger itself makes a record INVALID.
 const (
 	codeFedByAPI       = ledger.CodeFedByAPI
 	codeFedByKafka     = ledger.CodeFedByKafka
@@ -25,7 +25,7 @@ type refusals []string
 type chunk struct {
 	*ledger.Chunk
 	refused  refusals
-	calls    bool     // of API clients
+	calls    bool     // the records are API requests
 	scopes   []string // distinct, sorted by byte: the order of the locks
 	accounts []string // distinct
 	advances []int    // indices of Advances, sorted by (topic id, partition)
@@ -40,7 +40,7 @@ type chunk struct {
 type alias struct {
 	of   int   // index of the registration
 	key  int   // index among its keys
-	name int32 // the head of the lines with this primary key, else a number behind the lines
+	name int32 // first line with this primary key, else a number past the last line
 }
 
 func layOut(c *ledger.Chunk, refused refusals) (*chunk, error) {
@@ -57,8 +57,7 @@ func layOut(c *ledger.Chunk, refused refusals) (*chunk, error) {
 	return k, k.layAdvances()
 }
 
-// check refuses what no caller should send: a wrong gate in an origin would
-// make it unequal to itself, and the first message a duplicate of its own row.
+// check catches caller bugs. A wrong ingress would make a record a duplicate of its own row.
 func (k *chunk) check() error {
 	if len(k.Registrations) > ledger.MaxChunk {
 		return fmt.Errorf("a chunk of %d registrations; %d are allowed", len(k.Registrations), ledger.MaxChunk)
@@ -81,8 +80,7 @@ func (k *chunk) check() error {
 	return nil
 }
 
-// checkAliases refuses keys that do not go together: one scope is one lock, and
-// one window is what makes the rows of a record end at the same moment.
+// checkAliases requires distinct keys with one scope (one lock) and one window (one expiry).
 func checkAliases(keys []ledger.Key) error {
 	if len(keys) > 1+ledger.MaxAliases {
 		return fmt.Errorf("has %d aliases; %d are allowed", len(keys)-1, ledger.MaxAliases)
@@ -100,7 +98,7 @@ func checkAliases(keys []ledger.Key) error {
 	return nil
 }
 
-// keyed tells whether registration i asks for a row.
+// keyed reports whether registration i needs a row.
 func (k *chunk) keyed(i int) bool { return len(k.Registrations[i].Keys) > 0 && k.refused[i] == "" }
 
 func (k *chunk) reason(i int) string {
@@ -170,9 +168,8 @@ func (k *chunk) layHeads() {
 	}
 }
 
-// checkTakeovers refuses a record that takes a row over and stands behind another
-// one of its keys: the row is closed before any line looks, so the other would be
-// NEW in its place.
+// checkTakeovers refuses a takeover that follows another record with the same key. The row
+// is closed before any lookup, so the earlier record would get NEW instead.
 func (k *chunk) checkTakeovers() error {
 	if k.function().name != takeover.name {
 		return nil

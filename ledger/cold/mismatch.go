@@ -14,9 +14,7 @@ const mismatchSQL = `
 update dedup_meta set witness_kafka = witness_kafka + $1, witness_api = witness_api + $2,
                       witness_last_at = clock_timestamp(), witness_last = $3`
 
-// CountWitnesses adds to the ledger's count of live facts in Redis that
-// PostgreSQL had no row of, per gate of what was registered instead, and
-// remembers the last.
+// CountWitnesses adds cache mismatches to the counters per ingress and stores the last one.
 func (l *Ledger) CountWitnesses(ctx context.Context, mismatches []ledger.CacheMismatch) error {
 	if len(mismatches) == 0 {
 		return nil
@@ -40,7 +38,7 @@ func (l *Ledger) CountWitnesses(ctx context.Context, mismatches []ledger.CacheMi
 	return nil
 }
 
-// describe names where the forgotten message came from, as dedup_ledger_v does.
+// describe formats the lost row's origin as dedup_ledger_v does.
 func describe(w *ledger.CacheMismatch) string {
 	seen := w.WasSeen.UTC().Format(time.RFC3339)
 	if w.Was.Gate == ledger.IngressAPI {

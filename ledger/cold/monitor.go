@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	maxResent = 1000   // keys of one look; with more the gauge says at least
-	maxOpen   = 10_000 // open sightings that are counted; with more the gauge says at least
-	maxFlows  = 200    // flows with a hundred repeats that are compared
+	maxResent = 1000   // keys per run; the gauge saturates here
+	maxOpen   = 10_000 // open events counted; the gauge saturates here
+	maxFlows  = 200    // flows checked for storms
 )
 
 const holdWatchSQL = `
 update dedup_watch set holder = $1, until = clock_timestamp() + $2
 where holder = $1 or until < clock_timestamp() returning seen, clock_timestamp()`
 
-// HoldLookOut takes or keeps the lease of whoever looks, for so long, and answers
-// what was seen before, and PostgreSQL's time. held is false while another has it.
+// AcquireMonitorLease takes or renews the retry-loop monitor's lease and returns its saved
+// state and PostgreSQL's time. held is false if another process has the lease.
 func (l *Ledger) AcquireMonitorLease(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LoopMonitorState, now time.Time, held bool, err error) {
 	var text []byte
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
@@ -40,7 +40,7 @@ func (l *Ledger) AcquireMonitorLease(ctx context.Context, holder uuid.UUID, leas
 	}
 	seen = &ledger.LoopMonitorState{}
 	if held {
-		// Of another version it may not be read: then it begins anew.
+		// Start afresh if another version wrote unreadable state.
 		if json.Unmarshal(text, seen) != nil {
 			seen = &ledger.LoopMonitorState{}
 		}
@@ -50,7 +50,7 @@ func (l *Ledger) AcquireMonitorLease(ctx context.Context, holder uuid.UUID, leas
 
 const keepWatchSQL = `update dedup_watch set seen = $2::jsonb where holder = $1` //nolint:gosec // no credential
 
-// KeepLookOut writes down what was seen, for the holder.
+// SaveMonitorState stores the state if holder has the lease.
 func (l *Ledger) SaveMonitorState(ctx context.Context, holder uuid.UUID, seen *ledger.LoopMonitorState) error {
 	text, err := json.Marshal(seen)
 	if err != nil {
@@ -66,7 +66,7 @@ func (l *Ledger) SaveMonitorState(ctx context.Context, holder uuid.UUID, seen *l
 	return nil
 }
 
-// YieldLookOut gives the lease back, so that another process looks at once.
+// ReleaseMonitorLease lets another process take over immediately.
 func (l *Ledger) ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) error {
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		_, err := conn.Exec(sent, `update dedup_watch set until = '-infinity', holder = null where holder = $1`, holder)
@@ -87,7 +87,7 @@ where d.seen_at > $1 and d.seen_at <= $2 and d.status in ('SEEN', 'DRIFT') and d
 group by 1, 2 having count(*) >= $3
 order by 5 desc, 1, 2 limit $4`
 
-// The rows of keys, each in the month that its time tells.
+// Reads each key's row from its own month.
 const resentRowsSQL = `
 select w.n, d.retry_count, d.last_seen_at
 from unnest($1::text[], $2::text[], $3::bigint[], $4::timestamptz[]) with ordinality w (scope, key, h, first, n)
@@ -96,9 +96,8 @@ cross join lateral (
     where d.h = w.h and d.key = w.key and d.scope = w.scope and d.first_seen_at = w.first
     order by d.closed_at is null desc limit 1) d`
 
-// Resent are the keys that came again so many times within the hour before now,
-// and those that are watched, as the ledger has them now. Where sightings are kept
-// up to a smaller number, that number is enough.
+// Resent returns the watched keys and those with at least least duplicates in the hour
+// before now. The threshold is capped at KeepPerKey.
 func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched []ledger.Watched) ([]ledger.Resent, error) {
 	rows, err := l.pool.Query(ctx, resentSQL, now.Add(-time.Hour), now, min(least, int64(l.config.KeepPerKey)), maxResent)
 	if err != nil {
@@ -123,8 +122,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 	return l.resentRows(ctx, all)
 }
 
-// resentRows asks the rows, which count all repeats. A key whose row is gone is
-// left out.
+// resentRows adds each row's full duplicate count and omits keys whose row is gone.
 func (l *Ledger) resentRows(ctx context.Context, all []ledger.Resent) ([]ledger.Resent, error) {
 	if len(all) == 0 {
 		return nil, nil
@@ -153,10 +151,9 @@ func (l *Ledger) resentRows(ctx context.Context, all []ledger.Resent) ([]ledger.
 	return found, nil
 }
 
-// The accounts are asked by their key alone: first the next scope after each, then
-// of each the hour that runs and the one before ($1, $2), and of those with many
-// repeats the week before ($3). An hour is as long as the part of the present one
-// that has passed, and the rest of the one before ($4).
+// Uses only the primary key: skip-scans scopes, reads the current and previous hour ($1,
+// $2), and for busy flows the previous week ($3). $4 weights the previous hour to form a
+// sliding hour.
 const flowHoursSQL = `
 with recursive a as (
     (select h.scope from dedup_hour h order by h.scope limit 1)
@@ -174,8 +171,7 @@ cross join lateral (
 where a.scope is not null and n.repeats >= $5
 order by n.repeats desc limit $6`
 
-// FlowHours are the accounts of the flows with at least so many repeats within the
-// hour before now.
+// FlowHours returns the counts of flows with at least least duplicates in the hour before now.
 func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error) {
 	hour := now.UTC().Truncate(time.Hour)
 	rest := 1 - now.Sub(hour).Hours()
@@ -199,7 +195,7 @@ select split_part(d.scope, ':', 1), case d.status when 'DRIFT' then 'drift' else
 from (select d.scope, d.status from dedup_sighting d where d.state = 'open' limit $1) d
 group by 1, 2 order by 1, 2`
 
-// OpenItems counts what waits for a person, up to ten thousand in all.
+// OpenItems counts events that await review, up to 10,000.
 func (l *Ledger) OpenItems(ctx context.Context) ([]ledger.OpenItems, error) {
 	rows, err := l.pool.Query(ctx, openItemsSQL, maxOpen)
 	if err != nil {

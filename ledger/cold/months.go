@@ -7,9 +7,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// EnsureMonths makes the present month's partitions and those of so many months
-// ahead, where they are missing, and answers for how many days there are any.
-// Several at once are safe: the maker holds a lock of the database.
+// EnsureMonths creates missing partitions for this month and the next ahead months, and
+// returns the days covered. Concurrent calls are safe.
 func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int, err error) {
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		return conn.QueryRow(sent, "select dedup_months_1($1)", ahead).Scan(&headroomDays)
@@ -20,10 +19,9 @@ func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int,
 	return headroomDays, nil
 }
 
-// Maintain keeps the months made until ctx ends: now, then once every period.
-// report, if not nil, gets the days of head-room each time. A failure is logged
-// and tried again in the next round; the registration makes a missing month
-// itself, so nothing waits for this.
+// Maintain calls EnsureMonths now and then periodically until ctx ends, passing the days
+// covered to report, if set. Failures are only logged, because registration creates a
+// missing month itself.
 func (l *Ledger) Maintain(ctx context.Context, ahead int, every time.Duration, report func(days int)) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()

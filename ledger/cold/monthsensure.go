@@ -11,16 +11,16 @@ import (
 	"dedupledger/ledger"
 )
 
-// Upkeep says what Ensure is to make.
+// Upkeep configures Ensure.
 type Upkeep struct {
 	Ahead    int           // months after the current one, at most 24
 	IndexAll bool          // prefix indexes for all months, not only for closed ones
 	Every    time.Duration // between two reports on a build; 0 means 5 s
-	// Say is told of progress, one line at a time and never concurrently.
+	// Say receives progress lines, never concurrently.
 	Say func(format string, args ...any)
 }
 
-// keeper is one run of Ensure.
+// monthMaintainer is one run of Ensure.
 type monthMaintainer struct {
 	Upkeep
 	config Config
@@ -28,11 +28,10 @@ type monthMaintainer struct {
 	done   ledger.Ensured
 }
 
-// Ensure makes the missing months and prefix indexes, and replaces indexes whose build
-// was interrupted. It blocks no registration and has no time limit but ctx. Of several
-// at once one works and the others wait. c.URL must not lead to a pooler in transaction
-// mode. A role that is not the schema's owner, and a standby, are a ledger.ErrSchema;
-// other errors are those of ListMonths.
+// Ensure creates missing months and prefix indexes and rebuilds interrupted ones. It never
+// blocks registration, and only ctx limits it. Concurrent runs take turns. c.URL must not
+// be a transaction-mode pooler. A standby or a role other than the schema's owner gives
+// ledger.ErrSchema; other errors are as for ListMonths.
 func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
 	conn, err := connectChecked(ctx, c)
 	if err != nil {
@@ -53,8 +52,7 @@ const ownerSQL = `
 select current_user, pg_get_userbyid(relowner), pg_has_role(relowner, 'usage'), pg_is_in_recovery()
 from pg_class where oid = 'public.dedup_ledger'::regclass`
 
-// requireOwner refuses also when there is nothing to build: a job with the wrong role
-// is to fail on its first day, not when a month closes.
+// requireOwner runs even with nothing to build, so a misconfigured job fails on its first day.
 func (k *monthMaintainer) requireOwner(ctx context.Context) error {
 	var role, owner string
 	var owns, standby bool

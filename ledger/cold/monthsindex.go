@@ -12,8 +12,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// A concurrent build takes long and waits for every older transaction. No
-// registration queues behind it, so it may.
+// A concurrent build waits for all older transactions but blocks no registration, so it
+// needs no timeout.
 const noTimeoutsSQL = `select set_config('statement_timeout', '0', false), set_config('lock_timeout', '0', false)`
 
 // makeIndexes begins with the newest month, which is searched most.
@@ -39,8 +39,7 @@ func (k *monthMaintainer) makeIndexes(ctx context.Context) error {
 	return nil
 }
 
-// dropUnfinished drops also where no index is wanted any more: an invalid one serves
-// no search, and writes may still have to maintain it.
+// dropUnfinished drops an invalid index even if none is wanted, because it can still slow writes.
 func (k *monthMaintainer) dropUnfinished(ctx context.Context, m *listed) error {
 	if !m.unfinished {
 		return nil
@@ -103,8 +102,7 @@ select phase || case when phase like 'waiting%' then ', held up by the transacti
                      when blocks_total > 0 then ', ' || 100 * blocks_done / blocks_total || '%' else '' end
 from pg_stat_progress_create_index where datname = current_database() and relid = to_regclass($1)`
 
-// phase is how far a build is, in PostgreSQL's words. That it cannot be asked does
-// not stop the build.
+// phase returns PostgreSQL's progress report. A failure here does not stop the build.
 func (k *monthMaintainer) phase(ctx context.Context, m *listed) (phase string) {
 	conn, err := Connect(ctx, k.config)
 	if err == nil {

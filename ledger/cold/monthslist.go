@@ -31,7 +31,7 @@ select c.relname, ` + query.MonthName + `, greatest(c.reltuples::bigint, pg_stat
 type listed struct {
 	ledger.Month
 	table      string
-	unfinished bool // an invalid index has our name, beside a valid one or not
+	unfinished bool // an invalid index has our index name
 }
 
 // ListMonths lists the ledger's months, oldest first. It reads the catalog only, so
@@ -95,7 +95,7 @@ func connectChecked(ctx context.Context, c Config) (*pgx.Conn, error) {
 	return nil, atStart("checking the schema", err)
 }
 
-// hangUp closes a connection and waits for the driver, which cancels an interrupted
+// disconnect closes a connection and waits for the driver, which cancels an interrupted
 // statement in the background: a program that ended first would leave it running.
 func disconnect(ctx context.Context, conn *pgx.Conn) {
 	_ = conn.Close(context.WithoutCancel(ctx)) // nothing depends on it

@@ -14,23 +14,20 @@ import (
 	"dedupledger/ledger"
 )
 
-// numbered is a repeat whose number is asked for: the how-manieth it is of its
-// row's.
+// numbered is a duplicate that needs its ordinal among the row's duplicates.
 //
-// A record's number is its own for good: what the duplicates topic carries of it
-// goes by that, and a batch that comes again, in other company, must be the same.
-// It is the place of its sighting among those of the row by time, and of one
-// chunk, which has one time, by origin. The poll's order will not do: a chunk of
-// two partitions may come again with one of them only.
+// The ordinal affects the output, so it must survive redelivery. Events are ordered by
+// time, then by origin. Poll order would not do: a chunk of two partitions may be
+// redelivered with only one.
 type numbered struct {
 	reg *ledger.Registration
 	res *ledger.Result
 }
 
-// counts are the repeats that a chunk counted, by row.
+// counts are the duplicates that a chunk counted, by row.
 type counts map[*ledger.Entry][]numbered
 
-// add judges a repeat of a row, and keeps one that was counted in this chunk.
+// add judges a duplicate of a row, and keeps one that was counted in this chunk.
 func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 	verdict, _ := ledger.Judge(n.reg, row)
 	n.res.Entry = *row
@@ -46,8 +43,7 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 		c[row] = append(c[row], n)
 		return true
 	}
-	// Counted when it came first, so it is one at least; if its sighting was not
-	// kept, it was a late one, and the row's counters are no less.
+	// A redelivery was counted before. If its event was not stored, the row's counters are an upper bound.
 	n.res.Repeat, n.res.Copy = max(row.RetryCount, 1), max(row.RetryCount-row.DriftCount, 1)
 	if verdict == ledger.Drift {
 		n.res.Copy = max(row.DriftCount, 1)
@@ -55,7 +51,7 @@ func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
 	return false
 }
 
-// number gives the repeats of the chunk their numbers.
+// number gives the duplicates of the chunk their numbers.
 func (c counts) number() {
 	for row, all := range c {
 		slices.SortStableFunc(all, func(a, b numbered) int { return compareOrigins(&a.reg.Origin, &b.reg.Origin) })
@@ -82,8 +78,8 @@ func compareOrigins(a, b *ledger.Origin) int {
 		cmp.Compare(a.Epoch, b.Epoch), cmp.Compare(a.Offset, b.Offset))
 }
 
-// numberSQL finds the own sighting of each repeat and counts those of its row up
-// to it. The lower bound keeps the look within the row's months.
+// numberSQL finds each duplicate's event and counts the row's events up to it. The lower
+// time bound prunes months.
 const numberSQL = `
 select x.i, n.repeat, n.copy
 from (select generate_subscripts($1::text[], 1) i, unnest($1::text[]) scope, unnest($2::text[]) key, unnest($3::timestamptz[]) first,
@@ -106,8 +102,8 @@ from (select generate_subscripts($1::text[], 1) i, unnest($1::text[]) scope, unn
                 and (r.seen_at, r.origin_topic, r.origin_partition, r.origin_epoch, r.origin_offset)
                     <= (own.seen_at, x.topic, x.partition, x.epoch, x.o)) n`
 
-// number gives redelivered repeats the numbers that they had when they came
-// first. One whose sighting was not kept stays with the row's counters.
+// number restores the original ordinals of redelivered duplicates. Those without a stored
+// event keep the row's counters.
 func (l *Ledger) number(ctx context.Context, again []numbered) error {
 	if len(again) == 0 {
 		return nil
@@ -116,7 +112,7 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		scopes, keys    []string
 		rowKeys         []string
 		firsts          []time.Time
-		of              []string // without a statement's description the driver knows no array of uuid
+		of              []string // pgx cannot encode uuid[] without a statement description
 		partitions, eps []int32
 		offsets         []int64
 	)

@@ -30,7 +30,7 @@ type Ledger struct {
 	id      uuid.UUID
 	name    atomic.Pointer[string] // application_name of new connections
 
-	behindLoggedAt atomic.Int64 // when the log said what callers wait for; nanoseconds of 1970
+	behindLoggedAt atomic.Int64 // Unix nanoseconds
 }
 
 // Open connects, checks the schema and reads the ledger's id. A schema of
@@ -68,8 +68,8 @@ func Open(ctx context.Context, c Config) (*Ledger, error) {
 	return l, nil
 }
 
-// Connect makes one connection as those of the filter are, without looking at the
-// schema. A refused login is a ledger.ErrSchema.
+// Connect opens one connection with the pool's settings, without checking the schema. A
+// refused login is ledger.ErrSchema.
 func Connect(ctx context.Context, c Config) (*pgx.Conn, error) {
 	c = c.withDefaults()
 	config, err := poolConfig(c)
@@ -86,8 +86,7 @@ func Connect(ctx context.Context, c Config) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// ID is the ledger's own, made by the first migration. It marks Kafka offsets
-// and Redis keys as this ledger's.
+// ID returns the ledger's ID, which tags its Kafka offsets and Redis keys.
 func (l *Ledger) ID() uuid.UUID { return l.id }
 
 // Rename gives the pool's connections another application_name: those in use are
@@ -98,7 +97,7 @@ func (l *Ledger) Rename(applicationName string) {
 	}
 }
 
-// named puts the present name into each new connection, and then asks before.
+// named sets the current application_name on each new connection, then calls before.
 func (l *Ledger) named(before func(context.Context, *pgx.ConnConfig) error) func(context.Context, *pgx.ConnConfig) error {
 	return func(ctx context.Context, cc *pgx.ConnConfig) error {
 		cc.RuntimeParams["application_name"] = *l.name.Load()
@@ -115,7 +114,7 @@ func (l *Ledger) Close() {
 	l.pool.Close()
 }
 
-// Ping asks for any answer at all.
+// Ping checks that PostgreSQL responds.
 func (l *Ledger) Ping(ctx context.Context) error {
 	if err := l.pool.Ping(ctx); err != nil {
 		return classify("pinging PostgreSQL", err)
@@ -133,14 +132,13 @@ func (l *Ledger) Clock(ctx context.Context) (ledger.Clock, error) {
 	return now, nil
 }
 
-// Check says whether the schema and our rights on it fit this program:
-// ledger.ErrSchema with a sentence that tells what to do, or nil.
+// Check verifies the schema version and privileges. A mismatch is ledger.ErrSchema with advice.
 func (l *Ledger) Check(ctx context.Context) error {
 	err := migrations.Check(ctx, l.pool)
 	if version, ok := errors.AsType[*migrations.VersionError](err); ok {
 		return fmt.Errorf("%w: %w", ledger.ErrSchema, version)
 	}
-	if err != nil && sqlstate(err) != codeNotPermitted { // the rights are told in full
+	if err != nil && sqlstate(err) != codeNotPermitted { // checkPrivileges gives the better message
 		return atStart("checking the schema", err)
 	}
 	if err := l.checkPrivileges(ctx); err != nil || !l.config.RequireSyncStandby {
@@ -188,8 +186,7 @@ func (c Config) renew(_ context.Context, conn *pgx.ConnConfig) error {
 	return nil
 }
 
-// unreadable says why a URL cannot be used: for a file of its own, or as a
-// whole. The parser's text may repeat the URL, and that may hold a password.
+// unreadable explains an unusable URL without the parser's message, which may contain the password.
 func (c Config) unreadable(err error) error {
 	if c.Files != nil {
 		if err := c.Files(); err != nil {
@@ -202,9 +199,8 @@ func (c Config) unreadable(err error) error {
 	return errors.New("the PostgreSQL URL cannot be read: postgres://user@host:port/database is expected")
 }
 
-// runtimeParams are sent with every start-up, so that neither the database's
-// nor the role's own settings reach us: a default of repeatable read would make
-// one key NEW twice, and synchronous_commit=off would lose verdicts in a crash.
+// runtimeParams override database and role defaults: repeatable read would make a key NEW
+// twice, and synchronous_commit=off would lose verdicts in a crash.
 func runtimeParams(c Config) map[string]string {
 	return map[string]string{
 		"application_name":              c.ApplicationName,

@@ -77,9 +77,8 @@ func (k *chunk) addAdvances(p *params) error {
 	return nil
 }
 
-// firsts are the lowest records per advance: one that is not below the old D
-// says that nothing in the chunk was judged before. Without a record it is the
-// position behind the chunk.
+// firsts returns the lowest record position per advance, or NewD if it has no records. At
+// or above the old decided offset, nothing is a redelivery.
 func (k *chunk) firsts() []ledger.Position {
 	first := make([]ledger.Position, len(k.advances))
 	for i, index := range k.advances {
@@ -166,8 +165,8 @@ func (k *chunk) addLines(p *params) {
 	p.sparse(pgtype.TextArrayOID, takeover, takeovers)
 }
 
-// offsetOf is a record's offset. A call has its place in the statement there, so
-// that repeats of one moment keep their order; it is no part of an API origin.
+// offsetOf returns a record's offset. API requests use their index instead, to order
+// duplicates with equal timestamps.
 func (k *chunk) offsetOf(i int) int64 {
 	if k.calls {
 		return int64(i + 1)
@@ -175,9 +174,8 @@ func (k *chunk) offsetOf(i int) int64 {
 	return k.Registrations[i].Origin.Offset
 }
 
-// entries are the setting per scope, where some record's rule says both: that one
-// counts for a scope if all its records say so. Of a scope that is refused,
-// they come again without the others.
+// entries marks a scope "both" if all of its records allow either ingress. If a mixed
+// scope is refused, those records are retried alone.
 func (k *chunk) entries() (all *array, some bool) {
 	both := make([]bool, len(k.scopes))
 	for i := range both {
@@ -200,8 +198,7 @@ func (k *chunk) entries() (all *array, some bool) {
 	return all, some
 }
 
-// addAliases adds one line per alias. There is none as a rule, and then the
-// function is told nothing.
+// addAliases adds one line per alias, or nulls if there are none.
 func (k *chunk) addAliases(p *params) {
 	n := len(k.aliases)
 	line, digest, key, name := int4s(n), int8s(n), keys(n), int4s(n)
@@ -241,7 +238,7 @@ func (k *chunk) addKey(i int, scope, digest, key, window, head *array) {
 	head.int32(k.heads[i])
 }
 
-// seconds of a window; one that no column takes stays one that is refused.
+// seconds clamps a window, so that an oversized one is rejected instead of overflowing.
 func seconds(window time.Duration) int32 {
 	return int32(min(window/time.Second, math.MaxInt32)) //nolint:gosec // bounded here
 }

@@ -11,8 +11,7 @@ import (
 
 var plainFunction = newFunction("dedup_call_plain_1", "dedup_call_plain_1", 13)
 
-// isPlain: a call of one key that no rule sends elsewhere. Whether its key is new the
-// function finds out.
+// isPlain reports whether calls is one request that may use the single-key path.
 func isPlain(calls []ledger.Request) bool {
 	if len(calls) != 1 {
 		return false
@@ -21,9 +20,8 @@ func isPlain(calls []ledger.Request) bool {
 	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.Entry != "both" && !c.Shared
 }
 
-// callPlain registers a call whose key is new, at a third of what the function for
-// chunks takes. None: it is not plain, nothing was written, and that one is to be
-// asked. Most calls are answered here: a repeat is answered by Redis as a rule.
+// callPlain registers a new key more cheaply than the chunk function. A nil response means
+// that nothing was written and the chunk function is needed.
 func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Response, error) {
 	key := &c.Keys[0]
 	p := &params{}

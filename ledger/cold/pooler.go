@@ -7,26 +7,19 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// A pooler in transaction mode lends a server process per transaction. Whether
-// one stands between us and PostgreSQL cannot be asked (its traits differ from
-// maker to maker), but it can be provoked: it gives an idle process to whoever
-// begins a transaction next.
+// A transaction-mode pooler cannot be detected by a portable query. The probe instead
+// provokes it into lending our idle backend to another transaction.
 const (
 	probeRounds = 16
 	probeBeside = 2 // transactions held open at once beside our connection
 )
 
-// requireOwnProcess tells whether the connection keeps a server process to
-// itself. Between two statements of the connection, while it is idle, others
-// begin transactions and hold them open:
+// requireOwnProcess checks that the connection has a dedicated backend. While it is idle,
+// other connections hold transactions open. There is a pooler if one of them gets our
+// backend, or if our next statement gets a different one.
 //
-//   - one of them is served by our process: it is lent out. With a pool of one
-//     this is always so, and the transactions are ended before we ask again;
-//   - none is, but our next statement is served by another process: ours was
-//     lent to a stranger, or the pooler goes round.
-//
-// Where the pool is busy with others a round can miss both, so there are several,
-// and each look after the slot asks for the process again (tenure.confirm).
+// A busy pool can hide both signs, so the probe runs several rounds and slotLock.confirm
+// keeps checking.
 func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 	ctx, cancel := answerWithin(ctx)
 	defer cancel()

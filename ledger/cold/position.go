@@ -13,8 +13,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// The claim is written where the group is the row's owner; in the same snapshot
-// the owner is read where it is another.
+// Writes the fencing token if the group owns the row; otherwise returns the owner from the
+// same snapshot.
 const claimSQL = `
 with mine as (
     update dedup_position p set claim = $3, timeline = dedup_timeline_1(), topic = $4, updated_at = clock_timestamp()
@@ -26,10 +26,9 @@ select p.group_name, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outp
 from dedup_position p
 where p.topic_id = $1 and p.partition = $2 and p.group_name <> $5`
 
-// Claim makes the asking session the one that works on a partition: from here
-// on every write of an earlier session is refused. found is false where the
-// partition has no position yet. A partition of another consumer group is an
-// *ledger.OtherGroupError and keeps its claim.
+// Claim stores a new fencing token, after which earlier sessions cannot write. found is
+// false if the partition has no position. Another group's partition is left unchanged and
+// gives *ledger.OtherGroupError.
 func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (position ledger.PositionRow, found bool, err error) {
 	var outputs string
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
@@ -59,9 +58,8 @@ insert into dedup_position (topic_id, partition, topic, group_name, claim, timel
 values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), '')
 on conflict do nothing`
 
-// OpenPosition makes the row of a partition that has none, before its first
-// poll: W = D = start. Nobody has vouched for it yet. created is false where somebody made it meanwhile; Claim
-// then tells whose it is.
+// OpenPosition creates a partition's row with both offsets at start, not yet marked in
+// sync. created is false if the row exists; Claim then reveals its owner.
 func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (created bool, err error) {
 	outputs, err := outputsText(out)
 	if err != nil {
@@ -80,9 +78,8 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 	return created, nil
 }
 
-// Each row for itself: one that another session has taken keeps no other from
-// being written. W never falls. It takes D with it over control records, which
-// are never registered.
+// One statement per row, so a fenced partition blocks no other. The committed offset never
+// decreases, and carries the decided offset past control records.
 const flushSQL = `
 update dedup_position p
 set w_epoch = case when (p.w_epoch, p.w_offset) < ($4, $5) then $4 else p.w_epoch end,
@@ -94,9 +91,8 @@ set w_epoch = case when (p.w_epoch, p.w_offset) < ($4, $5) then $4 else p.w_epoc
 where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()
   and p.seq >= $7 and (p.d_epoch, p.d_offset) >= ($8, $9)`
 
-// Flush writes W and Outputs of each advance, without a chunk. Those whose
-// claim, timeline, seq or D is not the row's any more are left out, and
-// reported together as ledger.ErrClaimLost.
+// Flush writes each advance's committed offset and output end offsets. Fenced advances are
+// skipped and reported together as ledger.ErrFenced.
 func (l *Ledger) Flush(ctx context.Context, advances []ledger.Advance) error {
 	var refused []error
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {

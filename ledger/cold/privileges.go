@@ -9,9 +9,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// needs are the rights of the filter's role, as `dedup migrate up` grants them
-// (migrations/after.sql): privilege and table, or a column after a dot. A test
-// holds both lists together. Functions come from the schema itself.
+// needs lists the required privileges on tables and table.columns. A test compares it with
+// migrations/after.sql. Functions are read from the catalog.
 func needs() (privileges, objects []string) {
 	for _, n := range []struct{ privileges, object string }{
 		{"select", "dedup_migration"},
@@ -57,16 +56,16 @@ select current_user, current_database(), coalesce((select array_agg(what order b
 	pg_is_in_recovery(), current_setting('default_transaction_read_only')::boolean,
 	(select source from pg_settings where name = 'default_transaction_read_only')`
 
-// standing is what the role may do, and whether the server takes writes of it.
+// roleStatus holds the role's missing privileges and whether it can write.
 type roleStatus struct {
 	role, database string
 	missing        []string
 	standby        bool
 	readOnly       bool
-	source         string // of that setting, as pg_settings tells it
+	source         string // pg_settings.source of readOnly
 }
 
-// checkRights says in one sentence why the ledger could not be written, or nil.
+// checkPrivileges returns an error if the role cannot write the ledger.
 func (l *Ledger) checkPrivileges(ctx context.Context) error {
 	s, err := l.roleStatus(ctx)
 	if err != nil {
@@ -81,8 +80,7 @@ func (l *Ledger) roleStatus(ctx context.Context) (s roleStatus, err error) {
 	return s, err
 }
 
-// Denied is a ledger.ErrDenied that names the rights which the running filter
-// misses, with the repair, or nil if it has all.
+// Denied returns ledger.ErrDenied with the missing privileges and the fix, or nil.
 func (l *Ledger) Denied(ctx context.Context) error {
 	s, err := l.roleStatus(ctx)
 	if err != nil {
@@ -94,8 +92,7 @@ func (l *Ledger) Denied(ctx context.Context) error {
 	return fmt.Errorf("%w: PostgreSQL role %s lacks %s: run `dedup migrate up` as the schema's owner, which grants all that it needs, or grant this again", ledger.ErrDenied, s.role, s.shown())
 }
 
-// failed is classify of a running filter: a right that was taken away is named.
-// The server's own words name a table, and not the privilege.
+// failed is classify, but names a revoked privilege; the server names only the table.
 func (l *Ledger) failed(ctx context.Context, attempt string, err error) error {
 	classified := classify(attempt, err)
 	if !errors.Is(classified, ledger.ErrDenied) {
@@ -111,7 +108,7 @@ func (l *Ledger) failed(ctx context.Context, attempt string, err error) error {
 
 const shownPrivileges = 4
 
-// shown is what is missing, in a line.
+// shown formats the missing privileges.
 func (s *roleStatus) shown() string {
 	shown := strings.Join(s.missing[:min(len(s.missing), shownPrivileges)], ", ")
 	if more := len(s.missing) - shownPrivileges; more > 0 {
@@ -132,8 +129,7 @@ func (s *roleStatus) judge() error {
 	return nil
 }
 
-// judgeReadOnly tells a setting that somebody made for this role or database,
-// and that stays, from one of the server, which whoever keeps it takes back.
+// judgeReadOnly treats a role, database or URL setting as fatal and a server-wide one as temporary.
 func (s *roleStatus) judgeReadOnly() error {
 	repair, kind := "", ledger.ErrSchema
 	switch s.source {

@@ -57,7 +57,7 @@ func (l *Ledger) LiveMonths(ctx context.Context, scopes []string) (months []ledg
 	return l.primary.LiveMonths(ctx, scopes)
 }
 
-// FactsIn reads the cache entries of scopes (nil means all) in a page range. It uses the
+// CacheEntriesIn reads the cache entries of scopes (nil means all) in a page range. It uses the
 // primary, because a replica could return a row that has since been closed.
 func (l *Ledger) CacheEntriesIn(ctx context.Context, in ledger.PageRange, scopes []string) (*ledger.CacheBatch, error) {
 	return l.primary.CacheEntriesIn(ctx, in, scopes)
@@ -73,8 +73,7 @@ func (l *Ledger) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledg
 	return l.search.Sightings(ctx, q)
 }
 
-// searchPool is for questions: people's searches never take a connection that a
-// registration waits for.
+// searchPool creates a separate pool, so searches never take a registration's connection.
 func searchPool(ctx context.Context, c Config, id uuid.UUID) (*pgxpool.Pool, error) {
 	c.MaxConns, c.StatementTimeout = c.SearchConns, c.SearchTimeout
 	if c.SearchURL != "" {
@@ -97,8 +96,7 @@ func searchPool(ctx context.Context, c Config, id uuid.UUID) (*pgxpool.Pool, err
 	return pool, nil
 }
 
-// sameLedger refuses a server that holds another ledger: what it tells would be
-// taken for this one's.
+// sameLedger refuses a server that holds a different ledger.
 func sameLedger(id uuid.UUID) func(context.Context, *pgx.Conn) error {
 	return func(ctx context.Context, conn *pgx.Conn) error {
 		var its uuid.UUID

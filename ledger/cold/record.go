@@ -12,8 +12,7 @@ import (
 const recordSQL = `
 insert into dedup_action (actor, kind, scope, key, place, reason, detail) values ($1, $2, $3, $4, $5, $6, $7::jsonb) returning id`
 
-// Record writes down what a person did that changes nothing. Whoever asks waits for it:
-// what is not recorded is not done.
+// Record audits a read-only action. Callers must not proceed unless it succeeds.
 func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (id int64, err error) {
 	if err := query.CheckText(a.Actor, a.Kind, a.Place, a.Reason, of.Scope, of.Key); err != nil {
 		return 0, err
@@ -22,7 +21,7 @@ func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (i
 	if err != nil {
 		return 0, fmt.Errorf("encoding an audit event: %w", err)
 	}
-	// What is sent is not cancelled: a commit that was may have happened.
+	// Never cancel: the outcome of a cancelled commit is unknown.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.config.StatementTimeout)
 	defer cancel()
 	err = l.pool.QueryRow(ctx, recordSQL, a.Actor, a.Kind, query.OrNull(of.Scope), query.OrNull(of.Key), query.OrNull(a.Place), a.Reason, string(detail)).Scan(&id)

@@ -12,8 +12,8 @@ import (
 
 var learn = newFunction("dedup_learn_3", "seq, d_epoch, d_offset", 33)
 
-// Learn takes one step of learning in one statement and answers the row's new
-// seq and D. Given a second time it changes nothing but seq.
+// Learn applies a recovery batch in one statement and returns the new seq and decided
+// offset. Repeating it changes only seq.
 func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
 	p, err := recoveryParams(batch, l.config.KeepPerKey)
 	if err != nil {

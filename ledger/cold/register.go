@@ -23,7 +23,7 @@ var (
 	takeover = newFunction("dedup_takeover_1", registerAnswer, registerArgs)
 )
 
-// function is the one that registers a chunk. Hardly any takes something over.
+// function selects the SQL function for the chunk. Takeovers are rare.
 func (k *chunk) function() function {
 	for i := range k.Registrations {
 		if k.Registrations[i].Attempt != "" && k.keyed(i) {
@@ -33,13 +33,11 @@ func (k *chunk) function() function {
 	return register
 }
 
-// Register registers a chunk in one statement. The errors are
-// ledger.ErrClaimLost (nothing was written), ErrRejected (nothing was written;
-// halving finds the record), ErrUnavailable (unknown: the same chunk gets the
-// same verdicts when it comes again) and ErrSchema.
+// Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
+// ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
+// is unknown, and a retry gets the same verdicts.
 //
-// Records that the ledger will not register (Result.Refused) are registered as
-// INVALID in the same call.
+// Refused records (Result.Refused) are counted as INVALID in the same call.
 func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
 	refused := make(refusals, len(c.Registrations))
 	// Each round refuses at least one record more; in practice there are two.
@@ -68,9 +66,9 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// answer is what dedup_register_3 returns: the repeats (line, the line it is compared
-// with, the row that one met or 0 where it made it), the lines that closed an
-// orphan, and the rows, as they were before.
+// answer is the result of dedup_register_3: the duplicates (line, first line of its key,
+// matched row or 0 if inserted), the lines that closed an orphan, and the rows before the
+// update.
 type answer struct {
 	now           time.Time
 	seqs          []int64
@@ -81,7 +79,7 @@ type answer struct {
 	counted       []bool
 	orphans       []int32
 	rows          []ledger.Entry
-	matched       []pgtype.Text // by repeat; nil where no alias had part
+	matched       []pgtype.Text // per duplicate; nil without aliases
 }
 
 func (a *answer) read(r *row) {
@@ -126,17 +124,15 @@ func (a *answer) read(r *row) {
 			a.rows[i].Key = key[i]
 		}
 		if a.rows[i].Origin.Gate == ledger.IngressAPI {
-			a.rows[i].Origin.Offset = 0 // its place in its statement
+			a.rows[i].Origin.Offset = 0 // only an ordinal within the statement
 		}
 		copy(a.rows[i].PayloadSHA256[:], payload[i])
 		copy(a.rows[i].CanonicalSHA256[:], canonical[i])
 	}
 }
 
-// results fills in what the function leaves out: lines that are missing in the
-// answer were inserted, copies compare with the line that was, and counters are
-// from before the chunk.
-// again are the redelivered repeats, which were counted when they came first.
+// results expands the compact answer: omitted lines were inserted, and counters date from
+// before the chunk. again lists redelivered duplicates, which were already counted.
 func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 	out = &ledger.Answer{
 		Now:     a.now,
@@ -146,7 +142,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 	for i, index := range k.advances {
 		out.Seqs[index] = a.seqs[i]
 	}
-	rows := make(map[int32]*ledger.Entry, len(a.line)) // of repeats, by head: as met so far
+	rows := make(map[int32]*ledger.Entry, len(a.line)) // current row state by first line
 	fresh := counts{}
 	repeat := 0
 	for i := range k.Registrations {
@@ -178,7 +174,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 	return out, again
 }
 
-// row is the row that a repeat met, with the counters as they are before it.
+// row returns the row a duplicate matched, with the counters before it.
 func (a *answer) row(k *chunk, i, repeat int, rows map[int32]*ledger.Entry, results []ledger.Result) *ledger.Entry {
 	head := a.head[repeat]
 	if row := rows[head]; row != nil {

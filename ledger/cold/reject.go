@@ -11,10 +11,9 @@ import (
 
 var reject = newFunction("dedup_reject_2", "1", 17)
 
-// Reject turns a registered record into INVALID because an output topic does
-// not take it: its own rows are closed, its account moves, its sighting is open
-// with the reason. A second call changes nothing. A lost claim, and a record
-// that was never decided, are ledger.ErrClaimLost.
+// Reject makes a registered record INVALID because an output topic refused it: it closes
+// the record's rows, corrects the hourly counts and opens a review item. It is idempotent.
+// A stale token or an undecided record gives ledger.ErrFenced.
 func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledger.Registration, reason string) error {
 	if r.Origin.Gate != ledger.IngressKafka {
 		return fmt.Errorf("rejecting a record: ingress %d is not Kafka", r.Origin.Gate)

@@ -19,13 +19,12 @@ select p.topic_id, p.partition, p.topic, p.group_name, p.claim, p.seq, p.d_epoch
        p.retired_at is not null, p.updated_at
 from dedup_position p `
 
-// Standings lists all positions, by topic and partition.
+// PartitionStates lists all positions, by topic and partition.
 func (l *Ledger) PartitionStates(ctx context.Context) ([]ledger.PartitionState, error) {
 	return l.partitionStates(ctx, "order by p.topic, p.topic_id, p.partition")
 }
 
-// Former lists positions of this partition's number in topics of this name that
-// are gone, and not retired.
+// Former lists this partition's unretired positions in deleted topics of the same name.
 func (l *Ledger) Former(ctx context.Context, key ledger.PositionKey) ([]ledger.PartitionState, error) {
 	return l.partitionStates(ctx, "where p.topic = $1 and p.partition = $2 and p.topic_id <> $3 and p.retired_at is null order by p.updated_at",
 		key.Topic, key.Partition.Partition, uuid.UUID(key.Partition.Topic))
@@ -77,15 +76,14 @@ values (clock_timestamp(), $1, $2, $3, $4, $5, $6, $7, $8) on conflict do nothin
 
 const actionSQL = `insert into dedup_action (actor, kind, place, reason, detail) values ($1, $2, $3, $4, $5::jsonb)`
 
-// Settle does what a person decided, with its row in dedup_action, in one
-// transaction. A partition that somebody took since it was looked at is
-// ledger.ErrClaimLost, and nothing is written then.
+// Repair applies an operator's changes and audits them in one transaction. If a fencing
+// token has changed, it writes nothing and returns ledger.ErrFenced.
 func (l *Ledger) Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error {
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
 		return fmt.Errorf("encoding an audit event: %w", err)
 	}
-	// What is sent is not cancelled: a commit that was may have happened.
+	// Never cancel: the outcome of a cancelled commit is unknown.
 	ctx = context.WithoutCancel(ctx)
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}, func(tx pgx.Tx) error {
 		for i := range changes {
@@ -134,8 +132,7 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 	return nil
 }
 
-// The whole ledger is read: there is no index by origin, and this is asked once
-// per gap in which something was decided.
+// A full scan: origins are not indexed, and this runs once per gap with decided records.
 const orphansSQL = `
 select d.scope, d.key, d.origin_epoch, d.origin_offset, d.first_seen_at,
        coalesce((select array_agg(s.origin_topic || '/' || s.origin_partition || '/' || s.origin_epoch || '/' || s.origin_offset order by s.seen_at)

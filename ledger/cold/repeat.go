@@ -12,8 +12,7 @@ import (
 
 var repeatsFunction = newFunction("dedup_repeats_1", "at, again, retry", 18)
 
-// Repeat counts repeats that Redis answered, in one statement. The errors are those of
-// Register; the same flush may come again after any of them.
+// Repeat implements ledger.Repeater in one statement. It is safe to retry.
 func (l *Ledger) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
 	p := flushParams(f, l.config.KeepPerKey)
 	var (

@@ -17,10 +17,9 @@ const knownAnswer = "known_line, known_status, known_reason, known_repeat, known
 
 var callFunction = newFunction("dedup_call_1", registerAnswer+", "+knownAnswer, registerArgs+1)
 
-// Call registers calls of API clients, in one statement as a rule: another one where
-// attempts came again or scopes are fed by the other gate, for the rest, and behind a
-// single call that turned out not to be plain. The errors are those of Register; after
-// one, calls with an attempt of their own may come again.
+// Call registers API requests, usually in one statement. Retried attempts, refused scopes
+// and a miss on the single-key path each add another. Errors are as for Register; requests
+// with a named attempt are safe to retry.
 func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	if len(calls) > ledger.MaxChunk {
 		return nil, fmt.Errorf("%d requests at once; %d are allowed", len(calls), ledger.MaxChunk)
@@ -49,8 +48,8 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 	return out, nil
 }
 
-// distinct are the calls to be registered, and those that are one of them once
-// more: the same attempt for the same key.
+// distinct returns the requests to register, and maps repeats of the same attempt and key
+// to the first.
 func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
 	type scopedKey struct{ scope, key, client, attempt string }
 	first := make(map[scopedKey]int, len(calls))
@@ -74,7 +73,7 @@ func distinct(calls []ledger.Request) (open []int, twins map[int]int) {
 	return open, twins
 }
 
-// callRound asks once, and returns the calls that have no answer yet.
+// callRound runs one statement and returns the unresolved requests.
 func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []int, out *ledger.Response) (left []int, err error) {
 	c := &ledger.Chunk{Gate: ledger.IngressAPI, Registrations: make([]ledger.Registration, len(open))}
 	named := newArray(pgtype.BoolOID, len(open), 1)
@@ -126,7 +125,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	return nil, nil
 }
 
-// without leaves out the places that have an answer.
+// without removes the answered indexes.
 func without(open []int, answered func(int) bool) (left []int) {
 	for j, i := range open {
 		if !answered(j) {
@@ -136,7 +135,7 @@ func without(open []int, answered func(int) bool) (left []int) {
 	return left
 }
 
-// tell answers calls that were registered now.
+// fillResults stores the results of newly registered requests.
 func (a *answer) fillResults(k *chunk, open []int, called []ledger.RequestResult) {
 	results, _ := a.results(k)
 	for j, i := range open {

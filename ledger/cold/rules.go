@@ -17,7 +17,7 @@ select coalesce(fingerprint, ''), rules::text, coalesce(rules_at, 'epoch'),
        fingerprint is null and not exists (select from dedup_position) and not exists (select from dedup_scope)
 from dedup_meta`
 
-// ActiveRules are the rules that make keys now.
+// ActiveRules returns the active key rules.
 func (l *Ledger) ActiveRules(ctx context.Context) (ledger.Rules, error) {
 	r, err := activeRules(ctx, l.pool)
 	if err != nil {
@@ -26,7 +26,7 @@ func (l *Ledger) ActiveRules(ctx context.Context) (ledger.Rules, error) {
 	return r, nil
 }
 
-// AskRules reads the active rules over a connection of Connect's.
+// QueryRules reads the active rules over a connection from Connect.
 func QueryRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
 	r, err := activeRules(ctx, conn)
 	if err != nil {
@@ -46,16 +46,14 @@ func activeRules(ctx context.Context, from Querier) (r ledger.Rules, err error) 
 	return r, nil
 }
 
-// Whoever comes second waits for the row's lock and finds it set. A ledger with
-// positions or scopes is not empty: its keys were made by rules, though nobody
-// has kept them.
+// The row lock lets only the first writer win. A ledger with positions or scopes is not
+// empty, even without stored rules.
 const firstRulesSQL = `
 update dedup_meta set fingerprint = $1, rules = $2::jsonb, rules_at = clock_timestamp()
 where fingerprint is null and ($3 or not exists (select from dedup_position) and not exists (select from dedup_scope))`
 
-// FirstRules makes rules the active ones of a ledger that has none and is empty, or
-// has lost them: its keys are known to be made by these. It answers those that are
-// active then.
+// FirstRules activates r if the ledger has no rules and is empty, or if lost asserts that
+// r made its keys. It returns the active rules.
 func (l *Ledger) FirstRules(ctx context.Context, r ledger.Rules, lost bool) (ledger.Rules, error) {
 	if _, err := l.pool.Exec(ctx, firstRulesSQL, r.Fingerprint, string(r.Text), lost); err != nil {
 		return ledger.Rules{}, l.failed(ctx, "setting the first rules", err)
@@ -67,15 +65,14 @@ const activateRulesSQL = `
 update dedup_meta set fingerprint = $2, rules = $3::jsonb, rules_at = clock_timestamp()
 where coalesce(fingerprint, '') = $1`
 
-// ActivateRules makes rules the active ones, with its row in dedup_action, if those
-// that are active are still the ones that were: else ledger.ErrRulesChanged, and
-// nothing is written.
+// ActivateRules activates r and audits the change. If the active fingerprint is no longer
+// was, it writes nothing and returns ledger.ErrRulesChanged.
 func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string, r ledger.Rules) error {
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
 		return fmt.Errorf("encoding an audit event: %w", err)
 	}
-	// What is sent is not cancelled: a commit that was may have happened.
+	// Never cancel: the outcome of a cancelled commit is unknown.
 	ctx = context.WithoutCancel(ctx)
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}, func(tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, activateRulesSQL, was, r.Fingerprint, string(r.Text))
@@ -109,8 +106,7 @@ where d.first_seen_at >= $1 and d.first_seen_at < $1::timestamptz + interval '1 
   and d.closed_at is null and d.expires_at > clock_timestamp() and d.alias_of is null
 group by 1, 2, 3`
 
-// LiveKeys counts the live rows. It reads all months that can hold some, and say
-// is told before each.
+// LiveKeys counts live rows by scanning every month that can hold any, calling say before each.
 func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]ledger.LiveKeys, error) {
 	counts := map[ledger.LiveKeys]int64{}
 	err := pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {

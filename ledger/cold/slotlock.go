@@ -14,12 +14,12 @@ import (
 	"dedupledger/ledger"
 )
 
-// tenure is a slot held by the advisory lock of a connection.
+// slotLock is a slot held by the advisory lock of a connection.
 type slotLock struct {
 	conn  *pgx.Conn
 	slot  int
 	pid   int       // of the server process
-	since time.Time // that process's start, by PostgreSQL's clock: pids come again
+	since time.Time // backend start time, because PIDs are reused
 
 	gone    sync.Once
 	lost    chan struct{}
@@ -34,8 +34,8 @@ func (t *slotLock) end() {
 	<-t.watched
 }
 
-// confirm asks on the connection itself, which is then known to live. Its
-// deadline is its own: an answer that is not waited for would end it.
+// confirm checks that the lock's connection is alive. It ignores cancellation of ctx,
+// which would close the connection.
 func (t *slotLock) confirm(ctx context.Context) error {
 	ctx, cancel := answerWithin(ctx)
 	defer cancel()
@@ -53,8 +53,7 @@ func answerWithin(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(context.WithoutCancel(ctx), slotAnswer, errors.New("no answer within "+slotAnswer.String()))
 }
 
-// open takes a slot on a new connection: that of before where it is free, else
-// the lowest; never but.
+// open locks the previous slot or the lowest free one, except but, on a new connection.
 func (s *Slots) open(ctx context.Context, before *slotLock, but int) (*slotLock, error) {
 	conn, err := s.connect(ctx)
 	if err != nil {
@@ -88,7 +87,7 @@ func (s *Slots) acquire(ctx context.Context, t, before *slotLock, but int) error
 	return nil
 }
 
-// failed is classify; of a first connection a refused login is a mistake.
+// failed is classify, except that a refused first login is fatal.
 func (s *Slots) failed(attempt string, err error) error {
 	if s.held == nil {
 		return atStart(attempt, err)
@@ -96,15 +95,14 @@ func (s *Slots) failed(attempt string, err error) error {
 	return classify(attempt, err)
 }
 
-// connect makes a connection as the pool does, but none of the pool's.
+// connect opens a dedicated connection with the pool's settings.
 func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 	pool, err := poolConfig(s.config)
 	if err != nil {
 		return nil, err
 	}
 	config := pool.ConnConfig.Copy()
-	// Whether a statement prepared before is known behind a pooler is not ours
-	// to find out here.
+	// Prepared statements may fail through a pooler.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
 	if pool.BeforeConnect != nil {
 		if err := pool.BeforeConnect(ctx, config); err != nil {
@@ -114,11 +112,8 @@ func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 	return pgx.ConnectConfig(ctx, config)
 }
 
-// endZombie ends the server process of a connection that we have given up. The
-// server may not have noticed: it stood still, our question ran into its limit,
-// we closed; it goes on and has first our new connection, then our end of the
-// old one to read. Without this the slot would be found taken, by ourselves, and
-// all sessions rebuilt under another.
+// endZombie terminates the backend of an abandoned connection. After a stall it may still
+// hold our lock, which would force a new slot and rebuild all sessions.
 func (t *slotLock) endZombie(ctx context.Context, old *slotLock) error {
 	_, err := t.conn.Exec(ctx, `select pg_terminate_backend(pid, $3) from pg_stat_activity
 		where pid = $1 and backend_start = $2 and usename = current_user`,
@@ -141,7 +136,7 @@ func (s *Slots) lockLowest(ctx context.Context, t *slotLock, first, but int) err
 	return fmt.Errorf("taking a slot: %w: all of 0 to %d are taken", ledger.ErrUnavailable, maxSlot)
 }
 
-// inOrder are the slots from 0 upward, first before all others, but never.
+// inOrder yields first and then all other slots in ascending order, except but.
 func inOrder(first, but int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		if first != noSlot && !yield(first) {
@@ -155,11 +150,9 @@ func inOrder(first, but int) iter.Seq[int] {
 	}
 }
 
-// introduce names the connection and makes the server notice the death of our
-// machine, which without settings of its own takes two hours (tcp_keepalives_idle
-// of Linux): within 10 + 3 × 5 seconds the lock is free. Not sent at start-up,
-// where PgBouncer refuses what it does not know; and not before it is sure that
-// the server process is ours, or the settings would be left to strangers.
+// introduce names the connection and sets keepalives, so a dead host's lock is freed in 25
+// seconds instead of two hours. It runs after the pooler check: PgBouncer refuses these
+// startup parameters, and a shared backend would keep them.
 func (t *slotLock) introduce(ctx context.Context) error {
 	_, err := t.conn.Exec(ctx, `select set_config('application_name', $1, false), set_config('tcp_keepalives_idle', '10', false),
 		set_config('tcp_keepalives_interval', '5', false), set_config('tcp_keepalives_count', '3', false),

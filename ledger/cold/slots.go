@@ -15,35 +15,31 @@ import (
 )
 
 const (
-	maxSlot       = 9999 // the highest that processor.slot may be, too
+	maxSlot       = 9999 // also the limit of processor.slot
 	noSlot        = -1
-	slotCheck     = time.Second     // how often a held slot is looked after
-	slotAnswer    = 5 * time.Second // within which the look is answered, or the slot is lost
-	zombieTimeout = 5 * time.Second // for the end of a connection we have given up
+	slotCheck     = time.Second     // interval between lock checks
+	slotAnswer    = 5 * time.Second // a slower check loses the slot
+	zombieTimeout = 5 * time.Second // for terminating an abandoned backend
 )
 
-// ErrPooled says that the connection that is to hold a slot is not one to a
-// server process of its own: a lock of the session would be nobody's.
+// ErrPooled means that the connection has no dedicated backend, so it cannot hold a session lock.
 var ErrPooled = errors.New(`processor.slot "auto" holds a lock on a connection of its own, and a pooler in transaction mode (PgBouncer's pool_mode) gives none: ` +
 	"give each process a number instead (processor.slot: 0, 1, ... or $ordinal) with postgres.statement_cache: false, or let postgres.url lead to PostgreSQL itself or to a pooler in session mode")
 
-// Slots gives the processes of a consumer group a number each: the lowest whose
-// advisory lock is free. The lock belongs to a connection, so it is free again
-// when the process ends, however it ends, and within the keepalives (tenure.go)
-// when its machine does. A slot that was lost is taken again before any other:
-// after a restart of PostgreSQL each process has its own.
+// Slots assigns each process of a consumer group the lowest number whose advisory lock is
+// free. The lock ends with its connection, or by keepalive if the host dies. A lost slot
+// is retried first, so assignments survive a PostgreSQL restart.
 //
-// A lock that is held says nothing of the moment after. Two processes can both
-// take a slot for theirs, for as long as one has not noticed the end of its
-// connection; what keeps the laws then is told in processor/slot.go.
+// Two processes can briefly believe they hold one slot. Correctness then rests on fencing;
+// see package processor.
 type Slots struct {
 	config Config
 	log    *slog.Logger
 	class  int32
 
-	mu    sync.Mutex // of what follows, and of the connection
+	mu    sync.Mutex // guards the fields below and the connection
 	held  *slotLock  // nil: none yet
-	final error      // what no waiting mends
+	final error      // permanent error
 }
 
 // Slots numbers the processes of a group. Nothing is connected yet.
@@ -51,10 +47,9 @@ func (l *Ledger) Slots(group string) *Slots {
 	return &Slots{config: l.config, log: l.log, class: slotClass(l.id, group)}
 }
 
-// slotClass is the first of the two keys of an advisory lock; the second is the
-// slot. The keys of two integers are a space of their own, apart from those of
-// one bigint (PostgreSQL, "Advisory Locks"). Were two groups to meet in one
-// class, they would share their numbers, and no harm done.
+// slotClass returns the advisory lock's first key; the slot is the second. Two-key locks
+// never collide with bigint locks. A collision between groups only makes them share slot
+// numbers.
 func slotClass(id uuid.UUID, group string) int32 {
 	h := sha256.New()
 	h.Write([]byte("dedup slot\x00"))
@@ -63,9 +58,8 @@ func slotClass(id uuid.UUID, group string) int32 {
 	return int32(binary.BigEndian.Uint32(h.Sum(nil))) //nolint:gosec // all 32 bits, whatever their sign
 }
 
-// Hold confirms the slot that is held or, if its lock is lost, takes one. lost
-// is closed when it is not certain any more that the slot is ours. The error is
-// a ledger.ErrUnavailable where another try may succeed.
+// Hold confirms the current slot or acquires one. lost is closed when ownership becomes
+// uncertain. ledger.ErrUnavailable is retryable.
 func (s *Slots) Hold(ctx context.Context) (slot int, lost <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -80,8 +74,7 @@ func (s *Slots) Hold(ctx context.Context) (slot int, lost <-chan struct{}, err e
 	return s.held.slot, s.held.lost, nil
 }
 
-// Yield exchanges the slot for the next free one: another process has been met
-// in it that does not go by the lock.
+// Yield moves to the next free slot, for when another process uses this one without the lock.
 func (s *Slots) Yield(ctx context.Context) (slot int, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,11 +97,11 @@ func (s *Slots) Close(ctx context.Context) error {
 		return nil
 	}
 	t.end()
-	_ = t.conn.Close(ctx) // its end gives the lock back, also where it was broken already
+	_ = t.conn.Close(ctx) // closing releases the lock, even on error
 	return nil
 }
 
-// take puts a new tenure in the place of the old one.
+// take replaces the current lock with a new one.
 func (s *Slots) take(ctx context.Context, but int) error {
 	t, err := s.open(ctx, s.held, but)
 	if errors.Is(err, ErrPooled) {
@@ -129,8 +122,7 @@ func (s *Slots) take(ctx context.Context, but int) error {
 	return nil
 }
 
-// watch looks after a tenure: the server's end of an idle connection is heard by
-// asking only.
+// watch polls the lock, because only a query reveals that an idle connection was closed.
 func (s *Slots) watch(ctx context.Context, t *slotLock) {
 	defer close(t.watched)
 	tick := time.NewTicker(slotCheck)
@@ -155,7 +147,7 @@ func (s *Slots) look(ctx context.Context, t *slotLock) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.held != t {
-		return ledger.ErrUnavailable // another has taken its place
+		return ledger.ErrUnavailable // the lock was replaced
 	}
 	err := t.confirm(ctx)
 	if errors.Is(err, ErrPooled) {

@@ -14,12 +14,12 @@ type Querier interface {
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 }
 
-// Standby is what PostgreSQL tells of its synchronous standbys.
+// Standby describes PostgreSQL's synchronous standbys.
 type Standby struct {
 	Names    string // synchronous_standby_names; "": commits wait for none
 	Commit   string // synchronous_commit of this connection
 	Seen     bool   // the role may see which are attached
-	Attached int    // that commits wait for; 0 where it may not be seen
+	Attached int    // streaming synchronous standbys; 0 unless Seen
 	Role     string
 }
 
@@ -28,7 +28,7 @@ select current_setting('synchronous_standby_names'), current_setting('synchronou
 	pg_has_role(current_user, 'pg_read_all_stats', 'usage'), current_user,
 	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming')`
 
-// AskStandby looks for the standbys that commits wait for. Their state is shown to
+// QueryStandby looks for the standbys that commits wait for. Their state is shown to
 // members of pg_read_all_stats only (PostgreSQL, "The Cumulative Statistics System").
 func QueryStandby(ctx context.Context, conn Querier) (Standby, error) {
 	s, err := queryStandby(ctx, conn)
@@ -45,8 +45,8 @@ func queryStandby(ctx context.Context, conn Querier) (s Standby, err error) {
 
 const required = "postgres.require_sync_standby is true, "
 
-// judge is a sentence where a commit could be lost with one server, or nil. What a
-// person has to set ends a start; a standby may come back by itself.
+// judge returns an error if losing one server could lose commits. A wrong setting is
+// fatal; a detached standby is retryable.
 func (s *Standby) judge() error {
 	switch {
 	case s.Names == "":

@@ -27,9 +27,7 @@ const (
 	ofAnother       = 3
 )
 
-// Withdraw closes the row that an attempt made; the next copy is NEW. The entry is
-// the closed row. ErrNotFound: the key has no live row; ErrNotYours: it is of
-// another client or attempt; ErrBehind: Kafka may know more of it.
+// Withdraw implements ledger.Withdrawer and returns the closed row.
 func (l *Ledger) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.Entry, error) {
 	p := &params{}
 	p.text(w.Key.Scope)

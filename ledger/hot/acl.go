@@ -7,9 +7,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Rules are the least rights of an ACL user on keys of the prefix, in the order
-// of `ACL SETUSER`: the script by its hash and by its source, and what it calls.
-// HELLO and AUTH need no right. Of a Cluster the client asks who has which slot.
+// Rules returns the minimal ACL SETUSER rules for a key prefix. HELLO and AUTH need none.
 func Rules(prefix string, cluster bool) []string {
 	rules := []string{"~" + prefix + "*", "+evalsha", "+eval", "+get", "+set"}
 	if cluster {
@@ -18,14 +16,13 @@ func Rules(prefix string, cluster bool) []string {
 	return append(rules, Optional)
 }
 
-// Optional is the right that is missed without harm: only the metrics of Redis's
-// memory and evictions are then not there.
+// Optional is the ACL rule needed only for memory and eviction metrics.
 const Optional = "+info"
 
-// FastRules are the rights that durability: fast needs beside Rules.
+// FastRules are the additional ACL rules for durability: fast.
 const FastRules = "+xlen +xadd +pexpire +xgroup|create +xreadgroup +xautoclaim +xdel +xack"
 
-// Grant is the command that gives a user these rights and takes all others.
+// Grant returns the command that limits a user to Rules.
 func Grant(user, prefix string, cluster bool) string {
 	if user == "" {
 		user = "default"
@@ -33,14 +30,11 @@ func Grant(user, prefix string, cluster bool) string {
 	return "ACL SETUSER " + user + " resetkeys resetchannels -@all " + strings.Join(Rules(prefix, cluster), " ")
 }
 
-// checkValue is as long as the script reads into what it finds: another process's
-// check may be there.
+// checkValue is long enough for the script to parse, because a concurrent check may read it.
 const checkValue = "check of the rights"
 
-// Check does once what Remember does for each fact, under a key that is gone at
-// once, so that a start says what Redis refuses before a message needs it, and
-// an idle filter that it is back. The answer goes to the circuit; the error
-// says nothing about any message.
+// Check writes a short-lived key as Remember would and updates the circuit breaker. It
+// reveals ACL errors at startup and recovery while idle.
 func (h *Hot) Check(ctx context.Context) error {
 	probe, ok := h.circuit.allow()
 	if !ok {

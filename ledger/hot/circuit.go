@@ -10,10 +10,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// ErrCircuitOpen is answered without asking Redis while it is taken for down.
+// ErrCircuitOpen is returned without contacting Redis while the circuit breaker is open.
 var ErrCircuitOpen = errors.New("hot: Redis is not answering, circuit open")
 
-// Circuit says when Redis is taken for down, and for how long.
+// Circuit configures the circuit breaker.
 type Circuit struct {
 	Errors int           // consecutive failed calls that open it; 0 means 5
 	Open   time.Duration // then one call is let through; 0 means 2 s
@@ -26,18 +26,18 @@ type circuit struct {
 	cfg   Circuit
 	now   func() time.Time
 	log   *slog.Logger
-	grant string // the command that gives a user the rights it needs
-	// explain gives an error of a connection a sentence with the repair, or "".
+	grant string // command that grants the required ACLs
+	// explain returns advice for a connection error, or "".
 	explain func(error) string
 
 	mu      sync.Mutex
-	reached bool // it has taken a call once
+	reached bool // a call has succeeded
 	errors  int  // in a row, while closed
 	open    bool
 	until   time.Time // while open: no call before
 	probing bool      // while open: the probe is out
 	why     error     // the last failure, while there is no success after it
-	words   string    // its sentence, or ""
+	words   string    // advice for why, or ""
 }
 
 // allow says whether a call may be made, and whether it is the probe. Each
@@ -55,9 +55,8 @@ func (c *circuit) allow() (probe, ok bool) {
 	return true, true
 }
 
-// done takes the outcome of an allowed call. A call that began before the
-// circuit opened and ends after it says nothing about Redis now: only the probe
-// moves an open circuit.
+// done records a call's outcome. Only the probe changes an open circuit, because other
+// calls began before it opened.
 func (c *circuit) done(ctx context.Context, probe bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,7 +69,7 @@ func (c *circuit) done(ctx context.Context, probe bool, err error) {
 	default:
 		c.errors++
 		c.why, c.words = err, c.explain(err)
-		// A right that is missing is missing for the next call, too.
+		// An ACL error will recur, so open at once.
 		if refused := redis.IsPermissionError(err); refused || c.errors >= c.cfg.Errors {
 			c.open, c.until = true, c.now().Add(c.cfg.Open)
 			c.logFailure(ctx, refused)
@@ -98,8 +97,7 @@ func (c *circuit) probed(ctx context.Context, err error) {
 		c.log.InfoContext(ctx, "Redis is reachable again")
 	case errors.Is(err, context.Canceled): // the caller went away: the next call probes
 	default:
-		// What keeps Redis away may change meanwhile: down, then up with a user
-		// who may not. Said once, as it would be on its own.
+		// Log once more if the cause changes, for example from unreachable to denied.
 		refused := redis.IsPermissionError(err)
 		words := c.explain(err)
 		changed := refused && !redis.IsPermissionError(c.why) || words != "" && words != c.words

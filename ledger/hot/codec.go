@@ -14,8 +14,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// ModeCanonical stands in a fact that was read for any canonical hash mode: a
-// fact keeps whether there was one, not which.
+// ModeCanonical replaces any canonical hash mode in a decoded entry, because only a flag is stored.
 const ModeCanonical = "canonical"
 
 const (
@@ -30,16 +29,15 @@ const (
 	maxMicros = 1<<53 - 1
 )
 
-// errRange refuses a fact whose times no clock of a ledger can have shown.
+// errRange rejects an entry with impossible timestamps.
 var errRange = errors.New("hot: a cache entry's timestamps are out of range")
 
-// errOrigin refuses a fact with an ID whose origin is not as Short makes it.
+// errOrigin rejects an entry that has an ID but not a Short origin.
 var errOrigin = errors.New("hot: a cache entry with an ID must have a shortened origin")
 
-// Short is an origin as a fact can tell it: a Kafka record's as it is; of any
-// other gate the gate and, as Attempt, in hex the SHA-256(client ‖ 0 ‖ attempt), of an
-// API call its first 16 bytes. Compare what Get answers with Short of one's own
-// origin.
+// Short returns an origin as the cache stores it, for comparison with Get's result. Kafka
+// origins are unchanged. Others keep the ingress and, as Attempt, the hex SHA-256(client ‖
+// 0 ‖ attempt), cut to 16 bytes for the API.
 func Short(o ledger.Origin) ledger.Origin {
 	if o.Gate == ledger.IngressKafka {
 		o.Client, o.Attempt = "", ""
@@ -59,7 +57,7 @@ func shortOrigin(o ledger.Origin, id uuid.UUID) (b [32]byte) {
 		return b
 	}
 	copy(b[:16], o.Topic[:])
-	binary.BigEndian.PutUint32(b[16:], uint32(o.Partition)) //nolint:gosec // the bits, there and back
+	binary.BigEndian.PutUint32(b[16:], uint32(o.Partition)) //nolint:gosec // lossless round trip
 	binary.BigEndian.PutUint32(b[20:], uint32(o.Epoch))     //nolint:gosec // likewise
 	binary.BigEndian.PutUint64(b[24:], uint64(o.Offset))    //nolint:gosec // likewise
 	return b
@@ -75,7 +73,7 @@ func longOrigin(gate ledger.Ingress, b []byte) ledger.Origin {
 	}
 	o := ledger.Origin{
 		Gate:      gate,
-		Partition: int32(binary.BigEndian.Uint32(b[16:])), //nolint:gosec // the bits, there and back
+		Partition: int32(binary.BigEndian.Uint32(b[16:])), //nolint:gosec // lossless round trip
 		Epoch:     int32(binary.BigEndian.Uint32(b[20:])), //nolint:gosec // likewise
 		Offset:    int64(binary.BigEndian.Uint64(b[24:])), //nolint:gosec // likewise
 	}
@@ -83,8 +81,8 @@ func longOrigin(gate ledger.Ingress, b []byte) ledger.Origin {
 	return o
 }
 
-// dedupID is what a fact of an API call keeps of its row's identity, which is made of
-// a client and an attempt that it does not keep. Zero for other gates.
+// dedupID returns the dedup-id of an API entry, which cannot be derived from its shortened
+// origin later. It is zero for other entries.
 func dedupID(ledgerID uuid.UUID, f *ledger.CacheEntry) uuid.UUID {
 	if f.Origin.Gate != ledger.IngressAPI {
 		return uuid.Nil
@@ -93,7 +91,7 @@ func dedupID(ledgerID uuid.UUID, f *ledger.CacheEntry) uuid.UUID {
 	return e.ID(ledgerID)
 }
 
-// encode appends a fact's value to dst; on an error dst is as it was.
+// encode appends a cache entry's value to dst; on an error dst is as it was.
 func encode(dst []byte, f *ledger.CacheEntry, id uuid.UUID) ([]byte, error) {
 	first, expires := f.FirstSeenAt.UnixMicro(), f.ExpiresAt.UnixMicro()
 	if first < 0 || first > maxMicros || expires < first || expires > maxMicros {
@@ -124,8 +122,7 @@ func encode(dst []byte, f *ledger.CacheEntry, id uuid.UUID) ([]byte, error) {
 	return dst, nil
 }
 
-// decode reads a value; false says that it is not one of ours. Scope, Key and
-// Inserted are not in it.
+// decode parses a value and reports whether it has our format. Scope, Key and Inserted are not stored.
 func decode(b []byte) (ledger.CacheEntry, bool) {
 	if len(b) != valueSize || b[0] != version || b[1]&^(flagClosed|flagCanonical) != 0 || b[2] != 0 {
 		return ledger.CacheEntry{}, false

@@ -10,12 +10,11 @@ import (
 	"dedupledger/ledger"
 )
 
-// Recall reads the facts of keys in one pipeline of GETs, parallel to them. The fact
-// is zero where Redis knows none: absent, foreign, a tombstone, or on a node of a
-// Cluster that did not answer. An error says that no node did.
+// Recall gets one cache entry per key in one pipeline. Misses, foreign values, tombstones
+// and keys on failed nodes give a zero entry. It returns an error only if every read
+// failed.
 //
-// A fact that was read tells what Redis was told, at some time: the caller compares
-// ExpiresAt with Postgres's clock. Its origin is as Short makes it.
+// Entries may be stale: compare ExpiresAt with PostgreSQL's clock. Origins are in Short form.
 func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
 	entries := make([]ledger.CacheEntry, len(keys))
 	if len(keys) == 0 {
@@ -44,8 +43,7 @@ func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntr
 	return entries, nil
 }
 
-// recalled takes command by command: Exec's error is the first of them, or that
-// nothing was sent.
+// decodeReplies checks each command, because Exec returns only the first error.
 func (h *Hot) decodeReplies(cmds []*redis.StringCmd, keys []ledger.Key, entries []ledger.CacheEntry, unsent error) (failed int, first error) {
 	for i, cmd := range cmds {
 		value, err := cmd.Bytes()

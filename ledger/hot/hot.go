@@ -16,8 +16,7 @@ import (
 
 const (
 	defaultTimeout = 50 * time.Millisecond
-	// perFact is added to a batch's timeout for each fact: a batch of 2000 on a
-	// busy machine takes Redis longer than one GET, and nobody waits for it.
+	// perEntry extends a batch's timeout for each entry, because large pipelines take longer.
 	perEntry     = 250 * time.Microsecond
 	dialTimeout  = time.Second
 	ioTimeout    = 5 * time.Second // the outer bound; each call's own deadline is shorter
@@ -31,21 +30,19 @@ type Config struct {
 	Addrs      []string // host:port; one is a single server, several are a Cluster
 	MasterName string   // set: Addrs are Sentinels
 	Username   string   // ACL user, or ""
-	// Password is asked whenever a connection is made, so it may be rotated; nil:
-	// none.
+	// Password, if set, is called for every connection, so it can be rotated.
 	Password func() (string, error)
 	// Dial makes a connection, with TLS where that is wanted; nil: without.
 	Dial     func(ctx context.Context, network, addr string) (net.Conn, error)
 	Prefix   string        // of every key; holds no braces
 	LedgerID string        // a UUID; follows the prefix
-	TTLCap   time.Duration // longest life of a fact; 0: to the window's end
+	TTLCap   time.Duration // maximum TTL; 0 means the window's end
 	Timeout  time.Duration // of one look-up; 0 means 50 ms
 	Circuit  Circuit
-	// FastQueue is how many rows of durability: fast may wait; 0: no flow has it. With it
-	// TTLCap holds for facts of Kafka records alone: a key that is gone is NEW again.
+	// FastQueue limits queued fast-durability rows; 0 disables them. If it is set, TTLCap
+	// applies only to Kafka entries, because an expired API key would be NEW again.
 	FastQueue int
-	// Explain gives an error of a connection a sentence with the repair, or "";
-	// nil: there is none.
+	// Explain, if set, returns advice for a connection error, or "".
 	Explain func(error) string
 	Log     *slog.Logger // nil: nothing is logged
 }
@@ -61,7 +58,7 @@ type Hot struct {
 	circuit *circuit
 	now     func() time.Time
 
-	// Of durability: fast.
+	// Used by durability: fast.
 	reserve, take, ack *redis.Script
 	streams            []string
 	fastQueue          int
@@ -106,11 +103,10 @@ func (h *Hot) Close() error {
 	return nil
 }
 
-// CircuitOpen reports whether Redis is taken for down (dedup_hot_circuit_open).
+// CircuitOpen reports whether the circuit breaker is open (dedup_hot_circuit_open).
 func (h *Hot) CircuitOpen() bool { return h.circuit.isOpen() }
 
-// Trouble says in a few words why Redis is left alone, or that it did not take
-// the last call, or none yet; "" while it answers.
+// Trouble briefly describes why Redis is not known to work, or returns "".
 func (h *Hot) Trouble() string { return h.circuit.trouble() }
 
 func (c Config) validate() error {
@@ -168,7 +164,7 @@ func options(cfg Config) *redis.UniversalOptions {
 		PoolSize:              poolSize,
 		PipelinePoolSize:      -1, // no second pool
 		PoolTimeout:           cfg.Timeout,
-		// A name that moved to another server is looked up again in time.
+		// Reconnecting picks up DNS changes.
 		ConnMaxLifetime:          connLifetime,
 		ConnMaxLifetimeJitter:    connLifetime / 10,
 		Protocol:                 2, // nothing here needs push messages

@@ -8,9 +8,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// RouteLibraryLog sends what go-redis has to say, each failed dial for one, to
-// log at DEBUG; the circuit says once what matters. go-redis has one logger for
-// the whole process, so the program calls this, once, before it opens a client.
+// RouteLibraryLog sends go-redis's log to log at DEBUG. That logger is global, so call
+// this once before opening a client.
 func RouteLibraryLog(log *slog.Logger) { redis.SetLogger(libraryLog{log}) }
 
 type libraryLog struct{ log *slog.Logger }

@@ -13,17 +13,15 @@ import (
 )
 
 const (
-	// tombstoneMargin lets a tombstone outlive every fact of its row. Both ends
-	// are early by what their own way to Redis took, which differs; without the
-	// margin a fact that comes late could find the tombstone gone and live for
-	// those milliseconds.
+	// tombstoneMargin makes a tombstone outlive every entry of its row despite differing
+	// latencies, so a late write cannot revive the row.
 	tombstoneMargin = time.Minute
-	// horizon is how far ahead of Postgres a first-seen may lie and still be
-	// believed: clocks differ after a failover, but not by that.
+	// horizon is the largest plausible clock skew after a failover. Entries dated later are
+	// treated as foreign.
 	horizon = time.Hour
 )
 
-// write is one fact on its way.
+// write is an encoded cache entry.
 type write struct {
 	entry *ledger.CacheEntry
 	key   string
@@ -31,13 +29,11 @@ type write struct {
 	px    int64 // milliseconds
 }
 
-// Remember tells Redis of a batch in one pipeline and returns what contradicts
-// it. now is the clock of a registration of the batch; facts that expire before
-// they would arrive are left out.
+// Remember puts entries into the cache in one pipeline and returns mismatches. now is the
+// batch's clock reading; expired entries are skipped.
 //
-// The error says that some facts were not taken and wraps the first reason; the
-// others were. It is no statement about any message. It is ledger.ErrOver where all
-// were left out, and nothing was sent.
+// An error wraps the first failure; other entries may have been written. It is
+// ledger.ErrOver if all had expired.
 func (h *Hot) Remember(ctx context.Context, now ledger.Clock, entries []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	elapsed := now.Elapsed(h.now())
 	writes, bad := h.writes(now, elapsed, entries)
@@ -56,8 +52,7 @@ func (h *Hot) Remember(ctx context.Context, now ledger.Clock, entries []ledger.C
 	return run.mismatches, errors.Join(bad, run.err(len(writes)))
 }
 
-// writes encodes what is still worth sending. A fact that cannot be encoded is
-// an error of its own and keeps none of the others back.
+// writes encodes unexpired entries. One that fails to encode does not block the rest.
 func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, entries []ledger.CacheEntry) ([]write, error) {
 	out := make([]write, 0, len(entries))
 	values := make([]byte, 0, valueSize*len(entries)) // never grows: each value is a part of it
@@ -80,7 +75,7 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, entries []ledger.C
 	return out, bad
 }
 
-// lifeOf is ttl; but a fact without which Redis would say NEW has no cap, and lingers.
+// lifeOf is ttl, except that entries that durability: fast depends on are uncapped and linger.
 func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Duration) int64 {
 	if h.fastQueue == 0 || f.Origin.Gate == ledger.IngressKafka {
 		return ttl(f, now, elapsed, h.cap)
@@ -91,9 +86,8 @@ func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Durati
 	return 0
 }
 
-// ttl is what is left of the row's window in whole milliseconds, rounded down. The
-// elapsed time is taken off the cap as well: a fact that waited must not reach
-// beyond the tombstone of a row that was closed meanwhile.
+// ttl returns the rest of the window in milliseconds, rounded down. Elapsed time also
+// reduces the cap, so a delayed entry cannot outlive a tombstone.
 func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) int64 {
 	left := f.ExpiresAt.Sub(now.Postgres)
 	if limit > 0 {
@@ -118,9 +112,7 @@ type run struct {
 	first      error
 }
 
-// all sends the script by its hash, and its source for what a node answered that
-// it does not know it: after a restart, a failover, SCRIPT FLUSH, and in a
-// Cluster for each node on its own.
+// all uses EVALSHA and falls back to EVAL on nodes that lack the script.
 func (r *run) all(ctx context.Context, writes []write) {
 	unknown := r.pipeline(ctx, writes, "evalsha", r.hot.script.Hash())
 	if len(unknown) == 0 {
@@ -130,13 +122,11 @@ func (r *run) all(ctx context.Context, writes []write) {
 	r.fail(len(still), redis.ErrNoScript)
 }
 
-// keyAt is where the key stands in a call of the script.
+// keyAt is the key's argument index.
 const keyAt = 3
 
-// pipeline returns the writes whose node does not know the script. Each
-// command's own error counts: Exec's is only the first of them. The commands are
-// made here, and not by the client's EvalSha, for the memory: its arguments
-// would be copied twice, and boxed anew for each fact.
+// pipeline sends writes and returns those that got NOSCRIPT. It builds commands by hand,
+// because EvalSha copies and boxes the arguments for every entry.
 func (r *run) pipeline(ctx context.Context, writes []write, call, script string) (unknown []write) {
 	pipe := r.hot.client.Pipeline()
 	cmds := make([]*redis.Cmd, len(writes))
@@ -175,9 +165,8 @@ func (r *run) fail(n int, err error) {
 	r.failed += n
 }
 
-// compare looks for a witness: a fact of another origin that was live when
-// Postgres said it had no row. One with a later first-seen is none: it belongs
-// to a row made after ours had expired, whose fact overtook ours.
+// compare records a mismatch if another origin's entry was live when PostgreSQL had no
+// row. A newer entry is no mismatch: its write merely overtook ours.
 func (r *run) compare(now *ledger.CacheEntry, value string) {
 	if !now.Inserted || now.Closed {
 		return
@@ -192,8 +181,8 @@ func (r *run) compare(now *ledger.CacheEntry, value string) {
 	r.mismatches = append(r.mismatches, ledger.CacheMismatch{Fact: *now, Was: was.Origin, WasSeen: was.FirstSeenAt})
 }
 
-// verdict is what the circuit is told: a Redis that takes a part, such as a
-// Cluster with one node down, is used on.
+// verdict returns the outcome for the circuit breaker. Partial success, as with one
+// Cluster node down, counts as success.
 func (r *run) verdict(total int) error {
 	if r.failed < total {
 		return nil
@@ -208,9 +197,8 @@ func (r *run) err(total int) error {
 	return fmt.Errorf("write %d of %d cache entries to Redis: %w", r.failed, total, r.first)
 }
 
-// Get reads the fact of a key; false says that Redis knows none. The caller
-// compares ExpiresAt with Postgres's clock and asks Postgres where Closed is
-// set. The fact's origin is as Short makes it.
+// Get reads one cache entry and reports whether it exists. Callers must check Closed and
+// compare ExpiresAt with PostgreSQL's clock. The origin is in Short form.
 func (h *Hot) Get(ctx context.Context, scope, key string) (ledger.CacheEntry, bool, error) {
 	probe, ok := h.circuit.allow()
 	if !ok {

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// abandonedAfter is how long an entry stays with who took it.
+	// abandonedAfter is the idle time after which a stream entry is redelivered.
 	abandonedAfter = 3 * time.Second
 	// queueTimeout bounds a call on the queue, for which no caller of the API waits.
 	queueTimeout = 2 * time.Second
-	// settledAtOnce entries of a stream keep Redis, and so the callers, for about 0.1 ms.
+	// ackBatchSize entries occupy Redis for about 0.1 ms.
 	ackBatchSize = 40
 )
 
-// Take hands out at most so many queued rows, as ledger.Queue. The nodes of a Cluster
-// that answer are drained while another does not. An entry that is no row is dropped.
+// Take implements ledger.Queue. It drains reachable Cluster nodes even if others fail, and
+// drops malformed entries.
 func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, max(queueTimeout, h.timeout))
 	defer cancel()
@@ -47,8 +47,7 @@ func (h *Hot) Take(ctx context.Context, most int) (rows []ledger.Queued, queued 
 	return rows, queued, h.Settle(ctx, foreign)
 }
 
-// shares counts the entries of all streams, and says how many to take of which. It begins
-// at any, so that a long one starves no other.
+// shares counts all streams and divides room among them, in random order so that none starves.
 func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queued int64, err error) {
 	pipe := h.client.Pipeline()
 	lengths := make([]*redis.IntCmd, len(h.streams))
@@ -66,7 +65,7 @@ func (h *Hot) shares(ctx context.Context, room int64) (calls []invocation, queue
 	return calls, queued, err
 }
 
-// Settle takes rows off the queue, as ledger.Queue.
+// Settle implements ledger.Queue: it acknowledges and deletes stream entries.
 func (h *Hot) Settle(ctx context.Context, entryIDs []ledger.StreamEntryID) error {
 	for some := range slices.Chunk(entryIDs, ackBatchSize*len(h.streams)) {
 		if err := h.ackBatch(ctx, some); err != nil {

@@ -6,8 +6,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// allowedSource stands before the scripts of the queue. Redis 7.0 does not name a command
-// that a script's user may not run; call does, as rememberSource tells.
+// allowedSource is the queue scripts' prelude. It names a denied command, which Redis 7.0 does not.
 const allowedSource = `
 local function call(...)
   local reply = redis.pcall(...)
@@ -21,16 +20,16 @@ local function call(...)
 end
 `
 
-// bidSource claims a free key and queues its row. KEYS: the fact's key, the stream of its
-// hash slot. ARGV: the claim (empty: only reserve), its PX, the most entries of the stream,
-// and linger in milliseconds.
-// It answers "=" and what is there, "+" and the entry's id, or "r": reserved.
+// reserveSource reserves a free key and queues its row. KEYS: the key and its slot's
+// stream. ARGV: the value (empty to only mark the key), its PX, the stream's limit, and
+// linger in milliseconds. It returns "=" and the existing value, "+" and the entry ID, or
+// "r" for marked.
 //
-// A reservation lasts as long as a claim: the fact that is to replace it may never come.
-// What a bid meets may send it to PostgreSQL, and so must not run out meanwhile.
+// A mark lasts the whole window, because its cache entry may never arrive. An existing
+// value is extended so that it outlives a query to PostgreSQL.
 //
-// A script that fails is not rolled back, so the row is queued first: there is never a
-// claim without one. The stream lives as long as the longest window, 400 days.
+// Scripts do not roll back, so the row is queued before the key is set. The stream's TTL
+// is the longest window, 400 days.
 const reserveSource = allowedSource + `
 local was = call('GET', KEYS[1])
 if was then
@@ -47,12 +46,12 @@ call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return '+' .. id
 `
 
-// takeSource hands out entries by the consumer group, which it makes where Redis has lost
-// it. KEYS: the stream. ARGV: how many at most, and after how many milliseconds those of
-// another taker. It answers id, value, id, value, ….
+// takeSource reads entries through the consumer group, creating it if needed. KEYS: the
+// stream. ARGV: the maximum count and the idle milliseconds before redelivery. It returns
+// IDs and values alternately.
 //
-// All processes are one consumer: who died is told by how long its entries lie, and no
-// names pile up. It runs in a Redis that is full too, for that is how it gets room again.
+// All processes share one consumer name, so names do not accumulate. The script runs even
+// when Redis is out of memory, because draining frees memory.
 const takeSource = "#!lua flags=allow-oom" + allowedSource + `
 if call('XLEN', KEYS[1]) == 0 then
   return {}
@@ -80,8 +79,8 @@ end
 return out
 `
 
-// settleSource takes entries away. KEYS: the stream. ARGV: their ids. They are deleted
-// first: one that is only acknowledged would never be handed out again, and stay.
+// ackSource removes entries. KEYS: the stream. ARGV: their IDs. It deletes first, because
+// an acknowledged but undeleted entry would stay forever.
 const ackSource = allowedSource + `
 call('XDEL', KEYS[1], unpack(ARGV))
 return call('XACK', KEYS[1], 'drain', unpack(ARGV))
@@ -111,8 +110,7 @@ func (h *Hot) evalAll(ctx context.Context, script *redis.Script, calls []invocat
 	return cmds
 }
 
-// send gives the pipeline's error to commands that were never sent: of a login that was
-// refused only Exec tells.
+// send copies the pipeline's error to unsent commands, because only Exec reports a refused login.
 func send(ctx context.Context, pipe redis.Pipeliner, cmds []*redis.Cmd) {
 	_, err := pipe.Exec(ctx)
 	for _, cmd := range cmds {

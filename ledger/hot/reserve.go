@@ -12,15 +12,14 @@ import (
 	"dedupledger/ledger"
 )
 
-// linger is how long a key outlives its window, and the last bid for it, where Redis gives
-// NEW. PostgreSQL decides in that time. Without it:
+// linger keeps a fast-durability key past its window and its last reservation, while
+// PostgreSQL decides. It prevents this race:
 //
-//	a call meets a fact in its last moment, goes to PostgreSQL and is NEW
-//	the next finds the key free in Redis, and is NEW
+//	a request finds an expiring entry and gets NEW from PostgreSQL
+//	the next request finds the key free and gets NEW from Redis
 const linger = time.Minute
 
-// Bid claims free keys and queues their rows, in one pipeline, as ledger.Queue. The
-// answers are parallel to the bids.
+// Bid implements ledger.Queue: it reserves free keys and queues their rows in one pipeline.
 func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledger.ReservationResult {
 	probe, ok := h.circuit.allow()
 	if !ok {
@@ -57,7 +56,7 @@ func (h *Hot) invocationOf(b *ledger.Reservation) invocation {
 	return invocation{[]string{key, h.streamBeside(key)}, []any{claim, life.Milliseconds(), room, linger.Milliseconds()}}
 }
 
-// awarded reads the answer of bidSource.
+// parseReservation parses the reply of reserveSource.
 func parseReservation(b *ledger.Reservation, stream, reply string) ledger.ReservationResult {
 	if id, won := strings.CutPrefix(reply, "+"); won {
 		return ledger.ReservationResult{Ticket: ledger.StreamEntryID{Stream: stream, ID: id}}
@@ -77,11 +76,11 @@ func parseReservation(b *ledger.Reservation, stream, reply string) ledger.Reserv
 	return a
 }
 
-// claimTexts is how many texts stand behind the fact in a claim.
+// claimTexts is the number of strings after the cache entry in a reservation.
 const claimTexts = 6
 
-// encodeClaim is the value of a claim, and of its entry in the stream; nil where the
-// row's times are out of range, which leaves the call to PostgreSQL.
+// encodeClaim encodes a reservation and its stream entry. It returns nil for out-of-range
+// times, which defers to PostgreSQL.
 func encodeClaim(row *ledger.Queued, ledgerID uuid.UUID) []byte {
 	value, err := encode(make([]byte, 0, 3*valueSize), &row.Fact, dedupID(ledgerID, &row.Fact))
 	if err != nil {
@@ -93,7 +92,7 @@ func encodeClaim(row *ledger.Queued, ledgerID uuid.UUID) []byte {
 	return value
 }
 
-// decodeClaim reads one; false says that it is none.
+// decodeClaim decodes a reservation and reports whether value is one.
 func decodeClaim(value string) (ledger.Queued, bool) {
 	if len(value) <= valueSize {
 		return ledger.Queued{}, false

@@ -2,21 +2,16 @@ package hot
 
 import "github.com/redis/go-redis/v9"
 
-// rememberSource writes one fact unless it has to give way, and returns what was
-// there, or an empty string (a nil would cost the client an error per fact). KEYS: the fact's key. ARGV: value, PX in milliseconds, and the
-// highest first-seen that can be true, in microseconds.
+// putSource writes an entry unless a newer one or its tombstone exists, and returns the
+// old value or "" (nil would allocate a client error). KEYS: the key. ARGV: value, PX in
+// milliseconds, and the latest plausible first-seen in microseconds.
 //
-// Check and write are one script because between a GET and a SET another process
-// could write the tombstone that the SET would then bury: for a moment, or for
-// the rest of the window, a closed row would look live. It names one key, so it
-// runs in Redis Cluster. A value of another type (WRONGTYPE) is foreign, and SET
-// replaces any type.
+// A script is needed because a SET after a separate GET could overwrite a new tombstone.
+// It uses one key, so it works in a Cluster. Values of another type are replaced.
 //
-// A user who may call the script and not what is in it gets an error of which
-// Redis 7.0 names no command, and of a GET one that looks like no value: the
-// script asks (ACL_CHECK_CMD, since 7.0) and answers as for a command.
+// Redis 7.0 does not name a command denied inside a script, so the script finds it with acl_check_cmd.
 //
-// Positions are one higher than in the package documentation: Lua counts from 1.
+// Byte positions are one higher than in the package documentation: Lua counts from 1.
 const putSource = `
 local function seen(v)
   local a, b, c, d, e, f, g, h = string.byte(v, 5, 12)

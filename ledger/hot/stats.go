@@ -12,21 +12,20 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Stats is what Redis tells of itself, in a Cluster summed over its masters.
+// Stats holds INFO values, summed over a Cluster's masters.
 type Stats struct {
 	EvictedKeys int64
 	UsedMemory  int64     // bytes
 	MaxMemory   int64     // bytes, 0: no limit
-	Time        time.Time // of Redis's clock; of a Cluster one master's; zero where it tells none
+	Time        time.Time // one master's clock; zero if not reported
 	Policy      string    // maxmemory-policy; of a Cluster one that evicts, if any does
 }
 
-// Evicts reports whether Redis may throw facts away to make room. Verdicts stay
-// right; the hot tier answers less.
+// Evicts reports whether Redis may evict entries. Eviction affects verdicts only with
+// durability: fast.
 func (s Stats) Evicts() bool { return s.Policy != "" && s.Policy != "noeviction" }
 
-// Stats asks by INFO. Hosted services and ACLs may refuse that: an error here
-// says nothing about facts.
+// Stats runs INFO. Hosted services and ACLs may deny it while the cache still works.
 func (h *Hot) Stats(ctx context.Context) (Stats, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -60,8 +59,7 @@ func (h *Hot) Stats(ctx context.Context) (Stats, error) {
 	return sum, nil
 }
 
-// add takes the lines "name:value" of an INFO reply; what it does not know it
-// leaves.
+// add parses an INFO reply, ignoring unknown fields.
 func (s *Stats) add(info string) {
 	lines := bufio.NewScanner(strings.NewReader(info))
 	for lines.Scan() {

@@ -1,12 +1,9 @@
-// Package ledgertest is the conformance suite of a ledger, for tests only.
+// Package ledgertest is a conformance suite for ledger implementations.
 //
-// Exercise drives a ledger with random chunks from a printed seed. One phase is
-// a single session whose every answer is compared with Reference, a ledger in
-// memory that is given the same clock readings. The other has writers that race
-// for the same keys; its answers are kept as a history, and the history is
-// checked: one owner per key and window, a redelivery meets its own row, repeats
-// are numbered without a hole, the accounts close.
+// Exercise sends seeded random chunks in two phases. First one session's results are
+// compared with Reference, an in-memory model. Then writers race for the same keys and
+// their history is checked: one owner per key and window, stable redeliveries, consecutive
+// duplicate ordinals and matching totals.
 //
-// DEDUP_TEST_SEED repeats a run's random choices. How writers interleave, and
-// which windows end between two chunks, is up to the machine.
+// DEDUP_TEST_SEED repeats the random choices, but not the scheduling.
 package ledgertest

@@ -15,8 +15,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Ledger is what is exercised: the registration and the positions, the hot
-// tier's way in, and the accounts.
+// Ledger is the implementation under test.
 type Ledger interface {
 	Register(ctx context.Context, chunk *ledger.Chunk) (*ledger.Answer, error)
 	Claim(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error)
@@ -40,8 +39,7 @@ type Load struct {
 	Seed       uint64
 }
 
-// DefaultLoad is enough to meet every kind of record and operation often. Its
-// seed is the environment's, or a new one.
+// DefaultLoad covers every kind of record and operation. Its seed comes from EnvSeed or the clock.
 func DefaultLoad() Load {
 	return Load{Sequential: 20_000, Racing: 40_000, Writers: 4, Seed: seed()}
 }
@@ -69,8 +67,7 @@ func (l Load) Exercise(t *testing.T, newLedger func(t *testing.T) Ledger) {
 	t.Logf("%d registrations in %s", n, time.Since(start).Round(time.Millisecond))
 }
 
-// Check is the suite without a test: the number of registrations made and what
-// was wrong. A negative control requires the error.
+// Check runs the suite and returns the number of registrations and any violations.
 func (l Load) Check(ctx context.Context, under Ledger) (int, error) {
 	h := newHistory()
 	if err := l.feedByAPI(ctx, under, h); err != nil {

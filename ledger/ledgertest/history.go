@@ -10,22 +10,20 @@ import (
 	"dedupledger/ledger"
 )
 
-// maxWrong is how many violations are kept; the first ones tell.
+// maxWrong limits the reported violations.
 const maxWrong = 12
 
-// row is a ledger row as answers told of it, from all writers. Answers come to
-// the history in another order than they were made, so what needs all of them is
-// checked at the end.
+// row is a ledger row as all writers observed it. Results arrive out of order, so checks
+// across them run at the end.
 type row struct {
 	scope, key string       // the primary key
 	entry      ledger.Entry // of the first answer
 	keys       []ledger.Key // of the record that made it; nil until its answer is in
 	inserted   int          // answers that said "made by this record"
 	clean      int          // records committed as NEW by it
-	repeats    int64        // fresh repeats, the sum and the highest of their numbers
+	repeats    int64        // fresh duplicates, the sum and the highest of their numbers
 	sum, top   int64
-	// recounted: a record that had been counted with another row met this one
-	// later, so numbers may have holes.
+	// recounted means that a redelivery moved here from another row, so ordinals may have holes.
 	recounted bool
 }
 
@@ -34,7 +32,7 @@ type rowID struct {
 	first      int64 // microseconds
 }
 
-// met is a repeat as it was answered.
+// met is an observed duplicate.
 type met struct {
 	keys []ledger.Key
 	by   string // the key
@@ -79,7 +77,7 @@ func (h *history) err() error {
 	return errors.Join(h.bad...)
 }
 
-// answer takes the result of one registration. fresh: at or above the old D.
+// answer records one result. fresh means at or above the previous decided offset.
 func (h *history) answer(r *record, now time.Time, res *ledger.Result, fresh bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -132,8 +130,7 @@ func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 	return v
 }
 
-// meet finds the row of an answer, or takes it in, and compares what is said of
-// it with what was said before.
+// meet finds or adds a result's row and checks it against earlier results.
 func (h *history) meet(r *record, now time.Time, fresh bool) *row {
 	e, k, by := &r.result.Entry, r.reg.Keys[0], r.result.Matched
 	if e.Scope != k.Scope || by == "" && e.Key != k.Key {
@@ -215,7 +212,7 @@ func (h *history) commit(r *record) {
 
 const clockFormat = "01-02T15:04:05.000000"
 
-// tell is a result in one line, without the hashes in full.
+// describe is a result in one line, without the hashes in full.
 func describe(r *ledger.Result) string {
 	e := &r.Entry
 	if e.Key == "" {
@@ -261,9 +258,8 @@ func (h *history) finish() {
 	}
 }
 
-// compareMet checks by which key a record was a repeat: by one that the row has
-// too, and by the first of its own that had a live row. Those made at this very
-// moment are left out: they may stand behind it in the chunk.
+// compareMet checks that a duplicate matched by its first key with a live row. Rows with
+// the same timestamp are ignored: they may come later in the chunk.
 func (h *history) compareMet(m *met, byKey map[[2]string][]*row) {
 	if !names(m.row.keys, m.by) {
 		h.note("%s %s: a repeat of the row of %s, which has no such key", m.row.scope, m.by, m.row.key)
@@ -280,9 +276,8 @@ func (h *history) compareMet(m *met, byKey map[[2]string][]*row) {
 	}
 }
 
-// compareAccounts: each record is counted once, under its first verdict. Where a
-// redelivery behind the end of a window came to another one, the ledger may have
-// corrected the account; the sum stays.
+// compareAccounts checks that each record is counted once. A redelivery after expiry may
+// move between verdicts, but the total must hold.
 func (h *history) compareAccounts(got Accounts) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -11,8 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// sequential is one session alone; the reference is told Postgres's clock and
-// must come to the same answers.
+// sequential runs one session and compares it with the reference at the same clock readings.
 func (l Load) sequential(ctx context.Context, under Ledger, h *history) (int, error) {
 	s := l.session(under, h, 1, 4)
 	s.also = newFollower()
@@ -139,8 +138,7 @@ func (f *follower) compare(ctx context.Context, h *history, c *ledger.Chunk, a *
 	}
 }
 
-// compareAccounts is exact, corrections included: a single session leaves no
-// doubt about which row a record met, and when. An account at zero is none.
+// compareAccounts requires exact counts, because a single session is deterministic.
 func (f *follower) compareAccounts(h *history, got Accounts) {
 	for account, want := range f.ref.accounts {
 		for _, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Drift, ledger.Invalid} {
@@ -152,8 +150,7 @@ func (f *follower) compareAccounts(h *history, got Accounts) {
 	}
 }
 
-// sameResult leaves out what a redelivery may be told otherwise: how many
-// repeats there are by now.
+// sameResult ignores the duplicate counts of redeliveries, which may differ.
 func sameResult(a, b *ledger.Result, fresh bool) bool {
 	return a.Entry.Scope == b.Entry.Scope && a.Entry.Key == b.Entry.Key && sameRow(&a.Entry, &b.Entry) &&
 		a.Inserted == b.Inserted && a.Refused == b.Refused && a.Matched == b.Matched &&

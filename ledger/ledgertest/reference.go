@@ -13,7 +13,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// reasonFedByAPI is the closed code of D1.
+// reasonFedByAPI is the reason code for a Kafka record in an API-fed scope.
 const reasonFedByAPI = "scope.fed_by_api"
 
 // Reference is the ledger of ARCHITECTURE §4 and §5 in memory, for tests only: simple
@@ -37,7 +37,7 @@ type refCounted struct {
 	by      string // the key
 }
 
-// keepPerRow is how many repeats of a row have a sighting; later ones are only
+// keepPerRow is how many duplicates of a row have a sighting; later ones are only
 // counted (docs/tables.md).
 const keepPerRow = 100
 
@@ -46,7 +46,7 @@ type refPosition struct {
 	claim ledger.FencingToken
 }
 
-// NewReference makes an empty one. clock stands for Postgres's.
+// NewReference creates one. clock stands for PostgreSQL's.
 func NewReference(clock func() time.Time) *Reference {
 	return &Reference{
 		clock:     clock,
@@ -92,15 +92,14 @@ func (r *Reference) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 	return a, nil
 }
 
-// numbered is a record that a chunk counted as a repeat of a row.
+// numbered is a record that a chunk counted as a duplicate of a row.
 type numbered struct {
 	origin  ledger.Origin
 	verdict ledger.Verdict
 	result  *ledger.Result
 }
 
-// number gives the repeats of a chunk, which have one time, their numbers by
-// origin (docs/tables.md): those of a row go on where they were before the chunk.
+// number assigns a chunk's duplicates their ordinals in origin order, continuing the row's count.
 func number(row *ledger.Entry, all []numbered) {
 	slices.SortFunc(all, func(a, b numbered) int {
 		return cmp.Or(bytes.Compare(a.origin.Topic[:], b.origin.Topic[:]), cmp.Compare(a.origin.Partition, b.origin.Partition),
@@ -219,11 +218,8 @@ func repeat(row *ledger.Entry, v ledger.Verdict) int64 {
 	return row.RetryCount
 }
 
-// correct is for a redelivery that meets another row than the record was counted
-// with, because that one has expired or was closed. Its account moves, so that
-// verdicts and accounts go on agreeing. If it is a repeat now, it is one more of
-// the row it meets, whatever it was before: its own row may have ended, another
-// record have made the next one, and the old owner come again behind that.
+// correct moves the counts of a redelivered record that now matches a different row,
+// because the original expired or was closed.
 func (r *Reference) correct(reg *ledger.Registration, row *ledger.Entry, v ledger.Verdict) int64 {
 	s := r.counted[reg.Origin]
 	if s == nil || s.row == row {
@@ -245,7 +241,7 @@ func (r *Reference) count(account string, v ledger.Verdict, n int64) {
 	r.accounts[account][v] += n
 }
 
-// Claim writes the claim into the row, if there is one, and answers the row.
+// Claim stores the fencing token and returns the row, if it exists.
 func (r *Reference) Claim(_ context.Context, key ledger.PositionKey, claim ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -274,7 +270,7 @@ func (r *Reference) OpenPosition(_ context.Context, key ledger.PositionKey, clai
 	return true, nil
 }
 
-// Confirm forgets: there is one tier.
+// Confirm does nothing: the reference has no cache.
 func (r *Reference) Confirm([]ledger.CacheEntry, ledger.Clock) {}
 
 // Accounts is a copy.

@@ -17,14 +17,12 @@ type record struct {
 	reg    ledger.Registration
 	result ledger.Result // of its last registration
 	row    *row          // likewise; nil: INVALID or refused
-	// counted is the verdict of its first registration: accounts count a record
-	// once, whatever its redelivery comes to.
+	// counted is the first verdict; redeliveries are not counted again.
 	counted ledger.Verdict
 	verdict ledger.Verdict // of its last registration
 }
 
-// partition is a raw partition as a session works on it: a log of records
-// behind what is committed.
+// partition is a raw partition's uncommitted log.
 type partition struct {
 	key   ledger.PositionKey
 	made  traffic
@@ -44,8 +42,7 @@ func newPartition(rng *rand.Rand, topic byte, number int32) *partition {
 	}
 }
 
-// open takes the partition over as a new session does: a fresh claim, the row
-// made if there is none, and everything uncommitted polled again.
+// open starts a new session: it sets a new fencing token and rewinds to the committed offset.
 func (p *partition) open(ctx context.Context, under Ledger) error {
 	p.claim = ledger.NewFencingToken()
 	row, found, err := under.Claim(ctx, p.key, p.claim)
@@ -80,13 +77,13 @@ type session struct {
 	under      Ledger
 	h          *history
 	partitions []*partition
-	// also is asked the same after each answer; nil where there is none.
+	// also, if set, replays each chunk on the reference.
 	also  *follower
 	clock ledger.Clock
 	made  int // registrations
 }
 
-// place is a record of a chunk: its partition and its index in the log there.
+// recordRef is a record of a chunk: its partition and its index in the log there.
 type recordRef struct {
 	p *partition
 	i int
@@ -185,9 +182,7 @@ func (s *session) advanced(adv ledger.Advance, seq int64) {
 	}
 }
 
-// outcome is what comes after the answer: the transaction commits; or more
-// chunks come first; or it aborts, and everything uncommitted comes again with
-// other borders; or another session takes over.
+// outcome randomly commits, continues the batch, aborts, or changes the session.
 func (s *session) outcome(ctx context.Context) error {
 	switch n := s.rng.IntN(100); {
 	case n < 70:
@@ -221,8 +216,7 @@ func (s *session) commit() {
 	s.under.Confirm(ledger.CacheEntriesOf(registrations, results), s.clock)
 }
 
-// takeOver claims a partition anew, then lets the old session send its chunk: a
-// zombie that was stopped behind its poll. It is refused and nothing moves.
+// takeOver fences a session and checks that its next chunk is refused.
 func (s *session) takeOver(ctx context.Context, p *partition) error {
 	zombie := *p
 	if err := s.open(ctx, p); err != nil {
@@ -231,8 +225,8 @@ func (s *session) takeOver(ctx context.Context, p *partition) error {
 	return s.refused(ctx, p, ledger.Advance{Claim: zombie.claim, Seq: zombie.seq, D: zombie.d})
 }
 
-// ahead sends what a session would that knows a later seq or D than the row
-// has: Postgres lost commits. It is refused.
+// ahead simulates lost commits by sending a seq or decided offset past the row's, which
+// must be refused.
 func (s *session) ahead(ctx context.Context, p *partition) error {
 	adv := ledger.Advance{Claim: p.claim, Seq: p.seq, D: p.d}
 	if s.rng.IntN(2) == 0 {

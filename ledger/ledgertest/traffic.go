@@ -19,8 +19,7 @@ const (
 	day           = 24 * time.Hour
 )
 
-// apiScope is fed by an API call before the first record, so Kafka records in it
-// are refused (D1).
+// apiScope is API-fed, so its Kafka records are refused.
 const apiScope = "tenant9:rest"
 
 // flows are accounts and the ledger scopes their keys live in. Two flows of
@@ -41,7 +40,7 @@ type traffic struct {
 	rng  *rand.Rand
 	at   ledger.Partition
 	next ledger.Position
-	// aliased: of the present stretch some records have aliases; of the others none.
+	// aliased is true during runs in which some records have aliases.
 	aliased bool
 }
 
@@ -89,8 +88,7 @@ func (t *traffic) record() ledger.Registration {
 	return r
 }
 
-// aliases adds one or two. Few are drawn often, so that they meet, alone or beside
-// a primary key that is met as well, and some are other records' primary keys.
+// aliases adds one or two aliases, chosen to collide with other aliases and primary keys.
 func (t *traffic) aliases(r *ledger.Registration) {
 	for range 1 + t.rng.IntN(ledger.MaxAliases) {
 		alias := r.Keys[0]
@@ -150,7 +148,7 @@ func hash(key string, content, form int) [32]byte {
 	return sha256.Sum256(b)
 }
 
-// feedByAPI makes apiScope an API caller's.
+// feedByAPI makes apiScope API-fed.
 func (l Load) feedByAPI(ctx context.Context, under Ledger, h *history) error {
 	r := ledger.Registration{
 		Origin:        ledger.Origin{Gate: ledger.IngressAPI, Client: "local", Attempt: "1"},

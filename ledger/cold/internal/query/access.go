@@ -11,8 +11,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// allowed refuses a scope that is not the caller's. Scope "" is allowed: the answer
-// is of the caller's tenants then. texts is what else the question says.
+// Authorize checks access to scope and validates the query's texts. An empty scope passes;
+// the query must then filter by tenant.
 func Authorize(tenants ledger.Tenants, scope string, texts ...string) error {
 	if err := CheckText(append(texts, scope)...); err != nil {
 		return err
@@ -28,7 +28,7 @@ func Authorize(tenants ledger.Tenants, scope string, texts ...string) error {
 	return nil
 }
 
-// textual refuses what no column holds.
+// CheckText refuses text that PostgreSQL cannot store.
 func CheckText(texts ...string) error {
 	for _, text := range texts {
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
@@ -38,8 +38,8 @@ func CheckText(texts ...string) error {
 	return nil
 }
 
-// All tenants that have rows or accounts, by a skip scan of two small indexes. A
-// tenant's scopes lie between "tenant:" and "tenant;".
+// Lists tenants by skip-scanning two small indexes. A tenant's scopes sort between
+// "tenant:" and "tenant;".
 const tenantsSQL = `
 with recursive
 s(tenant) as (
@@ -52,8 +52,7 @@ h(tenant) as (
     select (select split_part(d.scope, ':', 1) from dedup_hour d where d.scope >= h.tenant || ';' order by d.scope limit 1) from h where h.tenant is not null)
 select tenant from s where tenant is not null union select tenant from h where tenant is not null`
 
-// tenantNames are the caller's tenants that the ledger knows; nil: all, also what
-// has no readable one.
+// tenantNames returns the caller's known tenants, or nil for unrestricted access.
 func tenantNames(ctx context.Context, q snapshot, tenants ledger.Tenants) ([]string, error) {
 	if tenants.AllTenants() {
 		return nil, nil
@@ -80,8 +79,7 @@ select s.scope from dedup_scope s where $1::text[] is null
 union all
 select s.scope from unnest($1::text[]) t cross join lateral (select d.scope from dedup_scope d where d.scope >= t || ':' and d.scope < t || ';') s`
 
-// scopesOf are the ledger scopes that a question is about: one, or all of the
-// caller's tenants.
+// scopesOf returns scope or, if it is empty, all of the caller's ledger scopes.
 func scopesOf(ctx context.Context, q snapshot, tenants ledger.Tenants, scope string) ([]string, error) {
 	if scope != "" {
 		return []string{scope}, nil

@@ -22,14 +22,13 @@ func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 	return a, nil
 }
 
-// Acts of everybody are read from the last on. What has no scope may concern several
-// tenants: it is told where $1 is null.
+// Events without a scope may concern several tenants, so they match only if $1 is null.
 const auditEventsSQL = auditColumns + `
 where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= $2 and d.at < $3
   and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint is null or d.id < $6)
 order by d.id desc limit $7`
 
-// Actions lists what people did.
+// Actions lists audit events.
 func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.AuditEvents, error) {
 	if err := Authorize(q.Tenants, "", q.Actor, q.Kind); err != nil {
 		return nil, err
@@ -64,7 +63,7 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 
 const auditEventSQL = auditColumns + `where d.id = $1 and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2))`
 
-// Action is one act.
+// Action returns one audit event.
 func (r *Reader) Action(ctx context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {
 	if err := Authorize(tenants, ""); err != nil {
 		return nil, err

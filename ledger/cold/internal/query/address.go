@@ -17,7 +17,7 @@ const isAt = `(d.origin_topic = any($1::text[]::uuid[]) and d.origin_partition =
   or d.origin_client = $4 and d.origin_attempt = $5::text and d.origin_gate = 2)
   and ($6::text[] is null or split_part(d.scope, ':', 1) = any($6))`
 
-// What has a state stands in indexes of its own, by its place and by its attempt.
+// Review items have partial indexes by address and by attempt.
 const reviewsAtSQL = sightingColumns + `
 from (
     select d.* from dedup_sighting d
@@ -41,7 +41,7 @@ cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and
 where ` + isAt + `
 order by d.seen_at, ` + tie + ` limit $7`
 
-// $8, $9: from and to. No index has the places: the months of the dates are read.
+// $8, $9: time range. Addresses are not indexed, so this scans the months.
 const rowsAtSQL = rowColumns + `
 from dedup_ledger d where d.first_seen_at >= $8 and d.first_seen_at < $9 and ` + isAt + `
 order by d.first_seen_at, d.key, ` + tie + ` limit $7`
@@ -51,10 +51,10 @@ const sightingsAtSQL = sightingColumns + `
 from dedup_sighting d where d.seen_at >= $8 and d.seen_at < $9 and d.state is null and ` + isAt + `
 order by d.seen_at, ` + tie + ` limit $7`
 
-// topicIDsSQL are those of topicsNamedSQL, as text.
+// topicIDsSQL lists the IDs that a topic name has had.
 const topicIDsSQL = `select distinct p.topic_id::text from dedup_position p where p.topic = $1 or p.topic_id::text = $1`
 
-// At tells what was recorded at a place.
+// At returns what was recorded for a record address.
 func (r *Reader) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	if err := validateAt(q); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func validateAt(q *ledger.AtQuery) error {
 	return nil
 }
 
-// placeArgs are $1 to $7; nil for a topic that the ledger has no position of.
+// addressArgs returns $1 to $7, or nil for an unknown topic.
 func addressArgs(ctx context.Context, s snapshot, q *ledger.AtQuery) ([]any, error) {
 	names, err := tenantNames(ctx, s, q.Tenants)
 	if err != nil {
@@ -115,7 +115,7 @@ func addressArgs(ctx context.Context, s snapshot, q *ledger.AtQuery) ([]any, err
 	return []any{ids, q.Place.Partition, q.Place.Offset, OrNull(q.Place.Client), OrNull(q.Place.Attempt), names, ledger.MaxPage}, nil
 }
 
-// readAt adds rows and sightings to an answer; a query that is "" is not asked.
+// readAt appends rows and events to answer, skipping an empty statement.
 func readAt(ctx context.Context, s snapshot, answer *ledger.At, rowsSQL string, more []any, sightingsSQL string, of []any) error {
 	args := append(slices.Clone(of), more...)
 	if rowsSQL != "" {
@@ -151,8 +151,7 @@ func (r *Reader) atKeys(ctx context.Context, q *ledger.AtQuery, answer *ledger.A
 	})
 }
 
-// scanAt reads the months of the dates: of sightings by their time, of rows as they
-// are. Each has half of the time that a search may take.
+// scanAt scans events and then rows in the time range, each with half the timeout.
 func (r *Reader) scanAt(ctx context.Context, q *ledger.AtQuery, answer *ledger.At, of []any) error {
 	for _, sql := range [][2]string{{"", sightingsAtSQL}, {rowsAtSQL, ""}} {
 		err := r.read(ctx, r.Timeout/2, "scanning months for a record address", func(ctx context.Context, s snapshot) error {

@@ -10,19 +10,18 @@ import (
 	"dedupledger/ledger"
 )
 
-// cursor is where the page before ended. It is a client's to keep and to send
-// back, so nothing in it gives a right: access is asked for again with each page.
+// cursor marks the end of a page. Clients can forge it, so access is checked on every page.
 type cursor struct {
-	Of          uint64   // the question
+	Of          uint64   // query ID
 	Since, Till int64    // microseconds since 1970: the span is that of the first page
 	Now         int64    // of the first page
 	At          int64    // microseconds: the time of the last row
-	Keys        []string // the rest of its place in the order
+	Keys        []string // remaining sort keys
 }
 
 const maxCursor = 4096
 
-// questionID is a question as a number: a cursor of another one is refused.
+// queryID hashes a query, to detect another query's cursor.
 func queryID(parts ...any) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%q", parts)
@@ -32,19 +31,19 @@ func queryID(parts ...any) uint64 {
 func (c *cursor) String() string {
 	text, err := json.Marshal(c)
 	if err != nil {
-		return "" // strings and numbers
+		return "" // unreachable: strings and numbers always encode
 	}
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// pager keeps what the pages of one answer have in common.
+// pager holds the pagination state of a query.
 type pager struct {
 	cursor
 	limit int
-	begun bool // behind a page
+	begun bool // not the first page
 }
 
-// newPager reads the cursor. keys is how many Keys one of this question has.
+// newPager parses the cursor, which must have the given number of sort keys.
 func newPager(p ledger.Page, keys int, of ...any) (*pager, error) {
 	g := &pager{limit: p.Limit}
 	if g.limit <= 0 {
@@ -67,11 +66,10 @@ func newPager(p ledger.Page, keys int, of ...any) (*pager, error) {
 	return g, nil
 }
 
-// clockSlack is how far ahead of our clock a row may be dated: a replica's clock is
-// not the primary's.
+// clockSlack allows rows dated in the future, because a replica's clock may lag the primary's.
 const clockSlack = time.Hour
 
-// span fixes the time that is asked about, with the first page.
+// span fixes the time range on the first page.
 func (g *pager) span(s ledger.Span, now time.Time, back time.Duration) {
 	if g.begun {
 		return
@@ -91,12 +89,12 @@ func (g *pager) span(s ledger.Span, now time.Time, back time.Duration) {
 
 func micro(at int64) time.Time { return time.UnixMicro(at).UTC() }
 
-// searched is the span as it is told.
+// searched returns the time range to report.
 func (g *pager) searched() ledger.Span {
 	return ledger.Span{Since: micro(g.Since), Until: micro(min(g.Till, max(g.Now, g.Since)))}
 }
 
-// next is the cursor behind a row.
+// next returns the cursor after a row.
 func (g *pager) next(at time.Time, keys ...string) string {
 	c := g.cursor
 	c.At, c.Keys = at.UnixMicro(), keys

@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Few rows, read from the last on.
+// The table is small and is read newest first.
 const gapsSQL = `
 select d.id, d.topic_id, coalesce((select p.topic from dedup_position p where p.topic_id = d.topic_id order by p.partition = d.partition desc limit 1), ''),
        d.partition, d.from_epoch, d.from_offset, d.to_epoch, d.to_offset, d.kind, coalesce(d.note, ''), d.found_at, d.acknowledged_at, coalesce(d.action, 0)

@@ -11,14 +11,14 @@ import (
 	"dedupledger/ledger"
 )
 
-// The kinds of events, in the order of those of one moment.
+// Event kinds, in their order at equal timestamps.
 const (
 	kindRow      = 1
 	kindSighting = 2
 	kindAudit    = 3
 )
 
-// event is one of a history with its place in the order.
+// event is a history item with its sort key.
 type event struct {
 	at   time.Time
 	kind int
@@ -32,8 +32,8 @@ func (e *event) compare(f *event) int {
 	return cmp.Or(e.at.Compare(f.at), cmp.Compare(e.kind, f.kind), cmp.Compare(e.tie, f.tie))
 }
 
-// $1: digest, $2: scope, $3: key, $4, $5: from and to. The cursor: $6 the time, $7
-// whether other events of it are to come, $8 tie: only behind it.
+// $1: digest, $2: scope, $3: key, $4, $5: time range. Cursor: $6 time, $7 whether to
+// include events at that time, $8 tie-breaker.
 const historyRowsSQL = rowColumns + `
 from dedup_ledger d where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_seen_at >= $4 and d.first_seen_at < $5
   and ($6::timestamptz is null or d.first_seen_at > $6 or d.first_seen_at = $6 and $7 and ` + tie + ` > $8)
@@ -53,7 +53,7 @@ where d.scope = $1 and d.key = $2 and d.at >= $3 and d.at < $4
   and ($5::timestamptz is null or d.at > $5 or d.at = $5 and $6 and lpad(d.id::text, 19, '0') > $7)
 order by d.at, d.id limit $8`
 
-// History tells all that happened to a key.
+// History lists the events of a key.
 func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
 	if q.Scope == "" || q.Key == "" {
 		return nil, fmt.Errorf("%w: a history requires a scope and a key", ledger.ErrQuery)
@@ -86,7 +86,7 @@ func (r *Reader) History(ctx context.Context, q *ledger.HistoryQuery) (*ledger.H
 	return answer, nil
 }
 
-// eventsOf are at least the first of the page: each table is asked for so many.
+// eventsOf reads a page from each table and merges them.
 func eventsOf(ctx context.Context, s snapshot, q *ledger.HistoryQuery, g *pager) (all []event, err error) {
 	from, till := micro(max(g.Since, g.At)), micro(g.Till)
 	page := func(kind int) []any { return afterCursor(g, kind) }
@@ -116,8 +116,8 @@ func eventsOf(ctx context.Context, s snapshot, q *ledger.HistoryQuery, g *pager)
 	return all, nil
 }
 
-// behind are the cursor's arguments for one kind of events: time, whether some of
-// that very time are to come, behind which tie, and the limit.
+// afterCursor returns the cursor arguments for one event kind: time, whether to include
+// that time, tie-breaker and limit.
 func afterCursor(g *pager, kind int) []any {
 	if !g.begun {
 		return []any{nil, false, "", g.limit + 1}

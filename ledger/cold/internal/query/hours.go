@@ -10,9 +10,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// All scopes with accounts, by a skip scan, and of each the range of its hours. $1:
-// tenants, null is all; $2: flow, null is any; $3: hour, day or month; $4, $5: from
-// and to. The cursor: $6 the time, $7 scope.
+// Skip-scans the scopes, then reads each one's hours. $1: tenants, null is all; $2: flow,
+// null is any; $3: hour, day or month; $4, $5: time range. Cursor: $6 time, $7 scope.
 const hoursSQL = `
 with recursive s(scope) as (
     (select d.scope from dedup_hour d order by d.scope limit 1)
@@ -41,7 +40,7 @@ func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 	return h, nil
 }
 
-// Hours tells the accounts.
+// Hours returns verdict counts by period.
 func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
 	if err := Authorize(q.Tenants, "", q.Flow); err != nil {
 		return nil, err
@@ -85,7 +84,7 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 	return answer, nil
 }
 
-// whole widens the span to whole accounts.
+// whole widens the span to whole periods.
 func (g *pager) whole(s ledger.Span, now time.Time, by ledger.By) {
 	if g.begun {
 		return

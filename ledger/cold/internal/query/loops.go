@@ -9,10 +9,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// Rows with many sightings, and then what the rows themselves say: sightings are kept
-// up to a number only. $1, $2: from and to; $3: scope, null is any; $4: the fewest
-// repeats, $5: the most sightings that are kept. The cursor: $6 the time, $7 scope,
-// $8 key. $9: tenants, null is all.
+// Finds candidates by their stored events. $1, $2: time range; $3: scope, null is any; $4:
+// minimum duplicates; $5: cap on stored events. Cursor: $6 time, $7 scope, $8 key. $9:
+// tenants, null is all.
 const loopsSQL = `
 select s.scope, s.key, s.first, s.source
 from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n,
@@ -31,7 +30,7 @@ from dedup_ledger d where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_s
 
 type looping struct {
 	ledger.Loop
-	row bool // that the ledger tells it is
+	row bool // confirmed by the ledger row
 }
 
 func readLooping(r pgx.CollectableRow) (l looping, err error) {
@@ -42,7 +41,7 @@ func readLooping(r pgx.CollectableRow) (l looping, err error) {
 	return l, nil
 }
 
-// Loops lists keys with many repeats.
+// Loops lists keys with many duplicates.
 func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
 	if err := Authorize(q.Tenants, q.Scope); err != nil {
 		return nil, err
@@ -89,7 +88,7 @@ func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery,
 		at, g.key(0), g.key(1), names, g.limit+1)
 }
 
-// loopsOf asks the rows, which count all repeats.
+// loopsOf confirms candidates against their rows, which count every duplicate.
 func loopsOf(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager, all []looping) ([]ledger.Loop, error) {
 	batch := &pgx.Batch{}
 	for i := range all {

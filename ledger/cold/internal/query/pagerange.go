@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// Scopes lists all ledger scopes. Its errors are those of FactsIn.
+// Scopes lists all ledger scopes.
 func (r *Reader) Scopes(ctx context.Context) (scopes []string, err error) {
 	err = r.read(ctx, r.Timeout, "listing the scopes", func(ctx context.Context, s snapshot) (err error) {
 		scopes, err = collect(ctx, s, pgx.RowTo[string], "select scope from dedup_scope order by scope")
@@ -25,8 +25,8 @@ select to_timestamp(` + MonthName + `, 'YYYY-MM'), 0::bigint, coalesce(pg_relati
   and ` + MonthName + ` >= (select to_char(now() - make_interval(secs => max(max_window)), 'YYYY-MM') from dedup_scope where $1::text[] is null or scope = any($1))
 order by 1 desc`
 
-// LiveMonths are the months that a window of the scopes (nil: all) can reach, newest
-// first, each with all pages that it has now. Its errors are those of FactsIn.
+// LiveMonths returns the pages of each month that can hold live rows of scopes (nil means
+// all), newest first.
 func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledger.PageRange, err error) {
 	err = r.read(ctx, r.Timeout, "listing the months", func(ctx context.Context, s snapshot) (err error) {
 		months, err = collect(ctx, s, pgx.RowToStructByPos[ledger.PageRange], reachedMonthsSQL, scopes)
@@ -35,18 +35,16 @@ func (r *Reader) LiveMonths(ctx context.Context, scopes []string) (months []ledg
 	return months, err
 }
 
-// Through the parent table, on which alone the application has rights. The scope is
-// compared as an expression, or the planner could take the prefix index and read the
-// whole scope for each stretch. Closed rows get no tombstone: it would replace the claim
-// that a fast call has made on the free key since.
+// Reads the parent table, the only one the application may access. The scope is an
+// expression so that the planner avoids the prefix index. Closed rows get no tombstone,
+// which could overwrite a newer fast-durability reservation.
 const pageRangeSQL = rowColumns + `
 from dedup_ledger d
 where d.first_seen_at >= $1 and d.first_seen_at < $2 and d.ctid >= $3::text::tid and d.ctid < $4::text::tid
   and d.expires_at > $5 and d.closed_at is null and ($6::text[] is null or d.scope || '' = any($6))`
 
-// FactsIn reads the facts of the scopes (nil: all) in a stretch, in one short snapshot
-// of the primary: a replica could tell of a row that is closed by now. A statement that
-// takes too long is a ledger.ErrTimeout, a server that is away a ledger.ErrUnavailable.
+// CacheEntriesIn reads the cache entries of scopes (nil means all) in one snapshot. It
+// fails with ledger.ErrTimeout or ledger.ErrUnavailable.
 func (r *Reader) CacheEntriesIn(ctx context.Context, in ledger.PageRange, scopes []string) (*ledger.CacheBatch, error) {
 	batch := &ledger.CacheBatch{Now: ledger.Clock{Local: time.Now()}}
 	err := r.read(ctx, r.Timeout, "reading live rows", func(ctx context.Context, s snapshot) error {
@@ -72,12 +70,11 @@ func pageRangeRows(ctx context.Context, s snapshot, in ledger.PageRange, scopes 
 	return finish(ctx, s, rows)
 }
 
-// remember leaves out a record whose output is not committed, as the filter does. Its
-// fact would become a false witness:
+// addCacheEntry skips uncommitted records, which could cause a false mismatch:
 //
-//	A is registered, and its fact written
-//	an output refuses A, and its row is closed without a tombstone
-//	a copy of A is NEW and meets a live fact of another origin: "PostgreSQL forgot"
+//	A is registered and cached
+//	an output rejects A, and its row is closed without a tombstone
+//	a copy of A is NEW and finds a live entry of another origin
 func addCacheEntry(r *ledger.CacheBatch, row *ledger.Found) {
 	if row.Forwarded != ledger.ForwardedNone && row.Forwarded != ledger.ForwardedCommitted {
 		r.Uncommitted++

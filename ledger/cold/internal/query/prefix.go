@@ -16,12 +16,12 @@ import (
 
 // month is one partition of the ledger.
 type month struct {
-	from, to time.Time // what of it is asked about
+	from, to time.Time // the searched part
 	name     string    // 2026-11
 	indexed  bool      // by (scope, key)
 }
 
-// Newest first. $1, $2: the first and the last month that is asked about.
+// Newest first. $1, $2: first and last month.
 const monthsSQL = `select ` + MonthName + `, ` + ServesPrefixes + FromMonths + `
   and ` + MonthName + ` between $1 and $2 order by 1 desc`
 
@@ -36,7 +36,7 @@ cross join lateral (select d.* from dedup_ledger d
     order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10) d
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
-// In a month without: one scan of it.
+// A month without the index is scanned once.
 const scannedSQL = rowColumns + `
 from dedup_ledger d
 where d.scope = any($1::text[]) and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5` + afterKey + `
@@ -46,17 +46,17 @@ const afterKey = `
       and ($6::text is null or (d.scope, d.key) > ($6, $7)
            or (d.scope, d.key) = ($6, $7) and (d.first_seen_at < $8 or d.first_seen_at = $8 and ` + tie + ` > $9))`
 
-// prefixed is one search by prefix, month by month: each month has a snapshot and a
-// time limit of its own, so one that is not done takes no other with it.
+// prefixed is a prefix search. Each month has its own snapshot, so a timeout in one keeps
+// the others' results.
 type prefixed struct {
 	r      *Reader
 	q      *ledger.RegistrationsQuery
 	g      *pager
 	scopes []string
 	months []month
-	end    time.Time // of the search timeout, on the local clock
+	end    time.Time // deadline
 	rows   map[string][]found
-	open   []string // months that were not done
+	open   []string // months that timed out
 }
 
 func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
@@ -79,7 +79,7 @@ func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*l
 
 const prefixAttempt = "looking for registrations by prefix"
 
-// plan finds the scopes and the months that are asked about.
+// plan selects the scopes and months to search.
 func (p *prefixed) plan(ctx context.Context) error {
 	return p.r.read(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
 		p.g.span(p.q.Span, s.now, ledger.DefaultSince)
@@ -106,7 +106,7 @@ func (p *prefixed) plan(ctx context.Context) error {
 	})
 }
 
-// nameOfMonth sorts as the times do, which a year of five digits would not.
+// nameOfMonth clamps the year to four digits, so names sort chronologically.
 func nameOfMonth(at int64) string {
 	return earlier(micro(at), time.Date(9999, time.December, 1, 0, 0, 0, 0, time.UTC)).Format("2006-01")
 }
@@ -125,9 +125,8 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// search asks the months with an index first, newest first, until the page is full,
-// and then those without that are newer than the last of them: these may take all
-// the time that is left.
+// search reads indexed months, newest first, until the page is full. It spends the
+// remaining time on newer unindexed months.
 func (p *prefixed) search(ctx context.Context) error {
 	last, n := "", 0
 	for _, m := range p.months {
@@ -153,7 +152,7 @@ func (p *prefixed) search(ctx context.Context) error {
 	return nil
 }
 
-// ask reads a month, or notes that the time was up.
+// read searches one month, or records its timeout.
 func (p *prefixed) read(ctx context.Context, m month) error {
 	left := time.Until(p.end)
 	if left <= 0 {
@@ -202,8 +201,7 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 	return answer, nil
 }
 
-// above is the first text behind all that begin with a prefix of ASCII; "" where
-// there is none.
+// above returns the exclusive upper bound of an ASCII prefix, or "" if there is none.
 func above(prefix string) string {
 	b := []byte(strings.TrimRight(prefix, "\x7f"))
 	if len(b) == 0 {

@@ -30,21 +30,20 @@ type Reader struct {
 // codeCanceled is the SQLSTATE of a statement timeout.
 const codeCanceled = "57014"
 
-// For one transaction, so that a pooler in between keeps nothing of it. Plans are
-// made for the very values, so that months outside of the dates are not opened,
-// and by the indexes, whatever the statistics say of a month that is new.
+// These settings are transaction-local, so they are safe with a pooler. Custom plans prune
+// months, and index scans are forced because new months lack statistics.
 const settingsSQL = `
 select clock_timestamp(), set_config('statement_timeout', $1, true), set_config('plan_cache_mode', 'force_custom_plan', true),
        set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('timezone', 'UTC', true)`
 
-// question is one snapshot of the ledger.
+// snapshot is a read-only transaction.
 type snapshot struct {
 	tx  pgx.Tx
-	now time.Time // Postgres's clock
+	now time.Time // PostgreSQL's clock
 }
 
-// ask reads in one snapshot, for at most limit. What is sent is not cancelled with
-// ctx: that would cost the connection.
+// read runs do in one snapshot, for at most limit. Sent statements ignore ctx, because
+// cancelling would close the connection.
 func (r *Reader) read(ctx context.Context, limit time.Duration, attempt string, do func(context.Context, snapshot) error) error {
 	conn, err := r.Pool.Acquire(ctx)
 	if err != nil {

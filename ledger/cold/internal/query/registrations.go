@@ -77,7 +77,7 @@ func exactRows(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g 
 	till := g.Till
 	var at any
 	if g.begun {
-		till = min(till, g.At+1) // no later month is looked at again
+		till = min(till, g.At+1) // prune later months
 		at = micro(g.At)
 	}
 	page := []any{micro(g.Since), micro(till), at, g.key(0), g.key(1), g.key(2), g.limit + 1}

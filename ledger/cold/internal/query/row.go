@@ -12,8 +12,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// tie is an origin as text that sorts: it keeps rows of one moment in one order,
-// over all pages. Records of a partition come in the order of their offsets.
+// tie is an origin as sortable text. It orders rows with equal timestamps consistently
+// across pages, and by offset within a partition.
 const tie = `concat_ws('/', d.origin_gate, d.origin_topic, lpad(d.origin_partition::text, 10, '0'), lpad(d.origin_epoch::text, 10, '0'),
        lpad(d.origin_offset::text, 19, '0'), d.origin_client, d.origin_attempt) collate "C"`
 
@@ -25,7 +25,7 @@ select d.scope, d.key, d.first_seen_at, d.last_seen_at, d.expires_at, d.closed_a
        d.payload_sha256, d.canonical_sha256, d.hash_mode, coalesce(d.source_service, ''), d.flow, coalesce(d.alias_of, ''),
        ` + originColumns + `, ` + tie
 
-// found is a row with its place in the order.
+// found is a row with its tie-breaker.
 type found struct {
 	ledger.Found
 	tie string
@@ -52,7 +52,7 @@ func readFound(r pgx.CollectableRow) (f found, err error) {
 	return f, nil
 }
 
-// originRead takes the columns of originColumns.
+// originRead scans originColumns.
 type originRead struct {
 	gate             int16
 	topic            *uuid.UUID
@@ -65,8 +65,7 @@ func (o *originRead) into() []any {
 	return []any{&o.gate, &o.topic, &o.partition, &o.epoch, &o.offset, &o.client, &o.attempt}
 }
 
-// origin leaves out the number that sightings of API calls keep in the offset: it is
-// no part of it.
+// origin drops the offset of API events, which is only an ordinal.
 func (o *originRead) origin() ledger.Origin {
 	all := ledger.Origin{Gate: ledger.Ingress(o.gate), Client: o.client, Attempt: o.attempt} //nolint:gosec // 1 to 3
 	if o.topic != nil {
@@ -75,8 +74,7 @@ func (o *originRead) origin() ledger.Origin {
 	return all
 }
 
-// sources tell of origins what the ledger knows beside them: the topic's name, and
-// how far the partition is committed.
+// sources holds the topic names, committed offsets and gaps of some origins.
 type sources struct {
 	names map[ledger.TopicID]string
 	w     map[ledger.Partition]ledger.Position
@@ -125,7 +123,7 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 	return s, err
 }
 
-// forwarded is pure. closedBy is the row's.
+// forwarded determines whether a row's record reached the clean topic.
 func (s sources) forwarded(o *ledger.Origin, closedBy string) ledger.Forwarded {
 	if o.Gate != ledger.IngressKafka {
 		return ledger.ForwardedNone
@@ -143,13 +141,13 @@ func (s sources) forwarded(o *ledger.Origin, closedBy string) ledger.Forwarded {
 	return ledger.ForwardedPending
 }
 
-// Of closed_by: the record was decided and has no clean record.
+// Values of closed_by for records that never reached the clean topic.
 const (
 	closedByOrphan = "orphan"
 	closedByOutput = "output.rejected"
 )
 
-// finish gives rows what the ledger knows of their origins.
+// finish adds the topic name and forwarding state to rows.
 func finish(ctx context.Context, q snapshot, rows []found) ([]ledger.Found, error) {
 	origins := make([]ledger.Origin, len(rows))
 	for i := range rows {

@@ -15,7 +15,7 @@ select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(d.sta
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), ` + originColumns + `, ` + tie
 
-// seen is a sighting with its place in the order.
+// seen is an event with its tie-breaker.
 type seen struct {
 	ledger.Sighting
 	tie string
@@ -64,7 +64,7 @@ order by d.seen_at desc, d.scope, ` + tie + ` limit $11`
 const sightingsSQL = sightingColumns + `
 from dedup_sighting d where $12::text[] is null and ` + sightingsWhere + sightingsOrder
 
-// Open ones wait in an index of their own.
+// Open events have a partial index.
 const openSightingsSQL = sightingColumns + `
 from dedup_sighting d where d.state = 'open' and ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ` + sightingsWhere + sightingsOrder
 
@@ -73,7 +73,7 @@ const tenantSightingsSQL = sightingColumns + `
 from unnest($12::text[]) t
 cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' and d.scope < t || ';' and ` + sightingsWhere + sightingsOrder + `) d` + sightingsOrder
 
-// Sightings lists what came and was not NEW.
+// Sightings lists duplicate and invalid events.
 func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
 	if err := Authorize(q.Tenants, q.Scope, q.Flow, q.State, q.Reason); err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *
 		at, g.key(0), g.key(1), g.limit+1, names)
 }
 
-// stateOpen is the state of a sighting that waits for a person.
+// stateOpen marks an event that awaits review.
 const stateOpen = "open"
 
 // finishSeen gives sightings the names of their topics.

@@ -1,16 +1,16 @@
 package query
 
-// Parts of questions about the months; c is a month's table.
+// SQL fragments for listing months; c is a month's table.
 const (
-	// Each search by prefix asks this. "offset 0" makes it one look-up per month: as a
-	// join, with stale statistics of the catalog, it takes longer than the search.
+	// FromMonths uses "offset 0" to force one lookup per month. With stale catalog statistics
+	// a join takes longer than the search.
 	FromMonths = `
 from pg_inherits i cross join lateral (select oid, relname, reltuples from pg_class where oid = i.inhrelid offset 0) c
 where i.inhparent = 'public.dedup_ledger'::regclass and c.relname ~ '^dedup_ledger_[0-9]{4}_[0-9]{2}$'`
 
 	MonthName = `replace(right(c.relname, 7), '_', '-')`
 
-	// An index serves prefixes if it begins with scope and key, whoever made it.
+	// ServesPrefixes is true if any valid index starts with (scope, key).
 	ServesPrefixes = `
 (select count(*) > 0 from pg_index x
         where x.indrelid = c.oid and x.indisvalid and x.indpred is null and x.indnkeyatts >= 2
