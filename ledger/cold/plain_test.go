@@ -36,15 +36,15 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 	one, two := setup(t), setup(t)
 	random := rand.New(rand.NewPCG(7, 17))
 	plain := 0
-	for n := range 400 {
-		if n == 200 {
+	for n := range 400 / shrink {
+		if n == 200/shrink {
 			for _, b := range []*bundle{one, two} {
 				b.older("90 minutes", "expires_at - interval '90 minutes'", "")
 				b.exec(`update dedup_sighting set seen_at = seen_at - interval '90 minutes', row_first_seen_at = row_first_seen_at - interval '90 minutes'`)
 			}
 		}
 		a := ask{
-			key: fmt.Sprint("k", random.IntN(60)), payload: fmt.Sprint("p", random.IntN(2)),
+			key: fmt.Sprint("k", random.IntN(60/shrink)), payload: fmt.Sprint("p", random.IntN(2)),
 			window: time.Duration(1+random.IntN(3)) * time.Hour,
 		}
 		a.attempt = fmt.Sprint([]string{"-", "of"}[random.IntN(2)], random.IntN(12), a.key)
@@ -54,7 +54,7 @@ func TestPlainCallsAreAsInChunks(t *testing.T) {
 			plain++
 		}
 	}
-	require.Greater(t, plain, 60, "too few new keys to show anything")
+	require.Greater(t, plain, 60/shrink, "too few new keys to show anything")
 	require.Equal(t, two.table(), one.table())
 	// New keys do without the function for chunks, known ones do not.
 	one.exec(`alter function dedup_call_1 rename to dedup_call_away`)

@@ -6,7 +6,7 @@ import (
 )
 
 // A script may touch the keys of one hash slot only. So in a Cluster each key has one of
-// so many hash tags, and each tag a stream.
+// 256 hash tags, and each tag a stream.
 const (
 	tags    = 256
 	tagSize = len("{00}")
