@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// family is a metric: of the table in docs/operations.md, or as a filter shows it.
+// family is a metric: of the table in docs/metrics.md, or as a filter shows it.
 type family struct {
 	kind   string // counter, gauge, histogram
 	labels []string
@@ -25,7 +25,7 @@ type family struct {
 // metricsTable reads the documentation's table.
 func metricsTable(t *testing.T) map[string]*family {
 	t.Helper()
-	text, err := os.ReadFile("../docs/operations.md")
+	text, err := os.ReadFile("../docs/metrics.md")
 	require.NoError(t, err)
 	_, section, _ := strings.Cut(string(text), "\n## Metrics\n")
 	section, _, _ = strings.Cut(section, "\n## ")
@@ -108,7 +108,7 @@ func wrongMetrics(table, shown map[string]*family) (wrong []string) {
 // INVALID are a hundred, each histogram has some ten buckets.
 const mostSeries = 600
 
-// TestMetricsAreThoseOfTheTable: the table of docs/operations.md is what a filter
+// TestMetricsAreThoseOfTheTable: the table of docs/metrics.md is what a filter
 // shows, and counters are there before there is anything to count.
 func TestMetricsAreThoseOfTheTable(t *testing.T) {
 	t.Parallel()

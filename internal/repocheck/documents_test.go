@@ -239,7 +239,7 @@ func TestCitedTestsExist(t *testing.T) {
 	})
 }
 
-// TestComplete: operations.md has every metric and tables.md every table and
+// TestComplete: metrics.md has every metric and tables.md every table and
 // function; message-keys.md, api.md and read.md have every code.
 func TestComplete(t *testing.T) {
 	t.Parallel()
@@ -249,7 +249,7 @@ func TestComplete(t *testing.T) {
 		in      string
 		pattern *regexp.Regexp
 	}{
-		{"docs/operations.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
+		{"docs/metrics.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
 		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view|function|type) (dedup_[a-z0-9_]+)`)},
 		{"docs/read.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{"docs/message-keys.md", ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
