@@ -88,7 +88,7 @@ func messageOf(id string, partition int32) message {
 // committed; and once more later. The second is a duplicate whose headers have what
 // a receipt needs. Then the filter is killed before a first is published: its resend
 // is one of a first that is still to come, and comes.
-func resentMeanwhile(t *testing.T, k *stopper) {
+func resentMeanwhile(t *testing.T, k *kafkaProxy) {
 	t.Helper()
 	b := newBundle(t, setup{Partitions: 2, Kafka: k.addr()})
 	f, g := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1"), b.start(t, 1, "DEDUP_PROCESSOR_SESSIONS=1")

@@ -48,7 +48,7 @@ func (b *bundle) full(t *testing.T, status string) (with, without int) {
 // was counted meanwhile.
 func TestPayloadCopies(t *testing.T) {
 	t.Parallel()
-	k := startStopper(t)
+	k := proxiedKafka(t)
 	for name, moment := range map[string]int16{"killed, registered": beforeProduce, "killed, produced": beforeOffsets, "killed, offsets in": beforeEnd} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

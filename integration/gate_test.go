@@ -2,7 +2,6 @@ package integration
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
 	"errors"
 	"io"
@@ -14,19 +13,16 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/proxy"
 )
 
 // gate stands between one filter and PostgreSQL and can keep a statement that
 // the filter has sent from arriving, as a network does to a process that is
 // about to be replaced.
 type gate struct {
-	l      net.Listener
-	target string
-
 	mu     sync.Mutex
-	conns  map[net.Conn]bool
-	word   []byte // the statement that has it in it is kept; nil: none
-	wg     sync.WaitGroup
+	word   []byte        // the statement that has it in it is kept; nil: none
 	kept   chan struct{} // closed when a statement is kept
 	arrive chan struct{} // closed when it may arrive
 	answer chan string   // what the server said to it
@@ -37,15 +33,17 @@ func (b *bundle) startGate(t *testing.T) (g *gate, setting string) {
 	t.Helper()
 	u, err := url.Parse(b.db.AppURL)
 	require.NoError(t, err)
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	p, err := proxy.Listen(proxy.AnyPort)
 	require.NoError(t, err)
-	g = &gate{
-		l: l, target: u.Host, conns: map[net.Conn]bool{},
-		kept: make(chan struct{}), arrive: make(chan struct{}), answer: make(chan string, 1),
-	}
-	g.wg.Go(g.accept)
-	t.Cleanup(g.close)
-	u.Host = l.Addr().String()
+	g = &gate{kept: make(chan struct{}), arrive: make(chan struct{}), answer: make(chan string, 1)}
+	p.Serve(u.Host, g.pipes)
+	t.Cleanup(func() {
+		if !isClosed(g.arrive) {
+			close(g.arrive)
+		}
+		p.Close()
+	})
+	u.Host = p.Addr()
 	return g, "DEDUP_POSTGRES_URL=" + u.String()
 }
 
@@ -91,45 +89,16 @@ func (g *gate) takes(frame []byte) bool {
 	return true
 }
 
-func (g *gate) accept() {
-	for {
-		client, err := g.l.Accept()
-		if err != nil {
-			return
-		}
-		server, err := new(net.Dialer).DialContext(context.Background(), "tcp", g.target)
-		if err != nil {
-			_ = client.Close()
-			continue
-		}
-		g.mu.Lock()
-		g.conns[client], g.conns[server] = true, true
-		g.mu.Unlock()
-		asked := make(chan struct{}) // closed when this connection's statement arrives
-		g.wg.Go(func() { g.pump(server, client, true, asked) })
-		g.wg.Go(func() { g.pump(client, server, false, asked) })
-	}
-}
-
-func (g *gate) close() {
-	_ = g.l.Close()
-	if !isClosed(g.arrive) {
-		close(g.arrive)
-	}
-	g.mu.Lock()
-	for c := range g.conns {
-		_ = c.Close()
-	}
-	g.mu.Unlock()
-	g.wg.Wait()
+func (g *gate) pipes() (requests, responses proxy.Pipe) {
+	asked := make(chan struct{}) // closed when this connection's statement arrives
+	return func(to, from net.Conn) { g.pump(to, from, true, asked) },
+		func(to, from net.Conn) { g.pump(to, from, false, asked) }
 }
 
 // pump copies frames of PostgreSQL's protocol 3 (a type, then a size of 4 bytes
-// that counts itself) until either end closes, then closes both. The client's
+// that counts itself) until either end closes. The client's
 // first frame has no type; there is no TLS.
 func (g *gate) pump(to, from net.Conn, up bool, asked chan struct{}) {
-	defer to.Close()
-	defer from.Close()
 	var answer bytes.Buffer
 	for first := up; ; first = false {
 		frame, err := readFrame(from, first)

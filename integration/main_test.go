@@ -20,6 +20,7 @@ var shared *suite
 
 type suite struct {
 	services *devservices.Services
+	proxied  kafkaProxy
 	binary   func() (string, error) // builds the program, once
 }
 
@@ -37,6 +38,7 @@ func run(m *testing.M) int {
 	fmt.Println(s.services.Describe())
 	code := s.run(ctx, m)
 	stop()
+	s.proxied.close()
 	if err := s.services.Close(); err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
 		code = max(code, 1)

@@ -12,7 +12,7 @@ import (
 // Fault cards: F16, F24.
 func TestInABatch(t *testing.T) {
 	t.Parallel()
-	k := startStopper(t)
+	k := proxiedKafka(t)
 	for name, moment := range map[string]int16{
 		"killed, registered": beforeProduce,
 		"killed, produced":   beforeOffsets,
@@ -58,7 +58,7 @@ func TestInABatch(t *testing.T) {
 }
 
 // killedAt leaves a filter killed (SIGKILL) at a moment of its batch.
-func (b *bundle) killedAt(t *testing.T, k *stopper, moment int16) {
+func (b *bundle) killedAt(t *testing.T, k *kafkaProxy, moment int16) {
 	t.Helper()
 	f := b.start(t, 0)
 	b.produce(t, b.everywhere("a", 20)...)
@@ -72,7 +72,7 @@ func (b *bundle) killedAt(t *testing.T, k *stopper, moment int16) {
 
 // killedAndPutBack: then PostgreSQL forgets the registered batch and what was
 // committed before it.
-func killedAndPutBack(t *testing.T, k *stopper) {
+func killedAndPutBack(t *testing.T, k *kafkaProxy) {
 	t.Helper()
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Kafka: k.addr()})
 	f := b.start(t, 0)
@@ -95,7 +95,7 @@ func killedAndPutBack(t *testing.T, k *stopper) {
 // must not commit. Where its offsets are in the transaction already, the other
 // waits until the broker has ended that for its age: it has another identity, so
 // it fences nobody.
-func frozenAndReplaced(t *testing.T, k *stopper, moment int16) {
+func frozenAndReplaced(t *testing.T, k *kafkaProxy, moment int16) {
 	t.Helper()
 	b := newBundle(t, setup{Partitions: 1, Flows: briefly, Kafka: k.addr()})
 	soon := []string{"DEDUP_KAFKA_TRANSACTION_TIMEOUT=12s", "DEDUP_KAFKA_REBALANCE_TIMEOUT=6s"}

@@ -18,15 +18,16 @@ import (
 func TestLiar(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	p := startLiar(t, "lied-to")
-	admin, err := kgo.NewClient(kgo.SeedBrokers(p.addr()))
+	k := proxiedKafka(t)
+	p := k.liar("lied-to")
+	admin, err := kgo.NewClient(kgo.SeedBrokers(k.addr()))
 	require.NoError(t, err)
 	t.Cleanup(admin.Close)
 	adm := kadm.NewClient(admin)
 	_, err = adm.CreateTopic(ctx, 1, 1, nil, "out")
 	require.NoError(t, err)
 
-	c, err := kgo.NewClient(kgo.SeedBrokers(p.addr()), kgo.TransactionalID("lied-to"), kgo.DefaultProduceTopic("out"))
+	c, err := kgo.NewClient(kgo.SeedBrokers(k.addr()), kgo.TransactionalID("lied-to"), kgo.DefaultProduceTopic("out"))
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	p.lie(1)
@@ -35,7 +36,7 @@ func TestLiar(t *testing.T) {
 	require.ErrorIs(t, c.EndTransaction(ctx, kgo.TryCommit), kerr.UnknownServerError)
 	require.Equal(t, "lied-to", p.awaitLie(t))
 
-	records, err := invariants.ReadCommitted(ctx, []string{p.addr()}, adm, "out")
+	records, err := invariants.ReadCommitted(ctx, []string{k.addr()}, adm, "out")
 	require.NoError(t, err)
 	require.Len(t, records, 1)
 }

@@ -2,17 +2,15 @@ package integration
 
 import (
 	"fmt"
-	"io"
-	"net"
 	"net/url"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
+	"dedupledger/integration/proxy"
 	"dedupledger/internal/devservices"
 
 	"github.com/jackc/pgx/v5"
@@ -256,33 +254,10 @@ func TestPostgresUnreachableAtStart(t *testing.T) {
 // clients use afterwards, so only the first question goes this way.
 func startForward(t *testing.T, from, to string) {
 	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", from)
+	p, err := proxy.Listen(from)
 	require.NoError(t, err)
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for {
-			in, err := l.Accept()
-			if err != nil {
-				return
-			}
-			out, err := new(net.Dialer).DialContext(t.Context(), "tcp", to)
-			if err != nil {
-				_ = in.Close()
-				continue
-			}
-			for _, way := range [][2]net.Conn{{in, out}, {out, in}} {
-				wg.Go(func() {
-					_, _ = io.Copy(way[0], way[1])
-					_ = way[0].Close()
-					_ = way[1].Close()
-				})
-			}
-		}
-	})
-	t.Cleanup(func() {
-		_ = l.Close()
-		wg.Wait()
-	})
+	p.Serve(to, func() (requests, responses proxy.Pipe) { return proxy.Copy, proxy.Copy })
+	t.Cleanup(p.Close)
 }
 
 // TestConfigurationErrors: all at once, with file, line, field, value and what

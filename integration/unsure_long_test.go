@@ -11,8 +11,9 @@ import (
 // Fault card: F16.
 func TestKilledBehindACommitAnsweredWithAnError(t *testing.T) {
 	t.Parallel()
-	p := startLiar(t, "dedup-")
-	b := newBundle(t, setup{Partitions: 2, Kafka: p.addr()})
+	k := proxiedKafka(t)
+	b := newBundle(t, setup{Partitions: 2, Kafka: k.addr()})
+	p := k.liar(b.group)
 	f := b.start(t, 0)
 	b.produce(t, b.everywhere("a", 10)...)
 	b.awaitOutputs(t)

@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/integration/proxy"
 	"dedupledger/internal/devservices"
 )
 
@@ -48,9 +49,9 @@ type stage struct {
 
 	redis      []*devservices.Redis // primary and replica, or the cluster's
 	sentinel   *devservices.Redis
-	ring       []*link       // Redis as its replica and Sentinel reach it
-	doors      [ways]*door   // Sentinel, as the filters of a way reach it
-	redisLinks [ways][]*link // likewise Sentinel's door, and Redis
+	ring       []*link            // Redis as its replica and Sentinel reach it
+	sentinels  [ways]*proxy.Proxy // Sentinel, as the filters of a way reach it
+	redisLinks [ways][]*link      // likewise Sentinel's proxy, and Redis
 
 	pgMu     sync.Mutex
 	primary  *devservices.Postgres
@@ -132,9 +133,9 @@ func (s *stage) close() error {
 			}
 		}
 	}
-	for way := range s.doors {
-		if s.doors[way] != nil {
-			s.doors[way].close()
+	for way := range s.sentinels {
+		if s.sentinels[way] != nil {
+			s.sentinels[way].Close()
 		}
 	}
 	for _, l := range slices.Concat(append(s.redisLinks[:], s.ring, s.pgLinks[:])...) {
@@ -227,7 +228,7 @@ func (s *stage) startRedis(ctx context.Context) (err error) {
 		return fmt.Errorf("starting Sentinel: %w", err)
 	}
 	for way := range ways {
-		if err := s.openRedis(ctx, way, told[:]); err != nil {
+		if err := s.openRedis(way, told[:]); err != nil {
 			return err
 		}
 	}
@@ -235,8 +236,8 @@ func (s *stage) startRedis(ctx context.Context) (err error) {
 }
 
 // openRedis gives a way links of its own to Redis. Sentinel tells the addresses
-// that Redis announces; the way's door puts those of its links in their place.
-func (s *stage) openRedis(ctx context.Context, way int, told []string) error {
+// that Redis announces; the way's proxy puts those of its links in their place.
+func (s *stage) openRedis(way int, told []string) error {
 	instead := map[string]string{}
 	for i, r := range s.redis {
 		at, err := reserve()
@@ -251,14 +252,14 @@ func (s *stage) openRedis(ctx context.Context, way int, told []string) error {
 		instead[port(told[i])] = port(at)
 	}
 	var err error
-	if s.doors[way], err = openDoor(ctx, s.sentinel.Addr(), instead); err != nil {
+	if s.sentinels[way], err = proxySentinel(s.sentinel.Addr(), instead); err != nil {
 		return err
 	}
 	at, err := reserve()
 	if err != nil {
 		return err
 	}
-	l, err := openLink(fmt.Sprintf("sentinel, filter %d", way), at, s.doors[way].addr())
+	l, err := openLink(fmt.Sprintf("sentinel, filter %d", way), at, s.sentinels[way].Addr())
 	if err != nil {
 		return err
 	}

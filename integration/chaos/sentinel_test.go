@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestDoorTellsTheWaysPorts: what Sentinel tells of its primary goes through with
+// TestSentinelProxyReplacesPorts: what Sentinel tells of its primary goes through with
 // the way's own port, and nothing else changes.
-func TestDoorTellsTheWaysPorts(t *testing.T) {
+func TestSentinelProxyReplacesPorts(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
@@ -25,10 +25,10 @@ func TestDoorTellsTheWaysPorts(t *testing.T) {
 		asked, _ := bufio.NewReader(c).ReadString('\n')
 		_, _ = io.WriteString(c, asked+"*2\r\n$9\r\n127.0.0.1\r\n$5\r\n10001\r\n$5\r\n10003\r\n")
 	}()
-	d, err := openDoor(t.Context(), l.Addr().String(), map[string]string{"10001": "20001"})
+	d, err := proxySentinel(l.Addr().String(), map[string]string{"10001": "20001"})
 	require.NoError(t, err)
-	defer d.close()
-	c, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", d.addr())
+	defer d.Close()
+	c, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", d.Addr())
 	require.NoError(t, err)
 	defer c.Close()
 	_, err = io.WriteString(c, "SENTINEL 10001\r\n")
@@ -36,6 +36,6 @@ func TestDoorTellsTheWaysPorts(t *testing.T) {
 	said, err := io.ReadAll(c)
 	require.NoError(t, err)
 	require.Equal(t, "SENTINEL 20001\r\n*2\r\n$9\r\n127.0.0.1\r\n$5\r\n20001\r\n$5\r\n10003\r\n", string(said))
-	_, err = openDoor(t.Context(), l.Addr().String(), map[string]string{"10001": "9999"})
+	_, err = proxySentinel(l.Addr().String(), map[string]string{"10001": "9999"})
 	require.ErrorContains(t, err, "differ in length")
 }
