@@ -137,10 +137,15 @@ func (b *bundle) createDatabase(t *testing.T, server *devservices.Postgres) {
 	}
 }
 
-// The timeouts are short, so that a process that died or froze is replaced soon,
-// and its open transaction aborted.
+// expiresSoon is the environment of a filter that a test freezes or kills for good:
+// the broker soon evicts it and aborts its transaction. All other filters have
+// timeouts that a busy machine does not reach.
+func expiresSoon(env ...string) []string {
+	return append([]string{"DEDUP_KAFKA_SESSION_TIMEOUT=6s", "DEDUP_KAFKA_REBALANCE_TIMEOUT=6s", "DEDUP_KAFKA_TRANSACTION_TIMEOUT=12s"}, env...)
+}
+
 var configTemplate = template.Must(template.New("dedup.yaml").Parse(`log: {level: info, format: text}
-kafka: {brokers: [{{.Brokers}}], group: {{.Group}}{{if .User}}, sasl: {mechanism: PLAIN, username: {{.User}}, password: {{.Password}}}{{end}}, session_timeout: 6s, rebalance_timeout: 10s, transaction_timeout: 20s}
+kafka: {brokers: [{{.Brokers}}], group: {{.Group}}{{if .User}}, sasl: {mechanism: PLAIN, username: {{.User}}, password: {{.Password}}}{{end}}, session_timeout: 45s}
 topics:
   raw: '^raw-ingest\.({{.ID}}\..+)$'
   clean: clean.$1

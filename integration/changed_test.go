@@ -81,9 +81,8 @@ func interchange(sender, receiver string, counter, quantity int, window time.Dur
 // Fault card: F23.
 func TestControlNumbers(t *testing.T) {
 	t.Parallel()
-	const window = 20 * time.Second // the messages before its end take one poll
-	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:counter", window: 20s}`})
-	f := b.start(t, 0)
+	const window = time.Second
+	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:counter", window: 1s}`})
 	const we, you, they = "WE:ZZ", "YOU:ZZ", "THEY:ZZ"
 	b.produce(t,
 		interchange(we, you, 999999999, 5, window),
@@ -93,6 +92,7 @@ func TestControlNumbers(t *testing.T) {
 		interchange("WE", you, 1, 5, window),
 		interchange(we, you, 1, 6, window), // set back, new contents
 		interchange(we, you, 1, 5, window))
+	f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1") // one poll, so all fall into one window
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 5, "SEEN": 1, "DRIFT": 1}, b.statuses(t))
 	b.requireBothHashes(t, 5, 1)

@@ -48,7 +48,7 @@ func TestPostgresDownAndBack(t *testing.T) {
 func TestFrozenFilter(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
-	f := b.start(t, 0, "DEDUP_PROCESSOR_BATCH_RECORDS=50")
+	f := b.start(t, 0, expiresSoon("DEDUP_PROCESSOR_BATCH_RECORDS=50")...)
 	k := b.track(t)
 	b.produce(t, append(orders("acme:edifact", 0, 500), orders("beta:edifact", 0, 500)...)...)
 	k.awaitCount(t, 100)

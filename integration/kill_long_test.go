@@ -48,7 +48,7 @@ func TestProcessesComeAndGo(t *testing.T) {
 	l := b.startLoad(t, rng, "p", 6)
 	var fs []*filter
 	for slot := range 3 {
-		fs = append(fs, b.start(t, slot))
+		fs = append(fs, b.start(t, slot, expiresSoon()...))
 		l.passMore(t, 500)
 	}
 	l.passMore(t, 1000)

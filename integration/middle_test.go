@@ -98,8 +98,7 @@ func killedAndPutBack(t *testing.T, k *kafkaProxy) {
 func frozenAndReplaced(t *testing.T, k *kafkaProxy, moment int16) {
 	t.Helper()
 	b := newBundle(t, setup{Partitions: 1, Flows: briefly, Kafka: k.addr()})
-	soon := []string{"DEDUP_KAFKA_TRANSACTION_TIMEOUT=12s", "DEDUP_KAFKA_REBALANCE_TIMEOUT=6s"}
-	f := b.start(t, 0, soon...)
+	f := b.start(t, 0, expiresSoon()...)
 	b.produce(t, short("first"), short("first"))
 	b.awaitOutputs(t)
 	s := k.stop(t, b, 0, moment)
@@ -107,7 +106,7 @@ func frozenAndReplaced(t *testing.T, k *kafkaProxy, moment int16) {
 	b.produce(t, m, m)
 	s.await(t)
 	f.freeze(t)
-	g := b.start(t, 1, soon...)
+	g := b.start(t, 1)
 	// Outputs of the open transaction keep what lies behind them from readers.
 	g.awaitMetric(t, "dedup_messages_total", nil, func(v float64) bool { return v >= 2 })
 	b.awaitExpired(t, m)

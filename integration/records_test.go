@@ -189,31 +189,27 @@ func TestTwoTenantsOneKey(t *testing.T) {
 // Fault card: F23.
 func TestWindowExpiryThenReuse(t *testing.T) {
 	t.Parallel()
-	const window = 2 * time.Second
-	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:short", window: 2s}`})
-	f := b.start(t, 0)
-	short := func(value string) message {
-		m := keyed("acme:short", "again", []byte(value))
-		m.Want.Window = window
-		return m
+	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:short", window: 1s}
+- {match: "acme:long", window: 1h}`})
+	short := func(value string) message { return windowed("acme:short", "again", value, time.Second) }
+	for range 3 {
+		// Records that wait at the start share one poll and one reading of the clock,
+		// so the window cannot end between them.
+		b.produce(t, short("1"), short("1"), short("2"), windowed("acme:long", "again", "1", time.Hour))
+		f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1")
+		b.check(t)
+		f.term(t)
+		b.awaitSQL(t, `select clock_timestamp() > max(expires_at) from dedup_ledger where flow = 'short'`)
 	}
-	k := b.track(t)
-	for i := range 3 {
-		b.produce(t, short("1"), short("1"), short("2"))
-		k.awaitCount(t, 3*i+3)
-		b.awaitSQL(t, `select clock_timestamp() > max(expires_at) from dedup_ledger`)
-	}
-	// Copies all the time, over several ends of windows.
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-	for range 60 {
-		<-tick.C
-		b.produce(t, short("1"))
-	}
-	b.check(t)
-	n := b.statuses(t)
-	require.GreaterOrEqual(t, n["NEW"], 5)
-	require.Equal(t, 3, n["DRIFT"])
-	f.term(t)
+	require.Equal(t, map[string]int{"NEW": 3 + 1, "SEEN": 3 + 2, "DRIFT": 3}, b.statuses(t))
+	require.True(t, ask[bool](t, b, `select expires_at = first_seen_at + interval '1 hour' and retry_count = 2
+		from dedup_ledger where flow = 'long'`), "two later resends leave the expiry unchanged")
 	b.checkStopped(t)
+}
+
+// windowed is a keyed message of a flow with this window.
+func windowed(scope, key, value string, window time.Duration) message {
+	m := keyed(scope, key, []byte(value))
+	m.Want.Window = window
+	return m
 }

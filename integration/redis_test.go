@@ -136,26 +136,19 @@ func must(code int, _ string, err error) int {
 // Fault card: F02.
 func TestRedisEmptiedInAWindow(t *testing.T) {
 	t.Parallel()
-	const window = 10 * time.Second // a round trip's many times, on a busy machine too
 	server, c := ownRedis(t)
-	b := newBundle(t, setup{Redis: server.Addr(), Partitions: 1, Flows: `- {match: "acme:short", window: 10s}`})
+	b := newBundle(t, setup{Redis: server.Addr(), Partitions: 1, Flows: `- {match: "acme:short", window: 1s}
+- {match: "acme:long", window: 1h}`})
 	f := b.start(t, 0, patient)
-	short := func() message {
-		m := keyed("acme:short", "k", []byte("x"))
-		m.Want.Window = window
-		return m
-	}
-	for round := range 2 {
-		b.produce(t, short())
-		b.awaitFacts(t, c, 1)
+	short, long := windowed("acme:short", "k", "x", time.Second), windowed("acme:long", "k", "x", time.Hour)
+	b.produce(t, long)
+	b.awaitFacts(t, c, 1)
+	for range 2 {
 		require.NoError(t, c.FlushAll(t.Context()).Err())
-		b.produce(t, short(), short())
+		b.produce(t, long, long, short)
 		b.awaitOutputs(t)
-		b.awaitSQL(t, `select clock_timestamp() > max(expires_at) from dedup_ledger`)
-		require.NoError(t, c.FlushAll(t.Context()).Err())
-		require.Equal(t, round+1, b.statuses(t)["NEW"])
+		b.awaitSQL(t, `select clock_timestamp() > max(expires_at) from dedup_ledger where flow = 'short'`)
 	}
-	b.produce(t, short())
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 4}, b.statuses(t))
 	f.term(t)
@@ -202,19 +195,16 @@ func TestFactsLiveNoLongerThanTheirWindow(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
 	b := newBundle(t, setup{Flows: `- {match: "acme:short", window: 1s}
-- {match: "acme:minute", window: 1m}`})
+- {match: "acme:long", window: 1h}`})
 	c := redisClient(t, shared.services.RedisAddr)
 	f := b.start(t, 0, patient)
-	with := func(flow, key string, window time.Duration) message {
-		m := keyed(flow, key, []byte("x"))
-		m.Want.Window = window
-		return m
-	}
+	again := windowed("acme:long", "again", "x", time.Hour)
+	b.produce(t, windowed("acme:short", "gone", "x", time.Second), again, windowed("acme:long", "once", "x", time.Hour))
 	b.produce(t, traffic(rng, "f", 1000)...)
-	b.produce(t, with("acme:short", "gone", time.Second), with("acme:minute", "again", time.Minute), with("acme:minute", "once", time.Minute))
 	b.awaitOutputs(t)
-	b.awaitSQL(t, `select bool_and(expires_at < clock_timestamp() + interval '50 seconds') from dedup_ledger where flow in ('minute', 'short')`)
-	b.produce(t, with("acme:minute", "again", time.Minute))
+	// After this long, a renewed TTL would exceed the tolerance.
+	b.awaitSQL(t, `select max(first_seen_at) + $1::interval < clock_timestamp() from dedup_ledger where flow in ('long', 'short')`, onItsWay+2*time.Second)
+	b.produce(t, again)
 	b.awaitOutputs(t)
 	rest := b.restOfWindows(t) // read first: what is left only shrinks
 	b.awaitFacts(t, c, len(rest))

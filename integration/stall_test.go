@@ -24,7 +24,7 @@ import (
 func TestHangingTransactionOnRaw(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
-	f := b.start(t, 0, "DEDUP_KAFKA_TRANSACTION_TIMEOUT=11s")
+	f := b.start(t, 0, "DEDUP_KAFKA_TRANSACTION_TIMEOUT=11s", "DEDUP_KAFKA_REBALANCE_TIMEOUT=10s", "DEDUP_KAFKA_SESSION_TIMEOUT=10s")
 	b.produce(t, b.everywhere("a", 5)...)
 	b.awaitOutputs(t)
 	end := b.openTransaction(t, b.raw[0], 0)

@@ -124,6 +124,7 @@ func TestPostgresCredentials(t *testing.T) {
 	require.NoError(t, b.query(t.Context(), limit+"-1", nil))
 	late.awaitReady(t)
 	late.term(t)
+	b.vacate(t)
 
 	secret := filepath.Join(b.dir, "password")
 	require.NoError(t, os.WriteFile(secret, []byte(right+"\n"), 0o600))

@@ -33,7 +33,7 @@ func TestZombieBehindItsPoll(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1, Flows: briefly})
 	gate, through := b.startGate(t)
-	f := b.start(t, 0, through)
+	f := b.start(t, 0, expiresSoon(through)...)
 	b.produce(t, short("first"), short("first"))
 	b.awaitOutputs(t)
 
