@@ -26,6 +26,7 @@ type options struct {
 	only     []string
 	output   string        // text, json
 	idle     int           // topics in the cluster of an idle filter; 0: measure messages
+	startup  bool          // measure the time to the first record instead
 	rate     int           // of messages that come during phase outage, a second
 	away     time.Duration // PostgreSQL, in phase outage
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
@@ -48,6 +49,7 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.IntVar(&o.sessions, "sessions", 4, "client `sessions` of filter and copy, and connections of the registration")
 	f.StringVar(&o.output, "o", "text", "`format` of the report: text or json")
 	f.IntVar(&o.idle, "idle", 0, "instead of all that: the memory of a filter without a message, among so many `topics`")
+	f.BoolVar(&o.startup, "startup", false, "measure only the time from process start to the first clean record")
 	f.StringVar(&o.profile, "profile", "", "run the filter inside this process and write its CPU profile to `FILE`, its allocations to FILE.allocs")
 	f.IntVar(&o.rate, "rate", 2000, "phase outage: `messages` a second that come all along; fewer than are filtered")
 	f.DurationVar(&o.away, "away", time.Minute, "phase outage: for how `long` PostgreSQL is stopped")

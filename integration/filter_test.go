@@ -49,12 +49,6 @@ func (b *bundle) launch(t *testing.T, slot int, env ...string) *filter {
 	t.Helper()
 	binary, err := shared.binary()
 	require.NoError(t, err)
-	return b.launchProgram(t, binary, slot, env...)
-}
-
-// launchProgram is launch with another build of the program.
-func (b *bundle) launchProgram(t *testing.T, binary string, slot int, env ...string) *filter {
-	t.Helper()
 	return b.launchCommand(t, binary, "run", append([]string{"DEDUP_PROCESSOR_SLOT=" + strconv.Itoa(slot)}, env...)...)
 }
 
