@@ -1,12 +1,10 @@
-// Command mutation breaks the product, one rule at a time, and requires that the
-// test which guards the rule says so. A test that passes on the broken product
-// guards nothing.
+// Command mutation applies each mutant in table.go and requires that the test named
+// there fails with the expected message.
 //
-// A control replaces a few lines of one file. Nothing is written into the tree:
-// the toolchain is told of the changed file by -overlay, for the test program
-// and, through GOFLAGS, for the filter that the test builds and runs.
+// A mutant replaces a few lines of one file through go's -overlay, in the test and
+// in the program that the test builds. The checkout is not changed.
 //
-//	go run ./integration/mutation [-run REGEXP] [-timeout 20m]
+//	go run ./integration/mutation [-run REGEXP] [-jobs N] [-timeout 10m]
 //
-// It prints a line per control and exits with 1 if one was not caught.
+// It exits with 1 if a mutant was not caught.
 package main

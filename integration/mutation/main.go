@@ -12,17 +12,24 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"dedupledger/integration/program"
 )
 
 func main() { os.Exit(run(os.Args[1:])) }
 
 func run(args []string) int {
 	flags := flag.NewFlagSet("controls", flag.ContinueOnError)
-	only := flags.String("run", ".", "only the controls whose name matches `regexp`")
-	timeout := flags.Duration("timeout", 10*time.Minute, "for one test, which passes in a fraction of it on a machine that has nothing else to do")
+	only := flags.String("run", ".", "only the mutants whose name matches `regexp`")
+	timeout := flags.Duration("timeout", 10*time.Minute, "limit for one test")
+	jobs := flags.Int("jobs", min(2*runtime.GOMAXPROCS(0), 8), "`number` of mutants tested at a time")
 	if err := flags.Parse(args); err != nil {
 		return 2
 	}
@@ -38,23 +45,59 @@ func run(args []string) int {
 		fmt.Fprintln(os.Stderr, "controls:", err)
 		return 1
 	}
-	code := 0
-	for i := range controls {
-		c := &controls[i]
-		if !wanted.MatchString(c.name) {
-			continue
-		}
-		began := time.Now()
-		said, err := c.check(ctx, root, *timeout)
-		took := time.Since(began).Round(time.Second)
-		if err != nil {
-			fmt.Printf("NOT CAUGHT  %s\n            %s, %s: %v\n", c.name, c.test, took, err)
-			code = 1
-			continue
-		}
-		fmt.Printf("caught      %s\n            %s, %s: %s\n", c.name, c.test, took, said)
+	selected := selectMutants(wanted)
+	if len(selected) == 0 {
+		fmt.Fprintf(os.Stderr, "controls: no mutant matches %q\n", *only)
+		return 2
 	}
-	return code
+	caught := checkAll(ctx, selected, root, max(*jobs, 1), *timeout)
+	fmt.Printf("%d of %d mutants caught\n", caught, len(selected))
+	if caught < len(selected) {
+		return 1
+	}
+	return 0
+}
+
+// selectMutants puts the integration tests first. Some catch their mutant only by
+// a timeout, and the other mutants compile meanwhile.
+func selectMutants(wanted *regexp.Regexp) []*control {
+	var first, rest []*control
+	for i := range controls {
+		switch c := &controls[i]; {
+		case !wanted.MatchString(c.name):
+		case c.in == integration:
+			first = append(first, c)
+		default:
+			rest = append(rest, c)
+		}
+	}
+	return append(first, rest...)
+}
+
+// checkAll prints each result as it arrives.
+func checkAll(ctx context.Context, mutants []*control, root string, jobs int, timeout time.Duration) int {
+	var caught, done atomic.Int32
+	var g errgroup.Group
+	g.SetLimit(jobs)
+	for _, c := range mutants {
+		if ctx.Err() != nil {
+			break
+		}
+		g.Go(func() error {
+			began, result := time.Now(), "caught"
+			said, err := c.check(ctx, root, timeout)
+			if err != nil {
+				result, said = "NOT CAUGHT", err.Error()
+			} else {
+				caught.Add(1)
+			}
+			fmt.Printf("%-11s %s (%d/%d)\n            %s, %s: %s\n",
+				result, c.name, done.Add(1), len(mutants), c.test, time.Since(began).Round(time.Second), said)
+			return nil
+		})
+	}
+	_ = g.Wait() // no job returns an error
+	return int(caught.Load())
 }
 
 func moduleRoot(ctx context.Context) (string, error) {
@@ -128,10 +171,16 @@ func (c *control) runTest(ctx context.Context, root, overlay string, timeout tim
 	for i := range parts {
 		parts[i] = "^" + regexp.QuoteMeta(parts[i]) + "$"
 	}
-	cmd := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout", timeout.String(), "-run", strings.Join(parts, "/"), c.in)
+	tags := "long,tools"
+	if c.in == crash {
+		tags += ",faultpoints"
+	}
+	cmd := exec.CommandContext(ctx, "go", "test", "-tags", tags, "-vet=off", "-count=1", "-parallel=6",
+		"-timeout", timeout.String(), "-run", strings.Join(parts, "/"), c.in)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+overlay))
+	cmd.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+overlay),
+		program.EnvDir+"="+filepath.Dir(overlay)) // each mutant has its own binary
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	err := cmd.Run()
