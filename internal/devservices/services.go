@@ -20,6 +20,8 @@ type Options struct {
 	Root string
 	// Temp is where the temporary folder is made; "" is the system's place.
 	Temp string
+	// PostgresSettings ("name=value") apply to the server that Start starts.
+	PostgresSettings []string
 	// Progress is told what is being waited for; may be nil.
 	Progress func(string)
 	// Connect reaches a Docker engine; nil: there are no containers. Its error

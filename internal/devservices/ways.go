@@ -149,7 +149,7 @@ func (s *Services) redisWays() []way {
 func (s *Services) postgresWays() []way {
 	return append([]way{fromEnvironment(EnvPostgres, postgresVersion)}, s.started(func(ctx context.Context) (endpoint, error) {
 		s.opts.say("starting PostgreSQL")
-		p, err := s.StartPostgres(ctx)
+		p, err := s.StartPostgres(ctx, s.opts.PostgresSettings...)
 		if err != nil {
 			return endpoint{}, reopened(err)
 		}
