@@ -1,8 +1,7 @@
-// Package integration holds tests only: the real program, as child processes,
-// against real Kafka, Redis and PostgreSQL.
+// Package integration tests the built program, as child processes, against real
+// Kafka, Redis and PostgreSQL.
 //
-// A test takes a bundle (own topics, group, database, Redis prefix), starts
-// filters on it, produces records and says of each what is expected, does harm,
-// and at the end lets the bundle check the laws of ARCHITECTURE §2 against its own
-// bookkeeping of the input. The checker never asks the product what is right.
+// A test creates a bundle (its own topics, group, database and Redis prefix), starts
+// filters, produces records and injects faults. Package invariants then compares
+// the outputs with what the test sent; it shares no verdict logic with the program.
 package integration

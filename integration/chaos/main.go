@@ -1,13 +1,3 @@
-// Command chaos is a campaign of faults on real services: three Kafka brokers,
-// Redis with a replica and Sentinel (or a Redis Cluster), PostgreSQL with a
-// synchronous standby and two to four filters, with toxiproxy between them. Faults
-// and traffic are drawn from a seed, which is printed first and last; at the end
-// the checker of integration/invariants judges every record.
-//
-//	go run ./integration/chaos -minutes 30 -seed 7
-//
-// It exits with 0 when every law held, 1 when one was broken or the campaign
-// could not be run, 2 after wrong usage.
 package main
 
 import (
