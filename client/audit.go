@@ -7,15 +7,15 @@ type Tally struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Count int64  `json:"count"`
-	Bytes string `json:"bytes" doc:"a number of 64 bits"`
+	Bytes string `json:"bytes" doc:"64-bit integer"`
 }
 
-// PeriodCounts is one account; in = new + seen + drift + invalid.
+// PeriodCounts counts one scope's messages in one period: in = new + seen + drift + invalid.
 type PeriodCounts struct {
 	_ struct{} `additionalProperties:"true"`
 
 	At      Time   `json:"at" doc:"start of the hour, day or month"`
-	Scope   string `json:"scope" doc:"tenant:flow of the records; ?:? where it could not be read"`
+	Scope   string `json:"scope" doc:"tenant:flow; ?:? for records with a malformed scope"`
 	In      Tally  `json:"in"`
 	New     Tally  `json:"new"`
 	Seen    Tally  `json:"seen"`
@@ -23,42 +23,42 @@ type PeriodCounts struct {
 	Invalid Tally  `json:"invalid"`
 }
 
-// CountsPage is a page of accounts.
+// CountsPage is a response of GET /v1/hours.
 type CountsPage struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Items    []PeriodCounts `json:"items" nullable:"false"`
 	Next     *string        `json:"next" nullable:"true"`
-	Searched SearchRange    `json:"searched" doc:"since and until as they were widened to whole accounts"`
+	Searched SearchRange    `json:"searched" doc:"since and until, widened to whole periods"`
 }
 
-// Gap is a range of a raw partition whose records get no output, ever.
+// Gap is an offset range of a raw partition whose records will never get an output.
 type Gap struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Place          string `json:"place,omitempty" doc:"topic/partition/offset of its first record, as dismiss takes it; none where nobody knows the topic's name"`
+	Place          string `json:"place,omitempty" doc:"topic/partition/offset of the first record, for dismiss; absent if the topic name is unknown"`
 	Topic          string `json:"topic,omitempty"`
 	TopicID        string `json:"topicId" format:"uuid"`
 	Partition      int32  `json:"partition"`
-	From           string `json:"from" doc:"first offset of it"`
-	To             string `json:"to" doc:"first offset behind it; below from where the log was cut"`
-	Kind           string `json:"kind" enum:"log_start,epoch,no_output,skip,retired" doc:"how it came about; skip and retired: by a command"`
-	State          string `json:"state" enum:"open,dismissed,known" doc:"known: a person has made it by a command"`
+	From           string `json:"from" doc:"first offset in the gap"`
+	To             string `json:"to" doc:"first offset after the gap; less than from if the log was truncated"`
+	Kind           string `json:"kind" enum:"log_start,epoch,no_output,skip,retired" doc:"cause; skip and retired come from operator commands"`
+	State          string `json:"state" enum:"open,dismissed,known" doc:"known: created by an operator command"`
 	Note           string `json:"note,omitempty"`
 	FoundAt        Time   `json:"foundAt"`
 	AcknowledgedAt *Time  `json:"acknowledgedAt,omitempty"`
-	Action         string `json:"action,omitempty" doc:"id of the act that dismissed it"`
+	Action         string `json:"action,omitempty" doc:"ID of the audit event that dismissed the gap"`
 }
 
-// GapPage is a page of them.
+// GapPage is a response of GET /v1/gaps.
 type GapPage struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Items []Gap   `json:"items" nullable:"false" doc:"latest first"`
+	Items []Gap   `json:"items" nullable:"false" doc:"newest first"`
 	Next  *string `json:"next" nullable:"true"`
 }
 
-// Action is what a person did.
+// Action is an audit event: who did what to the ledger, and why.
 type Action struct {
 	_ struct{} `additionalProperties:"true"`
 
@@ -70,41 +70,41 @@ type Action struct {
 	Key    string          `json:"key,omitempty"`
 	Place  string          `json:"place,omitempty"`
 	Reason string          `json:"reason"`
-	Detail json.RawMessage `json:"detail" doc:"an object; its members go by kind"`
+	Detail json.RawMessage `json:"detail" doc:"an object whose fields depend on kind"`
 }
 
-// ActionPage is a page of acts.
+// ActionPage is a response of GET /v1/actions.
 type ActionPage struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Items []Action `json:"items" nullable:"false" doc:"latest first"`
+	Items []Action `json:"items" nullable:"false" doc:"newest first"`
 	Next  *string  `json:"next" nullable:"true"`
 }
 
-// DismissRequest is the body, for the document.
+// DismissRequest is the body of POST /v1/dismiss.
 type DismissRequest struct {
-	Places []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of raw records, or of their copies in duplicates, dead-letter or clean, where the service reads Kafka; api:client/attempt of calls. In place of a raw topic's name its id will do"`
+	Places []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of raw records, or of output records if the server reads Kafka; api:client/attempt for API requests. A raw topic's ID may replace its name"`
 	Reason string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner informed"`
-	DryRun bool     `json:"dryRun,omitempty" nullable:"true" doc:"the same answer, and nothing is written"`
+	DryRun bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }
 
-// DismissResult is what became of one place.
+// DismissResult is the result for one record address.
 type DismissResult struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Place   string   `json:"place"`
-	State   string   `json:"state,omitempty" enum:"dismissed,open" doc:"dismissed: now, or by the act that is named. open: of a dry run"`
-	Action  string   `json:"action,omitempty" doc:"id of the act; the same when it is asked again"`
+	State   string   `json:"state,omitempty" enum:"dismissed,open" doc:"dismissed: by this or an earlier request. open: dry run"`
+	Action  string   `json:"action,omitempty" doc:"ID of the audit event; unchanged on retry"`
 	What    string   `json:"what,omitempty" enum:"drift,dead_letter,gap"`
 	Scope   string   `json:"scope,omitempty"`
 	Key     string   `json:"key,omitempty"`
 	Problem *Problem `json:"problem,omitempty"`
 }
 
-// DismissResponse are parallel to the places.
+// DismissResponse has one result per address, in request order.
 type DismissResponse struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Action string          `json:"action,omitempty" doc:"id of the act, where all places have the same"`
+	Action string          `json:"action,omitempty" doc:"ID of the audit event, if all items share one"`
 	Items  []DismissResult `json:"items" nullable:"false"`
 }

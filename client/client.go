@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// timeout is of one request: longer than the longest search_timeout that is wise.
+	// timeout limits one request. It exceeds any sensible http.search_timeout.
 	timeout = 2 * time.Minute
-	// mostAnswer of an answer is read, in bytes.
-	mostAnswer = 64 << 20
-	mostToken  = 4096
+	// Size limits, in bytes.
+	maxResponse = 64 << 20
+	maxToken    = 4096
 )
 
 // Options configure a Client. All fields are optional.
@@ -34,39 +34,38 @@ type Options struct {
 	Transport http.RoundTripper
 }
 
-// Client asks one server.
+// Client calls one server. It is safe for concurrent use.
 type Client struct {
 	server *url.URL
 	opts   Options
 	http   *http.Client
 }
 
-// New makes a client. tokenFile may be "": then no token is sent. It is read for each
-// request. agent is the User-Agent.
+// New returns a client for a base URL such as http://127.0.0.1:8080.
 func New(server string, opts Options) (*Client, error) {
 	u, err := url.Parse(server)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.User != nil {
-		return nil, fmt.Errorf("server %q: write http://host:port or https://host:port", server)
+		return nil, fmt.Errorf("server %q: must be http://host:port or https://host:port", server)
 	}
 	return &Client{server: u, opts: opts, http: &http.Client{
 		Timeout:   timeout,
 		Transport: opts.Transport,
-		// A token is for this server.
+		// A redirect could leak the token.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}, nil
 }
 
-// Get asks at a path and reads the answer into it. The error is a *Error where the
-// server answered.
+// Get requests path and decodes the JSON response. An error response is returned as
+// *Error.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	return c.send(ctx, http.MethodGet, path, query, nil, into)
 }
 
-// Post sends a body as JSON, likewise.
+// Post sends body as JSON and handles the response like Get.
 func (c *Client) Post(ctx context.Context, path string, body, into any) error {
 	text, err := json.Marshal(body)
 	if err != nil {
-		return fmt.Errorf("writing the request: %w", err)
+		return fmt.Errorf("encoding the request: %w", err)
 	}
 	return c.send(ctx, http.MethodPost, path, nil, text, into)
 }
@@ -76,7 +75,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	at.RawQuery = query.Encode()
 	r, err := http.NewRequestWithContext(ctx, method, at.String(), bytes.NewReader(body))
 	if err != nil {
-		return fmt.Errorf("asking %s: %w", c.server, err)
+		return fmt.Errorf("building the request to %s: %w", c.server, err)
 	}
 	r.Header.Set("Accept", "application/json")
 	r.Header.Set("User-Agent", cmp.Or(c.opts.UserAgent, "dedup-ledger-client"))
@@ -86,37 +85,37 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	if err := c.authorize(r); err != nil {
 		return err
 	}
-	answer, err := c.http.Do(r)
+	response, err := c.http.Do(r)
 	if err != nil {
-		return fmt.Errorf("asking the API: %w", err)
+		return fmt.Errorf("calling the API: %w", err)
 	}
-	defer func() { _ = answer.Body.Close() }() // all that is wanted has been read
-	text, err := io.ReadAll(io.LimitReader(answer.Body, mostAnswer+1))
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
 	if err != nil {
-		return fmt.Errorf("reading the answer of %s: %w", c.server, err)
+		return fmt.Errorf("reading the response from %s: %w", c.server, err)
 	}
-	if len(text) > mostAnswer {
-		return fmt.Errorf("the answer of %s is longer than %d bytes", c.server, mostAnswer)
+	if len(text) > maxResponse {
+		return fmt.Errorf("the response from %s exceeds %d bytes", c.server, maxResponse)
 	}
-	if answer.StatusCode >= http.StatusMultipleChoices {
-		return c.refused(answer, text)
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return c.responseError(response, text)
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("reading the answer of %s: %w", c.server, err)
+		return fmt.Errorf("reading the response from %s: %w", c.server, err)
 	}
 	return nil
 }
 
-func (c *Client) refused(answer *http.Response, text []byte) error {
-	r := &Error{Server: c.server.String(), RequestID: answer.Header.Get("X-Request-Id")}
+func (c *Client) responseError(response *http.Response, text []byte) error {
+	r := &Error{Server: c.server.String(), RequestID: response.Header.Get("X-Request-Id")}
 	if json.Unmarshal(text, &r.Problem) != nil || r.Code == "" {
-		r.Problem = Problem{} // of a proxy, or of something else
+		r.Problem = Problem{} // not an API response, for example a proxy's error page
 	}
-	r.Status = answer.StatusCode
+	r.Status = response.StatusCode
 	return r
 }
 
-// authorize adds the token as the file has it now.
+// authorize reads the token file and sets the Authorization header.
 func (c *Client) authorize(r *http.Request) error {
 	if c.opts.TokenFile == "" {
 		return nil
@@ -126,13 +125,13 @@ func (c *Client) authorize(r *http.Request) error {
 		return fmt.Errorf("reading the token: %w", err)
 	}
 	defer func() { _ = f.Close() }()
-	text, err := io.ReadAll(io.LimitReader(f, mostToken+1))
+	text, err := io.ReadAll(io.LimitReader(f, maxToken+1))
 	if err != nil {
 		return fmt.Errorf("reading the token: %w", err)
 	}
 	token := strings.TrimRight(string(text), "\r\n")
-	if token == "" || len(text) > mostToken || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return errors.New(c.opts.TokenFile + " holds no token: it has one line, as dedup token new prints it")
+	if token == "" || len(text) > maxToken || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
+		return errors.New(c.opts.TokenFile + " holds no token: expected only the first line of the output of dedup token new")
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	return nil

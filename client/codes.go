@@ -1,7 +1,6 @@
 package client
 
-// Codes of problems; they never change once released. Those of rules and ledger
-// are beside them in kinds.
+// Values of Problem.Code. A released code never changes.
 const (
 	CodeJSONMalformed      = "json.malformed"
 	CodeUnknownMember      = "body.unknown_member"
@@ -36,4 +35,8 @@ const (
 	CodeStarting           = "starting"
 	CodeSearchTimeout      = "search.timeout"
 	CodeRecordsUnavailable = "records.unavailable"
+	CodeFedByKafka         = "scope.fed_by_kafka"
+	CodeFlowUnknown        = "flow.unknown"
+	CodeKeyEmpty           = "key.empty"
+	CodeKeyTooLong         = "key.too_long"
 )

@@ -1,19 +1,19 @@
 package client
 
-// Explanation is a history in words.
+// Explanation is the response of GET /v1/explain.
 type Explanation struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Next     string     `json:"next,omitempty" doc:"what the next copy will be, by the clock of the server that answers; none where the history is not complete"`
-	Items    []Sentence `json:"items" nullable:"false" doc:"in order of the history; words are for people and may change"`
-	Complete bool       `json:"complete" doc:"false: more than 500 events, the first of them are told; GET /v1/history has all"`
-	Scope    string     `json:"scope" doc:"where the key is unique"`
-	Key      string     `json:"key" doc:"canonical; empty with a place whose record has none"`
+	Next     string     `json:"next,omitempty" doc:"the verdict the next copy would get, by the server's clock; absent if the history is incomplete"`
+	Items    []Sentence `json:"items" nullable:"false" doc:"oldest first; the wording may change between releases"`
+	Complete bool       `json:"complete" doc:"false if only the first 500 events are included; GET /v1/history lists all"`
+	Scope    string     `json:"scope" doc:"ledger scope in which the key is unique"`
+	Key      string     `json:"key" doc:"canonical key; empty if the record has none"`
 
-	Place *RecordExplanation `json:"place,omitempty" doc:"of a place that was asked about"`
+	Place *RecordExplanation `json:"place,omitempty" doc:"present if the request named a place"`
 }
 
-// Sentence is one sentence.
+// Sentence describes one event of a key.
 type Sentence struct {
 	_ struct{} `additionalProperties:"true"`
 
@@ -21,40 +21,40 @@ type Sentence struct {
 	At    Time   `json:"at"`
 }
 
-// RecordExplanation is the record at a place: words first, coordinates second.
+// RecordExplanation explains the verdict of one record.
 type RecordExplanation struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Words        []string      `json:"words" nullable:"false" doc:"for people; the verdict and why, then what the rules of now say"`
-	Status       string        `json:"status,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"as recorded; none where nothing is"`
-	Reason       string        `json:"reason,omitempty" doc:"closed code"`
-	Today        *Evaluation   `json:"today,omitempty" doc:"by the rules of now; none where the bytes are not there"`
-	Place        string        `json:"place" doc:"as it was asked"`
+	Words        []string      `json:"words" nullable:"false" doc:"the recorded verdict and its reason, then the result under the current rules"`
+	Status       string        `json:"status,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"recorded verdict, if any"`
+	Reason       string        `json:"reason,omitempty" doc:"reason code"`
+	Today        *Evaluation   `json:"today,omitempty" doc:"result under the current rules; absent if the payload is unavailable"`
+	Place        string        `json:"place" doc:"the requested record address"`
 	Origin       *Origin       `json:"origin,omitempty" doc:"the raw record"`
-	Copy         *OutputRecord `json:"copy,omitempty" doc:"the output record, where that was named"`
-	Registration *Registration `json:"registration,omitempty" doc:"what it registered"`
-	Sighting     *Sighting     `json:"sighting,omitempty" doc:"what was kept of it"`
+	Copy         *OutputRecord `json:"copy,omitempty" doc:"the output record, if the request named one"`
+	Registration *Registration `json:"registration,omitempty" doc:"the row this record registered"`
+	Sighting     *Sighting     `json:"sighting,omitempty" doc:"the duplicate or invalid event stored for this record"`
 }
 
-// Evaluation is what the rules of now make of a record.
+// Evaluation is the result of applying the current rules to a record.
 type Evaluation struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Status        string       `json:"status" enum:"NEW,SEEN,DRIFT,INVALID"`
-	Reason        string       `json:"reason,omitempty" doc:"closed code"`
-	Differs       bool         `json:"differs" doc:"from what is recorded"`
-	Scope         string       `json:"scope" doc:"of the record; ?:? where it cannot be read"`
+	Reason        string       `json:"reason,omitempty" doc:"reason code"`
+	Differs       bool         `json:"differs" doc:"whether the result differs from the recorded one"`
+	Scope         string       `json:"scope" doc:"the record's tenant:flow; ?:? if malformed"`
 	LedgerScope   string       `json:"ledgerScope,omitempty"`
 	Key           string       `json:"key,omitempty"`
 	PayloadSHA256 string       `json:"payloadSha256"`
-	Tried         []Extraction `json:"tried,omitempty" nullable:"false" doc:"every extractor of the flow"`
+	Tried         []Extraction `json:"tried,omitempty" nullable:"false" doc:"result of every extractor of the flow"`
 }
 
-// OutputRecord is a record of an output.
+// OutputRecord is a record in the clean, duplicates or dead-letter topic.
 type OutputRecord struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Place   string `json:"place"`
-	Status  string `json:"status" doc:"dedup-status"`
-	Payload string `json:"payload,omitempty" enum:"omitted,reference" doc:"why its value is not the payload"`
+	Status  string `json:"status" doc:"value of the dedup-status header"`
+	Payload string `json:"payload,omitempty" enum:"omitted,reference" doc:"why the record value is not the payload"`
 }

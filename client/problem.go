@@ -5,41 +5,41 @@ import (
 	"strings"
 )
 
-// Problem is an error as callers see it (RFC 9457).
+// Problem is the body of an error response (RFC 9457).
 type Problem struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Type   string       `json:"type" format:"uri" doc:"urn:dedup-ledger:problem:<code>"`
-	Title  string       `json:"title" doc:"the same for all problems of a code"`
-	Status int          `json:"status" doc:"the HTTP status; of an item of a batch the one it would have alone"`
-	Code   string       `json:"code" doc:"closed list; never changes"`
-	Detail string       `json:"detail,omitempty" doc:"of this problem, for people"`
-	Errors []FieldError `json:"errors,omitempty" nullable:"false" doc:"each member that is wrong"`
+	Title  string       `json:"title" doc:"fixed summary of the code"`
+	Status int          `json:"status" doc:"HTTP status; for a batch item, the status it would get as a single request"`
+	Code   string       `json:"code" doc:"stable, machine-readable code"`
+	Detail string       `json:"detail,omitempty" doc:"human-readable description of this occurrence"`
+	Errors []FieldError `json:"errors,omitempty" nullable:"false" doc:"the invalid fields"`
 }
 
-// FieldError is one member of a request that is wrong.
+// FieldError describes one invalid field of a request.
 type FieldError struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Location string `json:"location" doc:"body.items[3].ttlSeconds, query.scope, header.Idempotency-Key"`
 	Message  string `json:"message" doc:"what is allowed"`
-	Value    any    `json:"value,omitempty" doc:"what was sent, at most 100 characters; never a payload"`
+	Value    any    `json:"value,omitempty" doc:"the value sent, truncated to 100 characters; never a payload"`
 }
 
 func (p *Problem) Error() string { return fmt.Sprintf("%s: %s", p.Code, p.Detail) }
 
-// Error is an answer that is none: the API's problem, as it worded it.
+// Error is an HTTP error response. Code is empty if it did not come from the API.
 type Error struct {
 	Problem
 	Server    string
 	RequestID string
 }
 
-// Error is one line, with each member that is wrong.
+// Error returns one line that includes every invalid field.
 func (r *Error) Error() string {
 	text := r.Code + ": " + r.Title
 	if r.Code == "" {
-		text = fmt.Sprintf("%s answered with HTTP status %d, and not as the API does", r.Server, r.Status)
+		text = fmt.Sprintf("%s returned HTTP status %d without an API error body", r.Server, r.Status)
 	}
 	if r.Detail != "" {
 		text += ": " + r.Detail

@@ -8,39 +8,38 @@ import (
 	"github.com/google/uuid"
 )
 
-// CheckRequest is the body of a call, for the document. It is read by readItem.
+// CheckRequest is the body of POST /v1/check-and-register.
 type CheckRequest struct {
-	Scope         string  `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"tenant:flow, or the flow alone with a token of one tenant or a default tenant"`
-	Key           string  `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"5f6b1c1e-0a52-4f0e-9c1d-77aa@c2.example" doc:"the message's dedup key, at most 4096 bytes of UTF-8; taken as it is if it is canonical, else it becomes hdr:<encoded>"`
+	Scope         string  `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"tenant:flow; the tenant is optional with a single-tenant token or a default tenant"`
+	Key           string  `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"5f6b1c1e-0a52-4f0e-9c1d-77aa@c2.example" doc:"dedup key, at most 4096 bytes of UTF-8; a non-canonical key becomes hdr:<encoded>"`
 	PayloadSHA256 string  `json:"payloadSha256" pattern:"^[0-9a-f]{64}$" example:"41ab09c2d5e6f7a8b9c0d1e2f3a4b5c6d7e8f9a0b1c2d3e4f5a6b7c8d9e0f1a2" doc:"SHA-256 of the raw bytes"`
-	TTLSeconds    *int64  `json:"ttlSeconds,omitempty" nullable:"true" minimum:"1" maximum:"34560000" doc:"window from now on, at most the flow's ttl_max; only a NEW uses it"`
-	SourceService *string `json:"sourceService,omitempty" nullable:"true" minLength:"1" maxLength:"40" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"shown to auditors"`
-	Attempt       *string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"sqs:8f0c" doc:"name of the delivery, the same when it is repeated: then the answer is the same. Or the header Idempotency-Key"`
-	Durability    *string `json:"durability,omitempty" nullable:"true" enum:"strict,fast" doc:"may only be stricter than the flow's"`
-	Fresh         *bool   `json:"fresh,omitempty" nullable:"true" doc:"ask PostgreSQL, whatever Redis knows"`
+	TTLSeconds    *int64  `json:"ttlSeconds,omitempty" nullable:"true" minimum:"1" maximum:"34560000" doc:"window length, at most the flow's ttl_max; applies only to a NEW"`
+	SourceService *string `json:"sourceService,omitempty" nullable:"true" minLength:"1" maxLength:"40" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"name of the calling service, shown to auditors"`
+	Attempt       *string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"sqs:8f0c" doc:"stable ID of the delivery; a retry with the same attempt gets the same verdict. Alternative: the Idempotency-Key header"`
+	Durability    *string `json:"durability,omitempty" nullable:"true" enum:"strict,fast" doc:"strict, or the flow's own durability"`
+	Fresh         *bool   `json:"fresh,omitempty" nullable:"true" doc:"bypass the Redis cache"`
 }
 
-// Verdict is the answer to one question. The first four members are the oldest
-// contract and stay as they are.
+// Verdict says whether a message was seen before.
 type Verdict struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Status           string    `json:"status" enum:"NEW,SEEN" doc:"NEW: go on with the message. SEEN: it was here before"`
-	RetryCount       int64     `json:"retryCount" doc:"repeats including this one"`
-	PayloadHashDrift bool      `json:"payloadHashDrift" doc:"SEEN, but the payload differs from the first one's"`
+	Status           string    `json:"status" enum:"NEW,SEEN" doc:"NEW: process the message. SEEN: it is a duplicate"`
+	RetryCount       int64     `json:"retryCount" doc:"number of duplicates, including this one"`
+	PayloadHashDrift bool      `json:"payloadHashDrift" doc:"SEEN, but the payload differs from the original"`
 	FirstSeenAt      Time      `json:"firstSeenAt"`
-	FirstSHA256      string    `json:"firstPayloadSha256,omitempty" pattern:"^[0-9a-f]{64}$" doc:"where it differs from the one sent"`
-	Reason           string    `json:"reason,omitempty" doc:"closed code, as hash.not_comparable"`
-	ID               uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the first one, an idempotency key for what follows"`
+	FirstSHA256      string    `json:"firstPayloadSha256,omitempty" pattern:"^[0-9a-f]{64}$" doc:"hash of the original, if it differs from the one sent"`
+	Reason           string    `json:"reason,omitempty" doc:"reason code, such as hash.not_comparable"`
+	ID               uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the original; usable as a downstream idempotency key"`
 	Scope            string    `json:"scope" doc:"tenant:flow"`
-	LedgerScope      string    `json:"ledgerScope,omitempty" doc:"where the key is unique, if a namespace makes it another one"`
-	Key              string    `json:"key" doc:"canonical"`
+	LedgerScope      string    `json:"ledgerScope,omitempty" doc:"scope in which the key is unique; present if the flow uses a namespace"`
+	Key              string    `json:"key" doc:"canonical key"`
 	ExpiresAt        Time      `json:"expiresAt" doc:"end of the window"`
-	AnsweredBy       string    `json:"answeredBy" enum:"hot,cold" doc:"hot: Redis knew it. cold: PostgreSQL was asked"`
-	SameAttempt      bool      `json:"sameAttempt" doc:"this attempt was answered before: the answer is that one"`
+	AnsweredBy       string    `json:"answeredBy" enum:"hot,cold" doc:"hot: Redis. cold: PostgreSQL"`
+	SameAttempt      bool      `json:"sameAttempt" doc:"this attempt was decided before, and this is the same verdict"`
 }
 
-// BatchRequest is the body of a batch, for the document.
+// BatchRequest is the body of POST /v1/check-and-register/batch.
 type BatchRequest struct {
 	Items []CheckRequest `json:"items" nullable:"false" doc:"at most http.batch_limit (1000)"`
 }
@@ -49,7 +48,7 @@ type BatchRequest struct {
 type BatchResponse struct {
 	_ struct{} `additionalProperties:"true"`
 
-	Results []BatchResult `json:"results" nullable:"false" doc:"in the order of the items: each a verdict, or the problem that it would be alone"`
+	Results []BatchResult `json:"results" nullable:"false" doc:"a verdict or a problem for each item, in request order"`
 }
 
 // BatchResult is a verdict or a problem.
@@ -58,26 +57,26 @@ type BatchResult struct {
 	Problem *Problem
 }
 
-// WithdrawRequest is the body of a withdrawal, for the document.
+// WithdrawRequest is the body of POST /v1/withdraw.
 type WithdrawRequest struct {
-	Scope   string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"as it was registered"`
-	Key     string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" doc:"as it was registered, or canonical"`
-	Attempt string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"that was told NEW. Or the header Idempotency-Key"`
+	Scope   string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"scope of the registration"`
+	Key     string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" doc:"the key as sent, or its canonical form"`
+	Attempt string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"the attempt that got NEW. Alternative: the Idempotency-Key header"`
 }
 
 // Withdrawal is the row that was closed.
 type Withdrawal struct {
 	_ struct{} `additionalProperties:"true"`
 
-	ID          uuid.UUID `json:"id" format:"uuid" doc:"as the verdict had it"`
+	ID          uuid.UUID `json:"id" format:"uuid" doc:"id from the verdict"`
 	Scope       string    `json:"scope" doc:"tenant:flow"`
-	Key         string    `json:"key" doc:"canonical"`
+	Key         string    `json:"key" doc:"canonical key"`
 	FirstSeenAt Time      `json:"firstSeenAt"`
 	ExpiresAt   Time      `json:"expiresAt" doc:"when the window would have ended"`
-	RetryCount  int64     `json:"retryCount" doc:"repeats that were SEEN meanwhile: they are not made NEW"`
+	RetryCount  int64     `json:"retryCount" doc:"duplicates seen before the withdrawal; they stay SEEN"`
 }
 
-// MarshalJSON writes the one or the other, as it would be alone.
+// MarshalJSON encodes whichever field is set.
 func (o BatchResult) MarshalJSON() ([]byte, error) {
 	if o.Problem != nil {
 		return json.Marshal(o.Problem)
@@ -114,7 +113,7 @@ const (
 // is never mistaken for a duplicate.
 func (v *Verdict) Validate() error {
 	if v.Status != StatusNew && v.Status != StatusSeen {
-		return fmt.Errorf("%q is no verdict", v.Status)
+		return fmt.Errorf("%q is not a verdict", v.Status)
 	}
 	return nil
 }

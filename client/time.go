@@ -2,7 +2,7 @@ package client
 
 import "time"
 
-// Time is RFC 3339 in UTC with milliseconds, as every time of the API.
+// Time is an API timestamp: RFC 3339 in UTC with milliseconds.
 type Time time.Time
 
 const timeLayout = "2006-01-02T15:04:05.000Z07:00"

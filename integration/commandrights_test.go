@@ -73,7 +73,7 @@ func TestRightOfTail(t *testing.T) {
 			return true, nil
 		})
 	}
-	fails("does not exist, or may not be seen")
+	fails("does not exist, or ACLs hide it")
 	describe := read
 	describe.Operation = acl.Describe
 	b.allow(t, devservices.UserFilter, describe)

@@ -51,7 +51,7 @@ func TestDismissByCopies(t *testing.T) {
 
 	marker := strings.TrimSuffix(b.placeOf(t, 1), "/0")
 	for place, why := range map[string]string{
-		marker + "/1":              "the end of a transaction",
+		marker + "/1":              "a transaction marker",
 		marker + "/99":             "there is no record yet",
 		"duplicates.none/0/0":      "not_found",
 		b.deadLetter + "/0/999999": "there is no record yet",
@@ -91,7 +91,7 @@ func TestExplainByPlace(t *testing.T) {
 		said := explain(b.rawPlaceOf(n))
 		require.True(t, strings.HasPrefix(said, verdict), said)
 		require.Contains(t, said, b.rawPlaceOf(n)+" (epoch 0)")
-		require.Contains(t, said, "By the rules of now it is "+verdict)
+		require.Contains(t, said, "Under the current rules it is "+verdict)
 		require.Contains(t, said, ", as recorded.")
 		said = explain(copies[n])
 		require.True(t, strings.HasPrefix(said, verdict), said)
@@ -111,11 +111,11 @@ func TestExplainByPlace(t *testing.T) {
 	for n, verdict := range verdicts {
 		said := explain(b.rawPlaceOf(n))
 		require.True(t, strings.HasPrefix(said, verdict), said)
-		require.Contains(t, said, "The raw record was not read: the record is kept no more")
+		require.Contains(t, said, "The raw record was not read: the record has expired")
 		said = explain(copies[n])
 		require.True(t, strings.HasPrefix(said, verdict), said)
 	}
-	require.Contains(t, explain(copies[3]), "judged by the bytes of its copy")
+	require.Contains(t, explain(copies[3]), "evaluated from the output record")
 }
 
 // TestPayloadByPlace: the bytes of a copy are handed out and recorded; of one that has

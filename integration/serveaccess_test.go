@@ -70,7 +70,7 @@ func TestTokensAreReadAgain(t *testing.T) {
 	require.Equal(t, "auth.role", f.check(t, "three", "acme:as4", "k", shaOne).verdict())
 
 	require.NoError(t, os.WriteFile(file, []byte("tokens:\n  - {name: as4-gateway}\n"), 0o600))
-	f.awaitLog(t, "stay in force")
+	f.awaitLog(t, "previous tokens stay active")
 	require.Equal(t, "SEEN 2", f.check(t, "two", "as4", "k2", shaOne).verdict())
 	writeTokens(t, file, tokenEntry("as4-gateway", "two", "[acme]", "[register]"))
 	f.awaitVerdict(t, "one", "as4", "k", "auth.invalid")

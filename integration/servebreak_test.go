@@ -122,7 +122,7 @@ func TestServeForms(t *testing.T) {
 		says string
 	}{
 		"nested deeply":      {strings.Repeat(`{"scope":[`, 200_000), 400, "json.malformed"},
-		"nested and whole":   {`{"scope":` + strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000) + `}`, 400, "a string is asked for"},
+		"nested and whole":   {`{"scope":` + strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000) + `}`, 400, "must be a string"},
 		"a key of NUL":       {`{"scope":"acme:as4","key":"a\u0000b","payloadSha256":"` + shaOne + `"}`, 200, `"hdr:a%00b"`},
 		"a longer key":       {checkBody(strings.Repeat("k", 201), ""), 200, `"NEW"`},
 		"too long a key":     {checkBody(strings.Repeat("k", 9_000), ""), 422, "key.too_long"},

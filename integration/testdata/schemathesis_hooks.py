@@ -9,21 +9,21 @@ from schemathesis.openapi.checks import RejectedPositiveData
 # Details of a 422 to a request that fits the schema.
 BEYOND_A_SCHEMA = [
     # Parameters that exclude or need each other.
-    r"exactly one of key|leave out (scope|status|format)|write place, or scope|goes with (place|groupBy)",
+    r"exactly one of key|cannot be combined with (scope|status|format)|required unless scope|requires (place|groupBy)",
     # The attempt comes in the body or in a header, and format=json needs a header.
-    r"whose row is it|differs from attempt in the body|header\.x-dedup-pointers",
+    r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
     # The rules of the flow decide.
-    r"durability: write strict",
+    r"durability: must be strict",
     # The limit counts bytes, maxLength characters.
     r"key: has \d+ bytes",
     # The braces of a glob must match; partition and offset must fit 32 and 64 bits.
-    r"query\.tenant: write|query\.place: write",
+    r"query\.tenant: must be|query\.place: must be",
 ]
 
 
 def beyond_a_schema(case, problem):
     detail = problem.get("detail", "")
-    if "the cursor is not of this query" in detail:
+    if "the cursor belongs to another query" in detail:
         return bool((case.query or {}).get("cursor"))  # only the server makes cursors
     if problem["code"] == "reason.missing":
         return not case.body["reason"].strip()  # dialects of patterns differ on what a blank is

@@ -2,26 +2,26 @@ package api
 
 import "net/http"
 
-// The acts of the API that are recorded in dedup_action.
+// Kinds of audit event that the API writes to dedup_action.
 const (
 	ActDismiss = "dismiss"
-	ActPayload = "payload" // bytes were handed out
+	ActPayload = "payload" // a payload was downloaded
 )
 
-// Acts are all of them, for metrics.
+// Acts lists the audit event kinds, for metric labels.
 func Acts() []string { return []string{ActDismiss, ActPayload} }
 
-// What became of an act.
+// Outcomes of an audited request.
 const (
-	outcomeDone    = "done"    // now or before
-	outcomeRefused = "refused" // by what was asked
-	outcomeError   = "error"   // a store did not answer
+	outcomeDone    = "done"    // by this or an earlier request
+	outcomeRefused = "refused" // 4xx
+	outcomeError   = "error"   // 5xx
 )
 
-// Outcomes are all of them, for metrics.
+// Outcomes lists the outcomes, for metric labels.
 func Outcomes() []string { return []string{outcomeDone, outcomeRefused, outcomeError} }
 
-func (s *server) acted(kind string, p *Problem) {
+func (s *server) countAction(kind string, p *Problem) {
 	switch {
 	case p == nil:
 		s.cfg.Acted(kind, outcomeDone)

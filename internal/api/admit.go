@@ -15,22 +15,22 @@ import (
 	"dedupledger/internal/api/auth"
 )
 
-// Authenticator tells who sends a request. Its errors are ErrAuthMissing,
-// ErrAuthInvalid and ErrAuthUnset; any other is a fault of ours and answered with 503.
+// Authenticator identifies the sender of a request. The auth.ErrAuth errors give 401; any other
+// error gives 503.
 type Authenticator interface {
 	Authenticate(r *http.Request) (auth.Client, error)
 }
 
-// admit refuses who may not use an endpoint, before anything is read of the request.
+// admit checks credentials, role and rate limit before the body is read.
 func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 	return func(hc huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(hc)
-		x := exchangeOf(r.Context())
+		x := requestInfoOf(r.Context())
 		x.route = hc.Operation().Path
-		c, problem := s.authenticated(r)
+		c, problem := s.authenticate(r)
 		if problem == nil {
 			x.client = c
-			problem = s.admitted(&x.client, role, hc)
+			problem = s.authorize(&x.client, role, hc)
 		}
 		if problem != nil {
 			writeProblem(w, problem)
@@ -40,7 +40,7 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 	}
 }
 
-func (s *server) authenticated(r *http.Request) (auth.Client, *Problem) {
+func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 	c, err := s.cfg.Auth.Authenticate(r)
 	switch {
 	case err == nil:
@@ -48,16 +48,16 @@ func (s *server) authenticated(r *http.Request) (auth.Client, *Problem) {
 	case errors.Is(err, auth.ErrAuthMissing):
 		return c, newProblem(client.CodeAuthMissing, "Send the header Authorization: Bearer <token>.")
 	case errors.Is(err, auth.ErrAuthUnset):
-		return c, newProblem(client.CodeAuthMissing, "No tokens are set (http.tokens_file), so only calls over loopback are served, and none that a proxy passed on.")
+		return c, newProblem(client.CodeAuthMissing, "http.tokens_file is not set, so the server accepts only direct requests over loopback.")
 	case errors.Is(err, auth.ErrAuthInvalid):
 		return c, newProblem(client.CodeAuthInvalid, "")
 	default:
-		s.log.ErrorContext(r.Context(), "No client can be told", "request_id", exchangeOf(r.Context()).id, "error", err)
-		return c, newProblem(client.CodeStarting, "The service cannot tell its clients yet.")
+		s.log.ErrorContext(r.Context(), "Authentication is unavailable", "request_id", requestInfoOf(r.Context()).id, "error", err)
+		return c, newProblem(client.CodeStarting, "The server cannot authenticate clients yet.")
 	}
 }
 
-func (s *server) admitted(c *auth.Client, role auth.Role, hc huma.Context) *Problem {
+func (s *server) authorize(c *auth.Client, role auth.Role, hc huma.Context) *Problem {
 	if !c.Is(role) {
 		return newProblem(client.CodeAuthRole, "The client "+c.Name+" lacks the role "+string(role)+".")
 	}
@@ -67,17 +67,17 @@ func (s *server) admitted(c *auth.Client, role auth.Role, hc huma.Context) *Prob
 	if p := checkQuery(hc.URL().RawQuery); p != nil {
 		return p
 	}
-	return mediaType(hc)
+	return checkMediaType(hc)
 }
 
-// mediaType demands what the endpoint reads. A missing one is none: a page in a browser
-// may send text/plain, or a body without a type, to any host; not JSON.
-func mediaType(hc huma.Context) *Problem {
+// checkMediaType requires the endpoint's Content-Type. This stops cross-site requests: a web page
+// can send text/plain or an untyped body to any host, but not JSON.
+func checkMediaType(hc huma.Context) *Problem {
 	body := hc.Operation().RequestBody
 	if body == nil {
 		return nil
 	}
-	if _, whatever := body.Content[anyType]; whatever {
+	if _, acceptsAny := body.Content[anyType]; acceptsAny {
 		return nil
 	}
 	got, _, err := mime.ParseMediaType(hc.Header("Content-Type"))
@@ -89,11 +89,11 @@ func mediaType(hc huma.Context) *Problem {
 
 const anyType = "*/*"
 
-// clientOf is who sends the request; an endpoint is asked by nobody unknown.
-func clientOf(ctx context.Context) *auth.Client { return &exchangeOf(ctx).client }
+// clientOf returns the authenticated client.
+func clientOf(ctx context.Context) *auth.Client { return &requestInfoOf(ctx).client }
 
-// asProblem gives huma's own errors our form: of parameters, and of a body that cannot
-// be read. It is a transformer of this API, so that nothing global is replaced.
+// asProblem converts huma's own errors. It is a transformer so that no huma global is
+// replaced.
 func asProblem(_ huma.Context, _ string, v any) (any, error) {
 	e, is := v.(*huma.ErrorModel)
 	if !is {
@@ -106,7 +106,7 @@ func asProblem(_ huma.Context, _ string, v any) (any, error) {
 	for _, d := range e.Errors {
 		f := client.FieldError{Location: d.Location, Message: d.Message}
 		if text, isText := d.Value.(string); isText && text != "" {
-			f.Value = shown(text)
+			f.Value = excerpt(text)
 		}
 		p.Errors = append(p.Errors, f)
 	}

@@ -16,21 +16,21 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// SpanInput is a time that is asked about.
+// SpanInput holds the time range parameters.
 type SpanInput struct {
-	Since string `query:"since" format:"date-time" doc:"RFC 3339; from this time on"`
-	Until string `query:"until" format:"date-time" doc:"RFC 3339; before this time. Default: now"`
+	Since string `query:"since" format:"date-time" doc:"start time, inclusive (RFC 3339)"`
+	Until string `query:"until" format:"date-time" doc:"end time, exclusive (RFC 3339); default: now"`
 }
 
-// PageInput is a part of an answer.
+// PageInput holds the pagination parameters.
 type PageInput struct {
-	Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"rows of one page"`
-	Cursor string `query:"cursor" maxLength:"6000" doc:"next of the page before, with the same query"`
+	Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"rows per page"`
+	Cursor string `query:"cursor" maxLength:"6000" doc:"next from the previous page; keep the other parameters unchanged"`
 }
 
-// TenantInput narrows an answer.
+// TenantInput holds the tenant filter.
 type TenantInput struct {
-	Tenant string `query:"tenant" maxLength:"40" example:"acme" doc:"a tenant, or a glob, as acme-*; default: all that the client may ask about"`
+	Tenant string `query:"tenant" maxLength:"40" example:"acme" doc:"a tenant or a glob such as acme-*; default: all of the client's tenants"`
 }
 
 func searched(s ledger.Span, notCovered []string) client.SearchRange {
@@ -50,8 +50,8 @@ func (in *SpanInput) span() (s ledger.Span, problem *Problem) {
 	return s, problem
 }
 
-// latestTime is 9999-01-01 in Unix seconds. The ledger has nothing before 1970 or after
-// it, and an answer could not spell a year of five digits.
+// latestTime is 9999-01-01 in Unix seconds. Times are clamped to it because RFC 3339 has no
+// five-digit years.
 const latestTime = 253370764800
 
 func readTime(text, at string) (time.Time, *Problem) {
@@ -60,7 +60,7 @@ func readTime(text, at string) (time.Time, *Problem) {
 	}
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return time.Time{}, faultyValue(client.CodeQueryMalformed, at, "write RFC 3339, as 2026-11-29T14:02:11Z", text)
+		return time.Time{}, invalidValue(client.CodeQueryMalformed, at, "must be an RFC 3339 time, such as 2026-11-29T14:02:11Z", text)
 	}
 	if seconds := min(max(t.Unix(), 0), latestTime); seconds != t.Unix() {
 		t = time.Unix(seconds, 0)
@@ -68,50 +68,49 @@ func readTime(text, at string) (time.Time, *Problem) {
 	return t, nil
 }
 
-func faultyValue(code, at, message, value string) *Problem {
-	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message, Value: shown(value)})
+func invalidValue(code, at, message, value string) *Problem {
+	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message, Value: excerpt(value)})
 }
 
-// among are those of a client's tenants that a question names.
-type among struct {
+// tenantFilter is the intersection of the client's tenants and the requested ones.
+type tenantFilter struct {
 	client *auth.Client
 	named  rules.Tenants
 }
 
-func (a among) MayTenant(tenant string) bool {
+func (a tenantFilter) MayTenant(tenant string) bool {
 	return a.client.MayTenant(tenant) && a.named.Has(tenant)
 }
-func (a among) AllTenants() bool           { return a.client.AllTenants() && a.named.All() }
-func (a among) OnlyTenant() (string, bool) { return a.named.Only() }
+func (a tenantFilter) AllTenants() bool           { return a.client.AllTenants() && a.named.All() }
+func (a tenantFilter) OnlyTenant() (string, bool) { return a.named.Only() }
 
-// tenants are those that the answer is of. One that is named must be the client's; a
-// glob chooses among the client's.
+// tenants returns the tenants to query. A literal name must belong to the client; a glob
+// selects among the client's tenants.
 func (in *TenantInput) tenants(c *auth.Client) (ledger.Tenants, *Problem) {
 	if in.Tenant == "" {
 		return c, nil
 	}
 	named, err := rules.NewTenants(in.Tenant)
 	if err != nil {
-		return nil, faultyValue(client.CodeScopeMalformed, "query.tenant", "write 1 to 40 characters A-Z a-z 0-9 . _ -, or a glob, as acme-*", in.Tenant)
+		return nil, invalidValue(client.CodeScopeMalformed, "query.tenant", "must be 1 to 40 characters from A-Z a-z 0-9 . _ -, or a glob such as acme-*", in.Tenant)
 	}
 	if tenant, only := named.Only(); only && !c.MayTenant(tenant) {
-		return nil, faultyValue(client.CodeScopeForbidden, "query.tenant", "the client may not ask about this tenant", in.Tenant)
+		return nil, invalidValue(client.CodeScopeForbidden, "query.tenant", "the client has no access to this tenant", in.Tenant)
 	}
-	return among{c, named}, nil
+	return tenantFilter{c, named}, nil
 }
 
-// spaceOf is the ledger scope in which a flow keeps its keys that begin with prefix: that
-// of its namespace, if it has one.
-func (s *server) spaceOf(scope topics.Scope, prefix string) string {
+// ledgerScope returns the ledger scope that holds the flow's keys with this prefix.
+func (s *server) ledgerScope(scope topics.Scope, prefix string) string {
 	if flow, known := s.cfg.Flows.Set.Flow(scope.String()); known {
 		return flow.Decide(prefix).LedgerScope
 	}
 	return scope.String()
 }
 
-// keyed finds the ledger's scope and key of those that a person names: those that the
-// rules make of them now, or themselves where no rule speaks of the flow any more.
-func (s *server) keyed(c *auth.Client, scopeText, keyText string) (ledger.Key, *Problem) {
+// ledgerKey applies the current rules to a scope and key. If no rule matches the flow any
+// more, they are used as given.
+func (s *server) ledgerKey(c *auth.Client, scopeText, keyText string) (ledger.Key, *Problem) {
 	scope, problem := s.scopeOf(c, scopeText, "query.scope")
 	if problem != nil {
 		return ledger.Key{}, problem
@@ -120,8 +119,8 @@ func (s *server) keyed(c *auth.Client, scopeText, keyText string) (ledger.Key, *
 	if problem != nil {
 		return ledger.Key{}, problem
 	}
-	if asked, code := s.cfg.Rules.Ask(scope, keyText); code == "" {
-		return ledger.Key{Scope: asked.Key.Scope, Key: asked.Key.Key}, nil
+	if resolved, code := s.cfg.Rules.Ask(scope, keyText); code == "" {
+		return ledger.Key{Scope: resolved.Key.Scope, Key: resolved.Key.Key}, nil
 	}
 	return ledger.Key{Scope: scope.String(), Key: key}, nil
 }
@@ -132,9 +131,9 @@ func canonical(text, at string) (string, *Problem) {
 	case "":
 		return key, nil
 	case msgkey.HeaderKeyTooLong:
-		return "", faulty(rules.KeyTooLong, at, "has more than "+strconv.Itoa(msgkey.MaxExplicit)+" bytes")
+		return "", invalidField(rules.KeyTooLong, at, "has more than "+strconv.Itoa(msgkey.MaxExplicit)+" bytes")
 	default:
-		return "", faulty(rules.KeyEmpty, at, "is empty but for blanks")
+		return "", invalidField(rules.KeyEmpty, at, "must not be blank")
 	}
 }
 
@@ -145,21 +144,21 @@ func readSHA256(text, at string) (*[32]byte, *Problem) {
 			return &sum, nil
 		}
 	}
-	return nil, faultyValue(client.CodePayloadSHA256, at, "write the SHA-256 of the raw bytes as 64 lower-case hex digits", text)
+	return nil, invalidValue(client.CodePayloadSHA256, at, "must be the SHA-256 of the raw bytes as 64 lower-case hex digits", text)
 }
 
-// askProblem is what a person is told where the ledger gave no answer.
-func (s *server) askProblem(ctx context.Context, err error) *Problem {
+// queryProblem maps a ledger query error to a response.
+func (s *server) queryProblem(ctx context.Context, err error) *Problem {
 	switch {
 	case errors.Is(err, ledger.ErrTimeout):
-		return newProblem(client.CodeSearchTimeout, "Narrow the dates (since, until), or ask by a whole key or hash.")
+		return newProblem(client.CodeSearchTimeout, "Narrow the dates (since, until), or search by a full key or hash.")
 	case errors.Is(err, ledger.ErrForbidden):
-		return newProblem(client.CodeScopeForbidden, "The client may not ask about this tenant.")
+		return newProblem(client.CodeScopeForbidden, "The client has no access to this tenant.")
 	case errors.Is(err, ledger.ErrQuery):
-		return newProblem(client.CodeQueryMalformed, "The parameters cannot be asked together, or the cursor is not of this query.")
+		return newProblem(client.CodeQueryMalformed, "The parameters cannot be combined, or the cursor belongs to another query.")
 	case errors.Is(err, ledger.ErrNotFound):
-		return newProblem(client.CodeNotFound, "The ledger has nothing of it, or not for this client.")
+		return newProblem(client.CodeNotFound, "The ledger has no matching entry that this client may see.")
 	}
-	s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL did not answer. Ask again.")
+	s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
+	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL is unavailable. Retry the request.")
 }

@@ -16,9 +16,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// fakeAsk answers with one of everything, and remembers what it was asked. Its acts
-// are those of tenant beta.
-type fakeAsk struct {
+// fakeQuerier records its queries and returns one row of each kind. Its audit events belong to beta.
+type fakeQuerier struct {
 	fail  error
 	asked []any
 	acts  []ledger.Dismissal
@@ -26,7 +25,7 @@ type fakeAsk struct {
 	past  *ledger.History // nil: one of everything
 }
 
-func (f *fakeAsk) note(q any) error {
+func (f *fakeQuerier) note(q any) error {
 	f.asked = append(f.asked, q)
 	return f.fail
 }
@@ -59,11 +58,11 @@ func fakeAct() ledger.Act {
 	}
 }
 
-func (f *fakeAsk) Registrations(_ context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+func (f *fakeQuerier) Registrations(_ context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
 	return &ledger.Registrations{Items: []ledger.Found{fakeFound()}, Next: "n", NotCovered: []string{"2026-11"}}, f.note(q)
 }
 
-func (f *fakeAsk) History(_ context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
+func (f *fakeQuerier) History(_ context.Context, q *ledger.HistoryQuery) (*ledger.History, error) {
 	if f.past != nil {
 		return f.past, f.note(q)
 	}
@@ -71,19 +70,19 @@ func (f *fakeAsk) History(_ context.Context, q *ledger.HistoryQuery) (*ledger.Hi
 	return &ledger.History{Events: []ledger.Event{{At: testNow(), Row: &row}, {At: testNow(), Sighting: &sighting}, {At: testNow(), Act: &act}}}, f.note(q)
 }
 
-// At has recorded what a test says.
-func (f *fakeAsk) At(_ context.Context, q *ledger.AtQuery) (*ledger.At, error) {
+// At returns the entries that the test set.
+func (f *fakeQuerier) At(_ context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	if f.at == nil {
 		return &ledger.At{}, f.note(q)
 	}
 	return f.at, f.note(q)
 }
 
-func (f *fakeAsk) Sightings(_ context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
+func (f *fakeQuerier) Sightings(_ context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
 	return &ledger.Sightings{Items: []ledger.Sighting{fakeSighting()}}, f.note(q)
 }
 
-func (f *fakeAsk) Loops(_ context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
+func (f *fakeQuerier) Loops(_ context.Context, q *ledger.LoopsQuery) (*ledger.Loops, error) {
 	return &ledger.Loops{Items: []ledger.Loop{{Scope: "acme:as2", Key: "k", Repeats: 20, FirstSeenAt: testNow(), LastSeenAt: testNow().Add(10 * time.Minute)}}}, f.note(q)
 }
 
@@ -97,29 +96,29 @@ func fakeGap() ledger.FoundGap {
 	}
 }
 
-func (f *fakeAsk) Gaps(_ context.Context, q *ledger.GapsQuery) (*ledger.Gaps, error) {
+func (f *fakeQuerier) Gaps(_ context.Context, q *ledger.GapsQuery) (*ledger.Gaps, error) {
 	known, dismissed := fakeGap(), fakeGap()
 	known.Kind, known.Topic = ledger.GapSkip, ""
 	dismissed.AcknowledgedAt, dismissed.Action = testNow(), math.MaxInt64
 	return &ledger.Gaps{Items: []ledger.FoundGap{fakeGap(), known, dismissed}, Next: "n"}, f.note(q)
 }
 
-func (f *fakeAsk) Hours(_ context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
+func (f *fakeQuerier) Hours(_ context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
 	return &ledger.Hours{Items: []ledger.Hour{{At: testNow(), Scope: "acme:as2", New: ledger.Tally{Count: 1, Bytes: math.MaxInt64 - 4}, Drift: ledger.Tally{Count: 2, Bytes: 4}}}}, f.note(q)
 }
 
-func (f *fakeAsk) Actions(_ context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
+func (f *fakeQuerier) Actions(_ context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
 	return &ledger.Acts{Items: []ledger.Act{fakeAct()}}, f.note(q)
 }
 
-func (f *fakeAsk) Action(_ context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
+func (f *fakeQuerier) Action(_ context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
 	if act := fakeAct(); tenants.MayTenant("beta") && id == act.ID {
 		return &act, f.fail
 	}
 	return nil, ledger.ErrNotFound
 }
 
-func (f *fakeAsk) Dismiss(_ context.Context, d *ledger.Dismissal) (*ledger.Dismissed, error) {
+func (f *fakeQuerier) Dismiss(_ context.Context, d *ledger.Dismissal) (*ledger.Dismissed, error) {
 	f.acts = append(f.acts, *d)
 	switch {
 	case f.fail != nil:
@@ -143,9 +142,8 @@ func items(a answer) []any { return a.body["items"].([]any) }
 
 func first(a answer) map[string]any { return items(a)[0].(map[string]any) }
 
-// TestAskRegistrations: what the ledger is asked, in which scope and as which key, and
-// how a row is told.
-func TestAskRegistrations(t *testing.T) {
+// TestQueryRegistrations checks the query's scope and key, and the JSON of a row.
+func TestQueryRegistrations(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	a := b.get(t, "/v1/registrations?scope=acme:as2&key=1@x&since=2026-11-01T00:00:00Z&until=2026-11-29T00:00:00%2B01:00&limit=500&cursor=c")
@@ -196,9 +194,8 @@ func sum(t *testing.T, text string) *[32]byte {
 	return s
 }
 
-// TestAskTenants: each question goes with the tenants of who asks, or with the one
-// that was named.
-func TestAskTenants(t *testing.T) {
+// TestQueryTenants checks that each query is limited to the client's or the named tenants.
+func TestQueryTenants(t *testing.T) {
 	t.Parallel()
 	for _, path := range []string{"/v1/registrations?key=1@x", "/v1/sightings?", "/v1/sightings?groupBy=key", "/v1/hours?", "/v1/actions?"} {
 		b := setup(t)
@@ -229,8 +226,8 @@ func TestAskTenants(t *testing.T) {
 	}
 }
 
-// TestAskTheRest: history, sightings, loops, accounts and acts as they are told.
-func TestAskTheRest(t *testing.T) {
+// TestListResponses checks the JSON of history, sightings, loops, counts and audit events.
+func TestListResponses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	a := b.get(t, "/v1/history?scope=acme:as2&key=1@x")
@@ -278,8 +275,8 @@ func TestAskTheRest(t *testing.T) {
 	}
 }
 
-// TestAskFailures: what the ledger says no to, and what it cannot say.
-func TestAskFailures(t *testing.T) {
+// TestQueryFailures maps ledger errors to problem codes.
+func TestQueryFailures(t *testing.T) {
 	t.Parallel()
 	for err, code := range map[error]string{
 		ledger.ErrTimeout: client.CodeSearchTimeout, ledger.ErrQuery: client.CodeQueryMalformed, ledger.ErrForbidden: client.CodeScopeForbidden,
@@ -320,7 +317,7 @@ func TestDismiss(t *testing.T) {
 		codes = append(codes, problem["code"])
 	}
 	require.Equal(t, []any{client.CodeNotFound, client.CodeActionConflict, "-", client.CodeRecordsUnavailable, client.CodeQueryMalformed}, codes)
-	require.Contains(t, a.raw, "kafka.brokers is not set. Name the raw record, as dedup-origin of the copy has it")
+	require.Contains(t, a.raw, "kafka.brokers is not set. Use the raw record's address from the dedup-origin header")
 
 	for body, code := range map[string]string{
 		`{"places":["raw/0/1"]}`: client.CodeReasonMissing, `{"places":["raw/0/1"],"reason":" "}`: client.CodeReasonMissing, `{"places":[],"reason":"x"}`: client.CodeQueryMalformed,

@@ -30,11 +30,11 @@ type actionOutput struct{ Body client.Action }
 
 func (s *server) actionsRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "actions", Method: http.MethodGet, Path: "/v1/actions", Summary: "What people did",
-		Description: "Acts that may concern several tenants are told to clients of all tenants.",
+		OperationID: "actions", Method: http.MethodGet, Path: "/v1/actions", Summary: "List audit events",
+		Description: "Events that may concern several tenants require access to all tenants.",
 	}, auth.RoleRead, s.actions, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
-		OperationID: "action", Method: http.MethodGet, Path: "/v1/actions/{id}", Summary: "One act",
+		OperationID: "action", Method: http.MethodGet, Path: "/v1/actions/{id}", Summary: "Get one audit event",
 	}, auth.RoleRead, s.action, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -49,11 +49,11 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 	}
 	a, err := s.cfg.Ask.Actions(ctx, &ledger.ActionsQuery{Tenants: tenants, Actor: in.Actor, Kind: in.Kind, Span: span, Page: in.page()})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &actionsOutput{client.ActionPage{Items: []client.Action{}, Next: next(a.Next)}}
 	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, actOf(&a.Items[i]))
+		out.Body.Items = append(out.Body.Items, actionOf(&a.Items[i]))
 	}
 	return out, nil
 }
@@ -61,11 +61,11 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 func (s *server) action(ctx context.Context, in *actionInput) (*actionOutput, error) {
 	id, err := strconv.ParseInt(in.ID, 10, 64)
 	if err != nil || id < 1 {
-		return nil, newProblem(client.CodeNotFound, "There is no such act.")
+		return nil, newProblem(client.CodeNotFound, "The audit event does not exist.")
 	}
 	a, err := s.cfg.Ask.Action(ctx, clientOf(ctx), id)
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
-	return &actionOutput{Body: actOf(a)}, nil
+	return &actionOutput{Body: actionOf(a)}, nil
 }

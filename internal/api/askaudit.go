@@ -12,8 +12,8 @@ import (
 )
 
 type historyInput struct {
-	Scope string `query:"scope" required:"true" minLength:"1" example:"acme:as4" doc:"tenant:flow, or the flow alone as in a call"`
-	Key   string `query:"key" required:"true" minLength:"1" doc:"canonical, or any other, which counts as hdr:<encoded>"`
+	Scope string `query:"scope" required:"true" minLength:"1" example:"acme:as4" doc:"tenant:flow; the tenant is optional as in check-and-register"`
+	Key   string `query:"key" required:"true" minLength:"1" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	SpanInput
 	PageInput
 }
@@ -23,13 +23,13 @@ type historyOutput struct{ Body client.HistoryPage }
 func (s *server) historyRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "history", Method: http.MethodGet, Path: "/v1/history",
-		Summary: "All that happened to a key, in order of time", Description: "Over all months, closed and expired registrations among it.",
+		Summary: "List a key's events, oldest first", Description: "Covers all months, including closed and expired registrations.",
 	}, auth.RoleRead, s.history, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput, error) {
 	c := clientOf(ctx)
-	key, problem := s.keyed(c, in.Scope, in.Key)
+	key, problem := s.ledgerKey(c, in.Scope, in.Key)
 	if problem != nil {
 		return nil, problem
 	}
@@ -39,7 +39,7 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	}
 	a, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Span: span, Page: in.page()})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next)}}
 	for _, e := range a.Events {
@@ -49,25 +49,25 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 }
 
 func (s *server) eventOf(e *ledger.Event) client.HistoryEvent {
-	told := client.HistoryEvent{At: client.Time(e.At)}
+	out := client.HistoryEvent{At: client.Time(e.At)}
 	switch {
 	case e.Row != nil:
 		r := s.registrationOf(e.Row)
-		told.Registration = &r
+		out.Registration = &r
 	case e.Sighting != nil:
 		x := sightingOf(e.Sighting)
-		told.Sighting = &x
+		out.Sighting = &x
 	case e.Act != nil:
-		a := actOf(e.Act)
-		told.Action = &a
+		a := actionOf(e.Act)
+		out.Action = &a
 	}
-	return told
+	return out
 }
 
 type hoursInput struct {
 	TenantInput
 	Flow string `query:"flow" maxLength:"40"`
-	By   string `query:"by" enum:"hour,day,month" default:"hour" doc:"days and months are those of UTC"`
+	By   string `query:"by" enum:"hour,day,month" default:"hour" doc:"period length; days and months are in UTC"`
 	SpanInput
 	PageInput
 }
@@ -77,7 +77,7 @@ type hoursOutput struct{ Body client.CountsPage }
 func (s *server) hoursRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "hours", Method: http.MethodGet, Path: "/v1/hours",
-		Summary: "The accounts: what came in = NEW + SEEN + DRIFT + INVALID",
+		Summary: "Count messages per scope, period and verdict",
 	}, auth.RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -92,7 +92,7 @@ func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error
 	}
 	a, err := s.cfg.Ask.Hours(ctx, &ledger.HoursQuery{Tenants: tenants, Flow: in.Flow, By: ledger.By(in.By), Span: span, Page: in.page()})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {

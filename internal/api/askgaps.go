@@ -14,7 +14,7 @@ import (
 )
 
 type gapsInput struct {
-	State string `query:"state" enum:"open" doc:"open: those that wait for a person"`
+	State string `query:"state" enum:"open" doc:"open: only gaps that await review"`
 	SpanInput
 	PageInput
 }
@@ -23,15 +23,15 @@ type gapsOutput struct{ Body client.GapPage }
 
 func (s *server) gapsRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "gaps", Method: http.MethodGet, Path: "/v1/gaps", Summary: "Records that get no output, ever",
-		Description: "A gap is of a raw partition, whose records are of many tenants: it is told to clients of all tenants. The default is all of time.",
+		OperationID: "gaps", Method: http.MethodGet, Path: "/v1/gaps", Summary: "List offset ranges that will never get an output",
+		Description: "Requires access to all tenants, because a raw partition holds records of many. There is no default time limit.",
 	}, auth.RoleRead, s.gaps, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) gaps(ctx context.Context, in *gapsInput) (*gapsOutput, error) {
 	c := clientOf(ctx)
 	if !c.AllTenants() {
-		return nil, newProblem(client.CodeScopeForbidden, "Gaps are told to clients of all tenants.")
+		return nil, newProblem(client.CodeScopeForbidden, "Listing gaps requires access to all tenants.")
 	}
 	span, problem := in.span()
 	if problem != nil {
@@ -39,7 +39,7 @@ func (s *server) gaps(ctx context.Context, in *gapsInput) (*gapsOutput, error) {
 	}
 	a, err := s.cfg.Ask.Gaps(ctx, &ledger.GapsQuery{Tenants: c, Open: in.State != "", Span: span, Page: in.page()})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &gapsOutput{client.GapPage{Items: []client.Gap{}, Next: next(a.Next)}}
 	for i := range a.Items {

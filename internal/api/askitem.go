@@ -24,10 +24,10 @@ func originOf(o *ledger.Origin, topic string) client.Origin {
 	}
 }
 
-// apiPlace begins the place of a call: api:client/attempt. No topic's name has a colon.
-const apiPlace = "api:"
+// apiPlacePrefix starts the address api:client/attempt. Topic names cannot contain a colon.
+const apiPlacePrefix = "api:"
 
-// placeOf names a record for acts and explain.
+// placeOf returns the address that explain and dismiss accept.
 func placeOf(o *ledger.Origin, topic string) string {
 	switch {
 	case o.Gate == ledger.GateKafka && topic == "":
@@ -35,7 +35,7 @@ func placeOf(o *ledger.Origin, topic string) string {
 	case o.Gate == ledger.GateKafka:
 		return topics.Place{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
 	case o.Gate == ledger.GateAPI:
-		return apiPlace + o.Client + "/" + o.Attempt
+		return apiPlacePrefix + o.Client + "/" + o.Attempt
 	}
 	return ""
 }
@@ -44,8 +44,8 @@ func optional(t time.Time) *client.Time {
 	if t.IsZero() {
 		return nil
 	}
-	told := client.Time(t)
-	return &told
+	out := client.Time(t)
+	return &out
 }
 
 func (s *server) registrationOf(f *ledger.Found) client.Registration {
@@ -72,7 +72,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 	}
 }
 
-// idText is an act's id: a number of 64 bits, as text; 0 is none.
+// idText formats an audit event ID; 0 becomes "".
 func idText(id int64) string {
 	if id == 0 {
 		return ""
@@ -80,14 +80,14 @@ func idText(id int64) string {
 	return strconv.FormatInt(id, 10)
 }
 
-func actOf(a *ledger.Act) client.Action {
+func actionOf(a *ledger.Act) client.Action {
 	return client.Action{
 		ID: idText(a.ID), At: client.Time(a.At), Actor: a.Actor, Kind: a.Kind, Scope: a.Scope, Key: a.Key, Place: a.Place,
 		Reason: a.Reason, Detail: a.Detail,
 	}
 }
 
-// next is a cursor, or null at the end.
+// next returns nil on the last page.
 func next(cursor string) *string {
 	if cursor == "" {
 		return nil

@@ -15,9 +15,9 @@ import (
 
 type registrationsInput struct {
 	TenantInput
-	Scope  string `query:"scope" example:"acme:as4" doc:"tenant:flow, or the flow alone as in a call; default: all flows"`
-	Key    string `query:"key" doc:"canonical, or any other, which counts as hdr:<encoded>"`
-	Prefix string `query:"keyPrefix" maxLength:"200" example:"edifact:4098765000014:14/" doc:"of canonical keys. A month without an index for it is scanned as long as there is time, see notCovered"`
+	Scope  string `query:"scope" example:"acme:as4" doc:"tenant:flow; the tenant is optional as in check-and-register. Default: all flows"`
+	Key    string `query:"key" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
+	Prefix string `query:"keyPrefix" maxLength:"200" example:"edifact:4098765000014:14/" doc:"prefix of canonical keys. Months without a prefix index are scanned until the timeout; see notCovered"`
 	SHA256 string `query:"payloadSha256" doc:"64 lower-case hex digits"`
 	SpanInput
 	PageInput
@@ -28,9 +28,9 @@ type registrationsOutput struct{ Body client.RegistrationPage }
 func (s *server) registrationsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "findRegistrations", Method: http.MethodGet, Path: "/v1/registrations",
-		Summary: "Was this here before? By key, key prefix or payload hash",
-		Description: "Exactly one of key, keyPrefix and payloadSha256. The default is the last 30 days. Newest first; " +
-			"by keyPrefix newest month first, and within a month by scope and key.",
+		Summary: "Find registrations by key, key prefix or payload hash",
+		Description: "Requires exactly one of key, keyPrefix and payloadSha256. Covers the last 30 days by default. Results are newest first; " +
+			"a prefix search sorts by month (newest first), scope and key.",
 	}, auth.RoleRead, s.registrations, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -41,7 +41,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	}
 	a, err := s.cfg.Ask.Registrations(ctx, q)
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &registrationsOutput{client.RegistrationPage{Items: []client.Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	for i := range a.Items {
@@ -50,7 +50,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	return out, nil
 }
 
-// registrationsQuery refuses whose tenant it is not before anything else.
+// registrationsQuery checks tenant access before the other parameters.
 func (s *server) registrationsQuery(c *auth.Client, in *registrationsInput) (q *ledger.RegistrationsQuery, problem *Problem) {
 	q = &ledger.RegistrationsQuery{Page: in.page(), Prefix: in.Prefix}
 	if q.Tenants, problem = in.tenants(c); problem != nil {
@@ -61,7 +61,7 @@ func (s *server) registrationsQuery(c *auth.Client, in *registrationsInput) (q *
 		if problem != nil {
 			return nil, problem
 		}
-		q.Scope = s.spaceOf(scope, in.Prefix)
+		q.Scope = s.ledgerScope(scope, in.Prefix)
 	}
 	if q.Span, problem = in.span(); problem != nil {
 		return nil, problem
@@ -74,9 +74,9 @@ func (s *server) registrationsQuery(c *auth.Client, in *registrationsInput) (q *
 	}
 	switch {
 	case given != 1:
-		return nil, faulty(client.CodeQueryMalformed, "query", "write exactly one of key, keyPrefix and payloadSha256")
+		return nil, invalidField(client.CodeQueryMalformed, "query", "requires exactly one of key, keyPrefix and payloadSha256")
 	case in.Key != "" && in.Scope != "":
-		key, problem := s.keyed(c, in.Scope, in.Key)
+		key, problem := s.ledgerKey(c, in.Scope, in.Key)
 		q.Scope, q.Key = key.Scope, key.Key
 		return q, problem
 	case in.Key != "":
@@ -84,7 +84,7 @@ func (s *server) registrationsQuery(c *auth.Client, in *registrationsInput) (q *
 	case in.SHA256 != "":
 		q.PayloadSHA256, problem = readSHA256(in.SHA256, "query.payloadSha256")
 	case strings.ContainsFunc(in.Prefix, func(r rune) bool { return r > unicode.MaxASCII || r <= ' ' }):
-		problem = faultyValue(client.CodeQueryMalformed, "query.keyPrefix", "canonical keys are printable ASCII, other bytes are written as %C3%A4", in.Prefix)
+		problem = invalidValue(client.CodeQueryMalformed, "query.keyPrefix", "must be printable ASCII; percent-encode other bytes, as in %C3%A4", in.Prefix)
 	}
 	return q, problem
 }

@@ -21,10 +21,10 @@ type sightingsInput struct {
 	TenantInput
 	Scope      string `query:"scope" doc:"tenant:flow, or tenant:namespace"`
 	Status     string `query:"status" enum:"SEEN,DRIFT,INVALID"`
-	State      string `query:"state" enum:"open,released,dismissed,redriven" doc:"open: what waits for a person"`
-	Reason     string `query:"reason" maxLength:"64" doc:"closed code"`
-	GroupBy    string `query:"groupBy" enum:"key" doc:"key: the keys with many repeats, with minRepeats; not beside status, state and reason"`
-	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"with groupBy; default 20"`
+	State      string `query:"state" enum:"open,released,dismissed,redriven" doc:"open: only items that await review"`
+	Reason     string `query:"reason" maxLength:"64" doc:"reason code"`
+	GroupBy    string `query:"groupBy" enum:"key" doc:"key: list keys with at least minRepeats duplicates. Cannot be combined with status, state or reason"`
+	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
 	SpanInput
 	PageInput
 }
@@ -34,8 +34,8 @@ type sightingsOutput struct{ Body client.SightingPage }
 func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
-		Summary:     "What came and was not NEW: the review list, and the keys in a loop",
-		Description: "The default is the last 30 days; with state=open all of time.",
+		Summary:     "List duplicates, invalid messages or retry loops",
+		Description: "Covers the last 30 days by default, or all time with state=open.",
 	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -61,16 +61,16 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
 	}
 	if in.MinRepeats != 0 {
-		return nil, faulty(client.CodeQueryMalformed, "query.minRepeats", "goes with groupBy=key")
+		return nil, invalidField(client.CodeQueryMalformed, "query.minRepeats", "requires groupBy=key")
 	}
-	if in.State == ledger.ActOpen && in.Since == "" { // the alert counts what waits, however old it is
+	if in.State == ledger.ActOpen && in.Since == "" { // match the alert, which counts open items of any age
 		span.Since = time.Unix(0, 0)
 	}
 	a, err := s.cfg.Ask.Sightings(ctx, &ledger.SightingsQuery{
 		Tenants: tenants, Scope: scope, Verdict: verdictNamed(in.Status), State: in.State, Reason: in.Reason, Span: span, Page: in.page(),
 	})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
@@ -88,19 +88,19 @@ func verdictNamed(status string) ledger.Verdict {
 	return 0
 }
 
-// defaultRepeats is that of sightings.loop_threshold.
+// defaultRepeats equals the default of sightings.loop_threshold.
 const defaultRepeats = 20
 
 func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQuery) (*sightingsOutput, error) {
 	if in.Status != "" || in.State != "" || in.Reason != "" {
-		return nil, faulty(client.CodeQueryMalformed, "query.groupBy", "leave out status, state and reason")
+		return nil, invalidField(client.CodeQueryMalformed, "query.groupBy", "cannot be combined with status, state or reason")
 	}
 	if q.MinRepeats == 0 {
 		q.MinRepeats = defaultRepeats
 	}
 	a, err := s.cfg.Ask.Loops(ctx, q)
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {

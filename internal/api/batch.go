@@ -14,11 +14,11 @@ import (
 )
 
 type batchInput struct {
-	Attempt string `header:"Idempotency-Key" doc:"attempt of the items that have none; of several such items of one key each but the first has #2, #3, … behind it"`
+	Attempt string `header:"Idempotency-Key" doc:"default attempt for the items; later items with the same key get the suffix #2, #3, …"`
 	RawBody []byte `contentType:"application/json"`
 }
 
-// maxBatchAttempt leaves room for the number behind it.
+// maxBatchAttempt leaves room for the #N suffix.
 const maxBatchAttempt = maxAttempt - 10
 
 type batchOutput struct{ Body client.BatchResponse }
@@ -26,8 +26,8 @@ type batchOutput struct{ Body client.BatchResponse }
 func (s *server) batchRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegisterBatch", Method: http.MethodPost, Path: "/v1/check-and-register/batch",
-		Summary:     "The same for many messages",
-		Description: "An item's fault does not touch the others. Several items of one key get their verdicts in order; two of one scope, key and attempt are one delivery, registered once and answered alike.",
+		Summary:     "Check and register many messages",
+		Description: "An invalid item does not affect the others. Items with the same key are decided in order. Items with the same scope, key and attempt are one delivery and get the same verdict.",
 	}, auth.RoleRegister, s.batch, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
 	documentBody[client.BatchRequest](s, "/v1/check-and-register/batch")
 }
@@ -36,10 +36,10 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 	c := clientOf(ctx)
 	o := readEnvelope(in.RawBody, "body")
 	if o.members != nil {
-		o.known("items")
+		o.allowOnly("items")
 	}
 	if err := printable(in.Attempt, maxBatchAttempt); in.Attempt != "" && err != nil {
-		o.headerFault(err.Error(), in.Attempt)
+		o.addHeaderError(err.Error(), in.Attempt)
 	}
 	if p := o.problem(); p != nil {
 		return nil, p
@@ -51,7 +51,7 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 	if n > s.cfg.BatchLimit {
 		return nil, newProblem(client.CodeTooLarge, fmt.Sprintf("%d items; at most %d", n, s.cfg.BatchLimit))
 	}
-	if p := s.limits.take(c, len(items)-1); p != nil { // one was taken when the request came in
+	if p := s.limits.take(c, len(items)-1); p != nil { // admit already charged one
 		return nil, p
 	}
 	b := newBatch(len(items), in.Attempt)
@@ -59,29 +59,28 @@ func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error
 		it, o := readItem(raw, "body.items["+strconv.Itoa(i)+"]")
 		b.add(s, c, i, it, o)
 	}
-	for i, outcome := range s.call(ctx, b.questions) {
-		for _, index := range b.places[i] {
+	for i, outcome := range s.call(ctx, b.requests) {
+		for _, index := range b.indexes[i] {
 			b.outcomes[index] = outcome
 		}
 	}
 	return &batchOutput{Body: client.BatchResponse{Results: b.outcomes}}, nil
 }
 
-// batch collects the questions of the items that may be asked, and where their
-// answers go.
+// batch collects the valid items' requests and maps their results back to the items.
 type batch struct {
-	attempt   string // of the header, or ""
+	attempt   string // from Idempotency-Key, or ""
 	outcomes  []client.BatchResult
-	questions []question
-	places    [][]int                       // of each question the items it answers
-	asked     map[ledger.Key]map[string]int // attempts that were named -> question
-	copies    map[ledger.Key]int            // attempts that were numbered
+	requests  []request
+	indexes   [][]int                       // item indexes per request
+	byAttempt map[ledger.Key]map[string]int // request index per key and attempt
+	suffixes  map[ledger.Key]int            // last #N suffix per key
 }
 
 func newBatch(items int, attempt string) *batch {
 	return &batch{
 		attempt: attempt, outcomes: make([]client.BatchResult, items),
-		asked: map[ledger.Key]map[string]int{}, copies: map[ledger.Key]int{},
+		byAttempt: map[ledger.Key]map[string]int{}, suffixes: map[ledger.Key]int{},
 	}
 }
 
@@ -90,7 +89,7 @@ func (b *batch) add(s *server, c *auth.Client, i int, it item, o *object) {
 	if !own {
 		it.attempt = b.attempt
 	}
-	q, problem := s.ask(c, it, o)
+	q, problem := s.buildRequest(c, it, o)
 	if problem != nil {
 		b.outcomes[i].Problem = problem
 		return
@@ -102,38 +101,37 @@ func (b *batch) add(s *server, c *auth.Client, i int, it item, o *object) {
 	key := q.call.Keys[0]
 	key.Window = 0
 	if !own {
-		q.call.Origin.Attempt = b.numbered(key)
+		q.call.Origin.Attempt = b.nextAttempt(key)
 	}
-	if at, twice := b.asked[key][q.call.Origin.Attempt]; twice {
-		b.places[at] = append(b.places[at], i)
+	if at, twice := b.byAttempt[key][q.call.Origin.Attempt]; twice {
+		b.indexes[at] = append(b.indexes[at], i)
 		return
 	}
 	b.remember(key, q.call.Origin.Attempt)
 	b.put(i, q)
 }
 
-func (b *batch) put(i int, q question) {
-	b.questions, b.places = append(b.questions, q), append(b.places, []int{i})
+func (b *batch) put(i int, q request) {
+	b.requests, b.indexes = append(b.requests, q), append(b.indexes, []int{i})
 }
 
 func (b *batch) remember(key ledger.Key, attempt string) {
-	if b.asked[key] == nil {
-		b.asked[key] = map[string]int{}
+	if b.byAttempt[key] == nil {
+		b.byAttempt[key] = map[string]int{}
 	}
-	b.asked[key][attempt] = len(b.questions)
+	b.byAttempt[key][attempt] = len(b.requests)
 }
 
-// numbered makes the header's attempt one of each item: two items of one key are two
-// deliveries, unless the items themselves say otherwise. It goes by the key and not by
-// the place, so that a repeated batch may have its items in another order.
-func (b *batch) numbered(key ledger.Key) string {
+// nextAttempt derives a distinct attempt from the header for each item of a key. It counts per
+// key, not per position, so a retried batch may be reordered.
+func (b *batch) nextAttempt(key ledger.Key) string {
 	for {
-		b.copies[key]++
+		b.suffixes[key]++
 		attempt := b.attempt
-		if n := b.copies[key]; n > 1 {
+		if n := b.suffixes[key]; n > 1 {
 			attempt += "#" + strconv.Itoa(n)
 		}
-		if _, taken := b.asked[key][attempt]; !taken {
+		if _, taken := b.byAttempt[key][attempt]; !taken {
 			return attempt
 		}
 	}

@@ -25,7 +25,7 @@ func (b *testBundle) batch(t *testing.T, token string, items []string, headers .
 	return body.Results
 }
 
-// words are what results say: status and repeats of a verdict, the code of a problem.
+// words summarizes each result as its status and retry count, or its problem code.
 func words(results []map[string]any) (said []string) {
 	for _, r := range results {
 		if code, is := r["code"]; is {
@@ -41,21 +41,21 @@ func words(results []map[string]any) (said []string) {
 	return said
 }
 
-// TestBatch: each item has its own result, in order, and no fault touches a neighbour.
+// TestBatch checks that results keep their order and that an invalid item fails alone.
 func TestBatch(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	results := b.batch(t, "gw", []string{
-		questionBody(t, "key", "a"),
-		questionBody(t, "key", ""),
-		questionBody(t, "key", "a"),
-		questionBody(t, "scope", "beta:as4"),
-		questionBody(t, "key", "a", "payloadSha256", hashB),
+		requestBody(t, "key", "a"),
+		requestBody(t, "key", ""),
+		requestBody(t, "key", "a"),
+		requestBody(t, "scope", "beta:as4"),
+		requestBody(t, "key", "a", "payloadSha256", hashB),
 		`7`,
-		questionBody(t, "key", "b", "ttlSecond", 1),
-		strings.Replace(questionBody(t), "1@x", `\udc00`, 1),
-		questionBody(t, "scope", "kafka-only"),
-		questionBody(t, "key", "b"),
+		requestBody(t, "key", "b", "ttlSecond", 1),
+		strings.Replace(requestBody(t), "1@x", `\udc00`, 1),
+		requestBody(t, "scope", "kafka-only"),
+		requestBody(t, "key", "b"),
 	})
 	require.Equal(t, []string{
 		"NEW 0", rules.KeyEmpty, "SEEN 1", client.CodeScopeForbidden, "SEEN 2 drift", client.CodeJSONMalformed, client.CodeUnknownMember,
@@ -68,14 +68,14 @@ func TestBatch(t *testing.T) {
 	require.Empty(t, b.batch(t, "gw", nil))
 }
 
-// TestBatchInChunks: verdicts of one key are in order over the borders of chunks.
+// TestBatchInChunks checks that a key's verdicts stay in order across chunks.
 func TestBatchInChunks(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	items := make([]string, 1000)
 	want := make([]string, len(items))
 	for i := range items {
-		items[i] = questionBody(t, "key", fmt.Sprint(i%300))
+		items[i] = requestBody(t, "key", fmt.Sprint(i%300))
 		want[i] = fmt.Sprint("SEEN ", i/300)
 		if i < 300 {
 			want[i] = "NEW 0"
@@ -93,11 +93,11 @@ func TestBatchInChunks(t *testing.T) {
 func TestBatchOfOneAttempt(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	items := []string{questionBody(t, "scope", "as2", "key", "a", "attempt", "1")}
+	items := []string{requestBody(t, "scope", "as2", "key", "a", "attempt", "1")}
 	for i := range ledger.MaxChunk {
-		items = append(items, questionBody(t, "key", fmt.Sprint("other", i)))
+		items = append(items, requestBody(t, "key", fmt.Sprint("other", i)))
 	}
-	items = append(items, questionBody(t, "scope", "b2b", "key", "hdr:a", "attempt", "1"), questionBody(t, "scope", "as2", "key", "a", "attempt", "2"))
+	items = append(items, requestBody(t, "scope", "b2b", "key", "hdr:a", "attempt", "1"), requestBody(t, "scope", "as2", "key", "a", "attempt", "2"))
 	said := words(b.batch(t, "gw", items))
 	require.Equal(t, []string{"NEW 0", "NEW 0", "SEEN 1"}, []string{said[0], said[len(said)-2], said[len(said)-1]})
 	registered := 0
@@ -112,7 +112,7 @@ func TestBatchOfOneAttempt(t *testing.T) {
 func TestBatchWithOneAttemptForAll(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	x, y, own := questionBody(t, "key", "x"), questionBody(t, "key", "y"), questionBody(t, "key", "x", "attempt", "mine")
+	x, y, own := requestBody(t, "key", "x"), requestBody(t, "key", "y"), requestBody(t, "key", "x", "attempt", "mine")
 	require.Equal(t, []string{"NEW 0", "NEW 0", "SEEN 1", "SEEN 2"}, words(b.batch(t, "gw", []string{x, y, x, own}, attemptHeader, "file:1")))
 	require.Equal(t, []string{"NEW 0", "SEEN 2", "NEW 0", "SEEN 1"}, words(b.batch(t, "gw", []string{y, own, x, x}, attemptHeader, "file:1")), "the same answers")
 	require.Equal(t, []string{"SEEN 3"}, words(b.batch(t, "gw", []string{x}, attemptHeader, "file:2")))
@@ -124,12 +124,12 @@ func TestBatchWithOneAttemptForAll(t *testing.T) {
 
 	// An item that has the number itself is no other one's.
 	require.Equal(t, []string{"NEW 0", "SEEN 1", "SEEN 2"}, words(b.batch(t, "gw", []string{
-		questionBody(t, "key", "z", "attempt", "f"), questionBody(t, "key", "z"), questionBody(t, "key", "z"),
+		requestBody(t, "key", "z", "attempt", "f"), requestBody(t, "key", "z"), requestBody(t, "key", "z"),
 	}, attemptHeader, "f")))
 }
 
-// TestBatchThatIsNone: the whole is refused where it cannot be read as a batch.
-func TestBatchThatIsNone(t *testing.T) {
+// TestMalformedBatch checks that a malformed envelope fails the whole request.
+func TestMalformedBatch(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	many := strings.Repeat("7,", 1000) + "7"
@@ -146,15 +146,14 @@ func TestBatchThatIsNone(t *testing.T) {
 	requireProblem(t, a, client.CodeAttempt)
 }
 
-// TestBatchAndTheLedger: one item that the tables cannot take is found and harms no
-// other; a ledger that is away is waited for once.
+// TestBatchAndTheLedger checks that a rejected item fails alone and an outage costs one timeout.
 func TestBatchAndTheLedger(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.ledger.reject = "hdr:7"
 	items := make([]string, 20)
 	for i := range items {
-		items[i] = questionBody(t, "key", fmt.Sprint(i))
+		items[i] = requestBody(t, "key", fmt.Sprint(i))
 	}
 	said := words(b.batch(t, "gw", items))
 	for i, word := range said {
@@ -169,15 +168,14 @@ func TestBatchAndTheLedger(t *testing.T) {
 	b.ledger.fail = ledger.ErrUnavailable
 	items = make([]string, 1000)
 	for i := range items {
-		items[i] = questionBody(t, "key", fmt.Sprint(i))
+		items[i] = requestBody(t, "key", fmt.Sprint(i))
 	}
 	for _, word := range words(b.batch(t, "gw", items)) {
 		require.Equal(t, client.CodeLedgerUnavailable, word)
 	}
 }
 
-// TestBatchWithoutPostgres: what Redis knows is answered in every chunk, and the time
-// that PostgreSQL is given is not given twice.
+// TestBatchWithoutPostgres checks that every chunk gets its cache hits, under a shortened timeout.
 func TestBatchWithoutPostgres(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(c *Config) { c.CallTimeout = 200 * time.Millisecond })
@@ -185,10 +183,10 @@ func TestBatchWithoutPostgres(t *testing.T) {
 	items := make([]string, 1000)
 	want := make([]string, len(items))
 	for i := range items {
-		items[i], want[i] = questionBody(t, "key", fmt.Sprint(i)), client.CodeLedgerUnavailable
+		items[i], want[i] = requestBody(t, "key", fmt.Sprint(i)), client.CodeLedgerUnavailable
 	}
 	for _, i := range []int{0, 499, 500, 999} {
-		items[i], want[i] = questionBody(t, "key", "seen"), "SEEN 1"
+		items[i], want[i] = requestBody(t, "key", "seen"), "SEEN 1"
 	}
 	results := b.batch(t, "gw", items)
 	require.Equal(t, want, words(results))

@@ -1,8 +1,7 @@
-// Package api is the HTTP API: one endpoint per file, errors as problem details
-// (RFC 9457) with a closed code, OpenAPI 3.1 in openapi.json.
+// Package api serves the HTTP API that openapi.json describes. The wire types are in package
+// client; errors are RFC 9457 problem details.
 //
-// A request passes, in this order: its number (X-Request-Id), who asks (401), what
-// he may do (403), how often (429), how much (413), and of which tenant (403). Only
-// then anything is looked up. An error is never a verdict: what the ledger cannot
-// answer is 503 and may be asked again with the same attempt.
+// Each request gets an X-Request-Id and is checked for credentials (401), role (403), rate
+// (429), size (413) and tenant (403) before any lookup. A ledger failure is never a verdict:
+// it gives 503, and the caller retries with the same attempt.
 package api

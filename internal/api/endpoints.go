@@ -11,13 +11,13 @@ import (
 	"dedupledger/client"
 )
 
-// Endpoint is one of the API's, with all statuses that it answers.
+// Endpoint is a route with every status it can return.
 type Endpoint struct {
-	Route, Method string // as Observed has them
+	Route, Method string // as in Observed
 	Statuses      []int
 }
 
-// Endpoints are those of openapi.json, in its order: counters are born with them.
+// Endpoints lists the routes of openapi.json, so that counters can start at zero.
 func Endpoints() ([]Endpoint, error) {
 	var described struct {
 		Paths map[string]map[string]struct {
@@ -25,7 +25,7 @@ func Endpoints() ([]Endpoint, error) {
 		} `json:"paths"`
 	}
 	if err := json.Unmarshal(openAPI, &described); err != nil {
-		return nil, fmt.Errorf("reading the description of the API: %w", err)
+		return nil, fmt.Errorf("parsing openapi.json: %w", err)
 	}
 	var all []Endpoint
 	for route, methods := range described.Paths {
@@ -44,8 +44,7 @@ func Endpoints() ([]Endpoint, error) {
 	return all, nil
 }
 
-// Starting answers every request while the API cannot be asked yet, or no more: 503
-// with Retry-After and why.
+// Starting responds to every request with 503, Retry-After and the given reason.
 func Starting(why string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(requestIDHeader, requestID(r))

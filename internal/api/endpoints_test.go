@@ -8,8 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestEndpoints: every endpoint is there with the statuses that any may answer, or
-// its counters would come with their first increase.
+// TestEndpoints checks that all routes and statuses are listed, so counters start at zero.
 func TestEndpoints(t *testing.T) {
 	t.Parallel()
 	all, err := Endpoints()

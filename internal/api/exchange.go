@@ -12,23 +12,23 @@ import (
 	"dedupledger/internal/api/auth"
 )
 
-// exchange is one request and its answer, as log and metrics see it.
-type exchange struct {
+// requestInfo holds what logs and metrics need to know about a request.
+type requestInfo struct {
 	id          string // X-Request-Id
 	traceparent string // W3C Trace Context, or ""
-	route       string // of the endpoint, "" where none answered
+	route       string // "" if no endpoint matched
 	client      auth.Client
-	header      http.Header // of the request
+	header      http.Header
 }
 
-type exchangeKey struct{}
+type requestInfoKey struct{}
 
-// exchangeOf is the exchange in hand; outside of one it is an empty one.
-func exchangeOf(ctx context.Context) *exchange {
-	if x, is := ctx.Value(exchangeKey{}).(*exchange); is {
+// requestInfoOf returns an empty value outside a request.
+func requestInfoOf(ctx context.Context) *requestInfo {
+	if x, is := ctx.Value(requestInfoKey{}).(*requestInfo); is {
 		return x
 	}
-	return &exchange{}
+	return &requestInfo{}
 }
 
 const (
@@ -37,24 +37,24 @@ const (
 	maxRequestID      = 128
 )
 
-// exchanged numbers each request, answers with its number and trace, and tells log and
-// metrics. What a request asks is not told: keys are logged at debug only.
-func (s *server) exchanged(next http.Handler) http.Handler {
+// withRequestInfo assigns the request ID, echoes the trace header, and records logs and metrics.
+// It omits the query and body, which contain keys.
+func (s *server) withRequestInfo(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		start := time.Now()
-		x := &exchange{id: requestID(r), traceparent: traceparent(r), header: r.Header}
+		x := &requestInfo{id: requestID(r), traceparent: traceparent(r), header: r.Header}
 		w.Header().Set(requestIDHeader, x.id)
 		if x.traceparent != "" {
 			w.Header().Set(traceparentHeader, x.traceparent)
 		}
-		counted := &countedWriter{ResponseWriter: w}
-		ctx := context.WithValue(r.Context(), exchangeKey{}, x)
-		next.ServeHTTP(counted, r.WithContext(ctx))
-		s.observed(ctx, x, Observed{Route: x.route, Method: r.Method, Status: counted.status, Took: time.Since(start)})
+		recorder := &statusWriter{ResponseWriter: w}
+		ctx := context.WithValue(r.Context(), requestInfoKey{}, x)
+		next.ServeHTTP(recorder, r.WithContext(ctx))
+		s.observe(ctx, x, Observed{Route: x.route, Method: r.Method, Status: recorder.status, Took: time.Since(start)})
 	})
 }
 
-func (s *server) observed(ctx context.Context, x *exchange, o Observed) {
+func (s *server) observe(ctx context.Context, x *requestInfo, o Observed) {
 	if o.Status == 0 {
 		o.Status = http.StatusOK
 	}
@@ -71,11 +71,11 @@ func (s *server) observed(ctx context.Context, x *exchange, o Observed) {
 	if !s.log.Enabled(ctx, level) {
 		return
 	}
-	s.log.Log(ctx, level, "Answered a request", "request_id", x.id, "traceparent", x.traceparent,
+	s.log.Log(ctx, level, "Handled a request", "request_id", x.id, "traceparent", x.traceparent,
 		"method", o.Method, "route", x.route, "client", x.client.Name, "status", o.Status, "seconds", o.Took.Seconds())
 }
 
-// requestID is the caller's, if it can be logged and sent back, or a new one.
+// requestID returns the caller's ID if it is safe to log and echo, or else a new one.
 func requestID(r *http.Request) string {
 	id := r.Header.Get(requestIDHeader)
 	if id == "" || len(id) > maxRequestID || strings.ContainsFunc(id, func(c rune) bool { return c <= ' ' || c > '~' }) {
@@ -84,8 +84,7 @@ func requestID(r *http.Request) string {
 	return id
 }
 
-// traceparent is the header of W3C Trace Context, if it has its form:
-// version-trace id-parent id-flags, in hex.
+// traceparent returns the W3C Trace Context header if it is well formed.
 func traceparent(r *http.Request) string {
 	text := r.Header.Get(traceparentHeader)
 	parts := strings.Split(text, "-")
@@ -98,13 +97,13 @@ func traceparent(r *http.Request) string {
 	return text
 }
 
-// countedWriter remembers the status.
-type countedWriter struct {
+// statusWriter records the response status.
+type statusWriter struct {
 	http.ResponseWriter
 	status int
 }
 
-func (w *countedWriter) WriteHeader(status int) {
+func (w *statusWriter) WriteHeader(status int) {
 	if w.status == 0 {
 		w.status = status
 	}
@@ -112,4 +111,4 @@ func (w *countedWriter) WriteHeader(status int) {
 }
 
 // Unwrap lets http.ResponseController reach the connection, for read deadlines.
-func (w *countedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

@@ -9,19 +9,19 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestExchange: number and trace are echoed and logged, what cannot be is replaced.
-func TestExchange(t *testing.T) {
+// TestRequestInfo checks that valid request IDs and trace headers are echoed and logged.
+func TestRequestInfo(t *testing.T) {
 	t.Parallel()
 	var seen []Observed
 	b := setup(t, func(c *Config) { c.Observe = func(o Observed) { o.Took = 0; seen = append(seen, o) } })
 	const trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-	a := b.check(t, "gw", questionBody(t), "X-Request-Id", "r-1", "traceparent", trace)
+	a := b.check(t, "gw", requestBody(t), "X-Request-Id", "r-1", "traceparent", trace)
 	require.Equal(t, []string{"r-1", trace}, []string{a.header.Get("X-Request-Id"), a.header.Get("Traceparent")})
 	for _, word := range []string{"request_id=r-1", trace, "client=gw", "status=200", "route=/v1/check-and-register"} {
 		require.Contains(t, b.log.String(), word)
 	}
 	for _, bad := range []string{"", "a b", strings.Repeat("x", 129), "ä"} {
-		a = b.check(t, "gw", questionBody(t), "X-Request-Id", bad, "traceparent", bad+"00-zz")
+		a = b.check(t, "gw", requestBody(t), "X-Request-Id", bad, "traceparent", bad+"00-zz")
 		require.NoError(t, uuid.Validate(a.header.Get("X-Request-Id")), bad)
 		require.Empty(t, a.header.Get("Traceparent"))
 	}

@@ -15,9 +15,9 @@ import (
 )
 
 type explainInput struct {
-	Scope string `query:"scope" example:"acme:as4" doc:"with key: tenant:flow, or the flow alone as in a call"`
-	Key   string `query:"key" doc:"with scope: canonical, or any other, which counts as hdr:<encoded>"`
-	Place string `query:"place" maxLength:"600" example:"duplicates/3/1290" doc:"instead: topic/partition/offset of a raw record or of its copy in clean, duplicates or dead-letter, or api:client/attempt of a call"`
+	Scope string `query:"scope" example:"acme:as4" doc:"tenant:flow; requires key. The tenant is optional as in check-and-register"`
+	Key   string `query:"key" doc:"dedup key; requires scope. A non-canonical key becomes hdr:<encoded>"`
+	Place string `query:"place" maxLength:"600" example:"duplicates/3/1290" doc:"alternative to scope and key: topic/partition/offset of a raw or output record, or api:client/attempt"`
 	SpanInput
 }
 
@@ -26,10 +26,10 @@ type explainOutput struct{ Body client.Explanation }
 func (s *server) explainRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "explain", Method: http.MethodGet, Path: "/v1/explain",
-		Summary: "Why a record, or the copies of a key, got their verdicts, in words",
-		Description: "By scope and key, or by place: of a raw record the flow's extractors run again, and the verdict is decided again by the row as it is. " +
-			"Where the raw record is gone, the ledger tells, and the copy that was named; since and until then bound what no index finds (default: the last 30 days). " +
-			"Of the sightings, those that are kept one by one.",
+		Summary: "Explain the verdicts of a record or key",
+		Description: "Takes scope and key, or place. For a place, the server reruns the flow's extractors and compares the result with the recorded verdict. " +
+			"If the raw record has expired, it uses the ledger and the output record; since and until then bound the scan (default: the last 30 days). " +
+			"Duplicates beyond sightings.keep_per_key are not listed.",
 	}, auth.RoleRead, s.explain, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -37,38 +37,38 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 	c := clientOf(ctx)
 	switch {
 	case in.Place != "" && (in.Scope != "" || in.Key != ""):
-		return nil, faulty(client.CodeQueryMalformed, "query.place", "leave out scope and key")
+		return nil, invalidField(client.CodeQueryMalformed, "query.place", "cannot be combined with scope or key")
 	case in.Place != "":
 		return s.explainPlace(ctx, in)
 	case in.Scope == "" || in.Key == "":
-		return nil, faulty(client.CodeQueryMalformed, "query.place", "write place, or scope and key")
+		return nil, invalidField(client.CodeQueryMalformed, "query.place", "is required unless scope and key are given")
 	case in.Since != "" || in.Until != "":
-		return nil, faulty(client.CodeQueryMalformed, "query.since", "goes with place")
+		return nil, invalidField(client.CodeQueryMalformed, "query.since", "requires place")
 	}
-	key, problem := s.keyed(c, in.Scope, in.Key)
+	key, problem := s.ledgerKey(c, in.Scope, in.Key)
 	if problem != nil {
 		return nil, problem
 	}
 	a, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
 	if err != nil {
-		return nil, s.askProblem(ctx, err)
+		return nil, s.queryProblem(ctx, err)
 	}
 	if len(a.Events) == 0 {
-		return nil, s.askProblem(ctx, ledger.ErrNotFound)
+		return nil, s.queryProblem(ctx, ledger.ErrNotFound)
 	}
 	out := &explainOutput{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}}}
-	s.tellEvents(&out.Body, a)
+	s.describeEvents(&out.Body, a)
 	return out, nil
 }
 
-// tellEvents words a history.
-func (s *server) tellEvents(out *client.Explanation, a *ledger.History) {
+// describeEvents adds one sentence per event to out.
+func (s *server) describeEvents(out *client.Explanation, a *ledger.History) {
 	now := time.Now()
 	if out.Complete = a.Next == ""; out.Complete {
 		out.Next = explain.Next(a.Events, now)
 	}
-	for _, told := range explain.History(a.Events, now, explain.WindowsOf(s.cfg.Flows.Set)) {
-		out.Items = append(out.Items, client.Sentence{Words: told.Words, At: client.Time(told.At)})
+	for _, sentence := range explain.History(a.Events, now, explain.WindowsOf(s.cfg.Flows.Set)) {
+		out.Items = append(out.Items, client.Sentence{Words: sentence.Words, At: client.Time(sentence.At)})
 	}
 }
 
@@ -77,7 +77,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 	if problem != nil {
 		return nil, problem
 	}
-	place, problem := placeIn(in.Place, "query.place")
+	place, problem := parsePlace(in.Place, "query.place")
 	if problem != nil {
 		return nil, problem
 	}
@@ -85,39 +85,39 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 	if err != nil {
 		return nil, s.inspectProblem(ctx, err)
 	}
-	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.tellPlace(in.Place, report)}}
+	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
 	if report.History != nil {
-		s.tellEvents(&out.Body, report.History)
+		s.describeEvents(&out.Body, report.History)
 	}
 	return out, nil
 }
 
-func (s *server) tellPlace(place string, q *explain.Placed) *client.RecordExplanation {
+func (s *server) describeRecord(place string, q *explain.Report) *client.RecordExplanation {
 	verdict, reason := q.Verdict()
-	told := &client.RecordExplanation{Place: place, Copy: q.Copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
+	out := &client.RecordExplanation{Place: place, Copy: q.Copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
 	if verdict != 0 {
-		told.Status = verdict.String()
+		out.Status = verdict.String()
 	}
 	if q.Origin.Gate != 0 {
 		o := originOf(&q.Origin, q.Topic)
-		told.Origin = &o
+		out.Origin = &o
 	}
 	if q.Row != nil {
 		r := s.registrationOf(q.Row)
-		told.Registration = &r
+		out.Registration = &r
 	}
 	if q.Sighting != nil {
 		x := sightingOf(q.Sighting)
-		told.Sighting = &x
+		out.Sighting = &x
 	}
 	if t := q.Today; t != nil {
-		told.Today = &client.Evaluation{
+		out.Today = &client.Evaluation{
 			Status: t.Verdict.String(), Reason: t.Reason, Differs: q.Differs(), Scope: t.Registration.Account, Key: t.Key,
 			PayloadSHA256: hex.EncodeToString(t.Registration.PayloadSHA256[:]), Tried: t.Tried,
 		}
 		if len(t.Registration.Keys) > 0 {
-			told.Today.LedgerScope = t.Registration.Keys[0].Scope
+			out.Today.LedgerScope = t.Registration.Keys[0].Scope
 		}
 	}
-	return told
+	return out
 }

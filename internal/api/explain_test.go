@@ -20,8 +20,7 @@ func (noHistory) History(context.Context, *ledger.HistoryQuery) (*ledger.History
 	return &ledger.History{}, nil
 }
 
-// TestExplain: the ledger's scope and the canonical key are asked for; the words are
-// those of the history.
+// TestExplain checks that the history is queried by ledger scope and canonical key.
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

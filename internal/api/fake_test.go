@@ -57,7 +57,7 @@ func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Call) (*ledger.Cal
 	return answer, nil
 }
 
-// known is what Redis alone answers.
+// known returns only the cache hits.
 func (f *fakeLedger) known(calls []ledger.Call) *ledger.CallAnswer {
 	answer := &ledger.CallAnswer{Called: make([]ledger.Called, len(calls))}
 	for i := range calls {

@@ -16,8 +16,8 @@ import (
 )
 
 type flowsInput struct {
-	Scope string `query:"scope" required:"true" minLength:"1" example:"acme:as2" doc:"tenant:flow, or the flow alone as in a call"`
-	Key   string `query:"key" doc:"canonical key without the date of with_date, or any other, which counts as hdr:<encoded>"`
+	Scope string `query:"scope" required:"true" minLength:"1" example:"acme:as2" doc:"tenant:flow; the tenant is optional as in check-and-register"`
+	Key   string `query:"key" doc:"dedup key without the with_date suffix; a non-canonical key becomes hdr:<encoded>"`
 }
 
 type flowsOutput struct{ Body client.Flow }
@@ -25,7 +25,7 @@ type flowsOutput struct{ Body client.Flow }
 func (s *server) flowsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "explainFlow", Method: http.MethodGet, Path: "/v1/flows",
-		Summary: "Which rule gives each setting of a flow, by file and line",
+		Summary: "Show a flow's settings and the rule that sets each",
 	}, auth.RoleRead, s.flows, http.StatusUnprocessableEntity)
 }
 
@@ -42,31 +42,31 @@ func (s *server) flows(ctx context.Context, in *flowsInput) (*flowsOutput, error
 		case "":
 			key = canonical
 		case msgkey.HeaderKeyTooLong:
-			return nil, faulty(rules.KeyTooLong, "query.key", "is too long")
+			return nil, invalidField(rules.KeyTooLong, "query.key", "is too long")
 		default:
-			return nil, faulty(rules.KeyEmpty, "query.key", "is empty but for blanks")
+			return nil, invalidField(rules.KeyEmpty, "query.key", "must not be blank")
 		}
 	}
 	flow, known := explain.OfFlow(s.cfg.Flows.Set, scope.String(), key)
 	if !known {
 		return nil, unknownFlow("query.scope")
 	}
-	hideOthers(c, scope, flow.Settings)
+	hideOtherTenants(c, scope, flow.Settings)
 	return &flowsOutput{Body: flow}, nil
 }
 
-// faulty is a problem of one place of a request.
-func faulty(code, at, message string) *Problem {
+// invalidField reports one invalid field.
+func invalidField(code, at, message string) *Problem {
 	return newProblem(code, at+": "+message, client.FieldError{Location: at, Message: message})
 }
 
 func unknownFlow(at string) *Problem {
-	return faulty(rules.FlowUnknown, at, "no rule speaks of this flow and builtin_rules is false")
+	return invalidField(rules.FlowUnknown, at, "no rule matches this flow and builtin_rules is false")
 }
 
-// hideOthers leaves out what rules match where it may name other tenants: a rule for
-// {acme,beta}:as2 tells acme that there is a beta.
-func hideOthers(c *auth.Client, scope topics.Scope, settings []client.FlowSetting) {
+// hideOtherTenants removes match patterns that may name other tenants: {acme,beta}:as2 would reveal
+// beta to acme.
+func hideOtherTenants(c *auth.Client, scope topics.Scope, settings []client.FlowSetting) {
 	if c.AllTenants() {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"dedupledger/internal/rules"
 )
 
-// TestFlows: each setting with its place, and no word of other tenants.
+// TestFlows checks that settings have their source and reveal no other tenant.
 func TestFlows(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -15,7 +15,7 @@ import (
 	"dedupledger/topics"
 )
 
-func TestHalfPair(t *testing.T) {
+func TestLoneSurrogate(t *testing.T) {
 	t.Parallel()
 	for text, half := range map[string]bool{
 		`"\ud83d\ude00"`: false, `"\uD83D\uDE00 \u0041"`: false, `"\\ud800"`: false, `"\\\\"`: false, `"\""`: false, `""`: false,
@@ -23,12 +23,11 @@ func TestHalfPair(t *testing.T) {
 		`"\ud83d\u0041"`: true, `"\uDFFF"`: true, `"\ue000\ud7ff"`: false,
 	} {
 		require.True(t, json.Valid([]byte(text)), text)
-		require.Equal(t, half, halfPair([]byte(text)), text)
+		require.Equal(t, half, hasLoneSurrogate([]byte(text)), text)
 	}
 }
 
-// TestMemberTwice: no reader's choice between two members of one name is taken, however
-// the name is spelled; what lies deeper or in a text is no member of the object.
+// TestMemberTwice rejects duplicate top-level members, however they are escaped.
 func TestMemberTwice(t *testing.T) {
 	t.Parallel()
 	for text, twice := range map[string]bool{
@@ -52,8 +51,7 @@ func TestMemberTwice(t *testing.T) {
 	}
 }
 
-// FuzzReadItem: whatever comes in is refused with a code of the list, or is an item
-// whose key is exactly the text that the JSON says, as another reader has it.
+// FuzzReadItem checks that input gets a known problem code or the key that encoding/json finds.
 func FuzzReadItem(f *testing.F) {
 	for _, seed := range []string{
 		`{"scope":"acme:as4","key":"1@x","payloadSha256":"` + hashA + `","ttlSeconds":60}`,
@@ -69,7 +67,7 @@ func FuzzReadItem(f *testing.F) {
 	c := &auth.Client{Name: "gw", Tenants: bound(f, "acme")}
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		it, o := readItem(raw, "body")
-		q, problem := s.ask(c, it, o)
+		q, problem := s.buildRequest(c, it, o)
 		if problem != nil {
 			require.NotZero(t, kindOf(problem.Code).status)
 			require.NotEmpty(t, problem.Errors)

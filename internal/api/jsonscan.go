@@ -54,14 +54,13 @@ func unquote(quoted []byte) string {
 		return string(quoted[1 : len(quoted)-1])
 	}
 	var text string
-	_ = json.Unmarshal(quoted, &text) // it is valid
+	_ = json.Unmarshal(quoted, &text) // already validated
 	return text
 }
 
-// halfPair finds a \u escape of a surrogate without its other half (RFC 8259 §8.2).
-// The text is valid JSON, so a backslash stands in strings only and has a whole
-// escape behind it.
-func halfPair(raw []byte) bool {
+// hasLoneSurrogate finds an unpaired surrogate escape (RFC 8259 §8.2). raw is valid JSON, so every
+// backslash starts a complete escape.
+func hasLoneSurrogate(raw []byte) bool {
 	for {
 		i := bytes.IndexByte(raw, '\\')
 		if i < 0 {

@@ -16,9 +16,9 @@ import (
 )
 
 type keyInput struct {
-	Scope   string `query:"scope" example:"acme:as2" doc:"tenant:flow whose chain and options are used; shows every extractor tried. Not beside format and lenient"`
-	Format  string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the header dedup-key, then what the body looks like"`
-	Lenient bool   `query:"lenient" doc:"do not look at trailers, as a rule with lenient: true"`
+	Scope   string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
+	Format  string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
+	Lenient bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
 	RawBody []byte `contentType:"*/*"`
 }
 
@@ -27,20 +27,20 @@ type keyOutput struct{ Body *client.KeyReport }
 func (s *server) keyRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "keyOf", Method: http.MethodPost, Path: "/v1/key",
-		Summary: "The key and the hashes of a message, as the filter finds them",
-		Description: "The body is the message, its headers are the record's (Message-ID, AS2-From, Content-Type, dedup-key, …). " +
-			"Nothing is stored or looked up. A message without a key is answered with the closed code.",
+		Summary: "Extract a message's key and hashes",
+		Description: "Send the message as the body and its record headers as HTTP headers (Message-ID, AS2-From, Content-Type, dedup-key, …). " +
+			"Nothing is stored or looked up. If there is no key, the response has a reason code.",
 	}, auth.RoleRegister, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
-	s.api.OpenAPI().Paths["/v1/key"].Post.RequestBody.Required = false // no message is one, too: empty_payload
+	s.api.OpenAPI().Paths["/v1/key"].Post.RequestBody.Required = false // an empty body gives empty_payload
 }
 
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
-	header := recordHeaders(exchangeOf(ctx).header)
+	header := recordHeaders(requestInfoOf(ctx).header)
 	if in.Scope == "" {
 		return keyOfFormat(in, header)
 	}
 	if in.Format != "" || in.Lenient {
-		return nil, faulty(client.CodeQueryMalformed, "query.scope", "takes the flow's own chain and options: leave out format and lenient")
+		return nil, invalidField(client.CodeQueryMalformed, "query.scope", "cannot be combined with format or lenient")
 	}
 	c := clientOf(ctx)
 	scope, problem := s.scopeOf(c, in.Scope, "query.scope")
@@ -51,7 +51,7 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 		return nil, unknownFlow("query.scope")
 	}
 	k := s.cfg.Flows.Key(scope, in.RawBody, header)
-	hideOthers(c, scope, k.Flow.Settings)
+	hideOtherTenants(c, scope, k.Flow.Settings)
 	return &keyOutput{Body: k}, nil
 }
 
@@ -65,16 +65,15 @@ func keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, error) {
 		return &keyOutput{Body: extract(in.RawBody)}, nil
 	}
 	if _, is := errors.AsType[*msgkey.UnknownError](err); is {
-		return nil, faulty(client.CodeFormat, "query.format", "write one of "+strings.Join(msgkey.Names(), ", "))
+		return nil, invalidField(client.CodeFormat, "query.format", "must be one of "+strings.Join(msgkey.Names(), ", "))
 	}
 	if option, is := errors.AsType[*msgkey.OptionError](err); is {
-		return nil, faulty(client.CodeQueryMalformed, "header."+explain.PointersHeader, option.Why)
+		return nil, invalidField(client.CodeQueryMalformed, "header."+explain.PointersHeader, option.Why)
 	}
 	return nil, err
 }
 
-// recordHeaders takes the headers of a request for those of a record: counted from the
-// last, names in any case. What was sent to the service itself is none of them.
+// recordHeaders exposes HTTP headers as record headers, except credentials.
 func recordHeaders(h http.Header) explain.Headers {
 	return func(name string, back int) ([]byte, bool) {
 		canonical := http.CanonicalHeaderKey(name)

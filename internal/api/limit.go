@@ -12,17 +12,16 @@ import (
 	"dedupledger/internal/api/auth"
 )
 
-// limits counts what each client asks, in this process. Clients are those of the
-// tokens file, so there are no more than it names.
+// limits holds this process's rate limiters. The tokens file bounds their number.
 type limits struct {
 	now func() time.Time
 
 	mu sync.Mutex
-	of map[string]*rate.Limiter // by name: entries of one name are one client
+	of map[string]*rate.Limiter // by client name
 }
 
-// take counts n items. A batch costs what its items do, but at most what a second
-// allows: a larger one could otherwise never be asked.
+// take charges n items, capped at one second's allowance so that a large batch can
+// still pass.
 func (l *limits) take(c *auth.Client, n int) *Problem {
 	if c.Rate <= 0 || n <= 0 {
 		return nil
@@ -31,7 +30,7 @@ func (l *limits) take(c *auth.Client, n int) *Problem {
 	if limiter.AllowN(l.now(), min(n, limiter.Burst())) {
 		return nil
 	}
-	return newProblem(client.CodeRateLimited, "The client "+c.Name+" may ask "+strconv.FormatFloat(c.Rate, 'f', -1, 64)+" a second.")
+	return newProblem(client.CodeRateLimited, "The client "+c.Name+" is limited to "+strconv.FormatFloat(c.Rate, 'f', -1, 64)+" items per second.")
 }
 
 func (l *limits) limiter(c *auth.Client) *rate.Limiter {
@@ -46,7 +45,7 @@ func (l *limits) limiter(c *auth.Client) *rate.Limiter {
 		}
 		limiter = rate.NewLimiter(rate.Limit(c.Rate), burst)
 		l.of[c.Name] = limiter
-	case limiter.Limit() != rate.Limit(c.Rate): // the file was changed
+	case limiter.Limit() != rate.Limit(c.Rate): // the tokens file changed
 		limiter.SetLimitAt(l.now(), rate.Limit(c.Rate))
 		limiter.SetBurstAt(l.now(), burst)
 	}

@@ -11,7 +11,7 @@ import (
 	"dedupledger/internal/api/auth"
 )
 
-// TestRate: a client has what a second allows, by name, and a batch costs its items.
+// TestRate checks the per-client limit, and that a batch is charged per item.
 func TestRate(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(0, 0)
@@ -37,16 +37,16 @@ func TestRate(t *testing.T) {
 
 	b := setup(t)
 	for range 3 {
-		require.Equal(t, http.StatusOK, b.check(t, "slow", questionBody(t)).status)
+		require.Equal(t, http.StatusOK, b.check(t, "slow", requestBody(t)).status)
 	}
-	requireProblem(t, b.check(t, "slow", questionBody(t)), client.CodeRateLimited)
+	requireProblem(t, b.check(t, "slow", requestBody(t)), client.CodeRateLimited)
 	require.Len(t, b.ledger.chunks, 3)
 }
 
 // TestLimitsOfTheConfiguration: what is configured is the limit, to the byte and item.
 func TestLimitsOfTheConfiguration(t *testing.T) {
 	t.Parallel()
-	body := questionBody(t)
+	body := requestBody(t)
 	b := setup(t, func(c *Config) { c.MaxBody, c.BatchLimit = int64(len(body)), 1 })
 	require.Equal(t, http.StatusOK, b.check(t, "gw", body).status)
 	requireProblem(t, b.check(t, "gw", body+" "), client.CodeTooLarge)

@@ -9,8 +9,8 @@ import (
 	"dedupledger/client"
 )
 
-// TestNowhere: what no endpoint answers has the same form.
-func TestNowhere(t *testing.T) {
+// TestUnknownRoute checks that 404 and 405 are problem details too.
+func TestUnknownRoute(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for path, code := range map[string]string{"/v1/nothing": client.CodeNotFound, "/v1/flows/": client.CodeNotFound, "/": client.CodeNotFound} {

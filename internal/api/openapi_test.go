@@ -11,7 +11,7 @@ import (
 
 var update = flag.Bool("update", false, "write openapi.json anew")
 
-// TestOpenAPI: the document that is checked in, and served, is that of the endpoints.
+// TestOpenAPI checks that openapi.json is current and is served.
 func TestOpenAPI(t *testing.T) {
 	t.Parallel()
 	made, err := json.MarshalIndent(newServer(Config{}).api.OpenAPI(), "", "  ")
@@ -30,8 +30,7 @@ func TestOpenAPI(t *testing.T) {
 	require.Equal(t, "3.1.0", served.body["openapi"])
 }
 
-// TestDocumentOfPlaces: the document promises no body of a dismissal that is refused
-// for its form.
+// TestDocumentOfPlaces checks that the dismiss schema forbids what the handler rejects.
 func TestDocumentOfPlaces(t *testing.T) {
 	t.Parallel()
 	places := newServer(Config{}).api.OpenAPI().Components.Schemas.Map()["DismissRequest"].Properties["places"]

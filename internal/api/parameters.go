@@ -11,32 +11,32 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// cursorParameter alone may be empty: that is the first page.
+// cursorParameter is the only parameter that may be empty, meaning the first page.
 const cursorParameter = "cursor"
 
-// checkQuery refuses what huma would pass over, so that no search is wider than it was
-// meant: ?tenant=$UNSET is not a question about all tenants.
+// checkQuery rejects what huma would ignore, so that ?tenant=$UNSET does not search all
+// tenants.
 func checkQuery(raw string) *Problem {
 	if raw == "" {
 		return nil
 	}
 	query, err := url.ParseQuery(raw)
 	if err != nil {
-		return faulty(client.CodeQueryMalformed, "query", "is not URL-encoded: write % as %25 and ; as %3B")
+		return invalidField(client.CodeQueryMalformed, "query", "is not URL-encoded: write % as %25 and ; as %3B")
 	}
 	for _, name := range slices.Sorted(maps.Keys(query)) {
 		switch values := query[name]; {
 		case len(values) > 1:
-			return faulty(client.CodeQueryMalformed, "query."+shown(name), "is given twice: write it once")
+			return invalidField(client.CodeQueryMalformed, "query."+excerpt(name), "must not be given twice")
 		case values[0] == "" && name != cursorParameter:
-			return faulty(client.CodeQueryMalformed, "query."+shown(name), "is empty: write a value, or leave it out")
+			return invalidField(client.CodeQueryMalformed, "query."+excerpt(name), "must not be empty")
 		}
 	}
 	return nil
 }
 
-// documentParameters writes down the forms that the endpoints check themselves, with
-// codes of their own. It changes copies: huma validates by the originals.
+// documentParameters adds the patterns that handlers check themselves. It edits copies, because huma
+// validates against the originals.
 func (s *server) documentParameters() {
 	for _, path := range s.api.OpenAPI().Paths {
 		for _, op := range []*huma.Operation{path.Get, path.Post} {

@@ -9,8 +9,8 @@ import (
 	"dedupledger/client"
 )
 
-// TestNoParameterIsPassedOver: each of these would be a wider question than was meant.
-func TestNoParameterIsPassedOver(t *testing.T) {
+// TestNoParameterIsIgnored rejects parameters that would widen a search if ignored.
+func TestNoParameterIsIgnored(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for query, says := range map[string]string{

@@ -16,7 +16,7 @@ import (
 	"dedupledger/topics"
 )
 
-// fakeRecorder remembers acts.
+// fakeRecorder stores audit events.
 type fakeRecorder struct {
 	of   []ledger.Key
 	acts []ledger.Action
@@ -31,11 +31,10 @@ func (f *fakeRecorder) Record(_ context.Context, of ledger.Key, a *ledger.Action
 	return int64(len(f.acts)), nil
 }
 
-// TestPayload: the bytes come from the copy, or from raw where it has left them out, as
-// something that no browser shows; who read them is recorded first.
+// TestPayload checks the payload's source, the download headers and the audit event.
 func TestPayload(t *testing.T) {
 	t.Parallel()
-	b, kafka := placed(t)
+	b, kafka := setupWithRecords(t)
 	recorder := &fakeRecorder{}
 	acted := map[string]int{}
 	b.cfg.Record, b.cfg.Acted = recorder, func(kind, outcome string) { acted[kind+" "+outcome]++ }
@@ -91,24 +90,23 @@ func TestPayload(t *testing.T) {
 	require.Equal(t, map[string]int{"payload done": 5, "payload refused": 6, "payload error": 2}, acted)
 }
 
-// TestPayloadKeepsTenantsApart: another tenant's bytes are not there, and nothing is
-// recorded of the try.
+// TestPayloadKeepsTenantsApart expects 404 and no audit event for another tenant's payload.
 func TestPayloadKeepsTenantsApart(t *testing.T) {
 	t.Parallel()
-	b, kafka := placed(t)
+	b, kafka := setupWithRecords(t)
 	recorder := &fakeRecorder{}
 	b.cfg.Record = recorder
 	b.handler = New(b.cfg)
 	kafka.put(t, "duplicates/3/1", "acme:as4", "x", copyHeaders("DRIFT", "acme:as4", "raw-ingest.as2/3/1", "x")...)
 	kafka.put(t, "raw-ingest.as2/3/1", "acme:as4", "x", topics.HeaderKey, "1@x")
 	kafka.put(t, "raw-ingest.as2/3/2", "no scope", "x", topics.HeaderKey, "1@x")
-	told := map[string]bool{}
+	out := map[string]bool{}
 	for _, place := range []string{"duplicates/3/1", "raw-ingest.as2/3/1", "raw-ingest.as2/3/2", "duplicates/3/404"} {
 		a := b.send(t, http.MethodGet, "/v1/sightings/payload?place="+place, "beta", "")
 		requireProblem(t, a, client.CodeNotFound)
-		told[a.body["detail"].(string)] = true
+		out[a.body["detail"].(string)] = true
 	}
-	require.Equal(t, map[string]bool{nothingThere: true}, told)
+	require.Equal(t, map[string]bool{hiddenDetail: true}, out)
 	require.Empty(t, recorder.acts)
 	require.Equal(t, http.StatusOK, b.send(t, http.MethodGet, "/v1/sightings/payload?place=duplicates/3/1", "all", "").status, "the control")
 	requireProblem(t, b.send(t, http.MethodGet, "/v1/sightings/payload?place=duplicates/3/1", "auditor", ""), client.CodeAuthRole)

@@ -25,7 +25,7 @@ func testRouter(t *testing.T) *topics.Router {
 	return r
 }
 
-// fakeRecords is a Kafka of a few records; what it has not is a hole.
+// fakeRecords holds a few records and reports any other offset as a hole.
 type fakeRecords struct {
 	at    map[string]*records.Record
 	fail  map[string]error
@@ -111,8 +111,7 @@ func TestDismissByACopy(t *testing.T) {
 	require.Empty(t, b.ask.acts)
 }
 
-// TestPlacesOfOthersAreNotThere: whoever is of some tenants alone cannot tell another
-// tenant's record from none, by a word.
+// TestPlacesOfOthersAreNotThere checks that another tenant's record looks like a missing one.
 func TestPlacesOfOthersAreNotThere(t *testing.T) {
 	t.Parallel()
 	kafka := &fakeRecords{fail: map[string]error{}}
@@ -126,24 +125,24 @@ func TestPlacesOfOthersAreNotThere(t *testing.T) {
 		c.Records = kafka
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
 	})
-	told := map[string]bool{}
+	out := map[string]bool{}
 	for _, at := range []string{"duplicates/0/1", "duplicates/0/2", "duplicates/0/3", "duplicates/0/4", "duplicates/0/5", "duplicates/0/6", "duplicates/0/7", "duplicates/0/8", "duplicates/0/9"} {
 		item := first(b.send(t, http.MethodPost, "/v1/dismiss", "acme", `{"places":["`+at+`"],"reason":"x"}`))
-		told[item["problem"].(map[string]any)["detail"].(string)] = true
+		out[item["problem"].(map[string]any)["detail"].(string)] = true
 	}
-	require.Equal(t, map[string]bool{nothingThere: true}, told)
+	require.Equal(t, map[string]bool{hiddenDetail: true}, out)
 	require.Empty(t, b.ask.acts, "nothing is looked up in the ledger")
 	require.NotContains(t, b.log.String(), "beta")
 
 	// Who may see everything is told why.
-	for at, want := range map[string]string{"duplicates/0/5": "there is no record yet", "duplicates/0/7": "kept no more", "duplicates/0/9": "no record has this offset"} {
+	for at, want := range map[string]string{"duplicates/0/5": "there is no record yet", "duplicates/0/7": "has expired", "duplicates/0/9": "no record has this offset"} {
 		problem := first(b.send(t, http.MethodPost, "/v1/dismiss", "all", `{"places":["`+at+`"],"reason":"x"}`))["problem"].(map[string]any)
 		require.Contains(t, problem["detail"], want)
 		require.Equal(t, at == "duplicates/0/7", problem["code"] == client.CodePayloadExpired)
 	}
 }
 
-// TestKafkaDoesNotAnswer: it is told apart from a record that is not there.
+// TestKafkaDoesNotAnswer distinguishes an outage from a missing record.
 func TestKafkaDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	kafka := &fakeRecords{fail: map[string]error{
@@ -151,7 +150,7 @@ func TestKafkaDoesNotAnswer(t *testing.T) {
 		"duplicates/0/2": &records.DeniedError{MissingError: acl.MissingError{Rights: acl.Serve([]acl.Name{acl.Named("duplicates")})}},
 	}}
 	b := setup(t, func(c *Config) { c.Records = kafka })
-	for at, want := range map[string]string{"duplicates/0/1": "Kafka did not answer", "duplicates/0/2": "may not read this topic"} {
+	for at, want := range map[string]string{"duplicates/0/1": "Kafka is unavailable", "duplicates/0/2": "may not read this topic"} {
 		problem := first(b.send(t, http.MethodPost, "/v1/dismiss", "all", `{"places":["`+at+`"],"reason":"x"}`))["problem"].(map[string]any)
 		require.Equal(t, []any{client.CodeRecordsUnavailable, 503.0}, []any{problem["code"], problem["status"]})
 		require.Contains(t, problem["detail"], want)

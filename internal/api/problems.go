@@ -10,19 +10,19 @@ import (
 	"dedupledger/ledger"
 )
 
-// kind is what all problems of a code have in common.
+// kind is the status and title of a problem code.
 type kind struct {
 	status int
 	title  string
 }
 
-// kindOf knows every code; the zero kind is of none.
+// kindOf returns the zero kind for an unknown code.
 func kindOf(code string) kind {
 	switch code {
 	case client.CodeJSONMalformed:
-		return kind{http.StatusBadRequest, "The body is not the JSON that is asked for"}
+		return kind{http.StatusBadRequest, "The JSON body is malformed"}
 	case client.CodeUnknownMember:
-		return kind{http.StatusBadRequest, "The body has a member that is not known"}
+		return kind{http.StatusBadRequest, "The body has an unknown member"}
 	case client.CodeAuthMissing:
 		return kind{http.StatusUnauthorized, "Credentials are missing"}
 	case client.CodeAuthInvalid:
@@ -30,50 +30,50 @@ func kindOf(code string) kind {
 	case client.CodeAuthRole:
 		return kind{http.StatusForbidden, "The client lacks the role"}
 	case client.CodeScopeForbidden:
-		return kind{http.StatusForbidden, "The client may not ask about this tenant"}
+		return kind{http.StatusForbidden, "The client has no access to this tenant"}
 	case client.CodeNotFound:
-		return kind{http.StatusNotFound, "There is nothing of this name"}
+		return kind{http.StatusNotFound, "Not found"}
 	case client.CodeMethodNotAllowed:
-		return kind{http.StatusMethodNotAllowed, "The path has no such method"}
+		return kind{http.StatusMethodNotAllowed, "Method not allowed"}
 	case client.CodeRequestTimeout:
 		return kind{http.StatusRequestTimeout, "The body did not arrive in time"}
 	case ledger.CodeFedByKafka:
-		return kind{http.StatusConflict, "Records of Kafka feed this ledger scope"}
+		return kind{http.StatusConflict, "This ledger scope accepts only Kafka records"}
 	case client.CodeNotYours:
 		return kind{http.StatusConflict, "Another client or attempt registered the key"}
 	case client.CodeActionConflict:
-		return kind{http.StatusConflict, "The place is in another action"}
+		return kind{http.StatusConflict, "The request conflicts with another action"}
 	case client.CodePayloadExpired:
-		return kind{http.StatusGone, "The payload is kept no more"}
+		return kind{http.StatusGone, "The payload has expired"}
 	case client.CodeTooLarge:
 		return kind{http.StatusRequestEntityTooLarge, "The body is too large"}
 	case client.CodeMediaType:
-		return kind{http.StatusUnsupportedMediaType, "The body has another media type than is asked for"}
+		return kind{http.StatusUnsupportedMediaType, "Unsupported media type"}
 	case client.CodeRateLimited:
-		return kind{http.StatusTooManyRequests, "The client asks more often than it may"}
+		return kind{http.StatusTooManyRequests, "Rate limit exceeded"}
 	case client.CodeInternal:
-		return kind{http.StatusInternalServerError, "A fault of the service"}
+		return kind{http.StatusInternalServerError, "Internal server error"}
 	case client.CodeLedgerUnavailable:
-		return kind{http.StatusServiceUnavailable, "The ledger cannot answer"}
+		return kind{http.StatusServiceUnavailable, "The ledger is unavailable"}
 	case client.CodeBehindKafka:
-		return kind{http.StatusServiceUnavailable, "The ledger learns again what Kafka has committed"}
+		return kind{http.StatusServiceUnavailable, "The ledger may be behind Kafka"}
 	case client.CodeStarting:
 		return kind{http.StatusServiceUnavailable, "The service is starting"}
 	case client.CodeRecordsUnavailable:
-		return kind{http.StatusServiceUnavailable, "Kafka cannot be asked"}
+		return kind{http.StatusServiceUnavailable, "Kafka records are unavailable"}
 	case client.CodeSearchTimeout:
-		return kind{http.StatusGatewayTimeout, "The search did not end in time"}
+		return kind{http.StatusGatewayTimeout, "The search timed out"}
 	default:
 		return kindOfMember(code)
 	}
 }
 
-// kindOfMember knows the codes of what stands at a wrong value in a request.
+// kindOfMember covers the 422 codes for invalid values.
 func kindOfMember(code string) kind {
 	titles := map[string]string{
 		client.CodeScopeMalformed: "The scope is not tenant:flow",
 		client.CodeTenantMissing:  "The scope names no tenant",
-		rules.FlowUnknown:         "No rule speaks of this flow",
+		rules.FlowUnknown:         "No rule matches this flow",
 		rules.KeyEmpty:            "The key is empty",
 		rules.KeyTooLong:          "The key is too long",
 		client.CodePayloadSHA256:  "The payload hash is not 64 lower-case hex digits",
@@ -81,11 +81,11 @@ func kindOfMember(code string) kind {
 		client.CodeSourceService:  "sourceService is not 1 to 40 printable characters",
 		client.CodeAttempt:        "The attempt is not 1 to 200 printable characters",
 		client.CodeDurability:     "durability is neither strict nor the flow's",
-		client.CodeFormat:         "There is no such format",
+		client.CodeFormat:         "Unknown format",
 		client.CodeReasonMissing:  "The reason is missing",
-		client.CodeQueryMalformed: "A query parameter is not as it is asked for",
+		client.CodeQueryMalformed: "A query parameter is invalid",
 		client.CodeQueryTooWide:   "The query is too wide",
-		client.CodeRejected:       "The ledger cannot take these values",
+		client.CodeRejected:       "The ledger rejected a value",
 	}
 	if title, known := titles[code]; known {
 		return kind{http.StatusUnprocessableEntity, title}
@@ -93,15 +93,15 @@ func kindOfMember(code string) kind {
 	return kind{}
 }
 
-// retryAfter is when a caller whom the ledger or a limit turned away may come again.
+// retryAfter is the Retry-After of 429 and 503, in seconds.
 const retryAfter = "1"
 
 // Problem is the error type of every handler.
 type Problem = client.Problem
 
-func newProblem(code, detail string, faults ...client.FieldError) *Problem {
+func newProblem(code, detail string, fieldErrors ...client.FieldError) *Problem {
 	k := kindOf(code)
-	return &Problem{Type: "urn:dedup-ledger:problem:" + code, Title: k.title, Status: k.status, Code: code, Detail: detail, Errors: faults}
+	return &Problem{Type: "urn:dedup-ledger:problem:" + code, Title: k.title, Status: k.status, Code: code, Detail: detail, Errors: fieldErrors}
 }
 
 // problemResponse adds the methods that huma needs to send a Problem.
@@ -123,14 +123,14 @@ func (p problemResponse) GetHeaders() http.Header {
 
 const problemType = "application/problem+json"
 
-// shownValue bounds what is sent back of a wrong value.
-const shownValue = 100
+// maxExcerpt bounds an invalid value in a response, in bytes.
+const maxExcerpt = 100
 
-// shown is a text that came in, cut where it is long, and readable whatever it was.
-func shown(text string) string {
-	if len(text) > shownValue {
-		cut := text[:shownValue]
-		for len(cut) > 0 && !utf8.ValidString(cut) && len(cut) > shownValue-utf8.UTFMax {
+// excerpt truncates input and makes it valid UTF-8, for error responses.
+func excerpt(text string) string {
+	if len(text) > maxExcerpt {
+		cut := text[:maxExcerpt]
+		for len(cut) > 0 && !utf8.ValidString(cut) && len(cut) > maxExcerpt-utf8.UTFMax {
 			cut = cut[:len(cut)-1]
 		}
 		text = cut + "…"

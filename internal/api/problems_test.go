@@ -34,55 +34,55 @@ func TestProblems(t *testing.T) {
 		{"no JSON", "gw", `{"scope":`, nil, 400, client.CodeJSONMalformed, "body"},
 		{"no body", "gw", "", []string{"Content-Type", "application/json"}, 400, client.CodeJSONMalformed, ""},
 		{"no object", "gw", `[]`, nil, 400, client.CodeJSONMalformed, "body"},
-		{"two texts", "gw", questionBody(t) + questionBody(t), nil, 400, client.CodeJSONMalformed, "body"},
-		{"a number for a key", "gw", questionBody(t, "key", 7), nil, 400, client.CodeJSONMalformed, "body.key"},
-		{"a text for a number", "gw", questionBody(t, "ttlSeconds", "60"), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
-		{"a fraction", "gw", questionBody(t, "ttlSeconds", 1.5), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
-		{"a text for yes", "gw", questionBody(t, "fresh", "true"), nil, 400, client.CodeJSONMalformed, "body.fresh"},
-		{"not UTF-8", "gw", strings.Replace(questionBody(t), "1@x", "\xff", 1), nil, 400, client.CodeJSONMalformed, "body"},
-		{"half a pair", "gw", strings.Replace(questionBody(t), "1@x", `\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
-		{"the other half", "gw", strings.Replace(questionBody(t), "1@x", `a\udc00\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
-		{"a mistyped member", "gw", questionBody(t, "ttlSecond", 60), nil, 400, client.CodeUnknownMember, "body.ttlSecond"},
-		{"a member in another case", "gw", questionBody(t, "Scope", "acme:as4"), nil, 400, client.CodeUnknownMember, "body.Scope"},
-		{"no credentials", "", questionBody(t), nil, 401, client.CodeAuthMissing, ""},
-		{"unknown credentials", "who", questionBody(t), nil, 401, client.CodeAuthInvalid, ""},
-		{"no role", "auditor", questionBody(t), nil, 403, client.CodeAuthRole, ""},
-		{"another tenant", "gw", questionBody(t, "scope", "beta:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
-		{"another tenant, and more", "gw", questionBody(t, "scope", "beta:as4", "key", "", "ttlSeconds", 0), nil, 403, client.CodeScopeForbidden, "body.scope"},
-		{"a tenant that nobody has", "gw", questionBody(t, "scope", "no-one:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
-		{"Kafka's flow by rule", "gw", questionBody(t, "scope", "kafka-only"), nil, 409, ledger.CodeFedByKafka, ""},
-		{"a form", "gw", questionBody(t), []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, client.CodeMediaType, ""},
-		{"no media type", "gw", questionBody(t), []string{"Content-Type", ""}, 415, client.CodeMediaType, ""},
-		{"too large", "gw", questionBody(t, "key", strings.Repeat("x", 11<<20)), nil, 413, client.CodeTooLarge, ""},
-		{"no scope", "gw", questionBody(t, "scope", nil), nil, 422, client.CodeScopeMalformed, "body.scope"},
-		{"an empty scope", "gw", questionBody(t, "scope", ""), nil, 422, client.CodeScopeMalformed, "body.scope"},
-		{"two colons", "gw", questionBody(t, "scope", "acme:as4:x"), nil, 422, client.CodeScopeMalformed, "body.scope"},
-		{"no flow", "gw", questionBody(t, "scope", "acme:"), nil, 422, client.CodeScopeMalformed, "body.scope"},
-		{"a bare flow that is none", "two", questionBody(t, "scope", "a b"), nil, 422, client.CodeScopeMalformed, "body.scope"},
-		{"which tenant", "two", questionBody(t, "scope", "as4"), nil, 422, client.CodeTenantMissing, "body.scope"},
-		{"no rule", "all", questionBody(t, "scope", "gamma:as4"), nil, 422, rules.FlowUnknown, "body.scope"},
-		{"no key", "gw", questionBody(t, "key", nil), nil, 422, rules.KeyEmpty, "body.key"},
-		{"an empty key", "gw", questionBody(t, "key", ""), nil, 422, rules.KeyEmpty, "body.key"},
-		{"a blank key", "gw", questionBody(t, "key", " \t\r\n"), nil, 422, rules.KeyEmpty, "body.key"},
-		{"a long key", "gw", questionBody(t, "key", long), nil, 422, rules.KeyTooLong, "body.key"},
-		{"no hash", "gw", questionBody(t, "payloadSha256", nil), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
-		{"an upper-case hash", "gw", questionBody(t, "payloadSha256", strings.ToUpper(hashA)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
-		{"a short hash", "gw", questionBody(t, "payloadSha256", hashA[:63]), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
-		{"a hash of other letters", "gw", questionBody(t, "payloadSha256", strings.Repeat("g", 64)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
-		{"no window", "gw", questionBody(t, "ttlSeconds", 0), nil, 422, client.CodeTTL, "body.ttlSeconds"},
-		{"a window that is over", "gw", questionBody(t, "ttlSeconds", -1), nil, 422, client.CodeTTL, "body.ttlSeconds"},
-		{"a window above all", "gw", questionBody(t, "ttlSeconds", 34560001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
-		{"a window above every number", "gw", `{"ttlSeconds":1e999,` + questionBody(t)[1:], nil, 422, client.CodeTTL, "body.ttlSeconds"},
-		{"a window above the flow's", "gw", questionBody(t, "scope", "short", "ttlSeconds", 864001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
-		{"a long source", "gw", questionBody(t, "sourceService", strings.Repeat("ä", 41)), nil, 422, client.CodeSourceService, "body.sourceService"},
-		{"a source with NUL", "gw", questionBody(t, "sourceService", "a\x00"), nil, 422, client.CodeSourceService, "body.sourceService"},
-		{"an empty attempt", "gw", questionBody(t, "attempt", ""), nil, 422, client.CodeAttempt, "body.attempt"},
-		{"a long attempt", "gw", questionBody(t, "attempt", strings.Repeat("a", 201)), nil, 422, client.CodeAttempt, "body.attempt"},
-		{"a long attempt in the header", "gw", questionBody(t), []string{attemptHeader, strings.Repeat("a", 201)}, 422, client.CodeAttempt, "header.Idempotency-Key"},
-		{"an attempt that is no text", "gw", questionBody(t), []string{attemptHeader, "\xff"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
-		{"two attempts", "gw", questionBody(t, "attempt", "a"), []string{attemptHeader, "b"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
-		{"a weaker durability", "gw", questionBody(t, "durability", "fast"), nil, 422, client.CodeDurability, "body.durability"},
-		{"no durability", "gw", questionBody(t, "durability", "lax"), nil, 422, client.CodeDurability, "body.durability"},
+		{"two texts", "gw", requestBody(t) + requestBody(t), nil, 400, client.CodeJSONMalformed, "body"},
+		{"a number for a key", "gw", requestBody(t, "key", 7), nil, 400, client.CodeJSONMalformed, "body.key"},
+		{"a text for a number", "gw", requestBody(t, "ttlSeconds", "60"), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
+		{"a fraction", "gw", requestBody(t, "ttlSeconds", 1.5), nil, 400, client.CodeJSONMalformed, "body.ttlSeconds"},
+		{"a text for yes", "gw", requestBody(t, "fresh", "true"), nil, 400, client.CodeJSONMalformed, "body.fresh"},
+		{"not UTF-8", "gw", strings.Replace(requestBody(t), "1@x", "\xff", 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"half a pair", "gw", strings.Replace(requestBody(t), "1@x", `\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"the other half", "gw", strings.Replace(requestBody(t), "1@x", `a\udc00\ud800`, 1), nil, 400, client.CodeJSONMalformed, "body"},
+		{"a mistyped member", "gw", requestBody(t, "ttlSecond", 60), nil, 400, client.CodeUnknownMember, "body.ttlSecond"},
+		{"a member in another case", "gw", requestBody(t, "Scope", "acme:as4"), nil, 400, client.CodeUnknownMember, "body.Scope"},
+		{"no credentials", "", requestBody(t), nil, 401, client.CodeAuthMissing, ""},
+		{"unknown credentials", "who", requestBody(t), nil, 401, client.CodeAuthInvalid, ""},
+		{"no role", "auditor", requestBody(t), nil, 403, client.CodeAuthRole, ""},
+		{"another tenant", "gw", requestBody(t, "scope", "beta:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
+		{"another tenant, and more", "gw", requestBody(t, "scope", "beta:as4", "key", "", "ttlSeconds", 0), nil, 403, client.CodeScopeForbidden, "body.scope"},
+		{"a tenant that nobody has", "gw", requestBody(t, "scope", "no-one:as4"), nil, 403, client.CodeScopeForbidden, "body.scope"},
+		{"Kafka's flow by rule", "gw", requestBody(t, "scope", "kafka-only"), nil, 409, ledger.CodeFedByKafka, ""},
+		{"a form", "gw", requestBody(t), []string{"Content-Type", "application/x-www-form-urlencoded"}, 415, client.CodeMediaType, ""},
+		{"no media type", "gw", requestBody(t), []string{"Content-Type", ""}, 415, client.CodeMediaType, ""},
+		{"too large", "gw", requestBody(t, "key", strings.Repeat("x", 11<<20)), nil, 413, client.CodeTooLarge, ""},
+		{"no scope", "gw", requestBody(t, "scope", nil), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"an empty scope", "gw", requestBody(t, "scope", ""), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"two colons", "gw", requestBody(t, "scope", "acme:as4:x"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"no flow", "gw", requestBody(t, "scope", "acme:"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"a bare flow that is none", "two", requestBody(t, "scope", "a b"), nil, 422, client.CodeScopeMalformed, "body.scope"},
+		{"which tenant", "two", requestBody(t, "scope", "as4"), nil, 422, client.CodeTenantMissing, "body.scope"},
+		{"no rule", "all", requestBody(t, "scope", "gamma:as4"), nil, 422, rules.FlowUnknown, "body.scope"},
+		{"no key", "gw", requestBody(t, "key", nil), nil, 422, rules.KeyEmpty, "body.key"},
+		{"an empty key", "gw", requestBody(t, "key", ""), nil, 422, rules.KeyEmpty, "body.key"},
+		{"a blank key", "gw", requestBody(t, "key", " \t\r\n"), nil, 422, rules.KeyEmpty, "body.key"},
+		{"a long key", "gw", requestBody(t, "key", long), nil, 422, rules.KeyTooLong, "body.key"},
+		{"no hash", "gw", requestBody(t, "payloadSha256", nil), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"an upper-case hash", "gw", requestBody(t, "payloadSha256", strings.ToUpper(hashA)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"a short hash", "gw", requestBody(t, "payloadSha256", hashA[:63]), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"a hash of other letters", "gw", requestBody(t, "payloadSha256", strings.Repeat("g", 64)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"no window", "gw", requestBody(t, "ttlSeconds", 0), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window that is over", "gw", requestBody(t, "ttlSeconds", -1), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above all", "gw", requestBody(t, "ttlSeconds", 34560001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above every number", "gw", `{"ttlSeconds":1e999,` + requestBody(t)[1:], nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a window above the flow's", "gw", requestBody(t, "scope", "short", "ttlSeconds", 864001), nil, 422, client.CodeTTL, "body.ttlSeconds"},
+		{"a long source", "gw", requestBody(t, "sourceService", strings.Repeat("ä", 41)), nil, 422, client.CodeSourceService, "body.sourceService"},
+		{"a source with NUL", "gw", requestBody(t, "sourceService", "a\x00"), nil, 422, client.CodeSourceService, "body.sourceService"},
+		{"an empty attempt", "gw", requestBody(t, "attempt", ""), nil, 422, client.CodeAttempt, "body.attempt"},
+		{"a long attempt", "gw", requestBody(t, "attempt", strings.Repeat("a", 201)), nil, 422, client.CodeAttempt, "body.attempt"},
+		{"a long attempt in the header", "gw", requestBody(t), []string{attemptHeader, strings.Repeat("a", 201)}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"an attempt that is no text", "gw", requestBody(t), []string{attemptHeader, "\xff"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"two attempts", "gw", requestBody(t, "attempt", "a"), []string{attemptHeader, "b"}, 422, client.CodeAttempt, "header.Idempotency-Key"},
+		{"a weaker durability", "gw", requestBody(t, "durability", "fast"), nil, 422, client.CodeDurability, "body.durability"},
+		{"no durability", "gw", requestBody(t, "durability", "lax"), nil, 422, client.CodeDurability, "body.durability"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -115,7 +115,7 @@ func requireProblem(t *testing.T, a answer, code string) {
 func TestSeveralFaults(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	a := b.check(t, "gw", questionBody(t, "scope", "a:b:c", "key", "", "payloadSha256", "x", "ttlSeconds", 0))
+	a := b.check(t, "gw", requestBody(t, "scope", "a:b:c", "key", "", "payloadSha256", "x", "ttlSeconds", 0))
 	requireProblem(t, a, rules.KeyEmpty)
 	places := map[string]any{}
 	for _, f := range a.body["errors"].([]any) {
@@ -124,9 +124,8 @@ func TestSeveralFaults(t *testing.T) {
 	require.Equal(t, map[string]any{"body.scope": "a:b:c", "body.key": nil, "body.payloadSha256": "x", "body.ttlSeconds": 0.0}, places)
 }
 
-// TestMembersThatAreTaken: null is not given, whole numbers may be spelled in any way,
-// a pair of escapes is one character.
-func TestMembersThatAreTaken(t *testing.T) {
+// TestAcceptedMembers accepts nulls, any integer notation and surrogate pairs.
+func TestAcceptedMembers(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ members, key, window string }{
 		{`"ttlSeconds":null,"attempt":null,"fresh":null,"sourceService":null,"durability":null`, "hdr:1@x", "720h0m0s"},
@@ -141,7 +140,7 @@ func TestMembersThatAreTaken(t *testing.T) {
 		if !strings.HasPrefix(members, `"key"`) {
 			members = `"key":"1@x",` + members
 		}
-		a := b.check(t, "gw", strings.Replace(questionBody(t), `"key":"1@x"`, members, 1))
+		a := b.check(t, "gw", strings.Replace(requestBody(t), `"key":"1@x"`, members, 1))
 		require.Equal(t, http.StatusOK, a.status, a.raw)
 		key := b.ledger.chunks[0][0].Keys[0]
 		if c.key != "" {
@@ -152,8 +151,8 @@ func TestMembersThatAreTaken(t *testing.T) {
 	}
 }
 
-// TestTheLedgerSaysNo: an error is never a verdict.
-func TestTheLedgerSaysNo(t *testing.T) {
+// TestLedgerErrors: an error is never a verdict.
+func TestLedgerErrors(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		change func(*fakeLedger)
@@ -172,7 +171,7 @@ func TestTheLedgerSaysNo(t *testing.T) {
 	} {
 		b := setup(t, func(c *Config) { c.CallTimeout = 20 * time.Millisecond })
 		c.change(b.ledger)
-		a := b.check(t, "gw", questionBody(t))
+		a := b.check(t, "gw", requestBody(t))
 		require.Equal(t, c.status, a.status, a.raw)
 		requireProblem(t, a, c.code)
 		require.NotContains(t, a.body, "retryCount")
@@ -186,23 +185,23 @@ func TestNoVerdictWithinTwoSeconds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b, began := setup(t), time.Now()
 		b.ledger.blocked = true
-		requireProblem(t, b.check(t, "gw", questionBody(t)), client.CodeLedgerUnavailable)
+		requireProblem(t, b.check(t, "gw", requestBody(t)), client.CodeLedgerUnavailable)
 		require.Equal(t, 1800*time.Millisecond, time.Since(began))
 	})
 }
 
-// TestAClientThatGoesAway takes nothing from a registration in flight.
-func TestAClientThatGoesAway(t *testing.T) {
+// TestClientDisconnect checks that a disconnect does not cancel a registration.
+func TestClientDisconnect(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s := newServer(b.cfg)
-	outcomes := s.call(ctx, []question{{call: ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
+	outcomes := s.call(ctx, []request{{call: ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
 	require.NotNil(t, outcomes[0].Verdict)
 }
 
-// TestEveryCodeHasAKind: and none is of no use.
+// TestEveryCodeHasAKind checks that every problem code has a status.
 func TestEveryCodeHasAKind(t *testing.T) {
 	t.Parallel()
 	f, err := parser.ParseFile(token.NewFileSet(), "../../client/codes.go", nil, 0)
@@ -227,9 +226,25 @@ func TestEveryCodeHasAKind(t *testing.T) {
 	require.Zero(t, kindOf("no.such").status)
 }
 
-func TestShown(t *testing.T) {
+func TestExcerpt(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, "abc", shown("abc"))
-	require.Equal(t, strings.Repeat("x", 99)+"…", shown(strings.Repeat("x", 99)+"ää"))
-	require.Equal(t, "\uFFFD", shown("\xff"))
+	require.Equal(t, "abc", excerpt("abc"))
+	require.Equal(t, strings.Repeat("x", 99)+"…", excerpt(strings.Repeat("x", 99)+"ää"))
+	require.Equal(t, "\uFFFD", excerpt("\xff"))
+}
+
+// A statement that timed out may still commit, so no write endpoint may deny its effect.
+func TestTimeoutSaysTheOutcomeIsUnknown(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.ledger.fail = context.DeadlineExceeded
+	for path, body := range map[string]string{
+		"/v1/check-and-register":       requestBody(t),
+		"/v1/check-and-register/batch": `{"items":[` + requestBody(t) + `]}`,
+		"/v1/withdraw":                 `{"scope":"acme:as4","key":"1@x","attempt":"a"}`,
+	} {
+		got := b.send(t, http.MethodPost, path, "gw", body).raw
+		require.Contains(t, got, "The outcome is unknown", path)
+		require.NotContains(t, got, "Nothing was", path)
+	}
 }

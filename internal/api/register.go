@@ -15,12 +15,12 @@ import (
 	"dedupledger/topics"
 )
 
-// attemptHeader names the delivery where the body does not
+// attemptHeader is the alternative to attempt in the body
 // (draft-ietf-httpapi-idempotency-key-header).
 const attemptHeader = "Idempotency-Key"
 
 type registerInput struct {
-	Attempt string `header:"Idempotency-Key" doc:"attempt, where the body has none"`
+	Attempt string `header:"Idempotency-Key" doc:"alternative to attempt in the body"`
 	RawBody []byte `contentType:"application/json"`
 }
 
@@ -29,8 +29,8 @@ type registerOutput struct{ Body client.Verdict }
 func (s *server) registerRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegister", Method: http.MethodPost, Path: "/v1/check-and-register",
-		Summary:     "Was this message here before? Registers it if not",
-		Description: "An error is never a verdict: ask again with the same attempt, and the answer is the same.",
+		Summary:     "Check a message and register it if it is new",
+		Description: "An error is never a verdict. After a timeout or 503 the outcome may be unknown: retry with the same attempt.",
 	}, auth.RoleRegister, s.register, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
 		http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
 	documentBody[client.CheckRequest](s, "/v1/check-and-register")
@@ -40,56 +40,56 @@ func (s *server) register(ctx context.Context, in *registerInput) (*registerOutp
 	c := clientOf(ctx)
 	it, o := readItem(in.RawBody, "body")
 	it.attempt = o.attemptOr(it.attempt, in.Attempt)
-	q, problem := s.ask(c, it, o)
+	q, problem := s.buildRequest(c, it, o)
 	if problem != nil {
 		return nil, problem
 	}
-	outcome := s.call(ctx, []question{q})[0]
+	outcome := s.call(ctx, []request{q})[0]
 	if outcome.Problem != nil {
 		return nil, outcome.Problem
 	}
 	return &registerOutput{Body: *outcome.Verdict}, nil
 }
 
-// attemptOr is the attempt of the body, or else that of the header. Two that differ are
-// a fault: one of them was not meant.
+// attemptOr returns the attempt from the body or the header. If both are set, they must
+// agree.
 func (o *object) attemptOr(own, header string) string {
 	if header == "" {
 		return own
 	}
 	if err := printable(header, maxAttempt); err != nil {
-		o.headerFault(err.Error(), header)
+		o.addHeaderError(err.Error(), header)
 	} else if own != "" && own != header {
-		o.headerFault("differs from attempt in the body", header)
+		o.addHeaderError("differs from attempt in the body", header)
 	}
 	return header
 }
 
-func (o *object) headerFault(message, value string) {
+func (o *object) addHeaderError(message, value string) {
 	at := o.at
 	o.at = "header"
-	o.fault(client.CodeAttempt, attemptHeader, message, shown(value))
+	o.addError(client.CodeAttempt, attemptHeader, message, excerpt(value))
 	o.at = at
 }
 
 // call registers the requests and returns one result for each.
-func (s *server) call(ctx context.Context, questions []question) []client.BatchResult {
-	calls := make([]ledger.Call, len(questions))
-	for i := range questions {
-		calls[i] = questions[i].call
+func (s *server) call(ctx context.Context, requests []request) []client.BatchResult {
+	calls := make([]ledger.Call, len(requests))
+	for i := range requests {
+		calls[i] = requests[i].call
 	}
 	batch := register.Batch{Ledger: s.cfg.Ledger, Timeout: s.cfg.CallTimeout, OnError: func(err error) {
-		s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
+		s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
 	}}
-	results := make([]client.BatchResult, len(questions))
+	results := make([]client.BatchResult, len(requests))
 	for i, o := range batch.Register(ctx, calls) {
 		switch {
 		case o.Err != nil:
 			results[i].Problem = ledgerProblem(o.Err, s.cfg.CallTimeout)
 		case o.Result.Refused != "":
-			results[i].Problem = refused(&questions[i], o.Result.Refused)
+			results[i].Problem = refused(&requests[i], o.Result.Refused)
 		default:
-			results[i].Verdict = s.verdictOf(&questions[i], o.Result)
+			results[i].Verdict = s.verdictOf(&requests[i], o.Result)
 			if !o.Result.SameAttempt {
 				s.cfg.Count(calls[i].Account, o.Result.Verdict)
 			}
@@ -98,23 +98,24 @@ func (s *server) call(ctx context.Context, questions []question) []client.BatchR
 	return results
 }
 
-// ledgerProblem is what a caller is told where the ledger gave no verdict.
+// ledgerProblem maps a registration error to a response. A statement that timed out may still
+// commit.
 func ledgerProblem(err error, timeout time.Duration) *Problem {
 	if errors.Is(err, ledger.ErrRejected) {
 		return newProblem(client.CodeRejected, "Nothing was registered by this call.")
 	}
-	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL did not answer within "+timeout.String()+
-		". Nothing was registered by this call as far as is known; repeat it with the same attempt.")
+	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL failed or did not respond within "+timeout.String()+
+		". The outcome is unknown: the message may have been registered. Retry with the same attempt.")
 }
 
-// behindKafka is a call that gets no answer until PostgreSQL has learned again.
+// behindKafka is the response until a filter confirms that the ledger is in sync with Kafka.
 func behindKafka(scope topics.Scope) *Problem {
-	return newProblem(client.CodeBehindKafka, scope.String()+": records of Kafka may feed this scope, and no filter has found yet that PostgreSQL knows all that Kafka has committed. "+
-		"Nothing was changed by this call; repeat it with the same attempt.")
+	return newProblem(client.CodeBehindKafka, scope.String()+": Kafka may also feed this scope, and no filter has confirmed yet that PostgreSQL has every committed record. "+
+		"Nothing was changed. Retry with the same attempt.")
 }
 
-// refused is a question that the ledger will not take.
-func refused(q *question, code string) *Problem {
+// refused maps the ledger's refusal code to a response.
+func refused(q *request, code string) *Problem {
 	switch {
 	case code == client.CodeBehindKafka:
 		return behindKafka(q.scope)

@@ -57,7 +57,7 @@ func (batchResultSchema) Schema(r huma.Registry) *huma.Schema {
 	return &huma.Schema{AnyOf: []*huma.Schema{schemaOf[client.Verdict](r), schemaOf[Problem](r)}}
 }
 
-// documentBody names the schema of a body that is read by our own hands.
+// documentBody sets the schema of a body that the handler parses itself.
 func documentBody[T any](s *server, path string) {
 	body := s.api.OpenAPI().Paths[path].Post.RequestBody
 	body.Required = true

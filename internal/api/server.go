@@ -21,7 +21,7 @@ import (
 	"dedupledger/topics"
 )
 
-// Config is what the API is made of. What has a default may be left at zero.
+// Config holds the API's dependencies and limits. Zero values select the defaults.
 type Config struct {
 	Auth     Authenticator
 	Rules    explain.Rules
@@ -30,31 +30,30 @@ type Config struct {
 	Ask      ledger.Asker
 	Dismiss  ledger.Dismisser
 	Record   ledger.Recorder
-	Records  Records                        // nil: there is no Kafka, and only places of raw records are known
-	Kind     func(topic string) topics.Kind // what a topic is, by its name; nil: none is the filter's
-	Judge    explain.Evaluator              // what the filter makes of a record
-	Flows    explain.Flows                  // what the rules say, for those who ask why
-	LedgerID uuid.UUID                      // namespace of the ids of API registrations
+	Records  Records                        // nil without Kafka
+	Kind     func(topic string) topics.Kind // classifies a topic; optional
+	Judge    explain.Evaluator
+	Flows    explain.Flows
+	LedgerID uuid.UUID // namespace of the ids of API registrations
 
-	DefaultTenant string        // completes a bare flow where the client is not bound to one tenant; "": none does
-	MaxBody       int64         // bytes; 10 MiB
-	BatchLimit    int           // items; 1000
-	CallTimeout   time.Duration // then the ledger counts as away; 1.8 s, so that an answer comes within 2 s
+	DefaultTenant string        // for a bare flow from a multi-tenant client; optional
+	MaxBody       int64         // bytes; default 10 MiB
+	BatchLimit    int           // items; default 1000
+	CallTimeout   time.Duration // per ledger call; default 1.8 s, to respond within 2 s
 
-	Log *slog.Logger // nil: nothing is logged
-	// Observe is told of each request that an endpoint has answered; nil: nobody is.
+	Log *slog.Logger // optional, like the callbacks below
+	// Observe is called after each request that matched an endpoint.
 	Observe func(Observed)
-	// Count is told of each verdict with its tenant:flow, but not of an answer that an
-	// attempt gets again; nil: nobody is.
+	// Count is called for each verdict with its tenant:flow, except for retries of an
+	// attempt.
 	Count func(account string, v ledger.Verdict)
-	// Acted is told of each act that was asked for, dry runs apart: one of Acts and of
-	// Outcomes; nil: nobody is.
+	// Acted is called for each audited request except dry runs. See Acts and Outcomes.
 	Acted func(kind, outcome string)
 }
 
-// Observed is one request as metrics see it. All its values are bounded.
+// Observed describes a request for metrics. Its label values are bounded.
 type Observed struct {
-	Route, Method string // of the endpoint, as /v1/flows
+	Route, Method string // the route pattern, such as /v1/flows
 	Status        int
 	Took          time.Duration
 }
@@ -92,7 +91,7 @@ type server struct {
 	inspector *explain.Inspector
 }
 
-// New makes the handler of /v1/ and of /openapi.json. Anything else is 404.
+// New returns the handler for /v1/ and /openapi.json.
 func New(cfg Config) http.Handler {
 	return newServer(cfg).handler()
 }
@@ -106,7 +105,7 @@ func newServer(cfg Config) *server {
 			OpenAPI: "3.1.0",
 			Info: &huma.Info{
 				Title: "dedup-ledger", Version: "1",
-				Description: "One duplicate filter and one ledger for the whole hub. Within v1 there are only additions.",
+				Description: "Duplicate detection and audit queries for an EDI hub. Changes within v1 are additive.",
 			},
 			Components: &huma.Components{
 				Schemas:         newRegistry(),
@@ -115,13 +114,13 @@ func newServer(cfg Config) *server {
 		},
 		Formats:       map[string]huma.Format{"application/json": huma.DefaultJSONFormat, "json": huma.DefaultJSONFormat},
 		DefaultFormat: "application/json",
-		// A parameter that was mistyped must not be passed over, as in a body.
+		// A mistyped parameter must not be silently ignored.
 		RejectUnknownQueryParameters: true,
 		Transformers:                 []huma.Transformer{asProblem},
 	})
 	s.routes()
 	s.documentParameters()
-	// huma registers its own model of an error, which no answer has (asProblem).
+	// asProblem replaces huma's error model, so drop its schemas.
 	schemas := s.api.OpenAPI().Components.Schemas.Map()
 	delete(schemas, "ErrorModel")
 	delete(schemas, "ErrorDetail")
@@ -151,19 +150,18 @@ func (s *server) routes() {
 //go:embed openapi.json
 var openAPI []byte
 
-// handler is the whole of it: numbered, observed, with our own words where there is no
-// such path or method.
+// handler adds the OpenAPI document, the fallback route and request logging.
 func (s *server) handler() http.Handler {
 	s.mux.HandleFunc("GET /openapi.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(openAPI) // a reader that has gone needs none
+		_, _ = w.Write(openAPI) // fails only if the client has disconnected
 	})
-	s.mux.HandleFunc("/", s.nowhere)
-	return s.exchanged(s.mux)
+	s.mux.HandleFunc("/", s.notFound)
+	return s.withRequestInfo(s.mux)
 }
 
-// nowhere answers what no endpoint does: 405 where the path has other methods.
-func (s *server) nowhere(w http.ResponseWriter, r *http.Request) {
+// notFound responds with 404, or 405 if the path supports other methods.
+func (s *server) notFound(w http.ResponseWriter, r *http.Request) {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		other := r.Clone(r.Context())
@@ -184,19 +182,19 @@ func writeProblem(w http.ResponseWriter, p *Problem) {
 	maps.Copy(w.Header(), problemResponse{p}.GetHeaders())
 	w.Header().Set("Content-Type", problemType)
 	w.WriteHeader(p.Status)
-	_ = json.NewEncoder(w).Encode(p) // a reader that has gone needs none
+	_ = json.NewEncoder(w).Encode(p) // fails only if the client has disconnected
 }
 
 // bodyTimeout is how long a body may take to arrive.
 const bodyTimeout = 30 * time.Second
 
-// handle registers an endpoint for clients of a role. failures are the statuses of
-// problems beside 401, 403, 408, 429, 500 and 503, which every endpoint has.
+// handle registers an endpoint that requires role. failures lists its error statuses
+// beyond the common 401, 403, 408, 429, 500 and 503.
 func handle[I, O any](s *server, op *huma.Operation, role auth.Role, answer func(context.Context, *I) (*O, error), failures ...int) {
 	op.Security = []map[string][]string{{bearer: {}}}
-	op.MaxBodyBytes = s.cfg.MaxBody + 1 // huma refuses what has as many
+	op.MaxBodyBytes = s.cfg.MaxBody + 1 // huma's limit is exclusive
 	op.BodyReadTimeout = bodyTimeout
-	op.SkipValidateBody = true // readObject reads it: huma's checks have no codes
+	op.SkipValidateBody = true // readObject validates, with problem codes
 	op.Responses = problemResponses(s.api.OpenAPI().Components.Schemas, failures)
 	op.Middlewares = append(op.Middlewares, s.admit(role))
 	huma.Register(s.api, *op, func(ctx context.Context, in *I) (*O, error) {
@@ -208,11 +206,11 @@ func handle[I, O any](s *server, op *huma.Operation, role auth.Role, answer func
 	})
 }
 
-// asProblem keeps from callers what is not meant for them.
+// asProblem logs an unexpected error and hides it from the caller.
 func (s *server) asProblem(ctx context.Context, err error) *Problem {
 	if p, is := errors.AsType[*Problem](err); is {
 		return p
 	}
-	s.log.ErrorContext(ctx, "A request failed", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(client.CodeInternal, "It was logged with the number of this request (X-Request-Id).")
+	s.log.ErrorContext(ctx, "A request failed", "request_id", requestInfoOf(ctx).id, "error", err)
+	return newProblem(client.CodeInternal, "The server log has the error under this response's X-Request-Id.")
 }

@@ -27,7 +27,7 @@ const (
 
 type testBundle struct {
 	ledger  *fakeLedger
-	ask     *fakeAsk
+	ask     *fakeQuerier
 	log     *strings.Builder
 	cfg     Config
 	handler http.Handler
@@ -50,7 +50,7 @@ func setup(t *testing.T, changes ...func(*Config)) *testBundle {
 	}, false)
 	require.NoError(t, err)
 	everything := auth.Roles()
-	b := &testBundle{ledger: newFakeLedger(), ask: &fakeAsk{}, log: &strings.Builder{}}
+	b := &testBundle{ledger: newFakeLedger(), ask: &fakeQuerier{}, log: &strings.Builder{}}
 	b.cfg = Config{
 		Auth: fakeAuth{
 			"gw":      {Name: "gw", Tenants: bound(t, "acme"), Roles: []auth.Role{auth.RoleRegister}},
@@ -114,8 +114,8 @@ func (b *testBundle) check(t *testing.T, token, body string, headers ...string) 
 	return b.send(t, http.MethodPost, "/v1/check-and-register", token, body, headers...)
 }
 
-// question is a body with the members given, and those of a whole one for the rest.
-func questionBody(t *testing.T, members ...any) string {
+// requestBody returns a valid body with the given members overridden.
+func requestBody(t *testing.T, members ...any) string {
 	t.Helper()
 	m := map[string]any{"scope": "acme:as4", "key": "1@x", "payloadSha256": hashA}
 	for pair := range slices.Chunk(members, 2) {
@@ -129,26 +129,26 @@ func questionBody(t *testing.T, members ...any) string {
 	return string(text)
 }
 
-// TestFirstContract: the answers of the oldest contract, to the letter.
+// TestFirstContract checks the exact JSON of the basic verdicts.
 func TestFirstContract(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	first := b.check(t, "gw", questionBody(t, "scope", "as4", "ttlSeconds", 2592000), "Idempotency-Key", "sqs:1")
+	first := b.check(t, "gw", requestBody(t, "scope", "as4", "ttlSeconds", 2592000), "Idempotency-Key", "sqs:1")
 	require.Equal(t, http.StatusOK, first.status, first.raw)
 	id := uuid.NewSHA1(b.cfg.LedgerID, []byte("gw/sqs:1/acme:as4/hdr:1@x")).String()
 	require.JSONEq(t, `{"status":"NEW","retryCount":0,"payloadHashDrift":false,"firstSeenAt":"2026-11-29T14:02:11.480Z",
 		"id":"`+id+`","scope":"acme:as4","key":"hdr:1@x","expiresAt":"2026-12-29T14:02:11.480Z","answeredBy":"cold","sameAttempt":false}`, first.raw)
 
-	again := b.check(t, "gw", questionBody(t, "scope", "as4", "ttlSeconds", 2592000), "Idempotency-Key", "sqs:1")
+	again := b.check(t, "gw", requestBody(t, "scope", "as4", "ttlSeconds", 2592000), "Idempotency-Key", "sqs:1")
 	require.JSONEq(t, strings.Replace(first.raw, `"sameAttempt":false`, `"sameAttempt":true`, 1), again.raw)
 
-	seen := b.check(t, "gw", questionBody(t, "ttlSeconds", 60))
+	seen := b.check(t, "gw", requestBody(t, "ttlSeconds", 60))
 	require.Equal(t, []any{"SEEN", 1.0, false, "2026-12-29T14:02:11.480Z", id}, []any{
 		seen.body["status"], seen.body["retryCount"], seen.body["payloadHashDrift"], seen.body["expiresAt"], seen.body["id"],
 	})
 	require.NotContains(t, seen.body, "firstPayloadSha256")
 
-	drift := b.check(t, "gw", questionBody(t, "payloadSha256", hashB))
+	drift := b.check(t, "gw", requestBody(t, "payloadSha256", hashB))
 	require.Equal(t, []any{"SEEN", 2.0, true, hashA}, []any{
 		drift.body["status"], drift.body["retryCount"], drift.body["payloadHashDrift"], drift.body["firstPayloadSha256"],
 	})
@@ -158,7 +158,7 @@ func TestFirstContract(t *testing.T) {
 func TestWhatTheLedgerIsAsked(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	a := b.check(t, "two", questionBody(t, "scope", "acme:b2b", "key", "a\x00b", "ttlSeconds", 60, "sourceService", "gw-1", "attempt", "a1", "fresh", true))
+	a := b.check(t, "two", requestBody(t, "scope", "acme:b2b", "key", "a\x00b", "ttlSeconds", 60, "sourceService", "gw-1", "attempt", "a1", "fresh", true))
 	require.Equal(t, http.StatusOK, a.status, a.raw)
 	require.Equal(t, []any{"acme:b2b", "acme:shared", "hdr:a%00b"}, []any{a.body["scope"], a.body["ledgerScope"], a.body["key"]})
 	call := b.ledger.chunks[0][0]
@@ -168,8 +168,8 @@ func TestWhatTheLedgerIsAsked(t *testing.T) {
 	require.Equal(t, "two/a1", call.Origin.Client+"/"+call.Origin.Attempt)
 	require.Equal(t, []any{true, "auto", "gw-1"}, []any{call.Named, call.Entry, call.SourceService})
 
-	b.check(t, "gw", questionBody(t))
-	b.check(t, "gw", questionBody(t))
+	b.check(t, "gw", requestBody(t))
+	b.check(t, "gw", requestBody(t))
 	one, other := b.ledger.chunks[1][0], b.ledger.chunks[2][0]
 	require.False(t, one.Named)
 	require.NotEqual(t, one.Origin.Attempt, other.Origin.Attempt, "made for each call")
@@ -180,14 +180,14 @@ func TestWhatTheLedgerIsAsked(t *testing.T) {
 func TestBareScope(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	require.Equal(t, "acme:as4", b.check(t, "gw", questionBody(t, "scope", "as4")).body["scope"])
-	require.Equal(t, client.CodeTenantMissing, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
-	require.Equal(t, client.CodeTenantMissing, b.check(t, "all", questionBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, "acme:as4", b.check(t, "gw", requestBody(t, "scope", "as4")).body["scope"])
+	require.Equal(t, client.CodeTenantMissing, b.check(t, "two", requestBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, client.CodeTenantMissing, b.check(t, "all", requestBody(t, "scope", "as4")).body["code"])
 
 	b = setup(t, func(c *Config) { c.DefaultTenant = "beta" })
-	require.Equal(t, "beta:as4", b.check(t, "all", questionBody(t, "scope", "as4")).body["scope"])
-	require.Equal(t, "acme:as4", b.check(t, "gw", questionBody(t, "scope", "as4")).body["scope"], "the token's own goes first")
+	require.Equal(t, "beta:as4", b.check(t, "all", requestBody(t, "scope", "as4")).body["scope"])
+	require.Equal(t, "acme:as4", b.check(t, "gw", requestBody(t, "scope", "as4")).body["scope"], "the token's own goes first")
 
 	b = setup(t, func(c *Config) { c.DefaultTenant = "gamma" })
-	require.Equal(t, client.CodeScopeForbidden, b.check(t, "two", questionBody(t, "scope", "as4")).body["code"])
+	require.Equal(t, client.CodeScopeForbidden, b.check(t, "two", requestBody(t, "scope", "as4")).body["code"])
 }

@@ -18,8 +18,8 @@ import (
 // acme alone is told. An endpoint that is missing here fails the test.
 func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 	return map[string]struct{ query, body, code string }{
-		"POST /v1/check-and-register":       {"", questionBody(t, "scope", "beta:as4"), client.CodeScopeForbidden},
-		"POST /v1/check-and-register/batch": {"", `{"items":[` + questionBody(t, "scope", "beta:as4") + `]}`, "in results"},
+		"POST /v1/check-and-register":       {"", requestBody(t, "scope", "beta:as4"), client.CodeScopeForbidden},
+		"POST /v1/check-and-register/batch": {"", `{"items":[` + requestBody(t, "scope", "beta:as4") + `]}`, "in results"},
 		"POST /v1/withdraw":                 {"", `{"scope":"beta:as4","key":"1@x","attempt":"1"}`, client.CodeScopeForbidden},
 		"POST /v1/key":                      {"?scope=beta:as4", "UNB", client.CodeScopeForbidden},
 		"GET /v1/flows":                     {"?scope=beta:as4", "", client.CodeScopeForbidden},
@@ -64,7 +64,7 @@ func TestTenantsAreApart(t *testing.T) {
 	require.ElementsMatch(t, slices.Collect(maps.Keys(operations(newServer(b.cfg)))), slices.Collect(maps.Keys(asked)))
 
 	// What beta has must not be seen.
-	require.Equal(t, "NEW", b.check(t, "all", questionBody(t, "scope", "beta:as4", "attempt", "1")).body["status"])
+	require.Equal(t, "NEW", b.check(t, "all", requestBody(t, "scope", "beta:as4", "attempt", "1")).body["status"])
 	b.ledger.chunks = nil
 	for endpoint, c := range asked {
 		method, path, _ := strings.Cut(endpoint, " ")

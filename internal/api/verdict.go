@@ -13,19 +13,19 @@ const (
 	answeredCold = "cold"
 )
 
-// verdictOf words what the ledger said.
-func (s *server) verdictOf(q *question, called *ledger.Called) *client.Verdict {
-	e := &called.Entry
+// verdictOf converts a ledger result to its wire type.
+func (s *server) verdictOf(q *request, result *ledger.Called) *client.Verdict {
+	e := &result.Entry
 	v := &client.Verdict{
-		Status: ledger.Seen.String(), RetryCount: called.Repeat, PayloadHashDrift: called.Verdict == ledger.Drift,
-		FirstSeenAt: client.Time(e.FirstSeenAt), ExpiresAt: client.Time(e.ExpiresAt), Reason: called.Reason,
+		Status: ledger.Seen.String(), RetryCount: result.Repeat, PayloadHashDrift: result.Verdict == ledger.Drift,
+		FirstSeenAt: client.Time(e.FirstSeenAt), ExpiresAt: client.Time(e.ExpiresAt), Reason: result.Reason,
 		ID: e.ID(s.cfg.LedgerID), Scope: q.scope.String(), Key: q.call.Keys[0].Key,
-		AnsweredBy: answeredCold, SameAttempt: called.SameAttempt,
+		AnsweredBy: answeredCold, SameAttempt: result.SameAttempt,
 	}
-	if called.Hot {
+	if result.Hot {
 		v.AnsweredBy = answeredHot
 	}
-	if called.Verdict == ledger.New {
+	if result.Verdict == ledger.New {
 		v.Status = ledger.New.String()
 	}
 	if e.PayloadSHA256 != q.call.PayloadSHA256 {

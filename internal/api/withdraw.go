@@ -14,7 +14,7 @@ import (
 )
 
 type withdrawInput struct {
-	Attempt string `header:"Idempotency-Key" doc:"attempt, where the body has none"`
+	Attempt string `header:"Idempotency-Key" doc:"alternative to attempt in the body"`
 	RawBody []byte `contentType:"application/json"`
 }
 
@@ -23,8 +23,8 @@ type withdrawOutput struct{ Body client.Withdrawal }
 func (s *server) withdrawRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "withdraw", Method: http.MethodPost, Path: "/v1/withdraw",
-		Summary:     "Take back a NEW that could not be finished",
-		Description: "Closes the row that this client's attempt made: the next copy is NEW. Doing it twice is harmless.",
+		Summary:     "Withdraw a NEW that could not be processed",
+		Description: "Closes the row that this client's attempt registered, so the next copy is NEW. The request is idempotent.",
 	}, auth.RoleRegister, s.withdraw, http.StatusBadRequest, http.StatusNotFound, http.StatusConflict,
 		http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
 	documentBody[client.WithdrawRequest](s, "/v1/withdraw")
@@ -35,21 +35,21 @@ func (s *server) withdraw(ctx context.Context, in *withdrawInput) (*withdrawOutp
 	o := readObject(in.RawBody, "body")
 	it := item{}
 	if o.members != nil {
-		o.known("scope", "key", "attempt")
+		o.allowOnly("scope", "key", "attempt")
 		it.scope, it.key = o.scope(), o.key()
 		it.attempt = o.attemptOr(o.name("attempt", client.CodeAttempt, maxAttempt), in.Attempt)
-		if it.attempt == "" && !o.wrong("attempt") {
-			o.fault(client.CodeAttempt, "attempt", "is missing: whose row is it?", nil)
+		if it.attempt == "" && !o.hasError("attempt") {
+			o.addError(client.CodeAttempt, "attempt", "is missing: send the attempt that registered the key", nil)
 		}
 	}
-	scope, asked, problem := s.placed(c, it, o)
+	scope, resolved, problem := s.resolveItem(c, it, o)
 	if problem != nil {
 		return nil, problem
 	}
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.CallTimeout)
 	defer stop()
 	e, err := s.cfg.Withdraw.Withdraw(work, ledger.Withdrawal{
-		Key: asked.Key, Client: c.Name, Attempt: it.attempt, Entry: asked.Entry, Shared: asked.Shared, Claimed: asked.Claimed,
+		Key: resolved.Key, Client: c.Name, Attempt: it.attempt, Entry: resolved.Entry, Shared: resolved.Shared, Claimed: resolved.Claimed,
 	})
 	if err != nil {
 		return nil, s.withdrawProblem(ctx, scope, err)
@@ -67,9 +67,9 @@ func (s *server) withdrawProblem(ctx context.Context, scope topics.Scope, err er
 	case errors.Is(err, ledger.ErrNotFound):
 		return newProblem(client.CodeNotFound, "The key has no live row.")
 	case errors.Is(err, ledger.ErrNotYours):
-		return newProblem(client.CodeNotYours, "The row of the key stays as it is.")
+		return newProblem(client.CodeNotYours, "The registration is unchanged.")
 	}
-	s.log.ErrorContext(ctx, "The ledger did not answer", "request_id", exchangeOf(ctx).id, "error", err)
-	return newProblem(client.CodeLedgerUnavailable, "The ledger did not answer within "+s.cfg.CallTimeout.String()+
-		". Whether the row was closed is not known; repeat it, it is harmless.")
+	s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
+	return newProblem(client.CodeLedgerUnavailable, "The ledger failed or did not respond within "+s.cfg.CallTimeout.String()+
+		". The outcome is unknown: the key may have been withdrawn. It is safe to retry.")
 }

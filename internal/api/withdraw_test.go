@@ -12,7 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// TestWithdraw: who was told NEW may take it back, by the same attempt, and nobody else.
+// TestWithdraw checks that only the registering client and attempt can withdraw.
 func TestWithdraw(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -24,7 +24,7 @@ func TestWithdraw(t *testing.T) {
 	require.Equal(t, http.StatusNotFound, a.status)
 	requireProblem(t, a, client.CodeNotFound)
 
-	fresh := b.check(t, "gw", questionBody(t, "scope", "b2b", "attempt", "a"))
+	fresh := b.check(t, "gw", requestBody(t, "scope", "b2b", "attempt", "a"))
 	for token, body := range map[string]string{"two": strings.Replace(mine, "b2b", "acme:b2b", 1), "gw": strings.Replace(mine, `"a"`, `"b"`, 1)} {
 		a = withdraw(token, body)
 		require.Equal(t, http.StatusConflict, a.status)
@@ -33,7 +33,7 @@ func TestWithdraw(t *testing.T) {
 	a = withdraw("gw", `{"scope":"acme:as2","key":"hdr:1@x"}`, attemptHeader, "a") // the same key space
 	require.Equal(t, http.StatusOK, a.status, a.raw)
 	require.Equal(t, []any{fresh.body["id"], "acme:as2", "hdr:1@x", fresh.body["firstSeenAt"]}, []any{a.body["id"], a.body["scope"], a.body["key"], a.body["firstSeenAt"]})
-	require.Equal(t, "NEW", b.check(t, "gw", questionBody(t, "scope", "b2b")).body["status"])
+	require.Equal(t, "NEW", b.check(t, "gw", requestBody(t, "scope", "b2b")).body["status"])
 
 	for body, code := range map[string]string{
 		`{"scope":"b2b","key":"1@x"}`:                         client.CodeAttempt,

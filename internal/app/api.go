@@ -27,12 +27,12 @@ const (
 )
 
 // openDoor reads the tokens, before anything is listened on.
-func (a *app) openDoor(ctx context.Context) (*auth.Door, error) {
+func (a *app) openDoor(ctx context.Context) (*auth.Authenticator, error) {
 	c := a.Config.HTTP
 	if a.front == nil {
 		return nil, nil //nolint:nilnil // there is no API
 	}
-	d := &auth.Door{UserHeader: c.UserHeader}
+	d := &auth.Authenticator{UserHeader: c.UserHeader}
 	for _, text := range c.TrustedProxies {
 		p, err := prefix(text)
 		if err != nil {
@@ -63,7 +63,7 @@ func prefix(text string) (netip.Prefix, error) {
 
 // openAPI opens the API behind its front: PostgreSQL and Redis are there, and the
 // rules of this process are the active ones.
-func (a *app) openAPI(ctx context.Context, door *auth.Door, set *rules.Set) error {
+func (a *app) openAPI(ctx context.Context, door *auth.Authenticator, set *rules.Set) error {
 	if a.front == nil {
 		return nil
 	}
@@ -121,9 +121,9 @@ func (a *app) records(r *topics.Router) api.Records {
 	}
 	c := a.Config.Kafka
 	reader := records.New(records.Config{
-		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Within: a.Config.HTTP.SearchTimeout,
-		Most:    int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
-		Explain: func(err error) error { return clients.ExplainKafka(c, err) },
+		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Timeout: a.Config.HTTP.SearchTimeout,
+		MaxBatchBytes: int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
+		Explain:       func(err error) error { return clients.ExplainKafka(c, err) },
 	})
 	a.cleanup.onStop("records", func(context.Context) error { reader.Close(); return nil })
 	return reader

@@ -2,15 +2,14 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/table"
 )
 
 func newActions(p *program) *cobra.Command {
@@ -25,8 +24,8 @@ func newActions(p *program) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:         "actions [flags]",
-		Short:       "what operators did",
-		Long:        "Asks a running `dedup serve` what people did to the ledger: when, who, what and why.",
+		Short:       "list the audit log",
+		Long:        "Lists operator actions on the ledger: when, who, what and why. Requires a running `dedup serve`.",
 		Example:     "  dedup actions --since 7d --kind dismiss",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -44,10 +43,10 @@ func newActions(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&actor, "actor", "", "of this `PERSON` or client alone")
-	c.Flags().StringVar(&kind, "kind", "", "of this `KIND` alone, as dismiss")
+	c.Flags().StringVar(&actor, "actor", "", "only actions by this `PERSON` or client")
+	c.Flags().StringVar(&kind, "kind", "", "only actions of this `KIND`, such as dismiss")
 	span.add(c)
-	c.Flags().Lookup("since").Usage = sinceUsage + " (default: all of time)"
+	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	limitFlag(c, &list.limit, defaultRows)
 	return c
 }
@@ -55,13 +54,13 @@ func newActions(p *program) *cobra.Command {
 type dismissals struct{ client.DismissResponse }
 
 func (d *dismissals) table(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	t := table.New(w)
 	for _, item := range d.Items {
 		state, detail := item.State, item.What
 		if item.Problem != nil {
 			state, detail = item.Problem.Code, item.Problem.Detail
 		}
-		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", item.Place, state, detail, item.Action) // Flush has the error
+		t.Row(item.Place, state, detail, item.Action)
 	}
 	return t.Flush()
 }
@@ -72,15 +71,15 @@ func newDismiss(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "dismiss PLACE... --reason WHY",
 		Short: "close an open drift, dead letter or gap; nothing is sent",
-		Long: "Tells a running `dedup serve` that a person has seen to what waits. A PLACE is topic/partition/offset of a raw\n" +
-			"record or of its copy in duplicates, dead-letter or clean, or api:client/attempt of a call. It exits with 1\n" +
-			"where one of them could not be closed; the others are.",
+		Long: "Marks open items as reviewed. PLACE is the topic/partition/offset of a raw or output record, or\n" +
+			"api:client/attempt for an API request. If an item cannot be closed, the others still are and the\n" +
+			"exit code is 1. Requires a running `dedup serve`.",
 		Example:     "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if reason == "" {
-				return usage(c, errors.New("--reason is needed"))
+				return usage(c, errors.New("--reason is required"))
 			}
 			server, err := p.client(c)
 			if err != nil {
@@ -94,7 +93,7 @@ func newDismiss(p *program) *cobra.Command {
 				return err
 			}
 			if dry {
-				c.PrintErrln("dry run: nothing was changed; what is open would be dismissed")
+				c.PrintErrln("dry run: nothing was changed; the open items would be dismissed")
 			}
 			for _, item := range answer.read.Items {
 				if item.Problem != nil {
@@ -105,7 +104,7 @@ func newDismiss(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&reason, "reason", "", "`WHY`, recorded with who and when")
+	c.Flags().StringVar(&reason, "reason", "", "`WHY` the items are closed, for the audit log")
 	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be closed, change nothing")
 	return c
 }

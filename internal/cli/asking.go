@@ -11,25 +11,25 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// spanFlags are the times of a question.
+// spanFlags holds --since and --until.
 type spanFlags struct {
 	since, until string
 }
 
-const sinceUsage = "from this `TIME` on: RFC 3339, a date (UTC), or an age as 90m or 30d"
+const sinceUsage = "start `TIME`: RFC 3339, a date (UTC), or an age such as 90m or 30d"
 
 func (f *spanFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.since, "since", "", sinceUsage+" (default: the last 30 days)")
-	c.Flags().StringVar(&f.until, "until", "", "before this `TIME` (default: now)")
+	c.Flags().StringVar(&f.until, "until", "", "end `TIME`, exclusive (default: now)")
 }
 
-// into writes them into a query.
+// into adds the flags to a query.
 func (f *spanFlags) into(c *cobra.Command, q url.Values, now time.Time) error {
 	for name, text := range map[string]string{"since": f.since, "until": f.until} {
 		if text == "" {
 			continue
 		}
-		at, err := moment(text, now)
+		at, err := parseTimeOrAge(text, now)
 		if err != nil {
 			return usage(c, fmt.Errorf("--%s %q: %w", name, text, err))
 		}
@@ -38,8 +38,8 @@ func (f *spanFlags) into(c *cobra.Command, q url.Values, now time.Time) error {
 	return nil
 }
 
-// moment is a time that was written, or so long ago.
-func moment(text string, now time.Time) (time.Time, error) {
+// parseTimeOrAge parses a timestamp, a date or an age.
+func parseTimeOrAge(text string, now time.Time) (time.Time, error) {
 	for _, layout := range []string{time.RFC3339, time.DateOnly} {
 		if at, err := time.Parse(layout, text); err == nil {
 			return at, nil
@@ -47,7 +47,7 @@ func moment(text string, now time.Time) (time.Time, error) {
 	}
 	age, err := setting.Duration(text)
 	if err != nil {
-		return time.Time{}, errors.New("write RFC 3339, as 2026-11-28T00:00:00Z, a date, or an age, as 90m or 30d")
+		return time.Time{}, errors.New("must be RFC 3339 (2026-11-28T00:00:00Z), a date, or an age such as 90m or 30d")
 	}
 	return now.Add(-age), nil
 }

@@ -38,18 +38,18 @@ func TestAskingUsage(t *testing.T) {
 	t.Parallel()
 	s, c := startAPI(t)
 	for args, want := range map[string]string{
-		"search":                          "one of KEY, PREFIX*, --sha256, --file and --open is needed",
-		"search k --sha256 " + shaOfAbc:   "one of KEY, PREFIX*, --sha256, --file and --open is needed",
-		"search --sha256 abc":             `--sha256 "abc": write 64 hexadecimal digits`,
-		"search k --since soon":           `--since "soon": write RFC 3339, as 2026-11-28T00:00:00Z, a date, or an age, as 90m or 30d`,
-		"search --open seen":              "write drift or invalid",
+		"search":                          "exactly one of KEY, PREFIX*, --sha256, --file and --open is required",
+		"search k --sha256 " + shaOfAbc:   "exactly one of KEY, PREFIX*, --sha256, --file and --open is required",
+		"search --sha256 abc":             `--sha256 "abc": must be 64 hexadecimal digits`,
+		"search k --since soon":           `--since "soon": must be RFC 3339 (2026-11-28T00:00:00Z), a date, or an age such as 90m or 30d`,
+		"search --open seen":              "must be drift or invalid",
 		"search *":                        "at least one character",
-		"search k --scope a:* --tenant b": "leave out --tenant",
-		"check --scope a:b --key k --payload - --peek --fresh": "--peek registers nothing",
+		"search k --scope a:* --tenant b": "cannot be combined with --tenant",
+		"check --scope a:b --key k --payload - --peek --fresh": "--peek cannot be combined",
 		"report --until later":                                 `--until "later": `,
 		"actions --limit -1":                                   "--limit -1: write a number of rows, or 0 for all",
-		"dismiss raw-ingest.as2/0/1":                           "--reason is needed",
-		"explain acme:as2":                                     "write a PLACE, as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
+		"dismiss raw-ingest.as2/0/1":                           "--reason is required",
+		"explain acme:as2":                                     "expected a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY",
 		"dismiss":                                              "requires at least 1 arg(s)",
 	} {
 		o := c.run(t, strings.Fields(args)...)
@@ -131,4 +131,11 @@ func TestExplainARecordWithoutAKey(t *testing.T) {
 	var out strings.Builder
 	require.NoError(t, e.text(&out))
 	require.Equal(t, "INVALID.\nscope      acme:as2\n", out.String())
+}
+
+func TestExplainOmitsTheScopePlaceholder(t *testing.T) {
+	t.Parallel()
+	s, c := startAPI(t)
+	s.answer = `{"complete":true,"place":{"words":["expected tenant:flow"],"sighting":{"scope":"?:?"}}}`
+	require.Equal(t, "expected tenant:flow\n", c.run(t, "explain", "dead-letter/0/0").stdout)
 }

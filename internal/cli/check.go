@@ -9,7 +9,6 @@ import (
 	"io"
 	"regexp"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/google/uuid"
@@ -17,6 +16,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/setting"
+	"dedupledger/internal/table"
 	"dedupledger/topics/msgkey"
 )
 
@@ -26,7 +26,6 @@ const (
 	exitDrift = 4
 )
 
-// checkFlags are what `dedup check` is told.
 type checkFlags struct {
 	scope, key, payload, sha256, attempt, ttl, source string
 	peek, fresh, exitCode                             bool
@@ -36,13 +35,12 @@ func newCheck(p *program) *cobra.Command {
 	var f checkFlags
 	c := &cobra.Command{
 		Use:   "check --scope SCOPE --key KEY (--payload FILE | --sha256 HASH) [flags]",
-		Short: "checkAndRegister from a shell",
-		Long: "Asks a running `dedup serve` whether a message was here before, and registers it if not. NEW: go on with it.\n" +
-			"SEEN: it was here. DRIFT: its key was, with another payload. Anything else is no verdict: it exits with 1, and\n" +
-			"the call may be made again.\n\n" +
-			"--attempt names the delivery (a queue's message id, a file's path and time), the same when it is tried again:\n" +
-			"then the answer is the same, too, and a NEW whose answer was lost is NEW once more. Without it such a message\n" +
-			"is SEEN.",
+		Short: "check a message and register it if it is new",
+		Long: "Checks a message against the ledger and registers it if it is new. NEW: process it. SEEN: it is a\n" +
+			"duplicate. DRIFT: its key is known with a different payload. On an error the exit code is 1 and the\n" +
+			"outcome may be unknown, so retry. Requires a running `dedup serve`.\n\n" +
+			"Set --attempt to a stable ID of the delivery, such as a queue's message ID. A retry with the same\n" +
+			"attempt gets the same verdict. Without it, the retry of a NEW whose response was lost is SEEN.",
 		Example: "  dedup check --scope acme:as4 --key 1@x --payload m.xml --exit-code\n" +
 			"  dedup check --scope acme:sftp --key order-77001 --sha256 \"$(sha256sum < m.edi | cut -c1-64)\" --attempt \"$PWD/m.edi\"",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
@@ -50,15 +48,15 @@ func newCheck(p *program) *cobra.Command {
 		RunE:        func(c *cobra.Command, _ []string) error { return f.run(c, p) },
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE`: tenant:flow, or the flow alone with a token of one tenant")
-	c.Flags().StringVar(&f.key, "key", "", "`KEY` of the message, as dedup key prints it, or any other text")
-	c.Flags().StringVar(&f.payload, "payload", "", "`FILE` that holds the message, - for stdin: its SHA-256 is sent")
+	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE` as tenant:flow; a single-tenant token may omit the tenant")
+	c.Flags().StringVar(&f.key, "key", "", "message `KEY`: the output of dedup key, or any text")
+	c.Flags().StringVar(&f.payload, "payload", "", "message `FILE`, or - for stdin; only its SHA-256 is sent")
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the message, 64 hexadecimal digits")
-	c.Flags().StringVar(&f.attempt, "attempt", "", "`NAME` of this delivery, the same when it is repeated")
-	c.Flags().StringVar(&f.ttl, "ttl", "", "`DURATION` of the window of a NEW, as 30d; without it the flow's")
-	c.Flags().StringVar(&f.source, "source", "", "`SERVICE` that asks, shown to auditors")
-	c.Flags().BoolVar(&f.peek, "peek", false, "tell what the verdict would be; register and count nothing (role read)")
-	c.Flags().BoolVar(&f.fresh, "fresh", false, "ask PostgreSQL, whatever Redis knows")
+	c.Flags().StringVar(&f.attempt, "attempt", "", "stable `NAME` of this delivery; reuse it on retries")
+	c.Flags().StringVar(&f.ttl, "ttl", "", "window `DURATION` for a NEW, such as 30d (default: the flow's window)")
+	c.Flags().StringVar(&f.source, "source", "", "calling `SERVICE`, shown to auditors")
+	c.Flags().BoolVar(&f.peek, "peek", false, "predict the verdict without registering or counting (needs role read)")
+	c.Flags().BoolVar(&f.fresh, "fresh", false, "bypass the Redis cache")
 	c.Flags().BoolVar(&f.exitCode, "exit-code", false, "exit with 0 for NEW, 3 for SEEN, 4 for DRIFT")
 	return c
 }
@@ -74,7 +72,7 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 	if err != nil {
 		return err
 	}
-	var answer checkAnswer
+	var answer checkResult
 	if f.peek {
 		err = peek(c.Context(), server, body, &answer)
 	} else {
@@ -91,23 +89,23 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 
 var sha256Hex = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
 
-// request is the body, or a usage error. What the server checks as well is left to it.
+// request builds the request body. Most validation is left to the server.
 func (f *checkFlags) request(c *cobra.Command, p *program) (*client.CheckRequest, error) {
 	switch {
 	case f.scope == "" || f.key == "":
-		return nil, usage(c, errors.New("--scope and --key are needed"))
+		return nil, usage(c, errors.New("--scope and --key are required"))
 	case (f.payload == "") == (f.sha256 == ""):
-		return nil, usage(c, errors.New("one of --payload and --sha256 is needed"))
+		return nil, usage(c, errors.New("exactly one of --payload and --sha256 is required"))
 	case f.peek && (f.attempt+f.ttl+f.source != "" || f.fresh):
-		return nil, usage(c, errors.New("--peek registers nothing: leave out --attempt, --ttl, --source and --fresh"))
+		return nil, usage(c, errors.New("--peek cannot be combined with --attempt, --ttl, --source or --fresh"))
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):
-		return nil, usage(c, fmt.Errorf("--sha256 %q: write 64 hexadecimal digits", f.sha256))
+		return nil, usage(c, fmt.Errorf("--sha256 %q: must be 64 hexadecimal digits", f.sha256))
 	}
 	body := &client.CheckRequest{Scope: f.scope, Key: f.key, PayloadSHA256: strings.ToLower(f.sha256)}
 	if f.ttl != "" {
 		d, err := setting.Duration(f.ttl)
 		if err == nil && d%time.Second != 0 {
-			err = errors.New("write whole seconds, as 90s or 30d")
+			err = errors.New("must be whole seconds, such as 90s or 30d")
 		}
 		if err != nil {
 			return nil, usage(c, fmt.Errorf("--ttl %q: %w", f.ttl, err))
@@ -135,9 +133,8 @@ func (f *checkFlags) request(c *cobra.Command, p *program) (*client.CheckRequest
 	return body, nil
 }
 
-// checkAnswer is what the API answered: as it is, for -o json, and what people read of
-// it.
-type checkAnswer struct {
+// checkResult is a verdict with its original JSON, for -o json.
+type checkResult struct {
 	raw json.RawMessage
 
 	client.Verdict
@@ -145,7 +142,7 @@ type checkAnswer struct {
 }
 
 // UnmarshalJSON implements json.Unmarshaler.
-func (a *checkAnswer) UnmarshalJSON(text []byte) error {
+func (a *checkResult) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &a.Verdict); err != nil {
 		return err
 	}
@@ -154,26 +151,26 @@ func (a *checkAnswer) UnmarshalJSON(text []byte) error {
 }
 
 // verdict is NEW, SEEN or DRIFT.
-func (a *checkAnswer) verdict() string {
+func (a *checkResult) verdict() string {
 	if a.PayloadHashDrift {
 		return "DRIFT"
 	}
 	return a.Status
 }
 
-func (a *checkAnswer) table(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+func (a *checkResult) table(w io.Writer) error {
+	t := table.New(w)
 	row := func(name, value string) {
 		if value != "" {
-			_, _ = fmt.Fprintf(t, "%s\t%s\n", name, value) // Flush has the error
+			t.Row(name, value)
 		}
 	}
 	row("verdict", a.verdict())
 	if a.SameAttempt {
-		row("", "the same attempt was answered so before")
+		row("", "retry of an earlier attempt: same verdict")
 	}
 	if a.peeked {
-		row("", "only looked: nothing was registered")
+		row("", "peek: nothing was registered")
 	}
 	row("scope", a.Scope)
 	row("ledger scope", a.LedgerScope)
@@ -192,8 +189,8 @@ func (a *checkAnswer) table(w io.Writer) error {
 	return t.Flush()
 }
 
-// exit is the code that --exit-code asks for.
-func (a *checkAnswer) exit(wanted bool) error {
+// exit implements --exit-code.
+func (a *checkResult) exit(wanted bool) error {
 	code := map[string]exitCode{"SEEN": exitSeen, "DRIFT": exitDrift}[a.verdict()]
 	if !wanted || code == exitDone {
 		return nil

@@ -113,18 +113,18 @@ func TestCheckWithoutAVerdict(t *testing.T) {
 		answer, stderr string
 	}{
 		{
-			503, `{"code":"ledger.unavailable","title":"The ledger cannot answer","detail":"PostgreSQL did not answer within 1.8s."}`,
-			"dedup: ledger.unavailable: The ledger cannot answer: PostgreSQL did not answer within 1.8s.\n",
+			503, `{"code":"ledger.unavailable","title":"The ledger is unavailable","detail":"PostgreSQL failed or did not respond within 1.8s."}`,
+			"dedup: ledger.unavailable: The ledger is unavailable: PostgreSQL failed or did not respond within 1.8s.\n",
 		},
 		{
 			422, `{"code":"ttl.out_of_range","title":"ttlSeconds is out of range","errors":[{"location":"body.ttlSeconds","message":"at most 34560000"}]}`,
 			"dedup: ttl.out_of_range: ttlSeconds is out of range; body.ttlSeconds: at most 34560000\n",
 		},
-		{502, "<html>Bad Gateway</html>", " answered with HTTP status 502, and not as the API does\n"},
-		{307, "", " answered with HTTP status 307, and not as the API does\n"},
-		{200, `{}`, `"" is no verdict`},
-		{200, `{"status":"MAYBE"}`, `"MAYBE" is no verdict`},
-		{200, `no`, "reading the answer of http://"},
+		{502, "<html>Bad Gateway</html>", " returned HTTP status 502 without an API error body\n"},
+		{307, "", " returned HTTP status 307 without an API error body\n"},
+		{200, `{}`, `"" is not a verdict`},
+		{200, `{"status":"MAYBE"}`, `"MAYBE" is not a verdict`},
+		{200, `no`, "reading the response from http://"},
 	} {
 		s.status, s.answer = bad.status, bad.answer
 		o := c.run(t, args...)
@@ -134,7 +134,7 @@ func TestCheckWithoutAVerdict(t *testing.T) {
 	}
 	o := call{}.run(t, append(args, "--server", "http://127.0.0.1:1")...)
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stderr, "connection refused; which server it is, --server or DEDUP_SERVER tells")
+	require.Contains(t, o.stderr, "connection refused; check --server or DEDUP_SERVER")
 }
 
 func TestCheckUsage(t *testing.T) {
@@ -142,13 +142,13 @@ func TestCheckUsage(t *testing.T) {
 	empty := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(empty, []byte("\n"), 0o600))
 	for args, why := range map[string]string{
-		"--key 1 --sha256 " + shaOfAbc:                                         "--scope and --key are needed",
-		"--scope a:b --key 1":                                                  "one of --payload and --sha256 is needed",
-		"--scope a:b --key 1 --payload - --sha256 x":                           "one of --payload and --sha256 is needed",
-		"--scope a:b --key 1 --sha256 41ab":                                    `--sha256 "41ab": write 64 hexadecimal digits`,
-		"--scope a:b --key 1 --ttl 500ms --sha256 " + shaOfAbc:                 `--ttl "500ms": write whole seconds`,
+		"--key 1 --sha256 " + shaOfAbc:                                         "--scope and --key are required",
+		"--scope a:b --key 1":                                                  "exactly one of --payload and --sha256 is required",
+		"--scope a:b --key 1 --payload - --sha256 x":                           "exactly one of --payload and --sha256 is required",
+		"--scope a:b --key 1 --sha256 41ab":                                    `--sha256 "41ab": must be 64 hexadecimal digits`,
+		"--scope a:b --key 1 --ttl 500ms --sha256 " + shaOfAbc:                 `--ttl "500ms": must be whole seconds`,
 		"--scope a:b --key 1 --ttl ever --sha256 " + shaOfAbc:                  `--ttl "ever": not a duration`,
-		"--scope a:b --key 1 --server 127.0.0.1:8080 --sha256 " + shaOfAbc:     "write http://host:port or https://host:port",
+		"--scope a:b --key 1 --server 127.0.0.1:8080 --sha256 " + shaOfAbc:     "must be http://host:port or https://host:port",
 		"--scope a:b --key 1 -o xml --sha256 " + shaOfAbc:                      "write table or json",
 		"--scope a:b --key 1 --token-file " + empty + " --sha256 " + shaOfAbc:  "holds no token",
 		"--scope a:b --key 1 --token-file /nowhere/t --sha256 " + shaOfAbc:     "reading the token: open /nowhere/t",

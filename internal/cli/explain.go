@@ -11,12 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 type explanation struct{ client.Explanation }
 
-// scope is that of the key, or of a record that has none.
+// scope returns the key's scope, or the record's if it has no key.
 func (e *explanation) scope() string {
 	if e.Scope == "" && e.Place != nil && e.Place.Sighting != nil {
 		return e.Place.Sighting.Scope
@@ -49,7 +50,7 @@ func (e *explanation) sentences() (all []any) {
 	return all
 }
 
-// text is the words, and behind them the coordinates.
+// text prints the sentences, then the identifiers.
 func (e *explanation) text(w io.Writer) error {
 	if e.Place != nil {
 		for _, words := range e.Place.Words {
@@ -73,15 +74,15 @@ func (e *explanation) text(w io.Writer) error {
 			return err
 		}
 	}
-	for _, told := range e.coordinates() {
-		if _, err := fmt.Fprintf(w, "%-11s%s\n", told[0], told[1]); err != nil {
+	for _, field := range e.identifiers() {
+		if _, err := fmt.Fprintf(w, "%-11s%s\n", field[0], field[1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *explanation) coordinates() [][2]string {
+func (e *explanation) identifiers() [][2]string {
 	all := [][2]string{{"scope", e.scope()}, {"key", e.Key}}
 	if e.Place != nil && e.Place.Origin != nil && e.Place.Origin.TopicID != "" {
 		all = append(all, [2]string{"topic", e.Place.Origin.Topic + " " + e.Place.Origin.TopicID})
@@ -89,20 +90,20 @@ func (e *explanation) coordinates() [][2]string {
 	if e.Place != nil && e.Place.Today != nil {
 		all = append(all, [2]string{"sha256", e.Place.Today.PayloadSHA256})
 	}
-	return slices.DeleteFunc(all, func(told [2]string) bool { return told[1] == "" })
+	return slices.DeleteFunc(all, func(field [2]string) bool { return field[1] == "" || field[1] == ledger.UnreadableScope })
 }
 
 func newExplain(p *program) *cobra.Command {
 	var span spanFlags
 	c := &cobra.Command{
 		Use:   "explain PLACE | SCOPE KEY",
-		Short: "why did this record or key get its verdict?",
-		Long: "Asks a running `dedup serve` what happened to a key, in words and in order of time: who was first and by which\n" +
-			"rule its window ends, every repeat that is kept, what was closed and by whom, and what the next copy will be.\n" +
-			"With a PLACE, why the record there got its verdict: topic/partition/offset of a raw record or of its copy in\n" +
-			"clean, duplicates or dead-letter, or api:client/attempt of a call. The extractors run again by the rules in\n" +
-			"force, and it says where they differ from what is recorded. Where the raw record is gone the ledger tells;\n" +
-			"what it has no index for is looked for between --since and --until.",
+		Short: "explain the verdict of a record or key",
+		Long: "With SCOPE and KEY, shows the key's history: the original and its window, stored duplicates, operator\n" +
+			"actions, and the verdict the next copy would get. Requires a running `dedup serve`.\n\n" +
+			"With PLACE, explains one record. PLACE is the topic/partition/offset of a raw or output record, or\n" +
+			"api:client/attempt for an API request. The server evaluates the record under the current rules and\n" +
+			"reports any difference from the recorded verdict. If the raw record has expired, it searches the\n" +
+			"ledger between --since and --until.",
 		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:edifact 'edifact:4098765000014:14/4012345000023:14/77001'",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.RangeArgs(1, 2)),
@@ -110,7 +111,7 @@ func newExplain(p *program) *cobra.Command {
 			q := url.Values{}
 			if len(args) == 1 {
 				if _, err := topics.ParsePlace(args[0]); err != nil && !strings.HasPrefix(args[0], "api:") {
-					return usage(c, fmt.Errorf("%q: write a PLACE, as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
+					return usage(c, fmt.Errorf("%q: expected a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
 				}
 				q.Set("place", args[0])
 			} else {

@@ -15,7 +15,7 @@ import (
 
 // peek predicts a request's verdict from the key's registrations. Its retryCount counts
 // the duplicates so far.
-func peek(ctx context.Context, server *client.Client, req *client.CheckRequest, answer *checkAnswer) (err error) {
+func peek(ctx context.Context, server *client.Client, req *client.CheckRequest, answer *checkResult) (err error) {
 	var rows client.RegistrationPage
 	q := url.Values{"scope": {req.Scope}, "key": {req.Key}, "since": {"1970-01-01T00:00:00Z"}}
 	if err := server.Get(ctx, "/v1/registrations", q, &rows); err != nil {

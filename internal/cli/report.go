@@ -19,9 +19,9 @@ func newReport(p *program) *cobra.Command {
 	}
 	c := &cobra.Command{
 		Use:   "report [flags]",
-		Short: "in = NEW + SEEN + DRIFT + INVALID, per tenant, flow, hour",
-		Long: "Asks a running `dedup serve` for the accounts of the ledger. Each message is in exactly one of them, once, so\n" +
-			"that what came in is the sum of the verdicts.",
+		Short: "count messages per tenant, flow, period and verdict",
+		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
+			"IN = NEW + SEEN + DRIFT + INVALID. Requires a running `dedup serve`.",
 		Example:     "  dedup report --tenant acme --since 30d --by day -o csv",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -39,8 +39,8 @@ func newReport(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob, as acme-*")
-	c.Flags().StringVar(&flow, "flow", "", "this `FLOW` alone")
+	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob such as acme-*")
+	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
 	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC")
 	span.add(c)
 	limitFlag(c, &list.limit, 0)

@@ -15,7 +15,6 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// searchFlags are what `dedup search` is told.
 type searchFlags struct {
 	scope, tenant, sha256, file, open string
 	span                              spanFlags
@@ -26,11 +25,11 @@ func newSearch(p *program) *cobra.Command {
 	var f searchFlags
 	c := &cobra.Command{
 		Use:   "search (KEY | PREFIX* | --sha256 HASH | --file FILE | --open KIND) [flags]",
-		Short: "was this here before?",
-		Long: "Asks a running `dedup serve` for registrations: by key, by the beginning of keys, or by payload, in all flows\n" +
-			"that the token may see or in those of --scope. A file is looked for by its SHA-256 and by every key that its\n" +
-			"bytes give, so a changed copy finds the first one. A month that a search by prefix did not finish is named on\n" +
-			"stderr, and the command exits with 1. --open lists what waits for a person instead, however old it is.",
+		Short: "find registrations by key, prefix, hash or file",
+		Long: "Finds registrations in --scope, or in all flows the token may see. --file searches by the file's SHA-256\n" +
+			"and by every key in its content, so a modified copy finds the original. If a prefix search does not\n" +
+			"finish a month, it names the month on stderr and exits with 1. --open lists items of any age that await\n" +
+			"review instead. Requires a running `dedup serve`.",
 		Example: "  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
 			"  dedup search --scope 'acme:*' --file invoice.xml --since 400d -o csv\n  dedup search --open drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
@@ -38,8 +37,8 @@ func newSearch(p *program) *cobra.Command {
 		RunE:        func(c *cobra.Command, args []string) error { return f.run(c, p, strings.Join(args, "")) },
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE`: tenant:flow, or a glob, as acme:* (default: all flows)")
-	c.Flags().StringVar(&f.tenant, "tenant", "", "a `TENANT`, or a glob, as acme-*")
+	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE` as tenant:flow, or a glob such as acme:* (default: all flows)")
+	c.Flags().StringVar(&f.tenant, "tenant", "", "a `TENANT`, or a glob such as acme-*")
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the payload, 64 hexadecimal digits")
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
@@ -67,36 +66,35 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 		maps.Copy(q, where)
 	}
 	if f.open != "" {
-		return listWaiting(f.limit, inFlow).run(c, p, queries...)
+		return listOpenItems(f.limit, inFlow).run(c, p, queries...)
 	}
-	return listFound(f.limit, inFlow, len(queries) > 1).run(c, p, queries...)
+	return listRegistrations(f.limit, inFlow, len(queries) > 1).run(c, p, queries...)
 }
 
 func (f *searchFlags) check(key string) error {
 	ways := slices.DeleteFunc([]string{key, f.sha256, f.file, f.open}, func(way string) bool { return way == "" })
 	switch {
 	case len(ways) != 1:
-		return errors.New("one of KEY, PREFIX*, --sha256, --file and --open is needed")
+		return errors.New("exactly one of KEY, PREFIX*, --sha256, --file and --open is required")
 	case key == "*":
-		return errors.New(`"*": write at least one character before the star, as edifact:*`)
+		return errors.New(`"*": a prefix needs at least one character, as in edifact:*`)
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):
-		return fmt.Errorf("--sha256 %q: write 64 hexadecimal digits", f.sha256)
+		return fmt.Errorf("--sha256 %q: must be 64 hexadecimal digits", f.sha256)
 	case f.open != "" && f.open != "drift" && f.open != "invalid":
-		return fmt.Errorf("--open %q: write drift or invalid", f.open)
+		return fmt.Errorf("--open %q: must be drift or invalid", f.open)
 	}
 	return nil
 }
 
-// where is the part of a query that names tenants and flows. The server matches globs of
-// tenants; those of flows are matched here, as is the flow of an open item, which may be
-// kept under its namespace.
+// where returns the scope parameters and a local flow filter. The server matches only
+// tenant globs, and stores open items under their namespace.
 func (f *searchFlags) where() (q url.Values, inFlow func(string) bool, err error) {
 	q = url.Values{"scope": {f.scope}, "tenant": {f.tenant}}
 	inFlow = func(string) bool { return true }
 	if tenant, flow, both := strings.Cut(f.scope, ":"); both && (f.open != "" || strings.ContainsAny(f.scope, "*?{")) {
-		flows, err := rules.NewTenants(flow) // flows are spelled as tenants are
+		flows, err := rules.NewTenants(flow) // flow and tenant names share one syntax
 		if err != nil || tenant == "" || f.tenant != "" {
-			return nil, nil, fmt.Errorf("--scope %q: write tenant:flow, each a name or a glob, and leave out --tenant", f.scope)
+			return nil, nil, fmt.Errorf("--scope %q: must be tenant:flow, each a name or a glob, and cannot be combined with --tenant", f.scope)
 		}
 		q, inFlow = url.Values{"tenant": {tenant}}, flows.Has
 	}
@@ -104,7 +102,7 @@ func (f *searchFlags) where() (q url.Values, inFlow func(string) bool, err error
 	return q, inFlow, nil
 }
 
-// what is a query for each thing that is looked for.
+// what returns one query per key or hash.
 func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 	switch prefix, isPrefix := strings.CutSuffix(key, "*"); {
 	case f.open != "":
@@ -127,7 +125,7 @@ func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 	return queries, nil
 }
 
-// keysIn are the keys that any flow could find in these bytes, with and without a date.
+// keysIn returns every key an extractor finds in value, with and without a date.
 func keysIn(value []byte) (keys []string) {
 	for _, name := range msgkey.Names() {
 		chain, err := msgkey.Options{Lenient: true}.NewChain(name)

@@ -14,8 +14,8 @@ func registrationRow(r *client.Registration) []string {
 	}
 }
 
-// listFound lists registrations, each once also where the queries overlap.
-func listFound(limit int, inFlow func(string) bool, overlap bool) *listing[client.Registration] {
+// listRegistrations lists each registration once, even if the queries overlap.
+func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listing[client.Registration] {
 	listed := map[[4]string]bool{}
 	return &listing[client.Registration]{
 		path: "/v1/registrations", limit: limit, row: registrationRow,
@@ -32,7 +32,7 @@ func listFound(limit int, inFlow func(string) bool, overlap bool) *listing[clien
 	}
 }
 
-func listWaiting(limit int, inFlow func(string) bool) *listing[client.Sighting] {
+func listOpenItems(limit int, inFlow func(string) bool) *listing[client.Sighting] {
 	return &listing[client.Sighting]{
 		path: "/v1/sightings", limit: limit, head: []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE"},
 		row: func(x *client.Sighting) []string {

@@ -11,8 +11,7 @@ import (
 
 const standardServer = "http://127.0.0.1:8080"
 
-// client asks the server that --server or DEDUP_SERVER names, with the token in the
-// file that --token-file or DEDUP_TOKEN_FILE does.
+// client builds an API client from the flags and the environment.
 func (p *program) client(c *cobra.Command) (*client.Client, error) {
 	server := p.orVariable(p.server, "DEDUP_SERVER")
 	if server == "" {
@@ -27,7 +26,7 @@ func (p *program) client(c *cobra.Command) (*client.Client, error) {
 	return api, nil
 }
 
-// orVariable is what a flag says, or else the environment.
+// orVariable returns flag, or the environment variable if flag is empty.
 func (p *program) orVariable(flag, name string) string {
 	if flag != "" {
 		return flag
@@ -42,7 +41,7 @@ type hintTransport struct{}
 func (hintTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := http.DefaultTransport.RoundTrip(r)
 	if err != nil {
-		return nil, fmt.Errorf("%w; which server it is, --server or DEDUP_SERVER tells", err)
+		return nil, fmt.Errorf("%w; check --server or DEDUP_SERVER", err)
 	}
 	return response, nil
 }

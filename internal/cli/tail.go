@@ -22,17 +22,17 @@ func newTopicsTail(p *program) *cobra.Command {
 	var o records.TailOptions
 	c := &cobra.Command{
 		Use:   "tail TOPIC...",
-		Short: "the last records of topics, headers first",
-		Long: "Shows the last committed records of the topics, raw ones or outputs, over all partitions in the order\n" +
-			"of their times: place, time, record key and headers; with -v the payload too, of large ones the first\n" +
-			"64 KiB. Control characters are escaped. With -o jsonl each record is one line of JSON. With -f\n" +
-			"partitions that are added meanwhile are followed, too. Of the configuration it needs kafka.brokers.",
+		Short: "show the latest records of topics",
+		Long: "Shows the latest committed records of all partitions in timestamp order: address, time, key and\n" +
+			"headers. -v adds the payload, truncated to 64 KiB. Control characters are escaped.\n" +
+			"-o jsonl prints one JSON object per record. -f also follows partitions added later.\n" +
+			"The only required setting is kafka.brokers.",
 		Example:     "  dedup topics tail duplicates dead-letter -n 5 -v -c /etc/dedup.yaml\n  dedup topics tail clean.as2 -f -o jsonl -c /etc/dedup.yaml",
 		Annotations: map[string]string{formats: outputTable + " " + outputLines},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
 			if o.Last < 0 || o.Last > records.MaxLast {
-				return usage(c, fmt.Errorf("--lines %d: write 0 to %d", o.Last, records.MaxLast))
+				return usage(c, fmt.Errorf("--lines %d: must be 0 to %d", o.Last, records.MaxLast))
 			}
 			cfg, err := p.load("kafka.brokers")
 			if err != nil {
@@ -47,17 +47,17 @@ func newTopicsTail(p *program) *cobra.Command {
 			}
 			err = records.Tail(c.Context(), o, func(r records.TailRecord) error { return show(p.stdout, &r) })
 			if err != nil && c.Context().Err() != nil && errors.Is(err, c.Context().Err()) {
-				return nil // Ctrl-C is how it is ended
+				return nil // Ctrl-C is the normal way to stop
 			}
 			return app.ExplainKafka(cfg.Kafka, err)
 		},
 	}
 	c.Flags().IntVarP(&o.Last, "lines", "n", 10, "`N` records, at most 1000")
-	c.Flags().BoolVarP(&o.Follow, "follow", "f", false, "go on with what comes, until Ctrl-C")
+	c.Flags().BoolVarP(&o.Follow, "follow", "f", false, "keep printing new records until Ctrl-C")
 	return c
 }
 
-// showText writes a record for people.
+// showText prints a record as text.
 func showText(w io.Writer, r *records.TailRecord) error {
 	var b strings.Builder
 	size := strconv.Itoa(r.Size) + " bytes"
@@ -91,8 +91,8 @@ func showText(w io.Writer, r *records.TailRecord) error {
 
 func timeText(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// escape writes what could move a terminal's cursor, or is no UTF-8, as \x1b. A
-// payload keeps its lines.
+// escape makes control characters and invalid UTF-8 safe for a terminal. With lines, it
+// keeps newlines and tabs.
 func escape(text []byte, lines bool) string {
 	var b strings.Builder
 	for len(text) > 0 {
@@ -113,25 +113,25 @@ func escape(text []byte, lines bool) string {
 	return b.String()
 }
 
-// tailed is a record for machines. What is no UTF-8 is in Base64.
-type tailed struct {
-	Place         string         `json:"place"`
-	Timestamp     string         `json:"timestamp"`
-	Key           *string        `json:"key"`
-	KeyBase64     []byte         `json:"keyBase64,omitempty"`
-	Headers       []tailedHeader `json:"headers"`
-	Size          int            `json:"size"` // -1: null
-	Payload       *string        `json:"payload,omitempty"`
-	PayloadBase64 []byte         `json:"payloadBase64,omitempty"`
+// recordJSON is a record in jsonl output. Invalid UTF-8 goes in the Base64 fields.
+type recordJSON struct {
+	Place         string       `json:"place"`
+	Timestamp     string       `json:"timestamp"`
+	Key           *string      `json:"key"`
+	KeyBase64     []byte       `json:"keyBase64,omitempty"`
+	Headers       []headerJSON `json:"headers"`
+	Size          int          `json:"size"` // -1: null
+	Payload       *string      `json:"payload,omitempty"`
+	PayloadBase64 []byte       `json:"payloadBase64,omitempty"`
 }
 
-type tailedHeader struct {
+type headerJSON struct {
 	Name   string  `json:"name"`
 	Value  *string `json:"value"`
 	Base64 []byte  `json:"valueBase64,omitempty"`
 }
 
-// text is the bytes as a string, or in Base64, or neither where they are null.
+// jsonText returns b as text if it is UTF-8 and as bytes otherwise. Null gives neither.
 func jsonText(b []byte) (text *string, base64 []byte) {
 	switch {
 	case b == nil:
@@ -145,16 +145,16 @@ func jsonText(b []byte) (text *string, base64 []byte) {
 }
 
 func showJSON(w io.Writer, r *records.TailRecord) error {
-	t := tailed{
+	t := recordJSON{
 		Place:     fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset),
-		Timestamp: timeText(r.Timestamp), Headers: []tailedHeader{}, Size: r.Size,
+		Timestamp: timeText(r.Timestamp), Headers: []headerJSON{}, Size: r.Size,
 	}
 	t.Key, t.KeyBase64 = jsonText(r.Key)
 	if len(r.Value) > 0 {
 		t.Payload, t.PayloadBase64 = jsonText(r.Value)
 	}
 	for _, h := range r.Headers {
-		out := tailedHeader{Name: h.Key}
+		out := headerJSON{Name: h.Key}
 		out.Value, out.Base64 = jsonText(h.Value)
 		t.Headers = append(t.Headers, out)
 	}

@@ -17,15 +17,15 @@ import (
 	"dedupledger/internal/rules"
 )
 
-// secretBytes of randomness are in a token.
+// secretBytes is the number of random bytes in a token.
 const secretBytes = 32
 
 func newToken(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token new|hash",
-		Short: "new | hash: tokens of those who call the API",
-		Long: "A token says who calls the API. The file that http.tokens_file names holds its SHA-256 alone, with the\n" +
-			"tenants and roles that it is good for; who lost a token gets another one.",
+		Short: "new | hash: manage API tokens",
+		Long: "A token identifies an API client. http.tokens_file stores only its SHA-256, tenants and roles,\n" +
+			"so a lost token cannot be recovered: create a new one.",
 		Example:     "  dedup token new as4-gateway --tenants 'acme,beta' --roles register",
 		Annotations: map[string]string{heading: underRun, opens: opensNone},
 		Args:        noArguments,
@@ -37,7 +37,7 @@ func newToken(p *program) *cobra.Command {
 	return c
 }
 
-// tokenLine is what `dedup token new` is told, and the entry that it makes.
+// tokenLine holds the input and output of `dedup token new`.
 type tokenLine struct {
 	Token   string   `json:"token"`
 	Name    string   `json:"name"`
@@ -56,10 +56,10 @@ func newTokenNew(p *program) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "new NAME --tenants GLOBS --roles ROLES [flags]",
-		Short: "make a token and print it, once, with the line for the tokens file",
-		Long: "Prints the token on the first line, for the client, and on the second the entry for the file that\n" +
-			"http.tokens_file names. The token is kept nowhere. NAME is the client: it stands in the origin of all that\n" +
-			"is registered with the token, so that a new token of the same client has the same name.",
+		Short: "create a token and its tokens file entry",
+		Long: "Prints the token on the first line and its entry for http.tokens_file on the second. The token is\n" +
+			"not stored. NAME identifies the client in every registration, so keep the name when you\n" +
+			"rotate a token.",
 		Example: "  dedup token new as4-gateway --tenants 'acme,beta' --roles register --rate 500/s\n" +
 			"  dedup token new maria --tenants '*' --roles read,operate --expires 90d",
 		Args: arguments(cobra.ExactArgs(1)),
@@ -75,21 +75,20 @@ func newTokenNew(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringSliceVar(&l.Tenants, "tenants", nil, "`GLOBS` of the tenants it is good for: acme,beta-*; '*' for all")
-	c.Flags().StringSliceVar(&l.Roles, "roles", nil, "some `ROLES` of register, read, operate, payload")
-	c.Flags().StringVar(&l.Rate, "rate", "", "at most `N/s` calls per second, as 500/s")
-	c.Flags().StringVar(&expires, "expires", "", "`TIME` at which it ends, RFC 3339, or how long until then, as 90d")
+	c.Flags().StringSliceVar(&l.Tenants, "tenants", nil, "allowed tenants as `GLOBS`: acme,beta-*; '*' for all")
+	c.Flags().StringSliceVar(&l.Roles, "roles", nil, "`ROLES` to grant: register, read, operate, payload")
+	c.Flags().StringVar(&l.Rate, "rate", "", "rate limit as `N/s`, such as 500/s")
+	c.Flags().StringVar(&expires, "expires", "", "expiry `TIME`: RFC 3339, or a duration such as 90d")
 	return c
 }
 
-// complete checks what was asked for as the tokens file is checked, and makes the
-// token.
+// complete validates the input like a tokens file entry and generates the token.
 func (l *tokenLine) complete(expires string, now time.Time) error {
 	if err := auth.NameError(l.Name); err != nil {
 		return fmt.Errorf("NAME %q: %w", l.Name, err)
 	}
 	if len(l.Tenants) == 0 {
-		return errors.New("--tenants is needed: which tenants is it good for? '*' for all")
+		return errors.New("--tenants is required; use '*' for all tenants")
 	}
 	if _, err := rules.NewTenants(l.Tenants...); err != nil {
 		return fmt.Errorf("--tenants: %w", err)
@@ -108,7 +107,7 @@ func (l *tokenLine) complete(expires string, now time.Time) error {
 			return fmt.Errorf("--expires %q: %w", expires, err)
 		}
 		if !at.After(now) {
-			return fmt.Errorf("--expires %q: that is over already", expires)
+			return fmt.Errorf("--expires %q: must be in the future", expires)
 		}
 		l.Expires = at.UTC().Format(time.RFC3339)
 	}
@@ -125,8 +124,7 @@ func digest(secret string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// yaml is the entry. What is quoted is not: globs begin with * or {, which mean
-// something else in YAML.
+// yaml formats the entry. Globs are quoted because * and { are YAML syntax.
 func (l *tokenLine) yaml() string {
 	quoted := make([]string, len(l.Tenants))
 	for i, t := range l.Tenants {
@@ -145,14 +143,14 @@ func (l *tokenLine) yaml() string {
 func newTokenHash(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "hash < TOKEN",
-		Short: "the SHA-256 of a token, for the tokens file",
-		Long: "Reads a token from stdin and prints its SHA-256 as the member sha256 of the tokens file has it. Line ends\n" +
-			"at its end are not part of it. It takes no argument: those stand in the list of processes.",
+		Short: "print a token's SHA-256 for the tokens file",
+		Long: "Reads a token from stdin, ignoring trailing newlines, and prints its SHA-256 for the tokens file.\n" +
+			"It takes no argument, because arguments are visible in the process list.",
 		Example: "  dedup token hash < /run/secrets/dedup-token",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
-			const most = 4096
-			text, err := io.ReadAll(io.LimitReader(p.stdin, most+1))
+			const limit = 4096
+			text, err := io.ReadAll(io.LimitReader(p.stdin, limit+1))
 			if err != nil {
 				return fmt.Errorf("reading the token: %w", err)
 			}
@@ -160,10 +158,10 @@ func newTokenHash(p *program) *cobra.Command {
 			switch {
 			case secret == "":
 				return errors.New("no token on stdin")
-			case len(text) > most:
-				return fmt.Errorf("the token is longer than %d bytes", most)
+			case len(text) > limit:
+				return fmt.Errorf("the token is longer than %d bytes", limit)
 			case strings.ContainsFunc(secret, func(r rune) bool { return r <= ' ' || r > '~' }):
-				return errors.New("the token has blanks or characters that no header can carry")
+				return errors.New("the token must be printable ASCII without spaces")
 			}
 			sum := digest(secret)
 			return p.print(map[string]string{"sha256": sum}, func(w io.Writer) error {

@@ -61,14 +61,14 @@ func TestTokenRefused(t *testing.T) {
 	for args, why := range map[string]string{
 		"token":                                 "which command? One of hash, new",
 		"token new":                             "accepts 1 arg(s), received 0",
-		"token new a/b":                         `NAME "a/b": write 1 to 64 letters`,
-		"token new a":                           "--tenants is needed",
+		"token new a/b":                         `NAME "a/b": must be 1 to 64 letters`,
+		"token new a":                           "--tenants is required",
 		"token new a --tenants :x":              "--tenants: \":x\": write the tenant alone",
-		"token new a --tenants x":               "--roles: an empty list; write some of register, read, operate, payload",
+		"token new a --tenants x":               "--roles: an empty list; choose from register, read, operate, payload",
 		"token new a --tenants x --roles admin": "--roles: \"admin\": no such role",
-		"token new a --tenants x --roles read --rate 5":                       `--rate "5": write calls per second`,
+		"token new a --tenants x --roles read --rate 5":                       `--rate "5": must be a rate`,
 		"token new a --tenants x --roles read --expires never":                `--expires "never": write a time`,
-		"token new a --tenants x --roles read --expires 2020-01-01T00:00:00Z": `--expires "2020-01-01T00:00:00Z": that is over already`,
+		"token new a --tenants x --roles read --expires 2020-01-01T00:00:00Z": `--expires "2020-01-01T00:00:00Z": must be in the future`,
 		"token hash secret": "unknown command \"secret\"",
 	} {
 		o := call{}.run(t, strings.Fields(args)...)
@@ -76,7 +76,7 @@ func TestTokenRefused(t *testing.T) {
 		require.Contains(t, o.stderr, why, args)
 		require.Empty(t, o.stdout, args)
 	}
-	for stdin, why := range map[string]string{"": "no token on stdin", "\n": "no token on stdin", "a b": "has blanks", strings.Repeat("a", 4097): "longer than 4096 bytes"} {
+	for stdin, why := range map[string]string{"": "no token on stdin", "\n": "no token on stdin", "a b": "without spaces", strings.Repeat("a", 4097): "longer than 4096 bytes"} {
 		o := call{stdin: []byte(stdin)}.run(t, "token", "hash")
 		require.Equal(t, exitFailed, o.code)
 		require.Contains(t, o.stderr, why)

@@ -1,3 +1,3 @@
-// Package explain words what the rules say of a flow and make of a message, in one
-// form for `dedup config flow`, `dedup key` and the API.
+// Package explain describes a flow's settings, a message's key, and the reasons for a record's
+// verdict. The CLI and the API share it.
 package explain

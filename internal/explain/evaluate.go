@@ -1,16 +1,20 @@
 package explain
 
 import (
+	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
-// keyOf is the key whose history tells of the record.
-func (q *inquiry) keyOf() (scope, key string) {
+// keyOf returns the key whose history covers the record.
+func (q *inspection) keyOf() (scope, key string) {
 	switch {
 	case q.Sighting != nil && q.Sighting.RowKey != "":
 		return q.Sighting.Scope, q.Sighting.RowKey
@@ -27,7 +31,7 @@ func (q *inquiry) keyOf() (scope, key string) {
 }
 
 // loadHistory loads the first page of events of the record's key.
-func (in *Inspector) loadHistory(ctx context.Context, q *inquiry) (err error) {
+func (in *Inspector) loadHistory(ctx context.Context, q *inspection) (err error) {
 	if q.Scope, q.Key = q.keyOf(); q.Key == "" {
 		return nil
 	}
@@ -36,7 +40,7 @@ func (in *Inspector) loadHistory(ctx context.Context, q *inquiry) (err error) {
 		return err
 	}
 	q.Events = q.History.Events
-	if x := q.Sighting; x != nil && x.RowKey != "" && q.against() == nil && q.History.Next != "" {
+	if x := q.Sighting; x != nil && x.RowKey != "" && q.comparedRow() == nil && q.History.Next != "" {
 		// The original's row is beyond the first page, so fetch it by its time.
 		at := ledger.Span{Since: x.RowFirstSeenAt, Until: x.RowFirstSeenAt.Add(time.Millisecond)}
 		one, err := in.Ledger.History(ctx, &ledger.HistoryQuery{Tenants: q.tenants, Scope: q.Scope, Key: q.Key, Span: at})
@@ -48,12 +52,12 @@ func (in *Inspector) loadHistory(ctx context.Context, q *inquiry) (err error) {
 	return nil
 }
 
-// decideAgain decides by the row that the record registered or was compared with, or
-// where nothing is recorded by the live one. What the ledger itself refused stays so.
-func (in *Inspector) decideAgain(q *inquiry) {
-	t := &Today{Registration: q.reg, ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
+// reevaluate applies the current rules against the row that the record registered or matched,
+// or else the live row. Recorded refusals are kept.
+func (in *Inspector) reevaluate(q *inspection) {
+	t := &Evaluation{Registration: q.reg, ByCopy: q.raw != nil && q.raw.TopicID == (ledger.TopicID{})}
 	res := ledger.Result{}
-	if row := q.against(); row != nil {
+	if row := q.comparedRow(); row != nil {
 		res.Entry, t.Against = row.Entry, true
 	}
 	if q.Sighting != nil {
@@ -80,16 +84,19 @@ func (in *Inspector) decideAgain(q *inquiry) {
 			t.Tried = in.Flows.Key(scope, q.raw.Value, header).Flow.Tried
 		}
 	}
+	if q.reg.Reason == topics.CodeScopeMalformed {
+		t.ScopeError = in.scopeError(q.raw.Record)
+	}
 	q.Today = t
 }
 
-// The codes that ledger and outputs give.
+// Reason codes for records that PostgreSQL or an output topic rejected.
 const (
 	reasonLedgerRejected = "ledger.rejected"
 	reasonOutputRejected = "output.rejected"
 )
 
-func (q *inquiry) against() *ledger.Found {
+func (q *inspection) comparedRow() *ledger.Found {
 	if q.Row != nil {
 		return q.Row
 	}
@@ -105,7 +112,24 @@ func (q *inquiry) against() *ledger.Found {
 		}
 	}
 	if q.Sighting != nil && q.Sighting.RowKey != "" {
-		return nil // its row is gone: there is nothing to compare with
+		return nil // the original's row was removed
 	}
 	return live
+}
+
+// scopeError shows what the record had in place of a scope. The text comes from the
+// sender, so it is quoted and truncated.
+func (in *Inspector) scopeError(rec *kgo.Record) string {
+	const maxShown = 100
+	text, source := in.Flows.Input.Scope(rec), "record key"
+	if len(text) == 0 {
+		return "The record has no scope (see topics.scope_from)"
+	}
+	if !bytes.Equal(text, rec.Key) {
+		source = in.Flows.Input.Name(topics.HeaderScope) + " header"
+	}
+	if len(text) > maxShown {
+		return fmt.Sprintf("The %s has %d bytes and starts with %q", source, len(text), text[:maxShown])
+	}
+	return fmt.Sprintf("The %s is %q", source, text)
 }

@@ -6,8 +6,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// OfFlow explains a flow, or with a canonical key (before with_date is appended) what
-// applies to that one. A flow that no rule speaks of is not known.
+// OfFlow returns a flow's settings, narrowed to key (canonical, without the with_date
+// suffix) if given. It reports false if no rule matches the flow.
 func OfFlow(set *rules.Set, scope, key string) (client.Flow, bool) {
 	settings, known := set.Explain(scope, key)
 	flow, alsoKnown := set.Flow(scope)

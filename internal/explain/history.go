@@ -13,18 +13,17 @@ import (
 	"dedupledger/ledger"
 )
 
-// Sentence is one thing that happened to a key, in words.
+// Sentence describes one event of a key.
 type Sentence struct {
 	At    time.Time
 	Words string
 }
 
-// Windows names where the window of a row is written, as dedup.yaml:93, or "" where
-// the rules do not give it.
+// Windows returns the source of a row's window, such as dedup.yaml:93, or "".
 type Windows func(row *ledger.Found) string
 
-// WindowsOf asks the rules in force. They may have changed since the row was made, and
-// a caller may have asked for less: a rule that gives another window is not named.
+// WindowsOf names a current rule only if it gives the row's window. The rules may have
+// changed, or the caller may have set ttlSeconds.
 func WindowsOf(set *rules.Set) Windows {
 	return func(row *ledger.Found) string {
 		flow, known := OfFlow(set, ledger.Tenant(row.Scope)+":"+row.Flow, row.Key)
@@ -38,7 +37,7 @@ func WindowsOf(set *rules.Set) Windows {
 			if text, is := s.Value.(string); is && text == setting.FormatDuration(windowOf(row)) {
 				return s.From
 			}
-			return "" // the first that fits the key decides
+			return "" // only the first matching rule applies
 		}
 		return ""
 	}
@@ -46,30 +45,29 @@ func WindowsOf(set *rules.Set) Windows {
 
 func windowOf(row *ledger.Found) time.Duration { return row.ExpiresAt.Sub(row.FirstSeenAt) }
 
-// History says in words why each copy of a key got its verdict. The events are in order
-// of time, as ledger.History has them.
+// History explains each event of a key. events must be oldest first.
 func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
 	var all []Sentence
 	for i := range events {
 		e := &events[i]
 		switch {
 		case e.Row != nil:
-			all = append(all, Sentence{At: e.At, Words: accepted(e.Row, events[:i], now, windows)})
+			all = append(all, Sentence{At: e.At, Words: describeNew(e.Row, events[:i], now, windows)})
 			if !e.Row.ClosedAt.IsZero() && e.Row.ClosedBy != ledger.ClosedDoubled {
-				all = append(all, Sentence{At: e.Row.ClosedAt, Words: closed(e.Row)})
+				all = append(all, Sentence{At: e.Row.ClosedAt, Words: describeClosed(e.Row)})
 			}
 		case e.Sighting != nil:
-			all = append(all, Sentence{At: e.At, Words: sighted(e.Sighting, events[:i])})
+			all = append(all, Sentence{At: e.At, Words: describeSighting(e.Sighting, events[:i])})
 		case e.Act != nil:
-			all = append(all, Sentence{At: e.At, Words: acted(e.Act)})
+			all = append(all, Sentence{At: e.At, Words: describeAction(e.Act)})
 		}
 	}
-	// A closing may have come after later events.
+	// A row may have been closed after later events.
 	slices.SortStableFunc(all, func(a, b Sentence) int { return a.At.Compare(b.At) })
 	return all
 }
 
-// Next says what the next copy of the key will be, were it to come now.
+// Next predicts the verdict of a copy that arrives now.
 func Next(events []ledger.Event, now time.Time) string {
 	var last *ledger.Found
 	for i := range events {
@@ -81,24 +79,24 @@ func Next(events []ledger.Event, now time.Time) string {
 	case last == nil:
 		return "The next copy is NEW: no copy was accepted under this key."
 	case !last.ClosedAt.IsZero():
-		return "The next copy is NEW: the window was closed by " + last.ClosedBy + " at " + stamp(last.ClosedAt) + "."
+		return "The next copy is NEW: the window was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt) + "."
 	case !last.Live(now):
-		return "The next copy is NEW: the window ended at " + stamp(last.ExpiresAt) + "."
+		return "The next copy is NEW: the window ended at " + formatTime(last.ExpiresAt) + "."
 	}
 	if last.Forwarded == ledger.ForwardedNever {
-		return "The next copy is NEW: what was registered at " + stamp(last.FirstSeenAt) + " got no clean record and gets none."
+		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
-	return "The next copy is a repeat of " + origin(&last.Origin, last.Topic) + ", until the window ends at " + stamp(last.ExpiresAt) +
+	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic) + ", until the window ends at " + formatTime(last.ExpiresAt) +
 		": SEEN with the same payload, DRIFT with another."
 }
 
-func accepted(row *ledger.Found, before []ledger.Event, now time.Time, windows Windows) string {
+func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, windows Windows) string {
 	if row.ClosedBy == ledger.ClosedDoubled {
-		return doubled(row)
+		return describeDoubled(row)
 	}
-	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic) + " registered it at " + stamp(row.FirstSeenAt)
+	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic) + " registered it at " + formatTime(row.FirstSeenAt)
 	if row.AliasOf != "" {
-		text += " as a further key of " + row.AliasOf
+		text += " as an alias of " + row.AliasOf
 	}
 	text += "; its window of " + setting.FormatDuration(windowOf(row))
 	if from := windows(row); from != "" {
@@ -106,57 +104,57 @@ func accepted(row *ledger.Found, before []ledger.Event, now time.Time, windows W
 	}
 	switch {
 	case !row.ClosedAt.IsZero():
-		text += " was to end at "
+		text += " would have ended at "
 	case row.Live(now):
 		text += " ends at "
 	default:
 		text += " ended at "
 	}
-	text += stamp(row.ExpiresAt)
+	text += formatTime(row.ExpiresAt)
 	if row.RetryCount > 0 {
-		text += fmt.Sprintf("; repeats so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
+		text += fmt.Sprintf("; duplicates so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
 	return text + "."
 }
 
-// whyNew looks at the registration before this one.
+// whyNew explains a NEW from the previous registration.
 func whyNew(row *ledger.Found, before []ledger.Event) string {
 	for _, e := range slices.Backward(before) {
 		switch last := e.Row; {
 		case last == nil, last.ClosedBy == ledger.ClosedDoubled:
 			continue
 		case !last.ClosedAt.IsZero() && !last.ClosedAt.After(row.FirstSeenAt):
-			return "the registration before it in " + row.Scope + " was closed by " + last.ClosedBy + " at " + stamp(last.ClosedAt)
+			return "the previous registration in " + row.Scope + " was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt)
 		case last.ExpiresAt.After(row.FirstSeenAt):
-			return "the registration before it in " + row.Scope + " is of " + stamp(last.FirstSeenAt)
+			return "the previous registration in " + row.Scope + " dates from " + formatTime(last.FirstSeenAt)
 		default:
-			return "the window of the registration before it in " + row.Scope + " ended at " + stamp(last.ExpiresAt)
+			return "the window of the previous registration in " + row.Scope + " ended at " + formatTime(last.ExpiresAt)
 		}
 	}
 	return "the ledger has no registration of this key in " + row.Scope + " before it"
 }
 
-func doubled(row *ledger.Found) string {
+func describeDoubled(row *ledger.Found) string {
 	return "NEW a second time: Redis did not know the key, and the flow has durability: fast, so " + origin(&row.Origin, row.Topic) +
-		" was told NEW at " + stamp(row.FirstSeenAt) + ". The window is that of the other registration."
+		" got NEW at " + formatTime(row.FirstSeenAt) + ". The other registration's window applies."
 }
 
-func closed(row *ledger.Found) string {
-	return "Closed by " + row.ClosedBy + " at " + stamp(row.ClosedAt) + ": the window of " + origin(&row.Origin, row.Topic) +
-		" is no more, and the first copy after that is NEW."
+func describeClosed(row *ledger.Found) string {
+	return "Closed by " + row.ClosedBy + " at " + formatTime(row.ClosedAt) + ": the window of " + origin(&row.Origin, row.Topic) +
+		" ended early, and the first copy after that is NEW."
 }
 
-func sighted(x *ledger.Sighting, before []ledger.Event) string {
+func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic)
 	if x.Verdict == ledger.Invalid {
 		return "INVALID " + x.Reason + ": " + from + " was not accepted" + review(x) + "."
 	}
-	text := x.Verdict.String() + ": " + from + " is a repeat of "
+	text := x.Verdict.String() + ": " + from + " is a duplicate of "
 	row := comparedWith(x, before)
 	if row == nil {
-		text += "what was registered under " + x.RowKey + " at " + stamp(x.RowFirstSeenAt) + "; its payload is " + short(&x.PayloadSHA256)
+		text += "the message registered under " + x.RowKey + " at " + formatTime(x.RowFirstSeenAt) + "; its payload is " + shortHash(&x.PayloadSHA256)
 	} else {
-		text += origin(&row.Origin, row.Topic) + " of " + stamp(row.FirstSeenAt) + ", " + payloads(x, row)
+		text += origin(&row.Origin, row.Topic) + " of " + formatTime(row.FirstSeenAt) + ", " + payloads(x, row)
 	}
 	if x.Matched != "" {
 		text += "; found by the key " + x.Matched
@@ -176,11 +174,11 @@ func comparedWith(x *ledger.Sighting, before []ledger.Event) *ledger.Found {
 func payloads(x *ledger.Sighting, row *ledger.Found) string {
 	switch same := bytes.Equal(x.PayloadSHA256[:], row.PayloadSHA256[:]); {
 	case same:
-		return "same payload " + short(&x.PayloadSHA256)
+		return "same payload " + shortHash(&x.PayloadSHA256)
 	case x.Verdict == ledger.Drift:
-		return "same key, payload " + short(&x.PayloadSHA256) + " differs from " + short(&row.PayloadSHA256) + " of the first"
+		return "same key, payload " + shortHash(&x.PayloadSHA256) + " differs from " + shortHash(&row.PayloadSHA256) + " of the first"
 	}
-	return "payload " + short(&x.PayloadSHA256) + " counts as " + short(&row.PayloadSHA256) + " of the first (hash " + row.HashMode + ")"
+	return "payload " + shortHash(&x.PayloadSHA256) + " counts as " + shortHash(&row.PayloadSHA256) + " of the first (hash " + row.HashMode + ")"
 }
 
 func review(x *ledger.Sighting) string {
@@ -188,13 +186,13 @@ func review(x *ledger.Sighting) string {
 	case x.State == "":
 		return ""
 	case x.Action != 0:
-		return "; " + x.State + " by act " + strconv.FormatInt(x.Action, 10)
+		return "; " + x.State + " by action " + strconv.FormatInt(x.Action, 10)
 	}
 	return "; " + x.State
 }
 
-func acted(a *ledger.Act) string {
-	text := a.Actor + " did " + a.Kind
+func describeAction(a *ledger.Act) string {
+	text := a.Actor + " ran " + a.Kind
 	if a.Place != "" {
 		text += " at " + a.Place
 	}
@@ -215,6 +213,6 @@ func origin(o *ledger.Origin, topic string) string {
 	}
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-func short(sum *[32]byte) string { return hex.EncodeToString(sum[:4]) + "…" }
+func shortHash(sum *[32]byte) string { return hex.EncodeToString(sum[:4]) + "…" }

@@ -48,9 +48,9 @@ func TestHistory(t *testing.T) {
 	t.Parallel()
 	const first = "NEW: the ledger has no registration of this key in acme:edifact before it; raw-ingest.as2/3/1 (epoch 0) registered it at 2026-11-01T12:00:00.000Z; its window of 10d (dedup.yaml:93) "
 	const open = first + "ends at 2026-11-11T12:00:00.000Z."
-	const repeats = "The next copy is a repeat of raw-ingest.as2/3/1 (epoch 0), until the window ends at 2026-11-11T12:00:00.000Z: SEEN with the same payload, DRIFT with another."
-	const closing = "Closed by withdrawn at 2026-11-03T12:00:00.000Z: the window of raw-ingest.as2/3/1 (epoch 0) is no more, and the first copy after that is NEW."
-	const seen = "SEEN: raw-ingest.as2/3/2 (epoch 0) is a repeat of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, same payload 9f2c0000…."
+	const repeats = "The next copy is a duplicate of raw-ingest.as2/3/1 (epoch 0), until the window ends at 2026-11-11T12:00:00.000Z: SEEN with the same payload, DRIFT with another."
+	const closing = "Closed by withdrawn at 2026-11-03T12:00:00.000Z: the window of raw-ingest.as2/3/1 (epoch 0) ended early, and the first copy after that is NEW."
+	const seen = "SEEN: raw-ingest.as2/3/2 (epoch 0) is a duplicate of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, same payload 9f2c0000…."
 	for _, c := range []struct {
 		name   string
 		now    time.Time
@@ -60,31 +60,31 @@ func TestHistory(t *testing.T) {
 	}{
 		{"new", day(5), []ledger.Event{row(1, nil)}, repeats, []string{open}},
 		{"seen", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.RetryCount, f.DriftCount = 3, 1 }), sighting(2, ledger.Seen, 0x9f, nil)}, repeats, []string{
-			first + "ends at 2026-11-11T12:00:00.000Z; repeats so far: 3, of which DRIFT: 1.", seen,
+			first + "ends at 2026-11-11T12:00:00.000Z; duplicates so far: 3, of which DRIFT: 1.", seen,
 		}},
 		{"seen by a canonical hash", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Seen, 0x41, nil)}, repeats, []string{
-			open, "SEEN: raw-ingest.as2/3/2 (epoch 0) is a repeat of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
+			open, "SEEN: raw-ingest.as2/3/2 (epoch 0) is a duplicate of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
 		}},
 		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.State, x.Action = "dismissed", 17 })}, repeats, []string{
-			open, "DRIFT: raw-ingest.as2/3/2 (epoch 0) is a repeat of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first; dismissed by act 17.",
+			open, "DRIFT: raw-ingest.as2/3/2 (epoch 0) is a duplicate of raw-ingest.as2/3/1 (epoch 0) of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first; dismissed by action 17.",
 		}},
 		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.RowKey, x.Matched = "p", "k" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
-			"DRIFT: raw-ingest.as2/3/2 (epoch 0) is a repeat of what was registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k.",
+			"DRIFT: raw-ingest.as2/3/2 (epoch 0) is a duplicate of the message registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k.",
 		}},
 		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.Sighting) { x.Reason, x.State = "edifact.no_unz", "open" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"INVALID edifact.no_unz: raw-ingest.as2/3/2 (epoch 0) was not accepted; open.",
 		}},
 		{"closed", day(5), []ledger.Event{row(1, withdrawn), sighting(2, ledger.Seen, 0x9f, nil)}, "The next copy is NEW: the window was closed by withdrawn at 2026-11-03T12:00:00.000Z.", []string{
-			first + "was to end at 2026-11-11T12:00:00.000Z.", seen, closing,
+			first + "would have ended at 2026-11-11T12:00:00.000Z.", seen, closing,
 		}},
-		{"closed, and again", day(5), []ledger.Event{row(1, withdrawn), row(4, nil)}, "The next copy is a repeat of raw-ingest.as2/3/4 (epoch 0), until the window ends at 2026-11-14T12:00:00.000Z: SEEN with the same payload, DRIFT with another.", []string{
-			first + "was to end at 2026-11-11T12:00:00.000Z.", closing,
-			"NEW: the registration before it in acme:edifact was closed by withdrawn at 2026-11-03T12:00:00.000Z; raw-ingest.as2/3/4 (epoch 0) registered it at 2026-11-04T12:00:00.000Z; its window of 10d (dedup.yaml:93) ends at 2026-11-14T12:00:00.000Z.",
+		{"closed, and again", day(5), []ledger.Event{row(1, withdrawn), row(4, nil)}, "The next copy is a duplicate of raw-ingest.as2/3/4 (epoch 0), until the window ends at 2026-11-14T12:00:00.000Z: SEEN with the same payload, DRIFT with another.", []string{
+			first + "would have ended at 2026-11-11T12:00:00.000Z.", closing,
+			"NEW: the previous registration in acme:edifact was closed by withdrawn at 2026-11-03T12:00:00.000Z; raw-ingest.as2/3/4 (epoch 0) registered it at 2026-11-04T12:00:00.000Z; its window of 10d (dedup.yaml:93) ends at 2026-11-14T12:00:00.000Z.",
 		}},
 		{"expired", day(20), []ledger.Event{row(1, nil)}, "The next copy is NEW: the window ended at 2026-11-11T12:00:00.000Z.", []string{first + "ended at 2026-11-11T12:00:00.000Z."}},
-		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: what was registered at 2026-11-01T12:00:00.000Z got no clean record and gets none.", []string{open}},
+		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open}},
 		{"an act", day(5), []ledger.Event{{At: day(1), Act: &ledger.Act{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
-			"maria did dismiss at raw/0/1: why",
+			"maria ran dismiss at raw/0/1: why",
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -103,8 +103,8 @@ func TestHistory(t *testing.T) {
 func TestDoubled(t *testing.T) {
 	t.Parallel()
 	events := []ledger.Event{row(1, nil), row(2, func(f *ledger.Found) { f.ClosedAt, f.ClosedBy = day(2), ledger.ClosedDoubled })}
-	said := History(events, day(3), func(*ledger.Found) string { return "" })
-	require.Len(t, said, 2)
-	require.Contains(t, said[1].Words, "NEW a second time: Redis did not know the key")
+	results := History(events, day(3), func(*ledger.Found) string { return "" })
+	require.Len(t, results, 2)
+	require.Contains(t, results[1].Words, "NEW a second time: Redis did not know the key")
 	require.Equal(t, Next(events[:1], day(3)), Next(events, day(3)))
 }

@@ -11,7 +11,7 @@ import (
 	"dedupledger/topics"
 )
 
-// Evaluator makes of a raw record what the filter does; processor.Again does.
+// Evaluator evaluates a raw record exactly as the filter does.
 type Evaluator interface {
 	Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration
 	Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
@@ -23,9 +23,9 @@ type Records interface {
 	Read(ctx context.Context, p topics.Place) (*records.Record, error)
 }
 
-// Rules say what applies to a key that a caller names; rules.Keyer does.
+// Rules resolves a key under its flow's rules. rules.Keyer implements it.
 type Rules interface {
-	Ask(scope topics.Scope, key string) (asked rules.Asked, code string)
+	Ask(scope topics.Scope, key string) (target rules.Asked, code string)
 }
 
 // Ledger is the part of the ledger's query interface that an Inspector needs.
@@ -46,8 +46,8 @@ type Inspector struct {
 }
 
 // Inspect explains the record at place. span bounds ledger scans that no index serves.
-func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place ledger.Place, span ledger.Span) (*Placed, error) {
-	q := &inquiry{tenants: tenants, asked: place, span: span}
+func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place ledger.Place, span ledger.Span) (*Report, error) {
+	q := &inspection{tenants: tenants, target: place, span: span}
 	if err := in.find(ctx, q); err != nil {
 		return nil, err
 	}
@@ -55,9 +55,9 @@ func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place 
 		return nil, err
 	}
 	if q.reg != nil {
-		in.decideAgain(q)
+		in.reevaluate(q)
 	}
-	return &q.Placed, nil
+	return &q.Report, nil
 }
 
 // RawPlace maps an output record's address to its raw record's. Other addresses are
@@ -90,7 +90,6 @@ func readOutput(tenants ledger.Tenants, rec *records.Record, address string) (to
 	return out, nil
 }
 
-// topicKind tells by its name what a topic is.
 func (in *Inspector) topicKind(topic string) topics.Kind {
 	if in.Kind == nil {
 		return topics.KindNone
@@ -98,7 +97,7 @@ func (in *Inspector) topicKind(topic string) topics.Kind {
 	return in.Kind(topic)
 }
 
-// read reads a record, whosever it is: what of it is told is the caller's to decide.
+// read does not check tenant access; its caller must.
 func (in *Inspector) read(ctx context.Context, p topics.Place) (*records.Record, error) {
 	if in.Records == nil {
 		return nil, ErrNoKafka
@@ -106,8 +105,8 @@ func (in *Inspector) read(ctx context.Context, p topics.Place) (*records.Record,
 	return in.Records.Read(ctx, p)
 }
 
-// maySee reports whether a client may be told of a record of this scope. The zero scope
-// is one that nobody can read.
+// maySee checks access to a scope. A malformed (zero) scope requires access to all
+// tenants.
 func maySee(tenants ledger.Tenants, scope topics.Scope) bool {
 	return tenants.AllTenants() || scope.Tenant != "" && tenants.MayTenant(scope.Tenant)
 }

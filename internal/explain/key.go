@@ -13,21 +13,21 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Headers gives the values of a record's header, as msgkey.Message asks for them.
+// Headers looks up a record header, like msgkey.Message.Header.
 type Headers = func(name string, back int) ([]byte, bool)
 
-// PointersHeader stands for json_pointers where no rules are read, a blank between two.
+// PointersHeader supplies space-separated json_pointers when no rules are loaded.
 const PointersHeader = "x-dedup-pointers"
 
-// Extract asks one format, or the chain of auto: the header dedup-key and then what the
-// message looks like. A named format gives its own code, where a chain would say that
-// nobody found its format. The errors are those of msgkey.Options.NewChain.
+// Extract returns an extractor for one format, or for auto: the dedup-key header, then
+// format detection. A named format reports its own reason code instead of the chain's generic
+// one. Errors come from msgkey.Options.NewChain.
 func Extract(format string, lenient bool, header Headers) (func(value []byte) *client.KeyReport, error) {
 	if format == "cloudevents" {
 		format = msgkey.CE
 	}
 	with := msgkey.Options{Lenient: lenient}
-	if pointers, told := header(PointersHeader, 0); told {
+	if pointers, ok := header(PointersHeader, 0); ok {
 		with.JSONPointers = strings.Fields(string(pointers))
 	}
 	names := []string{format}
@@ -58,19 +58,19 @@ func newKey(found msgkey.Found, code msgkey.Code, value []byte) *client.KeyRepor
 	return k
 }
 
-// isSeveral tells the codes of a file that holds several interchanges.
+// isSeveral reports whether code means a file with several interchanges.
 func isSeveral(code msgkey.Code) bool {
 	return code == msgkey.EDIFACTMultipleInterchanges || code == msgkey.X12MultipleInterchanges
 }
 
-// Flows asks by the rules of a flow.
+// Flows extracts keys under the configured rules.
 type Flows struct {
 	Set   *rules.Set
-	Input topics.Input // what senders call the headers
+	Input topics.Input // header renames and scope source
 }
 
-// Key shows what the rules of a flow that is known make of a message: every extractor
-// tried, what the key is made of, and the line of each setting.
+// Key reports every extractor's result, the key's fields and each setting's source.
+// The flow must match a rule.
 func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.KeyReport {
 	renamed := func(name string, back int) ([]byte, bool) { return header(f.Input.Name(name), back) }
 	t := rules.NewKeyer(f.Set).Try(scope, value, renamed)
@@ -94,11 +94,11 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.Key
 	if t.Keyed.Code == "" {
 		flow.Window = setting.FormatDuration(t.Keyed.Key.Window)
 	}
-	explained, _ := OfFlow(f.Set, scope.String(), first.Key) // of a flow that is known
+	explained, _ := OfFlow(f.Set, scope.String(), first.Key) // the caller checked the flow
 	flow.Settings = explained.Settings
 	k := newKey(first, msgkey.Code(t.Keyed.Code), value)
-	k.Key, k.Flow = t.Keyed.Key.Key, flow // with its date
-	// Also where the chain has gone on behind it, to the number of the transport.
+	k.Key, k.Flow = t.Keyed.Key.Key, flow // includes the with_date suffix
+	// Report control numbers even if a later extractor supplied the key.
 	if slices.ContainsFunc(t.Chain, func(a msgkey.Attempt) bool { return isSeveral(a.Code) }) {
 		k.ControlNumbers = msgkey.Interchanges(value)
 	}
@@ -111,7 +111,7 @@ func (f Flows) tried(a *msgkey.Attempt) client.Extraction {
 		return t
 	}
 	if a.Found.Extractor != a.Extractor {
-		t.Extractor += ": " + a.Found.Extractor // what auto has chosen
+		t.Extractor += ": " + a.Found.Extractor // the detected format
 	}
 	for i := range a.Fields {
 		t.Fields = append(t.Fields, f.field(&a.Fields[i]))
@@ -123,7 +123,7 @@ func (f Flows) tried(a *msgkey.Attempt) client.Extraction {
 	return t
 }
 
-// field names a header as the configuration calls it.
+// field reports headers under their configured names.
 func (f Flows) field(from *msgkey.KeyField) client.KeyField {
 	k := client.KeyField{Name: from.Name, Value: from.Value}
 	if from.Header != "" {

@@ -15,39 +15,39 @@ import (
 	"dedupledger/topics"
 )
 
-// inquiry is one question about a place, and what was found.
-type inquiry struct {
-	Placed
+// inspection is the state of one Inspect call.
+type inspection struct {
+	Report
 	tenants ledger.Tenants
 	span    ledger.Span
-	asked   ledger.Place
+	target  ledger.Place
 	raw     *records.Record // nil: not read
-	output  *topics.Output  // of the copy
+	output  *topics.Output  // headers of the output record
 	reg     *ledger.Registration
 }
 
-// find finds the record and what is recorded of it.
-func (in *Inspector) find(ctx context.Context, q *inquiry) error {
-	if q.asked.Topic == "" {
-		q.Unread = "a call has none"
-		return in.findRecorded(ctx, q, q.asked, nil)
+// find loads the record and its ledger entries.
+func (in *Inspector) find(ctx context.Context, q *inspection) error {
+	if q.target.Topic == "" {
+		q.Unread = "an API request has no Kafka record"
+		return in.findRecorded(ctx, q, q.target, nil)
 	}
-	rec, err := in.read(ctx, topics.Place{Topic: q.asked.Topic, Partition: q.asked.Partition, Offset: q.asked.Offset})
+	rec, err := in.read(ctx, topics.Place{Topic: q.target.Topic, Partition: q.target.Partition, Offset: q.target.Offset})
 	switch {
 	case err == nil && rec.Kind != topics.KindRaw:
 		return in.findByCopy(ctx, q, rec)
 	case err == nil:
 		return in.findByRaw(ctx, q, rec)
 	}
-	if q.Unread = goneWords(err); q.Unread == "" || in.topicKind(q.asked.Topic) > topics.KindRaw {
+	if q.Unread = goneReason(err); q.Unread == "" || in.topicKind(q.target.Topic) > topics.KindRaw {
 		return &ReadError{err}
 	}
-	return in.findRecorded(ctx, q, q.asked, nil)
+	return in.findRecorded(ctx, q, q.target, nil)
 }
 
-// goneWords are why a raw record cannot be read any more, although the ledger may know
-// of it; "" where it may be read another time, or never was there.
-func goneWords(err error) string {
+// goneReason says why a record that the ledger may know is permanently unreadable. It returns
+// "" for temporary errors and offsets that never held a committed record.
+func goneReason(err error) string {
 	var absent *records.AbsentError
 	switch {
 	case errors.Is(err, ErrNoKafka):
@@ -63,8 +63,8 @@ func goneWords(err error) string {
 	return ""
 }
 
-// findByRaw runs the flow's chain again, and asks what is recorded.
-func (in *Inspector) findByRaw(ctx context.Context, q *inquiry, rec *records.Record) error {
+// findByRaw reruns the extractors and looks the record up in the ledger.
+func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.Record) error {
 	reg := in.Evaluator.Registration(rec.Record, rec.Origin())
 	if scope, _ := topics.ParseScope(reg.Account); !maySee(q.tenants, scope) {
 		return ErrHidden
@@ -73,50 +73,48 @@ func (in *Inspector) findByRaw(ctx context.Context, q *inquiry, rec *records.Rec
 	q.Origin, q.Topic = reg.Origin, rec.Topic
 	place := ledger.Place{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
 	if len(reg.Keys) == 0 && q.span == (ledger.Span{}) && !rec.Timestamp.IsZero() {
-		// Where it was a key's once, and no rule finds that any more.
+		// Earlier rules may have found a key, so scan around the record's timestamp.
 		q.span = ledger.Span{Since: rec.Timestamp.Add(-time.Hour), Until: rec.Timestamp.Add(7 * 24 * time.Hour)}
 	}
 	return in.findRecorded(ctx, q, place, reg.Keys)
 }
 
-// findByCopy goes on with the raw record that a copy names, or where that is gone with
-// what the copy's headers tell.
-func (in *Inspector) findByCopy(ctx context.Context, q *inquiry, rec *records.Record) error {
-	out, err := readOutput(q.tenants, rec, q.asked.Text)
+// findByCopy follows an output record to its raw record, or falls back on its headers.
+func (in *Inspector) findByCopy(ctx context.Context, q *inspection, rec *records.Record) error {
+	out, err := readOutput(q.tenants, rec, q.target.Text)
 	if err != nil {
 		return err
 	}
 	why, _ := topics.Last(rec.Headers, topics.HeaderPayload)
 	status, _ := topics.Last(rec.Headers, topics.HeaderStatus)
 	q.output = &out
-	q.Copy = &client.OutputRecord{Place: q.asked.Text, Status: string(status), Payload: string(why)}
+	q.Copy = &client.OutputRecord{Place: q.target.Text, Status: string(status), Payload: string(why)}
 	raw, err := in.read(ctx, out.Origin)
 	switch {
-	case err == nil && isOf(raw, &out):
+	case err == nil && isSourceOf(raw, &out):
 		return in.findByRaw(ctx, q, raw)
 	case err == nil:
-		q.Unread = "another record is at " + out.Origin.String() + ": the topic was made again"
+		q.Unread = "another record is at " + out.Origin.String() + ": the topic was recreated"
 	default:
-		if q.Unread = goneWords(err); q.Unread == "" {
+		if q.Unread = goneReason(err); q.Unread == "" {
 			return &ReadError{err}
 		}
 	}
 	return in.findByHeaders(ctx, q, rec)
 }
 
-// isOf reports whether a raw record is the one that a copy was made of. A topic that was
-// made again has others at the same places.
-func isOf(raw *records.Record, out *topics.Output) bool {
+// isSourceOf reports whether out was produced from raw. A recreated topic reuses offsets.
+func isSourceOf(raw *records.Record, out *topics.Output) bool {
 	return raw.Kind == topics.KindRaw && sha256.Sum256(raw.Value) == out.PayloadSHA256
 }
 
-func (in *Inspector) findByHeaders(ctx context.Context, q *inquiry, rec *records.Record) error {
+func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *records.Record) error {
 	out := q.output
 	var keys []ledger.Key
 	if out.Key != "" && out.Scope.Tenant != "" {
 		scope := out.Scope.String()
-		if asked, code := in.Rules.Ask(out.Scope, out.Key); code == "" {
-			scope = asked.Key.Scope
+		if target, code := in.Rules.Ask(out.Scope, out.Key); code == "" {
+			scope = target.Key.Scope
 		}
 		keys = []ledger.Key{{Scope: scope, Key: out.Key}}
 	}
@@ -144,21 +142,21 @@ func foreignHeaders(all []kgo.RecordHeader) (foreign []kgo.RecordHeader) {
 	return foreign
 }
 
-// findRecorded asks the ledger. Of several topics that had a name, one after the other,
-// the record itself, or its copy's payload, tells which.
-func (in *Inspector) findRecorded(ctx context.Context, q *inquiry, place ledger.Place, keys []ledger.Key) error {
+// findRecorded queries the ledger. If the topic was recreated, the origin or payload hash
+// selects the right entry.
+func (in *Inspector) findRecorded(ctx context.Context, q *inspection, place ledger.Place, keys []ledger.Key) error {
 	at, err := in.Ledger.At(ctx, &ledger.AtQuery{Tenants: q.tenants, Place: place, Keys: keys, Span: q.span})
 	if err != nil {
 		return err
 	}
 	q.Searched, q.Unfinished = at.Searched, at.Unfinished
 	for i := range at.Sightings {
-		if x := &at.Sightings[i]; q.is(&x.Origin, &x.PayloadSHA256) {
+		if x := &at.Sightings[i]; q.matches(&x.Origin, &x.PayloadSHA256) {
 			q.Sighting = x
 		}
 	}
 	for i := range at.Rows {
-		if r := &at.Rows[i]; q.is(&r.Origin, &r.PayloadSHA256) && q.Sighting == nil && (q.Row == nil || r.AliasOf == "") {
+		if r := &at.Rows[i]; q.matches(&r.Origin, &r.PayloadSHA256) && q.Sighting == nil && (q.Row == nil || r.AliasOf == "") {
 			q.Row = r
 		}
 	}
@@ -168,12 +166,12 @@ func (in *Inspector) findRecorded(ctx context.Context, q *inquiry, place ledger.
 	case q.Row != nil:
 		q.Origin, q.Topic = q.Row.Origin, q.Row.Topic
 	case q.raw == nil && q.output == nil:
-		return q.nothing()
+		return q.notFound()
 	}
 	return nil
 }
 
-func (q *inquiry) is(o *ledger.Origin, sum *[32]byte) bool {
+func (q *inspection) matches(o *ledger.Origin, sum *[32]byte) bool {
 	switch {
 	case q.raw != nil && q.raw.TopicID != (ledger.TopicID{}):
 		return *o == q.raw.Origin()
@@ -183,16 +181,16 @@ func (q *inquiry) is(o *ledger.Origin, sum *[32]byte) bool {
 	return true
 }
 
-func (q *inquiry) nothing() error {
+func (q *inspection) notFound() error {
 	if !q.tenants.AllTenants() {
 		return ErrHidden
 	}
-	text := q.asked.Text + ": the ledger has nothing of it"
+	text := q.target.Text + ": the ledger has no entry for it"
 	if q.Unread != "" {
 		text += ", and the record was not read: " + q.Unread
 	}
 	if q.Unfinished {
-		text += "; it was not looked for to the end of the dates: narrow since and until"
+		text += "; the search timed out: narrow since and until"
 	}
 	return NotFoundError(text + ".")
 }

@@ -9,15 +9,15 @@ import (
 	"dedupledger/topics"
 )
 
-// bytesOf is what of a record is handed out.
+// Payload is a record's original value and where it was read.
 type Payload struct {
-	Key    ledger.Key // for the act; "" where it has none
+	Key    ledger.Key // for the audit event; Key.Key may be empty
 	Value  []byte
 	SHA256 [32]byte
 	From   topics.Place
 }
 
-// bytesOf finds the payload of a record that this client may see.
+// Payload returns the original value of the raw or output record at p.
 func (in *Inspector) Payload(ctx context.Context, tenants ledger.Tenants, p topics.Place) (*Payload, error) {
 	rec, err := in.read(ctx, p)
 	if err != nil {
@@ -37,13 +37,13 @@ func (in *Inspector) Payload(ctx context.Context, tenants ledger.Tenants, p topi
 	}
 	raw, err := in.read(ctx, out.Origin)
 	switch {
-	case err == nil && isOf(raw, &out):
+	case err == nil && isSourceOf(raw, &out):
 		b.Value, b.From = raw.Value, placeOfRecord(raw)
 		return b, nil
-	case err == nil: // other bytes: the topic was made again
-		return nil, ExpiredError("The copy has no payload, and another record is at " + out.Origin.String() + " by now.")
-	case goneWords(err) != "":
-		return nil, ExpiredError("The copy has no payload, and " + out.Origin.String() + " is not there any more: " + goneWords(err) + ".")
+	case err == nil: // the topic was recreated
+		return nil, ExpiredError("The copy has no payload, and another record is at " + out.Origin.String() + " now.")
+	case goneReason(err) != "":
+		return nil, ExpiredError("The copy has no payload, and " + out.Origin.String() + " is no longer available: " + goneReason(err) + ".")
 	}
 	return nil, &ReadError{err}
 }
@@ -60,13 +60,13 @@ func (in *Inspector) rawPayload(tenants ledger.Tenants, rec *records.Record) (*P
 	return b, nil
 }
 
-// actKey is the ledger's scope and key of a copy, under which the act is found.
+// auditKey returns the ledger key under which a download is audited.
 func (in *Inspector) auditKey(scope topics.Scope, key string) ledger.Key {
 	if scope.Tenant == "" {
 		return ledger.Key{Scope: ledger.UnreadableScope, Key: key}
 	}
-	if asked, code := in.Rules.Ask(scope, key); key != "" && code == "" {
-		return ledger.Key{Scope: asked.Key.Scope, Key: key}
+	if target, code := in.Rules.Ask(scope, key); key != "" && code == "" {
+		return ledger.Key{Scope: target.Key.Scope, Key: key}
 	}
 	return ledger.Key{Scope: scope.String(), Key: key}
 }

@@ -6,42 +6,42 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
-// Placed is what is known of the record at a place.
-type Placed struct {
+// Report is everything known about one record.
+type Report struct {
 	Origin ledger.Origin
-	Topic  string // of the origin
-	// Row is what the record registered, Sighting what was kept of it; both nil: nothing
-	// is recorded of it.
+	Topic  string // the origin's topic name
+	// Row is set for a NEW and Sighting for other verdicts. Both are nil if nothing is recorded.
 	Row        *ledger.Found
 	Sighting   *ledger.Sighting
-	Events     []ledger.Event       // of the key that it was judged by, in order of time
+	Events     []ledger.Event       // the key's events, oldest first
 	Scope, Key string               // whose history covers the record; Key may be empty
 	History    *ledger.History      // first page; nil without a key
 	Copy       *client.OutputRecord // set if an output record was requested
-	Unread     string               // why the record itself was not read; "": it was
-	Today      *Today               // nil: there is nothing to judge
-	// Searched is what was looked through, where no index could help.
+	Unread     string               // why the raw record was not read, or ""
+	Today      *Evaluation          // nil without the payload
+	// Searched is the range scanned without an index.
 	Searched   ledger.Span
 	Unfinished bool
 }
 
-// Today is what the rules in force make of the record, and the decision by the row that
-// it was compared with, or where nothing is recorded by the live one.
-type Today struct {
+// Evaluation is the record's verdict under the current rules.
+type Evaluation struct {
+	ScopeError   string // what the record had in place of a valid scope, or ""
 	Registration *ledger.Registration
 	Verdict      ledger.Verdict
 	Reason       string
 	Key          string
 	Tried        []client.Extraction
-	ByCopy       bool // the bytes are those of the copy: headers of the sender's that begin with dedup- are not there
-	Against      bool // there was a row to decide by
-	RowGone      bool // the one that it was compared with is kept no more, so that payloads are not compared again
+	ByCopy       bool // evaluated from the output record, which lacks the sender's dedup- headers
+	Against      bool // a row was available for comparison
+	RowGone      bool // the original's row was removed, so payloads were not compared
 }
 
-// Verdict is what is recorded, or the zero value.
-func (p *Placed) Verdict() (ledger.Verdict, string) {
+// Verdict returns the recorded verdict and reason, or zero values.
+func (p *Report) Verdict() (ledger.Verdict, string) {
 	switch {
 	case p.Sighting != nil:
 		return p.Sighting.Verdict, p.Sighting.Reason
@@ -51,8 +51,8 @@ func (p *Placed) Verdict() (ledger.Verdict, string) {
 	return 0, ""
 }
 
-// Differs reports whether the rules of now say something else than what is recorded.
-func (p *Placed) Differs() bool {
+// Differs reports whether the current rules disagree with the recorded result.
+func (p *Report) Differs() bool {
 	recorded, reason := p.Verdict()
 	if p.Today == nil || recorded == 0 {
 		return false
@@ -60,8 +60,8 @@ func (p *Placed) Differs() bool {
 	return recorded != p.Today.Verdict || recorded == ledger.Invalid && reason != p.Today.Reason || p.key() != "" && p.Today.Key != "" && p.key() != p.Today.Key
 }
 
-// key is the one that is recorded.
-func (p *Placed) key() string {
+// key returns the recorded primary key.
+func (p *Report) key() string {
 	switch {
 	case p.Sighting != nil:
 		return p.Sighting.Key
@@ -73,9 +73,15 @@ func (p *Placed) key() string {
 	return ""
 }
 
-// Words tell it, the verdict first.
-func (p *Placed) Words(now time.Time, windows Windows) []string {
+// Words returns the explanation as sentences, verdict first.
+func (p *Report) Words(now time.Time, windows Windows) []string {
 	words := []string{p.verdict(now, windows)}
+	const expected = "; expected tenant:flow, such as acme:as4."
+	if p.Today != nil && p.Today.ScopeError != "" {
+		words = append(words, p.Today.ScopeError+expected)
+	} else if _, reason := p.Verdict(); reason == topics.CodeScopeMalformed {
+		words = append(words, "The record's scope was malformed"+expected)
+	}
 	if p.Row != nil {
 		words = append(words, forwarded(p.Row.Forwarded)...)
 	}
@@ -95,26 +101,26 @@ func (p *Placed) Words(now time.Time, windows Windows) []string {
 	return words
 }
 
-func (p *Placed) verdict(now time.Time, windows Windows) string {
+func (p *Report) verdict(now time.Time, windows Windows) string {
 	switch {
 	case p.Sighting != nil:
-		return sighted(p.Sighting, p.Events)
+		return describeSighting(p.Sighting, p.Events)
 	case p.Row != nil:
-		return accepted(p.Row, p.before(), now, windows)
+		return describeNew(p.Row, p.before(), now, windows)
 	}
-	text := "Nothing is recorded of " + origin(&p.Origin, p.Topic) +
+	text := "The ledger has no entry for " + origin(&p.Origin, p.Topic) +
 		": it is not decided yet, it was only counted (sightings.keep_per_key), or it lies in a gap"
 	if !p.Searched.Since.IsZero() {
-		text += "; what has no index was looked for from " + stamp(p.Searched.Since) + " to " + stamp(p.Searched.Until)
+		text += "; the search covered " + formatTime(p.Searched.Since) + " to " + formatTime(p.Searched.Until)
 		if p.Unfinished {
-			text += ", and not to the end of it: narrow since and until"
+			text += ", but timed out: narrow since and until"
 		}
 	}
 	return text + "."
 }
 
-// before are the events before the row's own.
-func (p *Placed) before() []ledger.Event {
+// before returns the events that precede the row.
+func (p *Report) before() []ledger.Event {
 	for i := range p.Events {
 		if r := p.Events[i].Row; r != nil && r.Origin == p.Row.Origin && r.FirstSeenAt.Equal(p.Row.FirstSeenAt) {
 			return p.Events[:i]
@@ -128,60 +134,60 @@ func forwarded(f ledger.Forwarded) []string {
 	case ledger.ForwardedCommitted:
 		return []string{"Its clean record is committed."}
 	case ledger.ForwardedPending:
-		return []string{"Its clean record is written, and the ledger does not know yet that it is committed."}
+		return []string{"The ledger has not confirmed yet that its clean record is committed."}
 	case ledger.ForwardedNever:
-		return []string{"It has no clean record and gets none: it lies in a gap, or an output refused it."}
+		return []string{"It will never reach the clean topic: it is in a gap, or an output topic rejected it."}
 	case ledger.ForwardedUnknown, ledger.ForwardedNone:
 	}
 	return nil
 }
 
-// today compares what the rules of now say with what is recorded.
-func (p *Placed) today() []string {
+// today compares the current rules' result with the recorded one.
+func (p *Report) today() []string {
 	t := p.Today
 	now := t.Verdict.String()
 	if t.Reason != "" {
 		now += " " + t.Reason
 	}
 	if t.Key != "" {
-		now += ", by the key " + t.Key
+		now += ", with the key " + t.Key
 	}
 	recorded, _ := p.Verdict()
-	by := "By the rules of now it is "
+	by := "Under the current rules it is "
 	switch {
 	case recorded == 0 && !t.Against && t.Verdict == ledger.New:
-		by = "By the rules of now, and no live row, it would be "
+		by = "Under the current rules, with no live row, it would be "
 	case recorded == 0:
-		by = "By the rules of now it would be "
+		by = "Under the current rules it would be "
 	}
 	text := by + now
 	switch {
 	case p.Differs():
-		text += ", which is not what is recorded: the rules have changed since, or the extractors"
+		text += ", which is not what is recorded: the rules or extractors have changed"
 	case recorded != 0:
 		text += ", as recorded"
 	}
 	if t.RowGone {
-		text += " (its row is kept no more, so payloads were not compared again)"
+		text += " (the original's row was removed, so payloads were not compared again)"
 	}
 	if t.ByCopy {
-		text += " (judged by the bytes of its copy)"
+		text += " (evaluated from the output record)"
 	}
 	words := []string{text + "."}
 	recordedInvalid := recorded == ledger.Invalid
 	if !recordedInvalid && t.Verdict != ledger.Invalid {
 		return words
 	}
-	var said []string
+	var results []string
 	for _, tried := range t.Tried {
 		one := tried.Extractor + ": " + tried.Code
 		if tried.Code == "" {
 			one = tried.Extractor + ": " + tried.Key
 		}
-		said = append(said, one)
+		results = append(results, one)
 	}
-	if len(said) > 0 {
-		words = append(words, "The extractors say: "+strings.Join(said, "; ")+".")
+	if len(results) > 0 {
+		words = append(words, "Extractor results: "+strings.Join(results, "; ")+".")
 	}
 	return words
 }

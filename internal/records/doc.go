@@ -1,4 +1,4 @@
-// Package places reads the one record that a person names by topic, partition and
-// offset, and says why there is none. It reads committed records of the filter's own
-// topics, in no group, and keeps nothing.
+// Package records reads committed Kafka records without a consumer group. Reader fetches one
+// record by address or says why there is none. Tail shows the latest records of some topics
+// and follows them.
 package records

@@ -8,33 +8,33 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Why says why no record is at a place.
+// Why is the reason that an address has no record.
 type Why uint8
 
 // The reasons.
 const (
-	NotOurs     Why = iota + 1 // the topic is none of the filter's
-	NoTopic                    // it is not there
-	NoPartition                // it has fewer partitions
-	NotYet                     // the place lies behind the end of the log
-	Open                       // the record's transaction, or one before it, is open
-	Gone                       // retention has taken it
-	Marker                     // the end of a transaction lies there
-	Aborted                    // of a transaction that was aborted
+	NotOurs     Why = iota + 1 // neither a raw nor an output topic
+	NoTopic                    // unknown topic
+	NoPartition                // unknown partition
+	NotYet                     // past the end of the log
+	Open                       // at or past the last stable offset
+	Gone                       // deleted by retention
+	Marker                     // a transaction marker
+	Aborted                    // in an aborted transaction
 	Hole                       // no record has this offset
 )
 
-// AbsentError says that a place has no committed record.
+// AbsentError means that an address has no committed record.
 type AbsentError struct {
 	Place topics.Place
 	Why   Why
-	// Start and End are where committed records lie, where Kafka told.
+	// Start and End bound the committed records, if known.
 	Start, End int64
 }
 
 func (e *AbsentError) Error() string { return e.Place.String() + ": " + e.Words() }
 
-// Words are for people.
+// Words describes the reason without the address.
 func (e *AbsentError) Words() string {
 	switch e.Why {
 	case NotOurs:
@@ -48,11 +48,11 @@ func (e *AbsentError) Words() string {
 	case Open:
 		return fmt.Sprintf("it is not committed yet: a transaction is open, and committed records end at offset %d", e.End)
 	case Gone:
-		return fmt.Sprintf("the record is kept no more: the partition begins at offset %d", e.Start)
+		return fmt.Sprintf("the record has expired: the partition begins at offset %d", e.Start)
 	case Marker:
-		return "there is no record at this offset but the end of a transaction"
+		return "this offset holds a transaction marker, not a record"
 	case Aborted:
-		return "the record is of a transaction that was aborted, so it counts as never sent; it came again at a later offset"
+		return "the record's transaction was aborted; a retry would be at a later offset"
 	case Hole:
 	}
 	return "no record has this offset"
@@ -61,5 +61,5 @@ func (e *AbsentError) Words() string {
 // DeniedError says that the Kafka user may not read a topic.
 type DeniedError struct{ acl.MissingError }
 
-// ErrUnavailable says that Kafka did not answer in time, or not as it should.
-var ErrUnavailable = errors.New("places: Kafka did not answer")
+// ErrUnavailable means that a Kafka request failed or timed out.
+var ErrUnavailable = errors.New("records: Kafka is unavailable")

@@ -15,30 +15,29 @@ import (
 	"dedupledger/topics"
 )
 
-// tries of a look: a leader may have moved between the question who it is and the
-// question to it.
-const tries = 3
+// maxAttempts allows for a leader change between the metadata and fetch requests.
+const maxAttempts = 3
 
-// found is where a partition is led.
-type found struct {
+// partitionInfo is a resolved topic and its partition's leader.
+type partitionInfo struct {
 	topic  string
 	id     ledger.TopicID
 	kind   topics.Kind
 	leader int32
 }
 
-// look asks who leads the partition, and the leader for the one batch. What a client
-// for consuming would do beside that, it need not: sessions, positions, buffers.
-func (r *Reader) look(ctx context.Context, client *kgo.Client, p topics.Place) (*Record, error) {
+// readFromLeader fetches one batch directly from the leader, without a consumer's sessions and
+// buffers.
+func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.Place) (*Record, error) {
 	var last error
-	for range tries {
+	for range maxAttempts {
 		f, err := r.find(ctx, client, p)
 		if err != nil {
 			return nil, err
 		}
 		rec, err := r.fetch(ctx, client, p, &f)
 		if err == nil {
-			return &Record{Record: own(rec), TopicID: f.id, Kind: f.kind}, nil
+			return &Record{Record: detach(rec), TopicID: f.id, Kind: f.kind}, nil
 		}
 		if !kerr.IsRetriable(err) || ctx.Err() != nil {
 			return nil, err
@@ -48,42 +47,42 @@ func (r *Reader) look(ctx context.Context, client *kgo.Client, p topics.Place) (
 	return nil, last
 }
 
-// find looks the topic up by its name, and then by its id. What is not the filter's is
-// not asked about: whoever may look at places may not look around in Kafka.
-func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.Place) (f found, err error) {
+// find resolves a topic name or ID. It refuses topics that are not the filter's, so API
+// clients cannot browse the cluster.
+func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.Place) (f partitionInfo, err error) {
 	kind := r.cfg.Router.Kind(p.Topic)
 	id, err := uuid.Parse(p.Topic)
 	isID := err == nil && id.String() == p.Topic
 	if kind == topics.KindNone && !isID {
 		return f, &AbsentError{Place: p, Why: NotOurs}
 	}
-	asked := kmsg.NewMetadataRequestTopic()
-	asked.Topic = &p.Topic
+	topic := kmsg.NewMetadataRequestTopic()
+	topic.Topic = &p.Topic
 	if kind == topics.KindNone {
-		asked.Topic, asked.TopicID = nil, id
+		topic.Topic, topic.TopicID = nil, id
 	}
 	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = append(req.Topics, asked)
+	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(ctx, client)
 	if err != nil {
-		return f, fmt.Errorf("asking who leads: %w", err)
+		return f, fmt.Errorf("finding the partition leader: %w", err)
 	}
 	if len(resp.Topics) != 1 {
-		return f, fmt.Errorf("asked about a topic, and was told of %d", len(resp.Topics))
+		return f, fmt.Errorf("metadata response has %d topics, expected 1", len(resp.Topics))
 	}
-	return r.led(p, &resp.Topics[0])
+	return r.parseMetadata(p, &resp.Topics[0])
 }
 
-func (r *Reader) led(p topics.Place, t *kmsg.MetadataResponseTopic) (f found, err error) {
+func (r *Reader) parseMetadata(p topics.Place, t *kmsg.MetadataResponseTopic) (f partitionInfo, err error) {
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID), errors.Is(err, kerr.InvalidTopicException):
 		return f, &AbsentError{Place: p, Why: NoTopic}
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
 		return f, r.denied(p.Topic)
 	case err != nil:
-		return f, fmt.Errorf("asking who leads: %w", err)
+		return f, fmt.Errorf("finding the partition leader: %w", err)
 	}
-	f = found{topic: p.Topic, id: ledger.TopicID(t.TopicID)}
+	f = partitionInfo{topic: p.Topic, id: ledger.TopicID(t.TopicID)}
 	if t.Topic != nil {
 		f.topic = *t.Topic
 	}
@@ -95,50 +94,49 @@ func (r *Reader) led(p topics.Place, t *kmsg.MetadataResponseTopic) (f found, er
 		return f, &AbsentError{Place: p, Why: NoPartition}
 	}
 	if f.leader = t.Partitions[at].Leader; f.leader < 0 {
-		return f, fmt.Errorf("asking who leads: %w", kerr.LeaderNotAvailable)
+		return f, fmt.Errorf("finding the partition leader: %w", kerr.LeaderNotAvailable)
 	}
 	return f, nil
 }
 
-// fetch asks for one byte of the partition: Kafka answers with the whole batch that the
-// offset lies in, and with no more.
-func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.Place, f *found) (*kgo.Record, error) {
+// fetch requests one byte, so Kafka returns only the batch that contains the offset.
+func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.Place, f *partitionInfo) (*kgo.Record, error) {
 	part := kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, 1
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = f.topic, f.id
 	topic.Partitions = append(topic.Partitions, part)
 	req := kmsg.NewPtrFetchRequest()
-	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.IsolationLevel = 0, 0, r.most(), committed
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.IsolationLevel = 0, 0, r.maxBytes(), committed
 	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(ctx, client.Broker(int(f.leader)))
 	if err == nil {
 		err = kerr.ErrorForCode(resp.ErrorCode)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("asking for the record: %w", err)
+		return nil, fmt.Errorf("fetching the record: %w", err)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, errors.New("asked for a record, and was told of other partitions")
+		return nil, errors.New("fetch response has unexpected partitions")
 	}
 	got := &resp.Topics[0].Partitions[0]
 	switch err := kerr.ErrorForCode(got.ErrorCode); {
 	case errors.Is(err, kerr.OffsetOutOfRange):
-		return nil, r.outside(ctx, client, p, f)
+		return nil, r.outOfRange(ctx, client, p, f)
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
 		return nil, r.denied(f.topic)
 	case err != nil:
-		return nil, fmt.Errorf("asking for the record: %w", err)
+		return nil, fmt.Errorf("fetching the record: %w", err)
 	}
 	return r.pick(client, p, f, got)
 }
 
-const committed = 1 // read_committed, as requests write it
+const committed = 1 // read_committed in the Kafka protocol
 
-// pick takes the record out of the batch, or finds out what else is there.
-func (r *Reader) pick(client *kgo.Client, p topics.Place, f *found, got *kmsg.FetchResponseTopicPartition) (*kgo.Record, error) {
+// pick returns the record from the batch, or the reason it is absent.
+func (r *Reader) pick(client *kgo.Client, p topics.Place, f *partitionInfo, got *kmsg.FetchResponseTopicPartition) (*kgo.Record, error) {
 	all := func(level kgo.IsolationLevel, control bool) (*kgo.Record, error) {
-		unpack, _ := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // the client's own, with its bound
+		unpack, _ := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // enforces the client's size limit
 		read, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 			KeepControlRecords: control, Offset: p.Offset, IsolationLevel: level, Topic: f.topic, Partition: p.Partition,
 		}, got, unpack, nil)
@@ -172,8 +170,8 @@ func (r *Reader) pick(client *kgo.Client, p topics.Place, f *found, got *kmsg.Fe
 	return nil, absent
 }
 
-// outside tells on which side of the log a place lies.
-func (r *Reader) outside(ctx context.Context, client *kgo.Client, p topics.Place, f *found) error {
+// outOfRange reports whether the offset is before or after the log.
+func (r *Reader) outOfRange(ctx context.Context, client *kgo.Client, p topics.Place, f *partitionInfo) error {
 	const earliest, latest = -2, -1
 	start, err := offsetOf(ctx, client, p.Partition, f, earliest)
 	if err != nil {
@@ -190,7 +188,7 @@ func (r *Reader) outside(ctx context.Context, client *kgo.Client, p topics.Place
 	return absent
 }
 
-func offsetOf(ctx context.Context, client *kgo.Client, partition int32, f *found, at int64) (int64, error) {
+func offsetOf(ctx context.Context, client *kgo.Client, partition int32, f *partitionInfo, at int64) (int64, error) {
 	part := kmsg.NewListOffsetsRequestTopicPartition()
 	part.Partition, part.Timestamp = partition, at
 	topic := kmsg.NewListOffsetsRequestTopic()
@@ -201,14 +199,14 @@ func offsetOf(ctx context.Context, client *kgo.Client, partition int32, f *found
 	req.Topics = append(req.Topics, topic)
 	resp, err := req.RequestWith(ctx, client.Broker(int(f.leader)))
 	if err != nil {
-		return 0, fmt.Errorf("asking where the log lies: %w", err)
+		return 0, fmt.Errorf("listing offsets: %w", err)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return 0, errors.New("asked where the log lies, and was told of other partitions")
+		return 0, errors.New("ListOffsets response has unexpected partitions")
 	}
 	got := &resp.Topics[0].Partitions[0]
 	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
-		return 0, fmt.Errorf("asking where the log lies: %w", err)
+		return 0, fmt.Errorf("listing offsets: %w", err)
 	}
 	return got.Offset, nil
 }

@@ -16,57 +16,56 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Config is what a Reader is made of. What has a default may be left at zero.
+// Config configures a Reader. Zero values select the defaults.
 type Config struct {
 	Client    []kgo.Opt // brokers, security
 	Router    *topics.Router
-	Principal acl.Principal // who is to be granted what is missing
-	// Most bounds the batch that a record comes in, in bytes, packed and unpacked:
-	// Kafka hands out whole ones. 64 MiB.
-	Most int
-	// Within bounds a look. 5 s.
-	Within time.Duration
-	// Explain gives an error of the client its sentence; nil: it has none.
+	Principal acl.Principal // named in missing-ACL errors
+	// MaxBatchBytes limits a fetched batch, compressed or not. Default 64 MiB.
+	MaxBatchBytes int
+	// Timeout limits one Read. Default 5 s.
+	Timeout time.Duration
+	// Explain optionally adds advice to a Kafka client error.
 	Explain func(error) error
 }
 
-// Record is a committed record, in memory of its own.
+// Record is a committed record, copied out of its batch.
 type Record struct {
 	*kgo.Record                // with its leader epoch
-	TopicID     ledger.TopicID // of the topic that has the name now
+	TopicID     ledger.TopicID // the topic's current ID
 	Kind        topics.Kind
 }
 
-// Origin is that of a raw record.
+// Origin returns a raw record's ledger origin.
 func (r *Record) Origin() ledger.Origin {
 	return ledger.Origin{Gate: ledger.GateKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
 }
 
-// atOnce is how many looks may hold a batch in memory: people ask, one after the other.
-const atOnce = 2
+// maxConcurrentReads bounds the batches held in memory.
+const maxConcurrentReads = 2
 
-// Reader reads records. It connects with the first one. It is safe for concurrent use.
+// Reader reads single records. It is safe for concurrent use.
 type Reader struct {
 	cfg   Config
-	turns chan struct{}
+	slots chan struct{}
 
 	mu     sync.Mutex
-	client *kgo.Client // nil: nobody has asked yet
+	client *kgo.Client // nil until the first Read
 	closed bool
 }
 
-// New makes a Reader. It talks to nobody yet.
+// New returns a Reader that connects on first use.
 func New(cfg Config) *Reader {
-	if cfg.Most <= 0 {
-		cfg.Most = 64 << 20
+	if cfg.MaxBatchBytes <= 0 {
+		cfg.MaxBatchBytes = 64 << 20
 	}
-	if cfg.Within <= 0 {
-		cfg.Within = 5 * time.Second
+	if cfg.Timeout <= 0 {
+		cfg.Timeout = 5 * time.Second
 	}
-	return &Reader{cfg: cfg, turns: make(chan struct{}, atOnce)}
+	return &Reader{cfg: cfg, slots: make(chan struct{}, maxConcurrentReads)}
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (r *Reader) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -76,22 +75,22 @@ func (r *Reader) Close() {
 	}
 }
 
-// Read reads the committed record at a place: a topic's name, or the text of its id.
-// The error is an AbsentError, a DeniedError, or wraps ErrUnavailable.
+// Read returns the committed record at p, whose topic may be a name or an ID. The error
+// is an AbsentError or a DeniedError, or wraps ErrUnavailable.
 func (r *Reader) Read(ctx context.Context, p topics.Place) (*Record, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, r.cfg.Within, fmt.Errorf("no answer within %s", r.cfg.Within))
+	ctx, cancel := context.WithTimeoutCause(ctx, r.cfg.Timeout, fmt.Errorf("timed out after %s", r.cfg.Timeout))
 	defer cancel()
 	select {
-	case r.turns <- struct{}{}:
-		defer func() { <-r.turns }()
+	case r.slots <- struct{}{}:
+		defer func() { <-r.slots }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("waiting for other looks to end: %w: %w", ErrUnavailable, context.Cause(ctx))
+		return nil, fmt.Errorf("waiting for other reads: %w: %w", ErrUnavailable, context.Cause(ctx))
 	}
 	client, err := r.open()
 	if err != nil {
 		return nil, err
 	}
-	found, err := r.look(ctx, client, p)
+	found, err := r.readFromLeader(ctx, client, p)
 	if err == nil {
 		return found, nil
 	}
@@ -120,26 +119,26 @@ func (r *Reader) open() (*kgo.Client, error) {
 		return r.client, nil
 	}
 	client, err := kgo.NewClient(append(append([]kgo.Opt{}, r.cfg.Client...),
-		kgo.ClientID("dedup-ledger-places"), kgo.RequestRetries(triesOfClient), kgo.RetryTimeout(r.cfg.Within),
-		kgo.FetchMaxBytes(r.most()), kgo.BrokerMaxReadBytes(r.most()), kgo.MaxDecompressBatchBytes(r.cfg.Most))...)
+		kgo.ClientID("dedup-ledger-places"), kgo.RequestRetries(requestRetries), kgo.RetryTimeout(r.cfg.Timeout),
+		kgo.FetchMaxBytes(r.maxBytes()), kgo.BrokerMaxReadBytes(r.maxBytes()), kgo.MaxDecompressBatchBytes(r.cfg.MaxBatchBytes))...)
 	if err != nil {
-		return nil, fmt.Errorf("making the Kafka client: %w: %w", ErrUnavailable, err)
+		return nil, fmt.Errorf("creating the Kafka client: %w: %w", ErrUnavailable, err)
 	}
 	r.client = client
 	return client, nil
 }
 
-const triesOfClient = 3
+const requestRetries = 3
 
-func (r *Reader) most() int32 { return int32(min(r.cfg.Most, math.MaxInt32)) } //nolint:gosec // bounded here
+func (r *Reader) maxBytes() int32 { return int32(min(r.cfg.MaxBatchBytes, math.MaxInt32)) } //nolint:gosec // bounded here
 
-// denied names the right that is missing.
+// denied names the missing ACL.
 func (r *Reader) denied(topic string) error {
 	return &DeniedError{acl.MissingError{Principal: r.cfg.Principal, Rights: acl.Serve([]acl.Name{acl.Named(topic)})}}
 }
 
-// own copies a record out of its batch, which may be a thousand times its size.
-func own(rec *kgo.Record) *kgo.Record {
+// detach copies a record so that its batch can be freed.
+func detach(rec *kgo.Record) *kgo.Record {
 	kept := *rec
 	kept.Context = nil
 	kept.Key, kept.Value = clone(rec.Key), clone(rec.Value)
@@ -150,7 +149,7 @@ func own(rec *kgo.Record) *kgo.Record {
 	return &kept
 }
 
-// clone keeps null apart from empty.
+// clone preserves the difference between null and empty.
 func clone(b []byte) []byte {
 	if b == nil {
 		return nil

@@ -66,7 +66,7 @@ func place(topic string, offset int64) topics.Place {
 	return topics.Place{Topic: topic, Offset: offset}
 }
 
-// TestRead: each thing that can be at a place has its own answer.
+// TestRead covers every reason that an address can have no record.
 func TestRead(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -130,7 +130,7 @@ func TestRead(t *testing.T) {
 	require.NoError(t, err)
 	words, why := read(place("duplicates", 1))
 	require.Equal(t, records.Gone, why)
-	require.Equal(t, "the record is kept no more: the partition begins at offset 5", words)
+	require.Equal(t, "the record has expired: the partition begins at offset 5", words)
 }
 
 // TestReadIsBounded: of a large log one batch is read, it is let go, and null stays
@@ -155,17 +155,17 @@ func TestReadIsBounded(t *testing.T) {
 			require.Equal(t, bytes.Repeat([]byte{byte(offset)}, 100<<10), rec.Value)
 		}
 	}
-	small := setup(t, func(c *records.Config) { c.Most = 16 << 10 })
+	small := setup(t, func(c *records.Config) { c.MaxBatchBytes = 16 << 10 })
 	require.NoError(t, small.client(t).ProduceSync(t.Context(), &kgo.Record{Topic: "raw-ingest.a", Value: make([]byte, 100<<10)}).FirstErr()) // packs well
 	_, err := small.reader.Read(t.Context(), place("raw-ingest.a", 0))
 	require.ErrorIs(t, err, records.ErrUnavailable)
 	require.ErrorIs(t, err, kgo.ErrMaxDecompress)
 }
 
-// TestKafkaIsAway: no broker is no reason to wait for ever, and none to start one.
-func TestKafkaIsAway(t *testing.T) {
+// TestKafkaUnreachable checks that reads fail promptly without a broker.
+func TestKafkaUnreachable(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(c *records.Config) { c.Within = 300 * time.Millisecond })
+	b := setup(t, func(c *records.Config) { c.Timeout = 300 * time.Millisecond })
 	b.fake.Close()
 	began := time.Now()
 	_, err := b.reader.Read(t.Context(), place("duplicates", 0))

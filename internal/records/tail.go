@@ -16,42 +16,41 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// Bounds of what is kept in memory.
+// Memory limits of Tail.
 const (
 	MaxLast    = 1000     // records
-	MaxPayload = 64 << 10 // bytes of a value; Record.Size is that of the whole
+	MaxPayload = 64 << 10 // bytes kept per value
 	fetchBytes = 8 << 20
 )
 
-// lookEvery is how often new partitions, and the right to read, are looked for
-// while topics are followed.
-const lookEvery = 2 * time.Second
+// refreshInterval is how often a following Tail checks for new partitions and revoked ACLs.
+const refreshInterval = 2 * time.Second
 
-// Options say what is shown.
+// TailOptions select what Tail shows.
 type TailOptions struct {
 	Topics  []string
-	Last    int           // so many of the newest, at most MaxLast
-	Follow  bool          // then what comes, until the context ends
+	Last    int           // number of records, at most MaxLast
+	Follow  bool          // keep reading until the context ends
 	Payload bool          // keep values, at most MaxPayload of each
-	Who     acl.Principal // who is asked to be granted what is missing
-	// Client are the options of the Kafka clients: brokers, security.
+	Who     acl.Principal // named in missing-ACL errors
+	// Client holds the broker and security options.
 	Client []kgo.Opt
 }
 
-// Record is a record with its value cut.
+// TailRecord is a record with a truncated value.
 type TailRecord struct {
 	*kgo.Record
-	Size int // of the whole value; -1 for null
+	Size int // original value size; -1 for null
 }
 
-// UnknownTopicError names a topic that is not there, or may not be seen.
+// UnknownTopicError names a topic that is missing or hidden by ACLs.
 type UnknownTopicError struct {
 	Topic string
-	Grant string // the command that lets it be seen and read
+	Grant string // command that grants access
 }
 
 func (e *UnknownTopicError) Error() string {
-	return fmt.Sprintf("topic %q does not exist, or may not be seen; then grant: %s", e.Topic, e.Grant)
+	return fmt.Sprintf("topic %q does not exist, or ACLs hide it; to grant access: %s", e.Topic, e.Grant)
 }
 
 type topicPartition struct {
@@ -62,16 +61,16 @@ type topicPartition struct {
 // span is a partition's committed records: [start, end).
 type span struct{ start, end int64 }
 
-// Run shows the last records, oldest first, then follows. A context that ends
-// while it follows is no error.
+// Tail shows the last records, oldest first, then optionally follows. Cancellation
+// while following is not an error.
 func Tail(ctx context.Context, o TailOptions, show func(TailRecord) error) error {
 	client, err := kgo.NewClient(o.Client...)
 	if err != nil {
-		return fmt.Errorf("making the Kafka client: %w", err)
+		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer client.Close()
 	adm := kadm.NewClient(client)
-	spans, err := o.look(ctx, adm)
+	spans, err := o.committedSpans(ctx, adm)
 	if err != nil {
 		return err
 	}
@@ -92,19 +91,19 @@ func Tail(ctx context.Context, o TailOptions, show func(TailRecord) error) error
 
 func readACL(topic string) acl.Right { return acl.Tail([]acl.Name{acl.Named(topic)})[0] }
 
-// partitions lists those of the topics, if they are there and may be read: a
-// fetch that is denied would be tried again for ever.
+// partitions lists the partitions and checks ACLs first, because the client retries a denied
+// fetch forever.
 func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []topicPartition, err error) {
 	var denied acl.Rights
 	for _, name := range o.Topics {
-		// One after the other: kadm has no answer for any where one is denied.
+		// One topic at a time: kadm fails the whole request if one is denied.
 		meta, err := adm.ListTopics(kadm.WithAuthorizedOps(ctx), name)
 		if err != nil && !errors.Is(err, kerr.TopicAuthorizationFailed) {
-			return nil, fmt.Errorf("asking Kafka for topic %q: %w", name, err)
+			return nil, fmt.Errorf("describing topic %q: %w", name, err)
 		}
 		switch t := meta[name]; {
 		case t.Err == nil && len(t.Partitions) > 0:
-			// A broker that does not tell (before KIP-430) denies nothing.
+			// Brokers before KIP-430 report no operations; assume access.
 			if len(t.AuthorizedOperations) > 0 && !slices.Contains(t.AuthorizedOperations, kmsg.ACLOperationRead) {
 				denied = append(denied, readACL(name))
 			}
@@ -114,7 +113,7 @@ func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []t
 		case t.Err == nil, errors.Is(t.Err, kerr.UnknownTopicOrPartition), errors.Is(t.Err, kerr.TopicAuthorizationFailed), errors.Is(t.Err, kerr.InvalidTopicException):
 			return nil, &UnknownTopicError{name, o.Who.Commands(acl.Rights{readACL(name)})[0]}
 		default:
-			return nil, fmt.Errorf("asking Kafka for topic %q: %w", name, t.Err)
+			return nil, fmt.Errorf("describing topic %q: %w", name, t.Err)
 		}
 	}
 	if len(denied) > 0 {
@@ -123,19 +122,19 @@ func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []t
 	return all, nil
 }
 
-// look finds the partitions and what of them is committed.
-func (o *TailOptions) look(ctx context.Context, adm *kadm.Client) (map[topicPartition]span, error) {
+// committedSpans returns each partition's committed range.
+func (o *TailOptions) committedSpans(ctx context.Context, adm *kadm.Client) (map[topicPartition]span, error) {
 	if _, err := o.partitions(ctx, adm); err != nil {
 		return nil, err
 	}
 	topics := o.Topics
 	starts, err := adm.ListStartOffsets(ctx, topics...)
 	if err != nil {
-		return nil, fmt.Errorf("asking where %s start: %w", strings.Join(topics, ", "), err)
+		return nil, fmt.Errorf("listing start offsets of %s: %w", strings.Join(topics, ", "), err)
 	}
 	ends, err := adm.ListCommittedOffsets(ctx, topics...)
 	if err = errors.Join(err, starts.Error(), ends.Error()); err != nil {
-		return nil, fmt.Errorf("asking where %s end: %w", strings.Join(topics, ", "), err)
+		return nil, fmt.Errorf("listing end offsets of %s: %w", strings.Join(topics, ", "), err)
 	}
 	spans := map[topicPartition]span{}
 	ends.Each(func(e kadm.ListedOffset) {
@@ -146,7 +145,7 @@ func (o *TailOptions) look(ctx context.Context, adm *kadm.Client) (map[topicPart
 	return spans, nil
 }
 
-// open makes a consumer of the partitions from these offsets.
+// open creates a consumer at the given offsets.
 func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 	at := map[string]map[int32]kgo.Offset{}
 	for p, offset := range from {
@@ -159,18 +158,18 @@ func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 		kgo.ConsumePartitions(at), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
 		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))...)
 	if err != nil {
-		return nil, fmt.Errorf("making the Kafka consumer: %w", err)
+		return nil, fmt.Errorf("creating the Kafka consumer: %w", err)
 	}
 	return client, nil
 }
 
-// cut keeps no more of a record than is shown.
-func (o *TailOptions) cut(r *kgo.Record) TailRecord {
+// truncate copies only the part of a record that is shown.
+func (o *TailOptions) truncate(r *kgo.Record) TailRecord {
 	size := len(r.Value)
 	if r.Value == nil {
 		size = -1
 	}
-	kept := *r // the fetched batch goes with the original
+	kept := *r // lets the fetched batch be freed
 	kept.Key, kept.Value = append([]byte(nil), r.Key...), nil
 	if r.Key == nil {
 		kept.Key = nil

@@ -17,9 +17,8 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// newest reads each partition's last records and keeps the newest of all. One
-// partition after the other: what is kept is twice what is shown, however many
-// there are.
+// newest returns the newest records of all partitions. Reading one at a time bounds
+// memory to twice the result.
 func newest(ctx context.Context, o *TailOptions, spans map[topicPartition]span) ([]TailRecord, error) {
 	var kept recent
 	for p, s := range spans {
@@ -35,9 +34,8 @@ func newest(ctx context.Context, o *TailOptions, spans map[topicPartition]span) 
 	return kept, nil
 }
 
-// last reads a partition's last records. Of the offsets at its end some are
-// transaction markers or aborted records, so where too few came it is read again
-// from further back.
+// last reads a partition's last records. Markers and aborted records use up offsets, so
+// it goes further back until it has enough.
 func (o *TailOptions) last(ctx context.Context, p topicPartition, s span) (found []TailRecord, err error) {
 	for back := int64(2*o.Last + 16); o.Last > 0 && s.start < s.end; back *= 8 {
 		from := max(s.start, s.end-back)
@@ -71,7 +69,7 @@ func (o *TailOptions) read(ctx context.Context, p topicPartition, from, end int6
 			if r.Attrs.IsControl() || r.Offset >= end {
 				return
 			}
-			if found = append(found, o.cut(r)); len(found) > o.Last {
+			if found = append(found, o.truncate(r)); len(found) > o.Last {
 				found = slices.Delete(found, 0, 1)
 			}
 		})
@@ -79,8 +77,7 @@ func (o *TailOptions) read(ctx context.Context, p topicPartition, from, end int6
 	return found, nil
 }
 
-// follow shows what comes behind the spans, and all of partitions that are added
-// meanwhile.
+// follow shows records after the spans, including those in new partitions.
 func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[topicPartition]span, show func(TailRecord) error) error {
 	from := map[topicPartition]int64{}
 	for p, s := range spans {
@@ -91,16 +88,16 @@ func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[top
 		return err
 	}
 	defer client.Close()
-	for looked := time.Now(); ; {
-		if time.Since(looked) >= lookEvery {
+	for refreshed := time.Now(); ; {
+		if time.Since(refreshed) >= refreshInterval {
 			if err := o.addNew(ctx, adm, client, from); err != nil && ctx.Err() == nil {
 				return err
 			}
-			looked = time.Now()
+			refreshed = time.Now()
 		}
-		fetches := pollFor(ctx, client, lookEvery)
+		fetches := pollFor(ctx, client, refreshInterval)
 		if ctx.Err() != nil {
-			return nil // told to stop
+			return nil
 		}
 		if err := o.denied(fetches); err != nil {
 			return err
@@ -112,15 +109,14 @@ func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[top
 			if r.Attrs.IsControl() {
 				continue
 			}
-			if err := show(o.cut(r)); err != nil {
+			if err := show(o.truncate(r)); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// denied are the topics that a fetch was refused of: the right may go between two
-// looks.
+// denied reports ACLs revoked since the last metadata refresh.
 func (o *TailOptions) denied(fetches kgo.Fetches) error {
 	var rights acl.Rights
 	fetches.EachError(func(topic string, _ int32, err error) {
@@ -140,8 +136,7 @@ func pollFor(ctx context.Context, client *kgo.Client, wait time.Duration) kgo.Fe
 	return client.PollFetches(ctx)
 }
 
-// addNew follows partitions that were not there before, from their start: what
-// they hold came since.
+// addNew consumes new partitions from their start.
 func (o *TailOptions) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Client, known map[topicPartition]int64) error {
 	all, err := o.partitions(ctx, adm)
 	if err != nil {
@@ -164,7 +159,7 @@ func (o *TailOptions) addNew(ctx context.Context, adm *kadm.Client, client *kgo.
 	return nil
 }
 
-// compare is the order of time; of one time, that of places.
+// compare orders by timestamp, then address.
 func compare(a, b TailRecord) int {
 	return cmp.Or(a.Timestamp.Compare(b.Timestamp), strings.Compare(a.Topic, b.Topic),
 		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))

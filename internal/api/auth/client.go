@@ -10,7 +10,7 @@ import (
 // Role is what a client may do.
 type Role string
 
-// The roles; an endpoint needs one.
+// Each endpoint requires one role.
 const (
 	RoleRegister Role = "register"
 	RoleRead     Role = "read"
@@ -18,38 +18,39 @@ const (
 	RolePayload  Role = "payload"
 )
 
-// Roles are all roles, in the order of the documentation.
+// Roles lists all roles.
 func Roles() []Role { return []Role{RoleRegister, RoleRead, RoleOperate, RolePayload} }
 
-// Client is who asks, as the token or the certificate tells.
+// Client is an authenticated caller.
 type Client struct {
-	// Name is the client of an origin: 1 to 64 of A-Z a-z 0-9 . _ @ + -, so never with
-	// the slash that stands between client and attempt.
+	// Name is stored in origins. It never contains the slash that separates client and
+	// attempt.
 	Name string
-	// Person is recorded as the actor of what operators do: told by a proxy that may, or "".
+	// Person is the user named by a trusted proxy, or "". Audit events record it as the
+	// actor.
 	Person  string
 	Roles   []Role
 	Tenants rules.Tenants
-	Rate    float64 // items a second; 0 is without a limit
+	Rate    float64 // items per second; 0 means unlimited
 }
 
 // Is reports whether the client has a role.
 func (c *Client) Is(r Role) bool { return slices.Contains(c.Roles, r) }
 
-// MayTenant reports whether the client may ask about a tenant.
+// MayTenant reports whether the client may access a tenant.
 func (c *Client) MayTenant(tenant string) bool { return c.Tenants.Has(tenant) }
 
-// AllTenants reports whether it may ask about every tenant: only then it is told of
-// what has no readable one.
+// AllTenants reports whether the client may access every tenant, and so also records without
+// a valid one.
 func (c *Client) AllTenants() bool { return c.Tenants.All() }
 
-// OnlyTenant is the tenant of a client that is bound to one.
+// OnlyTenant returns the tenant of a single-tenant client.
 func (c *Client) OnlyTenant() (tenant string, only bool) { return c.Tenants.Only() }
 
-// Why a request is refused before anything is read of it.
+// Authentication errors.
 var (
 	ErrAuthMissing = errors.New("auth: no credentials")
 	ErrAuthInvalid = errors.New("auth: unknown or expired credentials")
-	// ErrAuthUnset: there are no tokens, and the caller is not on this machine.
+	// ErrAuthUnset means that there is no tokens file and the caller is remote.
 	ErrAuthUnset = errors.New("auth: no tokens are set, only loopback is served")
 )

@@ -1,10 +1,6 @@
-// Package auth tells who calls the API: it reads the tokens file, finds the
-// client behind a bearer token or a client certificate, and says which tenants
-// and roles that client has.
+// Package auth maps a bearer token or client certificate to a client with tenants and roles.
 //
-// The file holds no secret: of a bearer token it has the SHA-256, of a
-// certificate the common name. It is read again when it changes, so tokens are
-// rotated and taken away without a restart; a new file with a mistake in it is
-// reported, and the one before stays in force. Without a tokens file only who
-// calls over loopback is served, as the client "local".
+// The tokens file holds only token hashes and certificate common names. It is reloaded when it
+// changes; an invalid file is logged and the previous tokens stay active. Without a file, only
+// loopback requests are accepted, as the client "local".
 package auth

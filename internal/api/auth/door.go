@@ -10,25 +10,24 @@ import (
 	"dedupledger/internal/rules"
 )
 
-// LocalName is the client of all calls where there is no tokens file.
+// LocalName is the client name when there is no tokens file.
 const LocalName = "local"
 
-// maxPerson bounds what a proxy tells of a person, in bytes.
+// maxPerson limits the user name from a proxy, in bytes.
 const maxPerson = 200
 
-// Door is api.Authenticator: it tells who calls.
-type Door struct {
-	File *File // nil: only loopback is served
-	// UserHeader names the person in requests from Proxies; "": none does.
+// Authenticator identifies API callers.
+type Authenticator struct {
+	File *File // nil accepts loopback only
+	// UserHeader, if set, names the user in requests from Proxies.
 	UserHeader string
 	Proxies    []netip.Prefix
 	Now        func() time.Time // nil: time.Now
 }
 
-// Authenticate tells the client of the request's bearer token, or else of its
-// verified client certificate, and the person for whom a trusted proxy speaks. No
-// error holds anything of the token.
-func (d *Door) Authenticate(r *http.Request) (Client, error) {
+// Authenticate identifies the client by bearer token, or else by verified certificate. Errors
+// never contain the token.
+func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
 	from := peer(r)
 	c, err := d.client(r, from)
 	if err == nil && d.UserHeader != "" && d.trusts(from) {
@@ -37,7 +36,7 @@ func (d *Door) Authenticate(r *http.Request) (Client, error) {
 	return c, err
 }
 
-func (d *Door) client(r *http.Request, from netip.Addr) (Client, error) {
+func (d *Authenticator) client(r *http.Request, from netip.Addr) (Client, error) {
 	if d.File == nil {
 		return loopback(r, from)
 	}
@@ -45,16 +44,16 @@ func (d *Door) client(r *http.Request, from netip.Addr) (Client, error) {
 	if d.Now != nil {
 		now = d.Now
 	}
-	book := d.File.Now()
+	tokenSet := d.File.Now()
 	if header := r.Header.Get("Authorization"); header != "" {
 		secret, ok := bearer(header)
 		if !ok {
 			return Client{}, ErrAuthMissing
 		}
-		return found(book.Find(secret, now()))
+		return found(tokenSet.Find(secret, now()))
 	}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
-		return found(book.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
+		return found(tokenSet.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
 	}
 	return Client{}, ErrAuthMissing
 }
@@ -66,15 +65,14 @@ func found(c *Client, err error) (Client, error) {
 	return *c, nil
 }
 
-// bearer reads the header's one token (RFC 6750); the scheme's name is in any case.
+// bearer parses an RFC 6750 header. The scheme is case-insensitive.
 func bearer(header string) (secret string, ok bool) {
 	scheme, secret, ok := strings.Cut(header, " ")
 	secret = strings.TrimSpace(secret)
 	return secret, ok && strings.EqualFold(scheme, "Bearer") && secret != ""
 }
 
-// loopback takes a call from this machine. One that a proxy passed on comes over
-// loopback as well and may be anybody's.
+// loopback accepts local requests, except those a local proxy forwarded from elsewhere.
 func loopback(r *http.Request, from netip.Addr) (Client, error) {
 	if !from.IsLoopback() || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
 		return Client{}, ErrAuthUnset
@@ -83,8 +81,7 @@ func loopback(r *http.Request, from netip.Addr) (Client, error) {
 	return Client{Name: LocalName, Tenants: all, Roles: Roles()}, err
 }
 
-// peer is the address that the connection comes from; the zero one where it has
-// none.
+// peer returns the remote address, or the zero Addr.
 func peer(r *http.Request) netip.Addr {
 	at, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
@@ -93,7 +90,7 @@ func peer(r *http.Request) netip.Addr {
 	return at.Addr().Unmap().WithZone("")
 }
 
-func (d *Door) trusts(from netip.Addr) bool {
+func (d *Authenticator) trusts(from netip.Addr) bool {
 	for _, p := range d.Proxies {
 		if p.Contains(from) {
 			return true
@@ -102,7 +99,7 @@ func (d *Door) trusts(from netip.Addr) bool {
 	return false
 }
 
-// person is a name that can be stored and shown; anything else is nobody's.
+// person returns text if it is short, printable ASCII, and "" otherwise.
 func person(text string) string {
 	if len(text) > maxPerson || strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
 		return ""

@@ -29,12 +29,12 @@ func withCert(r *http.Request, name string) *http.Request {
 	return r
 }
 
-func TestDoor(t *testing.T) {
+func TestAuthenticator(t *testing.T) {
 	t.Parallel()
 	f, _, _ := opened(t, append(tokens("one"), []byte("  - {name: gw, cert: CN=gw, tenants: [acme], roles: [register]}\n")...))
-	door := &Door{File: f}
+	authenticator := &Authenticator{File: f}
 	for _, good := range []string{"Bearer one", "bearer one", "BEARER  one "} {
-		c, err := door.Authenticate(call("192.0.2.1:4000", good))
+		c, err := authenticator.Authenticate(call("192.0.2.1:4000", good))
 		require.NoError(t, err, good)
 		require.Equal(t, "one", c.Name)
 	}
@@ -42,52 +42,52 @@ func TestDoor(t *testing.T) {
 		"": ErrAuthMissing, "one": ErrAuthMissing, "Bearer": ErrAuthMissing, "Bearer ": ErrAuthMissing, "Basic b25lOm9uZQ==": ErrAuthMissing,
 		"Bearer two": ErrAuthInvalid, "Bearer one one": ErrAuthInvalid,
 	} {
-		_, err := door.Authenticate(call("127.0.0.1:4000", bad))
+		_, err := authenticator.Authenticate(call("127.0.0.1:4000", bad))
 		require.ErrorIs(t, err, want, bad)
 	}
 
-	c, err := door.Authenticate(withCert(call("192.0.2.1:4000", ""), "gw"))
+	c, err := authenticator.Authenticate(withCert(call("192.0.2.1:4000", ""), "gw"))
 	require.NoError(t, err)
 	require.Equal(t, "gw", c.Name)
-	_, err = door.Authenticate(withCert(call("192.0.2.1:4000", ""), "other"))
+	_, err = authenticator.Authenticate(withCert(call("192.0.2.1:4000", ""), "other"))
 	require.ErrorIs(t, err, ErrAuthInvalid)
-	c, err = door.Authenticate(withCert(call("192.0.2.1:4000", "Bearer one"), "gw"))
+	c, err = authenticator.Authenticate(withCert(call("192.0.2.1:4000", "Bearer one"), "gw"))
 	require.NoError(t, err)
 	require.Equal(t, "one", c.Name, "a token is who calls, the certificate is the way")
 
 	shown := withCert(call("192.0.2.1:4000", ""), "gw")
 	shown.TLS.VerifiedChains = nil
-	_, err = door.Authenticate(shown)
+	_, err = authenticator.Authenticate(shown)
 	require.ErrorIs(t, err, ErrAuthMissing, "a certificate that nobody has verified")
 }
 
 func TestWithoutTokensOnlyLoopback(t *testing.T) {
 	t.Parallel()
-	door := &Door{}
+	authenticator := &Authenticator{}
 	for _, from := range []string{"127.0.0.1:4000", "127.9.9.9:1", "[::1]:4000"} {
-		c, err := door.Authenticate(call(from, ""))
+		c, err := authenticator.Authenticate(call(from, ""))
 		require.NoError(t, err, from)
 		require.Equal(t, LocalName, c.Name)
 		require.True(t, c.AllTenants())
 		require.Equal(t, Roles(), c.Roles)
 	}
 	for _, from := range []string{"192.0.2.1:4000", "[2001:db8::1]:4000", "@", "", "localhost:80"} {
-		_, err := door.Authenticate(call(from, "Bearer one"))
+		_, err := authenticator.Authenticate(call(from, "Bearer one"))
 		require.ErrorIs(t, err, ErrAuthUnset, from)
 	}
 	for _, header := range []string{"Forwarded", "X-Forwarded-For"} {
 		r := call("127.0.0.1:4000", "")
 		r.Header.Set(header, "192.0.2.1")
-		_, err := door.Authenticate(r)
+		_, err := authenticator.Authenticate(r)
 		require.ErrorIs(t, err, ErrAuthUnset, "through a proxy on this machine")
 	}
 }
 
-// TestPerson: only a trusted proxy's word names the person, and it names no client.
+// TestPerson checks that only a trusted proxy can name the user.
 func TestPerson(t *testing.T) {
 	t.Parallel()
 	f, _, _ := opened(t, tokens("one"))
-	door := &Door{File: f, UserHeader: "X-Forwarded-User", Proxies: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16"), netip.MustParsePrefix("::1/128")}}
+	authenticator := &Authenticator{File: f, UserHeader: "X-Forwarded-User", Proxies: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16"), netip.MustParsePrefix("::1/128")}}
 	for _, c := range []struct{ from, user, person string }{
 		{"10.1.2.3:4000", "maria", "maria"},
 		{"[::ffff:10.1.2.3]:4000", "maria", "maria"},
@@ -100,13 +100,13 @@ func TestPerson(t *testing.T) {
 	} {
 		r := call(c.from, "Bearer one")
 		r.Header["X-Forwarded-User"] = []string{c.user}
-		got, err := door.Authenticate(r)
+		got, err := authenticator.Authenticate(r)
 		require.NoError(t, err)
 		require.Equal(t, "one", got.Name)
 		require.Equal(t, c.person, got.Person, c)
 	}
 	r := call("10.1.2.3:4000", "Bearer two")
 	r.Header.Set("X-Forwarded-User", "one")
-	_, err := door.Authenticate(r)
+	_, err := authenticator.Authenticate(r)
 	require.ErrorIs(t, err, ErrAuthInvalid)
 }

@@ -20,23 +20,23 @@ const maxRate = 1_000_000
 type entry struct {
 	at      setting.Place
 	client  Client
-	sum     [32]byte // of the secret; unless cert is set
+	sum     [32]byte // token hash, unless cert is set
 	cert    string   // common name of a client certificate
 	expires time.Time
-	set     []string // what was written
+	set     []string // members present in the file
 }
 
 var (
 	// clientName has no slash: an origin is written as client/attempt.
 	clientName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._@+-]{0,63}$`)
-	// moreOfName is what follows the common name in a distinguished name.
-	moreOfName = regexp.MustCompile(`,\s*[A-Za-z]+=`)
+	// extraAttribute matches further attributes of a distinguished name.
+	extraAttribute = regexp.MustCompile(`,\s*[A-Za-z]+=`)
 )
 
-// NameError says what is wrong with a client's name, or is nil.
+// NameError validates a client name.
 func NameError(name string) error {
 	if !clientName.MatchString(name) {
-		return errors.New("write 1 to 64 letters, digits and . _ @ + -, the first a letter or digit")
+		return errors.New("must be 1 to 64 letters, digits and . _ @ + -, starting with a letter or digit")
 	}
 	return nil
 }
@@ -45,15 +45,15 @@ func NameError(name string) error {
 type member struct {
 	name string
 	read func(*entry, setting.Written) error
-	// mute: the value is not repeated in an error. Who writes the secret where its
-	// SHA-256 belongs must not find it in a log.
-	mute bool
+	// redact keeps the value out of errors, in case someone pasted the token instead of its
+	// hash.
+	redact bool
 }
 
 func members() []member {
 	return []member{
 		{name: "name", read: (*entry).readName},
-		{name: "sha256", read: (*entry).readSum, mute: true},
+		{name: "sha256", read: (*entry).readSum, redact: true},
 		{name: "cert", read: (*entry).readCert},
 		{name: "tenants", read: (*entry).readTenants},
 		{name: "roles", read: (*entry).readRoles},
@@ -84,7 +84,7 @@ func (e *entry) readSum(w setting.Written) error {
 	}
 	sum, err := hex.DecodeString(text)
 	if err != nil || len(sum) != len(e.sum) || strings.ToLower(text) != text {
-		return errors.New("write 64 hexadecimal digits in lower case, as dedup token hash prints them; never the token itself")
+		return errors.New("must be 64 lower-case hexadecimal digits from dedup token hash, never the token itself")
 	}
 	e.sum = [32]byte(sum)
 	return nil
@@ -96,8 +96,8 @@ func (e *entry) readCert(w setting.Written) error {
 		return err
 	}
 	name, ok := strings.CutPrefix(text, "CN=")
-	if !ok || name == "" || moreOfName.MatchString(name) {
-		return errors.New("write the common name of the client's certificate alone, as CN=as4-gateway")
+	if !ok || name == "" || extraAttribute.MatchString(name) {
+		return errors.New("must be only the certificate's common name, such as CN=as4-gateway")
 	}
 	e.cert = name
 	return nil
@@ -106,10 +106,10 @@ func (e *entry) readCert(w setting.Written) error {
 func (e *entry) readTenants(w setting.Written) error {
 	globs, err := w.AsList()
 	if err != nil {
-		return fmt.Errorf("%w of tenants, as [acme, beta-*]; [\"*\"] for all", err)
+		return fmt.Errorf("%w of tenants, such as [acme, beta-*]; [\"*\"] for all", err)
 	}
 	if len(globs) == 0 {
-		return errors.New(`an empty list; write [acme, beta-*], or ["*"] for all tenants`)
+		return errors.New(`an empty list; use [acme, beta-*], or ["*"] for all tenants`)
 	}
 	e.client.Tenants, err = rules.NewTenants(globs...)
 	return err
@@ -124,12 +124,12 @@ func (e *entry) readRoles(w setting.Written) error {
 	return err
 }
 
-// ParseRoles reads names of roles.
+// ParseRoles parses a non-empty list of distinct roles.
 func ParseRoles(names []string) (roles []Role, err error) {
 	for _, name := range names {
 		role := Role(name)
 		if !slices.Contains(Roles(), role) {
-			return nil, fmt.Errorf("%q: no such role; write some of %s", name, roleNames())
+			return nil, fmt.Errorf("%q: no such role; choose from %s", name, roleNames())
 		}
 		if slices.Contains(roles, role) {
 			return nil, fmt.Errorf("%q: named twice", name)
@@ -137,7 +137,7 @@ func ParseRoles(names []string) (roles []Role, err error) {
 		roles = append(roles, role)
 	}
 	if len(roles) == 0 {
-		return nil, errors.New("an empty list; write some of " + roleNames())
+		return nil, errors.New("an empty list; choose from " + roleNames())
 	}
 	return roles, nil
 }
@@ -159,12 +159,12 @@ func (e *entry) readRate(w setting.Written) error {
 	return err
 }
 
-// ParseRate reads calls per second, as 500/s.
+// ParseRate parses a rate such as 500/s.
 func ParseRate(text string) (float64, error) {
 	number, perSecond := strings.CutSuffix(text, "/s")
 	n, err := strconv.Atoi(number)
 	if err != nil || n < 1 || n > maxRate || !perSecond {
-		return 0, errors.New("write calls per second, as 500/s (1/s to 1000000/s); leave it out for no limit")
+		return 0, errors.New("must be a rate from 1/s to 1000000/s; omit it for no limit")
 	}
 	return float64(n), nil
 }
@@ -175,25 +175,25 @@ func (e *entry) readExpires(w setting.Written) error {
 		return err
 	}
 	if e.expires, err = time.Parse(time.RFC3339, text); err != nil {
-		return errors.New("write a time, as 2027-03-01T00:00:00Z; leave it out for a token that does not expire")
+		return errors.New("must be a time such as 2027-03-01T00:00:00Z; omit it for a token that does not expire")
 	}
 	return nil
 }
 
-// missing says what an entry lacks, or has too much of.
+// missing reports the first missing or conflicting member.
 func (e *entry) missing() (path, why string) {
 	has := func(name string) bool { return slices.Contains(e.set, name) }
 	switch {
 	case !has("name"):
-		return "name", "must be set: the client of what is registered with this token"
+		return "name", "must be set: the client name stored with each registration"
 	case !has("sha256") && !has("cert"):
 		return "", "needs sha256 of a bearer token (dedup token new makes one), or cert of a client certificate"
 	case has("sha256") && has("cert"):
-		return "cert", "set beside sha256; write two entries of one name"
+		return "cert", "cannot be combined with sha256; use two entries with the same name"
 	case !has("tenants"):
 		return "tenants", `must be set: [acme, beta-*], or ["*"] for all tenants`
 	case !has("roles"):
-		return "roles", "must be set: some of " + roleNames()
+		return "roles", "must be set: choose from " + roleNames()
 	}
 	return "", ""
 }

@@ -8,39 +8,38 @@ import (
 	"time"
 )
 
-// every is how often the file is looked at: so long a token that was taken away
-// may still be used.
-const every = time.Second
+// reloadInterval bounds how long a removed token keeps working.
+const reloadInterval = time.Second
 
-// File is a tokens file as it is now.
+// File is a tokens file that can be reloaded.
 type File struct {
-	name string
-	log  *slog.Logger
-	book atomic.Pointer[Book]
+	name     string
+	log      *slog.Logger
+	tokenSet atomic.Pointer[TokenSet]
 
-	// Of Reload alone.
-	sum  [32]byte // of the text that book was made of, or that was refused
-	said string   // the fault that was logged last
+	// Used only by Reload.
+	sum       [32]byte // hash of the loaded text
+	lastError string   // last error logged
 }
 
 // Open reads the file. The error is setting.Problems.
 func Open(name string, log *slog.Logger) (*File, error) {
-	text, book, err := read(name)
+	text, tokenSet, err := read(name)
 	if err != nil {
 		return nil, err
 	}
 	f := &File{name: name, log: log, sum: sha256.Sum256(text)}
-	f.book.Store(book)
-	book.expired(log, time.Now())
+	f.tokenSet.Store(tokenSet)
+	tokenSet.warnExpired(log, time.Now())
 	return f, nil
 }
 
-// Now is what the file says.
-func (f *File) Now() *Book { return f.book.Load() }
+// Now returns the active tokens.
+func (f *File) Now() *TokenSet { return f.tokenSet.Load() }
 
 // Watch reads the file again when it changes, until ctx ends.
 func (f *File) Watch(ctx context.Context) {
-	tick := time.NewTicker(every)
+	tick := time.NewTicker(reloadInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -52,30 +51,29 @@ func (f *File) Watch(ctx context.Context) {
 	}
 }
 
-// Reload takes a changed file. It compares the text and not its time: a file may
-// be written in two steps within one tick of the clock, and a mounted secret is
-// replaced by turning a link. One that cannot be used is reported once, and what
-// was there stays in force. It is called from one goroutine.
+// Reload loads the file if its content changed. Modification times would miss quick
+// rewrites and symlink swaps. An invalid file is logged once and ignored. Reload is not safe
+// for concurrent use.
 func (f *File) Reload() {
-	text, book, err := read(f.name)
+	text, tokenSet, err := read(f.name)
 	if err != nil {
 		f.refuse(err)
 		return
 	}
 	sum := sha256.Sum256(text)
-	if sum == f.sum && f.said == "" {
+	if sum == f.sum && f.lastError == "" {
 		return
 	}
-	f.log.Info("tokens were read again", "file", f.name, "clients", book.Clients(), "tokens", len(book.entries))
-	f.sum, f.said = sum, ""
-	f.book.Store(book)
-	book.expired(f.log, time.Now())
+	f.log.Info("reloaded the tokens file", "file", f.name, "clients", tokenSet.Clients(), "tokens", len(tokenSet.entries))
+	f.sum, f.lastError = sum, ""
+	f.tokenSet.Store(tokenSet)
+	tokenSet.warnExpired(f.log, time.Now())
 }
 
 func (f *File) refuse(err error) {
-	if f.said == err.Error() {
+	if f.lastError == err.Error() {
 		return
 	}
-	f.said = err.Error()
-	f.log.Warn("the changed tokens file is not used, the tokens of before stay in force", "file", f.name, "error", err)
+	f.lastError = err.Error()
+	f.log.Warn("cannot reload the tokens file; the previous tokens stay active", "file", f.name, "error", err)
 }

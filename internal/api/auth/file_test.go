@@ -52,15 +52,15 @@ func TestChangedFileIsTaken(t *testing.T) {
 	f.Reload()
 	require.True(t, knows(f, "one"))
 	require.True(t, knows(f, "two"))
-	require.Contains(t, out.String(), "tokens were read again")
+	require.Contains(t, out.String(), "reloaded the tokens file")
 
 	require.NoError(t, os.WriteFile(name, tokens("two"), 0o600))
 	f.Reload()
 	require.False(t, knows(f, "one"), "taken away")
 }
 
-// TestLinkIsTurned: a mounted secret of Kubernetes is replaced by turning a link.
-func TestLinkIsTurned(t *testing.T) {
+// TestSymlinkSwap swaps a symlink, as Kubernetes does to update a mounted secret.
+func TestSymlinkSwap(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for version, secret := range map[string]string{"v1": "one", "v2": "two"} {
@@ -87,7 +87,7 @@ func TestBrokenFileKeepsTheOldOne(t *testing.T) {
 		f.Reload()
 		require.True(t, knows(f, "one"), broken)
 		require.Contains(t, out.String(), "level=WARN")
-		require.Contains(t, out.String(), "stay in force")
+		require.Contains(t, out.String(), "previous tokens stay active")
 		out.Reset()
 		f.Reload()
 		require.Empty(t, out.String(), "said once")
@@ -100,13 +100,13 @@ func TestBrokenFileKeepsTheOldOne(t *testing.T) {
 	out.Reset()
 	require.NoError(t, os.WriteFile(name, tokens("one"), 0o600))
 	f.Reload()
-	require.Contains(t, out.String(), "read again", "that the fault is gone is said, too")
+	require.Contains(t, out.String(), "reloaded", "that the fault is gone is said, too")
 	require.NoError(t, os.WriteFile(name, tokens("two"), 0o600))
 	f.Reload()
 	require.True(t, knows(f, "two"))
 }
 
-func TestExpiredIsSaid(t *testing.T) {
+func TestExpiredIsLogged(t *testing.T) {
 	t.Parallel()
 	_, _, out := opened(t, []byte(`tokens: [{name: gone, cert: "CN=gone", tenants: [a], roles: [read], expires: 2020-01-01T00:00:00Z}]`))
 	require.Contains(t, out.String(), "a token has expired")
@@ -123,7 +123,7 @@ func TestWatch(t *testing.T) {
 		synctest.Wait()
 		require.NoError(t, os.WriteFile(name, tokens("two"), 0o600))
 		require.True(t, knows(f, "one"))
-		<-time.After(every)
+		<-time.After(reloadInterval)
 		synctest.Wait()
 		require.True(t, knows(f, "two"))
 		cancel()

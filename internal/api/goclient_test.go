@@ -1,0 +1,49 @@
+package api
+
+import (
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+)
+
+// TestGoClient checks that the public client decodes what the handlers encode.
+func TestGoClient(t *testing.T) {
+	t.Parallel()
+	var cfg Config
+	setup(t, func(c *Config) { cfg = *c })
+	cfg.Auth = fakeAuth{"Bearer secret": cfg.Auth.(fakeAuth)["gw"]}
+	server := httptest.NewServer(New(cfg))
+	defer server.Close()
+	token := filepath.Join(t.TempDir(), "token")
+	require.NoError(t, os.WriteFile(token, []byte("secret\r\n"), 0o600))
+	c, err := client.New(server.URL, client.Options{TokenFile: token, Transport: server.Client().Transport})
+	require.NoError(t, err)
+
+	good := client.CheckRequest{Scope: "acme:as4", Key: "1@x", PayloadSHA256: strings.Repeat("a", 64)}
+	first, err := c.CheckAndRegister(t.Context(), &good)
+	require.NoError(t, err)
+	require.Equal(t, client.StatusNew, first.Status)
+	require.Equal(t, testNow().Truncate(time.Millisecond), time.Time(first.FirstSeenAt))
+
+	bad := good
+	bad.Key = " "
+	_, err = c.CheckAndRegister(t.Context(), &bad)
+	var rejected *client.Error
+	require.ErrorAs(t, err, &rejected)
+	require.Equal(t, client.CodeKeyEmpty, rejected.Code)
+	require.NotEmpty(t, rejected.RequestID)
+
+	var batch client.BatchResponse
+	require.NoError(t, c.Post(t.Context(), "/v1/check-and-register/batch", client.BatchRequest{Items: []client.CheckRequest{good, bad}}, &batch))
+	require.Equal(t, client.StatusSeen, batch.Results[0].Verdict.Status)
+	require.Equal(t, first.ID, batch.Results[0].Verdict.ID)
+	require.Nil(t, batch.Results[1].Verdict)
+	require.Equal(t, client.CodeKeyEmpty, batch.Results[1].Problem.Code)
+}
