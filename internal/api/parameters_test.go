@@ -14,7 +14,7 @@ func TestNoParameterIsIgnored(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for query, says := range map[string]string{
-		"tenant=": "query.tenant: is empty", "until": "query.until: is empty", "tenant=acme&tenant=beta": "given twice",
+		"tenant=": "query.tenant: must not be empty", "until": "query.until: must not be empty", "tenant=acme&tenant=beta": "given twice",
 		"tenant=%zz": "not URL-encoded", "tenant=acme;flow=as2": "not URL-encoded",
 	} {
 		a := b.get(t, "/v1/hours?"+query)
