@@ -722,7 +722,7 @@ const (
 	},
 	{
 		name:    "gaps told to clients of a tenant",
-		file:    "internal/api/askgaps.go",
+		file:    "internal/api/gaps.go",
 		changes: []change{{`	if !c.AllTenants() {`, `	if !c.AllTenants() && c.Name == "" {`}},
 		in:      "./internal/api", test: "TestTenantsAreApart", says: `Not equal|should not contain`,
 	},

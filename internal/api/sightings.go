@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -12,10 +11,6 @@ import (
 	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
 )
-
-func tally(t ledger.Tally) client.Tally {
-	return client.Tally{Count: t.Count, Bytes: strconv.FormatInt(t.Bytes, 10)}
-}
 
 type sightingsInput struct {
 	TenantInput

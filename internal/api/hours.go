@@ -1,0 +1,57 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/ledger"
+)
+
+type hoursInput struct {
+	TenantInput
+	Flow string `query:"flow" maxLength:"40"`
+	By   string `query:"by" enum:"hour,day,month" default:"hour" doc:"period length; days and months are in UTC"`
+	SpanInput
+	PageInput
+}
+
+type hoursOutput struct{ Body client.CountsPage }
+
+func (s *server) hoursRoute() {
+	handle(s, &huma.Operation{
+		OperationID: "hours", Method: http.MethodGet, Path: "/v1/hours",
+		Summary: "Count messages per scope, period and verdict",
+	}, auth.RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+}
+
+func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error) {
+	tenants, problem := in.tenants(clientOf(ctx))
+	if problem != nil {
+		return nil, problem
+	}
+	span, problem := in.span()
+	if problem != nil {
+		return nil, problem
+	}
+	a, err := s.cfg.Ask.Hours(ctx, &ledger.HoursQuery{Tenants: tenants, Flow: in.Flow, By: ledger.By(in.By), Span: span, Page: in.page()})
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	for i := range a.Items {
+		h := &a.Items[i]
+		out.Body.Items = append(out.Body.Items, client.PeriodCounts{
+			At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
+		})
+	}
+	return out, nil
+}
+
+func tally(t ledger.Tally) client.Tally {
+	return client.Tally{Count: t.Count, Bytes: strconv.FormatInt(t.Bytes, 10)}
+}
