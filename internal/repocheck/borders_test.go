@@ -39,6 +39,10 @@ func borders() []border {
 	}
 	return []border{
 		{
+			why: "the API client imports no server code",
+			of:  []string{"client"}, never: append(in("internal", "ledger", "topics", "processor"), "github.com/danielgtaylor/huma", pgx, redis, kafka),
+		},
+		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
 			of:  []string{"processor"}, tests: true,
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
