@@ -19,17 +19,17 @@ import (
 	"dedupledger/topics"
 )
 
-// So many registrations of API calls may wait for Redis, with so many facts (some 10 MB):
-// most have one, those of /batch hundreds.
+// Limits of the API's queue of Redis writes, about 10 MB when full. Most registrations
+// write one cache entry; a batch writes hundreds.
 const (
-	apiQueue = 1024
-	apiFacts = 32_000
+	apiQueue        = 1024
+	apiCacheEntries = 32_000
 )
 
-// openDoor reads the tokens, before anything is listened on.
-func (a *app) openDoor(ctx context.Context) (*auth.Authenticator, error) {
+// openAuth loads the tokens. It runs before any port is opened.
+func (a *app) openAuth(ctx context.Context) (*auth.Authenticator, error) {
 	c := a.Config.HTTP
-	if a.front == nil {
+	if a.drain == nil {
 		return nil, nil //nolint:nilnil // there is no API
 	}
 	d := &auth.Authenticator{UserHeader: c.UserHeader}
@@ -49,7 +49,7 @@ func (a *app) openDoor(ctx context.Context) (*auth.Authenticator, error) {
 		return nil, err
 	}
 	d.File = file
-	a.beside(ctx, "tokens", file.Watch)
+	a.background(ctx, "tokens", file.Watch)
 	return d, nil
 }
 
@@ -61,15 +61,15 @@ func prefix(text string) (netip.Prefix, error) {
 	return netip.ParsePrefix(text)
 }
 
-// openAPI opens the API behind its front: PostgreSQL and Redis are there, and the
-// rules of this process are the active ones.
-func (a *app) openAPI(ctx context.Context, door *auth.Authenticator, set *rules.Set) error {
-	if a.front == nil {
+// openAPI starts serving the API. Both tiers must be open and this process's key rules
+// active.
+func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, set *rules.Set) error {
+	if a.drain == nil {
 		return nil
 	}
 	gate := ledger.GateAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiFacts, Paced: true,
+		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiCacheEntries, Paced: true,
 		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, tiers)
@@ -85,7 +85,7 @@ func (a *app) openAPI(ctx context.Context, door *auth.Authenticator, set *rules.
 	})
 	clock := &register.ClockSync{Read: a.cold.Clock, Set: calls.SetClock, Interval: clockInterval}
 	clock.Sync(ctx)
-	a.beside(ctx, "clock sync", clock.Run)
+	a.background(ctx, "clock sync", clock.Run)
 	input, err := a.Config.Input()
 	if err != nil {
 		return fmt.Errorf("compiling how records are read: %w", err)
@@ -95,26 +95,26 @@ func (a *app) openAPI(ctx context.Context, door *auth.Authenticator, set *rules.
 		return fmt.Errorf("compiling the topic names: %w", err)
 	}
 	handler := api.New(api.Config{
-		Auth: door, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, LedgerID: a.cold.ID(),
+		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, LedgerID: a.cold.ID(),
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:         &processor.Again{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:         explain.Flows{Set: set, Input: input},
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})
-	a.beside(ctx, "rules of the API", func(ctx context.Context) {
+	a.background(ctx, "rules of the API", func(ctx context.Context) {
 		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {
-			a.front.Reject(mismatch)
+			a.drain.Reject(mismatch)
 			a.ready.SetRulesMismatch(mismatch)
 		})
 	})
-	a.front.Open(handler)
-	a.cleanup.onStop("requests", a.front.Stop)
+	a.drain.Open(handler)
+	a.cleanup.onStop("requests", a.drain.Stop)
 	return nil
 }
 
-// records reads single records of Kafka, which need not be there; nil where the
-// configuration names none.
+// records returns a reader of single Kafka records, or nil if no brokers are
+// configured. Kafka may be down.
 func (a *app) records(r *topics.Router) api.Records {
 	if len(a.Config.Kafka.Brokers) == 0 {
 		return nil
@@ -122,7 +122,7 @@ func (a *app) records(r *topics.Router) api.Records {
 	c := a.Config.Kafka
 	reader := records.New(records.Config{
 		Client: append(clients.KafkaOptions(c), a.ClientOptions...), Router: r, Principal: clients.Principal(a.Config.Kafka), Timeout: a.Config.HTTP.SearchTimeout,
-		MaxBatchBytes: int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // a batch of the largest record, and what it was packed with
+		MaxBatchBytes: int(min(2*a.Config.Topics.MaxRecordBytes, math.MaxInt32)), // the largest record plus the rest of its batch
 		Explain:       func(err error) error { return clients.ExplainKafka(c, err) },
 	})
 	a.cleanup.onStop("records", func(context.Context) error { reader.Close(); return nil })

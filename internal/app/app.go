@@ -24,7 +24,7 @@ import (
 	"dedupledger/processor"
 )
 
-// What a process may be, as dedup_build_info has it.
+// Values of the component label of dedup_build_info.
 const (
 	componentFilter = "filter"
 	componentAPI    = "api"
@@ -34,21 +34,21 @@ const (
 	stopTimeout = 10 * time.Second
 )
 
-// Options are what a run needs beside its configuration.
+// Options are the inputs of Run and Serve.
 type Options struct {
 	Config  *config.Config
 	Version string
 	Log     *slog.Logger
-	// Leaving is closed when the next stop is for good: the process then leaves
-	// its group. nil: it stays a member, to be started again.
+	// Leaving is closed to make the process leave its consumer group when it stops.
+	// Otherwise it stays a member, ready for a restart.
 	Leaving <-chan struct{}
-	// NoAPI: http.listen has no API, although it is set. Of Run alone.
+	// NoAPI makes Run serve only health and metrics on http.listen.
 	NoAPI bool
 	// ClientOptions are added to every Kafka client; for tests.
 	ClientOptions []kgo.Opt
 }
 
-// app is one run.
+// app holds the parts of a running process.
 type app struct {
 	Options
 	cleanup   cleanup
@@ -58,20 +58,20 @@ type app struct {
 	hot       *hot.Hot
 	tiers     *ledger.Tiers
 	slot      config.Slot
-	number    atomic.Int64    // the present slot
-	slots     processor.Slots // nil: the slot is a number of the configuration's
-	admission *monitor.Refusals
-	making    rollout.KeyRules
+	number    atomic.Int64    // the current slot
+	slots     processor.Slots // nil if the slot is configured
+	refusals  *monitor.Refusals
+	keyRules  rollout.KeyRules
 	metrics   *monitor.TierMetrics
 	verdicts  *processor.Counters
 	component string        // filter, api
-	front     *health.Drain // nil: there is no API
+	drain     *health.Drain // nil: there is no API
 }
 
 func newApp(o Options, component string) *app {
 	a := &app{Options: o, ready: health.ForFilter(), reg: prometheus.NewRegistry(), component: component}
 	if o.Config.HTTP.Listen != "" && !o.NoAPI {
-		a.front = health.NewDrain()
+		a.drain = health.NewDrain()
 	}
 	a.cleanup.log = o.Log
 	hot.RouteLibraryLog(o.Log.With("component", "redis"))
@@ -81,37 +81,36 @@ func newApp(o Options, component string) *app {
 	return a
 }
 
-// components are what this process is.
 func (a *app) components() []string {
-	if a.component == componentFilter && a.front != nil {
+	if a.component == componentFilter && a.drain != nil {
 		return []string{componentFilter, componentAPI}
 	}
 	return []string{a.component}
 }
 
-// stop undoes everything, and joins what failed to the error of the run.
+// stop runs the shutdown steps and adds their errors to *err.
 func (a *app) stop(ctx context.Context, err *error) {
 	stop, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), stopTimeout, errors.New("stopping timed out after "+stopTimeout.String()))
 	defer cancel()
 	*err = errors.Join(*err, a.cleanup.run(stop))
 }
 
-// Run filters until ctx ends. What time can mend is retried, with the reason
-// logged and /readyz red; what it cannot is returned as one sentence. A process
-// runs one: go-redis has one logger for all.
+// Run filters until ctx ends. Temporary failures are retried and reported in the log
+// and /readyz; permanent ones are returned. Call it once per process, because go-redis
+// has a global logger.
 func Run(ctx context.Context, o Options) (err error) {
 	a := newApp(o, componentFilter)
-	a.admission = monitor.NewRefusals(func(err error) error { return clients.ExplainKafka(o.Config.Kafka, err) }, o.Log)
+	a.refusals = monitor.NewRefusals(func(err error) error { return clients.ExplainKafka(o.Config.Kafka, err) }, o.Log)
 	defer a.stop(ctx, &err)
 	newProcessor, err := a.start(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
-			return nil // told to stop while starting
+			return nil // stopped during startup
 		}
 		return err
 	}
-	defer a.tellStop(ctx)()
-	defer a.tellLeaving()()
+	defer a.logStop(ctx)()
+	defer a.logLeaving()()
 	if err := a.filter(ctx, newProcessor); err != nil {
 		return fmt.Errorf("the filter ended: %w", err)
 	}
@@ -119,10 +118,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	return nil
 }
 
-// start is deliberately straight-line: each step needs what the one before it
-// acquired, and the clean-up stack mirrors the order.
+// start opens the parts in dependency order. They stop in reverse.
 func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan struct{}) *processor.Processor, error) {
-	door, err := a.openDoor(ctx)
+	authenticator, err := a.openAuth(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -146,11 +144,11 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err != nil {
 		return nil, fmt.Errorf("compiling how records are read: %w", err)
 	}
-	if err := a.openCold(ctx, a.firstName()); err != nil {
+	if err := a.openCold(ctx, a.initialConnectionName()); err != nil {
 		return nil, err
 	}
 	a.watchPostgres(ctx)
-	a.beside(ctx, "gap monitor", (&monitor.Gaps{Count: a.cold.OpenGaps, Interval: gapsInterval, Registry: a.reg}).Run)
+	a.background(ctx, "gap monitor", (&monitor.Gaps{Count: a.cold.OpenGaps, Interval: gapsInterval, Registry: a.reg}).Run)
 	if err := a.awaitRules(ctx); err != nil {
 		return nil, err
 	}
@@ -162,7 +160,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	}
 	a.openTiers()
 	a.watchRedis(ctx)
-	if err := a.openAPI(ctx, door, set); err != nil {
+	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return nil, err
 	}
 	if err := a.awaitKafka(ctx, router); err != nil {
@@ -189,7 +187,7 @@ func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config
 	}
 }
 
-// openHot needs no Redis to be there: the filter starts without it.
+// openHot does not connect, so the filter starts while Redis is down.
 func (a *app) openHot() error {
 	h, err := hot.Open(hotConfig(a.Config, a.cold.ID().String(), a.Log))
 	if err != nil {

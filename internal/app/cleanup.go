@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// cleanup is a named stack of what must be undone, last in first out. It also
-// undoes a start that failed half way.
+// cleanup is a stack of shutdown steps. It also unwinds a failed start.
 type cleanup struct {
 	log   *slog.Logger
 	steps []step
@@ -20,12 +19,12 @@ type step struct {
 	undo func(context.Context) error
 }
 
-// onStop pushes what undoes an acquisition, right behind it.
+// onStop adds a step. Call it right after acquiring the resource.
 func (c *cleanup) onStop(name string, undo func(context.Context) error) {
 	c.steps = append(c.steps, step{name, undo})
 }
 
-// run undoes everything under one deadline, and joins what failed.
+// run executes all steps under one deadline and joins their errors.
 func (c *cleanup) run(ctx context.Context) error {
 	var errs []error
 	for _, s := range slices.Backward(c.steps) {

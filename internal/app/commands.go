@@ -19,8 +19,7 @@ import (
 	"dedupledger/ledger/cold"
 )
 
-// Activate makes the configuration's rules the active ones, and tells first how
-// many live keys they do not find any more.
+// Activate runs `dedup config activate`.
 func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activation, error) {
 	set, err := o.Config.Rules()
 	if err != nil {
@@ -31,7 +30,7 @@ func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activati
 		return nil, err
 	}
 	c := coldConfig(o.Config, "dedup config activate", slog.New(slog.DiscardHandler))
-	c.MaxConns, c.RequireSyncStandby = settleConns, false
+	c.MaxConns, c.RequireSyncStandby = commandConns, false
 	l, err := cold.Open(ctx, c)
 	if err != nil {
 		return nil, ExplainPostgres(o.Config.Postgres, err)
@@ -44,21 +43,21 @@ func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activati
 	return out, nil
 }
 
-// ListMonths lists the ledger's months, oldest first. Its error is a sentence.
+// ListMonths lists the ledger's month partitions, oldest first.
 func ListMonths(ctx context.Context, cfg *config.Config, log *slog.Logger) ([]ledger.Month, error) {
 	months, err := cold.ListMonths(ctx, commandConfig(cfg, "dedup months", log))
 	return months, ExplainPostgres(cfg.Postgres, err)
 }
 
-// EnsureMonths makes the months and prefix indexes that cfg.Months asks for, and tells
-// say of its progress. Its error is a sentence.
+// EnsureMonths creates the partitions and prefix indexes that cfg.Months requires,
+// reporting progress to say.
 func EnsureMonths(ctx context.Context, cfg *config.Config, say func(string, ...any), log *slog.Logger) (*ledger.Ensured, error) {
 	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log),
 		cold.Upkeep{Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all", Say: say})
 	return done, ExplainPostgres(cfg.Postgres, err)
 }
 
-// OpenSettle opens Kafka and PostgreSQL for a command that settles partitions.
+// OpenSettle connects to Kafka and PostgreSQL for a command that repairs partitions.
 func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stores *admin.Stores, end func(), err error) {
 	router, err := cfg.Router()
 	if err != nil {
@@ -78,7 +77,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 	return stores, func() { cl.Close(); c.Close() }, nil
 }
 
-// ExplainSettle makes a refusal of Kafka or PostgreSQL a sentence.
+// ExplainSettle adds the cause and fix to a Kafka or PostgreSQL connection error.
 func ExplainSettle(cfg *config.Config, err error) error {
 	if explained := clients.ExplainKafka(cfg.Kafka, err); !errors.Is(explained, err) || explained != err { //nolint:errorlint // is it another one
 		return explained
@@ -86,14 +85,13 @@ func ExplainSettle(cfg *config.Config, err error) error {
 	return ExplainPostgres(cfg.Postgres, err)
 }
 
-// LongestImported is the longest window that `dedup import` takes: the row's month
-// is there until it ends.
+// LongestImported is the longest window that `dedup import` accepts: a row's month
+// partition must outlive it.
 func LongestImported(cfg *config.Config) time.Duration {
 	return min(rules.MaxWindow, cfg.Months.Shortest())
 }
 
-// Import enters what o.In holds, by the rules of the configuration. The report is nil
-// where nothing was begun.
+// Import registers the keys in o.In. The report is nil if the import did not start.
 func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slog.Logger) (*importer.Report, error) {
 	set, err := cfg.Rules()
 	if err != nil {
@@ -108,11 +106,11 @@ func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slo
 		return nil, err
 	}
 	defer l.Close()
-	held := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: o.DryRun}
-	if err := held.Check(ctx); err != nil {
+	guard := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: o.DryRun}
+	if err := guard.Check(ctx); err != nil {
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}
-	o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), held
+	o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), guard
 	report, err := importer.Run(ctx, o)
 	if err != nil {
 		return report, ExplainPostgres(cfg.Postgres, err)

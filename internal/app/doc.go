@@ -1,4 +1,3 @@
-// Package app wires the program: options, clients, run, and a clean-up in the
-// reverse order. It is the only package that knows all others, and holds no
-// domain logic.
+// Package app constructs, starts and stops the program's parts. Only this package
+// imports the ledger tiers; it holds no domain logic.
 package app

@@ -36,16 +36,16 @@ func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 		ActiveRules: func(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) { return cold.AskRules(ctx, conn) },
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			h, err := hot.Open(hotConfig(o.Config, ledgerID, log))
-			return asked{h}, err
+			return doctorRedis{h}, err
 		},
 	})
 }
 
-// asked gives the hot tier the doctor's words.
-type asked struct{ *hot.Hot }
+// doctorRedis adapts the hot tier to doctor.Redis.
+type doctorRedis struct{ *hot.Hot }
 
-// Check tries with the circuit open or not: a first try always goes through.
-func (a asked) Check(ctx context.Context) error {
+// Check adds the circuit breaker's diagnosis to a failed test write.
+func (a doctorRedis) Check(ctx context.Context) error {
 	err := a.Hot.Check(ctx)
 	if why := a.Trouble(); err != nil && why != "" {
 		return fmt.Errorf("%s: %w", why, err)
@@ -53,7 +53,7 @@ func (a asked) Check(ctx context.Context) error {
 	return err
 }
 
-func (a asked) Memory(ctx context.Context) (doctor.Memory, error) {
+func (a doctorRedis) Memory(ctx context.Context) (doctor.Memory, error) {
 	s, err := a.Stats(ctx)
 	if err != nil {
 		return doctor.Memory{}, err

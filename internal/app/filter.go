@@ -16,8 +16,7 @@ import (
 	"dedupledger/topics"
 )
 
-// registrar is the ledger as the filter uses it: registrations go through the
-// tiers, so that they are seen; a rejection is PostgreSQL's alone.
+// registrar sends registrations through both tiers and rejections to PostgreSQL only.
 type registrar struct {
 	*ledger.Tiers
 	cold *cold.Ledger
@@ -28,21 +27,18 @@ func (r registrar) Reject(ctx context.Context, claim ledger.Claim, reg *ledger.R
 	return r.cold.Reject(ctx, claim, reg, reason)
 }
 
-// errDeactivated ends a filter whose rules are not the active ones any more.
+// errDeactivated stops a processor whose key rules are no longer active.
 var errDeactivated = errors.New("other rules were made active")
 
-// filter runs filters, one after the other: each as long as its rules are active.
-//
-// One that runs when other rules are made active stops within a few seconds, as at
-// a shutdown: the batch in hand is committed, then its members leave the group, so
-// that a process with the active rules has the partitions at once. It does not end:
-// it waits, not ready, until its rules are active again or it is stopped. What it
-// registers in those seconds is as what it registered before them.
+// filter runs a processor whenever this process's key rules are active. When other
+// rules are activated, it commits the current batch and leaves the group, so that an
+// updated process gets the partitions at once. It then waits, not ready, for its rules
+// to become active again.
 func (a *app) filter(ctx context.Context, newProcessor func(prometheus.Registerer, <-chan struct{}) *processor.Processor) error {
 	for {
 		if err := a.awaitRules(ctx); err != nil {
 			if ctx.Err() != nil {
-				return nil //nolint:nilerr // told to stop while waiting
+				return nil //nolint:nilerr // stopped while waiting
 			}
 			return err
 		}
@@ -60,13 +56,13 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 	var once sync.Once
 	leave := func() { once.Do(func() { close(leaving) }) }
 	p := newProcessor(reg, leaving)
-	a.ready.FilterStarted(p, a.redisStatus, a.admission.Reason)
+	a.ready.FilterStarted(p, a.redisStatus, a.refusals.Reason)
 	defer a.ready.FilterStopped()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var beside sync.WaitGroup
-	beside.Go(func() { a.watcher().Watch(ctx, "stopping to filter", func(string) { leave(); cancel(errDeactivated) }) })
-	beside.Go(func() {
+	var background sync.WaitGroup
+	background.Go(func() { a.watcher().Watch(ctx, "stopping to filter", func(string) { leave(); cancel(errDeactivated) }) })
+	background.Go(func() {
 		select {
 		case <-a.Leaving:
 			leave()
@@ -75,12 +71,12 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 	})
 	err := p.Run(ctx)
 	cancel(nil)
-	beside.Wait()
+	background.Wait()
 	return err
 }
 
-// does is what this process is for, in words.
-func (a *app) does() string {
+// activity names the process's work for log lines.
+func (a *app) activity() string {
 	if a.component == componentAPI {
 		return "serving the API"
 	}
@@ -102,27 +98,26 @@ func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer r
 	}
 }
 
-// tellStop logs that the filter was told to stop: the batch in hand may take
-// the whole grace. The function it returns waits for the line.
-func (a *app) tellStop(ctx context.Context) (wait func()) {
-	told := make(chan struct{})
+// logStop logs when ctx ends, since the current batch may take the whole grace
+// period. The returned function waits for that line.
+func (a *app) logStop(ctx context.Context) (wait func()) {
+	logged := make(chan struct{})
 	unset := context.AfterFunc(ctx, func() {
-		defer close(told)
+		defer close(logged)
 		a.Log.Info("stopping: the batch in hand is finished first", "grace", a.Config.Processor.ShutdownGrace.String())
 	})
 	return func() {
 		if !unset() {
-			<-told
+			<-logged
 		}
 	}
 }
 
-// tellLeaving logs that the next stop is for good. The function it returns ends
-// the waiting for that.
-func (a *app) tellLeaving() (end func()) {
-	over, told := make(chan struct{}), make(chan struct{})
+// logLeaving logs when Leaving is closed, until the returned function is called.
+func (a *app) logLeaving() (end func()) {
+	over, logged := make(chan struct{}), make(chan struct{})
 	go func() {
-		defer close(told)
+		defer close(logged)
 		select {
 		case <-over:
 		case <-a.Leaving:
@@ -131,6 +126,6 @@ func (a *app) tellLeaving() (end func()) {
 	}()
 	return func() {
 		close(over)
-		<-told
+		<-logged
 	}
 }

@@ -28,11 +28,11 @@ const pingTimeout = 2 * time.Second
 
 func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
-	a.beside(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
-	a.beside(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
+	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
+	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
 	if a.component == componentAPI {
 		probe := &monitor.Probe{Ping: a.cold.Ping, Report: a.ready.SetPostgres, Interval: pingInterval, Timeout: pingTimeout}
-		a.beside(ctx, "PostgreSQL probe", probe.Run)
+		a.background(ctx, "PostgreSQL probe", probe.Run)
 	}
 }
 
@@ -45,23 +45,23 @@ func (a *app) watchRedis(ctx context.Context) {
 		return monitor.RedisStats{UsedBytes: s.UsedMemory, EvictedKeys: s.EvictedKeys, Policy: s.Policy, Evicts: s.Evicts()}, nil
 	}
 	job := &monitor.Redis{Check: a.hot.Check, Stats: stats, Interval: redisInterval, Registry: a.reg, Log: a.Log}
-	a.beside(ctx, "Redis monitor", job.Run)
+	a.background(ctx, "Redis monitor", job.Run)
 }
 
 func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.ACLChecker, firstCheck error) {
 	acls := &monitor.MissingACLs{Check: checker.Check, Report: a.ready.SetMissingACLs, Interval: aclInterval, Log: a.Log}
 	acls.Init(a.reg, firstCheck)
-	a.beside(ctx, "ACL monitor", acls.Run)
+	a.background(ctx, "ACL monitor", acls.Run)
 	open := &monitor.OpenTransactions{
 		Kafka: kadm.NewClient(cl), Partitions: a.ready.Partitions, Report: a.ready.SetOpenTransactions,
 		Limit: a.Config.Kafka.TransactionTimeout, Interval: transactionsInterval, Registry: a.reg, Log: a.Log,
 	}
-	a.beside(ctx, "transaction monitor", open.Run)
+	a.background(ctx, "transaction monitor", open.Run)
 }
 
 func (a *app) watcher() *rollout.Watcher {
 	return &rollout.Watcher{
-		Store: a.cold, Rules: &a.making, Interval: rulesInterval, Log: a.Log,
+		Store: a.cold, Rules: &a.keyRules, Interval: rulesInterval, Log: a.Log,
 		Retry: func(ctx context.Context, query func(context.Context) error) error {
 			return a.ready.Retry(ctx, a.Log, "postgres", query, postgresRetriable)
 		},
@@ -69,11 +69,11 @@ func (a *app) watcher() *rollout.Watcher {
 }
 
 func (a *app) awaitRules(ctx context.Context) error {
-	return a.watcher().Await(ctx, "not "+a.does(), func(mismatch string) { a.ready.SetWaiting("rules", mismatch) })
+	return a.watcher().Await(ctx, "not "+a.activity(), func(mismatch string) { a.ready.SetWaiting("rules", mismatch) })
 }
 
-// beside runs a loop beside the rest until the clean-up.
-func (a *app) beside(ctx context.Context, name string, loop func(context.Context)) {
+// background runs loop in a goroutine until shutdown.
+func (a *app) background(ctx context.Context, name string, loop func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan struct{})
 	go func() { defer close(done); loop(ctx) }()

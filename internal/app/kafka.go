@@ -14,38 +14,37 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// awaitKafka waits until a broker answers and a raw topic exists. A right that is
-// missing ends the start with the command that grants it, unless it is on a topic
-// of a single tenant or flow (endsStart). A raw topic whose
-// outputs are missing is not waited for here: the filter holds its partitions,
-// with the command that makes them, and filters the others.
+// awaitKafka waits for a broker and a raw topic. Missing ACLs fail the start (see
+// ACLChecker.Fatal). Missing output topics do not: the filter blocks only the
+// partitions that need them.
 func (a *app) awaitKafka(ctx context.Context, r *topics.Router) error {
-	// What fails is said at once and tried again here, not in the client.
+	// Retry here rather than in the client, so that failures are reported at once.
 	opts := append(a.kafkaOptions(), kgo.ClientID("dedup-ledger-start"), kgo.RequestRetries(1))
 	cl, err := kgo.NewClient(append(opts, a.ClientOptions...)...)
 	if err != nil {
 		return fmt.Errorf("preparing the Kafka client: %w", err)
 	}
 	a.cleanup.onStop("kafka", func(context.Context) error { cl.Close(); return nil })
-	look := monitor.NewACLChecker(cl, a.Config, r, func() int { return int(a.number.Load()) })
+	checker := monitor.NewACLChecker(cl, a.Config, r, func() int { return int(a.number.Load()) })
 	var found error
 	err = a.ready.Retry(ctx, a.Log, "kafka", func(ctx context.Context) error {
-		if err := look.RequireRawTopic(ctx, a.Config.Kafka, a.Log); err != nil {
+		if err := checker.RequireRawTopic(ctx, a.Config.Kafka, a.Log); err != nil {
 			return err
 		}
-		found = look.Check(ctx)
-		return look.Fatal(found)
+		found = checker.Check(ctx)
+		return checker.Fatal(found)
 	}, func(err error) bool {
 		var lacking *acl.MissingError
 		return !errors.As(err, &lacking) && !connect.Permanent(err)
 	})
 	if err == nil {
-		a.watchKafka(ctx, cl, look, found)
+		a.watchKafka(ctx, cl, checker, found)
 	}
 	return err
 }
 
-// kafkaOptions are KafkaOptions of a client that the filter watches.
+// kafkaOptions returns the options of a client whose refused connections show in
+// /readyz.
 func (a *app) kafkaOptions() []kgo.Opt {
-	return append(clients.KafkaOptions(a.Config.Kafka), kgo.WithHooks(a.admission))
+	return append(clients.KafkaOptions(a.Config.Kafka), kgo.WithHooks(a.refusals))
 }

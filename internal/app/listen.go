@@ -14,16 +14,15 @@ import (
 )
 
 const (
-	headerTimeout = 5 * time.Second // for the headers of a request to come
-	idleTimeout   = 2 * time.Minute // of a connection without a request
+	headerTimeout = 5 * time.Second
+	idleTimeout   = 2 * time.Minute
 )
 
-// listeners are the addresses that are listened on; "" where nothing is.
+// listeners are the bound addresses, empty where disabled.
 type listeners struct{ http, ops string }
 
-// listen opens http.listen and http.ops_listen. /healthz, /readyz and /metrics
-// are at the latter if it is set, and nowhere else: who gives them a port of their
-// own does not want them on the other one.
+// listen opens http.listen and http.ops_listen. If the latter is set, health and
+// metrics are served only there.
 func (a *app) listen(ctx context.Context) (l listeners, err error) {
 	c := a.Config.HTTP
 	var secure *tls.Config
@@ -35,15 +34,14 @@ func (a *app) listen(ctx context.Context) (l listeners, err error) {
 			return l, fmt.Errorf("http.tls: %w", err)
 		}
 	}
-	if l.http, err = a.serve(ctx, "http.listen", c.Listen, a.frontHandler(), secure); err != nil {
+	if l.http, err = a.serve(ctx, "http.listen", c.Listen, a.mainHandler(), secure); err != nil {
 		return l, err
 	}
 	l.ops, err = a.serve(ctx, "http.ops_listen", c.OpsListen, a.opsHandler(), nil)
 	return l, err
 }
 
-// frontHandler is all of http.listen.
-func (a *app) frontHandler() http.Handler {
+func (a *app) mainHandler() http.Handler {
 	mux := http.NewServeMux()
 	ops := a.opsHandler()
 	if at := a.Config.HTTP.OpsListen; at != "" {
@@ -53,8 +51,8 @@ func (a *app) frontHandler() http.Handler {
 		mux.Handle("GET "+path, ops)
 	}
 	switch {
-	case a.front != nil:
-		mux.Handle("/", a.front)
+	case a.drain != nil:
+		mux.Handle("/", a.drain)
 	case a.Config.HTTP.OpsListen != "":
 		mux.Handle("/", ops)
 	}
@@ -63,28 +61,26 @@ func (a *app) frontHandler() http.Handler {
 
 func opsPaths() []string { return []string{"/healthz", "/readyz", "/metrics"} }
 
-// opsHandler answers /healthz, /readyz and /metrics. These three tell nothing of
-// a message, so any address may be listened on without a token.
+// opsHandler serves health and metrics. They reveal no message data and need no token.
 func (a *app) opsHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte("ok\n")) // fails when the client went away
+		_, _ = w.Write([]byte("ok\n"))
 	})
 	mux.Handle("GET /readyz", a.ready)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(a.reg, promhttp.HandlerOpts{}))
 	return mux
 }
 
-// moved answers a probe or scrape that still comes to http.listen: it is told where
-// to go.
+// moved points probes that still use http.listen to http.ops_listen.
 func moved(opsListen string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "nothing is served here: /healthz, /readyz and /metrics are at http.ops_listen ("+opsListen+")", http.StatusNotFound)
 	})
 }
 
-// serve serves at an address until the clean-up; an empty address serves
-// nothing. key is the setting that an error names.
+// serve serves h until shutdown, unless listen is empty. key names the setting in
+// errors.
 func (a *app) serve(ctx context.Context, key, listen string, h http.Handler, secure *tls.Config) (string, error) {
 	if listen == "" {
 		return "", nil
@@ -96,7 +92,7 @@ func (a *app) serve(ctx context.Context, key, listen string, h http.Handler, sec
 	}
 	srv := &http.Server{
 		Handler: h, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, TLSConfig: secure,
-		// A client that breaks off, or whose handshake fails, is no event of ours.
+		// Disconnects and failed handshakes are the client's problem.
 		ErrorLog: slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug),
 	}
 	done := make(chan error, 1)

@@ -7,7 +7,6 @@ import (
 	"dedupledger/internal/config"
 )
 
-// NewLogger is the program's logger.
 func NewLogger(w io.Writer, cfg config.Log) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: cfg.Level}
 	if cfg.Format == "text" {

@@ -12,8 +12,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// openCold waits for PostgreSQL; a schema or login that does not fit ends the
-// start.
+// openCold waits for PostgreSQL. A wrong schema or login fails the start.
 func (a *app) openCold(ctx context.Context, name string) error {
 	c := a.Config.Postgres
 	err := a.ready.Retry(ctx, a.Log, "postgres", func(ctx context.Context) error {
@@ -40,8 +39,8 @@ func coldConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	}
 }
 
-// settleConns is enough for a command, which does one thing at a time.
-const settleConns = 2
+// commandConns is enough for a command, which does one thing at a time.
+const commandConns = 2
 
 // openLedger opens PostgreSQL for a command.
 func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.Logger) (*cold.Ledger, error) {
@@ -56,19 +55,19 @@ func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.
 func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	p := cfg.Postgres
 	return cold.Config{
-		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: func() error { return checkPostgresFiles(p) }, MaxConns: settleConns,
+		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: func() error { return checkPostgresFiles(p) }, MaxConns: commandConns,
 		ConnectTimeout: p.Pool.ConnectTimeout, TCPUserTimeout: p.Pool.TCPUserTimeout, LockTimeout: p.LockTimeout,
 		StatementTimeout: p.StatementTimeout, NoStatementCache: !p.StatementCache, ApplicationName: name, Logger: log,
 	}
 }
 
-// ExplainPostgres gives an error of a connection to PostgreSQL its sentence.
+// ExplainPostgres adds the cause and fix to a PostgreSQL connection error.
 func ExplainPostgres(p config.Postgres, err error) error {
 	if why, said := cold.Refused(err); why != "" {
 		return &connect.Refusal{Sentence: why, Err: said}
 	}
 	if errors.Is(err, ledger.ErrSchema) {
-		return err // it has its sentence
+		return err // already explained
 	}
 	if errors.Is(err, migrations.ErrNoTLS) {
 		return &connect.Refusal{Sentence: "PostgreSQL does not speak TLS: set ssl in postgresql.conf, or write sslmode=disable in postgres.url", Err: err}
@@ -82,7 +81,7 @@ func ExplainPostgres(p config.Postgres, err error) error {
 	}.Explain(err)
 }
 
-// postgresFiles says which file of postgres.url cannot be used.
+// checkPostgresFiles validates the TLS files named in postgres.url.
 func checkPostgresFiles(p config.Postgres) error {
 	files, err := connect.PostgresTLS(p.URL.Reveal())
 	if err != nil || !files.Enabled {
@@ -91,7 +90,7 @@ func checkPostgresFiles(p config.Postgres) error {
 	return files.Check()
 }
 
-// passwordOf is nil where the URL has its own password, or none.
+// passwordOf returns nil unless a password file is configured.
 func passwordOf(p connect.Password) func() (string, error) {
 	if p.File == "" {
 		return nil

@@ -9,9 +9,9 @@ import (
 	"dedupledger/internal/rules"
 )
 
-// Serve serves the API without the filter until ctx ends: it opens PostgreSQL and
-// Redis; Kafka only to read a record whose place is named. It waits for PostgreSQL as
-// Run does, and then is ready as long as either answers.
+// Serve runs the API without the filter until ctx ends. It waits for PostgreSQL at
+// startup and is then ready while PostgreSQL or Redis responds. Kafka is used only to
+// read single records.
 func Serve(ctx context.Context, o Options) (err error) {
 	a := newApp(o, componentAPI)
 	a.ready = health.ForAPI()
@@ -19,11 +19,11 @@ func Serve(ctx context.Context, o Options) (err error) {
 	defer a.stop(ctx, &err)
 	if err := a.startServe(ctx); err != nil {
 		if ctx.Err() != nil {
-			return nil // told to stop while starting
+			return nil // stopped during startup
 		}
 		return err
 	}
-	a.Log.Info("serving", "fingerprint", a.making.Fingerprint)
+	a.Log.Info("serving", "fingerprint", a.keyRules.Fingerprint)
 	<-ctx.Done()
 	a.Log.Info("stopping: requests in hand are answered first")
 	return nil
@@ -35,7 +35,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	door, err := a.openDoor(ctx)
+	authenticator, err := a.openAuth(ctx)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.Log.Info("starting", "version", a.Version, "http", addr.http, "ops", addr.ops)
-	if err := a.openCold(ctx, "dedup api rules "+a.making.Fingerprint); err != nil {
+	if err := a.openCold(ctx, "dedup api rules "+a.keyRules.Fingerprint); err != nil {
 		return err
 	}
 	a.watchPostgres(ctx)
@@ -55,22 +55,22 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.watchRedis(ctx)
-	if err := a.openAPI(ctx, door, set); err != nil {
+	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return err
 	}
 	a.ready.APIStarted(a.hot.Trouble)
 	return nil
 }
 
-// compile makes of the configuration what applies to messages.
+// compile builds the flow rules and their fingerprint.
 func (a *app) compile() (*rules.Set, error) {
 	set, err := a.Config.Rules()
 	if err != nil {
 		return nil, fmt.Errorf("compiling the rules: %w", err)
 	}
-	if a.making, err = rollout.NewKeyRules(a.Config, set); err != nil {
+	if a.keyRules, err = rollout.NewKeyRules(a.Config, set); err != nil {
 		return nil, err
 	}
-	a.making.RegisterMetric(a.reg)
+	a.keyRules.RegisterMetric(a.reg)
 	return set, nil
 }

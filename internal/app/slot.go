@@ -8,14 +8,14 @@ import (
 	"dedupledger/ledger/cold"
 )
 
-// slots takes the process's number from the ledger's locks. It waits while
-// PostgreSQL does not answer and says so, and it names the connections.
+// slots acquires the process's slot from PostgreSQL, retrying during outages, and
+// renames the connections to match.
 type slots struct {
 	*app
 	locks *cold.Slots
 }
 
-// Hold is processor.Slots'.
+// Hold implements processor.Slots.
 func (s slots) Hold(ctx context.Context) (slot int, lost <-chan struct{}, err error) {
 	err = s.waitFor(ctx, func(ctx context.Context) error {
 		slot, lost, err = s.locks.Hold(ctx)
@@ -24,7 +24,7 @@ func (s slots) Hold(ctx context.Context) (slot int, lost <-chan struct{}, err er
 	return s.named(slot, err), lost, err
 }
 
-// Yield is processor.Slots'.
+// Yield implements processor.Slots.
 func (s slots) Yield(ctx context.Context) (slot int, err error) {
 	err = s.waitFor(ctx, func(ctx context.Context) error {
 		slot, err = s.locks.Yield(ctx)
@@ -45,13 +45,13 @@ func (s slots) named(slot int, err error) int {
 	return slot
 }
 
-// connectionName is the application_name: who it is, and by which rules it makes
-// keys.
+// connectionName returns the application_name, from which doctor reads each process's
+// key rules.
 func (a *app) connectionName(slot int) string {
-	return fmt.Sprintf("dedup slot %d rules %s", slot, a.making.Fingerprint)
+	return fmt.Sprintf("dedup slot %d rules %s", slot, a.keyRules.Fingerprint)
 }
 
-// readSlot reads the number off the configuration or the host's name.
+// readSlot takes the slot from the configuration or the host name.
 func (a *app) readSlot() error {
 	host, err := os.Hostname()
 	if err != nil {
@@ -62,16 +62,15 @@ func (a *app) readSlot() error {
 	return err
 }
 
-// firstName is that of connections made before the slot is known.
-func (a *app) firstName() string {
+// initialConnectionName names the connections opened before a slot is acquired.
+func (a *app) initialConnectionName() string {
 	if a.slot.Auto {
-		return "dedup rules " + a.making.Fingerprint
+		return "dedup rules " + a.keyRules.Fingerprint
 	}
 	return a.connectionName(a.slot.Number)
 }
 
-// takeSlot takes the first number, before anything of Kafka's is touched, where
-// the configuration does not give one.
+// takeSlot acquires a slot unless one is configured. It must run before Kafka is used.
 func (a *app) takeSlot(ctx context.Context) error {
 	if !a.slot.Auto {
 		return nil

@@ -20,14 +20,14 @@ import (
 	"dedupledger/ledger/hot"
 )
 
-// warmTimeout stands in for redis.timeout, which is short because callers wait.
+// warmTimeout replaces redis.timeout, which is tuned for waiting API callers.
 const warmTimeout = 5 * time.Second
 
-// ErrNoScope says that Warm was given a pattern that selects nothing.
+// ErrNoScope means that the pattern given to Warm matches no scope.
 var ErrNoScope = errors.New("no scope of the ledger matches; write TENANT:FLOW, TENANT:NAMESPACE for flows that share one, or a glob as 'acme:*'")
 
-// Warm fills Redis with the live rows of the ledger scopes that match (nil: all). Of o
-// it needs Rate and Say. Its error is ErrNoScope or another sentence.
+// Warm caches the live rows of the matching ledger scopes (all if match is nil). The
+// caller sets o.Rate and o.Say.
 func Warm(ctx context.Context, cfg *config.Config, match func(string) bool, o *warm.Order, log *slog.Logger) (*warm.Report, error) {
 	l, err := openLedger(ctx, cfg, "dedup warm", log)
 	if err != nil {
@@ -37,11 +37,11 @@ func Warm(ctx context.Context, cfg *config.Config, match func(string) bool, o *w
 	if o.Scopes, err = matching(ctx, l, match); err != nil {
 		return nil, err
 	}
-	to, err := openWarmed(cfg, l.ID().String(), log)
+	to, err := openCacheWriter(cfg, l.ID().String(), log)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = to.hot.Close() }() // every write was answered
+	defer func() { _ = to.hot.Close() }()
 	if err := to.explain(ctx, to.hot.Check(ctx)); err != nil {
 		return nil, err
 	}
@@ -63,30 +63,30 @@ func matching(ctx context.Context, l *cold.Ledger, match func(string) bool) ([]s
 	return scopes, nil
 }
 
-// warmed is the hot tier for a command: its errors name the repair.
-type warmed struct {
+// cacheWriter writes to Redis and adds the fix to its errors.
+type cacheWriter struct {
 	hot    *hot.Hot
 	config config.Redis
 }
 
-func openWarmed(cfg *config.Config, ledgerID string, log *slog.Logger) (*warmed, error) {
+func openCacheWriter(cfg *config.Config, ledgerID string, log *slog.Logger) (*cacheWriter, error) {
 	hot.RouteLibraryLog(log.With("component", "redis"))
-	c := hotConfig(cfg, ledgerID, nil) // the error is said once, by the command
+	c := hotConfig(cfg, ledgerID, nil) // no logger: the command prints the error
 	c.Timeout = max(c.Timeout, warmTimeout)
 	h, err := hot.Open(c)
 	if err != nil {
 		return nil, fmt.Errorf("preparing redis: %w", err)
 	}
-	return &warmed{h, cfg.Redis}, nil
+	return &cacheWriter{h, cfg.Redis}, nil
 }
 
-// Remember is ledger.Rememberer.
-func (w *warmed) Remember(ctx context.Context, now ledger.Clock, facts []ledger.Fact) ([]ledger.Witness, error) {
+// Remember implements ledger.Rememberer.
+func (w *cacheWriter) Remember(ctx context.Context, now ledger.Clock, facts []ledger.Fact) ([]ledger.Witness, error) {
 	witnesses, err := w.hot.Remember(ctx, now, facts)
 	return witnesses, w.explain(ctx, err)
 }
 
-func (w *warmed) explain(ctx context.Context, err error) error {
+func (w *cacheWriter) explain(ctx context.Context, err error) error {
 	c := w.config
 	repair := "check that it runs, and redis.addrs"
 	switch {
@@ -97,7 +97,7 @@ func (w *warmed) explain(ctx context.Context, err error) error {
 	case redis.IsOOMError(err):
 		repair = "it is full: raise its maxmemory, or narrow --scope"
 	case redis.IsPermissionError(err):
-		// Not hot.Grant, which would take away the rights that durability: fast adds.
+		// hot.Grant would revoke the permissions that durability: fast adds.
 		repair = "grant: ACL SETUSER " + cmp.Or(c.Username, "default") + " " + strings.Join(hot.Rules(c.Prefix, len(c.Addrs) > 1 && c.MasterName == ""), " ")
 	}
 	return fmt.Errorf("cannot write to Redis at %s (%s): %w", strings.Join(c.Addrs, ","), cmp.Or(clients.ExplainRedis(c, err), repair), err)

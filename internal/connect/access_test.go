@@ -15,13 +15,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/devservices/pki"
 	"dedupledger/internal/setting"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// place is a folder with an authority's certificate and a client's.
+// place is a directory with a CA certificate and a client certificate.
 type place struct {
 	dir       string
 	authority *pki.Authority
@@ -48,8 +49,8 @@ func (p *place) client(t *testing.T, l pki.Leaf) {
 	require.NoError(t, err)
 }
 
-// serve takes connections with a certificate; clients' are demanded where an
-// authority for them is given. Each is sent one byte.
+// serve accepts TLS connections and sends one byte on each. It requires client
+// certificates if given a CA.
 func serve(t *testing.T, a *pki.Authority, l pki.Leaf, clients *pki.Authority) (addr string) {
 	t.Helper()
 	pair, err := a.Issue(l)
@@ -91,8 +92,8 @@ func listen(t *testing.T, handle func(net.Conn)) (addr string) {
 	return l.Addr().String()
 }
 
-// connect dials and reads one byte: with TLS 1.3 a client learns only then that
-// its certificate is not taken.
+// connect dials and reads one byte: TLS 1.3 reports a rejected client certificate only
+// then.
 func handshake(ctx context.Context, s TLS, addr string) error {
 	conn, err := s.Dial(ctx, new(net.Dialer), "tcp", addr)
 	if err != nil {
@@ -107,8 +108,7 @@ func kafka(s TLS) Service {
 	return Service{Name: "Kafka", TLS: s, Switch: "kafka.tls.enabled", CA: "kafka.tls.ca_file", Cert: "kafka.tls.cert_file", ServerName: "kafka.tls.server_name"}
 }
 
-// TestRefusals: every way to be refused has its sentence, with the repair, and
-// says whether waiting helps.
+// Every refusal names its cause and fix, and whether a retry can help.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
 	loopback := pki.Leaf{Name: "server", Hosts: []string{"127.0.0.1"}}
@@ -117,10 +117,10 @@ func TestRefusals(t *testing.T) {
 	}
 	closing := func(t *testing.T) string { return listen(t, func(net.Conn) {}) }
 	for _, c := range []struct {
-		name  string
-		at    func(t *testing.T, p *place) string
-		want  string
-		mends bool
+		name      string
+		at        func(t *testing.T, p *place) string
+		want      string
+		retriable bool
 	}{
 		{"unknown authority", func(t *testing.T, _ *place) string {
 			other, err := pki.NewAuthority("other")
@@ -173,7 +173,7 @@ func TestRefusals(t *testing.T) {
 			var r *Refusal
 			require.ErrorAs(t, err, &r)
 			require.Regexp(t, c.want, err.Error())
-			require.Equal(t, c.mends, r.Mends)
+			require.Equal(t, c.retriable, r.Retriable)
 			require.Same(t, err, kafka(p.tls).Explain(err), "it is explained once")
 		})
 	}
@@ -182,8 +182,7 @@ func TestRefusals(t *testing.T) {
 	require.Equal(t, other, kafka(TLS{}).Explain(other))
 }
 
-// TestFilesAreReadForEachConnection: a certificate, an authority and a name that
-// are replaced count for the next connection.
+// A replaced certificate, CA or name applies to the next connection.
 func TestFilesAreReadForEachConnection(t *testing.T) {
 	t.Parallel()
 	p := newPlace(t)
@@ -199,7 +198,7 @@ func TestFilesAreReadForEachConnection(t *testing.T) {
 	require.NoError(t, handshake(t.Context(), p.tls, addr))
 }
 
-// TestRetried: what is under rotation is no final error for the clients.
+// Errors during a rotation are temporary.
 func TestRetried(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{&FileError{"CA file", "x", errEmpty}, &HandshakeError{"x", errEmpty}} {

@@ -1,6 +1,4 @@
-// Package connect is how connections to Kafka, Redis and PostgreSQL are secured:
-// passwords and certificates that are read anew whenever a connection is made,
-// so that what was rotated needs no restart; the age at which a connection gives
-// way to a new one; and one sentence for each way in which a connection is
-// refused.
+// Package connect secures connections to Kafka, Redis and PostgreSQL and explains why
+// one was refused. Passwords and certificates are read for each connection, so
+// rotating them needs no restart.
 package connect

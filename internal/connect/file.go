@@ -7,9 +7,8 @@ import (
 	"os"
 )
 
-// FileError says what is wrong with a file of a secret or a certificate. Files
-// are checked when the configuration is read, so later it tells of one that is
-// being replaced: the connection fails and is tried again.
+// FileError reports an unusable password or certificate file. Files are validated at
+// startup, so a later error usually means a rotation is in progress.
 type FileError struct {
 	What string // "CA file", "certificate file", "key file", "password file"
 	File string
@@ -26,7 +25,7 @@ func (e *FileError) Error() string {
 
 func (e *FileError) Unwrap() error { return e.Err }
 
-// Temporary tells clients that another try may find the file whole.
+// Temporary makes clients retry, because a rotation may be in progress.
 func (e *FileError) Temporary() bool { return true }
 
 var (
@@ -36,16 +35,16 @@ var (
 	errNoKey   = errors.New("holds no private key: write PEM, -----BEGIN PRIVATE KEY-----, without a passphrase")
 )
 
-// readFile reads a whole file of at most so many bytes.
-func readFile(what, file string, most int64) ([]byte, error) {
+// readFile reads a regular file of limited size.
+func readFile(what, file string, limit int64) ([]byte, error) {
 	info, err := os.Stat(file)
 	switch {
 	case err != nil:
 		return nil, &FileError{what, file, err}
 	case !info.Mode().IsRegular():
 		return nil, &FileError{what, file, errNoFile}
-	case info.Size() > most:
-		return nil, &FileError{what, file, fmt.Errorf("longer than %d bytes", most)}
+	case info.Size() > limit:
+		return nil, &FileError{what, file, fmt.Errorf("longer than %d bytes", limit)}
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// AgedError is a request that was not sent because its connection is too old:
-// nothing of it was written, so it can be made again on another. It is a
-// net.ErrClosed for whoever asks.
+// AgedError means that a request was not sent because its connection expired. It is
+// safe to retry and matches net.ErrClosed.
 type AgedError struct{ Age time.Duration }
 
 func (e *AgedError) Error() string {
@@ -18,21 +17,16 @@ func (e *AgedError) Error() string {
 
 func (e *AgedError) Unwrap() error { return net.ErrClosed }
 
-// PlainToTLSError is a TLS alert where an answer of Kafka's was expected.
+// PlainToTLSError means that a plaintext request was answered with a TLS alert.
 type PlainToTLSError struct{}
 
 func (e *PlainToTLSError) Error() string { return "the answer is a TLS alert" }
 
-// Aging bounds the life of a connection to Kafka. A client that keeps its
-// connections for ever would never read a rotated secret, and would find out
-// about it when the broker restarts.
-//
-// An old connection refuses the next request before a byte of it is sent. The
-// client then opens another one and sends the request there (franz-go,
-// broker.handleReq: "if we wrote 0 bytes, the broker never saw the request").
-// It refuses only while no answer is awaited: requests in flight would fail
-// with the connection, and of the end of a transaction nobody would know
-// whether it was applied. From twice the age on it refuses in any case.
+// Aging limits the lifetime of a Kafka connection, so that rotated secrets are used
+// before a broker restart forces it. An expired connection fails the next write before
+// sending a byte, and franz-go resends on a new one. It does so only while no response
+// is pending, since closing could leave a commit's outcome unknown. At twice the limit
+// it fails regardless.
 type Aging struct {
 	net.Conn
 	born  time.Time
@@ -40,14 +34,14 @@ type Aging struct {
 	now   func() time.Time
 
 	mu       sync.Mutex
-	awaited  int // requests without an answer
-	left     int // of the answer that is being read
+	awaited  int // requests in flight
+	left     int // unread bytes of the current response
 	size     [4]byte
 	sized    int
 	answered bool
 }
 
-// NewAging gives a connection so long to live.
+// NewAging wraps conn so that it expires after limit.
 func NewAging(conn net.Conn, limit time.Duration, now func() time.Time) *Aging {
 	return &Aging{Conn: conn, born: now(), limit: limit, now: now}
 }
@@ -73,8 +67,7 @@ func (a *Aging) tooOld() error {
 	return nil
 }
 
-// Read counts the answers that have come whole. Each begins with its length in
-// four bytes.
+// Read counts complete responses by their four-byte length prefix.
 func (a *Aging) Read(b []byte) (int, error) {
 	n, err := a.Conn.Read(b)
 	a.mu.Lock()
@@ -100,8 +93,8 @@ func (a *Aging) count(b []byte) (alert bool) {
 		if a.sized < len(a.size) {
 			continue
 		}
-		// Content type alert (21), then version 3.x (RFC 8446, 5.1): no first
-		// answer of a broker is that long.
+		// Content type alert (21), version 3.x (RFC 8446, 5.1). Read as a length, this exceeds
+		// any first response of a broker.
 		if !a.answered && a.size[0] == 21 && a.size[1] == 3 {
 			return true
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// broker answers each request of one byte with so many bytes behind a length.
+// broker answers each one-byte request with a length-prefixed response.
 func broker(t *testing.T, answer int) (aged *Aging, clock *time.Time) {
 	t.Helper()
 	ours, theirs := net.Pipe()
@@ -38,8 +38,8 @@ func write(t *testing.T, a *Aging) error {
 	return err
 }
 
-// TestAging: an old connection takes no request, but for one whose answer is on
-// its way it waits, and not for ever.
+// An expired connection rejects writes, but waits a limited time for pending
+// responses.
 func TestAging(t *testing.T) {
 	t.Parallel()
 	for _, answer := range []int{0, 1, 3000} {
@@ -72,7 +72,7 @@ func TestAgingWaitsForAnswers(t *testing.T) {
 	require.Error(t, a.waits(), "twice the age is the end")
 }
 
-// waits asks what a Write would be told, without one.
+// waits checks for expiry without writing.
 func (a *Aging) waits() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

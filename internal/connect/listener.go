@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Listener is how the connections that are made to us are secured. Files hold PEM.
+// Listener holds the TLS settings for incoming connections. The files are PEM.
 type Listener struct {
-	CertFile     string // our certificate with its chain; "" is no TLS
+	CertFile     string // server certificate and chain; "" disables TLS
 	KeyFile      string // its key
-	ClientCAFile string // who signs clients' certificates; "" is none are asked for
+	ClientCAFile string // CAs for client certificates; "" requests none
 }
 
 // Enabled reports whether there is TLS at all.
@@ -19,12 +19,11 @@ func (l Listener) Enabled() bool { return l.CertFile != "" }
 // Check reads certificate and key.
 func (l Listener) Check() error { return TLS{CertFile: l.CertFile, KeyFile: l.KeyFile}.CheckPair() }
 
-// CheckClientCA reads the clients' authorities.
+// CheckClientCA validates the client CA file.
 func (l Listener) CheckClientCA() error { return TLS{CAFile: l.ClientCAFile}.CheckCA() }
 
-// Config reads the files as they are now. A client that shows a certificate must
-// show one that the authorities in ClientCAFile have signed; one that shows none
-// is let in, and what it may do is not decided here.
+// Config loads the files. Client certificates are optional, but must be signed by a CA
+// in ClientCAFile.
 func (l Listener) Config() (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	pair, err := readPair(l.CertFile, l.KeyFile)
@@ -41,12 +40,11 @@ func (l Listener) Config() (*tls.Config, error) {
 	return c, nil
 }
 
-// listenerAge is how long files are taken for unchanged.
+// listenerAge is how long loaded files are cached.
 const listenerAge = time.Second
 
-// Rotating is a configuration whose files are read again for new connections, at
-// most once a second. While they cannot be read, as in the middle of a rotation,
-// those of before serve, and warn is told once of each fault.
+// Rotating returns a configuration that reloads its files at most once a second. If
+// that fails, it keeps the previous ones and calls warn once per error.
 func (l Listener) Rotating(warn func(error)) (*tls.Config, error) {
 	first, err := l.Config()
 	if err != nil {
@@ -63,10 +61,10 @@ type rotating struct {
 	from Listener
 	warn func(error)
 
-	mu   sync.Mutex
-	now  *tls.Config
-	read time.Time
-	said string
+	mu        sync.Mutex
+	now       *tls.Config
+	read      time.Time
+	lastError string
 }
 
 func (r *rotating) latest(at time.Time) *tls.Config {
@@ -78,11 +76,11 @@ func (r *rotating) latest(at time.Time) *tls.Config {
 	r.read = at
 	next, err := r.from.Config()
 	if err == nil {
-		r.now, r.said = next, ""
+		r.now, r.lastError = next, ""
 		return r.now
 	}
-	if r.said != err.Error() {
-		r.said = err.Error()
+	if r.lastError != err.Error() {
+		r.lastError = err.Error()
 		r.warn(err)
 	}
 	return r.now

@@ -12,11 +12,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/config"
 	"dedupledger/internal/connect"
 	"dedupledger/internal/devservices/pki"
 )
 
-// handshake is what a client sees of the listener: the certificate's name.
+// handshake returns the name in the listener's certificate.
 func handshake(t *testing.T, config *tls.Config, ca *pki.Authority, client *pki.Pair) (server string, shown tls.ConnectionState, err error) {
 	t.Helper()
 	roots := x509.NewCertPool()
@@ -25,7 +26,7 @@ func handshake(t *testing.T, config *tls.Config, ca *pki.Authority, client *pki.
 	if client != nil {
 		pair, err := tls.X509KeyPair(client.Certificate, client.Key)
 		require.NoError(t, err)
-		// It is shown whichever authorities the server names.
+		// Send it regardless of the CAs that the server lists.
 		ours.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 	}
 	var lc net.ListenConfig
@@ -37,7 +38,7 @@ func handshake(t *testing.T, config *tls.Config, ca *pki.Authority, client *pki.
 		conn, err := (&tls.Dialer{Config: ours}).DialContext(t.Context(), "tcp", at.Addr().String())
 		if err == nil {
 			server = conn.(*tls.Conn).ConnectionState().PeerCertificates[0].Subject.CommonName
-			_, _ = conn.Write([]byte{1}) // of TLS 1.3 a refusal comes behind the handshake
+			_, _ = conn.Write([]byte{1}) // TLS 1.3 reports a rejection after the handshake
 			_ = conn.Close()
 		}
 		done <- err

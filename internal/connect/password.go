@@ -16,9 +16,8 @@ type Password struct {
 	File   string
 }
 
-// Read gives the password as it is now: a file is read again each time, so a
-// new connection finds what was rotated. Line ends at the file's end are not
-// part of it. No password is the empty secret. The error is a *FileError.
+// Read returns the current password, without trailing newlines, or an empty secret if
+// none is set. It reads the file on every call. Errors are *FileError.
 func (p Password) Read() (setting.Secret, error) {
 	if p.File == "" {
 		return p.Inline, nil

@@ -13,26 +13,23 @@ import (
 )
 
 const (
-	// mostPEM bounds what is read of a file of certificates, in bytes: a bundle
-	// of all public authorities is a quarter of it.
-	mostPEM = 1 << 20
-	// HandshakeTimeout bounds a handshake with a server that takes connections
-	// and says nothing.
+	// maxPEM limits a PEM file to about four times the bundle of all public CAs.
+	maxPEM = 1 << 20
+	// HandshakeTimeout limits a handshake with an unresponsive server.
 	HandshakeTimeout = 10 * time.Second
 )
 
-// TLS is how connections to a service are secured. Files hold PEM and are read
-// for each connection.
+// TLS holds the settings for outgoing connections. The PEM files are read for each
+// connection.
 type TLS struct {
 	Enabled    bool
-	CAFile     string // of who signed the server's certificate; "" is the system's authorities
-	CertFile   string // our certificate with its chain; "" is none
+	CAFile     string // "" uses the system's CAs
+	CertFile   string // client certificate and chain; optional
 	KeyFile    string // its key
 	ServerName string // the name in the server's certificate; "" is the host that is dialled
 }
 
-// Config reads the files as they are now. host is who is dialled. Errors of
-// files are *FileError.
+// Config loads the files for a connection to host. File errors are *FileError.
 func (t TLS) Config(host string) (*tls.Config, error) {
 	c := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: host}
 	if t.ServerName != "" {
@@ -83,13 +80,12 @@ func (t TLS) Check() error {
 
 func readRoots(file string) (*x509.CertPool, error) {
 	const what = "CA file"
-	text, err := readFile(what, file, mostPEM)
+	text, err := readFile(what, file, maxPEM)
 	if err != nil {
 		return nil, err
 	}
 	roots, found := x509.NewCertPool(), false
-	// AppendCertsFromPEM passes over what it cannot read; of a bundle that is
-	// half written it would take the first half.
+	// AppendCertsFromPEM skips bad blocks and would accept a half-written bundle.
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
 			continue
@@ -108,11 +104,11 @@ func readRoots(file string) (*x509.CertPool, error) {
 }
 
 func readPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := readFile("certificate file", certFile, mostPEM)
+	cert, err := readFile("certificate file", certFile, maxPEM)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := readFile("key file", keyFile, mostPEM)
+	key, err := readFile("key file", keyFile, maxPEM)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
@@ -129,7 +125,7 @@ func readPair(certFile, keyFile string) (tls.Certificate, error) {
 	return pair, nil
 }
 
-// Expired reports whether our own certificate's time is over, and since when.
+// Expired reports whether the client certificate has expired, and when.
 func (t TLS) Expired(now time.Time) (since time.Time, over bool) {
 	if t.CertFile == "" {
 		return since, false
@@ -162,7 +158,7 @@ func (t TLS) Dial(ctx context.Context, d *net.Dialer, network, addr string) (net
 	defer cancel()
 	secure := tls.Client(conn, config)
 	if err := secure.HandshakeContext(ctx); err != nil {
-		_ = conn.Close() // the error that counts is the first
+		_ = conn.Close() // report the handshake error instead
 		return nil, &HandshakeError{addr, err}
 	}
 	return secure, nil
@@ -177,12 +173,11 @@ type HandshakeError struct {
 func (e *HandshakeError) Error() string { return fmt.Sprintf("TLS with %s: %v", e.Addr, e.Err) }
 func (e *HandshakeError) Unwrap() error { return e.Err }
 
-// Temporary tells clients that another try may find other certificates: on
-// either side they may be under rotation.
+// Temporary makes clients retry, because a rotation may be in progress.
 func (e *HandshakeError) Temporary() bool { return true }
 
-// PostgresTLS is what a postgres:// URL says of TLS (sslrootcert, sslcert,
-// sslkey). Only its files are used: the driver reads the URL itself.
+// PostgresTLS extracts the TLS file names from a PostgreSQL URL, for validation. The
+// driver parses the URL itself.
 func PostgresTLS(text string) (TLS, error) {
 	u, err := url.Parse(text)
 	if err != nil {

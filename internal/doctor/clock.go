@@ -7,17 +7,16 @@ import (
 
 const areaClocks = "clocks"
 
-// clocksApart is what clocks may differ: NTP keeps machines within milliseconds.
-const clocksApart = 2 * time.Second
+// maxClockSkew is the tolerated clock skew. NTP achieves milliseconds.
+const maxClockSkew = 2 * time.Second
 
-// Reading is one look at another machine's clock, between two at ours.
+// Reading is a remote clock's time, taken between two local readings.
 type Reading struct {
 	Who                   string
 	Before, Theirs, After time.Time
 }
 
-// Ahead is by how much the other clock is ahead of ours at least, negative where
-// it is behind; 0 where both may be right.
+// Ahead returns the least possible skew, negative if the remote clock is slow.
 func (r Reading) Ahead() time.Duration {
 	switch {
 	case r.Theirs.Before(r.Before):
@@ -28,8 +27,8 @@ func (r Reading) Ahead() time.Duration {
 	return 0
 }
 
-// JudgeClocks is pure. Windows are counted by PostgreSQL's clock alone, so a
-// difference changes no verdict; it makes logs and ages wrong, and certificates.
+// JudgeClocks reports clock skew. Skew affects logs, ages and certificates, but no
+// verdict: windows use only PostgreSQL's clock.
 func JudgeClocks(readings ...Reading) (fs Findings) {
 	var who []string
 	for _, r := range readings {
@@ -37,7 +36,7 @@ func JudgeClocks(readings ...Reading) (fs Findings) {
 			continue
 		}
 		who = append(who, r.Who)
-		if d := r.Ahead(); d.Abs() > clocksApart {
+		if d := r.Ahead(); d.Abs() > maxClockSkew {
 			where := "ahead of"
 			if d < 0 {
 				where = "behind"
@@ -48,5 +47,5 @@ func JudgeClocks(readings ...Reading) (fs Findings) {
 	if len(who) == 0 {
 		return fs
 	}
-	return fs.orOK(areaClocks, "this machine and %s within %s", strings.Join(who, ", "), clocksApart)
+	return fs.orOK(areaClocks, "this machine and %s within %s", strings.Join(who, ", "), maxClockSkew)
 }

@@ -12,23 +12,21 @@ import (
 const areaDeep = "deep"
 
 const (
-	// deepPages are read at once, of 8 KiB each: some ten thousand rows.
+	// deepPages is the number of 8 KiB pages per query.
 	deepPages = 256
-	// deepShown faults of each kind are kept and told one by one, the others are
-	// counted: a ledger that is all faults does not fill memory.
+	// deepShown limits the examples kept per kind of fault, to bound memory.
 	deepShown = 10
 	deepSays  = 5 * time.Second
 )
 
-// Deep is what was found in the rows of all months.
+// Deep is the result of scanning every ledger row.
 type Deep struct {
 	Rows, Overlaps, Strange, Alone int64
-	Overlapping                    []Overlap // the first ones
-	Digests                        []Row     // rows whose digest does not fit, the first ones
-	Aliases                        []Row     // rows of aliases without the row of their primary key, the first ones
+	Overlapping                    []Overlap // examples
+	Digests                        []Row     // examples of rows with a wrong digest
+	Aliases                        []Row     // examples of aliases without a primary row
 }
 
-// Row of the ledger.
 type Row struct {
 	Scope, Key string
 	FirstSeen  time.Time
@@ -37,22 +35,20 @@ type Row struct {
 // Overlap is two rows of one key that were live at the same time.
 type Overlap struct {
 	Row
-	Second time.Time // first seen of the other
+	Second time.Time // when the later row was first seen
 }
 
-// Beginner is a connection that transactions begin on.
+// Beginner starts transactions.
 type Beginner interface {
 	Querier
 	BeginTx(ctx context.Context, o pgx.TxOptions) (pgx.Tx, error)
 }
 
-// Pages are found by the place of a row in its table: there is no key that orders
-// them all. Each row looks for a later one of its key that begins before it ends.
-// A row that learning closed gives way to one that was first all along, so these
-// two may overlap. So may one that had ended and one that was imported later: two
-// systems have accepted what it tells of, each once. The row of an alias is made with
-// that of its record's primary key, which may be closed before it and is never taken
-// away without it: they lie in one month.
+// The scan pages by ctid, because no key orders all rows. Each row is checked for a
+// later row of the same key that starts before it ends. Two overlaps are legal: a row
+// closed by recovery with the true first row, and an ended row with a later import,
+// since each system accepted the message once. An alias row is always in the same
+// month as its primary row, which may be closed but is never dropped before it.
 const deepSQL = `
 with page as (
 	select l.ctid, l.tableoid, l.h, l.scope, l.key, l.first_seen_at, least(l.closed_at, l.expires_at) as ends,
@@ -97,8 +93,7 @@ const deepMonthsSQL = `
 select i.inhrelid::regclass::text, pg_relation_size(i.inhrelid) / current_setting('block_size')::bigint
 from pg_inherits i where i.inhparent = 'public.dedup_ledger'::regclass and not i.inhdetachpending order by 1`
 
-// AskDeep reads every row of every month, oldest month first, each in a snapshot
-// of its own. say is told how far it is, every few seconds.
+// AskDeep scans all months, oldest first, and reports progress to say.
 func AskDeep(ctx context.Context, q Beginner, say func(format string, args ...any)) (*Deep, error) {
 	months, err := deepMonths(ctx, q)
 	if err != nil {
@@ -117,9 +112,8 @@ func AskDeep(ctx context.Context, q Beginner, say func(format string, args ...an
 	return d, nil
 }
 
-// deepSettings are for queries over a whole month: each takes its time, and Ctrl-C
-// ends it; rows of a key are found by its digest, whatever the planner makes of
-// the months' sizes.
+// deepSettings lift the statement timeout and force lookups by digest, whatever the
+// planner estimates.
 func deepSettings() []string {
 	return []string{
 		"set local statement_timeout = 0", "set local enable_hashjoin = off", "set local enable_mergejoin = off", "set local jit = off",
@@ -154,8 +148,8 @@ func deepMonths(ctx context.Context, q Querier) ([]deepMonth, error) {
 	return all, nil
 }
 
-// month reads a month in pages. One snapshot: a row that is updated meanwhile
-// could else move to a page that was read already.
+// month scans one month in a single snapshot; otherwise an update could move a row to
+// a page already read.
 func (d *Deep) month(ctx context.Context, q Beginner, m *deepMonth, p *progress) error {
 	tx, err := q.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly})
 	if err != nil {
@@ -232,7 +226,7 @@ func (p *progress) moved(table string, pages int64, d *Deep) {
 	p.say("deep: %s, %d%% of all months, %d rows, %d overlapping", table, 100*p.done/max(p.total, 1), d.Rows, d.Overlaps)
 }
 
-// Judge is pure.
+// Judge reports overlapping rows, wrong digests and aliases without a primary row.
 func (d *Deep) Judge() (fs Findings) {
 	const repair = "docs/operations.md#doctor"
 	for _, o := range d.Overlapping {

@@ -1,5 +1,5 @@
-// Package doctor looks at everything the filter stands on and tells each fault
-// with its repair. It changes nothing but one transaction on a clean topic, which
-// it aborts. What the stores tell is put into a plain value (Cluster, Server,
-// Partition, …), and a function without I/O judges it.
+// Package doctor checks the services that the filter depends on and reports each
+// problem with its fix. It writes only a Kafka transaction, which it aborts, and a
+// short-lived Redis key. Ask functions read state into plain values; Judge functions
+// evaluate them without I/O.
 package doctor

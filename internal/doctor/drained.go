@@ -2,14 +2,14 @@ package doctor
 
 const areaDrained = "drained"
 
-// JudgeDrained is pure: whether each raw partition is filtered to its end and
-// nothing is held, so that the topics or the cluster may be left.
+// JudgeDrained reports whether every raw partition is fully processed and none is
+// blocked, so that the topics can be retired.
 func (p *Positions) JudgeDrained() (fs Findings) {
 	waiting := 0
 	for i := range p.Partitions {
 		part := &p.Partitions[i]
 		before := len(fs)
-		p.judgeHeld(&fs, part, true)
+		p.judgeBlocked(&fs, part, true)
 		if len(fs) > before {
 			continue
 		}
@@ -35,7 +35,7 @@ func (p *Positions) topics() map[string]bool {
 	return all
 }
 
-// undrained says what is left of a partition, or "".
+// undrained returns why the partition is not drained, or "".
 func (p *Partition) undrained() string {
 	switch row := p.Row; {
 	case p.Open:
@@ -43,7 +43,7 @@ func (p *Partition) undrained() string {
 	case p.Stable < p.End:
 		return "a sender's transaction is open"
 	case row == nil && p.Start == p.End:
-		return "" // nothing was ever there, or it is gone
+		return "" // the log is empty
 	case row == nil:
 		return "no record of it was filtered yet"
 	case row.W == row.D && row.W.Offset >= p.End:

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// Level says how bad a finding is.
+// Level is a finding's severity.
 type Level string
 
 // The levels, spelled as they are printed.
 const (
 	OK   Level = "ok"
-	Warn Level = "warn" // something to know, or to mend before it matters
+	Warn Level = "warn" // worth knowing, or fixing before it causes harm
 	Fail Level = "FAIL" // something does not work, or could lose or double a message
 )
 
@@ -31,7 +31,7 @@ func (fs *Findings) add(level Level, area, repair, format string, args ...any) {
 	*fs = append(*fs, Finding{Level: level, Area: area, Text: fmt.Sprintf(format, args...), Repair: repair})
 }
 
-// orOK is the findings, or one that all is well.
+// orOK returns fs, or one OK finding if fs is empty.
 func (fs Findings) orOK(area, format string, args ...any) Findings {
 	if len(fs) > 0 {
 		return fs
@@ -62,7 +62,7 @@ func counted(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// Print writes the report for people.
+// Print writes the report as text.
 func (fs Findings) Print(w io.Writer) error {
 	const indent = "                 "
 	var b strings.Builder

@@ -10,8 +10,8 @@ import (
 
 const areaGaps = "gaps"
 
-// Gaps are ranges whose records get no output, of one topic and kind, but those
-// that a person has passed over by a command.
+// Gaps sums the offset ranges without output for one topic and cause. Ranges skipped
+// by an operator are excluded.
 type Gaps struct {
 	TopicID, Kind string
 	Count         int
@@ -45,7 +45,7 @@ func AskGaps(ctx context.Context, q Querier) ([]Gaps, error) {
 	return all, nil
 }
 
-// JudgeGaps is pure. name tells a topic by its id.
+// JudgeGaps reports gaps. name maps a topic ID to its name.
 func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 	why := map[string]string{
 		"log_start": "deleted before they were read",

@@ -14,11 +14,10 @@ const areaGroup = "group"
 
 // Group is the filter's consumer group.
 type Group struct {
-	Name, State string // State as Kafka spells it; Dead: it was never there, or is gone
+	Name, State string // State is Dead if the group does not exist
 	Members     []Member
 }
 
-// Member of the group.
 type Member struct{ Client, Instance, Host string }
 
 // AskGroup describes the group.
@@ -45,13 +44,13 @@ func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error)
 	return g, nil
 }
 
-// clientOfFilter is what the client ids of the filter's sessions begin with.
-const clientOfFilter = "dedup-ledger-"
+// filterClientPrefix prefixes the client ID of every filter session.
+const filterClientPrefix = "dedup-ledger-"
 
-// Judge is pure.
+// Judge reports foreign members, a rebalance or an empty group.
 func (g *Group) Judge() (fs Findings) {
 	for _, m := range g.Members {
-		if !strings.HasPrefix(m.Client, clientOfFilter) {
+		if !strings.HasPrefix(m.Client, filterClientPrefix) {
 			fs.add(Fail, areaGroup, "give that client a group of its own", "%s has a member that is no filter: client %q at %s. It is given partitions, and nobody filters them", g.Name, m.Client, strings.TrimPrefix(m.Host, "/"))
 		}
 	}

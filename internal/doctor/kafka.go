@@ -15,25 +15,25 @@ import (
 
 const areaKafka = "kafka"
 
-// trialTimeout ends the transaction where the doctor dies in the middle of it.
+// trialTimeout aborts the test transaction if doctor is killed.
 const trialTimeout = 10 * time.Second
 
-// Cluster is what the brokers tell of themselves.
+// Cluster describes the Kafka brokers.
 type Cluster struct {
 	Brokers  int
-	Versions []string // guessed from the requests each knows; distinct, sorted
-	Silent   []string // brokers that are named and did not answer
+	Versions []string // inferred from API versions; distinct, sorted
+	Silent   []string // listed brokers that did not respond
 	Trial    Trial
 }
 
-// Trial is the transaction that was tried.
+// Trial is the result of the test transaction.
 type Trial struct {
 	Topic string // "": there was no clean topic to try it on
 	Err   error
-	Clock Reading // of the transaction's coordinator; zero where it tells none
+	Clock Reading // the coordinator's clock; zero if unknown
 }
 
-// AskCluster asks each broker what it is.
+// AskCluster lists the brokers and their versions.
 func AskCluster(ctx context.Context, adm *kadm.Client) (Cluster, error) {
 	brokers, err := adm.ListBrokers(ctx)
 	if err != nil {
@@ -92,8 +92,8 @@ func Try(ctx context.Context, opts []kgo.Opt, group, topic string) Trial {
 	return t
 }
 
-// coordinatorClock reads the coordinator's clock off the transaction's start:
-// Kafka has no other way to tell the time. Not knowing it is no fault.
+// coordinatorClock uses the transaction's start time, the only clock reading Kafka
+// exposes. It returns zero on failure.
 func coordinatorClock(ctx context.Context, adm *kadm.Client, id string, before time.Time) Reading {
 	described, err := adm.DescribeTransactions(ctx, id)
 	after := time.Now()
@@ -110,7 +110,7 @@ func coordinatorClock(ctx context.Context, adm *kadm.Client, id string, before t
 // oldestKafka is the first major version that is tested.
 const oldestKafka = 4
 
-// denied is the broker's word that a right is missing, or nil.
+// denied returns the authorization error in err, or nil.
 func denied(err error) error {
 	for _, code := range []error{kerr.TransactionalIDAuthorizationFailed, kerr.TopicAuthorizationFailed} {
 		if errors.Is(err, code) {
@@ -120,7 +120,8 @@ func denied(err error) error {
 	return nil
 }
 
-// Judge is pure. explain gives an error of the client its sentence.
+// Judge reports broker and transaction problems. explain adds the fix to a client
+// error.
 func (c *Cluster) Judge(explain func(error) error) (fs Findings) {
 	for _, s := range c.Silent {
 		fs.add(Fail, areaKafka, "start it, or take it out of the cluster", "%s does not answer", s)

@@ -11,12 +11,12 @@ import (
 
 const areaLag = "lag"
 
-// Backlog is what a raw topic has that is not filtered yet.
+// Backlog is the unprocessed part of a raw topic.
 type Backlog struct {
 	Topic     string
 	Records   int64         // offsets, transaction markers among them
-	Behind    int           // partitions with any
-	Oldest    time.Duration // age of the oldest record of them, by its timestamp; 0: none, or unknown
+	Behind    int           // partitions with lag
+	Oldest    time.Duration // age of the oldest unprocessed record; 0 if none or unknown
 	Retention time.Duration // of the topic; 0: unknown
 }
 
@@ -35,11 +35,11 @@ func (p *Partition) committed() int64 {
 	return max(at, p.Start)
 }
 
-// ageSteps halve a retention so often that what is left is minutes of days.
+// ageSteps bisections narrow days of retention down to minutes.
 const ageSteps = 10
 
-// AskBacklog adds the partitions up, and asks the brokers for the oldest record
-// that is left, by bisection of time: no record is fetched.
+// AskBacklog sums the lag per topic and finds its age by offset lookups, without
+// fetching records.
 func AskBacklog(ctx context.Context, adm *kadm.Client, ps []Partition, retention map[string]time.Duration) ([]Backlog, error) {
 	byTopic := map[string]*Backlog{}
 	var all []*Backlog
@@ -66,8 +66,7 @@ func AskBacklog(ctx context.Context, adm *kadm.Client, ps []Partition, retention
 	return out, nil
 }
 
-// age finds the earliest time such that each partition's first record at or after
-// it is one that is filtered already, or none: whatever is left is older.
+// age bisects on timestamps to bound the age of the oldest unprocessed record.
 func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) error {
 	reach := b.Retention
 	if reach <= 0 || reach > 400*24*time.Hour {
@@ -81,8 +80,7 @@ func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) err
 		if err != nil {
 			return fmt.Errorf("asking for the age of the backlog of %s: %w", b.Topic, err)
 		}
-		// A first record at or after that time that lies behind the position
-		// leaves older ones unfiltered.
+		// An offset past the committed one means that older records are unprocessed.
 		older := slices.ContainsFunc(ps, func(p Partition) bool {
 			l, ok := listed.Lookup(b.Topic, p.Number)
 			return ok && p.Topic == b.Topic && l.Err == nil && p.Stable > p.committed() && l.Offset > p.committed()
@@ -97,7 +95,7 @@ func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) err
 	return nil
 }
 
-// JudgeBacklog is pure. shortest is the shortest window.
+// JudgeBacklog compares lag with retention and with the shortest window.
 func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 	for _, b := range all {
 		left := "retention unknown"

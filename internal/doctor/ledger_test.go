@@ -95,9 +95,9 @@ func TestJudgeWitnesses(t *testing.T) {
 		}
 		return id
 	}
-	requireOne(t, (&Witnesses{Now: now}).Judge(name), "ok witness Redis never knew of a message that PostgreSQL did not", "")
+	requireOne(t, (&CacheMismatches{Now: now}).Judge(name), "ok witness Redis never knew of a message that PostgreSQL did not", "")
 	at, last := now.Add(-time.Hour), "kafka:id-1/3/7/8804 seen 2026-11-30T10:00:00Z"
-	w := Witnesses{Kafka: 2, API: 1, LastAt: &at, Last: &last, Now: now}
+	w := CacheMismatches{Kafka: 2, API: 1, LastAt: &at, Last: &last, Now: now}
 	requireOne(t, w.Judge(name), "warn witness Redis held live facts of 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: did it lose commits? docs/operations.md#redis-is-down-empty-or-full", "")
 	at = now.AddDate(0, -2, 0)
 	requireOne(t, w.Judge(name), "ok witness 3 live facts without a row in PostgreSQL, the last long ago, at 2026-09-30T12:00:00Z", "")
@@ -120,7 +120,7 @@ func TestJudgeSpread(t *testing.T) {
 	fs := s.Judge()
 	require.Equal(t, Warn, fs[0].Level)
 	require.Equal(t, "2 repeats of the last 7 days came through another partition than their first copy, as acme:as2 hdr:1 through 3 and 7: verdicts stay right, the order of these messages does not", fs[0].Text)
-	s.Repeats = spreadMost
+	s.Repeats = maxSpread
 	require.Contains(t, s.Judge()[0].Text, "at least 1000 repeats")
 }
 

@@ -10,7 +10,7 @@ import (
 
 const areaMonths = "months"
 
-// headroom is from how many days on the months are about to run out.
+// headroom is how soon a missing month must be needed to count as a failure.
 const headroom = 35
 
 // Months are the partitions that are attached, by table.
@@ -50,8 +50,7 @@ func AskMonths(ctx context.Context, q Querier) (Months, error) {
 	return m, nil
 }
 
-// Judge is pure. ahead is months.ahead. A registration makes its own month where
-// it is missing; until then a hole is a fault in the making of months.
+// Judge reports missing and half-detached partitions. ahead is months.ahead.
 func (m *Months) Judge(ahead int) (fs Findings) {
 	for _, table := range m.Pending {
 		fs.add(Fail, areaMonths, fmt.Sprintf("alter table %s detach partition %s finalize", parent(table), table), "detaching %s was interrupted: no other month can leave until it is finished", table)

@@ -17,29 +17,28 @@ import (
 	"dedupledger/topics"
 )
 
-// Partition is what the stores tell of one raw partition.
+// Partition is the state of a raw partition in Kafka and PostgreSQL.
 type Partition struct {
-	Topic  string
-	Number int32
-	Row    *ledger.PositionRow // nil: none
-	Open   bool                // an open transaction holds the group's offset
-	Told   Hold                // what the session that works on it said last
-	Waited bool                // callers of the API wait until a session vouches for it
-	Offset int64               // the group's; -1: none
-	Stand  processor.Standing
-	Next   ledger.Position // where consuming goes on: Stand.At, or where the log was cut below it
-	// Start and End are the log's; Stable is its last stable offset, behind
-	// which an open transaction of a sender lies.
+	Topic    string
+	Number   int32
+	Row      *ledger.PositionRow // nil: none
+	Open     bool                // an open transaction holds the group's offset
+	Reported Hold                // as last reported by its session
+	Unsynced bool                // API callers wait until a session marks it in sync
+	Offset   int64               // the group's; -1: none
+	Stand    processor.Standing
+	Next     ledger.Position // resume position: Stand.At, or the truncation point if lower
+	// Log start, last stable and log end offsets.
 	Start, Stable, End int64
 }
 
-// Hold is why a session does not consume a partition, as it told the row; zero
-// where it told nothing under its present claim.
+// Hold is why a session blocked a partition. It is zero unless recorded under the
+// current fencing token.
 type Hold struct{ Reason, Why string }
 
 func (p *Partition) String() string { return fmt.Sprintf("%s/%d", p.Topic, p.Number) }
 
-// Stray is a position of a topic that is not there any more.
+// Stray describes the stored positions of a deleted topic.
 type Stray struct {
 	Topic string
 	ID    string
@@ -47,7 +46,7 @@ type Stray struct {
 	Open  int // partitions with decided records that are not known to be committed
 }
 
-// Positions are all of it.
+// Positions is the state of all raw partitions.
 type Positions struct {
 	Group      string
 	Partitions []Partition // by topic and number
@@ -55,7 +54,7 @@ type Positions struct {
 	Open       []Transaction
 }
 
-// Transaction of the filter's that is open.
+// Transaction is an open transaction of the filter.
 type Transaction struct {
 	ID    string
 	Since int64 // ms since 1970, of the coordinator's clock
@@ -70,9 +69,9 @@ type Stores struct {
 	Router *topics.Router
 }
 
-// picture is what was read of all partitions, in the order of the readings: the
-// group's offsets before the rows, so that a row that is behind them is behind.
-type picture struct {
+// snapshot is the state of all partitions. Group offsets are read before ledger rows,
+// so a row that trails them has really lost commits.
+type snapshot struct {
 	layout  *topics.Layout
 	routes  map[string]*topics.Route
 	offsets kadm.OffsetResponses
@@ -93,15 +92,15 @@ func (l logs) bounds(topic string, partition int32) (start, end int64, known boo
 
 // AskPositions reads and judges the positions of all raw topics.
 func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
-	pic, err := s.read(ctx)
+	snap, err := s.read(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := &Positions{Group: s.Group, Strays: pic.strays()}
-	for _, topic := range pic.raws() {
-		id, _ := pic.layout.ID(topic)
-		for n := range pic.layout.Count(topic) {
-			p, err := s.partition(ctx, pic, topic, ledger.Partition{Topic: id, Partition: n})
+	out := &Positions{Group: s.Group, Strays: snap.strays()}
+	for _, topic := range snap.raws() {
+		id, _ := snap.layout.ID(topic)
+		for n := range snap.layout.Count(topic) {
+			p, err := s.partition(ctx, snap, topic, ledger.Partition{Topic: id, Partition: n})
 			if err != nil {
 				return nil, err
 			}
@@ -112,7 +111,7 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 	return out, nil
 }
 
-func (p *picture) raws() []string {
+func (p *snapshot) raws() []string {
 	var all []string
 	for topic := range p.routes {
 		all = append(all, topic)
@@ -121,12 +120,12 @@ func (p *picture) raws() []string {
 	return all
 }
 
-func (s *Stores) read(ctx context.Context) (*picture, error) {
+func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 	all, err := s.Kafka.ListTopics(kadm.WithAuthorizedOps(ctx))
 	if err != nil {
 		return nil, fmt.Errorf("listing topics: %w", err)
 	}
-	p := &picture{routes: map[string]*topics.Route{}}
+	p := &snapshot{routes: map[string]*topics.Route{}}
 	var routes []*topics.Route
 	for _, name := range all.Names() {
 		if !s.Router.IsRaw(name) {
@@ -134,7 +133,7 @@ func (s *Stores) read(ctx context.Context) (*picture, error) {
 		}
 		route, err := s.Router.Route(name)
 		if err != nil {
-			continue // told with the topics
+			continue // reported by the topics check
 		}
 		p.routes[name] = route
 		routes = append(routes, route)
@@ -158,7 +157,7 @@ select topic_id, partition, topic, group_name, seq, d_epoch, d_offset, w_epoch, 
 	coalesce(known_by <> dedup_server_1(), false)
 from dedup_position where retired_at is null`
 
-func (p *picture) readRows(ctx context.Context, q Querier) error {
+func (p *snapshot) readRows(ctx context.Context, q Querier) error {
 	rows, err := q.Query(ctx, rowsSQL)
 	if err != nil {
 		return fmt.Errorf("reading the positions: %w", err)
@@ -187,13 +186,13 @@ func (p *picture) readRows(ctx context.Context, q Querier) error {
 	return nil
 }
 
-func (p *picture) readLogs(ctx context.Context, adm *kadm.Client) error {
+func (p *snapshot) readLogs(ctx context.Context, adm *kadm.Client) error {
 	var names []string
 	for raw, route := range p.routes {
 		names = append(append(names, raw), p.layout.Outputs(route)...)
 	}
 	if len(names) == 0 {
-		return nil // kadm would take no names for all
+		return nil // kadm treats no names as all topics
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
@@ -216,10 +215,10 @@ func (p *picture) readLogs(ctx context.Context, adm *kadm.Client) error {
 }
 
 // partition applies the filter's rule to one partition.
-func (s *Stores) partition(ctx context.Context, pic *picture, topic string, id ledger.Partition) (Partition, error) {
-	p := Partition{Topic: topic, Number: id.Partition, Offset: -1, Row: pic.rows[id], Told: pic.holds[id], Waited: pic.waited[id]}
-	about := processor.Picture{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: pic.counts(topic), Log: pic.log.bounds}
-	if o, ok := pic.offsets.Lookup(topic, id.Partition); ok {
+func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id ledger.Partition) (Partition, error) {
+	p := Partition{Topic: topic, Number: id.Partition, Offset: -1, Row: snap.rows[id], Reported: snap.holds[id], Unsynced: snap.waited[id]}
+	about := processor.Picture{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
+	if o, ok := snap.offsets.Lookup(topic, id.Partition); ok {
 		switch {
 		case errors.Is(o.Err, kerr.UnstableOffsetCommit):
 			p.Open = true
@@ -229,9 +228,9 @@ func (s *Stores) partition(ctx context.Context, pic *picture, topic string, id l
 			p.Offset, about.Offset, about.Epoch, about.Metadata = o.At, o.At, o.LeaderEpoch, o.Metadata
 		}
 	}
-	start, _ := pic.log.start.Lookup(topic, id.Partition)
-	stable, _ := pic.log.stable.Lookup(topic, id.Partition)
-	end, _ := pic.log.end.Lookup(topic, id.Partition)
+	start, _ := snap.log.start.Lookup(topic, id.Partition)
+	stable, _ := snap.log.stable.Lookup(topic, id.Partition)
+	end, _ := snap.log.end.Lookup(topic, id.Partition)
 	if err := errors.Join(start.Err, stable.Err, end.Err); err != nil {
 		return p, fmt.Errorf("listing the log of %s: %w", &p, err)
 	}
@@ -253,7 +252,7 @@ func (s *Stores) partition(ctx context.Context, pic *picture, topic string, id l
 	return p, nil
 }
 
-func (p *picture) counts(raw string) map[string]int32 {
+func (p *snapshot) counts(raw string) map[string]int32 {
 	counts := map[string]int32{raw: p.layout.Count(raw)}
 	for _, topic := range p.layout.Outputs(p.routes[raw]) {
 		counts[topic] = p.layout.Count(topic)
@@ -261,8 +260,8 @@ func (p *picture) counts(raw string) map[string]int32 {
 	return counts
 }
 
-// strays are the positions whose topic is not there under its id.
-func (p *picture) strays() []Stray {
+// strays returns the positions whose topic ID no longer exists.
+func (p *snapshot) strays() []Stray {
 	var all []Stray
 	at := map[ledger.TopicID]int{}
 	for id, row := range p.rows {
@@ -284,8 +283,8 @@ func (p *picture) strays() []Stray {
 	return all
 }
 
-// transactions are the filter's own that are open. Not to see them is no fault:
-// the offset that one of them holds is told in any case.
+// transactions lists the filter's open transactions. Errors are ignored, because a
+// pending group offset is reported anyway.
 func (s *Stores) transactions(ctx context.Context) (open []Transaction) {
 	listed, err := s.Kafka.ListTransactions(ctx, nil, []string{"Ongoing", "PrepareCommit", "PrepareAbort"})
 	if err != nil {

@@ -10,12 +10,12 @@ const areaPositions = "positions"
 // maxNamed bounds the lines about partitions in the same state.
 const maxNamed = 20
 
-// Judge is pure. now is our clock; running tells whether the group has members.
+// Judge reports position problems. running is true if the group has members.
 func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, running bool) (fs Findings) {
 	foreign := 0
 	for i := range p.Partitions {
 		part := &p.Partitions[i]
-		p.judgeHeld(&fs, part, running)
+		p.judgeBlocked(&fs, part, running)
 		if part.Open {
 			fs.add(Warn, areaPositions, "run it again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
 		}
@@ -23,7 +23,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operations.md#records-without-an-output", "%s: records %d..%d were deleted before they were read; the filter goes on at %d and records a gap",
 				part, part.Next.Offset, part.Start-1, part.Start)
 		}
-		if part.isForeign() && part.Stand.Gone == "" { // else it is held, and that is told
+		if part.isForeign() && part.Stand.Gone == "" { // otherwise reported as blocked
 			if foreign++; foreign <= maxNamed {
 				part.judgeForeign(&fs, running)
 			}
@@ -36,7 +36,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 	if foreign > maxNamed {
 		fs.add(Warn, areaPositions, "", "and %d partitions more whose offset another tool set", foreign-maxNamed)
 	}
-	p.judgeWaited(&fs)
+	p.judgeUnsynced(&fs)
 	for _, s := range p.Strays {
 		text := "%s with id %s is not there any more; %s of it are kept"
 		if s.Open > 0 {
@@ -52,13 +52,13 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 	return fs.orOK(areaPositions, "%s exact", counted(len(p.Partitions), "partition"))
 }
 
-// judgeWaited tells for how many partitions callers of the API wait. A filter vouches for
-// those that it reads within a second.
-func (p *Positions) judgeWaited(fs *Findings) {
+// judgeUnsynced reports partitions that make API callers wait. A running filter marks
+// them in sync within a second.
+func (p *Positions) judgeUnsynced(fs *Findings) {
 	var first *Partition
 	n := 0
 	for i := range p.Partitions {
-		if !p.Partitions[i].Waited {
+		if !p.Partitions[i].Unsynced {
 			continue
 		}
 		if n++; n == 1 {
@@ -72,8 +72,8 @@ func (p *Positions) judgeWaited(fs *Findings) {
 	}
 }
 
-// isForeign tells an offset that another tool set, or deleted. A row that no
-// transaction was committed for yet has none.
+// isForeign reports whether another tool set or deleted the group offset. Before the
+// first commit, a missing offset is normal.
 func (p *Partition) isForeign() bool {
 	if p.Row == nil || p.Open || p.Stand.Ours {
 		return false
@@ -94,10 +94,9 @@ func (p *Partition) judgeForeign(fs *Findings, running bool) {
 		p, set, p.Row.W.Offset, p)
 }
 
-// judgeHeld tells why the filter does not consume a partition, as it would do
-// itself (processor/assign.go). What only a session can know it has told the row;
-// where no session runs that may be over.
-func (p *Positions) judgeHeld(fs *Findings, part *Partition, running bool) {
+// judgeBlocked reports why a partition is blocked. A reason recorded by a session may be
+// stale if no filter is running.
+func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 	held := func(level Level, repair, format string, args ...any) {
 		fs.add(level, areaPositions, repair, "%s held: %s", part, fmt.Sprintf(format, args...))
 	}
@@ -109,16 +108,16 @@ func (p *Positions) judgeHeld(fs *Findings, part *Partition, running bool) {
 	case part.Open: // no offset to judge by yet
 	case part.Stand.Gone != "":
 		held(Fail, part.repairs("outputs_gone"), "%s, and %s: whether %s have outputs is unknown", part.lost(), part.Stand.Gone, part.unknown())
-	case part.Told.Reason != "" && running:
-		held(Fail, part.repairs(part.Told.Reason), "%s", part.Told.Why)
-	case part.Told.Reason != "":
-		held(Warn, part.repairs(part.Told.Reason), "%s (told by a filter that does not run any more)", part.Told.Why)
+	case part.Reported.Reason != "" && running:
+		held(Fail, part.repairs(part.Reported.Reason), "%s", part.Reported.Why)
+	case part.Reported.Reason != "":
+		held(Warn, part.repairs(part.Reported.Reason), "%s (told by a filter that does not run any more)", part.Reported.Why)
 	case row != nil && part.Next.Offset > part.End && !part.Stand.Learns:
 		held(Fail, part.repairs("log_end"), "position %d lies behind the log end %d: the log was cut", part.Next.Offset, part.End)
 	}
 }
 
-// repairs is what to do about a reason (processor/assign.go).
+// repairs returns the fix for a reason code.
 func (p *Partition) repairs(reason string) string {
 	switch reason {
 	case "outputs_gone":
@@ -144,7 +143,7 @@ func (p *Partition) lost() string {
 	return "offset deleted"
 }
 
-// unknown are the records that may have outputs.
+// unknown describes the records that may have outputs.
 func (p *Partition) unknown() string {
 	from, to := p.Stand.From.Offset, p.Stand.At.Offset
 	if !p.Stand.Ours && p.Row != nil {

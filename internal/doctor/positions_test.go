@@ -12,8 +12,7 @@ import (
 
 func at(offset int64) ledger.Position { return ledger.Position{Offset: offset} }
 
-// exact is a partition that runs: committed and decided up to 8812, where its log
-// ends.
+// exact is a healthy partition, committed and decided up to its log end, 8812.
 func exact() Partition {
 	return Partition{
 		Topic: "raw-ingest.as2", Number: 3, Row: &ledger.PositionRow{Group: "g", Seq: 5, D: at(8812), W: at(8812)}, Offset: 8812,
@@ -63,17 +62,17 @@ func TestJudgePositions(t *testing.T) {
 			"raise retention.ms of the topic; docs/operations.md#records-without-an-output",
 		},
 		"told": {
-			func(p *Partition) { p.Told = Hold{"dead_letter", "dead-letter refuses it"} }, "FAIL positions raw-ingest.as2/3 held: dead-letter refuses it",
+			func(p *Partition) { p.Reported = Hold{"dead_letter", "dead-letter refuses it"} }, "FAIL positions raw-ingest.as2/3 held: dead-letter refuses it",
 			"raise max.message.bytes of the dead-letter topic, or take compact out of its cleanup.policy: dedup topics check",
 		},
-		"told, topics": {func(p *Partition) { p.Told = Hold{"topics", "no duplicates.acme"} }, "FAIL positions raw-ingest.as2/3 held: no duplicates.acme", "dedup topics ensure raw-ingest.as2"},
-		"told, rights": {func(p *Partition) { p.Told = Hold{"rights", "no WRITE"} }, "FAIL positions raw-ingest.as2/3 held: no WRITE", "dedup doctor --acls"},
+		"told, topics": {func(p *Partition) { p.Reported = Hold{"topics", "no duplicates.acme"} }, "FAIL positions raw-ingest.as2/3 held: no duplicates.acme", "dedup topics ensure raw-ingest.as2"},
+		"told, rights": {func(p *Partition) { p.Reported = Hold{"rights", "no WRITE"} }, "FAIL positions raw-ingest.as2/3 held: no WRITE", "dedup doctor --acls"},
 		"log end": {
 			func(p *Partition) { p.End, p.Stable = 8000, 8000 }, "FAIL positions raw-ingest.as2/3 held: position 8812 lies behind the log end 8000: the log was cut",
 			"restore the log, or delete the topic and create it again",
 		},
 		"waited for": {
-			func(p *Partition) { p.Waited = true },
+			func(p *Partition) { p.Unsynced = true },
 			"warn positions callers of the API whose scopes records of Kafka may feed get 503 ledger.behind_kafka: since PostgreSQL was started or put back no filter has vouched for 1 partition, as raw-ingest.as2/3",
 			"start the filter; if it runs, and the partition is neither held nor learned: run it again in a moment",
 		},
@@ -94,11 +93,11 @@ func TestJudgePositions(t *testing.T) {
 	}
 }
 
-// TestJudgeAHoldOfBefore: nobody runs who could know whether it still is so.
+// Without a running filter, a recorded block may be stale.
 func TestJudgeAHoldOfBefore(t *testing.T) {
 	t.Parallel()
 	p := exact()
-	p.Told = Hold{"topics", "no duplicates.acme"}
+	p.Reported = Hold{"topics", "no duplicates.acme"}
 	requireOne(t, (&Positions{Group: "g", Partitions: []Partition{p}}).Judge(time.Now(), time.Minute, false),
 		"warn positions raw-ingest.as2/3 held: no duplicates.acme (told by a filter that does not run any more)", "dedup topics ensure raw-ingest.as2")
 }

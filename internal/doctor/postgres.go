@@ -9,17 +9,17 @@ import (
 
 const areaPostgres = "postgres"
 
-// Querier is a connection as the filter makes it.
+// Querier is a connection configured like the filter's.
 type Querier interface {
 	Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error)
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 }
 
-// Server is how PostgreSQL is set up.
+// Server holds PostgreSQL's settings.
 type Server struct {
 	Version, Number                          string // 15.20, 150020
 	Fsync, FullPageWrites, Autovacuum        bool
-	SynchronousCommit, Isolation, JIT        string // of a connection of the filter's
+	SynchronousCommit, Isolation, JIT        string // on the filter's connections
 	MaxWAL, SharedBuffers, CheckpointSeconds int64  // bytes, bytes, seconds
 	MaxConnections, Reserved, Used           int64
 	Role, SynchronousNames                   string
@@ -51,7 +51,7 @@ func AskServer(ctx context.Context, q Querier) (s Server, err error) {
 	return s, nil
 }
 
-// What the ledger was measured with, and what it needs.
+// Required and recommended minimums.
 const (
 	oldestPostgres     = "150000"
 	leastWAL           = 8 << 30
@@ -59,7 +59,7 @@ const (
 	leastSharedBuffers = 128<<20 + 1 // more than the default
 )
 
-// Judge is pure.
+// Judge reports unsafe or slow settings.
 func (s *Server) Judge() (fs Findings) {
 	set := func(name, value string) string {
 		return fmt.Sprintf("alter system set %s = '%s'; select pg_reload_conf()", name, value)
@@ -101,8 +101,8 @@ func (s *Server) Judge() (fs Findings) {
 	return fs
 }
 
-// judgeConnection looks at what a connection of the filter's has: a pooler may
-// have swallowed what the filter sends with its start-up.
+// judgeConnection checks session settings, because a pooler may drop the filter's
+// startup parameters.
 func (s *Server) judgeConnection(fs *Findings) {
 	role := func(setting string) string { return fmt.Sprintf("alter role %s set %s", s.Role, setting) }
 	if s.SynchronousCommit == "off" {

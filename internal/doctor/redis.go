@@ -8,23 +8,23 @@ import (
 
 const areaRedis = "redis"
 
-// Memory is what Redis tells of itself.
+// Memory is what Redis reports in INFO.
 type Memory struct {
-	Policy      string // maxmemory-policy; "": it may not be asked
+	Policy      string // maxmemory-policy; "" if unreadable
 	Used, Limit int64  // bytes; Limit 0: none
 	Evicted     int64
 	Time        time.Time
 }
 
-// Redis is asked whether it takes facts, and what it tells.
+// Redis is the cache under examination.
 type Redis interface {
-	// Check says why Redis takes no facts, as a sentence, or nil.
+	// Check makes a test write.
 	Check(ctx context.Context) error
 	Memory(ctx context.Context) (Memory, error)
 	Close() error
 }
 
-// AskRedis judges Redis and reads its clock.
+// AskRedis checks the Redis at addr and reads its clock.
 func AskRedis(ctx context.Context, r Redis) (Findings, Reading) {
 	if err := r.Check(ctx); err != nil {
 		var fs Findings
@@ -42,11 +42,10 @@ func AskRedis(ctx context.Context, r Redis) (Findings, Reading) {
 	return m.Judge(), Reading{Who: "Redis", Before: before, Theirs: m.Time, After: after}
 }
 
-// full is the part of the memory from which Redis is about to refuse writes, in
-// percent.
+// full is the percentage of maxmemory that triggers a warning.
 const full = 90
 
-// Judge is pure.
+// Judge reports eviction and nearly exhausted memory.
 func (m *Memory) Judge() (fs Findings) {
 	if m.Policy != "" && m.Policy != "noeviction" {
 		fs.add(Warn, areaRedis, "", "maxmemory-policy %s: verdicts stay right, hot answers get fewer (%d keys evicted so far)", m.Policy, m.Evicted)
@@ -61,7 +60,7 @@ func (m *Memory) Judge() (fs Findings) {
 	return fs.orOK(areaRedis, "takes facts; %s used, %s, %s", bytes(m.Used), limit, m.Policy)
 }
 
-// bytes writes a size as people say it.
+// bytes formats a size in binary units.
 func bytes(n int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	f, u := float64(n), 0

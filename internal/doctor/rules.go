@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Rules are the rules that make keys: of this configuration, the active ones, and
-// those of the processes at work.
+// Rules compares the configured key rules with the active ones and those of running
+// processes.
 type Rules struct {
 	Ours      string // fingerprint of the configuration
 	Active    string // "" where none is
@@ -21,14 +21,14 @@ type Rules struct {
 	Observing []string // rules that are not enforced, in words
 }
 
-// Processes name themselves by slot and rules; those that wait for their rules have
-// no slot yet and are told apart by their addresses.
+// application_name holds each process's slot and rules. Processes still waiting for
+// their rules have no slot and are counted by address.
 const askProcesses = `
 select substring(application_name from ' rules ([0-9a-f]+)$'), count(distinct application_name || coalesce(client_addr::text, ''))
 from pg_stat_activity where datname = current_database() and application_name ~ '^dedup( slot [0-9]+| api)? rules [0-9a-f]+$' group by 1`
 
-// AskRules reads which processes are connected by which rules, and whether the
-// ledger is empty.
+// AskRules counts connected processes by fingerprint and checks whether the ledger is
+// empty.
 func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select not exists (select from dedup_position) and not exists (select from dedup_scope)").Scan(&r.Empty); err != nil {
 		return fmt.Errorf("looking whether the ledger is empty: %w", err)
@@ -49,7 +49,7 @@ func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	return nil
 }
 
-// Judge is pure.
+// Judge reports mismatched and unenforced rules.
 func (r *Rules) Judge() (fs Findings) {
 	all := 0
 	for _, n := range r.Processes {

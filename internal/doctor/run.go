@@ -20,15 +20,15 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// areaWithin bounds one area of `dedup doctor`: a service that hangs is a finding.
-const areaWithin = time.Minute
+// checkTimeout limits each check, so that a hanging service becomes a finding.
+const checkTimeout = time.Minute
 
-// Options are what `dedup doctor` is asked for.
+// Options select the checks.
 type Options struct {
 	Config  *config.Config
-	Drained bool // only whether everything is filtered to the end
-	Deep    bool // every row of all months, too
-	// Say is told how far long work is.
+	Drained bool // check only that all records are processed
+	Deep    bool // also scan every ledger row
+	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
 
@@ -40,9 +40,9 @@ type Tiers struct {
 	OpenRedis   func(ledgerID string) (Redis, error)
 }
 
-// patient is one look at everything. A service that does not answer is one finding,
-// and what needs it is left out.
-type patient struct {
+// checker holds the state of one run. An unreachable service yields one finding, and
+// the checks that need it are skipped.
+type checker struct {
 	Options
 	tiers   Tiers
 	router  *topics.Router
@@ -50,17 +50,16 @@ type patient struct {
 	kafka   *kgo.Client
 	adm     *kadm.Client
 	conn    *pgx.Conn // nil: PostgreSQL does not answer
-	ledger  uuid.UUID // zero: there is none, or it may not be used
+	ledger  uuid.UUID // zero if the ledger is missing or unusable
 	report  topics.Report
 	found   Findings
 	clocks  []Reading
 	running bool
 }
 
-// Doctor looks at everything and tells each fault with its repair. The error is of
-// a configuration that cannot be used, or ctx's.
+// Run performs the checks. It fails only on an invalid configuration or when ctx ends.
 func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
-	p := &patient{Options: o, tiers: tiers}
+	p := &checker{Options: o, tiers: tiers}
 	if err := p.open(); err != nil {
 		return nil, err
 	}
@@ -70,9 +69,9 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			_ = p.conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		}
 	}()
-	areas := []func(context.Context){p.lookAtKafka, p.lookAtTopics, p.lookAtRights, p.lookAtPostgres, p.lookAtRules, p.lookAtRedis, p.tellClocks, p.lookAtGroup, p.lookAtPositions, p.lookAtLedger, p.lookDeep}
+	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkRules, p.checkRedis, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDeep}
 	if o.Drained {
-		areas = []func(context.Context){p.connect, p.lookDrained}
+		areas = []func(context.Context){p.connect, p.checkDrained}
 	}
 	for _, area := range areas {
 		area(ctx)
@@ -83,7 +82,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 	return p.found, nil
 }
 
-func (p *patient) open() (err error) {
+func (p *checker) open() (err error) {
 	k := p.Config.Kafka
 	if p.router, err = p.Config.Router(); err != nil {
 		return fmt.Errorf("compiling the topic names: %w", err)
@@ -97,27 +96,27 @@ func (p *patient) open() (err error) {
 	return nil
 }
 
-// clientOptions are of clients that say soon that a broker does not answer.
-func (p *patient) clientOptions() []kgo.Opt {
+// clientOptions make a client give up quickly.
+func (p *checker) clientOptions() []kgo.Opt {
 	return append(clients.KafkaOptions(p.Config.Kafka), kgo.ClientID("dedup-ledger-doctor"), kgo.RequestRetries(2), kgo.RetryTimeout(15*time.Second), kgo.RecordDeliveryTimeout(15*time.Second))
 }
 
-func (p *patient) explain(err error) error { return clients.ExplainKafka(p.Config.Kafka, err) }
+func (p *checker) explain(err error) error { return clients.ExplainKafka(p.Config.Kafka, err) }
 
-func (p *patient) add(fs Findings) { p.found = append(p.found, fs...) }
+func (p *checker) add(fs Findings) { p.found = append(p.found, fs...) }
 
-// failed notes that an area could not be looked at.
-func (p *patient) failed(area, repair string, err error) {
-	line := strings.Join(strings.Fields(err.Error()), " ") // a driver may write several
+// failed records that a check could not run.
+func (p *checker) failed(area, repair string, err error) {
+	line := strings.Join(strings.Fields(err.Error()), " ") // driver errors may span lines
 	p.found = append(p.found, Finding{Level: Fail, Area: area, Text: line, Repair: repair})
 }
 
-func within(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, areaWithin, fmt.Errorf("no answer within %s", areaWithin))
+func withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("no answer within %s", checkTimeout))
 }
 
-func (p *patient) lookAtKafka(ctx context.Context) {
-	ctx, cancel := within(ctx)
+func (p *checker) checkKafka(ctx context.Context) {
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	c, err := AskCluster(ctx, p.adm)
 	if err != nil {
@@ -125,13 +124,13 @@ func (p *patient) lookAtKafka(ctx context.Context) {
 		p.adm = nil
 		return
 	}
-	c.Trial = Try(ctx, p.clientOptions(), p.Config.Kafka.Group, p.someClean(ctx))
+	c.Trial = Try(ctx, p.clientOptions(), p.Config.Kafka.Group, p.anyCleanTopic(ctx))
 	p.clocks = append(p.clocks, c.Trial.Clock)
 	p.add(c.Judge(p.explain))
 }
 
-// someClean is a clean topic that is there, or "".
-func (p *patient) someClean(ctx context.Context) string {
+// anyCleanTopic returns any existing clean topic, or "".
+func (p *checker) anyCleanTopic(ctx context.Context) string {
 	all, err := p.adm.ListTopics(kadm.WithAuthorizedOps(ctx))
 	if err != nil {
 		return ""
@@ -144,11 +143,11 @@ func (p *patient) someClean(ctx context.Context) string {
 	return ""
 }
 
-func (p *patient) lookAtTopics(ctx context.Context) {
+func (p *checker) checkTopics(ctx context.Context) {
 	if p.adm == nil {
 		return
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	c := p.Config
 	report, err := topics.Ensure(ctx, p.adm, topics.Plan{
@@ -172,7 +171,7 @@ func (p *patient) lookAtTopics(ctx context.Context) {
 	}
 }
 
-func (p *patient) lookAtRights(ctx context.Context) {
+func (p *checker) checkRights(ctx context.Context) {
 	if p.adm == nil {
 		return
 	}
@@ -184,24 +183,23 @@ func (p *patient) lookAtRights(ctx context.Context) {
 	p.add(JudgeRights(missing))
 }
 
-func (p *patient) missingRights(ctx context.Context) (acl.Rights, error) {
-	ctx, cancel := within(ctx)
+func (p *checker) missingRights(ctx context.Context) (acl.Rights, error) {
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
-	look := monitor.NewACLChecker(p.kafka, p.Config, p.router, func() int { return 0 })
-	err := look.Check(ctx)
+	acls := monitor.NewACLChecker(p.kafka, p.Config, p.router, func() int { return 0 })
+	err := acls.Check(ctx)
 	if lacking, ok := errors.AsType[*acl.MissingError](err); ok {
 		return lacking.Rights, nil
 	}
-	if err == nil && !look.SawRawTopic() {
-		return acl.Raw(p.router.RawNames()), nil // hidden, or not there: nobody can tell
+	if err == nil && !acls.SawRawTopic() {
+		return acl.Raw(p.router.RawNames()), nil // a hidden topic looks like a missing one
 	}
 	return nil, err
 }
 
-// MissingRights are the filter's rights on Kafka that are missing, as the commands
-// that grant them.
+// MissingRights returns the commands that grant the filter's missing Kafka ACLs.
 func MissingRights(ctx context.Context, c *config.Config) ([]string, error) {
-	p := &patient{Options: Options{Config: c}}
+	p := &checker{Options: Options{Config: c}}
 	if err := p.open(); err != nil {
 		return nil, err
 	}
@@ -214,8 +212,8 @@ func MissingRights(ctx context.Context, c *config.Config) ([]string, error) {
 }
 
 // connect opens PostgreSQL and the ledger in it.
-func (p *patient) connect(ctx context.Context) {
-	ctx, cancel := within(ctx)
+func (p *checker) connect(ctx context.Context) {
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	conn, err := p.tiers.Connect(ctx)
 	if err != nil {

@@ -12,12 +12,12 @@ import (
 	"dedupledger/topics"
 )
 
-func (p *patient) lookAtPostgres(ctx context.Context) {
+func (p *checker) checkPostgres(ctx context.Context) {
 	p.connect(ctx)
 	if p.conn == nil {
 		return
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	s, err := AskServer(ctx, p.conn)
 	if err != nil {
@@ -34,12 +34,11 @@ func (p *patient) lookAtPostgres(ctx context.Context) {
 	}
 }
 
-// lookAtRules compares the configuration's rules with the active ones, and with
-// those of the processes at work.
-func (p *patient) lookAtRules(ctx context.Context) {
+// checkRules compares the configured key rules with those in use.
+func (p *checker) checkRules(ctx context.Context) {
 	set, err := p.Config.Rules()
 	if err != nil {
-		return // told with the windows
+		return // reported by the topics check
 	}
 	var r Rules
 	for _, rule := range set.Observing() {
@@ -48,7 +47,7 @@ func (p *patient) lookAtRules(ctx context.Context) {
 	if p.ledger == uuid.Nil {
 		return
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	if err := p.askRules(ctx, set, &r); err != nil {
 		p.failed("rules", "", err)
@@ -57,7 +56,7 @@ func (p *patient) lookAtRules(ctx context.Context) {
 	p.add(r.Judge())
 }
 
-func (p *patient) askRules(ctx context.Context, set *rules.Set, r *Rules) error {
+func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error {
 	ours, err := rollout.NewKeyRules(p.Config, set)
 	if err != nil {
 		return err
@@ -70,26 +69,26 @@ func (p *patient) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	return AskRules(ctx, p.conn, r)
 }
 
-func (p *patient) lookAtRedis(ctx context.Context) {
+func (p *checker) checkRedis(ctx context.Context) {
 	id := p.ledger.String()
 	h, err := p.tiers.OpenRedis(id)
 	if err != nil {
 		p.failed("redis", "", err)
 		return
 	}
-	defer func() { _ = h.Close() }() // nothing depends on it
+	defer func() { _ = h.Close() }()
 	fs, clock := AskRedis(ctx, h)
 	p.clocks = append(p.clocks, clock)
 	p.add(fs)
 }
 
-func (p *patient) tellClocks(context.Context) { p.add(JudgeClocks(p.clocks...)) }
+func (p *checker) checkClocks(context.Context) { p.add(JudgeClocks(p.clocks...)) }
 
-func (p *patient) lookAtGroup(ctx context.Context) {
+func (p *checker) checkGroup(ctx context.Context) {
 	if p.adm == nil {
 		return
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	g, err := AskGroup(ctx, p.adm, p.Config.Kafka.Group)
 	if err != nil {
@@ -100,13 +99,13 @@ func (p *patient) lookAtGroup(ctx context.Context) {
 	p.add(g.Judge())
 }
 
-// positions are nil where they cannot be read; that is told.
-func (p *patient) positions(ctx context.Context) *Positions {
+// positions returns nil, and records a finding, if they cannot be read.
+func (p *checker) positions(ctx context.Context) *Positions {
 	if p.adm == nil || p.ledger == uuid.Nil {
 		p.found = append(p.found, Finding{Level: Warn, Area: "positions", Text: "not looked at: that needs both Kafka and the ledger"})
 		return nil
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	s := Stores{Kafka: p.adm, Q: p.conn, Ledger: p.ledger, Group: p.Config.Kafka.Group, Router: p.router}
 	all, err := s.AskPositions(ctx)
@@ -117,13 +116,13 @@ func (p *patient) positions(ctx context.Context) *Positions {
 	return all
 }
 
-func (p *patient) lookAtPositions(ctx context.Context) {
+func (p *checker) checkPositions(ctx context.Context) {
 	all := p.positions(ctx)
 	if all == nil {
 		return
 	}
 	p.add(all.Judge(time.Now(), p.Config.Kafka.TransactionTimeout, p.running))
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	backlog, err := AskBacklog(ctx, p.adm, all.Partitions, RawRetentions(&p.report, p.router.IsRaw))
 	if err != nil {
@@ -138,18 +137,18 @@ func (p *patient) lookAtPositions(ctx context.Context) {
 	p.add(JudgeBacklog(backlog, shortest))
 }
 
-func (p *patient) lookDrained(ctx context.Context) {
+func (p *checker) checkDrained(ctx context.Context) {
 	if all := p.positions(ctx); all != nil {
 		p.add(all.JudgeDrained())
 	}
 }
 
-// lookAtLedger looks at what only the ledger's tables tell.
-func (p *patient) lookAtLedger(ctx context.Context) {
+// checkLedger checks month partitions, gaps and cache mismatches.
+func (p *checker) checkLedger(ctx context.Context) {
 	if p.ledger == uuid.Nil {
 		return
 	}
-	ctx, cancel := within(ctx)
+	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	if m, err := AskMonths(ctx, p.conn); err != nil {
 		p.failed("months", "", err)
@@ -162,15 +161,15 @@ func (p *patient) lookAtLedger(ctx context.Context) {
 	} else {
 		p.add(JudgeGaps(g, name))
 	}
-	if w, err := AskWitnesses(ctx, p.conn); err != nil {
+	if w, err := AskCacheMismatches(ctx, p.conn); err != nil {
 		p.failed("witness", "", err)
 	} else {
 		p.add(w.Judge(name))
 	}
 }
 
-// topicName tells a topic by its id.
-func (p *patient) topicName(ctx context.Context) func(id string) string {
+// topicName returns a lookup from topic ID to name.
+func (p *checker) topicName(ctx context.Context) func(id string) string {
 	names := map[string]string{}
 	if p.adm != nil {
 		var present []string
@@ -193,7 +192,7 @@ func (p *patient) topicName(ctx context.Context) func(id string) string {
 	}
 }
 
-func (p *patient) lookDeep(ctx context.Context) {
+func (p *checker) checkDeep(ctx context.Context) {
 	if !p.Deep || p.ledger == uuid.Nil {
 		return
 	}

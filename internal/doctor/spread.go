@@ -9,15 +9,15 @@ import (
 
 const areaOrder = "order"
 
-// spreadMost bounds what is looked for: more say nothing more.
-const spreadMost = 1000
+// maxSpread caps the count.
+const maxSpread = 1000
 
-// Spread is repeats of the last days that came through another partition of the
-// raw topic than their first.
+// Spread counts recent duplicates that arrived on a different partition than their
+// original.
 type Spread struct {
-	Repeats int // at most spreadMost
-	First   Row // of the first of them
-	// Were and Are are the partitions of its first copy and of the repeat.
+	Repeats int // at most maxSpread
+	First   Row // an example
+	// Were and Are are the partitions of the example's original and duplicate.
 	Were, Are int32
 }
 
@@ -30,7 +30,7 @@ from dedup_sighting s join lateral (
 ) l on l.origin_partition <> s.origin_partition
 where s.seen_at > clock_timestamp() - interval '7 days' and s.key is not null limit $1`
 
-// AskSpread reads the sightings of seven days.
+// AskSpread reads the last seven days of duplicate events.
 func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 	tx, err := q.BeginTx(ctx, pgx.TxOptions{AccessMode: pgx.ReadOnly})
 	if err != nil {
@@ -42,7 +42,7 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 			return Spread{}, fmt.Errorf("preparing: %w", err)
 		}
 	}
-	rows, err := tx.Query(ctx, spreadSQL, spreadMost)
+	rows, err := tx.Query(ctx, spreadSQL, maxSpread)
 	if err != nil {
 		return Spread{}, fmt.Errorf("reading the sightings: %w", err)
 	}
@@ -60,13 +60,13 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 	return s, nil
 }
 
-// Judge is pure. Verdicts stay right; the order of such messages does not.
+// Judge warns of inconsistent partitioning, which affects ordering but no verdict.
 func (s *Spread) Judge() (fs Findings) {
 	if s.Repeats == 0 {
 		return fs.orOK(areaOrder, "every repeat of the last 7 days came through the partition of its first copy")
 	}
 	n := counted(s.Repeats, "repeat")
-	if s.Repeats >= spreadMost {
+	if s.Repeats >= maxSpread {
 		n = "at least " + n
 	}
 	fs.add(Warn, areaOrder, "one partitioner for all senders of a flow: librdkafka's default is CRC32 (partitioner=murmur2_random is Java's)",

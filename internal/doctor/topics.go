@@ -12,8 +12,8 @@ import (
 
 const areaTopics = "topics"
 
-// JudgeTopics tells what `dedup topics check` finds. who may be granted what the
-// look itself lacked.
+// JudgeTopics reports the results of `dedup topics check`. who is the principal named
+// in grant commands.
 func JudgeTopics(r *topics.Report, isRaw func(string) bool, who acl.Principal) (fs Findings) {
 	for _, t := range r.Created {
 		text := "%s is missing: partitions that need it are held"
@@ -55,7 +55,7 @@ func principal(who acl.Principal) string {
 
 const areaACL = "acl"
 
-// JudgeRights tells which of the filter's rights are missing, each on a line.
+// JudgeRights reports each missing ACL.
 func JudgeRights(missing acl.Rights) (fs Findings) {
 	for _, r := range missing {
 		fs.add(Fail, areaACL, "dedup doctor --acls", "%s missing", r)
@@ -65,14 +65,14 @@ func JudgeRights(missing acl.Rights) (fs Findings) {
 
 const areaRules = "rules"
 
-// Window is the shortest that a record can get.
+// Window is the shortest configured deduplication window.
 type Window struct {
 	Length time.Duration
 	At     string // file and line
 }
 
-// JudgeWindows compares with the longest retention of a raw topic; of none of
-// them, 0, what new topics get.
+// JudgeWindows compares w with the longest raw retention, or with fallback if none is
+// known.
 func JudgeWindows(w Window, raw map[string]time.Duration, fallback time.Duration) (fs Findings) {
 	longest, of := fallback, "topics.create.raw_retention"
 	if len(raw) > 0 {
@@ -89,8 +89,8 @@ func JudgeWindows(w Window, raw map[string]time.Duration, fallback time.Duration
 	return fs.orOK(areaRules, "shortest window %s (%s), not below %s of %s", days(w.Length), w.At, days(longest), of)
 }
 
-// RawRetentions are those of the raw topics whose settings could be read; forever
-// is the largest duration.
+// RawRetentions returns the readable retentions of raw topics. Unlimited is the
+// largest duration.
 func RawRetentions(r *topics.Report, isRaw func(string) bool) map[string]time.Duration {
 	const forever = time.Duration(1<<63 - 1)
 	all := map[string]time.Duration{}
@@ -108,7 +108,7 @@ func RawRetentions(r *topics.Report, isRaw func(string) bool) map[string]time.Du
 	return all
 }
 
-// days writes a duration as people say it: 3d, 2d4h, 90m.
+// days formats a duration as 3d, 2d4h or 90m.
 func days(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

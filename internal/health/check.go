@@ -16,26 +16,26 @@ import (
 )
 
 const (
-	// askReadyWithin bounds the question: /readyz looks at no store.
-	askReadyWithin = 3 * time.Second
-	// maxReport of the answer is read; held partitions make it long.
+	// checkTimeout can be short, because /readyz queries no service.
+	checkTimeout = 3 * time.Second
+	// maxReport limits the body, which grows with blocked partitions.
 	maxReport = 64 << 10
 )
 
-// Check asks the process that runs on this machine with this configuration
-// for its /readyz. The error is what it answers where it is not ready.
+// Check requests /readyz of the local process with this configuration. If it is not
+// ready, the error holds the response.
 func Check(ctx context.Context, c *config.Config) error {
 	url, err := readyURL(c)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askReadyWithin)
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return fmt.Errorf("asking %s: %w", url, err)
 	}
-	client, err := askClient(c)
+	client, err := checkClient(c)
 	if err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func Check(ctx context.Context, c *config.Config) error {
 	if err != nil {
 		return fmt.Errorf("nobody answers: %w", err)
 	}
-	defer func() { _ = resp.Body.Close() }() // all that is wanted has been read
+	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReport))
 	if err != nil {
 		return fmt.Errorf("reading the answer of %s: %w", url, err)
@@ -55,9 +55,9 @@ func Check(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// askClient takes, with http.tls, no certificate but the configured one: it may be of
-// another name than loopback, and of an authority that nobody here knows.
-func askClient(c *config.Config) (*http.Client, error) {
+// checkClient pins the configured certificate, which may neither name loopback nor have
+// a known CA.
+func checkClient(c *config.Config) (*http.Client, error) {
 	transport := &http.Transport{}
 	if c.HTTP.TLS.Enabled() && c.HTTP.OpsListen == "" {
 		ours, err := c.HTTP.TLS.Config()
@@ -78,8 +78,7 @@ func askClient(c *config.Config) (*http.Client, error) {
 	return &http.Client{Transport: transport}, nil
 }
 
-// readyURL is where a process of this configuration listens. One that listens on
-// every address is asked by loopback.
+// readyURL returns the URL of /readyz, using loopback for a wildcard address.
 func readyURL(c *config.Config) (string, error) {
 	scheme, listen := "http", c.HTTP.OpsListen
 	if listen == "" {

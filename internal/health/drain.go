@@ -9,39 +9,40 @@ import (
 	"dedupledger/internal/api"
 )
 
-// Drain stands before the API: it turns requests away while the API cannot be asked,
-// and lets those in hand end before what they need is closed.
+// Drain is middleware that answers 503 while the API is unavailable and lets in-flight
+// requests finish at shutdown.
 type Drain struct {
-	mu      sync.Mutex
-	handler http.Handler // nil: it is starting
-	why     string       // it may not be asked now
-	stopped bool
-	inside  int
-	idle    chan struct{} // closed when it is stopped and nobody is inside
+	mu       sync.Mutex
+	handler  http.Handler // nil during startup
+	why      string       // if set, requests are rejected
+	stopped  bool
+	inFlight int
+	idle     chan struct{} // closed once stopped with no request in flight
 }
 
+// NewDrain returns a Drain that rejects requests until Open.
 func NewDrain() *Drain { return &Drain{idle: make(chan struct{})} }
 
-// Open hands over to the API.
+// Open starts passing requests to h.
 func (f *Drain) Open(h http.Handler) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.handler = h
 }
 
-// Reject turns requests away, with why; "" lets them in again.
+// Reject fails new requests with the given reason; "" accepts them again.
 func (f *Drain) Reject(why string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.why = why
 }
 
-// Stop turns requests away for good and waits for those in hand, until ctx ends.
+// Stop rejects new requests and waits for those in flight, until ctx ends.
 func (f *Drain) Stop(ctx context.Context) error {
 	f.mu.Lock()
 	f.stopped = true
-	inside := f.inside
-	if inside == 0 {
+	inFlight := f.inFlight
+	if inFlight == 0 {
 		close(f.idle)
 	}
 	f.mu.Unlock()
@@ -49,15 +50,15 @@ func (f *Drain) Stop(ctx context.Context) error {
 	case <-f.idle:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("waiting for %d requests: %w", inside, context.Cause(ctx))
+		return fmt.Errorf("waiting for %d requests: %w", inFlight, context.Cause(ctx))
 	}
 }
 
-// ServeHTTP is http.Handler.
+// ServeHTTP implements http.Handler.
 func (f *Drain) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h, why := f.enter()
 	if h == nil {
-		w.Header().Set("Connection", "close") // the next try may find another process
+		w.Header().Set("Connection", "close") // a retry may reach another process
 		h = api.Starting(why)
 	} else {
 		defer f.leave()
@@ -76,14 +77,14 @@ func (f *Drain) enter() (h http.Handler, why string) {
 	case f.handler == nil:
 		return nil, "This process is starting; /readyz tells what it waits for."
 	}
-	f.inside++
+	f.inFlight++
 	return f.handler, ""
 }
 
 func (f *Drain) leave() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.inside--; f.stopped && f.inside == 0 {
+	if f.inFlight--; f.stopped && f.inFlight == 0 {
 		close(f.idle)
 	}
 }

@@ -18,7 +18,7 @@ func ask(t *testing.T, h http.Handler) *httptest.ResponseRecorder {
 	return w
 }
 
-func TestFrontTurnsAway(t *testing.T) {
+func TestDrainRejects(t *testing.T) {
 	t.Parallel()
 	f := NewDrain()
 	w := ask(t, f)
@@ -37,8 +37,8 @@ func TestFrontTurnsAway(t *testing.T) {
 	require.Contains(t, ask(t, f).Body.String(), "This process is stopping")
 }
 
-// TestFrontWaitsForRequests: what a request needs is closed behind its answer.
-func TestFrontWaitsForRequests(t *testing.T) {
+// Stop returns only after in-flight requests are answered.
+func TestDrainWaitsForRequests(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, in, goOn := NewDrain(), make(chan struct{}), make(chan struct{})
@@ -60,7 +60,7 @@ func TestFrontWaitsForRequests(t *testing.T) {
 	})
 }
 
-func TestFrontDoesNotWaitForever(t *testing.T) {
+func TestDrainDoesNotWaitForever(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f, in, goOn := NewDrain(), make(chan struct{}), make(chan struct{})

@@ -11,24 +11,24 @@ import (
 	"dedupledger/processor"
 )
 
-// Readiness is what /readyz answers from: where the start stands, then the
-// filter's own status. It looks at no store when asked.
+// Readiness serves /readyz from state that others report. It never queries a service.
 type Readiness struct {
-	mu       sync.Mutex
-	starting map[string]string // what is waited for -> why
-	lacking  string            // rights on Kafka, as a sentence
-	filter   Filter
-	redis    func() string
-	kafka    func() string   // why connections are refused, or ""
-	pinned   func() []string // Open transactions on raw topics, in words
-	tiers    *tiersReady     // of a process without the filter; else nil
+	mu               sync.Mutex
+	starting         map[string]string // reasons by dependency
+	missingACLs      string            // missing Kafka ACLs
+	filter           Filter
+	redis            func() string
+	kafka            func() string   // why connections are refused, or ""
+	openTransactions func() []string // open transactions that block raw partitions
+	api              *apiState       // nil unless the process serves only the API
 }
 
+// ForFilter returns the readiness of a process that runs the filter.
 func ForFilter() *Readiness {
 	return &Readiness{starting: map[string]string{"filter": "starting"}}
 }
 
-// SetWaiting notes that the start waits for something; an empty why ends it.
+// SetWaiting records why startup waits for a dependency; "" clears it.
 func (r *Readiness) SetWaiting(what, why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -39,18 +39,18 @@ func (r *Readiness) SetWaiting(what, why string) {
 	r.starting[what] = why
 }
 
-// SetMissingACLs notes which rights on Kafka are missing; empty: none.
+// SetMissingACLs records the missing Kafka ACLs; "" clears them.
 func (r *Readiness) SetMissingACLs(rights string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.lacking = rights
+	r.missingACLs = rights
 }
 
-// SetOpenTransactions tells where open transactions are told.
-func (r *Readiness) SetOpenTransactions(told func() []string) {
+// SetOpenTransactions sets the source of the openTransactions member.
+func (r *Readiness) SetOpenTransactions(list func() []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.pinned = told
+	r.openTransactions = list
 }
 
 // Partitions are the raw partitions that this process consumes, as topic/partition.
@@ -63,7 +63,8 @@ func (r *Readiness) Partitions() []string {
 	return r.filter.Status().Running
 }
 
-// FilterStarted hands over to the filter.
+// FilterStarted makes readiness follow p. redis returns the Redis status, and kafka
+// why connections are refused.
 func (r *Readiness) FilterStarted(p Filter, redis, kafka func() string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,7 +72,7 @@ func (r *Readiness) FilterStarted(p Filter, redis, kafka func() string) {
 	delete(r.starting, "filter")
 }
 
-// FilterStopped takes the filter back: another may follow.
+// FilterStopped makes the process not ready until another filter starts.
 func (r *Readiness) FilterStopped() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,34 +92,30 @@ type report struct {
 	Joining    int               `json:"joining,omitempty"`
 	Running    []string          `json:"running,omitempty"`
 	Pending    []string          `json:"waiting,omitempty"`
-	Stuck      []heldReport      `json:"stuck,omitempty"`
-	Held       []heldReport      `json:"held,omitempty"`
+	Stuck      []blockedReport   `json:"stuck,omitempty"`
+	Held       []blockedReport   `json:"held,omitempty"`
 	LastCommit string            `json:"lastCommit,omitempty"`
 	Failing    string            `json:"notCommitting,omitempty"`
 	Rights     string            `json:"missingRights,omitempty"`
 	Pinned     []string          `json:"openTransactions,omitempty"`
 }
 
-type heldReport struct {
+type blockedReport struct {
 	Partition string `json:"partition"`
 	Reason    string `json:"reason"`
 	Why       string `json:"why"`
 }
 
-// report is not ready while anything is waited for: a partition that is held,
-// learns or waits for the position rule, a ledger that does not answer, no
-// session, a transaction that stays open on a raw topic, new connections to Kafka
-// that are refused: those that are open still work, and it is time to do something
-// before they end. Redis down is no reason.
-//
-// It is called with the mutex held.
+// report is ready only if every assigned partition can make progress. Refused Kafka
+// connections count even while older ones work, so that operators can act in time.
+// Redis does not count. The caller holds the mutex.
 func (r *Readiness) report() (report, bool) {
 	if r.filter == nil {
 		return report{Status: "not ready", Waiting: r.waitingFor()}, false
 	}
 	st := r.filter.Status()
 	out := report{
-		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: r.kafka(), Rights: r.lacking, Slot: &st.Slot, Waiting: r.waitingFor(),
+		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: r.kafka(), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting,
 	}
 	if st.Blocked > 0 {
@@ -129,13 +126,13 @@ func (r *Readiness) report() (report, bool) {
 		out.Postgres = fmt.Sprintf("%s for %s (%s)", what, st.Blocked.Round(time.Second), st.BlockedWhy)
 	}
 	for _, h := range st.Stuck {
-		out.Stuck = append(out.Stuck, heldReport(h))
+		out.Stuck = append(out.Stuck, blockedReport(h))
 	}
 	for _, h := range st.Held {
-		out.Held = append(out.Held, heldReport(h))
+		out.Held = append(out.Held, blockedReport(h))
 	}
-	if r.pinned != nil {
-		out.Pinned = r.pinned()
+	if r.openTransactions != nil {
+		out.Pinned = r.openTransactions()
 	}
 	if !st.LastCommit.IsZero() {
 		out.LastCommit = st.LastCommit.UTC().Format("2006-01-02T15:04:05.000Z")
@@ -143,7 +140,7 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := out.Kafka == "" && r.lacking == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
+	ready := out.Kafka == "" && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
 	if !ready {
 		out.Status = "not ready"
 	}
@@ -154,8 +151,8 @@ func (r *Readiness) report() (report, bool) {
 func (r *Readiness) body() (body any, ready bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.tiers != nil {
-		return r.reportTiers()
+	if r.api != nil {
+		return r.reportAPI()
 	}
 	return r.report()
 }
@@ -175,7 +172,7 @@ func (r *Readiness) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	}
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(body) // fails when the client went away
+	_ = enc.Encode(body)
 }
 
 // Filter is the running Kafka filter.

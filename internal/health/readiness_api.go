@@ -7,42 +7,42 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// tiersReady is what /readyz of a process without the filter answers from.
-type tiersReady struct {
+// apiState is the state of an API-only process.
+type apiState struct {
 	open  bool
-	rules string        // the rules of this process are not the active ones
-	redis func() string // why Redis is left alone, or ""
-	why   string        // PostgreSQL did not answer, or ""
-	since time.Time     // from when on
+	rules string        // key rule mismatch, or ""
+	redis func() string // why Redis is bypassed, or ""
+	why   string        // the last PostgreSQL error, or ""
+	since time.Time     // start of the outage
 }
 
-// ForAPI is of a process without the filter.
+// ForAPI returns the readiness of an API-only process.
 func ForAPI() *Readiness {
-	return &Readiness{starting: map[string]string{"api": "starting"}, tiers: &tiersReady{redis: func() string { return "" }}}
+	return &Readiness{starting: map[string]string{"api": "starting"}, api: &apiState{redis: func() string { return "" }}}
 }
 
-// APIStarted notes that requests are taken.
+// APIStarted records that the API accepts requests.
 func (r *Readiness) APIStarted(redis func() string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.starting, "api")
-	r.tiers.open, r.tiers.redis = true, redis
+	r.api.open, r.api.redis = true, redis
 }
 
-// SetRulesMismatch notes why the API may not be asked now; "": it may.
+// SetRulesMismatch records why the key rules stop the API; "" clears it.
 func (r *Readiness) SetRulesMismatch(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.tiers != nil {
-		r.tiers.rules = why
+	if r.api != nil {
+		r.api.rules = why
 	}
 }
 
-// SetPostgres notes what the last look at PostgreSQL found.
+// SetPostgres records the result of a PostgreSQL ping in an API-only process.
 func (r *Readiness) SetPostgres(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := r.tiers
+	t := r.api
 	switch {
 	case err == nil:
 		t.why, t.since = "", time.Time{}
@@ -54,23 +54,23 @@ func (r *Readiness) SetPostgres(err error) {
 	}
 }
 
-// RegisterBlockedMetric shows what a filter does, so that the alert holds where the API alone is
-// cut off from PostgreSQL: /readyz stays 200 then.
+// RegisterBlockedMetric exports the filter's outage metric from an API-only process.
+// The alert needs it, because /readyz stays 200 while Redis responds.
 func (r *Readiness) RegisterBlockedMetric(reg prometheus.Registerer) {
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "Since when PostgreSQL does not answer; 0: it does.",
 	}, func() float64 {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		if r.tiers.since.IsZero() {
+		if r.api.since.IsZero() {
 			return 0
 		}
-		return time.Since(r.tiers.since).Seconds()
+		return time.Since(r.api.since).Seconds()
 	}))
 }
 
-// tiersReport is the body of /readyz of a process without the filter.
-type tiersReport struct {
+// apiReport is the body of /readyz of a process without the filter.
+type apiReport struct {
 	Status   string            `json:"status"`
 	Waiting  map[string]string `json:"starting,omitempty"`
 	Rules    string            `json:"rules,omitempty"`
@@ -78,12 +78,11 @@ type tiersReport struct {
 	Redis    string            `json:"redis,omitempty"`
 }
 
-// reportTiers is ready while either tier answers: without PostgreSQL nothing new is
-// registered, and callers are told so; what Redis remembers can still be answered.
-// It is called with the mutex held.
-func (r *Readiness) reportTiers() (tiersReport, bool) {
-	t := r.tiers
-	out := tiersReport{Status: "ready", Waiting: r.waitingFor(), Rules: t.rules}
+// reportAPI is ready while either tier responds: without PostgreSQL, cached
+// duplicates can still be answered. The caller holds the mutex.
+func (r *Readiness) reportAPI() (apiReport, bool) {
+	t := r.api
+	out := apiReport{Status: "ready", Waiting: r.waitingFor(), Rules: t.rules}
 	redis := t.redis()
 	if t.open {
 		out.Postgres, out.Redis = "ok", "ok"

@@ -12,21 +12,21 @@ import (
 func TestReadyOfServe(t *testing.T) {
 	t.Parallel()
 	r := ForAPI()
-	is := func() (tiersReport, bool) {
+	is := func() (apiReport, bool) {
 		body, ready := r.body()
-		return body.(tiersReport), ready
+		return body.(apiReport), ready
 	}
 	r.SetWaiting("postgres", "connection refused")
 	out, ready := is()
 	require.False(t, ready)
-	require.Equal(t, tiersReport{Status: "not ready", Waiting: map[string]string{"api": "starting", "postgres": "connection refused"}}, out)
+	require.Equal(t, apiReport{Status: "not ready", Waiting: map[string]string{"api": "starting", "postgres": "connection refused"}}, out)
 
 	redis := ""
 	r.SetWaiting("postgres", "")
 	r.APIStarted(func() string { return redis })
 	out, ready = is()
 	require.True(t, ready)
-	require.Equal(t, tiersReport{Status: "ready", Postgres: "ok", Redis: "ok", Waiting: map[string]string{}}, out)
+	require.Equal(t, apiReport{Status: "ready", Postgres: "ok", Redis: "ok", Waiting: map[string]string{}}, out)
 
 	r.SetPostgres(ledger.ErrUnavailable)
 	out, ready = is()

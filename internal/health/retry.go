@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// retry tries until it works, a failure that time does not mend, or ctx ends.
-func (r *Readiness) Retry(ctx context.Context, log *slog.Logger, what string, try func(context.Context) error, mends func(error) bool) error {
+// Retry calls try until it succeeds, fails permanently or ctx ends. Meanwhile /readyz
+// shows the error under the name what.
+func (r *Readiness) Retry(ctx context.Context, log *slog.Logger, what string, try func(context.Context) error, retriable func(error) bool) error {
 	said := ""
 	for wait := 100 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
 		err := try(ctx)
@@ -15,7 +16,7 @@ func (r *Readiness) Retry(ctx context.Context, log *slog.Logger, what string, tr
 			r.SetWaiting(what, "")
 			return nil
 		}
-		if ctx.Err() != nil || !mends(err) {
+		if ctx.Err() != nil || !retriable(err) {
 			return err
 		}
 		r.SetWaiting(what, err.Error())

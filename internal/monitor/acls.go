@@ -19,16 +19,16 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// rights looks for rights on Kafka that the filter needs and has not.
+// ACLChecker finds the Kafka ACLs that the filter needs and lacks.
 type ACLChecker struct {
 	cl     *kgo.Client
 	adm    *kadm.Client
 	router *topics.Router
 	who    acl.Principal
 	group  string
-	ids    func() []string // transactional ids of this process, under its present slot
-	raw    map[string]bool // raw topics seen: one that may not be seen any more looks as if it were deleted
-	scopes map[string]bool // outputs seen whose names records make: a tenant's, a flow's
+	ids    func() []string // transactional IDs of the current slot
+	raw    map[string]bool // remembered, because a topic without DESCRIBE looks deleted
+	scopes map[string]bool // per-tenant and per-flow output topics
 }
 
 // NewACLChecker checks the ACLs of a filter that runs under the given slot.
@@ -48,8 +48,8 @@ func NewACLChecker(cl *kgo.Client, c *config.Config, router *topics.Router, slot
 // SawRawTopic reports whether the last Check knew of any raw topic.
 func (r *ACLChecker) SawRawTopic() bool { return len(r.raw) > 0 }
 
-// Check is an *acl.MissingError with all that is missing, another error if
-// nothing can be told, or nil.
+// Check returns an *acl.MissingError if ACLs are missing, or another error if it
+// cannot find out.
 func (r *ACLChecker) Check(ctx context.Context) error {
 	missing, err := r.onTopics(ctx)
 	if err != nil {
@@ -65,9 +65,8 @@ func (r *ACLChecker) Check(ctx context.Context) error {
 	return &acl.MissingError{Principal: r.who, Rights: missing}
 }
 
-// Fatal is an error of check where it ends a start. What is missing on topics
-// of single tenants and flows alone does not, or one tenant would keep all others
-// waiting: their records wait, as they do where the topic is missing.
+// Fatal returns err if it must fail the start. ACLs missing only on per-tenant or
+// per-flow topics do not, or one tenant would block all others.
 func (r *ACLChecker) Fatal(err error) error {
 	lacking, ok := errors.AsType[*acl.MissingError](err)
 	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Right) bool { return x.Resource != acl.Topic || !r.scopes[x.Name.Text] }) {
@@ -76,7 +75,7 @@ func (r *ACLChecker) Fatal(err error) error {
 	return err
 }
 
-// onTopics asks with the topics' metadata (KIP-430).
+// onTopics reads authorized operations from topic metadata (KIP-430).
 func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
 	all, err := r.list(ctx)
 	if err != nil {
@@ -94,14 +93,14 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
 	}
 	for name := range r.raw {
 		if layout.Count(name) == 0 && !layout.Hidden(name) {
-			delete(r.raw, name) // gone
+			delete(r.raw, name)
 		}
 	}
 	return append(layout.Lacks(need), r.onScopes(all, names)...), nil
 }
 
-// onScopes are the rights that are missing on outputs whose names records make,
-// as far as they may be seen. One that is hidden is found with its first record.
+// onScopes checks the visible per-tenant and per-flow outputs. A hidden one is
+// detected by its first record.
 func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights {
 	layout := topics.LayoutOf(all)
 	r.scopes = map[string]bool{}
@@ -109,7 +108,7 @@ func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights 
 	for raw := range r.raw {
 		route, err := r.router.Route(raw)
 		if err != nil || !route.PerScope() {
-			continue // an error is told where the topic is assigned
+			continue // reported when the topic is assigned
 		}
 		for _, name := range layout.Outputs(route) {
 			if !r.scopes[name] && !slices.Contains(known, name) {
@@ -122,9 +121,8 @@ func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights 
 	return layout.Lacks(need)
 }
 
-// list goes past the client's cache, as kadm does when it asks for operations: the
-// cache also holds topics that were asked for by name and denied, and kadm has no
-// list for them.
+// list requests authorized operations to bypass the metadata cache, whose denied
+// topics would make kadm fail.
 func (r *ACLChecker) list(ctx context.Context) (kadm.TopicDetails, error) {
 	all, err := r.adm.ListTopics(kadm.WithAuthorizedOps(ctx))
 	if err != nil {
@@ -133,7 +131,8 @@ func (r *ACLChecker) list(ctx context.Context) (kadm.TopicDetails, error) {
 	return all, nil
 }
 
-// needed are the rights on the raw topics and their outputs, and the topics.
+// needed returns the ACLs required on the raw topics and their outputs, and the topic
+// names.
 func (r *ACLChecker) needed() (need acl.Rights, names []string) {
 	var raw, outputs []acl.Name
 	add := func(to *[]acl.Name, name string) {
@@ -146,7 +145,7 @@ func (r *ACLChecker) needed() (need acl.Rights, names []string) {
 		add(&raw, name)
 		outs, err := r.router.Outputs(name)
 		if err != nil {
-			continue // told where the topic is assigned
+			continue // reported when the topic is assigned
 		}
 		for _, out := range outs {
 			add(&outputs, out)
@@ -164,10 +163,9 @@ func (r *ACLChecker) needed() (need acl.Rights, names []string) {
 	return need, names
 }
 
-// onGroup asks with requests that are refused in any case and change nothing: a
-// broker looks at the rights first. A heartbeat of nobody is UNKNOWN_MEMBER_ID;
-// a producer id with a timeout of 0 is INVALID_TRANSACTION_TIMEOUT, before a
-// producer of that transactional id would be fenced.
+// onGroup sends invalid requests, which brokers authorize before they reject them. A
+// heartbeat from an unknown member changes nothing, and InitProducerID with timeout 0
+// fails before it could fence a producer.
 func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.Rights, err error) {
 	member := acl.Member(r.group)
 	beat := kmsg.NewPtrHeartbeatRequest()
@@ -204,11 +202,11 @@ func (r *ACLChecker) askProducer(ctx context.Context, id string) error {
 	return kerr.ErrorForCode(resp.ErrorCode)
 }
 
-// answered tells a broker's word from the lack of one.
+// answered reports whether the broker gave a final response.
 func answered(err error) bool {
 	if err == nil {
 		return true
 	}
-	told, ok := errors.AsType[*kerr.Error](err)
-	return ok && !told.Retriable
+	reported, ok := errors.AsType[*kerr.Error](err)
+	return ok && !reported.Retriable
 }

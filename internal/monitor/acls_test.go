@@ -9,8 +9,7 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// A right that is missing on a tenant's topic alone lets the others start; beside
-// one that ends the start it is named with it.
+// An ACL missing only on one tenant's topic does not fail the start.
 func TestWhatEndsAStart(t *testing.T) {
 	t.Parallel()
 	r := &ACLChecker{scopes: map[string]bool{"duplicates.acme": true}}

@@ -24,8 +24,6 @@ func (m *Gaps) Run(ctx context.Context) {
 	})
 }
 
-// gapsMetric shows by raw topic how many offsets nobody has acknowledged, as of
-// the last answer of PostgreSQL.
 func gapsMetric(reg prometheus.Registerer) func(open map[string]int64) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "dedup_gap_records_unacknowledged", Help: "Offsets of raw in gaps that nobody has acknowledged.",

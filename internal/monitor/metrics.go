@@ -12,6 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
+// BuildInfo exports the version of each running component.
 func BuildInfo(reg prometheus.Registerer, version string, components []string) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_build_info", Help: "1; the running version."}, []string{"version", "component"})
 	for _, component := range components {
@@ -20,23 +21,24 @@ func BuildInfo(reg prometheus.Registerer, version string, components []string) {
 	reg.MustRegister(g)
 }
 
-// MonthsMetric shows for how many days partitions exist.
+// MonthsMetric registers dedup_months_ahead_days and returns its setter.
 func MonthsMetric(reg prometheus.Registerer) func(days int) {
 	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_months_ahead_days", Help: "Days for which month partitions exist."})
 	reg.MustRegister(g)
 	return func(days int) { g.Set(float64(days)) }
 }
 
-// Observer is told of each call to a tier.
+// Observer records one call to a ledger tier.
 type Observer = func(tier string, took time.Duration, err error)
 
-// TierMetrics shows both tiers, by the gate through which they are asked.
+// TierMetrics counts and times calls by tier and ingress.
 type TierMetrics struct {
 	reg   prometheus.Registerer
 	calls *prometheus.CounterVec
 	took  *prometheus.HistogramVec
 }
 
+// NewTierMetrics registers the metrics of both tiers.
 func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMetrics {
 	m := &TierMetrics{
 		reg:   reg,
@@ -61,7 +63,6 @@ func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMet
 	return m
 }
 
-// gateLabel is a bounded label.
 func gateLabel(g ledger.Gate) string {
 	if g == ledger.GateAPI {
 		return "api"
@@ -69,7 +70,7 @@ func gateLabel(g ledger.Gate) string {
 	return "kafka"
 }
 
-// Observe is told of calls through a gate.
+// Observe returns the observer for an ingress.
 func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
 	for _, tier := range []string{ledger.TierHot, ledger.TierCold} {
 		m.took.WithLabelValues(tier, gateLabel(gate))
@@ -80,8 +81,8 @@ func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
 	}
 }
 
-// RegisterMismatches shows what the tiers of a gate have counted. They come later than their
-// observer.
+// RegisterMismatches exports an ingress's cache mismatches. It is separate from
+// Observe, which is needed to construct t.
 func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
 	m.reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "dedup_hot_disagreements_total", Help: "Live facts of another origin where PostgreSQL had no row; changes no verdict.",
@@ -89,8 +90,8 @@ func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
 	}, func() float64 { return float64(t.Stats().Witnesses[gate]) }))
 }
 
-// RequestMetrics shows what the API answers. Every status of every endpoint is born
-// at 0, or no alert could see the first one.
+// RequestMetrics counts and times API requests. Every series starts at 0, so that
+// alerts see its first increase.
 func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	labels := []string{"route", "method", "code"}
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_http_requests_total", Help: "Requests that an endpoint of the API answered."}, labels)
@@ -114,7 +115,7 @@ func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	}, nil
 }
 
-// ActionMetrics shows what people asked the API to do, each kind and outcome born at 0.
+// ActionMetrics counts operator actions. Every series starts at 0.
 func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "dedup_actions_total", Help: "Acts of people that the API was asked for, dry runs apart.",
@@ -128,7 +129,7 @@ func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
 	return func(kind, outcome string) { count.WithLabelValues(kind, outcome).Inc() }
 }
 
-// outcome is a bounded label; a refusal is an answer.
+// outcome maps err to a label. A rejection counts as ok, because the tier responded.
 func outcome(err error) string {
 	switch {
 	case err == nil, errors.Is(err, ledger.ErrClaimLost), errors.Is(err, ledger.ErrRejected):

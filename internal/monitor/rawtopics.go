@@ -12,9 +12,9 @@ import (
 	"dedupledger/topics/acl"
 )
 
-// errNoRawTopic is what a start waits for when nothing is there to filter.
 var errNoRawTopic = errors.New("no raw topic yet")
 
+// RequireRawTopic fails unless a raw topic is visible, and logs those that are.
 func (r *ACLChecker) RequireRawTopic(ctx context.Context, k config.Kafka, log *slog.Logger) error {
 	all, err := r.list(ctx)
 	if err != nil {

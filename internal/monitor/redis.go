@@ -32,7 +32,7 @@ func (m *Redis) Run(ctx context.Context) {
 	policy := ""
 	poll(ctx, m.Interval, func() {
 		if err := m.Check(ctx); err != nil {
-			m.Log.Debug("Redis was looked at", "error", err) // the circuit says what matters
+			m.Log.Debug("Redis was looked at", "error", err) // the circuit breaker logs outages
 		}
 		if st, err := m.Stats(ctx); err == nil {
 			evicted.Set(float64(st.EvictedKeys))

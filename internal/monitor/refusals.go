@@ -15,14 +15,12 @@ import (
 	"dedupledger/internal/connect"
 )
 
-// admissionKept is how long a refusal counts that was neither repeated nor
-// followed by a connection: its client is gone.
-const admissionKept = 2 * time.Minute
+// refusalTTL expires a refusal whose client has stopped retrying.
+const refusalTTL = 2 * time.Minute
 
-// Refusals hears of every connection that a Kafka client of the filter opens or
-// fails to. Clients try again by themselves and say nothing, so without it a
-// password that is wrong since an hour would show when the last old connection
-// ends.
+// Refusals tracks Kafka connections that fail on TLS or login. Clients retry silently,
+// so a wrong password would otherwise go unnoticed until the last old connection
+// closes.
 type Refusals struct {
 	explain func(error) error
 	log     *slog.Logger
@@ -33,17 +31,17 @@ type Refusals struct {
 }
 
 type refusal struct {
-	sentence string // told when it changes; why has ports, which differ each time
+	sentence string // compared for logging, because why contains ephemeral ports
 	why      string
 	at       time.Time
 }
 
+// NewRefusals tracks the errors that explain turns into a *connect.Refusal.
 func NewRefusals(explain func(error) error, log *slog.Logger) *Refusals {
 	return &Refusals{explain: explain, log: log, now: time.Now, refused: map[string]refusal{}}
 }
 
-// OnBrokerConnect is kgo.HookBrokerConnect: err is of the dial, of TLS or of the
-// login. A broker that is away is no matter of access and the cluster's own.
+// OnBrokerConnect implements kgo.HookBrokerConnect. It ignores unreachable brokers.
 func (a *Refusals) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
 	at := net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port)))
 	a.mu.Lock()
@@ -66,13 +64,13 @@ func (a *Refusals) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _
 	a.refused[at] = refusal{sentence: r.Sentence, why: why, at: a.now()}
 }
 
-// Reason is the refusal that holds now, or "".
+// Reason describes the current refusals, or returns "".
 func (a *Refusals) Reason() string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var all []string
 	for at, r := range a.refused {
-		if a.now().Sub(r.at) > admissionKept {
+		if a.now().Sub(r.at) > refusalTTL {
 			delete(a.refused, at)
 			continue
 		}

@@ -17,8 +17,7 @@ import (
 	"dedupledger/internal/connect/clients"
 )
 
-// TestAdmission: what holds is the last word of each broker; a broker that is
-// away is no refusal, and a refusal that nobody repeats is forgotten.
+// Each broker's latest result counts. Dial errors are ignored and old refusals expire.
 func TestAdmission(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1_700_000_000, 0)
@@ -35,26 +34,25 @@ func TestAdmission(t *testing.T) {
 	require.Regexp(t, `^one:9093: Kafka refuses the login of "dedup" by SCRAM-SHA-256: .*; two:9093: Kafka refuses`, a.Reason())
 	tell(one, nil)
 	require.Regexp(t, `^two:9093: Kafka refuses`, a.Reason())
-	now = now.Add(admissionKept + 1)
+	now = now.Add(refusalTTL + 1)
 	require.Empty(t, a.Reason())
 }
 
-// TestAdmissionIsToldOnce: a proxy takes connections for a broker that is away and
-// closes them; each try fails from another port, and that is nothing new.
+// Repeated failures that differ only in the source port are logged once.
 func TestAdmissionIsToldOnce(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	a := NewRefusals(func(err error) error { return clients.ExplainKafka(config.Kafka{}, err) }, slog.New(slog.NewTextHandler(&log, nil)))
 	tell := func(err error) { a.OnBrokerConnect(kgo.BrokerMetadata{Host: "one", Port: 9092}, 0, nil, err) }
-	told := func() int { return strings.Count(log.String(), "a connection to Kafka was refused") }
+	reported := func() int { return strings.Count(log.String(), "a connection to Kafka was refused") }
 	for port := range 5 {
 		tell(&net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: port + 1}, Err: syscall.ECONNRESET})
 	}
-	require.Equal(t, 1, told())
+	require.Equal(t, 1, reported())
 	require.Contains(t, a.Reason(), "read tcp :5: ", "the last word")
 	tell(kerr.SaslAuthenticationFailed)
-	require.Equal(t, 2, told(), "another reason is told")
+	require.Equal(t, 2, reported(), "another reason is told")
 	tell(nil)
 	tell(kerr.SaslAuthenticationFailed)
-	require.Equal(t, 3, told(), "and the same again, after a connection")
+	require.Equal(t, 3, reported(), "and the same again, after a connection")
 }

@@ -6,14 +6,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// ScopedRegisterer is a registerer whose collectors are taken out again at its end. Clients
-// of several sessions register theirs at once.
+// ScopedRegisterer remembers its collectors, so that a restarted processor can
+// register the same names. It is safe for concurrent use.
 type ScopedRegisterer struct {
 	prometheus.Registerer
 	mu  sync.Mutex
 	all []prometheus.Collector
 }
 
+// Register implements prometheus.Registerer.
 func (l *ScopedRegisterer) Register(c prometheus.Collector) error {
 	if err := l.Registerer.Register(c); err != nil {
 		return err
@@ -24,6 +25,7 @@ func (l *ScopedRegisterer) Register(c prometheus.Collector) error {
 	return nil
 }
 
+// MustRegister implements prometheus.Registerer.
 func (l *ScopedRegisterer) MustRegister(cs ...prometheus.Collector) {
 	l.Registerer.MustRegister(cs...)
 	l.mu.Lock()
@@ -31,6 +33,7 @@ func (l *ScopedRegisterer) MustRegister(cs ...prometheus.Collector) {
 	l.all = append(l.all, cs...)
 }
 
+// UnregisterAll removes every collector registered through l.
 func (l *ScopedRegisterer) UnregisterAll() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

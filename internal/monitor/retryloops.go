@@ -18,7 +18,7 @@ import (
 
 const (
 	leaseIntervals = 3  // polling intervals that a lease lasts
-	maxLoopLine    = 20 // loops that one look tells one by one
+	maxLoopLine    = 20 // loops logged individually per check
 	maxLoops       = 50 // flows of dedup_retry_loop_keys
 	maxTenants     = 200
 	otherLabel     = "other"
@@ -34,8 +34,8 @@ type LoopStore interface {
 	FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error)
 }
 
-// RetryLoops looks for retry loops and for what waits for a person. Of all processes
-// on a ledger one looks and shows the metrics.
+// RetryLoops detects partners that resend in a loop and counts items awaiting review.
+// A lease elects one process per ledger to do so.
 type RetryLoops struct {
 	ledger    LoopStore
 	threshold int64
@@ -44,9 +44,10 @@ type RetryLoops struct {
 	holder    uuid.UUID
 	open      *prometheus.GaugeVec
 	loops     *prometheus.GaugeVec
-	held      time.Time // when the lease was last taken, by our clock; zero: it is not ours
+	held      time.Time // local time of the last lease renewal; zero if not held
 }
 
+// NewRetryLoops registers the monitor's metrics. threshold is duplicates per key and hour.
 func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prometheus.Registerer, log *slog.Logger) *RetryLoops {
 	o := &RetryLoops{
 		ledger: l, interval: interval, threshold: int64(threshold), log: log.With("component", "lookout"), holder: uuid.New(),
@@ -61,17 +62,17 @@ func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prome
 	return o
 }
 
-// Run looks until ctx ends, and gives the lease back.
+// Run polls until ctx ends, then releases the lease.
 func (o *RetryLoops) Run(ctx context.Context) {
-	defer o.yield(ctx)
+	defer o.releaseLease(ctx)
 	poll(ctx, o.interval, func() {
-		if err := o.look(ctx); err != nil && ctx.Err() == nil {
-			o.log.Debug("retry loops and open items were not looked for", "error", err) // that PostgreSQL is away is told elsewhere
+		if err := o.check(ctx); err != nil && ctx.Err() == nil {
+			o.log.Debug("retry loops and open items were not looked for", "error", err) // Outage logs a PostgreSQL outage
 		}
 	})
 }
 
-func (o *RetryLoops) yield(ctx context.Context) {
+func (o *RetryLoops) releaseLease(ctx context.Context) {
 	if o.held.IsZero() {
 		return
 	}
@@ -82,7 +83,7 @@ func (o *RetryLoops) yield(ctx context.Context) {
 	}
 }
 
-func (o *RetryLoops) look(ctx context.Context) error {
+func (o *RetryLoops) check(ctx context.Context) error {
 	began := time.Now()
 	seen, now, held, err := o.ledger.HoldLookOut(ctx, o.holder, leaseIntervals*o.interval)
 	switch {
@@ -109,15 +110,15 @@ func (o *RetryLoops) look(ctx context.Context) error {
 	}
 	loops, watched := ledger.JudgeLoops(now, o.threshold, seen.Watched, resent)
 	storms, fresh := ledger.JudgeStorms(seen.Storms, hours)
-	o.tell(loops, storms, fresh)
-	o.tellEnds(seen, watched, storms)
-	show(o.open, openSeries(open))
-	show(o.loops, loopSeries(loops, storms))
-	return o.ledger.KeepLookOut(ctx, o.holder, &ledger.LookOut{Watched: watched, Storms: accountsOf(storms)})
+	o.logStarted(loops, storms, fresh)
+	o.logEnded(seen, watched, storms)
+	setSeries(o.open, openSeries(open))
+	setSeries(o.loops, loopSeries(loops, storms))
+	return o.ledger.KeepLookOut(ctx, o.holder, &ledger.LookOut{Watched: watched, Storms: scopesOf(storms)})
 }
 
-// tell says once of each loop who sends, and how often: never the key.
-func (o *RetryLoops) tell(loops []ledger.Looping, storms []ledger.FlowHours, fresh []string) {
+// logStarted logs the sender and rate of each new loop, never the key.
+func (o *RetryLoops) logStarted(loops []ledger.Looping, storms []ledger.FlowHours, fresh []string) {
 	loops = slices.DeleteFunc(slices.Clone(loops), func(l ledger.Looping) bool { return !l.Fresh })
 	for _, l := range loops[:min(len(loops), maxLoopLine)] {
 		o.log.Warn("a partner resends in a loop", "scope", l.Scope, "flow", l.Flow, "partner", msgkey.Sender(l.Key),
@@ -134,7 +135,7 @@ func (o *RetryLoops) tell(loops []ledger.Looping, storms []ledger.FlowHours, fre
 	}
 }
 
-func (o *RetryLoops) tellEnds(seen *ledger.LookOut, watched []ledger.Watched, storms []ledger.FlowHours) {
+func (o *RetryLoops) logEnded(seen *ledger.LookOut, watched []ledger.Watched, storms []ledger.FlowHours) {
 	now := map[[2]string]bool{}
 	for _, w := range watched {
 		now[[2]string{w.Scope, w.Key}] = !w.Since.IsZero()
@@ -145,13 +146,13 @@ func (o *RetryLoops) tellEnds(seen *ledger.LookOut, watched []ledger.Watched, st
 		}
 	}
 	for _, account := range seen.Storms {
-		if !slices.Contains(accountsOf(storms), account) {
+		if !slices.Contains(scopesOf(storms), account) {
 			o.log.Info("a flow repeats as usual again", "scope", account)
 		}
 	}
 }
 
-func accountsOf(storms []ledger.FlowHours) []string {
+func scopesOf(storms []ledger.FlowHours) []string {
 	var all []string
 	for _, s := range storms {
 		all = append(all, s.Account)
@@ -159,8 +160,8 @@ func accountsOf(storms []ledger.FlowHours) []string {
 	return all
 }
 
-// loopSeries are the keys in a loop by tenant and flow; a flow that repeats far
-// more than it used to counts as one, whatever its keys.
+// loopSeries counts looping keys by tenant and flow. A flow with a surge of duplicates
+// counts at least one.
 func loopSeries(loops []ledger.Looping, storms []ledger.FlowHours) map[[2]string]int64 {
 	series := map[[2]string]int64{}
 	for _, l := range loops {
@@ -183,11 +184,11 @@ func openSeries(open []ledger.OpenItems) map[[2]string]int64 {
 }
 
 // bounded keeps the largest series and adds up the rest under other labels.
-func bounded(series map[[2]string]int64, most int, other func(of [2]string) [2]string) map[[2]string]int64 {
+func bounded(series map[[2]string]int64, limit int, other func(of [2]string) [2]string) map[[2]string]int64 {
 	order := slices.SortedFunc(maps.Keys(series), func(a, b [2]string) int {
 		return cmp.Or(cmp.Compare(series[b], series[a]), slices.Compare(a[:], b[:]))
 	})
-	for _, of := range order[min(len(order), most):] {
+	for _, of := range order[min(len(order), limit):] {
 		n := series[of]
 		delete(series, of)
 		series[other(of)] += n
@@ -195,7 +196,7 @@ func bounded(series map[[2]string]int64, most int, other func(of [2]string) [2]s
 	return series
 }
 
-func show(g *prometheus.GaugeVec, series map[[2]string]int64) {
+func setSeries(g *prometheus.GaugeVec, series map[[2]string]int64) {
 	g.Reset()
 	for of, n := range series {
 		g.WithLabelValues(of[0], of[1]).Set(float64(n))

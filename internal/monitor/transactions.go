@@ -33,39 +33,36 @@ func parsePartition(s string) (rawPartition, error) {
 	return rawPartition{s[:i], int32(n)}, nil
 }
 
-// stable is where the last stable offset of a partition has stayed, although
-// records lie behind it.
-type stable struct {
+// stall is a last stable offset that trails the log end.
+type stall struct {
 	offset int64
-	behind int64 // records and markers from there to the end
+	unread int64 // records and markers from there to the end
 	since  time.Time
 }
 
-// pinned knows the raw partitions of this process whose last stable offset does
-// not move: a transaction of a producer is open there, and a read_committed
-// consumer gets nothing that lies behind its first record. Neither lag nor the age
-// of the oldest record tells of it, for nothing is fetched.
-type pinned struct {
+// stalls tracks last stable offsets that an open producer transaction holds back. Lag
+// metrics miss this, because read_committed consumers fetch nothing.
+type stalls struct {
 	desc *prometheus.Desc
 	now  func() time.Time
 
 	mu sync.Mutex
-	at map[rawPartition]stable
+	at map[rawPartition]stall
 }
 
-func newPinned() *pinned {
-	return &pinned{
+func newStalls() *stalls {
+	return &stalls{
 		desc: prometheus.NewDesc("dedup_pinned_seconds",
 			"Since when an open transaction keeps the records behind it from being read.", []string{"topic", "partition"}, nil),
-		now: time.Now, at: map[rawPartition]stable{},
+		now: time.Now, at: map[rawPartition]stall{},
 	}
 }
 
-// Describe names the metric.
-func (p *pinned) Describe(ch chan<- *prometheus.Desc) { ch <- p.desc }
+// Describe implements prometheus.Collector.
+func (p *stalls) Describe(ch chan<- *prometheus.Desc) { ch <- p.desc }
 
-// Collect shows the partitions that are pinned; there is no series of others.
-func (p *pinned) Collect(ch chan<- prometheus.Metric) {
+// Collect exports one series per stalled partition.
+func (p *stalls) Collect(ch chan<- prometheus.Metric) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for w, s := range p.at {
@@ -74,20 +71,19 @@ func (p *pinned) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// look takes what the brokers say of the partitions: their last stable offsets,
-// asked first, and their ends. Asked the other way round, a partition that is
-// written to would seem to have records behind an offset of before.
-func (p *pinned) look(parts []rawPartition, stables, ends kadm.ListedOffsets) {
+// update records the listed offsets. A stall keeps its start time while its offset is
+// unchanged.
+func (p *stalls) update(parts []rawPartition, stables, ends kadm.ListedOffsets) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	now := make(map[rawPartition]stable, len(p.at))
+	now := make(map[rawPartition]stall, len(p.at))
 	for _, w := range parts {
 		s, ok1 := stables.Lookup(w.topic, w.number)
 		e, ok2 := ends.Lookup(w.topic, w.number)
 		if !ok1 || !ok2 || s.Err != nil || e.Err != nil || s.Offset < 0 || s.Offset >= e.Offset {
 			continue
 		}
-		at := stable{offset: s.Offset, behind: e.Offset - s.Offset, since: p.now()}
+		at := stall{offset: s.Offset, unread: e.Offset - s.Offset, since: p.now()}
 		if was, ok := p.at[w]; ok && was.offset == s.Offset {
 			at.since = was.since
 		}
@@ -96,17 +92,17 @@ func (p *pinned) look(parts []rawPartition, stables, ends kadm.ListedOffsets) {
 	p.at = now
 }
 
-// longerThan says in words what has been pinned for longer than a limit.
-func (p *pinned) longerThan(limit time.Duration) (said []string) {
+// longerThan describes the stalls older than limit.
+func (p *stalls) longerThan(limit time.Duration) (lines []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for w, s := range p.at {
 		if age := p.now().Sub(s.since); age > limit {
-			said = append(said, fmt.Sprintf("%s: a transaction that is open at offset %d keeps %d behind it from being read, for %s", w, s.offset, s.behind, age.Round(time.Second)))
+			lines = append(lines, fmt.Sprintf("%s: a transaction that is open at offset %d keeps %d behind it from being read, for %s", w, s.offset, s.unread, age.Round(time.Second)))
 		}
 	}
-	slices.Sort(said)
-	return said
+	slices.Sort(lines)
+	return lines
 }
 
 // OpenTransactions reports producer transactions that block raw partitions.
@@ -129,24 +125,24 @@ type OffsetLister interface {
 
 // Run polls until ctx ends.
 func (m *OpenTransactions) Run(ctx context.Context) {
-	p := newPinned()
+	p := newStalls()
 	m.Registry.MustRegister(p)
 	m.Report(func() []string { return p.longerThan(m.Limit) })
-	told := false
+	logged := false
 	poll(ctx, m.Interval, func() {
-		if err := p.ask(ctx, m.Kafka, m.Partitions()); err != nil {
+		if err := p.refresh(ctx, m.Kafka, m.Partitions()); err != nil {
 			m.Log.Debug("open transactions on raw topics were not looked at", "error", err)
 		}
 		why := p.longerThan(m.Limit)
-		if len(why) > 0 && !told {
+		if len(why) > 0 && !logged {
 			m.Log.Warn("a transaction stays open on a raw topic; what lies behind it is not read", "partitions", why)
 		}
-		told = len(why) > 0
+		logged = len(why) > 0
 	})
 }
 
-// ask asks the brokers and looks.
-func (p *pinned) ask(ctx context.Context, adm OffsetLister, running []string) error {
+// refresh lists the last stable offsets, then the log ends, and records them.
+func (p *stalls) refresh(ctx context.Context, adm OffsetLister, running []string) error {
 	var parts []rawPartition
 	var names []string
 	for _, name := range running {
@@ -159,7 +155,7 @@ func (p *pinned) ask(ctx context.Context, adm OffsetLister, running []string) er
 		}
 	}
 	if len(names) == 0 {
-		p.look(nil, nil, nil)
+		p.update(nil, nil, nil)
 		return nil
 	}
 	stables, err1 := adm.ListCommittedOffsets(ctx, names...)
@@ -167,6 +163,6 @@ func (p *pinned) ask(ctx context.Context, adm OffsetLister, running []string) er
 	if err := errors.Join(err1, err2); err != nil {
 		return fmt.Errorf("listing offsets of %v: %w", names, err)
 	}
-	p.look(parts, stables, ends)
+	p.update(parts, stables, ends)
 	return nil
 }

@@ -12,8 +12,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// earlyRepeats do not wait for their second. Fewer at a time cost PostgreSQL more in all.
-const earlyRepeats = 2000
+// earlyFlush is the number of buffered duplicates that triggers an early flush.
+// Smaller flushes cost PostgreSQL more overall.
+const earlyFlush = 2000
 
 // Store is PostgreSQL.
 type Store interface {
@@ -44,9 +45,8 @@ type Options struct {
 	OnStop func(name string, stop func(context.Context) error)
 }
 
-// calls answers the API: SEEN by Redis where that can tell, all else by PostgreSQL,
-// those of one ledger scope together. Facts of what is committed go to Redis. At a
-// stop what Redis answered is counted before its parts are closed.
+// Start builds the registration path. Its shutdown steps flush the duplicates that
+// Redis answered, so they must run before the tiers close.
 func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 	log := o.Log.With("component", "api")
 	var counter ledger.Repeater = o.Store
@@ -55,43 +55,43 @@ func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 		counter = drain.Ahead(counter)
 	}
 	repeats := ledger.NewRepeats(ledger.RepeatsConfig{
-		Early: earlyRepeats, Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
+		Early: earlyFlush, Cold: counter, Confirm: o.Tiers.Confirm, Keep: o.Config.Sightings.KeepPerKey, Log: log, Wait: o.Config.HTTP.CallTimeout / 4,
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: timely{ledger.NewGatherer(ledger.GatherConfig{Next: &observed{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout})},
+		Next: deadlineCaller{ledger.NewGatherer(ledger.GatherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout})},
 		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
 	o.OnStop("closed rows for Redis", h.Close)
-	showRepeats(o.Registry, repeats, h)
+	registerDuplicateMetrics(o.Registry, repeats, h)
 	if drain != nil {
 		o.admitScopes(ctx, h)
 	}
 	return h
 }
 
-// observed is PostgreSQL with its calls in the metrics.
-type observed struct {
+// measuredCaller records PostgreSQL calls in the metrics.
+type measuredCaller struct {
 	next    ledger.Caller
 	observe func(tier string, took time.Duration, err error)
 }
 
-// Call is ledger.Caller.
-func (o *observed) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+// Call implements ledger.Caller.
+func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
 	start := time.Now()
 	answer, err := o.next.Call(ctx, calls)
 	o.observe(ledger.TierCold, time.Since(start), err)
 	return answer, err
 }
 
-// timely answers when its caller's time is over. A statement that was sent is never
-// cancelled, so PostgreSQL may keep it longer than that. It stands behind what Redis
-// answers: of a batch that is answered, whatever PostgreSQL keeps.
-type timely struct{ next ledger.Caller }
+// deadlineCaller returns at the caller's deadline, although the statement is never cancelled
+// and may still commit. It wraps only PostgreSQL, so a batch keeps the answers that
+// Redis gave.
+type deadlineCaller struct{ next ledger.Caller }
 
-// Call is ledger.Caller.
-func (b timely) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+// Call implements ledger.Caller.
+func (b deadlineCaller) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
 	type outcome struct {
 		answer *ledger.CallAnswer
 		err    error

@@ -20,12 +20,12 @@ func (f callerFunc) Call(ctx context.Context, calls []ledger.Call) (*ledger.Call
 	return f(ctx, calls)
 }
 
-// TestTimely: a statement that PostgreSQL keeps holds no caller up.
+// A slow statement does not delay the caller past its deadline.
 func TestTimely(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})
-		b := timely{callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) {
+		b := deadlineCaller{callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) {
 			<-goOn
 			return &ledger.CallAnswer{}, nil
 		})}
@@ -47,7 +47,7 @@ func TestObserved(t *testing.T) {
 	lost := errors.New("lost")
 	var seen []string
 	for _, want := range []error{nil, lost} {
-		o := &observed{
+		o := &measuredCaller{
 			next:    callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) { return nil, want }),
 			observe: func(tier string, _ time.Duration, err error) { seen = append(seen, fmt.Sprint(tier, " ", err)) },
 		}

@@ -15,8 +15,7 @@ type ClockSync struct {
 	Interval time.Duration
 }
 
-// Run keeps the time by which Redis answers, also while no call reaches
-// PostgreSQL: a process that was idle until PostgreSQL went away still says SEEN.
+// Run calls Sync every interval until ctx ends.
 func (c *ClockSync) Run(ctx context.Context) {
 	for tick := time.Tick(c.Interval); ; {
 		select {
@@ -28,7 +27,7 @@ func (c *ClockSync) Run(ctx context.Context) {
 	}
 }
 
-// Sync leaves the reading of before where PostgreSQL is away, of which others tell.
+// Sync reads the clock once. It keeps the last value if the query fails.
 func (c *ClockSync) Sync(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.Interval)
 	defer cancel()

@@ -9,22 +9,22 @@ import (
 	"dedupledger/ledger"
 )
 
-// drain brings what Redis answered NEW into PostgreSQL; nil where no rule says
-// durability: fast, so that nobody else needs rights on streams.
+// drain copies keys that Redis answered NEW into PostgreSQL. It returns nil unless a
+// flow has durability: fast, so other installations need no stream permissions.
 func (o *Options) drain(log *slog.Logger) *ledger.Drain {
 	if o.Config.FastQueue() == 0 {
-		showDrain(o.Registry, func() ledger.DrainStats { return ledger.DrainStats{} })
+		registerDrainMetrics(o.Registry, func() ledger.DrainStats { return ledger.DrainStats{} })
 		return nil
 	}
 	log.Warn("some flows have durability: fast: where Redis forgets a key, it is NEW again")
 	d := ledger.NewDrain(ledger.DrainConfig{Queue: o.Cache, Cold: o.Store, Confirm: o.Tiers.Confirm, Log: log})
 	o.OnStop("rows of durability fast", func(ctx context.Context) error { d.Close(ctx); return nil })
-	showDrain(o.Registry, d.Stats)
+	registerDrainMetrics(o.Registry, d.Stats)
 	return d
 }
 
-// admitScopes lets Redis answer from the first call on. Otherwise a process that starts under
-// load sends all its calls to connections of PostgreSQL that are still to be opened.
+// admitScopes preloads the known scopes. Otherwise a process started under load would
+// send every request to a cold PostgreSQL pool.
 func (o *Options) admitScopes(ctx context.Context, h *ledger.HotCaller) {
 	ctx, cancel := context.WithTimeout(ctx, o.Config.Postgres.StatementTimeout)
 	defer cancel()
@@ -37,7 +37,7 @@ func (o *Options) admitScopes(ctx context.Context, h *ledger.HotCaller) {
 	}
 }
 
-func showDrain(reg prometheus.Registerer, stats func() ledger.DrainStats) {
+func registerDrainMetrics(reg prometheus.Registerer, stats func() ledger.DrainStats) {
 	byOutcome(reg, prometheus.CounterOpts{
 		Name: "dedup_fast_calls_total", Help: "Calls of durability fast that Redis answered NEW, or left to PostgreSQL.",
 	}, map[string]func() int64{

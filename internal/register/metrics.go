@@ -6,9 +6,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// showRepeats shows what Redis answered to callers of the API and PostgreSQL is still
-// to be told, and of which closed rows Redis is still to be told.
-func showRepeats(reg prometheus.Registerer, r *ledger.Repeats, h *ledger.HotCaller) {
+// registerDuplicateMetrics exports the duplicate buffer and the tombstone retry queue.
+func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.Repeats, h *ledger.HotCaller) {
 	byOutcome(reg, prometheus.CounterOpts{
 		Name: "dedup_hot_repeats_total", Help: "Repeats that Redis answered to callers, by what became of them.",
 	}, map[string]func() int64{
@@ -33,7 +32,7 @@ func showRepeats(reg prometheus.Registerer, r *ledger.Repeats, h *ledger.HotCall
 	)
 }
 
-// byOutcome shows counts that are kept elsewhere as one counter with the label outcome.
+// byOutcome exports counts as one counter with an outcome label.
 func byOutcome(reg prometheus.Registerer, opts prometheus.CounterOpts, counts map[string]func() int64) {
 	for outcome, count := range counts {
 		opts.ConstLabels = prometheus.Labels{"outcome": outcome}

@@ -12,7 +12,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// flushTimes tells when repeats reach the ledger.
+// flushTimes records when duplicates reach the ledger.
 type flushTimes chan time.Time
 
 func (f flushTimes) Repeat(_ context.Context, flush *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
@@ -20,8 +20,7 @@ func (f flushTimes) Repeat(_ context.Context, flush *ledger.RepeatFlush) (*ledge
 	return &ledger.RepeatAnswer{Now: time.Now(), Retry: make([]int64, len(flush.Rows))}, nil
 }
 
-// TestRepeatsAreHeldForASecond at most, which is what a killed process loses; on a clock
-// that a busy machine does not move.
+// Duplicate counts are buffered for at most a second, which bounds what a crash loses.
 func TestRepeatsAreHeldForASecond(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

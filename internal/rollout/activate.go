@@ -14,30 +14,30 @@ import (
 	"dedupledger/ledger"
 )
 
-// ActivateOptions are what `dedup config activate` is asked for.
+// ActivateOptions are the inputs of `dedup config activate`.
 type ActivateOptions struct {
 	Config *config.Config
 	Actor  string
 	Reason string
 	DryRun bool
-	// Say is told how far long work is.
+	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
 
-// Activation tells what activating came to, or would come to.
+// Activation is the result of an activation or a dry run.
 type Activation struct {
 	Fingerprint string      `json:"fingerprint"`
-	Was         string      `json:"was,omitempty"` // the active one until now; "" where none was
+	Was         string      `json:"was,omitempty"` // the previously active fingerprint, if any
 	Activated   bool        `json:"activated"`
 	Differences []string    `json:"differences,omitempty"`
 	Live        int64       `json:"liveKeys"` // in the whole ledger
-	Lost        int64       `json:"lost"`     // of these: not found by the new rules
-	Unsure      int64       `json:"unsure"`   // may get another key first
+	Lost        int64       `json:"lost"`     // live keys that the new rules cannot match
+	Unsure      int64       `json:"unsure"`   // live keys whose resend may get a different key
 	Groups      []LostGroup `json:"groups,omitempty"`
-	dryRun      bool        // only shown
+	dryRun      bool
 }
 
-// LostGroup are live keys that have most in common and are not found, or may not be.
+// LostGroup counts the affected live keys of one scope, flow and scheme.
 type LostGroup struct {
 	Scope  string `json:"ledgerScope"`
 	Flow   string `json:"flow"`
@@ -63,7 +63,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	}
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
 	if active.Fingerprint == ours.Fingerprint {
-		return out, nil // a second time changes nothing
+		return out, nil // already active
 	}
 	var was *rules.Set
 	if active.Text != nil {
@@ -72,7 +72,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		}
 		theirs, err := rules.ParseMaking(active.Text)
 		if err == nil {
-			was, _ = theirs.Rules() // nil: of another version; then nobody knows what made the keys
+			was, _ = theirs.Rules() // nil if written by an incompatible version
 		}
 	}
 	keys, err := l.LiveKeys(ctx, func(month time.Time) { o.Say("reading the live keys of %s", month.Format("2006-01")) })
@@ -116,7 +116,7 @@ func (a *Activation) count(set, was *rules.Set, keys []ledger.LiveKeys) {
 // shownGroups are printed; all are in the JSON.
 const shownGroups = 20
 
-// Print tells it as text.
+// Print writes the result as text.
 func (a *Activation) Print(w io.Writer) error {
 	if a.Was == a.Fingerprint {
 		_, err := fmt.Fprintf(w, "the rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
@@ -126,7 +126,7 @@ func (a *Activation) Print(w io.Writer) error {
 	if was == "" {
 		was = "none"
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // Flush has the error of all
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // Flush returns any write error
 	_, _ = fmt.Fprintf(t, "fingerprint %s, active until now: %s\n", a.Fingerprint, was)
 	for _, d := range a.Differences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)

@@ -10,23 +10,22 @@ import (
 	"dedupledger/ledger"
 )
 
-// ImportGuard is the ledger as long as the rules that make keys are the active ones, as
-// for the filter: keys by other rules would be in a ledger scope, and of a form, in
-// which the filter does not look. On an empty ledger they become the active ones;
-// else the filter that comes next would find keys that nobody knows the rules of.
+// ImportGuard allows imports only while Rules are active, since the filter would never
+// match keys made by other rules. On an empty ledger it activates Rules, so that the
+// imported keys have known rules.
 type ImportGuard struct {
 	importer.Ledger
 	Store
 	Rules    *KeyRules
 	Interval time.Duration
 	DryRun   bool
-	looked   time.Time
+	checked  time.Time
 }
 
-// Import looks at the rules first, every few seconds: others may be made active
-// while a long file is read.
+// Import rechecks the rules once per Interval, because they can change during a long
+// import.
 func (r *ImportGuard) Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error) {
-	if time.Since(r.looked) > r.Interval {
+	if time.Since(r.checked) > r.Interval {
 		if err := r.Check(ctx); err != nil {
 			return nil, err
 		}
@@ -34,6 +33,7 @@ func (r *ImportGuard) Import(ctx context.Context, in *ledger.Import) ([]ledger.I
 	return r.Ledger.Import(ctx, in)
 }
 
+// Check fails unless Rules are active.
 func (r *ImportGuard) Check(ctx context.Context) error {
 	active, err := r.ActiveRules(ctx)
 	if err == nil && active.Empty {
@@ -48,6 +48,6 @@ func (r *ImportGuard) Check(ctx context.Context) error {
 	if why := r.Rules.Mismatch(&active); why != "" {
 		return errors.New("not importing: " + why)
 	}
-	r.looked = time.Now()
+	r.checked = time.Now()
 	return nil
 }

@@ -12,13 +12,14 @@ import (
 	"dedupledger/ledger"
 )
 
-// KeyRules is what makes keys in this process.
+// KeyRules are the settings that determine a message's keys.
 type KeyRules struct {
 	definition  rules.Making
 	Fingerprint string
-	text        []byte // as the ledger keeps it
+	text        []byte // as stored in the ledger
 }
 
+// NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	m := KeyRules{definition: set.Making(c.MakesKeys()...)}
 	m.Fingerprint = m.definition.Fingerprint()
@@ -33,7 +34,7 @@ func (m *KeyRules) rules() ledger.Rules {
 	return ledger.Rules{Fingerprint: m.Fingerprint, Text: m.text}
 }
 
-// Mismatch says why this process may not filter while those rules are active, or "".
+// Mismatch explains how m differs from the active rules, or returns "".
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	const repair = "; `dedup config activate --dry-run` tells what that would mean, `dedup config activate` makes those of this configuration active"
 	switch active.Fingerprint {

@@ -29,7 +29,7 @@ func configured(t *testing.T, text string) (*config.Config, *rules.Set, KeyRules
 	return c, set, m
 }
 
-// TestWhyAProcessIsNotReady: it names the rule and the line of both.
+// A mismatch names the rule and its line in both configurations.
 func TestWhyAProcessIsNotReady(t *testing.T) {
 	t.Parallel()
 	_, _, old := configured(t, "flows:\n  - {match: 'acme:*', extractors: [header, edifact]}\n")
@@ -77,8 +77,7 @@ func TestActivationCountsWhatIsNotFound(t *testing.T) {
 	require.Contains(t, text.String(), "are the active ones\n")
 }
 
-// TestWindowBelowRawRetention: a start tells the window, its line and how long raw is
-// kept; nothing is said where they do not contradict each other.
+// The warning names the window, its line and the retention.
 func TestWindowBelowRawRetention(t *testing.T) {
 	t.Parallel()
 	said := func(text string) string {

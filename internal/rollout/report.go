@@ -9,8 +9,8 @@ import (
 	"dedupledger/internal/rules"
 )
 
-// configInfo shows the fingerprint: two values among processes are two sets of
-// rules at work.
+// RegisterMetric exports the fingerprint, so that processes with different rules stand
+// out.
 func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_config_info", Help: "1; fingerprint of the rules that make keys."}, []string{"fingerprint"})
 	g.WithLabelValues(m.Fingerprint).Set(1)
@@ -20,8 +20,8 @@ func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
 // maxWindows bounds the series of dedup_flow_window_seconds.
 const maxWindows = 100
 
-// RegisterWindows shows how long a key is remembered, to draw ages against: the first
-// rules that set a window. Of two for the same the first one holds.
+// RegisterWindows exports each rule's window. Of two rules with the same selector, the
+// first wins.
 func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "dedup_flow_window_seconds", Help: "Window of a rule, by its match and key; the first 100 rules that set one.",
@@ -38,7 +38,7 @@ func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
 	reg.MustRegister(g)
 }
 
-// warnObserving says once which rules are not enforced.
+// WarnObserving logs and counts the rules that are not enforced.
 func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) {
 	all := set.Observing()
 	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules with mode: observe: repeats of what they apply to are in clean, marked."})
@@ -50,8 +50,8 @@ func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) 
 	}
 }
 
-// warnWindows says where the shortest window lies below raw retention: a resend
-// older than that is NEW again while its original can still be read.
+// WarnShortWindow warns if a resend can be NEW again while its original is still in
+// the raw topic.
 func WarnShortWindow(log *slog.Logger, c *config.Config, set *rules.Set) {
 	shortest, _ := set.Windows()
 	if r := c.Topics.Create.RawRetention; shortest.Set && shortest.Value < r {

@@ -9,8 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestShowWindows: of two rules for the same the first one holds, and many rules
-// make no more series than a hundred.
+// The first of two equal selectors wins, and the number of series is capped.
 func TestShowWindows(t *testing.T) {
 	t.Parallel()
 	var flows strings.Builder
@@ -32,7 +31,7 @@ func TestShowWindows(t *testing.T) {
 	require.Len(t, gathered(t, reg), maxWindows)
 }
 
-// gathered are the values of the one metric there is, by its labels match and key.
+// gathered returns the only metric's values by match and key.
 func gathered(t *testing.T, reg *prometheus.Registry) map[string]float64 {
 	t.Helper()
 	families, err := reg.Gather()

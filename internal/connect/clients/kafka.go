@@ -22,46 +22,38 @@ import (
 
 const kafkaDial = 10 * time.Second
 
-// When a broker is lost every request to it fails until the others have elected
-// leaders and coordinators, after broker.session.timeout.ms and then some. The
-// defaults of the client (a look at the metadata every 5 s, a wait that doubles to
-// 5 s) let it find out seconds later, one thing after the other:
-//
-//	the metadata is read right before the election, and names the dead leader
-//	5 s later it names the new one; the outputs are produced
-//	the offsets go to the coordinator that was; asked again after 1, 2, 4, 5 s
-//
-// Kafka's own clients ask again after 100 ms, doubling to 1 s (KIP-580).
+// After a broker fails, a client must find the new leaders and then the new
+// coordinator. With franz-go's defaults each step can add 5 s. These limits match
+// Kafka's own clients (KIP-580).
 const (
-	retryLeast  = 100 * time.Millisecond
-	retryMost   = time.Second
-	metadataAge = time.Second // at least, until it is read again
-	// tries of a request: more than fit into the client's 30 s, which bound it.
-	tries = 100
+	retryMin    = 100 * time.Millisecond
+	retryMax    = time.Second
+	metadataAge = time.Second // minimum time between metadata refreshes
+	// maxRetries is high enough that the client's 30 s retry timeout ends a request first.
+	maxRetries = 100
 )
 
-// retryAfter is the wait before a request is sent for the nth time more, with
-// jitter.
+// retryAfter returns the wait before retry n. Jitter only shortens it, so the cap
+// holds.
 func retryAfter(n int) time.Duration {
-	wait := min(retryLeast<<min(max(n-1, 0), 8), retryMost)
+	wait := min(retryMin<<min(max(n-1, 0), 8), retryMax)
 	return wait - rand.N(wait/5) //nolint:gosec // jitter
 }
 
-// KafkaOptions are what every Kafka client of the program needs: where the
-// brokers are, TLS and the login. Files are read for each connection.
+// KafkaOptions sets brokers, TLS and SASL. Secret files are read for each connection.
 func KafkaOptions(k config.Kafka) []kgo.Opt {
 	d := &net.Dialer{Timeout: kafkaDial}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(k.Brokers...),
 		kgo.MetadataMinAge(metadataAge),
 		kgo.RetryBackoffFn(retryAfter),
-		kgo.RequestRetries(tries),
+		kgo.RequestRetries(maxRetries),
 		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := k.TLS.Dial(ctx, d, network, addr)
 			if err != nil {
 				return nil, err
 			}
-			// Not all at once: they were opened at once.
+			// Jitter keeps connections opened together from expiring together.
 			return connect.NewAging(conn, k.ConnectionLifetime-rand.N(k.ConnectionLifetime/10), time.Now), nil //nolint:gosec // jitter
 		}),
 	}
@@ -94,7 +86,7 @@ func scramAuth(s config.SASL) func(context.Context) (scram.Auth, error) {
 	}
 }
 
-// ExplainKafka gives an error of a Kafka client its sentence.
+// ExplainKafka adds the cause and fix to a Kafka connection error.
 func ExplainKafka(k config.Kafka, err error) error {
 	switch {
 	case err == nil:
@@ -113,7 +105,7 @@ func ExplainKafka(k config.Kafka, err error) error {
 	}.Explain(err)
 }
 
-// principal is who is to be granted what is missing.
+// Principal identifies the client in commands that grant ACLs.
 func Principal(k config.Kafka) acl.Principal {
 	return acl.Principal{Name: k.Principal(), Bootstrap: strings.Join(k.Brokers, ",")}
 }

@@ -10,9 +10,7 @@ import (
 	"dedupledger/internal/config"
 )
 
-// TestClientsFindNewLeadersSoon: a client that waits for an election asks again
-// within a second, and not before a tenth of it has passed; how long it asks is
-// bounded by the time, not by how often.
+// Retries are 0.1 to 1 s apart and limited by time, not by count.
 func TestClientsFindNewLeadersSoon(t *testing.T) {
 	t.Parallel()
 	cl, err := kgo.NewClient(append(KafkaOptions(config.Kafka{Brokers: []string{"127.0.0.1:1"}, ConnectionLifetime: time.Hour}), kgo.MetadataMaxAge(20*time.Second))...)
@@ -22,14 +20,14 @@ func TestClientsFindNewLeadersSoon(t *testing.T) {
 	after, ok := cl.OptValue(kgo.RetryBackoffFn).(func(int) time.Duration)
 	require.True(t, ok)
 	total, last := time.Duration(0), time.Duration(0)
-	for n := range tries + 1 {
+	for n := range maxRetries + 1 {
 		wait := after(n)
-		require.GreaterOrEqual(t, wait, retryLeast*4/5, n)
-		require.LessOrEqual(t, wait, retryMost, n)
+		require.GreaterOrEqual(t, wait, retryMin*4/5, n)
+		require.LessOrEqual(t, wait, retryMax, n)
 		require.GreaterOrEqual(t, wait, last*4/5, "it does not shrink but by jitter: %d", n)
 		total, last = total+wait, wait
 	}
-	require.InDelta(t, retryMost.Seconds(), last.Seconds(), 0.2)
-	const most = 30 * time.Second // of the client, from the first try to the last
+	require.InDelta(t, retryMax.Seconds(), last.Seconds(), 0.2)
+	const most = 30 * time.Second // the client's retry timeout
 	require.Greater(t, total, 2*most)
 }

@@ -13,8 +13,7 @@ import (
 	"dedupledger/internal/connect"
 )
 
-// ExplainRedis gives an error of a connection to Redis its sentence, or "". Redis
-// never stops the filter, so there is no more to it than the words.
+// ExplainRedis returns the cause and fix of a Redis login or TLS error, or "".
 func ExplainRedis(r config.Redis, err error) string {
 	if redis.IsAuthError(err) {
 		return fmt.Sprintf("Redis refuses the login of %q: check redis.username and redis.password_file", r.Username)

@@ -12,28 +12,27 @@ import (
 	"time"
 )
 
-// Refusal is a connection that was refused, with the repair.
+// Refusal is a connection error with its cause and fix.
 type Refusal struct {
 	Sentence string // what is wrong, and what to do
-	// Mends says that waiting may help: a file that is being replaced, a server
-	// that is starting.
-	Mends bool
-	Err   error
+	// Retriable is true if a retry may succeed, as during a rotation or a server start.
+	Retriable bool
+	Err       error
 }
 
 func (r *Refusal) Error() string { return r.Sentence + ": " + r.Err.Error() }
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// Service is whose connections are explained.
+// Service describes a server for Explain.
 type Service struct {
 	Name string // "Kafka"
 	TLS  TLS
-	// What the settings are called where a user writes them.
+	// Names of the settings, as users write them.
 	Switch, CA, Cert, ServerName string
 }
 
-// Explain gives an error of a connection its sentence, by its type. What it
-// does not know it returns as it is.
+// Explain wraps a recognised connection error in a Refusal and returns others
+// unchanged.
 func (s Service) Explain(err error) error {
 	if err == nil {
 		return nil
@@ -50,7 +49,7 @@ func (s Service) Explain(err error) error {
 	return s.connection(err)
 }
 
-// certificate explains why we do not take the server's certificate.
+// certificate explains why the server's certificate failed verification.
 func (s Service) certificate(err error) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		if s.TLS.CAFile == "" {
@@ -95,7 +94,7 @@ func names(c *x509.Certificate) string {
 
 func day(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// connection explains what the server does not take.
+// connection explains why the server rejected the connection.
 func (s Service) connection(err error) error {
 	refused := isAlert(err)
 	_, plain := errors.AsType[*PlainToTLSError](err)
@@ -128,8 +127,8 @@ func isAlert(err error) bool {
 	return ok && op.Op == "remote error"
 }
 
-// Permanent reports whether waiting does not help.
+// Permanent reports whether err is a Refusal that no retry can fix.
 func Permanent(err error) bool {
 	r, ok := errors.AsType[*Refusal](err)
-	return ok && !r.Mends
+	return ok && !r.Retriable
 }
