@@ -74,7 +74,7 @@ func TestDoctorOnAHealthySetUp(t *testing.T) {
 	b.awaitStable(t, 2)
 	said := b.doctor(t, 0)
 	requireFindings(t, said, "ok kafka 1 broker", "transactions work (tried: begin, produce, abort on "+b.clean[0]+")",
-		"ok topics "+b.raw[0]+" 2, "+b.clean[0]+" 2, "+b.duplicates+" 2", "ok acl all rights of the filter are there", "ok redis takes facts",
+		"ok topics "+b.raw[0]+" 2, "+b.clean[0]+" 2, "+b.duplicates+" 2", "ok acl the filter has all required ACLs", "ok redis accepts writes",
 		"ok clocks this machine and Kafka, PostgreSQL, Redis within 2s", "ok group "+b.group+" is stable, 2 sessions",
 		"ok positions 2 partitions exact", "ok months", "ok witness", "warn postgres no synchronous standby", "0 failures")
 	f.term(t)
@@ -127,17 +127,17 @@ func TestDoctorTellsPositions(t *testing.T) {
 
 	first, second := b.raw[0]+"/0", b.raw[0]+"/1"
 	held := []string{
-		"FAIL positions " + first + " held: offset deleted, and " + b.clean[0] + "/0 starts at",
+		"FAIL positions " + first + " blocked: offset deleted, and " + b.clean[0] + "/0 starts at",
 		"repair: dedup repair " + first + " --assume committed|aborted --reason ...",
-		"warn positions " + second + ": another tool set offset 0. Not obeyed",
-		"to pass over: dedup skip " + second + " --to OFFSET --reason ...", "1 failure",
+		"warn positions " + second + ": another tool set offset 0. The filter ignores this",
+		"To skip records: dedup skip " + second + " --to OFFSET --reason ...", "1 failure",
 	}
 	requireFindings(t, b.doctor(t, 1), append(held, "warn group "+b.group+" has no member")...)
 	requireFindings(t, b.doctor(t, 1, "--drained"), held[0])
 	f = b.launch(t, 0)
 	f.awaitHeld(t, first, "outputs_gone")
 	b.awaitStable(t, 2)
-	requireFindings(t, b.doctor(t, 1), append(held[:3:3], "went on behind its last committed output", "ok group "+b.group+" is stable")...)
+	requireFindings(t, b.doctor(t, 1), append(held[:3:3], "resumed after its last committed output", "ok group "+b.group+" is stable")...)
 	f.term(t)
 }
 
@@ -166,7 +166,7 @@ func TestDoctorTellsLedgerAndRedis(t *testing.T) {
 	b.asOwner(t, "drop table "+month)
 
 	said := b.doctor(t, 1)
-	requireFindings(t, said, "warn redis maxmemory-policy allkeys-lru: verdicts stay right, hot answers get fewer",
+	requireFindings(t, said, "warn redis maxmemory-policy allkeys-lru: evictions send more requests to PostgreSQL",
 		"FAIL months "+month+" is missing", "repair: dedup migrate up", "1 failure")
 	require.NotContains(t, said, "deep")
 	said = b.doctor(t, 1, "--deep")

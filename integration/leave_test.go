@@ -17,7 +17,7 @@ import (
 func (b *bundle) leave(t *testing.T, f *filter) {
 	t.Helper()
 	b.command(t, nil, "run", "--leave", strconv.Itoa(f.child.PID()))
-	f.awaitLog(t, "told to leave")
+	f.awaitLog(t, "leave requested")
 }
 
 // instances are the static members of the group, with the number of partitions

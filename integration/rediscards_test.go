@@ -119,7 +119,7 @@ func TestRedisMayEvict(t *testing.T) {
 	require.NoError(t, c.ConfigSet(t.Context(), "maxmemory-policy", "allkeys-lru").Err())
 	b := newBundle(t, setup{Redis: server.Addr(), Partitions: 1})
 	f := b.start(t, 0, patient)
-	f.awaitLog(t, "Redis may evict facts")
+	f.awaitLog(t, "Redis may evict cache entries")
 	require.Contains(t, f.text(t), "maxmemory_policy=allkeys-lru")
 	b.produce(t, orders("acme:edifact", 0, 50)...)
 	b.awaitFacts(t, c, 50)

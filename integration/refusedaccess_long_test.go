@@ -50,27 +50,27 @@ func TestAccessRefused(t *testing.T) {
 		})
 	}
 	ends("kafka, wrong authority", []string{"DEDUP_KAFKA_TLS_CA_FILE=" + s.file("other.crt")},
-		"Kafka's certificate is signed by no authority in "+s.file("other.crt"), "kafka.tls.ca_file")
+		"Kafka's certificate is not signed by a CA in "+s.file("other.crt"), "kafka.tls.ca_file")
 	ends("kafka, wrong name", []string{"DEDUP_KAFKA_TLS_SERVER_NAME=kafka.example"},
 		"Kafka's certificate is for localhost, 127.0.0.1 and not for kafka.example", "kafka.tls.server_name")
 	ends("kafka, wrong password", []string{"DEDUP_KAFKA_SASL_PASSWORD_FILE=" + s.file("wrong")}, `Kafka refuses the login of "dedup" by SCRAM-SHA-512`, "kafka.sasl.password_file")
 	ends("kafka, unknown user", []string{"DEDUP_KAFKA_SASL_USERNAME=nobody"}, `Kafka refuses the login of "nobody"`)
 	ends("kafka, expired certificate of ours", []string{"DEDUP_KAFKA_TLS_CERT_FILE=" + expired, "DEDUP_KAFKA_TLS_KEY_FILE=" + expiredKey},
-		"our certificate in "+expired, "expired on", "kafka.tls.cert_file")
+		"the client certificate in "+expired, "expired on", "kafka.tls.cert_file")
 	ends("kafka, no TLS to a TLS port", []string{"DEDUP_KAFKA_TLS_ENABLED=false", "DEDUP_KAFKA_TLS_CA_FILE="},
 		"Kafka expects TLS on this port", "kafka.tls.enabled")
 	waits("kafka, TLS to a port without", []string{"DEDUP_KAFKA_BROKERS=" + s.kafka.Addr()}, "Kafka closes each new connection")
 	waits("kafka, no login", []string{"DEDUP_KAFKA_SASL_MECHANISM=", "DEDUP_KAFKA_SASL_USERNAME=", "DEDUP_KAFKA_SASL_PASSWORD_FILE="}, "Kafka closes each new connection")
 
 	ends("postgres, wrong authority", []string{pg(devservices.RoleApp, "sslrootcert", s.file("other.crt"))},
-		"PostgreSQL's certificate is signed by no authority in "+s.file("other.crt"), "sslrootcert in postgres.url")
+		"PostgreSQL's certificate is not signed by a CA in "+s.file("other.crt"), "sslrootcert in postgres.url")
 	ends("postgres, wrong password", []string{"DEDUP_POSTGRES_PASSWORD_FILE=" + s.file("wrong")}, "PostgreSQL refuses the login", "postgres.password_file")
 	ends("postgres, another's certificate", []string{pg(devservices.RoleRead)}, "PostgreSQL refuses the login", "common name")
 	ends("postgres, no certificate", []string{pg(devservices.RoleApp, "sslcert", "", "sslkey", "")}, "PostgreSQL refuses the login before it looks at a password", "sslcert")
 	ends("postgres, no TLS", []string{pg(devservices.RoleApp, "sslmode", "disable", "sslrootcert", "", "sslcert", "", "sslkey", "")},
 		"PostgreSQL refuses the login before it looks at a password", "pg_hba.conf")
 	ends("postgres, expired certificate of ours", []string{pg(devservices.RoleApp, "sslcert", expired, "sslkey", expiredKey)},
-		"our certificate in "+expired, "sslcert in postgres.url")
+		"the client certificate in "+expired, "sslcert in postgres.url")
 	ends("postgres, a server without TLS", []string{"DEDUP_POSTGRES_URL=" + plainPostgres(t, s)}, "PostgreSQL does not speak TLS", "sslmode=disable")
 
 	pair, err := s.authority.Issue(pki.Leaf{Name: "server", Hosts: []string{"localhost", "127.0.0.1"}, Expired: true})

@@ -80,7 +80,7 @@ func TestRedisAccessRefused(t *testing.T) {
 	trusting := func(file string) []string {
 		return []string{"DEDUP_REDIS_TLS_ENABLED=true", "DEDUP_REDIS_TLS_CA_FILE=" + file}
 	}
-	refused("wrong authority", "Redis's certificate is signed by no authority in "+wrong, append(trusting(wrong), secret)...)
+	refused("wrong authority", "Redis's certificate is not signed by a CA in "+wrong, append(trusting(wrong), secret)...)
 	refused("wrong password", `Redis refuses the login of \"dedup\"`, append(trusting(right), "DEDUP_REDIS_PASSWORD=wrong")...)
 	refused("no TLS", "Redis closes each new connection", secret)
 	expired, err := authority.Issue(pki.Leaf{Name: "server", Hosts: []string{"localhost", "127.0.0.1"}, Expired: true})

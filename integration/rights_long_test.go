@@ -124,7 +124,7 @@ func TestRightTakenAwayAndGranted(t *testing.T) {
 			b.produce(t, b.withDuplicates("after")...)
 			b.check(t)
 			f.awaitMetric(t, "dedup_missing_rights", nil, func(v float64) bool { return v == 0 })
-			f.awaitLog(t, "all rights on Kafka are there again")
+			f.awaitLog(t, "all required Kafka ACLs are granted again")
 			f.term(t)
 			b.checkStopped(t)
 		})

@@ -19,7 +19,7 @@ func TestRepairLinesAreEnough(t *testing.T) {
 	f.awaitReason(t, "no raw topic yet")
 	_, said, err := f.get(t.Context(), "/readyz")
 	require.NoError(t, err)
-	require.Contains(t, said, "if there is one it may be hidden, then grant: ")
+	require.Contains(t, said, "if it exists but is hidden, grant: ")
 	t.Log(strings.TrimSpace(said))
 	b.apply(t, said)
 	code, log := f.ends(t)

@@ -45,7 +45,7 @@ func TestTwoSetsOfRules(t *testing.T) {
 	require.Equal(t, 1, doctor.code)
 	require.Contains(t, doctor.stdout, "the rules that make keys are not the active ones")
 
-	const counted = "3 live keys: 2 will not be found by these rules, 0 may get another key first\n"
+	const counted = "3 live keys: 2 will not be found by these rules, 0 may get a different key\n"
 	require.Contains(t, other.command(t, nil, "config", "activate", "--dry-run"), counted)
 	require.Equal(t, active, ask[string](t, b, `select fingerprint from dedup_meta`), "a dry run")
 	first.awaitReady(t)

@@ -41,7 +41,7 @@ func (a *app) openAuth(ctx context.Context) (*auth.Authenticator, error) {
 		d.Proxies = append(d.Proxies, p)
 	}
 	if c.TokensFile == "" {
-		a.Log.Info("no tokens are set (http.tokens_file): the API serves calls over loopback only")
+		a.Log.Info("http.tokens_file is not set: the API accepts only loopback requests")
 		return d, nil
 	}
 	file, err := auth.Open(c.TokensFile, a.Log.With("component", "api"))
@@ -73,7 +73,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, tiers)
-	a.cleanup.onStop("facts of the API", tiers.Close)
+	a.cleanup.onStop("API cache writes", tiers.Close)
 	observe, err := monitor.RequestMetrics(a.reg)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	a.background(ctx, "clock sync", clock.Run)
 	input, err := a.Config.Input()
 	if err != nil {
-		return fmt.Errorf("compiling how records are read: %w", err)
+		return fmt.Errorf("compiling the input settings: %w", err)
 	}
 	router, err := a.Config.Router()
 	if err != nil {
@@ -102,7 +102,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})
-	a.background(ctx, "rules of the API", func(ctx context.Context) {
+	a.background(ctx, "API rules watcher", func(ctx context.Context) {
 		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {
 			a.drain.Reject(mismatch)
 			a.ready.SetRulesMismatch(mismatch)

@@ -51,21 +51,22 @@ type Options struct {
 // app holds the parts of a running process.
 type app struct {
 	Options
-	cleanup   cleanup
-	ready     *health.Readiness
-	reg       *prometheus.Registry
-	cold      *cold.Ledger
-	hot       *hot.Hot
-	tiers     *ledger.Tiers
-	slot      config.Slot
-	number    atomic.Int64    // the current slot
-	slots     processor.Slots // nil if the slot is configured
-	refusals  *monitor.Refusals
-	keyRules  rollout.KeyRules
-	metrics   *monitor.TierMetrics
-	verdicts  *processor.Counters
-	component string        // filter, api
-	drain     *health.Drain // nil: there is no API
+	cleanup     cleanup
+	ready       *health.Readiness
+	reg         *prometheus.Registry
+	cold        *cold.Ledger
+	hot         *hot.Hot
+	tiers       *ledger.Tiers
+	slot        config.Slot
+	number      atomic.Int64    // the current slot
+	slots       processor.Slots // nil if the slot is configured
+	refusals    *monitor.Refusals
+	kafkaOutage *monitor.Outage
+	keyRules    rollout.KeyRules
+	metrics     *monitor.TierMetrics
+	verdicts    *processor.Counters
+	component   string        // filter, api
+	drain       *health.Drain // nil: there is no API
 }
 
 func newApp(o Options, component string) *app {
@@ -142,7 +143,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	}
 	input, err := a.Config.Input()
 	if err != nil {
-		return nil, fmt.Errorf("compiling how records are read: %w", err)
+		return nil, fmt.Errorf("compiling the input settings: %w", err)
 	}
 	if err := a.openCold(ctx, a.initialConnectionName()); err != nil {
 		return nil, err
@@ -206,7 +207,7 @@ func (a *app) openTiers() {
 		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, a.tiers)
-	a.cleanup.onStop("facts", a.tiers.Close)
+	a.cleanup.onStop("cache writes", a.tiers.Close)
 }
 
 func (a *app) redisStatus() string {

@@ -8,6 +8,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -36,18 +38,21 @@ func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 		ActiveRules: func(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) { return cold.AskRules(ctx, conn) },
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			h, err := hot.Open(hotConfig(o.Config, ledgerID, log))
-			return doctorRedis{h}, err
+			return doctorRedis{h, o.Config.Redis}, err
 		},
 	})
 }
 
 // doctorRedis adapts the hot tier to doctor.Redis.
-type doctorRedis struct{ *hot.Hot }
+type doctorRedis struct {
+	*hot.Hot
+	config config.Redis
+}
 
-// Check adds the circuit breaker's diagnosis to a failed test write.
+// Check makes a test write and explains login and TLS errors.
 func (a doctorRedis) Check(ctx context.Context) error {
 	err := a.Hot.Check(ctx)
-	if why := a.Trouble(); err != nil && why != "" {
+	if why := clients.ExplainRedis(a.config, err); why != "" {
 		return fmt.Errorf("%s: %w", why, err)
 	}
 	return err

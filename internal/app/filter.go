@@ -56,12 +56,14 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 	var once sync.Once
 	leave := func() { once.Do(func() { close(leaving) }) }
 	p := newProcessor(reg, leaving)
-	a.ready.FilterStarted(p, a.redisStatus, a.refusals.Reason)
+	a.ready.FilterStarted(p, a.redisStatus, a.kafkaProblem)
 	defer a.ready.FilterStopped()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var background sync.WaitGroup
-	background.Go(func() { a.watcher().Watch(ctx, "stopping to filter", func(string) { leave(); cancel(errDeactivated) }) })
+	background.Go(func() {
+		a.watcher().Watch(ctx, "stopping the filter", func(string) { leave(); cancel(errDeactivated) })
+	})
 	background.Go(func() {
 		select {
 		case <-a.Leaving:
@@ -121,7 +123,7 @@ func (a *app) logLeaving() (end func()) {
 		select {
 		case <-over:
 		case <-a.Leaving:
-			a.Log.Info("told to leave: with the next stop this process leaves the group")
+			a.Log.Info("leave requested: this process will leave the consumer group when it stops")
 		}
 	}()
 	return func() {

@@ -21,6 +21,7 @@ const (
 	gapsInterval         = 15 * time.Second
 	redisInterval        = 15 * time.Second
 	retryLoopInterval    = 30 * time.Second
+	outageLogInterval    = time.Minute
 	monthsInterval       = time.Hour
 )
 
@@ -30,10 +31,18 @@ func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
-	if a.component == componentAPI {
-		probe := &monitor.Probe{Ping: a.cold.Ping, Report: a.ready.SetPostgres, Interval: pingInterval, Timeout: pingTimeout}
-		a.background(ctx, "PostgreSQL probe", probe.Run)
-	}
+	outage := monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
+	a.probe(ctx, "PostgreSQL probe", a.cold.Ping, func(err error) {
+		outage.Report(err)
+		if a.component == componentAPI {
+			a.ready.SetPostgres(err)
+		}
+	})
+}
+
+func (a *app) probe(ctx context.Context, name string, ping func(context.Context) error, report func(error)) {
+	job := &monitor.Probe{Ping: ping, Report: report, Interval: pingInterval, Timeout: pingTimeout}
+	a.background(ctx, name, job.Run)
 }
 
 func (a *app) watchRedis(ctx context.Context) {
@@ -49,6 +58,8 @@ func (a *app) watchRedis(ctx context.Context) {
 }
 
 func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.ACLChecker, firstCheck error) {
+	a.kafkaOutage = monitor.KafkaOutage(a.Config, outageLogInterval, a.Log)
+	a.probe(ctx, "Kafka probe", func(ctx context.Context) error { return monitor.PingKafka(ctx, cl) }, a.kafkaOutage.Report)
 	acls := &monitor.MissingACLs{Check: checker.Check, Report: a.ready.SetMissingACLs, Interval: aclInterval, Log: a.Log}
 	acls.Init(a.reg, firstCheck)
 	a.background(ctx, "ACL monitor", acls.Run)

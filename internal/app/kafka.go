@@ -48,3 +48,12 @@ func (a *app) awaitKafka(ctx context.Context, r *topics.Router) error {
 func (a *app) kafkaOptions() []kgo.Opt {
 	return append(clients.KafkaOptions(a.Config.Kafka), kgo.WithHooks(a.refusals))
 }
+
+// kafkaProblem is the kafka member of /readyz, or "" if all is well.
+func (a *app) kafkaProblem() string {
+	outage, refusals := a.kafkaOutage.Reason(), a.refusals.Reason()
+	if outage != "" && refusals != "" {
+		return outage + "; " + refusals
+	}
+	return outage + refusals
+}

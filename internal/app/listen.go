@@ -28,7 +28,7 @@ func (a *app) listen(ctx context.Context) (l listeners, err error) {
 	var secure *tls.Config
 	if c.TLS.Enabled() {
 		secure, err = c.TLS.Rotating(func(err error) {
-			a.Log.Warn("changed files of http.tls are not used, those of before serve", "error", err)
+			a.Log.Warn("cannot reload the http.tls files; keeping the previous ones", "error", err)
 		})
 		if err != nil {
 			return l, fmt.Errorf("http.tls: %w", err)

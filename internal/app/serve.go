@@ -25,7 +25,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	}
 	a.Log.Info("serving", "fingerprint", a.keyRules.Fingerprint)
 	<-ctx.Done()
-	a.Log.Info("stopping: requests in hand are answered first")
+	a.Log.Info("stopping: finishing in-flight requests")
 	return nil
 }
 

@@ -24,7 +24,7 @@ import (
 const warmTimeout = 5 * time.Second
 
 // ErrNoScope means that the pattern given to Warm matches no scope.
-var ErrNoScope = errors.New("no scope of the ledger matches; write TENANT:FLOW, TENANT:NAMESPACE for flows that share one, or a glob as 'acme:*'")
+var ErrNoScope = errors.New("no scope of the ledger matches; write TENANT:FLOW, TENANT:NAMESPACE for flows that share one, or a glob such as 'acme:*'")
 
 // Warm caches the live rows of the matching ledger scopes (all if match is nil). The
 // caller sets o.Rate and o.Say.
@@ -88,7 +88,7 @@ func (w *cacheWriter) Remember(ctx context.Context, now ledger.Clock, facts []le
 
 func (w *cacheWriter) explain(ctx context.Context, err error) error {
 	c := w.config
-	repair := "check that it runs, and redis.addrs"
+	repair := "start it or check redis.addrs"
 	switch {
 	case err == nil, errors.Is(err, ledger.ErrOver):
 		return err

@@ -54,7 +54,7 @@ func TestHealthcheck(t *testing.T) {
 	filter.Close()
 	o = ask(at)
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stderr, "nobody answers")
+	require.Contains(t, o.stderr, "the process is unreachable")
 }
 
 // TestHealthcheckByTLS: the certificate of another host name is taken where it is
@@ -88,5 +88,5 @@ func TestHealthcheckByTLS(t *testing.T) {
 	require.Equal(t, outcome{code: exitDone}, ask("ours"))
 	o := ask("other")
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stderr, "its certificate is not that of http.tls.cert_file")
+	require.Contains(t, o.stderr, "its certificate does not match http.tls.cert_file")
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/devservices/pki"
 	"dedupledger/internal/setting"
 )
@@ -126,11 +125,11 @@ func TestRefusals(t *testing.T) {
 			other, err := pki.NewAuthority("other")
 			require.NoError(t, err)
 			return serve(t, other, loopback, nil)
-		}, "Kafka's certificate is signed by no authority in .*ca.crt: put the certificate of its authority into kafka.tls.ca_file", false},
+		}, "Kafka's certificate is not signed by a CA in .*ca.crt: add its CA certificate to kafka.tls.ca_file", false},
 		{"unknown to the system", func(t *testing.T, p *place) string {
 			p.tls.CAFile = ""
 			return serve(t, p.authority, loopback, nil)
-		}, "Kafka's certificate is signed by no authority of this system: name .* in kafka.tls.ca_file", false},
+		}, "Kafka's certificate is not signed by a CA that this system trusts: set .* in kafka.tls.ca_file", false},
 		{"expired", func(t *testing.T, p *place) string {
 			return serve(t, p.authority, pki.Leaf{Name: "server", Hosts: loopback.Hosts, Expired: true}, nil)
 		}, "Kafka's certificate is valid from .* to .* only: give the server a new one", false},
@@ -140,16 +139,16 @@ func TestRefusals(t *testing.T) {
 		{"no client certificate", func(t *testing.T, p *place) string {
 			p.tls.CertFile, p.tls.KeyFile = "", ""
 			return serve(t, p.authority, loopback, p.authority)
-		}, "Kafka ends the handshake, .*: name one in kafka.tls.cert_file", false},
+		}, "Kafka aborted the handshake .*: set one in kafka.tls.cert_file", false},
 		{"client of another authority", func(t *testing.T, p *place) string {
 			other, err := pki.NewAuthority("other")
 			require.NoError(t, err)
 			return serve(t, p.authority, loopback, other)
-		}, "Kafka does not take our certificate in .*client.crt .*: it must be signed by", false},
+		}, "Kafka rejects the client certificate in .*client.crt .*: it must be signed by", false},
 		{"our own is expired", func(t *testing.T, p *place) string {
 			p.client(t, pki.Leaf{Name: "client", Expired: true})
 			return serve(t, p.authority, loopback, p.authority)
-		}, "our certificate in .*client.crt .* expired on .*: put a new one there", false},
+		}, "the client certificate in .*client.crt .* expired on .*: replace it", false},
 		{"a port without TLS", func(t *testing.T, _ *place) string { return plain(t) }, "Kafka does not speak TLS on this port: .*kafka.tls.enabled off", false},
 		{"a port that closes", func(t *testing.T, _ *place) string { return closing(t) }, "Kafka closes each new connection: .* port without TLS", true},
 		{"without TLS", func(t *testing.T, p *place) string {
@@ -159,11 +158,11 @@ func TestRefusals(t *testing.T) {
 		{"half a file", func(t *testing.T, p *place) string {
 			require.NoError(t, os.WriteFile(p.tls.CAFile, p.authority.PEM[:len(p.authority.PEM)/2], 0o600))
 			return serve(t, p.authority, loopback, nil)
-		}, "a file for connections to Kafka cannot be used, .*CA file .*ca.crt: holds no certificate", true},
+		}, "a file for connections to Kafka cannot be used and .*CA file .*ca.crt: holds no certificate", true},
 		{"no file", func(t *testing.T, p *place) string {
 			require.NoError(t, os.Remove(p.tls.KeyFile))
 			return serve(t, p.authority, loopback, nil)
-		}, "a file for connections to Kafka cannot be used, .*key file .*client.key: no such file", true},
+		}, "a file for connections to Kafka cannot be used and .*key file .*client.key: no such file", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

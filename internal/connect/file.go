@@ -30,7 +30,7 @@ func (e *FileError) Temporary() bool { return true }
 
 var (
 	errEmpty   = errors.New("empty")
-	errNoFile  = errors.New("no regular file")
+	errNoFile  = errors.New("not a regular file")
 	errNoCerts = errors.New("holds no certificate: write PEM, -----BEGIN CERTIFICATE-----")
 	errNoKey   = errors.New("holds no private key: write PEM, -----BEGIN PRIVATE KEY-----, without a passphrase")
 )

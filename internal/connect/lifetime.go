@@ -12,7 +12,7 @@ import (
 type AgedError struct{ Age time.Duration }
 
 func (e *AgedError) Error() string {
-	return fmt.Sprintf("the connection gives way to a new one after %s", e.Age.Round(time.Millisecond))
+	return fmt.Sprintf("the connection reached its lifetime limit after %s", e.Age.Round(time.Millisecond))
 }
 
 func (e *AgedError) Unwrap() error { return net.ErrClosed }

@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/config"
 	"dedupledger/internal/connect"
 	"dedupledger/internal/devservices/pki"
 )

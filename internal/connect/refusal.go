@@ -41,7 +41,7 @@ func (s Service) Explain(err error) error {
 		return err
 	}
 	if file, ok := errors.AsType[*FileError](err); ok {
-		return &Refusal{fmt.Sprintf("a file for connections to %s cannot be used, it is read again for the next one: %s", s.Name, file.File), true, file}
+		return &Refusal{fmt.Sprintf("a file for connections to %s cannot be used and will be reread on the next attempt: %s", s.Name, file.File), true, file}
 	}
 	if sentence := s.certificate(err); sentence != "" {
 		return &Refusal{Sentence: sentence, Err: err}
@@ -53,9 +53,9 @@ func (s Service) Explain(err error) error {
 func (s Service) certificate(err error) string {
 	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		if s.TLS.CAFile == "" {
-			return fmt.Sprintf("%s's certificate is signed by no authority of this system: name the file of its authority in %s", s.Name, s.CA)
+			return fmt.Sprintf("%s's certificate is not signed by a CA that this system trusts: set its CA file in %s", s.Name, s.CA)
 		}
-		return fmt.Sprintf("%s's certificate is signed by no authority in %s: put the certificate of its authority into %s", s.Name, s.TLS.CAFile, s.CA)
+		return fmt.Sprintf("%s's certificate is not signed by a CA in %s: add its CA certificate to %s", s.Name, s.TLS.CAFile, s.CA)
 	}
 	if host, ok := errors.AsType[x509.HostnameError](err); ok {
 		return fmt.Sprintf("%s's certificate is for %s and not for %s: use one of its names, or a certificate for this one%s",
@@ -66,7 +66,7 @@ func (s Service) certificate(err error) string {
 			return fmt.Sprintf("%s's certificate is valid from %s to %s only: give the server a new one (or set this machine's clock)",
 				s.Name, day(invalid.Cert.NotBefore), day(invalid.Cert.NotAfter))
 		}
-		return s.Name + "'s certificate is not made for this: give the server another one"
+		return s.Name + "'s certificate is not valid for this use: replace it on the server"
 	}
 	return ""
 }
@@ -107,11 +107,11 @@ func (s Service) connection(err error) error {
 	case record:
 		return &Refusal{Sentence: fmt.Sprintf("%s does not speak TLS on this port: use its TLS port, or turn %s off", s.Name, s.Switch), Err: err}
 	case (refused || gone) && over:
-		return &Refusal{Sentence: fmt.Sprintf("our certificate in %s (%s) expired on %s: put a new one there", s.TLS.CertFile, s.Cert, day(since)), Err: err}
+		return &Refusal{Sentence: fmt.Sprintf("the client certificate in %s (%s) expired on %s: replace it", s.TLS.CertFile, s.Cert, day(since)), Err: err}
 	case refused && s.TLS.CertFile == "":
-		return &Refusal{Sentence: fmt.Sprintf("%s ends the handshake, as it does when it wants a client certificate: name one in %s", s.Name, s.Cert), Err: err}
+		return &Refusal{Sentence: fmt.Sprintf("%s aborted the handshake and probably requires a client certificate: set one in %s", s.Name, s.Cert), Err: err}
 	case refused:
-		return &Refusal{Sentence: fmt.Sprintf("%s does not take our certificate in %s (%s): it must be signed by an authority that the server trusts", s.Name, s.TLS.CertFile, s.Cert), Err: err}
+		return &Refusal{Sentence: fmt.Sprintf("%s rejects the client certificate in %s (%s): it must be signed by an authority that the server trusts", s.Name, s.TLS.CertFile, s.Cert), Err: err}
 	case gone && s.TLS.Enabled:
 		return &Refusal{fmt.Sprintf("%s closes each new connection: this may be a port without TLS (%s), or it may want a client certificate (%s) or a login", s.Name, s.Switch, s.Cert), true, err}
 	case gone:

@@ -41,7 +41,7 @@ func JudgeClocks(readings ...Reading) (fs Findings) {
 			if d < 0 {
 				where = "behind"
 			}
-			fs.add(Warn, areaClocks, "NTP on both machines", "the clock of %s is %s %s this machine's: windows go by PostgreSQL's clock, retention by the brokers' and the senders'", r.Who, d.Abs().Round(time.Millisecond), where)
+			fs.add(Warn, areaClocks, "enable NTP on both machines", "the clock of %s is %s %s this machine's: windows use PostgreSQL's clock; retention uses broker and producer clocks", r.Who, d.Abs().Round(time.Millisecond), where)
 		}
 	}
 	if len(who) == 0 {

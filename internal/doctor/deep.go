@@ -136,7 +136,7 @@ func deepMonths(ctx context.Context, q Querier) ([]deepMonth, error) {
 	_, err = pgx.ForEachRow(rows, []any{&m.table, &m.pages}, func() error {
 		var err error
 		if m.from, err = time.Parse("dedup_ledger_2006_01", m.table); err != nil {
-			return fmt.Errorf("%s is no month: %w", m.table, err)
+			return fmt.Errorf("%s is not a month partition: %w", m.table, err)
 		}
 		m.to = m.from.AddDate(0, 1, 0)
 		all = append(all, m)
@@ -236,16 +236,16 @@ func (d *Deep) Judge() (fs Findings) {
 		fs.add(Fail, areaDeep, repair, "and %d more that were accepted twice", more)
 	}
 	for _, r := range d.Digests {
-		fs.add(Fail, areaDeep, repair, "the digest of %s %s, first seen %s, does not fit: its repeats do not find it", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))
+		fs.add(Fail, areaDeep, repair, "the digest of %s %s, first seen %s, is wrong: its duplicates will not be detected", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))
 	}
 	if more := d.Strange - int64(len(d.Digests)); more > 0 {
-		fs.add(Fail, areaDeep, repair, "and %d more rows whose digest does not fit", more)
+		fs.add(Fail, areaDeep, repair, "and %d more rows with a wrong digest", more)
 	}
 	for _, r := range d.Aliases {
-		fs.add(Fail, areaDeep, repair, "%s %s, first seen %s, is the alias of a key that has no row: its record was registered in part", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))
+		fs.add(Fail, areaDeep, repair, "%s %s, first seen %s, is the alias of a key that has no row: its record was only partly registered", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))
 	}
 	if more := d.Alone - int64(len(d.Aliases)); more > 0 {
 		fs.add(Fail, areaDeep, repair, "and %d more aliases of keys without a row", more)
 	}
-	return fs.orOK(areaDeep, "%s read: no key was accepted twice within a window, all digests fit, no alias is without its key", counted(int(d.Rows), "row"))
+	return fs.orOK(areaDeep, "%s read: no key was accepted twice within a window, all digests match, every alias has its primary key", counted(int(d.Rows), "row"))
 }

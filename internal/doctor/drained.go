@@ -22,9 +22,9 @@ func (p *Positions) JudgeDrained() (fs Findings) {
 		}
 	}
 	if waiting > maxNamed {
-		fs.add(Fail, areaDrained, "", "and %d partitions more", waiting-maxNamed)
+		fs.add(Fail, areaDrained, "", "and %d more partitions", waiting-maxNamed)
 	}
-	return fs.orOK(areaDrained, "%s of %s filtered to the end: committed = decided = end, nothing is held", counted(len(p.Partitions), "partition"), counted(len(p.topics()), "raw topic"))
+	return fs.orOK(areaDrained, "%s of %s filtered to the end: committed = decided = end, none blocked", counted(len(p.Partitions), "partition"), counted(len(p.topics()), "raw topic"))
 }
 
 func (p *Positions) topics() map[string]bool {
@@ -45,15 +45,15 @@ func (p *Partition) undrained() string {
 	case row == nil && p.Start == p.End:
 		return "" // the log is empty
 	case row == nil:
-		return "no record of it was filtered yet"
+		return "no record has been filtered yet"
 	case row.W == row.D && row.W.Offset >= p.End:
 		return "" // whatever the group's offset says
 	case p.isForeign():
 		return "another tool set the group's offset: run the filter until it has committed"
 	case p.Stand.Learns:
-		return "PostgreSQL has to learn what Kafka has committed: run the filter"
+		return "PostgreSQL is missing commits that Kafka has: run the filter"
 	case row.W.Offset < p.End && p.committed() >= p.End:
-		return "filtered to the end, and the ledger has not noted it yet: start and stop the filter"
+		return "filtered to the end, but the ledger has not recorded that yet: start and stop the filter"
 	case row.W.Offset < p.End:
 		return counted(int(p.End-p.committed()), "offset") + " left"
 	}

@@ -49,7 +49,7 @@ func AskGaps(ctx context.Context, q Querier) ([]Gaps, error) {
 func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 	why := map[string]string{
 		"log_start": "deleted before they were read",
-		"epoch":     "cut by an unclean election after they were decided",
+		"epoch":     "truncated by an unclean election after they were decided",
 		"no_output": "committed in Kafka without an output",
 	}
 	for _, g := range all {
@@ -60,5 +60,5 @@ func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 		fs.add(level, areaGaps, "", "%s: %s of records %s in %s, the last found at %s: docs/operations.md#records-without-an-output",
 			name(g.TopicID), counted(int(g.Offsets), "offset"), why[g.Kind], counted(g.Count, "gap"), g.LastAt.UTC().Format(time.RFC3339))
 	}
-	return fs.orOK(areaGaps, "every record that came was handled")
+	return fs.orOK(areaGaps, "no gaps: every consumed record has an output")
 }

@@ -51,14 +51,14 @@ const filterClientPrefix = "dedup-ledger-"
 func (g *Group) Judge() (fs Findings) {
 	for _, m := range g.Members {
 		if !strings.HasPrefix(m.Client, filterClientPrefix) {
-			fs.add(Fail, areaGroup, "give that client a group of its own", "%s has a member that is no filter: client %q at %s. It is given partitions, and nobody filters them", g.Name, m.Client, strings.TrimPrefix(m.Host, "/"))
+			fs.add(Fail, areaGroup, "give that client a group of its own", "%s has a member that is not a filter: client %q at %s. Its partitions are not being filtered", g.Name, m.Client, strings.TrimPrefix(m.Host, "/"))
 		}
 	}
 	switch g.State {
 	case "PreparingRebalance", "CompletingRebalance":
-		fs.add(Warn, areaGroup, "run it again in a moment", "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
+		fs.add(Warn, areaGroup, "run dedup doctor again in a moment", "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
 	case "Empty", "Dead":
-		fs.add(Warn, areaGroup, "dedup run", "%s has no member: no filter is running, raw topics pile up", g.Name)
+		fs.add(Warn, areaGroup, "dedup run", "%s has no member: no filter is running, so lag is growing", g.Name)
 	}
 	return fs.orOK(areaGroup, "%s is %s, %s", g.Name, strings.ToLower(g.State), counted(len(g.Members), "session"))
 }

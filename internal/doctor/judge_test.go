@@ -60,11 +60,11 @@ func TestJudgeCluster(t *testing.T) {
 
 	refused := healthy
 	refused.Trial.Err = errors.New("no")
-	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on clean.as2): no", "the reason it names; the brokers' logs")
+	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on clean.as2): no", "check the broker logs for this error")
 	refused.Trial.Err = fmt.Errorf("beginning: %w", kerr.TransactionalIDAuthorizationFailed)
 	requireOne(t, refused.Judge(same), "FAIL kafka transactions do not work (tried: begin, produce, abort on clean.as2): "+kerr.TransactionalIDAuthorizationFailed.Error(), "dedup doctor --acls")
 	refused.Trial.Err = kerr.ProducerFenced
-	requireOne(t, refused.Judge(same), "warn kafka another doctor tried a transaction at the same moment", "run it again")
+	requireOne(t, refused.Judge(same), "warn kafka another doctor tried a transaction at the same moment", "run dedup doctor again")
 	sick := Cluster{Brokers: 3, Versions: []string{"3.9", "4.1"}, Silent: []string{"broker 2: gone"}}
 	texts, _ := lines(sick.Judge(same))
 	require.Equal(t, []string{
@@ -85,18 +85,18 @@ func TestJudgeTopics(t *testing.T) {
 	requireOne(t, JudgeTopics(&r, isRaw, who), "FAIL topics clean.as2 max.message.bytes 1 < 2", "kafka-configs.sh")
 	r.Mismatches = nil
 	r.Created = []topics.NewTopic{{Name: "duplicates", Repair: "dedup topics ensure raw-ingest.as2"}}
-	requireOne(t, JudgeTopics(&r, isRaw, who), "FAIL topics duplicates is missing: partitions that need it are held", "dedup topics ensure raw-ingest.as2")
+	requireOne(t, JudgeTopics(&r, isRaw, who), "FAIL topics duplicates is missing: partitions that need it are blocked", "dedup topics ensure raw-ingest.as2")
 	r.Created = nil
 	r.Unread = acl.Doctor([]acl.Name{acl.Named("raw-ingest.as2")})
 	texts, repairs := lines(JudgeTopics(&r, isRaw, who))
 	require.Equal(t, "warn topics not all settings could be compared: User:dedup lacks DESCRIBE_CONFIGS on topic raw-ingest.as2", texts[1])
 	require.Equal(t, "kafka-acls.sh --bootstrap-server b:1 --add --allow-principal User:dedup --operation DescribeConfigs --topic raw-ingest.as2", repairs[1])
-	requireOne(t, JudgeTopics(&topics.Report{Pattern: "^raw"}, isRaw, who), "warn topics no topic matches topics.raw ^raw, or none may be seen", "dedup topics ensure RAW-TOPIC")
+	requireOne(t, JudgeTopics(&topics.Report{Pattern: "^raw"}, isRaw, who), "warn topics no topic matches topics.raw ^raw, or ACLs hide them", "dedup topics ensure RAW-TOPIC")
 }
 
 func TestJudgeRights(t *testing.T) {
 	t.Parallel()
-	requireOne(t, JudgeRights(nil), "ok acl all rights of the filter are there", "")
+	requireOne(t, JudgeRights(nil), "ok acl the filter has all required ACLs", "")
 	requireOne(t, JudgeRights(acl.Member("g")[1:]), "FAIL acl WRITE on transactional id g-* missing", "dedup doctor --acls")
 }
 
@@ -118,11 +118,11 @@ func TestJudgeWindows(t *testing.T) {
 func TestJudgeRedis(t *testing.T) {
 	t.Parallel()
 	m := Memory{Policy: "noeviction", Used: 3 << 20, Limit: 1 << 30}
-	requireOne(t, m.Judge(), "ok redis takes facts; 3.0 MiB used, of 1.0 GiB, noeviction", "")
+	requireOne(t, m.Judge(), "ok redis accepts writes; 3.0 MiB used, of 1.0 GiB, noeviction", "")
 	m.Used = 1000 << 20
-	requireOne(t, m.Judge(), "warn redis 1000.0 MiB of 1.0 GiB used: when it is full Redis takes no facts; verdicts stay right", "raise maxmemory, or set redis.ttl_cap")
+	requireOne(t, m.Judge(), "warn redis 1000.0 MiB of 1.0 GiB used: once full, Redis rejects writes and requests go to PostgreSQL", "raise maxmemory, or set redis.ttl_cap")
 	m = Memory{Policy: "allkeys-lru", Evicted: 7}
-	requireOne(t, m.Judge(), "warn redis maxmemory-policy allkeys-lru: verdicts stay right, hot answers get fewer (7 keys evicted so far)", "")
+	requireOne(t, m.Judge(), "warn redis maxmemory-policy allkeys-lru: evictions send more requests to PostgreSQL (7 keys evicted so far)", "")
 }
 
 func TestJudgeClocks(t *testing.T) {
@@ -131,7 +131,7 @@ func TestJudgeClocks(t *testing.T) {
 	in := Reading{Who: "PostgreSQL", Before: at, Theirs: at.Add(time.Second), After: at.Add(time.Minute)}
 	requireOne(t, JudgeClocks(in, Reading{}), "ok clocks this machine and PostgreSQL within 2s", "")
 	ahead := Reading{Who: "Redis", Before: at, Theirs: at.Add(5 * time.Second), After: at.Add(time.Second)}
-	requireOne(t, JudgeClocks(in, ahead), "warn clocks the clock of Redis is 4s ahead of this machine's: windows go by PostgreSQL's clock, retention by the brokers' and the senders'", "NTP on both machines")
+	requireOne(t, JudgeClocks(in, ahead), "warn clocks the clock of Redis is 4s ahead of this machine's: windows use PostgreSQL's clock; retention uses broker and producer clocks", "enable NTP on both machines")
 	behind := Reading{Who: "Kafka", Before: at, Theirs: at.Add(-3 * time.Second), After: at}
 	texts, _ := lines(JudgeClocks(behind))
 	require.Contains(t, texts[0], "the clock of Kafka is 3s behind this machine's")
@@ -143,7 +143,7 @@ func TestJudgeGroup(t *testing.T) {
 	g := Group{Name: "dedup-ledger", State: "Stable", Members: []Member{{Client: "dedup-ledger-dedup-ledger-0-0"}}}
 	requireOne(t, g.Judge(), "ok group dedup-ledger is stable, 1 session", "")
 	g.Members = append(g.Members, Member{Client: "console-consumer", Host: "/10.0.0.7"})
-	requireOne(t, g.Judge(), `FAIL group dedup-ledger has a member that is no filter: client "console-consumer" at 10.0.0.7. It is given partitions, and nobody filters them`, "give that client a group of its own")
-	requireOne(t, (&Group{Name: "g", State: "Empty"}).Judge(), "warn group g has no member: no filter is running, raw topics pile up", "dedup run")
-	requireOne(t, (&Group{Name: "g", State: "PreparingRebalance"}).Judge(), "warn group g is rebalancing (PreparingRebalance), 0 members", "run it again in a moment")
+	requireOne(t, g.Judge(), `FAIL group dedup-ledger has a member that is not a filter: client "console-consumer" at 10.0.0.7. Its partitions are not being filtered`, "give that client a group of its own")
+	requireOne(t, (&Group{Name: "g", State: "Empty"}).Judge(), "warn group g has no member: no filter is running, so lag is growing", "dedup run")
+	requireOne(t, (&Group{Name: "g", State: "PreparingRebalance"}).Judge(), "warn group g is rebalancing (PreparingRebalance), 0 members", "run dedup doctor again in a moment")
 }

@@ -139,11 +139,11 @@ func (c *Cluster) Judge(explain func(error) error) (fs Findings) {
 	switch {
 	case c.Trial.Topic == "":
 	case errors.Is(c.Trial.Err, kerr.ProducerFenced), errors.Is(c.Trial.Err, kerr.InvalidProducerEpoch):
-		fs.add(Warn, areaKafka, "run it again", "another doctor tried a transaction at the same moment")
+		fs.add(Warn, areaKafka, "run dedup doctor again", "another doctor tried a transaction at the same moment")
 	case denied(c.Trial.Err) != nil:
 		fs.add(Fail, areaKafka, "dedup doctor --acls", "transactions do not work (tried: begin, produce, abort on %s): %s", c.Trial.Topic, denied(c.Trial.Err))
 	case c.Trial.Err != nil:
-		fs.add(Fail, areaKafka, "the reason it names; the brokers' logs", "transactions do not work (tried: begin, produce, abort on %s): %s", c.Trial.Topic, explain(c.Trial.Err))
+		fs.add(Fail, areaKafka, "check the broker logs for this error", "transactions do not work (tried: begin, produce, abort on %s): %s", c.Trial.Topic, explain(c.Trial.Err))
 	default:
 		transactions = "transactions work (tried: begin, produce, abort on " + c.Trial.Topic + ")"
 	}

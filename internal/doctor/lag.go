@@ -103,7 +103,7 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 			left = "an outage of " + days(b.Retention) + " loses nothing"
 		}
 		if b.Behind == 0 {
-			fs.add(OK, areaLag, "", "%s: nothing waits; %s", b.Topic, left)
+			fs.add(OK, areaLag, "", "%s: no lag; %s", b.Topic, left)
 			continue
 		}
 		if b.Retention > 0 {
@@ -114,7 +114,7 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 		case b.Retention > 0 && b.Oldest > b.Retention/2:
 			fs.add(Fail, areaLag, "raise retention.ms of the topic until the filter has caught up", "%s", text)
 		case shortest > 0 && b.Oldest > shortest/2:
-			fs.add(Warn, areaLag, "", "%s. Older than half the shortest window (%s): resends whose original waits are NEW when their window ends before", text, days(shortest))
+			fs.add(Warn, areaLag, "", "%s. Older than half the shortest window (%s): a resend is NEW again if its window ends before it is processed", text, days(shortest))
 		default:
 			fs.add(OK, areaLag, "", "%s", text)
 		}

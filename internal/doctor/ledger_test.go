@@ -35,10 +35,10 @@ func TestJudgeServer(t *testing.T) {
 		"max_wal_size":       {func(s *Server) { s.MaxWAL = 1 << 30 }, Warn, "max_wal_size 1.0 GiB", "alter system set max_wal_size = '8GB'; select pg_reload_conf()"},
 		"checkpoint_timeout": {func(s *Server) { s.CheckpointSeconds = 300 }, Warn, "checkpoint_timeout 300 s", "alter system set checkpoint_timeout = '30min'; select pg_reload_conf()"},
 		"shared_buffers":     {func(s *Server) { s.SharedBuffers = 128 << 20 }, Warn, "shared_buffers 128.0 MiB", "a quarter"},
-		"connections":        {func(s *Server) { s.Used = 290 }, Warn, "7 connections are left of 300, fewer than one more process takes (13)", "raise max_connections, or lower postgres.pool.max"},
+		"connections":        {func(s *Server) { s.Used = 290 }, Warn, "7 connections are left of 300, fewer than another process needs (13)", "raise max_connections, or lower postgres.pool.max"},
 		"no standby":         {func(s *Server) { s.SynchronousNames = "" }, Warn, "no synchronous standby: a failover may lose the last commits", "attach a standby and name it in synchronous_standby_names"},
 		"demanded":           {func(s *Server) { s.SynchronousNames, s.Required = "", true }, Fail, "no synchronous standby", "attach a standby"},
-		"unseen":             {func(s *Server) { s.StandbysSeen, s.StandbysAttached = false, 0 }, Warn, "whether one of them is attached dedup_app may not see", "grant pg_read_all_stats to dedup_app"},
+		"unseen":             {func(s *Server) { s.StandbysSeen, s.StandbysAttached = false, 0 }, Warn, "role dedup_app cannot see whether a standby is attached", "grant pg_read_all_stats to dedup_app"},
 		"detached":           {func(s *Server) { s.StandbysAttached = 0 }, Fail, "is attached: commits wait for it", "start one of the standbys that are named"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -77,12 +77,12 @@ func TestJudgeMonths(t *testing.T) {
 	m := months(late)
 	requireOne(t, m.Judge(3), "ok months 2026-11 ... 2027-02", "")
 	m = months(late, "dedup_ledger_2026_12")
-	requireOne(t, m.Judge(3), "FAIL months dedup_ledger_2026_12 is missing: a registration has to make it, and waits for that", "dedup migrate up")
+	requireOne(t, m.Judge(3), "FAIL months dedup_ledger_2026_12 is missing: the first registration in that month will wait while it is created", "dedup migrate up")
 	m = months(late, "dedup_sighting_2027_02")
-	requireOne(t, m.Judge(3), "warn months dedup_sighting_2027_02 is missing: a registration has to make it, and waits for that", "dedup migrate up")
+	requireOne(t, m.Judge(3), "warn months dedup_sighting_2027_02 is missing: the first registration in that month will wait while it is created", "dedup migrate up")
 	m = months(late)
 	m.Pending = []string{"dedup_ledger_2025_01"}
-	requireOne(t, m.Judge(3), "FAIL months detaching dedup_ledger_2025_01 was interrupted: no other month can leave until it is finished",
+	requireOne(t, m.Judge(3), "FAIL months detaching dedup_ledger_2025_01 was interrupted: no other month can be detached until it is finished",
 		"alter table dedup_ledger detach partition dedup_ledger_2025_01 finalize")
 }
 
@@ -95,18 +95,18 @@ func TestJudgeWitnesses(t *testing.T) {
 		}
 		return id
 	}
-	requireOne(t, (&CacheMismatches{Now: now}).Judge(name), "ok witness Redis never knew of a message that PostgreSQL did not", "")
+	requireOne(t, (&CacheMismatches{Now: now}).Judge(name), "ok witness no mismatches between Redis and PostgreSQL", "")
 	at, last := now.Add(-time.Hour), "kafka:id-1/3/7/8804 seen 2026-11-30T10:00:00Z"
 	w := CacheMismatches{Kafka: 2, API: 1, LastAt: &at, Last: &last, Now: now}
-	requireOne(t, w.Judge(name), "warn witness Redis held live facts of 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: did it lose commits? docs/operations.md#redis-is-down-empty-or-full", "")
+	requireOne(t, w.Judge(name), "warn witness Redis had cache entries for 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: PostgreSQL may have lost commits. See docs/operations.md#redis-is-down-empty-or-full", "")
 	at = now.AddDate(0, -2, 0)
-	requireOne(t, w.Judge(name), "ok witness 3 live facts without a row in PostgreSQL, the last long ago, at 2026-09-30T12:00:00Z", "")
+	requireOne(t, w.Judge(name), "ok witness 3 cached keys without a row in PostgreSQL, none recently, the last at 2026-09-30T12:00:00Z", "")
 }
 
 func TestJudgeGaps(t *testing.T) {
 	t.Parallel()
 	name := func(string) string { return "raw-ingest.as2" }
-	requireOne(t, JudgeGaps(nil, name), "ok gaps every record that came was handled", "")
+	requireOne(t, JudgeGaps(nil, name), "ok gaps no gaps: every consumed record has an output", "")
 	g := Gaps{TopicID: "id", Kind: "log_start", Count: 1, Offsets: 7, LastAt: time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC), Age: time.Hour}
 	requireOne(t, JudgeGaps([]Gaps{g}, name), "warn gaps raw-ingest.as2: 7 offsets of records deleted before they were read in 1 gap, the last found at 2026-11-30T12:00:00Z: docs/operations.md#records-without-an-output", "")
 	g.Age = 2 * fresh
@@ -115,18 +115,18 @@ func TestJudgeGaps(t *testing.T) {
 
 func TestJudgeSpread(t *testing.T) {
 	t.Parallel()
-	requireOne(t, (&Spread{}).Judge(), "ok order every repeat of the last 7 days came through the partition of its first copy", "")
+	requireOne(t, (&Spread{}).Judge(), "ok order every duplicate of the last 7 days arrived on the same partition as its original", "")
 	s := Spread{Repeats: 2, First: Row{Scope: "acme:as2", Key: "hdr:1"}, Were: 3, Are: 7}
 	fs := s.Judge()
 	require.Equal(t, Warn, fs[0].Level)
-	require.Equal(t, "2 repeats of the last 7 days came through another partition than their first copy, as acme:as2 hdr:1 through 3 and 7: verdicts stay right, the order of these messages does not", fs[0].Text)
+	require.Equal(t, "2 duplicates of the last 7 days arrived on a different partition than the original, such as acme:as2 hdr:1 on 3 and 7: verdicts are correct, but message order is not guaranteed", fs[0].Text)
 	s.Repeats = maxSpread
-	require.Contains(t, s.Judge()[0].Text, "at least 1000 repeats")
+	require.Contains(t, s.Judge()[0].Text, "at least 1000 duplicates")
 }
 
 func TestJudgeDeep(t *testing.T) {
 	t.Parallel()
-	requireOne(t, (&Deep{Rows: 7}).Judge(), "ok deep 7 rows read: no key was accepted twice within a window, all digests fit, no alias is without its key", "")
+	requireOne(t, (&Deep{Rows: 7}).Judge(), "ok deep 7 rows read: no key was accepted twice within a window, all digests match, every alias has its primary key", "")
 	at := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	row := Row{"acme:as2", "hdr:1", at}
 	d := Deep{Rows: 9, Overlaps: 3, Strange: 1, Overlapping: []Overlap{{row, at.Add(time.Minute)}}, Digests: []Row{row}, Alone: 3, Aliases: []Row{row}}
@@ -134,8 +134,8 @@ func TestJudgeDeep(t *testing.T) {
 	require.Equal(t, []string{
 		"FAIL deep acme:as2 hdr:1 was accepted twice within its window, at 2026-11-30T12:00:00Z and at 2026-11-30T12:01:00Z",
 		"FAIL deep and 2 more that were accepted twice",
-		"FAIL deep the digest of acme:as2 hdr:1, first seen 2026-11-30T12:00:00Z, does not fit: its repeats do not find it",
-		"FAIL deep acme:as2 hdr:1, first seen 2026-11-30T12:00:00Z, is the alias of a key that has no row: its record was registered in part",
+		"FAIL deep the digest of acme:as2 hdr:1, first seen 2026-11-30T12:00:00Z, is wrong: its duplicates will not be detected",
+		"FAIL deep acme:as2 hdr:1, first seen 2026-11-30T12:00:00Z, is the alias of a key that has no row: its record was only partly registered",
 		"FAIL deep and 2 more aliases of keys without a row",
 	}, texts)
 }

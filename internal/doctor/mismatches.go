@@ -25,7 +25,7 @@ func AskCacheMismatches(ctx context.Context, q Querier) (w CacheMismatches, err 
 	err = q.QueryRow(ctx, "select witness_kafka, witness_api, witness_last_at, witness_last, clock_timestamp() from dedup_meta").
 		Scan(&w.Kafka, &w.API, &w.LastAt, &w.Last, &w.Now)
 	if err != nil {
-		return CacheMismatches{}, fmt.Errorf("reading the witnesses: %w", err)
+		return CacheMismatches{}, fmt.Errorf("reading cache mismatches: %w", err)
 	}
 	return w, nil
 }
@@ -34,13 +34,13 @@ func AskCacheMismatches(ctx context.Context, q Querier) (w CacheMismatches, err 
 func (w *CacheMismatches) Judge(name func(id string) string) (fs Findings) {
 	n := w.Kafka + w.API
 	if n == 0 || w.LastAt == nil || w.Last == nil {
-		return fs.orOK(areaWitness, "Redis never knew of a message that PostgreSQL did not")
+		return fs.orOK(areaWitness, "no mismatches between Redis and PostgreSQL")
 	}
 	at := w.LastAt.UTC().Format(time.RFC3339)
 	if w.Now.Sub(*w.LastAt) > fresh {
-		return fs.orOK(areaWitness, "%s without a row in PostgreSQL, the last long ago, at %s", counted(int(n), "live fact"), at)
+		return fs.orOK(areaWitness, "%s without a row in PostgreSQL, none recently, the last at %s", counted(int(n), "cached key"), at)
 	}
-	fs.add(Warn, areaWitness, "", "Redis held live facts of %s without a row in PostgreSQL, last %s at %s: did it lose commits? docs/operations.md#redis-is-down-empty-or-full",
+	fs.add(Warn, areaWitness, "", "Redis had cache entries for %s without a row in PostgreSQL, last %s at %s: PostgreSQL may have lost commits. See docs/operations.md#redis-is-down-empty-or-full",
 		counted(int(n), "message"), w.address(name), at)
 	return fs
 }

@@ -53,7 +53,7 @@ func AskMonths(ctx context.Context, q Querier) (Months, error) {
 // Judge reports missing and half-detached partitions. ahead is months.ahead.
 func (m *Months) Judge(ahead int) (fs Findings) {
 	for _, table := range m.Pending {
-		fs.add(Fail, areaMonths, fmt.Sprintf("alter table %s detach partition %s finalize", parent(table), table), "detaching %s was interrupted: no other month can leave until it is finished", table)
+		fs.add(Fail, areaMonths, fmt.Sprintf("alter table %s detach partition %s finalize", parent(table), table), "detaching %s was interrupted: no other month can be detached until it is finished", table)
 	}
 	now := m.Now.UTC()
 	first := time.Date(now.Year(), now.Month(), 1, 0, 0, 0, 0, time.UTC)
@@ -65,7 +65,7 @@ func (m *Months) Judge(ahead int) (fs Findings) {
 		for _, kind := range []string{"ledger", "sighting"} {
 			if name := "dedup_" + kind + month.Format("_2006_01"); !m.Attached[name] {
 				whole = false
-				fs.add(m.level(i, month), areaMonths, "dedup migrate up", "%s is missing: a registration has to make it, and waits for that", name)
+				fs.add(m.level(i, month), areaMonths, "dedup migrate up", "%s is missing: the first registration in that month will wait while it is created", name)
 			}
 		}
 		if hole = hole || !whole; !hole {

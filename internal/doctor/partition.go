@@ -139,7 +139,7 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 		routes = append(routes, route)
 	}
 	if p.layout, err = topics.FetchOutputs(ctx, s.Kafka, routes); err != nil {
-		return nil, fmt.Errorf("looking at topics: %w", err)
+		return nil, fmt.Errorf("describing topics: %w", err)
 	}
 	p.offsets, err = s.Kafka.FetchOffsets(kadm.RequireStable(ctx), s.Group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // none was ever committed
@@ -176,7 +176,7 @@ func (p *snapshot) readRows(ctx context.Context, q Querier) error {
 		at := ledger.Partition{Topic: ledger.TopicID(id), Partition: n}
 		p.rows[at], p.names[at], p.holds[at], p.waited[at] = &row, topic, hold, waited
 		if err := json.Unmarshal([]byte(outputs), &row.Outputs); err != nil {
-			return fmt.Errorf("where the outputs of %s end: %w", at, err)
+			return fmt.Errorf("decoding the output offsets of %s: %w", at, err)
 		}
 		return nil
 	})

@@ -17,10 +17,10 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		part := &p.Partitions[i]
 		p.judgeBlocked(&fs, part, running)
 		if part.Open {
-			fs.add(Warn, areaPositions, "run it again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
+			fs.add(Warn, areaPositions, "run dedup doctor again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
 		}
 		if part.Row != nil && part.Row.Group == p.Group && part.Next.Offset < part.Start && !part.Stand.Learns && !part.Open {
-			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operations.md#records-without-an-output", "%s: records %d..%d were deleted before they were read; the filter goes on at %d and records a gap",
+			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operations.md#records-without-an-output", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
 				part, part.Next.Offset, part.Start-1, part.Start)
 		}
 		if part.isForeign() && part.Stand.Gone == "" { // otherwise reported as blocked
@@ -29,16 +29,16 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 			}
 		}
 		if part.Stand.Ours && part.Stand.Learns && part.Stand.Gone == "" {
-			fs.add(Warn, areaPositions, "", "%s: Kafka has committed up to %d what PostgreSQL does not know (a failover or a restore): the filter learns %d..%d from the outputs by itself",
+			fs.add(Warn, areaPositions, "", "%s: Kafka has committed up to %d but PostgreSQL has not (failover or restore): the filter recovers %d..%d from the outputs automatically",
 				part, part.Stand.At.Offset, part.Stand.From.Offset, part.Stand.At.Offset-1)
 		}
 	}
 	if foreign > maxNamed {
-		fs.add(Warn, areaPositions, "", "and %d partitions more whose offset another tool set", foreign-maxNamed)
+		fs.add(Warn, areaPositions, "", "and %d more partitions whose offset another tool set", foreign-maxNamed)
 	}
 	p.judgeUnsynced(&fs)
 	for _, s := range p.Strays {
-		text := "%s with id %s is not there any more; %s of it are kept"
+		text := "%s with id %s no longer exists; the ledger still has %s for it"
 		if s.Open > 0 {
 			text += fmt.Sprintf(", %d with records that were decided and perhaps never committed", s.Open)
 		}
@@ -46,7 +46,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 	}
 	for _, t := range p.Open {
 		if age := now.Sub(time.UnixMilli(t.Since)); age > transactionTimeout+time.Minute {
-			fs.add(Fail, areaPositions, "dedup topics hanging", "transaction %s is open for %s, longer than kafka.transaction_timeout: readers with read_committed stand still behind it", t.ID, days(age))
+			fs.add(Fail, areaPositions, "dedup topics hanging", "transaction %s is open for %s, longer than kafka.transaction_timeout: it blocks read_committed consumers", t.ID, days(age))
 		}
 	}
 	return fs.orOK(areaPositions, "%s exact", counted(len(p.Partitions), "partition"))
@@ -66,8 +66,8 @@ func (p *Positions) judgeUnsynced(fs *Findings) {
 		}
 	}
 	if n > 0 {
-		fs.add(Warn, areaPositions, "start the filter; if it runs, and the partition is neither held nor learned: run it again in a moment",
-			"callers of the API whose scopes records of Kafka may feed get 503 ledger.behind_kafka: since PostgreSQL was started or put back no filter has vouched for %s, as %s",
+		fs.add(Warn, areaPositions, "start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment",
+			"API requests for scopes shared with Kafka get 503 ledger.behind_kafka: since PostgreSQL was restarted or restored, no filter has verified %s, such as %s",
 			counted(n, "partition"), first)
 	}
 }
@@ -86,11 +86,11 @@ func (p *Partition) judgeForeign(fs *Findings, running bool) {
 	if p.Stand.Found {
 		set = fmt.Sprintf("another tool set offset %d", p.Offset)
 	}
-	goes := "goes on behind its last committed output, at %d or later"
+	goes := "resumes after its last committed output, at %d or later"
 	if running {
-		goes = "went on behind its last committed output, at %d or later; its next commit puts the offset right"
+		goes = "resumed after its last committed output, at %d or later; its next commit corrects the offset"
 	}
-	fs.add(Warn, areaPositions, "", "%s: %s. Not obeyed, "+goes+". To read messages again rewind your own group on clean; to pass over: dedup skip %s --to OFFSET --reason ...",
+	fs.add(Warn, areaPositions, "", "%s: %s. The filter ignores this and "+goes+". To reread messages, rewind your own group on the clean topic. To skip records: dedup skip %s --to OFFSET --reason ...",
 		p, set, p.Row.W.Offset, p)
 }
 
@@ -98,7 +98,7 @@ func (p *Partition) judgeForeign(fs *Findings, running bool) {
 // stale if no filter is running.
 func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 	held := func(level Level, repair, format string, args ...any) {
-		fs.add(level, areaPositions, repair, "%s held: %s", part, fmt.Sprintf(format, args...))
+		fs.add(level, areaPositions, repair, "%s blocked: %s", part, fmt.Sprintf(format, args...))
 	}
 	row := part.Row
 	switch {
@@ -111,9 +111,9 @@ func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 	case part.Reported.Reason != "" && running:
 		held(Fail, part.repairs(part.Reported.Reason), "%s", part.Reported.Why)
 	case part.Reported.Reason != "":
-		held(Warn, part.repairs(part.Reported.Reason), "%s (told by a filter that does not run any more)", part.Reported.Why)
+		held(Warn, part.repairs(part.Reported.Reason), "%s (reported by a filter that has since stopped)", part.Reported.Why)
 	case row != nil && part.Next.Offset > part.End && !part.Stand.Learns:
-		held(Fail, part.repairs("log_end"), "position %d lies behind the log end %d: the log was cut", part.Next.Offset, part.End)
+		held(Fail, part.repairs("log_end"), "position %d is past the log end %d: the log was truncated", part.Next.Offset, part.End)
 	}
 }
 
@@ -136,7 +136,7 @@ func (p *Partition) repairs(reason string) string {
 func (p *Partition) lost() string {
 	switch {
 	case p.Stand.Ours:
-		return fmt.Sprintf("PostgreSQL lost what is committed up to %d", p.Stand.At.Offset)
+		return fmt.Sprintf("PostgreSQL lost commits up to %d", p.Stand.At.Offset)
 	case p.Stand.Found:
 		return fmt.Sprintf("another tool set offset %d", p.Offset)
 	}

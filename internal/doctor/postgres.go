@@ -68,26 +68,26 @@ func (s *Server) Judge() (fs Findings) {
 		fs.add(Fail, areaPostgres, "upgrade it", "version %s: PostgreSQL 15 or later is needed", s.Version)
 	}
 	if !s.Fsync {
-		fs.add(Fail, areaPostgres, set("fsync", "on"), "fsync is off: a crash of the machine loses or breaks the ledger")
+		fs.add(Fail, areaPostgres, set("fsync", "on"), "fsync is off: a host crash can lose or corrupt the ledger")
 	}
 	if !s.FullPageWrites {
-		fs.add(Fail, areaPostgres, set("full_page_writes", "on"), "full_page_writes is off: a crash of the machine may break pages of the ledger")
+		fs.add(Fail, areaPostgres, set("full_page_writes", "on"), "full_page_writes is off: a host crash can corrupt ledger pages")
 	}
 	if !s.Autovacuum {
-		fs.add(Fail, areaPostgres, set("autovacuum", "on"), "autovacuum is off: updated rows are never cleared, and PostgreSQL stops at the end of its transaction ids")
+		fs.add(Fail, areaPostgres, set("autovacuum", "on"), "autovacuum is off: dead rows accumulate, and transaction ID wraparound can stop PostgreSQL")
 	}
 	s.judgeConnection(&fs)
 	if s.MaxWAL < leastWAL {
-		fs.add(Warn, areaPostgres, set("max_wal_size", "8GB"), "max_wal_size %s: after each checkpoint whole pages go to the log again, so few are better", bytes(s.MaxWAL))
+		fs.add(Warn, areaPostgres, set("max_wal_size", "8GB"), "max_wal_size %s: a small WAL forces frequent checkpoints and more full-page writes", bytes(s.MaxWAL))
 	}
 	if s.CheckpointSeconds < leastCheckpoint {
-		fs.add(Warn, areaPostgres, set("checkpoint_timeout", "30min"), "checkpoint_timeout %d s: likewise", s.CheckpointSeconds)
+		fs.add(Warn, areaPostgres, set("checkpoint_timeout", "30min"), "checkpoint_timeout %d s: frequent checkpoints cause more full-page writes", s.CheckpointSeconds)
 	}
 	if s.SharedBuffers < leastSharedBuffers {
 		fs.add(Warn, areaPostgres, "alter system set shared_buffers to a quarter of the machine's memory, and restart PostgreSQL", "shared_buffers %s: the indexes of the newest months should fit", bytes(s.SharedBuffers))
 	}
 	if free := s.MaxConnections - s.Reserved - s.Used; free < int64(s.Pool)+1 {
-		fs.add(Warn, areaPostgres, "raise max_connections, or lower postgres.pool.max", "%d connections are left of %d, fewer than one more process takes (%d)", max(free, 0), s.MaxConnections, s.Pool+1)
+		fs.add(Warn, areaPostgres, "raise max_connections, or lower postgres.pool.max", "%d connections are left of %d, fewer than another process needs (%d)", max(free, 0), s.MaxConnections, s.Pool+1)
 	}
 	s.judgeStandby(&fs)
 	standby := "synchronous standby of " + s.SynchronousNames
@@ -121,13 +121,13 @@ func (s *Server) judgeStandby(fs *Findings) {
 	if s.Required {
 		level = Fail // postgres.require_sync_standby: the filter does not start
 	}
-	const consequence = "a failover may lose the last commits (learned again from the outputs; docs/operations.md#synchronous-standby)"
+	const consequence = "a failover may lose the last commits (the filter recovers its own from the outputs; docs/operations.md#synchronous-standby)"
 	switch {
 	case s.SynchronousNames == "" || s.SynchronousCommit == "local":
 		fs.add(level, areaPostgres, "attach a standby and name it in synchronous_standby_names", "no synchronous standby: %s", consequence)
 	case !s.StandbysSeen:
-		fs.add(level, areaPostgres, "grant pg_read_all_stats to "+s.Role, "synchronous_standby_names is %q; whether one of them is attached %s may not see", s.SynchronousNames, s.Role)
+		fs.add(level, areaPostgres, "grant pg_read_all_stats to "+s.Role, "synchronous_standby_names is %q; role %s cannot see whether a standby is attached", s.SynchronousNames, s.Role)
 	case s.StandbysAttached == 0:
-		fs.add(Fail, areaPostgres, "start one of the standbys that are named", "none of synchronous_standby_names %q is attached: commits wait for it, and the filter stands still", s.SynchronousNames)
+		fs.add(Fail, areaPostgres, "start one of the standbys that are named", "none of synchronous_standby_names %q is attached: commits wait for it, so the filter is blocked", s.SynchronousNames)
 	}
 }

@@ -25,10 +25,14 @@ type Redis interface {
 }
 
 // AskRedis checks the Redis at addr and reads its clock.
-func AskRedis(ctx context.Context, r Redis) (Findings, Reading) {
+func AskRedis(ctx context.Context, r Redis, addr string) (Findings, Reading) {
 	if err := r.Check(ctx); err != nil {
 		var fs Findings
-		fs.add(Fail, areaRedis, "the reason it names", "takes no facts (verdicts stay right, and hot answers are missing): %s", err)
+		if unreachable(err) {
+			fs.add(Fail, areaRedis, "", "Redis at %s is unreachable. Start it or check redis.addrs. Cause: %s", addr, err)
+		} else {
+			fs.add(Fail, areaRedis, "check Redis's login, TLS settings, ACLs and free memory", "Redis at %s rejects writes: %s", addr, err)
+		}
 		return fs, Reading{}
 	}
 	before := time.Now()
@@ -36,7 +40,7 @@ func AskRedis(ctx context.Context, r Redis) (Findings, Reading) {
 	after := time.Now()
 	if err != nil {
 		var fs Findings
-		fs.add(Warn, areaRedis, "", "takes facts; its memory and policy may not be read: %s", err)
+		fs.add(Warn, areaRedis, "", "accepts writes, but its memory use and policy cannot be read: %s", err)
 		return fs, Reading{}
 	}
 	return m.Judge(), Reading{Who: "Redis", Before: before, Theirs: m.Time, After: after}
@@ -48,16 +52,16 @@ const full = 90
 // Judge reports eviction and nearly exhausted memory.
 func (m *Memory) Judge() (fs Findings) {
 	if m.Policy != "" && m.Policy != "noeviction" {
-		fs.add(Warn, areaRedis, "", "maxmemory-policy %s: verdicts stay right, hot answers get fewer (%d keys evicted so far)", m.Policy, m.Evicted)
+		fs.add(Warn, areaRedis, "", "maxmemory-policy %s: evictions send more requests to PostgreSQL (%d keys evicted so far)", m.Policy, m.Evicted)
 	}
 	limit := "no maxmemory"
 	if m.Limit > 0 {
 		limit = "of " + bytes(m.Limit)
 		if m.Policy == "noeviction" && m.Used > m.Limit/100*full {
-			fs.add(Warn, areaRedis, "raise maxmemory, or set redis.ttl_cap", "%s of %s used: when it is full Redis takes no facts; verdicts stay right", bytes(m.Used), bytes(m.Limit))
+			fs.add(Warn, areaRedis, "raise maxmemory, or set redis.ttl_cap", "%s of %s used: once full, Redis rejects writes and requests go to PostgreSQL", bytes(m.Used), bytes(m.Limit))
 		}
 	}
-	return fs.orOK(areaRedis, "takes facts; %s used, %s, %s", bytes(m.Used), limit, m.Policy)
+	return fs.orOK(areaRedis, "accepts writes; %s used, %s, %s", bytes(m.Used), limit, m.Policy)
 }
 
 // bytes formats a size in binary units.

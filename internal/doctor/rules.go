@@ -31,7 +31,7 @@ from pg_stat_activity where datname = current_database() and application_name ~ 
 // empty.
 func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select not exists (select from dedup_position) and not exists (select from dedup_scope)").Scan(&r.Empty); err != nil {
-		return fmt.Errorf("looking whether the ledger is empty: %w", err)
+		return fmt.Errorf("checking whether the ledger is empty: %w", err)
 	}
 	rows, err := q.Query(ctx, askProcesses)
 	if err != nil {
@@ -57,9 +57,9 @@ func (r *Rules) Judge() (fs Findings) {
 	}
 	switch {
 	case r.Active == "" && r.Empty:
-		fs.add(OK, areaRules, "", "fingerprint %s; no rules are active yet: the first process makes its own active", r.Ours)
+		fs.add(OK, areaRules, "", "fingerprint %s; no rules are active yet: the first process activates its own", r.Ours)
 	case r.Active != r.Ours:
-		fs.add(Fail, areaRules, "dedup config activate --dry-run, or the configuration of the active rules", "%s", r.Refused)
+		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
 	default:
 		fs.add(OK, areaRules, "", "fingerprint %s is active, and on %d of %s", r.Ours, r.Processes[r.Ours], processes(all))
 	}
@@ -70,7 +70,7 @@ func (r *Rules) Judge() (fs Findings) {
 		}
 	}
 	for _, rule := range r.Observing {
-		fs.add(Warn, areaRules, "mode: enforce, once what is marked is right", "%s is only observed: repeats are in clean, marked by dedup-status", rule)
+		fs.add(Warn, areaRules, "set mode: enforce once the marked duplicates look correct", "%s is only observed: duplicates go to the clean topic, marked by dedup-status", rule)
 	}
 	return fs
 }

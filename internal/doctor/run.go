@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -76,7 +77,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 	for _, area := range areas {
 		area(ctx)
 		if err := ctx.Err(); err != nil {
-			return nil, fmt.Errorf("looking at everything: %w", err)
+			return nil, fmt.Errorf("running the checks: %w", err)
 		}
 	}
 	return p.found, nil
@@ -120,7 +121,7 @@ func (p *checker) checkKafka(ctx context.Context) {
 	defer cancel()
 	c, err := AskCluster(ctx, p.adm)
 	if err != nil {
-		p.failed("kafka", "kafka.brokers; is it running?", p.explain(err))
+		p.connectFailed("kafka", "Kafka", p.who.Bootstrap, "kafka.brokers", p.explain(err))
 		p.adm = nil
 		return
 	}
@@ -217,11 +218,27 @@ func (p *checker) connect(ctx context.Context) {
 	defer cancel()
 	conn, err := p.tiers.Connect(ctx)
 	if err != nil {
-		p.failed("postgres", "postgres.url; is it running?", err)
+		p.connectFailed("postgres", "PostgreSQL", clients.PostgresAddr(p.Config.Postgres), "postgres.url", err)
 		return
 	}
 	p.conn = conn
 	if p.ledger, err = p.tiers.LedgerID(ctx); err != nil {
 		p.failed("postgres", "", err)
 	}
+}
+
+// unreachable reports whether err is a failed dial or a timeout, as opposed to a
+// rejection by the server.
+func unreachable(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && (op.Op == "dial" || op.Timeout()) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// connectFailed records a failed connection to the service at addr.
+func (p *checker) connectFailed(area, service, addr, setting string, err error) {
+	if unreachable(err) {
+		p.failed(area, "", fmt.Errorf("%s at %s is unreachable. Start it or check %s. Cause: %w", service, addr, setting, err))
+		return
+	}
+	p.failed(area, "check "+setting+" and the credentials", err)
 }

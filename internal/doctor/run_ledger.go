@@ -77,7 +77,7 @@ func (p *checker) checkRedis(ctx context.Context) {
 		return
 	}
 	defer func() { _ = h.Close() }()
-	fs, clock := AskRedis(ctx, h)
+	fs, clock := AskRedis(ctx, h, strings.Join(p.Config.Redis.Addrs, ","))
 	p.clocks = append(p.clocks, clock)
 	p.add(fs)
 }
@@ -102,7 +102,7 @@ func (p *checker) checkGroup(ctx context.Context) {
 // positions returns nil, and records a finding, if they cannot be read.
 func (p *checker) positions(ctx context.Context) *Positions {
 	if p.adm == nil || p.ledger == uuid.Nil {
-		p.found = append(p.found, Finding{Level: Warn, Area: "positions", Text: "not looked at: that needs both Kafka and the ledger"})
+		p.found = append(p.found, Finding{Level: Warn, Area: "positions", Text: "not checked: this requires both Kafka and the ledger"})
 		return nil
 	}
 	ctx, cancel := withTimeout(ctx)

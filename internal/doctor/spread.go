@@ -44,7 +44,7 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 	}
 	rows, err := tx.Query(ctx, spreadSQL, maxSpread)
 	if err != nil {
-		return Spread{}, fmt.Errorf("reading the sightings: %w", err)
+		return Spread{}, fmt.Errorf("reading duplicate events: %w", err)
 	}
 	var r Row
 	var were, are int32
@@ -55,7 +55,7 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 		return nil
 	})
 	if err != nil {
-		return Spread{}, fmt.Errorf("reading the sightings: %w", err)
+		return Spread{}, fmt.Errorf("reading duplicate events: %w", err)
 	}
 	return s, nil
 }
@@ -63,14 +63,14 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 // Judge warns of inconsistent partitioning, which affects ordering but no verdict.
 func (s *Spread) Judge() (fs Findings) {
 	if s.Repeats == 0 {
-		return fs.orOK(areaOrder, "every repeat of the last 7 days came through the partition of its first copy")
+		return fs.orOK(areaOrder, "every duplicate of the last 7 days arrived on the same partition as its original")
 	}
-	n := counted(s.Repeats, "repeat")
+	n := counted(s.Repeats, "duplicate")
 	if s.Repeats >= maxSpread {
 		n = "at least " + n
 	}
-	fs.add(Warn, areaOrder, "one partitioner for all senders of a flow: librdkafka's default is CRC32 (partitioner=murmur2_random is Java's)",
-		"%s of the last 7 days came through another partition than their first copy, as %s %s through %d and %d: verdicts stay right, the order of these messages does not",
+	fs.add(Warn, areaOrder, "use one partitioner for all producers of a flow: librdkafka's default is CRC32 (partitioner=murmur2_random is Java's)",
+		"%s of the last 7 days arrived on a different partition than the original, such as %s %s on %d and %d: verdicts are correct, but message order is not guaranteed",
 		n, s.First.Scope, s.First.Key, s.Were, s.Are)
 	return fs
 }

@@ -16,7 +16,7 @@ const areaTopics = "topics"
 // in grant commands.
 func JudgeTopics(r *topics.Report, isRaw func(string) bool, who acl.Principal) (fs Findings) {
 	for _, t := range r.Created {
-		text := "%s is missing: partitions that need it are held"
+		text := "%s is missing: partitions that need it are blocked"
 		if isRaw(t.Name) {
 			text = "%s is missing"
 		}
@@ -29,7 +29,7 @@ func JudgeTopics(r *topics.Report, isRaw func(string) bool, who acl.Principal) (
 		fs.add(Warn, areaTopics, strings.Join(who.Commands(r.Unread), " && "), "not all settings could be compared: %s lacks %s", principal(who), r.Unread)
 	}
 	if len(r.Present)+len(r.Created) == 0 {
-		fs.add(Warn, areaTopics, "dedup topics ensure RAW-TOPIC", "no topic matches topics.raw %s, or none may be seen", r.Pattern)
+		fs.add(Warn, areaTopics, "dedup topics ensure RAW-TOPIC", "no topic matches topics.raw %s, or ACLs hide them", r.Pattern)
 	}
 	if fs.Count(Fail) == 0 && len(r.Present) > 0 {
 		var raws, outputs []string
@@ -60,7 +60,7 @@ func JudgeRights(missing acl.Rights) (fs Findings) {
 	for _, r := range missing {
 		fs.add(Fail, areaACL, "dedup doctor --acls", "%s missing", r)
 	}
-	return fs.orOK(areaACL, "all rights of the filter are there")
+	return fs.orOK(areaACL, "the filter has all required ACLs")
 }
 
 const areaRules = "rules"

@@ -42,12 +42,12 @@ func Check(ctx context.Context, c *config.Config) error {
 	defer client.CloseIdleConnections()
 	resp, err := client.Do(req)
 	if err != nil {
-		return fmt.Errorf("nobody answers: %w", err)
+		return fmt.Errorf("the process is unreachable: %w", err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxReport))
 	if err != nil {
-		return fmt.Errorf("reading the answer of %s: %w", url, err)
+		return fmt.Errorf("reading the response from %s: %w", url, err)
 	}
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("not ready: %s", strings.TrimSpace(string(body)))
@@ -69,7 +69,7 @@ func checkClient(c *config.Config) (*http.Client, error) {
 			InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does
 			VerifyConnection: func(s tls.ConnectionState) error {
 				if !bytes.Equal(s.PeerCertificates[0].Raw, ours.Certificates[0].Certificate[0]) {
-					return errors.New("its certificate is not that of http.tls.cert_file")
+					return errors.New("its certificate does not match http.tls.cert_file")
 				}
 				return nil
 			},
@@ -88,7 +88,7 @@ func readyURL(c *config.Config) (string, error) {
 		}
 	}
 	if listen == "" {
-		return "", errors.New("http.listen is empty: this process tells nobody whether it is ready; set it, for example to 127.0.0.1:8080")
+		return "", errors.New("http.listen is empty: this process does not serve /readyz; set it, for example to 127.0.0.1:8080")
 	}
 	host, port, err := net.SplitHostPort(listen)
 	if err != nil {

@@ -75,7 +75,7 @@ func (f *Drain) enter() (h http.Handler, why string) {
 	case f.why != "":
 		return nil, f.why
 	case f.handler == nil:
-		return nil, "This process is starting; /readyz tells what it waits for."
+		return nil, "This process is starting; see /readyz for details."
 	}
 	f.inFlight++
 	return f.handler, ""

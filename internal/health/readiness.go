@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -18,7 +19,7 @@ type Readiness struct {
 	missingACLs      string            // missing Kafka ACLs
 	filter           Filter
 	redis            func() string
-	kafka            func() string   // why connections are refused, or ""
+	kafka            func() string   // why Kafka is unusable, or ""
 	openTransactions func() []string // open transactions that block raw partitions
 	api              *apiState       // nil unless the process serves only the API
 }
@@ -64,7 +65,7 @@ func (r *Readiness) Partitions() []string {
 }
 
 // FilterStarted makes readiness follow p. redis returns the Redis status, and kafka
-// why connections are refused.
+// why Kafka is unusable.
 func (r *Readiness) FilterStarted(p Filter, redis, kafka func() string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -115,7 +116,7 @@ func (r *Readiness) report() (report, bool) {
 	}
 	st := r.filter.Status()
 	out := report{
-		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: r.kafka(), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
+		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: cmp.Or(r.kafka(), "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting,
 	}
 	if st.Blocked > 0 {
@@ -140,7 +141,7 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := out.Kafka == "" && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
+	ready := out.Kafka == "ok" && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
 	if !ready {
 		out.Status = "not ready"
 	}

@@ -58,7 +58,7 @@ func (r *Readiness) SetPostgres(err error) {
 // The alert needs it, because /readyz stays 200 while Redis responds.
 func (r *Readiness) RegisterBlockedMetric(reg prometheus.Registerer) {
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "dedup_ledger_blocked_seconds", Help: "Since when PostgreSQL does not answer; 0: it does.",
+		Name: "dedup_ledger_blocked_seconds", Help: "Seconds that PostgreSQL has been unavailable; 0 while it responds.",
 	}, func() float64 {
 		r.mu.Lock()
 		defer r.mu.Unlock()

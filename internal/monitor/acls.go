@@ -89,7 +89,7 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
 	need, names := r.needed()
 	layout, err := topics.FetchLayout(ctx, r.adm, names...)
 	if err != nil {
-		return nil, fmt.Errorf("asking for rights: %w", err)
+		return nil, fmt.Errorf("checking ACLs: %w", err)
 	}
 	for name := range r.raw {
 		if layout.Count(name) == 0 && !layout.Hidden(name) {
@@ -178,7 +178,7 @@ func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.Rights, err error
 	case errors.Is(err, kerr.GroupAuthorizationFailed):
 		missing = append(missing, member[0])
 	case !answered(err):
-		return nil, fmt.Errorf("asking for rights on group %s: %w", r.group, err)
+		return nil, fmt.Errorf("checking ACLs on group %s: %w", r.group, err)
 	}
 	for _, id := range r.ids() {
 		err := r.askProducer(ctx, id)
@@ -186,7 +186,7 @@ func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.Rights, err error
 		case errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
 			return append(missing, member[1]), nil
 		case !answered(err):
-			return nil, fmt.Errorf("asking for rights on transactional id %s: %w", id, err)
+			return nil, fmt.Errorf("checking ACLs on transactional id %s: %w", id, err)
 		}
 	}
 	return missing, nil

@@ -26,7 +26,7 @@ func (m *Gaps) Run(ctx context.Context) {
 
 func gapsMetric(reg prometheus.Registerer) func(open map[string]int64) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "dedup_gap_records_unacknowledged", Help: "Offsets of raw in gaps that nobody has acknowledged.",
+		Name: "dedup_gap_records_unacknowledged", Help: "Raw topic offsets in unacknowledged gaps.",
 	}, []string{"topic"})
 	reg.MustRegister(g)
 	return func(open map[string]int64) {

@@ -14,7 +14,7 @@ import (
 
 // BuildInfo exports the version of each running component.
 func BuildInfo(reg prometheus.Registerer, version string, components []string) {
-	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_build_info", Help: "1; the running version."}, []string{"version", "component"})
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_build_info", Help: "Always 1; labelled with the running version."}, []string{"version", "component"})
 	for _, component := range components {
 		g.WithLabelValues(version, component).Set(1)
 	}
@@ -23,7 +23,7 @@ func BuildInfo(reg prometheus.Registerer, version string, components []string) {
 
 // MonthsMetric registers dedup_months_ahead_days and returns its setter.
 func MonthsMetric(reg prometheus.Registerer) func(days int) {
-	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_months_ahead_days", Help: "Days for which month partitions exist."})
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_months_ahead_days", Help: "Days ahead covered by existing month partitions."})
 	reg.MustRegister(g)
 	return func(days int) { g.Set(float64(days)) }
 }
@@ -42,9 +42,9 @@ type TierMetrics struct {
 func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMetrics {
 	m := &TierMetrics{
 		reg:   reg,
-		calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_ledger_requests_total", Help: "Calls of a ledger tier."}, []string{"tier", "outcome"}),
+		calls: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_ledger_requests_total", Help: "Requests to a ledger tier."}, []string{"tier", "outcome"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "dedup_ledger_request_seconds", Help: "Time of a call of a ledger tier.", Buckets: prometheus.ExponentialBuckets(0.0005, 2, 15),
+			Name: "dedup_ledger_request_seconds", Help: "Duration of requests to a ledger tier.", Buckets: prometheus.ExponentialBuckets(0.0005, 2, 15),
 		}, []string{"tier", "gate"}),
 	}
 	for _, tier := range []string{ledger.TierHot, ledger.TierCold} {
@@ -53,7 +53,7 @@ func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMet
 		}
 	}
 	reg.MustRegister(m.calls, m.took, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "dedup_hot_circuit_open", Help: "1 while Redis is not asked.",
+		Name: "dedup_hot_circuit_open", Help: "1 while the circuit breaker bypasses Redis.",
 	}, func() float64 {
 		if circuitOpen() {
 			return 1
@@ -85,7 +85,7 @@ func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
 // Observe, which is needed to construct t.
 func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
 	m.reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
-		Name: "dedup_hot_disagreements_total", Help: "Live facts of another origin where PostgreSQL had no row; changes no verdict.",
+		Name: "dedup_hot_disagreements_total", Help: "Live Redis entries from another record that had no row in PostgreSQL. Verdicts are unaffected.",
 		ConstLabels: prometheus.Labels{"gate": gateLabel(gate)},
 	}, func() float64 { return float64(t.Stats().Witnesses[gate]) }))
 }
@@ -94,9 +94,9 @@ func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
 // alerts see its first increase.
 func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	labels := []string{"route", "method", "code"}
-	count := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_http_requests_total", Help: "Requests that an endpoint of the API answered."}, labels)
+	count := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_http_requests_total", Help: "API requests answered."}, labels)
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "dedup_http_request_seconds", Help: "From the headers of a request to its answer.", Buckets: prometheus.ExponentialBuckets(0.000125, 2, 16),
+		Name: "dedup_http_request_seconds", Help: "Time from receiving request headers to responding.", Buckets: prometheus.ExponentialBuckets(0.000125, 2, 16),
 	}, labels)
 	endpoints, err := api.Endpoints()
 	if err != nil {
@@ -118,7 +118,7 @@ func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 // ActionMetrics counts operator actions. Every series starts at 0.
 func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "dedup_actions_total", Help: "Acts of people that the API was asked for, dry runs apart.",
+		Name: "dedup_actions_total", Help: "Operator actions requested through the API, excluding dry runs.",
 	}, []string{"kind", "outcome"})
 	for _, kind := range api.Acts() {
 		for _, outcome := range api.Outcomes() {

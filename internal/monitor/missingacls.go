@@ -48,9 +48,9 @@ func (m *MissingACLs) record(result error) {
 	switch why {
 	case m.logged:
 	case "":
-		m.Log.Info("all rights on Kafka are there again")
+		m.Log.Info("all required Kafka ACLs are granted again")
 	default:
-		m.Log.Warn("rights on Kafka are missing; what needs them waits", "why", why)
+		m.Log.Warn("Kafka ACLs are missing; affected partitions are paused", "why", why)
 	}
 	m.logged = why
 }

@@ -27,7 +27,7 @@ func (r *ACLChecker) RequireRawTopic(ctx context.Context, k config.Kafka, log *s
 		}
 	}
 	if len(raw) == 0 {
-		return fmt.Errorf("%w: none matches topics.raw %q; create one with: dedup topics ensure RAW-TOPIC; if there is one it may be hidden, then grant: %s",
+		return fmt.Errorf("%w: none matches topics.raw %q; create one with: dedup topics ensure RAW-TOPIC; if it exists but is hidden, grant: %s",
 			errNoRawTopic, r.router.Pattern(), r.who.Commands(acl.Raw(r.router.RawNames()))[0])
 	}
 	layout, err := topics.Check(ctx, r.adm, r.router, raw...)

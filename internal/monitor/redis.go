@@ -32,13 +32,13 @@ func (m *Redis) Run(ctx context.Context) {
 	policy := ""
 	poll(ctx, m.Interval, func() {
 		if err := m.Check(ctx); err != nil {
-			m.Log.Debug("Redis was looked at", "error", err) // the circuit breaker logs outages
+			m.Log.Debug("Redis check failed", "error", err) // the circuit breaker logs outages
 		}
 		if st, err := m.Stats(ctx); err == nil {
 			evicted.Set(float64(st.EvictedKeys))
 			memory.Set(float64(st.UsedBytes))
 			if st.Evicts && st.Policy != policy {
-				m.Log.Warn("Redis may evict facts: verdicts stay right, hot answers get fewer", "maxmemory_policy", st.Policy)
+				m.Log.Warn("Redis may evict cache entries, which sends more requests to PostgreSQL", "maxmemory_policy", st.Policy)
 			}
 			policy = st.Policy
 		}

@@ -48,7 +48,7 @@ func (a *Refusals) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _
 	defer a.mu.Unlock()
 	if err == nil {
 		if _, ok := a.refused[at]; ok {
-			a.log.Info("Kafka takes new connections again", "broker", at)
+			a.log.Info("Kafka accepts new connections again", "broker", at)
 		}
 		delete(a.refused, at)
 		return
@@ -59,7 +59,7 @@ func (a *Refusals) OnBrokerConnect(broker kgo.BrokerMetadata, _ time.Duration, _
 	}
 	why := r.Error()
 	if a.refused[at].sentence != r.Sentence {
-		a.log.Warn("a connection to Kafka was refused; it is tried again", "broker", at, "error", why)
+		a.log.Warn("a connection to Kafka was refused; retrying", "broker", at, "error", why)
 	}
 	a.refused[at] = refusal{sentence: r.Sentence, why: why, at: a.now()}
 }

@@ -52,10 +52,10 @@ func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prome
 	o := &RetryLoops{
 		ledger: l, interval: interval, threshold: int64(threshold), log: log.With("component", "lookout"), holder: uuid.New(),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "dedup_open_items", Help: "Sightings that wait for a person, told by one process of the ledger; at most 10000 are counted.",
+			Name: "dedup_open_items", Help: "Events awaiting operator review, up to 10000. Reported by one process per ledger.",
 		}, []string{"tenant", "kind"}),
 		loops: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "dedup_retry_loop_keys", Help: "Keys that are resent in a loop, told by one process of the ledger.",
+			Name: "dedup_retry_loop_keys", Help: "Keys being resent in a loop. Reported by one process per ledger.",
 		}, []string{"tenant", "flow"}),
 	}
 	reg.MustRegister(o.open, o.loops)
@@ -67,7 +67,7 @@ func (o *RetryLoops) Run(ctx context.Context) {
 	defer o.releaseLease(ctx)
 	poll(ctx, o.interval, func() {
 		if err := o.check(ctx); err != nil && ctx.Err() == nil {
-			o.log.Debug("retry loops and open items were not looked for", "error", err) // Outage logs a PostgreSQL outage
+			o.log.Debug("cannot check for retry loops and open items", "error", err) // Outage logs a PostgreSQL outage
 		}
 	})
 }
@@ -79,7 +79,7 @@ func (o *RetryLoops) releaseLease(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
 	if err := o.ledger.YieldLookOut(ctx, o.holder); err != nil {
-		o.log.Debug("the look-out was not given back; another process has it when the lease ends", "error", err)
+		o.log.Debug("cannot release the retry-loop lease; another process takes over when it expires", "error", err)
 	}
 }
 
@@ -129,7 +129,7 @@ func (o *RetryLoops) logStarted(loops []ledger.Looping, storms []ledger.FlowHour
 	}
 	for _, s := range storms {
 		if slices.Contains(fresh, s.Account) {
-			o.log.Warn("a flow repeats far more than in the 7 days before", "scope", s.Account, "repeats_in_an_hour", int64(s.Repeats),
+			o.log.Warn("a flow's duplicate rate is far above its 7-day average", "scope", s.Account, "repeats_in_an_hour", int64(s.Repeats),
 				"share", s.Repeats/s.All, "share_before", float64(s.WasRepeats)/float64(s.Were))
 		}
 	}
@@ -147,7 +147,7 @@ func (o *RetryLoops) logEnded(seen *ledger.LookOut, watched []ledger.Watched, st
 	}
 	for _, account := range seen.Storms {
 		if !slices.Contains(scopesOf(storms), account) {
-			o.log.Info("a flow repeats as usual again", "scope", account)
+			o.log.Info("a flow's duplicate rate is back to normal", "scope", account)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
-	o.OnStop("closed rows for Redis", h.Close)
+	o.OnStop("tombstone retry queue", h.Close)
 	registerDuplicateMetrics(o.Registry, repeats, h)
 	if drain != nil {
 		o.admitScopes(ctx, h)

@@ -16,9 +16,9 @@ func (o *Options) drain(log *slog.Logger) *ledger.Drain {
 		registerDrainMetrics(o.Registry, func() ledger.DrainStats { return ledger.DrainStats{} })
 		return nil
 	}
-	log.Warn("some flows have durability: fast: where Redis forgets a key, it is NEW again")
+	log.Warn("some flows have durability: fast: a key that Redis loses can be NEW again")
 	d := ledger.NewDrain(ledger.DrainConfig{Queue: o.Cache, Cold: o.Store, Confirm: o.Tiers.Confirm, Log: log})
-	o.OnStop("rows of durability fast", func(ctx context.Context) error { d.Close(ctx); return nil })
+	o.OnStop("durability: fast queue", func(ctx context.Context) error { d.Close(ctx); return nil })
 	registerDrainMetrics(o.Registry, d.Stats)
 	return d
 }
@@ -30,7 +30,7 @@ func (o *Options) admitScopes(ctx context.Context, h *ledger.HotCaller) {
 	defer cancel()
 	scopes, err := o.Store.APIScopes(ctx)
 	if err != nil {
-		o.Log.Warn("the first calls of each fast flow will be strict", "error", err)
+		o.Log.Warn("cannot preload scopes; the first requests of each fast flow go to PostgreSQL", "error", err)
 	}
 	for _, scope := range scopes {
 		h.Admit(scope)
@@ -39,20 +39,20 @@ func (o *Options) admitScopes(ctx context.Context, h *ledger.HotCaller) {
 
 func registerDrainMetrics(reg prometheus.Registerer, stats func() ledger.DrainStats) {
 	byOutcome(reg, prometheus.CounterOpts{
-		Name: "dedup_fast_calls_total", Help: "Calls of durability fast that Redis answered NEW, or left to PostgreSQL.",
+		Name: "dedup_fast_calls_total", Help: "Requests with durability: fast that Redis answered NEW or passed to PostgreSQL.",
 	}, map[string]func() int64{
 		"claimed": func() int64 { return stats().Claimed },
 		"full":    func() int64 { return stats().Full },
 		"failed":  func() int64 { return stats().Failed },
 	})
 	byOutcome(reg, prometheus.CounterOpts{
-		Name: "dedup_fast_rows_total", Help: "Rows of durability fast that this process brought to PostgreSQL.",
+		Name: "dedup_fast_rows_total", Help: "Rows with durability: fast that this process copied to PostgreSQL.",
 	}, map[string]func() int64{
 		"entered":  func() int64 { return stats().Entered },
 		"doubled":  func() int64 { return stats().Doubled },
 		"rejected": func() int64 { return stats().Rejected },
 	})
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "dedup_fast_queue_rows", Help: "Rows that were answered fast and are not in PostgreSQL yet, of all processes.",
+		Name: "dedup_fast_queue_rows", Help: "Rows with durability: fast not yet in PostgreSQL, across all processes.",
 	}, func() float64 { return float64(stats().Queued) }))
 }

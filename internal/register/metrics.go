@@ -9,7 +9,7 @@ import (
 // registerDuplicateMetrics exports the duplicate buffer and the tombstone retry queue.
 func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.Repeats, h *ledger.HotCaller) {
 	byOutcome(reg, prometheus.CounterOpts{
-		Name: "dedup_hot_repeats_total", Help: "Repeats that Redis answered to callers, by what became of them.",
+		Name: "dedup_hot_repeats_total", Help: "API duplicates answered from Redis, by outcome.",
 	}, map[string]func() int64{
 		"answered": func() int64 { return r.Stats().Answered },
 		"counted":  func() int64 { return r.Stats().Flushed },
@@ -18,16 +18,16 @@ func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.Repeats, h *l
 	})
 	reg.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "dedup_hot_repeat_flush_errors_total", Help: "Attempts to count repeats in PostgreSQL that failed.",
+			Name: "dedup_hot_repeat_flush_errors_total", Help: "Failed writes of duplicate counts to PostgreSQL.",
 		}, func() float64 { return float64(r.Stats().Failed) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "dedup_hot_repeats_held", Help: "Lines of repeats that PostgreSQL has not counted yet.",
+			Name: "dedup_hot_repeats_held", Help: "Buffered duplicate entries not yet written to PostgreSQL.",
 		}, func() float64 { return float64(r.Stats().Lines) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "dedup_hot_tombstones_waiting", Help: "Rows that were withdrawn of which Redis was not told yet.",
+			Name: "dedup_hot_tombstones_waiting", Help: "Tombstones of withdrawn keys waiting to be written to Redis.",
 		}, func() float64 { return float64(h.Graves()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
-			Name: "dedup_hot_tombstones_dropped_total", Help: "Rows that were withdrawn of which Redis will not be told.",
+			Name: "dedup_hot_tombstones_dropped_total", Help: "Tombstones of withdrawn keys dropped before reaching Redis.",
 		}, func() float64 { return float64(h.GravesDropped()) }),
 	)
 }

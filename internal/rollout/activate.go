@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/table"
 	"dedupledger/ledger"
 )
 
@@ -126,12 +126,12 @@ func (a *Activation) Print(w io.Writer) error {
 	if was == "" {
 		was = "none"
 	}
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) // Flush returns any write error
-	_, _ = fmt.Fprintf(t, "fingerprint %s, active until now: %s\n", a.Fingerprint, was)
+	t := table.New(w) // Flush returns any write error
+	_, _ = fmt.Fprintf(t, "fingerprint %s, previously active: %s\n", a.Fingerprint, was)
 	for _, d := range a.Differences {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
-	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get another key first\n", a.Live, a.Lost, a.Unsure)
+	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get a different key\n", a.Live, a.Lost, a.Unsure)
 	for _, g := range a.Groups[:min(len(a.Groups), shownGroups)] {
 		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\tflow %s\t%s:\t%s\n", g.Fate, g.Count, g.Scope, g.Flow, g.Scheme, g.Why)
 	}
@@ -139,13 +139,13 @@ func (a *Activation) Print(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "  and %d more lines; -o json has all\n", more)
 	}
 	if len(a.Groups) > 0 {
-		_, _ = fmt.Fprintln(t, "A resend of what is not found is NEW. Counted by ledger scope, flow and scheme, for a row holds no message: keys that\n"+
-			"senders give in dedup-key are found whatever is said here, and rules with `key` were not looked into for each key.")
+		_, _ = fmt.Fprintln(t, "A resend whose key is not found is NEW. Counts are estimates by scope, flow and scheme, since no payloads are stored.\n"+
+			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
 	if a.dryRun {
 		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")
 	} else {
-		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, those with these begin")
+		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, and processes with these rules start")
 	}
 	return t.Flush()
 }

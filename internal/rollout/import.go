@@ -43,7 +43,7 @@ func (r *ImportGuard) Check(ctx context.Context) error {
 		active, err = r.FirstRules(ctx, r.Rules.rules(), false)
 	}
 	if err != nil {
-		return fmt.Errorf("looking which rules are active: %w", err)
+		return fmt.Errorf("reading the active rules: %w", err)
 	}
 	if why := r.Rules.Mismatch(&active); why != "" {
 		return errors.New("not importing: " + why)

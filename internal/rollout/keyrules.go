@@ -25,7 +25,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	m.Fingerprint = m.definition.Fingerprint()
 	var err error
 	if m.text, err = json.Marshal(m.definition); err != nil {
-		return m, fmt.Errorf("writing the rules that make keys: %w", err)
+		return m, fmt.Errorf("encoding the key rules: %w", err)
 	}
 	return m, nil
 }
@@ -36,12 +36,12 @@ func (m *KeyRules) rules() ledger.Rules {
 
 // Mismatch explains how m differs from the active rules, or returns "".
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
-	const repair = "; `dedup config activate --dry-run` tells what that would mean, `dedup config activate` makes those of this configuration active"
+	const repair = "; preview the change with `dedup config activate --dry-run` and apply it with `dedup config activate`"
 	switch active.Fingerprint {
 	case m.Fingerprint:
 		return ""
 	case "":
-		return "this ledger has keys, and no rules are recorded as having made them: a version before 0.2 did" + repair
+		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2" + repair
 	}
 	what := "the rules that make keys are not the active ones"
 	differ, err := m.differences(active)
@@ -49,7 +49,7 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	case err != nil:
 		differ = []string{err.Error()}
 	case len(differ) == 0:
-		differ = []string{"the active ones are of a program that makes keys in another way"}
+		differ = []string{"the active rules come from a version that derives keys differently"}
 	}
 	return fmt.Sprintf("%s: fingerprint %s here, %s active since %s. %s%s", what, m.Fingerprint, active.Fingerprint,
 		active.Since.Format(time.RFC3339), strings.Join(differ, "; "), repair)
@@ -57,7 +57,7 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 
 func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	if active.Text == nil {
-		return nil, errors.New("what the active ones say is not kept")
+		return nil, errors.New("the text of the active rules is not stored")
 	}
 	theirs, err := rules.ParseMaking(active.Text)
 	if err != nil {

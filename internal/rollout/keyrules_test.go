@@ -48,10 +48,10 @@ func TestWhyAProcessIsNotReady(t *testing.T) {
 	require.Contains(t, why, "dedup config activate")
 	require.Contains(t, renamed.Mismatch(&active), "dedup.yaml:1): header_names is dedup-key=x-id here and none in the active rules (default)")
 	require.Contains(t, scope.Mismatch(&active), "dedup.yaml:1): scope_from is header here and key in the active rules (default)")
-	require.Contains(t, own.Mismatch(&ledger.Rules{}), "no rules are recorded as having made them")
-	require.Contains(t, own.Mismatch(&ledger.Rules{Fingerprint: "x"}), "what the active ones say is not kept")
+	require.Contains(t, own.Mismatch(&ledger.Rules{}), "no recorded key rules")
+	require.Contains(t, own.Mismatch(&ledger.Rules{Fingerprint: "x"}), "the text of the active rules is not stored")
 	active.Fingerprint = "another program's"
-	require.Contains(t, old.Mismatch(&active), "makes keys in another way")
+	require.Contains(t, old.Mismatch(&active), "derives keys differently")
 }
 
 func TestActivationCountsWhatIsNotFound(t *testing.T) {
@@ -69,7 +69,7 @@ func TestActivationCountsWhatIsNotFound(t *testing.T) {
 	require.Equal(t, int64(3), a.Unsure)
 	var text strings.Builder
 	require.NoError(t, a.Print(&text))
-	require.Contains(t, text.String(), "723 live keys: 700 will not be found by these rules, 3 may get another key first\n")
+	require.Contains(t, text.String(), "723 live keys: 700 will not be found by these rules, 3 may get a different key\n")
 	require.Regexp(t, `(?m)^  lost +700 +acme:as2 +flow as2 +edifact: +the chain x12, header has no extractor for them$`, text.String())
 	require.Regexp(t, `(?m)^  unsure +3 +acme:as2 +flow as2 +hdr: +x12 is tried first now$`, text.String())
 	text.Reset()

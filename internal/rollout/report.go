@@ -12,7 +12,7 @@ import (
 // RegisterMetric exports the fingerprint, so that processes with different rules stand
 // out.
 func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
-	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_config_info", Help: "1; fingerprint of the rules that make keys."}, []string{"fingerprint"})
+	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_config_info", Help: "Always 1; labelled with the fingerprint of the key rules."}, []string{"fingerprint"})
 	g.WithLabelValues(m.Fingerprint).Set(1)
 	reg.MustRegister(g)
 }
@@ -41,11 +41,11 @@ func RegisterWindows(reg prometheus.Registerer, set *rules.Set) {
 // WarnObserving logs and counts the rules that are not enforced.
 func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) {
 	all := set.Observing()
-	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules with mode: observe: repeats of what they apply to are in clean, marked."})
+	g := prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_observe_rules", Help: "Rules with mode: observe: their duplicates are marked and sent to the clean topic."})
 	g.Set(float64(len(all)))
 	reg.MustRegister(g)
 	for _, r := range all {
-		log.Warn("observing, not enforcing: repeats and INVALID go to clean too, marked by dedup-status; one record per key and window (law 2) is not promised there",
+		log.Warn("observing, not enforcing: duplicates and INVALID records also go to the clean topic, marked by dedup-status",
 			"match", r.Match.Value, "key", r.Key.Value, "rule", r.Mode.At.String())
 	}
 }

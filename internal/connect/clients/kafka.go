@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -36,7 +37,11 @@ const (
 // retryAfter returns the wait before retry n. Jitter only shortens it, so the cap
 // holds.
 func retryAfter(n int) time.Duration {
-	wait := min(retryMin<<min(max(n-1, 0), 8), retryMax)
+	backoff := retry.WithCappedDuration(retryMax, retry.NewExponential(retryMin))
+	wait, _ := backoff.Next()
+	for ; n > 1 && wait < retryMax; n-- {
+		wait, _ = backoff.Next()
+	}
 	return wait - rand.N(wait/5) //nolint:gosec // jitter
 }
 
@@ -97,7 +102,7 @@ func ExplainKafka(k config.Kafka, err error) error {
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return &connect.Refusal{Sentence: fmt.Sprintf("Kafka does not offer %s on this port: set kafka.sasl.mechanism to one that it does", k.SASL.Mechanism), Err: err}
 	case errors.Is(err, kerr.IllegalSaslState):
-		return &connect.Refusal{Sentence: "Kafka wants no login, or another one, on this port: check kafka.sasl.mechanism and the port in kafka.brokers", Err: err}
+		return &connect.Refusal{Sentence: "Kafka expects a different SASL mechanism, or none, on this port: check kafka.sasl.mechanism and the port in kafka.brokers", Err: err}
 	}
 	return connect.Service{
 		Name: "Kafka", TLS: k.TLS, Switch: "kafka.tls.enabled", CA: "kafka.tls.ca_file",

@@ -1,0 +1,15 @@
+package clients
+
+import (
+	"net/url"
+
+	"dedupledger/internal/config"
+)
+
+// PostgresAddr returns the server's address for messages, without credentials.
+func PostgresAddr(p config.Postgres) string {
+	if u, err := url.Parse(p.URL.Reveal()); err == nil && u.Host != "" {
+		return u.Host
+	}
+	return "postgres.url"
+}
