@@ -176,7 +176,7 @@ func TestRowDeletedWhileItsFactLives(t *testing.T) {
 	}
 	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 1}, b.statuses(t))
 	f.awaitMetric(t, "dedup_hot_disagreements_total", []string{`gate="kafka"`}, func(v float64) bool { return v == 1 })
-	f.awaitLog(t, "Redis held live facts")
+	f.awaitLog(t, "cache mismatch: Redis has live entries")
 	b.awaitSQL(t, `select witness_kafka = 1 and witness_api = 0 and witness_last_at is not null and witness_last like 'kafka:%/0/%' from dedup_meta`)
 	log, err := os.ReadFile(f.log)
 	require.NoError(t, err)
