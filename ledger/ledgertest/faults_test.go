@@ -2,8 +2,6 @@ package ledgertest_test
 
 import (
 	"context"
-	"errors"
-	"io"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -12,6 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/proxy"
 )
 
 // mischief is done to a Redis behind the product's back, again and again.
@@ -98,44 +98,10 @@ func lie(ctx context.Context, raw *redis.Client, rng *rand.Rand) {
 // delay is a TCP proxy to addr that holds back what the server answers.
 func delay(t *testing.T, addr string, by time.Duration) string {
 	t.Helper()
-	listen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	p, err := proxy.Listen(proxy.AnyPort)
 	require.NoError(t, err)
-	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	var wg sync.WaitGroup
-	t.Cleanup(func() {
-		cancel()
-		require.NoError(t, listen.Close())
-		wg.Wait()
-	})
-	wg.Go(func() {
-		for {
-			client, err := listen.Accept()
-			if err != nil {
-				return
-			}
-			wg.Go(func() { relay(ctx, client, addr, by) })
-		}
-	})
-	return listen.Addr().String()
-}
-
-func relay(ctx context.Context, client net.Conn, addr string, by time.Duration) {
-	server, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		_ = client.Close()
-		return
-	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	stop := context.AfterFunc(ctx, func() { _ = errors.Join(client.Close(), server.Close()) })
-	defer stop()
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		defer cancel()
-		_, _ = io.Copy(server, client)
-	})
-	wg.Go(func() {
-		defer cancel()
+	t.Cleanup(p.Close)
+	late := func(client, server net.Conn) {
 		buf := make([]byte, 1<<16)
 		for {
 			n, err := server.Read(buf)
@@ -144,13 +110,13 @@ func relay(ctx context.Context, client net.Conn, addr string, by time.Duration) 
 			}
 			select {
 			case <-time.After(by):
-			case <-ctx.Done():
-				return
+			case <-t.Context().Done():
 			}
 			if _, err := client.Write(buf[:n]); err != nil {
 				return
 			}
 		}
-	})
-	wg.Wait()
+	}
+	p.Serve(addr, func() (requests, responses proxy.Pipe) { return proxy.Copy, late })
+	return p.Addr()
 }
