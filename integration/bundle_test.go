@@ -153,7 +153,7 @@ topics:
   dead_letter: {{.DeadLetter}}
   create: {partitions: {{.Partitions}}, replication: 1}
 processor: {sessions: 2, slot: "0"}
-redis: {addrs: ["{{.Redis}}"], prefix: "{{.Prefix}}"{{if .RedisUser}}, username: {{.RedisUser}}, password: {{.RedisPassword}}{{end}}}
+redis: {addrs: ["{{.Redis}}"], prefix: "{{.Prefix}}"{{if .RedisUser}}, username: {{.RedisUser}}, password: {{.RedisPassword}}, timeout: 3s{{end}}}
 postgres: {url: "{{.Postgres}}"}
 {{if .Flows}}flows:
 {{.Flows}}
