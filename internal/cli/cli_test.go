@@ -88,8 +88,8 @@ func TestHelp(t *testing.T) {
 		o := call{}.run(t, args...)
 		require.Equal(t, exitDone, o.code)
 		require.Empty(t, o.stderr)
-		require.True(t, strings.HasPrefix(o.stdout, "dedup - one duplicate filter and one ledger for the whole hub\n\n"+
-			"Usage: dedup [global flags] COMMAND [flags] [arguments]\n\nRun it\n"))
+		require.True(t, strings.HasPrefix(o.stdout, "dedup - Kafka duplicate filter and message ledger\n\n"+
+			"Usage: dedup [global flags] COMMAND [flags] [arguments]\n\nRun\n"))
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 func newCompletion(*program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
-		Short: "a script that completes commands and flags in your shell",
-		Long: "Prints a script for the shell, to be read by it at its start. Bash needs its package\n" +
-			"bash-completion.",
+		Short: "print a shell completion script",
+		Long: "Prints a completion script for your shell to load at startup. Bash needs the bash-completion\n" +
+			"package.",
 		Example: "  dedup completion bash > /etc/bash_completion.d/dedup\n" +
 			"  dedup completion zsh > \"${fpath[1]}/_dedup\"\n" +
 			"  dedup completion fish > ~/.config/fish/completions/dedup.fish",

@@ -13,9 +13,9 @@ import (
 func newConfig(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "config check|show|flow|env|activate",
-		Short: "check | show | flow | env, activate [S]: what is configured",
-		Long: "Reads the configuration file and the environment as the other commands do, and opens nothing, but in\n" +
-			"activate PostgreSQL. It demands no key but in check and activate: what is missing is shown as missing.",
+		Short: "check, show or activate the configuration",
+		Long: "Reads the configuration file and the environment like every other command. Only activate connects to\n" +
+			"a service (PostgreSQL). Only check and activate fail if a required setting is missing.",
 		Example:     "  dedup config show -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensNone},
 		Args:        noArguments,
@@ -38,10 +38,10 @@ type checked struct {
 func newConfigCheck(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check",
-		Short: "ok, or everything that is wrong with file and environment",
-		Long: "Checks file and environment as `dedup run` does before it connects. It prints ok, or one line for each\n" +
-			"problem on stderr and exits with 2: file, line, key, value, what is allowed. Files named by keys that\n" +
-			"end in _file are looked at, too. Nothing is connected to.",
+		Short: "validate the configuration file and the environment",
+		Long: "Runs the checks that `dedup run` makes before it connects, including those of files named by *_file\n" +
+			"settings. Prints ok, or exits with 2 and prints one line per problem to stderr: file, line, setting,\n" +
+			"value and what is allowed. Connects to no service.",
 		Example: "  dedup config check -c /etc/dedup.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
@@ -82,9 +82,9 @@ func newConfigShow(p *program) *cobra.Command {
 	defaults := false
 	c := &cobra.Command{
 		Use:   "show",
-		Short: "the configuration that applies, and where each value comes from",
-		Long: "Prints the configuration that applies as YAML that can be loaded again. Behind each value stands where\n" +
-			"it comes from: default, file and line, or the environment variable. Passwords are left out.",
+		Short: "print the effective configuration and the source of each value",
+		Long: "Prints the effective configuration as loadable YAML. A comment after each value gives its source:\n" +
+			"the default, a file and line, or an environment variable. Passwords are omitted.",
 		Example: "  dedup config show -c /etc/dedup.yaml\n  dedup config show --defaults > dedup.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
@@ -98,7 +98,7 @@ func newConfigShow(p *program) *cobra.Command {
 			return p.print(shownOf(e), e.WriteYAML)
 		},
 	}
-	c.Flags().BoolVar(&defaults, "defaults", false, "read nothing; print every key with its default and its meaning")
+	c.Flags().BoolVar(&defaults, "defaults", false, "print every setting with its default and description instead")
 	return c
 }
 

@@ -13,13 +13,14 @@ func newConfigActivate(p *program) *cobra.Command {
 	o := app.ActivateOptions{Say: p.note}
 	c := &cobra.Command{
 		Use:   "activate",
-		Short: "make the rules of this configuration the active ones [S]",
-		Long: "The settings of all rules that make keys have one fingerprint, which the ledger keeps. A process with\n" +
-			"another one is not ready and does not filter, or the same message would have two keys. This makes the\n" +
-			"rules of the configuration the active ones, and prints first how many live keys were made by the old\n" +
-			"rules and will not be found by these: a resend of such a message is NEW. Processes with the old rules\n" +
-			"stop filtering within seconds. It is kept in dedup_action; a second time changes nothing. Of the\n" +
-			"configuration it needs postgres.url and what makes keys.",
+		Short: "activate this configuration's key rules [S]",
+		Long: "The ledger stores a fingerprint of the settings that determine message keys. A process with a\n" +
+			"different fingerprint is not ready and does not filter, because it could give a known message a\n" +
+			"second key.\n\n" +
+			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
+			"the new rules will not find: a resend of such a message is NEW. Processes with the old rules stop\n" +
+			"filtering within seconds. The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
+			"Needs postgres.url and the key rules.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -42,7 +43,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			return p.print(done, done.Print)
 		},
 	}
-	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` it is done; kept in dedup_action")
+	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c
 }

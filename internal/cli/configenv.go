@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
+	"dedupledger/internal/table"
 )
 
 // variable is one line of `dedup config env`.
@@ -26,9 +26,9 @@ type variable struct {
 func newConfigEnv(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "env",
-		Short: "every environment variable, its default, and whether it is set",
-		Long: "Lists the environment variable of each key, its default and what it is set to now. The environment\n" +
-			"wins over the file. Of a secret only that it is set is shown. The file is not read.",
+		Short: "list the environment variables with their defaults and values",
+		Long: "Lists each setting's environment variable, default and current value. Variables override the\n" +
+			"configuration file, which this command does not read. Secrets are masked.",
 		Example: "  dedup config env -o json",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(*cobra.Command, []string) error {
@@ -54,8 +54,7 @@ func (p *program) variable(k config.Key) variable {
 }
 
 func printVariables(w io.Writer, all []variable) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(t, "variable\tdefault\tset to") // Flush has the error
+	t := table.New(w, "variable", "default", "set to")
 	for _, v := range all {
 		standard, now := v.Default, ""
 		if v.Required {
@@ -70,7 +69,7 @@ func printVariables(w io.Writer, all []variable) error {
 		case v.Set:
 			now = "*** (not shown)"
 		}
-		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\n", v.Name, standard, now) // likewise
+		t.Row(v.Name, standard, now)
 	}
 	return t.Flush()
 }

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/table"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
@@ -18,10 +18,10 @@ func newConfigFlow(p *program) *cobra.Command {
 	key := ""
 	c := &cobra.Command{
 		Use:   "flow [flags] TENANT:FLOW",
-		Short: "which rule gives each setting of a flow",
-		Long: "Prints each setting of a flow with its value and the rule it comes from, by file and line. For each\n" +
-			"setting the first rule that fits and sets it wins; a rule with `key` fits some keys only, so there\n" +
-			"may be several lines of a setting, in order. With --key there is one each, for that key.",
+		Short: "show a flow's settings and the rule that sets each",
+		Long: "Prints each setting of a flow with its value and the file and line of its rule. The first matching\n" +
+			"rule that sets a value wins. A rule with `key` matches only some keys, so a setting can have several\n" +
+			"lines, in order of precedence. With --key each setting has one line.",
 		Example: "  dedup config flow acme:as2 -c /etc/dedup.yaml\n" +
 			"  dedup config flow acme:as2 --key 'edifact:4098765000014:14/4012345000023:14/77001'",
 		Args: arguments(oneFlow),
@@ -45,7 +45,7 @@ func newConfigFlow(p *program) *cobra.Command {
 			return p.print(flow, func(w io.Writer) error { return printFlow(w, &flow) })
 		},
 	}
-	c.Flags().StringVar(&key, "key", "", "a dedup `KEY`, without the date of with_date; what is no key of a known form counts as hdr:KEY")
+	c.Flags().StringVar(&key, "key", "", "show the settings for this `KEY`, without its with_date suffix; an unknown format is read as hdr:KEY")
 	return c
 }
 
@@ -65,10 +65,9 @@ func printFlow(w io.Writer, f *explain.Flow) error {
 		head += ", key " + f.Key
 	}
 	_, _ = fmt.Fprintf(w, "%s: keys are unique in ledger scope %s\n\n", head, f.LedgerScope) // Flush has the error
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(t, "setting\tvalue\tfor keys\tfrom\trule") // likewise
+	t := table.New(w, "setting", "value", "for keys", "from", "rule")
 	for _, s := range f.Settings {
-		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", s.Name, valueText(s.Value), s.Keys, s.From, ruleText(&s))
+		t.Row(s.Name, valueText(s.Value), s.Keys, s.From, ruleText(&s))
 	}
 	return t.Flush()
 }

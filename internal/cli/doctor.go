@@ -16,14 +16,15 @@ func newDoctor(p *program) *cobra.Command {
 	var acls, drained, deep bool
 	c := &cobra.Command{
 		Use:   "doctor",
-		Short: "look at everything, print each fault and its repair",
-		Long: "Looks at Kafka (and tries a transaction on a clean topic, which it aborts), topics, rights, PostgreSQL,\n" +
-			"Redis, clocks, the consumer group, the position of each raw partition, the backlog, months and\n" +
-			"disagreements, and prints a line each: ok, warn or FAIL, with the repair. Exit 1 where anything fails.\n" +
-			"It changes nothing, and may run beside the filter, as the filter's users.",
+		Short: "diagnose the deployment and suggest fixes",
+		Long: "Checks Kafka, topics, ACLs, PostgreSQL, Redis, clocks, the consumer group, raw partition positions,\n" +
+			"lag, month partitions and cache mismatches. Prints ok, warn or FAIL for each check, with a fix.\n" +
+			"Exits with 1 if a check fails.\n\n" +
+			"It changes nothing: its test transaction on a clean topic is aborted. You can run it while the\n" +
+			"filter runs, with the filter's credentials.",
 		Example: "  dedup doctor -c /etc/dedup.yaml\n" +
-			"  dedup doctor --acls -c /etc/dedup.yaml       # the kafka-acls.sh lines that are missing, and nothing else\n" +
-			"  dedup doctor --drained -c /etc/dedup.yaml    # exit 0: every raw partition is filtered to its end",
+			"  dedup doctor --acls -c /etc/dedup.yaml       # print commands for the missing ACLs\n" +
+			"  dedup doctor --drained -c /etc/dedup.yaml    # exit 0 if every raw partition is fully processed",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -52,9 +53,9 @@ func newDoctor(p *program) *cobra.Command {
 			return p.printFindings(found)
 		},
 	}
-	c.Flags().BoolVar(&acls, "acls", false, "print the kafka-acls.sh lines of the filter's rights that are missing, and look at nothing else")
-	c.Flags().BoolVar(&drained, "drained", false, "only: is every raw partition filtered to its end, and none held")
-	c.Flags().BoolVar(&deep, "deep", false, "read every row of all months, too: keys that were accepted twice within a window")
+	c.Flags().BoolVar(&acls, "acls", false, "only print kafka-acls.sh commands for the ACLs that the filter lacks")
+	c.Flags().BoolVar(&drained, "drained", false, "only check that every raw partition is fully processed and none is blocked")
+	c.Flags().BoolVar(&deep, "deep", false, "also scan every ledger row for keys accepted twice within a window")
 	return c
 }
 

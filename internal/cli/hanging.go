@@ -18,13 +18,14 @@ func newTopicsHanging(p *program) *cobra.Command {
 	var assume string
 	c := &cobra.Command{
 		Use:   "hanging",
-		Short: "transactions of the filter that Kafka has decided on and never ended, and --end them",
-		Long: "Looks for transactions of the filter's group that are open on an output or on the group's offsets\n" +
-			"although their coordinator has done with them: a broker was stopped while it wrote their ends. Nothing behind them\n" +
-			"can be read with read_committed, and the filter waits. With --end each is ended as its\n" +
-			"coordinator decided. Never end one with kafka-transactions.sh: that can only abort, and records that\n" +
-			"were committed would be lost. The filter may run meanwhile. Of the configuration it needs\n" +
-			"kafka.brokers and kafka.group. Exit code 1 when one was found and not ended.",
+		Short: "find and end the filter's hanging Kafka transactions",
+		Long: "Finds transactions of the filter that are still open on an output topic or the group's offsets\n" +
+			"although their coordinator has completed them. This happens when a broker stops while writing\n" +
+			"transaction markers. read_committed consumers cannot read past such a transaction, and the filter\n" +
+			"waits.\n\n" +
+			"--end commits or aborts each one as its coordinator decided. Never use kafka-transactions.sh for\n" +
+			"this: it can only abort, which loses committed records. The filter may keep running.\n\n" +
+			"Exits with 1 if a hanging transaction remains. Needs kafka.brokers and kafka.group.",
 		Example: "  dedup topics hanging -c /etc/dedup.yaml\n  dedup topics hanging --end -c /etc/dedup.yaml",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -69,8 +70,8 @@ func newTopicsHanging(p *program) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&end, "end", false, "write the ends that are missing; takes the right ALTER on the cluster")
-	c.Flags().StringVar(&assume, "assume", "", "with --end: `DECISION`, committed or aborted, of those whose decision Kafka does not tell any more")
+	c.Flags().BoolVar(&end, "end", false, "write the missing transaction markers; needs ALTER on the cluster")
+	c.Flags().StringVar(&assume, "assume", "", "with --end: the `DECISION` (committed or aborted) to use if Kafka no longer has it")
 	return c
 }
 

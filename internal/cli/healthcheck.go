@@ -9,9 +9,10 @@ import (
 func newHealthcheck(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "healthcheck",
-		Short: "ask the filter or API beside it whether it is ready",
-		Long: "Asks /readyz of the `dedup run` or `dedup serve` that runs here with the same configuration, and exits with 0 when it is ready,\n" +
-			"with 1 and the reasons when not. It is the health check of a container, whose image has no shell.",
+		Short: "check that the local filter or API server is ready",
+		Long: "Requests /readyz from the local `dedup run` or `dedup serve` with the same configuration. Exits with\n" +
+			"0 if it is ready; otherwise prints the reasons and exits with 1. Use it as the container health\n" +
+			"check: the image has no shell.",
 		Example:     "  dedup healthcheck -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),

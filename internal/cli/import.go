@@ -20,16 +20,17 @@ func newImport(p *program) *cobra.Command {
 	window := ""
 	c := &cobra.Command{
 		Use:   "import [flags] FILE|-",
-		Short: "register what other systems already know",
-		Long: "Enters what another system has accepted before, so that its copies are duplicates: CSV whose first line\n" +
-			"names the columns scope,key,sha256,first_seen and, if there is one, window, in any order, or JSON lines\n" +
-			"with these members. scope is TENANT:FLOW, key as `dedup key` prints it (any other becomes hdr:...),\n" +
-			"sha256 that of the payload in 64 hex digits, first_seen a time by RFC 3339 or a date, window a\n" +
-			"duration: the line's own, else --window, else what the rules say; it counts from first_seen. Lines\n" +
-			"whose window is over, or that lie in the future, are counted and left out; so is what the ledger knows.\n" +
-			"A line that cannot be read is named, the others go on, and the exit code is 1. Given again, a file\n" +
-			"changes nothing. The filter may run meanwhile. Of the configuration it needs postgres.url,\n" +
-			"flows and what else makes keys: with other rules than the active ones it is refused, as the filter is.",
+		Short: "import keys that another system has accepted",
+		Long: "Registers messages that another system has accepted, so that their resends are duplicates. The input\n" +
+			"is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
+			"Lines with these fields.\n\n" +
+			"scope is TENANT:FLOW. key is what `dedup key` prints; any other text becomes hdr:TEXT. sha256 is the\n" +
+			"payload hash in 64 hex digits. first_seen is an RFC 3339 time or a date. window is a duration\n" +
+			"counted from first_seen; it defaults to --window, then to the flow's rules.\n\n" +
+			"Expired, future and already known keys are counted and skipped. Invalid lines are reported and\n" +
+			"skipped, and the exit code is then 1. Importing a file again changes nothing. The filter may keep\n" +
+			"running.\n\n" +
+			"Needs postgres.url and flows. The key rules must match the active ones.",
 		Example: "  dedup import --dry-run legacy-as2.csv -c /etc/dedup.yaml\n" +
 			"  gzip -dc cache.jsonl.gz | dedup import - --window 90d --reason 'cache of the old AS4 gateway' -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
@@ -45,8 +46,8 @@ func newImport(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
-	c.Flags().StringVar(&window, "window", "", "`D` of lines that have none, 1s to 400d, as in 30d")
-	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` it is done; kept in dedup_action")
+	c.Flags().StringVar(&window, "window", "", "`DURATION` of the window for lines without one, 1s to 400d")
+	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "count what would be done, change nothing")
 	return c
 }

@@ -30,16 +30,15 @@ func newKey(p *program) *cobra.Command {
 	var f keyFlags
 	c := &cobra.Command{
 		Use:   "key [flags] FILE...|-",
-		Short: "message -> dedup key and payload hash",
-		Long: "Prints the dedup key of each message as the filter would find it, and nothing else (-o json, and for\n" +
-			"many files -o jsonl: the extractor, size and SHA-256 of the payload too). Without --scope it reads no\n" +
-			"rules: a date that with_date adds is not in the key. For a file without a key it exits with 1 and\n" +
-			"prints the closed code alone to stderr, of several files behind each one's name. Of a file with several\n" +
+		Short: "print a message's dedup key and payload hash",
+		Long: "Prints the dedup key that the filter would extract from each file. -o json (jsonl for several files)\n" +
+			"adds the extractor, payload size and SHA-256. If a file has no key, the reason code goes to stderr,\n" +
+			"after the file name if there are several, and the exit code is 1. For a file with several\n" +
 			"interchanges it lists their control numbers.\n\n" +
-			"With --scope it reads the configuration and shows what the rules of that flow make of the message: every\n" +
-			"extractor tried, what the key is made of and where that stands (the header, or the byte of the file,\n" +
-			"counted from 0), aliases, hashes, and the line of each setting.\n\n" +
-			"--format json takes its pointers from --header " + headerPointers + "='/order/id /seller'.",
+			"Without --scope no rules are read, so the key has no with_date suffix. With --scope it applies that\n" +
+			"flow's rules and shows every extractor tried, each key field with its header or byte offset (from\n" +
+			"0), aliases, hashes and the source of each setting.\n\n" +
+			"--format json reads its pointers from --header x-dedup-pointers='/order/id /seller'.",
 		Example: "  dedup key invoice.edi\n" +
 			"  dedup key --format as2 --header Message-ID='<1@x>' --header AS2-From=ACME message.bin\n" +
 			"  dedup key -o jsonl inbox/*.edi\n" +
@@ -66,10 +65,10 @@ func newKey(p *program) *cobra.Command {
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&f.format, "format", msgkey.Auto, "`F`: "+strings.Join(msgkey.Names(), ", ")+
-		"; auto takes a dedup-key header first, then what the payload looks like")
-	c.Flags().StringArrayVar(&f.headers, "header", nil, "record header `K=V`; may be repeated, the last of a name counts")
-	c.Flags().BoolVar(&f.lenient, "lenient", false, "do not look at trailers, as a rule with lenient: true")
-	c.Flags().StringVar(&f.scope, "scope", "", "`TENANT:FLOW` whose rules are to be shown at work")
+		"; auto uses a dedup-key header, or else detects the payload format")
+	c.Flags().StringArrayVar(&f.headers, "header", nil, "record header `K=V`; repeatable, the last value of a name wins")
+	c.Flags().BoolVar(&f.lenient, "lenient", false, "skip trailer validation, like a rule with lenient: true")
+	c.Flags().StringVar(&f.scope, "scope", "", "apply and explain the rules of this `TENANT:FLOW`")
 	return c
 }
 

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/table"
 	"dedupledger/topics"
 )
 
@@ -73,10 +73,10 @@ func printKey(w io.Writer, k *explain.Key, several bool) error {
 }
 
 func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	t := table.New(w)
 	row := func(name, value string) {
 		if value != "" {
-			_, _ = fmt.Fprintf(t, "%s\t%s\n", name, value) // Flush has the error
+			t.Row(name, value)
 		}
 	}
 	if several {
@@ -93,18 +93,20 @@ func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
 	if k.Flow.CanonicalSHA256 != "" {
 		row(k.Flow.HashMode, k.Flow.CanonicalSHA256)
 	}
-	_, _ = fmt.Fprintln(t, "\ntried\tgives") // likewise
+	t.Row()
+	t.Row("tried", "gives")
 	for _, x := range k.Flow.Tried {
 		row(triedName(&x), x.Key+x.Code)
 		for _, f := range x.Fields {
 			row("", "  "+fieldText(&f))
 		}
 	}
-	_, _ = fmt.Fprintln(t, "\nsetting\tvalue\tfrom\trule") // likewise
+	t.Row()
+	t.Row("setting", "value", "from", "rule")
 	for _, s := range k.Flow.Settings {
-		_, _ = fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", s.Name, valueText(s.Value), s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
+		t.Row(s.Name, valueText(s.Value), s.From, strings.TrimSpace(ruleText(&s)+" "+keysText(s.Keys)))
 	}
-	_, _ = fmt.Fprintln(t) // likewise
+	t.Row()
 	return t.Flush()
 }
 

@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"dedupledger/internal/app"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
+	"dedupledger/internal/table"
 	"dedupledger/migrations"
 )
 
@@ -20,8 +20,8 @@ const lockRetries = 30
 func newMigrate(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "migrate up|status|plan",
-		Short:       "up | status | plan: the schema of the ledger",
-		Long:        "Works on the schema in postgres.url, the only key of the configuration it needs.",
+		Short:       "apply or inspect ledger schema migrations",
+		Long:        "Manages the ledger's PostgreSQL schema. Needs only postgres.url.",
 		Example:     "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup migrate up",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        noArguments,
@@ -51,10 +51,10 @@ func newMigrateUp(p *program) *cobra.Command {
 	lockTimeout := 2 * time.Second
 	c := &cobra.Command{
 		Use:   "up",
-		Short: "apply what is missing, make months ahead, grant rights",
-		Long: "Applies what is missing, makes months ahead and grants rights to dedup_app and dedup_read where\n" +
-			"these roles exist. Run it as the schema's owner. Several may run at once: one works, the others\n" +
-			"wait. Running it again changes nothing.",
+		Short: "apply pending migrations, create month partitions and grant privileges",
+		Long: "Applies pending migrations, creates upcoming month partitions and grants privileges to the roles\n" +
+			"dedup_app and dedup_read if they exist. Run it as the schema owner. Concurrent runs take turns, and\n" +
+			"a repeated run changes nothing.",
 		Example: "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup migrate up",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -72,7 +72,7 @@ func newMigrateUp(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().Var((*durationFlag)(&lockTimeout), "lock-timeout",
-		"give up waiting for a table after this `DURATION`, let its users pass, try again")
+		"wait this `DURATION` for a table lock, then let other queries through and retry")
 	return c
 }
 
@@ -109,13 +109,13 @@ func (p *program) printStates(states []migrations.State) error {
 		lines[i] = migration{Version: s.Version, Name: s.Name, Applied: s.Applied}
 	}
 	return p.print(lines, func(w io.Writer) error {
-		t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+		t := table.New(w)
 		for _, l := range lines {
 			state := "missing"
 			if l.Applied {
 				state = "applied"
 			}
-			_, _ = fmt.Fprintf(t, "%s\t%s\n", state, l.Name) // Flush has the error
+			t.Row(state, l.Name)
 		}
 		return t.Flush()
 	})
@@ -124,10 +124,10 @@ func (p *program) printStates(states []migrations.State) error {
 func newMigratePlan(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "plan",
-		Short: "print the SQL that up would run, with the locks it takes, and run nothing",
-		Long: "Prints the SQL that up would run, and runs nothing. Above each statement stands which tables it locks,\n" +
-			"how, and who waits meanwhile, and which it scans or rewrites. It is for reading: up also records what\n" +
-			"it applied, and a schema made by another way counts as none.",
+		Short: "print the pending SQL and its locks without running it",
+		Long: "Prints the SQL that `dedup migrate up` would run. A comment above each statement lists its locks,\n" +
+			"whom they block, and the tables it scans or rewrites. Do not apply this SQL by hand: up also records\n" +
+			"the schema version, and a schema without that record is not recognized.",
 		Example: "  dedup migrate plan -c /etc/dedup.yaml > plan.sql",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {

@@ -15,8 +15,8 @@ import (
 func newMonths(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "months list|ensure",
-		Short:       "list | ensure: month partitions and their prefix indexes",
-		Long:        "Works on the ledger in postgres.url, the only key of the configuration it needs.",
+		Short:       "manage month partitions and their prefix indexes",
+		Long:        "Manages the ledger's monthly table partitions. Needs only postgres.url.",
 		Example:     "  dedup months list -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        noArguments,
@@ -32,16 +32,17 @@ func newMonthsEnsure(p *program) *cobra.Command {
 	var ahead int
 	c := &cobra.Command{
 		Use:   "ensure",
-		Short: "make months ahead and build missing prefix indexes",
-		Long: "Makes the current month and those ahead, and builds the index for prefix search in each closed month\n" +
-			"that has none; with months.prefix_index: all, in every month. An index whose build was interrupted is\n" +
-			"built again. Registrations go on meanwhile. Run it daily as the schema's owner, connected to PostgreSQL\n" +
-			"itself and not to a pooler. Several may run at once: one works, the others wait.",
+		Short: "create upcoming month partitions and build missing prefix indexes",
+		Long: "Creates the partitions of the current and upcoming months. Builds the prefix search index of each\n" +
+			"closed month that lacks one, or of every month with months.prefix_index: all. Interrupted index\n" +
+			"builds are redone. Registration continues meanwhile.\n\n" +
+			"Run it daily as the schema owner, connected directly to PostgreSQL and not through a pooler.\n" +
+			"Concurrent runs take turns.",
 		Example: "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup months ensure --ahead 6",
 		Args:    arguments(cobra.NoArgs),
 		RunE:    func(c *cobra.Command, _ []string) error { return p.ensureMonths(c, ahead) },
 	}
-	c.Flags().IntVar(&ahead, "ahead", 0, fmt.Sprintf("make `N` months after the current one, 1 to %d (default: months.ahead)", config.MaxMonthsAhead))
+	c.Flags().IntVar(&ahead, "ahead", 0, fmt.Sprintf("create `N` months after the current one, 1 to %d (default: months.ahead)", config.MaxMonthsAhead))
 	return c
 }
 

@@ -34,7 +34,7 @@ func TestMonthsAndWarmUsage(t *testing.T) {
 		"months ensure --ahead 0":  "--ahead 0: write 1 to 24",
 		"months ensure --ahead 25": "--ahead 25: write 1 to 24",
 		"warm":                     "redis.addrs",
-		"warm --rate 5/m":          `--rate "5/m": write keys a second from 1/s to 1000k/s`,
+		"warm --rate 5/m":          `--rate "5/m": expected a rate from 1/s to 1000k/s`,
 		"warm --scope a/b":         `--scope "a/b": '/' can never match`,
 		"warm --scope=":            `--scope "": empty glob`,
 	} {

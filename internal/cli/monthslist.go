@@ -3,11 +3,11 @@ package cli
 import (
 	"fmt"
 	"io"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/table"
 	"dedupledger/ledger"
 )
 
@@ -15,8 +15,9 @@ func newMonthsList(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "list the months with their rows, size, state and prefix index",
-		Long: "Lists the months, oldest first, with -o as table, json, jsonl or csv. Rows are PostgreSQL's estimate;\n" +
-			"the size includes indexes and the month's sightings. Any of the ledger's roles may run it.",
+		Long: "Lists the month partitions, oldest first, as table, json, jsonl or csv. Row counts are PostgreSQL's\n" +
+			"estimates. Sizes include indexes and the month's duplicate and invalid events. Any ledger role can\n" +
+			"run it.",
 		Example:     "  dedup months list -c /etc/dedup.yaml -o csv",
 		Annotations: map[string]string{formats: "table json jsonl csv"},
 		Args:        arguments(cobra.NoArgs),
@@ -54,10 +55,9 @@ func (p *program) printMonths(months []ledger.Month) error {
 }
 
 func (all monthLines) table(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(t, "MONTH\tROWS\tSIZE\tSTATE\tPREFIX INDEX") // Flush has the error
+	t := table.New(w, "MONTH", "ROWS", "SIZE", "STATE", "PREFIX INDEX")
 	for _, m := range all {
-		_, _ = fmt.Fprintf(t, "%s\t%d\t%s\t%s\t%s\n", m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex)
+		t.Row(m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex)
 	}
 	return t.Flush()
 }

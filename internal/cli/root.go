@@ -24,22 +24,50 @@ const (
 	heading   = "heading"
 	opens     = "opens"
 	formats   = "formats" // of -o, where they are others than table and json
-	underRun  = "Run it"
-	underAsk  = "Ask it"
-	underAct  = "Act on it"
-	underKeep = "Keep it"
-	underAlso = "Also"
+	underRun  = "Run"
+	underAsk  = "Query"
+	underAct  = "Intervene"
+	underKeep = "Maintain"
+	underAlso = "Other"
 	opensAll  = "[S]"
 	opensNone = "[L]"
 
 	opensServer = "[H]"
 )
 
-// newRoot puts the commands together; their order here is that of the help.
+// newCommands lists the top-level commands in the order of the help.
+func newCommands(p *program) []*cobra.Command {
+	return []*cobra.Command{
+		newRun(p),
+		newServe(p),
+		newMigrate(p),
+		newTopics(p),
+		newDoctor(p),
+		newConfig(p),
+		newToken(p),
+		newHealthcheck(p),
+		newKey(p),
+		newCheck(p),
+		newSearch(p),
+		newExplain(p),
+		newReport(p),
+		newActions(p),
+		newDismiss(p),
+		newSkip(p),
+		newImport(p),
+		newMonths(p),
+		newWarm(p),
+		newRepair(p),
+		newDemo(p),
+		newCompletion(p),
+		newVersion(p),
+	}
+}
+
 func newRoot(p *program) *cobra.Command {
 	root := &cobra.Command{
 		Use:               "dedup [global flags] COMMAND [flags] [arguments]",
-		Short:             "one duplicate filter and one ledger for the whole hub",
+		Short:             "Kafka duplicate filter and message ledger",
 		Args:              noArguments,
 		RunE:              p.withoutCommand,
 		SilenceErrors:     true,
@@ -50,14 +78,14 @@ func newRoot(p *program) *cobra.Command {
 	flags.SortFlags = false
 	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG)")
 	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER, default "+standardServer+")")
-	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` that holds the token for it (DEDUP_TOKEN_FILE)")
-	flags.StringVarP(&p.output, "output", "o", outputTable, "`FORMAT` of what goes to stdout: table or json; with [H] also jsonl or csv; of topics tail: table or jsonl")
-	flags.BoolVarP(&p.quiet, "quiet", "q", false, "say nothing but warnings and errors")
+	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` containing the API token (DEDUP_TOKEN_FILE)")
+	flags.StringVarP(&p.output, "output", "o", outputTable, "output `FORMAT`: table or json; [H] commands also take jsonl and csv; topics tail takes table or jsonl")
+	flags.BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings and errors to stderr")
 	flags.BoolVarP(&p.verbose, "verbose", "v", false, "log at debug level")
-	flags.BoolP("help", "h", false, "what a command does, with an example")
+	flags.BoolP("help", "h", false, "show a command's description, flags and examples")
 	// Not by Version of cobra: the template that its words are changed with keeps
 	// every method of every type in the program, which is 10 MB more.
-	root.Flags().BoolVar(&p.showVersion, "version", false, "which program this is")
+	root.Flags().BoolVar(&p.showVersion, "version", false, "print the version")
 	root.SetFlagErrorFunc(usage)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		if can := formatsOf(c); !slices.Contains(can, p.output) {
@@ -68,7 +96,7 @@ func newRoot(p *program) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return formatsOf(c), cobra.ShellCompDirectiveNoFileComp
 	}) // fails for a flag that is not there
-	commands := []*cobra.Command{newRun(p), newServe(p), newMigrate(p), newTopics(p), newDoctor(p), newConfig(p), newToken(p), newHealthcheck(p), newKey(p), newCheck(p), newSearch(p), newExplain(p), newReport(p), newActions(p), newDismiss(p), newSkip(p), newImport(p), newMonths(p), newWarm(p), newRepair(p), newDemo(p), newCompletion(p), newVersion(p)}
+	commands := newCommands(p)
 	root.AddCommand(commands...)
 	plain := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {
@@ -142,16 +170,19 @@ func needsCommand(c *cobra.Command, _ []string) error {
 }
 
 const helpTail = `
-[S] opens Kafka, Redis or PostgreSQL itself and needs a configuration, by --config or from the
-    environment alone (DEDUP_KAFKA_BROKERS, ...); [H] asks a running ` + "`dedup serve`" + ` or ` + "`dedup run`" + ` at --server;
-    [L] local, needs neither.
-Data goes to stdout, everything else to stderr. Exit: 0 done, 1 failed, 2 wrong usage or configuration;
-` + "`check --exit-code`" + `: 0 NEW, 3 SEEN, 4 DRIFT.
-'dedup COMMAND --help' shows the flags of a command and an example.
+[S] connects to Kafka, Redis or PostgreSQL; configure it with --config or environment variables
+    (DEDUP_KAFKA_BROKERS, ...).
+[H] calls the HTTP API of 'dedup serve' or 'dedup run' at --server.
+[L] runs locally and needs no service.
+
+Data goes to stdout, everything else to stderr.
+Exit codes: 0 success, 1 failure, 2 invalid usage or configuration.
+With 'check --exit-code': 0 NEW, 3 SEEN, 4 DRIFT.
+'dedup COMMAND --help' shows a command's flags and examples.
 `
 
 // aside is what holds for all commands of a heading.
-var aside = map[string]string{underAct: "    (each needs --reason; --dry-run shows; recorded; harmless when repeated)"}
+var aside = map[string]string{underAct: " (audited and safe to repeat; give --reason, preview with --dry-run)"}
 
 // writeHelp lists the commands by what they are for, the global flags, and what
 // holds for all.
@@ -167,7 +198,7 @@ func writeHelp(w io.Writer, root *cobra.Command, commands []*cobra.Command) erro
 		}
 	}
 	fmt.Fprintf(&b, "\nGlobal flags\n%s", root.PersistentFlags().FlagUsages())
-	fmt.Fprintf(&b, "      --version         which program this is\n%s", helpTail)
+	fmt.Fprintf(&b, "      --version           print the version\n%s", helpTail)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

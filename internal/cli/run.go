@@ -17,15 +17,16 @@ func newRun(p *program) *cobra.Command {
 	)
 	c := &cobra.Command{
 		Use:   "run",
-		Short: "the filter: raw topics in, clean, duplicates and dead-letter out",
-		Long: "Filters until SIGTERM or Ctrl-C, then finishes the batch in hand. With http.listen set it serves the API,\n" +
-			"as `dedup serve` does, and /healthz, /readyz (with reasons) and /metrics. It waits for Kafka and PostgreSQL and says so; Redis may be away.\n" +
-			"It exits with 1 and a sentence where waiting cannot help: wrong credentials, an old schema, a missing\n" +
-			"right on Kafka, another process with the same number as processor.slot.\n\n" +
-			"SIGTERM and Ctrl-C are taken for the first half of a restart: the process stays a member of its group, and\n" +
-			"when it is started again within kafka.session_timeout it has its partitions back without a rebalance. SIGUSR1\n" +
-			"says that the next stop is for good: with it the process leaves the group, and the others take its partitions\n" +
-			"at once. `dedup run --leave PID` sends that signal, for containers without a shell.",
+		Short: "filter raw topics into clean, duplicates and dead-letter topics",
+		Long: "Runs the filter until SIGTERM or Ctrl-C, then finishes the current batch. If http.listen is set, it\n" +
+			"also serves the API, /healthz, /readyz and /metrics.\n\n" +
+			"It waits for Kafka and PostgreSQL if they are unreachable, and runs without Redis. It exits with 1\n" +
+			"on errors that waiting cannot fix: wrong credentials, an outdated schema, a missing Kafka ACL, or\n" +
+			"another process with the same processor.slot.\n\n" +
+			"A stopped process stays in its consumer group. If it restarts within kafka.session_timeout, it gets\n" +
+			"its partitions back without a rebalance. To scale in, send SIGUSR1 first: the process then leaves\n" +
+			"the group when it stops, and the others take over at once. `dedup run --leave PID` sends that signal\n" +
+			"in containers without a shell.",
 		Example: "  dedup run -c /etc/dedup.yaml\n" +
 			"  kubectl exec dedup-4 -- /dedup run --leave 1",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
@@ -43,7 +44,7 @@ func newRun(p *program) *cobra.Command {
 			return app.Run(c.Context(), app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), NoAPI: noAPI, Leaving: leaving.Done()})
 		},
 	}
-	c.Flags().BoolVar(&noAPI, "no-api", false, "serve no API at http.listen, but /healthz, /readyz and /metrics")
-	c.Flags().IntVar(&leave, "leave", 0, "tell the filter with this process `id` (1 in a container) that its next stop is for good, and exit")
+	c.Flags().BoolVar(&noAPI, "no-api", false, "serve only /healthz, /readyz and /metrics, not the API")
+	c.Flags().IntVar(&leave, "leave", 0, "tell the filter with this `PID` (1 in a container) to leave the group when it next stops, then exit")
 	return c
 }

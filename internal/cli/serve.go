@@ -11,14 +11,15 @@ import (
 func newServe(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "serve",
-		Short: "the API without the filter",
-		Long: "Serves the API at http.listen until SIGTERM or Ctrl-C, then answers the requests in hand. It opens PostgreSQL\n" +
-			"and Redis, so it is scaled apart from the filter; Kafka only to read a record that somebody names by its place.\n" +
-			"It waits for PostgreSQL and says so; later\n" +
-			"/readyz is 503 only when neither PostgreSQL nor Redis answers. While PostgreSQL is away a call that needs it\n" +
-			"is answered with 503 and Retry-After, never with a guess.\n\n" +
-			"Who may call stands in http.tokens_file (`dedup token new`), without which only loopback is served; http.tls is\n" +
-			"for TLS and client certificates. These files are read again when they change.",
+		Short: "serve the HTTP API without the filter",
+		Long: "Serves the API at http.listen until SIGTERM or Ctrl-C, then finishes the requests in flight. It uses\n" +
+			"PostgreSQL and Redis and scales independently of the filter. It uses Kafka only to read a record\n" +
+			"requested by topic, partition and offset.\n\n" +
+			"At startup it waits for PostgreSQL. After that, /readyz returns 503 only if both PostgreSQL and\n" +
+			"Redis are unreachable. While PostgreSQL is down, requests that need it get 503 with Retry-After.\n\n" +
+			"http.tokens_file lists the allowed clients (see `dedup token new`); without it only loopback clients\n" +
+			"are served. http.tls configures TLS and client certificates. These files are reloaded when they\n" +
+			"change.",
 		Example:     "  dedup serve -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),

@@ -26,7 +26,7 @@ type settling struct {
 
 // flags are those of every command that acts.
 func (s *settling) flags(c *cobra.Command) {
-	c.Flags().StringVar(&s.order.Reason, "reason", "", "`WHY` it is done; kept in dedup_action")
+	c.Flags().StringVar(&s.order.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&s.order.DryRun, "dry-run", false, "show what would be done, change nothing")
 }
 
@@ -86,12 +86,12 @@ func newSkip(p *program) *cobra.Command {
 	var to int64
 	c := &cobra.Command{
 		Use:   "skip RAW/PARTITION --to OFFSET",
-		Short: "go on behind records that cannot be read (a recorded gap)",
-		Long: "The partition goes on at OFFSET. What lies before it and is not committed gets no output, ever: it is\n" +
-			"recorded in dedup_gap, and the act in dedup_action. A message that was decided there and never\n" +
-			"committed is listed: its next copy is NEW. The group must have no member, or the filter hold the\n" +
-			"partition. The group's own offset is left alone. Of the configuration it needs kafka.brokers,\n" +
-			"kafka.group and postgres.url.",
+		Short: "skip unreadable records and record the gap",
+		Long: "Makes the partition resume at OFFSET. Uncommitted records before OFFSET never get an output. The\n" +
+			"range is recorded in dedup_gap and the action in dedup_action. Messages in the range that were\n" +
+			"registered but never committed are listed: their next copy is NEW.\n\n" +
+			"The consumer group must be empty or the partition blocked. The group's offset in Kafka is not\n" +
+			"changed. Needs kafka.brokers, kafka.group and postgres.url.",
 		Example:     "  dedup skip raw-ingest.as2/3 --to 8812 --reason 'batch 8790 is corrupt on disk' -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underAct, opens: opensAll},
 		Args:        arguments(cobra.ExactArgs(1)),
@@ -110,7 +110,7 @@ func newSkip(p *program) *cobra.Command {
 			})
 		},
 	}
-	c.Flags().Int64Var(&to, "to", 0, "go on at this `OFFSET`")
+	c.Flags().Int64Var(&to, "to", 0, "resume at this `OFFSET`")
 	s.flags(c)
 	return c
 }
@@ -121,13 +121,13 @@ func newRepair(p *program) *cobra.Command {
 	var terms admin.Terms
 	c := &cobra.Command{
 		Use:   "repair [RAW[/PARTITION]]",
-		Short: "settle a held partition by the operator's word",
-		Long: "Settles partitions that are held for outputs_gone: what must be learned from the outputs was deleted by\n" +
-			"retention. --assume is your word on what was decided and whose output nobody can find any more;\n" +
-			"--accept-gap goes on without what cannot be had any more. The filter learns what is left of the\n" +
-			"outputs and goes on by itself, within 10 seconds or at its start. Without an argument it looks at all\n" +
-			"partitions. Start with --dry-run. Of the configuration it needs kafka.brokers, kafka.group, topics and\n" +
-			"postgres.url.",
+		Short: "unblock a partition whose outputs retention has deleted",
+		Long: "Unblocks partitions with the reason outputs_gone: the filter must recover from output records that\n" +
+			"retention has deleted. --assume states whether those outputs were committed. --accept-gap continues\n" +
+			"without the records that cannot be recovered. Within 10 seconds, or at its next start, the filter\n" +
+			"recovers from the remaining outputs and resumes.\n\n" +
+			"Without an argument it checks all partitions. Start with --dry-run. Needs kafka.brokers,\n" +
+			"kafka.group, topics and postgres.url.",
 		Example:     "  dedup repair --dry-run -c /etc/dedup.yaml\n  dedup repair raw-ingest.as2/3 --assume committed --reason 'clean.as2 was checked: INC-71' -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(cobra.MaximumNArgs(1)),
@@ -149,7 +149,7 @@ func newRepair(p *program) *cobra.Command {
 		},
 	}
 	assumeFlag(c, &assume)
-	c.Flags().BoolVar(&terms.AcceptGap, "accept-gap", false, "go on without what cannot be had any more")
+	c.Flags().BoolVar(&terms.AcceptGap, "accept-gap", false, "continue without the records that cannot be recovered")
 	s.flags(c)
 	return c
 }
@@ -158,10 +158,9 @@ func newTopicsAdopt(p *program) *cobra.Command {
 	s := &settling{p: p}
 	c := &cobra.Command{
 		Use:   "adopt RAW",
-		Short: "take the partitions of a raw topic over from a group that is empty",
-		Long: "After kafka.group was renamed: the partitions of the raw topic belong to the configured group from now\n" +
-			"on. Refused while the group that had them has members. Of the configuration it needs kafka.brokers,\n" +
-			"kafka.group (the new one) and postgres.url.",
+		Short: "move a raw topic's partitions to the configured consumer group",
+		Long: "Assigns the raw topic's partitions to the configured group. Use it after changing kafka.group. Fails\n" +
+			"while the previous group has members. Needs kafka.brokers, the new kafka.group and postgres.url.",
 		Example: "  dedup topics adopt raw-ingest.as2 --reason 'group renamed' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -179,10 +178,10 @@ func newTopicsRetire(p *program) *cobra.Command {
 	var assume string
 	c := &cobra.Command{
 		Use:   "retire RAW@TOPIC-ID",
-		Short: "settle a raw topic that was deleted, or deleted and created again",
-		Long: "The topic of that id is gone. What was decided there and is not committed is recorded as a gap and\n" +
-			"listed: its next copy is NEW. What is committed stays decided for good. Refused while a topic of that id\n" +
-			"is there. The ids stand in dedup_position.topic_id. Of the configuration it needs kafka.brokers and\n" +
+		Short: "close the positions of a deleted or recreated raw topic",
+		Long: "Closes the positions of a deleted topic, given by its ID from dedup_position.topic_id. Messages that\n" +
+			"were registered but not committed are listed and recorded as a gap: their next copy is NEW.\n" +
+			"Committed messages stay registered. Fails if a topic with that ID exists. Needs kafka.brokers and\n" +
 			"postgres.url.",
 		Example: "  dedup topics retire raw-ingest.as2@5f0c2b8e-3f0a-4b53-9c1e-0d7a64c1f2aa --reason 'moved to the new cluster' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.ExactArgs(1)),
@@ -208,7 +207,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 
 func assumeFlag(c *cobra.Command, assume *string) {
 	words := []string{string(admin.AssumeCommitted), string(admin.AssumeAborted)}
-	c.Flags().StringVar(assume, "assume", "", "your `WORD`, committed or aborted, on what was decided and whose outputs are gone")
+	c.Flags().StringVar(assume, "assume", "", "`OUTCOME` (committed or aborted) to assume for records whose outputs were deleted")
 	_ = c.RegisterFlagCompletionFunc("assume", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // fails for a flag that is not there
 }
 

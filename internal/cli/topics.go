@@ -17,7 +17,7 @@ import (
 func newTopics(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "topics check|ensure|hanging|tail|adopt|retire",
-		Short:       "check|ensure|hanging|tail|adopt|retire: topics of the filter",
+		Short:       "create, check, read and manage the filter's topics",
 		Example:     "  dedup topics ensure raw-ingest.as2 -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        noArguments,
@@ -34,11 +34,10 @@ func newTopicsEnsure(p *program) *cobra.Command {
 	var scopes []string
 	c := &cobra.Command{
 		Use:   "ensure [RAW...]",
-		Short: "create what is missing, and compare the settings of what is there",
-		Long: "Creates the named raw topics, their clean topics, duplicates and dead-letter where they are missing,\n" +
-			"and changes no topic that is there: a setting that does not fit is reported with the command that\n" +
-			"repairs it. Raw topics that exist already are looked at without being named. Of the configuration\n" +
-			"it needs kafka.brokers.",
+		Short: "create missing topics and check the settings of existing ones",
+		Long: "Creates the named raw topics and their clean, duplicates and dead-letter topics if they are missing.\n" +
+			"Existing raw topics are included without being named. An existing topic is never changed: each\n" +
+			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.",
 		Example: "  dedup topics ensure raw-ingest.as2 --dry-run -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
 			cfg, err := p.load("kafka.brokers")
@@ -70,7 +69,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			return errors.Join(err, printErr)
 		},
 	}
-	c.Flags().StringSliceVar(&scopes, "scope", nil, "`TENANT:FLOW` whose topics are made too, where topics.duplicates or\ntopics.dead_letter depend on it; TENANT alone where they do not use {flow}")
+	c.Flags().StringSliceVar(&scopes, "scope", nil, "also create the topics of this `TENANT:FLOW` if topics.duplicates or topics.dead_letter\nis a template; TENANT is enough if neither uses {flow}")
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "show what would be created, create nothing")
 	return c
 }
@@ -79,10 +78,10 @@ func newTopicsCheck(p *program) *cobra.Command {
 	var scopes []string
 	c := &cobra.Command{
 		Use:   "check [RAW...]",
-		Short: "look as ensure does, create nothing, and fail where something is missing or does not fit",
-		Long: "Looks at the raw topics that there are, and at those named, with their outputs. What is missing and\n" +
-			"each setting that does not fit is printed with the command that repairs it, and the exit code is 1 then.\n" +
-			"Of the configuration it needs kafka.brokers.",
+		Short: "report missing topics and unsuitable topic settings",
+		Long: "Checks the existing and the named raw topics and their output topics. Prints each missing topic and\n" +
+			"unsuitable setting with the command that fixes it, and exits with 1 if there is any. Creates\n" +
+			"nothing. Needs kafka.brokers.",
 		Example: "  dedup topics check -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
 			cfg, err := p.load("kafka.brokers")
@@ -117,7 +116,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().StringSliceVar(&scopes, "scope", nil, "`TENANT:FLOW` whose topics are looked for too, as in ensure")
+	c.Flags().StringSliceVar(&scopes, "scope", nil, "also check the topics of this `TENANT:FLOW`, as in topics ensure")
 	return c
 }
 

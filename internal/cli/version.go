@@ -23,7 +23,7 @@ type build struct {
 func newVersion(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:         "version",
-		Short:       "which program this is, and the schema it works with",
+		Short:       "print the program and schema versions",
 		Example:     "  dedup version -o json",
 		Annotations: map[string]string{heading: underAlso, opens: opensNone},
 		Args:        arguments(cobra.NoArgs),

@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/setting"
 	"dedupledger/internal/warm"
 )
 
@@ -16,11 +17,10 @@ func newWarm(p *program) *cobra.Command {
 	var scope, rate string
 	c := &cobra.Command{
 		Use:   "warm",
-		Short: "fill Redis from PostgreSQL",
-		Long: "Writes a fact to Redis for each live key of the ledger, newest first, with what is left of its window,\n" +
-			"so that Redis answers repeats again after it has lost its data. It changes nothing in PostgreSQL, may\n" +
-			"run beside the filter and the API, and may be repeated. Of the configuration it needs postgres.url\n" +
-			"and the redis block, as the filter has them.",
+		Short: "refill the Redis cache from PostgreSQL",
+		Long: "Writes a cache entry to Redis for every live key, newest first, expiring with the key's window. Use\n" +
+			"it after Redis has lost its data. It only reads PostgreSQL, can run alongside the filter and the\n" +
+			"API, and is safe to repeat. Needs the filter's postgres.url and redis settings.",
 		Example:     "  dedup warm -c /etc/dedup.yaml\n  dedup warm --scope 'acme:*' --rate 5k/s -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),
@@ -28,13 +28,13 @@ func newWarm(p *program) *cobra.Command {
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&scope, "scope", "", "only the ledger scopes that match this `GLOB`, with * ? {a,b} (default: all)")
-	c.Flags().StringVar(&rate, "rate", "20k/s", "at most this `RATE` of keys, 1/s to 1000k/s")
+	c.Flags().StringVar(&rate, "rate", "20k/s", "maximum `RATE` of keys, 1/s to 1000k/s")
 	return c
 }
 
 func (p *program) warm(c *cobra.Command, scope, rate string) (err error) {
 	o := &warm.Order{Say: p.progress}
-	if o.Rate, err = warm.ParseRate(rate); err != nil {
+	if o.Rate, err = setting.ParseRate(rate); err != nil {
 		return usage(c, fmt.Errorf("--rate %q: %w", rate, err))
 	}
 	var match func(string) bool

@@ -15,10 +15,10 @@ import (
 )
 
 const defaultsHead = `# dedup.yaml: every key with its default. Must be set: kafka.brokers, redis.addrs, postgres.url.
-# The environment wins over the file: DEDUP_ + path in upper case, "_" between (postgres.url is DEDUP_POSTGRES_URL),
-# lists a,b, maps k=v,k=v. Durations: 500ms 30s 15m 12h 7d 10y. Sizes: 64KiB 10MiB. An unknown key is an error.
-# What is left out has its default, so a file needs the keys that it changes and no others.
-# (later) is of a later release: any other value is refused.
+# Environment variables override this file: postgres.url is DEDUP_POSTGRES_URL, lists are a,b and maps k=v,k=v.
+# Durations: 500ms 30s 15m 12h 7d 10y. Sizes: 64KiB 10MiB.
+# Omitted keys keep their defaults. An unknown key is an error.
+# Keys marked (later) are reserved for a later release and accept only their default.
 `
 
 // WriteDefaults writes a configuration file that has every key, its default and
@@ -38,7 +38,7 @@ func WriteDefaults(w io.Writer) error {
 			return plain(v.Meaning)
 		}
 	})
-	text += "flows: []\n" + builtinComment("Your rules come first. Built in, behind them:")
+	text += "flows: []\n" + builtinComment("Your rules come first, then these built-in rules:")
 	return write(w, text)
 }
 

@@ -38,7 +38,7 @@ func (s *stores) Remember(context.Context, ledger.Clock, []ledger.Fact) ([]ledge
 func TestEveryPageOnceNewestFirst(t *testing.T) {
 	t.Parallel()
 	s := &stores{pages: 200, refusal: ledger.ErrOver}
-	_, err := Run(t.Context(), &Order{From: s, To: s, Rate: maxRate, Say: t.Logf})
+	_, err := Run(t.Context(), &Order{From: s, To: s, Rate: 1_000_000, Say: t.Logf})
 	require.NoError(t, err)
 	next := s.pages
 	for _, in := range s.read {
@@ -79,13 +79,4 @@ func TestAStopSaysHowFarItGot(t *testing.T) {
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.ErrorContains(t, err, "stopped after 30 facts")
 	})
-}
-
-func TestParseRate(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]int{"20k/s": 20_000, "1/s": 1, "500": 500, "1000k": maxRate, "1001k/s": 0, "0/s": 0, "-1": 0, "k/s": 0, "": 0, "1.5k": 0} {
-		n, err := ParseRate(text)
-		require.Equal(t, want, n, text)
-		require.Equal(t, want == 0, err != nil, text)
-	}
 }
