@@ -145,6 +145,6 @@ func TestCallsWhileAPartitionIsHeld(t *testing.T) {
 	}
 	s.api.awaitLog(t, `partitions="`+s.raw[0]+`/0 (outputs_gone)"`)
 	require.Equal(t, "NEW", s.ask(t, "acme:api", "another").verdict())
-	s.act(t, 0, "learns what is left", nil, "repair", s.raw[0], "--accept-gap")
+	s.act(t, 0, "recovers from the remaining outputs", nil, "repair", s.raw[0], "--accept-gap")
 	require.Equal(t, map[string]int{"SEEN": 3, "NEW": 3}, s.awaitVerdicts(t), "the one partition's are known, the other's are the gap")
 }

@@ -76,7 +76,7 @@ func TestImport(t *testing.T) {
 	f := b.start(t, 0)
 	n, said = b.bring(t, 1, old)
 	require.Equal(t, want, n)
-	require.Contains(t, said, "dedup: 1 of 6 lines are bad: mend them and import the file again")
+	require.Contains(t, said, "dedup: 1 of 6 lines are invalid: fix them and import the file again")
 	require.Equal(t, strings.Repeat("; maria import old-as4.csv "+reason, 2)[2:], b.acts(t))
 	require.Equal(t, "begun done 2", ask[string](t, b, `select string_agg(detail->>'state', ' ' order by id) || ' ' || max((detail->'counts'->>'imported')) from dedup_action`))
 	require.Equal(t, "acme:rest acme:shared", ask[string](t, b, `select string_agg(scope, ' ' order by scope) from dedup_scope where gate is null`))

@@ -83,17 +83,17 @@ func TestSkipAHeldPartition(t *testing.T) {
 	raw := b.raw[0]
 
 	said := b.act(t, 0, "dry run: nothing was changed", env, "skip", raw+"/0", "--to", "2", "--dry-run")
-	require.Contains(t, said, "goes on at 2 instead of 0: 2 offsets get no output")
+	require.Contains(t, said, "resumes at 2 instead of 0: 2 offsets get no output")
 	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", raw, raw))
 	require.Empty(t, b.acts(t))
 	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
-	b.act(t, 1, "--to 9 lies behind the log end 2", env, "skip", raw+"/0", "--to", "9")
+	b.act(t, 1, "--to 9 is past the log end offset 2", env, "skip", raw+"/0", "--to", "9")
 	end := b.openTransaction(t, raw, 1) // so that it lies before the log's end
-	b.act(t, 1, "members and does not hold the partition", env, "skip", raw+"/1", "--to", "2")
+	b.act(t, 1, "members and the partition is not blocked", env, "skip", raw+"/1", "--to", "2")
 	end(kgo.TryAbort)
 	require.Equal(t, 2, b.try(t, env, "skip", raw+"/0", "--to", "2").code, "without a reason")
 
-	require.Equal(t, said[:len(said)-len("dry run: nothing was changed\n")], b.act(t, 0, "goes on at 2", env, "skip", raw+"/0", "--to", "2"))
+	require.Equal(t, said[:len(said)-len("dry run: nothing was changed\n")], b.act(t, 0, "resumes at 2", env, "skip", raw+"/0", "--to", "2"))
 	b.act(t, 0, "already done", env, "skip", raw+"/0", "--to", "2")
 	require.Equal(t, "maria skip "+raw+"/0 "+reason, b.acts(t))
 	require.Equal(t, "skip 0-2", ask[string](t, b, `select string_agg(kind || ' ' || from_offset || '-' || to_offset, ', ') from dedup_gap`))
@@ -176,7 +176,7 @@ func TestRetire(t *testing.T) {
 	old := ask[string](t, b, `select distinct topic_id::text from dedup_position`)
 	f.kill(t)
 	b.vacate(t)
-	b.act(t, 1, "is that of "+raw+", which is there", env, "topics", "retire", raw+"@"+old)
+	b.act(t, 1, "belongs to "+raw+", which still exists", env, "topics", "retire", raw+"@"+old)
 	b.deleteTopic(t, raw)
 	b.act(t, 1, "no position of topic id", env, "topics", "retire", raw+"@"+uuid.NewString())
 	b.act(t, 1, "was "+raw+", not other", env, "topics", "retire", "other@"+old)
@@ -220,8 +220,8 @@ func TestRepairByWord(t *testing.T) {
 			f.awaitHeld(t, raw+"/0", "outputs_gone")
 			b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
 
-			b.act(t, 0, "whether records 0..1 have outputs cannot be told", env, "repair", "--dry-run")
-			b.act(t, 1, "write --assume committed", env, "repair", raw+"/0")
+			b.act(t, 0, "cannot tell whether records 0..1 have outputs", env, "repair", "--dry-run")
+			b.act(t, 1, "use --assume committed", env, "repair", raw+"/0")
 			require.Empty(t, b.acts(t))
 			b.act(t, 0, "", env, "repair", raw+"/0", "--assume", word)
 			b.act(t, 0, "already done", env, "repair", raw+"/0", "--assume", word)
@@ -272,8 +272,8 @@ func TestRepairWhatPostgresLost(t *testing.T) {
 	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
 
 	b.act(t, 1, "proves that everything", nil, "repair", b.raw[0], "--assume", "aborted")
-	b.act(t, 1, "with --accept-gap it goes on without", nil, "repair", b.raw[0])
-	b.act(t, 0, "learns what is left", nil, "repair", b.raw[0], "--accept-gap")
+	b.act(t, 1, "use --accept-gap to continue without", nil, "repair", b.raw[0])
+	b.act(t, 0, "recovers from the remaining outputs", nil, "repair", b.raw[0], "--accept-gap")
 	f.awaitReady(t)
 	b.produce(t, b.everywhere("d", 5)...)
 	b.awaitHandledSince(t, "d")

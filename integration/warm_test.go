@@ -42,7 +42,7 @@ func TestWarm(t *testing.T) {
 
 	require.JSONEq(t, `{"facts": 100, "uncommitted": 0}`, b.command(t, nil, "warm", "--scope", "b*:{edifact,x12}", "--rate", "500/s", "-o", "json"))
 	b.storedFacts(t, c, 100)
-	require.Regexp(t, `^facts of live keys +101\n`, b.command(t, nil, "warm"))
+	require.Regexp(t, `^cache entries written +101\n`, b.command(t, nil, "warm"))
 	require.Equal(t, written, b.storedFacts(t, c, 101))
 	again := api.check(t, "", "acme:as4", "k", shaOne)
 	require.Equal(t, []any{"SEEN 1", "hot", first.body["id"]}, []any{again.verdict(), again.body["answeredBy"], again.body["id"]})
@@ -62,7 +62,7 @@ func TestWarm(t *testing.T) {
 func TestWarmWithTheFiltersRights(t *testing.T) {
 	t.Parallel()
 	b, c := newBundle(t, setup{Partitions: 1}), redisClient(t, shared.services.RedisAddr)
-	require.Regexp(t, `^facts of live keys +0\n`, b.command(t, nil, "warm"))
+	require.Regexp(t, `^cache entries written +0\n`, b.command(t, nil, "warm"))
 	b.bring(t, 0, b.file(t, "old.csv", cacheHeader+cached("acme:as4", "k", "a", 89*aDay, "90d")))
 	for limit, want := range map[string]time.Duration{"30d": aDay, "2h": 2 * time.Hour} {
 		b.command(t, []string{"DEDUP_REDIS_TTL_CAP=" + limit}, "warm")
@@ -94,10 +94,10 @@ func TestWarmAndTombstones(t *testing.T) {
 	buried := b.storedFacts(t, c, 1)
 	require.NotEqual(t, live, buried)
 
-	require.Regexp(t, `^facts of live keys +0\n`, b.command(t, nil, "warm"))
+	require.Regexp(t, `^cache entries written +0\n`, b.command(t, nil, "warm"))
 	require.Equal(t, buried, b.storedFacts(t, c, 1))
 
 	b.asOwner(t, "update dedup_ledger set closed_at = null, closed_by = null") // as a read before the withdrawal saw it
-	require.Regexp(t, `^facts of live keys +1\n`, b.command(t, nil, "warm"))
+	require.Regexp(t, `^cache entries written +1\n`, b.command(t, nil, "warm"))
 	require.Equal(t, buried, b.storedFacts(t, c, 1))
 }

@@ -126,7 +126,7 @@ func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(c
 		case errors.Is(err, ledger.ErrClaimLost) && try < tries:
 			continue
 		case errors.Is(err, ledger.ErrClaimLost):
-			return nil, fmt.Errorf("%s: a filter takes the partition again and again: stop the filters of the group, or try once more", p.place)
+			return nil, fmt.Errorf("%s: a filter keeps claiming the partition: stop the group's filters, or try again", p.place)
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", p.place, err)
 		}

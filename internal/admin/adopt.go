@@ -18,7 +18,7 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 		}
 		all, err := s.Ledger.Standings(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("looking for the positions: %w", err)
+			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}
 		p := &plan{place: topic}
 		from := map[string]int{}
@@ -41,7 +41,7 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 		}
 		switch {
 		case rows == 0:
-			return nil, fmt.Errorf("%s has no positions: there is nothing to take over, start the filter", topic)
+			return nil, fmt.Errorf("%s has no positions, so there is nothing to adopt: start the filter", topic)
 		case len(p.changes) == 0:
 			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions are filtered by group %q", rows, s.Group)}}
 		}
@@ -57,17 +57,17 @@ func (s *Stores) adopt(ctx context.Context, p *plan, of ledger.Standing) (ledger
 		return c, err
 	}
 	if n > 0 {
-		return c, refuse(of, "group %q has %d members: stop every filter of that group (one that was killed is a member until kafka.session_timeout), then try again", of.Group, n)
+		return c, refuse(of, "group %q has %d members: stop every filter of that group (a killed one stays a member until kafka.session_timeout), then try again", of.Group, n)
 	}
 	g, err := s.offset(ctx, of.Group, of)
 	switch {
 	case err != nil:
 		return c, err
 	case g.behind(of):
-		return c, refuse(of, "PostgreSQL lost what group %q has committed up to %d: start a filter with that group once, it learns that from the outputs, and then try again", of.Group, g.at.Offset)
+		return c, refuse(of, "PostgreSQL lost records that group %q committed up to offset %d: start a filter with that group to recover them from the outputs, then try again", of.Group, g.at.Offset)
 	case g.ours && of.W.Less(g.at):
 		c.To = &g.at
 	}
-	p.say(of, "filtered by group %q from now on, not %q; it goes on behind its last committed output", s.Group, of.Group)
+	p.say(of, "filtered by group %q from now on, not %q; resumes after its last committed output", s.Group, of.Group)
 	return c, nil
 }

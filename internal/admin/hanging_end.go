@@ -15,11 +15,11 @@ import (
 // without an open transaction ends nothing.
 func EndHanging(ctx context.Context, o HangingOptions, t *Transaction) error {
 	if t.Decision == Unknown {
-		return fmt.Errorf("what Kafka decided on the transaction of %s, producer %d, epoch %d is not to be found any more: say it by --assume (docs/operations.md, Transactions that hang)", t.ID, t.Producer, t.Epoch)
+		return fmt.Errorf("the outcome of transaction %s, producer %d, epoch %d is no longer in Kafka's transaction log: give it with --assume (see docs/runbook.md)", t.ID, t.Producer, t.Epoch)
 	}
 	cl, err := kgo.NewClient(o.Client...)
 	if err != nil {
-		return fmt.Errorf("making the Kafka client: %w", err)
+		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer cl.Close()
 	req := kmsg.NewPtrWriteTxnMarkersRequest()

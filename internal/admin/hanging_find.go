@@ -58,7 +58,7 @@ type finder struct {
 func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 	cl, err := kgo.NewClient(o.Client...)
 	if err != nil {
-		return nil, fmt.Errorf("making the Kafka client: %w", err)
+		return nil, fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer cl.Close()
 	f := &finder{o: &o, cl: cl, adm: kadm.NewClient(cl)}
@@ -198,7 +198,7 @@ func (f *finder) decide(ctx context.Context, all []Transaction) ([]Transaction, 
 	for i := range all {
 		states, err := f.states(ctx, all[i].ID)
 		if err != nil {
-			return all, fmt.Errorf("reading what was decided on transactional id %s: %w", all[i].ID, err)
+			return all, fmt.Errorf("reading the outcome of transactional id %s: %w", all[i].ID, err)
 		}
 		all[i].Decision = decisionOf(states, all[i].Producer, all[i].Epoch)
 	}
@@ -210,18 +210,18 @@ func (f *finder) decide(ctx context.Context, all []Transaction) ([]Transaction, 
 func (f *finder) states(ctx context.Context, id string) (states []kmsg.TxnMetadataValue, err error) {
 	ends, err := f.adm.ListEndOffsets(ctx, stateTopic)
 	if err != nil {
-		return nil, fmt.Errorf("asking for the end of %s: %w", stateTopic, err)
+		return nil, fmt.Errorf("listing the end offsets of %s: %w", stateTopic, err)
 	}
 	n := topics.CoordinatorPartition(id, len(ends[stateTopic]))
 	end, ok := ends.Lookup(stateTopic, n)
 	if !ok || end.Err != nil {
-		return nil, fmt.Errorf("%s/%d tells no end: %w", stateTopic, n, cmp.Or(end.Err, errors.New("no answer")))
+		return nil, fmt.Errorf("%s/%d has no end offset: %w", stateTopic, n, cmp.Or(end.Err, errors.New("no answer")))
 	}
 	cl, err := kgo.NewClient(append(slices.Clone(f.o.Client),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{stateTopic: {n: kgo.NewOffset().AtStart()}}),
 		kgo.KeepControlRecords())...)
 	if err != nil {
-		return nil, fmt.Errorf("making the reader of %s: %w", stateTopic, err)
+		return nil, fmt.Errorf("creating the consumer of %s: %w", stateTopic, err)
 	}
 	defer cl.Close()
 	for next := int64(0); next < end.Offset; {

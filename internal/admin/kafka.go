@@ -31,14 +31,14 @@ func (s *Stores) topicNames(ctx context.Context) (map[ledger.TopicID]string, err
 func (s *Stores) topicID(ctx context.Context, name string) (ledger.TopicID, error) {
 	all, err := s.admin().ListTopics(ctx, name)
 	if err != nil {
-		return ledger.TopicID{}, fmt.Errorf("looking for topic %s: %w", name, err)
+		return ledger.TopicID{}, fmt.Errorf("describing topic %s: %w", name, err)
 	}
 	t, ok := all[name]
 	switch {
 	case !ok || errors.Is(t.Err, kerr.UnknownTopicOrPartition):
-		return ledger.TopicID{}, fmt.Errorf("raw topic %s is not there, or may not be seen: grant Describe on it, or, if it was deleted, settle it with dedup topics retire %s@TOPIC-ID", name, name)
+		return ledger.TopicID{}, fmt.Errorf("raw topic %s does not exist or is not authorized: grant Describe on it or, if it was deleted, run dedup topics retire %s@TOPIC-ID", name, name)
 	case t.Err != nil:
-		return ledger.TopicID{}, fmt.Errorf("looking for topic %s: %w", name, t.Err)
+		return ledger.TopicID{}, fmt.Errorf("describing topic %s: %w", name, t.Err)
 	}
 	return ledger.TopicID(t.ID), nil
 }
@@ -54,7 +54,7 @@ func (s *Stores) members(ctx context.Context, group string) (int, error) {
 		return 0, nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("looking at group %s: %w", group, err)
+		return 0, fmt.Errorf("describing group %s: %w", group, err)
 	}
 	g := all[group]
 	if n := len(g.Members); n > 0 || g.State == "Empty" || g.State == "Dead" {
@@ -83,7 +83,7 @@ func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (
 	req.Groups = append(req.Groups, rg)
 	resp, err := req.RequestWith(ctx, s.Client)
 	if err == nil && len(resp.Groups) != 1 {
-		err = fmt.Errorf("%d groups in the answer", len(resp.Groups))
+		err = fmt.Errorf("expected one group in the response, got %d", len(resp.Groups))
 	}
 	if err == nil {
 		err = kerr.ErrorForCode(resp.Groups[0].ErrorCode)
@@ -101,7 +101,7 @@ func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (
 			}
 			err := kerr.ErrorForCode(p.ErrorCode)
 			if errors.Is(err, kerr.UnstableOffsetCommit) {
-				return g, refuse(of, "a transaction of the filter is open on its offset: wait until it has ended, kafka.transaction_timeout at most, and try again")
+				return g, refuse(of, "a transaction of the filter is open on its offset: try again when it ends, within kafka.transaction_timeout")
 			}
 			if err != nil {
 				return g, fmt.Errorf("reading the offset of group %s: %w", group, err)
@@ -170,7 +170,7 @@ func (s *Stores) resolve(ctx context.Context, of ledger.Standing, offset int64, 
 			err = r.Err
 		}
 		if err != nil {
-			return at, fmt.Errorf("asking for the epochs of %s: %w", placeOf(of), err)
+			return at, fmt.Errorf("reading the leader epochs of %s: %w", placeOf(of), err)
 		}
 		if r.LeaderEpoch < 0 || r.EndOffset <= before {
 			break // the record before is of the epoch asked for last

@@ -26,7 +26,7 @@ type told struct {
 const silence = 2 * time.Minute
 
 // errSilent says that outputs could not be read to their end.
-var errSilent = errors.New("an output topic could not be read to its end for long: a transaction on it is open and hangs")
+var errSilent = errors.New("timed out reading an output topic to its end; check for an open transaction with: dedup topics hanging")
 
 // outputPlace is one output partition that is to be read, from where to where.
 type outputPlace struct {

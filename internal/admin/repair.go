@@ -27,7 +27,7 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 	return s.carryOut(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
 		all, err := s.Ledger.Standings(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("looking for the positions: %w", err)
+			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}
 		names, err := s.topicNames(ctx)
 		if err != nil {
@@ -50,7 +50,7 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 				continue
 			}
 			if of.Held != heldOutputsGone {
-				p.say(of, "held for %q, which is not a matter of this command: %s", of.Held, of.HeldWhy)
+				p.say(of, "blocked with reason %q, which repair does not handle: %s", of.Held, of.HeldWhy)
 				continue
 			}
 			if err := s.repair(ctx, p, of, o, t); err != nil {
@@ -58,10 +58,10 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 			}
 		}
 		if topic != "" && rows == 0 {
-			return nil, fmt.Errorf("%s has no position: the filter has never had it", p.place)
+			return nil, fmt.Errorf("%s has no position: the filter has never processed it", p.place)
 		}
 		if len(p.changes) == 0 && len(p.acts) == 0 {
-			p.note = "already done: no partition is held because its outputs are gone"
+			p.note = "already done: no partition is blocked by deleted outputs"
 		}
 		return p, nil
 	})
@@ -90,19 +90,19 @@ func (s *Stores) repair(ctx context.Context, p *plan, of ledger.Standing, o Orde
 		return refuse(of, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
 	case g.ours:
 		if !t.AcceptGap {
-			need = fmt.Sprintf("records %d..%d are committed, and what they were cannot be read back in full (%s): with --accept-gap it goes on without; copies of what is missing in the ledger are NEW",
+			need = fmt.Sprintf("records %d..%d are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
 				of.W.Offset, g.at.Offset-1, of.HeldWhy)
 		}
-		p.say(of, "learns what is left of the outputs and goes on at %d", g.at.Offset)
+		p.say(of, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
 	case t.Assume == AssumeCommitted:
 		c.To = &of.D
-		p.say(of, "everything decided, up to %d, counts as committed; goes on at %d or behind the last output that is left", of.D.Offset, of.D.Offset)
+		p.say(of, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", of.D.Offset, of.D.Offset)
 	case t.Assume == AssumeAborted && start.Offset > of.W.Offset && !t.AcceptGap:
-		need = fmt.Sprintf("records %d..%d were deleted, so they cannot come again: with --accept-gap it goes on behind them, and a gap is recorded", of.W.Offset, start.Offset-1)
+		need = fmt.Sprintf("records %d..%d were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", of.W.Offset, start.Offset-1)
 	case t.Assume == AssumeAborted:
-		p.say(of, "nothing decided from %d on counts as committed: it comes again, behind the last output that is left", of.W.Offset)
+		p.say(of, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", of.W.Offset)
 	default:
-		need = fmt.Sprintf("whether records %d..%d have outputs cannot be told (%s): write --assume committed (they are not handled again; lost if they were not committed) or --assume aborted (they are handled again; doubled if they were)",
+		need = fmt.Sprintf("cannot tell whether records %d..%d have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed)",
 			of.W.Offset, of.D.Offset-1, of.HeldWhy)
 	}
 	switch {
@@ -126,11 +126,11 @@ func (s *Stores) leftOver(ctx context.Context, of ledger.Standing) (ledger.Outpu
 	}
 	layout, err := topics.Check(ctx, s.admin(), s.Router, of.Topic)
 	if layout == nil {
-		return nil, fmt.Errorf("%s: looking for its outputs: %w", placeOf(of), err)
+		return nil, fmt.Errorf("%s: finding its output topics: %w", placeOf(of), err)
 	}
 	route, err := s.Router.Route(of.Topic)
 	if err != nil {
-		return nil, fmt.Errorf("%s: looking for its outputs: %w", placeOf(of), err)
+		return nil, fmt.Errorf("%s: finding its output topics: %w", placeOf(of), err)
 	}
 	for _, topic := range layout.Outputs(route) {
 		starts, err := s.admin().ListStartOffsets(ctx, topic)

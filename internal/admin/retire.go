@@ -27,11 +27,11 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 			return nil, err
 		}
 		if name, there := names[id]; there {
-			return nil, fmt.Errorf("topic id %s is that of %s, which is there: retire takes a topic that was deleted, or deleted and created again", id, name)
+			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: only the ID of a deleted topic can be retired", id, name)
 		}
 		all, err := s.Ledger.Standings(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("looking for the positions: %w", err)
+			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}
 		p := &plan{place: topic + "@" + id.String(), detail: map[string]any{}}
 		rows, orphans := 0, []Orphan{}
@@ -53,7 +53,7 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 		}
 		switch {
 		case rows == 0:
-			return nil, fmt.Errorf("no position of topic id %s: the ids that there are stand in dedup_position (topic_id)", id)
+			return nil, fmt.Errorf("no position of topic id %s: the known IDs are in dedup_position.topic_id", id)
 		case len(p.changes) == 0:
 			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, id)}}
 		}
@@ -109,6 +109,6 @@ func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume As
 	case assume == AssumeAborted:
 		return of.W, nil
 	}
-	return ledger.Position{}, refuse(of, "whether records %d..%d have outputs cannot be told: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
+	return ledger.Position{}, refuse(of, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
 		of.W.Offset, of.D.Offset-1, t.gone)
 }

@@ -28,7 +28,7 @@ func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int3
 func (s *Stores) standing(ctx context.Context, of ledger.Partition, topic string) (ledger.Standing, error) {
 	all, err := s.Ledger.Standings(ctx)
 	if err != nil {
-		return ledger.Standing{}, fmt.Errorf("looking for the position: %w", err)
+		return ledger.Standing{}, fmt.Errorf("reading partition positions: %w", err)
 	}
 	for _, row := range all {
 		if row.Partition == of {
@@ -36,7 +36,7 @@ func (s *Stores) standing(ctx context.Context, of ledger.Partition, topic string
 			return row, nil
 		}
 	}
-	return ledger.Standing{}, fmt.Errorf("%s/%d has no position yet: the filter has never had it, so start the filter first", topic, of.Partition)
+	return ledger.Standing{}, fmt.Errorf("%s/%d has no position yet: start the filter first", topic, of.Partition)
 }
 
 func (s *Stores) skip(ctx context.Context, of ledger.Standing, to int64) (*plan, error) {
@@ -49,14 +49,14 @@ func (s *Stores) skip(ctx context.Context, of ledger.Standing, to int64) (*plan,
 		return nil, err
 	}
 	if to > end.Offset {
-		return nil, refuse(of, "--to %d lies behind the log end %d: write at most that", to, end.Offset)
+		return nil, refuse(of, "--to %d is past the log end offset %d", to, end.Offset)
 	}
 	at, err := s.resolve(ctx, of, to, start, end)
 	if err != nil {
 		return nil, err
 	}
 	if !of.W.Less(at) {
-		p.say(of, "it goes on at %d, which is not before %d", of.W.Offset, to)
+		p.say(of, "already resumes at %d, which is not before %d", of.W.Offset, to)
 		return p, nil
 	}
 	from, err := s.exact(ctx, of)
@@ -64,7 +64,7 @@ func (s *Stores) skip(ctx context.Context, of ledger.Standing, to int64) (*plan,
 		return nil, err
 	}
 	if !from.Less(at) {
-		p.say(of, "it goes on at %d, which is not before %d", from.Offset, to)
+		p.say(of, "already resumes at %d, which is not before %d", from.Offset, to)
 		return p, nil
 	}
 	gap := ledger.Range{From: from, To: at}
@@ -72,7 +72,7 @@ func (s *Stores) skip(ctx context.Context, of ledger.Standing, to int64) (*plan,
 	if err != nil {
 		return nil, err
 	}
-	p.say(of, "goes on at %d instead of %d: %d offsets get no output; a gap is recorded", to, from.Offset, gap.Offsets())
+	p.say(of, "resumes at %d instead of %d: %d offsets get no output; a gap is recorded", to, from.Offset, gap.Offsets())
 	p.acts[0].Orphans = orphans
 	p.detail = orphansDetail(orphans)
 	p.detail["from"], p.detail["to"] = gap.From.String(), gap.To.String()
@@ -96,7 +96,7 @@ func (s *Stores) exact(ctx context.Context, of ledger.Standing) (ledger.Position
 	case err != nil:
 		return ledger.Position{}, err
 	case g.behind(of):
-		return ledger.Position{}, refuse(of, "PostgreSQL lost what group %q has committed up to %d: start the filter, it learns that from the outputs, and then try again", of.Group, g.at.Offset)
+		return ledger.Position{}, refuse(of, "PostgreSQL lost records that group %q committed up to offset %d: start the filter to recover them from the outputs, then try again", of.Group, g.at.Offset)
 	case g.ours:
 		return of.W.Max(g.at), nil
 	}
@@ -105,9 +105,9 @@ func (s *Stores) exact(ctx context.Context, of ledger.Standing) (ledger.Position
 	case err != nil:
 		return ledger.Position{}, err
 	case told.gone != "":
-		return ledger.Position{}, refuse(of, "the group's offset is not the filter's, and retention has taken outputs (%s): settle that first with: dedup repair %s --assume committed|aborted --reason ...", told.gone, placeOf(of))
+		return ledger.Position{}, refuse(of, "the group's offset is not the filter's, and retention has deleted outputs (%s): first run: dedup repair %s --assume committed|aborted --reason ...", told.gone, placeOf(of))
 	case told.found:
-		return ledger.Position{}, refuse(of, "the group's offset is not the filter's, and outputs behind the position are committed, up to record %d: start the filter, it learns that, and then try again", told.highest)
+		return ledger.Position{}, refuse(of, "the group's offset is not the filter's, and outputs past the stored position are committed, up to record %d: start the filter to recover them, then try again", told.highest)
 	}
 	return of.W, nil
 }
@@ -122,7 +122,7 @@ func (s *Stores) free(ctx context.Context, of ledger.Standing, group string) err
 		return err
 	}
 	if n > 0 {
-		return refuse(of, "group %q has %d members and does not hold the partition: stop every filter of the group (one that was killed is a member until kafka.session_timeout), then try again", group, n)
+		return refuse(of, "group %q has %d members and the partition is not blocked: stop every filter of the group (a killed one stays a member until kafka.session_timeout), then try again", group, n)
 	}
 	return nil
 }

@@ -46,29 +46,29 @@ func TestUsage(t *testing.T) {
 		args   string
 		stderr string
 	}{
-		{"", "dedup: which command? One of "},
+		{"", "dedup: missing command; use one of "},
 		{"kee x", "dedup: unknown command \"kee\"; did you mean key?\nSee 'dedup --help'.\n"},
-		{"migrate", "dedup: which command? One of plan, status, up\nSee 'dedup migrate --help'.\n"},
+		{"migrate", "dedup: missing command; use one of plan, status, up\nSee 'dedup migrate --help'.\n"},
 		{"migrate upp", "dedup: unknown command \"upp\"; did you mean up?\nSee 'dedup migrate --help'.\n"},
 		{"migrate up now", "dedup: unknown command \"now\" for \"dedup migrate up\"\nSee 'dedup migrate up --help'.\n"},
 		{"migrate up --lock-timeout 60", "not a duration; write a number with ms, s, m, h, d or y (10ms to 10m)"},
-		{"key", "dedup: 0 messages: name FILEs, or - for stdin\nSee 'dedup key --help'.\n"},
+		{"key", "dedup: expected at least one FILE, or - for stdin\nSee 'dedup key --help'.\n"},
 		{"key --bogus -", "dedup: unknown flag: --bogus\nSee 'dedup key --help'.\n"},
 		{"key --format odette -", "dedup: --format: unknown extractor \"odette\"; known: " + strings.Join(msgkey.Names(), " ") + "\n"},
 		{"key --header novalue -", "dedup: --header \"novalue\": write NAME=VALUE\n"},
-		{"key --format json -", "dedup: --format json: which members? Write --header x-dedup-pointers='/order/id', or ask with --scope"},
+		{"key --format json -", "dedup: --format json needs pointers: add --header x-dedup-pointers='/order/id', or use --scope"},
 		{"key --format json --header x-dedup-pointers=id -", "dedup: --header x-dedup-pointers \"id\": write an RFC 6901 pointer, as /orderId or /order/0/id\n"},
 		{"key --scope acme -", "dedup: --scope: \"acme\": write TENANT:FLOW, each 1 to 40 of letters, digits, . _ -\n"},
-		{"key --scope acme:as2 --lenient -", "dedup: --scope takes the flow's own chain and options: leave out --format and --lenient\n"},
-		{"key -o json a b", "dedup: --output json is for one file, and here are 2: write -o jsonl\n"},
+		{"key --scope acme:as2 --lenient -", "dedup: --scope uses the flow's extractors and options: omit --format and --lenient\n"},
+		{"key -o json a b", "dedup: --output json takes one file, got 2: use -o jsonl\n"},
 		{"skip", "dedup: accepts 1 arg(s), received 0\nSee 'dedup skip --help'.\n"},
 		{"skip raw-ingest.as2 --to 3", "dedup: \"raw-ingest.as2\": write RAW/PARTITION, as in raw-ingest.as2/3\n"},
-		{"skip raw-ingest.as2/3", "dedup: --to is missing: the offset to go on at, as in --to 8812\n"},
+		{"skip raw-ingest.as2/3", "dedup: --to is missing: give the offset to resume at, as in --to 8812\n"},
 		{"skip raw-ingest.as2/3 --to -1", "dedup: --to -1: write an offset, 0 or more\n"},
 		{"skip raw-ingest.as2/3 --to 9", "dedup: --reason is missing: say why"},
 		{"repair --assume perhaps", "dedup: --assume \"perhaps\": write committed or aborted\n"},
 		{"topics retire raw-ingest.as2", "dedup: \"raw-ingest.as2\": write RAW@TOPIC-ID"},
-		{"completion", "dedup: 0 shells: name one of bash, zsh, fish\nSee 'dedup completion --help'.\n"},
+		{"completion", "dedup: expected one shell (bash, zsh or fish), got 0 arguments\nSee 'dedup completion --help'.\n"},
 		{"completion tcsh", "dedup: \"tcsh\": write bash, zsh or fish\n"},
 		{"version -o yaml", "dedup: --output \"yaml\": write table or json\n"},
 		{"version -o jsonl", "dedup: --output \"jsonl\": write table or json\n"},
@@ -135,13 +135,13 @@ func TestConfigurationErrors(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("log: {level: loud}\npostgres: {url: 'postgres://u:hunter2@h/d', pol: 1}\n"), 0o600))
 	want := outcome{2, "", file + ":1: log.level: \"loud\": write debug, info, warn or error\n" +
-		file + ":2: postgres.pol: unknown key; known are url, password_file, search_url, pool, statement_cache, lock_timeout, " +
+		file + ":2: postgres.pol: unknown key; expected one of url, password_file, search_url, pool, statement_cache, lock_timeout, " +
 		"statement_timeout, require_sync_standby\n"}
 	require.Equal(t, want, call{}.run(t, "migrate", "status", "-c", file))
 	require.Equal(t, want, call{environ: []string{"DEDUP_CONFIG=" + file}}.run(t, "migrate", "plan"))
 
 	o := call{environ: []string{"DEDUP_KAFKA_BROKER=x"}}.run(t, "topics", "ensure", "raw-ingest.as2")
-	require.Equal(t, outcome{2, "", "warning: DEDUP_KAFKA_BROKER: not read: no key has this name\n" +
+	require.Equal(t, outcome{2, "", "warning: DEDUP_KAFKA_BROKER: ignored: no setting has this name\n" +
 		"kafka.brokers: must be set, here or in DEDUP_KAFKA_BROKERS\n"}, o)
 }
 

@@ -32,7 +32,7 @@ func newCompletion(*program) *cobra.Command {
 
 func oneShell(c *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("%d shells: name one of bash, zsh, fish", len(args))
+		return fmt.Errorf("expected one shell (bash, zsh or fish), got %d arguments", len(args))
 	}
 	if err := cobra.OnlyValidArgs(c, args); err != nil {
 		return fmt.Errorf("%q: write bash, zsh or fish", args[0])

@@ -74,7 +74,7 @@ func (c checked) print(w io.Writer) error {
 	if len(c.Variables) > 0 {
 		variables = strings.Join(c.Variables, ", ")
 	}
-	_, err := fmt.Fprintf(w, "ok: %s; from the environment: %s; rules of your own: %d\n", file, variables, c.Rules)
+	_, err := fmt.Fprintf(w, "ok: %s; from the environment: %s; custom rules: %d\n", file, variables, c.Rules)
 	return err
 }
 

@@ -32,8 +32,8 @@ func TestConfigCheck(t *testing.T) {
 	c := call{environ: []string{"DEDUP_LOG_LEVEL=debug", "DEDUP_CONFIG=" + file, "DEDUP_KAFKA_BROKER=x"}}
 	o := c.run(t, "config", "check")
 	require.Equal(t, outcome{
-		0, "ok: " + file + "; from the environment: DEDUP_LOG_LEVEL; rules of your own: 2\n",
-		"warning: DEDUP_KAFKA_BROKER: not read: no key has this name\nwarning: " + file + ":5: flows[0].window: 1d is below topics.create.raw_retention (3d)\n",
+		0, "ok: " + file + "; from the environment: DEDUP_LOG_LEVEL; custom rules: 2\n",
+		"warning: DEDUP_KAFKA_BROKER: ignored: no setting has this name\nwarning: " + file + ":5: flows[0].window: 1d is below topics.create.raw_retention (3d)\n",
 	}, o)
 	require.JSONEq(t, `{"file":"`+file+`","variables":["DEDUP_LOG_LEVEL"],"rules":2,"builtinRules":true}`, c.run(t, "config", "check", "-o", "json").stdout)
 
@@ -112,11 +112,11 @@ func TestConfigFlow(t *testing.T) {
 
 	o = call{environ: []string{"DEDUP_BUILTIN_RULES=false"}}.run(t, "config", "flow", "acme:as2")
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stderr, "acme:as2: no rule speaks of this flow and builtin_rules is false: its records are INVALID flow.unknown")
+	require.Contains(t, o.stderr, "acme:as2: no rule matches this flow and builtin_rules is false: its records are INVALID flow.unknown")
 	for args, want := range map[string]string{
-		"config flow":                   "0 flows: name one TENANT:FLOW",
+		"config flow":                   "expected one TENANT:FLOW, got 0 arguments",
 		"config flow acme":              `"acme": write TENANT:FLOW`,
-		"config flow acme:as2 --key= ":  `--key "": no key (header.empty_key)`,
+		"config flow acme:as2 --key= ":  `--key "": invalid key (header.empty_key)`,
 		"config shwo":                   "did you mean show",
 		"config flow a:b -c /nowhere/x": "/nowhere/x: no such file or directory",
 	} {

@@ -30,7 +30,7 @@ func newConfigFlow(p *program) *cobra.Command {
 			if c.Flags().Changed("key") {
 				canonical, code := msgkey.Explicit([]byte(key))
 				if code != "" {
-					return usage(c, fmt.Errorf("--key %q: no key (%s)", key, code))
+					return usage(c, fmt.Errorf("--key %q: invalid key (%s)", key, code))
 				}
 				asked = canonical
 			}
@@ -40,7 +40,7 @@ func newConfigFlow(p *program) *cobra.Command {
 			}
 			flow, known := explain.OfFlow(e.Set, args[0], asked)
 			if !known {
-				return fmt.Errorf("%s: no rule speaks of this flow and builtin_rules is false: its records are INVALID %s", args[0], rules.FlowUnknown)
+				return fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", args[0], rules.FlowUnknown)
 			}
 			return p.print(flow, func(w io.Writer) error { return printFlow(w, &flow) })
 		},
@@ -51,7 +51,7 @@ func newConfigFlow(p *program) *cobra.Command {
 
 func oneFlow(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("%d flows: name one TENANT:FLOW", len(args))
+		return fmt.Errorf("expected one TENANT:FLOW, got %d arguments", len(args))
 	}
 	if _, err := topics.ParseScope(args[0]); err != nil {
 		return fmt.Errorf("%q: write TENANT:FLOW, each 1 to 40 of letters, digits, . _ -", args[0])

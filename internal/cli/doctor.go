@@ -29,7 +29,7 @@ func newDoctor(p *program) *cobra.Command {
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if acls && drained || acls && deep || drained && deep {
-				return usage(c, errors.New("--acls, --drained and --deep are asked one at a time"))
+				return usage(c, errors.New("use only one of --acls, --drained and --deep"))
 			}
 			cfg, err := p.load()
 			if err != nil {
@@ -72,7 +72,7 @@ func (p *program) printFindings(found doctor.Findings) error {
 		return err
 	}
 	if d.Failures > 0 {
-		return errors.New(found.Summary() + "; each repair is printed with its fault")
+		return errors.New(found.Summary() + "; see the fix printed with each failure")
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func (p *program) printRights(lines []string) error {
 		return err
 	}
 	if n := len(lines); n > 0 {
-		return fmt.Errorf("rights on Kafka are missing; %d lines grant them, as an administrator", n)
+		return fmt.Errorf("the filter lacks Kafka ACLs; run the %d printed commands as an administrator", n)
 	}
 	return nil
 }

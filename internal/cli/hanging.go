@@ -65,7 +65,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 				return app.ExplainKafka(cfg.Kafka, failed)
 			}
 			if n := len(all); n > 0 && !end {
-				return fmt.Errorf("hanging transactions: %d; end them as decided: dedup topics hanging --end", n)
+				return fmt.Errorf("hanging transactions: %d; end them with: dedup topics hanging --end", n)
 			}
 			return nil
 		},
@@ -78,7 +78,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 func readAssumed(c *cobra.Command, end bool, text string) (admin.Decision, error) {
 	switch {
 	case text != "" && !end:
-		return admin.Unknown, usage(c, errors.New("--assume goes with --end"))
+		return admin.Unknown, usage(c, errors.New("--assume requires --end"))
 	case text == "":
 		return admin.Unknown, nil
 	case text == admin.Committed.String():

@@ -54,7 +54,7 @@ func newImport(p *program) *cobra.Command {
 
 func oneFile(_ *cobra.Command, args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("%d files: name one FILE, or - for stdin", len(args))
+		return fmt.Errorf("expected one FILE, or - for stdin, got %d arguments", len(args))
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 		return err
 	}
 	if err := readWindow(c, window, app.LongestImported(cfg), &o.Window); err != nil {
-		return fmt.Errorf("%w, as long as months.keep keeps them", err)
+		return fmt.Errorf("%w; months.keep limits the window", err)
 	}
 	if o.Actor, err = p.actor(); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 		return failed
 	}
 	if report.Bad > 0 {
-		return fmt.Errorf("%d of %d lines are bad: mend them and import the file again; what is entered is known then", report.Bad, report.Lines)
+		return fmt.Errorf("%d of %d lines are invalid: fix them and import the file again; lines already imported are skipped", report.Bad, report.Lines)
 	}
 	return nil
 }

@@ -48,9 +48,9 @@ func newKey(p *program) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case f.scope != "" && (f.lenient || c.Flags().Changed("format")):
-				return usage(c, errors.New("--scope takes the flow's own chain and options: leave out --format and --lenient"))
+				return usage(c, errors.New("--scope uses the flow's extractors and options: omit --format and --lenient"))
 			case p.output == outputJSON && len(args) > 1:
-				return usage(c, fmt.Errorf("--output json is for one file, and here are %d: write -o jsonl", len(args)))
+				return usage(c, fmt.Errorf("--output json takes one file, got %d: use -o jsonl", len(args)))
 			}
 			header, err := lookUp(f.headers)
 			if err != nil {
@@ -122,7 +122,7 @@ var errSaid = bareError("")
 
 func someMessages(_ *cobra.Command, args []string) error {
 	if len(args) == 0 {
-		return errors.New("0 messages: name FILEs, or - for stdin")
+		return errors.New("expected at least one FILE, or - for stdin")
 	}
 	return nil
 }
@@ -135,7 +135,7 @@ func (f *keyFlags) extract(header headerFunc) (func([]byte) *explain.Key, error)
 	case err == nil:
 		return extract, nil
 	case isOption && refused.Value == "":
-		return nil, fmt.Errorf("--format json: which members? Write --header %s='/order/id', or ask with --scope for a flow that has json_pointers", headerPointers)
+		return nil, fmt.Errorf("--format json needs pointers: add --header %s='/order/id', or use --scope with a flow that has json_pointers", headerPointers)
 	case isOption:
 		return nil, fmt.Errorf("--header %s %q: %s", headerPointers, refused.Value, refused.Why)
 	default:

@@ -136,7 +136,7 @@ flows:
 	require.Contains(t, o.stdout, `"aliases":[]`)
 
 	o = call{environ: []string{"DEDUP_BUILTIN_RULES=false"}}.run(t, "key", "--scope", "acme:as2", "-")
-	require.Equal(t, outcome{1, "", "dedup: acme:as2: no rule speaks of this flow and builtin_rules is false: its records are INVALID flow.unknown\n"}, o)
+	require.Equal(t, outcome{1, "", "dedup: acme:as2: no rule matches this flow and builtin_rules is false: its records are INVALID flow.unknown\n"}, o)
 }
 
 // TestKeyVectors runs every vector through the command, with the headers in their

@@ -23,7 +23,7 @@ func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *expla
 		return nil, err
 	}
 	if _, known := e.Set.Flow(f.scope); !known {
-		return nil, fmt.Errorf("%s: no rule speaks of this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
+		return nil, fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
 	}
 	flows := explain.Flows{Set: e.Set, Input: e.Input}
 	return func(value []byte) *explain.Key { return flows.Key(scope, value, header) }, nil
@@ -48,7 +48,7 @@ func (p *program) printKeyed(k *explain.Key, several bool) error {
 		line := json.NewEncoder(p.stdout)
 		line.SetEscapeHTML(false)
 		if err := line.Encode(k); err != nil {
-			return fmt.Errorf("writing the answer: %w", err)
+			return fmt.Errorf("writing the output: %w", err)
 		}
 		return nil
 	}

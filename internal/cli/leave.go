@@ -22,7 +22,7 @@ func tellToLeave(pid int) error {
 	case errors.Is(theirErr, os.ErrNotExist):
 		return fmt.Errorf("--leave %d: there is no such process", pid)
 	case theirErr != nil:
-		return fmt.Errorf("--leave %d: looking at the process: %w", pid, theirErr)
+		return fmt.Errorf("--leave %d: inspecting the process: %w", pid, theirErr)
 	case ours != theirs:
 		return fmt.Errorf("--leave %d: that process is %s, not %s", pid, theirs, ours)
 	}

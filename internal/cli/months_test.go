@@ -29,7 +29,7 @@ func TestMonthsFormats(t *testing.T) {
 func TestMonthsAndWarmUsage(t *testing.T) {
 	t.Parallel()
 	for args, says := range map[string]string{
-		"months":                   "which command? One of ensure, list",
+		"months":                   "missing command; use one of ensure, list",
 		"months list":              "postgres.url",
 		"months ensure --ahead 0":  "--ahead 0: write 1 to 24",
 		"months ensure --ahead 25": "--ahead 25: write 1 to 24",

@@ -166,7 +166,7 @@ func (p *program) print(data any, text func(io.Writer) error) error {
 		}
 	}
 	if err := write(p.stdout); err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
+		return fmt.Errorf("writing the output: %w", err)
 	}
 	return nil
 }

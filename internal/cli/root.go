@@ -166,7 +166,7 @@ func needsCommand(c *cobra.Command, _ []string) error {
 			names = append(names, sub.Name())
 		}
 	}
-	return usage(c, errors.New("which command? One of "+strings.Join(names, ", ")))
+	return usage(c, errors.New("missing command; use one of "+strings.Join(names, ", ")))
 }
 
 const helpTail = `

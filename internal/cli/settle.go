@@ -59,7 +59,7 @@ func (s *settling) run(c *cobra.Command, do func(context.Context, *admin.Stores,
 // checkReason wants to know why, unless nothing is changed.
 func checkReason(c *cobra.Command, reason string, dryRun bool) error {
 	if strings.TrimSpace(reason) == "" && !dryRun {
-		return usage(c, errors.New("--reason is missing: say why, as in --reason 'batch 8790 is corrupt on disk'; it is kept with the act"))
+		return usage(c, errors.New("--reason is missing: say why for the audit log, as in --reason 'batch 8790 is corrupt on disk'"))
 	}
 	if len(reason) > longReason {
 		return usage(c, fmt.Errorf("--reason has %d bytes: write at most %d", len(reason), longReason))
@@ -78,7 +78,7 @@ func (p *program) actor() (string, error) {
 	if uid := os.Getuid(); uid >= 0 {
 		return "uid " + strconv.Itoa(uid), nil
 	}
-	return "", errors.New("who acts cannot be told: set DEDUP_ACTOR to your name")
+	return "", errors.New("cannot determine the operator: set DEDUP_ACTOR to your name")
 }
 
 func newSkip(p *program) *cobra.Command {
@@ -101,7 +101,7 @@ func newSkip(p *program) *cobra.Command {
 			case err != nil:
 				return usage(c, err)
 			case !c.Flags().Changed("to"):
-				return usage(c, errors.New("--to is missing: the offset to go on at, as in --to 8812"))
+				return usage(c, errors.New("--to is missing: give the offset to resume at, as in --to 8812"))
 			case to < 0:
 				return usage(c, fmt.Errorf("--to %d: write an offset, 0 or more", to))
 			}
@@ -189,7 +189,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 			topic, text, found := strings.Cut(args[0], "@")
 			id, err := uuid.Parse(text)
 			if !found || topic == "" || err != nil {
-				return usage(c, fmt.Errorf("%q: write RAW@TOPIC-ID, the id as dedup_position.topic_id has it", args[0]))
+				return usage(c, fmt.Errorf("%q: write RAW@TOPIC-ID, with the ID from dedup_position.topic_id", args[0]))
 			}
 			word, err := wordOf(assume)
 			if err != nil {

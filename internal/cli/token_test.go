@@ -59,7 +59,7 @@ func TestTokenNewAsJSON(t *testing.T) {
 func TestTokenRefused(t *testing.T) {
 	t.Parallel()
 	for args, why := range map[string]string{
-		"token":                                 "which command? One of hash, new",
+		"token":                                 "missing command; use one of hash, new",
 		"token new":                             "accepts 1 arg(s), received 0",
 		"token new a/b":                         `NAME "a/b": must be 1 to 64 letters`,
 		"token new a":                           "--tenants is required",

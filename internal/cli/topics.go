@@ -50,7 +50,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			}
 			client, err := kgo.NewClient(append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
 			if err != nil {
-				return fmt.Errorf("making the Kafka client: %w", err)
+				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
 			defer client.Close()
 			of, err := readScopes(c, router, scopes)
@@ -98,7 +98,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 			}
 			client, err := kgo.NewClient(append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
 			if err != nil {
-				return fmt.Errorf("making the Kafka client: %w", err)
+				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
 			defer client.Close()
 			plan := planOf(cfg, router, args)
@@ -111,7 +111,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 				return err
 			}
 			if n, m := len(report.Created), len(report.Mismatches); n+m > 0 {
-				return fmt.Errorf("%d topics are missing and %d settings do not fit; each repair is printed with it", n, m)
+				return fmt.Errorf("%d topics are missing and %d settings are unsuitable; see the fix printed with each", n, m)
 			}
 			return nil
 		},

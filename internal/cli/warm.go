@@ -55,7 +55,7 @@ func (p *program) warm(c *cobra.Command, scope, rate string) (err error) {
 		return err
 	}
 	return p.print(r, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "facts of live keys       %d\nleft out, not committed  %d\n", r.Facts, r.Uncommitted)
+		_, err := fmt.Fprintf(w, "cache entries written   %d\nskipped, not committed  %d\n", r.Facts, r.Uncommitted)
 		return err
 	})
 }

@@ -59,9 +59,9 @@ func (l *loader) below(path string, d time.Duration, other string, limit time.Du
 func (l *loader) checkTimeouts() {
 	k, p := &l.config.Kafka, &l.config.Postgres
 	l.below("kafka.rebalance_timeout", k.RebalanceTimeout, "kafka.transaction_timeout", k.TransactionTimeout,
-		"or a working process is fenced in a rebalance")
+		"otherwise a rebalance can fence a healthy process")
 	l.below("postgres.lock_timeout", p.LockTimeout, "postgres.statement_timeout", p.StatementTimeout,
-		"or it never ends a wait")
+		"otherwise the lock timeout never fires")
 }
 
 // checkListeners: two listeners cannot share a port. Port 0 is a free one each.
@@ -93,14 +93,14 @@ func (l *loader) checkConnections() {
 func (l *loader) checkPasswords() {
 	c := l.config
 	if !c.Kafka.SASL.Password.Inline.Empty() && c.Kafka.SASL.Password.File != "" {
-		l.report("kafka.sasl.password_file", "kafka.sasl.password", "", "set beside kafka.sasl.password; write one of them")
+		l.report("kafka.sasl.password_file", "kafka.sasl.password", "", "conflicts with kafka.sasl.password; set only one")
 	}
 	if !c.Redis.Password.Inline.Empty() && c.Redis.Password.File != "" {
-		l.report("redis.password_file", "redis.password", "", "set beside redis.password; write one of them")
+		l.report("redis.password_file", "redis.password", "", "conflicts with redis.password; set only one")
 	}
 	if u, err := url.Parse(c.Postgres.URL.Reveal()); err == nil && c.Postgres.Password.File != "" {
 		if _, inURL := u.User.Password(); inURL {
-			l.report("postgres.password_file", "postgres.url", "", "set beside a password in postgres.url; write one of them")
+			l.report("postgres.password_file", "postgres.url", "", "conflicts with the password in postgres.url; set only one")
 		}
 	}
 	l.checkPasswordFile("kafka.brokers", "kafka.sasl.password_file", c.Kafka.SASL.Password)
@@ -127,7 +127,7 @@ func (l *loader) checkCopies() {
 	copies, kept := l.config.Duplicates.PayloadCopies, l.config.Sightings.KeepPerKey
 	if copies > kept && l.ok("duplicates.payload_copies", "sightings.keep_per_key") {
 		l.report("duplicates.payload_copies", "sightings.keep_per_key", strconv.Itoa(copies),
-			fmt.Sprintf("must be at most sightings.keep_per_key (%d), by which repeats are told apart", kept))
+			fmt.Sprintf("must be at most sightings.keep_per_key (%d), because only stored duplicates are numbered", kept))
 	}
 }
 

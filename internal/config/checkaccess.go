@@ -43,7 +43,7 @@ func (l *loader) checkTLS(store, path string, t connect.TLS) {
 		{path + ".server_name", t.ServerName},
 	} {
 		if set.value != "" && !t.Enabled && l.ok(path+".enabled") {
-			l.report(set.key, set.key, set.value, "set beside "+path+".enabled: false; set that to true, or leave this out")
+			l.report(set.key, set.key, set.value, "conflicts with "+path+".enabled: false; set that to true, or leave this out")
 		}
 	}
 	if !t.Enabled {
@@ -109,7 +109,7 @@ func (l *loader) checkPostgresTLS(path string, text setting.Secret) {
 	}
 	switch {
 	case !t.Enabled && (t.CAFile != "" || t.CertFile != "" || t.KeyFile != ""):
-		wrong("sslrootcert, sslcert or sslkey is set beside sslmode=disable: write sslmode=verify-full, or leave them out")
+		wrong("sslrootcert, sslcert and sslkey conflict with sslmode=disable: use sslmode=verify-full, or remove them")
 		return
 	case t.CertFile != "" && t.KeyFile == "":
 		wrong("sslcert=" + t.CertFile + " needs its key in sslkey")

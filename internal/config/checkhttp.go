@@ -48,7 +48,7 @@ func (l *loader) checkUserHeader() {
 		return
 	}
 	if h.UserHeader != "" && len(h.TrustedProxies) == 0 {
-		l.report(header, header, h.UserHeader, "needs "+proxies+": whose word it is")
+		l.report(header, header, h.UserHeader, "needs "+proxies+": the proxies allowed to set it")
 	}
 	if h.UserHeader == "" && len(h.TrustedProxies) > 0 {
 		l.report(proxies, proxies, "", "set without "+header)

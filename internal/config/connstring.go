@@ -16,7 +16,7 @@ func (p Postgres) ConnString() (setting.Secret, error) {
 	}
 	u, err := url.Parse(p.URL.Reveal())
 	if err != nil {
-		return setting.Secret{}, errors.New("postgres.url is no URL")
+		return setting.Secret{}, errors.New("postgres.url is not a valid URL")
 	}
 	u.User = url.UserPassword(u.User.Username(), password.Reveal())
 	return setting.NewSecret(u.String()), nil

@@ -54,7 +54,7 @@ func (f *file) section(n *yaml.Node, path string, known []key) {
 		case child == "flows":
 			f.rules(e.Value)
 		case !slices.Contains(names, e.Name):
-			f.Report(e.Node, child, "unknown key; known are "+strings.Join(names, ", "))
+			f.Report(e.Node, child, "unknown key; expected one of "+strings.Join(names, ", "))
 		default:
 			f.section(e.Value, child, known)
 		}

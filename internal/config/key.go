@@ -139,7 +139,7 @@ func some(path string, into *[]string, standard string) key {
 	return key{path: path, shape: setting.List, standard: standard, set: func(w setting.Written) error {
 		items, err := w.AsList()
 		if err == nil && len(items) == 0 {
-			err = errors.New("an empty list; leave the key out for [" + standard + "]")
+			err = errors.New("must not be empty; omit the key for the default [" + standard + "]")
 		}
 		return keep(into, items, err)
 	}}

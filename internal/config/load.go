@@ -96,9 +96,9 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 		case i >= 0:
 			l.set(&l.keys[i], l.keys[i].parse(value, at))
 		case name == "DEDUP_FLOWS":
-			warnings = append(warnings, Warning{at, "not read: flows come from the file only"})
+			warnings = append(warnings, Warning{at, "ignored: flows can be set only in the file"})
 		case strings.HasPrefix(name, "DEDUP_") && !ofAnother(name):
-			warnings = append(warnings, Warning{at, "not read: no key has this name"})
+			warnings = append(warnings, Warning{at, "ignored: no setting has this name"})
 		}
 	}
 	return warnings

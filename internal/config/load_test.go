@@ -101,7 +101,7 @@ func TestBadFile(t *testing.T) {
 	want, readErr := os.ReadFile(golden)
 	require.NoError(t, readErr)
 	require.Equal(t, string(want), err.Error()+"\n")
-	require.Equal(t, "[DEDUP_KAFKA_BROKER: not read: no key has this name]", fmt.Sprint(warnings))
+	require.Equal(t, "[DEDUP_KAFKA_BROKER: ignored: no setting has this name]", fmt.Sprint(warnings))
 }
 
 func TestEnvironmentWins(t *testing.T) {
@@ -129,7 +129,7 @@ func TestWarnings(t *testing.T) {
 	_, warnings, err := config.Load("", required("DEDUP_PORT_8080_TCP=tcp://10.0.0.1:8080", "DEDUP_FLOWS=x",
 		"DEDUP_TEST_KAFKA=x", "DEDUP_CONFIG=x", "DEDUP_SERVER=x", "DEDUP_TOKEN_FILE=x"))
 	require.NoError(t, err)
-	require.Equal(t, "[DEDUP_PORT_8080_TCP: not read: no key has this name DEDUP_FLOWS: not read: flows come from the file only]",
+	require.Equal(t, "[DEDUP_PORT_8080_TCP: ignored: no setting has this name DEDUP_FLOWS: ignored: flows can be set only in the file]",
 		fmt.Sprint(warnings))
 }
 
@@ -156,7 +156,7 @@ func TestRefusals(t *testing.T) {
 		{"- a\n", ":1: not a section; known keys are log, http, kafka, topics, processor, redis, postgres, months, sightings, " +
 			"duplicates, archive, metrics, otel, builtin_rules, flows"},
 		{"log: &a {level: *a}\n", ":1: log.level: a list or section where one value is needed"},
-		{"<<: {a: b}\n", ":1: <<: unknown key; known are"},
+		{"<<: {a: b}\n", ":1: <<: unknown key; expected one of"},
 		{"topics: {raw: 'raw\\.(.+)'}\n", `:1: topics.raw: "raw\\.(.+)": must be anchored`},
 		{"topics: {raw: '^(.+)$'}\n", "must not match"},
 		{"topics: {duplicates: x, dead_letter: x}\n", "must differ from"},
@@ -166,7 +166,7 @@ func TestRefusals(t *testing.T) {
 		{"http: {listen: '127.0.0.1:9090', ops_listen: '0.0.0.0:9090'}\n", ":1: http.ops_listen: "},
 		{"http: {ops_listen: 9090}\n", `:1: http.ops_listen: "9090": write host:port or :port; "" for none`},
 		{"processor: {sessions: 11}\n", `:1: postgres.pool.max: "12": must be at least processor.sessions + 2 (13)`},
-		{"redis: {password: a, password_file: b}\n", ":1: redis.password_file: set beside redis.password; write one of them"},
+		{"redis: {password: a, password_file: b}\n", ":1: redis.password_file: conflicts with redis.password; set only one"},
 		{"redis: {password_file: /nowhere/pw}\n", ":1: redis.password_file: password file /nowhere/pw: no such file or directory"},
 		{"months: {keep: 13}\nflows: [{match: 'a:b', window: 400d}]\n", ":1: months.keep: \"13\": keeps 393d online, but the longest window is 400d"},
 		{"flows: {match: x}\n", ":1: flows: not a list"},
@@ -174,7 +174,7 @@ func TestRefusals(t *testing.T) {
 		{"http: {tls: {client_ca_file: c}}\n", `:1: http.tls.client_ca_file: "c": needs TLS: set http.tls.cert_file and http.tls.key_file`},
 		{"http: {tls: {cert_file: /nowhere/c, key_file: k}}\n", `:1: http.tls.cert_file: "/nowhere/c": certificate file /nowhere/c: no such file or directory`},
 		{"http: {tokens_file: /nowhere/t}\n", `:1: http.tokens_file: "/nowhere/t": no such file or directory`},
-		{"http: {user_header: X-Forwarded-User}\n", `:1: http.user_header: "X-Forwarded-User": needs http.trusted_proxies: whose word it is`},
+		{"http: {user_header: X-Forwarded-User}\n", `:1: http.user_header: "X-Forwarded-User": needs http.trusted_proxies: the proxies allowed to set it`},
 		{"http: {trusted_proxies: [10.0.0.7]}\n", ":1: http.trusted_proxies: set without http.user_header"},
 		{"http: {user_header: Authorization}\n", ":1: http.user_header: \"Authorization\": write the name of a header that the proxy sets"},
 		{"postgres: {search_url: 'postgres://u@h/d?sslmode=full'}\n", ":1: postgres.search_url: sslmode=full: write disable, allow"},

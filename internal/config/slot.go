@@ -37,7 +37,7 @@ func slot(path string, into *string) key {
 func slotNumber(digits string) (int, error) {
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 0 || n > mostSlot || strings.TrimLeft(digits, "0123456789") != "" {
-		return 0, fmt.Errorf("%q is no number from 0 to %d", digits, mostSlot)
+		return 0, fmt.Errorf("%q is not a number from 0 to %d", digits, mostSlot)
 	}
 	return n, nil
 }

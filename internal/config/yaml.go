@@ -71,7 +71,7 @@ func (e *Effective) flowsYAML() string {
 		fmt.Fprintf(&b, "  - %s  # %s\n", ruleYAML(&e.Flows[i]), e.Flows[i].At)
 	}
 	if e.BuiltinRules {
-		b.WriteString(builtinComment("built in, behind yours:"))
+		b.WriteString(builtinComment("built-in rules, applied after yours:"))
 	}
 	return b.String()
 }

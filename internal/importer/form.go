@@ -71,15 +71,15 @@ type jsonLines struct{}
 
 func (jsonLines) read(line []byte) (f fields, err error) {
 	if !utf8.Valid(line) {
-		return f, errors.New("not UTF-8: write other octets of a key as %XX")
+		return f, errors.New("not UTF-8: percent-encode other bytes of a key as %XX")
 	}
 	d := json.NewDecoder(bytes.NewReader(line))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&f); err != nil {
-		return f, fmt.Errorf("not an object of the texts %s: %w", strings.Join(columns(), ", "), err)
+		return f, fmt.Errorf("not an object with the string fields %s: %w", strings.Join(columns(), ", "), err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return f, errors.New("more than one object: write each in a line of its own")
+		return f, errors.New("more than one object: write one per line")
 	}
 	return f, nil
 }
@@ -106,7 +106,7 @@ func newTable(header []byte) (*table, error) {
 		case !slices.Contains(columns(), name):
 			return nil, headerError(header, fmt.Sprintf("unknown column %q", clipped(name)))
 		case slices.Contains(t.columns, name):
-			return nil, headerError(header, fmt.Sprintf("column %s stands there twice", name))
+			return nil, headerError(header, fmt.Sprintf("column %s appears twice", name))
 		}
 		t.columns = append(t.columns, name)
 	}
@@ -123,7 +123,7 @@ func headerError(header []byte, what string) error {
 	if !bytes.ContainsRune(header, ',') && bytes.ContainsAny(header, ";\t") {
 		hint = ", with commas between them"
 	}
-	return fmt.Errorf("%s: the first line names the columns scope,key,sha256,first_seen and, if there is one, window, in any order%s; or write JSON lines", what, hint)
+	return fmt.Errorf("%s: the first line must name the columns scope,key,sha256,first_seen and optionally window, in any order%s; or use JSON Lines", what, hint)
 }
 
 func (t *table) read(line []byte) (f fields, err error) {

@@ -35,11 +35,11 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fault) {
 	}
 	flow, known := t.Rules.Flow(name)
 	if !known {
-		return l, false, &fault{columnScope, f.Scope, "no rule speaks of this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
+		return l, false, &fault{columnScope, f.Scope, "no rule matches this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
 	}
 	key, code := msgkey.Explicit([]byte(f.Key))
 	if code != "" {
-		return l, false, &fault{columnKey, "", fmt.Sprintf("%s: write 1 to %d octets", code, msgkey.MaxExplicit)}
+		return l, false, &fault{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
 	}
 	d := flow.Decide(key)
 	l = ledger.ImportLine{Key: ledger.Key{Scope: d.LedgerScope, Key: key, Window: d.Window}, Flow: scope.Flow}
@@ -87,7 +87,7 @@ func hashOf(text string, into *[32]byte) *fault {
 // badHash has no way round: without the hash of the first payload nobody can tell
 // a resend from a changed one.
 func badHash(text string) *fault {
-	return &fault{columnHash, text, "write the SHA-256 of the payload, 64 hex digits; without it a resend cannot be told from a changed one"}
+	return &fault{columnHash, text, "write the SHA-256 of the payload, 64 hex digits; it is needed to tell SEEN from DRIFT"}
 }
 
 const layoutDate = "2006-01-02"
@@ -105,7 +105,7 @@ func firstSeen(text string) (time.Time, *fault) {
 		at, err = time.Parse(time.RFC3339Nano, text)
 	}
 	if at = at.UTC(); err != nil || at.Year() < 1970 || at.Year() > 9999 {
-		return time.Time{}, &fault{columnFirst, text, "write a time by RFC 3339, as in 2026-11-02T09:30:00Z, or a date, which is its first second in UTC" + epochGuess(text)}
+		return time.Time{}, &fault{columnFirst, text, "write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a date (midnight UTC)" + epochGuess(text)}
 	}
 	return time.UnixMicro(at.UnixMicro()).UTC(), nil // PostgreSQL's own precision
 }

@@ -125,12 +125,12 @@ func TestBadLines(t *testing.T) {
 	for _, c := range []struct{ line, says string }{
 		{csvLine("acme", "k", hashA, day2, ""), `old.csv:2: scope: "acme": write tenant:flow, each 1 to 40 of letters, digits, . _ -`},
 		{csvLine("acme:a:b", "k", hashA, day2, ""), `scope: "acme:a:b": write tenant:flow`},
-		{csvLine("acme:as2", "", hashA, day2, ""), `old.csv:2: key: header.empty_key: write 1 to 4096 octets`},
-		{csvLine("acme:as2", strings.Repeat("k", 4097), hashA, day2, ""), `old.csv:2: key: header.key_too_long: write 1 to 4096 octets`},
-		{csvLine("acme:as2", "k", "", day2, ""), `old.csv:2: sha256: write the SHA-256 of the payload, 64 hex digits; without it a resend cannot be told from a changed one`},
+		{csvLine("acme:as2", "", hashA, day2, ""), `old.csv:2: key: header.empty_key: write 1 to 4096 bytes`},
+		{csvLine("acme:as2", strings.Repeat("k", 4097), hashA, day2, ""), `old.csv:2: key: header.key_too_long: write 1 to 4096 bytes`},
+		{csvLine("acme:as2", "k", "", day2, ""), `old.csv:2: sha256: write the SHA-256 of the payload, 64 hex digits; it is needed to tell SEEN from DRIFT`},
 		{csvLine("acme:as2", "k", hashA[:62], day2, ""), `sha256: "` + hashA[:60] + `…": write the SHA-256`},
 		{csvLine("acme:as2", "k", "g"+hashA[1:], day2, ""), `: write the SHA-256`},
-		{csvLine("acme:as2", "k", hashA, "", ""), `old.csv:2: first_seen: write a time by RFC 3339, as in 2026-11-02T09:30:00Z, or a date, which is its first second in UTC`},
+		{csvLine("acme:as2", "k", hashA, "", ""), `old.csv:2: first_seen: write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a date (midnight UTC)`},
 		{csvLine("acme:as2", "k", hashA, "2026-11-02T09:30:00", ""), `first_seen: "2026-11-02T09:30:00": write a time`},
 		{csvLine("acme:as2", "k", hashA, "2026-02-30", ""), `first_seen: "2026-02-30": write a time`},
 		{csvLine("acme:as2", "k", hashA, "1969-12-31", ""), `first_seen: "1969-12-31": write a time`},
@@ -156,12 +156,12 @@ func TestBadLines(t *testing.T) {
 		return `{"scope":"acme:as2","key":"k","sha256":"` + hashA + `","first_seen":"2026-11-02"` + more + "}"
 	}
 	for _, c := range []struct{ line, says string }{
-		{object(`,"ttl":5`), `old.csv:2: not an object of the texts scope, key, sha256, first_seen, window: json: unknown field "ttl"`},
+		{object(`,"ttl":5`), `old.csv:2: not an object with the string fields scope, key, sha256, first_seen, window: json: unknown field "ttl"`},
 		{object(`,"window":30`), `cannot unmarshal number into Go struct field fields.window of type string`},
-		{object(``) + object(``), `old.csv:2: more than one object: write each in a line of its own`},
-		{object(``)[1:], `not an object of the texts`},
-		{object(``)[:20], `not an object of the texts`},
-		{`{"scope":"acme:as2","key":"` + "\xdc" + `"}`, `not UTF-8: write other octets of a key as %XX`},
+		{object(``) + object(``), `old.csv:2: more than one object: write one per line`},
+		{object(``)[1:], `not an object with the string fields`},
+		{object(``)[:20], `not an object with the string fields`},
+		{`{"scope":"acme:as2","key":"` + "\xdc" + `"}`, `not UTF-8: percent-encode other bytes of a key as %XX`},
 		{`{"scope":"acme:as2","key":null}`, `key: header.empty_key`},
 		{`null`, `scope: write tenant:flow`},
 	} {
@@ -181,21 +181,21 @@ func TestUnknownFlow(t *testing.T) {
 	set, err := rules.New([]rules.Rule{{Path: "flows[0]", Match: value("acme:as2"), Window: value(setting.Day)}}, false)
 	require.NoError(t, err)
 	_, bad := all(t, Terms{Name: "-", Rules: set, Longest: rules.MaxWindow}, csvHeader+csvLine("beta:as2", "k", hashA, day2, "30d"))
-	require.Equal(t, []string{`-:2: scope: "beta:as2": no rule speaks of this flow and builtin_rules is false: its records are INVALID flow.unknown`}, bad)
+	require.Equal(t, []string{`-:2: scope: "beta:as2": no rule matches this flow and builtin_rules is false: its records are INVALID flow.unknown`}, bad)
 }
 
 // TestFilesThatCannotBeRead are refused as a whole.
 func TestFilesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, says string }{
-		{"scope,key,first_seen\n", "old.csv:1: no column sha256: the first line names the columns scope,key,sha256,first_seen and, if there is one, window, in any order; or write JSON lines"},
-		{"scope,key,sha256,first_seen,ttl\n", `unknown column "ttl": the first line names`},
-		{"scope,key,sha256,key,first_seen\n", "column key stands there twice"},
+		{"scope,key,first_seen\n", "old.csv:1: no column sha256: the first line must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON Lines"},
+		{"scope,key,sha256,first_seen,ttl\n", `unknown column "ttl": the first line must name`},
+		{"scope,key,sha256,key,first_seen\n", "column key appears twice"},
 		{"scope;key;sha256;first_seen\n", "in any order, with commas between them"},
 		{"acme:as2,k," + hashA + ",2026-11-02\n", `unknown column "acme:as2"`},
 		{`"scope`, "old.csv:1: not CSV"},
-		{"\x1f\x8b\x08\x00", "old.csv: it is compressed: unpack it first, as in gzip -dc FILE | dedup import -"},
-		{"\xff\xfes\x00", "old.csv: it is UTF-16"},
+		{"\x1f\x8b\x08\x00", "old.csv: the file is compressed: unpack it first, as in gzip -dc FILE | dedup import -"},
+		{"\xff\xfes\x00", "old.csv: the file is UTF-16"},
 		{strings.Repeat("x", maxLine+1), "old.csv:1: longer than 65536 bytes"},
 	} {
 		terms := terms(t)

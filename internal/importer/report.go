@@ -48,18 +48,18 @@ func (r *Report) Print(w io.Writer) error {
 	fmt.Fprintf(&b, "%s: %d lines in %.1f s, %.0f/s\n", r.File, r.Lines, r.Seconds, r.PerSecond)
 	row := func(name string, n int64, says string) { fmt.Fprintf(&b, "  %-9s %12d  %s\n", name, n, says) }
 	row("imported", r.Imported, "their copies are duplicates from now on")
-	row("known", r.Known, "the ledger has the key; left alone")
+	row("known", r.Known, "already in the ledger; unchanged")
 	if r.OtherHash > 0 {
-		row("", r.OtherHash, "of them with another payload hash")
+		row("", r.OtherHash, "of these have a different payload hash")
 	}
-	row("expired", r.Expired, "their windows are over; left out")
-	row("future", r.Future, "left out")
-	row("bad", r.Bad, "left out; the first ones are named on stderr")
+	row("expired", r.Expired, "window has ended; skipped")
+	row("future", r.Future, "first_seen is in the future; skipped")
+	row("bad", r.Bad, "invalid and skipped; the first are listed on stderr")
 	if r.Opaque > 0 {
-		fmt.Fprintf(&b, "%d keys are none that an extractor makes: they became hdr:..., which copies have that bring the same header dedup-key\n", r.Opaque)
+		fmt.Fprintf(&b, "%d keys have no known format and were stored as hdr:...; they match only records with the same dedup-key header\n", r.Opaque)
 	}
 	if r.AtMost {
-		fmt.Fprintf(&b, "more than %d keys: of those behind, lines of one key are all counted as imported\n", maxRepeats)
+		fmt.Fprintf(&b, "more than %d keys: past that limit, a dry run counts repeated keys as imported\n", maxRepeats)
 	}
 	if r.DryRun {
 		b.WriteString("dry run: nothing was changed\n")

@@ -59,7 +59,7 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 		w.report.State, w.report.SHA256 = stateDone, hex.EncodeToString(sum.Sum(nil))
 	case ctx.Err() != nil:
 		w.report.State = stateInterrupted
-		err = fmt.Errorf("interrupted after %d lines: import the file again, what is entered is known then", w.report.Lines)
+		err = fmt.Errorf("interrupted after %d lines: import the file again; lines already imported are skipped", w.report.Lines)
 	default:
 		w.report.State = stateFailed
 	}
@@ -147,7 +147,7 @@ func (w *work) count(c *chunk, states []ledger.Imported) {
 			month := c.lines[i].FirstSeenAt.Format("2006_01")
 			w.bad(problem(w.Name, c.at[i], &fault{
 				columnFirst, c.lines[i].FirstSeenAt.Format(time.RFC3339),
-				"its month was taken out of the ledger: attach dedup_ledger_" + month + " again, or drop it",
+				"its month partition is detached: attach dedup_ledger_" + month + " again, or drop it",
 			}))
 		}
 	}

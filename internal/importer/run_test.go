@@ -193,7 +193,7 @@ func TestAMonthThatIsGone(t *testing.T) {
 	r, err := Run(t.Context(), order(t, &book{gone: true}, csvHeader+csvLine("acme:as2", "k", hashA, "2026-03-09", "400d"), &bad))
 	require.NoError(t, err)
 	require.Equal(t, int64(1), r.Bad)
-	require.Equal(t, []string{`old.csv:2: first_seen: "2026-03-09T00:00:00Z": its month was taken out of the ledger: attach dedup_ledger_2026_03 again, or drop it`}, bad)
+	require.Equal(t, []string{`old.csv:2: first_seen: "2026-03-09T00:00:00Z": its month partition is detached: attach dedup_ledger_2026_03 again, or drop it`}, bad)
 }
 
 // TestNothingIsEnteredUnrecorded: where the act cannot be written down.
@@ -221,12 +221,12 @@ func TestPrint(t *testing.T) {
 	require.NoError(t, r.Print(&b))
 	require.Equal(t, `old.csv: 10 lines in 0.2 s, 40/s
   imported             3  their copies are duplicates from now on
-  known                2  the ledger has the key; left alone
-                       1  of them with another payload hash
-  expired              2  their windows are over; left out
-  future               1  left out
-  bad                  2  left out; the first ones are named on stderr
-4 keys are none that an extractor makes: they became hdr:..., which copies have that bring the same header dedup-key
+  known                2  already in the ledger; unchanged
+                       1  of these have a different payload hash
+  expired              2  window has ended; skipped
+  future               1  first_seen is in the future; skipped
+  bad                  2  invalid and skipped; the first are listed on stderr
+4 keys have no known format and were stored as hdr:...; they match only records with the same dedup-key header
 dry run: nothing was changed
 `, b.String())
 }

@@ -14,8 +14,8 @@ const maxLine = 64 << 10
 
 var (
 	errTooLong = fmt.Errorf("longer than %d bytes: is a line break missing?", maxLine)
-	errGzip    = errors.New("it is compressed: unpack it first, as in gzip -dc FILE | dedup import -")
-	errUTF16   = errors.New("it is UTF-16: write UTF-8, as in iconv -f UTF-16 -t UTF-8 FILE | dedup import -")
+	errGzip    = errors.New("the file is compressed: unpack it first, as in gzip -dc FILE | dedup import -")
+	errUTF16   = errors.New("the file is UTF-16: convert it to UTF-8, as in iconv -f UTF-16 -t UTF-8 FILE | dedup import -")
 )
 
 // source gives the lines of a file without their ends. A line is one record: no

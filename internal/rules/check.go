@@ -96,7 +96,7 @@ func (c *checker) afterExtraction() {
 	} {
 		if s.set {
 			c.report(s.at, s.name, "", "is decided before the key is known; "+
-				"beside key only window, namespace, with_date, mode, payload, ttl_max")
+				"a rule with key can set only window, namespace, with_date, mode, payload, ttl_max")
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (c *checker) extractors(list string, e Setting[[]string]) {
 		why := ""
 		switch {
 		case !slices.Contains(msgkey.Names(), name):
-			why = "no such extractor; available are " + strings.Join(msgkey.Names(), ", ")
+			why = "unknown extractor; expected one of " + strings.Join(msgkey.Names(), ", ")
 		case name == msgkey.JSON && len(c.rule.JSONPointers.Value) == 0:
 			why = "needs json_pointers in the same rule, as [/order/id]"
 		case slices.Contains(e.Value[:i], name):

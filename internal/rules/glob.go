@@ -102,7 +102,7 @@ func cutBraces(s string) (plain string, choices []string, after string, err erro
 	}
 	inside, after, closed := strings.Cut(s[at+1:], "}")
 	if s[at] == '}' || !closed || strings.Contains(inside, "{") {
-		return "", nil, "", fmt.Errorf("braces do not pair, or nest; write {a,b}")
+		return "", nil, "", fmt.Errorf("unbalanced or nested braces; write {a,b}")
 	}
 	return s[:at], strings.Split(inside, ","), after, nil
 }

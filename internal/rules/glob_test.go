@@ -43,9 +43,9 @@ func TestGlobRefuses(t *testing.T) {
 		"":                          "empty glob",
 		"[ab]*":                     `'[' can never match; allowed are letters, digits, -._@+=,%:/~ and the globs * ? {a,b}`,
 		"a b":                       `' ' can never match; allowed are letters, digits, -._@+=,%:/~ and the globs * ? {a,b}`,
-		"{a,{b,c}}":                 "braces do not pair, or nest; write {a,b}",
-		"{a":                        "braces do not pair, or nest; write {a,b}",
-		"a}":                        "braces do not pair, or nest; write {a,b}",
+		"{a,{b,c}}":                 "unbalanced or nested braces; write {a,b}",
+		"{a":                        "unbalanced or nested braces; write {a,b}",
+		"a}":                        "unbalanced or nested braces; write {a,b}",
 		strings.Repeat("{a,b}", 7):  "more than 64 alternatives; write several rules",
 		strings.Repeat("{a,b}", 40): "more than 64 alternatives; write several rules",
 	} {

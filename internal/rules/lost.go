@@ -27,11 +27,11 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	scope := tenant + ":" + k.Flow
 	flow, known := s.Flow(scope)
 	if !known {
-		return Lost, "no rule speaks of " + scope + " any more"
+		return Lost, "no rule matches " + scope + " any more"
 	}
 	now := flow.Decide(k.Scheme + ":")
 	if now.LedgerScope != k.Scope {
-		return Lost, "they are looked for in ledger scope " + now.LedgerScope
+		return Lost, "the new rules use ledger scope " + now.LedgerScope
 	}
 	at := position(flow.Extractors, k.Scheme)
 	alias := position(flow.Aliases, k.Scheme) >= 0
@@ -39,7 +39,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		return Lost, fmt.Sprintf("the chain %s has no extractor for them", strings.Join(flow.Extractors, ", "))
 	}
 	if was == nil {
-		return Unsure, "nobody knows which rules made them"
+		return Unsure, "the rules that produced them are unknown"
 	}
 	before, known := was.Flow(scope)
 	if !known {

@@ -38,8 +38,8 @@ func TestFateOfLiveKeys(t *testing.T) {
 		{"acme:same", "same", "edifact", Found, ""},
 		{"acme:envelopes", "envelopes", "ubl", Unsure, "edifact is tried first now"},
 		{"acme:envelopes", "envelopes", "sbdh", Found, ""}, // as an alias
-		{"beta:all", "as2", "edifact", Lost, "they are looked for in ledger scope beta:other"},
-		{"gone:as2", "as2", "edifact", Lost, "no rule speaks of gone:as2 any more"},
+		{"beta:all", "as2", "edifact", Lost, "the new rules use ledger scope beta:other"},
+		{"gone:as2", "as2", "edifact", Lost, "no rule matches gone:as2 any more"},
 	} {
 		fate, why := is.Fate(was, ledger.LiveKeys{Scope: c.scope, Flow: c.flow, Scheme: c.scheme})
 		require.Equal(t, c.fate, fate, "%v", c)
@@ -53,5 +53,5 @@ func TestFateOfLiveKeys(t *testing.T) {
 	require.Equal(t, Found, fate, "what was tried before it is tried behind it now")
 	fate, why = swapped.Fate(nil, ledger.LiveKeys{Scope: "acme:mixed", Flow: "mixed", Scheme: "x12"})
 	require.Equal(t, Unsure, fate)
-	require.Equal(t, "nobody knows which rules made them", why)
+	require.Equal(t, "the rules that produced them are unknown", why)
 }

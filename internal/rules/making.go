@@ -86,7 +86,7 @@ func (m Making) Fingerprint() string {
 // ParseMaking reads what the ledger keeps.
 func ParseMaking(text []byte) (m Making, err error) {
 	if err := json.Unmarshal(text, &m); err != nil {
-		return nil, fmt.Errorf("reading the rules that the ledger keeps: %w", err)
+		return nil, fmt.Errorf("parsing the key rules stored in the ledger: %w", err)
 	}
 	return m, nil
 }

@@ -16,7 +16,7 @@ func Read(path string, at setting.Place, entries []setting.Entry) (Rule, setting
 	var problems setting.Problems
 	for _, e := range entries {
 		read, known := into[e.Name]
-		why := "unknown key; known are " + strings.Join(ruleKeys(), ", ")
+		why := "unknown key; expected one of " + strings.Join(ruleKeys(), ", ")
 		if known {
 			why = reason(read(e.Value))
 		}

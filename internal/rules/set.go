@@ -35,7 +35,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 	if len(own) > maxRules {
 		return nil, setting.Problems{{
 			At: own[maxRules].At, Path: "flows",
-			Why: fmt.Sprintf("%d rules; at most %d. Globs {a,b} put several partners into one", len(own), maxRules),
+			Why: fmt.Sprintf("%d rules; at most %d. Combine partners in one rule with {a,b}", len(own), maxRules),
 		}}
 	}
 	all := own

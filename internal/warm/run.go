@@ -58,7 +58,7 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 	o.Say("filling Redis, newest keys first, at most %d a second", o.Rate)
 	for _, m := range months {
 		if err := r.month(ctx, m); err != nil {
-			return nil, fmt.Errorf("stopped after %d facts: %w; run `dedup warm` again", r.report.Facts, err)
+			return nil, fmt.Errorf("stopped after %d cache entries: %w; run `dedup warm` again", r.report.Facts, err)
 		}
 	}
 	return &r.report, nil
@@ -102,6 +102,6 @@ func (r *run) progress(done ledger.Stretch) {
 	r.read += done.To - done.From
 	if time.Since(r.told) >= progressEvery {
 		r.told = time.Now()
-		r.Say("%d%% read, %d facts, now in %s", 100*r.read/r.pages, r.report.Facts, done.Month.UTC().Format("2006-01"))
+		r.Say("%d%% read, %d cache entries, now in %s", 100*r.read/r.pages, r.report.Facts, done.Month.UTC().Format("2006-01"))
 	}
 }

@@ -59,7 +59,7 @@ func TestRateAndProgress(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, &Report{Facts: 1000}, r)
 		require.Equal(t, 9900*time.Millisecond, time.Since(began))
-		require.Equal(t, []string{"filling Redis, newest keys first, at most 100 a second", "51% read, 510 facts, now in 2026-11"}, said)
+		require.Equal(t, []string{"filling Redis, newest keys first, at most 100 a second", "51% read, 510 cache entries, now in 2026-11"}, said)
 	})
 }
 
