@@ -15,16 +15,16 @@ import (
 	"dedupledger/topics"
 )
 
-// Ledger is what the commands need of PostgreSQL.
+// Ledger is the part of the ledger that the commands use.
 type Ledger interface {
 	ID() uuid.UUID
 	Standings(ctx context.Context) ([]ledger.Standing, error)
-	// Settle is ledger.ErrClaimLost where a partition was taken since.
+	// Settle returns ledger.ErrClaimLost if a fencing token has changed.
 	Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 	Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
 }
 
-// Stores are what the commands work on.
+// Stores holds the Kafka and PostgreSQL clients.
 type Stores struct {
 	Ledger Ledger
 	Client *kgo.Client
@@ -33,7 +33,7 @@ type Stores struct {
 	Group  string // kafka.group
 }
 
-// Order is what all commands are given.
+// Order holds the options common to all commands.
 type Order struct {
 	Actor, Reason string
 	DryRun        bool
@@ -48,16 +48,15 @@ type Report struct {
 	Note string `json:"note,omitempty"`
 }
 
-// Act is one partition's share.
+// Act is the result for one partition.
 type Act struct {
 	Partition string   `json:"partition"` // raw topic/partition
 	Text      string   `json:"text"`
 	Orphans   []Orphan `json:"orphans,omitempty"`
 }
 
-// Orphan is a message that was decided and never committed: its next copy is
-// NEW. Copies are those that came meanwhile and are in duplicates, by their raw
-// places.
+// Orphan is a message that was registered but never committed, so its next copy is NEW.
+// Copies holds the raw addresses of copies already sent to the duplicates topic.
 type Orphan struct {
 	Scope  string   `json:"scope"`
 	Key    string   `json:"key"`
@@ -65,7 +64,7 @@ type Orphan struct {
 	Copies []string `json:"copies"`
 }
 
-// Print writes it for people.
+// Print writes the report as text.
 func (r *Report) Print(w io.Writer) error {
 	var b strings.Builder
 	for _, a := range r.Acts {
@@ -90,7 +89,7 @@ func (r *Report) Print(w io.Writer) error {
 	return err
 }
 
-// plan is what a command has found.
+// plan holds the changes that a command intends to make.
 type plan struct {
 	place   string
 	acts    []Act
@@ -105,12 +104,11 @@ func (p *plan) say(of ledger.Standing, text string, args ...any) {
 
 func placeOf(s ledger.Standing) string { return fmt.Sprintf("%s/%d", s.Topic, s.Partition.Partition) }
 
-// tries bounds how often a command looks again where a session has taken the
-// partition in between: one that is held is looked at every 10 seconds.
+// tries limits the attempts when a session claims the partition concurrently, which it
+// does every 10 seconds for a blocked one.
 const tries = 3
 
-// carryOut looks, and does it. look is called again where a partition was taken
-// meanwhile: it then refuses, or finds that it is held again.
+// carryOut builds a plan and applies it, planning again if a fencing token changed.
 func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(context.Context) (*plan, error)) (*Report, error) {
 	for try := 1; ; try++ {
 		p, err := look(ctx)
@@ -134,15 +132,15 @@ func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(c
 	}
 }
 
-// refuse is the one sentence of a refusal.
+// refuse returns an error prefixed with the partition.
 func refuse(of ledger.Standing, text string, args ...any) error {
 	return fmt.Errorf("%s: %s", placeOf(of), fmt.Sprintf(text, args...))
 }
 
 func (s *Stores) admin() *kadm.Client { return kadm.NewClient(s.Client) }
 
-// orphans lists what a gap makes orphans. Where nothing was decided behind its
-// beginning there is none, and the ledger is not read.
+// orphans lists the messages registered within gap. A gap that starts at or after the
+// decided offset has none.
 func (s *Stores) orphans(ctx context.Context, of ledger.Standing, gap ledger.Range) ([]Orphan, error) {
 	if !gap.From.Less(of.D) {
 		return nil, nil
@@ -174,7 +172,7 @@ func (s *Stores) orphans(ctx context.Context, of ledger.Standing, gap ledger.Ran
 	return all, nil
 }
 
-// orphansDetail is what dedup_action keeps of them.
+// orphansDetail summarizes orphans for dedup_action.
 func orphansDetail(all []Orphan) map[string]any {
 	copies := []string{}
 	for _, o := range all {

@@ -7,9 +7,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// Adopt gives the partitions of a raw topic to the configured group. The group
-// that had them must be empty. Where its offset is exact W takes it along, so
-// that the new group, which has no offset, learns no more than it must.
+// Adopt assigns a raw topic's partitions to the configured group. The previous group must
+// be empty. If the filter wrote that group's offset, the ledger's committed offset
+// advances to it, which shortens the new group's recovery.
 func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, error) {
 	return s.carryOut(ctx, "adopt", o, func(ctx context.Context) (*plan, error) {
 		id, err := s.topicID(ctx, topic)

@@ -11,18 +11,16 @@ type Decision uint8
 
 // Decisions.
 const (
-	Unknown   Decision = iota // not told any more, or told both ways
+	Unknown   Decision = iota // compacted away, or ambiguous
 	Committed                 // PrepareCommit or CompleteCommit
 	Aborted                   // PrepareAbort, CompleteAbort or PrepareEpochFence
 )
 
 func (d Decision) String() string { return [...]string{"unknown", "committed", "aborted"}[d] }
 
-// decisionOf reads what was decided on the transactions that a producer had in
-// one epoch, from its transactional id's states in the order they were written.
-// With transactions of KIP-890 an epoch is one transaction, and its decision
-// carries the next epoch. Before that an epoch is many: they count only where all
-// were decided alike.
+// decisionOf finds the outcome of a producer epoch in a transactional ID's state log. With
+// KIP-890 an epoch is one transaction, whose outcome carries the next epoch. Before it an
+// epoch spans many transactions, and the outcome is known only if all agree.
 func decisionOf(states []kmsg.TxnMetadataValue, producer int64, epoch int16) Decision {
 	var all Decision
 	open := false
@@ -55,12 +53,11 @@ func decided(s kmsg.TransactionState) Decision {
 	}
 }
 
-// stateOf reads a record of __transaction_state about the transactional id; ok
-// is false for another's and for a tombstone.
+// stateOf decodes a __transaction_state record. ok is false for other IDs and tombstones.
 func stateOf(id string, key, value []byte) (v kmsg.TxnMetadataValue, ok bool, err error) {
 	k := kmsg.NewTxnMetadataKey()
 	if err := k.ReadFrom(key); err != nil || k.TransactionalID != id || value == nil {
-		return v, false, nil //nolint:nilerr // a key of a later version is not ours to read
+		return v, false, nil //nolint:nilerr // skip key versions we cannot decode
 	}
 	if err := v.ReadFrom(value); err != nil {
 		return v, false, fmt.Errorf("reading a state of transactional id %s: %w", id, err)

@@ -10,9 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// EndHanging writes the markers that are missing (KIP-664's WriteTxnMarkers), as decided.
-// It takes the right ALTER on the cluster. Done twice it does no harm: a marker
-// without an open transaction ends nothing.
+// EndHanging writes the missing markers for t.Decision (WriteTxnMarkers, KIP-664). It
+// needs ALTER on the cluster. Repeating it is safe: a marker without an open transaction
+// has no effect.
 func EndHanging(ctx context.Context, o HangingOptions, t *Transaction) error {
 	if t.Decision == Unknown {
 		return fmt.Errorf("the outcome of transaction %s, producer %d, epoch %d is no longer in Kafka's transaction log: give it with --assume (see docs/runbook.md)", t.ID, t.Producer, t.Epoch)
@@ -31,8 +31,7 @@ func EndHanging(ctx context.Context, o HangingOptions, t *Transaction) error {
 		m.Topics = append(m.Topics, topic)
 		req.Markers = append(req.Markers, m)
 	}
-	// In turn, the group's offsets with the outputs: the broker takes them one by
-	// one in any case, and what is left out by an error is found again.
+	// Markers are not written atomically. The next run finds any that failed.
 	resp, err := req.RequestWith(ctx, cl)
 	if err != nil {
 		return fmt.Errorf("ending the transaction of %s: %w", t.ID, err)

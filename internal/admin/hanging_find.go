@@ -30,7 +30,7 @@ type OpenPartition struct {
 	coordinator int32 // epoch of the coordinator that the leader knows
 }
 
-// Transaction is one that hangs.
+// Transaction is a hanging transaction.
 type Transaction struct {
 	ID       string // transactional id
 	Producer int64
@@ -39,22 +39,22 @@ type Transaction struct {
 	Places   []OpenPartition // by topic and partition
 }
 
-// HangingOptions say where to look.
+// HangingOptions configures FindHanging and EndHanging.
 type HangingOptions struct {
-	Group string // whose transactional ids are looked for, and whose offsets
+	Group string // consumer group and transactional ID prefix
 	// Client are the options of the Kafka clients: brokers, security.
 	Client []kgo.Opt
 }
 
-// finder looks by one client.
+// finder holds the clients of one search.
 type finder struct {
 	o   *HangingOptions
 	cl  *kgo.Client
 	adm *kadm.Client
 }
 
-// FindHanging looks for the group's transactions that are open on a partition although
-// their coordinator has nothing to do there any more.
+// FindHanging returns the group's transactions that are open on a partition although their
+// coordinator has completed them.
 func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 	cl, err := kgo.NewClient(o.Client...)
 	if err != nil {
@@ -78,8 +78,8 @@ func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 	if err != nil {
 		return nil, fmt.Errorf("describing the transactions of group %s: %w", o.Group, err)
 	}
-	// Looked at again: what had just been decided when it was first seen has its
-	// markers by the time its coordinator calls it complete.
+	// Check again: a transaction that was merely finishing has its markers by the time the
+	// coordinator reports it complete.
 	again, err := f.open(ctx, places, ids)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (f *finder) ids(ctx context.Context) (map[int64]string, error) {
 	return ids, nil
 }
 
-// ours tells <group>-<slot>-<session> from the ids of others.
+// ours reports whether id has the form <group>-<slot>-<session>.
 func ours(group, id string) bool {
 	slot, i, ok := strings.Cut(strings.TrimPrefix(id, group+"-"), "-")
 	return ok && strings.HasPrefix(id, group+"-") && number(slot) && number(i)
@@ -110,7 +110,7 @@ func ours(group, id string) bool {
 
 func number(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// places are all partitions of topics, and that of the group's offsets.
+// places returns all non-internal partitions and the one with the group's offsets.
 func (f *finder) places(ctx context.Context) (kadm.TopicsSet, error) {
 	all, err := f.adm.ListTopicsWithInternal(ctx)
 	if err != nil {
@@ -128,7 +128,7 @@ func (f *finder) places(ctx context.Context) (kadm.TopicsSet, error) {
 	return set, nil
 }
 
-// openAt is what is open by one producer on one partition.
+// openAt identifies a producer's open transaction on one partition.
 type openAt struct {
 	topic     string
 	partition int32
@@ -137,8 +137,7 @@ type openAt struct {
 	from      int64
 }
 
-// open are the transactions of these producers that are open, with the epoch of
-// the coordinator.
+// open maps the producers' open transactions to their coordinator epochs.
 func (f *finder) open(ctx context.Context, places kadm.TopicsSet, ids map[int64]string) (map[openAt]int32, error) {
 	told, err := f.adm.DescribeProducers(ctx, places)
 	if err != nil {
@@ -161,7 +160,7 @@ func (f *finder) open(ctx context.Context, places kadm.TopicsSet, ids map[int64]
 	return open, errors.Join(errs...)
 }
 
-// hangs are those open both times that their coordinator does not know of.
+// hangs returns the transactions open in both snapshots but unknown to their coordinator.
 func hangs(open, again map[openAt]int32, ids map[int64]string, told kadm.DescribedTransactions) []Transaction {
 	type key struct {
 		producer int64
@@ -205,8 +204,7 @@ func (f *finder) decide(ctx context.Context, all []Transaction) ([]Transaction, 
 	return all, nil
 }
 
-// states are what the coordinator wrote about a transactional id and compaction
-// has left.
+// states reads the transactional ID's remaining entries in the transaction log.
 func (f *finder) states(ctx context.Context, id string) (states []kmsg.TxnMetadataValue, err error) {
 	ends, err := f.adm.ListEndOffsets(ctx, stateTopic)
 	if err != nil {

@@ -27,7 +27,7 @@ func (s *Stores) topicNames(ctx context.Context) (map[ledger.TopicID]string, err
 	return names, nil
 }
 
-// topicID is the present incarnation of a topic.
+// topicID returns the topic's current ID.
 func (s *Stores) topicID(ctx context.Context, name string) (ledger.TopicID, error) {
 	all, err := s.admin().ListTopics(ctx, name)
 	if err != nil {
@@ -43,8 +43,7 @@ func (s *Stores) topicID(ctx context.Context, name string) (ledger.TopicID, erro
 	return ledger.TopicID(t.ID), nil
 }
 
-// members is how many sessions a group has. One that was killed is a member
-// until its session timeout.
+// members counts a group's members. A killed one counts until its session times out.
 func (s *Stores) members(ctx context.Context, group string) (int, error) {
 	all, err := s.admin().DescribeGroups(ctx, group)
 	if err == nil {
@@ -60,7 +59,7 @@ func (s *Stores) members(ctx context.Context, group string) (int, error) {
 	if n := len(g.Members); n > 0 || g.State == "Empty" || g.State == "Dead" {
 		return n, nil
 	}
-	return 1, nil // it assembles
+	return 1, nil // rebalancing, so not empty
 }
 
 // groupOffset is the group's committed offset of one partition.
@@ -70,8 +69,8 @@ type groupOffset struct {
 	seq         int64
 }
 
-// offset reads it with RequireStable (KIP-447): a transaction that is open on it
-// could still change it, and is an error.
+// offset fetches the group's offset with RequireStable (KIP-447). It fails if an open
+// transaction could still change it.
 func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (g groupOffset, err error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable = true
@@ -112,7 +111,7 @@ func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (
 	return g, nil
 }
 
-// judge tells ours from another tool's, as the filter does.
+// judge uses the commit marker to decide whether the filter wrote the offset.
 func (s *Stores) judge(of ledger.Standing, offset int64, epoch int32, metadata *string) groupOffset {
 	if offset < 0 {
 		return groupOffset{}
@@ -125,12 +124,12 @@ func (s *Stores) judge(of ledger.Standing, offset int64, epoch int32, metadata *
 	return g
 }
 
-// behind reports whether PostgreSQL lost what the group's offset proves.
+// behind reports whether the group's offset shows that PostgreSQL lost commits.
 func (g groupOffset) behind(of ledger.Standing) bool {
 	return g.ours && (of.D.Less(g.at) || of.Seq < g.seq)
 }
 
-// bounds are where a raw partition's log starts and ends.
+// bounds returns a raw partition's log start and end offsets.
 func (s *Stores) bounds(ctx context.Context, of ledger.Standing) (start, end kadm.ListedOffset, err error) {
 	return s.listed(ctx, of.Topic, of.Partition.Partition)
 }
@@ -152,9 +151,8 @@ func (s *Stores) listed(ctx context.Context, topic string, partition int32) (sta
 	return start, end, nil
 }
 
-// resolve gives an offset the epoch of the record before it, as every stored
-// position has: with the leader's present one, records of an earlier epoch
-// behind it would lie below the position and be passed over.
+// resolve pairs an offset with the leader epoch of the preceding record. With the current
+// epoch, later records of an older epoch would sort below the position and be skipped.
 func (s *Stores) resolve(ctx context.Context, of ledger.Standing, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
 	at := ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}
 	if start.Offset == end.Offset {
@@ -173,7 +171,7 @@ func (s *Stores) resolve(ctx context.Context, of ledger.Standing, offset int64, 
 			return at, fmt.Errorf("reading the leader epochs of %s: %w", placeOf(of), err)
 		}
 		if r.LeaderEpoch < 0 || r.EndOffset <= before {
-			break // the record before is of the epoch asked for last
+			break // the preceding record belongs to at.Epoch
 		}
 		at.Epoch, e = r.LeaderEpoch, r.LeaderEpoch-1
 	}

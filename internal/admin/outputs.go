@@ -14,28 +14,28 @@ import (
 	"dedupledger/topics"
 )
 
-// told is what the committed outputs behind W tell of a raw partition.
+// told summarizes a raw partition's outputs after the ledger's committed offset.
 type told struct {
 	found   bool
 	highest int64           // offset of the last raw record that has an output
-	first   ledger.Position // behind the last NEW, which alone proves topic id and epoch; W if there is none
-	gone    string          // retention has taken outputs: which
+	first   ledger.Position // after the last NEW (only NEW proves topic ID and epoch), or W
+	gone    string          // describes outputs deleted by retention
 }
 
-// silence is longer than any transaction of the filter lives.
+// silence exceeds the default transaction timeout.
 const silence = 2 * time.Minute
 
 // errSilent says that outputs could not be read to their end.
 var errSilent = errors.New("timed out reading an output topic to its end; check for an open transaction with: dedup topics hanging")
 
-// outputPlace is one output partition that is to be read, from where to where.
+// outputPlace identifies an output partition.
 type outputPlace struct {
 	topic     string
 	partition int32
 }
 
-// read reads the outputs from where those of W end, under read_committed, up to
-// the high watermarks of now: it waits until no transaction of before is open.
+// read scans the outputs written after the committed offset, up to the current high
+// watermarks. It uses read_committed, so it waits for open transactions.
 func (s *Stores) read(ctx context.Context, of ledger.Standing) (told, error) {
 	t := told{first: of.W}
 	targets := map[outputPlace]int64{}
@@ -51,7 +51,7 @@ func (s *Stores) read(ctx context.Context, of ledger.Standing) (told, error) {
 			}
 			at := ends[n]
 			if at > end.Offset {
-				at = start.Offset // deleted and made again since
+				at = start.Offset // the topic was recreated
 			}
 			if at < start.Offset {
 				t.gone = fmt.Sprintf("%s/%d starts at %d, needed from %d", topic, n, start.Offset, at)

@@ -9,20 +9,19 @@ import (
 	"dedupledger/topics"
 )
 
-// heldOutputsGone is the filter's reason for a partition that must learn from
-// outputs that retention has taken.
+// heldOutputsGone is the reason code of a partition blocked because retention deleted the
+// outputs it must recover from.
 const heldOutputsGone = "outputs_gone"
 
-// Terms are what a person grants to a repair.
+// Terms holds the risks that the operator accepts in a repair.
 type Terms struct {
-	Assume    Assumption // on what was decided and may be committed
-	AcceptGap bool       // what cannot be had any more is done without
+	Assume    Assumption // outcome of records whose outputs are gone
+	AcceptGap bool       // continue without unrecoverable records
 }
 
-// Repair settles held partitions whose outputs are gone: all, those of a raw
-// topic, or one (partition -1: all). It says where reading may begin, and by a
-// person's word what is committed; the filter then looks again by itself, within
-// 10 seconds or at its start, learns what is left and goes on.
+// Repair unblocks partitions whose outputs were deleted. topic "" and partition -1 select
+// all. It stores where recovery starts and what is assumed committed. The filter resumes
+// within 10 seconds, or at its next start.
 func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
 	return s.carryOut(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
 		all, err := s.Ledger.Standings(ctx)
@@ -116,9 +115,9 @@ func (s *Stores) repair(ctx context.Context, p *plan, of ledger.Standing, o Orde
 	return nil
 }
 
-// leftOver is where the outputs are to be read from: where those of W end, or
-// where a log starts that retention has cut since. It says that something was
-// taken: that no output is found there is no gap.
+// leftOver returns the output offsets to recover from: the stored ones, or the log start
+// if that is later. It sets OutputsTaken so that missing outputs are not recorded as a
+// gap.
 func (s *Stores) leftOver(ctx context.Context, of ledger.Standing) (ledger.Outputs, error) {
 	outs := ledger.Outputs{}
 	for topic, ends := range of.Outputs {

@@ -9,17 +9,17 @@ import (
 	"dedupledger/ledger"
 )
 
-// Assumption is the operator's word on what nobody can tell any more.
+// Assumption is the outcome that the operator assumes when it cannot be determined.
 type Assumption string
 
-// The words; none given is "".
+// Values of Assumption; "" means none was given.
 const (
 	AssumeCommitted Assumption = "committed"
 	AssumeAborted   Assumption = "aborted"
 )
 
-// Retire settles the partitions of a topic that is gone, by its id. What was
-// decided there and has no output is an orphan: the next copy is NEW.
+// Retire closes the positions of a deleted topic. Messages registered from it without an
+// output become orphans, whose next copy is NEW.
 func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Assumption) (*Report, error) {
 	return s.carryOut(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
 		names, err := s.topicNames(ctx)
@@ -90,11 +90,10 @@ func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume
 	return nil
 }
 
-// committedEnd is behind the last record that is committed. The group's offset
-// went with the topic, so the outputs tell, or a person. Only an accepted
-// record's output proves by its id which topic it is of: where the topic was made
-// again repeats may be the new one's, and the gap begins behind the last that
-// was accepted. No row lies in what it has too much.
+// committedEnd returns the position after the last committed record. The group's offset
+// was deleted with the topic, so it relies on the outputs or on assume. Only NEW outputs
+// identify their topic ID, so for a recreated topic the gap starts after the last NEW. The
+// extra offsets in that gap have no ledger rows.
 func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume Assumption, again bool) (ledger.Position, error) {
 	t, err := s.read(ctx, of)
 	switch {

@@ -7,9 +7,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// Skip goes on at an offset: what lies between the position and that gets no
-// output, ever, and is recorded as a gap. The group's own offset stays where it
-// is; the position of the row is the later one, and stands.
+// Skip advances a partition to an offset and records the skipped range as a gap. It leaves
+// the group's offset unchanged, because the later ledger position takes precedence.
 func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int32, to int64) (*Report, error) {
 	return s.carryOut(ctx, "skip", o, func(ctx context.Context) (*plan, error) {
 		id, err := s.topicID(ctx, topic)
@@ -24,7 +23,7 @@ func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int3
 	})
 }
 
-// standing is the row of one partition.
+// standing returns the stored state of one partition.
 func (s *Stores) standing(ctx context.Context, of ledger.Partition, topic string) (ledger.Standing, error) {
 	all, err := s.Ledger.Standings(ctx)
 	if err != nil {
@@ -83,10 +82,9 @@ func (s *Stores) skip(ctx context.Context, of ledger.Standing, to int64) (*plan,
 	return p, nil
 }
 
-// exact is where everything before is committed and nothing behind is: what a
-// gap may begin at. It needs that nobody works on the partition: its group has
-// no member, or the session that has it holds it. Both are looked at after the
-// row was read, so that a session that comes in between has changed the claim.
+// exact returns the boundary between committed and uncommitted records. The group must be
+// empty or the partition blocked. This is checked after reading the row, so a session that
+// starts in between changes the fencing token.
 func (s *Stores) exact(ctx context.Context, of ledger.Standing) (ledger.Position, error) {
 	if err := s.free(ctx, of, of.Group); err != nil {
 		return ledger.Position{}, err
@@ -112,7 +110,7 @@ func (s *Stores) exact(ctx context.Context, of ledger.Standing) (ledger.Position
 	return of.W, nil
 }
 
-// free refuses while somebody may work on the partition.
+// free fails if a filter may be processing the partition.
 func (s *Stores) free(ctx context.Context, of ledger.Standing, group string) error {
 	if of.Held != "" {
 		return nil

@@ -27,11 +27,11 @@ func newConfig(p *program) *cobra.Command {
 	return c
 }
 
-// checked is what `dedup config check` found right.
+// checked is the result of `dedup config check`.
 type checked struct {
 	File      string   `json:"file,omitempty"`
-	Variables []string `json:"variables"` // of the environment that are read
-	Rules     int      `json:"rules"`     // the user's own
+	Variables []string `json:"variables"` // environment variables in use
+	Rules     int      `json:"rules"`     // without the built-in rules
 	Builtin   bool     `json:"builtinRules"`
 }
 
@@ -102,7 +102,7 @@ func newConfigShow(p *program) *cobra.Command {
 	return c
 }
 
-// explain is load for commands that only tell.
+// explain loads the configuration for display, requiring no setting.
 func (p *program) explain() (*config.Effective, error) {
 	e, warnings, err := config.Explain(p.file(), p.environ)
 	for _, w := range warnings {

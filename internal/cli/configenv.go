@@ -18,7 +18,7 @@ type variable struct {
 	Key      string  `json:"key,omitempty"`
 	Default  string  `json:"default"` // lists a,b
 	Set      bool    `json:"set"`
-	Value    *string `json:"value,omitempty"` // of a set one, unless it is secret
+	Value    *string `json:"value,omitempty"` // nil if unset or secret
 	Required bool    `json:"required,omitempty"`
 	Later    bool    `json:"later,omitempty"`
 }

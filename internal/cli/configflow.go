@@ -72,7 +72,7 @@ func printFlow(w io.Writer, f *explain.Flow) error {
 	return t.Flush()
 }
 
-// ruleText names the rule: its place in flows, and what it matches.
+// ruleText names a rule by its index in flows and its match glob.
 func ruleText(s *explain.Setting) string {
 	return strings.TrimSpace(s.Rule + " " + s.Match)
 }

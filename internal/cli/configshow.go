@@ -6,8 +6,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// shownKey is one key for machines. A value is a text, a list of texts or a
-// map; of a secret it is what may be shown.
+// shownKey is one setting in JSON output. Value is a string, list or map, with secrets
+// removed.
 type shownKey struct {
 	Key      string `json:"key"`
 	Value    any    `json:"value"`

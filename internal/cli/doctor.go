@@ -59,7 +59,7 @@ func newDoctor(p *program) *cobra.Command {
 	return c
 }
 
-// diagnosis is the report for machines.
+// diagnosis is the JSON output of `dedup doctor`.
 type diagnosis struct {
 	Findings doctor.Findings `json:"findings"`
 	Failures int             `json:"failures"`

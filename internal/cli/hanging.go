@@ -90,7 +90,7 @@ func readAssumed(c *cobra.Command, end bool, text string) (admin.Decision, error
 	}
 }
 
-// hangingReport is for machines.
+// hangingReport is the result of `dedup topics hanging`.
 type hangingReport struct {
 	Group        string               `json:"group"`
 	Transactions []hangingTransaction `json:"transactions"`
@@ -109,7 +109,7 @@ func hangingOf(t *admin.Transaction) hangingTransaction {
 	return hangingTransaction{ID: t.ID, Producer: t.Producer, Epoch: t.Epoch, Decision: t.Decision.String(), Places: t.Places}
 }
 
-// Print writes the report for people: a line per transaction, and one per place.
+// Print writes one line per transaction and one per affected partition.
 func (r hangingReport) Print(w io.Writer) error {
 	var b strings.Builder
 	if len(r.Transactions) == 0 {

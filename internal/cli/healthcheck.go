@@ -17,7 +17,7 @@ func newHealthcheck(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			cfg, err := p.load("http.ops_listen") // of what it asks for, none has to be set
+			cfg, err := p.load("http.ops_listen") // has a default, so no setting is required
 			if err != nil {
 				return err
 			}

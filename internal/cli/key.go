@@ -14,12 +14,12 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// maxMessage bounds what is read; Kafka's own limit on a record is below.
+// maxMessage limits the input size. It exceeds any Kafka record.
 const maxMessage = 1 << 30
 
 const headerPointers = explain.PointersHeader
 
-// keyFlags are what `dedup key` is told of the messages.
+// keyFlags holds the flags of `dedup key`.
 type keyFlags struct {
 	format, scope string
 	headers       []string
@@ -72,7 +72,7 @@ func newKey(p *program) *cobra.Command {
 	return c
 }
 
-// asker gives the answer about a message: of a flow, or of a format.
+// asker returns the extraction function selected by --scope or --format.
 func (p *program) asker(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
 	if f.scope != "" {
 		if err := oneFlow(c, []string{f.scope}); err != nil {
@@ -87,7 +87,7 @@ func (p *program) asker(c *cobra.Command, f *keyFlags, header headerFunc) (func(
 	return extract, nil
 }
 
-// keysOf answers for one file after the other. A file that cannot be read ends it.
+// keysOf prints each file's key and stops at the first unreadable file.
 func (p *program) keysOf(files []string, ask func([]byte) *explain.Key) error {
 	failed := false
 	for _, name := range files {
@@ -117,7 +117,7 @@ func (p *program) keysOf(files []string, ask func([]byte) *explain.Key) error {
 	return nil
 }
 
-// errSaid ends with exit code 1 after all was said.
+// errSaid exits with code 1 when the errors have already been printed.
 var errSaid = bareError("")
 
 func someMessages(_ *cobra.Command, args []string) error {
@@ -127,7 +127,7 @@ func someMessages(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-// extract is the chain of the last built-in rule for auto, else the one extractor.
+// extract returns the extractor named by --format; auto is the default rule's chain.
 func (f *keyFlags) extract(header headerFunc) (func([]byte) *explain.Key, error) {
 	extract, err := explain.Extract(f.format, f.lenient, header)
 	refused, isOption := errors.AsType[*msgkey.OptionError](err)
@@ -143,11 +143,11 @@ func (f *keyFlags) extract(header headerFunc) (func([]byte) *explain.Key, error)
 	}
 }
 
-// headerFunc gives a record's headers, as msgkey.Message asks for them.
+// headerFunc looks up record headers for msgkey.Message.
 type headerFunc = explain.Headers
 
-// lookUp answers as a record's headers do: counted from the last of a name, in
-// any case.
+// lookUp parses --header flags. As in a record, names ignore case and repeated headers are
+// indexed from the last.
 func lookUp(headers []string) (headerFunc, error) {
 	for _, h := range headers {
 		if name, _, ok := strings.Cut(h, "="); !ok || name == "" {

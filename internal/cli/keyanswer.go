@@ -12,7 +12,7 @@ import (
 	"dedupledger/topics"
 )
 
-// flowAsker asks by the rules of a flow.
+// flowAsker returns an extraction function that applies a flow's rules.
 func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
 	e, err := p.explain()
 	if err != nil {
@@ -29,7 +29,8 @@ func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *expla
 	return func(value []byte) *explain.Key { return flows.Key(scope, value, header) }, nil
 }
 
-// text is the field with its place, as "UNB 0020 control reference, byte 57: 77001".
+// fieldText formats a field and its location: "UNB 0020 control reference, byte 57:
+// 77001".
 func fieldText(f *explain.Field) string {
 	name := f.Name
 	switch {
@@ -41,8 +42,7 @@ func fieldText(f *explain.Field) string {
 	return name + ": " + f.Value
 }
 
-// printKeyed writes one answer; a key with the name of its file where there are
-// several.
+// printKeyed prints one result, with the file name if there are several files.
 func (p *program) printKeyed(k *explain.Key, several bool) error {
 	if p.output == outputLines {
 		line := json.NewEncoder(p.stdout)

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// tellToLeave sends SIGUSR1 to a filter. It ends any process that does not
-// expect it, so it goes to this very program only, where the system can tell.
+// tellToLeave sends SIGUSR1 to a filter. The signal kills processes that do not handle it,
+// so the target's executable is checked first where /proc exists.
 func tellToLeave(pid int) error {
 	if pid < 1 {
 		return fmt.Errorf("--leave %d: write the process id of a running `dedup run`", pid)

@@ -14,7 +14,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// lockRetries is how often a migration that found a table locked is tried again.
+// lockRetries is how often a migration is retried after a lock timeout.
 const lockRetries = 30
 
 func newMigrate(p *program) *cobra.Command {
@@ -33,8 +33,8 @@ func newMigrate(p *program) *cobra.Command {
 	return c
 }
 
-// loadPostgres needs no more of the configuration than the database, so that a
-// job that migrates does not have to know Kafka and Redis.
+// loadPostgres requires only postgres.url, so a migration job needs no Kafka or Redis
+// settings.
 func (p *program) loadPostgres() (*config.Config, setting.Secret, error) {
 	cfg, err := p.load("postgres.url")
 	if err != nil {
@@ -167,7 +167,7 @@ func plannedOf(planned []migrations.Planned) []plannedStatement {
 	return all
 }
 
-// durationFlag is a flag in the configuration's spelling of durations.
+// durationFlag accepts the configuration's duration syntax.
 type durationFlag time.Duration
 
 func (d *durationFlag) String() string { return setting.FormatDuration(time.Duration(*d)) }

@@ -63,7 +63,7 @@ func (p *program) ensureMonths(c *cobra.Command, ahead int) error {
 	return p.print(answer, answer.write)
 }
 
-// ensuredMonths is the answer of `dedup months ensure`.
+// ensuredMonths is the result of `dedup months ensure`.
 type ensuredMonths struct {
 	Made         []string `json:"made"`
 	Dropped      []string `json:"dropped"`

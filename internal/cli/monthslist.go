@@ -62,7 +62,7 @@ func (all monthLines) table(w io.Writer) error {
 	return t.Flush()
 }
 
-// roughSize is a size for people, in the largest unit of which it has ten.
+// roughSize formats n in the largest unit that keeps the number at 10 or more.
 func roughSize(n int64) string {
 	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
 	for n >= 10<<10 && len(units) > 1 {

@@ -22,7 +22,7 @@ const (
 	exitUsage  = 2
 )
 
-// program is one call of the command: what it was given, and the global flags.
+// program holds one invocation's arguments, environment, streams and global flags.
 type program struct {
 	version        string
 	args           []string
@@ -48,7 +48,7 @@ func execute(ctx context.Context, p *program) int {
 	return p.exit(root.ExecuteContext(ctx))
 }
 
-// usageError is a call that cannot be understood.
+// usageError reports invalid arguments or flags.
 type usageError struct {
 	command string
 	err     error
@@ -57,12 +57,12 @@ type usageError struct {
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
-// bareError is printed as it is, for scripts that read it; an empty one is not.
+// bareError is printed without a prefix, for scripts. An empty one prints nothing.
 type bareError string
 
 func (e bareError) Error() string { return string(e) }
 
-// exitCode ends with this code after all was said.
+// exitCode exits with this code and prints nothing.
 type exitCode int
 
 func (e exitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
@@ -85,7 +85,7 @@ func (p *program) exit(err error) int {
 		}
 		return exitFailed
 	case errors.As(err, &problems):
-		p.note("%s", problems) // one line each, place first, as compilers do
+		p.note("%s", problems) // compiler style: one per line, location first
 		if problems.WellWritten() {
 			return exitFailed
 		}
@@ -99,7 +99,7 @@ func (p *program) exit(err error) int {
 	}
 }
 
-// note writes a line for people.
+// note writes a line to stderr.
 func (p *program) note(format string, args ...any) {
 	_, _ = fmt.Fprintf(p.stderr, format+"\n", args...)
 }
@@ -111,9 +111,8 @@ func (p *program) progress(format string, args ...any) {
 	}
 }
 
-// load reads the configuration that --config or DEDUP_CONFIG names and the
-// environment. required are the keys the command cannot do without; none named
-// means all that have no default.
+// load reads the configuration file and the environment. required names the settings the
+// command needs; if empty, it needs all of config.Required.
 func (p *program) load(required ...string) (*config.Config, error) {
 	c, warnings, err := config.Load(p.file(), p.environ, required...)
 	for _, w := range warnings {
@@ -144,7 +143,7 @@ func (p *program) file() string {
 	return name
 }
 
-// lookup finds the last setting of a variable, as the system does not allow two.
+// lookup returns an environment variable. The last assignment wins.
 func (p *program) lookup(name string) (value string, set bool) {
 	for _, variable := range slices.Backward(p.environ) {
 		if value, set = strings.CutPrefix(variable, name+"="); set {
@@ -154,7 +153,7 @@ func (p *program) lookup(name string) (value string, set bool) {
 	return "", false
 }
 
-// print writes data: as JSON with -o json, else as text gives it.
+// print writes data as JSON with -o json, and calls text otherwise.
 func (p *program) print(data any, text func(io.Writer) error) error {
 	write := text
 	if p.output == outputJSON {

@@ -18,12 +18,11 @@ const (
 	outputCSV   = "csv"
 )
 
-// Annotations of a command: the heading it stands under in the help, and what
-// it opens.
+// Command annotations: the help section, the services used and the output formats.
 const (
 	heading   = "heading"
 	opens     = "opens"
-	formats   = "formats" // of -o, where they are others than table and json
+	formats   = "formats" // values of -o, if not table and json
 	underRun  = "Run"
 	underAsk  = "Query"
 	underAct  = "Intervene"
@@ -83,8 +82,8 @@ func newRoot(p *program) *cobra.Command {
 	flags.BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings and errors to stderr")
 	flags.BoolVarP(&p.verbose, "verbose", "v", false, "log at debug level")
 	flags.BoolP("help", "h", false, "show a command's description, flags and examples")
-	// Not by Version of cobra: the template that its words are changed with keeps
-	// every method of every type in the program, which is 10 MB more.
+	// Customizing cobra's Version needs text/template, which disables the linker's dead method
+	// elimination and adds 10 MB.
 	root.Flags().BoolVar(&p.showVersion, "version", false, "print the version")
 	root.SetFlagErrorFunc(usage)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
@@ -95,7 +94,7 @@ func newRoot(p *program) *cobra.Command {
 	}
 	_ = root.RegisterFlagCompletionFunc("output", func(c *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		return formatsOf(c), cobra.ShellCompDirectiveNoFileComp
-	}) // fails for a flag that is not there
+	}) // fails only for an undefined flag
 	commands := newCommands(p)
 	root.AddCommand(commands...)
 	plain := root.HelpFunc()
@@ -109,8 +108,7 @@ func newRoot(p *program) *cobra.Command {
 	return root
 }
 
-// formatsOf are what -o may be for a command. One whose answer has no end gives a
-// line for each record, and no document.
+// formatsOf returns the values of -o that a command accepts.
 func formatsOf(c *cobra.Command) []string {
 	if own := c.Annotations[formats]; own != "" {
 		return strings.Fields(own)
@@ -121,7 +119,7 @@ func formatsOf(c *cobra.Command) []string {
 	return []string{outputTable, outputJSON}
 }
 
-// usage marks an error as one of the call, not of the work.
+// usage marks err as a usage error, which exits with code 2.
 func usage(c *cobra.Command, err error) error { return &usageError{command: c.CommandPath(), err: err} }
 
 // arguments makes a wrong number of arguments a usage error.
@@ -134,13 +132,12 @@ func arguments(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// noArguments is for a command that has only commands below it: what follows
-// and is none of them is a slip.
+// noArguments rejects an unknown subcommand and suggests similar names.
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	const slips = 2 // letters that may differ
+	const slips = 2 // edit distance
 	c.SuggestionsMinimumDistance = slips
 	text := fmt.Sprintf("unknown command %q", args[0])
 	if near := c.SuggestionsFor(args[0]); len(near) > 0 {
@@ -149,7 +146,7 @@ func noArguments(c *cobra.Command, args []string) error {
 	return usage(c, errors.New(text))
 }
 
-// withoutCommand answers a call of the program alone.
+// withoutCommand handles `dedup` and `dedup --version`.
 func (p *program) withoutCommand(c *cobra.Command, args []string) error {
 	if !p.showVersion {
 		return needsCommand(c, args)
@@ -158,7 +155,7 @@ func (p *program) withoutCommand(c *cobra.Command, args []string) error {
 	return err
 }
 
-// needsCommand answers a call that stops before the command.
+// needsCommand reports a missing subcommand.
 func needsCommand(c *cobra.Command, _ []string) error {
 	var names []string
 	for _, sub := range c.Commands() {
@@ -181,11 +178,10 @@ With 'check --exit-code': 0 NEW, 3 SEEN, 4 DRIFT.
 'dedup COMMAND --help' shows a command's flags and examples.
 `
 
-// aside is what holds for all commands of a heading.
+// aside holds the notes printed after help section titles.
 var aside = map[string]string{underAct: " (audited and safe to repeat; give --reason, preview with --dry-run)"}
 
-// writeHelp lists the commands by what they are for, the global flags, and what
-// holds for all.
+// writeHelp prints the top-level help, with the commands grouped by purpose.
 func writeHelp(w io.Writer, root *cobra.Command, commands []*cobra.Command) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "dedup - %s\n\nUsage: %s\n", root.Short, root.Use)

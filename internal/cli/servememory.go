@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// Each collection delays calls by milliseconds, and the heap of a server is small, so by
-// default there are several a second. It collects seldom instead, under a soft limit that
-// keeps the process below 100 MB.
+// The server's heap is small, so by default the GC runs several times a second and delays
+// requests by milliseconds. These values make it run rarely, under a soft limit that keeps
+// the process below 100 MB.
 const (
 	serveGCPercent = 600
 	serveMemory    = 64 << 20 // bytes
 )
 
-// paceCollector sets that until ctx ends. GOGC in the environment switches it off;
-// GOMEMLIMIT stays the ceiling.
+// paceCollector adjusts the soft memory limit until ctx ends. Setting GOGC disables it;
+// GOMEMLIMIT remains the upper bound.
 func paceCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -36,8 +36,8 @@ func paceCollector(ctx context.Context) {
 	}
 }
 
-// memoryLimit grows with what is in use, by large payloads or thousands of connections:
-// below that the collector would never rest.
+// memoryLimit grows with live memory. Otherwise large payloads or thousands of connections
+// would make the GC run continuously.
 func memoryLimit(used uint64, ceiling int64) int64 {
 	return min(ceiling, max(serveMemory, int64(used+used/2))) //nolint:gosec // bytes of memory
 }

@@ -17,20 +17,19 @@ import (
 	"dedupledger/ledger"
 )
 
-// settling is a command that acts on raw partitions: its flags, and what it does
-// with the stores once they are open.
+// settling holds what skip, repair, topics adopt and topics retire have in common.
 type settling struct {
 	p     *program
 	order admin.Order
 }
 
-// flags are those of every command that acts.
+// flags adds --reason and --dry-run.
 func (s *settling) flags(c *cobra.Command) {
 	c.Flags().StringVar(&s.order.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&s.order.DryRun, "dry-run", false, "show what would be done, change nothing")
 }
 
-// longReason bounds what is kept of a reason.
+// longReason is the maximum length of --reason in bytes.
 const longReason = 1000
 
 func (s *settling) run(c *cobra.Command, do func(context.Context, *admin.Stores, admin.Order) (*admin.Report, error)) error {
@@ -56,7 +55,7 @@ func (s *settling) run(c *cobra.Command, do func(context.Context, *admin.Stores,
 	return s.p.print(report, report.Print)
 }
 
-// checkReason wants to know why, unless nothing is changed.
+// checkReason requires a reason except in a dry run.
 func checkReason(c *cobra.Command, reason string, dryRun bool) error {
 	if strings.TrimSpace(reason) == "" && !dryRun {
 		return usage(c, errors.New("--reason is missing: say why for the audit log, as in --reason 'batch 8790 is corrupt on disk'"))
@@ -67,7 +66,7 @@ func checkReason(c *cobra.Command, reason string, dryRun bool) error {
 	return nil
 }
 
-// actor is who acts: DEDUP_ACTOR, or the user of the operating system.
+// actor returns the name for the audit log: DEDUP_ACTOR, or the OS user.
 func (p *program) actor() (string, error) {
 	if name, _ := p.lookup("DEDUP_ACTOR"); strings.TrimSpace(name) != "" {
 		return name, nil
@@ -208,7 +207,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 func assumeFlag(c *cobra.Command, assume *string) {
 	words := []string{string(admin.AssumeCommitted), string(admin.AssumeAborted)}
 	c.Flags().StringVar(assume, "assume", "", "`OUTCOME` (committed or aborted) to assume for records whose outputs were deleted")
-	_ = c.RegisterFlagCompletionFunc("assume", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // fails for a flag that is not there
+	_ = c.RegisterFlagCompletionFunc("assume", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // fails only for an undefined flag
 }
 
 func wordOf(text string) (admin.Assumption, error) {

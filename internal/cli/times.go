@@ -7,7 +7,7 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// timeAhead reads a time (RFC 3339), or how long it is until then, as 90m or 30d.
+// timeAhead parses an RFC 3339 time, or a duration from now such as 90m or 30d.
 func timeAhead(text string, now time.Time) (time.Time, error) {
 	if at, err := time.Parse(time.RFC3339, text); err == nil {
 		return at, nil

@@ -64,7 +64,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			if err != nil && len(report.Created) == 0 {
 				return err
 			}
-			// What was created before an error is told as well.
+			// Report the topics created before the error too.
 			printErr := p.print(ensuredOf(&report), report.Print)
 			return errors.Join(err, printErr)
 		},
@@ -120,7 +120,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 	return c
 }
 
-// topicsChecked is the report of a check for machines.
+// topicsChecked is the JSON output of `dedup topics check`.
 type topicsChecked struct {
 	Missing    []missing  `json:"missing"`
 	Present    []topic    `json:"present"`
@@ -141,7 +141,7 @@ func checkedOf(r *topics.Report) topicsChecked {
 	return out
 }
 
-// readScopes reads the scopes whose topics are to be made.
+// readScopes parses the --scope flags.
 func readScopes(c *cobra.Command, router *topics.Router, texts []string) ([]topics.Scope, error) {
 	if len(texts) > 0 && !router.PerTenant() && !router.PerFlow() {
 		return nil, usage(c, errors.New("--scope: neither topics.duplicates nor topics.dead_letter uses {tenant} or {flow}"))
@@ -169,7 +169,7 @@ func planOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan
 	}
 }
 
-// ensured is the report for machines.
+// ensured is the JSON output of `dedup topics ensure`.
 type ensured struct {
 	DryRun     bool       `json:"dryRun"`
 	Created    []topic    `json:"created"`

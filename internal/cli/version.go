@@ -11,12 +11,12 @@ import (
 	"dedupledger/migrations"
 )
 
-// build is what `dedup version` tells.
+// build is the result of `dedup version`.
 type build struct {
 	Version  string `json:"version"`
 	Revision string `json:"revision,omitempty"` // commit the program was built from
-	Modified bool   `json:"modified,omitempty"` // and changed after it
-	Schema   int64  `json:"schema"`             // of the database it works with
+	Modified bool   `json:"modified,omitempty"` // built with uncommitted changes
+	Schema   int64  `json:"schema"`             // ledger schema version
 	Go       string `json:"go"`
 }
 

@@ -15,9 +15,8 @@ import (
 	"dedupledger/topics"
 )
 
-// check compares settings with each other. A setting that is wrong by itself
-// is left out: to hold its default against another would report what nobody
-// wrote.
+// check validates settings against each other. It skips settings that are already invalid,
+// because comparing their defaults would give misleading errors.
 func (l *loader) check() {
 	l.checkTimeouts()
 	l.checkListeners()
@@ -35,8 +34,7 @@ func (l *loader) ok(paths ...string) bool {
 	return !slices.ContainsFunc(l.problems, func(p setting.Problem) bool { return slices.Contains(paths, p.Path) })
 }
 
-// report blames the first of two settings, or the second if only that one was
-// written.
+// report records a problem at the location of path, or of other if path is unset.
 func (l *loader) report(path, other, value, why string) {
 	at, written := l.places[path]
 	if !written {
@@ -48,7 +46,7 @@ func (l *loader) report(path, other, value, why string) {
 	l.problems = append(l.problems, setting.Problem{At: at, Path: path, Value: value, Why: why})
 }
 
-// below demands that one duration is shorter than another.
+// below requires d to be shorter than limit.
 func (l *loader) below(path string, d time.Duration, other string, limit time.Duration, because string) {
 	if d >= limit && l.ok(path, other) {
 		l.report(path, other, setting.FormatDuration(d),
@@ -64,7 +62,7 @@ func (l *loader) checkTimeouts() {
 		"otherwise the lock timeout never fires")
 }
 
-// checkListeners: two listeners cannot share a port. Port 0 is a free one each.
+// checkListeners rejects two listeners on one port. Port 0 picks a free port for each.
 func (l *loader) checkListeners() {
 	h := &l.config.HTTP
 	host, port, err := net.SplitHostPort(h.Listen)
@@ -80,8 +78,8 @@ func (l *loader) checkListeners() {
 
 func anyHost(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
 
-// checkConnections: each session holds one connection, the maintenance of
-// months and the look at held partitions need two more.
+// checkConnections requires one connection per session, plus two for month maintenance and
+// for rechecking blocked partitions.
 func (l *loader) checkConnections() {
 	sessions, most := l.config.Processor.Sessions, l.config.Postgres.Pool.Max
 	if most < sessions+2 && l.ok("postgres.pool.max", "processor.sessions") {
@@ -108,8 +106,8 @@ func (l *loader) checkPasswords() {
 	l.checkPasswordFile("postgres.url", "postgres.password_file", c.Postgres.Password)
 }
 
-// opens reports whether the command opens the store that the key names: files of
-// another one need not be there, as in a job that migrates.
+// opens reports whether the command connects to the service behind this setting. Other
+// services' files need not exist, for example in a migration job.
 func (l *loader) opens(store string) bool { return slices.Contains(l.required, store) }
 
 func (l *loader) checkPasswordFile(store, path string, p connect.Password) {
@@ -121,8 +119,8 @@ func (l *loader) checkPasswordFile(store, path string, p connect.Password) {
 	}
 }
 
-// checkCopies: which repeat of its row a redelivered record is, its sighting
-// tells; later ones are only counted.
+// checkCopies limits payload_copies to the stored duplicate events, because a redelivered
+// duplicate gets its ordinal from its event.
 func (l *loader) checkCopies() {
 	copies, kept := l.config.Duplicates.PayloadCopies, l.config.Sightings.KeepPerKey
 	if copies > kept && l.ok("duplicates.payload_copies", "sightings.keep_per_key") {
@@ -131,7 +129,7 @@ func (l *loader) checkCopies() {
 	}
 }
 
-// checkTopics asks the package that will use the names.
+// checkTopics reports the validation errors of package topics.
 func (l *loader) checkTopics() {
 	_, err := l.config.Router()
 	_, inputErr := l.config.Input()
@@ -141,7 +139,7 @@ func (l *loader) checkTopics() {
 		errors.As(fault, &name)
 		other := name.Field
 		if name.Field == "topics.clean" {
-			other = "topics.raw" // the written one, where topics.clean has its default
+			other = "topics.raw" // blamed if topics.clean has its default
 		}
 		if before.ok(name.Field) {
 			l.report(name.Field, other, name.Value, name.Allowed)
@@ -172,8 +170,8 @@ func (l *loader) checkRules() {
 	}
 }
 
-// checkMonths: a month is dropped when `keep` whole months lie between it and
-// the current one. Its last row must have left its window by then.
+// checkMonths requires every window to end before its month may be dropped, which is when
+// months.keep whole months separate it from the current one.
 func (l *loader) checkMonths(longest rules.Setting[time.Duration]) {
 	kept := l.config.Months.Shortest()
 	if longest.Value <= kept || !l.ok("months.keep") {
@@ -190,8 +188,8 @@ func (l *loader) checkMonths(longest rules.Setting[time.Duration]) {
 	})
 }
 
-// Shortest is the least time that months.keep months in a row take: how long a
-// row is there at least.
+// Shortest returns the minimum length of Keep consecutive months, which is how long a row
+// is guaranteed to stay online.
 func (m Months) Shortest() time.Duration {
 	shortest := time.Duration(0)
 	for start := range 12 {

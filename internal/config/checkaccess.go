@@ -25,8 +25,8 @@ func saslMechanism(path string, into *string) key {
 	})
 }
 
-// checkAccess reads every file of a certificate: a mistake is told at once, with
-// its key, and not by a connection that fails.
+// checkAccess reads all certificate files, so that a mistake is reported with its setting
+// instead of as a failed connection.
 func (l *loader) checkAccess() {
 	l.checkTLS("kafka.brokers", "kafka.tls", l.config.Kafka.TLS)
 	l.checkTLS("redis.addrs", "redis.tls", l.config.Redis.TLS)
@@ -90,8 +90,8 @@ func (l *loader) checkSASL() {
 	}
 }
 
-// checkPostgresTLS looks at the parameters of a URL that the driver would find
-// fault with without saying which. None of them is a secret.
+// checkPostgresTLS validates the URL's TLS parameters, because the driver's errors do not
+// name the wrong one. The values it reports are not secret.
 func (l *loader) checkPostgresTLS(path string, text setting.Secret) {
 	u, err := url.Parse(text.Reveal())
 	if err != nil || !l.ok(path) {

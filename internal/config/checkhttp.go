@@ -7,8 +7,7 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// checkHTTP looks at what belongs together, and, for a command that listens, at
-// the files.
+// checkHTTP validates the HTTP settings, and their files if the command serves HTTP.
 func (l *loader) checkHTTP() {
 	l.checkHTTPTLS()
 	l.checkUserHeader()
@@ -40,7 +39,7 @@ func (l *loader) checkHTTPTLS() {
 	}
 }
 
-// checkUserHeader: a name that anybody may write is nobody's.
+// checkUserHeader requires trusted proxies, since any client could forge the header.
 func (l *loader) checkUserHeader() {
 	const header, proxies = "http.user_header", "http.trusted_proxies"
 	h := l.config.HTTP
@@ -55,8 +54,8 @@ func (l *loader) checkUserHeader() {
 	}
 }
 
-// checkTokens tells what is wrong in the tokens file by its own lines, and what is
-// wrong with it as a whole by the line that names it.
+// checkTokens reports errors at their line in the tokens file. Errors about the whole file
+// are reported at http.tokens_file.
 func (l *loader) checkTokens() {
 	const key = "http.tokens_file"
 	name := l.config.HTTP.TokensFile
@@ -74,8 +73,8 @@ func (l *loader) checkTokens() {
 	}
 }
 
-// listens reports whether the command serves HTTP: it asks for http.listen, or,
-// as the filter does, for every store.
+// listens reports whether the command serves HTTP. serve requires http.listen, and run
+// requires every service.
 func (l *loader) listens() bool {
 	if l.opens("http.listen") {
 		return true

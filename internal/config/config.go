@@ -30,26 +30,25 @@ type Config struct {
 	BuiltinRules bool         // the built-in rules follow Flows
 	Flows        []rules.Rule // the user's own
 
-	Places map[string]setting.Place // of every key that was written
+	Places map[string]setting.Place // source of each explicitly set key
 }
 
-// Log says what is logged and how.
+// Log configures logging.
 type Log struct {
 	Level  slog.Level
 	Format string // json, text
 }
 
-// HTTP is what is served: the API at Listen, and /healthz, /readyz and /metrics at
-// OpsListen if it is set, else at Listen too.
+// HTTP configures the API and the health and metrics endpoints.
 type HTTP struct {
-	Listen    string // host:port; "" = nowhere
+	Listen    string // host:port; "" = disabled
 	OpsListen string // host:port; "" = at Listen
 	TLS       connect.Listener
 	// TokensFile binds tokens and certificates to tenants and roles; "" = only
 	// loopback may call.
 	TokensFile    string
-	DefaultTenant string // completes a bare flow of a client with several tenants; "" = none does
-	UserHeader    string // names the person, in requests from TrustedProxies; "" = nobody is named
+	DefaultTenant string // assumed when a multi-tenant client gives only a flow
+	UserHeader    string // names the user in requests from TrustedProxies
 	// TrustedProxies are addresses and networks in CIDR notation.
 	TrustedProxies []string
 	MaxBody        int64 // bytes of a request
@@ -58,13 +57,13 @@ type HTTP struct {
 	SearchTimeout  time.Duration
 }
 
-// Kafka is the cluster and this filter's place in it.
+// Kafka configures the connection and the consumer group.
 type Kafka struct {
 	Brokers            []string // host:port
 	Group              string   // consumer group, and prefix of the transactional ids
 	TLS                connect.TLS
 	SASL               SASL
-	ConnectionLifetime time.Duration // then a connection gives way to a new one
+	ConnectionLifetime time.Duration // maximum age of a connection
 	RebalanceTimeout   time.Duration
 	TransactionTimeout time.Duration // above RebalanceTimeout
 	SessionTimeout     time.Duration
@@ -72,15 +71,15 @@ type Kafka struct {
 	Compression        string // none, snappy, lz4, zstd
 }
 
-// SASL is who we are for Kafka.
+// SASL holds the Kafka credentials.
 type SASL struct {
 	Mechanism string // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512; "" = no login
 	Username  string
 	Password  connect.Password
 }
 
-// Principal is what the cluster's rights are granted to; "" where only the broker
-// knows it: it makes one of a client certificate (ssl.principal.mapping.rules).
+// Principal returns the principal for ACLs, or "" if the broker derives it from the client
+// certificate (ssl.principal.mapping.rules).
 func (k Kafka) Principal() string {
 	switch {
 	case k.SASL.Mechanism != "":
@@ -94,13 +93,13 @@ func (k Kafka) Principal() string {
 // Topics are the names and limits of topics.
 type Topics struct {
 	Names          topics.Names
-	ScopeFrom      []string          // key, header: the first that says anything counts
-	HeaderNames    map[string]string // of input headers: the filter's name -> the sender's
+	ScopeFrom      []string          // key, header: the first non-empty one is used
+	HeaderNames    map[string]string // standard input header name -> the sender's name
 	MaxRecordBytes int64             // of the value, uncompressed
 	Create         Create
 }
 
-// Create is what `dedup topics ensure` gives a topic that is missing.
+// Create holds the settings of topics that `dedup topics ensure` creates.
 type Create struct {
 	Partitions          int32
 	Replication         int16
@@ -110,7 +109,7 @@ type Create struct {
 	DeadLetterRetention time.Duration
 }
 
-// Processor shapes the loop.
+// Processor configures the filter loop.
 type Processor struct {
 	Sessions         int    // client sessions in this process
 	Slot             string // auto, $ordinal or a number: SlotOn. <group>-<slot>-<i> is the transactional id
@@ -130,7 +129,7 @@ type Redis struct {
 	Password   connect.Password
 	TLS        connect.TLS
 	Prefix     string        // the ledger's id follows it
-	TTLCap     time.Duration // 0 = facts live to the window's end
+	TTLCap     time.Duration // 0 = cache entries last until the window ends
 	Timeout    time.Duration
 	Circuit    Circuit
 	FastQueue  int // rows
@@ -165,25 +164,25 @@ type Pool struct {
 
 // Months are the partitions of the ledger.
 type Months struct {
-	Ahead int // made ahead
-	Keep  int // kept beside the current one; they cover the longest window
+	Ahead int // created in advance
+	Keep  int // kept in addition to the current month
 
 	PrefixIndex string // which months `dedup months ensure` indexes: "closed" or "all"
 }
 
-// MaxMonthsAhead is the most months that the schema makes ahead.
+// MaxMonthsAhead is the schema's limit on months created in advance.
 const MaxMonthsAhead = 24
 
-// Sightings are the repeats kept one by one.
+// Sightings configures the stored duplicate events.
 type Sightings struct {
 	KeepPerKey    int
-	LoopThreshold int // repeats of a key in an hour that make a loop
+	LoopThreshold int // duplicates of a key per hour that count as a retry loop
 }
 
-// Duplicates is what the duplicates topics carry.
+// Duplicates configures the records in the duplicates topics.
 type Duplicates struct {
-	// PayloadCopies is how many repeats of a row, and how many changed ones, carry
-	// their payload; later ones have headers only.
+	// PayloadCopies is how many SEEN copies, and how many DRIFT copies, of a message keep
+	// their payload. Later ones carry only headers.
 	PayloadCopies int
 }
 
@@ -192,8 +191,8 @@ type Metrics struct {
 	Scopes int // tenant/flow pairs of dedup_scope_messages_total; 0 = no such metric
 }
 
-// Rules compiles the flows. After Load it cannot fail; of a Config put together
-// by hand the error is setting.Problems.
+// Rules compiles the flows. It cannot fail after Load; otherwise the error is
+// setting.Problems.
 func (c *Config) Rules() (*rules.Set, error) {
 	return rules.New(c.Flows, c.BuiltinRules)
 }
@@ -208,9 +207,8 @@ func (c *Config) FastQueue() int {
 	return 0
 }
 
-// Contradictions are windows that end while raw still keeps the records: a resend
-// after its window is NEW again although its original could be read, and an outage
-// that takes longer lets it through twice. They are told, not refused.
+// Contradictions warns of windows shorter than the raw retention. An outage longer than
+// such a window can let a message through twice.
 func (c *Config) Contradictions(set *rules.Set) (told []Warning) {
 	kept := c.Topics.Create.RawRetention
 	for _, r := range set.Rules() {
@@ -222,12 +220,12 @@ func (c *Config) Contradictions(set *rules.Set) (told []Warning) {
 	return told
 }
 
-// Input compiles how raw records are read, as Rules does the flows.
+// Input compiles the settings for reading raw records.
 func (c *Config) Input() (topics.Input, error) {
 	return topics.NewInput(c.Topics.ScopeFrom, c.Topics.HeaderNames)
 }
 
-// Router compiles the topic names, as Rules does the flows.
+// Router compiles the topic names.
 func (c *Config) Router() (*topics.Router, error) {
 	return topics.New(c.Topics.Names)
 }

@@ -7,8 +7,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// ConnString is the URL with the password of the file, as it is now, in it: for
-// a command that connects once.
+// ConnString returns the URL with the password file's current content, for commands that
+// connect once.
 func (p Postgres) ConnString() (setting.Secret, error) {
 	password, err := p.Password.Read()
 	if err != nil || password.Empty() {
@@ -22,8 +22,8 @@ func (p Postgres) ConnString() (setting.Secret, error) {
 	return setting.NewSecret(u.String()), nil
 }
 
-// Search is where searches go: the replica, if one is named. A URL without a
-// password has that of the file.
+// Search returns the settings for search queries, using the replica if there is one. The
+// password file applies unless the replica's URL has a password.
 func (p Postgres) Search() Postgres {
 	if p.SearchURL.Empty() {
 		return p

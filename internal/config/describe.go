@@ -9,18 +9,18 @@ import (
 	"dedupledger/topics"
 )
 
-// Key is what there is to know of one key of the configuration.
+// Key describes one setting.
 type Key struct {
 	Path     string // kafka.group
 	Env      string // DEDUP_KAFKA_GROUP
 	Default  setting.Written
-	Meaning  string // one or two sentences, Markdown as docs/configuration.md has it
+	Meaning  string // description in Markdown
 	Required bool   // it has no default
 	Secret   bool   // its value must not be shown
-	Later    bool   // its feature comes with a later release: only the default is taken
+	Later    bool   // reserved: only the default is accepted
 }
 
-// Keys are all keys but flows, in the order of docs/configuration.md.
+// Keys returns all settings except flows, in documentation order.
 func Keys() []Key {
 	var all []Key
 	means := meanings()
@@ -36,8 +36,8 @@ func Keys() []Key {
 // Value is what a key is set to.
 type Value struct {
 	Key
-	Written setting.Written // of a default At is nowhere
-	Hidden  bool            // Written lacks a secret that is set
+	Written setting.Written // At is zero for a default
+	Hidden  bool            // a secret was removed from Written
 }
 
 // From is where the value comes from: "default", "dedup.yaml:3" or the name of
@@ -49,8 +49,7 @@ func (v Value) From() string {
 	return v.Written.At.String()
 }
 
-// Effective is a configuration with the place where each value comes from. It
-// holds no secret.
+// Effective is a configuration with the source of each value. It holds no secrets.
 type Effective struct {
 	Values       []Value
 	BuiltinRules bool
@@ -59,8 +58,7 @@ type Effective struct {
 	Input        topics.Input
 }
 
-// Explain reads what Load does and tells where each value comes from. It
-// demands no key: what is missing is shown as missing.
+// Explain is like Load, but returns each value's source and requires no setting.
 func Explain(path string, environ []string) (*Effective, []Warning, error) {
 	l, warnings := read(path, environ, nil)
 	if len(l.problems) > 0 {
@@ -89,8 +87,7 @@ func Explain(path string, environ []string) (*Effective, []Warning, error) {
 	return e, warnings, nil
 }
 
-// withoutSecret leaves of a URL all but passwords, which still tells which
-// server is meant, and of anything else nothing.
+// withoutSecret strips the passwords from a URL, and hides any other value entirely.
 func withoutSecret(text string) (shown string, hidden bool) {
 	u, err := url.Parse(text)
 	if err != nil || u.Scheme == "" || u.Host == "" {

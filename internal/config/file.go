@@ -15,14 +15,14 @@ import (
 // maxFile bounds a configuration file; 4096 rules take half a megabyte.
 const maxFile = 4 << 20
 
-// file is a configuration file taken apart, with everything wrong in it.
+// file is a parsed configuration file and its problems.
 type file struct {
 	yamlfile.File
 	values map[string]setting.Written // by path, of known keys only
 	flows  []rules.Rule
 }
 
-// readFile takes the file apart into known keys.
+// readFile parses the file into known keys.
 func readFile(name string, known []key) file {
 	f := file{File: yamlfile.File{Name: name}, values: map[string]setting.Written{}}
 	text, err := yamlfile.Read(name, maxFile)

@@ -15,11 +15,10 @@ import (
 type key struct {
 	path  string        // kafka.rebalance_timeout
 	shape setting.Shape // Scalar, List or Map
-	// standard is the default as the documentation writes it; lists and maps
-	// as the environment does.
+	// standard is the default value, in environment variable syntax.
 	standard string
 	secret   bool // the value must not be shown
-	later    bool // of a feature that does not exist yet: only the default is taken
+	later    bool // reserved: only the default is accepted
 	set      func(setting.Written) error
 }
 
@@ -28,8 +27,7 @@ func (k *key) env() string {
 	return "DEDUP_" + strings.ToUpper(strings.ReplaceAll(k.path, ".", "_"))
 }
 
-// parse gives text the key's shape, as the environment writes lists (a,b) and
-// maps (k=v,k=v).
+// parse reads text in environment variable syntax: a,b for lists, k=v,k=v for maps.
 func (k *key) parse(text string, at setting.Place) setting.Written {
 	w := setting.Written{At: at, Shape: k.shape, Text: text}
 	if k.shape == setting.Scalar {
@@ -133,8 +131,7 @@ func list(path string, into *[]string, check func(string) error) key {
 	}}
 }
 
-// some is a list that cannot be empty; what its items may be is checked with
-// other settings.
+// some defines a non-empty list. loader.check validates its items.
 func some(path string, into *[]string, standard string) key {
 	return key{path: path, shape: setting.List, standard: standard, set: func(w setting.Written) error {
 		items, err := w.AsList()
@@ -159,8 +156,8 @@ func secret(path string, into *setting.Secret, check func(string) error) key {
 	return k
 }
 
-// later is a key whose feature does not exist yet. Its default is accepted, so
-// that a file with every key at its default is one this release takes.
+// later defines a reserved key. It accepts its default, so that a file listing every
+// default loads.
 func later(path, standard string) key {
 	k := key{path: path, shape: setting.Scalar, standard: standard, later: true}
 	k.secret = strings.HasSuffix(path, "password") || strings.HasSuffix(path, "url")

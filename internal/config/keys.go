@@ -12,12 +12,12 @@ const (
 	kib       = 1 << 10
 	gib       = 1 << 30
 	mostBatch = 1000
-	// mostRetention is ten years: what a topic may be asked to keep.
+	// mostRetention is the longest configurable topic retention.
 	mostRetention = 10 * setting.Year
 )
 
-// keys is the whole configuration but `flows`, in the order of the
-// documentation: path, where it goes, default, what is allowed.
+// keys defines every setting except flows, in documentation order: path, destination,
+// default and allowed values.
 func (c *Config) keys() []key {
 	var all []key
 	for _, section := range [][]key{

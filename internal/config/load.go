@@ -7,7 +7,7 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// Warning is something a user should know of and nothing has to wait for.
+// Warning is a configuration issue that does not prevent startup.
 type Warning struct {
 	At   setting.Place
 	Text string
@@ -23,17 +23,15 @@ func Default() *Config {
 	c := &Config{}
 	for _, k := range c.keys() {
 		if k.shape == setting.Scalar || k.standard != "" {
-			_ = k.set(k.parse(k.standard, setting.Place{})) // a test holds every default to be allowed
+			_ = k.set(k.parse(k.standard, setting.Place{})) // a test checks that every default is valid
 		}
 	}
 	return c
 }
 
-// Load reads the file (path "" for none) and over it the environment, given as
-// os.Environ gives it, and checks the whole. required names the keys that must
-// be set, all of Required if none is named: a command that opens one store asks
-// for that one alone. The error is setting.Problems, everything at once; no
-// value of a secret is in it.
+// Load reads the file at path ("" for none), applies environ (as from os.Environ) and
+// validates the result. required names the keys that must be set and defaults to Required.
+// The error is setting.Problems and contains no secrets.
 func Load(path string, environ []string, required ...string) (*Config, []Warning, error) {
 	if len(required) == 0 {
 		required = Required()
@@ -45,7 +43,7 @@ func Load(path string, environ []string, required ...string) (*Config, []Warning
 	return l.config, warnings, nil
 }
 
-// read is Load with what it found out on the way.
+// read implements Load and returns the loader's state.
 func read(path string, environ, required []string) (*loader, []Warning) {
 	c := Default()
 	c.Places = map[string]setting.Place{}
@@ -54,7 +52,7 @@ func read(path string, environ, required []string) (*loader, []Warning) {
 		l.fromFile(path)
 	}
 	warnings := l.fromEnvironment(environ)
-	// Of a file that could not be read nobody knows what it sets.
+	// An unreadable file may well set the required keys, so do not report them.
 	if !slices.ContainsFunc(l.problems, func(p setting.Problem) bool { return p.Path == "" }) {
 		l.require(required, path)
 	}
@@ -66,9 +64,9 @@ func read(path string, environ, required []string) (*loader, []Warning) {
 type loader struct {
 	config   *Config
 	keys     []key
-	places   map[string]setting.Place   // of every key that was written
-	written  map[string]setting.Written // likewise; what counts
-	required []string                   // tells which stores the command opens
+	places   map[string]setting.Place   // source of each explicitly set key
+	written  map[string]setting.Written // its effective value
+	required []string                   // implies the services the command uses
 	problems setting.Problems
 }
 
@@ -83,9 +81,8 @@ func (l *loader) fromFile(path string) {
 	}
 }
 
-// fromEnvironment takes what is there for known keys and warns of what looks
-// meant for this program but is not: Kubernetes makes variables of the names of
-// services, so they cannot be errors. Values are not repeated.
+// fromEnvironment applies the known variables. Unknown DEDUP_ variables are only warnings,
+// because Kubernetes derives variables from service names. Warnings omit values.
 func (l *loader) fromEnvironment(environ []string) []Warning {
 	var warnings []Warning
 	for _, variable := range environ {
@@ -104,8 +101,7 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 	return warnings
 }
 
-// ofAnother are variables that are no keys but belong to this program: flags of
-// the command line, and the services of the test suite.
+// ofAnother reports whether the variable belongs to the CLI or the test suite.
 func ofAnother(name string) bool {
 	return strings.HasPrefix(name, "DEDUP_TEST_") ||
 		slices.Contains([]string{"DEDUP_CONFIG", "DEDUP_ACTOR", "DEDUP_SERVER", "DEDUP_TOKEN_FILE"}, name)
@@ -134,7 +130,7 @@ func (l *loader) require(paths []string, file string) {
 			at = setting.Place{Name: file}
 		}
 		if slices.ContainsFunc(l.problems, func(p setting.Problem) bool { return p.Path == k.path }) {
-			continue // written, but wrong: that is said already
+			continue // already reported as invalid
 		}
 		l.problems = append(l.problems, setting.Problem{
 			At: at, Path: k.path, Why: "must be set, here or in " + k.env(),

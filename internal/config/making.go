@@ -9,12 +9,12 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// MakesKeys tells what makes keys outside the rules: in which headers senders put
-// what keys are made of, and where a record tells its scope.
+// MakesKeys returns the settings outside flows that belong to the key rules: header names
+// and the source of the scope.
 func (c *Config) MakesKeys() []rules.Made {
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(c.Topics.HeaderNames)) {
-		names = append(names, strings.ToLower(name+"="+c.Topics.HeaderNames[name])) // they match in any case
+		names = append(names, strings.ToLower(name+"="+c.Topics.HeaderNames[name])) // header names ignore case
 	}
 	return []rules.Made{
 		{Path: "topics.scope_from", At: c.from("topics.scope_from"), Set: map[string][]string{"scope_from": c.Topics.ScopeFrom}},
@@ -22,7 +22,7 @@ func (c *Config) MakesKeys() []rules.Made {
 	}
 }
 
-// from is where a key was set, in words.
+// from returns a setting's source, or "default".
 func (c *Config) from(path string) string {
 	if at := c.Places[path]; at != (setting.Place{}) {
 		return at.String()

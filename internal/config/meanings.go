@@ -1,9 +1,9 @@
 package config
 
-// meanings say what each key is for, in Markdown: docs/configuration.md and
-// docs/dedup.yaml are written from here. Links are those of that page.
+// meanings returns the Markdown description of each setting. docs/configuration.md and
+// docs/dedup.yaml are generated from it. Links are relative to docs/.
 func meanings() map[string]string {
-	return map[string]string{ //nolint:gosec // words about passwords, no passwords
+	return map[string]string{ //nolint:gosec // descriptions, not credentials
 		"log.level":  "`debug`, `info`, `warn` or `error`. Message keys are logged only at `debug`",
 		"log.format": "`json` or `text`",
 

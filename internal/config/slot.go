@@ -14,14 +14,14 @@ const (
 	mostSlot    = 9999
 )
 
-// Slot is the number of a process in its group, where it is known.
+// Slot is a process's number in its consumer group.
 type Slot struct {
 	Auto   bool // the lowest that is free
 	Number int
 }
 
-// slot is auto, a number or $ordinal. The host's name is not looked at: what is
-// checked here may run elsewhere.
+// slot accepts auto, a number or $ordinal. It ignores the host name, because a
+// configuration may be validated on another machine.
 func slot(path string, into *string) key {
 	return text(path, into, slotAuto, func(s string) error {
 		if s == slotAuto || s == slotOrdinal {
@@ -44,7 +44,7 @@ func slotNumber(digits string) (int, error) {
 
 var ordinal = regexp.MustCompile(`[0-9]+$`)
 
-// SlotOn is the slot on a host of this name.
+// SlotOn resolves the slot for the given host name.
 func (p Processor) SlotOn(host string) (Slot, error) {
 	switch p.Slot {
 	case slotAuto:

@@ -19,7 +19,7 @@ import (
 
 func anything(string) error { return nil }
 
-// address is host:port; an IPv6 host stands in brackets.
+// address accepts host:port, with an IPv6 host in brackets.
 func address(s string) error {
 	host, port, err := net.SplitHostPort(s)
 	if err != nil || host == "" || !isPort(port) || strings.ContainsAny(s, " /@") {
@@ -79,8 +79,7 @@ func groupName(s string) error {
 	return nil
 }
 
-// redisPrefix has no braces: in a Cluster they would put every fact into one
-// hash slot.
+// redisPrefix rejects braces, which would put every cache entry in one Cluster hash slot.
 func redisPrefix(s string) error {
 	const most = 64
 	if len(s) > most || !printable(s) || strings.ContainsAny(s, "{}") {
@@ -93,7 +92,7 @@ func printable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r > '~' })
 }
 
-// postgresURL takes care not to repeat the value: it may hold a password.
+// postgresURL keeps the value out of its error, since it may contain a password.
 func postgresURL(s string) error {
 	if s == "" {
 		return nil
@@ -105,8 +104,7 @@ func postgresURL(s string) error {
 	return nil
 }
 
-// operatorTopic keeps its default until the operator's verbs come; the name is
-// taken already, so no other topic may have it.
+// operatorTopic defines a reserved key. No other topic may use its name.
 func operatorTopic(path string, into *string) key {
 	const standard = "dedup-operator"
 	k := text(path, into, standard, func(s string) error {
@@ -135,7 +133,7 @@ func ttlCap(path string, into *time.Duration) key {
 	})
 }
 
-// level reads the four names and no other spelling that slog would take.
+// level accepts only the four level names, unlike slog's parser.
 func level(path string, into *slog.Level) key {
 	return scalar(path, "info", func(s string) error {
 		levels := map[string]slog.Level{

@@ -42,8 +42,7 @@ func WriteDefaults(w io.Writer) error {
 	return write(w, text)
 }
 
-// WriteYAML writes the configuration as a file that can be loaded again, with
-// the place where each value comes from. A secret is left out.
+// WriteYAML writes a loadable file with each value's source, omitting secrets.
 func (e *Effective) WriteYAML(w io.Writer) error {
 	text := yamlOf(e.Values, func(v Value) string {
 		comment := v.From()
@@ -83,8 +82,8 @@ func write(w io.Writer, text string) error {
 	return nil
 }
 
-// yamlOf writes keys in sections. A secret that is not shown is commented out,
-// or the file would set it to nothing when it is loaded.
+// yamlOf writes keys in sections. Hidden secrets are commented out, so that loading the
+// file does not set them to empty.
 func yamlOf(values []Value, comment func(Value) string) string {
 	var b strings.Builder
 	var open []string // sections of the line before
@@ -131,7 +130,7 @@ func valueYAML(w setting.Written) string {
 
 var bareYAML = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_./-]*$`)
 
-// scalarYAML quotes what YAML could take for something else: null has no value.
+// scalarYAML quotes strings that YAML would misread, such as null.
 func scalarYAML(s string) string {
 	switch {
 	case bareYAML.MatchString(s) && !strings.EqualFold(s, "null"):
@@ -168,7 +167,7 @@ var (
 	link  = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
 )
 
-// plain is Markdown without its marks and without links that stand aside.
+// plain converts Markdown to text and drops parenthesized links.
 func plain(markdown string) string {
 	return strings.ReplaceAll(link.ReplaceAllString(aside.ReplaceAllString(markdown, ""), "$1"), "`", "")
 }

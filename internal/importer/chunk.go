@@ -11,7 +11,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// chunk is what is entered at once: of at most ledger.MaxChunk lines read.
+// chunk is a batch of at most ledger.MaxChunk input lines.
 type chunk struct {
 	lines  []ledger.ImportLine
 	at     []int // numbers of the lines
@@ -22,7 +22,7 @@ type chunk struct {
 	err    error // the file cannot be read further
 }
 
-// reader makes chunks of a file.
+// reader splits a file into chunks.
 type reader struct {
 	terms  *Terms
 	source *source
@@ -30,7 +30,7 @@ type reader struct {
 	first  []byte // a first line that is data
 }
 
-// open looks at the beginning of a file. One without a line is no error.
+// open detects the file's format. An empty file is valid.
 func open(in io.Reader, terms *Terms) (*reader, error) {
 	r := &reader{terms: terms}
 	var err error
@@ -55,7 +55,7 @@ func open(in io.Reader, terms *Terms) (*reader, error) {
 	return r, nil
 }
 
-// chunks reads to the end of the file, or to ctx's.
+// chunks sends chunks until the file or ctx ends.
 func (r *reader) chunks(ctx context.Context, to chan<- *chunk) {
 	defer close(to)
 	for {
@@ -71,7 +71,7 @@ func (r *reader) chunks(ctx context.Context, to chan<- *chunk) {
 	}
 }
 
-// chunk is short at the end of the file only.
+// chunk reads the next chunk. Only the last one is short.
 func (r *reader) chunk() *chunk {
 	c := &chunk{lines: make([]ledger.ImportLine, 0, ledger.MaxChunk), at: make([]int, 0, ledger.MaxChunk)}
 	for c.read < ledger.MaxChunk {
@@ -123,7 +123,7 @@ func (r *reader) take(c *chunk, line []byte) {
 
 func (r *reader) problem(f *fault) setting.Problem { return problem(r.terms.Name, r.source.line, f) }
 
-// problem is a line's fault as compilers tell theirs.
+// problem adds the file name and line number to a field error.
 func problem(name string, line int, f *fault) setting.Problem {
 	p := setting.Problem{At: setting.Place{Name: name, Line: line}, Path: f.column, Why: f.why}
 	if f.value != "" {

@@ -1,7 +1,6 @@
-// Package importer reads what other systems have accepted before, as CSV or JSON
-// lines, and enters it into the ledger: what `dedup import` does.
+// Package importer implements `dedup import`: it registers keys that other systems have
+// accepted, from CSV or JSON Lines.
 //
-// A line that cannot be read is named and left out, and the others go on. Memory
-// does not grow with the file, but for a dry run, which keeps 16 bytes and some
-// per key to tell lines of one key.
+// Invalid lines are reported and skipped. Memory use is constant, except that a dry run
+// keeps a digest of each key to detect repeats within the file.
 package importer

@@ -25,7 +25,7 @@ func columns() []string {
 	return []string{columnScope, columnKey, columnHash, columnFirst, columnWindow}
 }
 
-// fields are the texts of a line; "" where it has none.
+// fields holds a line's unparsed values; missing ones are "".
 type fields struct {
 	Scope  string `json:"scope"`
 	Key    string `json:"key"`
@@ -51,13 +51,12 @@ func (f *fields) of(column string) *string {
 	}
 }
 
-// form reads the fields of a line. Its errors are for people.
+// form parses a line into fields. Its errors are shown to the user.
 type form interface {
 	read(line []byte) (fields, error)
 }
 
-// formOf tells CSV from JSON lines by the first line. header says that the line is
-// none of the data.
+// formOf detects the format from the first line, and whether that line is a header.
 func formOf(first []byte) (f form, header bool, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(first), []byte("{")) {
 		return jsonLines{}, false, nil
@@ -66,7 +65,7 @@ func formOf(first []byte) (f form, header bool, err error) {
 	return f, true, err
 }
 
-// jsonLines are objects, one in a line.
+// jsonLines is one JSON object per line.
 type jsonLines struct{}
 
 func (jsonLines) read(line []byte) (f fields, err error) {
@@ -140,8 +139,7 @@ func (t *table) read(line []byte) (f fields, err error) {
 	return f, nil
 }
 
-// split gives a line to the CSV reader, alone: a quote that is not closed ends
-// with it.
+// split parses one line in isolation, so an unclosed quote cannot swallow the next.
 func (t *table) split(line []byte) ([]string, error) {
 	t.feed.give(line)
 	texts, err := t.csv.Read()
@@ -154,7 +152,7 @@ func (t *table) split(line []byte) ([]string, error) {
 	return texts, nil
 }
 
-// feed is a reader that is at its end behind each line.
+// feed is a reader that returns EOF after each line.
 type feed struct{ line, rest []byte }
 
 func (f *feed) give(line []byte) {
@@ -173,7 +171,7 @@ func (f *feed) Read(p []byte) (int, error) {
 
 const shown = 60
 
-// clipped is a text as it can stand in a message.
+// clipped truncates text for an error message.
 func clipped(text string) string {
 	if len(text) <= shown {
 		return text

@@ -14,19 +14,18 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Terms are what lines are read by.
+// Terms holds the settings for parsing lines.
 type Terms struct {
 	Name    string // of the file, in messages
 	Rules   *rules.Set
-	Window  time.Duration // of lines without one; 0: what the rules say
-	Longest time.Duration // a window may be, at most rules.MaxWindow
+	Window  time.Duration // for lines without a window; 0 uses the rules
+	Longest time.Duration // maximum window, at most rules.MaxWindow
 }
 
-// fault is what is wrong with a field.
+// fault describes an invalid field.
 type fault struct{ column, value, why string }
 
-// line makes of fields what is entered. opaque: its key is none that an extractor
-// makes.
+// line validates the fields. opaque reports that the key has no known format.
 func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fault) {
 	name := strings.TrimSpace(f.Scope)
 	scope, err := topics.ParseScope(name)
@@ -53,7 +52,7 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fault) {
 	return l, key != strings.Trim(f.Key, " \t\r\n"), bad
 }
 
-// window is the line's own, else that of the call, else that of the rules.
+// window prefers the line's value, then --window, then the rules.
 func (t *Terms) window(text string, into *time.Duration) *fault {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -84,8 +83,7 @@ func hashOf(text string, into *[32]byte) *fault {
 	return nil
 }
 
-// badHash has no way round: without the hash of the first payload nobody can tell
-// a resend from a changed one.
+// badHash rejects the line: the hash is required to tell SEEN from DRIFT.
 func badHash(text string) *fault {
 	return &fault{columnHash, text, "write the SHA-256 of the payload, 64 hex digits; it is needed to tell SEEN from DRIFT"}
 }
@@ -110,7 +108,7 @@ func firstSeen(text string) (time.Time, *fault) {
 	return time.UnixMicro(at.UnixMicro()).UTC(), nil // PostgreSQL's own precision
 }
 
-// epochGuess tells what a number of seconds or milliseconds would be.
+// epochGuess suggests the RFC 3339 form of a Unix time in seconds or milliseconds.
 func epochGuess(text string) string {
 	const seconds, milliseconds = 10, 13 // digits, from the years 2001 to 2286
 	n, err := strconv.ParseInt(text, 10, 64)

@@ -8,19 +8,18 @@ import (
 	"dedupledger/ledger"
 )
 
-// maxRepeats bounds what a dry run keeps, some 40 bytes each.
+// maxRepeats limits the keys a dry run tracks, at about 40 bytes each.
 const maxRepeats = 20_000_000
 
-// repeats tells a dry run which keys a real one would have entered by then: digest
-// of the key to begin of its hash. Two of twenty million keys share a digest once
-// in a hundred thousand files; a count would be off by one.
+// repeats tracks the keys a dry run would have imported, mapping key digests to payload
+// hash prefixes. With 20 million keys, one file in 100,000 has a digest collision, which
+// puts a count off by one.
 type repeats struct {
 	hashes map[int64]uint64
 	full   bool
 }
 
-// look is what would have become of a line: one whose key an earlier line would
-// have entered is known by that line's hash.
+// look corrects a dry run's result for keys that an earlier line would have imported.
 func (r *repeats) look(l *ledger.ImportLine, s ledger.Imported) ledger.Imported {
 	if s != ledger.Entered && s != ledger.Known && s != ledger.KnownOtherHash {
 		return s
@@ -44,7 +43,7 @@ func (r *repeats) look(l *ledger.ImportLine, s ledger.Imported) ledger.Imported 
 	return s
 }
 
-// kept is a file's name as the ledger's columns take it.
+// kept sanitizes and truncates a file name for storage in the ledger.
 func kept(name string) string {
 	name = strings.ReplaceAll(strings.ToValidUTF8(name, "?"), "\x00", "?")
 	for utf8.RuneCountInString(name) > badKept {

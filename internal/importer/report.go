@@ -15,14 +15,14 @@ const (
 	stateFailed      = "failed"
 )
 
-// Report is what became of the lines. Imported, Known, Expired, Future and Bad add
-// up to Lines.
+// Report counts lines by outcome. Imported, Known, Expired, Future and Bad add up to
+// Lines.
 type Report struct {
 	File      string  `json:"file"`
 	SHA256    string  `json:"sha256,omitempty"` // of the file, where it was read to its end
 	State     string  `json:"state"`
 	DryRun    bool    `json:"dryRun"`
-	Lines     int64   `json:"lines"` // read; blank ones and the header are none
+	Lines     int64   `json:"lines"` // excluding blank lines and the header
 	Imported  int64   `json:"imported"`
 	Known     int64   `json:"known"`     // the ledger has a row of the key; left alone
 	OtherHash int64   `json:"otherHash"` // of Known: with another payload hash
@@ -30,7 +30,7 @@ type Report struct {
 	Future    int64   `json:"future"`
 	Bad       int64   `json:"bad"`
 	Opaque    int64   `json:"opaque"`           // keys that became hdr:...
-	AtMost    bool    `json:"atMost,omitempty"` // Imported: a dry run tells lines of one key up to maxRepeats keys
+	AtMost    bool    `json:"atMost,omitempty"` // Imported is an upper bound: a dry run exceeded maxRepeats
 	Seconds   float64 `json:"seconds"`
 	PerSecond float64 `json:"perSecond"` // lines
 }
@@ -42,7 +42,7 @@ func (r *Report) took(d time.Duration) {
 	}
 }
 
-// Print writes it for people.
+// Print writes the report as text.
 func (r *Report) Print(w io.Writer) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d lines in %.1f s, %.0f/s\n", r.File, r.Lines, r.Seconds, r.PerSecond)

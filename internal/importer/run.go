@@ -14,9 +14,9 @@ import (
 
 // Ledger is what an import needs of PostgreSQL.
 type Ledger interface {
-	// Import may be given the same lines again after any error.
+	// Import is safe to retry after any error.
 	Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error)
-	// Settle writes an action down; without changes nothing else.
+	// Settle records an audit event. The importer passes no changes.
 	Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 }
 
@@ -28,8 +28,8 @@ type Order struct {
 	Actor, Reason string
 	DryRun        bool
 	Ledger        Ledger
-	Say           func(format string, args ...any) // how far it is
-	Bad           func(setting.Problem)            // a line that cannot be read
+	Say           func(format string, args ...any) // reports progress
+	Bad           func(setting.Problem)            // reports an invalid line
 }
 
 const (
@@ -40,9 +40,8 @@ const (
 	badKept   = 200 // characters of a file's name that the ledger keeps
 )
 
-// Run reads the file to its end and enters what it can. The report tells what was
-// done also where there is an error: what is entered stays, and the same file may be
-// given again.
+// Run imports the file. After an error the report still shows the progress made. Imported
+// keys stay, and importing the file again is safe.
 func Run(ctx context.Context, o *Order) (*Report, error) {
 	sum := sha256.New()
 	r, err := open(io.TeeReader(o.In, sum), &o.Terms)
@@ -80,8 +79,7 @@ type work struct {
 	repeats repeats
 }
 
-// all enters chunk by chunk, in the file's order: of several lines of a key the
-// first is entered. The next chunks are read meanwhile.
+// all imports the chunks in file order, so a key's first line wins, while reading ahead.
 func (w *work) all(ctx context.Context, r *reader) error {
 	reading, cancel := context.WithCancel(ctx)
 	ahead := make(chan *chunk, 2)
@@ -172,8 +170,8 @@ func (w *work) progress(bytes int64) {
 	w.Say("import: %s:%s %d lines, %.0f/s", w.Name, part, w.report.Lines, float64(w.report.Lines)/now.Sub(w.began).Seconds())
 }
 
-// record writes down that it is begun, and how it ended: the first before any row
-// goes in, so that a killed one has left a trace.
+// record writes an audit event. The first is written before any row, so that a killed
+// import leaves a trace.
 func (w *work) record(ctx context.Context, state string) error {
 	if w.DryRun {
 		return nil

@@ -8,8 +8,7 @@ import (
 	"io"
 )
 
-// maxLine bounds a line in bytes: a key has at most 4096, each octet of which a
-// line may write as six (\u0000), and the rest is short.
+// maxLine fits a 4096-byte key with every byte escaped as \u0000, plus the other fields.
 const maxLine = 64 << 10
 
 var (
@@ -18,8 +17,8 @@ var (
 	errUTF16   = errors.New("the file is UTF-16: convert it to UTF-8, as in iconv -f UTF-16 -t UTF-8 FILE | dedup import -")
 )
 
-// source gives the lines of a file without their ends. A line is one record: no
-// quoted text goes over several, so what is wrong with one harms no other.
+// source reads lines without their endings. Quoted values cannot span lines, so one
+// invalid line does not affect the others.
 type source struct {
 	in    *bufio.Reader
 	line  int   // number of the last one, from 1
@@ -34,7 +33,7 @@ func newSource(in io.Reader) (*source, error) {
 	}
 	switch {
 	case bytes.Equal(head, []byte("\xef\xbb\xbf")):
-		_, _ = s.in.Discard(3) // they are there
+		_, _ = s.in.Discard(3) // already buffered by Peek
 		s.bytes = 3
 	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
 		return nil, errGzip
@@ -44,8 +43,8 @@ func newSource(in io.Reader) (*source, error) {
 	return s, nil
 }
 
-// next is the next line that is not blank. It is good until the call after. The
-// error is errTooLong, io.EOF or one of reading.
+// next returns the next non-blank line, valid until the following call. The error is
+// errTooLong, io.EOF or a read error.
 func (s *source) next() ([]byte, error) {
 	for {
 		line, err := s.in.ReadSlice('\n')

@@ -5,18 +5,15 @@ import "sync"
 // generation is how many scopes one generation of the cache holds.
 const generation = 4096
 
-// cache remembers what was found for the scopes met last. Scopes come from
-// whoever may write to a raw topic, so it is bounded: two generations, the
-// older thrown away when the younger is full. What is still in use has moved
-// to the younger by then.
+// cache holds the flows of recent scopes. Producers choose scopes, so it is bounded: when
+// the young generation fills, the old one is dropped. Hits move to the young one.
 type cache struct {
 	mu         sync.RWMutex
 	young, old map[string]*Flow
 }
 
-// get answers from memory or asks find. Two callers may find the same at once;
-// the answers are equal. It takes bytes, so that a scope that was met before is
-// found without making its text.
+// get returns the cached flow or calls find. Concurrent misses compute equal results. It
+// takes bytes so that a hit allocates no string.
 func (c *cache) get(bytes []byte, find func(string) *Flow) *Flow {
 	c.mu.RLock()
 	f, young := c.young[string(bytes)]

@@ -46,8 +46,7 @@ func (c *checker) compile() compiled {
 	return out
 }
 
-// matchGlob demands the colon to be spelled: scopes have exactly one, so a
-// pattern without it looks right and never matches.
+// matchGlob requires exactly one literal colon, as in every scope.
 func (c *checker) matchGlob() glob {
 	m := c.rule.Match
 	if !m.Set {
@@ -72,7 +71,7 @@ func (c *checker) glob(name string, s Setting[string], octets string) glob {
 	return g
 }
 
-// afterExtraction refuses, beside key, what has to be known to get a key.
+// afterExtraction rejects, in a rule with key, the settings needed to extract the key.
 func (c *checker) afterExtraction() {
 	r := c.rule
 	for _, s := range []struct {
@@ -101,8 +100,8 @@ func (c *checker) afterExtraction() {
 	}
 }
 
-// extractors checks the names of a chain, or of aliases. An empty list of aliases is a
-// setting too: it exempts from a later rule.
+// extractors validates a list of extractor names. An empty aliases list is valid and
+// overrides later rules.
 func (c *checker) extractors(list string, e Setting[[]string]) {
 	aliases := list == "aliases"
 	switch {
@@ -127,8 +126,8 @@ func (c *checker) extractors(list string, e Setting[[]string]) {
 	}
 }
 
-// namespace takes the place of the flow in a ledger scope, so it has a flow's
-// spelling. An empty one is a setting too: it exempts from a later rule.
+// namespace must be a valid flow name, since it replaces the flow in the ledger scope. An
+// empty namespace is valid and overrides later rules.
 func (c *checker) namespace() {
 	n := c.rule.Namespace
 	if len(n.Value) > 40 || strings.Trim(n.Value, strings.TrimSuffix(scopeOctets, ":")) != "" {
@@ -136,7 +135,7 @@ func (c *checker) namespace() {
 	}
 }
 
-// span refuses what is no window.
+// span validates a window length.
 func (c *checker) span(name string, w Setting[time.Duration]) {
 	if !w.Set {
 		return
@@ -146,14 +145,14 @@ func (c *checker) span(name string, w Setting[time.Duration]) {
 	}
 }
 
-// oneOf refuses a word that is none of those allowed.
+// oneOf rejects values outside allowed.
 func (c *checker) oneOf(name string, s Setting[string], allowed ...string) {
 	if s.Set && !slices.Contains(allowed, s.Value) {
 		c.report(s.At, name, strconv.Quote(s.Value), "write "+strings.Join(allowed, " or "))
 	}
 }
 
-// hash refuses by name the modes that are not there yet.
+// hash rejects unknown and reserved modes.
 func (c *checker) hash() {
 	h := c.rule.Hash
 	if !h.Set {
@@ -168,8 +167,8 @@ func (c *checker) hash() {
 	}
 }
 
-// durability refuses fast beside any gate but the API's: a record of Kafka may not be
-// kept from clean by what only Redis knows.
+// durability allows fast only with entry: api. State held only in Redis must never keep a
+// Kafka record out of the clean topic.
 func (c *checker) durability() {
 	c.oneOf("durability", c.rule.Durability, DurabilityStrict, DurabilityFast)
 	if c.rule.IsFast() && c.rule.Entry.Value != EntryAPI {

@@ -7,8 +7,8 @@
 // one byte, {a,b} either; nothing else is special, and keys never contain
 // those characters (message-keys: the encoding writes them as %XX).
 //
-// What makes a key (extractors) is decided by Set.Flow from the scope alone;
-// what is decided once the key is known (window, namespace, with_date, mode,
-// payload) by Flow.Decide. Both are meant for every record: no allocation once a scope has
-// been seen, no regular expression, time bounded by the length of the key.
+// Set.Flow resolves the settings needed to extract a key from the scope alone. Flow.Decide
+// resolves those that depend on the key (window, namespace, with_date, mode, payload).
+// Both run for every record, so they cache scopes, use no regular expressions and take
+// time bounded by the key length.
 package rules

@@ -16,8 +16,7 @@ type Text struct {
 	At    setting.Place
 }
 
-// Texts are the settings that the rule makes, in the order of the
-// documentation; match and key stand first.
+// Texts returns the rule's settings in documentation order, starting with match and key.
 func (r *Rule) Texts() []Text {
 	var set []Text
 	for _, t := range r.all() {
@@ -68,26 +67,24 @@ func yes(name string, s Setting[bool]) perhaps {
 // Explained is one setting of a flow and the rules that decide it.
 type Explained struct {
 	Name string
-	// Choices are in order of precedence: the first whose rule fits the key
-	// decides. The last one fits every key.
+	// Choices are in order of precedence. The last one matches every key.
 	Choices []Choice
 }
 
 // Choice is a value and the rule that it comes from.
 type Choice struct {
 	Text
-	Rule *Rule // with Key set it speaks of some keys only
+	Rule *Rule // applies only to some keys if Key is set
 }
 
-// Explain says of each setting of a tenant:flow what it is and which rule says
-// so. With a canonical key (before with_date is appended) there is one choice
-// each; without, one for each rule that decides for some keys, and the one for
-// the rest. A flow that no rule speaks of is not known.
+// Explain returns each setting of a tenant:flow with the rule that sets it, or false if no
+// rule matches. Given a canonical key (without the with_date suffix), each setting has one
+// choice. Otherwise it has one per key-specific rule, plus the fallback.
 func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 	if f := s.resolve(scope); f == nil {
 		return nil, false
 	}
-	const applies = 2 // match and key stand first: they are no settings of a flow
+	const applies = 2 // skip match and key, which only select
 	var explained []Explained
 	for i, n := range new(Rule).all()[applies:] {
 		explained = append(explained, Explained{n.Name, s.choices(applies+i, scope, key)})
@@ -95,8 +92,8 @@ func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 	return explained, true
 }
 
-// choices are the rules that set the nth setting, up to the first that does so
-// for all keys, or for the one that is asked about.
+// choices returns the rules that set the nth setting, up to the first that matches all
+// keys or the given key.
 func (s *Set) choices(nth int, scope, key string) (found []Choice) {
 	for i := range s.rules {
 		r := &s.rules[i]

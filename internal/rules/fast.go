@@ -8,11 +8,11 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// IsFast reports that a rule says durability: fast.
+// IsFast reports whether the rule sets durability: fast.
 func (r *Rule) IsFast() bool { return r.Durability.Value == DurabilityFast }
 
-// fastElsewhere refuses durability: fast where an earlier rule gives some of its flows
-// another gate, and leaves the durability to it:
+// fastElsewhere rejects durability: fast if an earlier rule gives some of the same flows
+// another entry without setting durability:
 //
 //	flows:
 //	  - {match: "acme:*", entry: both}

@@ -7,35 +7,33 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Flow is what the rules say of one tenant:flow before the key is known.
+// Flow holds the settings of a tenant:flow that do not depend on the key.
 type Flow struct {
-	// Extractors is the chain, first key wins. Aliases are extractors of further
-	// keys, each by itself. They must not be changed.
+	// Extractors are tried in order until one finds a key. Each of Aliases may add a further
+	// key. Both are read-only.
 	Extractors, Aliases []string
-	// Entry says which gate may register its keys, Durability what an answer to an API
-	// caller stands on.
+	// Entry is the allowed ingress. Durability selects the store behind API responses.
 	Entry, Durability string
 
 	set     *Set
 	chain   msgkey.Chain   // of Extractors
 	aliases []msgkey.Chain // of one extractor each
 	with    msgkey.Options // of the chains
-	hash    msgkey.Mode    // by which payloads are compared where their octets differ
+	hash    msgkey.Mode    // compares payloads whose bytes differ
 	scope   string
 	keyed   bitset // rules with key that match the scope
 
-	// The first rule without key that sets each, and the ledger scope it gives.
+	// The deciding rules among those without key, and the resulting ledger scope.
 	chosen chosen
 	space  string
 }
 
-// chosen are numbers of rules: of each setting that is decided once the key is
-// known, the one that decides it.
+// chosen holds the index of the deciding rule for each key-dependent setting.
 type chosen struct{ window, ttlMax, namespace, withDate, mode, payload int }
 
 func nothing() chosen { return chosen{unset, unset, unset, unset, unset, unset} }
 
-// take lets rule number i decide what it sets and no earlier one does.
+// take chooses rule i for each setting that it sets and no earlier rule does.
 func (c *chosen) take(i int, r *Rule) {
 	first(&c.window, i, r.Window.Set)
 	first(&c.ttlMax, i, r.TTLMax.Set)
@@ -50,7 +48,7 @@ func (c *chosen) before(i int) bool {
 	return max(c.window, c.ttlMax, c.namespace, c.withDate, c.mode, c.payload) < i
 }
 
-// Decision is what the rules say once the key is known.
+// Decision holds the settings that depend on the key.
 type Decision struct {
 	Window    time.Duration // whole seconds, MinWindow to MaxWindow
 	TTLMax    time.Duration // the longest window that an API caller may ask for
@@ -64,8 +62,7 @@ type Decision struct {
 	WindowRule *Rule
 }
 
-// Observes reports whether the rules without key say mode: observe. They decide
-// where no key is known.
+// Observes reports whether records without a key are in observe mode.
 func (f *Flow) Observes() bool { return f.set.rules[f.chosen.mode].Mode.Value == ModeObserve }
 
 // Decide finds, for each setting, the first rule that applies to key and sets

@@ -8,9 +8,8 @@ import (
 // maxAlternatives bounds what {a,b}{c,d}… expands to.
 const maxAlternatives = 64
 
-// What globs may spell beside * ? { } and the comma in braces: the octets of
-// ARCHITECTURE §3 (scope) and docs/message-keys.md (key). A pattern with any other
-// could never match and is a typing error.
+// Literal characters allowed in globs: those of scopes and of keys (docs/message-keys.md).
+// Any other character could never match, so it is an error.
 const (
 	alphanumeric = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 	scopeOctets  = alphanumeric + "._-:"
@@ -20,9 +19,8 @@ const (
 // glob is a compiled pattern: it matches where one of its alternatives does.
 type glob []alternative
 
-// alternative is a pattern without braces, cut before its first * or ?. literal
-// is the longest plain text in rest: a quick no for the many partners that are
-// told apart in the middle of a key (*/RECEIVER:14/*).
+// alternative is a pattern without braces, split at its first * or ?. literal, the longest
+// literal in rest, quickly rules out patterns such as */RECEIVER:14/*.
 type alternative struct{ prefix, rest, literal string }
 
 func newAlternative(text string) alternative {
@@ -39,8 +37,7 @@ func newAlternative(text string) alternative {
 	return a
 }
 
-// ScopeGlob compiles a pattern of scopes, written as a rule's match is. The error
-// says what is wrong with the pattern and does not repeat it.
+// ScopeGlob compiles a glob on scopes. The error does not repeat the pattern.
 func ScopeGlob(pattern string) (match func(scope string) bool, err error) {
 	g, err := compileGlob(pattern, scopeOctets)
 	if err != nil {
@@ -93,8 +90,8 @@ func expand(pattern string) ([]string, error) {
 	return done, nil
 }
 
-// cutBraces takes the text before the first brace, what the brace offers (one
-// empty choice where there is none) and what follows.
+// cutBraces splits s around its first brace group. Without one, choices is one empty
+// string.
 func cutBraces(s string) (plain string, choices []string, after string, err error) {
 	at := strings.IndexAny(s, "{}")
 	if at < 0 {
@@ -120,9 +117,8 @@ func (g glob) match(s string) bool {
 	return false
 }
 
-// wildcard matches * and ? in at most len(pattern) × len(s) steps: only the
-// last * is ever taken back, since an earlier one that matched its shortest
-// text leaves the most for what follows.
+// wildcard matches * and ? in at most len(pattern) × len(s) steps. Only the last *
+// backtracks, since the shortest match of an earlier one leaves the most input.
 func wildcard(pattern, s string) bool {
 	if pattern == "*" {
 		return true

@@ -1,25 +1,24 @@
 package rules
 
-// gramLength is how many octets of a literal are looked up.
+// gramLength is the n-gram size in bytes.
 const gramLength = 8
 
-// gramIndex finds the rules whose key glob has a text in its middle, as
-// edifact:*/4012345000023:14/*, where many begin alike: the rules of hundreds of
-// partners as receivers. Of each literal one stretch of gramLength octets stands
-// for it, the one that fewest others have. A key is slid over once; a filter of
-// 8 KiB says for nearly every stretch that it stands for none.
+// gramIndex finds rules whose key globs share a prefix and differ in the middle, such as
+// edifact:*/4012345000023:14/* for hundreds of receivers. Each literal is indexed by its
+// rarest n-gram. A lookup scans the key once, and an 8 KiB bit filter rejects nearly all
+// n-grams before the map is read.
 type gramIndex struct {
 	filter [1 << 10]uint64
-	rules  map[uint64][]int // by stretch, ascending
+	rules  map[uint64][]int // by n-gram, ascending
 }
 
-// bit is the stretch's place in the filter.
+// bit returns the n-gram's position in the filter.
 func bit(gram uint64) (word, mask uint64) {
 	h := gram * 0x9E3779B97F4A7C15 >> 48 // Fibonacci hashing, to 16 bits
 	return h >> 6, 1 << (h & 63)
 }
 
-// grams calls visit with each stretch of gramLength octets.
+// grams calls visit with each n-gram of text.
 func grams(text string, visit func(gram uint64)) {
 	var g uint64
 	for i := range len(text) {
@@ -29,8 +28,8 @@ func grams(text string, visit func(gram uint64)) {
 	}
 }
 
-// newGramIndex takes literals of at least gramLength octets with the numbers of
-// their rules, ascending.
+// newGramIndex indexes literals of at least gramLength bytes. rules holds their rule
+// indexes, ascending.
 func newGramIndex(literals []string, rules []int) *gramIndex {
 	if len(literals) == 0 {
 		return nil
@@ -55,8 +54,8 @@ func newGramIndex(literals []string, rules []int) *gramIndex {
 	return x
 }
 
-// each calls visit with the rules in among whose stretch is in key. One may come
-// twice, and in any order.
+// each visits the rules in among whose n-gram occurs in key, in any order and possibly
+// more than once.
 func (x *gramIndex) each(key string, among bitset, visit func(rule int)) {
 	if x == nil {
 		return

@@ -17,14 +17,12 @@ func (b bitset) has(i int) bool { return b[i/64]&(1<<(i%64)) != 0 }
 // manyRules is how many rules of one prefix make a bitset worth its memory.
 const manyRules = 32
 
-// prefixIndex finds the rules whose key glob begins with a text that the key
-// begins with, without looking at the others: a hub has a rule for each of
-// hundreds of partners.
+// prefixIndex finds the rules whose key glob's literal prefix matches a key, without
+// scanning the rules of hundreds of partners.
 //
-// Prefixes are sorted. The last one that is ≤ the key either begins the key or
-// has as a prefix every other one that does (what lies between p and p+x
-// begins with p). So one binary search and the walk over parents, each the
-// longest other prefix of its child, meets them all.
+// Prefixes are sorted. Every prefix of the key is also a prefix of the last entry ≤ the
+// key, because strings between p and p+x start with p. So a binary search followed by a
+// walk up the parents (each entry's longest proper prefix) finds them all.
 type prefixIndex struct {
 	prefixes []string
 	entries  []prefixEntry
@@ -36,8 +34,7 @@ type prefixEntry struct {
 	many   bitset // the same, where there are more than manyRules
 }
 
-// newKeyIndex puts each alternative where it is found soonest: by its prefix, or
-// where many have the same by what stands in its middle.
+// newKeyIndex indexes each alternative by prefix, or by n-gram if many share its prefix.
 func newKeyIndex(keys []glob) (prefixIndex, *gramIndex) {
 	alike := map[string]int{}
 	for _, g := range keys {

@@ -8,25 +8,24 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// FlowUnknown is the code of a record that no rule speaks of.
+// FlowUnknown is the reason code for a record that no rule matches.
 const FlowUnknown = "flow.unknown"
 
-// Keyer finds the keys of records by the rules. It is safe for concurrent use.
+// Keyer extracts record keys according to the rules. It is safe for concurrent use.
 type Keyer struct{ set *Set }
 
 // NewKeyer makes a Keyer of a compiled set.
 func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 
-// Key runs the flow's chain and returns the key in its ledger scope with its
-// window, or a closed code, and what else the rules say of the record: where no
-// key was found, those without key. header gives the value of a
-// header by name, counted from the last (msgkey.Message).
+// Key returns the record's key, ledger scope and settings. If extraction fails, it returns
+// a reason code and the settings of the rules without key. header looks up a header as in
+// msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], s.Tenant...), ':'), s.Flow...)
 	flow, known := k.set.flowOf(scope)
 	if !known {
-		return ledger.Keyed{Code: FlowUnknown, HashMode: ledger.HashRaw} // no rule, so none says that it is observed
+		return ledger.Keyed{Code: FlowUnknown, HashMode: ledger.HashRaw} // without a rule there is no observe mode
 	}
 	if flow.Entry == EntryAPI {
 		return ledger.Keyed{Code: ledger.CodeFedByAPI, HashMode: ledger.HashRaw, Observe: flow.Observes()}
@@ -45,20 +44,19 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 		keyed.Key.Key = found.KeyWithDate()
 	}
 	keyed.Aliases = flow.furtherKeys(&m, keyed.Key.Key, d.WithDate)
-	// A payload that the mode cannot read has its raw hash alone, and is compared
-	// with those alike.
+	// A payload that the mode cannot parse keeps only its raw hash.
 	if sum, ok := flow.hash.Canonical(&m); ok {
 		keyed.HashMode, keyed.CanonicalSHA256 = flow.hash.String(), sum
 	}
 	return keyed
 }
 
-// Tried is what the rules of a flow make of one message, for people who ask why.
+// Tried records every extraction attempt on a message, for diagnostics.
 type Tried struct {
 	Keyed ledger.Keyed
-	Chain []msgkey.Attempt // every extractor of the chain, those behind the first key too
-	// Aliases are those of the extractors of aliases: each that has no Code gave a key,
-	// which may be one that was known before it.
+	Chain []msgkey.Attempt // includes extractors after the first success
+	// Aliases holds the alias attempts. One without a Code found a key, possibly a repeated
+	// one.
 	Aliases []msgkey.Attempt
 }
 
@@ -77,9 +75,8 @@ func (k Keyer) Try(s topics.Scope, value []byte, header func(name string, back i
 	return t
 }
 
-// furtherKeys are the keys beside the primary one, each once, in the order of
-// aliases. An extractor that finds none adds none, whatever its reason: the record
-// has a key. nil, without an allocation, where a flow has no aliases.
+// furtherKeys returns the distinct alias keys in order. Extraction failures are ignored,
+// since the record already has a primary key.
 func (f *Flow) furtherKeys(m *msgkey.Message, primary string, dated bool) (keys []string) {
 	for i := range f.aliases {
 		found, code := f.aliases[i].Extract(m)
@@ -87,7 +84,7 @@ func (f *Flow) furtherKeys(m *msgkey.Message, primary string, dated bool) (keys 
 			continue
 		}
 		key := found.Key
-		if dated { // or the number that a partner uses again would be known as an alias
+		if dated { // or a reused control number would match as an alias
 			key = found.KeyWithDate()
 		}
 		if key != primary && !slices.Contains(keys, key) {
@@ -97,15 +94,14 @@ func (f *Flow) furtherKeys(m *msgkey.Message, primary string, dated bool) (keys 
 	return keys
 }
 
-// Observes reports what mode says of records of a scope that have no key, or are
-// not looked into: of the rules without key.
+// Observes reports whether the scope's records without a key are in observe mode.
 func (k Keyer) Observes(s topics.Scope) bool {
 	flow, known := k.set.Flow(s.String())
 	return known && flow.Observes()
 }
 
-// LedgerScope is the key space of a key that is known already: of an output
-// that is read back. A flow that no rule speaks of any more keeps its own.
+// LedgerScope returns the ledger scope of a key recovered from an output. If no rule
+// matches the flow any more, that is the scope itself.
 func (k Keyer) LedgerScope(s topics.Scope, key string) string {
 	flow, known := k.set.Flow(s.String())
 	if !known {

@@ -9,19 +9,19 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Fate is what becomes of live keys when other rules make the next ones.
+// Fate says whether live keys are still found after the key rules change.
 type Fate int
 
-// The fates. A row holds scope and key and no message, so what is Found may still
-// be lost to a rule for some keys, which is not looked into.
+// Values of Fate. Key-specific rules are not analyzed, so one of them can still lose a key
+// reported as Found.
 const (
 	Found  Fate = iota // the same message gets the same key
 	Unsure             // it may get another one first
 	Lost               // it gets another key, or none
 )
 
-// Fate tells what becomes of live keys that the rules of was have made, with a
-// reason where they are not found. nil: nobody knows what made them.
+// Fate predicts whether s finds live keys produced by the rules was, with a reason if it
+// may not. was is nil if the previous rules are unknown.
 func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	scope := tenant + ":" + k.Flow
@@ -52,7 +52,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		return Unsure, option + " has changed"
 	}
 	if alias {
-		return Found, "" // whatever is found before it
+		return Found, "" // aliases do not depend on extractor order
 	}
 	stood := before.Extractors[:max(0, position(before.Extractors, k.Scheme))]
 	for _, x := range flow.Extractors[:at] {
@@ -63,7 +63,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	return Found, ""
 }
 
-// position is where the chain finds keys of a scheme, or -1.
+// position returns the index of the scheme's extractor in chain, or -1.
 func position(chain []string, scheme string) int {
 	return slices.IndexFunc(chain, func(x string) bool {
 		switch {
@@ -80,7 +80,7 @@ func position(chain []string, scheme string) int {
 
 func dated(scheme string) bool { return scheme == msgkey.EDIFACT || scheme == msgkey.X12 }
 
-// changed names an option of a scheme's extractor that is another one now, or "".
+// changed returns the name of a changed option of the scheme's extractor, or "".
 func changed(was, is msgkey.Options, scheme string) string {
 	sellers := !slices.Equal(was.Sellers, is.Sellers)
 	switch scheme {

@@ -12,11 +12,10 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// keysVersion changes where the same rules make other keys than in the release
-// before.
+// keysVersion must be raised when a release extracts different keys under the same rules.
 const keysVersion = 1
 
-// makesKeys are the settings by which the same message gets one key or another.
+// makesKeys lists the rule settings that determine a message's key.
 func makesKeys() []string {
 	return []string{
 		"extractors", "aliases", "namespace", "lenient", "with_date",
@@ -24,12 +23,12 @@ func makesKeys() []string {
 	}
 }
 
-// Making is everything that makes keys: of each rule what it sets of that, in
-// order, and before them how records are read. Two processes with one Making find
-// the same key in the same message. It is kept in the ledger as JSON.
+// Making holds every setting that determines keys: the input settings, then each rule's,
+// in order. Processes with equal values extract equal keys. The ledger stores it as JSON,
+// so the encoding must not change.
 type Making []Made
 
-// Made is what one rule, or one key of the configuration, says about keys.
+// Made holds the key-determining settings of one rule or configuration key.
 type Made struct {
 	Path  string `json:"path,omitempty"` // flows[4]; topics.header_names; "" of a built-in rule
 	At    string `json:"at"`             // dedup.yaml:12
@@ -39,8 +38,7 @@ type Made struct {
 	Set map[string][]string `json:"set"`
 }
 
-// Making tells what makes keys, behind what the configuration says of that
-// outside its rules.
+// Making returns outside followed by the key-determining settings of each rule.
 func (s *Set) Making(outside ...Made) Making {
 	m := Making(slices.Clone(outside))
 	for i := range s.rules {
@@ -67,8 +65,7 @@ func (r *Rule) made() Made {
 	return m
 }
 
-// Fingerprint is 16 hex digits that are the same where the Making is, wherever its
-// rules are written.
+// Fingerprint returns a hash of 16 hex digits that ignores where the rules are written.
 func (m Making) Fingerprint() string {
 	plain := make([]any, 0, len(m)+1)
 	plain = append(plain, keysVersion)
@@ -77,13 +74,13 @@ func (m Making) Fingerprint() string {
 	}
 	text, err := json.Marshal(plain) // maps in the order of their keys
 	if err != nil {
-		return err.Error() // of strings there is none
+		return err.Error() // unreachable: strings always marshal
 	}
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }
 
-// ParseMaking reads what the ledger keeps.
+// ParseMaking decodes the JSON stored in the ledger.
 func ParseMaking(text []byte) (m Making, err error) {
 	if err := json.Unmarshal(text, &m); err != nil {
 		return nil, fmt.Errorf("parsing the key rules stored in the ledger: %w", err)
@@ -91,11 +88,11 @@ func ParseMaking(text []byte) (m Making, err error) {
 	return m, nil
 }
 
-// shownDifferences are told; the rest is counted.
+// shownDifferences limits the differences listed; the rest are counted.
 const shownDifferences = 5
 
-// Differences says, a sentence each, which of our rules are not as the active
-// ones, by name and line. None: both make the same keys.
+// Differences describes how m differs from the active rules, one sentence per difference.
+// It is empty if both produce the same keys.
 func (m Making) Differences(active Making) []string {
 	ours, theirs := m, active
 	for len(ours) > 0 && len(theirs) > 0 && ours[0].same(&theirs[0]) {
@@ -133,7 +130,7 @@ func (m *Made) same(o *Made) bool {
 
 func (m *Made) speaksOf(o Made) bool { return m.Match == o.Match && m.Key == o.Key }
 
-// against tells the settings of two rules that speak of the same.
+// against lists the differing settings of two rules with the same globs.
 func (m *Made) against(active *Made) (told []string) {
 	names := slices.Sorted(maps.Keys(m.Set))
 	for _, name := range slices.Sorted(maps.Keys(active.Set)) {
@@ -163,7 +160,7 @@ func shown(items []string, set bool) string {
 	}
 }
 
-// who names a rule by its place and by what it speaks of.
+// who names a rule by its path, globs and source.
 func (m *Made) who() string {
 	name := strings.TrimSpace(strings.TrimSpace(m.Path+" "+m.Match) + " " + m.Key)
 	return fmt.Sprintf("%s (%s)", name, m.At)
@@ -177,13 +174,13 @@ func (m *Made) String() string {
 	return m.who() + ": " + strings.Join(set, "; ")
 }
 
-// Rules are rules that make keys as these do. The error is setting.Problems, of
-// rules that only another version of the program knows.
+// Rules compiles a Set that extracts the same keys. It returns setting.Problems for rules
+// that only another version understands.
 func (m Making) Rules() (*Set, error) {
 	var all []Rule
 	for _, made := range m {
 		if made.Match == "" {
-			continue // says how records are read
+			continue // an input setting, not a rule
 		}
 		at := setting.Place{Name: made.At}
 		var entries []setting.Entry

@@ -18,8 +18,8 @@ const (
 	SchemeInvoice    = "inv"         // inv:… for both
 )
 
-// options are settings of what extractors take for an identity (docs/message-keys.md).
-// Each is decided before the key is known, by rules without key.
+// options holds the index of the deciding rule for each extractor option
+// (docs/message-keys.md). Only rules without key set them.
 type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1 int }
 
 func (o *options) take(i int, r *Rule) {
@@ -37,7 +37,7 @@ func noOptions() options {
 	return options{unset, unset, unset, unset, unset, unset, unset, unset}
 }
 
-// of makes what msgkey takes.
+// of builds the extractor options from the deciding rules.
 func (o *options) of(rules []compiled) msgkey.Options {
 	var r Rule
 	r.Lenient, r.Sellers, r.Scheme, r.CXMLOrder = rules[o.lenient].Lenient, rules[o.sellers].Sellers, rules[o.scheme].Scheme, rules[o.cxmlOrder].CXMLOrder
@@ -46,7 +46,7 @@ func (o *options) of(rules []compiled) msgkey.Options {
 	return r.options()
 }
 
-// options of the rule's own settings; what it leaves open has its default.
+// options returns the rule's extractor options, with defaults for unset ones.
 func (r *Rule) options() msgkey.Options {
 	o := msgkey.Options{
 		Lenient: r.Lenient.Value, SharedInvoices: r.Scheme.Value == SchemeInvoice, CXMLOrder: r.CXMLOrder.Value,
@@ -65,7 +65,7 @@ func (r *Rule) options() msgkey.Options {
 	return o
 }
 
-// options refuses what the extractors would refuse, by its name and place here.
+// options reports invalid extractor options with their setting and location.
 func (c *checker) options() {
 	r := c.rule
 	c.oneOf("message_level", r.MessageLevel, LevelInterchange, LevelGroup, LevelMessage)

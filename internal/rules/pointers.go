@@ -9,16 +9,15 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// emptied refuses json_pointers: [] where it would decide for the extractor json of a
-// later rule. An empty list is a setting: it keeps auto from reading JSON. But json
-// has no key without pointers, and such a flow would have no chain at all:
+// emptied rejects json_pointers: [] if it overrides the pointers of a later rule's json
+// extractor. An empty list is valid and stops auto from reading JSON, but json cannot work
+// without pointers:
 //
 //	flows:
 //	  - {match: "acme:*", json_pointers: []}
 //	  - {match: "*:*", extractors: [json], json_pointers: [/order/id]}
 //
-// Where a rule between the two has the last word in some other way, the list is in
-// vain, and refused all the same.
+// The check is conservative: it may reject a list that a rule in between makes harmless.
 func emptied(rules []compiled) (problems setting.Problems) {
 	for i := range rules {
 		r := &rules[i]
@@ -48,8 +47,8 @@ func pointersOf(r *Rule) Setting[[]string]   { return r.JSONPointers }
 func extractorsOf(r *Rule) Setting[[]string] { return r.Extractors }
 func aliasesOf(r *Rule) Setting[[]string]    { return r.Aliases }
 
-// takesFrom is the first rule behind number i, which is r, that names json in a list
-// and applies to a scope of r, or nil.
+// takesFrom returns the first rule after r (index i) that overlaps r and names json in
+// list, or nil.
 func (r *compiled) takesFrom(rules []compiled, i int, list func(*Rule) Setting[[]string]) *Rule {
 	if r.decided(rules[:i+1], list) {
 		return nil
@@ -87,8 +86,8 @@ func (g glob) meets(o glob) bool {
 	return false
 }
 
-// meet reports whether a text matches both patterns of * and ?. behind[j] and now[j]
-// say that of the patterns from i+1 and i, and j, on.
+// meet reports whether some string matches both patterns. now[j] holds the result for
+// p[i:] and q[j:], and behind[j] for p[i+1:] and q[j:].
 func meet(p, q string) bool {
 	behind, now := make([]bool, len(q)+1), make([]bool, len(q)+1)
 	for i := len(p); i >= 0; i-- {

@@ -7,9 +7,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// Read takes one entry of `flows` as it was written. path is its name in
-// errors, flows[4]. A setting that cannot be read is left unset and reported;
-// what the values may be is checked by New.
+// Read parses one entry of flows. path names it in errors, as in flows[4]. Unparsable
+// settings are reported and left unset. New validates the values.
 func Read(path string, at setting.Place, entries []setting.Entry) (Rule, setting.Problems) {
 	r := Rule{Path: path, At: at}
 	into := r.readers()

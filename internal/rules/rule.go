@@ -14,15 +14,15 @@ const (
 	DefaultWindow = 30 * setting.Day
 )
 
-// The values of entry: which gate may register keys of a flow (D1).
+// The values of entry: which ingress may register a flow's keys.
 const (
-	EntryAuto  = "auto" // the gate that comes first
+	EntryAuto  = "auto" // whichever is used first
 	EntryKafka = "kafka"
 	EntryAPI   = "api"
 	EntryBoth  = "both"
 )
 
-// The values of durability, of answers to API callers.
+// The values of durability, which applies to API responses.
 const (
 	DurabilityStrict = "strict" // PostgreSQL has it
 	DurabilityFast   = "fast"   // Redis has it
@@ -36,7 +36,7 @@ const (
 	PayloadNone = "none"
 )
 
-// Setting is a value a rule may set, with the place where it is written.
+// Setting is an optional value of a rule and its source.
 type Setting[T any] struct {
 	Value T
 	Set   bool
@@ -65,7 +65,7 @@ type Rule struct {
 	Durability Setting[string]        // strict
 	Payload    Setting[string]        // full
 
-	// What extractors take for an identity (msgkey.Options).
+	// Extractor options; see msgkey.Options.
 	Sellers      Setting[[]string] // kinds of seller identifiers, in order
 	Scheme       Setting[string]   // format
 	CXMLOrder    Setting[bool]     // false
@@ -75,7 +75,7 @@ type Rule struct {
 	OFTP1        Setting[bool]     // false
 }
 
-// Builtin is what follows the user's rules unless builtin_rules is false.
+// Builtin returns the rules that follow the user's unless builtin_rules is false.
 func Builtin() []Rule {
 	windows := []struct {
 		key    string
@@ -115,7 +115,7 @@ func Builtin() []Rule {
 	return rules
 }
 
-// defaults is the rule behind all rules, which sets everything that must be.
+// defaults returns the final fallback rule, which sets everything.
 func defaults() Rule {
 	return Rule{
 		At:         builtinPlace(),

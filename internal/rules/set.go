@@ -9,12 +9,12 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// maxRules bounds a set: each scope seen remembers one bit per rule.
+// maxRules bounds memory: each cached scope holds one bit per rule.
 const maxRules = 4096
 
 // Set is a compiled list of rules. It is safe for concurrent use.
 type Set struct {
-	rules []compiled // in order; behind the last one the defaults, which match everything
+	rules []compiled // in order, ending with the defaults
 	keys  prefixIndex
 	grams *gramIndex
 	flows cache
@@ -29,8 +29,8 @@ type compiled struct {
 	keyed      bool // applies only to keys that key matches
 }
 
-// New checks and compiles the user's rules and, if builtinRules, those of
-// Builtin behind them. The error is setting.Problems, all of them at once.
+// New validates and compiles the user's rules, followed by Builtin if builtinRules is set.
+// The error is setting.Problems.
 func New(own []Rule, builtinRules bool) (*Set, error) {
 	if len(own) > maxRules {
 		return nil, setting.Problems{{
@@ -73,8 +73,7 @@ func (s *Set) Rules() []Rule {
 	return out
 }
 
-// Observing are the rules that say mode: observe, in order. What they apply to is
-// not enforced: law 2 does not hold there.
+// Observing returns the rules with mode: observe, whose duplicates reach the clean topic.
 func (s *Set) Observing() []Rule {
 	var out []Rule
 	for i := range s.rules {
@@ -85,8 +84,7 @@ func (s *Set) Observing() []Rule {
 	return out
 }
 
-// Windows are the shortest and the longest window that a record can get, with
-// the place where each is written.
+// Windows returns the shortest and longest window that a record can get.
 func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 	for i := range s.rules {
 		r := &s.rules[i]
@@ -106,16 +104,14 @@ func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 	return shortest, longest
 }
 
-// Flow is what the rules say of one tenant:flow. It is known if a rule without
-// key matches it; a rule with key never says how a key is found, so it makes
-// no flow known. An unknown one is INVALID flow.unknown. The answer is kept for
-// the scopes met last.
+// Flow returns the settings of a tenant:flow, or false if no rule without key matches it.
+// Records of such a flow are INVALID flow.unknown. Recent results are cached.
 func (s *Set) Flow(scope string) (*Flow, bool) {
 	var text [longestScope]byte
 	return s.flowOf(append(text[:0], scope...))
 }
 
-// longestScope is that of two parts of 40 bytes and a colon.
+// longestScope is two 40-byte parts and a colon.
 const longestScope = 81
 
 func (s *Set) flowOf(scope []byte) (*Flow, bool) {
@@ -162,10 +158,10 @@ func (s *Set) resolve(scope string) *Flow {
 	return f
 }
 
-// unset is the number of no rule; it lies behind all of them.
+// unset is greater than every rule index.
 const unset = maxRules * 2
 
-// first keeps the lowest number of a rule that sets something.
+// first keeps the lowest index of a rule that sets the value.
 func first(chosen *int, rule int, set bool) {
 	if set && rule < *chosen {
 		*chosen = rule

@@ -2,29 +2,28 @@ package rules
 
 import "strings"
 
-// shared are the namespaces that some flow with entry: both may have for its own, or
-// that are called as such a flow is. Whether a call may be answered by a fact in Redis,
-// or by Redis alone, goes by the rule of its flow (ledger.MayRecall); but a namespace is
-// one ledger scope, and what records of the one flow do to a row is done to the other's:
+// shared returns the namespaces that a flow with entry: both may use or is named after. A
+// flow's own rule decides whether Redis may answer (ledger.MayRecall), but flows in one
+// namespace share rows, so one can make another's cache entry stale:
 //
 //	flows:
 //	  - {match: "acme:rest", namespace: inv, entry: both}
 //	  - {match: "acme:as4", namespace: inv}
 //
-//	a call of acme:rest is NEW, and its fact goes to Redis
-//	its record takes the row over, and an output refuses it: the next copy is NEW
-//	a call of acme:as4 finds the fact of before: SEEN, and the message is lost
+//	a request for acme:rest is NEW, and Redis caches the key
+//	its Kafka record takes over the row, but an output rejects it: the row is closed
+//	a request for acme:as4 hits the stale cache entry: SEEN, and the message is lost
 //
-// So PostgreSQL alone answers the callers of all flows in such a scope. A namespace too
-// many costs speed alone; rules that have no flow in common are left out.
+// Therefore only PostgreSQL answers API requests in such a ledger scope. Including a
+// namespace unnecessarily costs only speed.
 func shared(rules []compiled) namespaces {
 	return namespacesOf(rules, func(r *Rule) bool { return r.Entry.Value == EntryBoth })
 }
 
-// namespaces are ledger scopes: by the name of a namespace, the tenants.
+// namespaces is a set of ledger scopes: a glob of tenants for each namespace.
 type namespaces map[string]glob
 
-// namespacesOf are those that a flow of such a rule may feed.
+// namespacesOf returns the namespaces that flows of the selected rules may write to.
 func namespacesOf(rules []compiled, such func(*Rule) bool) namespaces {
 	names := namespaces{}
 	for j := range rules {
@@ -42,7 +41,7 @@ func namespacesOf(rules []compiled, such func(*Rule) bool) namespaces {
 	return names
 }
 
-// feeds reports that a flow of r has the namespace of another rule, or is called so.
+// feeds reports whether a flow of r uses o's namespace or is named after it.
 func (r *compiled) feeds(o *compiled) bool {
 	itself, _ := compileGlob("*:"+o.Namespace.Value, scopeOctets) // checked when the rules were compiled
 	return r.match.meets(o.match) || r.match.meets(itself)
@@ -58,7 +57,7 @@ func (g glob) anyFlow() (all glob) {
 	return all
 }
 
-// has reports it of a ledger scope.
+// has reports whether the set contains the ledger scope.
 func (n namespaces) has(space string) bool {
 	_, name, _ := strings.Cut(space, ":")
 	return n[name].match(space)

@@ -10,8 +10,7 @@ const (
 	tenantOctets = alphanumeric + "._-"
 )
 
-// Tenants are globs on a tenant, as a token is bound to: the globs of Match, with
-// no colon in them.
+// Tenants is the set of tenants that a token may access, as globs without a colon.
 type Tenants struct{ globs []glob }
 
 // NewTenants compiles the globs. The error tells which one is wrong, and why.
@@ -45,8 +44,8 @@ func (t Tenants) Has(tenant string) bool {
 	return false
 }
 
-// All reports whether a glob takes in every tenant: then it takes in "?" as well,
-// which stands for what has no readable scope.
+// All reports whether a glob matches every tenant, including the "?" of records with an
+// invalid scope.
 func (t Tenants) All() bool {
 	for _, g := range t.globs {
 		for _, a := range g {
@@ -58,7 +57,7 @@ func (t Tenants) All() bool {
 	return false
 }
 
-// Only is the one tenant that they spell; false where they could be several.
+// Only returns the tenant if the set is exactly one literal name.
 func (t Tenants) Only() (tenant string, only bool) {
 	if len(t.globs) != 1 || len(t.globs[0]) != 1 || t.globs[0][0].rest != "" {
 		return "", false

@@ -1,7 +1,6 @@
-// Package setting reads single configuration values: durations, sizes and
-// secrets, and says where a value was written and what is wrong with it.
+// Package setting parses single configuration values (durations, sizes, rates and secrets)
+// and reports problems with their location.
 //
-// It knows no key and no file format. internal/config and internal/rules
-// read their own sections with it, so that every refusal of a configuration
-// has one form.
+// It is independent of keys and file formats. Packages config and rules share it so that
+// all configuration errors have one format.
 package setting

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Day is 24 hours and Year 365 days: configuration knows no calendar.
+// Day and Year have fixed lengths, regardless of the calendar.
 const (
 	Day  = 24 * time.Hour
 	Year = 365 * Day
@@ -17,7 +17,7 @@ const (
 
 var errNotDuration = errors.New("not a duration")
 
-// durationUnits are what may be written, and the words people write instead.
+// durationUnits lists the valid units and their common misspellings.
 var durationUnits = []struct {
 	unit  string
 	scale time.Duration
@@ -63,8 +63,7 @@ func DurationWithin(text string, least, most time.Duration) (time.Duration, erro
 	return d, nil
 }
 
-// FormatDuration writes d as Duration reads it, in the largest unit below a
-// year that leaves no rest.
+// FormatDuration formats d in the largest unit, up to days, that divides it evenly.
 func FormatDuration(d time.Duration) string {
 	for _, u := range []int{4, 3, 2, 1, 0} {
 		if unit := durationUnits[u]; d != 0 && d%unit.scale == 0 {
@@ -77,7 +76,7 @@ func FormatDuration(d time.Duration) string {
 	return d.String()
 }
 
-// guessDuration knows "60 days", "2 weeks" and Go's "1h30m"; "" if in doubt.
+// guessDuration suggests valid syntax for "60 days", "2 weeks" or "1h30m", or returns "".
 func guessDuration(text string) string {
 	number, word := splitNumber(strings.TrimSpace(text))
 	word = strings.ToLower(strings.TrimSpace(word))
@@ -98,7 +97,7 @@ func guessDuration(text string) string {
 	return FormatDuration(d)
 }
 
-// splitNumber cuts text behind its leading digits.
+// splitNumber splits text after its leading digits.
 func splitNumber(text string) (number, rest string) {
 	i := 0
 	for i < len(text) && text[i] >= '0' && text[i] <= '9' {
@@ -107,7 +106,7 @@ func splitNumber(text string) (number, rest string) {
 	return text[:i], text[i:]
 }
 
-// scaled is number × scale, unless that is no number, zero or too large.
+// scaled returns number × scale, or false if it is invalid, zero or overflows.
 func scaled(number string, scale time.Duration) (time.Duration, bool) {
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n == 0 || n > math.MaxInt64/int64(scale) {

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// Place is where a setting was written: a line of a file, or an environment
-// variable (Line 0). The zero Place is nowhere: a default, or a key that was
-// not written at all.
+// Place is a setting's source: a line of a file, or an environment variable (Line 0). It
+// is zero for defaults and unset keys.
 type Place struct {
 	Name string // file as the user named it, or the environment variable
 	Line int    // from 1
@@ -29,11 +28,11 @@ type Problem struct {
 	Path  string // the setting, e.g. flows[4].window; "" for the file itself
 	Value string // quoted, or "" where there is none or it must not be shown
 	Why   string // what is wrong, and what is allowed
-	// Harmful: it is well written, and refused for what it would do.
+	// Harmful marks a well-formed value that is rejected as unsafe.
 	Harmful bool
 }
 
-// Error is one line: place, setting, value, reason; what is empty is left out.
+// Error joins the location, setting, value and reason, omitting empty parts.
 func (p Problem) Error() string {
 	parts := make([]string, 0, 4)
 	for _, s := range [...]string{p.At.String(), p.Path, p.Value, p.Why} {
@@ -44,8 +43,7 @@ func (p Problem) Error() string {
 	return strings.Join(parts, ": ")
 }
 
-// Problems is everything that is wrong with a configuration: a user mends all
-// of it before the next try, not one line per try.
+// Problems collects all errors of a configuration, so that users can fix them in one pass.
 type Problems []Problem
 
 // Error is one line per problem.
@@ -57,13 +55,12 @@ func (ps Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// WellWritten says that all of them are Harmful.
+// WellWritten reports whether every problem is Harmful rather than malformed.
 func (ps Problems) WellWritten() bool {
 	return !slices.ContainsFunc(ps, func(p Problem) bool { return !p.Harmful })
 }
 
-// Sorted orders the problems as a reader meets them: the file from top to
-// bottom, then the environment, then what was not written anywhere.
+// Sorted orders problems by file and line, then environment variables, then unset keys.
 func (ps Problems) Sorted() Problems {
 	slices.SortStableFunc(ps, func(a, b Problem) int {
 		return cmp.Or(

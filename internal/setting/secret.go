@@ -7,15 +7,14 @@ import (
 
 const hidden = "***"
 
-// Secret is a value that prints as *** whatever prints it. The text sits
-// behind a pointer: a printer that goes by reflection and meets it in an
-// unexported field, where no method is called, shows an address.
+// Secret is a value that always prints as ***. It holds a pointer so that reflection over
+// unexported fields, which bypasses methods, shows only an address.
 type Secret struct{ text *string }
 
 // NewSecret hides text.
 func NewSecret(text string) Secret { return Secret{&text} }
 
-// Reveal is the text itself, for the client that needs it and nobody else.
+// Reveal returns the secret. Call it only to authenticate.
 func (s Secret) Reveal() string {
 	if s.text == nil {
 		return ""
@@ -26,7 +25,7 @@ func (s Secret) Reveal() string {
 // Empty reports whether there is no secret.
 func (s Secret) Empty() bool { return s.Reveal() == "" }
 
-// String is *** or, where there is nothing to hide, "".
+// String returns ***, or "" for an empty secret.
 func (s Secret) String() string {
 	if s.Empty() {
 		return ""

@@ -38,7 +38,7 @@ func SizeWithin(text string, least, most int64) (int64, error) {
 	return n, nil
 }
 
-// FormatSize writes n as Size reads it, in the largest unit without a rest.
+// FormatSize formats n in the largest unit that divides it evenly.
 func FormatSize(n int64) string {
 	for _, u := range sizeUnits {
 		if n >= u.scale && n%u.scale == 0 {

@@ -18,7 +18,7 @@ const (
 	Nested // anything deeper than a list or map of scalars
 )
 
-// Written is a value as it was written, before anybody read it.
+// Written is an unparsed value and its source.
 type Written struct {
 	At    Place
 	Shape Shape
@@ -73,8 +73,7 @@ func (w Written) AsMap() (map[string]string, error) {
 	return w.Pairs, nil
 }
 
-// Quoted is the value for an error message: quoted, cut, "" where there is
-// nothing to show.
+// Quoted returns the value quoted and truncated for an error message, or "".
 func (w Written) Quoted() string {
 	switch w.Shape {
 	case Scalar:
@@ -92,7 +91,7 @@ func (w Written) Quoted() string {
 
 func quoted(text string) string { return strconv.Quote(cut(text)) }
 
-// cut keeps an error a line: 80 bytes of a value tell which one it is.
+// cut truncates text so that an error fits on one line.
 func cut(text string) string {
 	const most = 80
 	if len(text) <= most {
@@ -101,7 +100,7 @@ func cut(text string) string {
 	return text[:most] + "…"
 }
 
-// Plain is a value as JSON and YAML have it: a text, a list of texts or a map of them.
+// Plain returns a string, list or map for encoding as JSON or YAML.
 func Plain(shape Shape, text string, items []string, pairs map[string]string) any {
 	switch shape {
 	case List:

@@ -1,7 +1,6 @@
-// Package warm fills the hot tier from the ledger's live rows, for `dedup warm`.
+// Package warm refills the Redis cache from the ledger's live rows, for `dedup warm`.
 //
-// It walks the months by their pages, newest first, and holds one stretch of pages at a
-// time, so neither memory nor the age of a snapshot grows with the ledger. A row that is
-// added or updated meanwhile may be missed or met twice. Both are harmless: whoever
-// registers a key writes its fact.
+// It scans month partitions newest first, one page range at a time, so memory use and
+// snapshot age do not grow with the ledger. A concurrently written row may be missed or
+// read twice. Both are harmless, because registration writes its own cache entry.
 package warm

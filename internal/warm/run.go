@@ -11,8 +11,8 @@ import (
 
 const (
 	rowsPerPage   = 35 // roughly
-	maxPages      = 64 // of a stretch
-	perSecond     = 10 // stretches, where the rate allows
+	maxPages      = 64 // per page range
+	perSecond     = 10 // page ranges, if the rate allows
 	progressEvery = 5 * time.Second
 )
 
@@ -27,11 +27,11 @@ type Order struct {
 	From   Source
 	To     ledger.Rememberer
 	Scopes []string                         // ledger scopes; nil: all
-	Rate   int                              // facts a second, at least 1
+	Rate   int                              // cache entries per second, at least 1
 	Say    func(format string, args ...any) // progress, a line at a time
 }
 
-// Report counts what was sent to Redis, which keeps what it knows better.
+// Report counts the entries sent to Redis, which keeps any newer entry it has.
 type Report struct {
 	Facts       int `json:"facts"`
 	Uncommitted int `json:"uncommitted"` // rows left out: see ledger.Remembered
@@ -44,8 +44,8 @@ type run struct {
 	due, told   time.Time
 }
 
-// Run warms until all is done, ctx ends or a store fails; the error then says how far
-// it got. Running it again is harmless.
+// Run fills the cache until it is done, ctx ends or a store fails. The error includes the
+// progress made. Running it again is safe.
 func Run(ctx context.Context, o *Order) (*Report, error) {
 	months, err := o.From.LiveMonths(ctx, o.Scopes)
 	if err != nil {
@@ -64,7 +64,7 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 	return &r.report, nil
 }
 
-// month goes backwards: repeats are mostly of recent messages.
+// month scans backwards, because most duplicates are of recent messages.
 func (r *run) month(ctx context.Context, m ledger.Stretch) error {
 	step := int64(min(max(r.Rate/perSecond/rowsPerPage, 1), maxPages))
 	for to := m.To; to > 0; to -= step {
@@ -77,7 +77,8 @@ func (r *run) month(ctx context.Context, m ledger.Stretch) error {
 	return nil
 }
 
-// stretch waits before it reads, so that what was read is written at once.
+// stretch copies one page range. It throttles before reading, so entries are fresh when
+// written.
 func (r *run) stretch(ctx context.Context, in ledger.Stretch) error {
 	select {
 	case <-ctx.Done():

@@ -1,7 +1,5 @@
-// Package yamlfile takes a YAML file apart for those who read settings from it:
-// the configuration and the tokens.
+// Package yamlfile parses the YAML of the configuration and token files.
 //
-// It looks at the nodes of the document and not at a decoded structure, because
-// only nodes have lines, show a key that is written twice, and let every fault be
-// reported at once.
+// It works on YAML nodes instead of decoding into structs, to keep line numbers, detect
+// duplicate keys and report all problems together.
 package yamlfile

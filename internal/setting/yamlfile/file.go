@@ -14,14 +14,14 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// File is a file by its name, with everything wrong in it.
+// File collects the problems of one file.
 type File struct {
 	Name     string
 	Problems setting.Problems
 }
 
-// Read reads a whole file of at most so many bytes. The error does not repeat the
-// file's name: it stands in front of every problem.
+// Read reads a whole file up to a size limit. Errors omit the file name, which every
+// problem already starts with.
 func Read(name string, most int64) ([]byte, error) {
 	r, err := os.Open(name)
 	if err != nil {
@@ -48,8 +48,8 @@ func (f *File) Report(n *yaml.Node, path, why string) {
 	f.Problems = append(f.Problems, setting.Problem{At: f.Place(n), Path: path, Why: why})
 }
 
-// Top is the one document of the text; nil where there is none, or more is wrong,
-// which is reported.
+// Top returns the root of the single document in text. It returns nil if text is empty, or
+// after reporting that it is invalid.
 func (f *File) Top(text []byte) *yaml.Node {
 	var root, second yaml.Node
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
@@ -80,8 +80,7 @@ type Pair struct {
 	Value *yaml.Node
 }
 
-// Pairs are the keys of a mapping; one that is written twice is reported and
-// given once.
+// Pairs returns a mapping's entries. Duplicate keys are reported and skipped.
 func (f *File) Pairs(n *yaml.Node, path string) []Pair {
 	var all []Pair
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -98,7 +97,7 @@ func (f *File) Pairs(n *yaml.Node, path string) []Pair {
 	return all
 }
 
-// Written is a value as it was written.
+// Written returns the node's unparsed value.
 func (f *File) Written(n *yaml.Node) setting.Written {
 	w := setting.Written{At: f.Place(n), Shape: setting.Nested}
 	switch n.Kind { //nolint:exhaustive // a document and an alias are never met here
@@ -130,11 +129,10 @@ func (f *File) Written(n *yaml.Node) setting.Written {
 	return w
 }
 
-// Place is where a node stands.
+// Place returns the node's file and line.
 func (f *File) Place(n *yaml.Node) setting.Place { return setting.Place{Name: f.Name, Line: n.Line} }
 
-// Resolved follows an alias. That cannot run in circles: what is read is never
-// deeper than a list in a mapping of a list, whatever an alias points at.
+// Resolved follows an alias. Cycles are harmless because callers read to a fixed depth.
 func Resolved(n *yaml.Node) *yaml.Node {
 	if n.Kind == yaml.AliasNode && n.Alias != nil {
 		return n.Alias
@@ -145,7 +143,7 @@ func Resolved(n *yaml.Node) *yaml.Node {
 // IsNull reports whether nothing was written.
 func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
 
-// Join is the path of what is called name below path.
+// Join appends name to a dotted path.
 func Join(path, name string) string {
 	if path == "" {
 		return name
