@@ -21,7 +21,7 @@ type Ledger interface {
 	Standings(ctx context.Context) ([]ledger.Standing, error)
 	// Settle returns ledger.ErrClaimLost if a fencing token has changed.
 	Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error
-	Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
+	Orphans(ctx context.Context, id ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
 }
 
 // Stores holds the Kafka and PostgreSQL clients.
@@ -98,20 +98,22 @@ type plan struct {
 	note    string
 }
 
-func (p *plan) say(of ledger.Standing, text string, args ...any) {
-	p.acts = append(p.acts, Act{Partition: placeOf(of), Text: fmt.Sprintf(text, args...)})
+func (p *plan) report(state ledger.Standing, text string, args ...any) {
+	p.acts = append(p.acts, Act{Partition: partitionName(state), Text: fmt.Sprintf(text, args...)})
 }
 
-func placeOf(s ledger.Standing) string { return fmt.Sprintf("%s/%d", s.Topic, s.Partition.Partition) }
+func partitionName(s ledger.Standing) string {
+	return fmt.Sprintf("%s/%d", s.Topic, s.Partition.Partition)
+}
 
-// tries limits the attempts when a session claims the partition concurrently, which it
+// maxAttempts limits the attempts when a session claims the partition concurrently, which it
 // does every 10 seconds for a blocked one.
-const tries = 3
+const maxAttempts = 3
 
-// carryOut builds a plan and applies it, planning again if a fencing token changed.
-func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(context.Context) (*plan, error)) (*Report, error) {
+// apply builds a plan and applies it, planning again if a fencing token changed.
+func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func(context.Context) (*plan, error)) (*Report, error) {
 	for try := 1; ; try++ {
-		p, err := look(ctx)
+		p, err := buildPlan(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -121,7 +123,7 @@ func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(c
 		}
 		err = s.Ledger.Settle(ctx, ledger.Action{Actor: o.Actor, Kind: kind, Place: p.place, Reason: o.Reason, Detail: p.detail}, p.changes)
 		switch {
-		case errors.Is(err, ledger.ErrClaimLost) && try < tries:
+		case errors.Is(err, ledger.ErrClaimLost) && try < maxAttempts:
 			continue
 		case errors.Is(err, ledger.ErrClaimLost):
 			return nil, fmt.Errorf("%s: a filter keeps claiming the partition: stop the group's filters, or try again", p.place)
@@ -133,27 +135,27 @@ func (s *Stores) carryOut(ctx context.Context, kind string, o Order, look func(c
 }
 
 // refuse returns an error prefixed with the partition.
-func refuse(of ledger.Standing, text string, args ...any) error {
-	return fmt.Errorf("%s: %s", placeOf(of), fmt.Sprintf(text, args...))
+func refuse(state ledger.Standing, text string, args ...any) error {
+	return fmt.Errorf("%s: %s", partitionName(state), fmt.Sprintf(text, args...))
 }
 
 func (s *Stores) admin() *kadm.Client { return kadm.NewClient(s.Client) }
 
 // orphans lists the messages registered within gap. A gap that starts at or after the
 // decided offset has none.
-func (s *Stores) orphans(ctx context.Context, of ledger.Standing, gap ledger.Range) ([]Orphan, error) {
-	if !gap.From.Less(of.D) {
+func (s *Stores) orphans(ctx context.Context, state ledger.Standing, gap ledger.Range) ([]Orphan, error) {
+	if !gap.From.Less(state.D) {
 		return nil, nil
 	}
-	rows, err := s.Ledger.Orphans(ctx, of.Partition, gap)
+	rows, err := s.Ledger.Orphans(ctx, state.Partition, gap)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", placeOf(of), err)
+		return nil, fmt.Errorf("%s: %w", partitionName(state), err)
 	}
 	names, err := s.topicNames(ctx)
 	if err != nil {
 		return nil, err
 	}
-	names[of.Partition.Topic] = of.Topic
+	names[state.Partition.Topic] = state.Topic
 	place := func(o ledger.Origin) string {
 		name := names[o.Topic]
 		if name == "" {

@@ -11,7 +11,7 @@ import (
 // be empty. If the filter wrote that group's offset, the ledger's committed offset
 // advances to it, which shortens the new group's recovery.
 func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, error) {
-	return s.carryOut(ctx, "adopt", o, func(ctx context.Context) (*plan, error) {
+	return s.apply(ctx, "adopt", o, func(ctx context.Context) (*plan, error) {
 		id, err := s.topicID(ctx, topic)
 		if err != nil {
 			return nil, err
@@ -23,17 +23,17 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 		p := &plan{place: topic}
 		from := map[string]int{}
 		rows := 0
-		for _, of := range all {
-			if of.Partition.Topic != id {
+		for _, state := range all {
+			if state.Partition.Topic != id {
 				continue
 			}
-			of.Topic = topic
+			state.Topic = topic
 			rows++
-			if of.Group == s.Group {
+			if state.Group == s.Group {
 				continue
 			}
-			from[of.Group]++
-			c, err := s.adopt(ctx, p, of)
+			from[state.Group]++
+			c, err := s.adopt(ctx, p, state)
 			if err != nil {
 				return nil, err
 			}
@@ -50,24 +50,24 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 	})
 }
 
-func (s *Stores) adopt(ctx context.Context, p *plan, of ledger.Standing) (ledger.Change, error) {
-	c := ledger.Change{Partition: of.Partition, Claim: of.Claim, Group: s.Group}
-	n, err := s.members(ctx, of.Group)
+func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.Standing) (ledger.Change, error) {
+	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, Group: s.Group}
+	n, err := s.members(ctx, state.Group)
 	if err != nil {
 		return c, err
 	}
 	if n > 0 {
-		return c, refuse(of, "group %q has %d members: stop every filter of that group (a killed one stays a member until kafka.session_timeout), then try again", of.Group, n)
+		return c, refuse(state, "group %q has %d members: stop every filter of that group (a killed one stays a member until kafka.session_timeout), then try again", state.Group, n)
 	}
-	g, err := s.offset(ctx, of.Group, of)
+	g, err := s.offset(ctx, state.Group, state)
 	switch {
 	case err != nil:
 		return c, err
-	case g.behind(of):
-		return c, refuse(of, "PostgreSQL lost records that group %q committed up to offset %d: start a filter with that group to recover them from the outputs, then try again", of.Group, g.at.Offset)
-	case g.ours && of.W.Less(g.at):
+	case g.ledgerLostCommits(state):
+		return c, refuse(state, "PostgreSQL lost records that group %q committed up to offset %d: start a filter with that group to recover them from the outputs, then try again", state.Group, g.at.Offset)
+	case g.ours && state.W.Less(g.at):
 		c.To = &g.at
 	}
-	p.say(of, "filtered by group %q from now on, not %q; resumes after its last committed output", s.Group, of.Group)
+	p.report(state, "filtered by group %q from now on, not %q; resumes after its last committed output", s.Group, state.Group)
 	return c, nil
 }

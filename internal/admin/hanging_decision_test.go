@@ -73,18 +73,18 @@ func TestOursAreTheGroupsOwnIDs(t *testing.T) {
 	for id, is := range map[string]bool{
 		"dedup-0-1": true, "dedup-12-0": true, "dedup-x-1": false, "dedup-0": false, "dedup-0-": false, "other-0-1": false, "dedup-b-0-1": false, "": false,
 	} {
-		require.Equal(t, is, ours("dedup", id), id)
+		require.Equal(t, is, belongsToGroup("dedup", id), id)
 	}
 }
 
 func TestOnlyWhatItsCoordinatorHasDoneWithHangs(t *testing.T) {
 	t.Parallel()
-	lost, alive, gone := openAt{"clean", 0, 1, 30, 522}, openAt{"clean", 1, 2, 8, 90}, openAt{"clean", 2, 1, 30, 7}
+	lost, alive, gone := openTransaction{"clean", 0, 1, 30, 522}, openTransaction{"clean", 1, 2, 8, 90}, openTransaction{"clean", 2, 1, 30, 7}
 	ids := map[int64]string{1: "dedup-0-0", 2: "dedup-0-1"}
-	told := kadm.DescribedTransactions{
+	described := kadm.DescribedTransactions{
 		"dedup-0-0": {TxnID: "dedup-0-0", ProducerID: 1, ProducerEpoch: 32, State: "Empty"},
 		"dedup-0-1": {TxnID: "dedup-0-1", ProducerID: 2, ProducerEpoch: 8, State: "Ongoing", Topics: kadm.TopicsSet{"clean": {1: {}}}},
 	}
-	all := hangs(map[openAt]int32{lost: 12, alive: 14, gone: 12}, map[openAt]int32{lost: 12, alive: 14}, ids, told)
+	all := hangs(map[openTransaction]int32{lost: 12, alive: 14, gone: 12}, map[openTransaction]int32{lost: 12, alive: 14}, ids, described)
 	require.Equal(t, []Transaction{{ID: "dedup-0-0", Producer: 1, Epoch: 30, Places: []OpenPartition{{Topic: "clean", From: 522, coordinator: 12}}}}, all)
 }

@@ -66,25 +66,25 @@ func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 	if err != nil {
 		return nil, err
 	}
-	places, err := f.places(ctx)
+	partitions, err := f.partitions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	open, err := f.open(ctx, places, ids)
+	open, err := f.open(ctx, partitions, ids)
 	if err != nil || len(open) == 0 {
 		return nil, err
 	}
-	told, err := f.adm.DescribeTransactions(ctx, slices.Sorted(maps.Values(ids))...)
+	described, err := f.adm.DescribeTransactions(ctx, slices.Sorted(maps.Values(ids))...)
 	if err != nil {
 		return nil, fmt.Errorf("describing the transactions of group %s: %w", o.Group, err)
 	}
 	// Check again: a transaction that was merely finishing has its markers by the time the
 	// coordinator reports it complete.
-	again, err := f.open(ctx, places, ids)
+	again, err := f.open(ctx, partitions, ids)
 	if err != nil {
 		return nil, err
 	}
-	return f.decide(ctx, hangs(open, again, ids, told))
+	return f.decide(ctx, hangs(open, again, ids, described))
 }
 
 // ids are the transactional ids of the group by producer id.
@@ -95,23 +95,23 @@ func (f *finder) ids(ctx context.Context) (map[int64]string, error) {
 	}
 	ids := map[int64]string{}
 	for _, t := range all {
-		if ours(f.o.Group, t.TxnID) {
+		if belongsToGroup(f.o.Group, t.TxnID) {
 			ids[t.ProducerID] = t.TxnID
 		}
 	}
 	return ids, nil
 }
 
-// ours reports whether id has the form <group>-<slot>-<session>.
-func ours(group, id string) bool {
+// belongsToGroup reports whether id has the form <group>-<slot>-<session>.
+func belongsToGroup(group, id string) bool {
 	slot, i, ok := strings.Cut(strings.TrimPrefix(id, group+"-"), "-")
 	return ok && strings.HasPrefix(id, group+"-") && number(slot) && number(i)
 }
 
 func number(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// places returns all non-internal partitions and the one with the group's offsets.
-func (f *finder) places(ctx context.Context) (kadm.TopicsSet, error) {
+// partitions returns all non-internal partitions and the one with the group's offsets.
+func (f *finder) partitions(ctx context.Context) (kadm.TopicsSet, error) {
 	all, err := f.adm.ListTopicsWithInternal(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("listing topics: %w", err)
@@ -128,8 +128,8 @@ func (f *finder) places(ctx context.Context) (kadm.TopicsSet, error) {
 	return set, nil
 }
 
-// openAt identifies a producer's open transaction on one partition.
-type openAt struct {
+// openTransaction identifies a producer's open transaction on one partition.
+type openTransaction struct {
 	topic     string
 	partition int32
 	producer  int64
@@ -138,21 +138,21 @@ type openAt struct {
 }
 
 // open maps the producers' open transactions to their coordinator epochs.
-func (f *finder) open(ctx context.Context, places kadm.TopicsSet, ids map[int64]string) (map[openAt]int32, error) {
-	told, err := f.adm.DescribeProducers(ctx, places)
+func (f *finder) open(ctx context.Context, partitions kadm.TopicsSet, ids map[int64]string) (map[openTransaction]int32, error) {
+	described, err := f.adm.DescribeProducers(ctx, partitions)
 	if err != nil {
-		return nil, fmt.Errorf("describing the producers of %d topics: %w", len(places), err)
+		return nil, fmt.Errorf("describing the producers of %d topics: %w", len(partitions), err)
 	}
-	open := map[openAt]int32{}
+	open := map[openTransaction]int32{}
 	var errs []error
-	for _, t := range told {
+	for _, t := range described {
 		for _, p := range t.Partitions {
 			if p.Err != nil {
 				errs = append(errs, fmt.Errorf("describing the producers of %s/%d: %w", p.Topic, p.Partition, p.Err))
 			}
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 && ids[a.ProducerID] != "" {
-					open[openAt{p.Topic, p.Partition, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset}] = a.CoordinatorEpoch
+					open[openTransaction{p.Topic, p.Partition, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset}] = a.CoordinatorEpoch
 				}
 			}
 		}
@@ -161,7 +161,7 @@ func (f *finder) open(ctx context.Context, places kadm.TopicsSet, ids map[int64]
 }
 
 // hangs returns the transactions open in both snapshots but unknown to their coordinator.
-func hangs(open, again map[openAt]int32, ids map[int64]string, told kadm.DescribedTransactions) []Transaction {
+func hangs(open, again map[openTransaction]int32, ids map[int64]string, described kadm.DescribedTransactions) []Transaction {
 	type key struct {
 		producer int64
 		epoch    int16
@@ -169,7 +169,7 @@ func hangs(open, again map[openAt]int32, ids map[int64]string, told kadm.Describ
 	found := map[key]*Transaction{}
 	for at := range open {
 		coordinator, still := again[at]
-		t := told[ids[at.producer]]
+		t := described[ids[at.producer]]
 		if !still || t.Err != nil || t.ProducerID != at.producer || t.Topics.Lookup(at.topic, at.partition) {
 			continue
 		}

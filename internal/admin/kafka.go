@@ -71,13 +71,13 @@ type groupOffset struct {
 
 // offset fetches the group's offset with RequireStable (KIP-447). It fails if an open
 // transaction could still change it.
-func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (g groupOffset, err error) {
+func (s *Stores) offset(ctx context.Context, group string, state ledger.Standing) (g groupOffset, err error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable = true
 	rg := kmsg.NewOffsetFetchRequestGroup()
 	rg.Group = group
 	rt := kmsg.NewOffsetFetchRequestGroupTopic()
-	rt.Topic, rt.TopicID, rt.Partitions = of.Topic, of.Partition.Topic, []int32{of.Partition.Partition}
+	rt.Topic, rt.TopicID, rt.Partitions = state.Topic, state.Partition.Topic, []int32{state.Partition.Partition}
 	rg.Topics = append(rg.Topics, rt)
 	req.Groups = append(req.Groups, rg)
 	resp, err := req.RequestWith(ctx, s.Client)
@@ -95,24 +95,24 @@ func (s *Stores) offset(ctx context.Context, group string, of ledger.Standing) (
 	}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {
-			if p.Partition != of.Partition.Partition {
+			if p.Partition != state.Partition.Partition {
 				continue
 			}
 			err := kerr.ErrorForCode(p.ErrorCode)
 			if errors.Is(err, kerr.UnstableOffsetCommit) {
-				return g, refuse(of, "a transaction of the filter is open on its offset: try again when it ends, within kafka.transaction_timeout")
+				return g, refuse(state, "a transaction of the filter is open on its offset: try again when it ends, within kafka.transaction_timeout")
 			}
 			if err != nil {
 				return g, fmt.Errorf("reading the offset of group %s: %w", group, err)
 			}
-			return s.judge(of, p.Offset, p.LeaderEpoch, p.Metadata), nil
+			return s.classifyOffset(state, p.Offset, p.LeaderEpoch, p.Metadata), nil
 		}
 	}
 	return g, nil
 }
 
-// judge uses the commit marker to decide whether the filter wrote the offset.
-func (s *Stores) judge(of ledger.Standing, offset int64, epoch int32, metadata *string) groupOffset {
+// classifyOffset uses the commit marker to decide whether the filter wrote the offset.
+func (s *Stores) classifyOffset(state ledger.Standing, offset int64, epoch int32, metadata *string) groupOffset {
 	if offset < 0 {
 		return groupOffset{}
 	}
@@ -120,21 +120,21 @@ func (s *Stores) judge(of ledger.Standing, offset int64, epoch int32, metadata *
 	if metadata == nil {
 		return g
 	}
-	g.seq, g.ours = topics.Exact(s.Ledger.ID(), of.Partition.Topic, offset, epoch, *metadata)
+	g.seq, g.ours = topics.Exact(s.Ledger.ID(), state.Partition.Topic, offset, epoch, *metadata)
 	return g
 }
 
-// behind reports whether the group's offset shows that PostgreSQL lost commits.
-func (g groupOffset) behind(of ledger.Standing) bool {
-	return g.ours && (of.D.Less(g.at) || of.Seq < g.seq)
+// ledgerLostCommits reports whether the group's offset shows that PostgreSQL lost commits.
+func (g groupOffset) ledgerLostCommits(state ledger.Standing) bool {
+	return g.ours && (state.D.Less(g.at) || state.Seq < g.seq)
 }
 
 // bounds returns a raw partition's log start and end offsets.
-func (s *Stores) bounds(ctx context.Context, of ledger.Standing) (start, end kadm.ListedOffset, err error) {
-	return s.listed(ctx, of.Topic, of.Partition.Partition)
+func (s *Stores) bounds(ctx context.Context, state ledger.Standing) (start, end kadm.ListedOffset, err error) {
+	return s.logBounds(ctx, state.Topic, state.Partition.Partition)
 }
 
-func (s *Stores) listed(ctx context.Context, topic string, partition int32) (start, end kadm.ListedOffset, err error) {
+func (s *Stores) logBounds(ctx context.Context, topic string, partition int32) (start, end kadm.ListedOffset, err error) {
 	starts, err := s.admin().ListStartOffsets(ctx, topic)
 	if err != nil {
 		return start, end, fmt.Errorf("listing log starts of %s: %w", topic, err)
@@ -153,7 +153,7 @@ func (s *Stores) listed(ctx context.Context, topic string, partition int32) (sta
 
 // resolve pairs an offset with the leader epoch of the preceding record. With the current
 // epoch, later records of an older epoch would sort below the position and be skipped.
-func (s *Stores) resolve(ctx context.Context, of ledger.Standing, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
+func (s *Stores) resolve(ctx context.Context, state ledger.Standing, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
 	at := ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}
 	if start.Offset == end.Offset {
 		return at, nil
@@ -161,14 +161,14 @@ func (s *Stores) resolve(ctx context.Context, of ledger.Standing, offset int64, 
 	before := max(offset-1, start.Offset)
 	for e := at.Epoch; e >= 0; {
 		var req kadm.OffsetForLeaderEpochRequest
-		req.Add(of.Topic, of.Partition.Partition, e)
+		req.Add(state.Topic, state.Partition.Partition, e)
 		rs, err := s.admin().OffsetForLeaderEpoch(ctx, req)
-		r := rs[of.Topic][of.Partition.Partition]
+		r := rs[state.Topic][state.Partition.Partition]
 		if err == nil {
 			err = r.Err
 		}
 		if err != nil {
-			return at, fmt.Errorf("reading the leader epochs of %s: %w", placeOf(of), err)
+			return at, fmt.Errorf("reading the leader epochs of %s: %w", partitionName(state), err)
 		}
 		if r.LeaderEpoch < 0 || r.EndOffset <= before {
 			break // the preceding record belongs to at.Epoch

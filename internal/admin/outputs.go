@@ -14,38 +14,38 @@ import (
 	"dedupledger/topics"
 )
 
-// told summarizes a raw partition's outputs after the ledger's committed offset.
-type told struct {
+// outputScan summarizes a raw partition's outputs after the ledger's committed offset.
+type outputScan struct {
 	found   bool
 	highest int64           // offset of the last raw record that has an output
 	first   ledger.Position // after the last NEW (only NEW proves topic ID and epoch), or W
 	gone    string          // describes outputs deleted by retention
 }
 
-// silence exceeds the default transaction timeout.
-const silence = 2 * time.Minute
+// readTimeout exceeds the default transaction timeout.
+const readTimeout = 2 * time.Minute
 
-// errSilent says that outputs could not be read to their end.
-var errSilent = errors.New("timed out reading an output topic to its end; check for an open transaction with: dedup topics hanging")
+// errReadTimeout says that outputs could not be read to their end.
+var errReadTimeout = errors.New("timed out reading an output topic to its end; check for an open transaction with: dedup topics hanging")
 
-// outputPlace identifies an output partition.
-type outputPlace struct {
+// outputPartition identifies an output partition.
+type outputPartition struct {
 	topic     string
 	partition int32
 }
 
-// read scans the outputs written after the committed offset, up to the current high
+// scanOutputs scans the outputs written after the committed offset, up to the current high
 // watermarks. It uses read_committed, so it waits for open transactions.
-func (s *Stores) read(ctx context.Context, of ledger.Standing) (told, error) {
-	t := told{first: of.W}
-	targets := map[outputPlace]int64{}
+func (s *Stores) scanOutputs(ctx context.Context, state ledger.Standing) (outputScan, error) {
+	t := outputScan{first: state.W}
+	targets := map[outputPartition]int64{}
 	from := map[string]map[int32]kgo.Offset{}
-	for topic, ends := range of.Outputs {
+	for topic, ends := range state.Outputs {
 		for _, n := range slices.Sorted(maps.Keys(ends)) {
-			if n < 0 || topic == of.Topic {
+			if n < 0 || topic == state.Topic {
 				continue
 			}
-			start, end, err := s.listed(ctx, topic, n)
+			start, end, err := s.logBounds(ctx, topic, n)
 			if err != nil {
 				return t, err
 			}
@@ -58,7 +58,7 @@ func (s *Stores) read(ctx context.Context, of ledger.Standing) (told, error) {
 				return t, nil
 			}
 			if at < end.Offset {
-				targets[outputPlace{topic, n}] = end.Offset
+				targets[outputPartition{topic, n}] = end.Offset
 				if from[topic] == nil {
 					from[topic] = map[int32]kgo.Offset{}
 				}
@@ -69,10 +69,10 @@ func (s *Stores) read(ctx context.Context, of ledger.Standing) (told, error) {
 	if len(targets) == 0 {
 		return t, nil
 	}
-	return t, s.readTo(ctx, of, from, targets, &t)
+	return t, s.readTo(ctx, state, from, targets, &t)
 }
 
-func (s *Stores) readTo(ctx context.Context, of ledger.Standing, from map[string]map[int32]kgo.Offset, targets map[outputPlace]int64, t *told) error {
+func (s *Stores) readTo(ctx context.Context, state ledger.Standing, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, t *outputScan) error {
 	cl, err := kgo.NewClient(append(slices.Clone(s.Kafka),
 		kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
@@ -81,12 +81,12 @@ func (s *Stores) readTo(ctx context.Context, of ledger.Standing, from map[string
 	}
 	defer cl.Close()
 	for len(targets) > 0 {
-		waiting, cancel := context.WithTimeoutCause(ctx, silence, errSilent)
+		waiting, cancel := context.WithTimeoutCause(ctx, readTimeout, errReadTimeout)
 		fs := cl.PollRecords(waiting, 2000)
 		quiet := waiting.Err() != nil
 		cancel()
 		if quiet && fs.NumRecords() == 0 {
-			return errors.Join(ctx.Err(), errSilent)
+			return errors.Join(ctx.Err(), errReadTimeout)
 		}
 		for _, e := range fs.Errors() {
 			if !errors.Is(e.Err, context.DeadlineExceeded) {
@@ -94,13 +94,13 @@ func (s *Stores) readTo(ctx context.Context, of ledger.Standing, from map[string
 			}
 		}
 		fs.EachRecord(func(rec *kgo.Record) {
-			w := outputPlace{rec.Topic, rec.Partition}
+			w := outputPartition{rec.Topic, rec.Partition}
 			end, wanted := targets[w]
 			if !wanted {
 				return
 			}
 			if rec.Offset < end && !rec.Attrs.IsControl() {
-				t.take(of, rec)
+				t.add(state, rec)
 			}
 			if rec.Offset >= end-1 {
 				delete(targets, w)
@@ -110,17 +110,17 @@ func (s *Stores) readTo(ctx context.Context, of ledger.Standing, from map[string
 	return nil
 }
 
-func (t *told) take(of ledger.Standing, rec *kgo.Record) {
+func (t *outputScan) add(state ledger.Standing, rec *kgo.Record) {
 	o, err := topics.ReadOutput(rec)
-	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != of.Partition.Partition ||
-		!o.Origin.In(of.Topic, of.Partition.Topic) || o.Origin.Offset < of.W.Offset {
+	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != state.Partition.Partition ||
+		!o.Origin.In(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.W.Offset {
 		return
 	}
 	t.found, t.highest = true, max(t.highest, o.Origin.Offset)
 	if o.Verdict != ledger.New {
 		return
 	}
-	if epoch, ok := o.Epoch(of.Partition.Topic, of.W.Epoch, of.D.Epoch); ok {
+	if epoch, ok := o.Epoch(state.Partition.Topic, state.W.Epoch, state.D.Epoch); ok {
 		t.first = t.first.Max(ledger.Position{Epoch: epoch, Offset: o.Origin.Offset + 1})
 	}
 }

@@ -23,7 +23,7 @@ type Terms struct {
 // all. It stores where recovery starts and what is assumed committed. The filter resumes
 // within 10 seconds, or at its next start.
 func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
-	return s.carryOut(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
+	return s.apply(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
 		all, err := s.Ledger.Standings(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("reading partition positions: %w", err)
@@ -40,19 +40,19 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 			p.place = fmt.Sprintf("%s/%d", topic, partition)
 		}
 		rows := 0
-		for _, of := range all {
-			if name, there := names[of.Partition.Topic]; !there || topic != "" && name != topic || partition >= 0 && of.Partition.Partition != partition {
+		for _, state := range all {
+			if name, there := names[state.Partition.Topic]; !there || topic != "" && name != topic || partition >= 0 && state.Partition.Partition != partition {
 				continue
 			}
 			rows++
-			if of.Held == "" {
+			if state.Held == "" {
 				continue
 			}
-			if of.Held != heldOutputsGone {
-				p.say(of, "blocked with reason %q, which repair does not handle: %s", of.Held, of.HeldWhy)
+			if state.Held != heldOutputsGone {
+				p.report(state, "blocked with reason %q, which repair does not handle: %s", state.Held, state.HeldWhy)
 				continue
 			}
-			if err := s.repair(ctx, p, of, o, t); err != nil {
+			if err := s.repair(ctx, p, state, o, t); err != nil {
 				return nil, err
 			}
 		}
@@ -66,70 +66,70 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 	})
 }
 
-func (s *Stores) repair(ctx context.Context, p *plan, of ledger.Standing, o Order, t Terms) error {
-	if of.Group != s.Group {
-		return refuse(of, "it is filtered by group %q, not %q (kafka.group): use that group's configuration", of.Group, s.Group)
+func (s *Stores) repair(ctx context.Context, p *plan, state ledger.Standing, o Order, t Terms) error {
+	if state.Group != s.Group {
+		return refuse(state, "it is filtered by group %q, not %q (kafka.group): use that group's configuration", state.Group, s.Group)
 	}
-	g, err := s.offset(ctx, of.Group, of)
+	g, err := s.offset(ctx, state.Group, state)
 	if err != nil {
 		return err
 	}
-	start, _, err := s.bounds(ctx, of)
+	start, _, err := s.bounds(ctx, state)
 	if err != nil {
 		return err
 	}
-	outs, err := s.leftOver(ctx, of)
+	outs, err := s.recoveryOffsets(ctx, state)
 	if err != nil {
 		return err
 	}
-	c := ledger.Change{Partition: of.Partition, Claim: of.Claim, Held: true, Outputs: outs}
+	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, Held: true, Outputs: outs}
 	need := ""
 	switch {
 	case g.ours && t.Assume == AssumeAborted:
-		return refuse(of, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
+		return refuse(state, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
 	case g.ours:
 		if !t.AcceptGap {
 			need = fmt.Sprintf("records %d..%d are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
-				of.W.Offset, g.at.Offset-1, of.HeldWhy)
+				state.W.Offset, g.at.Offset-1, state.HeldWhy)
 		}
-		p.say(of, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
+		p.report(state, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
 	case t.Assume == AssumeCommitted:
-		c.To = &of.D
-		p.say(of, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", of.D.Offset, of.D.Offset)
-	case t.Assume == AssumeAborted && start.Offset > of.W.Offset && !t.AcceptGap:
-		need = fmt.Sprintf("records %d..%d were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", of.W.Offset, start.Offset-1)
+		c.To = &state.D
+		p.report(state, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", state.D.Offset, state.D.Offset)
+	case t.Assume == AssumeAborted && start.Offset > state.W.Offset && !t.AcceptGap:
+		need = fmt.Sprintf("records %d..%d were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", state.W.Offset, start.Offset-1)
 	case t.Assume == AssumeAborted:
-		p.say(of, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", of.W.Offset)
+		p.report(state, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", state.W.Offset)
 	default:
 		need = fmt.Sprintf("cannot tell whether records %d..%d have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed)",
-			of.W.Offset, of.D.Offset-1, of.HeldWhy)
+			state.W.Offset, state.D.Offset-1, state.HeldWhy)
 	}
 	switch {
 	case need == "":
 		p.changes = append(p.changes, c)
 	case o.DryRun:
-		p.say(of, "%s", need)
+		p.report(state, "%s", need)
 	default:
-		return refuse(of, "%s", need)
+		return refuse(state, "%s", need)
 	}
 	return nil
 }
 
-// leftOver returns the output offsets to recover from: the stored ones, or the log start
+// recoveryOffsets returns the output offsets to recover from: the stored ones, or the log start
 // if that is later. It sets OutputsTaken so that missing outputs are not recorded as a
 // gap.
-func (s *Stores) leftOver(ctx context.Context, of ledger.Standing) (ledger.Outputs, error) {
+func (s *Stores) recoveryOffsets(ctx context.Context, state ledger.Standing) (ledger.Outputs, error) {
 	outs := ledger.Outputs{}
-	for topic, ends := range of.Outputs {
+	for topic, ends := range state.Outputs {
 		outs[topic] = maps.Clone(ends)
 	}
-	layout, err := topics.Check(ctx, s.admin(), s.Router, of.Topic)
+	layout, err := topics.Check(ctx, s.admin(), s.Router, state.Topic)
 	if layout == nil {
-		return nil, fmt.Errorf("%s: finding its output topics: %w", placeOf(of), err)
+		return nil, fmt.Errorf("%s: finding its output topics: %w", partitionName(state), err)
 	}
-	route, err := s.Router.Route(of.Topic)
+	route, err := s.Router.Route(state.Topic)
 	if err != nil {
-		return nil, fmt.Errorf("%s: finding its output topics: %w", placeOf(of), err)
+		return nil, fmt.Errorf("%s: finding its output topics: %w", partitionName(state), err)
 	}
 	for _, topic := range layout.Outputs(route) {
 		starts, err := s.admin().ListStartOffsets(ctx, topic)
@@ -148,9 +148,9 @@ func (s *Stores) leftOver(ctx context.Context, of ledger.Standing) (ledger.Outpu
 			}
 		}
 	}
-	if outs[of.Topic] == nil {
-		outs[of.Topic] = map[int32]int64{}
+	if outs[state.Topic] == nil {
+		outs[state.Topic] = map[int32]int64{}
 	}
-	outs[of.Topic][ledger.OutputsTaken] = 1
+	outs[state.Topic][ledger.OutputsTaken] = 1
 	return outs, nil
 }

@@ -21,7 +21,7 @@ const (
 // Retire closes the positions of a deleted topic. Messages registered from it without an
 // output become orphans, whose next copy is NEW.
 func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Assumption) (*Report, error) {
-	return s.carryOut(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
+	return s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
 		names, err := s.topicNames(ctx)
 		if err != nil {
 			return nil, err
@@ -35,18 +35,18 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 		}
 		p := &plan{place: topic + "@" + id.String(), detail: map[string]any{}}
 		rows, orphans := 0, []Orphan{}
-		for _, of := range all {
-			if of.Partition.Topic != id {
+		for _, state := range all {
+			if state.Partition.Topic != id {
 				continue
 			}
-			if of.Topic != topic {
-				return nil, fmt.Errorf("topic id %s was %s, not %s", id, of.Topic, topic)
+			if state.Topic != topic {
+				return nil, fmt.Errorf("topic id %s was %s, not %s", id, state.Topic, topic)
 			}
 			rows++
-			if of.Retired {
+			if state.Retired {
 				continue
 			}
-			if err := s.retire(ctx, p, of, assume, slices.Contains(slices.Collect(maps.Values(names)), topic)); err != nil {
+			if err := s.retire(ctx, p, state, assume, slices.Contains(slices.Collect(maps.Values(names)), topic)); err != nil {
 				return nil, err
 			}
 			orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
@@ -62,29 +62,29 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 	})
 }
 
-func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume Assumption, again bool) error {
-	c := ledger.Change{Partition: of.Partition, Claim: of.Claim, To: &of.D, Retire: true}
-	if of.W == of.D {
-		p.say(of, "retired: everything decided, up to %d, is committed", of.W.Offset)
+func (s *Stores) retire(ctx context.Context, p *plan, state ledger.Standing, assume Assumption, recreated bool) error {
+	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &state.D, Retire: true}
+	if state.W == state.D {
+		p.report(state, "retired: everything decided, up to %d, is committed", state.W.Offset)
 		p.changes = append(p.changes, c)
 		return nil
 	}
-	end, err := s.committedEnd(ctx, of, assume, again)
+	end, err := s.committedEnd(ctx, state, assume, recreated)
 	if err != nil {
 		return err
 	}
-	gap := ledger.Range{From: end, To: of.D}
+	gap := ledger.Range{From: end, To: state.D}
 	if !gap.From.Less(gap.To) {
-		p.say(of, "retired: everything decided, up to %d, is committed", of.D.Offset)
+		p.report(state, "retired: everything decided, up to %d, is committed", state.D.Offset)
 		p.changes = append(p.changes, c)
 		return nil
 	}
-	c.Gap = &ledger.Gap{Partition: of.Partition, Range: gap, Kind: ledger.GapRetired}
-	orphans, err := s.orphans(ctx, of, gap)
+	c.Gap = &ledger.Gap{Partition: state.Partition, Range: gap, Kind: ledger.GapRetired}
+	orphans, err := s.orphans(ctx, state, gap)
 	if err != nil {
 		return err
 	}
-	p.say(of, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", gap.Offsets(), gap.From.Offset)
+	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", gap.Offsets(), gap.From.Offset)
 	p.acts[len(p.acts)-1].Orphans = orphans
 	p.changes = append(p.changes, c)
 	return nil
@@ -94,20 +94,20 @@ func (s *Stores) retire(ctx context.Context, p *plan, of ledger.Standing, assume
 // was deleted with the topic, so it relies on the outputs or on assume. Only NEW outputs
 // identify their topic ID, so for a recreated topic the gap starts after the last NEW. The
 // extra offsets in that gap have no ledger rows.
-func (s *Stores) committedEnd(ctx context.Context, of ledger.Standing, assume Assumption, again bool) (ledger.Position, error) {
-	t, err := s.read(ctx, of)
+func (s *Stores) committedEnd(ctx context.Context, state ledger.Standing, assume Assumption, recreated bool) (ledger.Position, error) {
+	t, err := s.scanOutputs(ctx, state)
 	switch {
 	case err != nil:
 		return ledger.Position{}, err
-	case t.gone == "" && t.found && !again && of.W.Epoch == of.D.Epoch:
-		return t.first.Max(ledger.Position{Epoch: of.D.Epoch, Offset: min(t.highest+1, of.D.Offset)}), nil
+	case t.gone == "" && t.found && !recreated && state.W.Epoch == state.D.Epoch:
+		return t.first.Max(ledger.Position{Epoch: state.D.Epoch, Offset: min(t.highest+1, state.D.Offset)}), nil
 	case t.gone == "":
 		return t.first, nil
 	case assume == AssumeCommitted:
-		return of.D, nil
+		return state.D, nil
 	case assume == AssumeAborted:
-		return of.W, nil
+		return state.W, nil
 	}
-	return ledger.Position{}, refuse(of, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
-		of.W.Offset, of.D.Offset-1, t.gone)
+	return ledger.Position{}, refuse(state, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
+		state.W.Offset, state.D.Offset-1, t.gone)
 }

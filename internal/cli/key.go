@@ -44,7 +44,7 @@ func newKey(p *program) *cobra.Command {
 			"  dedup key -o jsonl inbox/*.edi\n" +
 			"  dedup key --scope acme:as4 --header content-type='multipart/related' message.mime -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underAsk, opens: opensNone, formats: outputTable + " " + outputJSON + " " + outputLines},
-		Args:        arguments(someMessages),
+		Args:        arguments(atLeastOneFile),
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case f.scope != "" && (f.lenient || c.Flags().Changed("format")):
@@ -56,11 +56,11 @@ func newKey(p *program) *cobra.Command {
 			if err != nil {
 				return usage(c, err)
 			}
-			ask, err := p.asker(c, &f, header)
+			extract, err := p.extractor(c, &f, header)
 			if err != nil {
 				return err
 			}
-			return p.keysOf(args, ask)
+			return p.keysOf(args, extract)
 		},
 	}
 	c.Flags().SortFlags = false
@@ -72,13 +72,13 @@ func newKey(p *program) *cobra.Command {
 	return c
 }
 
-// asker returns the extraction function selected by --scope or --format.
-func (p *program) asker(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
+// extractor returns the extraction function selected by --scope or --format.
+func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
 	if f.scope != "" {
 		if err := oneFlow(c, []string{f.scope}); err != nil {
 			return nil, usage(c, fmt.Errorf("--scope: %w", err))
 		}
-		return p.flowAsker(f, header)
+		return p.flowExtractor(f, header)
 	}
 	extract, err := f.extract(header)
 	if err != nil {
@@ -88,26 +88,26 @@ func (p *program) asker(c *cobra.Command, f *keyFlags, header headerFunc) (func(
 }
 
 // keysOf prints each file's key and stops at the first unreadable file.
-func (p *program) keysOf(files []string, ask func([]byte) *explain.Key) error {
+func (p *program) keysOf(files []string, extract func([]byte) *explain.Key) error {
 	failed := false
 	for _, name := range files {
 		value, err := p.read(name)
 		if err != nil {
 			return err
 		}
-		answer := ask(value)
+		result := extract(value)
 		if len(files) > 1 || p.output == outputLines {
-			answer.File = name
+			result.File = name
 		}
-		if err := p.printKeyed(answer, len(files) > 1); err != nil {
+		if err := p.printKeyed(result, len(files) > 1); err != nil {
 			return err
 		}
 		switch {
-		case answer.Code == "":
+		case result.Code == "":
 		case len(files) == 1:
-			return bareError(answer.Code)
+			return bareError(result.Code)
 		default:
-			p.note("%s: %s", name, answer.Code)
+			p.note("%s: %s", name, result.Code)
 			failed = true
 		}
 	}
@@ -120,7 +120,7 @@ func (p *program) keysOf(files []string, ask func([]byte) *explain.Key) error {
 // errSaid exits with code 1 when the errors have already been printed.
 var errSaid = bareError("")
 
-func someMessages(_ *cobra.Command, args []string) error {
+func atLeastOneFile(_ *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return errors.New("expected at least one FILE, or - for stdin")
 	}

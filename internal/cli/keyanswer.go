@@ -12,8 +12,8 @@ import (
 	"dedupledger/topics"
 )
 
-// flowAsker returns an extraction function that applies a flow's rules.
-func (p *program) flowAsker(f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
+// flowExtractor returns an extraction function that applies a flow's rules.
+func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
 	e, err := p.explain()
 	if err != nil {
 		return nil, err

@@ -9,14 +9,14 @@ import (
 	"syscall"
 )
 
-// tellToLeave sends SIGUSR1 to a filter. The signal kills processes that do not handle it,
+// signalLeave sends SIGUSR1 to a filter. The signal kills processes that do not handle it,
 // so the target's executable is checked first where /proc exists.
-func tellToLeave(pid int) error {
+func signalLeave(pid int) error {
 	if pid < 1 {
 		return fmt.Errorf("--leave %d: write the process id of a running `dedup run`", pid)
 	}
-	ours, err := programOf(os.Getpid())
-	theirs, theirErr := programOf(pid)
+	ours, err := executableOf(os.Getpid())
+	theirs, theirErr := executableOf(pid)
 	switch {
 	case err != nil: // a system without /proc
 	case errors.Is(theirErr, os.ErrNotExist):
@@ -32,6 +32,6 @@ func tellToLeave(pid int) error {
 	return nil
 }
 
-func programOf(pid int) (string, error) {
+func executableOf(pid int) (string, error) {
 	return os.Readlink(filepath.Join("/proc", strconv.Itoa(pid), "exe"))
 }

@@ -137,8 +137,8 @@ func noArguments(c *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	const slips = 2 // edit distance
-	c.SuggestionsMinimumDistance = slips
+	const maxDistance = 2 // edit distance
+	c.SuggestionsMinimumDistance = maxDistance
 	text := fmt.Sprintf("unknown command %q", args[0])
 	if near := c.SuggestionsFor(args[0]); len(near) > 0 {
 		text += "; did you mean " + strings.Join(near, " or ") + "?"
@@ -178,15 +178,15 @@ With 'check --exit-code': 0 NEW, 3 SEEN, 4 DRIFT.
 'dedup COMMAND --help' shows a command's flags and examples.
 `
 
-// aside holds the notes printed after help section titles.
-var aside = map[string]string{underAct: " (audited and safe to repeat; give --reason, preview with --dry-run)"}
+// sectionNotes holds the notes printed after help section titles.
+var sectionNotes = map[string]string{underAct: " (audited and safe to repeat; give --reason, preview with --dry-run)"}
 
 // writeHelp prints the top-level help, with the commands grouped by purpose.
 func writeHelp(w io.Writer, root *cobra.Command, commands []*cobra.Command) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, "dedup - %s\n\nUsage: %s\n", root.Short, root.Use)
 	for _, group := range []string{underRun, underAsk, underAct, underKeep, underAlso} {
-		fmt.Fprintf(&b, "\n%s\n", group+aside[group])
+		fmt.Fprintf(&b, "\n%s\n", group+sectionNotes[group])
 		for _, c := range commands {
 			if c.Annotations[heading] == group {
 				fmt.Fprintf(&b, "  %-11s %-64s %s\n", c.Name(), c.Short, c.Annotations[opens])

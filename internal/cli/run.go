@@ -33,7 +33,7 @@ func newRun(p *program) *cobra.Command {
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if c.Flags().Changed("leave") {
-				return tellToLeave(leave)
+				return signalLeave(leave)
 			}
 			cfg, err := p.load()
 			if err != nil {

@@ -17,14 +17,14 @@ import (
 	"dedupledger/ledger"
 )
 
-// settling holds what skip, repair, topics adopt and topics retire have in common.
-type settling struct {
+// adminCommand holds what skip, repair, topics adopt and topics retire have in common.
+type adminCommand struct {
 	p     *program
 	order admin.Order
 }
 
 // flags adds --reason and --dry-run.
-func (s *settling) flags(c *cobra.Command) {
+func (s *adminCommand) flags(c *cobra.Command) {
 	c.Flags().StringVar(&s.order.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().BoolVar(&s.order.DryRun, "dry-run", false, "show what would be done, change nothing")
 }
@@ -32,7 +32,7 @@ func (s *settling) flags(c *cobra.Command) {
 // longReason is the maximum length of --reason in bytes.
 const longReason = 1000
 
-func (s *settling) run(c *cobra.Command, do func(context.Context, *admin.Stores, admin.Order) (*admin.Report, error)) error {
+func (s *adminCommand) run(c *cobra.Command, do func(context.Context, *admin.Stores, admin.Order) (*admin.Report, error)) error {
 	if err := checkReason(c, s.order.Reason, s.order.DryRun); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (p *program) actor() (string, error) {
 }
 
 func newSkip(p *program) *cobra.Command {
-	s := &settling{p: p}
+	s := &adminCommand{p: p}
 	var to int64
 	c := &cobra.Command{
 		Use:   "skip RAW/PARTITION --to OFFSET",
@@ -95,7 +95,7 @@ func newSkip(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underAct, opens: opensAll},
 		Args:        arguments(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
-			topic, partition, err := partitionOf(args[0])
+			topic, partition, err := parsePartition(args[0])
 			switch {
 			case err != nil:
 				return usage(c, err)
@@ -115,7 +115,7 @@ func newSkip(p *program) *cobra.Command {
 }
 
 func newRepair(p *program) *cobra.Command {
-	s := &settling{p: p}
+	s := &adminCommand{p: p}
 	var assume string
 	var terms admin.Terms
 	c := &cobra.Command{
@@ -134,12 +134,12 @@ func newRepair(p *program) *cobra.Command {
 			topic, partition := "", int32(-1)
 			if len(args) > 0 {
 				if topic = args[0]; strings.Contains(topic, "/") {
-					if topic, partition, err = partitionOf(topic); err != nil {
+					if topic, partition, err = parsePartition(topic); err != nil {
 						return usage(c, err)
 					}
 				}
 			}
-			if terms.Assume, err = wordOf(assume); err != nil {
+			if terms.Assume, err = parseAssumption(assume); err != nil {
 				return usage(c, err)
 			}
 			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
@@ -154,7 +154,7 @@ func newRepair(p *program) *cobra.Command {
 }
 
 func newTopicsAdopt(p *program) *cobra.Command {
-	s := &settling{p: p}
+	s := &adminCommand{p: p}
 	c := &cobra.Command{
 		Use:   "adopt RAW",
 		Short: "move a raw topic's partitions to the configured consumer group",
@@ -173,7 +173,7 @@ func newTopicsAdopt(p *program) *cobra.Command {
 }
 
 func newTopicsRetire(p *program) *cobra.Command {
-	s := &settling{p: p}
+	s := &adminCommand{p: p}
 	var assume string
 	c := &cobra.Command{
 		Use:   "retire RAW@TOPIC-ID",
@@ -190,12 +190,12 @@ func newTopicsRetire(p *program) *cobra.Command {
 			if !found || topic == "" || err != nil {
 				return usage(c, fmt.Errorf("%q: write RAW@TOPIC-ID, with the ID from dedup_position.topic_id", args[0]))
 			}
-			word, err := wordOf(assume)
+			assumed, err := parseAssumption(assume)
 			if err != nil {
 				return usage(c, err)
 			}
 			return s.run(c, func(ctx context.Context, st *admin.Stores, o admin.Order) (*admin.Report, error) {
-				return st.Retire(ctx, o, topic, ledger.TopicID(id), word)
+				return st.Retire(ctx, o, topic, ledger.TopicID(id), assumed)
 			})
 		},
 	}
@@ -210,7 +210,7 @@ func assumeFlag(c *cobra.Command, assume *string) {
 	_ = c.RegisterFlagCompletionFunc("assume", cobra.FixedCompletions(words, cobra.ShellCompDirectiveNoFileComp)) // fails only for an undefined flag
 }
 
-func wordOf(text string) (admin.Assumption, error) {
+func parseAssumption(text string) (admin.Assumption, error) {
 	switch w := admin.Assumption(text); w {
 	case "", admin.AssumeCommitted, admin.AssumeAborted:
 		return w, nil
@@ -219,8 +219,8 @@ func wordOf(text string) (admin.Assumption, error) {
 	}
 }
 
-// partitionOf reads RAW/PARTITION.
-func partitionOf(text string) (topic string, partition int32, err error) {
+// parsePartition reads RAW/PARTITION.
+func parsePartition(text string) (topic string, partition int32, err error) {
 	topic, number, found := strings.Cut(text, "/")
 	n, err := strconv.ParseInt(number, 10, 32)
 	if !found || topic == "" || err != nil || n < 0 {

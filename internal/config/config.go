@@ -209,15 +209,15 @@ func (c *Config) FastQueue() int {
 
 // Contradictions warns of windows shorter than the raw retention. An outage longer than
 // such a window can let a message through twice.
-func (c *Config) Contradictions(set *rules.Set) (told []Warning) {
+func (c *Config) Contradictions(set *rules.Set) (warnings []Warning) {
 	kept := c.Topics.Create.RawRetention
 	for _, r := range set.Rules() {
 		if r.Window.Set && r.Window.Value < kept {
-			told = append(told, Warning{r.Window.At, fmt.Sprintf("%s: %s is below topics.create.raw_retention (%s)",
+			warnings = append(warnings, Warning{r.Window.At, fmt.Sprintf("%s: %s is below topics.create.raw_retention (%s)",
 				strings.TrimPrefix(r.Path+".window", "."), setting.FormatDuration(r.Window.Value), setting.FormatDuration(kept))})
 		}
 	}
-	return told
+	return warnings
 }
 
 // Input compiles the settings for reading raw records.

@@ -26,8 +26,8 @@ func Keys() []Key {
 	means := meanings()
 	for _, k := range (&Config{}).keys() {
 		all = append(all, Key{
-			Path: k.path, Env: k.env(), Default: k.parse(k.standard, setting.Place{}), Meaning: means[k.path],
-			Required: slices.Contains(Required(), k.path), Secret: k.secret, Later: k.later,
+			Path: k.path, Env: k.env(), Default: k.parse(k.defaultValue, setting.Place{}), Meaning: means[k.path],
+			Required: slices.Contains(Required(), k.path), Secret: k.secret, Later: k.reserved,
 		})
 	}
 	return all

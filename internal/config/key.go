@@ -15,11 +15,11 @@ import (
 type key struct {
 	path  string        // kafka.rebalance_timeout
 	shape setting.Shape // Scalar, List or Map
-	// standard is the default value, in environment variable syntax.
-	standard string
-	secret   bool // the value must not be shown
-	later    bool // reserved: only the default is accepted
-	set      func(setting.Written) error
+	// defaultValue is the default value, in environment variable syntax.
+	defaultValue string
+	secret       bool // the value must not be shown
+	reserved     bool // reserved: only the default is accepted
+	set          func(setting.Written) error
 }
 
 // env is the name of the key's environment variable.
@@ -56,8 +56,8 @@ func with(m map[string]string, name, value string) map[string]string {
 	return m
 }
 
-func scalar(path, standard string, set func(text string) error) key {
-	return key{path: path, shape: setting.Scalar, standard: standard, set: func(w setting.Written) error {
+func scalar(path, defaultValue string, set func(text string) error) key {
+	return key{path: path, shape: setting.Scalar, defaultValue: defaultValue, set: func(w setting.Written) error {
 		text, err := w.AsText()
 		if err != nil {
 			return err
@@ -74,12 +74,12 @@ func keep[T any](into *T, value T, err error) error {
 	return err
 }
 
-func text(path string, into *string, standard string, check func(string) error) key {
-	return scalar(path, standard, func(s string) error { return keep(into, s, check(s)) })
+func text(path string, into *string, defaultValue string, check func(string) error) key {
+	return scalar(path, defaultValue, func(s string) error { return keep(into, s, check(s)) })
 }
 
-func choice(path string, into *string, standard string, allowed ...string) key {
-	return text(path, into, standard, func(s string) error {
+func choice(path string, into *string, defaultValue string, allowed ...string) key {
+	return text(path, into, defaultValue, func(s string) error {
 		if !slices.Contains(allowed, s) {
 			return errors.New("write " + oneOf(allowed))
 		}
@@ -87,34 +87,34 @@ func choice(path string, into *string, standard string, allowed ...string) key {
 	})
 }
 
-func flag(path string, into *bool, standard string) key {
-	return key{path: path, shape: setting.Scalar, standard: standard, set: func(w setting.Written) error {
+func flag(path string, into *bool, defaultValue string) key {
+	return key{path: path, shape: setting.Scalar, defaultValue: defaultValue, set: func(w setting.Written) error {
 		b, err := w.AsBool()
 		return keep(into, b, err)
 	}}
 }
 
-func whole[T int | int16 | int32](path string, into *T, standard string, least, most T) key {
-	return scalar(path, standard, func(s string) error {
+func integer[T int | int16 | int32](path string, into *T, defaultValue string, minimum, maximum T) key {
+	return scalar(path, defaultValue, func(s string) error {
 		n, err := strconv.ParseInt(s, 10, 64)
-		if err != nil || n < int64(least) || n > int64(most) {
-			return fmt.Errorf("write a whole number, %d to %d", least, most)
+		if err != nil || n < int64(minimum) || n > int64(maximum) {
+			return fmt.Errorf("write a whole number, %d to %d", minimum, maximum)
 		}
 		*into = T(n)
 		return nil
 	})
 }
 
-func size[T int32 | int64](path string, into *T, standard string, least, most T) key {
-	return scalar(path, standard, func(s string) error {
-		n, err := setting.SizeWithin(s, int64(least), int64(most))
+func size[T int32 | int64](path string, into *T, defaultValue string, minimum, maximum T) key {
+	return scalar(path, defaultValue, func(s string) error {
+		n, err := setting.SizeWithin(s, int64(minimum), int64(maximum))
 		return keep(into, T(n), err)
 	})
 }
 
-func duration(path string, into *time.Duration, standard string, least, most time.Duration) key {
-	return scalar(path, standard, func(s string) error {
-		d, err := setting.DurationWithin(s, least, most)
+func duration(path string, into *time.Duration, defaultValue string, minimum, maximum time.Duration) key {
+	return scalar(path, defaultValue, func(s string) error {
+		d, err := setting.DurationWithin(s, minimum, maximum)
 		return keep(into, d, err)
 	})
 }
@@ -131,12 +131,12 @@ func list(path string, into *[]string, check func(string) error) key {
 	}}
 }
 
-// some defines a non-empty list. loader.check validates its items.
-func some(path string, into *[]string, standard string) key {
-	return key{path: path, shape: setting.List, standard: standard, set: func(w setting.Written) error {
+// nonEmptyList defines a non-empty list. loader.check validates its items.
+func nonEmptyList(path string, into *[]string, defaultValue string) key {
+	return key{path: path, shape: setting.List, defaultValue: defaultValue, set: func(w setting.Written) error {
 		items, err := w.AsList()
 		if err == nil && len(items) == 0 {
-			err = errors.New("must not be empty; omit the key for the default [" + standard + "]")
+			err = errors.New("must not be empty; omit the key for the default [" + defaultValue + "]")
 		}
 		return keep(into, items, err)
 	}}
@@ -156,26 +156,26 @@ func secret(path string, into *setting.Secret, check func(string) error) key {
 	return k
 }
 
-// later defines a reserved key. It accepts its default, so that a file listing every
+// reserved defines a reserved key. It accepts its default, so that a file listing every
 // default loads.
-func later(path, standard string) key {
-	k := key{path: path, shape: setting.Scalar, standard: standard, later: true}
+func reserved(path, defaultValue string) key {
+	k := key{path: path, shape: setting.Scalar, defaultValue: defaultValue, reserved: true}
 	k.secret = strings.HasSuffix(path, "password") || strings.HasSuffix(path, "url")
 	k.set = func(w setting.Written) error {
-		want := k.parse(standard, w.At)
+		want := k.parse(defaultValue, w.At)
 		if w.Shape == setting.Scalar && w.Text == want.Text {
 			return nil
 		}
-		return notYet(standard)
+		return reservedError(defaultValue)
 	}
 	return k
 }
 
-func notYet(standard string) error {
-	if standard == "" {
+func reservedError(defaultValue string) error {
+	if defaultValue == "" {
 		return errors.New("comes with a later release; leave it unset")
 	}
-	return errors.New("comes with a later release; leave it at " + standard)
+	return errors.New("comes with a later release; leave it at " + defaultValue)
 }
 
 // oneOf writes "a, b or c".

@@ -9,11 +9,11 @@ import (
 
 // Bounds that several keys share.
 const (
-	kib       = 1 << 10
-	gib       = 1 << 30
-	mostBatch = 1000
-	// mostRetention is the longest configurable topic retention.
-	mostRetention = 10 * setting.Year
+	kib      = 1 << 10
+	gib      = 1 << 30
+	maxBatch = 1000
+	// maxRetention is the longest configurable topic retention.
+	maxRetention = 10 * setting.Year
 )
 
 // keys defines every setting except flows, in documentation order: path, destination,
@@ -49,7 +49,7 @@ func (c *Config) httpKeys() []key {
 		text("http.user_header", &h.UserHeader, "", headerName),
 		list("http.trusted_proxies", &h.TrustedProxies, network),
 		size("http.max_body", &h.MaxBody, "10MiB", kib, gib),
-		whole("http.batch_limit", &h.BatchLimit, "1000", 1, mostBatch),
+		integer("http.batch_limit", &h.BatchLimit, "1000", 1, maxBatch),
 		duration("http.call_timeout", &h.CallTimeout, "1800ms", 100*time.Millisecond, 10*time.Minute),
 		duration("http.search_timeout", &h.SearchTimeout, "5s", 100*time.Millisecond, 10*time.Minute),
 	}
@@ -86,28 +86,28 @@ func (c *Config) topicKeys() []key {
 		text("topics.clean", &t.Names.Clean, "clean.$1", anything),
 		text("topics.duplicates", &t.Names.Duplicates, "duplicates", anything),
 		text("topics.dead_letter", &t.Names.DeadLetter, "dead-letter", anything),
-		some("topics.scope_from", &t.ScopeFrom, "key"),
+		nonEmptyList("topics.scope_from", &t.ScopeFrom, "key"),
 		pairs("topics.header_names", &t.HeaderNames),
 		text("topics.tenant_from_topic", &t.Names.TenantFromTopic, "", anything),
 		size("topics.max_record_bytes", &t.MaxRecordBytes, "32MiB", kib, gib),
-		whole("topics.create.partitions", &create.Partitions, "12", 1, 10_000),
-		whole("topics.create.replication", &create.Replication, "3", 1, 15),
-		duration("topics.create.raw_retention", &create.RawRetention, "3d", time.Minute, mostRetention),
-		duration("topics.create.clean_retention", &create.CleanRetention, "7d", time.Minute, mostRetention),
-		duration("topics.create.duplicates_retention", &create.DuplicatesRetention, "30d", time.Minute, mostRetention),
-		duration("topics.create.dead_letter_retention", &create.DeadLetterRetention, "30d", time.Minute, mostRetention),
+		integer("topics.create.partitions", &create.Partitions, "12", 1, 10_000),
+		integer("topics.create.replication", &create.Replication, "3", 1, 15),
+		duration("topics.create.raw_retention", &create.RawRetention, "3d", time.Minute, maxRetention),
+		duration("topics.create.clean_retention", &create.CleanRetention, "7d", time.Minute, maxRetention),
+		duration("topics.create.duplicates_retention", &create.DuplicatesRetention, "30d", time.Minute, maxRetention),
+		duration("topics.create.dead_letter_retention", &create.DeadLetterRetention, "30d", time.Minute, maxRetention),
 	}
 }
 
 func (c *Config) processorKeys() []key {
 	p := &c.Processor
 	return []key{
-		later("processor.enabled", "true"),
-		whole("processor.sessions", &p.Sessions, "4", 1, 64),
+		reserved("processor.enabled", "true"),
+		integer("processor.sessions", &p.Sessions, "4", 1, 64),
 		slot("processor.slot", &p.Slot),
 		flag("processor.static_membership", &p.StaticMembership, "true"),
-		whole("processor.batch_records", &p.BatchRecords, "2000", 1, 10_000),
-		whole("processor.chunk_records", &p.ChunkRecords, "500", 1, ledger.MaxChunk),
+		integer("processor.batch_records", &p.BatchRecords, "2000", 1, 10_000),
+		integer("processor.chunk_records", &p.ChunkRecords, "500", 1, ledger.MaxChunk),
 		duration("processor.batch_wait", &p.BatchWait, "20ms", time.Millisecond, 5*time.Second),
 		duration("processor.stall_exit", &p.StallExit, "5m", time.Second, setting.Day),
 		duration("processor.shutdown_grace", &p.ShutdownGrace, "25s", time.Second, 10*time.Minute),
@@ -129,9 +129,9 @@ func (c *Config) redisKeys() []key {
 		text("redis.prefix", &r.Prefix, "dedup:", redisPrefix),
 		ttlCap("redis.ttl_cap", &r.TTLCap),
 		duration("redis.timeout", &r.Timeout, "50ms", time.Millisecond, 10*time.Second),
-		whole("redis.circuit.errors", &r.Circuit.Errors, "5", 1, 1000),
+		integer("redis.circuit.errors", &r.Circuit.Errors, "5", 1, 1000),
 		duration("redis.circuit.open", &r.Circuit.Open, "2s", 10*time.Millisecond, 10*time.Minute),
-		whole("redis.fast_queue", &r.FastQueue, "1000000", 1, 100_000_000),
+		integer("redis.fast_queue", &r.FastQueue, "1000000", 1, 100_000_000),
 	}
 }
 
@@ -141,7 +141,7 @@ func (c *Config) postgresKeys() []key {
 		secret("postgres.url", &p.URL, postgresURL),
 		text("postgres.password_file", &p.Password.File, "", anything),
 		secret("postgres.search_url", &p.SearchURL, postgresURL),
-		whole("postgres.pool.max", &p.Pool.Max, "12", 1, 1000),
+		integer("postgres.pool.max", &p.Pool.Max, "12", 1, 1000),
 		duration("postgres.pool.lifetime", &p.Pool.Lifetime, "30m", time.Second, setting.Day),
 		duration("postgres.pool.connect_timeout", &p.Pool.ConnectTimeout, "5s", 100*time.Millisecond, time.Minute),
 		duration("postgres.pool.tcp_user_timeout", &p.Pool.TCPUserTimeout, "5s", 100*time.Millisecond, 5*time.Minute),
@@ -154,28 +154,28 @@ func (c *Config) postgresKeys() []key {
 
 func (c *Config) ledgerKeys() []key {
 	return []key{
-		whole("months.ahead", &c.Months.Ahead, "3", 1, MaxMonthsAhead),
-		whole("months.keep", &c.Months.Keep, "14", 1, 240),
+		integer("months.ahead", &c.Months.Ahead, "3", 1, MaxMonthsAhead),
+		integer("months.keep", &c.Months.Keep, "14", 1, 240),
 		choice("months.prefix_index", &c.Months.PrefixIndex, "closed", "closed", "all"),
-		whole("sightings.keep_per_key", &c.Sightings.KeepPerKey, "100", 1, 10_000),
-		whole("sightings.loop_threshold", &c.Sightings.LoopThreshold, "20", 2, 10_000),
-		whole("duplicates.payload_copies", &c.Duplicates.PayloadCopies, "20", 0, 10_000),
+		integer("sightings.keep_per_key", &c.Sightings.KeepPerKey, "100", 1, 10_000),
+		integer("sightings.loop_threshold", &c.Sightings.LoopThreshold, "20", 2, 10_000),
+		integer("duplicates.payload_copies", &c.Duplicates.PayloadCopies, "20", 0, 10_000),
 	}
 }
 
 func (c *Config) restKeys() []key {
 	return []key{
-		later("archive.enabled", "false"),
-		later("archive.s3.endpoint", ""),
-		later("archive.s3.bucket", ""),
-		later("archive.s3.prefix", "dedup"),
-		later("archive.s3.region", ""),
-		later("archive.s3.storage_class", "STANDARD_IA"),
-		later("archive.s3.access_key_file", ""),
-		later("archive.s3.secret_key_file", ""),
-		later("archive.keep", "10y"),
-		whole("metrics.scopes", &c.Metrics.Scopes, "200", 0, 10_000),
-		later("otel.endpoint", ""),
-		later("otel.sample_ratio", "0"),
+		reserved("archive.enabled", "false"),
+		reserved("archive.s3.endpoint", ""),
+		reserved("archive.s3.bucket", ""),
+		reserved("archive.s3.prefix", "dedup"),
+		reserved("archive.s3.region", ""),
+		reserved("archive.s3.storage_class", "STANDARD_IA"),
+		reserved("archive.s3.access_key_file", ""),
+		reserved("archive.s3.secret_key_file", ""),
+		reserved("archive.keep", "10y"),
+		integer("metrics.scopes", &c.Metrics.Scopes, "200", 0, 10_000),
+		reserved("otel.endpoint", ""),
+		reserved("otel.sample_ratio", "0"),
 	}
 }

@@ -18,7 +18,7 @@ func TestKeys(t *testing.T) {
 			scalars++
 		}
 		if k.shape == setting.Scalar && k.path != "postgres.url" {
-			require.NoError(t, k.set(k.parse(k.standard, setting.Place{})), k.path)
+			require.NoError(t, k.set(k.parse(k.defaultValue, setting.Place{})), k.path)
 		}
 	}
 	t.Logf("%d keys, %d scalars", len(names), scalars)

@@ -22,8 +22,8 @@ func Required() []string { return []string{"kafka.brokers", "redis.addrs", "post
 func Default() *Config {
 	c := &Config{}
 	for _, k := range c.keys() {
-		if k.shape == setting.Scalar || k.standard != "" {
-			_ = k.set(k.parse(k.standard, setting.Place{})) // a test checks that every default is valid
+		if k.shape == setting.Scalar || k.defaultValue != "" {
+			_ = k.set(k.parse(k.defaultValue, setting.Place{})) // a test checks that every default is valid
 		}
 	}
 	return c
@@ -94,15 +94,15 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 			l.set(&l.keys[i], l.keys[i].parse(value, at))
 		case name == "DEDUP_FLOWS":
 			warnings = append(warnings, Warning{at, "ignored: flows can be set only in the file"})
-		case strings.HasPrefix(name, "DEDUP_") && !ofAnother(name):
+		case strings.HasPrefix(name, "DEDUP_") && !isNonSetting(name):
 			warnings = append(warnings, Warning{at, "ignored: no setting has this name"})
 		}
 	}
 	return warnings
 }
 
-// ofAnother reports whether the variable belongs to the CLI or the test suite.
-func ofAnother(name string) bool {
+// isNonSetting reports whether the variable belongs to the CLI or the test suite.
+func isNonSetting(name string) bool {
 	return strings.HasPrefix(name, "DEDUP_TEST_") ||
 		slices.Contains([]string{"DEDUP_CONFIG", "DEDUP_ACTOR", "DEDUP_SERVER", "DEDUP_TOKEN_FILE"}, name)
 }

@@ -11,7 +11,7 @@ import (
 const (
 	slotAuto    = "auto"
 	slotOrdinal = "$ordinal"
-	mostSlot    = 9999
+	maxSlot     = 9999
 )
 
 // Slot is a process's number in its consumer group.
@@ -36,8 +36,8 @@ func slot(path string, into *string) key {
 
 func slotNumber(digits string) (int, error) {
 	n, err := strconv.Atoi(digits)
-	if err != nil || n < 0 || n > mostSlot || strings.TrimLeft(digits, "0123456789") != "" {
-		return 0, fmt.Errorf("%q is not a number from 0 to %d", digits, mostSlot)
+	if err != nil || n < 0 || n > maxSlot || strings.TrimLeft(digits, "0123456789") != "" {
+		return 0, fmt.Errorf("%q is not a number from 0 to %d", digits, maxSlot)
 	}
 	return n, nil
 }
@@ -53,7 +53,7 @@ func (p Processor) SlotOn(host string) (Slot, error) {
 		name, _, _ := strings.Cut(host, ".") // without the domain
 		n, err := slotNumber(ordinal.FindString(name))
 		if err != nil {
-			return Slot{}, fmt.Errorf("processor.slot is %s, but the host name %q does not end in a number from 0 to %d, as dedup-7 does: write auto or a number", slotOrdinal, host, mostSlot)
+			return Slot{}, fmt.Errorf("processor.slot is %s, but the host name %q does not end in a number from 0 to %d, as dedup-7 does: write auto or a number", slotOrdinal, host, maxSlot)
 		}
 		return Slot{Number: n}, nil
 	default:

@@ -72,8 +72,8 @@ func isPort(s string) bool {
 
 // groupName leaves room for the slot and the session in the transactional id.
 func groupName(s string) error {
-	const most = 200
-	if s == "" || len(s) > most || !printable(s) {
+	const maximum = 200
+	if s == "" || len(s) > maximum || !printable(s) {
 		return errors.New("write 1 to 200 printable characters without blanks")
 	}
 	return nil
@@ -81,8 +81,8 @@ func groupName(s string) error {
 
 // redisPrefix rejects braces, which would put every cache entry in one Cluster hash slot.
 func redisPrefix(s string) error {
-	const most = 64
-	if len(s) > most || !printable(s) || strings.ContainsAny(s, "{}") {
+	const maximum = 64
+	if len(s) > maximum || !printable(s) || strings.ContainsAny(s, "{}") {
 		return errors.New("write at most 64 printable characters without blanks and braces")
 	}
 	return nil
@@ -106,14 +106,14 @@ func postgresURL(s string) error {
 
 // operatorTopic defines a reserved key. No other topic may use its name.
 func operatorTopic(path string, into *string) key {
-	const standard = "dedup-operator"
-	k := text(path, into, standard, func(s string) error {
-		if s != standard {
-			return notYet(standard)
+	const defaultValue = "dedup-operator"
+	k := text(path, into, defaultValue, func(s string) error {
+		if s != defaultValue {
+			return reservedError(defaultValue)
 		}
 		return nil
 	})
-	k.later = true
+	k.reserved = true
 	return k
 }
 

@@ -24,10 +24,10 @@ type chunk struct {
 
 // reader splits a file into chunks.
 type reader struct {
-	terms  *Terms
-	source *source
-	form   form
-	first  []byte // a first line that is data
+	terms      *Terms
+	source     *source
+	lineFormat lineFormat
+	first      []byte // a first line that is data
 }
 
 // open detects the file's format. An empty file is valid.
@@ -39,17 +39,17 @@ func open(in io.Reader, terms *Terms) (*reader, error) {
 	}
 	first, err := r.source.next()
 	if errors.Is(err, io.EOF) {
-		r.form = jsonLines{}
+		r.lineFormat = jsonLines{}
 		return r, nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s:%d: %w", terms.Name, r.source.line, err)
 	}
-	form, header, err := formOf(first)
+	lineFormat, header, err := detectFormat(first)
 	if err != nil {
 		return nil, fmt.Errorf("%s:%d: %w", terms.Name, r.source.line, err)
 	}
-	if r.form = form; !header {
+	if r.lineFormat = lineFormat; !header {
 		r.first = append([]byte{}, first...)
 	}
 	return r, nil
@@ -82,7 +82,7 @@ func (r *reader) chunk() *chunk {
 			return c
 		case errors.Is(err, errTooLong):
 			c.read++
-			c.bad = append(c.bad, r.problem(&fault{why: err.Error()}))
+			c.bad = append(c.bad, r.problem(&fieldError{why: err.Error()}))
 			continue
 		case err != nil:
 			c.err = fmt.Errorf("%s: %w", r.terms.Name, err)
@@ -104,9 +104,9 @@ func (r *reader) next() ([]byte, error) {
 }
 
 func (r *reader) take(c *chunk, line []byte) {
-	f, err := r.form.read(line)
+	f, err := r.lineFormat.read(line)
 	if err != nil {
-		c.bad = append(c.bad, r.problem(&fault{why: err.Error()}))
+		c.bad = append(c.bad, r.problem(&fieldError{why: err.Error()}))
 		return
 	}
 	l, opaque, bad := r.terms.line(&f)
@@ -121,10 +121,12 @@ func (r *reader) take(c *chunk, line []byte) {
 	c.at = append(c.at, r.source.line)
 }
 
-func (r *reader) problem(f *fault) setting.Problem { return problem(r.terms.Name, r.source.line, f) }
+func (r *reader) problem(f *fieldError) setting.Problem {
+	return problem(r.terms.Name, r.source.line, f)
+}
 
 // problem adds the file name and line number to a field error.
-func problem(name string, line int, f *fault) setting.Problem {
+func problem(name string, line int, f *fieldError) setting.Problem {
 	p := setting.Problem{At: setting.Place{Name: name, Line: line}, Path: f.column, Why: f.why}
 	if f.value != "" {
 		p.Value = strconv.Quote(clipped(f.value))

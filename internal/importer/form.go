@@ -51,17 +51,17 @@ func (f *fields) of(column string) *string {
 	}
 }
 
-// form parses a line into fields. Its errors are shown to the user.
-type form interface {
+// lineFormat parses a line into fields. Its errors are shown to the user.
+type lineFormat interface {
 	read(line []byte) (fields, error)
 }
 
-// formOf detects the format from the first line, and whether that line is a header.
-func formOf(first []byte) (f form, header bool, err error) {
+// detectFormat detects the format from the first line, and whether that line is a header.
+func detectFormat(first []byte) (f lineFormat, header bool, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(first), []byte("{")) {
 		return jsonLines{}, false, nil
 	}
-	f, err = newTable(first)
+	f, err = newCSVFormat(first)
 	return f, true, err
 }
 
@@ -83,15 +83,15 @@ func (jsonLines) read(line []byte) (f fields, err error) {
 	return f, nil
 }
 
-// table is CSV (RFC 4180) whose first line names the columns, in any order.
-type table struct {
+// csvFormat is CSV (RFC 4180) whose first line names the columns, in any order.
+type csvFormat struct {
 	feed    *feed
 	csv     *csv.Reader
 	columns []string
 }
 
-func newTable(header []byte) (*table, error) {
-	t := &table{feed: &feed{}}
+func newCSVFormat(header []byte) (*csvFormat, error) {
+	t := &csvFormat{feed: &feed{}}
 	t.csv = csv.NewReader(t.feed)
 	t.csv.FieldsPerRecord = -1
 	t.csv.ReuseRecord = true
@@ -125,7 +125,7 @@ func headerError(header []byte, what string) error {
 	return fmt.Errorf("%s: the first line must name the columns scope,key,sha256,first_seen and optionally window, in any order%s; or use JSON Lines", what, hint)
 }
 
-func (t *table) read(line []byte) (f fields, err error) {
+func (t *csvFormat) read(line []byte) (f fields, err error) {
 	texts, err := t.split(line)
 	if err != nil {
 		return f, err
@@ -140,7 +140,7 @@ func (t *table) read(line []byte) (f fields, err error) {
 }
 
 // split parses one line in isolation, so an unclosed quote cannot swallow the next.
-func (t *table) split(line []byte) ([]string, error) {
+func (t *csvFormat) split(line []byte) ([]string, error) {
 	t.feed.give(line)
 	texts, err := t.csv.Read()
 	if bad, ok := errors.AsType[*csv.ParseError](err); ok {

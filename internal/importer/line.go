@@ -22,23 +22,23 @@ type Terms struct {
 	Longest time.Duration // maximum window, at most rules.MaxWindow
 }
 
-// fault describes an invalid field.
-type fault struct{ column, value, why string }
+// fieldError describes an invalid field.
+type fieldError struct{ column, value, why string }
 
 // line validates the fields. opaque reports that the key has no known format.
-func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fault) {
+func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fieldError) {
 	name := strings.TrimSpace(f.Scope)
 	scope, err := topics.ParseScope(name)
 	if err != nil {
-		return l, false, &fault{columnScope, f.Scope, "write tenant:flow, each 1 to 40 of letters, digits, . _ -"}
+		return l, false, &fieldError{columnScope, f.Scope, "write tenant:flow, each 1 to 40 of letters, digits, . _ -"}
 	}
 	flow, known := t.Rules.Flow(name)
 	if !known {
-		return l, false, &fault{columnScope, f.Scope, "no rule matches this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
+		return l, false, &fieldError{columnScope, f.Scope, "no rule matches this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
 	}
 	key, code := msgkey.Explicit([]byte(f.Key))
 	if code != "" {
-		return l, false, &fault{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
+		return l, false, &fieldError{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
 	}
 	d := flow.Decide(key)
 	l = ledger.ImportLine{Key: ledger.Key{Scope: d.LedgerScope, Key: key, Window: d.Window}, Flow: scope.Flow}
@@ -53,7 +53,7 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, opaque bool, bad *fault) {
 }
 
 // window prefers the line's value, then --window, then the rules.
-func (t *Terms) window(text string, into *time.Duration) *fault {
+func (t *Terms) window(text string, into *time.Duration) *fieldError {
 	text = strings.TrimSpace(text)
 	if text == "" {
 		if t.Window > 0 {
@@ -64,15 +64,15 @@ func (t *Terms) window(text string, into *time.Duration) *fault {
 	w, err := setting.DurationWithin(text, rules.MinWindow, t.Longest)
 	switch {
 	case err != nil:
-		return &fault{columnWindow, text, err.Error()}
+		return &fieldError{columnWindow, text, err.Error()}
 	case w%time.Second != 0:
-		return &fault{columnWindow, text, "write whole seconds"}
+		return &fieldError{columnWindow, text, "write whole seconds"}
 	}
 	*into = w
 	return nil
 }
 
-func hashOf(text string, into *[32]byte) *fault {
+func hashOf(text string, into *[32]byte) *fieldError {
 	text = strings.TrimSpace(text)
 	if len(text) != hex.EncodedLen(len(into)) {
 		return badHash(text)
@@ -84,13 +84,13 @@ func hashOf(text string, into *[32]byte) *fault {
 }
 
 // badHash rejects the line: the hash is required to tell SEEN from DRIFT.
-func badHash(text string) *fault {
-	return &fault{columnHash, text, "write the SHA-256 of the payload, 64 hex digits; it is needed to tell SEEN from DRIFT"}
+func badHash(text string) *fieldError {
+	return &fieldError{columnHash, text, "write the SHA-256 of the payload, 64 hex digits; it is needed to tell SEEN from DRIFT"}
 }
 
 const layoutDate = "2006-01-02"
 
-func firstSeen(text string) (time.Time, *fault) {
+func firstSeen(text string) (time.Time, *fieldError) {
 	text = strings.TrimSpace(text)
 	var at time.Time
 	var err error
@@ -103,7 +103,7 @@ func firstSeen(text string) (time.Time, *fault) {
 		at, err = time.Parse(time.RFC3339Nano, text)
 	}
 	if at = at.UTC(); err != nil || at.Year() < 1970 || at.Year() > 9999 {
-		return time.Time{}, &fault{columnFirst, text, "write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a date (midnight UTC)" + epochGuess(text)}
+		return time.Time{}, &fieldError{columnFirst, text, "write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a date (midnight UTC)" + epochGuess(text)}
 	}
 	return time.UnixMicro(at.UnixMicro()).UTC(), nil // PostgreSQL's own precision
 }

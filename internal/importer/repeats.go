@@ -46,7 +46,7 @@ func (r *repeats) look(l *ledger.ImportLine, s ledger.Imported) ledger.Imported 
 // kept sanitizes and truncates a file name for storage in the ledger.
 func kept(name string) string {
 	name = strings.ReplaceAll(strings.ToValidUTF8(name, "?"), "\x00", "?")
-	for utf8.RuneCountInString(name) > badKept {
+	for utf8.RuneCountInString(name) > maxNameLength {
 		_, size := utf8.DecodeLastRuneInString(name)
 		name = name[:len(name)-size]
 	}

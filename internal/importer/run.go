@@ -35,9 +35,9 @@ type Order struct {
 const (
 	kindImport = "import" // of dedup_action
 
-	saysEvery = time.Second
-	badShown  = 20
-	badKept   = 200 // characters of a file's name that the ledger keeps
+	progressEvery  = time.Second
+	maxErrorsShown = 20
+	maxNameLength  = 200 // characters of a file's name that the ledger keeps
 )
 
 // Run imports the file. After an error the report still shows the progress made. Imported
@@ -73,10 +73,10 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 // work is an import under way.
 type work struct {
 	*Order
-	report  Report
-	began   time.Time
-	told    time.Time
-	repeats repeats
+	report       Report
+	began        time.Time
+	lastProgress time.Time
+	repeats      repeats
 }
 
 // all imports the chunks in file order, so a key's first line wins, while reading ahead.
@@ -87,7 +87,7 @@ func (w *work) all(ctx context.Context, r *reader) error {
 	go func() { defer close(ended); r.chunks(reading, ahead) }()
 	// A reader that waits for a terminal or a pipe ends with the process.
 	defer cancel()
-	w.told = w.began
+	w.lastProgress = w.began
 	for {
 		select {
 		case <-ctx.Done():
@@ -97,14 +97,14 @@ func (w *work) all(ctx context.Context, r *reader) error {
 				<-ended
 				return ctx.Err()
 			}
-			if err := w.enter(ctx, c); err != nil {
+			if err := w.importChunk(ctx, c); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-func (w *work) enter(ctx context.Context, c *chunk) error {
+func (w *work) importChunk(ctx context.Context, c *chunk) error {
 	for _, p := range c.bad {
 		w.bad(p)
 	}
@@ -143,7 +143,7 @@ func (w *work) count(c *chunk, states []ledger.Imported) {
 			w.report.Future++
 		default:
 			month := c.lines[i].FirstSeenAt.Format("2006_01")
-			w.bad(problem(w.Name, c.at[i], &fault{
+			w.bad(problem(w.Name, c.at[i], &fieldError{
 				columnFirst, c.lines[i].FirstSeenAt.Format(time.RFC3339),
 				"its month partition is detached: attach dedup_ledger_" + month + " again, or drop it",
 			}))
@@ -152,17 +152,17 @@ func (w *work) count(c *chunk, states []ledger.Imported) {
 }
 
 func (w *work) bad(p setting.Problem) {
-	if w.report.Bad++; w.report.Bad <= badShown {
+	if w.report.Bad++; w.report.Bad <= maxErrorsShown {
 		w.Bad(p)
 	}
 }
 
 func (w *work) progress(bytes int64) {
 	now := time.Now()
-	if now.Sub(w.told) < saysEvery {
+	if now.Sub(w.lastProgress) < progressEvery {
 		return
 	}
-	w.told = now
+	w.lastProgress = now
 	part := ""
 	if w.Size > 0 {
 		part = fmt.Sprintf(" %d%%,", min(100, 100*bytes/w.Size))

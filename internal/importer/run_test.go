@@ -114,8 +114,8 @@ func TestADryRunCountsAsTheImport(t *testing.T) {
 		}
 		require.Equal(t, int64(3000), r.Lines)
 		require.Equal(t, r.Lines, r.Imported+r.Known+r.Expired+r.Future+r.Bad)
-		require.Len(t, bad, badShown)
-		require.Greater(t, r.Bad, int64(badShown))
+		require.Len(t, bad, maxErrorsShown)
+		require.Greater(t, r.Bad, int64(maxErrorsShown))
 		require.NotEmpty(t, r.SHA256)
 		r.Seconds, r.PerSecond, r.DryRun = 0, 0, false
 		counts = append(counts, *r)
@@ -234,7 +234,7 @@ dry run: nothing was changed
 func TestKeptNames(t *testing.T) {
 	t.Parallel()
 	require.Equal(t, "a?b?", kept("a\xffb\x00"))
-	require.Equal(t, strings.Repeat("ü", badKept), kept(strings.Repeat("ü", 300)))
+	require.Equal(t, strings.Repeat("ü", maxNameLength), kept(strings.Repeat("ü", 300)))
 }
 
 // FuzzLines: whatever stands in a file, a line is read or named, and none stops the

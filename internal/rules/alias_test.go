@@ -98,5 +98,5 @@ func TestNoAllocationForAliases(t *testing.T) { //nolint:paralleltest // counts 
 	}
 	require.InDelta(t, allocs(), allocs("match=acme:other aliases=[as2]"), 0)
 	f, _ := newSet(t, true, "match=acme:other aliases=[as2]").Flow("acme:edi")
-	require.Zero(t, testing.AllocsPerRun(100, func() { f.furtherKeys(nil, "", true) }))
+	require.Zero(t, testing.AllocsPerRun(100, func() { f.aliasKeys(nil, "", true) }))
 }

@@ -27,41 +27,41 @@ func (r *Rule) Texts() []Text {
 	return set
 }
 
-type perhaps struct {
+type optionalText struct {
 	Text
 	set bool
 }
 
 // all is every setting of the rule, set or not.
-func (r *Rule) all() []perhaps {
-	return []perhaps{
-		word("match", r.Match), word("key", r.Key),
-		word("mode", r.Mode), word("entry", r.Entry),
-		words("extractors", r.Extractors), words("aliases", r.Aliases),
-		word("namespace", r.Namespace), word("hash", r.Hash),
-		span("window", r.Window), span("ttl_max", r.TTLMax),
-		yes("lenient", r.Lenient), yes("with_date", r.WithDate),
-		word("durability", r.Durability), word("payload", r.Payload),
-		words("sellers", r.Sellers), word("scheme", r.Scheme), yes("cxml_order", r.CXMLOrder),
-		word("message_level", r.MessageLevel), words("json_pointers", r.JSONPointers),
-		word("file_pattern", r.FilePattern), yes("oftp1", r.OFTP1),
+func (r *Rule) all() []optionalText {
+	return []optionalText{
+		stringSetting("match", r.Match), stringSetting("key", r.Key),
+		stringSetting("mode", r.Mode), stringSetting("entry", r.Entry),
+		listSetting("extractors", r.Extractors), listSetting("aliases", r.Aliases),
+		stringSetting("namespace", r.Namespace), stringSetting("hash", r.Hash),
+		durationSetting("window", r.Window), durationSetting("ttl_max", r.TTLMax),
+		boolSetting("lenient", r.Lenient), boolSetting("with_date", r.WithDate),
+		stringSetting("durability", r.Durability), stringSetting("payload", r.Payload),
+		listSetting("sellers", r.Sellers), stringSetting("scheme", r.Scheme), boolSetting("cxml_order", r.CXMLOrder),
+		stringSetting("message_level", r.MessageLevel), listSetting("json_pointers", r.JSONPointers),
+		stringSetting("file_pattern", r.FilePattern), boolSetting("oftp1", r.OFTP1),
 	}
 }
 
-func word(name string, s Setting[string]) perhaps {
-	return perhaps{Text{Name: name, Shape: setting.Scalar, Value: s.Value, At: s.At}, s.Set}
+func stringSetting(name string, s Setting[string]) optionalText {
+	return optionalText{Text{Name: name, Shape: setting.Scalar, Value: s.Value, At: s.At}, s.Set}
 }
 
-func words(name string, s Setting[[]string]) perhaps {
-	return perhaps{Text{Name: name, Shape: setting.List, Items: s.Value, At: s.At}, s.Set}
+func listSetting(name string, s Setting[[]string]) optionalText {
+	return optionalText{Text{Name: name, Shape: setting.List, Items: s.Value, At: s.At}, s.Set}
 }
 
-func span(name string, s Setting[time.Duration]) perhaps {
-	return word(name, Setting[string]{setting.FormatDuration(s.Value), s.Set, s.At})
+func durationSetting(name string, s Setting[time.Duration]) optionalText {
+	return stringSetting(name, Setting[string]{setting.FormatDuration(s.Value), s.Set, s.At})
 }
 
-func yes(name string, s Setting[bool]) perhaps {
-	return word(name, Setting[string]{strconv.FormatBool(s.Value), s.Set, s.At})
+func boolSetting(name string, s Setting[bool]) optionalText {
+	return stringSetting(name, Setting[string]{strconv.FormatBool(s.Value), s.Set, s.At})
 }
 
 // Explained is one setting of a flow and the rules that decide it.

@@ -10,8 +10,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// told is the explanation as lines "setting value from".
-func told(t *testing.T, s *Set, scope, key string) map[string][]string {
+// diffs is the explanation as lines "setting value from".
+func diffs(t *testing.T, s *Set, scope, key string) map[string][]string {
 	t.Helper()
 	explained, known := s.Explain(scope, key)
 	require.True(t, known)
@@ -31,17 +31,17 @@ func told(t *testing.T, s *Set, scope, key string) map[string][]string {
 func TestExplain(t *testing.T) {
 	t.Parallel()
 	s := newSet(t, true, "match=acme:* key=edifact:40/* window=1d with_date=true", "match=acme:as2 namespace=b2b", "match=beta:* window=9d")
-	lines := told(t, s, "acme:as2", "")
+	lines := diffs(t, s, "acme:as2", "")
 	require.Equal(t, []string{fmt.Sprint(Builtin()[5].Extractors.Value) + " built in"}, lines["extractors"])
 	require.Equal(t, []string{"b2b dedup.yaml:2"}, lines["namespace"])
 	require.Equal(t, []string{"true dedup.yaml:1", "false built in"}, lines["with_date"])
 	require.Equal(t, []string{"1d dedup.yaml:1", "7d built in", "30d built in", "60d built in", "60d built in", "90d built in", "30d built in"}, lines["window"])
 	require.Len(t, lines, 19, "every setting")
 
-	require.Equal(t, []string{"1d dedup.yaml:1"}, told(t, s, "acme:as2", "edifact:40/1")["window"])
-	require.Equal(t, []string{"60d built in"}, told(t, s, "acme:as2", "edifact:41/1")["window"])
-	require.Equal(t, []string{"30d built in"}, told(t, s, "acme:as2", "hdr:x")["window"])
-	require.Equal(t, []string{"9d dedup.yaml:3"}, told(t, s, "beta:x", "")["window"], "nothing gets past a rule for all keys")
+	require.Equal(t, []string{"1d dedup.yaml:1"}, diffs(t, s, "acme:as2", "edifact:40/1")["window"])
+	require.Equal(t, []string{"60d built in"}, diffs(t, s, "acme:as2", "edifact:41/1")["window"])
+	require.Equal(t, []string{"30d built in"}, diffs(t, s, "acme:as2", "hdr:x")["window"])
+	require.Equal(t, []string{"9d dedup.yaml:3"}, diffs(t, s, "beta:x", "")["window"], "nothing gets past a rule for all keys")
 	_, known := newSet(t, false, "match=acme:* window=1d").Explain("beta:as2", "")
 	require.False(t, known)
 }

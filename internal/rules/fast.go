@@ -11,20 +11,20 @@ import (
 // IsFast reports whether the rule sets durability: fast.
 func (r *Rule) IsFast() bool { return r.Durability.Value == DurabilityFast }
 
-// fastElsewhere rejects durability: fast if an earlier rule gives some of the same flows
+// fastEntryConflicts rejects durability: fast if an earlier rule gives some of the same flows
 // another entry without setting durability:
 //
 //	flows:
 //	  - {match: "acme:*", entry: both}
 //	  - {match: "*:rest", entry: api, durability: fast}
-func fastElsewhere(rules []compiled) (problems setting.Problems) {
+func fastEntryConflicts(rules []compiled) (problems setting.Problems) {
 	for i := range rules {
 		r := &rules[i]
 		if !r.IsFast() {
 			continue
 		}
 		j := slices.IndexFunc(rules[:i], func(o compiled) bool {
-			return o.Entry.Set && o.Entry.Value != EntryAPI && !o.Durability.Set && o.match.meets(r.match)
+			return o.Entry.Set && o.Entry.Value != EntryAPI && !o.Durability.Set && o.match.overlaps(r.match)
 		})
 		if j >= 0 {
 			problems = append(problems, setting.Problem{

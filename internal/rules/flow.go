@@ -31,7 +31,7 @@ type Flow struct {
 // chosen holds the index of the deciding rule for each key-dependent setting.
 type chosen struct{ window, ttlMax, namespace, withDate, mode, payload int }
 
-func nothing() chosen { return chosen{unset, unset, unset, unset, unset, unset} }
+func noneChosen() chosen { return chosen{unset, unset, unset, unset, unset, unset} }
 
 // take chooses rule i for each setting that it sets and no earlier rule does.
 func (c *chosen) take(i int, r *Rule) {

@@ -43,7 +43,7 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()
 	}
-	keyed.Aliases = flow.furtherKeys(&m, keyed.Key.Key, d.WithDate)
+	keyed.Aliases = flow.aliasKeys(&m, keyed.Key.Key, d.WithDate)
 	// A payload that the mode cannot parse keeps only its raw hash.
 	if sum, ok := flow.hash.Canonical(&m); ok {
 		keyed.HashMode, keyed.CanonicalSHA256 = flow.hash.String(), sum
@@ -75,9 +75,9 @@ func (k Keyer) Try(s topics.Scope, value []byte, header func(name string, back i
 	return t
 }
 
-// furtherKeys returns the distinct alias keys in order. Extraction failures are ignored,
+// aliasKeys returns the distinct alias keys in order. Extraction failures are ignored,
 // since the record already has a primary key.
-func (f *Flow) furtherKeys(m *msgkey.Message, primary string, dated bool) (keys []string) {
+func (f *Flow) aliasKeys(m *msgkey.Message, primary string, dated bool) (keys []string) {
 	for i := range f.aliases {
 		found, code := f.aliases[i].Extract(m)
 		if code != "" {

@@ -54,9 +54,9 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if alias {
 		return Found, "" // aliases do not depend on extractor order
 	}
-	stood := before.Extractors[:max(0, position(before.Extractors, k.Scheme))]
+	earlier := before.Extractors[:max(0, position(before.Extractors, k.Scheme))]
 	for _, x := range flow.Extractors[:at] {
-		if !slices.Contains(stood, x) {
+		if !slices.Contains(earlier, x) {
 			return Unsure, x + " is tried first now"
 		}
 	}

@@ -15,8 +15,8 @@ import (
 // keysVersion must be raised when a release extracts different keys under the same rules.
 const keysVersion = 1
 
-// makesKeys lists the rule settings that determine a message's key.
-func makesKeys() []string {
+// keySettings lists the rule settings that determine a message's key.
+func keySettings() []string {
 	return []string{
 		"extractors", "aliases", "namespace", "lenient", "with_date",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1",
@@ -55,7 +55,7 @@ func (r *Rule) made() Made {
 		m.Match = "*:*" // the defaults
 	}
 	for _, t := range r.Texts() {
-		if !slices.Contains(makesKeys(), t.Name) {
+		if !slices.Contains(keySettings(), t.Name) {
 			continue
 		}
 		if m.Set[t.Name] = []string{t.Value}; t.Shape == setting.List {
@@ -101,37 +101,37 @@ func (m Making) Differences(active Making) []string {
 	for len(ours) > 0 && len(theirs) > 0 && ours[len(ours)-1].same(&theirs[len(theirs)-1]) {
 		ours, theirs = ours[:len(ours)-1], theirs[:len(theirs)-1]
 	}
-	var told []string
+	var diffs []string
 	for len(ours) > 0 || len(theirs) > 0 {
 		switch {
 		case len(ours) > 0 && len(theirs) > 0 && ours[0].Match == theirs[0].Match && ours[0].Key == theirs[0].Key:
-			told = append(told, ours[0].against(&theirs[0])...)
+			diffs = append(diffs, ours[0].diff(&theirs[0])...)
 			ours, theirs = ours[1:], theirs[1:]
-		case len(ours) > 0 && !slices.ContainsFunc(theirs, ours[0].speaksOf):
-			told = append(told, ours[0].String()+" is not among the active rules")
+		case len(ours) > 0 && !slices.ContainsFunc(theirs, ours[0].sameGlobs):
+			diffs = append(diffs, ours[0].String()+" is not among the active rules")
 			ours = ours[1:]
 		case len(theirs) > 0:
-			told = append(told, "the active rules have, before it, "+theirs[0].String())
+			diffs = append(diffs, "the active rules have, before it, "+theirs[0].String())
 			if len(ours) == 0 {
-				told[len(told)-1] = "the active rules also have " + theirs[0].String()
+				diffs[len(diffs)-1] = "the active rules also have " + theirs[0].String()
 			}
 			theirs = theirs[1:]
 		}
 	}
-	if more := len(told) - shownDifferences; more > 0 {
-		told = append(told[:shownDifferences], fmt.Sprintf("and %d more", more))
+	if more := len(diffs) - shownDifferences; more > 0 {
+		diffs = append(diffs[:shownDifferences], fmt.Sprintf("and %d more", more))
 	}
-	return told
+	return diffs
 }
 
 func (m *Made) same(o *Made) bool {
-	return m.speaksOf(*o) && maps.EqualFunc(m.Set, o.Set, slices.Equal[[]string])
+	return m.sameGlobs(*o) && maps.EqualFunc(m.Set, o.Set, slices.Equal[[]string])
 }
 
-func (m *Made) speaksOf(o Made) bool { return m.Match == o.Match && m.Key == o.Key }
+func (m *Made) sameGlobs(o Made) bool { return m.Match == o.Match && m.Key == o.Key }
 
-// against lists the differing settings of two rules with the same globs.
-func (m *Made) against(active *Made) (told []string) {
+// diff lists the differing settings of two rules with the same globs.
+func (m *Made) diff(active *Made) (diffs []string) {
 	names := slices.Sorted(maps.Keys(m.Set))
 	for _, name := range slices.Sorted(maps.Keys(active.Set)) {
 		if _, ours := m.Set[name]; !ours {
@@ -144,9 +144,9 @@ func (m *Made) against(active *Made) (told []string) {
 		if we == they && slices.Equal(ours, theirs) {
 			continue
 		}
-		told = append(told, fmt.Sprintf("%s: %s is %s here and %s in the active rules (%s)", m.who(), name, shown(ours, we), shown(theirs, they), active.At))
+		diffs = append(diffs, fmt.Sprintf("%s: %s is %s here and %s in the active rules (%s)", m.label(), name, shown(ours, we), shown(theirs, they), active.At))
 	}
-	return told
+	return diffs
 }
 
 func shown(items []string, set bool) string {
@@ -160,8 +160,8 @@ func shown(items []string, set bool) string {
 	}
 }
 
-// who names a rule by its path, globs and source.
-func (m *Made) who() string {
+// label names a rule by its path, globs and source.
+func (m *Made) label() string {
 	name := strings.TrimSpace(strings.TrimSpace(m.Path+" "+m.Match) + " " + m.Key)
 	return fmt.Sprintf("%s (%s)", name, m.At)
 }
@@ -171,7 +171,7 @@ func (m *Made) String() string {
 	for _, name := range slices.Sorted(maps.Keys(m.Set)) {
 		set = append(set, name+" "+shown(m.Set[name], true))
 	}
-	return m.who() + ": " + strings.Join(set, "; ")
+	return m.label() + ": " + strings.Join(set, "; ")
 }
 
 // Rules compiles a Set that extracts the same keys. It returns setting.Problems for rules

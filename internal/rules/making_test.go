@@ -48,7 +48,7 @@ func TestFingerprintIsOfWhatMakesKeys(t *testing.T) {
 	require.Regexp(t, "^[0-9a-f]{16}$", base.Fingerprint())
 	// A setting of which nobody has thought whether it makes keys.
 	others := strings.Fields("match key mode entry hash window ttl_max durability payload")
-	require.ElementsMatch(t, ruleKeys(), append(others, makesKeys()...))
+	require.ElementsMatch(t, ruleKeys(), append(others, keySettings()...))
 }
 
 func TestDifferencesNameFlowAndLine(t *testing.T) {
@@ -66,9 +66,9 @@ func TestDifferencesNameFlowAndLine(t *testing.T) {
 	for range 9 {
 		many = append(many, "match=x:y oftp1=true")
 	}
-	told := newSet(t, true, many...).Making().Differences(active)
-	require.Len(t, told, 6)
-	require.Equal(t, "and 7 more", told[5])
+	diffs := newSet(t, true, many...).Making().Differences(active)
+	require.Len(t, diffs, 6)
+	require.Equal(t, "and 7 more", diffs[5])
 }
 
 // TestMakingIsKept: what the ledger keeps says the same when it is read, and makes

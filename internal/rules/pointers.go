@@ -55,7 +55,7 @@ func (r *compiled) takesFrom(rules []compiled, i int, list func(*Rule) Setting[[
 	}
 	for j := i + 1; j < len(rules); j++ {
 		later := &rules[j]
-		if slices.Contains(list(&later.Rule).Value, msgkey.JSON) && !later.keyed && r.match.meets(later.match) {
+		if slices.Contains(list(&later.Rule).Value, msgkey.JSON) && !later.keyed && r.match.overlaps(later.match) {
 			return &later.Rule
 		}
 		if r.decided(rules[j:j+1], list) {
@@ -72,13 +72,13 @@ func (r *compiled) decided(rules []compiled, list func(*Rule) Setting[[]string])
 	})
 }
 
-// meets reports whether a scope matches both globs. Each alternative has one colon.
-func (g glob) meets(o glob) bool {
+// overlaps reports whether a scope matches both globs. Each alternative has one colon.
+func (g glob) overlaps(o glob) bool {
 	for _, a := range g {
 		tenant, flow, _ := strings.Cut(a.prefix+a.rest, ":")
 		for _, b := range o {
 			t, f, _ := strings.Cut(b.prefix+b.rest, ":")
-			if meet(tenant, t) && meet(flow, f) {
+			if patternsOverlap(tenant, t) && patternsOverlap(flow, f) {
 				return true
 			}
 		}
@@ -86,9 +86,9 @@ func (g glob) meets(o glob) bool {
 	return false
 }
 
-// meet reports whether some string matches both patterns. now[j] holds the result for
+// patternsOverlap reports whether some string matches both patterns. now[j] holds the result for
 // p[i:] and q[j:], and behind[j] for p[i+1:] and q[j:].
-func meet(p, q string) bool {
+func patternsOverlap(p, q string) bool {
 	behind, now := make([]bool, len(q)+1), make([]bool, len(q)+1)
 	for i := len(p); i >= 0; i-- {
 		behind, now = now, behind

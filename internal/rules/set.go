@@ -50,7 +50,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 		problems = append(problems, c.problems...)
 	}
 	problems = append(problems, emptied(s.rules)...)
-	problems = append(problems, fastElsewhere(s.rules)...)
+	problems = append(problems, fastEntryConflicts(s.rules)...)
 	if len(problems) > 0 {
 		return nil, problems
 	}
@@ -121,7 +121,7 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 
 // resolve reads all rules for a scope; nil means that it is unknown.
 func (s *Set) resolve(scope string) *Flow {
-	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), chosen: nothing()}
+	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), chosen: noneChosen()}
 	chain, aliases, hash, known, with := unset, unset, unset, false, noOptions()
 	entry, durability := unset, unset
 	for i := range s.rules {

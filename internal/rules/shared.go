@@ -24,11 +24,11 @@ func shared(rules []compiled) namespaces {
 type namespaces map[string]glob
 
 // namespacesOf returns the namespaces that flows of the selected rules may write to.
-func namespacesOf(rules []compiled, such func(*Rule) bool) namespaces {
+func namespacesOf(rules []compiled, selected func(*Rule) bool) namespaces {
 	names := namespaces{}
 	for j := range rules {
 		r := &rules[j]
-		if !such(&r.Rule) {
+		if !selected(&r.Rule) {
 			continue
 		}
 		fed := map[string]bool{"": true}
@@ -44,7 +44,7 @@ func namespacesOf(rules []compiled, such func(*Rule) bool) namespaces {
 // feeds reports whether a flow of r uses o's namespace or is named after it.
 func (r *compiled) feeds(o *compiled) bool {
 	itself, _ := compileGlob("*:"+o.Namespace.Value, scopeOctets) // checked when the rules were compiled
-	return r.match.meets(o.match) || r.match.meets(itself)
+	return r.match.overlaps(o.match) || r.match.overlaps(itself)
 }
 
 // anyFlow matches all scopes of the tenants of g.

@@ -52,13 +52,13 @@ func Duration(text string) (time.Duration, error) {
 }
 
 // DurationWithin is Duration with bounds, which its error names.
-func DurationWithin(text string, least, most time.Duration) (time.Duration, error) {
+func DurationWithin(text string, minimum, maximum time.Duration) (time.Duration, error) {
 	d, err := Duration(text)
 	if err != nil {
-		return 0, fmt.Errorf("%w (%s to %s)", err, FormatDuration(least), FormatDuration(most))
+		return 0, fmt.Errorf("%w (%s to %s)", err, FormatDuration(minimum), FormatDuration(maximum))
 	}
-	if d < least || d > most {
-		return 0, fmt.Errorf("out of range; write %s to %s", FormatDuration(least), FormatDuration(most))
+	if d < minimum || d > maximum {
+		return 0, fmt.Errorf("out of range; write %s to %s", FormatDuration(minimum), FormatDuration(maximum))
 	}
 	return d, nil
 }

@@ -27,13 +27,13 @@ func Size(text string) (int64, error) {
 }
 
 // SizeWithin is Size with bounds, which its error names.
-func SizeWithin(text string, least, most int64) (int64, error) {
+func SizeWithin(text string, minimum, maximum int64) (int64, error) {
 	n, err := Size(text)
 	if err != nil {
-		return 0, fmt.Errorf("%w (%s to %s)", err, FormatSize(least), FormatSize(most))
+		return 0, fmt.Errorf("%w (%s to %s)", err, FormatSize(minimum), FormatSize(maximum))
 	}
-	if n < least || n > most {
-		return 0, fmt.Errorf("out of range; write %s to %s", FormatSize(least), FormatSize(most))
+	if n < minimum || n > maximum {
+		return 0, fmt.Errorf("out of range; write %s to %s", FormatSize(minimum), FormatSize(maximum))
 	}
 	return n, nil
 }

@@ -93,11 +93,11 @@ func quoted(text string) string { return strconv.Quote(cut(text)) }
 
 // cut truncates text so that an error fits on one line.
 func cut(text string) string {
-	const most = 80
-	if len(text) <= most {
+	const maximum = 80
+	if len(text) <= maximum {
 		return text
 	}
-	return text[:most] + "…"
+	return text[:maximum] + "…"
 }
 
 // Plain returns a string, list or map for encoding as JSON or YAML.

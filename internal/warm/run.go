@@ -39,9 +39,9 @@ type Report struct {
 
 type run struct {
 	*Order
-	report      Report
-	read, pages int64
-	due, told   time.Time
+	report            Report
+	read, pages       int64
+	due, lastProgress time.Time
 }
 
 // Run fills the cache until it is done, ctx ends or a store fails. The error includes the
@@ -51,7 +51,7 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Order: o, told: time.Now()}
+	r := &run{Order: o, lastProgress: time.Now()}
 	for _, m := range months {
 		r.pages += m.To
 	}
@@ -69,7 +69,7 @@ func (r *run) month(ctx context.Context, m ledger.Stretch) error {
 	step := int64(min(max(r.Rate/perSecond/rowsPerPage, 1), maxPages))
 	for to := m.To; to > 0; to -= step {
 		in := ledger.Stretch{Month: m.Month, From: max(to-step, 0), To: to}
-		if err := r.stretch(ctx, in); err != nil {
+		if err := r.copyPages(ctx, in); err != nil {
 			return err
 		}
 		r.progress(in)
@@ -77,9 +77,9 @@ func (r *run) month(ctx context.Context, m ledger.Stretch) error {
 	return nil
 }
 
-// stretch copies one page range. It throttles before reading, so entries are fresh when
+// copyPages copies one page range. It throttles before reading, so entries are fresh when
 // written.
-func (r *run) stretch(ctx context.Context, in ledger.Stretch) error {
+func (r *run) copyPages(ctx context.Context, in ledger.Stretch) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -101,8 +101,8 @@ func (r *run) stretch(ctx context.Context, in ledger.Stretch) error {
 
 func (r *run) progress(done ledger.Stretch) {
 	r.read += done.To - done.From
-	if time.Since(r.told) >= progressEvery {
-		r.told = time.Now()
+	if time.Since(r.lastProgress) >= progressEvery {
+		r.lastProgress = time.Now()
 		r.Say("%d%% read, %d cache entries, now in %s", 100*r.read/r.pages, r.report.Facts, done.Month.UTC().Format("2006-01"))
 	}
 }
