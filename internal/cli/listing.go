@@ -8,21 +8,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/table"
 	"dedupledger/ledger"
 )
 
 const defaultRows = 100
 
 func limitFlag(c *cobra.Command, limit *int, standard int) {
-	c.Flags().IntVar(limit, "limit", standard, "at most so many `rows`; 0: all")
+	c.Flags().IntVar(limit, "limit", standard, "maximum number of `rows`; 0 for all")
 }
 
-// page is an answer with rows.
+// page is one page of an API listing.
 type page[T any] struct {
 	Items    []kept[T] `json:"items"`
 	Next     *string   `json:"next"`
@@ -34,15 +34,15 @@ type page[T any] struct {
 	} `json:"searched,omitzero"`
 }
 
-// listing asks for rows, page by page, and prints them: as jsonl and csv while they come,
-// so that an export of any length needs the memory of one page.
+// listing fetches and prints rows page by page. jsonl and csv are streamed, so an export
+// of any length holds one page in memory.
 type listing[T any] struct {
 	path    string
 	limit   int      // 0: none
 	head    []string // of the table
 	row     func(*T) []string
 	columns string        // of csv
-	wanted  func(*T) bool // nil: all are
+	wanted  func(*T) bool // nil keeps every row
 
 	all   page[T]
 	taken int
@@ -50,8 +50,7 @@ type listing[T any] struct {
 	out   *rowWriter
 }
 
-// run prints the rows of the queries, one after the other. What people need to know of
-// what is not among them goes to stderr.
+// run prints the rows of each query in turn. Notes on omitted rows go to stderr.
 func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) error {
 	if l.limit < 0 {
 		return usage(c, fmt.Errorf("--limit %d: write a number of rows, or 0 for all", l.limit))
@@ -74,7 +73,7 @@ func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) er
 	return l.tellRest(p)
 }
 
-// follow takes the pages of a query until they end or the limit is reached.
+// follow fetches pages until the last one or the limit.
 func (l *listing[T]) follow(ctx context.Context, client *client.Client, q url.Values) error {
 	for {
 		q.Set("limit", strconv.Itoa(max(1, l.room())))
@@ -114,7 +113,7 @@ func (l *listing[T]) take(answer *page[T]) error {
 }
 
 func (l *listing[T]) table(w io.Writer) error {
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	t := table.New(w)
 	_, _ = fmt.Fprintln(t, strings.Join(l.head, "\t")) // Flush has the error
 	for i := range l.all.Items {
 		cells := l.row(&l.all.Items[i].read)

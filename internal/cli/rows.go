@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// kept is JSON as it came, for programs, and what is read of it, for people.
+// kept holds a decoded value and its original JSON, which JSON output prints unchanged.
 type kept[T any] struct {
 	raw  json.RawMessage
 	read T
@@ -21,14 +21,13 @@ func (k *kept[T]) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &k.read)
 }
 
-// MarshalJSON is the text as it came.
+// MarshalJSON returns the original JSON.
 func (k *kept[T]) MarshalJSON() ([]byte, error) { return k.raw, nil }
 
 // byRow reports whether -o asks for a line per row.
 func (p *program) byRow() bool { return p.output == outputLines || p.output == outputCSV }
 
-// printAnswer writes an answer of the API in any format: whole as JSON or as text, its
-// rows as jsonl or csv.
+// printAnswer prints whole as JSON or text, or rows as jsonl or csv.
 func (p *program) printAnswer(whole any, text func(io.Writer) error, columns string, rows ...any) error {
 	if !p.byRow() {
 		return p.print(whole, text)
@@ -36,8 +35,7 @@ func (p *program) printAnswer(whole any, text func(io.Writer) error, columns str
 	return (&rowWriter{p: p, columns: strings.Fields(columns)}).write(rows...)
 }
 
-// rowWriter writes objects as jsonl or csv. A column is a member, by the API's name; a
-// dot leads into an object.
+// rowWriter writes objects as jsonl or csv. Columns are dotted paths of JSON fields.
 type rowWriter struct {
 	p       *program
 	columns []string
@@ -50,7 +48,7 @@ func (w *rowWriter) write(rows ...any) error {
 		write = w.records
 	}
 	if err := write(rows); err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
+		return fmt.Errorf("writing the output: %w", err)
 	}
 	return nil
 }
@@ -83,7 +81,7 @@ func (w *rowWriter) records(rows []any) error {
 	return csv.NewWriter(w.p.stdout).WriteAll(records)
 }
 
-// member is the text of the member at a path; "" where there is none.
+// member returns the field at a dotted path as text, or "" if it is missing.
 func member(raw json.RawMessage, path string) string {
 	for name := range strings.SplitSeq(path, ".") {
 		var members map[string]json.RawMessage
@@ -99,7 +97,7 @@ func member(raw json.RawMessage, path string) string {
 	return text
 }
 
-// noFormula keeps a spreadsheet from running what a partner or a caller has written.
+// noFormula stops spreadsheets from evaluating untrusted text as a formula.
 func noFormula(cell string) string {
 	if strings.IndexAny(cell, "=+-@\t\r") == 0 {
 		return "'" + cell
@@ -107,7 +105,7 @@ func noFormula(cell string) string {
 	return cell
 }
 
-// rowsOf are items as printAnswer takes them.
+// rowsOf converts items for printAnswer.
 func rowsOf[T any](items []T) []any {
 	rows := make([]any, len(items))
 	for i := range items {
