@@ -86,7 +86,7 @@ func TestConfigShowJSON(t *testing.T) {
 	require.Equal(t, map[string]any{"match": "acme:{as2,sftp}", "namespace": "b2b"}, s.Flows[1].Settings)
 	require.Equal(t, "built in", s.Flows[2].From)
 	o = call{}.run(t, "config", "show", "--defaults", "-o", "json")
-	require.Contains(t, o.stdout, `"meaning": "consumer group`)
+	require.Contains(t, o.stdout, `"meaning": "Consumer group`)
 }
 
 func TestConfigFlow(t *testing.T) {

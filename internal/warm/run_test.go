@@ -70,13 +70,13 @@ func TestAStopSaysHowFarItGot(t *testing.T) {
 		o := &Order{From: s, To: s, Rate: 10, Say: t.Logf}
 		_, err := Run(t.Context(), o)
 		require.ErrorIs(t, err, ledger.ErrUnavailable)
-		require.ErrorContains(t, err, "stopped after 10 facts")
+		require.ErrorContains(t, err, "stopped after 10 cache entries")
 
 		s.refusal = nil
 		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Millisecond)
 		defer cancel()
 		_, err = Run(ctx, o)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
-		require.ErrorContains(t, err, "stopped after 30 facts")
+		require.ErrorContains(t, err, "stopped after 30 cache entries")
 	})
 }
