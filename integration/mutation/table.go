@@ -90,7 +90,7 @@ var controls = []control{
 	},
 	{
 		name: "a setting that makes keys left out of the fingerprint",
-		file: "internal/rules/making.go",
+		file: "internal/rules/keyrules.go",
 		changes: []change{{
 			`"namespace", "lenient", "with_date",`, `"namespace", "lenient",`,
 		}},
