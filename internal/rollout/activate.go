@@ -70,7 +70,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		if out.Differences, err = ours.differences(&active); err != nil {
 			return nil, err
 		}
-		theirs, err := rules.ParseMaking(active.Text)
+		theirs, err := rules.ParseKeyRules(active.Text)
 		if err == nil {
 			was, _ = theirs.Rules() // nil if written by an incompatible version
 		}

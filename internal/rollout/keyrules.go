@@ -14,14 +14,14 @@ import (
 
 // KeyRules are the settings that determine a message's keys.
 type KeyRules struct {
-	definition  rules.Making
+	definition  rules.KeyRules
 	Fingerprint string
 	text        []byte // as stored in the ledger
 }
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
-	m := KeyRules{definition: set.Making(c.MakesKeys()...)}
+	m := KeyRules{definition: set.KeyRules(c.InputKeyRules()...)}
 	m.Fingerprint = m.definition.Fingerprint()
 	var err error
 	if m.text, err = json.Marshal(m.definition); err != nil {
@@ -59,7 +59,7 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	if active.Text == nil {
 		return nil, errors.New("the text of the active rules is not stored")
 	}
-	theirs, err := rules.ParseMaking(active.Text)
+	theirs, err := rules.ParseKeyRules(active.Text)
 	if err != nil {
 		return nil, err
 	}

@@ -23,13 +23,13 @@ func keySettings() []string {
 	}
 }
 
-// Making holds every setting that determines keys: the input settings, then each rule's,
+// KeyRules holds every setting that determines keys: the input settings, then each rule's,
 // in order. Processes with equal values extract equal keys. The ledger stores it as JSON,
 // so the encoding must not change.
-type Making []Made
+type KeyRules []KeyRule
 
-// Made holds the key-determining settings of one rule or configuration key.
-type Made struct {
+// KeyRule holds the key-determining settings of one rule or configuration key.
+type KeyRule struct {
 	Path  string `json:"path,omitempty"` // flows[4]; topics.header_names; "" of a built-in rule
 	At    string `json:"at"`             // dedup.yaml:12
 	Match string `json:"match,omitempty"`
@@ -38,9 +38,9 @@ type Made struct {
 	Set map[string][]string `json:"set"`
 }
 
-// Making returns outside followed by the key-determining settings of each rule.
-func (s *Set) Making(outside ...Made) Making {
-	m := Making(slices.Clone(outside))
+// KeyRules returns outside followed by the key-determining settings of each rule.
+func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
+	m := KeyRules(slices.Clone(outside))
 	for i := range s.rules {
 		if made := s.rules[i].made(); len(made.Set) > 0 {
 			m = append(m, made)
@@ -49,8 +49,8 @@ func (s *Set) Making(outside ...Made) Making {
 	return m
 }
 
-func (r *Rule) made() Made {
-	m := Made{Path: r.Path, At: r.At.String(), Match: r.Match.Value, Key: r.Key.Value, Set: map[string][]string{}}
+func (r *Rule) made() KeyRule {
+	m := KeyRule{Path: r.Path, At: r.At.String(), Match: r.Match.Value, Key: r.Key.Value, Set: map[string][]string{}}
 	if m.Match == "" {
 		m.Match = "*:*" // the defaults
 	}
@@ -66,7 +66,7 @@ func (r *Rule) made() Made {
 }
 
 // Fingerprint returns a hash of 16 hex digits that ignores where the rules are written.
-func (m Making) Fingerprint() string {
+func (m KeyRules) Fingerprint() string {
 	plain := make([]any, 0, len(m)+1)
 	plain = append(plain, keysVersion)
 	for _, made := range m {
@@ -80,8 +80,8 @@ func (m Making) Fingerprint() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// ParseMaking decodes the JSON stored in the ledger.
-func ParseMaking(text []byte) (m Making, err error) {
+// ParseKeyRules decodes the JSON stored in the ledger.
+func ParseKeyRules(text []byte) (m KeyRules, err error) {
 	if err := json.Unmarshal(text, &m); err != nil {
 		return nil, fmt.Errorf("parsing the key rules stored in the ledger: %w", err)
 	}
@@ -93,7 +93,7 @@ const shownDifferences = 5
 
 // Differences describes how m differs from the active rules, one sentence per difference.
 // It is empty if both produce the same keys.
-func (m Making) Differences(active Making) []string {
+func (m KeyRules) Differences(active KeyRules) []string {
 	ours, theirs := m, active
 	for len(ours) > 0 && len(theirs) > 0 && ours[0].same(&theirs[0]) {
 		ours, theirs = ours[1:], theirs[1:]
@@ -124,14 +124,14 @@ func (m Making) Differences(active Making) []string {
 	return diffs
 }
 
-func (m *Made) same(o *Made) bool {
+func (m *KeyRule) same(o *KeyRule) bool {
 	return m.sameGlobs(*o) && maps.EqualFunc(m.Set, o.Set, slices.Equal[[]string])
 }
 
-func (m *Made) sameGlobs(o Made) bool { return m.Match == o.Match && m.Key == o.Key }
+func (m *KeyRule) sameGlobs(o KeyRule) bool { return m.Match == o.Match && m.Key == o.Key }
 
 // diff lists the differing settings of two rules with the same globs.
-func (m *Made) diff(active *Made) (diffs []string) {
+func (m *KeyRule) diff(active *KeyRule) (diffs []string) {
 	names := slices.Sorted(maps.Keys(m.Set))
 	for _, name := range slices.Sorted(maps.Keys(active.Set)) {
 		if _, ours := m.Set[name]; !ours {
@@ -161,12 +161,12 @@ func shown(items []string, set bool) string {
 }
 
 // label names a rule by its path, globs and source.
-func (m *Made) label() string {
+func (m *KeyRule) label() string {
 	name := strings.TrimSpace(strings.TrimSpace(m.Path+" "+m.Match) + " " + m.Key)
 	return fmt.Sprintf("%s (%s)", name, m.At)
 }
 
-func (m *Made) String() string {
+func (m *KeyRule) String() string {
 	var set []string
 	for _, name := range slices.Sorted(maps.Keys(m.Set)) {
 		set = append(set, name+" "+shown(m.Set[name], true))
@@ -176,7 +176,7 @@ func (m *Made) String() string {
 
 // Rules compiles a Set that extracts the same keys. It returns setting.Problems for rules
 // that only another version understands.
-func (m Making) Rules() (*Set, error) {
+func (m KeyRules) Rules() (*Set, error) {
 	var all []Rule
 	for _, made := range m {
 		if made.Match == "" {

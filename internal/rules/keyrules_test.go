@@ -13,7 +13,7 @@ import (
 // and the rules' order are in it; nothing else is, and no line number.
 func TestFingerprintIsOfWhatMakesKeys(t *testing.T) {
 	t.Parallel()
-	base := newSet(t, true, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").Making()
+	base := newSet(t, true, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").KeyRules()
 	for name, c := range map[string]struct {
 		texts []string
 		same  bool
@@ -37,14 +37,14 @@ func TestFingerprintIsOfWhatMakesKeys(t *testing.T) {
 		"file_pattern":       {[]string{"match=acme:* extractors=[header edifact] file_pattern=(a)", "match=acme:* key=edifact:40/* with_date=true"}, false},
 		"oftp1":              {[]string{"match=acme:* extractors=[header edifact] oftp1=true", "match=acme:* key=edifact:40/* with_date=true"}, false},
 	} {
-		m := newSet(t, true, c.texts...).Making()
+		m := newSet(t, true, c.texts...).KeyRules()
 		require.Equal(t, c.same, m.Fingerprint() == base.Fingerprint(), name)
 		require.Equal(t, c.same, len(m.Differences(base)) == 0, name)
 		require.Equal(t, c.same, len(base.Differences(m)) == 0, name)
 	}
-	outside := Made{Path: "topics.header_names", At: "dedup.yaml:3", Set: map[string][]string{"dedup-key": {"X-Id"}}}
-	require.NotEqual(t, base.Fingerprint(), newSet(t, true, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").Making(outside).Fingerprint())
-	require.NotEqual(t, base.Fingerprint(), newSet(t, false, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").Making().Fingerprint())
+	outside := KeyRule{Path: "topics.header_names", At: "dedup.yaml:3", Set: map[string][]string{"dedup-key": {"X-Id"}}}
+	require.NotEqual(t, base.Fingerprint(), newSet(t, true, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").KeyRules(outside).Fingerprint())
+	require.NotEqual(t, base.Fingerprint(), newSet(t, false, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").KeyRules().Fingerprint())
 	require.Regexp(t, "^[0-9a-f]{16}$", base.Fingerprint())
 	// A setting of which nobody has thought whether it makes keys.
 	others := strings.Fields("match key mode entry hash window ttl_max durability payload")
@@ -53,8 +53,8 @@ func TestFingerprintIsOfWhatMakesKeys(t *testing.T) {
 
 func TestDifferencesNameFlowAndLine(t *testing.T) {
 	t.Parallel()
-	active := newSet(t, true, "match=acme:* extractors=[header edifact] aliases=[as4]", "match=beta:* namespace=b2b", "match=old:* lenient=true").Making()
-	ours := newSet(t, true, "match=acme:* extractors=[header x12] with_date=true", "match=new:* namespace=n window=1d", "match=beta:* namespace=b2b").Making()
+	active := newSet(t, true, "match=acme:* extractors=[header edifact] aliases=[as4]", "match=beta:* namespace=b2b", "match=old:* lenient=true").KeyRules()
+	ours := newSet(t, true, "match=acme:* extractors=[header x12] with_date=true", "match=new:* namespace=n window=1d", "match=beta:* namespace=b2b").KeyRules()
 	require.Equal(t, []string{
 		"flows[0] acme:* (dedup.yaml:1): extractors is header, x12 here and header, edifact in the active rules (dedup.yaml:1)",
 		"flows[0] acme:* (dedup.yaml:1): with_date is true here and not set in the active rules (dedup.yaml:1)",
@@ -66,7 +66,7 @@ func TestDifferencesNameFlowAndLine(t *testing.T) {
 	for range 9 {
 		many = append(many, "match=x:y oftp1=true")
 	}
-	diffs := newSet(t, true, many...).Making().Differences(active)
+	diffs := newSet(t, true, many...).KeyRules().Differences(active)
 	require.Len(t, diffs, 6)
 	require.Equal(t, "and 7 more", diffs[5])
 }
@@ -76,11 +76,11 @@ func TestDifferencesNameFlowAndLine(t *testing.T) {
 func TestMakingIsKept(t *testing.T) {
 	t.Parallel()
 	s := newSet(t, true, "match=acme:* extractors=[header edifact] aliases=[as2] lenient=true json_pointers=[/a /b]", "match=acme:* key=edifact:40/* with_date=true namespace=")
-	text, err := json.Marshal(s.Making())
+	text, err := json.Marshal(s.KeyRules())
 	require.NoError(t, err)
-	m, err := ParseMaking(text)
+	m, err := ParseKeyRules(text)
 	require.NoError(t, err)
-	require.Equal(t, s.Making(), m)
+	require.Equal(t, s.KeyRules(), m)
 	again, err := m.Rules()
 	require.NoError(t, err)
 	for _, scope := range []string{"acme:as2", "beta:as2", "beta:x"} {
@@ -90,6 +90,6 @@ func TestMakingIsKept(t *testing.T) {
 		require.True(t, slices.Equal(f.Aliases, g.Aliases))
 		require.Equal(t, f.Decide("edifact:40/1").WithDate, g.Decide("edifact:40/1").WithDate)
 	}
-	_, err = ParseMaking([]byte("{"))
+	_, err = ParseKeyRules([]byte("{"))
 	require.Error(t, err)
 }

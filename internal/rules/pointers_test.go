@@ -56,9 +56,9 @@ func TestNoPointersForJSON(t *testing.T) {
 			continue
 		}
 		require.NoError(t, err, name)
-		again, err := s.Making().Rules()
+		again, err := s.KeyRules().Rules()
 		require.NoError(t, err, "as the ledger keeps them")
-		require.Equal(t, s.Making().Fingerprint(), again.Making()[:len(s.Making())].Fingerprint())
+		require.Equal(t, s.KeyRules().Fingerprint(), again.KeyRules()[:len(s.KeyRules())].Fingerprint())
 	}
 	_, problems := readRule(0, "match=*:* extractors=[json] json_pointers=")
 	require.EqualError(t, problems, `dedup.yaml:1: flows[0].json_pointers: "": write a list: [a, b]`)
