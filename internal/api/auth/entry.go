@@ -6,15 +6,12 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )
-
-const maxRate = 1_000_000
 
 // entry is one token of the file.
 type entry struct {
@@ -161,9 +158,8 @@ func (e *entry) readRate(w setting.Written) error {
 
 // ParseRate parses a rate such as 500/s.
 func ParseRate(text string) (float64, error) {
-	number, perSecond := strings.CutSuffix(text, "/s")
-	n, err := strconv.Atoi(number)
-	if err != nil || n < 1 || n > maxRate || !perSecond {
+	n, err := setting.ParseRate(text)
+	if err != nil || !strings.HasSuffix(text, "/s") {
 		return 0, errors.New("must be a rate from 1/s to 1000000/s; omit it for no limit")
 	}
 	return float64(n), nil
