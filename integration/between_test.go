@@ -27,7 +27,7 @@ func TestBetweenRegistrationAndCommit(t *testing.T) {
 		gate.awaitKept(t)
 		stopped := make(chan error, 1)
 		go func() { stopped <- f.child.Stop(context.WithoutCancel(t.Context())) }()
-		f.awaitLog(t, "stopping: the batch in hand is finished first")
+		f.awaitLog(t, "stopping: finishing the current batch")
 		require.NotContains(t, gate.let(t), "DL002")
 		require.NoError(t, <-stopped)
 		require.Zero(t, f.child.ExitCode())

@@ -172,7 +172,7 @@ func TestImportByTheActiveRules(t *testing.T) {
 		refused := other.try(t, []string{"DEDUP_ACTOR=maria"}, append([]string{"import"}, args...)...)
 		require.Equal(t, 1, refused.code)
 		require.Empty(t, refused.stdout)
-		require.Contains(t, refused.stderr, "dedup: not importing: the rules that make keys are not the active ones")
+		require.Contains(t, refused.stderr, "dedup: not importing: the configured key rules are not the active ones")
 		require.Contains(t, refused.stderr, other.config+":")
 	}
 	require.Equal(t, "2", ask[string](t, b, `select count(*)::text from dedup_action`), "of the first")
@@ -193,7 +193,7 @@ func TestImportByTheActiveRules(t *testing.T) {
 		_, err = io.WriteString(in, chunk)
 	}
 	require.Error(t, c.Wait())
-	require.Regexp(t, `stdin, after \d+ lines: not importing: the rules that make keys are not the active ones`, said.String())
+	require.Regexp(t, `stdin, after \d+ lines: not importing: the configured key rules are not the active ones`, said.String())
 	require.Equal(t, "failed", ask[string](t, b, `select detail->>'state' from dedup_action order by id desc limit 1`))
 	f.term(t)
 }

@@ -43,7 +43,7 @@ func TestTwoSetsOfRules(t *testing.T) {
 	require.Contains(t, shown, "1 process not filtering")
 	doctor := other.try(t, nil, "doctor")
 	require.Equal(t, 1, doctor.code)
-	require.Contains(t, doctor.stdout, "the rules that make keys are not the active ones")
+	require.Contains(t, doctor.stdout, "the configured key rules are not the active ones")
 
 	const counted = "3 live keys: 2 will not be found by these rules, 0 may get a different key\n"
 	require.Contains(t, other.command(t, nil, "config", "activate", "--dry-run"), counted)

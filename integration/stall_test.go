@@ -30,7 +30,7 @@ func TestHangingTransactionOnRaw(t *testing.T) {
 	end := b.openTransaction(t, b.raw[0], 0)
 	b.produce(t, b.everywhere("b", 5)...)
 	b.awaitHandledOf(t, 1)
-	f.awaitReason(t, b.raw[0]+"/0: a transaction that is open at offset 12 keeps 13 behind it from being read")
+	f.awaitReason(t, b.raw[0]+"/0: an open transaction at offset 12 has blocked 13 offsets")
 	pinned := []string{`topic="` + b.raw[0] + `"`}
 	f.awaitMetric(t, "dedup_pinned_seconds", append(pinned, `partition="0"`), func(v float64) bool { return v > 11 })
 	f.awaitLog(t, "a transaction stays open on a raw topic")

@@ -106,7 +106,7 @@ func (a *app) logStop(ctx context.Context) (wait func()) {
 	logged := make(chan struct{})
 	unset := context.AfterFunc(ctx, func() {
 		defer close(logged)
-		a.Log.Info("stopping: the batch in hand is finished first", "grace", a.Config.Processor.ShutdownGrace.String())
+		a.Log.Info("stopping: finishing the current batch", "grace", a.Config.Processor.ShutdownGrace.String())
 	})
 	return func() {
 		if !unset() {

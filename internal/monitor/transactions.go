@@ -28,7 +28,7 @@ func parsePartition(s string) (rawPartition, error) {
 	i := strings.LastIndexByte(s, '/')
 	n, err := strconv.ParseInt(s[i+1:], 10, 32)
 	if err != nil || i < 0 {
-		return rawPartition{}, fmt.Errorf("%q is no topic/partition", s)
+		return rawPartition{}, fmt.Errorf("%q is not of the form topic/partition", s)
 	}
 	return rawPartition{s[:i], int32(n)}, nil
 }
@@ -53,7 +53,7 @@ type stalls struct {
 func newStalls() *stalls {
 	return &stalls{
 		desc: prometheus.NewDesc("dedup_pinned_seconds",
-			"Since when an open transaction keeps the records behind it from being read.", []string{"topic", "partition"}, nil),
+			"Seconds that an open transaction has stalled the last stable offset.", []string{"topic", "partition"}, nil),
 		now: time.Now, at: map[rawPartition]stall{},
 	}
 }
@@ -98,7 +98,7 @@ func (p *stalls) longerThan(limit time.Duration) (lines []string) {
 	defer p.mu.Unlock()
 	for w, s := range p.at {
 		if age := p.now().Sub(s.since); age > limit {
-			lines = append(lines, fmt.Sprintf("%s: a transaction that is open at offset %d keeps %d behind it from being read, for %s", w, s.offset, s.unread, age.Round(time.Second)))
+			lines = append(lines, fmt.Sprintf("%s: an open transaction at offset %d has blocked %d offsets for %s", w, s.offset, s.unread, age.Round(time.Second)))
 		}
 	}
 	slices.Sort(lines)
@@ -131,11 +131,11 @@ func (m *OpenTransactions) Run(ctx context.Context) {
 	logged := false
 	poll(ctx, m.Interval, func() {
 		if err := p.refresh(ctx, m.Kafka, m.Partitions()); err != nil {
-			m.Log.Debug("open transactions on raw topics were not looked at", "error", err)
+			m.Log.Debug("cannot check raw topics for open transactions", "error", err)
 		}
 		why := p.longerThan(m.Limit)
 		if len(why) > 0 && !logged {
-			m.Log.Warn("a transaction stays open on a raw topic; what lies behind it is not read", "partitions", why)
+			m.Log.Warn("a transaction stays open on a raw topic; later records cannot be read", "partitions", why)
 		}
 		logged = len(why) > 0
 	})

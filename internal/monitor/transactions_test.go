@@ -28,7 +28,7 @@ func TestPinned(t *testing.T) {
 		p.update(parts, at(10, 20), at(15, 20))
 		clock = clock.Add(time.Minute)
 	}
-	require.Equal(t, []string{"raw/0: a transaction that is open at offset 10 keeps 5 behind it from being read, for 3m0s"}, p.longerThan(time.Minute))
+	require.Equal(t, []string{"raw/0: an open transaction at offset 10 has blocked 5 offsets for 3m0s"}, p.longerThan(time.Minute))
 	require.Empty(t, p.longerThan(3*time.Minute))
 
 	p.update(parts, at(12, 20), at(18, 25))
@@ -36,7 +36,7 @@ func TestPinned(t *testing.T) {
 	clock = clock.Add(time.Minute)
 	p.update(parts, at(14, 20), at(18, 25))
 	clock = clock.Add(time.Second)
-	require.Equal(t, []string{"raw/1: a transaction that is open at offset 20 keeps 5 behind it from being read, for 1m1s"}, p.longerThan(time.Minute))
+	require.Equal(t, []string{"raw/1: an open transaction at offset 20 has blocked 5 offsets for 1m1s"}, p.longerThan(time.Minute))
 	p.update(parts[:1], at(14, 20), at(18, 25))
 	require.Empty(t, p.longerThan(time.Minute), "the partition went to another process")
 }

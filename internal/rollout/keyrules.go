@@ -43,7 +43,7 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	case "":
 		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2" + repair
 	}
-	what := "the rules that make keys are not the active ones"
+	what := "the configured key rules are not the active ones"
 	differ, err := m.differences(active)
 	switch {
 	case err != nil:
