@@ -7,10 +7,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/rollout"
 )
 
 func newConfigActivate(p *program) *cobra.Command {
-	o := app.ActivateOptions{Say: p.note}
+	o := rollout.ActivateOptions{Say: p.note}
 	c := &cobra.Command{
 		Use:   "activate",
 		Short: "activate this configuration's key rules [S]",

@@ -36,7 +36,7 @@ func newDoctor(p *program) *cobra.Command {
 				return err
 			}
 			if acls {
-				lines, err := app.MissingRights(c.Context(), cfg)
+				lines, err := doctor.MissingRights(c.Context(), cfg)
 				if err != nil {
 					return err
 				}
@@ -46,7 +46,7 @@ func newDoctor(p *program) *cobra.Command {
 			if p.quiet {
 				say = func(string, ...any) {}
 			}
-			found, err := app.Doctor(c.Context(), app.DoctorOptions{Config: cfg, Drained: drained, Deep: deep, Say: say})
+			found, err := app.Doctor(c.Context(), doctor.Options{Config: cfg, Drained: drained, Deep: deep, Say: say})
 			if err != nil {
 				return err
 			}

@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/app"
+	"dedupledger/internal/health"
 )
 
 func newHealthcheck(p *program) *cobra.Command {
@@ -21,7 +21,7 @@ func newHealthcheck(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return app.AskReady(c.Context(), cfg)
+			return health.Check(c.Context(), cfg)
 		},
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/app"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/records"
 	"dedupledger/topics/acl"
 )
@@ -40,7 +40,7 @@ func newTopicsTail(p *program) *cobra.Command {
 			}
 			o.Topics, o.Payload = args, p.verbose
 			o.Who = acl.Principal{Name: cfg.Kafka.Principal(), Bootstrap: strings.Join(cfg.Kafka.Brokers, ",")}
-			o.Client = append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-tail"))
+			o.Client = append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-tail"))
 			show := showText
 			if p.output == outputLines {
 				show = showJSON
@@ -49,7 +49,7 @@ func newTopicsTail(p *program) *cobra.Command {
 			if err != nil && c.Context().Err() != nil && errors.Is(err, c.Context().Err()) {
 				return nil // Ctrl-C is the normal way to stop
 			}
-			return app.ExplainKafka(cfg.Kafka, err)
+			return clients.ExplainKafka(cfg.Kafka, err)
 		},
 	}
 	c.Flags().IntVarP(&o.Last, "lines", "n", 10, "`N` records, at most 1000")

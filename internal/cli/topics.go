@@ -9,8 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/app"
 	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/topics"
 )
 
@@ -48,7 +48,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			if err != nil {
 				return fmt.Errorf("reading the topic names: %w", err)
 			}
-			client, err := kgo.NewClient(append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
+			client, err := kgo.NewClient(append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
 			if err != nil {
 				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
@@ -60,7 +60,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			plan := planOf(cfg, router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
 			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
-			err = app.ExplainKafka(cfg.Kafka, err)
+			err = clients.ExplainKafka(cfg.Kafka, err)
 			if err != nil && len(report.Created) == 0 {
 				return err
 			}
@@ -96,7 +96,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			client, err := kgo.NewClient(append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
+			client, err := kgo.NewClient(append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
 			if err != nil {
 				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
@@ -105,7 +105,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 			plan.Scopes, plan.CheckOnly = of, true
 			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
 			if err != nil {
-				return app.ExplainKafka(cfg.Kafka, err)
+				return clients.ExplainKafka(cfg.Kafka, err)
 			}
 			if err := p.print(checkedOf(&report), report.Print); err != nil {
 				return err

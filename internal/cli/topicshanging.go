@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/admin"
-	"dedupledger/internal/app"
+	"dedupledger/internal/connect/clients"
 )
 
 func newTopicsHanging(p *program) *cobra.Command {
@@ -39,11 +39,11 @@ func newTopicsHanging(p *program) *cobra.Command {
 			}
 			o := admin.HangingOptions{
 				Group:  cfg.Kafka.Group,
-				Client: append(app.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-hanging")),
+				Client: append(clients.KafkaOptions(cfg.Kafka), kgo.ClientID("dedup-ledger-hanging")),
 			}
 			all, err := admin.FindHanging(c.Context(), o)
 			if err != nil {
-				return app.ExplainKafka(cfg.Kafka, err)
+				return clients.ExplainKafka(cfg.Kafka, err)
 			}
 			report := hangingReport{Group: o.Group, Transactions: []hangingTransaction{}}
 			var failed error
@@ -62,7 +62,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 				return err
 			}
 			if failed != nil {
-				return app.ExplainKafka(cfg.Kafka, failed)
+				return clients.ExplainKafka(cfg.Kafka, failed)
 			}
 			if n := len(all); n > 0 && !end {
 				return fmt.Errorf("hanging transactions: %d; end them with: dedup topics hanging --end", n)
