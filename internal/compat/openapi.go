@@ -1,0 +1,91 @@
+package compat
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// compareOpenAPI compares the committed documents. A test of internal/api keeps
+// each equal to what its server serves.
+func compareOpenAPI(_ context.Context, old, now version) (result, error) {
+	var documents [2]map[string]any
+	for i, v := range []version{old, now} {
+		text, err := os.ReadFile(filepath.Join(v.dir, "internal", "api", "openapi.json"))
+		if err != nil {
+			return result{}, err
+		}
+		if err := json.Unmarshal(text, &documents[i]); err != nil {
+			return result{}, fmt.Errorf("parsing openapi.json: %w", err)
+		}
+		delete(documents[i], "info")
+	}
+	return diffOpenAPI(documents[0], documents[1]), nil
+}
+
+var (
+	requiredInput  = regexp.MustCompile(`^( paths \S+ \S+) (?:parameters \S+|requestBody) required = true$`)
+	requiredMember = regexp.MustCompile(`^( components schemas \S+) required = `)
+)
+
+// diffOpenAPI reports what the old document states and the new one does not,
+// and input that old clients would have to start sending.
+func diffOpenAPI(old, now any) result {
+	before, after := flatten("", old), flatten("", now)
+	r, requests := missing(before, after), requestSchemas(before)
+	for _, line := range after {
+		input, member := requiredInput.FindStringSubmatch(line), requiredMember.FindStringSubmatch(line)
+		affectsClients := input != nil && slices.Contains(before, input[1]) || member != nil && requests[member[1]]
+		if affectsClients && !slices.Contains(before, line) {
+			r.breaks = append(r.breaks, "newly required:"+line)
+		}
+	}
+	return r
+}
+
+var schemaReference = regexp.MustCompile(`^( \S+ \S+ \S+) (\S+) .*= #/components/schemas/(\S+)$`)
+
+// requestSchemas finds the schemas that request bodies use, directly or nested.
+func requestSchemas(lines []string) map[string]bool {
+	found := map[string]bool{}
+	for known := -1; known < len(found); {
+		known = len(found)
+		for _, line := range lines {
+			if m := schemaReference.FindStringSubmatch(line); m != nil && (m[2] == "requestBody" || found[m[1]]) {
+				found[" components schemas "+m[3]] = true
+			}
+		}
+	}
+	return found
+}
+
+var proseKeywords = []string{"description", "summary", "title", "example", "examples", "tags"}
+
+// flatten returns a line for each object and each value of a document, without
+// its prose. Arrays are treated as sets.
+func flatten(path string, node any) (lines []string) {
+	switch node := node.(type) {
+	case map[string]any:
+		if strings.HasSuffix(path, " parameters") {
+			path += fmt.Sprintf(" %v:%v", node["in"], node["name"])
+		}
+		lines = []string{path}
+		for key, child := range node {
+			if strings.HasSuffix(path, " properties") || !slices.Contains(proseKeywords, key) {
+				lines = append(lines, flatten(path+" "+key, child)...)
+			}
+		}
+	case []any:
+		for _, child := range node {
+			lines = append(lines, flatten(path, child)...)
+		}
+	default:
+		lines = []string{fmt.Sprintf("%s = %v", path, node)}
+	}
+	return lines
+}
