@@ -1,0 +1,64 @@
+-- Closes an API registration at its client's request, so the next copy is NEW.
+--
+--   p_scope, p_key, p_h  ledger scope, key and digest
+--   p_client, p_attempt  the origin that must own the row
+--
+-- Returns the time (at) and state:
+--   1 closed now         3 another origin owns the live row
+--   2 withdrawn earlier  4 no live row
+-- With 1 and 2, first, expires, payload, mode, retry and drift describe the row.
+create or replace function dedup_withdraw_1(
+    p_scope text, p_key text, p_h bigint, p_client text, p_attempt text,
+    out state smallint, out at timestamptz, out first timestamptz, out expires timestamptz, out payload bytea, out mode text, out retry bigint, out drift bigint
+)
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+    v_window integer;
+    v_row    record;
+begin
+    if current_setting('transaction_isolation') <> 'read committed' then
+        raise exception 'dedup_withdraw_1 works under read committed only, not %', current_setting('transaction_isolation')
+            using errcode = 'DL001';
+    end if;
+    select s.max_window into v_window from dedup_scope s where s.scope = p_scope for no key update /* the scope lock */;
+    at := clock_timestamp();
+    if not found then
+        state := 4;
+        return;
+    end if;
+    -- Look for the attempt's latest row, then for a live row of any origin.
+    select d.ctid as place, d.*, d.closed_at is null and d.expires_at > at as live,
+           d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt as own into v_row
+    from dedup_ledger d
+    where d.h = p_h and d.key = p_key and d.scope = p_scope
+      and d.first_seen_at >= at - make_interval(secs => v_window) - interval '1 hour'
+      and (d.closed_at is null and d.expires_at > at
+           or d.closed_by = 'withdrawn' and d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt)
+    order by d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt desc, d.closed_at is null desc, d.first_seen_at desc limit 1;
+    if not found then
+        state := 4;
+        return;
+    end if;
+    if v_row.own is not true then
+        state := 3;
+        return;
+    end if;
+    state := 2;
+    if v_row.live then
+        update dedup_ledger d set closed_at = at, closed_by = 'withdrawn'
+        where d.ctid = v_row.place and d.first_seen_at = v_row.first_seen_at;
+        state := 1;
+    end if;
+    first := v_row.first_seen_at;
+    expires := v_row.expires_at;
+    payload := v_row.payload_sha256;
+    mode := v_row.hash_mode;
+    retry := v_row.retry_count;
+    drift := v_row.drift_count;
+end
+$$;
