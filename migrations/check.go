@@ -9,10 +9,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// VersionError says that the schema is not the one this program works with.
+// VersionError reports a schema version that this program cannot use.
 type VersionError struct {
 	Have, Want int64 // Have 0: no schema
-	RunsFrom   int64 // the oldest program's that the schema is good for, where it is newer
+	RunsFrom   int64 // oldest Want that the schema admits; set if Have > Want
 }
 
 func (e *VersionError) Error() string {
@@ -27,7 +27,7 @@ func (e *VersionError) Error() string {
 	}
 }
 
-// Querier is what Check asks; a connection, a pool and a transaction of pgx are.
+// Querier is a pgx connection, pool or transaction.
 type Querier interface {
 	QueryRow(ctx context.Context, sql string, args ...any) pgx.Row
 }
@@ -35,9 +35,9 @@ type Querier interface {
 // undefinedTable is SQLSTATE 42P01.
 const undefinedTable = "42P01"
 
-// Check compares the schema with this program. A difference is a *VersionError,
-// whose text names the command that mends it; a schema of the next release is
-// none, so that programs can be replaced one by one after a migration.
+// Check returns a *VersionError if this program cannot use the schema. It accepts
+// any newer schema whose dedup_meta.runs_from is at most Version, so processes can
+// be replaced one by one after a migration.
 func Check(ctx context.Context, conn Querier) error {
 	have, err := current(ctx, conn)
 	if err != nil {
@@ -52,7 +52,7 @@ func Check(ctx context.Context, conn Querier) error {
 		return wrong
 	}
 	if err := conn.QueryRow(ctx, "select runs_from from public.dedup_meta").Scan(&wrong.RunsFrom); err != nil {
-		return fmt.Errorf("reading which programs the schema is good for: %w", err)
+		return fmt.Errorf("reading dedup_meta.runs_from: %w", err)
 	}
 	if want >= wrong.RunsFrom {
 		return nil

@@ -11,29 +11,30 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// ErrNoTLS says that the server answered a request for TLS with no.
+// ErrNoTLS reports that the server declined TLS.
 var ErrNoTLS = errors.New("the server does not speak TLS")
 
-// AskTLS lets connections that dial makes tell a server's no to TLS by ErrNoTLS.
+// AskTLS wraps dial so that connections fail with ErrNoTLS if the server declines
+// TLS.
 func AskTLS(dial pgconn.DialFunc) pgconn.DialFunc {
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := dial(ctx, network, addr)
 		if err != nil {
 			return nil, err
 		}
-		return &asked{Conn: conn}, nil
+		return &tlsProbe{Conn: conn}, nil
 	}
 }
 
-// asked gives the server's no a type: the driver reads the answer to its
-// SSLRequest, one byte, and makes a text of it.
-type asked struct {
+// tlsProbe inspects the one-byte reply to the SSLRequest, because pgx reports a
+// refusal only as an untyped error.
+type tlsProbe struct {
 	net.Conn
 	answered bool
 }
 
-// Read is the connection's, but for the first byte.
-func (a *asked) Read(b []byte) (int, error) {
+// Read returns ErrNoTLS if the first reply is a refusal.
+func (a *tlsProbe) Read(b []byte) (int, error) {
 	n, err := a.Conn.Read(b)
 	if !a.answered {
 		a.answered = true
@@ -44,8 +45,8 @@ func (a *asked) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// attemptsError is a connection that was not made, on one line. The driver has a
-// line for each address and way to secure it.
+// attemptsError is a connection failure on one line. pgx prints a line for each
+// address and TLS mode.
 type attemptsError struct {
 	text   string
 	causes []error
@@ -54,10 +55,9 @@ type attemptsError struct {
 func (e *attemptsError) Error() string   { return e.text }
 func (e *attemptsError) Unwrap() []error { return e.causes }
 
-// Brief says on one line, and with what counts alone, why a connection was not
-// made; any other error it returns as it is. With sslmode=prefer, the default, a
-// server without TLS is asked a second time without, and what it says then is the
-// reason: its no to TLS is none.
+// Brief shortens a connection error to one line and returns other errors unchanged.
+// It drops ErrNoTLS if there is another cause: with sslmode=prefer pgx retries
+// without TLS, and that attempt's error is the relevant one.
 func Brief(err error) error {
 	refused, ok := errors.AsType[*pgconn.ConnectError](err)
 	if !ok {
@@ -67,9 +67,9 @@ func Brief(err error) error {
 	if joined, ok := refused.Unwrap().(interface{ Unwrap() []error }); ok {
 		causes = slices.Clone(joined.Unwrap())
 	}
-	isNo := func(err error) bool { return errors.Is(err, ErrNoTLS) }
-	if counts := slices.DeleteFunc(slices.Clone(causes), isNo); len(counts) > 0 {
-		causes = counts
+	isNoTLS := func(err error) bool { return errors.Is(err, ErrNoTLS) }
+	if others := slices.DeleteFunc(slices.Clone(causes), isNoTLS); len(others) > 0 {
+		causes = others
 	}
 	var said []string
 	for _, c := range causes {
@@ -77,7 +77,7 @@ func Brief(err error) error {
 			said = append(said, text)
 		}
 	}
-	// What others have said around it stays.
+	// Keep the context that wraps the connection error.
 	text := fmt.Sprintf("connecting as %s to database %s: %s", refused.Config.User, refused.Config.Database, strings.Join(said, "; "))
 	return &attemptsError{strings.Replace(err.Error(), refused.Error(), text, 1), causes}
 }

@@ -1,9 +1,8 @@
-// Package migrations holds the schema of the ledger as numbered SQL, embedded,
-// and applies it. Several processes may do so at once: one works, the others
-// wait and find nothing left to do.
+// Package migrations embeds the ledger's schema as numbered SQL files and applies
+// them. Concurrent runs are safe: one migrates while the others wait.
 //
-// Migrations only go forward. Each is safe under the previous version's running
-// program; a changed SQL function is a new function (dedup_register_2), and the
-// old one goes a release later. Rights are granted to the roles dedup_app and
-// dedup_read where they exist; roles and passwords are never created here.
+// Migrations only go forward, and the last release keeps running after each.
+// Privileges are granted to the roles dedup_app and dedup_read if they exist; roles
+// are never created here. current/README.md lists the live SQL functions and
+// explains how to add a migration.
 package migrations

@@ -1,12 +1,12 @@
 package migrations
 
-// Of the plan, for its tests.
+// Exported for tests.
 var (
 	Statements = statements
 	Sources    = sources
 )
 
-// AfterStatement is what is run at the end of every Up.
+// AfterStatement returns after.sql as a statement.
 func AfterStatement() (Statement, error) {
 	s, _, err := annotated(after)
 	return s, err

@@ -22,7 +22,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// server is where each test makes its database: that of an administrator.
+// server is the administrator's URL with which each test creates its database.
 var server string
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }

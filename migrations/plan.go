@@ -6,11 +6,11 @@ import (
 	"io"
 )
 
-// planHead stands before the plan: what runs it by another way than Up leaves a
-// schema that this program takes for none.
-const planHead = `-- To be read. Only ` + "`dedup migrate up`" + ` also records in dedup_migration what it applied.
--- Each migration is one transaction: its locks are held to its end. What a statement does to tables that are in use
--- stands above it.
+// planHead warns against running the plan by hand, which would not record the
+// version.
+const planHead = `-- For review. Only ` + "`dedup migrate up`" + ` also records in dedup_migration what it applied.
+-- Each migration is one transaction: its locks are held to its end. A statement's locks, scans and rewrites
+-- are listed above it.
 `
 
 // Planned is one migration that Up would run.
@@ -19,10 +19,10 @@ type Planned struct {
 	Statements []Statement
 }
 
-// afterName stands in a plan for what is run at the end of every Up.
+// afterName labels after.sql in a plan.
 const afterName = "after every run"
 
-// Plan is what Up would run, in order. It runs nothing.
+// Plan returns the statements that Up would run, in order, without running them.
 func Plan(ctx context.Context, url string) ([]Planned, error) {
 	states, err := Status(ctx, url)
 	if err != nil {
@@ -46,7 +46,7 @@ func Plan(ctx context.Context, url string) ([]Planned, error) {
 	return append(all, Planned{afterName, []Statement{last}}), nil
 }
 
-// WritePlan writes a plan as SQL, each statement under what it does to tables.
+// WritePlan writes a plan as SQL, with each statement's locks, scans and rewrites.
 func WritePlan(w io.Writer, planned []Planned) error {
 	if _, err := io.WriteString(w, planHead); err != nil {
 		return fmt.Errorf("writing the plan: %w", err)

@@ -186,14 +186,14 @@ func TestThePlanOfWhatMayCome(t *testing.T) {
 		{"comment on table dedup_gap is 'x';", "locks dedup_gap SHARE UPDATE EXCLUSIVE"},
 	} {
 		_, err := migrations.Statements(migrations.Source{Name: "00099_x.sql", SQL: "-- +goose Up\n" + c.sql})
-		require.ErrorContains(t, err, "migration 00099_x.sql: a statement touches what was there before, and no `-- plan:` says how", c.sql)
+		require.ErrorContains(t, err, "migration 00099_x.sql: a statement uses an existing object and has no `-- plan:` comment", c.sql)
 		parts, err := migrations.Statements(migrations.Source{Name: "00099_x.sql", SQL: "-- plan: " + c.plan + "\n" + c.sql})
 		require.NoError(t, err)
 		require.Equal(t, saidOf(parts[0]), measure(t, conn, c.sql), c.sql)
 		require.NotEqual(t, effect{}, measure(t, conn, c.sql), "nothing would be a lie")
 	}
 	_, err = migrations.Statements(migrations.Source{Name: "00099_x.sql", SQL: "-- plan: takes a while\nselect 1 from dedup_gap;"})
-	require.ErrorContains(t, err, "`-- plan: takes a while` cannot be read: locks TABLE MODE, scans TABLE, rewrites TABLE or nothing")
+	require.ErrorContains(t, err, "`-- plan: takes a while` is invalid: expected locks TABLE MODE, scans TABLE, rewrites TABLE or nothing")
 }
 
 // measure runs a statement and takes it back.

@@ -12,13 +12,11 @@ import (
 //go:embed sql/*.sql
 var files embed.FS
 
-// after is run at the end of every Up, also when no migration was left: roles
-// may have been made since, and months pass.
-//
-//go:embed after.sql
+// after runs at the end of every Up, even without a pending migration: there may be
+// new roles to grant to, or month partitions to create.
 var after string
 
-// table is where applied versions are written down.
+// table records the applied versions.
 const table = "dedup_migration"
 
 // Version is the newest migration: the schema this program works with.
@@ -37,7 +35,7 @@ type Source struct {
 	SQL     string
 }
 
-// sources are in order of their names, which is that of their numbers.
+// sources returns the migrations in version order.
 func sources() ([]Source, error) {
 	entries, err := fs.ReadDir(files, "sql")
 	if err != nil {

@@ -11,12 +11,12 @@ import (
 // use while it runs.
 type Statement struct {
 	SQL      string  // with the comments in front of it
-	Locks    []Lock  // stronger than those of reading
+	Locks    []Lock  // stronger than ACCESS SHARE
 	Scans    []Table // read from end to end
-	Rewrites []Table // written anew
+	Rewrites []Table // copied to a new file
 }
 
-// Table is a table's name; of months that of the table they belong to.
+// Table is a table name. A month partition is listed as its parent.
 type Table = string
 
 // Lock is the strongest lock on a table. It is held to the transaction's end.
@@ -25,7 +25,7 @@ type Lock struct {
 	Mode  string // as PostgreSQL's documentation names it: SHARE UPDATE EXCLUSIVE
 }
 
-// blocks says who waits for the lock.
+// blocks describes which operations wait for the lock.
 func (l Lock) blocks() string {
 	switch l.Mode {
 	case "ACCESS EXCLUSIVE":
@@ -37,7 +37,7 @@ func (l Lock) blocks() string {
 	}
 }
 
-// Says is what a person reads above the statement.
+// Says describes the statement's locks, scans and rewrites.
 func (s Statement) Says() string {
 	var says []string
 	for _, l := range s.Locks {
@@ -55,16 +55,16 @@ func (s Statement) Says() string {
 	return strings.Join(says, "; ")
 }
 
-// statements takes a migration apart. What a statement does to tables is said
-// beside it, in comments of the form
+// statements splits a migration. Each statement declares its effect on
+// existing tables in comments of the form
 //
 //	-- plan: locks dedup_ledger SHARE UPDATE EXCLUSIVE
 //	-- plan: scans dedup_ledger
 //	-- plan: rewrites dedup_ledger
 //	-- plan: nothing
 //
-// and must be, unless it touches only what the same migration makes: nobody
-// else sees that before the commit. The tests hold every word to the locks and
+// They are optional if it touches only objects that the same migration creates,
+// which no other session sees yet. Tests compare them with the locks and
 // scans of a real PostgreSQL.
 func statements(source Source) ([]Statement, error) {
 	var all []Statement
@@ -74,14 +74,14 @@ func statements(source Source) ([]Statement, error) {
 		if err != nil {
 			return nil, fmt.Errorf("migration %s: %w", source.Name, err)
 		}
-		if name := maker.FindStringSubmatch(code(text)); name != nil {
+		if name := creates.FindStringSubmatch(code(text)); name != nil {
 			made[name[1]] = true
 		}
 		if !said && !slices.ContainsFunc(touched(text), func(n string) bool { return !made[n] }) {
 			said = true
 		}
 		if !said {
-			return nil, fmt.Errorf("migration %s: a statement touches what was there before, and no `-- plan:` says how: %s",
+			return nil, fmt.Errorf("migration %s: a statement uses an existing object and has no `-- plan:` comment: %s",
 				source.Name, firstLine(code(text)))
 		}
 		all = append(all, s)
@@ -90,22 +90,22 @@ func statements(source Source) ([]Statement, error) {
 }
 
 var (
-	maker = regexp.MustCompile(`(?i)^create (?:table|view|type|function) (\w+)`)
-	// later runs when it is called; of a function in SQL the body is parsed when
-	// it is made, under the locks that it will take.
-	later   = regexp.MustCompile(`(?is)^create (?:type\b|function\b.*\blanguage plpgsql\b)`)
-	anyName = regexp.MustCompile(`\bdedup_[a-z0-9_]+`)
-	plan    = regexp.MustCompile(`(?m)^-- plan: (.*)$`)
-	lockOf  = regexp.MustCompile(`^locks ([a-z0-9_]+(?:, [a-z0-9_]+)*) ((?:ROW|ACCESS|SHARE|UPDATE|EXCLUSIVE| )+)$`)
-	tables  = regexp.MustCompile(`^(scans|rewrites) ([a-z0-9_]+(?:, [a-z0-9_]+)*)$`)
-	comment = regexp.MustCompile(`(?m)^\s*--.*$`)
-	noTable = regexp.MustCompile(`'(?:[^']|'')*'|(?i:constraint|index) \w+`)
+	creates = regexp.MustCompile(`(?i)^create (?:table|view|type|function) (\w+)`)
+	// deferred matches statements that touch no table when they run. A function in SQL
+	// is not one: creating it parses the body and takes its locks.
+	deferred = regexp.MustCompile(`(?is)^create (?:type\b|function\b.*\blanguage plpgsql\b)`)
+	anyName  = regexp.MustCompile(`\bdedup_[a-z0-9_]+`)
+	plan     = regexp.MustCompile(`(?m)^-- plan: (.*)$`)
+	lockOf   = regexp.MustCompile(`^locks ([a-z0-9_]+(?:, [a-z0-9_]+)*) ((?:ROW|ACCESS|SHARE|UPDATE|EXCLUSIVE| )+)$`)
+	tables   = regexp.MustCompile(`^(scans|rewrites) ([a-z0-9_]+(?:, [a-z0-9_]+)*)$`)
+	comment  = regexp.MustCompile(`(?m)^\s*--.*$`)
+	noTable  = regexp.MustCompile(`'(?:[^']|'')*'|(?i:constraint|index) \w+`)
 )
 
-// touched are the names of ours that a statement works on when it is run.
+// touched returns the ledger objects that a statement uses when it runs.
 func touched(text string) []string {
 	sql := code(text)
-	if later.MatchString(sql) {
+	if deferred.MatchString(sql) {
 		return nil
 	}
 	return anyName.FindAllString(noTable.ReplaceAllString(sql, ""), -1)
@@ -121,7 +121,7 @@ func firstLine(sql string) string {
 	return line
 }
 
-// annotated reads what is said of a statement.
+// annotated parses a statement's plan comments and reports whether it has any.
 func annotated(text string) (s Statement, said bool, err error) {
 	s.SQL = text
 	for _, m := range plan.FindAllStringSubmatch(text, -1) {
@@ -137,7 +137,7 @@ func annotated(text string) (s Statement, said bool, err error) {
 		case list != nil:
 			s.Rewrites = append(s.Rewrites, strings.Split(list[2], ", ")...)
 		case m[1] != "nothing":
-			return s, said, fmt.Errorf("`%s` cannot be read: locks TABLE MODE, scans TABLE, rewrites TABLE or nothing", m[0])
+			return s, said, fmt.Errorf("`%s` is invalid: expected locks TABLE MODE, scans TABLE, rewrites TABLE or nothing", m[0])
 		}
 	}
 	return s, said, nil
@@ -148,8 +148,8 @@ const (
 	statementEnd   = "-- +goose StatementEnd"
 )
 
-// split cuts where goose does: a statement ends with the line that ends in a
-// semicolon, or is all between the two marks.
+// split separates statements as goose does: at a line that ends in a semicolon,
+// except between StatementBegin and StatementEnd.
 func split(sql string) []string {
 	var all []string
 	var lines []string

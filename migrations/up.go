@@ -18,10 +18,10 @@ import (
 
 // Options of Up. The zero value is the default.
 type Options struct {
-	// LockTimeout is how long a statement waits for a table's lock: short, or
-	// all the filter's work queues up behind a migration that waits. Default 2 s.
+	// LockTimeout limits the wait for a table lock. Keep it short: registrations queue
+	// behind a waiting migration. Default 2 s.
 	LockTimeout time.Duration
-	// Retries is how often a migration that met the LockTimeout is tried again.
+	// Retries is how often a migration is retried after LockTimeout.
 	Retries int
 	// Logger gets one line per applied migration; nil discards.
 	Logger *slog.Logger
@@ -42,9 +42,9 @@ const (
 	insufficientPrivilege = "42501" // SQLSTATE
 )
 
-// Up applies what is missing, each migration in its own transaction, then
-// grants rights and makes months ahead. Safe from several processes at once.
-// url is a PostgreSQL connection string of the schema's owner.
+// Up applies the pending migrations, each in its own transaction, then grants
+// privileges and creates the next month partitions. Concurrent calls are safe. url
+// is a connection string for the schema's owner.
 func Up(ctx context.Context, url string, o Options) error {
 	o = o.withDefaults()
 	db, err := open(url, o.LockTimeout)
@@ -58,7 +58,7 @@ func Up(ctx context.Context, url string, o Options) error {
 		if err == nil || attempt >= o.Retries || !errors.As(err, &refused) || refused.Code != lockNotAvailable {
 			return err
 		}
-		o.Logger.InfoContext(ctx, "a table is locked; the migration is tried again", "attempt", attempt+1, "of", o.Retries)
+		o.Logger.InfoContext(ctx, "a table is locked; retrying the migration", "attempt", attempt+1, "of", o.Retries)
 		select {
 		case <-ctx.Done():
 			return errors.Join(err, ctx.Err())
@@ -84,13 +84,13 @@ func up(ctx context.Context, db *sql.DB, o Options) error {
 		return fmt.Errorf("applying migrations: %w", Brief(err))
 	}
 	if _, err := db.ExecContext(ctx, after); err != nil {
-		return fmt.Errorf("granting rights and making months: %w", err)
+		return fmt.Errorf("granting privileges and creating month partitions: %w", err)
 	}
 	return nil
 }
 
-// open sets what migrations rely on for each connection. A migration may take
-// long (an index on a year), so there is no statement_timeout.
+// open applies the session settings that migrations rely on. There is no
+// statement_timeout, because building an index can take long.
 func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 	config, err := parse(url)
 	if err != nil {
@@ -109,17 +109,17 @@ func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 func parse(url string) (*pgx.ConnConfig, error) {
 	config, err := pgx.ParseConfig(url)
 	if err != nil {
-		return nil, errors.New("the PostgreSQL URL cannot be read: postgres://user@host:port/database is expected")
+		return nil, errors.New("the PostgreSQL URL is invalid: expected postgres://user@host:port/database")
 	}
 	config.DialFunc = AskTLS(config.DialFunc)
 	return config, nil
 }
 
 func newProvider(db *sql.DB) (*goose.Provider, error) {
-	// An advisory lock of the database: who comes second waits up to 5 minutes.
+	// A concurrent run waits up to 5 minutes for this advisory lock.
 	locker, err := lock.NewPostgresSessionLocker(lock.WithLockTimeout(1, 300))
 	if err != nil {
-		return nil, fmt.Errorf("making the migration lock: %w", err)
+		return nil, fmt.Errorf("creating the migration lock: %w", err)
 	}
 	sub, err := sqlFiles()
 	if err != nil {
