@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-// askEvery is the pause between two questions.
-const askEvery = 5 * time.Millisecond
+// pollInterval is the pause between two checks.
+const pollInterval = 5 * time.Millisecond
 
-// await asks until the answer is yes or an error. When ctx ends first its cause
-// is returned.
+// await polls until the check returns true or an error. If ctx ends first, it
+// returns the cause.
 func await(ctx context.Context, ask func() (bool, error)) error {
-	tick := time.NewTicker(askEvery)
+	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		yes, err := ask()

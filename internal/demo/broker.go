@@ -44,13 +44,13 @@ func router() (*topics.Router, error) {
 	return r, nil
 }
 
-// broker is the sender's and the reader's side of Kafka.
+// broker holds the demo's producer and consumer.
 type broker struct {
 	client  *kgo.Client // sends
 	reader  *kgo.Client // reads the outputs, read_committed, from their start
 	admin   *kadm.Client
 	outputs []string
-	books   *books
+	tracker *tracker
 }
 
 // openBroker makes the topics and connects to them.
@@ -58,9 +58,9 @@ func openBroker(ctx context.Context, addr string) (*broker, error) {
 	sender, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.ClientID("dedup-demo-sender"),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
 	if err != nil {
-		return nil, fmt.Errorf("making the sender: %w", err)
+		return nil, fmt.Errorf("creating the producer: %w", err)
 	}
-	b := &broker{client: sender, admin: kadm.NewClient(sender), books: newBooks()}
+	b := &broker{client: sender, admin: kadm.NewClient(sender), tracker: newTracker()}
 	if err := b.ensure(ctx); err != nil {
 		b.close()
 		return nil, err
@@ -72,7 +72,7 @@ func openBroker(ctx context.Context, addr string) (*broker, error) {
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), kgo.FetchMaxWait(50*time.Millisecond))
 	if err != nil {
 		b.close()
-		return nil, fmt.Errorf("making the reader: %w", err)
+		return nil, fmt.Errorf("creating the consumer: %w", err)
 	}
 	return b, nil
 }
@@ -92,7 +92,7 @@ func (b *broker) ensure(ctx context.Context) error {
 		},
 	})
 	if err != nil {
-		return fmt.Errorf("making the topics: %w", err)
+		return fmt.Errorf("creating the topics: %w", err)
 	}
 	b.outputs, err = r.Outputs(rawTopic)
 	if err != nil {
@@ -108,7 +108,7 @@ func (b *broker) close() {
 	}
 }
 
-// send produces messages in order and books them once they are acknowledged.
+// send produces messages in order and tracks them once acknowledged.
 func (b *broker) send(ctx context.Context, messages []message) error {
 	records := make([]*kgo.Record, len(messages))
 	for i := range messages {
@@ -119,12 +119,12 @@ func (b *broker) send(ctx context.Context, messages []message) error {
 		return fmt.Errorf("sending messages: %w", err)
 	}
 	for i, r := range records {
-		b.books.book(messages[i], topics.Place{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset})
+		b.tracker.addSent(messages[i], topics.Place{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset})
 	}
 	return nil
 }
 
-// read books outputs until enough.
+// read consumes outputs until enough returns true.
 func (b *broker) read(ctx context.Context, enough func() bool) error {
 	for !enough() {
 		fetches := b.reader.PollFetches(ctx)
@@ -134,22 +134,22 @@ func (b *broker) read(ctx context.Context, enough func() bool) error {
 		if err := fetches.Err(); err != nil {
 			return fmt.Errorf("reading the outputs: %w", err)
 		}
-		fetches.EachRecord(b.books.take)
+		fetches.EachRecord(b.tracker.addOutput)
 	}
 	return nil
 }
 
-// settle reads until every record from index on has an output, and then all
-// that is committed: an output too many would lie behind the first.
-func (b *broker) settle(ctx context.Context, from int) error {
-	if err := b.read(ctx, func() bool { return b.books.missing(from) == 0 }); err != nil {
+// drain reads until every record from the given index on has an output, and then to
+// the end of the topics, to find any surplus output.
+func (b *broker) drain(ctx context.Context, from int) error {
+	if err := b.read(ctx, func() bool { return b.tracker.missing(from) == 0 }); err != nil {
 		return err
 	}
 	ends, err := b.stable(ctx)
 	if err != nil {
 		return err
 	}
-	return b.read(ctx, func() bool { return b.books.behind(ends) })
+	return b.read(ctx, func() bool { return b.tracker.reached(ends) })
 }
 
 // stable waits until no transaction is open on the outputs and returns their
@@ -160,7 +160,7 @@ func (b *broker) stable(ctx context.Context) (map[string]map[int32]int64, error)
 		stable, err1 := b.admin.ListCommittedOffsets(ctx, b.outputs...)
 		all, err2 := b.admin.ListEndOffsets(ctx, b.outputs...)
 		if err := errors.Join(err1, err2, stable.Error(), all.Error()); err != nil {
-			return false, fmt.Errorf("asking for the ends of the outputs: %w", err)
+			return false, fmt.Errorf("listing the output topics' end offsets: %w", err)
 		}
 		closed := true
 		ends = map[string]map[int32]int64{}
@@ -184,7 +184,7 @@ func (b *broker) stable(ctx context.Context) (map[string]map[int32]int64, error)
 func (b *broker) committed(ctx context.Context) ([]int64, error) {
 	answer, err := b.admin.FetchOffsets(ctx, group)
 	if err := errors.Join(err, answer.Error()); err != nil {
-		return nil, fmt.Errorf("asking for the group's offsets: %w", err)
+		return nil, fmt.Errorf("fetching the group's offsets: %w", err)
 	}
 	offsets := make([]int64, partitions)
 	answer.Each(func(o kadm.OffsetResponse) {
@@ -206,7 +206,7 @@ func (b *broker) rewind(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("taking the stopped filter's members out of the group: %w", err)
+		return fmt.Errorf("removing the stopped filter's members from the group: %w", err)
 	}
 	var offsets kadm.Offsets
 	for p := range int32(partitions) {

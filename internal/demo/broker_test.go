@@ -32,7 +32,7 @@ func TestSettle(t *testing.T) {
 	b := openTestBroker(t)
 	require.Equal(t, []string{"clean.demo", "duplicates", "dead-letter"}, b.outputs)
 	require.NoError(t, b.send(t.Context(), onePerPartition()[:1]))
-	require.Equal(t, 1, b.books.missing(0))
+	require.Equal(t, 1, b.tracker.missing(0))
 
 	filter, err := kgo.NewClient(kgo.SeedBrokers(b.client.OptValue(kgo.SeedBrokers).([]string)...),
 		kgo.TransactionalID("filter"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -40,12 +40,12 @@ func TestSettle(t *testing.T) {
 	defer filter.Close()
 	for _, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort} {
 		require.NoError(t, filter.BeginTransaction())
-		out := ends{}.committed("clean.demo", &b.books.sent[0], ledger.New)
+		out := ends{}.committed("clean.demo", &b.tracker.sent[0], ledger.New)
 		require.NoError(t, filter.ProduceSync(t.Context(), out).FirstErr())
 		require.NoError(t, filter.EndTransaction(t.Context(), end))
 	}
-	require.NoError(t, b.settle(t.Context(), 0))
-	got := b.books.count(0)
+	require.NoError(t, b.drain(t.Context(), 0))
+	got := b.tracker.count(0)
 	require.True(t, got.is(1, 0, 0, 0), "%v", got.faults)
 }
 

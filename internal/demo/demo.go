@@ -16,15 +16,13 @@ import (
 	"dedupledger/migrations"
 )
 
-// ErrNotMet says that a part did not come out as it must. The transcript has
-// the details.
-var ErrNotMet = errors.New("not every part of the demo says PASS")
+// ErrNotMet reports that a part failed its checks. The transcript has the details.
+var ErrNotMet = errors.New("at least one part of the demo failed")
 
 var errInterrupted = errors.New("the demo was interrupted before its last part")
 
 const (
-	// partWithin bounds a part. It takes a second or two; what is still missing
-	// then is called lost.
+	// partWithin limits a part. Outputs still missing then count as lost.
 	partWithin = 60 * time.Second
 	stopWithin = 30 * time.Second
 )
@@ -37,7 +35,7 @@ type Options struct {
 	Version  string       // of the program
 	Exit     bool         // end after the last part instead of staying up until ctx ends
 	Out      io.Writer    // the transcript
-	Progress func(string) // told what is being waited for; may be nil
+	Progress func(string) // called before each wait; may be nil
 }
 
 func (o *Options) say(format string, args ...any) {
@@ -60,13 +58,12 @@ type demo struct {
 	filter   *filter
 }
 
-// Run shows all parts. The error is ErrNotMet where one is not as it must be,
-// also when it stayed up afterwards; any other error says why it could not go
-// on, with the end of the filter's log. Nothing is left behind.
+// Run runs all parts and cleans up. It returns ErrNotMet if a part failed its
+// checks. Other errors include the end of the filter's log.
 func Run(ctx context.Context, o Options) (err error) {
 	d := &demo{Options: o, transcript: transcript{out: o.Out}}
 	defer func() {
-		// What follows an interrupt is its consequence and explains nothing.
+		// Errors caused by the interrupt would only mislead.
 		if ctx.Err() != nil && !d.shown {
 			err = errInterrupted
 		} else if err != nil {
@@ -100,17 +97,17 @@ func Run(ctx context.Context, o Options) (err error) {
 func (d *demo) start(ctx context.Context) error {
 	folder, err := os.MkdirTemp("", "dedup-demo-")
 	if err != nil {
-		return fmt.Errorf("making a temporary folder: %w", err)
+		return fmt.Errorf("creating a temporary folder: %w", err)
 	}
 	d.folder = folder
 	// PostgreSQL's folder lies below, and may belong to another user.
-	if err := os.Chmod(folder, 0o711); err != nil { //nolint:gosec // may be passed, not read
+	if err := os.Chmod(folder, 0o711); err != nil { //nolint:gosec // traversable, not listable
 		return fmt.Errorf("opening the temporary folder to its servers: %w", err)
 	}
 	if d.services, err = devservices.StartEmbedded(ctx, devservices.Options{Temp: folder, Progress: d.Progress}); err != nil {
 		return err
 	}
-	d.say("making the ledger and the topics")
+	d.say("creating the ledger and the topics")
 	if d.registry, err = openRegistry(ctx, d.services.Database); err != nil {
 		return err
 	}
@@ -175,7 +172,7 @@ func (d *demo) hints(sample string) {
 	d.line("Look around (the demo stays up; Ctrl-C ends it)")
 	hint("why?", d.Command+" explain "+d.drift+server, "the DRIFT of part 1")
 	hint("search", d.Command+" search --file "+sample+server, "was this invoice here before?")
-	hint("review", d.Command+" search --open drift"+server, "what waits for a person")
+	hint("review", d.Command+" search --open drift"+server, "items that need review")
 	hint("accounts", d.Command+" report"+server, "in = NEW + SEEN + DRIFT + INVALID")
 	hint("your own", d.Command+" key --format auto "+sample, "or any file of yours")
 	hint("topic", d.Command+" topics tail duplicates -c "+d.filter.config, "headers first, payload with -v")

@@ -1,9 +1,7 @@
-// Package demo shows the filter at work: what it decides, that a kill in the
-// middle of a batch loses and doubles nothing, that a group set back to offset
-// 0 is not obeyed, and that Redis is not needed for a verdict.
+// Package demo shows the filter's verdicts, and that it loses and doubles nothing
+// when it is killed, when its group offsets are reset, or when Redis is down.
 //
-// The filter is the real program as a child process; Kafka and Redis are the
-// stand-ins of internal/devservices in this process, PostgreSQL is a real one.
-// Nothing is asserted from the filter's own words: what was sent is booked here,
-// and verdicts, losses and doubles are counted from the committed outputs.
+// The filter is the real program in a child process, and PostgreSQL is real. Kafka
+// and Redis are in-process fakes. Results are counted from the records sent and the
+// committed outputs, not taken from the filter.
 package demo

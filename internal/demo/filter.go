@@ -30,9 +30,8 @@ type filter struct {
 	child   *devservices.Child
 }
 
-// newFilter writes the filter's configuration. Its environment has no DEDUP_
-// variables: one of them would win over the file, and the demo of somebody who
-// works on production's configuration would run there.
+// newFilter writes the filter's configuration. DEDUP_ variables are removed from
+// its environment: they override the file and could point the demo at production.
 func newFilter(folder, program string, environ []string, at *front, e *devservices.Embedded) (*filter, error) {
 	f := &filter{
 		program: program, front: at,
@@ -41,8 +40,8 @@ func newFilter(folder, program string, environ []string, at *front, e *devservic
 		log:     filepath.Join(folder, "filter.log"),
 		http:    &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 5 * time.Second},
 	}
-	// Strings of JSON are strings of YAML. The batches are half as large as by
-	// default: with more of them the kills meet more states.
+	// JSON strings are valid YAML. Batches are half the default size, so that the
+	// kills hit more states.
 	text := fmt.Sprintf(`log: {level: info, format: text}
 kafka: {brokers: [%q], group: %q, session_timeout: 6s}
 processor: {sessions: %d, slot: "%d", batch_records: 1000, chunk_records: 250}
@@ -68,14 +67,13 @@ func (f *filter) start() error {
 		return fmt.Errorf("starting the filter: %w", err)
 	}
 	f.child = child
-	f.front.lead(f.addr)
+	f.front.forwardTo(f.addr)
 	return nil
 }
 
 func (f *filter) pid() int { return f.child.PID() }
 
-// alive is a context that ends when the filter does: nobody waits for the
-// outputs of a process that is gone.
+// alive returns a context that is canceled when the filter exits.
 func (f *filter) alive(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	child := f.child
@@ -136,7 +134,7 @@ func (f *filter) awaitReady(ctx context.Context) error {
 	return nil
 }
 
-// foreign is how many offsets of other tools the filter says it did not obey.
+// foreign returns how many externally set group offsets the filter ignored.
 func (f *filter) foreign(ctx context.Context) (int, error) {
 	body, err := f.get(ctx, "/metrics")
 	if err != nil {

@@ -15,9 +15,8 @@ import (
 
 const usualPort = 8080
 
-// front is the address of the filter's HTTP that stays the same while filters
-// come and go. Were each filter to listen there itself, another program could
-// take the port between a kill and the next start.
+// front is a reverse proxy that keeps one HTTP address across filter restarts.
+// Without it another program could take the port between a kill and the restart.
 type front struct {
 	addr   string
 	server *http.Server
@@ -59,8 +58,8 @@ func (f *front) proxy() http.Handler {
 	})
 }
 
-// lead sends who asks to this filter's address from now on.
-func (f *front) lead(addr string) { f.filter.Store(&url.URL{Scheme: "http", Host: addr}) }
+// forwardTo directs requests to the filter at this address.
+func (f *front) forwardTo(addr string) { f.filter.Store(&url.URL{Scheme: "http", Host: addr}) }
 
 func (f *front) close() error {
 	err := f.server.Close()

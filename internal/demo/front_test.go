@@ -38,7 +38,7 @@ func TestFront(t *testing.T) {
 		filter := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprint(w, "filter ", n)
 		}))
-		f.lead(filter.Listener.Addr().String())
+		f.forwardTo(filter.Listener.Addr().String())
 		code, body := ask()
 		require.Equal(t, http.StatusOK, code)
 		require.Equal(t, fmt.Sprint("filter ", n), body)

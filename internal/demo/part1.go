@@ -9,7 +9,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// firstControl is the interchange everybody meets first.
+// firstControl is the control number of the first example.
 const firstControl = "77001"
 
 // example is a message of part 1 and what it is, in words.
@@ -41,13 +41,13 @@ func (d *demo) whatItDoes(ctx context.Context) error {
 	for _, e := range all {
 		messages = append(messages, e.message)
 	}
-	if err := d.sendAndSettle(ctx, messages); err != nil {
+	if err := d.sendAndDrain(ctx, messages); err != nil {
 		return err
 	}
 	for i, e := range all {
 		d.line("   %s", d.exampleLine(e, i))
 	}
-	t := d.broker.books.count(0)
+	t := d.broker.tracker.count(0)
 	if !t.is(2, 1, 1, 1) {
 		d.line("   %s", d.verdict(false))
 		d.explain(t.faults)
@@ -56,7 +56,7 @@ func (d *demo) whatItDoes(ctx context.Context) error {
 }
 
 func (d *demo) exampleLine(e example, i int) string {
-	outs := d.broker.books.outputs[d.broker.books.sent[i].place]
+	outs := d.broker.tracker.outputs[d.broker.tracker.sent[i].place]
 	if len(outs) == 0 {
 		return fmt.Sprintf("%-65s%-14s%-10s", e.what, e.scope, "none")
 	}
@@ -75,22 +75,22 @@ func (d *demo) exampleLine(e example, i int) string {
 	return strings.TrimRight(fmt.Sprintf("%-65s%-14s%-10s%-15s %s", e.what, e.scope, o.Verdict, o.place, note), " ")
 }
 
-// sendAndSettle sends messages and waits for their outputs. Outputs that do not
-// come are no error: the books show what is lost.
-func (d *demo) sendAndSettle(ctx context.Context, messages []message) error {
-	from := len(d.broker.books.sent)
+// sendAndDrain sends messages and waits for their outputs. A missing output is not
+// an error here: the tracker counts it as lost.
+func (d *demo) sendAndDrain(ctx context.Context, messages []message) error {
+	from := len(d.broker.tracker.sent)
 	if err := d.broker.send(ctx, messages); err != nil {
 		return err
 	}
-	return d.settle(ctx, from)
+	return d.drain(ctx, from)
 }
 
-func (d *demo) settle(ctx context.Context, from int) error {
+func (d *demo) drain(ctx context.Context, from int) error {
 	alive, cancel := d.filter.alive(ctx)
 	defer cancel()
 	alive, done := context.WithTimeout(alive, partWithin)
 	defer done()
-	err := d.broker.settle(alive, from)
+	err := d.broker.drain(alive, from)
 	if err != nil && context.Cause(alive) == context.DeadlineExceeded { //nolint:errorlint // the cause itself
 		return nil
 	}

@@ -8,14 +8,13 @@ import (
 	"dedupledger/ledger"
 )
 
-// The kills come when so many of part 2's messages are decided and the ledger
-// knows this many that are not handed on yet; at the latest, whatever it knows,
-// when so many outputs are committed.
+// A kill happens once enough messages are decided and enough of them are still
+// uncommitted, or at the latest at a given number of committed outputs.
 var kills = []struct{ decided, latest int }{{3000, 4500}, {6000, 8000}}
 
 const wantAhead = 200
 
-// killed is what a kill met.
+// killed is the state at a kill.
 type killed struct {
 	pid       int
 	committed int // of part 2
@@ -27,7 +26,7 @@ type killed struct {
 // crash is part 2.
 func (d *demo) crash(ctx context.Context) error {
 	d.line("2. Crash. %s messages, %s of them resends; kill -9 in the middle, twice", thousands(distinct+resends), thousands(resends))
-	from := len(d.broker.books.sent)
+	from := len(d.broker.tracker.sent)
 	if err := d.broker.send(ctx, traffic()); err != nil {
 		return err
 	}
@@ -44,10 +43,10 @@ func (d *demo) crash(ctx context.Context) error {
 		last = k
 	}
 	d.line("   pid %d back at work %.1f s after the kill", last.next, last.back.Seconds())
-	if err := d.settle(ctx, from); err != nil {
+	if err := d.drain(ctx, from); err != nil {
 		return err
 	}
-	t := d.broker.books.count(from)
+	t := d.broker.tracker.count(from)
 	if late {
 		t.fault("a kill came after the work was done")
 	}
@@ -66,8 +65,8 @@ func (d *demo) crash(ctx context.Context) error {
 
 func pad(n int) string { return fmt.Sprintf("%6s", thousands(n)) }
 
-// killAt kills the filter in the middle of its work, looks what the kill met,
-// starts it again and waits for its first commit.
+// killAt kills the filter mid-batch, records the state, restarts it and waits for
+// its first commit.
 func (d *demo) killAt(ctx context.Context, from, decided, latest int) (killed, error) {
 	if err := d.awaitMoment(ctx, from, decided, latest); err != nil {
 		return killed{}, err
@@ -97,7 +96,7 @@ func (d *demo) killAt(ctx context.Context, from, decided, latest int) (killed, e
 	return k, err
 }
 
-// awaitMoment returns when a kill would meet the ledger ahead of the outputs.
+// awaitMoment waits until the ledger is ahead of the committed outputs.
 func (d *demo) awaitMoment(ctx context.Context, from, decided, latest int) error {
 	ctx, cancel := d.filter.alive(ctx)
 	defer cancel()
@@ -120,12 +119,12 @@ func (d *demo) awaitMoment(ctx context.Context, from, decided, latest int) error
 // awaitCommitted returns when so many outputs are committed, counted from the
 // start of the topic.
 func (d *demo) awaitCommitted(ctx context.Context, n int) error {
-	if n > len(d.broker.books.sent) {
+	if n > len(d.broker.tracker.sent) {
 		return nil // the work was done already
 	}
 	ctx, cancel := d.filter.alive(ctx)
 	defer cancel()
-	ctx, done := context.WithTimeoutCause(ctx, partWithin, fmt.Errorf("the filter did not come back within %s", partWithin))
+	ctx, done := context.WithTimeoutCause(ctx, partWithin, fmt.Errorf("the filter did not resume within %s", partWithin))
 	defer done()
 	return await(ctx, func() (bool, error) {
 		offsets, err := d.broker.committed(ctx)

@@ -36,20 +36,20 @@ func (r *registry) close(ctx context.Context) error {
 func (r *registry) decided(ctx context.Context) (int, error) {
 	var n int
 	if err := r.conn.QueryRow(ctx, "select coalesce(sum(d_offset), 0) from dedup_position").Scan(&n); err != nil {
-		return 0, fmt.Errorf("asking the ledger for its positions: %w", err)
+		return 0, fmt.Errorf("reading the ledger's positions: %w", err)
 	}
 	return n, nil
 }
 
-// ahead counts the messages that are registered while their records lie behind
-// the committed offsets, given by partition: known, and not handed on.
+// ahead counts the registered messages at or above the given committed offsets,
+// which therefore have no output yet.
 func (r *registry) ahead(ctx context.Context, committed []int64) (int, error) {
 	var n int
 	err := r.conn.QueryRow(ctx, `
 		select count(*) from dedup_ledger join unnest($1::bigint[]) with ordinality as c (at, nth)
 		on origin_partition = nth - 1 and origin_offset >= c.at`, committed).Scan(&n)
 	if err != nil {
-		return 0, fmt.Errorf("asking the ledger for its rows: %w", err)
+		return 0, fmt.Errorf("reading the ledger's rows: %w", err)
 	}
 	return n, nil
 }
@@ -62,7 +62,7 @@ func (r *registry) awaitDisconnected(ctx context.Context) error {
 		err := r.conn.QueryRow(ctx, `select count(*) from pg_stat_activity
 			where datname = current_database() and usename = $1`, devservices.RoleApp).Scan(&n)
 		if err != nil {
-			return false, fmt.Errorf("asking PostgreSQL for the filter's connections: %w", err)
+			return false, fmt.Errorf("listing the filter's connections: %w", err)
 		}
 		return n == 0, nil
 	})

@@ -7,14 +7,13 @@ import (
 	"dedupledger/ledger"
 )
 
-// The sums of part 2. They never change: what comes out of it can be compared
-// with a number known beforehand.
+// The fixed message counts of part 2.
 const (
 	distinct = 8000
 	resends  = 2000
 )
 
-// message is one record to send and what must come of it.
+// message is a record to send and its expected result.
 type message struct {
 	scope     string // tenant:flow, the record key
 	partition int32
@@ -62,9 +61,8 @@ func original(all []partner, n int) message {
 	return message{scope: p.scope, partition: p.partition, key: key, value: value, want: ledger.New}
 }
 
-// traffic is distinct messages with resends among them: a third right behind
-// the original, where both fall into one poll and often into one transaction,
-// the rest at any distance. The seed is fixed, so every run sends the same.
+// traffic returns distinct messages mixed with resends. A third of the resends
+// directly follow the original, usually in the same batch. The seed is fixed.
 func traffic() []message {
 	r := rand.New(rand.NewPCG(7, 7001)) //nolint:gosec // no secret
 	all := partners()

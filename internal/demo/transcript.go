@@ -6,7 +6,7 @@ import (
 	"strconv"
 )
 
-// transcript prints for people, and remembers whether a verdict was missed.
+// transcript prints the demo's output and remembers whether a part failed.
 type transcript struct {
 	out    io.Writer
 	missed bool
@@ -16,7 +16,7 @@ func (t *transcript) line(format string, args ...any) {
 	fmt.Fprintf(t.out, format+"\n", args...)
 }
 
-// faultsShown of a part that failed.
+// faultsShown limits the errors printed for a failed part.
 const faultsShown = 10
 
 // verdict is PASS, or FAIL; why is printed by explain.

@@ -41,19 +41,19 @@ func (e ends) committed(topic string, s *sent, verdict ledger.Verdict) *kgo.Reco
 }
 
 // booked are an original, its resend and another original.
-func booked() *books {
-	b := newBooks()
+func booked() *tracker {
+	b := newTracker()
 	for i, m := range []message{
 		{scope: "acme:edifact", key: "edifact:a/b/1", value: []byte("one"), want: ledger.New},
 		{scope: "acme:edifact", key: "edifact:a/b/1", value: []byte("one"), want: ledger.Seen},
 		{scope: "acme:edifact", key: "edifact:a/b/2", value: []byte("two"), want: ledger.New},
 	} {
-		b.book(m, topics.Place{Topic: rawTopic, Offset: int64(i)})
+		b.addSent(m, topics.Place{Topic: rawTopic, Offset: int64(i)})
 	}
 	return b
 }
 
-func TestBooks(t *testing.T) {
+func TestTracker(t *testing.T) {
 	t.Parallel()
 	const clean, duplicates = "clean.demo", "duplicates"
 	altered := func(r *kgo.Record) *kgo.Record { r.Value = []byte("other"); return r }
@@ -86,7 +86,7 @@ func TestBooks(t *testing.T) {
 			"raw-ingest.demo/0/1 is NEW at clean.demo/0/1, should be SEEN",
 			"acme:edifact edifact:a/b/1 is in clean 2 times: [raw-ingest.demo/0/0 raw-ingest.demo/0/1]",
 		}}},
-		"another payload, and a stranger": {func(e ends, s []sent) []*kgo.Record {
+		"another payload, and a unexpectedr": {func(e ends, s []sent) []*kgo.Record {
 			return []*kgo.Record{altered(e.committed(clean, &s[0], ledger.New)), e.committed(duplicates, &s[1], ledger.Seen), e.committed(clean, &s[2], ledger.New), foreign}
 		}, tally{verdicts: map[ledger.Verdict]int{ledger.New: 2, ledger.Seen: 1}, faults: []string{
 			"raw-ingest.demo/0/0 has another payload at clean.demo/0/0",
@@ -98,7 +98,7 @@ func TestBooks(t *testing.T) {
 			b := booked()
 			require.Equal(t, 3, b.missing(0))
 			for _, r := range c.outputs(ends{}, b.sent) {
-				b.take(r)
+				b.addOutput(r)
 			}
 			c.want.in = 3
 			got := b.count(0)
@@ -109,10 +109,10 @@ func TestBooks(t *testing.T) {
 	}
 }
 
-func TestBooksJudgeARange(t *testing.T) {
+func TestTrackerJudgeARange(t *testing.T) {
 	t.Parallel()
 	b, e := booked(), ends{}
-	b.take(e.committed("clean.demo", &b.sent[2], ledger.New))
+	b.addOutput(e.committed("clean.demo", &b.sent[2], ledger.New))
 	require.Equal(t, 0, b.missing(2))
 	got := b.count(2)
 	require.True(t, got.is(1, 0, 0, 0))

@@ -25,32 +25,32 @@ type output struct {
 	retry string
 }
 
-// books hold what was sent and every output that was committed for it. Both
-// sides come from Kafka and from the sender; the filter is not asked.
-type books struct {
-	sent    []sent
-	known   map[topics.Place]int       // index in sent
-	outputs map[topics.Place][]output  // by raw place
-	clean   map[string][]topics.Place  // by scope and key: raw places in clean, each once
-	strange []string                   // outputs that belong to nothing sent
-	last    map[string]map[int32]int64 // behind the last record read, control records included
+// tracker matches the records sent with their committed outputs, independently of
+// the filter.
+type tracker struct {
+	sent       []sent
+	known      map[topics.Place]int       // index in sent
+	outputs    map[topics.Place][]output  // by raw place
+	clean      map[string][]topics.Place  // by scope and key: raw places in clean, each once
+	unexpected []string                   // outputs that belong to nothing sent
+	last       map[string]map[int32]int64 // offset after the last record read, control records included
 }
 
-func newBooks() *books {
-	return &books{
+func newTracker() *tracker {
+	return &tracker{
 		known: map[topics.Place]int{}, outputs: map[topics.Place][]output{},
 		clean: map[string][]topics.Place{}, last: map[string]map[int32]int64{},
 	}
 }
 
-// book notes an acknowledged record.
-func (b *books) book(m message, place topics.Place) {
+// addSent tracks an acknowledged raw record.
+func (b *tracker) addSent(m message, place topics.Place) {
 	b.known[place] = len(b.sent)
 	b.sent = append(b.sent, sent{m, place})
 }
 
-// take notes a record of an output topic.
-func (b *books) take(r *kgo.Record) {
+// addOutput tracks a record of an output topic.
+func (b *tracker) addOutput(r *kgo.Record) {
 	if b.last[r.Topic] == nil {
 		b.last[r.Topic] = map[int32]int64{}
 	}
@@ -61,12 +61,12 @@ func (b *books) take(r *kgo.Record) {
 	place := topics.Place{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset}
 	read, err := topics.ReadOutput(r)
 	if err != nil {
-		b.strange = append(b.strange, fmt.Sprintf("%s: %s", place, err))
+		b.unexpected = append(b.unexpected, fmt.Sprintf("%s: %s", place, err))
 		return
 	}
 	i, ok := b.known[read.Origin]
 	if !ok {
-		b.strange = append(b.strange, fmt.Sprintf("%s is the output of %s, which was not sent", place, read.Origin))
+		b.unexpected = append(b.unexpected, fmt.Sprintf("%s is the output of %s, which was not sent", place, read.Origin))
 		return
 	}
 	o := output{Output: read, place: place, value: r.Value}
@@ -82,7 +82,7 @@ func (b *books) take(r *kgo.Record) {
 }
 
 // missing counts the records from index on that have no committed output yet.
-func (b *books) missing(from int) int {
+func (b *tracker) missing(from int) int {
 	n := 0
 	for i := from; i < len(b.sent); i++ {
 		if len(b.outputs[b.sent[i].place]) == 0 {
@@ -92,8 +92,8 @@ func (b *books) missing(from int) int {
 	return n
 }
 
-// behind reports whether all records before the ends were read.
-func (b *books) behind(ends map[string]map[int32]int64) bool {
+// reached reports whether all records below the end offsets were read.
+func (b *tracker) reached(ends map[string]map[int32]int64) bool {
 	for topic, partitions := range ends {
 		for p, end := range partitions {
 			if b.last[topic][p] < end {
@@ -104,7 +104,7 @@ func (b *books) behind(ends map[string]map[int32]int64) bool {
 	return true
 }
 
-// tally is what became of a range of records.
+// tally counts the results of a range of records.
 type tally struct {
 	in       int
 	verdicts map[ledger.Verdict]int // by first output
@@ -114,8 +114,9 @@ type tally struct {
 	faults   []string               // in words; losses and doubles are among them
 }
 
-// count judges the records from index on; keys and strange outputs over all.
-func (b *books) count(from int) tally {
+// count checks the records from the given index on. Doubled keys and unexpected
+// outputs are checked over all records.
+func (b *tracker) count(from int) tally {
 	t := tally{in: len(b.sent) - from, verdicts: map[ledger.Verdict]int{}}
 	for i := from; i < len(b.sent); i++ {
 		s := &b.sent[i]
@@ -138,7 +139,7 @@ func (b *books) count(from int) tally {
 			t.fault("%s is in clean %d times: %v", key, len(places), places)
 		}
 	}
-	t.faults = append(t.faults, b.strange...)
+	t.faults = append(t.faults, b.unexpected...)
 	return t
 }
 
