@@ -1,15 +1,14 @@
-# Two images of the same static program: no shell, no package manager, not
-# root. The build context is what .dockerignore lets through.
+# Images of the static program: no shell, no package manager, not root.
 #
-#   make build && docker build --target binary -t dedup-ledger .   what was built outside
-#   docker build -t dedup-ledger .                                 built inside (source, the default)
+#   docker build -t dedup-ledger .                                 from source (default)
+#   docker build --target minimal -t dedup-ledger .                the same without `dedup demo`
+#   make build && docker build --target binary -t dedup-ledger .   from bin/dedup
 #
-# Neither carries CA certificates: an image is kept for years and would go on
-# trusting what it was built with. Name your CA in the configuration, or mount a
-# bundle at /etc/ssl/certs/ca-certificates.crt.
+# They contain no CA certificates, which would go stale in a long-lived image.
+# Name your CA in the configuration, or mount a bundle at
+# /etc/ssl/certs/ca-certificates.crt.
 
-# First, so that a builder which goes through the stages in order needs no
-# golang image for it.
+# First, so that a builder that runs stages in order needs no golang image for it.
 FROM scratch AS binary
 COPY bin/dedup /dedup
 USER 65532:65532
@@ -23,7 +22,14 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION=dev
-RUN make build VERSION=$VERSION
+RUN make build VERSION=$VERSION TAGS=nodemo && mv bin/dedup bin/dedup-minimal && make build VERSION=$VERSION
+
+FROM scratch AS minimal
+COPY --from=build /src/bin/dedup-minimal /dedup
+USER 65532:65532
+EXPOSE 8080
+ENTRYPOINT ["/dedup"]
+CMD ["run"]
 
 FROM scratch AS source
 COPY --from=build /src/bin/dedup /dedup

@@ -201,7 +201,7 @@ func TestImagesArePinnedOnce(t *testing.T) {
 	require.Contains(t, readRoot(t, "internal/devservices/install.sh"), "\nkafka="+kafka+"\n")
 }
 
-// TestDockerfile: two targets, both static, without a shell, not root.
+// TestDockerfile: every image is static, without a shell, not root.
 func TestDockerfile(t *testing.T) {
 	t.Parallel()
 	text := readRoot(t, "Dockerfile")
@@ -220,7 +220,7 @@ func TestDockerfile(t *testing.T) {
 		require.Contains(t, body, "\nUSER 65532:65532\n", name)
 		require.Contains(t, body, "\nENTRYPOINT [\"/dedup\"]\n", name)
 	}
-	require.Equal(t, []string{"binary", "build", "source"}, names, "binary is built without the others, source is the default")
+	require.Equal(t, []string{"binary", "build", "minimal", "source"}, names, "binary is built without the others, source is the default")
 }
 
 // TestProgramIsSmall: the image is the program and nothing else, and has a bound.
