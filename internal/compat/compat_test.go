@@ -101,6 +101,8 @@ func TestGoAPI(t *testing.T) {
 	}
 	checkEdits(t, source, func(old, now string) result { return diffPackages(load(old), load(now)) }, []edit{
 		{`Old struct{} | package b; import "m/a"; func F(...a.Old)`, `Old = New; type New struct{} | package b; import "m/a"; func F(...a.New)`, ""},
+		{"Old struct{}", "Old = New; type New struct{}", ""},
+		{"Old struct{}", "Old = New; type New int", "m/a: Old: changed"},
 		{"a.Old", "a.Other", "F: changed"},
 		{"...a.Old", "a.Old", "F: changed"},
 		{"M()", "M(); N()", "I.N: added"},

@@ -73,8 +73,7 @@ func (all packages) onlyRenamed(path, message string) bool {
 		return dots + types.Unalias(pkg.Scope().Lookup(m[2]).Type()).String()
 	}
 	m := typeChange.FindStringSubmatch(message)
-	return m != nil && m[1] != m[2] &&
-		typeName.ReplaceAllStringFunc(m[1], resolve) == typeName.ReplaceAllStringFunc(m[2], resolve)
+	return m != nil && typeName.ReplaceAllStringFunc(m[1], resolve) == typeName.ReplaceAllStringFunc(m[2], resolve)
 }
 
 // publicPackages loads the importable packages from the compiler's export data,
