@@ -58,7 +58,7 @@ func TestSchemaMissingOldOrNew(t *testing.T) {
 	b.asOwner(t, `insert into dedup_migration (version_id, is_applied) values (9999, true)`)
 	b.asOwner(t, `update dedup_meta set runs_from = 9998`)
 	b.produce(t, orders("acme:edifact", 0, 5)...)
-	b.requireFailure(t, nil, "the schema is version 9999 and good for programs of 9998 and later", "this program knows only", "install the newer program")
+	b.requireFailure(t, nil, "the schema is version 9999 and needs a program for schema 9998 or later", "install the newer program")
 	require.Zero(t, ask[int](t, b, `select count(*) from dedup_position`), "consumed")
 	// One release ahead: the program goes on under it.
 	b.asOwner(t, `update dedup_meta set runs_from = default`)

@@ -22,8 +22,8 @@ func (e *VersionError) Error() string {
 	case e.Have < e.Want:
 		return fmt.Sprintf("the schema is version %d, this program needs %d: run `dedup migrate up` as the schema's owner", e.Have, e.Want)
 	default:
-		return fmt.Sprintf("the schema is version %d and good for programs of %d and later, this program knows only %d, "+
-			"more than one release behind: install the newer program (`dedup version` tells which one this is)", e.Have, e.RunsFrom, e.Want)
+		return fmt.Sprintf("the schema is version %d and needs a program for schema %d or later, but this one is for schema %d: "+
+			"install the newer program", e.Have, e.RunsFrom, e.Want)
 	}
 }
 

@@ -78,7 +78,7 @@ func up(ctx context.Context, db *sql.DB, o Options) error {
 	}
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) && refused.Code == insufficientPrivilege {
-		return fmt.Errorf("the role may not make the ledger: connect as the schema's owner: %w", err)
+		return fmt.Errorf("the role lacks the privileges to migrate: connect as the schema's owner: %w", err)
 	}
 	if err != nil {
 		return fmt.Errorf("applying migrations: %w", Brief(err))
