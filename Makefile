@@ -51,8 +51,17 @@ servers:
 services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
 
 .PHONY: build
-build: ## build the static program bin/dedup
-	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -ldflags '-s -w -X main.version=$(VERSION)' -o bin/dedup ./cmd/dedup
+build: ## build the static program bin/dedup; TAGS=nodemo leaves out the demo
+	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags '$(TAGS)' -ldflags '-s -w -X main.version=$(VERSION)' -o bin/dedup ./cmd/dedup
+
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
+.PHONY: dist
+dist: ## build release archives and checksums for PLATFORMS in bin/dist
+	@GO='$(GO)' deploy/dist.sh '$(VERSION)' $(PLATFORMS)
+
+.PHONY: compat
+compat: ## check that nothing of the last release is removed or changed
+	@$(GO) run -buildvcs=false ./internal/compat/cmd/compat
 
 .PHONY: test-unit
 test-unit: ## run the tests that need no services

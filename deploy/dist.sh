@@ -1,0 +1,31 @@
+#!/bin/sh
+# Builds one release archive per platform, and SHA256SUMS, in bin/dist.
+set -eu
+cd "$(dirname "$0")/.."
+[ $# -ge 2 ] || { echo "usage: $0 VERSION OS/ARCH..." >&2; exit 2; }
+version=$1
+shift
+
+# bin/dist is replaced only after every platform has been built.
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM
+mkdir "$work/dist"
+
+for platform; do
+	os=${platform%/*} arch=${platform#*/}
+	name=dedup_$(printf %s "$version" | tr / -)_${os}_$arch
+	echo "building $name"
+	CGO_ENABLED=${CGO_ENABLED:-0} GOOS=$os GOARCH=$arch "${GO:-go}" build -buildvcs=false -trimpath \
+		-ldflags "-s -w -X main.version=$version" -o "$work/$name/dedup" ./cmd/dedup
+	cp -R LICENSE ./*.md docs deploy "$work/$name"
+	COPYFILE_DISABLE=1 tar -czf "$work/dist/$name.tar.gz" --exclude '*.go' --exclude dist.sh -C "$work" "$name"
+done
+
+sha256() { if command -v sha256sum >/dev/null; then sha256sum "$@"; else shasum -a 256 "$@"; fi; }
+(cd "$work/dist" && sha256 dedup_*.tar.gz >SHA256SUMS)
+
+rm -rf bin/dist
+mkdir -p bin
+mv "$work/dist" bin/dist
+ls bin/dist/*
