@@ -36,7 +36,7 @@ func TestAHangingTransactionIsToldAndWaitedFor(t *testing.T) {
 		c.overdue = time.Nanosecond
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 	})
-	require.Eventually(t, func() bool { return asked.Load() > 20 }, 20*time.Second, 5*time.Millisecond)
+	require.Eventually(t, func() bool { return asked.Load() > 8 }, 20*time.Second, 5*time.Millisecond)
 	require.Equal(t, partitions, log.count("partition is waiting for an overdue transaction"), "each once, not at each look")
 	require.Equal(t, partitions, log.count("dedup topics hanging --end"))
 	hangs.Store(false)

@@ -34,12 +34,16 @@ func TestStampCommitsTheBatch(t *testing.T) {
 	require.Equal(t, "m", *p.Metadata)
 }
 
-// A raw topic that is made while the filter runs is filtered within 30 s, which
-// is how long read waits.
+// A raw topic created at run time is found by the next metadata refresh.
 func TestANewRawTopicIsFoundSoon(t *testing.T) {
 	t.Parallel()
+	requireNewTopicFiltered(t, kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(200*time.Millisecond))
+}
+
+func requireNewTopicFiltered(t *testing.T, opts ...kgo.Opt) {
+	t.Helper()
 	b := setup(t)
-	b.start()
+	b.start(func(c *Config) { c.ClientOptions = opts })
 	b.produce(0, "a")
 	b.read(1)
 	made := time.Now()

@@ -94,7 +94,7 @@ func TestTopicMadeAgainBeforeItsFirstPartition(t *testing.T) {
 	})
 	b.start(func(c *Config) {
 		c.Log = slog.New(&blockedWatcher{blocked})
-		c.ClientOptions = []kgo.Opt{kgo.MetadataMinAge(10 * time.Millisecond)}
+		c.ClientOptions = []kgo.Opt{kgo.MetadataMinAge(10 * time.Millisecond), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}
 	})
 	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
 	require.Empty(t, blocked)

@@ -91,9 +91,14 @@ func TestTenantsShareNoTopic(t *testing.T) {
 	for _, template := range []string{"d.{tenant}", "d.{tenant}.{flow}", "d.{flow}.{tenant}", "d.{tenant}-x.{flow}", "d.$1.{tenant}", "d.{tenant}_{flow}", "d.{tenant}.$1.{flow}"} {
 		r := templates(t, template, "dead-letter")
 		of, unknown := map[string]string{}, 0
+		routes := map[string]*topics.Route{} // compiling a route is slow
 		for range 3000 {
 			s := topics.Scope{Tenant: part(), Flow: part()}
-			name := route(t, r, "raw-ingest."+part()).Duplicates(s)
+			raw := "raw-ingest." + part()
+			if routes[raw] == nil {
+				routes[raw] = route(t, r, raw)
+			}
+			name := routes[raw].Duplicates(s)
 			if strings.Contains(name, topics.Unknown) {
 				unknown++
 				continue

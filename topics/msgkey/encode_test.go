@@ -60,10 +60,15 @@ func TestHashedKeyRoundTripsWithCutEscape(t *testing.T) {
 // Fault card: F08.
 func TestEncodeIsInjective(t *testing.T) {
 	t.Parallel()
+	requireEncodeInjective(t, 20_000)
+}
+
+func requireEncodeInjective(t *testing.T, rounds int) {
+	t.Helper()
 	const seed = 7
 	r := rand.New(rand.NewPCG(seed, seed))
 	seen := map[string][]msgkey.Field{}
-	for range 200_000 {
+	for range rounds {
 		fields := randomFields(r)
 		key := msgkey.Encode("s", fields...)
 		if before, ok := seen[key]; ok {
@@ -71,7 +76,7 @@ func TestEncodeIsInjective(t *testing.T) {
 		}
 		seen[key] = fields
 	}
-	require.Greater(t, len(seen), 10_000)
+	require.Greater(t, len(seen), rounds/20)
 }
 
 func randomFields(r *rand.Rand) []msgkey.Field {

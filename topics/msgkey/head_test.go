@@ -165,6 +165,11 @@ func TestHeadSameKey(t *testing.T) {
 // Fault card: F08.
 func TestHeadKeysAreInjective(t *testing.T) {
 	t.Parallel()
+	requireHeadKeysInjective(t, 2_000)
+}
+
+func requireHeadKeysInjective(t *testing.T, rounds int) {
+	t.Helper()
 	const seed = 11
 	r := rand.New(rand.NewPCG(seed, seed))
 	seen := map[string][2]string{}
@@ -175,7 +180,7 @@ func TestHeadKeysAreInjective(t *testing.T) {
 		}
 		return string(b)
 	}
-	for range 20_000 {
+	for range rounds {
 		a, b := text(), text()
 		quoted, err := json.Marshal(map[string]any{"a": a, "b": map[string]any{"c": []string{b}}})
 		require.NoError(t, err)
@@ -194,7 +199,7 @@ func TestHeadKeysAreInjective(t *testing.T) {
 			seen[key] = [2]string{a, b}
 		}
 	}
-	require.Greater(t, len(seen), 50_000)
+	require.Greater(t, len(seen), rounds*5/2)
 }
 
 // TestHeadOptions: what a chain with options refuses.

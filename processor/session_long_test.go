@@ -1,0 +1,12 @@
+//go:build long
+
+package processor
+
+import "testing"
+
+// With the default refresh interval a new raw topic is filtered within 30 s,
+// which is how long read waits.
+func TestANewRawTopicIsFoundWithDefaultSettings(t *testing.T) {
+	t.Parallel()
+	requireNewTopicFiltered(t)
+}
