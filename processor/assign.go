@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -107,10 +108,7 @@ func (s *session) withoutOpenTxn(ready []*part, offsets map[*part]groupOffset, o
 }
 
 func (s *session) awaitStable(p *part) {
-	limit := s.cfg.overdue
-	if limit == 0 {
-		limit = s.cfg.Transaction + timeoutScan
-	}
+	limit := cmp.Or(s.cfg.overdue, s.cfg.Transaction+timeoutScan)
 	if overdue, shouldLog := p.awaitStable(time.Now(), limit); shouldLog {
 		s.log.Warn("partition is waiting for an overdue transaction", "topic", p.topic, "partition", p.partition,
 			"overdue", overdue.Round(time.Second).String(), "why", p.why)
@@ -304,7 +302,7 @@ func (s *session) block(p *part, reason, why string) {
 	if p.reason != reason || p.why != why {
 		s.log.Error("partition is blocked and not being consumed", "topic", p.topic, "partition", p.partition, "reason", reason, "why", why)
 	}
-	p.block(reason, why, blockedWait)
+	p.block(reason, why, cmp.Or(s.cfg.blockedRetry, blockedWait))
 	s.m.partitions(s.index, s.parts)
 }
 

@@ -21,7 +21,7 @@ func TestAnAnswerWakesTheSessionsThatWait(t *testing.T) {
 		sessionOf := func(i int) *session {
 			return &session{
 				proc: proc, cfg: &proc.cfg, m: proc.m, state: proc.states[i], log: slog.New(slog.DiscardHandler),
-				parts: map[topicPartition]*part{{"raw", 0}: {phase: pending}}, failures: 20,
+				parts: map[topicPartition]*part{{"raw", 0}: {phase: pending}}, backoff: newBackoff(retryMax, retryMax),
 			}
 		}
 		first, postponed, busy := sessionOf(0), sessionOf(1), sessionOf(2)

@@ -120,8 +120,15 @@ type Config struct {
 	Registry prometheus.Registerer
 	Counters *Counters // nil registers new counters without the per-scope metric
 
+	// OutageLogged, if set, reports whether the caller is already logging an outage
+	// of "kafka" or "postgres". The processor then omits its own warning, which it
+	// otherwise logs once a minute. It must not block.
+	OutageLogged func(service string) bool
+
 	// Tests shorten these intervals. Zero selects the default.
-	overdue time.Duration
+	overdue      time.Duration // until an open transaction is reported
+	blockedRetry time.Duration // between retries of a blocked partition
+	rebuildMax   time.Duration // longest delay before a session is rebuilt
 
 	// ClientOptions are added to every Kafka client (metrics hooks, tests).
 	ClientOptions []kgo.Opt

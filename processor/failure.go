@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"time"
 
 	"dedupledger/ledger"
@@ -48,11 +47,8 @@ func (s *session) noteFailure(doing string, err error) {
 	case errors.Is(err, ledger.ErrClaimLost):
 		s.log.Info("the fencing token changed; resolving start offsets again", "after", doing, "why", err)
 	case errors.Is(err, ledger.ErrUnavailable):
-		level := slog.LevelDebug
-		if s.state.ledgerUnavailable(err) {
-			level = slog.LevelWarn
-		}
-		s.log.Log(context.Background(), level, "PostgreSQL is unavailable; consumption is paused. No data is at risk while the raw topics retain it", "doing", doing, "error", err)
+		s.state.ledgerUnavailable(err)
+		s.log.Warn("a PostgreSQL request failed; retrying", "doing", doing, "error", err)
 	case errors.Is(err, ledger.ErrDenied):
 		s.denied = true
 		level := slog.LevelDebug
@@ -86,9 +82,11 @@ func (s *session) backOff(ctx context.Context) {
 
 // nextWait returns the delay before the next retry.
 func (s *session) nextWait() time.Duration {
-	wait := min(retryMin<<min(s.failures, 8), retryMax)
-	s.failures++
-	return wait/2 + rand.N(wait/2) //nolint:gosec // jitter
+	if s.backoff == nil {
+		s.backoff = newBackoff(retryMin, retryMax)
+	}
+	wait, _ := s.backoff.Next()
+	return wait
 }
 
 // fatalOnly returns err if retrying within this session cannot fix it, and nil

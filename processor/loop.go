@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
@@ -48,7 +49,7 @@ type session struct {
 
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
-	failures int             // nil until a failure; reset by a commit
+	backoff  retry.Backoff   // nil until a failure; reset by a commit
 	answered <-chan struct{} // closed when any session reaches PostgreSQL again; nil if nothing is postponed
 	denied   bool            // the last attempt lacked a PostgreSQL privilege
 	raised   time.Time       // when the outputs' ends were last read
@@ -301,7 +302,7 @@ func (s *session) commit(work context.Context, b *batch) error {
 	var denied *deniedError
 	switch {
 	case o == committed:
-		s.failures = 0
+		s.backoff = nil
 		s.at("commit known")
 		s.confirm(b, outs)
 		s.m.stage("confirm", time.Since(b.committed))
@@ -329,8 +330,8 @@ func (s *session) commit(work context.Context, b *batch) error {
 // usually a rebalance and is retried at once. Repeated aborts must not become a
 // busy loop against Kafka and PostgreSQL.
 func (s *session) waitAfterAbort(ctx context.Context, err error) {
-	if err == nil && s.failures == 0 {
-		s.failures++
+	if err == nil && s.backoff == nil {
+		s.backoff = newBackoff(2*retryMin, retryMax)
 		return
 	}
 	why := "the transaction was aborted"

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -99,13 +100,14 @@ func (c *client) offsetsCount(ctx context.Context) int {
 // awaitEnded waits until no earlier transaction is open on outs. It returns false
 // if one stays open too long.
 func (s *session) awaitEnded(ctx context.Context, outs []topicPartition) (bool, error) {
-	began, wait := time.Now(), time.Millisecond
+	backoff := retry.WithMaxDuration(markerWait, retry.WithCappedDuration(markerPoll, retry.NewExponential(time.Millisecond)))
 	for {
 		open, err := s.kafka.openTransactions(ctx, s.cfg.Group, outs)
 		if err != nil || len(open) == 0 {
 			return err == nil, err
 		}
-		if time.Since(began) > markerWait {
+		wait, expired := backoff.Next()
+		if expired {
 			return false, nil
 		}
 		select {
@@ -113,7 +115,6 @@ func (s *session) awaitEnded(ctx context.Context, outs []topicPartition) (bool, 
 			return false, nil
 		case <-time.After(wait):
 		}
-		wait = min(3*wait, markerPoll)
 	}
 }
 

@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 )
@@ -88,4 +91,65 @@ func TestAnIdleFilterKnowsThatTheLedgerIsBack(t *testing.T) {
 		return err == nil && v == 0
 	}, 20*time.Second, 5*time.Millisecond, "answering again")
 	require.Eventually(t, func() bool { return log.count("PostgreSQL accepts the filter's requests again") == 1 }, 20*time.Second, 5*time.Millisecond)
+}
+
+func TestAnOutageIsLoggedOnceAMinute(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var out lines
+		monitored := ""
+		log := summarizeOutages(slog.New(slog.NewTextHandler(&out, nil)), func(service string) bool { return service == monitored })
+		failFor := func(seconds int) {
+			for i := range seconds {
+				log.With("session", i).Warn("retrying", "error", ledger.ErrUnavailable)
+				log.With("session", i).Error("dialing", "err", &net.OpError{Op: "dial", Err: errors.New("refused")})
+				<-time.After(time.Second)
+			}
+		}
+		failFor(70)
+		require.Equal(t, 2, out.count("PostgreSQL is unavailable"))
+		require.Equal(t, 2, out.count("Kafka broker is unreachable"))
+		require.Equal(t, 4, out.count("No Kafka data is at risk"))
+		require.Equal(t, 4, out.count("\n"))
+
+		monitored = serviceKafka
+		failFor(60)
+		require.Equal(t, 3, out.count("service=postgres"))
+		require.Equal(t, 2, out.count("service=kafka"), "the caller logs this outage")
+
+		log.Warn("denied", "error", ledger.ErrDenied)
+		require.Equal(t, 1, out.count("msg=denied"), "other errors pass through")
+	})
+}
+
+// franz-go's own warnings are part of the summary.
+func TestALostBrokerIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	var log lines
+	var down atomic.Bool
+	connected, disconnect := context.WithCancel(t.Context())
+	defer disconnect()
+	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if down.Load() {
+			return nil, &net.OpError{Op: "dial", Err: errors.New("refused")}
+		}
+		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+		if err == nil && connected.Err() == nil {
+			context.AfterFunc(connected, func() { _ = conn.Close() })
+		}
+		return conn, err
+	}
+	b.start(func(c *Config) {
+		c.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		c.ClientOptions = []kgo.Opt{kgo.Dialer(dial), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}
+	})
+	b.produce(0, "a")
+	require.Eventually(t, func() bool { return log.count("batch committed") > 0 }, 20*time.Second, 5*time.Millisecond)
+	down.Store(true)
+	defer down.Store(false)
+	disconnect()
+	require.Eventually(t, func() bool { return log.count("unable to open connection") > 10 }, 20*time.Second, 5*time.Millisecond)
+	require.Equal(t, 1, log.count("Kafka broker is unreachable"))
+	require.Equal(t, 1, log.count("level=WARN")+log.count("level=ERROR"))
 }

@@ -1,11 +1,11 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -50,6 +50,7 @@ func New(cfg Config) *Processor {
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
+	cfg.Log = summarizeOutages(cfg.Log, cfg.OutageLogged)
 	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, recoveries: make(chan struct{}, maxRecoveries)}
 	p.slot.Store(int64(cfg.Slot))
 	for range cfg.Sessions {
@@ -133,7 +134,9 @@ func (p *Processor) watch(ctx context.Context) error {
 // which fences the previous client.
 func (p *Processor) supervise(stop, work context.Context, i int) error {
 	var rebuilds []time.Time
-	for wait := retryMin; stop.Err() == nil; {
+	limit := cmp.Or(p.cfg.rebuildMax, retryMax)
+	backoff := newBackoff(2*retryMin, limit)
+	for stop.Err() == nil {
 		began := time.Now()
 		opened, err := p.runSession(stop, work, i)
 		if err == nil {
@@ -153,12 +156,13 @@ func (p *Processor) supervise(stop, work context.Context, i int) error {
 		}
 		p.states[i].notCommitting(err.Error())
 		p.cfg.Log.Log(stop, p.states[i].levelOf(err), "rebuilding a Kafka session after an error", "session", i, "error", err)
-		if wait = min(2*wait, retryMax); time.Since(began) > time.Minute {
-			wait = 2 * retryMin
+		if time.Since(began) > time.Minute {
+			backoff = newBackoff(2*retryMin, limit)
 		}
+		wait, _ := backoff.Next()
 		select {
 		case <-stop.Done():
-		case <-time.After(wait/2 + rand.N(wait/2)): //nolint:gosec // jitter
+		case <-time.After(wait):
 		}
 		if err := p.confirmSlot(stop); err != nil {
 			return fmt.Errorf("session %d: %w", i, err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -23,7 +24,9 @@ func TestEndlessRebuildsEndTheProcess(t *testing.T) {
 		resp.ErrorCode = kerr.InconsistentGroupProtocol.Code
 		return resp, nil, true
 	})
-	p := New(b.config())
+	cfg := b.config()
+	cfg.rebuildMax = time.Millisecond
+	p := New(cfg)
 	err := p.Run(t.Context())
 	require.ErrorIs(t, err, kerr.InconsistentGroupProtocol)
 	require.ErrorContains(t, err, "session 0 was rebuilt 10 times in 5m0s")
@@ -33,14 +36,14 @@ func TestEndlessRebuildsEndTheProcess(t *testing.T) {
 // The wait between two rebuilds does not keep a stop waiting.
 func TestAStopInterruptsTheBackOff(t *testing.T) {
 	t.Parallel()
-	s := &session{proc: &Processor{}, failures: 20, cfg: &Config{}}
+	s := &session{proc: &Processor{}, backoff: newBackoff(retryMax, retryMax), cfg: &Config{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s.backOff(ctx)
 	for range 100 {
 		require.LessOrEqual(t, s.nextWait(), retryMax)
 	}
-	s.failures = 0
+	s.backoff = nil
 	first := s.nextWait()
 	require.GreaterOrEqual(t, first, retryMin/2)
 	require.Less(t, first, retryMin)

@@ -17,8 +17,8 @@ func TestAbortsWithoutAnErrorSlowDown(t *testing.T) {
 	t.Parallel()
 	s := &session{proc: &Processor{}, state: &sessionState{}}
 	s.waitAfterAbort(t.Context(), nil)
+	require.True(t, s.state.failing.IsZero(), "the first abort is not a failure")
 	for n := 1; n <= 2; n++ {
-		require.Equal(t, n, s.failures)
 		began := time.Now()
 		s.waitAfterAbort(t.Context(), nil)
 		require.GreaterOrEqual(t, time.Since(began), retryMin<<n/2)

@@ -37,7 +37,7 @@ type sessionState struct {
 	joined       bool      // an assignment has arrived, possibly empty
 	turned       time.Time // start of the last loop iteration
 	downSince    time.Time // start of the PostgreSQL outage
-	downLogged   time.Time // when it was last logged
+	downLogged   time.Time // when a missing privilege was last logged
 	downWhy      string
 	refusing     bool      // the cause is a missing privilege
 	failing      time.Time // when transactions began to fail
@@ -113,26 +113,25 @@ func (st *sessionState) ledgerAnswered() (after time.Duration) {
 	return after
 }
 
-// ledgerUnavailable records a PostgreSQL failure. It returns true at most once a
-// minute.
-func (st *sessionState) ledgerUnavailable(err error) (shouldLog bool) {
+// ledgerUnavailable records a PostgreSQL failure.
+func (st *sessionState) ledgerUnavailable(err error) {
 	st.set(func() {
-		now := time.Now()
 		if st.downSince.IsZero() {
-			st.downSince = now
-		}
-		if shouldLog = now.Sub(st.downLogged) >= time.Minute; shouldLog {
-			st.downLogged = now
+			st.downSince = time.Now()
 		}
 		st.downWhy, st.refusing = err.Error(), false
 	})
-	return shouldLog
 }
 
-// ledgerDenies is ledgerUnavailable for a missing privilege.
+// ledgerDenies records a missing privilege. It returns true once a minute.
 func (st *sessionState) ledgerDenies(err error) (shouldLog bool) {
-	shouldLog = st.ledgerUnavailable(err)
-	st.set(func() { st.refusing = true })
+	st.ledgerUnavailable(err)
+	st.set(func() {
+		st.refusing = true
+		if shouldLog = time.Since(st.downLogged) >= time.Minute; shouldLog {
+			st.downLogged = time.Now()
+		}
+	})
 	return shouldLog
 }
 
