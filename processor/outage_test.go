@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"regexp"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -142,6 +143,7 @@ func TestALostBrokerIsLoggedOnce(t *testing.T) {
 	}
 	b.start(func(c *Config) {
 		c.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		c.MaxRecord = 1 << 10 // fits the topics, so there are no other warnings
 		c.ClientOptions = []kgo.Opt{kgo.Dialer(dial), kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond })}
 	})
 	b.produce(0, "a")
@@ -151,5 +153,7 @@ func TestALostBrokerIsLoggedOnce(t *testing.T) {
 	disconnect()
 	require.Eventually(t, func() bool { return log.count("unable to open connection") > 10 }, 20*time.Second, 5*time.Millisecond)
 	require.Equal(t, 1, log.count("Kafka broker is unreachable"))
-	require.Equal(t, 1, log.count("level=WARN")+log.count("level=ERROR"))
+	log.mu.Lock()
+	defer log.mu.Unlock()
+	require.Len(t, regexp.MustCompile(`level=(WARN|ERROR).*`).FindAllString(string(log.text), -1), 1)
 }

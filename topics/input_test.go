@@ -85,7 +85,7 @@ func TestInputRefuses(t *testing.T) {
 	}{
 		"no place":         {[]string{"topic"}, nil, "topics.scope_from", "[key]"},
 		"twice":            {[]string{"key", "key"}, nil, "topics.scope_from", "[key]"},
-		"no header of us":  {nil, map[string]string{"message": "X"}, "topics.header_names", "write dedup-key, dedup-scope, source-service"},
+		"no header of us":  {nil, map[string]string{"message": "X"}, "topics.header_names", "one of dedup-key, dedup-scope, source-service"},
 		"an output header": {nil, map[string]string{"dedup-id": "X"}, "topics.header_names", "does not read this header"},
 		"empty":            {nil, map[string]string{"dedup-key": ""}, "topics.header_names", "the producer's header"},
 		"blanks around":    {nil, map[string]string{"dedup-key": " x"}, "topics.header_names", "without surrounding spaces"},

@@ -43,7 +43,7 @@ func requireBoundedAllocation(t *testing.T, huge int) {
 		{"delimiters within lines", "as4", soap + repeat("x--B", huge), multipart("B"), msgkey.AS4BadMultipart},
 		{"parts without end", "as4", soap + repeat("--B\n\n", huge) + "--B--", multipart("B"), ""},
 		{"blanks behind delimiters", "as4", soap + repeat("\n--B"+strings.Repeat(" ", 1000)+"x", huge), multipart("B"), msgkey.AS4BadMultipart},
-		{"an envelope in huge base64", "as4", "--B\nContent-Transfer-Encoding: base64\n\n" + repeat("AAAA", huge) + "\n--B--", multipart("B"), msgkey.AS4NoSOAPPart},
+		{"an envelope in 8 MB of base64", "as4", "--B\nContent-Transfer-Encoding: base64\n\n" + repeat("AAAA", 8*mb) + "\n--B--", multipart("B"), msgkey.AS4NoSOAPPart},
 		{"a huge document", "json", `{"x":"` + repeat("text ", huge) + `","a":1}`, nil, ""},
 		{"brackets", "json", `{"a":` + repeat("[", huge), nil, msgkey.JSONNotJSON},
 		{"brackets at the limit", "json", `{"a":` + strings.Repeat("[", 9000) + strings.Repeat("]", 9000) + "}", nil, msgkey.JSONNotScalar},
