@@ -378,6 +378,7 @@ var controls = []control{
 		name: "no row before the first poll",
 		file: "processor/assign.go",
 		changes: []change{
+			{`"fmt"`, `"errors"; "fmt"`},
 			{`	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
 `, `	token, made, err := p.token, true, error(nil)
 	s.cfg.Ledger.Registrar = &rowWithChunk{s.cfg.Ledger.Registrar, func() error {
