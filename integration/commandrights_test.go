@@ -61,7 +61,7 @@ func TestRightOfTail(t *testing.T) {
 	}
 	b.produce(t, order("acme:edifact", "1", 5))
 	read := acl.Tail([]acl.Name{acl.Named(b.raw[0])})[0]
-	grant := "grant: " + acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.Rights{read})[0]
+	grant := "grant: " + acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.List{read})[0]
 	fails := func(says string, args ...string) {
 		t.Helper()
 		until(t, says, func(context.Context) (bool, error) { // brokers learn of rights a moment later

@@ -36,7 +36,7 @@ func TestDoctorTellsTopicAndRight(t *testing.T) {
 		"FAIL acl WRITE on transactional id "+b.group+"-* missing", "repair: dedup doctor --acls",
 		"FAIL kafka transactions do not work", "TRANSACTIONAL_ID_AUTHORIZATION_FAILED", "3 failures")
 	grants := b.doctor(t, 1, "--acls")
-	require.Equal(t, acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.Rights{write})[0]+"\n", grants)
+	require.Equal(t, acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.List{write})[0]+"\n", grants)
 	b.apply(t, grants)
 	until(t, "the line grants it", func(context.Context) (bool, error) {
 		r := b.try(t, nil, "doctor", "--acls")

@@ -22,7 +22,7 @@ import (
 const redisPassword = "redis-secret"
 
 // filterRights are all that the bundle's filter may do on Kafka.
-func (b *bundle) filterRights() acl.Rights {
+func (b *bundle) filterRights() acl.List {
 	return acl.Filter([]acl.Name{acl.Prefix("raw-ingest." + b.id + ".")}, b.outputNames(), b.group)
 }
 
@@ -31,7 +31,7 @@ func (b *bundle) outputNames() []acl.Name {
 }
 
 // makerRights are those of who runs `dedup topics ensure`.
-func (b *bundle) makerRights() acl.Rights {
+func (b *bundle) makerRights() acl.List {
 	return acl.Ensure(append(b.outputNames(), acl.Prefix("raw-ingest."+b.id+".")))
 }
 
@@ -48,7 +48,7 @@ func (b *bundle) grantRights(t *testing.T, s setup) {
 }
 
 // allow grants for the life of the test, where rights are held to.
-func (b *bundle) allow(t *testing.T, user string, rights ...acl.Right) {
+func (b *bundle) allow(t *testing.T, user string, rights ...acl.Entry) {
 	t.Helper()
 	if b.restricted == "" {
 		return

@@ -27,9 +27,9 @@ func TestEachRightMissingAtTheStart(t *testing.T) {
 	for _, r := range rights {
 		b.revoke(t, r)
 		if b.isRaw(r) { // seen, and not read
-			b.allow(t, devservices.UserFilter, acl.Right{Resource: acl.Topic, Name: r.Name, Operation: acl.Describe})
+			b.allow(t, devservices.UserFilter, acl.Entry{Resource: acl.Topic, Name: r.Name, Operation: acl.Describe})
 		}
-		line := acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.Rights{r})[0]
+		line := acl.Principal{Name: "User:filter", Bootstrap: b.entry()}.Commands(acl.List{r})[0]
 		var said string
 		until(t, "the start says "+r.String(), func(context.Context) (bool, error) { // brokers learn of it a moment later
 			run := b.try(t, []string{"DEDUP_HTTP_LISTEN=127.0.0.1:0", "DEDUP_LOG_LEVEL=error"}, "run")
@@ -54,33 +54,33 @@ func TestEachRightMissingAtTheStart(t *testing.T) {
 func TestRightTakenAwayAndGranted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		right func(*bundle) acl.Right
+		right func(*bundle) acl.Entry
 		// waits are the raw partitions, as topic index and number, that cannot go on.
 		waits func(topic int, partition int32) bool
 		held  bool // these, by the reason rights
 	}{
 		"WRITE on duplicates": {
-			right: func(b *bundle) acl.Right { return acl.Output(acl.Named(b.duplicates))[1] },
+			right: func(b *bundle) acl.Entry { return acl.Output(acl.Named(b.duplicates))[1] },
 			waits: func(topic int, partition int32) bool { return topic == 0 && partition == 0 }, held: true,
 		},
 		"WRITE on clean": {
-			right: func(b *bundle) acl.Right { return acl.Output(acl.Named(b.clean[0]))[1] },
+			right: func(b *bundle) acl.Entry { return acl.Output(acl.Named(b.clean[0]))[1] },
 			waits: func(topic int, _ int32) bool { return topic == 0 }, held: true,
 		},
 		"WRITE on dead-letter": {
-			right: func(b *bundle) acl.Right { return acl.Output(acl.Named(b.deadLetter))[1] },
+			right: func(b *bundle) acl.Entry { return acl.Output(acl.Named(b.deadLetter))[1] },
 			waits: func(topic int, partition int32) bool { return topic == 1 && partition == 1 }, held: true,
 		},
 		"WRITE on the transactional id": {
-			right: func(b *bundle) acl.Right { return acl.Member(b.group)[1] },
+			right: func(b *bundle) acl.Entry { return acl.Member(b.group)[1] },
 			waits: func(int, int32) bool { return true },
 		},
 		"READ on the group": {
-			right: func(b *bundle) acl.Right { return acl.Member(b.group)[0] },
+			right: func(b *bundle) acl.Entry { return acl.Member(b.group)[0] },
 			waits: func(int, int32) bool { return true },
 		},
 		"READ on one raw topic": {
-			right: func(b *bundle) acl.Right { return acl.Raw(acl.Named(b.raw[0]))[0] },
+			right: func(b *bundle) acl.Entry { return acl.Raw(acl.Named(b.raw[0]))[0] },
 			waits: func(topic int, _ int32) bool { return topic == 0 },
 		},
 	} {

@@ -30,7 +30,7 @@ func restrictedBundle(t *testing.T, s setup) *bundle {
 }
 
 // namedRights are the filter's, each topic by its own name.
-func (b *bundle) namedRights() acl.Rights {
+func (b *bundle) namedRights() acl.List {
 	named := func(topics []string) (names []acl.Name) {
 		for _, topic := range topics {
 			names = append(names, acl.Named(topic))
@@ -40,13 +40,13 @@ func (b *bundle) namedRights() acl.Rights {
 	return acl.Filter(named(b.raw), named(b.outputs()), b.group)
 }
 
-func (b *bundle) revoke(t *testing.T, rights ...acl.Right) {
+func (b *bundle) revoke(t *testing.T, rights ...acl.Entry) {
 	t.Helper()
 	require.NoError(t, devservices.Revoke(t.Context(), b.admin, devservices.UserFilter, rights...))
 }
 
 // isRaw tells the right to read a raw topic: without it the topic is not seen.
-func (b *bundle) isRaw(r acl.Right) bool { return slices.Contains(b.raw, r.Name.Text) }
+func (b *bundle) isRaw(r acl.Entry) bool { return slices.Contains(b.raw, r.Name.Text) }
 
 var grantLine = regexp.MustCompile(`kafka-acls\.sh --bootstrap-server \S+ --add --allow-principal User:filter((?: --operation \w+)+) --(topic|group|transactional-id) (\S+?)( --resource-pattern-type prefixed)?(?: &&|["\s]|\\|$)`)
 
@@ -57,7 +57,7 @@ func (b *bundle) apply(t *testing.T, text string) {
 	require.NotEmpty(t, lines, text)
 	for _, l := range lines {
 		for operation := range strings.SplitSeq(strings.TrimPrefix(l[1], " --operation "), " --operation ") {
-			b.allow(t, devservices.UserFilter, acl.Right{
+			b.allow(t, devservices.UserFilter, acl.Entry{
 				Resource: acl.Resource(l[2]), Name: acl.Name{Text: l[3], Prefixed: l[4] != ""}, Operation: acl.Operation(operation),
 			})
 		}

@@ -25,7 +25,7 @@ func TestRightsOfTheNextSlot(t *testing.T) {
 	f.awaitReady(t)
 	let()
 	all := acl.Member(b.group)[1]
-	of := func(slot int) acl.Right {
+	of := func(slot int) acl.Entry {
 		r := all
 		r.Name = acl.Prefix(fmt.Sprintf("%s-%d-", b.group, slot))
 		return r

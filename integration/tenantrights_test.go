@@ -21,11 +21,11 @@ import (
 func TestRightOnATenantsTopic(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		lacks  func(topic string) acl.Rights
+		lacks  func(topic string) acl.List
 		hidden bool // Kafka does not tell whether the topic is there
 	}{
-		"WRITE": {lacks: func(topic string) acl.Rights { return acl.Output(acl.Named(topic))[1:2] }},
-		"all":   {lacks: func(topic string) acl.Rights { return acl.Output(acl.Named(topic)) }, hidden: true},
+		"WRITE": {lacks: func(topic string) acl.List { return acl.Output(acl.Named(topic))[1:2] }},
+		"all":   {lacks: func(topic string) acl.List { return acl.Output(acl.Named(topic)) }, hidden: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -16,11 +16,11 @@ import (
 
 // books hold what was sent and what came of it.
 type books struct {
-	sent     map[topics.Place]message
-	outs     map[topics.Place]*outcome
+	sent     map[topics.RecordAddress]message
+	outs     map[topics.RecordAddress]*outcome
 	accepted map[scopedKey][]*outcome // clean, in order of their coming
 	accounts map[account]tally
-	open     map[topics.Place]bool // sent, without an output
+	open     map[topics.RecordAddress]bool // sent, without an output
 	lasts    map[string]map[int32]int64
 }
 
@@ -29,7 +29,7 @@ type scopedKey struct{ scope, key string }
 // outcome is a committed output.
 type outcome struct {
 	topics.Output
-	of    topics.Place
+	of    topics.RecordAddress
 	value string // of the raw record
 }
 
@@ -42,12 +42,12 @@ type tally struct{ count, bytes int64 }
 
 func newBooks() books {
 	return books{
-		sent: map[topics.Place]message{}, outs: map[topics.Place]*outcome{}, accepted: map[scopedKey][]*outcome{},
-		accounts: map[account]tally{}, open: map[topics.Place]bool{}, lasts: map[string]map[int32]int64{},
+		sent: map[topics.RecordAddress]message{}, outs: map[topics.RecordAddress]*outcome{}, accepted: map[scopedKey][]*outcome{},
+		accounts: map[account]tally{}, open: map[topics.RecordAddress]bool{}, lasts: map[string]map[int32]int64{},
 	}
 }
 
-func (b *books) book(at topics.Place, m message) {
+func (b *books) book(at topics.RecordAddress, m message) {
 	b.sent[at], b.open[at] = m, true
 	if b.lasts[at.Topic] == nil {
 		b.lasts[at.Topic] = map[int32]int64{}

@@ -158,7 +158,7 @@ func (l *lane) send(topic string, ms []message) error {
 		return fmt.Errorf("sending: %w", err)
 	}
 	for i, m := range ms {
-		l.books.book(topics.Place{Topic: topic, Partition: rs[i].Partition, Offset: rs[i].Offset}, m)
+		l.books.book(topics.RecordAddress{Topic: topic, Partition: rs[i].Partition, Offset: rs[i].Offset}, m)
 		if m.code == "" && windowOf(m.key) == longWindow {
 			l.known = append(l.known, m)
 		}

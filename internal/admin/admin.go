@@ -161,7 +161,7 @@ func (s *Stores) orphans(ctx context.Context, state ledger.Standing, gap ledger.
 		if name == "" {
 			name = o.Topic.String()
 		}
-		return topics.Place{Topic: name, Partition: o.Partition, Offset: o.Offset}.String()
+		return topics.RecordAddress{Topic: name, Partition: o.Partition, Offset: o.Offset}.String()
 	}
 	all := make([]Orphan, 0, len(rows))
 	for _, r := range rows {

@@ -31,7 +31,7 @@ func parsePlace(text, at string) (ledger.Place, *Problem) {
 		}
 		return ledger.Place{Client: name, Attempt: attempt, Text: text}, nil
 	}
-	p, err := topics.ParsePlace(text)
+	p, err := topics.ParseRecordAddress(text)
 	if err != nil {
 		return ledger.Place{}, invalidValue(client.CodeQueryMalformed, at, "must be topic/partition/offset", text)
 	}

@@ -32,7 +32,7 @@ type fakeRecords struct {
 	asked []string
 }
 
-func (f *fakeRecords) Read(_ context.Context, p topics.Place) (*records.Record, error) {
+func (f *fakeRecords) Read(_ context.Context, p topics.RecordAddress) (*records.Record, error) {
 	f.asked = append(f.asked, p.String())
 	if err := f.fail[p.String()]; err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func headersOf(pairs ...string) (all []kgo.RecordHeader) {
 // put keeps a record at a place.
 func (f *fakeRecords) put(t *testing.T, at string, scope, value string, headers ...string) *records.Record {
 	t.Helper()
-	p, err := topics.ParsePlace(at)
+	p, err := topics.ParseRecordAddress(at)
 	require.NoError(t, err)
 	rec := &records.Record{
 		Record: &kgo.Record{
@@ -95,7 +95,7 @@ func TestDismissByACopy(t *testing.T) {
 	act := func(token, place string) map[string]any {
 		return first(b.send(t, http.MethodPost, "/v1/dismiss", token, `{"places":["`+place+`"],"reason":"x"}`))
 	}
-	for place, want := range map[string]topics.Place{
+	for place, want := range map[string]topics.RecordAddress{
 		"duplicates/3/1294": {Topic: "raw-ingest.as2", Partition: 3, Offset: 8831},
 		"dead-letter/1/0":   {Topic: "raw-ingest.as2", Partition: 3, Offset: 8832},
 		"clean.as2/3/1":     {Topic: "00000000-0000-0000-0000-00000000000a", Partition: 3, Offset: 8833},

@@ -31,9 +31,9 @@ const apiPlacePrefix = "api:"
 func placeOf(o *ledger.Origin, topic string) string {
 	switch {
 	case o.Gate == ledger.GateKafka && topic == "":
-		return topics.Place{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}.String()
+		return topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}.String()
 	case o.Gate == ledger.GateKafka:
-		return topics.Place{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
+		return topics.RecordAddress{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
 	case o.Gate == ledger.GateAPI:
 		return apiPlacePrefix + o.Client + "/" + o.Attempt
 	}

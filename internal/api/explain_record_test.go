@@ -24,7 +24,7 @@ func setupWithRecords(t *testing.T) (*testBundle, *fakeRecords) {
 	kafka := &fakeRecords{fail: map[string]error{}}
 	b := setup(t, func(c *Config) {
 		c.Records = kafka
-		c.Judge = &processor.Again{Router: testRouter(t), Keyer: rules.NewKeyer(c.Flows.Set), MaxRecord: 1 << 20}
+		c.Judge = &processor.Evaluator{Router: testRouter(t), Keyer: rules.NewKeyer(c.Flows.Set), MaxRecord: 1 << 20}
 		c.Auth.(fakeAuth)["beta"] = auth.Client{Name: "beta", Tenants: bound(t, "beta"), Roles: auth.Roles()}
 	})
 	return b, kafka

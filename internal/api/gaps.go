@@ -55,7 +55,7 @@ func gapOf(g *ledger.FoundGap) client.Gap {
 		Kind: string(g.Kind), State: "known", Note: g.Note, FoundAt: client.Time(g.FoundAt), Action: idText(g.Action),
 	}
 	if g.Topic != "" {
-		item.Place = topics.Place{Topic: g.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}.String()
+		item.Place = topics.RecordAddress{Topic: g.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}.String()
 	}
 	switch {
 	case g.Open():

@@ -56,7 +56,7 @@ func (s *server) payload(ctx context.Context, in *payloadInput) (*payloadOutput,
 
 func (s *server) download(ctx context.Context, text string) (*payloadOutput, *Problem) {
 	c := clientOf(ctx)
-	p, err := topics.ParsePlace(text)
+	p, err := topics.ParseRecordAddress(text)
 	if err != nil {
 		return nil, invalidValue(client.CodeQueryMalformed, "query.place", "must be topic/partition/offset", text)
 	}

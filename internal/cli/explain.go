@@ -110,7 +110,7 @@ func newExplain(p *program) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			q := url.Values{}
 			if len(args) == 1 {
-				if _, err := topics.ParsePlace(args[0]); err != nil && !strings.HasPrefix(args[0], "api:") {
+				if _, err := topics.ParseRecordAddress(args[0]); err != nil && !strings.HasPrefix(args[0], "api:") {
 					return usage(c, fmt.Errorf("%q: expected a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
 				}
 				q.Set("place", args[0])

@@ -119,7 +119,7 @@ func (b *broker) send(ctx context.Context, messages []message) error {
 		return fmt.Errorf("sending messages: %w", err)
 	}
 	for i, r := range records {
-		b.tracker.addSent(messages[i], topics.Place{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset})
+		b.tracker.addSent(messages[i], topics.RecordAddress{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset})
 	}
 	return nil
 }

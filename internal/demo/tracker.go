@@ -13,13 +13,13 @@ import (
 // sent is a raw record that the broker has acknowledged.
 type sent struct {
 	message
-	place topics.Place
+	place topics.RecordAddress
 }
 
 // output is a committed record of an output topic.
 type output struct {
 	topics.Output
-	place topics.Place
+	place topics.RecordAddress
 	value []byte
 	first []byte // SHA-256 of the accepted payload in hex; DRIFT and SEEN have it
 	retry string
@@ -29,22 +29,22 @@ type output struct {
 // the filter.
 type tracker struct {
 	sent       []sent
-	known      map[topics.Place]int       // index in sent
-	outputs    map[topics.Place][]output  // by raw place
-	clean      map[string][]topics.Place  // by scope and key: raw places in clean, each once
-	unexpected []string                   // outputs that belong to nothing sent
-	last       map[string]map[int32]int64 // offset after the last record read, control records included
+	known      map[topics.RecordAddress]int      // index in sent
+	outputs    map[topics.RecordAddress][]output // by raw place
+	clean      map[string][]topics.RecordAddress // by scope and key: raw places in clean, each once
+	unexpected []string                          // outputs that belong to nothing sent
+	last       map[string]map[int32]int64        // offset after the last record read, control records included
 }
 
 func newTracker() *tracker {
 	return &tracker{
-		known: map[topics.Place]int{}, outputs: map[topics.Place][]output{},
-		clean: map[string][]topics.Place{}, last: map[string]map[int32]int64{},
+		known: map[topics.RecordAddress]int{}, outputs: map[topics.RecordAddress][]output{},
+		clean: map[string][]topics.RecordAddress{}, last: map[string]map[int32]int64{},
 	}
 }
 
 // addSent tracks an acknowledged raw record.
-func (b *tracker) addSent(m message, place topics.Place) {
+func (b *tracker) addSent(m message, place topics.RecordAddress) {
 	b.known[place] = len(b.sent)
 	b.sent = append(b.sent, sent{m, place})
 }
@@ -58,7 +58,7 @@ func (b *tracker) addOutput(r *kgo.Record) {
 	if r.Attrs.IsControl() {
 		return
 	}
-	place := topics.Place{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset}
+	place := topics.RecordAddress{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset}
 	read, err := topics.ReadOutput(r)
 	if err != nil {
 		b.unexpected = append(b.unexpected, fmt.Sprintf("%s: %s", place, err))

@@ -48,7 +48,7 @@ func booked() *tracker {
 		{scope: "acme:edifact", key: "edifact:a/b/1", value: []byte("one"), want: ledger.Seen},
 		{scope: "acme:edifact", key: "edifact:a/b/2", value: []byte("two"), want: ledger.New},
 	} {
-		b.addSent(m, topics.Place{Topic: rawTopic, Offset: int64(i)})
+		b.addSent(m, topics.RecordAddress{Topic: rawTopic, Offset: int64(i)})
 	}
 	return b
 }

@@ -50,7 +50,7 @@ func restrictedProperties(ports []int, plain string) string {
 
 // Grant gives rights to a user, Revoke takes them away. Brokers learn of it a
 // moment later.
-func Grant(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Right) error {
+func Grant(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Entry) error {
 	for _, r := range rights {
 		made, err := adm.CreateACLs(ctx, rule(user, r))
 		if err == nil {
@@ -64,7 +64,7 @@ func Grant(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Rig
 }
 
 // Revoke fails where the right was not granted.
-func Revoke(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Right) error {
+func Revoke(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Entry) error {
 	for _, r := range rights {
 		gone, err := adm.DeleteACLs(ctx, rule(user, r))
 		if err == nil {
@@ -80,7 +80,7 @@ func Revoke(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Ri
 	return nil
 }
 
-func rule(user string, r acl.Right) *kadm.ACLBuilder {
+func rule(user string, r acl.Entry) *kadm.ACLBuilder {
 	b := kadm.NewACLs().Allow("User:" + user).AllowHosts("*")
 	switch r.Resource {
 	case acl.Topic:

@@ -26,7 +26,7 @@ type Partition struct {
 	Reported Hold                // as last reported by its session
 	Unsynced bool                // API callers wait until a session marks it in sync
 	Offset   int64               // the group's; -1: none
-	Stand    processor.Standing
+	Stand    processor.PartitionState
 	Next     ledger.Position // resume position: Stand.At, or the truncation point if lower
 	// Log start, last stable and log end offsets.
 	Start, Stable, End int64
@@ -217,7 +217,7 @@ func (p *snapshot) readLogs(ctx context.Context, adm *kadm.Client) error {
 // partition applies the filter's rule to one partition.
 func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id ledger.Partition) (Partition, error) {
 	p := Partition{Topic: topic, Number: id.Partition, Offset: -1, Row: snap.rows[id], Reported: snap.holds[id], Unsynced: snap.waited[id]}
-	about := processor.Picture{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
+	about := processor.Snapshot{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
 	if o, ok := snap.offsets.Lookup(topic, id.Partition); ok {
 		switch {
 		case errors.Is(o.Err, kerr.UnstableOffsetCommit):
@@ -235,7 +235,7 @@ func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id
 		return p, fmt.Errorf("listing the log of %s: %w", &p, err)
 	}
 	p.Start, p.Stable, p.End = start.Offset, stable.Offset, end.Offset
-	p.Stand = about.Stand()
+	p.Stand = about.State()
 	p.Next = p.Stand.At
 	if p.Row == nil || end.LeaderEpoch <= p.Next.Epoch {
 		return p, nil

@@ -184,7 +184,7 @@ func (p *checker) checkRights(ctx context.Context) {
 	p.add(JudgeRights(missing))
 }
 
-func (p *checker) missingRights(ctx context.Context) (acl.Rights, error) {
+func (p *checker) missingRights(ctx context.Context) (acl.List, error) {
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
 	acls := monitor.NewACLChecker(p.kafka, p.Config, p.router, func() int { return 0 })

@@ -56,7 +56,7 @@ func principal(who acl.Principal) string {
 const areaACL = "acl"
 
 // JudgeRights reports each missing ACL.
-func JudgeRights(missing acl.Rights) (fs Findings) {
+func JudgeRights(missing acl.List) (fs Findings) {
 	for _, r := range missing {
 		fs.add(Fail, areaACL, "dedup doctor --acls", "%s missing", r)
 	}

@@ -20,7 +20,7 @@ type Evaluator interface {
 // Records reads single records of the filter's topics; records.Reader does. Its errors
 // are records.AbsentError, records.DeniedError, or wrap records.ErrUnavailable.
 type Records interface {
-	Read(ctx context.Context, p topics.Place) (*records.Record, error)
+	Read(ctx context.Context, p topics.RecordAddress) (*records.Record, error)
 }
 
 // Rules resolves a key under its flow's rules. rules.Keyer implements it.
@@ -66,7 +66,7 @@ func (in *Inspector) RawPlace(ctx context.Context, tenants ledger.Tenants, p led
 	if p.Topic == "" || in.topicKind(p.Topic) <= topics.KindRaw {
 		return p, nil
 	}
-	rec, err := in.read(ctx, topics.Place{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset})
+	rec, err := in.read(ctx, topics.RecordAddress{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset})
 	if err != nil {
 		return p, &ReadError{err}
 	}
@@ -98,7 +98,7 @@ func (in *Inspector) topicKind(topic string) topics.Kind {
 }
 
 // read does not check tenant access; its caller must.
-func (in *Inspector) read(ctx context.Context, p topics.Place) (*records.Record, error) {
+func (in *Inspector) read(ctx context.Context, p topics.RecordAddress) (*records.Record, error) {
 	if in.Records == nil {
 		return nil, ErrNoKafka
 	}

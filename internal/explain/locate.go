@@ -32,7 +32,7 @@ func (in *Inspector) find(ctx context.Context, q *inspection) error {
 		q.Unread = "an API request has no Kafka record"
 		return in.findRecorded(ctx, q, q.target, nil)
 	}
-	rec, err := in.read(ctx, topics.Place{Topic: q.target.Topic, Partition: q.target.Partition, Offset: q.target.Offset})
+	rec, err := in.read(ctx, topics.RecordAddress{Topic: q.target.Topic, Partition: q.target.Partition, Offset: q.target.Offset})
 	switch {
 	case err == nil && rec.Kind != topics.KindRaw:
 		return in.findByCopy(ctx, q, rec)

@@ -14,11 +14,11 @@ type Payload struct {
 	Key    ledger.Key // for the audit event; Key.Key may be empty
 	Value  []byte
 	SHA256 [32]byte
-	From   topics.Place
+	From   topics.RecordAddress
 }
 
 // Payload returns the original value of the raw or output record at p.
-func (in *Inspector) Payload(ctx context.Context, tenants ledger.Tenants, p topics.Place) (*Payload, error) {
+func (in *Inspector) Payload(ctx context.Context, tenants ledger.Tenants, p topics.RecordAddress) (*Payload, error) {
 	rec, err := in.read(ctx, p)
 	if err != nil {
 		return nil, &ReadError{err}
@@ -71,6 +71,6 @@ func (in *Inspector) auditKey(scope topics.Scope, key string) ledger.Key {
 	return ledger.Key{Scope: scope.String(), Key: key}
 }
 
-func placeOfRecord(rec *records.Record) topics.Place {
-	return topics.Place{Topic: rec.Topic, Partition: rec.Partition, Offset: rec.Offset}
+func placeOfRecord(rec *records.Record) topics.RecordAddress {
+	return topics.RecordAddress{Topic: rec.Topic, Partition: rec.Partition, Offset: rec.Offset}
 }

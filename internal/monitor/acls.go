@@ -69,14 +69,14 @@ func (r *ACLChecker) Check(ctx context.Context) error {
 // per-flow topics do not, or one tenant would block all others.
 func (r *ACLChecker) Fatal(err error) error {
 	lacking, ok := errors.AsType[*acl.MissingError](err)
-	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Right) bool { return x.Resource != acl.Topic || !r.scopes[x.Name.Text] }) {
+	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Entry) bool { return x.Resource != acl.Topic || !r.scopes[x.Name.Text] }) {
 		return nil
 	}
 	return err
 }
 
 // onTopics reads authorized operations from topic metadata (KIP-430).
-func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
+func (r *ACLChecker) onTopics(ctx context.Context) (acl.List, error) {
 	all, err := r.list(ctx)
 	if err != nil {
 		return nil, err
@@ -101,10 +101,10 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.Rights, error) {
 
 // onScopes checks the visible per-tenant and per-flow outputs. A hidden one is
 // detected by its first record.
-func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights {
+func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.List {
 	layout := topics.LayoutOf(all)
 	r.scopes = map[string]bool{}
-	var need acl.Rights
+	var need acl.List
 	for raw := range r.raw {
 		route, err := r.router.Route(raw)
 		if err != nil || !route.PerScope() {
@@ -117,7 +117,7 @@ func (r *ACLChecker) onScopes(all kadm.TopicDetails, known []string) acl.Rights 
 			}
 		}
 	}
-	slices.SortStableFunc(need, func(a, b acl.Right) int { return strings.Compare(a.Name.Text, b.Name.Text) })
+	slices.SortStableFunc(need, func(a, b acl.Entry) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	return layout.Lacks(need)
 }
 
@@ -133,7 +133,7 @@ func (r *ACLChecker) list(ctx context.Context) (kadm.TopicDetails, error) {
 
 // needed returns the ACLs required on the raw topics and their outputs, and the topic
 // names.
-func (r *ACLChecker) needed() (need acl.Rights, names []string) {
+func (r *ACLChecker) needed() (need acl.List, names []string) {
 	var raw, outputs []acl.Name
 	add := func(to *[]acl.Name, name string) {
 		if !slices.Contains(names, name) {
@@ -166,7 +166,7 @@ func (r *ACLChecker) needed() (need acl.Rights, names []string) {
 // onGroup sends invalid requests, which brokers authorize before they reject them. A
 // heartbeat from an unknown member changes nothing, and InitProducerID with timeout 0
 // fails before it could fence a producer.
-func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.Rights, err error) {
+func (r *ACLChecker) onGroup(ctx context.Context) (missing acl.List, err error) {
 	member := acl.Member(r.group)
 	beat := kmsg.NewPtrHeartbeatRequest()
 	beat.Group, beat.MemberID = r.group, "nobody"

@@ -13,8 +13,8 @@ import (
 func TestWhatEndsAStart(t *testing.T) {
 	t.Parallel()
 	r := &ACLChecker{scopes: map[string]bool{"duplicates.acme": true}}
-	write := func(topic string) acl.Right { return acl.Output(acl.Named(topic))[1] }
-	lacks := func(rights ...acl.Right) error { return &acl.MissingError{Rights: rights} }
+	write := func(topic string) acl.Entry { return acl.Output(acl.Named(topic))[1] }
+	lacks := func(rights ...acl.Entry) error { return &acl.MissingError{Rights: rights} }
 	other := errors.New("no broker answers")
 	require.NoError(t, r.Fatal(nil))
 	require.NoError(t, r.Fatal(lacks(write("duplicates.acme"))))

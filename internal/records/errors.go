@@ -26,7 +26,7 @@ const (
 
 // AbsentError means that an address has no committed record.
 type AbsentError struct {
-	Place topics.Place
+	Place topics.RecordAddress
 	Why   Why
 	// Start and End bound the committed records, if known.
 	Start, End int64

@@ -28,7 +28,7 @@ type partitionInfo struct {
 
 // readFromLeader fetches one batch directly from the leader, without a consumer's sessions and
 // buffers.
-func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.Place) (*Record, error) {
+func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (*Record, error) {
 	var last error
 	for range maxAttempts {
 		f, err := r.find(ctx, client, p)
@@ -49,7 +49,7 @@ func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topic
 
 // find resolves a topic name or ID. It refuses topics that are not the filter's, so API
 // clients cannot browse the cluster.
-func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.Place) (f partitionInfo, err error) {
+func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (f partitionInfo, err error) {
 	kind := r.cfg.Router.Kind(p.Topic)
 	id, err := uuid.Parse(p.Topic)
 	isID := err == nil && id.String() == p.Topic
@@ -73,7 +73,7 @@ func (r *Reader) find(ctx context.Context, client *kgo.Client, p topics.Place) (
 	return r.parseMetadata(p, &resp.Topics[0])
 }
 
-func (r *Reader) parseMetadata(p topics.Place, t *kmsg.MetadataResponseTopic) (f partitionInfo, err error) {
+func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseTopic) (f partitionInfo, err error) {
 	switch err := kerr.ErrorForCode(t.ErrorCode); {
 	case errors.Is(err, kerr.UnknownTopicOrPartition), errors.Is(err, kerr.UnknownTopicID), errors.Is(err, kerr.InvalidTopicException):
 		return f, &AbsentError{Place: p, Why: NoTopic}
@@ -100,7 +100,7 @@ func (r *Reader) parseMetadata(p topics.Place, t *kmsg.MetadataResponseTopic) (f
 }
 
 // fetch requests one byte, so Kafka returns only the batch that contains the offset.
-func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.Place, f *partitionInfo) (*kgo.Record, error) {
+func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*kgo.Record, error) {
 	part := kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, 1
 	topic := kmsg.NewFetchRequestTopic()
@@ -134,7 +134,7 @@ func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.Place, 
 const committed = 1 // read_committed in the Kafka protocol
 
 // pick returns the record from the batch, or the reason it is absent.
-func (r *Reader) pick(client *kgo.Client, p topics.Place, f *partitionInfo, got *kmsg.FetchResponseTopicPartition) (*kgo.Record, error) {
+func (r *Reader) pick(client *kgo.Client, p topics.RecordAddress, f *partitionInfo, got *kmsg.FetchResponseTopicPartition) (*kgo.Record, error) {
 	all := func(level kgo.IsolationLevel, control bool) (*kgo.Record, error) {
 		unpack, _ := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // enforces the client's size limit
 		read, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
@@ -171,7 +171,7 @@ func (r *Reader) pick(client *kgo.Client, p topics.Place, f *partitionInfo, got 
 }
 
 // outOfRange reports whether the offset is before or after the log.
-func (r *Reader) outOfRange(ctx context.Context, client *kgo.Client, p topics.Place, f *partitionInfo) error {
+func (r *Reader) outOfRange(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) error {
 	const earliest, latest = -2, -1
 	start, err := offsetOf(ctx, client, p.Partition, f, earliest)
 	if err != nil {

@@ -62,8 +62,8 @@ func in(t *testing.T, tx *kgo.Client, end kgo.TransactionEndTry, values ...strin
 	require.NoError(t, tx.EndTransaction(t.Context(), end))
 }
 
-func place(topic string, offset int64) topics.Place {
-	return topics.Place{Topic: topic, Offset: offset}
+func place(topic string, offset int64) topics.RecordAddress {
+	return topics.RecordAddress{Topic: topic, Offset: offset}
 }
 
 // TestRead covers every reason that an address can have no record.
@@ -77,7 +77,7 @@ func TestRead(t *testing.T) {
 	require.NoError(t, tx.BeginTransaction())
 	require.NoError(t, tx.ProduceSync(t.Context(), &kgo.Record{Topic: "duplicates", Value: []byte("seven")}).FirstErr())
 
-	read := func(p topics.Place) (string, records.Why) {
+	read := func(p topics.RecordAddress) (string, records.Why) {
 		rec, err := b.reader.Read(t.Context(), p)
 		var absent *records.AbsentError
 		if err != nil {
@@ -102,7 +102,7 @@ func TestRead(t *testing.T) {
 			require.Equal(t, want.value, value)
 		}
 	}
-	for p, want := range map[topics.Place]records.Why{
+	for p, want := range map[topics.RecordAddress]records.Why{
 		place("secrets", 0): records.NotOurs, place("clean.none", 0): records.NoTopic, {Topic: "duplicates", Partition: 2}: records.NoPartition,
 		place("00000000-0000-0000-0000-00000000000a", 0): records.NoTopic,
 	} {
@@ -147,7 +147,7 @@ func TestReadIsBounded(t *testing.T) {
 		require.NoError(t, client.ProduceSync(t.Context(), &kgo.Record{Topic: "raw-ingest.a", Partition: 1, Key: []byte{}, Value: value}).FirstErr())
 	}
 	for _, offset := range []int64{0, 7, 19} {
-		rec, err := b.reader.Read(t.Context(), topics.Place{Topic: "raw-ingest.a", Partition: 1, Offset: offset})
+		rec, err := b.reader.Read(t.Context(), topics.RecordAddress{Topic: "raw-ingest.a", Partition: 1, Offset: offset})
 		require.NoError(t, err)
 		require.NotNil(t, rec.Key)
 		require.Equal(t, offset == 7, rec.Value == nil)

@@ -89,12 +89,12 @@ func Tail(ctx context.Context, o TailOptions, show func(TailRecord) error) error
 	return follow(ctx, &o, adm, spans, show)
 }
 
-func readACL(topic string) acl.Right { return acl.Tail([]acl.Name{acl.Named(topic)})[0] }
+func readACL(topic string) acl.Entry { return acl.Tail([]acl.Name{acl.Named(topic)})[0] }
 
 // partitions lists the partitions and checks ACLs first, because the client retries a denied
 // fetch forever.
 func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []topicPartition, err error) {
-	var denied acl.Rights
+	var denied acl.List
 	for _, name := range o.Topics {
 		// One topic at a time: kadm fails the whole request if one is denied.
 		meta, err := adm.ListTopics(kadm.WithAuthorizedOps(ctx), name)
@@ -111,7 +111,7 @@ func (o *TailOptions) partitions(ctx context.Context, adm *kadm.Client) (all []t
 				all = append(all, topicPartition{name, p})
 			}
 		case t.Err == nil, errors.Is(t.Err, kerr.UnknownTopicOrPartition), errors.Is(t.Err, kerr.TopicAuthorizationFailed), errors.Is(t.Err, kerr.InvalidTopicException):
-			return nil, &UnknownTopicError{name, o.Who.Commands(acl.Rights{readACL(name)})[0]}
+			return nil, &UnknownTopicError{name, o.Who.Commands(acl.List{readACL(name)})[0]}
 		default:
 			return nil, fmt.Errorf("describing topic %q: %w", name, t.Err)
 		}

@@ -118,7 +118,7 @@ func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[top
 
 // denied reports ACLs revoked since the last metadata refresh.
 func (o *TailOptions) denied(fetches kgo.Fetches) error {
-	var rights acl.Rights
+	var rights acl.List
 	fetches.EachError(func(topic string, _ int32, err error) {
 		if r := readACL(topic); errors.Is(err, kerr.TopicAuthorizationFailed) && !slices.Contains(rights, r) {
 			rights = append(rights, r)
