@@ -82,7 +82,7 @@ func newKeyer() (rules.Keyer, error) {
 func registration(f *traffic.Flow, n, offset int64, keyer rules.Keyer) ledger.Registration {
 	v := traffic.Value(f, n)
 	r := ledger.Registration{
-		Origin:  ledger.Origin{Gate: ledger.GateKafka, Topic: benchTopic(), Partition: f.Partition, Offset: offset},
+		Origin:  ledger.Origin{Gate: ledger.IngressKafka, Topic: benchTopic(), Partition: f.Partition, Offset: offset},
 		Account: f.Scope, Bytes: int64(len(v)), PayloadSHA256: sha256.Sum256(v), HashMode: ledger.HashRaw,
 	}
 	scope, err := topics.ParseScope(f.Scope)

@@ -23,7 +23,7 @@ type writer struct {
 // writtenFlow is a flow with its partition's position, as a session keeps it.
 type writtenFlow struct {
 	*traffic.Flow
-	claim ledger.Claim
+	claim ledger.FencingToken
 	seq   int64
 	d     ledger.Position
 }
@@ -33,7 +33,7 @@ type writtenFlow struct {
 func (s *stage) newWriter(ctx context.Context, l *cold.Ledger, i, of int) (*writer, error) {
 	w := &writer{cold: l, flows: make([]*writtenFlow, len(s.flows))}
 	for n := i; n < len(s.flows); n += of {
-		f := &writtenFlow{Flow: &s.flows[n], claim: ledger.NewClaim()}
+		f := &writtenFlow{Flow: &s.flows[n], claim: ledger.NewFencingToken()}
 		w.flows[n] = f
 		key := ledger.PositionKey{Partition: f.place(), Topic: s.raw, Group: "bench"}
 		if _, err := l.OpenPosition(ctx, key, f.claim, ledger.Position{}, nil); err != nil {
@@ -71,7 +71,7 @@ func (w *writer) layOut(from, to int64, keyer rules.Keyer) {
 // and seq from the answer before, and W behind the chunk before.
 func (w *writer) run(ctx context.Context) error {
 	for _, registrations := range w.next {
-		c := &ledger.Chunk{Gate: ledger.GateKafka, Registrations: registrations}
+		c := &ledger.Chunk{Gate: ledger.IngressKafka, Registrations: registrations}
 		flows := w.advance(c)
 		a, err := w.cold.Register(ctx, c)
 		if err != nil {

@@ -58,7 +58,7 @@ func TestAliasesGoThrough(t *testing.T) {
 }
 
 // fact is what Redis was told of a key last.
-func (b *bundle) fact(key string) (last ledger.Fact) {
+func (b *bundle) fact(key string) (last ledger.CacheEntry) {
 	b.ledger.mu.Lock()
 	defer b.ledger.mu.Unlock()
 	for _, f := range b.ledger.entries {

@@ -95,7 +95,7 @@ func (b *batch) ends() map[*part]ledger.Position {
 // each partition.
 func (b *batch) chunk(from, to int) (*ledger.Chunk, []*part) {
 	items := b.items[from:to]
-	c := &ledger.Chunk{Gate: ledger.GateKafka, Registrations: b.regs[from:to:to]}
+	c := &ledger.Chunk{Gate: ledger.IngressKafka, Registrations: b.regs[from:to:to]}
 	var parts []*part
 	index := make(map[*part]int, 4)
 	for i := range items {

@@ -16,32 +16,32 @@ import (
 
 // Registrar registers chunks of records in PostgreSQL.
 type Registrar interface {
-	// Register runs a chunk as one statement. Errors are ledger.ErrClaimLost,
+	// Register runs a chunk as one statement. Errors are ledger.ErrFenced,
 	// ErrUnavailable, ErrDenied, ErrRejected or ErrSchema.
 	Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error)
 	// Reject closes the row of a record that an output topic rejected and counts the
 	// record as INVALID.
-	Reject(ctx context.Context, token ledger.Claim, r *ledger.Registration, reason string) error
+	Reject(ctx context.Context, token ledger.FencingToken, r *ledger.Registration, reason string) error
 }
 
 // Positions reads and writes dedup_position (ARCHITECTURE §4).
 type Positions interface {
 	// Claim writes a fencing token and returns the row, if it exists.
-	Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error)
+	Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error)
 	// OpenPosition creates the row. It returns false if one exists.
-	OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error)
+	OpenPosition(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
 	// Flush saves committed offsets and output end offsets.
 	Flush(ctx context.Context, as []ledger.Advance) error
 	// Learn saves a batch of rows recovered from the outputs.
-	Learn(ctx context.Context, l *ledger.Lesson) (seq int64, d ledger.Position, err error)
+	Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error)
 	// RecordGap stores a gap; fresh is false if it was already stored. A gap at the
 	// log start also moves the committed and decided offsets past it.
 	RecordGap(ctx context.Context, a *ledger.Advance, g *ledger.Gap) (fresh bool, err error)
 	// Former lists the unretired positions of deleted topics that had this name.
-	Former(ctx context.Context, k ledger.PositionKey) ([]ledger.Standing, error)
+	Former(ctx context.Context, k ledger.PositionKey) ([]ledger.PartitionState, error)
 	// Hold stores why the partition is blocked; kept is false if the fencing token
 	// changed.
-	Hold(ctx context.Context, p ledger.Partition, c ledger.Claim, reason, why string) (kept bool, err error)
+	Hold(ctx context.Context, p ledger.Partition, c ledger.FencingToken, reason, why string) (kept bool, err error)
 	// Server returns an ID that changes when PostgreSQL restarts, fails over or is
 	// restored.
 	Server(ctx context.Context) (string, error)
@@ -49,7 +49,7 @@ type Positions interface {
 	// lists the rows that differ from what the session last wrote.
 	Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error)
 	// Doubt marks a position as stale; kept is false if the fencing token changed.
-	Doubt(ctx context.Context, p ledger.Partition, c ledger.Claim) (kept bool, err error)
+	Doubt(ctx context.Context, p ledger.Partition, c ledger.FencingToken) (kept bool, err error)
 }
 
 // Privileges checks the database role's privileges on the ledger.
@@ -60,7 +60,7 @@ type Privileges interface {
 
 // Cache receives cache entries after the commit. It never blocks or fails.
 type Cache interface {
-	Confirm(entries []ledger.Fact, now ledger.Clock)
+	Confirm(entries []ledger.CacheEntry, now ledger.Clock)
 }
 
 // Keyer finds a record's key by the flow's rule.

@@ -34,7 +34,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 		"too large":     {Key: []byte("acme:as2"), Headers: key, Value: make([]byte, 2000)},
 	} {
 		rec.Topic = raw
-		o := ledger.Origin{Gate: ledger.GateKafka, Offset: 7}
+		o := ledger.Origin{Gate: ledger.IngressKafka, Offset: 7}
 		var want ledger.Registration
 		s.decode(new(batch), &item{reg: &want}, rec, o)
 		got := again.Registration(rec, o)

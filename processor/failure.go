@@ -44,7 +44,7 @@ func (s *session) afterFailure(ctx context.Context, doing string, err error) {
 
 func (s *session) noteFailure(doing string, err error) {
 	switch {
-	case errors.Is(err, ledger.ErrClaimLost):
+	case errors.Is(err, ledger.ErrFenced):
 		s.log.Info("the fencing token changed; resolving start offsets again", "after", doing, "why", err)
 	case errors.Is(err, ledger.ErrUnavailable):
 		s.state.ledgerUnavailable(err)

@@ -63,7 +63,7 @@ func (s *session) positionKey(p *part) ledger.PositionKey {
 // fenceOne writes one fencing token. It blocks a partition that belongs to another
 // group.
 func (s *session) fenceOne(ctx context.Context, p *part) (bool, error) {
-	token := ledger.NewClaim()
+	token := ledger.NewFencingToken()
 	row, found, err := s.cfg.Ledger.Positions.Claim(ctx, s.positionKey(p), token)
 	var other *ledger.OtherGroupError
 	switch {

@@ -27,7 +27,7 @@ func TestAFlushIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	l := &countedFlushes{memLedger: newMemLedger()}
 	key := ledger.PositionKey{Partition: ledger.Partition{Topic: ledger.TopicID{1}}, Topic: rawTopic, Group: "dedup"}
-	token := ledger.NewClaim()
+	token := ledger.NewFencingToken()
 	made, err := l.OpenPosition(t.Context(), key, token, at(0, 5), ledger.Outputs{})
 	require.NoError(t, err)
 	require.True(t, made)

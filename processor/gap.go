@@ -102,7 +102,7 @@ func (s *session) saveBlocked(ctx context.Context) {
 			continue
 		}
 		p.unsaved = false
-		if p.reason == blockedGroup || p.token == (ledger.Claim{}) {
+		if p.reason == blockedGroup || p.token == (ledger.FencingToken{}) {
 			continue
 		}
 		kept, err := s.cfg.Ledger.Positions.Hold(ctx, p.id, p.token, p.reason, p.why)

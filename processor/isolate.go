@@ -118,7 +118,7 @@ func (s *session) cacheTombstone(b *batch, it *item) {
 	if it.verdict != ledger.New {
 		return
 	}
-	entries := ledger.FactsOf([]ledger.Registration{*it.reg}, []ledger.Result{*it.res})
+	entries := ledger.CacheEntriesOf([]ledger.Registration{*it.reg}, []ledger.Result{*it.res})
 	for i := range entries {
 		entries[i].Closed, entries[i].Inserted = true, false
 	}

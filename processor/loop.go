@@ -233,7 +233,7 @@ func (s *session) admit(b *batch, r polledRecord) {
 	}
 	p.unread = fetchFailure{}
 	o := ledger.Origin{
-		Gate: ledger.GateKafka, Topic: p.id.Topic, Partition: p.partition,
+		Gate: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition,
 		Epoch: max(r.rec.LeaderEpoch, 0), Offset: r.rec.Offset,
 	}
 	if gone, cut := p.truncatedBefore(o.At()); cut {
@@ -382,7 +382,7 @@ func (s *session) confirm(b *batch, outs []*kgo.Record) {
 		"register", b.registered.Sub(b.polled), "commit", b.committed.Sub(b.registered))
 	s.logTraces(b)
 	s.at("position moved")
-	s.cfg.Ledger.Memory.Confirm(ledger.FactsOf(b.regs, b.results), b.clock)
+	s.cfg.Ledger.Memory.Confirm(ledger.CacheEntriesOf(b.regs, b.results), b.clock)
 }
 
 func (s *session) anyPending() bool {

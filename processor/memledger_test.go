@@ -20,7 +20,7 @@ type memLedger struct {
 	positions   map[ledger.Partition]*memPosition
 	counts      map[ledger.Verdict]int
 	closed      map[ledger.Origin]bool
-	entries     []ledger.Fact
+	entries     []ledger.CacheEntry
 	recoveryCtx int
 	gaps        []ledger.Gap
 	fail        func(*ledger.Chunk) error // before a registration, or nil
@@ -30,7 +30,7 @@ type memLedger struct {
 
 type memPosition struct {
 	ledger.PositionRow
-	token ledger.Claim
+	token ledger.FencingToken
 	known string // the server on which somebody vouched for it
 }
 
@@ -57,7 +57,7 @@ func (m *memLedger) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 	oldD := map[ledger.Partition]ledger.Position{}
 	for i := range c.Advances {
 		if !m.check(&c.Advances[i]) {
-			return nil, ledger.ErrClaimLost
+			return nil, ledger.ErrFenced
 		}
 		oldD[c.Advances[i].Partition] = m.positions[c.Advances[i].Partition].D
 	}
@@ -117,7 +117,7 @@ func (m *memLedger) register(r *ledger.Registration, now time.Time) ledger.Resul
 	return ledger.Result{Entry: e, Inserted: true}
 }
 
-func (m *memLedger) Reject(_ context.Context, _ ledger.Claim, r *ledger.Registration, _ string) error {
+func (m *memLedger) Reject(_ context.Context, _ ledger.FencingToken, r *ledger.Registration, _ string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.rows, func(_ [2]string, e ledger.Entry) bool {
@@ -134,7 +134,7 @@ func (m *memLedger) Reject(_ context.Context, _ ledger.Claim, r *ledger.Registra
 	return nil
 }
 
-func (m *memLedger) Claim(_ context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error) {
+func (m *memLedger) Claim(_ context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	if m.claiming != nil {
 		m.claiming()
 	}
@@ -153,7 +153,7 @@ func (m *memLedger) Claim(_ context.Context, k ledger.PositionKey, c ledger.Clai
 	return row, true, nil
 }
 
-func (m *memLedger) OpenPosition(_ context.Context, k ledger.PositionKey, c ledger.Claim, start ledger.Position, out ledger.Outputs) (bool, error) {
+func (m *memLedger) OpenPosition(_ context.Context, k ledger.PositionKey, c ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.positions[k.Partition] != nil {
@@ -171,7 +171,7 @@ func (m *memLedger) Flush(_ context.Context, as []ledger.Advance) error {
 	var err error
 	for i := range as {
 		if !m.check(&as[i]) {
-			err = ledger.ErrClaimLost
+			err = ledger.ErrFenced
 			continue
 		}
 		p := m.positions[as[i].Partition]
@@ -183,12 +183,12 @@ func (m *memLedger) Flush(_ context.Context, as []ledger.Advance) error {
 	return err
 }
 
-func (m *memLedger) Learn(_ context.Context, l *ledger.Lesson) (int64, ledger.Position, error) {
+func (m *memLedger) Learn(_ context.Context, l *ledger.RecoveryBatch) (int64, ledger.Position, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[l.Partition]
 	if p == nil || p.token != l.Claim {
-		return 0, ledger.Position{}, ledger.ErrClaimLost
+		return 0, ledger.Position{}, ledger.ErrFenced
 	}
 	m.recoveryCtx++
 	for _, x := range l.Learned {
@@ -214,7 +214,7 @@ func (m *memLedger) RecordGap(_ context.Context, a *ledger.Advance, g *ledger.Ga
 	defer m.mu.Unlock()
 	p := m.positions[g.Partition]
 	if p == nil || !m.check(a) {
-		return false, ledger.ErrClaimLost
+		return false, ledger.ErrFenced
 	}
 	if slices.Contains(m.gaps, *g) {
 		return false, nil
@@ -226,11 +226,11 @@ func (m *memLedger) RecordGap(_ context.Context, a *ledger.Advance, g *ledger.Ga
 	return true, nil
 }
 
-func (m *memLedger) Former(context.Context, ledger.PositionKey) ([]ledger.Standing, error) {
+func (m *memLedger) Former(context.Context, ledger.PositionKey) ([]ledger.PartitionState, error) {
 	return nil, nil
 }
 
-func (m *memLedger) Hold(context.Context, ledger.Partition, ledger.Claim, string, string) (bool, error) {
+func (m *memLedger) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
 	return true, nil
 }
 
@@ -255,7 +255,7 @@ func (m *memLedger) Vouch(_ context.Context, as []ledger.Advance) (server string
 	return server, refused, nil
 }
 
-func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, token ledger.Claim) (bool, error) {
+func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, token ledger.FencingToken) (bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p := m.positions[of]
@@ -266,7 +266,7 @@ func (m *memLedger) Doubt(_ context.Context, of ledger.Partition, token ledger.C
 	return true, nil
 }
 
-func (m *memLedger) Confirm(entries []ledger.Fact, _ ledger.Clock) {
+func (m *memLedger) Confirm(entries []ledger.CacheEntry, _ ledger.Clock) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.entries = append(m.entries, entries...)

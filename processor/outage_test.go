@@ -27,7 +27,7 @@ type silentPositions struct {
 	asked  atomic.Int32 // while silent
 }
 
-func (s *silentPositions) Claim(ctx context.Context, k ledger.PositionKey, c ledger.Claim) (ledger.PositionRow, bool, error) {
+func (s *silentPositions) Claim(ctx context.Context, k ledger.PositionKey, c ledger.FencingToken) (ledger.PositionRow, bool, error) {
 	if s.silent.Load() {
 		s.asked.Add(1)
 		return ledger.PositionRow{}, false, ledger.ErrUnavailable

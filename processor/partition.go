@@ -47,7 +47,7 @@ type part struct {
 	needs *topics.MissingError
 	lacks acl.List
 
-	token ledger.Claim
+	token ledger.FencingToken
 	// inSyncOn is the PostgreSQL server ID on which the row was marked in sync under
 	// this token.
 	inSyncOn  string

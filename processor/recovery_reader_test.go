@@ -140,7 +140,7 @@ func TestLearnersWaitForAPlace(t *testing.T) {
 	partitions <- struct{}{}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	w := &recovery{p: part{topicPartition: topicPartition{rawTopic, 1}, token: ledger.NewClaim()}}
+	w := &recovery{p: part{topicPartition: topicPartition{rawTopic, 1}, token: ledger.NewFencingToken()}}
 	end := w.inTurn(ctx, partitions)
 	require.ErrorIs(t, end.err, context.Canceled)
 	require.Equal(t, w.p.topicPartition, end.topicPartition)

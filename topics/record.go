@@ -132,7 +132,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 // record. With Omit it has no value and carries HeaderPayload.
 func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	own, first := in.Topic, ""
-	if f.Entry.Origin.Gate == ledger.GateKafka {
+	if f.Entry.Origin.Gate == ledger.IngressKafka {
 		first = b.name(f.Entry.Origin.Topic)
 	}
 	// To keep the headers below 1 KiB, replace long topic names with IDs, starting

@@ -73,7 +73,7 @@ var (
 
 func facts(v ledger.Verdict, reason string) *topics.Decision {
 	f := &topics.Decision{
-		Origin: ledger.Origin{Gate: ledger.GateKafka, Topic: topicID, Partition: 3, Epoch: 5, Offset: 8790},
+		Origin: ledger.Origin{Gate: ledger.IngressKafka, Topic: topicID, Partition: 3, Epoch: 5, Offset: 8790},
 		Scope:  "acme:as2", Key: "edifact:4098765000014:14/4012345000023:14/77001",
 		Verdict: v, Reason: reason, PayloadSHA256: sha256.Sum256(nil), Repeat: 3,
 	}
@@ -289,7 +289,7 @@ func TestFirstOriginOfUnknownTopicAndAPI(t *testing.T) {
 	origin, _ := topics.Last(b.Output(rawRecord(), f).Headers, topics.HeaderFirstOrigin)
 	require.Equal(t, ledger.TopicID{9}.String()+"/3/7741", string(origin))
 
-	f.Entry.Origin = ledger.Origin{Gate: ledger.GateAPI, Client: "as4-gateway", Attempt: "sqs:1"}
+	f.Entry.Origin = ledger.Origin{Gate: ledger.IngressAPI, Client: "as4-gateway", Attempt: "sqs:1"}
 	out := b.Output(rawRecord(), f)
 	_, hasOrigin := topics.Last(out.Headers, topics.HeaderFirstOrigin)
 	_, hasID := topics.Last(out.Headers, topics.HeaderFirstID)

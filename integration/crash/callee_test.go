@@ -18,7 +18,7 @@ type registrar struct {
 	cold *callee
 }
 
-func (r registrar) Reject(ctx context.Context, c ledger.Claim, reg *ledger.Registration, reason string) error {
+func (r registrar) Reject(ctx context.Context, c ledger.FencingToken, reg *ledger.Registration, reason string) error {
 	return r.cold.Reject(ctx, c, reg, reason)
 }
 
@@ -75,14 +75,14 @@ func (c *callee) Register(ctx context.Context, chunk *ledger.Chunk) (a *ledger.A
 }
 
 // Reject closes a row.
-func (c *callee) Reject(ctx context.Context, claim ledger.Claim, r *ledger.Registration, reason string) error {
+func (c *callee) Reject(ctx context.Context, claim ledger.FencingToken, r *ledger.Registration, reason string) error {
 	return c.call(ctx, "Reject", func(ctx context.Context) error {
 		return c.p.lane.world.cold.Reject(ctx, claim, r, reason)
 	})
 }
 
 // Claim writes a claim.
-func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.Claim) (row ledger.PositionRow, found bool, err error) {
+func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken) (row ledger.PositionRow, found bool, err error) {
 	err = c.call(ctx, "Claim", func(ctx context.Context) (err error) {
 		row, found, err = c.p.lane.world.cold.Claim(ctx, k, claim)
 		return err
@@ -91,7 +91,7 @@ func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.C
 }
 
 // OpenPosition makes a row.
-func (c *callee) OpenPosition(ctx context.Context, k ledger.PositionKey, claim ledger.Claim, start ledger.Position, out ledger.Outputs) (made bool, err error) {
+func (c *callee) OpenPosition(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (made bool, err error) {
 	err = c.call(ctx, "OpenPosition", func(ctx context.Context) (err error) {
 		made, err = c.p.lane.world.cold.OpenPosition(ctx, k, claim, start, out)
 		return err
@@ -105,7 +105,7 @@ func (c *callee) Flush(ctx context.Context, as []ledger.Advance) error {
 }
 
 // Learn takes a lesson.
-func (c *callee) Learn(ctx context.Context, l *ledger.Lesson) (seq int64, d ledger.Position, err error) {
+func (c *callee) Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
 	err = c.call(ctx, "Learn", func(ctx context.Context) (err error) {
 		seq, d, err = c.p.lane.world.cold.Learn(ctx, l)
 		return err
@@ -123,7 +123,7 @@ func (c *callee) RecordGap(ctx context.Context, now *ledger.Advance, g *ledger.G
 }
 
 // Hold tells why a partition is not consumed.
-func (c *callee) Hold(ctx context.Context, p ledger.Partition, claim ledger.Claim, reason, why string) (kept bool, err error) {
+func (c *callee) Hold(ctx context.Context, p ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
 	err = c.call(ctx, "Hold", func(ctx context.Context) (err error) {
 		kept, err = c.p.lane.world.cold.Hold(ctx, p, claim, reason, why)
 		return err
@@ -146,7 +146,7 @@ func (c *callee) Vouch(ctx context.Context, as []ledger.Advance) (server string,
 }
 
 // Doubt says that something may be.
-func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.Claim) (kept bool, err error) {
+func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
 	err = c.call(ctx, "Doubt", func(ctx context.Context) (err error) {
 		kept, err = c.p.lane.world.cold.Doubt(ctx, of, claim)
 		return err
@@ -155,7 +155,7 @@ func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.Cl
 }
 
 // Former looks for topics that are gone.
-func (c *callee) Former(ctx context.Context, k ledger.PositionKey) (former []ledger.Standing, err error) {
+func (c *callee) Former(ctx context.Context, k ledger.PositionKey) (former []ledger.PartitionState, err error) {
 	err = c.call(ctx, "Former", func(ctx context.Context) (err error) {
 		former, err = c.p.lane.world.cold.Former(ctx, k)
 		return err
@@ -164,7 +164,7 @@ func (c *callee) Former(ctx context.Context, k ledger.PositionKey) (former []led
 }
 
 // Remember tells Redis, from the tiers' own goroutine.
-func (c *callee) Remember(ctx context.Context, now ledger.Clock, facts []ledger.Fact) (ws []ledger.Witness, err error) {
+func (c *callee) Remember(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) (ws []ledger.CacheMismatch, err error) {
 	err = c.call(ctx, "Remember", func(ctx context.Context) (err error) {
 		ws, err = c.p.lane.world.hot.Remember(ctx, now, facts)
 		return err
@@ -173,6 +173,6 @@ func (c *callee) Remember(ctx context.Context, now ledger.Clock, facts []ledger.
 }
 
 // Get asks Redis. Nothing of the filter does: a control that breaks it would.
-func (c *callee) Get(ctx context.Context, scope, key string) (ledger.Fact, bool, error) {
+func (c *callee) Get(ctx context.Context, scope, key string) (ledger.CacheEntry, bool, error) {
 	return c.p.lane.world.hot.Get(ctx, scope, key)
 }

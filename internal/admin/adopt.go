@@ -50,7 +50,7 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 	})
 }
 
-func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.Standing) (ledger.Change, error) {
+func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.PartitionState) (ledger.Change, error) {
 	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, Group: s.Group}
 	n, err := s.members(ctx, state.Group)
 	if err != nil {

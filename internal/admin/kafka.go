@@ -71,7 +71,7 @@ type groupOffset struct {
 
 // offset fetches the group's offset with RequireStable (KIP-447). It fails if an open
 // transaction could still change it.
-func (s *Stores) offset(ctx context.Context, group string, state ledger.Standing) (g groupOffset, err error) {
+func (s *Stores) offset(ctx context.Context, group string, state ledger.PartitionState) (g groupOffset, err error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable = true
 	rg := kmsg.NewOffsetFetchRequestGroup()
@@ -112,7 +112,7 @@ func (s *Stores) offset(ctx context.Context, group string, state ledger.Standing
 }
 
 // classifyOffset uses the commit marker to decide whether the filter wrote the offset.
-func (s *Stores) classifyOffset(state ledger.Standing, offset int64, epoch int32, metadata *string) groupOffset {
+func (s *Stores) classifyOffset(state ledger.PartitionState, offset int64, epoch int32, metadata *string) groupOffset {
 	if offset < 0 {
 		return groupOffset{}
 	}
@@ -125,12 +125,12 @@ func (s *Stores) classifyOffset(state ledger.Standing, offset int64, epoch int32
 }
 
 // ledgerLostCommits reports whether the group's offset shows that PostgreSQL lost commits.
-func (g groupOffset) ledgerLostCommits(state ledger.Standing) bool {
+func (g groupOffset) ledgerLostCommits(state ledger.PartitionState) bool {
 	return g.ours && (state.D.Less(g.at) || state.Seq < g.seq)
 }
 
 // bounds returns a raw partition's log start and end offsets.
-func (s *Stores) bounds(ctx context.Context, state ledger.Standing) (start, end kadm.ListedOffset, err error) {
+func (s *Stores) bounds(ctx context.Context, state ledger.PartitionState) (start, end kadm.ListedOffset, err error) {
 	return s.logBounds(ctx, state.Topic, state.Partition.Partition)
 }
 
@@ -153,7 +153,7 @@ func (s *Stores) logBounds(ctx context.Context, topic string, partition int32) (
 
 // resolve pairs an offset with the leader epoch of the preceding record. With the current
 // epoch, later records of an older epoch would sort below the position and be skipped.
-func (s *Stores) resolve(ctx context.Context, state ledger.Standing, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
+func (s *Stores) resolve(ctx context.Context, state ledger.PartitionState, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
 	at := ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}
 	if start.Offset == end.Offset {
 		return at, nil

@@ -36,7 +36,7 @@ type outputPartition struct {
 
 // scanOutputs scans the outputs written after the committed offset, up to the current high
 // watermarks. It uses read_committed, so it waits for open transactions.
-func (s *Stores) scanOutputs(ctx context.Context, state ledger.Standing) (outputScan, error) {
+func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (outputScan, error) {
 	t := outputScan{first: state.W}
 	targets := map[outputPartition]int64{}
 	from := map[string]map[int32]kgo.Offset{}
@@ -72,7 +72,7 @@ func (s *Stores) scanOutputs(ctx context.Context, state ledger.Standing) (output
 	return t, s.readTo(ctx, state, from, targets, &t)
 }
 
-func (s *Stores) readTo(ctx context.Context, state ledger.Standing, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, t *outputScan) error {
+func (s *Stores) readTo(ctx context.Context, state ledger.PartitionState, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, t *outputScan) error {
 	cl, err := kgo.NewClient(append(slices.Clone(s.Kafka),
 		kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
@@ -110,7 +110,7 @@ func (s *Stores) readTo(ctx context.Context, state ledger.Standing, from map[str
 	return nil
 }
 
-func (t *outputScan) add(state ledger.Standing, rec *kgo.Record) {
+func (t *outputScan) add(state ledger.PartitionState, rec *kgo.Record) {
 	o, err := topics.ReadOutput(rec)
 	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != state.Partition.Partition ||
 		!o.Origin.In(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.W.Offset {

@@ -66,7 +66,7 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 	})
 }
 
-func (s *Stores) repair(ctx context.Context, p *plan, state ledger.Standing, o Order, t Terms) error {
+func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionState, o Order, t Terms) error {
 	if state.Group != s.Group {
 		return refuse(state, "it is filtered by group %q, not %q (kafka.group): use that group's configuration", state.Group, s.Group)
 	}
@@ -118,7 +118,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.Standing, o O
 // recoveryOffsets returns the output offsets to recover from: the stored ones, or the log start
 // if that is later. It sets OutputsTaken so that missing outputs are not recorded as a
 // gap.
-func (s *Stores) recoveryOffsets(ctx context.Context, state ledger.Standing) (ledger.Outputs, error) {
+func (s *Stores) recoveryOffsets(ctx context.Context, state ledger.PartitionState) (ledger.Outputs, error) {
 	outs := ledger.Outputs{}
 	for topic, ends := range state.Outputs {
 		outs[topic] = maps.Clone(ends)

@@ -62,7 +62,7 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 	})
 }
 
-func (s *Stores) retire(ctx context.Context, p *plan, state ledger.Standing, assume Assumption, recreated bool) error {
+func (s *Stores) retire(ctx context.Context, p *plan, state ledger.PartitionState, assume Assumption, recreated bool) error {
 	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &state.D, Retire: true}
 	if state.W == state.D {
 		p.report(state, "retired: everything decided, up to %d, is committed", state.W.Offset)
@@ -94,7 +94,7 @@ func (s *Stores) retire(ctx context.Context, p *plan, state ledger.Standing, ass
 // was deleted with the topic, so it relies on the outputs or on assume. Only NEW outputs
 // identify their topic ID, so for a recreated topic the gap starts after the last NEW. The
 // extra offsets in that gap have no ledger rows.
-func (s *Stores) committedEnd(ctx context.Context, state ledger.Standing, assume Assumption, recreated bool) (ledger.Position, error) {
+func (s *Stores) committedEnd(ctx context.Context, state ledger.PartitionState, assume Assumption, recreated bool) (ledger.Position, error) {
 	t, err := s.scanOutputs(ctx, state)
 	switch {
 	case err != nil:

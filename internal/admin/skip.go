@@ -24,10 +24,10 @@ func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int3
 }
 
 // partitionState returns the stored state of one partition.
-func (s *Stores) partitionState(ctx context.Context, id ledger.Partition, topic string) (ledger.Standing, error) {
+func (s *Stores) partitionState(ctx context.Context, id ledger.Partition, topic string) (ledger.PartitionState, error) {
 	all, err := s.Ledger.Standings(ctx)
 	if err != nil {
-		return ledger.Standing{}, fmt.Errorf("reading partition positions: %w", err)
+		return ledger.PartitionState{}, fmt.Errorf("reading partition positions: %w", err)
 	}
 	for _, row := range all {
 		if row.Partition == id {
@@ -35,10 +35,10 @@ func (s *Stores) partitionState(ctx context.Context, id ledger.Partition, topic 
 			return row, nil
 		}
 	}
-	return ledger.Standing{}, fmt.Errorf("%s/%d has no position yet: start the filter first", topic, id.Partition)
+	return ledger.PartitionState{}, fmt.Errorf("%s/%d has no position yet: start the filter first", topic, id.Partition)
 }
 
-func (s *Stores) skip(ctx context.Context, state ledger.Standing, to int64) (*plan, error) {
+func (s *Stores) skip(ctx context.Context, state ledger.PartitionState, to int64) (*plan, error) {
 	p := &plan{place: partitionName(state)}
 	if state.Group != s.Group {
 		return nil, refuse(state, "it is filtered by group %q, not %q (kafka.group): use that group's configuration, or take it over with: dedup topics adopt %s --reason ...", state.Group, s.Group, state.Topic)
@@ -85,7 +85,7 @@ func (s *Stores) skip(ctx context.Context, state ledger.Standing, to int64) (*pl
 // committedPosition returns the boundary between committed and uncommitted records. The group must be
 // empty or the partition blocked. This is checked after reading the row, so a session that
 // starts in between changes the fencing token.
-func (s *Stores) committedPosition(ctx context.Context, state ledger.Standing) (ledger.Position, error) {
+func (s *Stores) committedPosition(ctx context.Context, state ledger.PartitionState) (ledger.Position, error) {
 	if err := s.requireIdle(ctx, state, state.Group); err != nil {
 		return ledger.Position{}, err
 	}
@@ -111,7 +111,7 @@ func (s *Stores) committedPosition(ctx context.Context, state ledger.Standing) (
 }
 
 // requireIdle fails if a filter may be processing the partition.
-func (s *Stores) requireIdle(ctx context.Context, state ledger.Standing, group string) error {
+func (s *Stores) requireIdle(ctx context.Context, state ledger.PartitionState, group string) error {
 	if state.Held != "" {
 		return nil
 	}

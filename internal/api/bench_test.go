@@ -18,10 +18,10 @@ import (
 // atOnce answers SEEN at once, so that what is measured is the API alone.
 type atOnce struct{}
 
-func (atOnce) Call(_ context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
-	answer := &ledger.CallAnswer{Now: testNow(), Called: make([]ledger.Called, len(calls))}
+func (atOnce) Call(_ context.Context, calls []ledger.Request) (*ledger.Response, error) {
+	answer := &ledger.Response{Now: testNow(), Called: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
-		answer.Called[i] = ledger.Called{Verdict: ledger.Seen, Result: ledger.Result{Repeat: 1, Entry: ledger.Entry{
+		answer.Called[i] = ledger.RequestResult{Verdict: ledger.Seen, Result: ledger.Result{Repeat: 1, Entry: ledger.Entry{
 			Scope: calls[i].Keys[0].Scope, Key: calls[i].Keys[0].Key, Origin: calls[i].Origin, PayloadSHA256: calls[i].PayloadSHA256,
 			FirstSeenAt: testNow(), ExpiresAt: testNow(),
 		}}}

@@ -14,7 +14,7 @@ import (
 )
 
 // noHistory knows no key.
-type noHistory struct{ ledger.Asker }
+type noHistory struct{ ledger.Querier }
 
 func (noHistory) History(context.Context, *ledger.HistoryQuery) (*ledger.History, error) {
 	return &ledger.History{}, nil

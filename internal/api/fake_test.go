@@ -14,25 +14,25 @@ import (
 type fakeLedger struct {
 	mu      sync.Mutex
 	rows    map[[2]string]*fakeRow
-	chunks  [][]ledger.Call // as they came
-	given   []time.Duration // the time that each had
-	fail    error           // instead of an answer
-	reject  string          // a key that the tables cannot take
-	refuse  string          // closed code for each question
-	blocked bool            // waits until its context ends
-	hot     string          // a key that Redis knows, whatever becomes of the others
+	chunks  [][]ledger.Request // as they came
+	given   []time.Duration    // the time that each had
+	fail    error              // instead of an answer
+	reject  string             // a key that the tables cannot take
+	refuse  string             // closed code for each question
+	blocked bool               // waits until its context ends
+	hot     string             // a key that Redis knows, whatever becomes of the others
 }
 
 type fakeRow struct {
 	entry   ledger.Entry
-	answers map[ledger.Origin]ledger.Called
+	answers map[ledger.Origin]ledger.RequestResult
 }
 
 func newFakeLedger() *fakeLedger { return &fakeLedger{rows: map[[2]string]*fakeRow{}} }
 
 func testNow() time.Time { return time.Date(2026, 11, 29, 14, 2, 11, 480_999_000, time.UTC) }
 
-func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.chunks = append(f.chunks, calls)
@@ -50,7 +50,7 @@ func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Call) (*ledger.Cal
 			return nil, ledger.ErrRejected
 		}
 	}
-	answer := &ledger.CallAnswer{Now: testNow()}
+	answer := &ledger.Response{Now: testNow()}
 	for i := range calls {
 		answer.Called = append(answer.Called, f.one(&calls[i]))
 	}
@@ -58,24 +58,24 @@ func (f *fakeLedger) Call(ctx context.Context, calls []ledger.Call) (*ledger.Cal
 }
 
 // known returns only the cache hits.
-func (f *fakeLedger) known(calls []ledger.Call) *ledger.CallAnswer {
-	answer := &ledger.CallAnswer{Called: make([]ledger.Called, len(calls))}
+func (f *fakeLedger) known(calls []ledger.Request) *ledger.Response {
+	answer := &ledger.Response{Called: make([]ledger.RequestResult, len(calls))}
 	for i := range calls {
 		if k := calls[i].Keys[0]; k.Key == f.hot {
-			answer.Called[i] = ledger.Called{Hot: true, Verdict: ledger.Seen, Result: ledger.Result{Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, Repeat: 1}}
+			answer.Called[i] = ledger.RequestResult{Hot: true, Verdict: ledger.Seen, Result: ledger.Result{Entry: ledger.Entry{Scope: k.Scope, Key: k.Key, PayloadSHA256: calls[i].PayloadSHA256}, Repeat: 1}}
 		}
 	}
 	return answer
 }
 
-func (f *fakeLedger) one(c *ledger.Call) ledger.Called {
+func (f *fakeLedger) one(c *ledger.Request) ledger.RequestResult {
 	if f.refuse != "" {
-		return ledger.Called{Result: ledger.Result{Refused: f.refuse}}
+		return ledger.RequestResult{Result: ledger.Result{Refused: f.refuse}}
 	}
 	k := c.Keys[0]
 	row := f.rows[[2]string{k.Scope, k.Key}]
 	if row == nil {
-		row = &fakeRow{answers: map[ledger.Origin]ledger.Called{}, entry: ledger.Entry{
+		row = &fakeRow{answers: map[ledger.Origin]ledger.RequestResult{}, entry: ledger.Entry{
 			Scope: k.Scope, Key: k.Key, Origin: c.Origin, PayloadSHA256: c.PayloadSHA256,
 			HashMode: c.HashMode, FirstSeenAt: testNow(), ExpiresAt: testNow().Add(k.Window),
 		}}
@@ -89,7 +89,7 @@ func (f *fakeLedger) one(c *ledger.Call) ledger.Called {
 	if verdict != ledger.New {
 		row.entry.RetryCount++
 	}
-	called := ledger.Called{Result: ledger.Result{Entry: row.entry, Repeat: row.entry.RetryCount}, Verdict: verdict, Reason: reason}
+	called := ledger.RequestResult{Result: ledger.Result{Entry: row.entry, Repeat: row.entry.RetryCount}, Verdict: verdict, Reason: reason}
 	row.answers[c.Origin] = called
 	return called
 }

@@ -127,7 +127,7 @@ func (o *object) name(member, code string, limit int) string {
 
 // request is a validated item, ready for the ledger.
 type request struct {
-	call  ledger.Call
+	call  ledger.Request
 	scope topics.Scope
 	fresh bool
 }
@@ -203,14 +203,14 @@ func (s *server) newRequest(c *auth.Client, it item, scope topics.Scope, resolve
 	if it.window > 0 {
 		key.Window = it.window
 	}
-	call := ledger.Call{Named: it.attempt != "", Entry: resolved.Entry, Shared: resolved.Shared, Fresh: it.fresh, Claimed: resolved.Claimed}
+	call := ledger.Request{Named: it.attempt != "", Entry: resolved.Entry, Shared: resolved.Shared, Fresh: it.fresh, Claimed: resolved.Claimed}
 	call.Fast = resolved.Durability == rules.DurabilityFast && it.durability != rules.DurabilityStrict
 	attempt := it.attempt
 	if !call.Named {
 		attempt = uuid.NewString()
 	}
 	call.Registration = ledger.Registration{
-		Origin:  ledger.Origin{Gate: ledger.GateAPI, Client: c.Name, Attempt: attempt},
+		Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: c.Name, Attempt: attempt},
 		Account: scope.String(), Keys: []ledger.Key{key},
 		PayloadSHA256: it.sha256, HashMode: ledger.HashRaw, SourceService: it.source,
 	}

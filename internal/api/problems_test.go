@@ -197,7 +197,7 @@ func TestClientDisconnect(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	s := newServer(b.cfg)
-	outcomes := s.call(ctx, []request{{call: ledger.Call{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
+	outcomes := s.call(ctx, []request{{call: ledger.Request{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "acme:as4", Key: "hdr:x"}}}}}})
 	require.NotNil(t, outcomes[0].Verdict)
 }
 

@@ -31,7 +31,7 @@ func (f *fakeQuerier) note(q any) error {
 }
 
 func fakeOrigin() ledger.Origin {
-	return ledger.Origin{Gate: ledger.GateKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: math.MaxInt64 - 1}
+	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: math.MaxInt64 - 1}
 }
 
 func fakeFound() ledger.Found {
@@ -47,12 +47,12 @@ func fakeFound() ledger.Found {
 func fakeSighting() ledger.Sighting {
 	return ledger.Sighting{
 		SeenAt: testNow(), Scope: "acme:shared", Key: "hdr:1@x", Flow: "as2", Verdict: ledger.Drift, State: "open",
-		Origin: ledger.Origin{Gate: ledger.GateAPI, Client: "gw", Attempt: "sqs/1"}, RowKey: "hdr:1@x", RowFirstSeenAt: testNow(),
+		Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: "sqs/1"}, RowKey: "hdr:1@x", RowFirstSeenAt: testNow(),
 	}
 }
 
-func fakeAct() ledger.Act {
-	return ledger.Act{
+func fakeAct() ledger.AuditEvent {
+	return ledger.AuditEvent{
 		ID: math.MaxInt64, At: testNow(), Scope: "beta:as4", Key: "k", Detail: []byte(`{"what":"drift"}`),
 		Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"},
 	}
@@ -107,11 +107,11 @@ func (f *fakeQuerier) Hours(_ context.Context, q *ledger.HoursQuery) (*ledger.Ho
 	return &ledger.Hours{Items: []ledger.Hour{{At: testNow(), Scope: "acme:as2", New: ledger.Tally{Count: 1, Bytes: math.MaxInt64 - 4}, Drift: ledger.Tally{Count: 2, Bytes: 4}}}}, f.note(q)
 }
 
-func (f *fakeQuerier) Actions(_ context.Context, q *ledger.ActionsQuery) (*ledger.Acts, error) {
-	return &ledger.Acts{Items: []ledger.Act{fakeAct()}}, f.note(q)
+func (f *fakeQuerier) Actions(_ context.Context, q *ledger.ActionsQuery) (*ledger.AuditEvents, error) {
+	return &ledger.AuditEvents{Items: []ledger.AuditEvent{fakeAct()}}, f.note(q)
 }
 
-func (f *fakeQuerier) Action(_ context.Context, tenants ledger.Tenants, id int64) (*ledger.Act, error) {
+func (f *fakeQuerier) Action(_ context.Context, tenants ledger.Tenants, id int64) (*ledger.AuditEvent, error) {
 	if act := fakeAct(); tenants.MayTenant("beta") && id == act.ID {
 		return &act, f.fail
 	}
@@ -299,8 +299,8 @@ func TestDismiss(t *testing.T) {
 	require.Equal(t, http.StatusOK, a.status, a.raw)
 	require.Equal(t, "17", a.body["action"])
 	require.Equal(t, map[string]any{"place": "raw-ingest.as2/3/8831", "state": "dismissed", "action": "17", "what": "drift", "scope": "beta:as4", "key": "k"}, first(a))
-	require.Equal(t, ledger.Place{Topic: "raw-ingest.as2", Partition: 3, Offset: 8831, Text: "raw-ingest.as2/3/8831"}, b.ask.acts[0].Place)
-	require.Equal(t, ledger.Place{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.acts[1].Place)
+	require.Equal(t, ledger.RecordAddress{Topic: "raw-ingest.as2", Partition: 3, Offset: 8831, Text: "raw-ingest.as2/3/8831"}, b.ask.acts[0].Place)
+	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.acts[1].Place)
 	require.Equal(t, []string{"all", "partner informed"}, []string{b.ask.acts[0].Actor, b.ask.acts[0].Reason})
 
 	a = act(`{"places":["raw/0/1"],"reason":"x","dryRun":true}`)

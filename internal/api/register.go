@@ -74,7 +74,7 @@ func (o *object) addHeaderError(message, value string) {
 
 // call registers the requests and returns one result for each.
 func (s *server) call(ctx context.Context, requests []request) []client.BatchResult {
-	calls := make([]ledger.Call, len(requests))
+	calls := make([]ledger.Request, len(requests))
 	for i := range requests {
 		calls[i] = requests[i].call
 	}

@@ -27,7 +27,7 @@ type Config struct {
 	Rules    explain.Rules
 	Ledger   ledger.Caller
 	Withdraw ledger.Withdrawer
-	Ask      ledger.Asker
+	Ask      ledger.Querier
 	Dismiss  ledger.Dismisser
 	Record   ledger.Recorder
 	Records  Records                        // nil without Kafka

@@ -14,7 +14,7 @@ const (
 )
 
 // verdictOf converts a ledger result to its wire type.
-func (s *server) verdictOf(q *request, result *ledger.Called) *client.Verdict {
+func (s *server) verdictOf(q *request, result *ledger.RequestResult) *client.Verdict {
 	e := &result.Entry
 	v := &client.Verdict{
 		Status: ledger.Seen.String(), RetryCount: result.Repeat, PayloadHashDrift: result.Verdict == ledger.Drift,

@@ -202,7 +202,7 @@ func (a *app) openHot() error {
 
 // openTiers makes the two-tier ledger of the filter.
 func (a *app) openTiers() {
-	gate := ledger.GateKafka
+	gate := ledger.IngressKafka
 	a.tiers = ledger.NewTiers(ledger.TiersConfig{
 		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})

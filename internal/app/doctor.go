@@ -35,7 +35,7 @@ func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 			defer l.Close()
 			return l.ID(), nil
 		},
-		ActiveRules: func(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) { return cold.AskRules(ctx, conn) },
+		ActiveRules: func(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) { return cold.QueryRules(ctx, conn) },
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			h, err := hot.Open(hotConfig(o.Config, ledgerID, log))
 			return doctorRedis{h, o.Config.Redis}, err

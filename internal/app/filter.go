@@ -23,7 +23,7 @@ type registrar struct {
 }
 
 // Reject closes the row of a record that an output refused.
-func (r registrar) Reject(ctx context.Context, claim ledger.Claim, reg *ledger.Registration, reason string) error {
+func (r registrar) Reject(ctx context.Context, claim ledger.FencingToken, reg *ledger.Registration, reason string) error {
 	return r.cold.Reject(ctx, claim, reg, reason)
 }
 

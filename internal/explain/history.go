@@ -191,7 +191,7 @@ func review(x *ledger.Sighting) string {
 	return "; " + x.State
 }
 
-func describeAction(a *ledger.Act) string {
+func describeAction(a *ledger.AuditEvent) string {
 	text := a.Actor + " ran " + a.Kind
 	if a.Place != "" {
 		text += " at " + a.Place
@@ -201,12 +201,12 @@ func describeAction(a *ledger.Act) string {
 
 func origin(o *ledger.Origin, topic string) string {
 	switch o.Gate {
-	case ledger.GateKafka:
+	case ledger.IngressKafka:
 		if topic == "" {
 			topic = o.Topic.String()
 		}
 		return fmt.Sprintf("%s/%d/%d (epoch %d)", topic, o.Partition, o.Offset, o.Epoch)
-	case ledger.GateAPI:
+	case ledger.IngressAPI:
 		return "the call " + o.Client + "/" + o.Attempt
 	default:
 		return "the import " + o.Client

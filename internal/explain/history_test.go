@@ -12,7 +12,7 @@ import (
 func day(n int) time.Time { return time.Date(2026, 11, n, 12, 0, 0, 0, time.UTC) }
 
 func kafka(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.GateKafka, Partition: 3, Offset: offset}
+	return ledger.Origin{Gate: ledger.IngressKafka, Partition: 3, Offset: offset}
 }
 
 // row was registered on a day of November, for ten days.
@@ -83,7 +83,7 @@ func TestHistory(t *testing.T) {
 		}},
 		{"expired", day(20), []ledger.Event{row(1, nil)}, "The next copy is NEW: the window ended at 2026-11-11T12:00:00.000Z.", []string{first + "ended at 2026-11-11T12:00:00.000Z."}},
 		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open}},
-		{"an act", day(5), []ledger.Event{{At: day(1), Act: &ledger.Act{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
+		{"an act", day(5), []ledger.Event{{At: day(1), Act: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria ran dismiss at raw/0/1: why",
 		}},
 	} {

@@ -16,8 +16,8 @@ import (
 type Ledger interface {
 	// Import is safe to retry after any error.
 	Import(ctx context.Context, in *ledger.Import) ([]ledger.Imported, error)
-	// Settle records an audit event. The importer passes no changes.
-	Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error
+	// Repair records an audit event. The importer passes no changes.
+	Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 }
 
 // Order is one import.
@@ -184,7 +184,7 @@ func (w *work) record(ctx context.Context, state string) error {
 		detail["counts"] = w.report
 	}
 	a := ledger.Action{Actor: w.Actor, Kind: kindImport, Place: kept(w.Name), Reason: w.Reason, Detail: detail}
-	if err := w.Ledger.Settle(ctx, a, nil); err != nil {
+	if err := w.Ledger.Repair(ctx, a, nil); err != nil {
 		return fmt.Errorf("recording the import: %w", err)
 	}
 	return nil

@@ -60,7 +60,7 @@ func (b *book) Import(_ context.Context, in *ledger.Import) ([]ledger.Imported, 
 	return out, nil
 }
 
-func (b *book) Settle(_ context.Context, a ledger.Action, changes []ledger.Change) error {
+func (b *book) Repair(_ context.Context, a ledger.Action, changes []ledger.Change) error {
 	b.acts = append(b.acts, a)
 	if len(changes) > 0 {
 		return errors.New("an import changes no position")
@@ -210,7 +210,7 @@ func TestNothingIsEnteredUnrecorded(t *testing.T) {
 
 type unrecorded struct{ book }
 
-func (*unrecorded) Settle(context.Context, ledger.Action, []ledger.Change) error {
+func (*unrecorded) Repair(context.Context, ledger.Action, []ledger.Change) error {
 	return errors.New("no right")
 }
 

@@ -63,15 +63,15 @@ func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMet
 	return m
 }
 
-func gateLabel(g ledger.Gate) string {
-	if g == ledger.GateAPI {
+func gateLabel(g ledger.Ingress) string {
+	if g == ledger.IngressAPI {
 		return "api"
 	}
 	return "kafka"
 }
 
 // Observe returns the observer for an ingress.
-func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
+func (m *TierMetrics) Observe(gate ledger.Ingress) Observer {
 	for _, tier := range []string{ledger.TierHot, ledger.TierCold} {
 		m.took.WithLabelValues(tier, gateLabel(gate))
 	}
@@ -83,7 +83,7 @@ func (m *TierMetrics) Observe(gate ledger.Gate) Observer {
 
 // RegisterMismatches exports an ingress's cache mismatches. It is separate from
 // Observe, which is needed to construct t.
-func (m *TierMetrics) RegisterMismatches(gate ledger.Gate, t *ledger.Tiers) {
+func (m *TierMetrics) RegisterMismatches(gate ledger.Ingress, t *ledger.Tiers) {
 	m.reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{
 		Name: "dedup_hot_disagreements_total", Help: "Live Redis entries from another record that had no row in PostgreSQL. Verdicts are unaffected.",
 		ConstLabels: prometheus.Labels{"gate": gateLabel(gate)},
@@ -132,7 +132,7 @@ func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
 // outcome maps err to a label. A rejection counts as ok, because the tier responded.
 func outcome(err error) string {
 	switch {
-	case err == nil, errors.Is(err, ledger.ErrClaimLost), errors.Is(err, ledger.ErrRejected):
+	case err == nil, errors.Is(err, ledger.ErrFenced), errors.Is(err, ledger.ErrRejected):
 		return "ok"
 	case errors.Is(err, ledger.ErrUnavailable), errors.Is(err, context.DeadlineExceeded):
 		return "timeout"

@@ -26,9 +26,9 @@ const (
 
 // LoopStore holds the monitor's lease and state, and the counts it reads.
 type LoopStore interface {
-	HoldLookOut(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LookOut, now time.Time, held bool, err error)
-	KeepLookOut(ctx context.Context, holder uuid.UUID, seen *ledger.LookOut) error
-	YieldLookOut(ctx context.Context, holder uuid.UUID) error
+	AcquireMonitorLease(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LoopMonitorState, now time.Time, held bool, err error)
+	SaveMonitorState(ctx context.Context, holder uuid.UUID, seen *ledger.LoopMonitorState) error
+	ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) error
 	OpenItems(ctx context.Context) ([]ledger.OpenItems, error)
 	Resent(ctx context.Context, now time.Time, least int64, watched []ledger.Watched) ([]ledger.Resent, error)
 	FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error)
@@ -78,14 +78,14 @@ func (o *RetryLoops) releaseLease(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 	defer cancel()
-	if err := o.ledger.YieldLookOut(ctx, o.holder); err != nil {
+	if err := o.ledger.ReleaseMonitorLease(ctx, o.holder); err != nil {
 		o.log.Debug("cannot release the retry-loop lease; another process takes over when it expires", "error", err)
 	}
 }
 
 func (o *RetryLoops) check(ctx context.Context) error {
 	began := time.Now()
-	seen, now, held, err := o.ledger.HoldLookOut(ctx, o.holder, leaseIntervals*o.interval)
+	seen, now, held, err := o.ledger.AcquireMonitorLease(ctx, o.holder, leaseIntervals*o.interval)
 	switch {
 	case err != nil && time.Since(o.held) < leaseIntervals*o.interval:
 		return err
@@ -114,7 +114,7 @@ func (o *RetryLoops) check(ctx context.Context) error {
 	o.logEnded(seen, watched, storms)
 	setSeries(o.open, openSeries(open))
 	setSeries(o.loops, loopSeries(loops, storms))
-	return o.ledger.KeepLookOut(ctx, o.holder, &ledger.LookOut{Watched: watched, Storms: scopesOf(storms)})
+	return o.ledger.SaveMonitorState(ctx, o.holder, &ledger.LoopMonitorState{Watched: watched, Storms: scopesOf(storms)})
 }
 
 // logStarted logs the sender and rate of each new loop, never the key.
@@ -135,7 +135,7 @@ func (o *RetryLoops) logStarted(loops []ledger.Looping, storms []ledger.FlowHour
 	}
 }
 
-func (o *RetryLoops) logEnded(seen *ledger.LookOut, watched []ledger.Watched, storms []ledger.FlowHours) {
+func (o *RetryLoops) logEnded(seen *ledger.LoopMonitorState, watched []ledger.Watched, storms []ledger.FlowHours) {
 	now := map[[2]string]bool{}
 	for _, w := range watched {
 		now[[2]string{w.Scope, w.Key}] = !w.Since.IsZero()

@@ -18,7 +18,7 @@ type Batch struct {
 
 // Outcome holds either the result of one request or the reason it has none.
 type Outcome struct {
-	Result *ledger.Called
+	Result *ledger.RequestResult
 	Err    error
 }
 
@@ -30,7 +30,7 @@ var errResultCount = errors.New("register: the ledger returned the wrong number 
 
 // Register returns one outcome per request. Chunks run in order, so requests with the
 // same key are decided in order.
-func (b Batch) Register(ctx context.Context, requests []ledger.Call) []Outcome {
+func (b Batch) Register(ctx context.Context, requests []ledger.Request) []Outcome {
 	outcomes := make([]Outcome, len(requests))
 	timeout := b.Timeout
 	for start := 0; start < len(requests); start += ledger.MaxChunk {
@@ -46,7 +46,7 @@ func (b Batch) Register(ctx context.Context, requests []ledger.Call) []Outcome {
 func (o Outcome) unavailable() bool { return o.Err != nil && !errors.Is(o.Err, ledger.ErrRejected) }
 
 // bisect fills outcomes, halving a rejected chunk until the bad requests are isolated.
-func (b Batch) bisect(ctx context.Context, timeout time.Duration, requests []ledger.Call, outcomes []Outcome) {
+func (b Batch) bisect(ctx context.Context, timeout time.Duration, requests []ledger.Request, outcomes []Outcome) {
 	response, err := b.call(ctx, timeout, requests)
 	if errors.Is(err, ledger.ErrRejected) && len(requests) > 1 {
 		half := len(requests) / 2
@@ -67,7 +67,7 @@ func (b Batch) bisect(ctx context.Context, timeout time.Duration, requests []led
 // call ignores the caller's cancellation: the statement may have committed already, and
 // may carry other callers' requests. The ledger gets its own copy, because bisect
 // resends the requests.
-func (b Batch) call(ctx context.Context, timeout time.Duration, requests []ledger.Call) (*ledger.CallAnswer, error) {
+func (b Batch) call(ctx context.Context, timeout time.Duration, requests []ledger.Request) (*ledger.Response, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeout)
 	defer cancel()
 	response, err := b.Ledger.Call(ctx, slices.Clone(requests))

@@ -27,8 +27,8 @@ type Store interface {
 
 // Cache is Redis.
 type Cache interface {
-	ledger.Recaller
-	ledger.Rememberer
+	ledger.CacheReader
+	ledger.CacheWriter
 	ledger.Queue
 }
 
@@ -59,7 +59,7 @@ func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: deadlineCaller{ledger.NewGatherer(ledger.GatherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout})},
+		Next: deadlineCaller{ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout})},
 		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
@@ -78,7 +78,7 @@ type measuredCaller struct {
 }
 
 // Call implements ledger.Caller.
-func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	start := time.Now()
 	answer, err := o.next.Call(ctx, calls)
 	o.observe(ledger.TierCold, time.Since(start), err)
@@ -91,9 +91,9 @@ func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Call) (*ledger
 type deadlineCaller struct{ next ledger.Caller }
 
 // Call implements ledger.Caller.
-func (b deadlineCaller) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (b deadlineCaller) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	type outcome struct {
-		answer *ledger.CallAnswer
+		answer *ledger.Response
 		err    error
 	}
 	done := make(chan outcome, 1)

@@ -14,9 +14,9 @@ import (
 )
 
 // callerFunc is ledger.Caller.
-type callerFunc func(context.Context, []ledger.Call) (*ledger.CallAnswer, error)
+type callerFunc func(context.Context, []ledger.Request) (*ledger.Response, error)
 
-func (f callerFunc) Call(ctx context.Context, calls []ledger.Call) (*ledger.CallAnswer, error) {
+func (f callerFunc) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
 	return f(ctx, calls)
 }
 
@@ -25,9 +25,9 @@ func TestTimely(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})
-		b := deadlineCaller{callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) {
+		b := deadlineCaller{callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) {
 			<-goOn
-			return &ledger.CallAnswer{}, nil
+			return &ledger.Response{}, nil
 		})}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -48,7 +48,7 @@ func TestObserved(t *testing.T) {
 	var seen []string
 	for _, want := range []error{nil, lost} {
 		o := &measuredCaller{
-			next:    callerFunc(func(context.Context, []ledger.Call) (*ledger.CallAnswer, error) { return nil, want }),
+			next:    callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) { return nil, want }),
 			observe: func(tier string, _ time.Duration, err error) { seen = append(seen, fmt.Sprint(tier, " ", err)) },
 		}
 		_, err := o.Call(t.Context(), nil)

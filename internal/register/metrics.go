@@ -25,10 +25,10 @@ func registerDuplicateMetrics(reg prometheus.Registerer, r *ledger.Repeats, h *l
 		}, func() float64 { return float64(r.Stats().Lines) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "dedup_hot_tombstones_waiting", Help: "Tombstones of withdrawn keys waiting to be written to Redis.",
-		}, func() float64 { return float64(h.Graves()) }),
+		}, func() float64 { return float64(h.PendingTombstones()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "dedup_hot_tombstones_dropped_total", Help: "Tombstones of withdrawn keys dropped before reaching Redis.",
-		}, func() float64 { return float64(h.GravesDropped()) }),
+		}, func() float64 { return float64(h.DroppedTombstones()) }),
 	)
 }
 

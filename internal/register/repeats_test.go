@@ -26,10 +26,10 @@ func TestRepeatsAreHeldForASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		flushed := make(flushTimes, 1)
 		r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: flushed, Log: slog.New(slog.DiscardHandler)})
-		fact := ledger.Fact{Scope: "acme:as4", Key: "hdr:k", FirstSeenAt: time.Now(), ExpiresAt: time.Now().Add(time.Hour)}
+		fact := ledger.CacheEntry{Scope: "acme:as4", Key: "hdr:k", FirstSeenAt: time.Now(), ExpiresAt: time.Now().Add(time.Hour)}
 		for range 3 {
 			answered := time.Now()
-			_, taken := r.Take(&fact, &ledger.Call{}, answered)
+			_, taken := r.Take(&fact, &ledger.Request{}, answered)
 			require.True(t, taken)
 			require.WithinDuration(t, answered, <-flushed, time.Second)
 		}

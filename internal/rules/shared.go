@@ -3,7 +3,7 @@ package rules
 import "strings"
 
 // shared returns the namespaces that a flow with entry: both may use or is named after. A
-// flow's own rule decides whether Redis may answer (ledger.MayRecall), but flows in one
+// flow's own rule decides whether Redis may answer (ledger.MayUseCache), but flows in one
 // namespace share rows, so one can make another's cache entry stale:
 //
 //	flows:

@@ -18,14 +18,14 @@ const (
 
 // Source is the ledger, as package cold reads it.
 type Source interface {
-	LiveMonths(ctx context.Context, scopes []string) ([]ledger.Stretch, error)
-	FactsIn(ctx context.Context, in ledger.Stretch, scopes []string) (*ledger.Remembered, error)
+	LiveMonths(ctx context.Context, scopes []string) ([]ledger.PageRange, error)
+	CacheEntriesIn(ctx context.Context, in ledger.PageRange, scopes []string) (*ledger.CacheBatch, error)
 }
 
 // Order says what to warm.
 type Order struct {
 	From   Source
-	To     ledger.Rememberer
+	To     ledger.CacheWriter
 	Scopes []string                         // ledger scopes; nil: all
 	Rate   int                              // cache entries per second, at least 1
 	Say    func(format string, args ...any) // progress, a line at a time
@@ -34,7 +34,7 @@ type Order struct {
 // Report counts the entries sent to Redis, which keeps any newer entry it has.
 type Report struct {
 	Facts       int `json:"facts"`
-	Uncommitted int `json:"uncommitted"` // rows left out: see ledger.Remembered
+	Uncommitted int `json:"uncommitted"` // rows left out: see ledger.CacheBatch
 }
 
 type run struct {
@@ -65,10 +65,10 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 }
 
 // month scans backwards, because most duplicates are of recent messages.
-func (r *run) month(ctx context.Context, m ledger.Stretch) error {
+func (r *run) month(ctx context.Context, m ledger.PageRange) error {
 	step := int64(min(max(r.Rate/perSecond/rowsPerPage, 1), maxPages))
 	for to := m.To; to > 0; to -= step {
-		in := ledger.Stretch{Month: m.Month, From: max(to-step, 0), To: to}
+		in := ledger.PageRange{Month: m.Month, From: max(to-step, 0), To: to}
 		if err := r.copyPages(ctx, in); err != nil {
 			return err
 		}
@@ -79,14 +79,14 @@ func (r *run) month(ctx context.Context, m ledger.Stretch) error {
 
 // copyPages copies one page range. It throttles before reading, so entries are fresh when
 // written.
-func (r *run) copyPages(ctx context.Context, in ledger.Stretch) error {
+func (r *run) copyPages(ctx context.Context, in ledger.PageRange) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	case <-time.After(time.Until(r.due)):
 	}
 	began := time.Now()
-	found, err := r.From.FactsIn(ctx, in, r.Scopes)
+	found, err := r.From.CacheEntriesIn(ctx, in, r.Scopes)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ func (r *run) copyPages(ctx context.Context, in ledger.Stretch) error {
 	return nil
 }
 
-func (r *run) progress(done ledger.Stretch) {
+func (r *run) progress(done ledger.PageRange) {
 	r.read += done.To - done.From
 	if time.Since(r.lastProgress) >= progressEvery {
 		r.lastProgress = time.Now()

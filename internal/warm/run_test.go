@@ -15,20 +15,20 @@ import (
 // stores are a month with ten facts on each page, and a Redis.
 type stores struct {
 	pages   int64
-	read    []ledger.Stretch
+	read    []ledger.PageRange
 	refusal error // of every write but the first
 }
 
-func (s *stores) LiveMonths(context.Context, []string) ([]ledger.Stretch, error) {
-	return []ledger.Stretch{{}, {Month: time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), To: s.pages}}, nil
+func (s *stores) LiveMonths(context.Context, []string) ([]ledger.PageRange, error) {
+	return []ledger.PageRange{{}, {Month: time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC), To: s.pages}}, nil
 }
 
-func (s *stores) FactsIn(_ context.Context, in ledger.Stretch, _ []string) (*ledger.Remembered, error) {
+func (s *stores) CacheEntriesIn(_ context.Context, in ledger.PageRange, _ []string) (*ledger.CacheBatch, error) {
 	s.read = append(s.read, in)
-	return &ledger.Remembered{Facts: make([]ledger.Fact, 10*(in.To-in.From))}, nil
+	return &ledger.CacheBatch{Facts: make([]ledger.CacheEntry, 10*(in.To-in.From))}, nil
 }
 
-func (s *stores) Remember(context.Context, ledger.Clock, []ledger.Fact) ([]ledger.Witness, error) {
+func (s *stores) Remember(context.Context, ledger.Clock, []ledger.CacheEntry) ([]ledger.CacheMismatch, error) {
 	if len(s.read) == 1 {
 		return nil, nil
 	}

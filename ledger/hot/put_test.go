@@ -18,7 +18,7 @@ func TestOpenRefusesABadConfig(t *testing.T) {
 	require.ErrorContains(t, err, "no Redis address")
 	require.ErrorContains(t, err, "no ledger id")
 	require.ErrorContains(t, err, "brace")
-	require.ErrorContains(t, err, "not negative")
+	require.ErrorContains(t, err, "must not be negative")
 }
 
 func TestRememberAndGet(t *testing.T) {

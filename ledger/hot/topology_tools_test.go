@@ -48,7 +48,7 @@ func TestRealCluster(t *testing.T) {
 	}
 	h := open(t, nodes[0], func(c *Config) { c.Addrs, c.Username, c.Password = nodes, "dedup", password("secret") })
 	now := clock()
-	facts := make([]ledger.Fact, 200)
+	facts := make([]ledger.CacheEntry, 200)
 	for i := range facts {
 		facts[i] = fact(now, fmt.Sprintf("{same}%d", i), int64(i))
 	}
