@@ -62,6 +62,7 @@ type app struct {
 	slots       processor.Slots // nil if the slot is configured
 	refusals    *monitor.Refusals
 	kafkaOutage *monitor.Outage
+	pgOutage    *monitor.Outage
 	keyRules    rollout.KeyRules
 	metrics     *monitor.TierMetrics
 	verdicts    *processor.Counters

@@ -96,7 +96,7 @@ func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer r
 		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: router, Input: input, Keyer: keyer,
 		Ledger: processor.Ledger{ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers},
-		Log:    a.Log, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
+		Log:    a.Log, OutageLogged: a.outageLogged, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
 	}
 }
 

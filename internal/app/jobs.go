@@ -31,9 +31,9 @@ func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
-	outage := monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
+	a.pgOutage = monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
 	a.probe(ctx, "PostgreSQL probe", a.cold.Ping, func(err error) {
-		outage.Report(err)
+		a.pgOutage.Report(err)
 		if a.component == componentAPI {
 			a.ready.SetPostgres(err)
 		}
@@ -89,4 +89,12 @@ func (a *app) background(ctx context.Context, name string, loop func(context.Con
 	done := make(chan struct{})
 	go func() { defer close(done); loop(ctx) }()
 	a.cleanup.onStop(name, func(context.Context) error { cancel(); <-done; return nil })
+}
+
+// outageLogged reports whether a probe is already logging the service as down.
+func (a *app) outageLogged(service string) bool {
+	if service == a.pgOutage.Service {
+		return a.pgOutage.Reason() != ""
+	}
+	return a.kafkaOutage.Reason() != ""
 }
