@@ -14,6 +14,8 @@ var files embed.FS
 
 // after runs at the end of every Up, even without a pending migration: there may be
 // new roles to grant to, or month partitions to create.
+//
+//go:embed after.sql
 var after string
 
 // table records the applied versions.
