@@ -36,7 +36,7 @@ type recoveryRange struct {
 // recoveryResult is what a finished recovery sends to the loop.
 type recoveryResult struct {
 	topicPartition
-	token   ledger.Claim
+	token   ledger.FencingToken
 	err     error
 	at      ledger.Position // start here
 	seq     int64
@@ -48,7 +48,7 @@ type recoveryResult struct {
 
 // recoveredOutput is one committed output of the raw partition.
 type recoveredOutput struct {
-	recovered ledger.Learned
+	recovered ledger.RecoveredOutput
 	origin    ledger.Position
 	at        int64 // its own offset in the output partition
 }
@@ -68,7 +68,7 @@ type recovery struct {
 	seq     int64
 	decided ledger.Position
 	last    ledger.Position
-	batch   []ledger.Learned
+	batch   []ledger.RecoveredOutput
 	gaps    []ledger.Range
 	count   int64
 
@@ -230,7 +230,7 @@ func (w *recovery) ends(r *outputReader) ledger.Outputs {
 // save writes a recovery batch to the ledger.
 func (w *recovery) save(ctx context.Context, to ledger.Position, seq int64, outs ledger.Outputs) error {
 	w.at("lesson laid out")
-	newSeq, d, err := w.s.cfg.Ledger.Positions.Learn(ctx, &ledger.Lesson{
+	newSeq, d, err := w.s.cfg.Ledger.Positions.Learn(ctx, &ledger.RecoveryBatch{
 		Partition: w.p.id, Claim: w.p.token, Learned: w.batch, To: to, Seq: seq, Outputs: outs, Gaps: w.gaps,
 		KnownSeq: w.seq, KnownD: w.decided,
 	})
@@ -292,11 +292,11 @@ func (w *recovery) keep(rec *kgo.Record) (recoveredOutput, bool) {
 	return recoveredOutput{origin: at, recovered: w.recordOf(&o, at)}, true
 }
 
-func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.Learned {
-	l := ledger.Learned{
+func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.RecoveredOutput {
+	l := ledger.RecoveredOutput{
 		Verdict: o.Verdict,
 		Origin: ledger.Origin{
-			Gate: ledger.GateKafka, Topic: w.p.id.Topic, Partition: w.p.partition, Epoch: at.Epoch, Offset: at.Offset,
+			Gate: ledger.IngressKafka, Topic: w.p.id.Topic, Partition: w.p.partition, Epoch: at.Epoch, Offset: at.Offset,
 		},
 		Account: ledger.UnreadableScope, Reason: o.Reason, Bytes: o.Bytes, PayloadSHA256: o.PayloadSHA256,
 		SourceService: o.SourceService, FirstSeenAt: o.FirstSeenAt, ExpiresAt: o.ExpiresAt,

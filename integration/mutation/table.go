@@ -86,7 +86,7 @@ var controls = []control{
 		changes: []change{{
 			`where coalesce(fingerprint, '') = $1`, `where $1 = $1`,
 		}},
-		in: cold, test: "TestActivateRules", says: `ErrRulesChanged|other rules|Target error`,
+		in: cold, test: "TestActivateRules", says: `ErrRulesChanged|key rules have changed|Target error`,
 	},
 	{
 		name: "a setting that makes keys left out of the fingerprint",
@@ -195,7 +195,7 @@ var controls = []control{
 			`where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (not $4`,
 			`where p.topic_id = $1 and p.partition = $2 and $3::uuid is not null and (not $4`,
 		}},
-		in: cold, test: "TestSettle", says: `ErrClaimLost|claim`,
+		in: cold, test: "TestSettle", says: `ledger: fenced`,
 	},
 	{
 		name: `the origin rule replaced by a "seen" flag`,
@@ -358,12 +358,12 @@ var controls = []control{
 			{`		Verdict: o.Verdict,
 `, `		Verdict: verdict,
 `},
-			{`	l := ledger.Learned{
+			{`	l := ledger.RecoveredOutput{
 `, `	verdict := o.Verdict
 	if verdict != ledger.Invalid {
 		verdict = ledger.New
 	}
-	l := ledger.Learned{
+	l := ledger.RecoveredOutput{
 `},
 		},
 		in: crash, test: everyStep, says: `wrong: accounts`,
@@ -394,7 +394,7 @@ var controls = []control{
 
 func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
 	a, err := r.Registrar.Register(ctx, c)
-	if errors.Is(err, ledger.ErrClaimLost) && r.open() == nil {
+	if errors.Is(err, ledger.ErrFenced) && r.open() == nil {
 		return r.Registrar.Register(ctx, c)
 	}
 	return a, err

@@ -18,9 +18,9 @@ import (
 // Ledger is the part of the ledger that the commands use.
 type Ledger interface {
 	ID() uuid.UUID
-	Standings(ctx context.Context) ([]ledger.Standing, error)
-	// Settle returns ledger.ErrClaimLost if a fencing token has changed.
-	Settle(ctx context.Context, a ledger.Action, changes []ledger.Change) error
+	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
+	// Repair returns ledger.ErrFenced if a fencing token has changed.
+	Repair(ctx context.Context, a ledger.Action, changes []ledger.Change) error
 	Orphans(ctx context.Context, id ledger.Partition, in ledger.Range) ([]ledger.Orphan, error)
 }
 
@@ -98,11 +98,11 @@ type plan struct {
 	note    string
 }
 
-func (p *plan) report(state ledger.Standing, text string, args ...any) {
+func (p *plan) report(state ledger.PartitionState, text string, args ...any) {
 	p.acts = append(p.acts, Act{Partition: partitionName(state), Text: fmt.Sprintf(text, args...)})
 }
 
-func partitionName(s ledger.Standing) string {
+func partitionName(s ledger.PartitionState) string {
 	return fmt.Sprintf("%s/%d", s.Topic, s.Partition.Partition)
 }
 
@@ -121,11 +121,11 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 		if o.DryRun || !r.Done {
 			return r, nil
 		}
-		err = s.Ledger.Settle(ctx, ledger.Action{Actor: o.Actor, Kind: kind, Place: p.place, Reason: o.Reason, Detail: p.detail}, p.changes)
+		err = s.Ledger.Repair(ctx, ledger.Action{Actor: o.Actor, Kind: kind, Place: p.place, Reason: o.Reason, Detail: p.detail}, p.changes)
 		switch {
-		case errors.Is(err, ledger.ErrClaimLost) && try < maxAttempts:
+		case errors.Is(err, ledger.ErrFenced) && try < maxAttempts:
 			continue
-		case errors.Is(err, ledger.ErrClaimLost):
+		case errors.Is(err, ledger.ErrFenced):
 			return nil, fmt.Errorf("%s: a filter keeps claiming the partition: stop the group's filters, or try again", p.place)
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", p.place, err)
@@ -135,7 +135,7 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 }
 
 // refuse returns an error prefixed with the partition.
-func refuse(state ledger.Standing, text string, args ...any) error {
+func refuse(state ledger.PartitionState, text string, args ...any) error {
 	return fmt.Errorf("%s: %s", partitionName(state), fmt.Sprintf(text, args...))
 }
 
@@ -143,7 +143,7 @@ func (s *Stores) admin() *kadm.Client { return kadm.NewClient(s.Client) }
 
 // orphans lists the messages registered within gap. A gap that starts at or after the
 // decided offset has none.
-func (s *Stores) orphans(ctx context.Context, state ledger.Standing, gap ledger.Range) ([]Orphan, error) {
+func (s *Stores) orphans(ctx context.Context, state ledger.PartitionState, gap ledger.Range) ([]Orphan, error) {
 	if !gap.From.Less(state.D) {
 		return nil, nil
 	}

@@ -16,7 +16,7 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 		if err != nil {
 			return nil, err
 		}
-		all, err := s.Ledger.Standings(ctx)
+		all, err := s.Ledger.PartitionStates(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}

@@ -24,7 +24,7 @@ type Terms struct {
 // within 10 seconds, or at its next start.
 func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
 	return s.apply(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
-		all, err := s.Ledger.Standings(ctx)
+		all, err := s.Ledger.PartitionStates(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}

@@ -29,7 +29,7 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 		if name, there := names[id]; there {
 			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: only the ID of a deleted topic can be retired", id, name)
 		}
-		all, err := s.Ledger.Standings(ctx)
+		all, err := s.Ledger.PartitionStates(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}

@@ -25,7 +25,7 @@ func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int3
 
 // partitionState returns the stored state of one partition.
 func (s *Stores) partitionState(ctx context.Context, id ledger.Partition, topic string) (ledger.PartitionState, error) {
-	all, err := s.Ledger.Standings(ctx)
+	all, err := s.Ledger.PartitionStates(ctx)
 	if err != nil {
 		return ledger.PartitionState{}, fmt.Errorf("reading partition positions: %w", err)
 	}

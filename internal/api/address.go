@@ -23,19 +23,19 @@ const hiddenDetail = "This client can see no record at this address. It may be m
 
 // parsePlace parses topic/partition/offset or api:client/attempt. The latter leaves Topic
 // empty.
-func parsePlace(text, at string) (ledger.Place, *Problem) {
+func parsePlace(text, at string) (ledger.RecordAddress, *Problem) {
 	if call, is := strings.CutPrefix(text, apiPlacePrefix); is {
 		name, attempt, ok := strings.Cut(call, "/")
 		if !ok || name == "" || attempt == "" {
-			return ledger.Place{}, invalidValue(client.CodeQueryMalformed, at, "must be api:client/attempt", text)
+			return ledger.RecordAddress{}, invalidValue(client.CodeQueryMalformed, at, "must be api:client/attempt", text)
 		}
-		return ledger.Place{Client: name, Attempt: attempt, Text: text}, nil
+		return ledger.RecordAddress{Client: name, Attempt: attempt, Text: text}, nil
 	}
 	p, err := topics.ParseRecordAddress(text)
 	if err != nil {
-		return ledger.Place{}, invalidValue(client.CodeQueryMalformed, at, "must be topic/partition/offset", text)
+		return ledger.RecordAddress{}, invalidValue(client.CodeQueryMalformed, at, "must be topic/partition/offset", text)
 	}
-	return ledger.Place{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset, Text: text}, nil
+	return ledger.RecordAddress{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset, Text: text}, nil
 }
 
 // readProblem maps a Kafka read error to a response.

@@ -12,12 +12,12 @@ import (
 
 func originOf(o *ledger.Origin, topic string) client.Origin {
 	switch o.Gate {
-	case ledger.GateKafka:
+	case ledger.IngressKafka:
 		return client.Origin{
 			Gate: "kafka", Topic: topic, TopicID: o.Topic.String(), Partition: &o.Partition, Epoch: &o.Epoch,
 			Offset: strconv.FormatInt(o.Offset, 10),
 		}
-	case ledger.GateAPI:
+	case ledger.IngressAPI:
 		return client.Origin{Gate: "api", Client: o.Client, Attempt: o.Attempt}
 	default:
 		return client.Origin{Gate: "import", Client: o.Client, Attempt: o.Attempt}
@@ -30,11 +30,11 @@ const apiPlacePrefix = "api:"
 // placeOf returns the address that explain and dismiss accept.
 func placeOf(o *ledger.Origin, topic string) string {
 	switch {
-	case o.Gate == ledger.GateKafka && topic == "":
+	case o.Gate == ledger.IngressKafka && topic == "":
 		return topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}.String()
-	case o.Gate == ledger.GateKafka:
+	case o.Gate == ledger.IngressKafka:
 		return topics.RecordAddress{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
-	case o.Gate == ledger.GateAPI:
+	case o.Gate == ledger.IngressAPI:
 		return apiPlacePrefix + o.Client + "/" + o.Attempt
 	}
 	return ""
@@ -80,7 +80,7 @@ func idText(id int64) string {
 	return strconv.FormatInt(id, 10)
 }
 
-func actionOf(a *ledger.Act) client.Action {
+func actionOf(a *ledger.AuditEvent) client.Action {
 	return client.Action{
 		ID: idText(a.ID), At: client.Time(a.At), Actor: a.Actor, Kind: a.Kind, Scope: a.Scope, Key: a.Key, Place: a.Place,
 		Reason: a.Reason, Detail: a.Detail,

@@ -31,7 +31,7 @@ func setupWithRecords(t *testing.T) (*testBundle, *fakeRecords) {
 }
 
 func originAt(offset int64) ledger.Origin {
-	return ledger.Origin{Gate: ledger.GateKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: offset}
+	return ledger.Origin{Gate: ledger.IngressKafka, Topic: ledger.TopicID{1}, Partition: 3, Epoch: 2, Offset: offset}
 }
 
 // accepted is the row of the record at an offset, with that payload.
@@ -191,7 +191,7 @@ func TestExplainWithoutTheRecord(t *testing.T) {
 	require.Equal(t, "2026-11-01", b.ask.asked[0].(*ledger.AtQuery).Since.Format("2006-01-02"))
 	out, _ = explainedPlace(t, b.get(t, "/v1/explain?place=api:gw/sqs/1"))
 	require.Equal(t, "SEEN", out["status"])
-	require.Equal(t, ledger.Place{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery).Place)
+	require.Equal(t, ledger.RecordAddress{Client: "gw", Attempt: "sqs/1", Text: "api:gw/sqs/1"}, b.ask.asked[len(b.ask.asked)-2].(*ledger.AtQuery).Place)
 
 	b.recorded(nil, nil)
 	b.ask.at.Unfinished = true

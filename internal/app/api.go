@@ -67,7 +67,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	if a.drain == nil {
 		return nil
 	}
-	gate := ledger.GateAPI
+	gate := ledger.IngressAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
 		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiCacheEntries, Paced: true,
 		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),

@@ -46,7 +46,7 @@ type Inspector struct {
 }
 
 // Inspect explains the record at place. span bounds ledger scans that no index serves.
-func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place ledger.Place, span ledger.Span) (*Report, error) {
+func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place ledger.RecordAddress, span ledger.Span) (*Report, error) {
 	q := &inspection{tenants: tenants, target: place, span: span}
 	if err := in.find(ctx, q); err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place 
 
 // RawPlace maps an output record's address to its raw record's. Other addresses are
 // returned unchanged.
-func (in *Inspector) RawPlace(ctx context.Context, tenants ledger.Tenants, p ledger.Place) (ledger.Place, error) {
+func (in *Inspector) RawPlace(ctx context.Context, tenants ledger.Tenants, p ledger.RecordAddress) (ledger.RecordAddress, error) {
 	if p.Topic == "" || in.topicKind(p.Topic) <= topics.KindRaw {
 		return p, nil
 	}

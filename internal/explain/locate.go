@@ -20,7 +20,7 @@ type inspection struct {
 	Report
 	tenants ledger.Tenants
 	span    ledger.Span
-	target  ledger.Place
+	target  ledger.RecordAddress
 	raw     *records.Record // nil: not read
 	output  *topics.Output  // headers of the output record
 	reg     *ledger.Registration
@@ -71,7 +71,7 @@ func (in *Inspector) findByRaw(ctx context.Context, q *inspection, rec *records.
 	}
 	q.raw, q.reg = rec, &reg
 	q.Origin, q.Topic = reg.Origin, rec.Topic
-	place := ledger.Place{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
+	place := ledger.RecordAddress{Topic: rec.TopicID.String(), Partition: rec.Partition, Offset: rec.Offset}
 	if len(reg.Keys) == 0 && q.span == (ledger.Span{}) && !rec.Timestamp.IsZero() {
 		// Earlier rules may have found a key, so scan around the record's timestamp.
 		q.span = ledger.Span{Since: rec.Timestamp.Add(-time.Hour), Until: rec.Timestamp.Add(7 * 24 * time.Hour)}
@@ -118,8 +118,8 @@ func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *reco
 		}
 		keys = []ledger.Key{{Scope: scope, Key: out.Key}}
 	}
-	place := ledger.Place{Topic: out.Origin.Topic, Partition: out.Origin.Partition, Offset: out.Origin.Offset}
-	q.Origin = ledger.Origin{Gate: ledger.GateKafka, Partition: place.Partition, Offset: place.Offset}
+	place := ledger.RecordAddress{Topic: out.Origin.Topic, Partition: out.Origin.Partition, Offset: out.Origin.Offset}
+	q.Origin = ledger.Origin{Gate: ledger.IngressKafka, Partition: place.Partition, Offset: place.Offset}
 	if id, err := uuid.Parse(place.Topic); err == nil {
 		q.Origin.Topic = ledger.TopicID(id)
 	}
@@ -144,7 +144,7 @@ func foreignHeaders(all []kgo.RecordHeader) (foreign []kgo.RecordHeader) {
 
 // findRecorded queries the ledger. If the topic was recreated, the origin or payload hash
 // selects the right entry.
-func (in *Inspector) findRecorded(ctx context.Context, q *inspection, place ledger.Place, keys []ledger.Key) error {
+func (in *Inspector) findRecorded(ctx context.Context, q *inspection, place ledger.RecordAddress, keys []ledger.Key) error {
 	at, err := in.Ledger.At(ctx, &ledger.AtQuery{Tenants: q.tenants, Place: place, Keys: keys, Span: q.span})
 	if err != nil {
 		return err

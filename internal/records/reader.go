@@ -38,7 +38,7 @@ type Record struct {
 
 // Origin returns a raw record's ledger origin.
 func (r *Record) Origin() ledger.Origin {
-	return ledger.Origin{Gate: ledger.GateKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
+	return ledger.Origin{Gate: ledger.IngressKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
 }
 
 // maxConcurrentReads bounds the batches held in memory.
