@@ -1,8 +1,8 @@
 # Kafka, Redis, PostgreSQL and the filter, for one machine.
 #
 #   docker compose up                       everything; nothing else is needed
-#   docker compose --profile sample up      sample messages too, and what became of them
-#   docker compose --profile serve up       the API at 28081 too, for who has the token "local"
+#   docker compose --profile sample up      sample messages too, and their outputs
+#   docker compose --profile serve up       the API at 28081 too, with the token "local"
 #   docker compose --profile monitoring up  Prometheus at 29090 too, and Grafana at 23000
 #
 # Needs Compose 2; 1.29 reads it, too. All ports are on 127.0.0.1: Kafka 29092, Redis
@@ -17,7 +17,7 @@ x-dedup: &dedup
   image: dedup-ledger:local
   build:
     context: .
-    # binary: takes bin/dedup as `make build` made it
+    # the binary target uses bin/dedup from `make build`
     target: ${DEDUP_TARGET:-source}
   read_only: true
   cap_drop: [ALL]
@@ -31,15 +31,15 @@ services:
       KAFKA_PROCESS_ROLES: broker,controller
       KAFKA_CONTROLLER_QUORUM_VOTERS: 1@localhost:9093
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-      # A client follows the address a broker tells it: one listener for the
-      # containers, one for the machine.
+      # Clients connect to the advertised address, so containers and the host each
+      # need a listener.
       KAFKA_LISTENERS: INTERNAL://:9092,EXTERNAL://:29092,CONTROLLER://:9093
       KAFKA_ADVERTISED_LISTENERS: INTERNAL://kafka:9092,EXTERNAL://127.0.0.1:${KAFKA_PORT:-29092}
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INTERNAL:PLAINTEXT,EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: INTERNAL
       KAFKA_LOG_DIRS: /var/lib/kafka/data
       KAFKA_AUTO_CREATE_TOPICS_ENABLE: "false"
-      # A lone broker: nothing to replicate to, few partitions of internal topics.
+      # Single broker: no replication, small internal topics.
       KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "1"
       KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: "4"
       KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: "1"
@@ -58,9 +58,8 @@ services:
 
   redis:
     image: redis:7.4.5-alpine
-    # Facts are remembered over a restart. When memory is full a write is
-    # refused, which the filter can see; eviction would be silent. No verdict
-    # depends on either.
+    # Persist the cache and refuse writes when full, because eviction is silent. Only
+    # flows with durability: fast depend on this.
     command: [redis-server, --appendonly, "yes", --appendfsync, everysec, --maxmemory, 256mb, --maxmemory-policy, noeviction]
     ports: ["127.0.0.1:${REDIS_PORT:-26379}:6379"]
     volumes: ["redis:/data"]
@@ -72,11 +71,9 @@ services:
 
   postgres:
     image: postgres:17.6-alpine
-    # What the ledger was measured with: few checkpoints, because after each one
-    # whole pages go to the log again; no compression of the log where CPU is
-    # the limit; no planning for parallel workers or compiled queries, since
-    # every statement is short. shared_buffers should hold the newest months'
-    # indexes: a quarter of the memory on a machine of its own.
+    # Rare checkpoints reduce full-page writes. WAL compression is off to save CPU.
+    # Statements are too short for JIT or parallel workers. On a dedicated machine,
+    # set shared_buffers to a quarter of memory to hold recent indexes.
     command:
       - postgres
       - -cshared_buffers=256MB
@@ -96,7 +93,7 @@ services:
       - postgres:/var/lib/postgresql/data
       - ./deploy/compose/roles.sh:/docker-entrypoint-initdb.d/roles.sh:ro
     healthcheck:
-      # By TCP: the server that runs the scripts of the first start has none.
+      # Use TCP: the temporary server that runs init scripts has no TCP listener.
       test: [CMD, pg_isready, -h, 127.0.0.1, -U, dedup_app, -d, dedup]
       interval: 2s
       timeout: 5s
@@ -189,7 +186,7 @@ services:
     depends_on:
       dedup: {condition: service_healthy}
 
-  # Print what became of them, headers first.
+  # Print the output records with their headers.
   clean: &reader
     <<: *dedup
     profiles: [sample]

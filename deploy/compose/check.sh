@@ -1,9 +1,7 @@
 #!/bin/bash
-# Starts docker-compose.yml with the sample, looks at what became of it, takes
-# everything down and up again, and looks whether anything came a second time.
-# It needs a Docker engine with Compose and a built bin/dedup; it has a project,
-# volumes and ports of its own and removes them. DEDUP_TARGET=source builds the
-# image from the tree instead.
+# Runs docker-compose.yml with the sample, restarts it and checks that nothing is
+# emitted twice. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=source). Uses its
+# own project, volumes and ports, and removes them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -11,7 +9,7 @@ within=180           # seconds for each wait
 image_limit=40000000 # bytes
 project=dedup-ledger-check-$$
 
-# Ports below those the system gives to outgoing connections.
+# Stay below the ephemeral port range.
 free_port() {
 	local port
 	for _ in $(seq 200); do
@@ -44,16 +42,16 @@ trap finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
-# What a reader has printed of verdicts: the line of the header.
+# Counts the verdict headers that a consumer printed.
 printed() { compose logs --no-color "$1" 2>/dev/null | grep -E " dedup-status: ($2)\$" || true; }
 count() { printed "$1" "$2" | wc -l; }
 
-await() { # WHAT COMMAND...: until the command says yes
+await() { # WHAT COMMAND...: retry until it succeeds
 	local what=$1 end=$((SECONDS + within))
 	shift
 	until "$@"; do
 		if [ "$SECONDS" -ge "$end" ]; then
-			echo "compose-check: waited ${within} s in vain for $what"
+			echo "compose-check: timed out after ${within} s waiting for $what"
 			return 1
 		fi
 		sleep 0.5
@@ -61,7 +59,7 @@ await() { # WHAT COMMAND...: until the command says yes
 }
 holds() { [ "$(count "$1" "$2")" -ge "$3" ]; }
 healthy() { [ "$(docker inspect -f '{{.State.Health.Status}}' "$(compose ps -q dedup)")" = healthy ]; }
-# The topics as they are, partition by partition.
+# End offsets of the outputs, per partition.
 ends() {
 	compose exec -T kafka /opt/kafka/bin/kafka-get-offsets.sh --bootstrap-server kafka:9092 --topic-partitions clean.as2,duplicates,dead-letter
 }
@@ -104,5 +102,5 @@ expect "duplicates, SEEN" 8 "$(count duplicates SEEN)"
 expect "duplicates, DRIFT" 2 "$(count duplicates DRIFT)"
 accounts=$(compose exec -T postgres psql -U postgres -d dedup -Atc \
 	"select string_agg(status || ' ' || n, ' ' order by status) from (select status::text, sum(count) n from dedup_hour group by 1) s")
-echo "   accounts of the ledger: $accounts"
+echo "   ledger counts: $accounts"
 echo "compose-check: passed in $SECONDS s"

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Sends sample.tsv to raw-ingest.as2. A line is a message: headers, record key
-# and value, with tabs between.
+# Sends sample.tsv to raw-ingest.as2. Each line holds headers, record key and value,
+# separated by tabs.
 set -euo pipefail
 
 /opt/kafka/bin/kafka-console-producer.sh --bootstrap-server kafka:9092 --topic raw-ingest.as2 \

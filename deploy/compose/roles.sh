@@ -1,7 +1,6 @@
 #!/bin/sh
-# Makes the ledger's roles and database, at the first start of PostgreSQL. The
-# official image runs or sources it, as the superuser. Passwords come from the
-# environment and are quoted by psql.
+# Creates the roles and database on PostgreSQL's first start. The official image runs
+# or sources this as the superuser. psql quotes the passwords.
 set -eu
 
 psql -v ON_ERROR_STOP=1 --no-psqlrc --username "${POSTGRES_USER:-postgres}" --dbname postgres \

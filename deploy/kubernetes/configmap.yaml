@@ -1,6 +1,5 @@
-# The configuration of the filter and of serve: three keys must be set, the rest has
-# defaults (docs/dedup.yaml has all of them). A change takes effect with
-# kubectl rollout restart statefulset/dedup deployment/dedup-serve.
+# Settings for the filter and the API; docs/dedup.yaml lists the defaults. After a
+# change: kubectl rollout restart statefulset/dedup deployment/dedup-serve
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,8 +12,8 @@ data:
       ops_listen: ":9090"
     kafka:
       brokers: ["kafka-0.kafka:9092", "kafka-1.kafka:9092", "kafka-2.kafka:9092"]
-      # A line behind "#" is for TLS or a login; its files come from the Secrets
-      # dedup-kafka, dedup-redis and dedup-postgres.
+      # Uncomment the lines below for TLS or a login. Their files come from the
+      # Secrets dedup-kafka, dedup-redis and dedup-postgres.
       # tls: {enabled: true, ca_file: /etc/dedup/secrets/kafka-ca.crt}
       # sasl: {mechanism: SCRAM-SHA-512, username: dedup, password_file: /etc/dedup/secrets/kafka-password}
     processor:

@@ -1,6 +1,5 @@
-# Makes the tables, or brings them up to the version of the image. Runs as the
-# schema's owner, whose password the filter does not have. A Job cannot be
-# changed: before the next version, kubectl delete job dedup-migrate.
+# Migrates the schema as its owner, whose password the filter does not have. Jobs are
+# immutable: run kubectl delete job dedup-migrate before an upgrade.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,6 +1,5 @@
-# Makes months ahead and builds the prefix index of a month that has closed. Runs as
-# the schema's owner and does not read the ConfigMap. Daily, so that a run that failed
-# is made up for; on most days there is nothing to do.
+# Creates future month partitions and indexes past ones, as the schema owner. Does not
+# read the ConfigMap. Runs daily so that a failed run is retried.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,7 +1,6 @@
-# In: the scrape, from the namespace of the monitoring (probes come from the
-# node, which is always let in). Out: names, Kafka, Redis, PostgreSQL. Of the
-# ports those of the configuration; put the addresses of yours in `to` where
-# they are known.
+# Ingress: scrapes from the monitoring namespace (node probes are always allowed).
+# Egress: DNS, Kafka, Redis and PostgreSQL. Match the ports to your configuration, and
+# restrict `to` if you know the addresses.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

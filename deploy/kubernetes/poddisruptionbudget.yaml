@@ -1,5 +1,4 @@
-# One at a time: a drained node moves partitions once, not all at once. A pod
-# that is not ready may go at any time.
+# Evict one ready pod at a time. Unready pods may always be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,6 +1,5 @@
-# The API without the filter: `dedup serve`. It keeps nothing of its own, so it
-# is a Deployment, scaled apart from the filter. Who may call stands in the
-# Secret dedup-tokens (docs/serve.md), which is read again when it changes.
+# The stateless API, scaled separately from the filter. Tokens come from the Secret
+# dedup-tokens (docs/serve.md), which is reloaded when it changes.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -20,9 +19,9 @@ spec:
         prometheus.io/port: "9090"
         prometheus.io/path: /metrics
     spec:
-      terminationGracePeriodSeconds: 30 # requests in hand are answered first
+      terminationGracePeriodSeconds: 30 # lets running requests finish
       automountServiceAccountToken: false
-      enableServiceLinks: false # its DEDUP_PORT_… would be warned of
+      enableServiceLinks: false # injected variables would look like misspelt settings
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -40,19 +39,19 @@ spec:
           image: dedup-ledger:0.1.0
           args: [serve, --config, /etc/dedup/config/dedup.yaml]
           env:
-            - {name: GOMEMLIMIT, value: 200MiB} # below the limit: rather collect than be killed
+            - {name: GOMEMLIMIT, value: 200MiB} # collect garbage before reaching the memory limit
             - {name: DEDUP_HTTP_LISTEN, value: ":8080"}
             - {name: DEDUP_HTTP_TOKENS_FILE, value: /etc/dedup/tokens/tokens.yaml}
           ports:
             - {name: http, containerPort: 8080}
             - {name: ops, containerPort: 9090}
-          # Lives: it never looks at the stores, so an outage restarts nobody.
+          # Liveness ignores the stores, so an outage restarts no pod.
           livenessProbe:
             httpGet: {path: /healthz, port: ops}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Red only while it starts, has other rules, or no store answers.
+          # Unready while starting, with inactive key rules, or if no store responds.
           readinessProbe:
             httpGet: {path: /readyz, port: ops}
             periodSeconds: 5
@@ -74,14 +73,15 @@ spec:
           configMap: {name: dedup}
         - name: tokens
           secret: {secretName: dedup-tokens, defaultMode: 0440, items: [{key: tokens.yaml, path: tokens.yaml}]}
-        - name: secrets # read again for each new connection: a rotated one needs no restart
+        - name: secrets # reread per connection, so rotation needs no restart
           projected:
             defaultMode: 0440
             sources:
               - secret: {name: dedup-postgres, items: [{key: app-password, path: postgres-password}]}
               - secret: {name: dedup-redis, items: [{key: password, path: redis-password}]}
-              # Only with TLS or a login; a Secret or key that is not there is left out.
-              # Kafka is for the records whose places are named (docs/serve.md); the user needs READ alone.
+              # Optional: needed only for TLS or a login.
+              # The API only reads records by address, so its Kafka user needs only
+              # Read.
               - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]}
               - secret: {name: dedup-redis, optional: true, items: [{key: ca.crt, path: redis-ca.crt}]}
               - secret: {name: dedup-kafka, optional: true, items: [{key: ca.crt, path: kafka-ca.crt}, {key: password, path: kafka-password}]}

@@ -1,6 +1,4 @@
-# In, beside the scrape that networkpolicy.yaml lets in (its ways out, Kafka among
-# them, are those of serve too): calls from namespaces
-# with the label dedup-ledger/calls: "true".
+# In addition to networkpolicy.yaml, allow API calls from labelled namespaces:
 #
 #   kubectl label namespace as4-gateway dedup-ledger/calls=true
 apiVersion: networking.k8s.io/v1

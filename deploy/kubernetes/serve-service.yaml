@@ -1,5 +1,5 @@
-# Where services call: http://dedup-serve:8080. TLS ends before it, or in the
-# pods (http.tls, docs/serve.md).
+# The API at http://dedup-serve:8080. Terminate TLS in front of it or in the pods
+# (http.tls, docs/serve.md).
 apiVersion: v1
 kind: Service
 metadata:

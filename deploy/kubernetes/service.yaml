@@ -1,5 +1,5 @@
-# Headless: names of the pods for the StatefulSet, and where to scrape. Nobody
-# calls the filter, so pods that are not ready are listed, too.
+# Headless Service for pod names and scraping. It carries no API traffic, so it lists
+# unready pods too.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,6 +1,5 @@
-# The filter. A StatefulSet, because each process has a slot of its own: the
-# number in its name. A pod that comes back under its name within
-# kafka.session_timeout has its partitions back without a rebalance.
+# The filter. Each pod's ordinal is its slot, so a pod that returns within
+# kafka.session_timeout gets its partitions back without a rebalance.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -22,12 +21,11 @@ spec:
         prometheus.io/port: "9090"
         prometheus.io/path: /metrics
     spec:
-      # processor.shutdown_grace (25 s) for the batch in hand, 10 s to close
-      # what is open, and some air: SIGKILL loses nothing, but costs the next
-      # process a look at the transaction that was left open.
+      # processor.shutdown_grace (25 s), 10 s to close connections, and a margin.
+      # SIGKILL is safe, but leaves a transaction for the next process to resolve.
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
-      enableServiceLinks: false # its DEDUP_PORT_… would be warned of
+      enableServiceLinks: false # injected variables would look like misspelt settings
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -45,16 +43,16 @@ spec:
           image: dedup-ledger:0.1.0
           args: [run, --config, /etc/dedup/config/dedup.yaml]
           env:
-            - {name: GOMEMLIMIT, value: 900MiB} # below the limit: rather collect than be killed
+            - {name: GOMEMLIMIT, value: 900MiB} # collect garbage before reaching the memory limit
           ports:
             - {name: ops, containerPort: 9090}
-          # Lives: it never looks at the stores, so an outage restarts nobody.
+          # Liveness ignores the stores, so an outage restarts no pod.
           livenessProbe:
             httpGet: {path: /healthz, port: ops}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Red while it waits, learns or holds; says why.
+          # Unready while a partition is pending, recovering or blocked.
           readinessProbe:
             httpGet: {path: /readyz, port: ops}
             periodSeconds: 5
@@ -73,13 +71,13 @@ spec:
       volumes:
         - name: config
           configMap: {name: dedup}
-        - name: secrets # read again for each new connection: a rotated one needs no restart
+        - name: secrets # reread per connection, so rotation needs no restart
           projected:
             defaultMode: 0440
             sources:
               - secret: {name: dedup-postgres, items: [{key: app-password, path: postgres-password}]}
               - secret: {name: dedup-redis, items: [{key: password, path: redis-password}]}
-              # Only with TLS or a login; a Secret or key that is not there is left out.
+              # Optional: needed only for TLS or a login.
               - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]}
               - secret: {name: dedup-redis, optional: true, items: [{key: ca.crt, path: redis-ca.crt}]}
               - secret: {name: dedup-kafka, optional: true, items: [{key: ca.crt, path: kafka-ca.crt}, {key: password, path: kafka-password}]}

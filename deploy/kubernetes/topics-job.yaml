@@ -1,5 +1,5 @@
-# Creates the raw topics that are named and what belongs to them. Never changes
-# a topic that is there. Not needed where another tool makes the topics.
+# Creates the named raw topics and their outputs. Never alters existing topics. Omit
+# this Job if another tool manages them.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -38,13 +38,13 @@ spec:
       volumes:
         - name: config
           configMap: {name: dedup}
-        - name: secrets # all that the configuration names is looked at
+        - name: secrets # every file in the configuration must exist
           projected:
             defaultMode: 0440
             sources:
               - secret: {name: dedup-postgres, items: [{key: app-password, path: postgres-password}]}
               - secret: {name: dedup-redis, items: [{key: password, path: redis-password}]}
-              # Only with TLS or a login; a Secret or key that is not there is left out.
+              # Optional: needed only for TLS or a login.
               - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]}
               - secret: {name: dedup-redis, optional: true, items: [{key: ca.crt, path: redis-ca.crt}]}
               - secret: {name: dedup-kafka, optional: true, items: [{key: ca.crt, path: kafka-ca.crt}, {key: password, path: kafka-password}]}

@@ -1,5 +1,5 @@
-# What to add to Alertmanager's configuration: while the cause is told, its
-# effect is not. Receivers and routes are yours.
+# Add these rules to Alertmanager so that a cause silences its symptoms. Supply your
+# own receivers and routes.
 inhibit_rules:
   - source_matchers: ['alertname=~"DedupDown|DedupLedgerBlocked|DedupHeld"']
     target_matchers: ['alertname="DedupStalled"']

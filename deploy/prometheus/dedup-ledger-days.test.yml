@@ -1,4 +1,4 @@
-# As dedup-ledger.test.yml, over days: a row of values is one per hour.
+# Like dedup-ledger.test.yml, with one sample per hour.
 rule_files: [dedup-ledger.rules.yml]
 evaluation_interval: 30m
 
@@ -16,10 +16,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "Not one duplicate in 24 h, against more than 100 in the week before"
+              summary: "No duplicates in 24 h, after more than 100 in the previous week"
               runbook: docs/runbook.md#vanished
 
-  - name: nothing comes at all, which other alerts tell
+  - name: no traffic, which other alerts cover
     interval: 1h
     input_series:
       - {series: 'dedup_messages_total{status="SEEN",instance="a"}', values: '0+1x240 240x60'}

@@ -1,7 +1,6 @@
 # promtool test rules dedup-ledger.test.yml
 #
-# A row of values is one per minute. Each alert is seen to fire with what a
-# person reads, and to stay quiet next to it.
+# One sample per minute. Each alert is tested both firing and quiet.
 rule_files: [dedup-ledger.rules.yml]
 evaluation_interval: 1m
 
@@ -22,7 +21,7 @@ tests:
           - {labels: 'dedup:repeat_ratio:15m{tenant="acme",flow="as2"}', value: 0.25}
           - {labels: 'dedup:repeat_ratio:15m{tenant="beta",flow="peppol"}', value: 0}
     alert_rule_test:
-      - {alertname: DedupRetryStorm, eval_time: 30m, exp_alerts: []} # a quarter, of many
+      - {alertname: DedupRetryStorm, eval_time: 30m, exp_alerts: []} # high volume, but only 25%
 
   - name: the last filter ends, the API goes on
     interval: 1m
@@ -32,13 +31,13 @@ tests:
       - {series: 'dedup_build_info{component="api",version="0.1.0",instance="c"}', values: '1x30'}
     alert_rule_test:
       - {alertname: DedupDown, eval_time: 9m, exp_alerts: []} # one of two is left
-      - {alertname: DedupDown, eval_time: 12m, exp_alerts: []} # not for so long
+      - {alertname: DedupDown, eval_time: 12m, exp_alerts: []} # too recent
       - alertname: DedupDown
         eval_time: 14m
         exp_alerts:
           - exp_labels: {severity: page, component: filter}
             exp_annotations:
-              summary: "No dedup filter is running: raw topics pile up, clean topics are silent"
+              summary: "No dedup filter is running: records are waiting in the raw topics"
               runbook: docs/runbook.md#down
 
   - name: one partition of a topic is not filtered
@@ -69,10 +68,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: "PostgreSQL has not answered for 45s: the filter waits, nothing is dropped"
+              summary: "PostgreSQL has been unavailable for 45s: the filter waits, nothing is dropped"
               runbook: docs/runbook.md#postgres-down
 
-  - name: partitions are held, and settled
+  - name: partitions are blocked, then repaired
     interval: 1m
     input_series:
       - {series: 'dedup_held_partitions{topic="raw-ingest.as2",reason="outputs_gone",instance="a"}', values: '0 1 0'}
@@ -85,7 +84,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, topic: raw-ingest.as2, reason: outputs_gone}
             exp_annotations:
-              summary: "raw-ingest.as2: 3 partitions are held (outputs_gone); dedup doctor tells the repair"
+              summary: "raw-ingest.as2: 3 partitions are blocked (outputs_gone); run dedup doctor for the fix"
               runbook: docs/runbook.md#held
       - {alertname: DedupHeld, eval_time: 2m, exp_alerts: []}
 
@@ -100,10 +99,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, topic: raw-ingest.as2}
             exp_annotations:
-              summary: "raw-ingest.as2: a sender's transaction has been open for 2m 5s; what lies behind it is not read"
+              summary: "raw-ingest.as2: a sender's transaction has been open for 2m 5s; later records cannot be read"
               runbook: docs/runbook.md#pinned
 
-  - name: a right is taken away
+  - name: an ACL is revoked
     interval: 1m
     input_series:
       - {series: 'dedup_missing_rights{instance="a"}', values: '0 2'}
@@ -115,10 +114,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page}
             exp_annotations:
-              summary: "The filter lacks 2 rights on Kafka: what needs them waits; dedup doctor --acls prints them"
+              summary: "The filter lacks 2 Kafka ACLs and affected records are waiting; run dedup doctor --acls"
               runbook: docs/runbook.md#rights
 
-  - name: PostgreSQL was put back and learns
+  - name: PostgreSQL is restored and recovers
     interval: 1m
     input_series:
       - {series: 'dedup_ledger_behind_records{topic="raw-ingest.as2",partition="1"}', values: '_x5 600 _x100'}
@@ -131,9 +130,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, topic: raw-ingest.as2}
             exp_annotations:
-              summary: "PostgreSQL had lost 600 records that Kafka has committed on raw-ingest.as2"
+              summary: "PostgreSQL lost 600 records that Kafka has committed on raw-ingest.as2"
               runbook: docs/runbook.md#behind
-      - {alertname: DedupLedgerLostCommits, eval_time: 80m, exp_alerts: []} # learned long ago
+      - {alertname: DedupLedgerLostCommits, eval_time: 80m, exp_alerts: []} # recovered long ago
 
   - name: Redis knows what PostgreSQL does not
     interval: 1m
@@ -147,11 +146,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, gate: kafka}
             exp_annotations:
-              summary: "Redis remembers about 3 messages (kafka) that PostgreSQL had no row for"
+              summary: "Redis had cached about 3 messages (kafka) that PostgreSQL had no row for"
               runbook: docs/runbook.md#forgot
       - {alertname: DedupLedgerForgot, eval_time: 125m, exp_alerts: []} # long ago
 
-  - name: Redis forgot keys of a fast flow
+  - name: Redis lost keys of a fast flow
     interval: 1m
     input_series:
       - {series: 'dedup_fast_rows_total{outcome="doubled",instance="a"}', values: '0x60 3x120'}
@@ -163,13 +162,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "Redis forgot keys of fast flows: about 3 messages were NEW twice; run dedup warm"
+              summary: "Redis lost keys of fast flows: about 3 messages were NEW twice; run dedup warm"
               runbook: docs/runbook.md#fast-doubled
       - {alertname: DedupFastDoubled, eval_time: 125m, exp_alerts: []} # long ago
 
-  - name: retention was faster
+  - name: records expire unread
     interval: 1m
-    input_series: # each process tells what PostgreSQL tells it
+    input_series: # every process reports the same total
       - {series: 'dedup_gap_records_unacknowledged{topic="raw-ingest.as2",instance="a"}', values: '0 17 0'}
       - {series: 'dedup_gap_records_unacknowledged{topic="raw-ingest.as2",instance="b"}', values: '0 17 0'}
     alert_rule_test:
@@ -179,13 +178,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, topic: raw-ingest.as2}
             exp_annotations:
-              summary: "raw-ingest.as2: 17 records expired or were cut off before they were read"
+              summary: "raw-ingest.as2: 17 records expired or were truncated before they were read"
               runbook: docs/runbook.md#gap
       - {alertname: DedupRecordsLostUnread, eval_time: 2m, exp_alerts: []} # acknowledged
 
   - name: an invoice has changed
     interval: 1m
-    input_series: # the process that looks is another one after a restart
+    input_series: # the monitoring process changes after a restart
       - {series: 'dedup_open_items{tenant="acme",kind="drift",instance="a"}', values: '0 1 1 1 stale'}
       - {series: 'dedup_open_items{tenant="acme",kind="drift",instance="b"}', values: '_ _ _ 1 1 1 1 1 0'}
       - {series: 'dedup_open_items{tenant="acme",kind="invalid",instance="b"}', values: '0x9'}
@@ -196,7 +195,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, tenant: acme, kind: drift}
             exp_annotations:
-              summary: "acme: 1 open drift: a person has to decide"
+              summary: "acme: 1 open drift records need review"
               runbook: docs/runbook.md#review
       - {alertname: DedupOpenItems, eval_time: 8m, exp_alerts: []} # decided
 
@@ -205,7 +204,7 @@ tests:
     input_series:
       - {series: 'dedup_scope_messages_total{tenant="acme",flow="as2",status="NEW"}', values: '0+10x60'}
       - {series: 'dedup_scope_messages_total{tenant="acme",flow="as2",status="SEEN"}', values: '0+20x60'}
-      # As large a share, of next to nothing.
+      # The same ratio at negligible volume.
       - {series: 'dedup_scope_messages_total{tenant="beta",flow="as2",status="NEW"}', values: '0+0x60'}
       - {series: 'dedup_scope_messages_total{tenant="beta",flow="as2",status="SEEN"}', values: '0+2x60'}
     alert_rule_test:
@@ -235,7 +234,7 @@ tests:
               runbook: docs/runbook.md#loop
       - {alertname: DedupRetryStorm, eval_time: 27m, exp_alerts: []} # it has ended
 
-  - name: Redis goes and comes, then goes
+  - name: Redis fails briefly, then stays down
     interval: 1m
     input_series:
       - {series: 'dedup_hot_circuit_open{instance="a"}', values: '0 1 1 1 0x10 1x12'}
@@ -247,13 +246,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "Redis does not answer: the filter goes on as before, answers of the API are slower and all load PostgreSQL"
+              summary: "Redis is unavailable: the filter is unaffected, API calls fall back to PostgreSQL, and fast flows can answer NEW twice"
               runbook: docs/runbook.md#redis-down
 
-  - name: months are made no more
+  - name: month partitions run out
     interval: 1m
     input_series:
-      - {series: 'dedup_months_ahead_days{instance="a"}', values: '0 122x20'} # before its first look
+      - {series: 'dedup_months_ahead_days{instance="a"}', values: '0 122x20'} # 0 before the first check
       - {series: 'dedup_months_ahead_days{instance="b"}', values: '35x6 34x20'}
     alert_rule_test:
       - {alertname: DedupMonthsRunOut, eval_time: 6m, exp_alerts: []}
@@ -262,5 +261,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "PostgreSQL's partitions exist for only 34 more days"
+              summary: "The ledger's month partitions cover only 34 more days"
               runbook: docs/runbook.md#months

@@ -1,5 +1,5 @@
-# Prometheus of docker compose --profile monitoring. For yours: rule_files, and
-# a scrape of what listens at http.ops_listen, else at http.listen.
+# For docker compose --profile monitoring. In your own Prometheus, add the rule file
+# and scrape http.ops_listen, or else http.listen.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -10,6 +10,6 @@ scrape_configs:
   - job_name: dedup
     static_configs:
       - targets: ["dedup:8080"]
-  - job_name: dedup-serve # down where the profile serve does not run
+  - job_name: dedup-serve # down unless the serve profile runs
     static_configs:
       - targets: ["serve:8080"]
