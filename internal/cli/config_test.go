@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/internal/explain"
-
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
 )
 
 // configured is a file with two rules, in a folder of its own.
@@ -104,7 +104,7 @@ func TestConfigFlow(t *testing.T) {
 	require.Equal(t, 1, strings.Count(o.stdout, "\nwindow "))
 	require.Regexp(t, `(?m)^namespace +b2b +\* +`+file+`:6 +flows\[1\] `, o.stdout)
 
-	var f explain.Flow
+	var f client.Flow
 	o = call{}.run(t, "config", "flow", "acme:x", "--key", "4711", "-o", "json")
 	require.NoError(t, json.Unmarshal([]byte(o.stdout), &f))
 	require.Equal(t, "hdr:4711", f.Key)

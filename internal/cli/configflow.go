@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/client"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/table"
@@ -59,7 +60,7 @@ func oneFlow(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-func printFlow(w io.Writer, f *explain.Flow) error {
+func printFlow(w io.Writer, f *client.Flow) error {
 	head := f.Scope
 	if f.Key != "" {
 		head += ", key " + f.Key
@@ -73,7 +74,7 @@ func printFlow(w io.Writer, f *explain.Flow) error {
 }
 
 // ruleText names a rule by its index in flows and its match glob.
-func ruleText(s *explain.Setting) string {
+func ruleText(s *client.FlowSetting) string {
 	return strings.TrimSpace(s.Rule + " " + s.Match)
 }
 

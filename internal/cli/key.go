@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/client"
 	"dedupledger/internal/explain"
 	"dedupledger/topics/msgkey"
 )
@@ -73,7 +74,7 @@ func newKey(p *program) *cobra.Command {
 }
 
 // extractor returns the extraction function selected by --scope or --format.
-func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
+func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
 	if f.scope != "" {
 		if err := oneFlow(c, []string{f.scope}); err != nil {
 			return nil, usage(c, fmt.Errorf("--scope: %w", err))
@@ -88,7 +89,7 @@ func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (f
 }
 
 // keysOf prints each file's key and stops at the first unreadable file.
-func (p *program) keysOf(files []string, extract func([]byte) *explain.Key) error {
+func (p *program) keysOf(files []string, extract func([]byte) *client.KeyReport) error {
 	failed := false
 	for _, name := range files {
 		value, err := p.read(name)
@@ -128,7 +129,7 @@ func atLeastOneFile(_ *cobra.Command, args []string) error {
 }
 
 // extract returns the extractor named by --format; auto is the default rule's chain.
-func (f *keyFlags) extract(header headerFunc) (func([]byte) *explain.Key, error) {
+func (f *keyFlags) extract(header headerFunc) (func([]byte) *client.KeyReport, error) {
 	extract, err := explain.Extract(f.format, f.lenient, header)
 	refused, isOption := errors.AsType[*msgkey.OptionError](err)
 	switch {

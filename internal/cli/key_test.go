@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/explain"
+	"dedupledger/client"
 )
 
 func TestKey(t *testing.T) {
@@ -83,7 +83,7 @@ func TestControlNumbersOfSeveralInterchanges(t *testing.T) {
 	} {
 		require.Equal(t, outcome{1, want[0], want[1]}, call{stdin: []byte(text)}.run(t, "key", "-"))
 	}
-	var k explain.Key
+	var k client.KeyReport
 	require.NoError(t, json.Unmarshal([]byte(call{stdin: []byte(edi)}.run(t, "key", "-o", "json", "-").stdout), &k))
 	require.Equal(t, []string{"77001", "77%272"}, k.ControlNumbers)
 
@@ -129,7 +129,7 @@ flows:
 	}
 	o = call{stdin: []byte("nothing")}.run(t, "key", "--scope", "acme:edi", "-c", file, "-o", "jsonl", "-")
 	require.Equal(t, outcome{1, o.stdout, "key.not_found\n"}, o)
-	var k explain.Key
+	var k client.KeyReport
 	require.NoError(t, json.Unmarshal([]byte(o.stdout), &k))
 	require.Len(t, k.Flow.Tried, 6)
 	require.Equal(t, "as2.missing_message_id", k.Flow.Tried[3].Code)

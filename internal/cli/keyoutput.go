@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"dedupledger/client"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/table"
@@ -13,7 +14,7 @@ import (
 )
 
 // flowExtractor returns an extraction function that applies a flow's rules.
-func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *explain.Key, error) {
+func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
 	e, err := p.explain()
 	if err != nil {
 		return nil, err
@@ -26,12 +27,12 @@ func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *e
 		return nil, fmt.Errorf("%s: no rule matches this flow and builtin_rules is false: its records are INVALID %s", f.scope, rules.FlowUnknown)
 	}
 	flows := explain.Flows{Set: e.Set, Input: e.Input}
-	return func(value []byte) *explain.Key { return flows.Key(scope, value, header) }, nil
+	return func(value []byte) *client.KeyReport { return flows.Key(scope, value, header) }, nil
 }
 
 // fieldText formats a field and its location: "UNB 0020 control reference, byte 57:
 // 77001".
-func fieldText(f *explain.Field) string {
+func fieldText(f *client.KeyField) string {
 	name := f.Name
 	switch {
 	case f.Offset != nil:
@@ -43,7 +44,7 @@ func fieldText(f *explain.Field) string {
 }
 
 // printKeyed prints one result, with the file name if there are several files.
-func (p *program) printKeyed(k *explain.Key, several bool) error {
+func (p *program) printKeyed(k *client.KeyReport, several bool) error {
 	if p.output == outputLines {
 		line := json.NewEncoder(p.stdout)
 		line.SetEscapeHTML(false)
@@ -55,7 +56,7 @@ func (p *program) printKeyed(k *explain.Key, several bool) error {
 	return p.print(k, func(w io.Writer) error { return printKey(w, k, several) })
 }
 
-func printKey(w io.Writer, k *explain.Key, several bool) error {
+func printKey(w io.Writer, k *client.KeyReport, several bool) error {
 	name := ""
 	if several {
 		name = k.File + "\t"
@@ -72,7 +73,7 @@ func printKey(w io.Writer, k *explain.Key, several bool) error {
 	return err
 }
 
-func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
+func printKeyFlow(w io.Writer, k *client.KeyReport, several bool) error {
 	t := table.New(w)
 	row := func(name, value string) {
 		if value != "" {
@@ -110,7 +111,7 @@ func printKeyFlow(w io.Writer, k *explain.Key, several bool) error {
 	return t.Flush()
 }
 
-func triedName(x *explain.Tried) string {
+func triedName(x *client.Extraction) string {
 	switch {
 	case x.Alias:
 		return "alias " + x.Extractor

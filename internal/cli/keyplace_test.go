@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/explain"
+	"dedupledger/client"
 )
 
 type keyVector struct {
@@ -84,7 +84,7 @@ flows: [{match: "acme:*", extractors: [`+extractor+`], json_pointers: [/orderId]
 			require.Equal(t, exitDone, o.code, "%s: %s", name, o.stderr)
 			return o.stdout
 		}
-		var k explain.Key
+		var k client.KeyReport
 		require.NoError(t, json.Unmarshal([]byte(ask("-o", "json")), &k))
 		require.Equal(t, v.Key, k.Key)
 		fields := k.Flow.Tried[0].Fields
