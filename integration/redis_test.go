@@ -279,7 +279,7 @@ func TestRedisNeverReached(t *testing.T) {
 	f.term(t)
 }
 
-// factKey is the key of a fact in Redis, as docs/tables.md has it.
+// factKey is the key of a fact in Redis, as package hot documents it.
 func (b *bundle) factKey(ledgerID, scope, key string) string {
 	sum := sha256.Sum256([]byte(scope + "\x00" + key))
 	return b.redisPrefix + ledgerID + ":" + base64.RawURLEncoding.EncodeToString(sum[:16])

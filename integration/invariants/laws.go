@@ -262,7 +262,7 @@ func observedRepeatOf(out *Output, s *Sent, accepted []*Output, o *Observation) 
 }
 
 // judgedAnew reports whether the first that a repeat names has become a repeat
-// itself, rightly (docs/operations.md, "PostgreSQL is down"):
+// itself, rightly (docs/runbook.md, "PostgreSQL is down"):
 //
 //	the first is registered, and its batch is thrown back before its commit
 //	a copy is SEEN of it
