@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/stretchr/testify/require"
+)
+
+var updateReference = flag.Bool("update", false, "rewrite docs/cli.md from the help texts")
+
+const (
+	referenceFile    = "../../docs/cli.md"
+	referenceCommand = "go test ./internal/cli -run TestReference -update"
+)
+
+func TestReference(t *testing.T) {
+	t.Parallel()
+	var page strings.Builder
+	fmt.Fprintf(&page, "# Command reference\n\nGenerated from the help texts by `%s`.\n\n", referenceCommand)
+	fmt.Fprintf(&page, "```help\n%s```\n", call{}.run(t, "--help").stdout)
+	writeReference(&page, newRoot(&program{}))
+	if *updateReference {
+		require.NoError(t, os.WriteFile(referenceFile, []byte(page.String()), 0o600))
+	}
+	stored, err := os.ReadFile(referenceFile)
+	require.NoError(t, err)
+	require.Equal(t, page.String(), string(stored), "docs/cli.md is out of date; run: %s", referenceCommand)
+}
+
+// writeReference writes a section for every command below parent. Help is plain
+// text, so it goes into a code block.
+func writeReference(page *strings.Builder, parent *cobra.Command) {
+	for _, c := range parent.Commands() {
+		if !c.IsAvailableCommand() {
+			continue
+		}
+		level := strings.Repeat("#", len(strings.Fields(c.CommandPath())))
+		fmt.Fprintf(page, "\n%s %s\n\n```help\nUsage: %s\n\n%s\n", level, c.CommandPath(), c.UseLine(), cmp.Or(c.Long, c.Short))
+		if flags := c.LocalFlags().FlagUsages(); flags != "" {
+			fmt.Fprintf(page, "\nFlags:\n%s", flags)
+		}
+		if !c.HasSubCommands() {
+			fmt.Fprintf(page, "\nExamples:\n%s\n", c.Example)
+		}
+		page.WriteString("```\n")
+		writeReference(page, c)
+	}
+}
