@@ -1,0 +1,76 @@
+package client
+
+// Values of ResendResult.State and Reopening.State.
+const (
+	StateOpen     = "open"   // dry run: the action would be taken
+	StateQueued   = "queued" // accepted, but Kafka has not committed the output yet
+	StateReleased = "released"
+	StateRedriven = "redriven"
+	StateReopened = "reopened"
+)
+
+// CodeActionUnavailable is the Problem.Code of an action that lacks a topic or an ACL.
+const CodeActionUnavailable = "action.unavailable"
+
+// ReleaseRequest is the body of POST /v1/release.
+type ReleaseRequest struct {
+	Places       []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of records in duplicates, or of their raw records"`
+	ExpectSHA256 string   `json:"expectSha256,omitempty" pattern:"^[0-9a-fA-F]{64}$" doc:"release only a copy with this payload hash"`
+	Reason       string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"corrected invoice"`
+	DryRun       bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+}
+
+// RedriveRequest is the body of POST /v1/redrive. It has either Places or ReasonCode.
+type RedriveRequest struct {
+	Places     []string `json:"places,omitempty" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of dead letters, or of their raw records"`
+	ReasonCode string   `json:"reasonCode,omitempty" maxLength:"64" example:"flow.unknown" doc:"instead of places: the open dead letters with this reason code, 100 per request"`
+	Tenant     string   `json:"tenant,omitempty" doc:"with reasonCode: a tenant or a glob"`
+	Since      string   `json:"since,omitempty" doc:"with reasonCode: RFC 3339"`
+	Until      string   `json:"until,omitempty" doc:"with reasonCode: RFC 3339"`
+	Cursor     string   `json:"cursor,omitempty" doc:"with reasonCode: next of the previous response"`
+	Reason     string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"rule added"`
+	DryRun     bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+}
+
+// ResendResult is the result of releasing or redriving one record.
+type ResendResult struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Place   string   `json:"place"`
+	State   string   `json:"state,omitempty" enum:"open,queued,released,redriven" doc:"open: dry run. queued: not committed yet; repeat the request to follow it"`
+	Action  string   `json:"action,omitempty" doc:"ID of the audit event; unchanged on retry"`
+	Scope   string   `json:"scope,omitempty"`
+	Key     string   `json:"key,omitempty"`
+	To      string   `json:"to,omitempty" doc:"topic/partition/offset of the released record in clean, or of the redriven record in raw; only the topic until it is sent"`
+	DedupID string   `json:"dedupId,omitempty" doc:"dedup-id of a released record"`
+	Verdict string   `json:"verdict,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"of a redriven record"`
+	Problem *Problem `json:"problem,omitempty"`
+}
+
+// ResendResponse has one result per record, in request order.
+type ResendResponse struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []ResendResult `json:"items" nullable:"false"`
+	Next  string         `json:"next,omitempty" doc:"with reasonCode: the cursor of the remaining dead letters"`
+}
+
+// ReopenRequest is the body of POST /v1/reopen.
+type ReopenRequest struct {
+	Scope  string `json:"scope" minLength:"1" example:"acme:edifact"`
+	Key    string `json:"key" minLength:"1" example:"order-1"`
+	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner will resend"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+}
+
+// Reopening describes the window that POST /v1/reopen ended.
+type Reopening struct {
+	_ struct{} `additionalProperties:"true"`
+
+	State       string `json:"state" enum:"open,reopened" doc:"reopened: by this or an earlier request. open: dry run"`
+	Action      string `json:"action,omitempty" doc:"ID of the audit event; unchanged on retry"`
+	Scope       string `json:"scope"`
+	Key         string `json:"key"`
+	FirstSeenAt Time   `json:"firstSeenAt"`
+	ExpiresAt   Time   `json:"expiresAt" doc:"when the window would have ended"`
+}

@@ -1,0 +1,73 @@
+package client
+
+// Values of Replay.State.
+const (
+	ReplayDryRun      = "dry_run"
+	ReplayRunning     = "running"
+	ReplayInterrupted = "interrupted" // its command ended early; running it again resumes
+	ReplayCancelled   = "cancelled"
+	ReplayFailed      = "failed"
+	ReplayDone        = "done"
+)
+
+// ReplaySelection says which records a replay sends, and where. It has either Since or Offsets.
+type ReplaySelection struct {
+	Topic   string   `json:"topic" example:"raw-ingest.as2" doc:"a raw topic"`
+	Since   string   `json:"since,omitempty" doc:"first record timestamp, RFC 3339"`
+	Until   string   `json:"until,omitempty" doc:"exclusive, RFC 3339; default: the end of the topic at the first start"`
+	Offsets []string `json:"offsets,omitempty" nullable:"false" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
+	Tenant  string   `json:"tenant,omitempty" doc:"a tenant or a glob"`
+	Flow    string   `json:"flow,omitempty" doc:"a flow or a glob"`
+	Key     string   `json:"key,omitempty"`
+	ToTopic string   `json:"toTopic,omitempty" doc:"default: the raw topic's clean topic"`
+	NewID   bool     `json:"newId,omitempty" doc:"give each record a new dedup-id, so that consumers process it again"`
+}
+
+// ReplayRequest is the body of POST /v1/replays.
+type ReplayRequest struct {
+	ID string `json:"id,omitempty" pattern:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" doc:"each record is sent once per ID; default: derived from the selection"`
+	ReplaySelection
+	Rate   int    `json:"rate,omitempty" minimum:"0" doc:"records per second; default: unlimited"`
+	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"clean topic was deleted"`
+	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"count the records without sending them"`
+}
+
+// ReplayCounts counts the selected records by their original verdict.
+type ReplayCounts struct {
+	_ struct{} `additionalProperties:"true"`
+
+	New      int64 `json:"new" doc:"sent and committed, unless this is a dry run"`
+	Seen     int64 `json:"seen"`
+	Drift    int64 `json:"drift"`
+	Invalid  int64 `json:"invalid"`
+	Unjudged int64 `json:"unjudged" doc:"not sent, because the ledger has no verdict for them"`
+}
+
+// Replay is the state of a replay.
+type Replay struct {
+	_ struct{} `additionalProperties:"true"`
+
+	ID string `json:"id"`
+	ReplaySelection
+	State     string       `json:"state" enum:"dry_run,running,interrupted,cancelled,failed,done"`
+	Actor     string       `json:"actor"`
+	Reason    string       `json:"reason"`
+	StartedAt Time         `json:"startedAt"`
+	Done      int64        `json:"done" doc:"offsets read"`
+	Total     int64        `json:"total" doc:"offsets to read"`
+	Counts    ReplayCounts `json:"counts"`
+	Notes     []string     `json:"notes,omitempty" nullable:"false" doc:"what retention has deleted, and the first unjudged records"`
+	Error     string       `json:"error,omitempty" doc:"why it failed"`
+}
+
+// ReplayList is the response of GET /v1/replays.
+type ReplayList struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []Replay `json:"items" nullable:"false" doc:"at most 100: running replays, then the newest"`
+}
+
+// CancelRequest is the body of POST /v1/replays/{id}/cancel.
+type CancelRequest struct {
+	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"wrong range"`
+}
