@@ -45,9 +45,8 @@ func with(ctx context.Context, args []string) (code int, err error) {
 	s, err := devservices.Start(ctx, devservices.Options{
 		Connect:  docker.Connect,
 		Progress: func(what string) { fmt.Fprintln(os.Stderr, "with-services:", what) },
-		// Hundreds of tests create and drop a database, and each drop forces a
-		// checkpoint. A test that crashes PostgreSQL starts its own, with fsync.
-		PostgresSettings: []string{"fsync=off", "full_page_writes=off", "max_connections=800"},
+		// Parallel tests each have their own pools. fsync stays on: doctor checks it.
+		PostgresSettings: []string{"max_connections=800"},
 	})
 	if err != nil {
 		return 1, err
