@@ -53,12 +53,9 @@ func (b *bundle) allow(t *testing.T, user string, rights ...acl.Entry) {
 	if b.restricted == "" {
 		return
 	}
-	require.NoError(t, devservices.Grant(t.Context(), b.admin, user, rights...))
+	require.NoError(t, devservices.Grant(t.Context(), b.client, user, rights...))
 	t.Cleanup(func() {
-		ctx := context.WithoutCancel(t.Context())
-		for _, r := range rights { // a test may have taken some away
-			_ = devservices.Revoke(ctx, b.admin, user, r)
-		}
+		_ = devservices.Revoke(context.WithoutCancel(t.Context()), b.client, user, rights...) // a test may have revoked some
 	})
 }
 

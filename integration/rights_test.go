@@ -42,7 +42,7 @@ func (b *bundle) namedRights() acl.List {
 
 func (b *bundle) revoke(t *testing.T, rights ...acl.Entry) {
 	t.Helper()
-	require.NoError(t, devservices.Revoke(t.Context(), b.admin, devservices.UserFilter, rights...))
+	require.NoError(t, devservices.Revoke(t.Context(), b.client, devservices.UserFilter, rights...))
 }
 
 // isRaw tells the right to read a raw topic: without it the topic is not seen.

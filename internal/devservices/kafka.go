@@ -136,6 +136,7 @@ transaction.state.log.replication.factor=1
 transaction.state.log.min.isr=1
 offsets.topic.num.partitions=4
 transaction.state.log.num.partitions=4
+controller.quorum.append.linger.ms=1
 group.initial.rebalance.delay.ms=0
 share.coordinator.state.topic.replication.factor=1
 share.coordinator.state.topic.min.isr=1

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/topics/acl"
@@ -48,54 +48,65 @@ func restrictedProperties(ports []int, plain string) string {
 	}, "\n") + "\n"
 }
 
-// Grant gives rights to a user, Revoke takes them away. Brokers learn of it a
-// moment later.
-func Grant(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Entry) error {
-	for _, r := range rights {
-		made, err := adm.CreateACLs(ctx, rule(user, r))
-		if err == nil {
-			err = made[0].Err
-		}
-		if err != nil {
-			return fmt.Errorf("granting %s to %s: %w", r, user, err)
+// Grant creates ACLs for a user; brokers apply them a moment later. It sends one
+// request, because a broker forwards requests to the controller one at a time.
+func Grant(ctx context.Context, client kmsg.Requestor, user string, entries ...acl.Entry) error {
+	req := kmsg.NewPtrCreateACLsRequest()
+	for _, e := range entries {
+		req.Creations = append(req.Creations, binding(user, e))
+	}
+	resp, err := req.RequestWith(ctx, client)
+	if err != nil {
+		return fmt.Errorf("creating ACLs for %s: %w", user, err)
+	}
+	for i, r := range resp.Results {
+		if err := kerr.ErrorForCode(r.ErrorCode); err != nil {
+			return fmt.Errorf("granting %s to %s: %w", entries[i], user, err)
 		}
 	}
 	return nil
 }
 
-// Revoke fails where the right was not granted.
-func Revoke(ctx context.Context, adm *kadm.Client, user string, rights ...acl.Entry) error {
-	for _, r := range rights {
-		gone, err := adm.DeleteACLs(ctx, rule(user, r))
-		if err == nil {
-			err = gone[0].Err
-		}
-		if err == nil && len(gone[0].Deleted) != 1 {
-			err = fmt.Errorf("%d rules are of it", len(gone[0].Deleted)) //nolint:err113 // for people
+// Revoke deletes all the ACLs that exist, and fails if one did not.
+func Revoke(ctx context.Context, client kmsg.Requestor, user string, entries ...acl.Entry) error {
+	req := kmsg.NewPtrDeleteACLsRequest()
+	for _, e := range entries {
+		b := binding(user, e)
+		req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{
+			ResourceType: b.ResourceType, ResourceName: &b.ResourceName, ResourcePatternType: b.ResourcePatternType,
+			Principal: &b.Principal, Host: &b.Host, Operation: b.Operation, PermissionType: b.PermissionType,
+		})
+	}
+	resp, err := req.RequestWith(ctx, client)
+	if err != nil {
+		return fmt.Errorf("deleting ACLs of %s: %w", user, err)
+	}
+	for i, r := range resp.Results {
+		err := kerr.ErrorForCode(r.ErrorCode)
+		if err == nil && len(r.MatchingACLs) != 1 {
+			err = fmt.Errorf("%d ACLs match", len(r.MatchingACLs))
 		}
 		if err != nil {
-			return fmt.Errorf("revoking %s from %s: %w", r, user, err)
+			return fmt.Errorf("revoking %s from %s: %w", entries[i], user, err)
 		}
 	}
 	return nil
 }
 
-func rule(user string, r acl.Entry) *kadm.ACLBuilder {
-	b := kadm.NewACLs().Allow("User:" + user).AllowHosts("*")
-	switch r.Resource {
-	case acl.Topic:
-		b.Topics(r.Name.Text)
-	case acl.Group:
-		b.Groups(r.Name.Text)
-	case acl.TransactionalID:
-		b.TransactionalIDs(r.Name.Text)
+func binding(user string, e acl.Entry) kmsg.CreateACLsRequestCreation {
+	b := kmsg.CreateACLsRequestCreation{
+		Principal: "User:" + user, Host: "*", PermissionType: kmsg.ACLPermissionTypeAllow,
+		ResourceName: e.Name.Text, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
 	}
-	pattern := kadm.ACLPatternLiteral
-	if r.Name.Prefixed {
-		pattern = kadm.ACLPatternPrefixed
+	if e.Name.Prefixed {
+		b.ResourcePatternType = kmsg.ACLResourcePatternTypePrefixed
 	}
-	return b.ResourcePatternType(pattern).Operations(map[acl.Operation]kmsg.ACLOperation{
+	b.ResourceType = map[acl.Resource]kmsg.ACLResourceType{
+		acl.Topic: kmsg.ACLResourceTypeTopic, acl.Group: kmsg.ACLResourceTypeGroup, acl.TransactionalID: kmsg.ACLResourceTypeTransactionalId,
+	}[e.Resource]
+	b.Operation = map[acl.Operation]kmsg.ACLOperation{
 		acl.Read: kmsg.ACLOperationRead, acl.Write: kmsg.ACLOperationWrite, acl.Create: kmsg.ACLOperationCreate,
 		acl.Describe: kmsg.ACLOperationDescribe, acl.DescribeConfigs: kmsg.ACLOperationDescribeConfigs,
-	}[r.Operation])
+	}[e.Operation]
+	return b
 }
