@@ -16,5 +16,5 @@ func TestMonthsOnAStandby(t *testing.T) {
 	there := []string{"DEDUP_POSTGRES_URL=" + strings.Replace(b.db.OwnerURL, primary.Addr(), standby.Addr(), 1)}
 	require.Contains(t, b.command(t, there, "months", "list"), "current")
 	r := b.try(t, there, "months", "ensure")
-	r.requireSentence(t, "is a standby", "name the primary in postgres.url")
+	r.requireSentence(t, "is a read-only standby", "name the primary in postgres.url")
 }

@@ -18,7 +18,7 @@ func TestRightsOfTheNextSlot(t *testing.T) {
 	t.Parallel()
 	b := restrictedBundle(t, setup{Partitions: 1})
 	b.allow(t, devservices.UserFilter, b.namedRights()...)
-	f := b.start(t, 0, auto...)
+	f := b.start(t, 0, expiresSoon(auto...)...)
 	let := b.takeNext(t, 0)
 	require.True(t, ask[bool](t, b, `select pg_terminate_backend(pid) `+slotLock))
 	f.awaitSlot(t, 1)

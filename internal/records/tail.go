@@ -50,7 +50,7 @@ type UnknownTopicError struct {
 }
 
 func (e *UnknownTopicError) Error() string {
-	return fmt.Sprintf("topic %q does not exist, or ACLs hide it; to grant access: %s", e.Topic, e.Grant)
+	return fmt.Sprintf("topic %q does not exist, or ACLs hide it; if it exists, grant: %s", e.Topic, e.Grant)
 }
 
 type topicPartition struct {
