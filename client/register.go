@@ -12,7 +12,7 @@ import (
 type CheckRequest struct {
 	Scope         string  `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:as4" doc:"tenant:flow; the tenant is optional with a single-tenant token or a default tenant"`
 	Key           string  `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"5f6b1c1e-0a52-4f0e-9c1d-77aa@c2.example" doc:"dedup key, at most 4096 bytes of UTF-8; a non-canonical key becomes hdr:<encoded>"`
-	PayloadSHA256 string  `json:"payloadSha256" pattern:"^[0-9a-f]{64}$" example:"41ab09c2d5e6f7a8b9c0d1e2f3a4b5c6d7e8f9a0b1c2d3e4f5a6b7c8d9e0f1a2" doc:"SHA-256 of the raw bytes"`
+	PayloadSHA256 string  `json:"payloadSha256" pattern:"^[0-9a-fA-F]{64}$" example:"41ab09c2d5e6f7a8b9c0d1e2f3a4b5c6d7e8f9a0b1c2d3e4f5a6b7c8d9e0f1a2" doc:"SHA-256 of the raw bytes"`
 	TTLSeconds    *int64  `json:"ttlSeconds,omitempty" nullable:"true" minimum:"1" maximum:"34560000" doc:"window length, at most the flow's ttl_max; applies only to a NEW"`
 	SourceService *string `json:"sourceService,omitempty" nullable:"true" minLength:"1" maxLength:"40" pattern:"^[^\\x00-\\x1f\\x7f]*$" doc:"name of the calling service, shown to auditors"`
 	Attempt       *string `json:"attempt,omitempty" nullable:"true" minLength:"1" maxLength:"200" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"sqs:8f0c" doc:"stable ID of the delivery; a retry with the same attempt gets the same verdict. Alternative: the Idempotency-Key header"`

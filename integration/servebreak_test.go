@@ -121,19 +121,19 @@ func TestServeForms(t *testing.T) {
 		code int
 		says string
 	}{
-		"nested deeply":      {strings.Repeat(`{"scope":[`, 200_000), 400, "json.malformed"},
-		"nested and whole":   {`{"scope":` + strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000) + `}`, 400, "must be a string"},
-		"a key of NUL":       {`{"scope":"acme:as4","key":"a\u0000b","payloadSha256":"` + shaOne + `"}`, 200, `"hdr:a%00b"`},
-		"a longer key":       {checkBody(strings.Repeat("k", 201), ""), 200, `"NEW"`},
-		"too long a key":     {checkBody(strings.Repeat("k", 9_000), ""), 422, "key.too_long"},
-		"an upper-case hash": {`{"scope":"acme:as4","key":"k","payloadSha256":"` + strings.ToUpper(shaOne) + `"}`, 422, "payload_sha256.malformed"},
-		"a short hash":       {`{"scope":"acme:as4","key":"k","payloadSha256":"41ab"}`, 422, "payload_sha256.malformed"},
-		"no time":            {checkBody("k", `,"ttlSeconds":0`), 422, "ttl.out_of_range"},
-		"too long a time":    {checkBody("k", `,"ttlSeconds":34560001`), 422, "ttl.out_of_range"},
-		"a typed member":     {checkBody("k", `,"ttlSecond":60`), 400, "body.unknown_member"},
-		"half a body":        {checkBody("k", "")[:40], 400, "json.malformed"},
-		"no body":            {"", 400, "json.malformed"},
-		"no UTF-8":           {strings.Replace(checkBody("k", ""), `"k"`, "\"\xff\"", 1), 400, "json.malformed"},
+		"nested deeply":    {strings.Repeat(`{"scope":[`, 200_000), 400, "json.malformed"},
+		"nested and whole": {`{"scope":` + strings.Repeat("[", 9_000) + strings.Repeat("]", 9_000) + `}`, 400, "must be a string"},
+		"a key of NUL":     {`{"scope":"acme:as4","key":"a\u0000b","payloadSha256":"` + shaOne + `"}`, 200, `"hdr:a%00b"`},
+		"a longer key":     {checkBody(strings.Repeat("k", 201), ""), 200, `"NEW"`},
+		"too long a key":   {checkBody(strings.Repeat("k", 9_000), ""), 422, "key.too_long"},
+		"a non-hex hash":   {`{"scope":"acme:as4","key":"k","payloadSha256":"g` + shaOne[1:] + `"}`, 422, "payload_sha256.malformed"},
+		"a short hash":     {`{"scope":"acme:as4","key":"k","payloadSha256":"41ab"}`, 422, "payload_sha256.malformed"},
+		"no time":          {checkBody("k", `,"ttlSeconds":0`), 422, "ttl.out_of_range"},
+		"too long a time":  {checkBody("k", `,"ttlSeconds":34560001`), 422, "ttl.out_of_range"},
+		"a typed member":   {checkBody("k", `,"ttlSecond":60`), 400, "body.unknown_member"},
+		"half a body":      {checkBody("k", "")[:40], 400, "json.malformed"},
+		"no body":          {"", 400, "json.malformed"},
+		"no UTF-8":         {strings.Replace(checkBody("k", ""), `"k"`, "\"\xff\"", 1), 400, "json.malformed"},
 	} {
 		code, _, text := f.sends(t, "POST", checkPath, "application/json", strings.NewReader(c.body))
 		require.Equal(t, c.code, code, "%s: %.300s", name, text)

@@ -36,6 +36,7 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 			writeProblem(w, problem)
 			return
 		}
+		normalizeQuery(r.URL, hc.Operation().Parameters)
 		next(hc)
 	}
 }

@@ -48,6 +48,7 @@ func readItem(raw []byte, at string) (item, *object) {
 	it.source = o.name("sourceService", client.CodeSourceService, maxSource)
 	it.attempt = o.name("attempt", client.CodeAttempt, maxAttempt)
 	it.durability, _ = o.text("durability")
+	it.durability = strings.ToLower(it.durability)
 	it.fresh = o.boolean("fresh")
 	return it, o
 }
@@ -90,12 +91,12 @@ func (o *object) sha256(member string) (sum [32]byte) {
 	if len(o.fieldErrors) > before {
 		return sum
 	}
-	if len(text) != hex.EncodedLen(len(sum)) || strings.ToLower(text) != text {
-		o.addError(client.CodePayloadSHA256, member, "must be the SHA-256 of the raw bytes as 64 lower-case hex digits", excerpt(text))
+	if len(text) != hex.EncodedLen(len(sum)) {
+		o.addError(client.CodePayloadSHA256, member, "must be the SHA-256 of the raw bytes as 64 hex digits", excerpt(text))
 		return sum
 	}
 	if _, err := hex.Decode(sum[:], []byte(text)); err != nil {
-		o.addError(client.CodePayloadSHA256, member, "must be the SHA-256 of the raw bytes as 64 lower-case hex digits", excerpt(text))
+		o.addError(client.CodePayloadSHA256, member, "must be the SHA-256 of the raw bytes as 64 hex digits", excerpt(text))
 	}
 	return sum
 }

@@ -38,6 +38,7 @@ func readObject(raw []byte, at string) *object {
 // readEnvelope skips the Unicode check, so that one bad nested item does not fail the others.
 func readEnvelope(raw []byte, at string) *object {
 	o := &object{at: at}
+	raw = bytes.TrimPrefix(raw, []byte(byteOrderMark))
 	switch {
 	case !json.Valid(raw):
 		o.addError(client.CodeJSONMalformed, "", "is not valid JSON", nil)

@@ -62,7 +62,7 @@ func documentText(name string, s *huma.Schema) {
 	case "keyPrefix":
 		s.Pattern = `^[\x21-\x7f]+$`
 	case "payloadSha256":
-		s.Pattern = `^[0-9a-f]{64}$`
+		s.Pattern = `^[0-9a-fA-F]{64}$`
 	case "place":
 		s.Pattern = `^(api:[^/]+/[^\x00]+|[A-Za-z0-9._-]+/[0-9]+/[0-9]+)$`
 	case "flow", "actor", "kind", "reason":

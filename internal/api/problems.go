@@ -76,7 +76,7 @@ func kindOfMember(code string) kind {
 		rules.FlowUnknown:         "No rule matches this flow",
 		rules.KeyEmpty:            "The key is empty",
 		rules.KeyTooLong:          "The key is too long",
-		client.CodePayloadSHA256:  "The payload hash is not 64 lower-case hex digits",
+		client.CodePayloadSHA256:  "The payload hash is not 64 hex digits",
 		client.CodeTTL:            "ttlSeconds is out of range",
 		client.CodeSourceService:  "sourceService is not 1 to 40 printable characters",
 		client.CodeAttempt:        "The attempt is not 1 to 200 printable characters",

@@ -66,7 +66,7 @@ func TestProblems(t *testing.T) {
 		{"a blank key", "gw", requestBody(t, "key", " \t\r\n"), nil, 422, rules.KeyEmpty, "body.key"},
 		{"a long key", "gw", requestBody(t, "key", long), nil, 422, rules.KeyTooLong, "body.key"},
 		{"no hash", "gw", requestBody(t, "payloadSha256", nil), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
-		{"an upper-case hash", "gw", requestBody(t, "payloadSha256", strings.ToUpper(hashA)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
+		{"a hash with a non-hex digit", "gw", requestBody(t, "payloadSha256", "g"+hashA[1:]), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
 		{"a short hash", "gw", requestBody(t, "payloadSha256", hashA[:63]), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
 		{"a hash of other letters", "gw", requestBody(t, "payloadSha256", strings.Repeat("g", 64)), nil, 422, client.CodePayloadSHA256, "body.payloadSha256"},
 		{"no window", "gw", requestBody(t, "ttlSeconds", 0), nil, 422, client.CodeTTL, "body.ttlSeconds"},

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"strconv"
-	"strings"
 	"time"
 
 	"dedupledger/client"
@@ -18,8 +17,8 @@ import (
 
 // SpanInput holds the time range parameters.
 type SpanInput struct {
-	Since string `query:"since" format:"date-time" doc:"start time, inclusive (RFC 3339)"`
-	Until string `query:"until" format:"date-time" doc:"end time, exclusive (RFC 3339); default: now"`
+	Since string `query:"since" format:"date-time" doc:"start time, inclusive (RFC 3339, or a date for its start in UTC)"`
+	Until string `query:"until" format:"date-time" doc:"end time, exclusive (RFC 3339, or a date for its start in UTC); default: now"`
 }
 
 // PageInput holds the pagination parameters.
@@ -139,12 +138,12 @@ func canonical(text, at string) (string, *Problem) {
 
 func readSHA256(text, at string) (*[32]byte, *Problem) {
 	var sum [32]byte
-	if len(text) == hex.EncodedLen(len(sum)) && strings.ToLower(text) == text {
+	if len(text) == hex.EncodedLen(len(sum)) {
 		if _, err := hex.Decode(sum[:], []byte(text)); err == nil {
 			return &sum, nil
 		}
 	}
-	return nil, invalidValue(client.CodePayloadSHA256, at, "must be the SHA-256 of the raw bytes as 64 lower-case hex digits", text)
+	return nil, invalidValue(client.CodePayloadSHA256, at, "must be the SHA-256 of the raw bytes as 64 hex digits", text)
 }
 
 // queryProblem maps a ledger query error to a response.

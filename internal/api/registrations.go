@@ -18,7 +18,7 @@ type registrationsInput struct {
 	Scope  string `query:"scope" example:"acme:as4" doc:"tenant:flow; the tenant is optional as in check-and-register. Default: all flows"`
 	Key    string `query:"key" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	Prefix string `query:"keyPrefix" maxLength:"200" example:"edifact:4098765000014:14/" doc:"prefix of canonical keys. Months without a prefix index are scanned until the timeout; see notCovered"`
-	SHA256 string `query:"payloadSha256" doc:"64 lower-case hex digits"`
+	SHA256 string `query:"payloadSha256" doc:"64 hex digits"`
 	SpanInput
 	PageInput
 }

@@ -1,0 +1,33 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestBodySpellings(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	first := b.check(t, "gw", byteOrderMark+requestBody(t, "payloadSha256", strings.ToUpper(hashA), "durability", "STRICT"))
+	require.Equal(t, "NEW", first.body["status"], first.body)
+	again := b.check(t, "gw", requestBody(t, "payloadSha256", hashA))
+	require.Equal(t, "SEEN", again.body["status"])
+	require.NotContains(t, again.body, "firstPayloadSha256")
+}
+
+func TestQuerySpellings(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for loose, strict := range map[string]string{
+		"/v1/sightings?status=drift&state=Open&since=2026-11-02":    "/v1/sightings?status=DRIFT&state=open&since=2026-11-02T00:00:00Z",
+		"/v1/registrations?payloadSha256=" + strings.ToUpper(hashA): "/v1/registrations?payloadSha256=" + hashA,
+	} {
+		require.Equal(t, http.StatusOK, b.get(t, strict).status)
+		want := b.ask.asked[len(b.ask.asked)-1]
+		require.Equal(t, http.StatusOK, b.get(t, loose).status)
+		require.Equal(t, want, b.ask.asked[len(b.ask.asked)-1])
+	}
+}
