@@ -11,6 +11,8 @@ type Explanation struct {
 	Key      string     `json:"key" doc:"canonical key; empty if the record has none"`
 
 	Place *RecordExplanation `json:"place,omitempty" doc:"present if the request named a place"`
+
+	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 }
 
 // Sentence describes one event of a key.

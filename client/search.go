@@ -10,6 +10,8 @@ type SearchRange struct {
 	Until      Time     `json:"until"`
 	Archive    bool     `json:"archive" doc:"whether archived months were searched"`
 	NotCovered []string `json:"notCovered" nullable:"false" doc:"months, such as 2026-11, that a prefix search did not finish; items has none of their rows"`
+
+	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 }
 
 // Origin identifies the Kafka record, API request or import that carried a message.
@@ -125,4 +127,6 @@ type HistoryPage struct {
 	Key   string         `json:"key" doc:"canonical key"`
 	Items []HistoryEvent `json:"items" nullable:"false"`
 	Next  *string        `json:"next" nullable:"true"`
+
+	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 }

@@ -19,6 +19,7 @@ type explainInput struct {
 	Key   string `query:"key" doc:"dedup key; requires scope. A non-canonical key becomes hdr:<encoded>"`
 	Place string `query:"place" maxLength:"600" example:"duplicates/3/1290" doc:"alternative to scope and key: topic/partition/offset of a raw or output record, or api:client/attempt"`
 	SpanInput
+	ArchiveInput
 }
 
 type explainOutput struct{ Body client.Explanation }
@@ -49,14 +50,15 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	a, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
+	ask := s.querier(in.ArchiveInput)
+	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
 	if len(a.Events) == 0 {
-		return nil, s.queryProblem(ctx, ledger.ErrNotFound)
+		return nil, ask.qualify(s.queryProblem(ctx, ledger.ErrNotFound))
 	}
-	out := &explainOutput{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}}}
+	out := &explainOutput{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}, SkippedMonths: ask.skipped()}}
 	s.describeEvents(&out.Body, a)
 	return out, nil
 }
@@ -81,11 +83,14 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 	if problem != nil {
 		return nil, problem
 	}
-	report, err := s.inspector.Inspect(ctx, clientOf(ctx), place, span)
+	ask, inspector := s.querier(in.ArchiveInput), *s.inspector
+	inspector.Ledger = ask
+	report, err := inspector.Inspect(ctx, clientOf(ctx), place, span)
 	if err != nil {
-		return nil, s.inspectProblem(ctx, err)
+		return nil, ask.qualify(s.inspectProblem(ctx, err))
 	}
 	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
+	out.Body.SkippedMonths = ask.skipped()
 	if report.History != nil {
 		s.describeEvents(&out.Body, report.History)
 	}

@@ -16,6 +16,7 @@ type historyInput struct {
 	Key   string `query:"key" required:"true" minLength:"1" doc:"dedup key; a non-canonical key becomes hdr:<encoded>"`
 	SpanInput
 	PageInput
+	ArchiveInput
 }
 
 type historyOutput struct{ Body client.HistoryPage }
@@ -37,11 +38,12 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	a, err := s.cfg.Ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Span: span, Page: in.page()})
+	ask := s.querier(in.ArchiveInput)
+	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Span: span, Page: in.page()})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
-	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next)}}
+	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next), SkippedMonths: ask.skipped()}}
 	for _, e := range a.Events {
 		out.Body.Items = append(out.Body.Items, s.eventOf(&e))
 	}

@@ -28,6 +28,7 @@ type Config struct {
 	Ledger   ledger.Caller
 	Withdraw ledger.Withdrawer
 	Ask      ledger.Querier
+	Archive  Archive // nil: only Ask is queried
 	Dismiss  ledger.Dismisser
 	Record   ledger.Recorder
 	Records  Records                        // nil without Kafka

@@ -22,6 +22,7 @@ type sightingsInput struct {
 	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
 	SpanInput
 	PageInput
+	ArchiveInput
 }
 
 type sightingsOutput struct{ Body client.SightingPage }
@@ -61,13 +62,15 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	if in.State == ledger.ActOpen && in.Since == "" { // match the alert, which counts open items of any age
 		span.Since = time.Unix(0, 0)
 	}
-	a, err := s.cfg.Ask.Sightings(ctx, &ledger.SightingsQuery{
+	ask := s.querier(in.ArchiveInput)
+	a, err := ask.Sightings(ctx, &ledger.SightingsQuery{
 		Tenants: tenants, Scope: scope, Verdict: verdictNamed(in.Status), State: in.State, Reason: in.Reason, Span: span, Page: in.page(),
 	})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, sightingOf(&a.Items[i]))
 	}
@@ -93,11 +96,13 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if q.MinRepeats == 0 {
 		q.MinRepeats = defaultRepeats
 	}
-	a, err := s.cfg.Ask.Loops(ctx, q)
+	ask := s.querier(in.ArchiveInput)
+	a, err := ask.Loops(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Groups: []client.RetryLoop{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		l := &a.Items[i]
 		out.Body.Groups = append(out.Body.Groups, client.RetryLoop{

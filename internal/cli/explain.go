@@ -95,6 +95,7 @@ func (e *explanation) identifiers() [][2]string {
 
 func newExplain(p *program) *cobra.Command {
 	var span spanFlags
+	var archive bool
 	c := &cobra.Command{
 		Use:   "explain PLACE | SCOPE KEY",
 		Short: "explain the verdict of a record or key",
@@ -121,6 +122,9 @@ func newExplain(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
+			if archive {
+				q.Set("archive", "true")
+			}
 			server, err := p.client(c)
 			if err != nil {
 				return err
@@ -135,9 +139,10 @@ func newExplain(p *program) *cobra.Command {
 			if !answer.read.Complete {
 				p.note("There are more than 500 events; these are the first.")
 			}
-			return nil
+			return p.noteSkipped(answer.read.SkippedMonths)
 		},
 	}
 	span.add(c)
+	archiveFlag(c, &archive)
 	return c
 }

@@ -31,6 +31,8 @@ type page[T any] struct {
 		Until      string   `json:"until"`
 		Archive    bool     `json:"archive"`
 		NotCovered []string `json:"notCovered"`
+
+		SkippedMonths []client.SkippedMonth `json:"skippedMonths,omitempty"`
 	} `json:"searched,omitzero"`
 }
 
@@ -104,6 +106,7 @@ func (l *listing[T]) take(answer *page[T]) error {
 	answer.Searched.NotCovered = append(answer.Searched.NotCovered, l.all.Searched.NotCovered...)
 	slices.Sort(answer.Searched.NotCovered)
 	answer.Searched.NotCovered = slices.Compact(answer.Searched.NotCovered)
+	answer.Searched.SkippedMonths = mergeSkipped(answer.Searched.SkippedMonths, l.all.Searched.SkippedMonths)
 	l.all.Next, l.all.Searched = answer.Next, answer.Searched
 	if l.out.p.byRow() {
 		return l.out.write(rowsOf(items)...)
@@ -131,6 +134,9 @@ func (l *listing[T]) tellRest(p *program) error {
 	}
 	for _, month := range l.all.Searched.NotCovered {
 		p.note("%s is not covered: no prefix index before the month closes. Search by whole key, hash or file, or set months.prefix_index: all", month)
+	}
+	if err := p.noteSkipped(l.all.Searched.SkippedMonths); err != nil {
+		return err
 	}
 	if len(l.all.Searched.NotCovered) > 0 {
 		return bareError("")

@@ -19,6 +19,7 @@ type searchFlags struct {
 	scope, tenant, sha256, file, open string
 	span                              spanFlags
 	limit                             int
+	archive                           bool
 }
 
 func newSearch(p *program) *cobra.Command {
@@ -43,6 +44,7 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
 	f.span.add(c)
+	archiveFlag(c, &f.archive)
 	limitFlag(c, &f.limit, defaultRows)
 	return c
 }
@@ -57,6 +59,9 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	}
 	if err := f.span.into(c, where, time.Now()); err != nil {
 		return err
+	}
+	if f.archive {
+		where.Set("archive", "true")
 	}
 	queries, err := f.what(p, key)
 	if err != nil {
