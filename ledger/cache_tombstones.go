@@ -8,6 +8,10 @@ import (
 	"time"
 )
 
+// ErrStaleCache means that a row was closed, but Redis may still answer SEEN from it.
+// Repeating the operation writes the tombstone again.
+var ErrStaleCache = errors.New("ledger: the row is closed, but its cache entry could not be replaced")
+
 // Limits of the tombstone retry queue.
 const (
 	tombstoneRetryInterval = time.Second
@@ -52,9 +56,9 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 }
 
 // invalidate writes or queues the tombstone of a closed row.
-func (h *HotCaller) invalidate(ctx context.Context, e *Entry) {
+func (h *HotCaller) invalidate(ctx context.Context, e *Entry) error {
 	if h.cfg.Tombs == nil {
-		return
+		return nil
 	}
 	f := CacheEntry{
 		Scope: e.Scope, Key: e.Key, Origin: e.Origin, PayloadSHA256: e.PayloadSHA256, HashMode: e.HashMode,
@@ -62,7 +66,9 @@ func (h *HotCaller) invalidate(ctx context.Context, e *Entry) {
 	}
 	if !h.writeTombstone(ctx, &f) {
 		h.queueTombstone(f)
+		return fmt.Errorf("writing a tombstone: %w: %w", ErrUnavailable, ErrStaleCache)
 	}
+	return nil
 }
 
 // writeTombstone reports whether the tombstone was written or has expired.

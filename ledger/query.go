@@ -51,8 +51,8 @@ type Page struct {
 	Cursor string
 }
 
-// RegistrationsQuery finds rows by exactly one of Key, Prefix and PayloadSHA256, in Scope
-// or in all of the caller's scopes. Results are newest first; prefix results are ordered
+// RegistrationsQuery finds rows by exactly one of Key, Prefix, Pattern and PayloadSHA256, in Scope
+// or in all of the caller's scopes. Results are newest first; prefix and regexp results are ordered
 // by month, newest first, then by scope and key.
 type RegistrationsQuery struct {
 	Tenants       Tenants
@@ -60,6 +60,11 @@ type RegistrationsQuery struct {
 	Key           string // canonical
 	Prefix        string // of canonical keys
 	PayloadSHA256 *[32]byte
+	Pattern       *KeyPattern
+	// Flow extends a search by Pattern in Scope to this flow's rows in the tenant's other scopes.
+	Flow string
+	// Thorough gives a Pattern without prefixes the whole search timeout instead of two seconds.
+	Thorough bool
 	Span
 	Page
 }
