@@ -1,0 +1,107 @@
+package inbox
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"dedupledger/internal/library"
+)
+
+// Errors to test with [errors.Is].
+var (
+	ErrNoID        = errors.New("inbox: the message has no ID")
+	ErrMalformedID = errors.New("inbox: an ID must be UTF-8 of at most 255 bytes without control characters")
+	ErrInvalid     = errors.New("inbox: invalid argument")
+	ErrUnavailable = errors.New("inbox: cannot store the mark")
+	ErrNotMigrated = errors.New("inbox: table dedup_inbox is missing; call inbox.Migrate")
+	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
+)
+
+// HandlerError gives a failure the code that its dead letter will carry.
+type HandlerError struct {
+	// Code has up to 64 characters of a-z 0-9 _ . and -.
+	Code string
+	// Permanent skips the retries.
+	Permanent bool
+	// Err is logged at debug level only.
+	Err error
+}
+
+func (e *HandlerError) Error() string { return fmt.Sprintf("inbox: %s: %v", e.Code, e.Err) }
+func (e *HandlerError) Unwrap() error { return e.Err }
+
+// Unreadable marks a parse error, so that a [Runner] dead-letters the message at once.
+func Unreadable(err error) error {
+	return &HandlerError{Code: "message.unreadable", Permanent: true, Err: err}
+}
+
+// PanicError reports a handler that panicked.
+type PanicError struct {
+	Value any
+	Stack []byte
+}
+
+func (e *PanicError) Error() string {
+	return fmt.Sprintf("inbox: the handler panicked: %v\n%s", e.Value, e.Stack)
+}
+
+func recovered(ctx context.Context, fn func(context.Context) error) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = &PanicError{Value: v, Stack: debug.Stack()}
+		}
+	}()
+	return fn(ctx)
+}
+
+func unavailable(err error) error {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "42P01" {
+		return ErrNotMigrated
+	}
+	return fmt.Errorf("%w: %w", ErrUnavailable, err)
+}
+
+func classify(err error) (code string, permanent bool) {
+	if e, ok := errors.AsType[*HandlerError](err); ok {
+		return library.Code(e.Code, "handler.failed"), e.Permanent
+	}
+	switch {
+	case errors.As(err, new(*PanicError)):
+		return "handler.panic", false
+	case errors.Is(err, ErrNoID):
+		return "id.missing", true
+	case errors.Is(err, ErrMalformedID):
+		return "id.malformed", true
+	case errors.Is(err, context.DeadlineExceeded):
+		return "handler.timeout", false
+	}
+	return "handler.failed", false
+}
+
+func checkNames(consumer, id string) error {
+	switch {
+	case strings.TrimSpace(id) == "":
+		return ErrNoID
+	case !wellFormed(id):
+		return ErrMalformedID
+	}
+	return checkConsumer(consumer)
+}
+
+func checkConsumer(name string) error {
+	if !wellFormed(name) {
+		return fmt.Errorf("%w: the consumer name must be 1 to 255 bytes of text", ErrInvalid)
+	}
+	return nil
+}
+
+func wellFormed(s string) bool {
+	return s != "" && len(s) <= 255 && utf8.ValidString(s) && !strings.ContainsFunc(s, unicode.IsControl)
+}

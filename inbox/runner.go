@@ -1,0 +1,167 @@
+package inbox
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	pollRecords    = 200
+	commitTimeout  = 30 * time.Second
+	maxRecordBytes = 64 << 20 // leaves the limit to the dead-letter topic
+)
+
+// Message is a record and its dedup-id. Handlers must not change it.
+type Message struct {
+	ID string
+	*kgo.Record
+}
+
+// RunnerConfig configures a [Runner]. The first four fields are required.
+type RunnerConfig struct {
+	// Consumer names the marks and the consumer group. A new name handles everything again.
+	Consumer string
+	Topics   []string
+	// DeadLetterTopic must exist, and accept records 1 KiB larger than Topics do.
+	DeadLetterTopic string
+	// Kafka sets brokers, TLS and SASL. The runner sets the group, commits and isolation level.
+	Kafka []kgo.Opt
+
+	// Workers is how many record keys are handled at once. The default is 4.
+	Workers int
+	// MaxAttempts is the number of failures that make a dead letter. The default is 5.
+	MaxAttempts int
+	// The wait after a failure doubles from MinBackoff (200 ms) to MaxBackoff (10 s).
+	MinBackoff, MaxBackoff time.Duration
+	// Timeout cancels the context of an attempt. The default is 30 s.
+	Timeout time.Duration
+	// Logger defaults to [slog.Default].
+	Logger *slog.Logger
+	// Registerer receives the metrics.
+	Registerer prometheus.Registerer
+}
+
+// Runner handles the committed records of Kafka topics, in order per record key.
+type Runner struct {
+	config  RunnerConfig
+	handle  func(context.Context, *Message) (bool, error)
+	metrics *metrics
+	// producing keeps dead letters in separate batches; together they could exceed the topic's limit.
+	producing sync.Mutex
+}
+
+// NewRunner returns a runner that calls fn through [Inbox.Handle].
+func (in *Inbox) NewRunner(c RunnerConfig, fn func(ctx context.Context, tx pgx.Tx, m *Message) error) (*Runner, error) {
+	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
+		return in.Handle(ctx, c.Consumer, m.ID, func(ctx context.Context, tx pgx.Tx) error { return fn(ctx, tx, m) })
+	})
+}
+
+// NewMarksRunner returns a runner for a receiver without a database.
+func NewMarksRunner(marks Marks, c RunnerConfig, fn func(ctx context.Context, m *Message) error) (*Runner, error) {
+	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
+		return marks.Handle(ctx, c.Consumer, m.ID, origin(m.Record), func(ctx context.Context) error { return fn(ctx, m) })
+	})
+}
+
+func newRunner(c RunnerConfig, handle func(context.Context, *Message) (bool, error)) (*Runner, error) {
+	switch {
+	case !wellFormed(c.Consumer):
+		return nil, checkConsumer(c.Consumer)
+	case len(c.Topics) == 0 || c.DeadLetterTopic == "" || len(c.Kafka) == 0:
+		return nil, fmt.Errorf("%w: a runner needs Topics, DeadLetterTopic and Kafka", ErrInvalid)
+	case slices.Contains(c.Topics, c.DeadLetterTopic):
+		return nil, fmt.Errorf("%w: DeadLetterTopic must not be one of Topics", ErrInvalid)
+	case min(c.Workers, c.MaxAttempts) < 0 || min(c.MinBackoff, c.MaxBackoff, c.Timeout) < 0:
+		return nil, fmt.Errorf("%w: workers, attempts and durations must not be negative", ErrInvalid)
+	}
+	c.Workers = cmp.Or(c.Workers, 4)
+	c.MaxAttempts = cmp.Or(c.MaxAttempts, 5)
+	c.MinBackoff = cmp.Or(c.MinBackoff, 200*time.Millisecond)
+	c.MaxBackoff = cmp.Or(c.MaxBackoff, 10*time.Second)
+	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
+	c.Logger = cmp.Or(c.Logger, slog.Default()).With("consumer", c.Consumer)
+	m, err := newMetrics(c.Registerer, c.Consumer)
+	if err != nil {
+		return nil, fmt.Errorf("inbox: registering metrics: %w", err)
+	}
+	return &Runner{config: c, handle: handle, metrics: m}, nil
+}
+
+// Run consumes until ctx ends, and then returns nil. It commits an offset only after the
+// record's transaction or dead letter. It waits out a database outage, but fails if a
+// topic or the table is missing or Kafka refuses a dead letter.
+func (r *Runner) Run(ctx context.Context) error {
+	cl, err := r.newClient(kgo.ConsumerGroup(r.config.Consumer), kgo.ConsumeTopics(r.config.Topics...),
+		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll())
+	if err != nil {
+		return err
+	}
+	defer cl.CloseAllowingRebalance()
+	err = r.checkTopics(ctx, cl)
+	for err == nil && ctx.Err() == nil {
+		err = r.poll(ctx, cl)
+	}
+	select {
+	case <-ctx.Done():
+		return nil
+	default:
+		return err
+	}
+}
+
+func (r *Runner) newClient(own ...kgo.Opt) (*kgo.Client, error) {
+	defaults := []kgo.Opt{kgo.ProducerBatchMaxBytes(maxRecordBytes)}
+	cl, err := kgo.NewClient(slices.Concat(defaults, r.config.Kafka, own, []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())})...)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return cl, nil
+}
+
+func (r *Runner) checkTopics(ctx context.Context, cl *kgo.Client) error {
+	topics, err := kadm.NewClient(cl).ListTopics(ctx, append([]string{r.config.DeadLetterTopic}, r.config.Topics...)...)
+	if err != nil {
+		return fmt.Errorf("inbox: listing topics: %w", err)
+	}
+	for _, t := range topics.Sorted() {
+		if t.Err != nil {
+			return fmt.Errorf("inbox: topic %s: %w", t.Topic, t.Err)
+		}
+	}
+	return nil
+}
+
+func (r *Runner) poll(ctx context.Context, cl *kgo.Client) error {
+	defer cl.AllowRebalance()
+	fetches := cl.PollRecords(ctx, pollRecords)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	fetches.EachError(func(topic string, partition int32, err error) {
+		r.config.Logger.Error("inbox fetch failed", "topic", topic, "partition", partition, "error", err)
+	})
+	records := fetches.Records()
+	if len(records) == 0 {
+		return sleep(ctx, r.config.MinBackoff)
+	}
+	if err := r.processBatch(ctx, cl, records); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
+	defer cancel()
+	if err := cl.CommitRecords(ctx, records...); err != nil {
+		r.config.Logger.Warn("inbox offset commit failed; records may be redelivered", "error", err)
+	}
+	return nil
+}

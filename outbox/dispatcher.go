@@ -1,0 +1,130 @@
+package outbox
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const queryTimeout = 30 * time.Second
+
+// lease is a claimed message.
+type lease struct {
+	Delivery
+	AttemptsUsed int // since the last Retry
+	Status       Status
+	Code         string
+}
+
+// outcome is the result of an attempt.
+type outcome struct {
+	id      int64
+	partner string
+	token   int
+	status  Status
+	code    string
+	wait    time.Duration
+}
+
+// dispatcher is the state of one Run or Drain. It claims and records in batches, and only
+// for free workers, so no lease runs out in a queue.
+type dispatcher struct {
+	*Relay
+	done       chan outcome
+	running    int
+	busy       map[string]int // running, by partner
+	unrecorded []outcome
+}
+
+func newDispatcher(r *Relay) *dispatcher {
+	return &dispatcher{Relay: r, done: make(chan outcome, r.config.Workers), busy: map[string]int{}}
+}
+
+// step records finished attempts and starts new ones.
+func (d *dispatcher) step(ctx context.Context) (idle bool, err error) {
+	leases, err := d.exchange(ctx, d.config.Workers-d.running)
+	if err != nil {
+		return false, err
+	}
+	for _, l := range leases {
+		if l.Status == Dead {
+			d.config.Logger.Warn("outbox message is out of attempts", "id", l.ID, "partner", l.Partner, "code", l.Code)
+			continue
+		}
+		d.running++
+		d.busy[l.Partner]++
+		go func() { d.done <- d.attempt(ctx, l) }()
+	}
+	return len(leases)+d.running+len(d.unrecorded) == 0, nil
+}
+
+// exchange records outcomes and claims up to room messages in one transaction. It outlives
+// ctx, because a cancelled claim could commit and leave its leases unused.
+func (d *dispatcher) exchange(ctx context.Context, room int) (leases []*lease, err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout)
+	defer cancel()
+	var batch pgx.Batch
+	var locked []int64
+	if len(d.unrecorded) > 0 {
+		batch.Queue(`select dedup_outbox_record($1, $2, $3, $4, $5)`, columns(d.unrecorded)...).
+			QueryRow(func(row pgx.Row) error { return row.Scan(&locked) })
+	}
+	if c := &d.config; room > 0 {
+		batch.Queue(`select id, partner, key, envelope, payload, headers, attempts, attempts - attempts_before_retry, status, code
+			from dedup_outbox_claim($1, $2, $3, $4, $5, $6)`, c.Partners, jsonObject(d.busy), room, c.PartnerWorkers, c.Lease, c.MaxAttempts).
+			Query(func(rows pgx.Rows) (err error) {
+				leases, err = pgx.CollectRows(rows, pgx.RowToAddrOfStructByPos[lease])
+				return err
+			})
+	}
+	if batch.Len() == 0 {
+		return nil, nil
+	}
+	if err := d.pool.SendBatch(ctx, &batch).Close(); err != nil {
+		return nil, classify(err)
+	}
+	d.unrecorded = slices.DeleteFunc(d.unrecorded, func(o outcome) bool { return !slices.Contains(locked, o.id) })
+	return leases, nil
+}
+
+func columns(outcomes []outcome) []any {
+	n := len(outcomes)
+	ids, tokens, statuses, codes, waits := make([]int64, n), make([]int, n), make([]string, n), make([]string, n), make([]time.Duration, n)
+	for i, o := range outcomes {
+		ids[i], tokens[i], statuses[i], codes[i], waits[i] = o.id, o.token, string(o.status), o.code, o.wait
+	}
+	return []any{ids, tokens, statuses, codes, waits}
+}
+
+// await waits up to limit for an attempt to end, and collects all that have.
+func (d *dispatcher) await(ctx context.Context, limit time.Duration) {
+	select {
+	case o := <-d.done:
+		d.collect(o)
+	case <-time.After(limit):
+	case <-ctx.Done():
+	}
+	for len(d.done) > 0 {
+		d.collect(<-d.done)
+	}
+}
+
+func (d *dispatcher) collect(o outcome) {
+	d.unrecorded = append(d.unrecorded, o)
+	d.running--
+	if d.busy[o.partner]--; d.busy[o.partner] == 0 {
+		delete(d.busy, o.partner)
+	}
+}
+
+// finish awaits and records the running attempts. One that stays unrecorded is repeated
+// when its lease expires.
+func (d *dispatcher) finish(ctx context.Context) error {
+	for d.running > 0 {
+		d.collect(<-d.done)
+	}
+	_, err := d.exchange(ctx, 0)
+	return err
+}

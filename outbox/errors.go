@@ -1,0 +1,43 @@
+package outbox
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// Errors to test with [errors.Is]. Nothing was stored when one is returned.
+var (
+	ErrNoAgreement      = errors.New("outbox: no agreement")
+	ErrPayloadChanged   = errors.New("outbox: payload changed")
+	ErrKeyDoesNotFit    = errors.New("outbox: key does not fit")
+	ErrEnvelope         = errors.New("outbox: malformed envelope")
+	ErrCounterExhausted = errors.New("outbox: counter exhausted")
+	ErrInvalid          = errors.New("outbox: invalid input")
+	ErrNotMigrated      = errors.New("outbox: schema missing; run dedup outbox migrate or outbox.Migrate")
+)
+
+var errorsByState = map[string]error{
+	"DO001": ErrNoAgreement,
+	"DO002": ErrPayloadChanged,
+	"DO003": ErrKeyDoesNotFit,
+	"DO004": ErrEnvelope,
+	"DO005": ErrCounterExhausted,
+	"DO006": ErrInvalid,
+	"22021": ErrInvalid, // NUL or invalid UTF-8 in text
+	"22P05": ErrInvalid, // NUL in JSON
+	"23514": ErrInvalid, // a check constraint, whose name states the rule
+	"42883": ErrNotMigrated,
+	"42P01": ErrNotMigrated,
+}
+
+func classify(err error) error {
+	if err == nil {
+		return nil
+	}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && errorsByState[e.Code] != nil {
+		return fmt.Errorf("%w: %s", errorsByState[e.Code], e.Message)
+	}
+	return fmt.Errorf("outbox: %w", err)
+}

@@ -1,0 +1,32 @@
+package outbox
+
+import "context"
+
+// Receipt is a partner's answer, such as an MDN, CONTRL or TA1.
+type Receipt struct {
+	Partner string
+	// Key may have the angle brackets of a Message-ID.
+	Key string
+	// RejectCode makes the receipt negative.
+	RejectCode string
+}
+
+// AckResult says what became of a receipt. Only [AckApplied] changes a message.
+type AckResult string
+
+// The results of [Ack].
+const (
+	AckApplied   AckResult = "applied"
+	AckDuplicate AckResult = "duplicate" // an earlier receipt said the same
+	AckConflict  AckResult = "conflict"  // an earlier receipt said the opposite
+	AckUnknown   AckResult = "unknown"   // no message has this key
+	AckUnsent    AckResult = "unsent"    // no attempt has begun, so the receipt is for something else
+)
+
+// Ack records a receipt. It may arrive while the send is still in progress, or after the
+// message has become dead.
+func Ack(ctx context.Context, db DB, r Receipt) (AckResult, error) {
+	var result AckResult
+	err := db.QueryRow(ctx, `select dedup_outbox_ack($1, $2, $3)`, r.Partner, r.Key, r.RejectCode).Scan(&result)
+	return result, classify(err)
+}
