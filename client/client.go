@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -27,11 +28,17 @@ const (
 
 // Options configure a Client. All fields are optional.
 type Options struct {
-	// TokenFile holds the bearer token. It is read for every request, so it can be rotated.
+	// Token is the bearer token.
+	Token string
+	// TokenFile replaces Token. It is read for every request, so it can be rotated.
 	TokenFile string
 	UserAgent string
 	// Transport replaces http.DefaultTransport, for example to use a client certificate.
 	Transport http.RoundTripper
+	// Tries limits how often a request is sent; the default is 5. Get and Post never retry.
+	Tries int
+	// Timeout limits one try of a registration or withdrawal; the default is 10 seconds.
+	Timeout time.Duration
 }
 
 // Client calls one server. It is safe for concurrent use.
@@ -87,12 +94,12 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	}
 	response, err := c.http.Do(r)
 	if err != nil {
-		return fmt.Errorf("calling the API: %w", err)
+		return networkError{fmt.Errorf("calling the API: %w", err)}
 	}
 	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
 	if err != nil {
-		return fmt.Errorf("reading the response from %s: %w", c.server, err)
+		return networkError{fmt.Errorf("reading the response from %s: %w", c.server, err)}
 	}
 	if len(text) > maxResponse {
 		return fmt.Errorf("the response from %s exceeds %d bytes", c.server, maxResponse)
@@ -112,12 +119,18 @@ func (c *Client) responseError(response *http.Response, text []byte) error {
 		r.Problem = Problem{} // not an API response, for example a proxy's error page
 	}
 	r.Status = response.StatusCode
+	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 31); err == nil {
+		r.RetryAfter = time.Duration(seconds) * time.Second
+	}
 	return r
 }
 
 // authorize reads the token file and sets the Authorization header.
 func (c *Client) authorize(r *http.Request) error {
 	if c.opts.TokenFile == "" {
+		if c.opts.Token != "" {
+			r.Header.Set("Authorization", "Bearer "+c.opts.Token)
+		}
 		return nil
 	}
 	f, err := os.Open(c.opts.TokenFile)

@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // Problem is the body of an error response (RFC 9457).
@@ -33,6 +34,8 @@ type Error struct {
 	Problem
 	Server    string
 	RequestID string
+	// RetryAfter is the wait that the server asked for, if any.
+	RetryAfter time.Duration
 }
 
 // Error returns one line that includes every invalid field.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 
@@ -116,17 +115,4 @@ func (v *Verdict) Validate() error {
 		return fmt.Errorf("%q is not a verdict", v.Status)
 	}
 	return nil
-}
-
-// CheckAndRegister registers a message unless its key is known. After an error the
-// outcome may be unknown: retry with the same Attempt.
-func (c *Client) CheckAndRegister(ctx context.Context, req *CheckRequest) (*Verdict, error) {
-	var v Verdict
-	if err := c.Post(ctx, "/v1/check-and-register", req, &v); err != nil {
-		return nil, err
-	}
-	if err := v.Validate(); err != nil {
-		return nil, err
-	}
-	return &v, nil
 }

@@ -40,10 +40,10 @@ func TestGoClient(t *testing.T) {
 	require.Equal(t, client.CodeKeyEmpty, rejected.Code)
 	require.NotEmpty(t, rejected.RequestID)
 
-	var batch client.BatchResponse
-	require.NoError(t, c.Post(t.Context(), "/v1/check-and-register/batch", client.BatchRequest{Items: []client.CheckRequest{good, bad}}, &batch))
-	require.Equal(t, client.StatusSeen, batch.Results[0].Verdict.Status)
-	require.Equal(t, first.ID, batch.Results[0].Verdict.ID)
-	require.Nil(t, batch.Results[1].Verdict)
-	require.Equal(t, client.CodeKeyEmpty, batch.Results[1].Problem.Code)
+	results, err := c.CheckAndRegisterBatch(t.Context(), []client.CheckRequest{good, bad})
+	require.NoError(t, err)
+	require.Equal(t, client.StatusSeen, results[0].Verdict.Status)
+	require.Equal(t, first.ID, results[0].Verdict.ID)
+	require.Nil(t, results[1].Verdict)
+	require.Equal(t, client.CodeKeyEmpty, results[1].Problem.Code)
 }
