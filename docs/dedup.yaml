@@ -40,7 +40,7 @@ kafka:
   transaction_timeout: 60s                # Time allowed for a transaction. At most the brokers' transaction.max.timeout.ms
   session_timeout: 10s                    # Time until a dead process's partitions are reassigned
   fetch_max: 16MiB                        # Maximum fetch size per broker and session
-  compression: lz4                        # Output compression: none, snappy, lz4 or zstd
+  compression: lz4                        # Output compression: none, gzip, snappy, lz4 or zstd
 topics:
   raw: '^raw-ingest\.(.+)$'               # Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic
   operator: dedup-operator                # (later) Internal raw topic for messages that operators resend

@@ -128,6 +128,8 @@ func compression(name string) kgo.Opt {
 	switch name {
 	case "none":
 		return kgo.ProducerBatchCompression(kgo.NoCompression())
+	case "gzip":
+		return kgo.ProducerBatchCompression(kgo.GzipCompression())
 	case "snappy":
 		return kgo.ProducerBatchCompression(kgo.SnappyCompression())
 	case "zstd":

@@ -88,7 +88,8 @@ func checkMediaType(hc huma.Context) *Problem {
 	return nil
 }
 
-const anyType = "*/*"
+// anyType marks a body of any media type. Client generators fail on */*.
+const anyType = "application/octet-stream"
 
 // clientOf returns the authenticated client.
 func clientOf(ctx context.Context) *auth.Client { return &requestInfoOf(ctx).client }

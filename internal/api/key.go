@@ -19,7 +19,7 @@ type keyInput struct {
 	Scope   string `query:"scope" example:"acme:as2" doc:"use this flow's extractors and options, and show each result. Cannot be combined with format or lenient"`
 	Format  string `query:"format" example:"edifact" doc:"an extractor, or auto (default): the dedup-key header, then format detection"`
 	Lenient bool   `query:"lenient" doc:"skip trailer checks, like a rule with lenient: true"`
-	RawBody []byte `contentType:"*/*"`
+	RawBody []byte `contentType:"application/octet-stream"`
 }
 
 type keyOutput struct{ Body *client.KeyReport }

@@ -32,8 +32,14 @@ func normalizeValue(value string, schema *huma.Schema) string {
 			return text
 		}
 	}
-	if day, err := time.Parse(time.DateOnly, value); err == nil && schema.Format == "date-time" {
-		return day.Format(time.RFC3339)
+	if schema.Format != "date-time" {
+		return value
+	}
+	// Generated clients write offsets as +0000.
+	for _, layout := range []string{time.DateOnly, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07"} {
+		if at, err := time.Parse(layout, value); err == nil {
+			return at.Format(time.RFC3339Nano)
+		}
 	}
 	return value
 }

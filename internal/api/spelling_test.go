@@ -2,6 +2,7 @@ package api
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -22,6 +23,7 @@ func TestQuerySpellings(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	for loose, strict := range map[string]string{
+		"/v1/sightings?since=2026-11-02T01:00:00.500000%2B0000":     "/v1/sightings?since=2026-11-02T01:00:00.5Z",
 		"/v1/sightings?status=drift&state=Open&since=2026-11-02":    "/v1/sightings?status=DRIFT&state=open&since=2026-11-02T00:00:00Z",
 		"/v1/registrations?payloadSha256=" + strings.ToUpper(hashA): "/v1/registrations?payloadSha256=" + hashA,
 	} {
@@ -29,5 +31,19 @@ func TestQuerySpellings(t *testing.T) {
 		want := b.ask.asked[len(b.ask.asked)-1]
 		require.Equal(t, http.StatusOK, b.get(t, loose).status)
 		require.Equal(t, want, b.ask.asked[len(b.ask.asked)-1])
+	}
+}
+
+// The OpenAPI document names one media type, but /v1/key takes the message's own.
+func TestKeyAcceptsAnyMediaType(t *testing.T) {
+	t.Parallel()
+	var cfg Config
+	setup(t, func(c *Config) { cfg = *c })
+	for _, mediaType := range []string{"", "application/octet-stream", "application/edifact", "application/json", "multipart/related; boundary=b"} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/key", strings.NewReader("x"))
+		r.Header = http.Header{"Authorization": {"gw"}, "Content-Type": {mediaType}}
+		w := httptest.NewRecorder()
+		New(cfg).ServeHTTP(w, r)
+		require.Equal(t, http.StatusOK, w.Code, "%s: %s", mediaType, w.Body)
 	}
 }

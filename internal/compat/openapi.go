@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -20,6 +21,8 @@ func compareOpenAPI(_ context.Context, old, now version) (result, error) {
 		if err != nil {
 			return result{}, err
 		}
+		// Both mean any media type to the server (TestKeyAcceptsAnyMediaType).
+		text = bytes.ReplaceAll(text, []byte(`"*/*"`), []byte(`"application/octet-stream"`))
 		if err := json.Unmarshal(text, &documents[i]); err != nil {
 			return result{}, fmt.Errorf("parsing openapi.json: %w", err)
 		}

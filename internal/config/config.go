@@ -68,7 +68,7 @@ type Kafka struct {
 	TransactionTimeout time.Duration // above RebalanceTimeout
 	SessionTimeout     time.Duration
 	FetchMax           int32  // bytes per broker and client session
-	Compression        string // none, snappy, lz4, zstd
+	Compression        string // none, gzip, snappy, lz4, zstd
 }
 
 // SASL holds the Kafka credentials.

@@ -14,7 +14,7 @@ kafka:
   grup: mine
   sasl: {password: hunter2}
   rebalance_timeout: 90s
-  compression: gzip
+  compression: brotli
 topics:
   raw: '^(raw|clean)\.(.+)$'
   clean: clean.$2
