@@ -21,9 +21,9 @@ const (
 // A busy pool can hide both signs, so the probe runs several rounds and slotLock.confirm
 // keeps checking.
 func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
-	ctx, cancel := answerWithin(ctx)
+	setup, cancel := answerWithin(ctx)
 	defer cancel()
-	err := t.conn.QueryRow(ctx, `select pid, backend_start from pg_stat_activity where pid = pg_backend_pid()`).Scan(&t.pid, &t.since)
+	err := t.conn.QueryRow(setup, `select pid, backend_start from pg_stat_activity where pid = pg_backend_pid()`).Scan(&t.pid, &t.since)
 	if err != nil {
 		return s.failed("reading the backend PID of the slot's connection", err)
 	}
@@ -34,7 +34,7 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 		}
 	}()
 	for range probeBeside {
-		c, err := s.connect(ctx)
+		c, err := s.connect(setup)
 		if err != nil {
 			return s.failed("opening a connection to detect a pooler", err)
 		}
@@ -48,8 +48,10 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 	return nil
 }
 
-// probe is one round.
+// probe is one round. It has its own timeout: the rounds add up on a slow link.
 func (s *Slots) probe(ctx context.Context, t *slotLock, others []*pgx.Conn) error {
+	ctx, cancel := answerWithin(ctx)
+	defer cancel()
 	for _, c := range others {
 		tx, err := c.Begin(ctx)
 		if err != nil {
