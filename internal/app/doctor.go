@@ -11,7 +11,6 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
-	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 )
@@ -35,7 +34,7 @@ func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 			defer l.Close()
 			return l.ID(), nil
 		},
-		ActiveRules: func(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) { return cold.QueryRules(ctx, conn) },
+		ActiveRules: cold.QueryRules,
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			h, err := hot.Open(hotConfig(o.Config, ledgerID, log))
 			return doctorRedis{h, o.Config.Redis}, err

@@ -7,6 +7,7 @@ import (
 	"dedupledger/internal/config"
 )
 
+// NewLogger returns a logger with the configured level and format.
 func NewLogger(w io.Writer, cfg config.Log) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: cfg.Level}
 	if cfg.Format == "text" {

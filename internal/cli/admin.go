@@ -50,7 +50,8 @@ func (s *adminCommand) run(c *cobra.Command, do func(context.Context, *admin.Sto
 	if err != nil {
 		return app.ExplainSettle(cfg, err)
 	}
-	return s.p.print(report, report.Print)
+	p := s.p
+	return p.print(report, report.Print)
 }
 
 // checkReason requires a reason except in a dry run.

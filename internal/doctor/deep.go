@@ -27,6 +27,7 @@ type Deep struct {
 	Aliases                        []Row     // examples of aliases without a primary row
 }
 
+// Row identifies a ledger row.
 type Row struct {
 	Scope, Key string
 	FirstSeen  time.Time

@@ -18,6 +18,7 @@ type Group struct {
 	Members     []Member
 }
 
+// Member is a member of the consumer group.
 type Member struct{ Client, Instance, Host string }
 
 // AskGroup describes the group.

@@ -29,7 +29,7 @@ func Build(ctx context.Context, dir, program string) error {
 	unpack := exec.CommandContext(ctx, "tar", "-xzf", "-", "--no-same-owner")
 	unpack.Stdin = bytes.NewReader(source)
 	// With -trimpath the build cache is reused although dir changes.
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/dedup")
+	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/dedup") //nolint:gosec // the caller chooses only the output path
 	for _, cmd := range []*exec.Cmd{unpack, build} {
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
