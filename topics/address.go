@@ -33,6 +33,10 @@ func (p RecordAddress) In(name string, id ledger.TopicID) bool {
 	return p.Topic == name || p.Topic == id.String()
 }
 
+// Succeeds reports whether name can be a recreated or mirrored copy of the topic old.
+// By default MirrorMaker 2 puts the source cluster's name and a dot in front.
+func Succeeds(name, old string) bool { return name == old || strings.HasSuffix(name, "."+old) }
+
 // ParseRecordAddress accepts only the format of String, so each address has one
 // spelling.
 func ParseRecordAddress(text string) (RecordAddress, error) {

@@ -17,7 +17,8 @@ const (
 	HeaderAction      = "dedup-action"  // on the operator topic only
 	HeaderID          = "dedup-id"      // UUIDv5 of the accepted record: the reader's idempotency key
 	HeaderStatus      = "dedup-status"
-	HeaderOrigin      = "dedup-origin" // topic/partition/offset of this raw record
+	HeaderOrigin      = "dedup-origin"   // topic/partition/offset of this raw record
+	HeaderTopicID     = "dedup-topic-id" // of the raw topic; in clean, HeaderID is derived from it
 	HeaderFirstSeenAt = "dedup-first-seen-at"
 	HeaderExpiresAt   = "dedup-expires-at"
 	HeaderFirstOrigin = "dedup-first-origin" // of the accepted record, on duplicates

@@ -22,7 +22,7 @@ const (
 
 	// valueFixed bounds the size of a record's header values, excluding key, scope,
 	// reason and topic names.
-	valueFixed = statusLength + 2*addressLength + 2*timeLength + uuidLength + 2*hashLength + numberLength + len(PayloadReference) + sizeLength
+	valueFixed = statusLength + 2*addressLength + 2*timeLength + 2*uuidLength + 2*hashLength + numberLength + len(PayloadReference) + sizeLength
 
 	// cleanFixed is the same bound for a clean record.
 	cleanFixed = statusLength + addressLength + 2*timeLength + uuidLength + hashLength
@@ -33,7 +33,7 @@ const (
 		len(HeaderFirstSeenAt) + len(HeaderExpiresAt) + len(HeaderSHA256) + len(HeaderReason)
 
 	// duplicateFixed is valueFixed plus the header names of a duplicate.
-	duplicateFixed = valueFixed + len(HeaderKey) + len(HeaderScope) + len(HeaderStatus) + len(HeaderOrigin) +
+	duplicateFixed = valueFixed + len(HeaderKey) + len(HeaderScope) + len(HeaderStatus) + len(HeaderOrigin) + len(HeaderTopicID) +
 		len(HeaderFirstSeenAt) + len(HeaderExpiresAt) + len(HeaderFirstOrigin) + len(HeaderFirstID) +
 		len(HeaderFirstSHA256) + len(HeaderSHA256) + len(HeaderRetryCount) + len(HeaderReason) + len(HeaderPayload) + len(HeaderBytes)
 )

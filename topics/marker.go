@@ -58,6 +58,12 @@ func Exact(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch int32, 
 // ledger or topic.
 func Marked(metadata string) bool { return strings.HasPrefix(metadata, markerPrefix) }
 
+// OfOtherLedger reports whether metadata is the marker of a different ledger.
+func OfOtherLedger(ledgerID uuid.UUID, metadata string) bool {
+	m, err := ParseMarker(metadata)
+	return err == nil && m.Ledger != ledgerID
+}
+
 // ParseMarker reads what String writes, and nothing else.
 func ParseMarker(metadata string) (Marker, error) {
 	bad := func(part string) (Marker, error) {

@@ -29,8 +29,9 @@ var (
 type Output struct {
 	Verdict  ledger.Verdict // New too for a released copy
 	Released bool
-	Origin   RecordAddress // the raw record; see RecordAddress.In
-	ID       uuid.UUID     // dedup-id; zero outside clean
+	Origin   RecordAddress  // the raw record; see RecordAddress.In
+	ID       uuid.UUID      // dedup-id; zero outside clean
+	TopicID  ledger.TopicID // of the raw topic; zero in clean and in outputs of release 0.1.0
 	// Scope is the record's tenant:flow, or zero if it was malformed. The rules map it
 	// to a ledger scope.
 	Scope         Scope
@@ -59,6 +60,7 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 	r := headerReader{headers: rec.Headers}
 	o := Output{
 		Origin:        r.address(HeaderOrigin),
+		TopicID:       ledger.TopicID(r.uuid(HeaderTopicID, false)),
 		Reason:        r.reason(),
 		PayloadSHA256: r.hash(HeaderSHA256),
 		SourceService: SourceService(rec.Headers),
@@ -78,6 +80,12 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 		return Output{}, r.err
 	}
 	return o, nil
+}
+
+// MayBeFrom reports whether the output names this raw topic and no other topic ID.
+// Without a TopicID, only Epoch can rule out another topic of the same name.
+func (o *Output) MayBeFrom(name string, id ledger.TopicID) bool {
+	return o.Origin.In(name, id) && (o.TopicID == id || o.TopicID == ledger.TopicID{})
 }
 
 // Epoch finds the raw record's leader epoch, which has no header, by searching
@@ -133,14 +141,16 @@ func (r *headerReader) readJudged(o *Output) {
 
 // id parses dedup-id. Every record in clean has one, including those sent there by
 // observe mode.
-func (r *headerReader) id(must bool) uuid.UUID {
-	text := r.last(HeaderID)
+func (r *headerReader) id(must bool) uuid.UUID { return r.uuid(HeaderID, must) }
+
+func (r *headerReader) uuid(name string, must bool) uuid.UUID {
+	text := r.last(name)
 	if text == "" && !must {
 		return uuid.Nil
 	}
 	id, ok := parseUUID(text)
 	if !ok {
-		r.fail(HeaderID, "a UUID")
+		r.fail(name, "a UUID")
 	}
 	return id
 }

@@ -28,6 +28,9 @@ func TestReadOutputIsTheInverse(t *testing.T) {
 			Scope: topics.Scope{Tenant: "acme", Flow: "as2"}, Key: f.Key, Reason: "hash.edi", PayloadSHA256: f.PayloadSHA256,
 			FirstSeenAt: at.UTC(), ExpiresAt: at.UTC().Add(60 * 24 * time.Hour), SourceService: "as2-gw-1", Bytes: 7,
 		}
+		if v != ledger.New {
+			want.TopicID = topicID
+		}
 		switch v {
 		case ledger.New:
 			want.ID = f.Origin.ID()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
@@ -145,11 +146,12 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	if len(own)+len(first) > room {
 		own = f.Origin.Topic.String()
 	}
-	w := newHeaderWriter(in, f, 16, widest(in))
+	w := newHeaderWriter(in, f, 17, widest(in))
 	w.text(HeaderKey, f.Key)
 	w.text(HeaderScope, f.Scope)
 	w.text(HeaderStatus, f.Verdict.String())
 	w.address(HeaderOrigin, own, f.Origin)
+	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.window(&f.Entry)
 	if first != "" { // an API registration has no record address
 		w.address(HeaderFirstOrigin, first, f.Entry.Origin)
@@ -215,11 +217,12 @@ func (b *Builder) dead(f *Decision) target {
 }
 
 func (b *Builder) deadHeaders(in *kgo.Record, f *Decision) headerWriter {
-	w := newHeaderWriter(in, f, 8, widest(in))
+	w := newHeaderWriter(in, f, 9, widest(in))
 	w.optional(HeaderKey, f.Key)
 	w.optional(HeaderScope, f.Scope)
 	w.text(HeaderStatus, ledger.Invalid.String())
 	w.address(HeaderOrigin, in.Topic, f.Origin)
+	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.text(HeaderReason, f.Reason)
 	return w

@@ -37,6 +37,7 @@ var wireTable = map[string][]string{
 		"dedup-scope=acme:as2",
 		"dedup-status=DRIFT",
 		"dedup-origin=raw-ingest.as2/3/8790",
+		"dedup-topic-id=0f5b0a3e-6c0e-5d0f-9b1a-2f6d7c8e9a10",
 		"dedup-first-seen-at=2026-11-27T09:30:02.114007Z",
 		"dedup-expires-at=2027-01-26T09:30:02.114007Z",
 		"dedup-first-origin=raw-ingest.as2/3/7741",
@@ -51,12 +52,14 @@ var wireTable = map[string][]string{
 		"dedup-scope=acme:as2",
 		"dedup-status=INVALID",
 		"dedup-origin=raw-ingest.as2/3/8790",
+		"dedup-topic-id=0f5b0a3e-6c0e-5d0f-9b1a-2f6d7c8e9a10",
 		"dedup-payload-sha256=" + emptySHA256,
 		"dedup-reason=output.rejected",
 	},
 	"reference": {
 		"dedup-status=INVALID",
 		"dedup-origin=raw-ingest.as2/3/8790",
+		"dedup-topic-id=0f5b0a3e-6c0e-5d0f-9b1a-2f6d7c8e9a10",
 		"dedup-payload-sha256=" + emptySHA256,
 		"dedup-reason=record.too_large",
 		"dedup-payload=reference",
@@ -134,7 +137,7 @@ func TestHeadersAreTheTable(t *testing.T) {
 
 	seen := lines(b.Output(rawRecord(), facts(ledger.Seen, "")).Headers)
 	require.Contains(t, seen, "dedup-status=SEEN")
-	require.Len(t, seen, 11, "no reason")
+	require.Len(t, seen, 12, "no reason")
 }
 
 func TestOutputKeepsTheRecord(t *testing.T) {
@@ -277,7 +280,7 @@ func TestReference(t *testing.T) {
 	full = b.DeadLetter(in, facts(ledger.Invalid, topics.CodeOutputRejected))
 	ref = b.Reference(in, facts(ledger.Invalid, topics.CodeOutputRejected), now)
 	require.Nil(t, ref.Key)
-	require.Len(t, ref.Headers, 8, "ours alone")
+	require.Len(t, ref.Headers, 9, "ours alone")
 	require.Equal(t, full.Partition, ref.Partition)
 }
 
