@@ -39,6 +39,7 @@ type Change struct {
 	Group     string       // the new owner, or ""
 	Retire    bool
 	Gap       *Gap
+	Gaps      []Gap // recorded in addition to Gap
 }
 
 // Orphan is a live row whose record lies in a gap, with its known duplicates.

@@ -10,9 +10,13 @@ import (
 	"dedupledger/ledger"
 )
 
+// pg_restore builds indexes after loading the data. Until then there is no ID, so an
+// idle filter does not recover into half-loaded tables.
+const serverSQL = `select dedup_server_1() where to_regclass('dedup_position_known') is not null`
+
 // Server returns an ID that changes on restart, failover or restore.
 func (l *Ledger) Server(ctx context.Context) (server string, err error) {
-	if err := l.pool.QueryRow(ctx, "select dedup_server_1()").Scan(&server); err != nil {
+	if err := l.pool.QueryRow(ctx, serverSQL).Scan(&server); err != nil {
 		return "", classify("reading the PostgreSQL server ID", err)
 	}
 	return server, nil

@@ -56,13 +56,16 @@ const openSQL = `
 insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
                             d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by)
 values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), '')
-on conflict do nothing`
+on conflict (topic_id, partition) do nothing`
 
 // OpenPosition creates a partition's row with both offsets at start, not yet marked in
 // sync. created is false if the row exists; Claim then reveals its owner.
 func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (created bool, err error) {
 	outputs, err := outputsText(out)
 	if err != nil {
+		return false, err
+	}
+	if err := l.checkID(ctx); err != nil {
 		return false, err
 	}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
@@ -76,6 +79,18 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 		return false, l.failed(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), err)
 	}
 	return created, nil
+}
+
+// checkID fails if the database was replaced by another ledger since Open.
+func (l *Ledger) checkID(ctx context.Context) error {
+	var id uuid.UUID
+	if err := l.pool.QueryRow(ctx, "select ledger_id from dedup_meta").Scan(&id); err != nil {
+		return l.failed(ctx, "reading the ledger's id", err)
+	}
+	if id != l.id {
+		return fmt.Errorf("%w: the database now holds ledger %s instead of %s", ledger.ErrSchema, id, l.id)
+	}
+	return nil
 }
 
 // One statement per row, so a fenced partition blocks no other. The committed offset never

@@ -120,14 +120,17 @@ func change(ctx context.Context, tx pgx.Tx, c *ledger.Change) error {
 		return fmt.Errorf("changing the position of %s: %w", c.Partition, err)
 	case tag.RowsAffected() != 1:
 		return fmt.Errorf("changing the position of %s: %w", c.Partition, ledger.ErrFenced)
-	case c.Gap == nil:
-		return nil
 	}
-	g := c.Gap
-	_, err = tx.Exec(ctx, repairGapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition,
-		g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note))
-	if err != nil {
-		return fmt.Errorf("recording the gap of %s: %w", c.Partition, err)
+	gaps := c.Gaps
+	if c.Gap != nil {
+		gaps = append([]ledger.Gap{*c.Gap}, gaps...)
+	}
+	for _, g := range gaps {
+		_, err = tx.Exec(ctx, repairGapSQL, uuid.UUID(g.Partition.Topic), g.Partition.Partition,
+			g.From.Epoch, g.From.Offset, g.To.Epoch, g.To.Offset, string(g.Kind), query.OrNull(g.Note))
+		if err != nil {
+			return fmt.Errorf("recording the gap of %s: %w", c.Partition, err)
+		}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -57,6 +58,7 @@ type Hot struct {
 	timeout time.Duration
 	circuit *circuit
 	now     func() time.Time
+	noMGet  atomic.Bool // the server has refused MGET
 
 	// Used by durability: fast.
 	reserve, take, ack *redis.Script

@@ -61,6 +61,9 @@ func TestRealCluster(t *testing.T) {
 	for i := range facts {
 		require.Equal(t, stored(facts[i]), got[i])
 	}
+	found, err := h.Lookup(t.Context(), keysOf(facts...))
+	require.NoError(t, err)
+	require.Len(t, found, len(facts))
 	onA, onB := a.DBSize(t.Context()).Val(), b.DBSize(t.Context()).Val()
 	require.Positive(t, onA)
 	require.Positive(t, onB)

@@ -1,0 +1,93 @@
+-- +goose Up
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Returns an ID that changes on restart, failover or restore: the timeline, the
+-- server's start time and the file of dedup_position, which is replaced when a dump
+-- is restored. While the ID stays the same, no commit has been lost.
+create or replace function dedup_server_1() returns text
+language sql volatile
+set search_path = pg_catalog, public, pg_temp
+as $$
+    select substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8) || '/' || extract(epoch from pg_postmaster_start_time())::text
+        || '/' || pg_relation_filepath('dedup_position')
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Returns the indexes of the ledger scopes that must not get an API verdict now,
+-- because PostgreSQL may lack records that Kafka has committed. Null or empty: none.
+--
+--   p_scopes  ledger scopes
+--   p_entry   per scope: 'both', 'auto', or null to skip the scope. With 'auto' a
+--             scope without a recorded ingress counts as fed by Kafka, because a
+--             restore may have lost that record too.
+--
+-- A position is in sync while its known_by equals dedup_server_1(). A restore
+-- changes that ID, so requests are refused before any filter has noticed, and until
+-- the filter has recovered the missing rows and stored the new ID. Retired and
+-- recreated topics are ignored: nobody recovers them.
+--
+-- Each query takes its own snapshot, so a registration that follows sees at least
+-- what this check saw.
+create or replace function dedup_behind_1(p_scopes text[], p_entry text[]) returns integer[]
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+    -- dedup_server_1, inlined: the call would double the cost.
+    v_server constant text := substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8) || '/' || extract(epoch from pg_postmaster_start_time())::text
+        || '/' || pg_relation_filepath('dedup_position');
+begin
+    if not exists (select from dedup_position p where p.known_by < v_server)
+       and not exists (select from dedup_position p where p.known_by > v_server) then
+        return null;
+    end if;
+    if not exists (
+        select from dedup_position p
+        where (p.known_by < v_server or p.known_by > v_server) and p.retired_at is null
+          and not exists (select from dedup_position q
+                          where q.topic = p.topic and q.partition = p.partition and q.topic_id <> p.topic_id and q.updated_at > p.updated_at)) then
+        return null;
+    end if;
+    return array(
+        select x.i from (select generate_subscripts(p_scopes, 1) i, unnest(p_scopes) scope, unnest(p_entry) entry) x
+        left join dedup_scope s on s.scope = x.scope
+        where x.entry = 'both' or x.entry = 'auto' and s.gate is null order by 1);
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Returns 2, the API's ingress number, or raises DL004 if dedup_behind_1(p_scopes,
+-- p_entry) reports a scope. Used as an argument of a registration, it runs that
+-- check first and in the same statement.
+create or replace function dedup_caller_1(p_scopes text[], p_entry text[]) returns smallint
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+as $$
+declare
+    v_server constant text := substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8) || '/' || extract(epoch from pg_postmaster_start_time())::text
+        || '/' || pg_relation_filepath('dedup_position');
+begin
+    if not exists (select from dedup_position p where p.known_by < v_server or p.known_by > v_server) then
+        return 2; -- as a rule
+    end if;
+    if cardinality(dedup_behind_1(p_scopes, p_entry)) > 0 then
+        raise exception 'Kafka may have committed what is not learned yet' using errcode = 'DL004';
+    end if;
+    return 2;
+end
+$$;
+-- +goose StatementEnd
+
+-- Positions that were in sync stay so.
+-- plan: locks dedup_position ROW EXCLUSIVE
+-- plan: scans dedup_position
+update dedup_position set known_by = dedup_server_1()
+where known_by || '/' || pg_relation_filepath('dedup_position') = dedup_server_1();
