@@ -26,6 +26,7 @@ func TestRawTopicMadeAgain(t *testing.T) {
 	old := b.books()
 	was := b.outputIDs(t)
 
+	b.awaitDrained(t)
 	b.deleteTopic(t, b.raw[0])
 	b.ensureTopics(t)
 	admin := b.admin

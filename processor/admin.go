@@ -85,6 +85,7 @@ func judgeOffset(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch i
 		return groupOffset{}
 	}
 	g := groupOffset{found: true, at: ledger.Position{Epoch: epoch, Offset: offset}, marked: topics.Marked(metadata)}
+	g.other = topics.OfOtherLedger(ledgerID, metadata)
 	g.seq, g.ours = topics.Exact(ledgerID, topic, offset, epoch, metadata)
 	return g
 }

@@ -21,6 +21,8 @@ const (
 	blockedDeadLetter  = "dead_letter"  // dead-letter rejects a record even without its value
 	blockedACLs        = "rights"       // a topic ACL is missing
 	blockedUnreadable  = "unreadable"   // a record of the raw topic cannot be fetched
+	blockedOtherLedger = "other_ledger" // the group's offsets belong to another database
+	blockedPredecessor = "predecessor"  // a replaced topic has records of unknown outcome
 )
 
 // waitsHanging is the reason code of a pending partition that waits for an overdue
@@ -80,8 +82,28 @@ func (s *session) resolveStarts(ctx context.Context) error {
 	if ready = s.withoutOpenTxn(ready, offsets, open); len(ready) == 0 {
 		return nil
 	}
+	return s.startAll(ctx, ready, offsets, b, ends)
+}
+
+// startAll fences and starts the partitions that need no operator.
+func (s *session) startAll(ctx context.Context, ready []*part, offsets map[*part]groupOffset, b bounds, ends outputBounds) error {
+	all, err := s.listPositions(ctx)
+	if err != nil {
+		return err
+	}
+	if ready, err = s.guardStarts(ctx, ready, all); err != nil {
+		return err
+	}
+	if len(ready) == 0 {
+		s.ledgerAnswered()
+		return nil
+	}
 	ready, failed := s.fence(ctx, ready, offsets)
 	for _, p := range ready {
+		if s.awaitsRecovery(p, all, time.Now()) && !mustRecover(offsets[p], p) {
+			p.retry(recoveryRecheck)
+			continue
+		}
 		if err := s.startPartition(ctx, p, offsets[p], b, ends.of(p)); err != nil {
 			s.seekStarted(ready)
 			return err
@@ -202,6 +224,10 @@ func (t storedEnds) all(outs ledger.Outputs) bool {
 // chunk in PostgreSQL can be detected.
 func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g groupOffset, b bounds, outs ledger.Outputs) error {
 	st := decideStart(g, nil)
+	if st.kind == openRefused {
+		s.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(p.topic))
+		return nil
+	}
 	logStart, _, err := b.of(p)
 	if err != nil {
 		s.later(p, err)

@@ -55,6 +55,7 @@ type session struct {
 	raised   time.Time       // when the outputs' ends were last read
 
 	inSyncRetry time.Time // earliest retry of markInSync
+	stalls      stalls
 }
 
 // run loops until stop ends or an error requires a new session. work outlives stop
@@ -257,10 +258,13 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	ctx, cancel := s.kafka.during(work)
 	defer cancel()
 	began := time.Now()
-	if err := s.register(ctx, b); err != nil {
+	if err := s.registerChecked(ctx, b); err != nil {
 		s.resync("a batch was not registered")
 		if errors.Is(err, context.Canceled) {
 			return nil // revoked meanwhile: its new owner reads it
+		}
+		if errors.Is(err, errAwaitsRecovery) {
+			return nil
 		}
 		s.afterFailure(stop, "registering a batch", err)
 		return fatalOnly(err)

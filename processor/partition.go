@@ -73,6 +73,8 @@ type part struct {
 
 	logEnd int64 // last stable offset, as last fetched
 
+	awaits []ledger.Origin // lost records of other partitions that the next batch repeats
+
 	stopRecovery func() // cancels the running recovery, or nil
 }
 

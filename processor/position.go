@@ -10,6 +10,7 @@ type groupOffset struct {
 	seq    int64           // of the marker, if any
 	marked bool            // has a dd1 marker of any ledger
 	ours   bool            // the marker matches this ledger, topic ID and offset
+	other  bool            // the marker names another ledger
 }
 
 // startKind is an outcome of the start rule (ARCHITECTURE §4).
@@ -22,6 +23,7 @@ const (
 	openAt                            // no row: create it at the group offset
 	openAtStart                       // no row: create it at the log start
 	openRecover                       // no row, but our offset: create it at the log start and recover up to at
+	openRefused                       // no row, and another ledger's offset: wait for the operator
 )
 
 // start is the result of the start rule. from is the row's committed offset, and
@@ -54,9 +56,11 @@ func decideOpen(g groupOffset) start {
 	switch {
 	case g.ours:
 		return start{kind: openRecover, at: g.at, seq: g.seq}
+	case g.other:
+		return start{kind: openRefused}
 	case g.found && !g.marked:
 		return start{kind: openAt, at: g.at}
-	default: // no offset, or one from another ledger or a deleted topic
+	default: // no offset, or one that was moved or belongs to another topic
 		return start{kind: openAtStart}
 	}
 }

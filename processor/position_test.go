@@ -39,7 +39,8 @@ func TestDecideStart(t *testing.T) {
 		{"deleted", groupOffset{}, row(4, at(0, 12), at(0, 5)), start{kind: startVerify, from: at(0, 5)}},
 		{"no row, ours", ours(at(0, 9), 4), nil, start{kind: openRecover, at: at(0, 9), seq: 4}},
 		{"no row, plain offset", foreign, nil, start{kind: openAt, at: at(-1, 3)}},
-		{"no row, marker of another ledger", groupOffset{found: true, marked: true, at: at(0, 9)}, nil, start{kind: openAtStart}},
+		{"no row, marker of another ledger", groupOffset{found: true, marked: true, other: true, at: at(0, 9)}, nil, start{kind: openRefused}},
+		{"no row, marker of another topic", groupOffset{found: true, marked: true, at: at(0, 9)}, nil, start{kind: openAtStart}},
 		{"nothing at all", groupOffset{}, nil, start{kind: openAtStart}},
 	}
 	for _, c := range cases {

@@ -51,6 +51,7 @@ type recoveredOutput struct {
 	recovered ledger.RecoveredOutput
 	origin    ledger.Position
 	at        int64 // its own offset in the output partition
+	legacy    bool  // it has neither a topic ID nor a dedup-id
 }
 
 // recovery restores one partition's ledger rows from its outputs while the session
@@ -73,7 +74,8 @@ type recovery struct {
 	count   int64
 
 	raw      *rawRecords // nil until checkGap needs it
-	logStart int64       // of the raw partition
+	legacy   legacyCheck
+	logStart int64 // of the raw partition
 	logEnd   int64
 	taken    bool // an operator has accepted the loss of deleted outputs
 }
@@ -158,16 +160,17 @@ func (w *recovery) read(ctx context.Context) (ledger.Outputs, error) {
 		return nil, err
 	}
 	w.at("epochs asked")
-	r, err := w.s.proc.openReader(ctx, w.s.kafka.adm, w.l.outs, w.partitions, w.keep)
+	keep := func(rec *kgo.Record) (recoveredOutput, bool) { return w.keep(ctx, rec) }
+	r, err := w.s.proc.openReader(ctx, w.s.kafka.adm, w.l.outs, w.partitions, keep)
 	if err != nil {
 		return nil, err
 	}
 	defer r.close()
-	defer func() { w.raw.close() }()
+	defer func() { w.raw.close(); w.legacy.raw.close() }()
 	said := time.Now()
 	for {
 		t, ok, err := r.next(ctx)
-		if err != nil {
+		if err = errors.Join(err, w.legacy.err); err != nil {
 			return nil, err
 		}
 		if !ok {
@@ -208,6 +211,9 @@ func (w *recovery) take(ctx context.Context, t recoveredOutput, r *outputReader)
 		w.s.log.Error("a record has two committed outputs, or outputs are out of order", "topic", w.p.topic,
 			"partition", w.p.partition, "offset", t.origin.Offset, "after", w.last.Offset)
 		return nil
+	}
+	if skips, err := w.skipsRecords(ctx, &t); skips || err != nil {
+		return err
 	}
 	if err := w.checkGap(ctx, w.last, t.origin); err != nil {
 		return err
@@ -269,9 +275,9 @@ func (w *recovery) finish(ctx context.Context, r *outputReader) (ledger.Outputs,
 }
 
 // keep parses an output and reports whether it belongs to the recovery range.
-func (w *recovery) keep(rec *kgo.Record) (recoveredOutput, bool) {
+func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, bool) {
 	o, err := topics.ReadOutput(rec)
-	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != w.p.partition || !o.Origin.In(w.p.topic, w.p.id.Topic) {
+	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != w.p.partition || !o.MayBeFrom(w.p.topic, w.p.id.Topic) {
 		return recoveredOutput{}, false
 	}
 	epoch := w.epochs.at(o.Origin.Offset)
@@ -288,8 +294,12 @@ func (w *recovery) keep(rec *kgo.Record) (recoveredOutput, bool) {
 	if at.Less(w.l.from) || !w.l.verify && !at.Less(w.l.to) {
 		return recoveredOutput{}, false
 	}
+	legacy := o.ID == uuid.Nil && o.TopicID != w.p.id.Topic
+	if legacy && !w.ownsLegacy(ctx, rec, &o) {
+		return recoveredOutput{}, false
+	}
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
-	return recoveredOutput{origin: at, recovered: w.recordOf(&o, at)}, true
+	return recoveredOutput{origin: at, legacy: legacy, recovered: w.recordOf(&o, at)}, true
 }
 
 func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.RecoveredOutput {

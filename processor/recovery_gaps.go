@@ -19,6 +19,7 @@ type rawRecords struct {
 	ends           int64 // log end offset, which truncation may have lowered
 	next           int64 // next offset to be seen
 	ahead          []int64
+	each           func(*kgo.Record) // if set, is called for every record read
 }
 
 func (p *Processor) openRaw(w topicPartition, logStart, logEnd, from int64) (*rawRecords, error) {
@@ -78,6 +79,9 @@ func (r *rawRecords) fill(ctx context.Context) error {
 		r.next = rec.Offset + 1
 		if !rec.Attrs.IsControl() {
 			r.ahead = append(r.ahead, rec.Offset)
+			if r.each != nil {
+				r.each(rec)
+			}
 		}
 	})
 	return nil
@@ -96,16 +100,9 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 	if to.Offset <= from.Offset || !from.Less(to) || w.taken {
 		return nil
 	}
-	if w.raw == nil {
-		raw, err := w.s.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, from.Offset)
-		if err != nil {
-			return err
-		}
-		w.raw = raw
-	}
-	there, err := w.raw.in(ctx, from.Offset, to.Offset)
+	there, err := w.hasRecords(ctx, from.Offset, to.Offset)
 	if err != nil {
-		return fmt.Errorf("looking for records without an output: %w", err)
+		return err
 	}
 	if there {
 		w.gaps = append(w.gaps, ledger.Range{From: from, To: to})
@@ -114,4 +111,16 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 			"from_offset", from.Offset, "to_offset", to.Offset)
 	}
 	return nil
+}
+
+func (w *recovery) hasRecords(ctx context.Context, from, to int64) (there bool, err error) {
+	if w.raw == nil {
+		if w.raw, err = w.s.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, from); err != nil {
+			return false, err
+		}
+	}
+	if there, err = w.raw.in(ctx, from, to); err != nil {
+		return false, fmt.Errorf("looking for records without an output: %w", err)
+	}
+	return there, nil
 }

@@ -136,7 +136,7 @@ func (r *outputReader) next(ctx context.Context) (recoveredOutput, bool, error) 
 				starved = starved || !st.done()
 				continue
 			}
-			if low == nil || st.waiting[0].origin.Less(low.waiting[0].origin) {
+			if low == nil || st.waiting[0].before(&low.waiting[0]) {
 				low = st
 			}
 		}

@@ -35,13 +35,15 @@ type PartitionState struct {
 	From   ledger.Position // where recovery begins, or zero
 	At     ledger.Position // where consuming starts; a lower bound with Learns; may be zero without a row
 	Gone   string          // describes deleted outputs that recovery needs, or ""
+	// OtherLedger is true if there is no row and the offset belongs to another ledger.
+	OtherLedger bool
 }
 
 // State applies the start rule. It has no side effects.
 func (p *Snapshot) State() PartitionState {
 	g := judgeOffset(p.Ledger, p.Partition.Topic, p.Offset, p.Epoch, p.Metadata)
 	st := decideStart(g, p.Row)
-	s := PartitionState{Found: g.found, Ours: g.ours, From: st.from, At: st.at}
+	s := PartitionState{Found: g.found, Ours: g.ours, From: st.from, At: st.at, OtherLedger: st.kind == openRefused}
 	outs := ledger.Outputs{}
 	switch st.kind {
 	case startRecover, startVerify:

@@ -2,7 +2,10 @@ package doctor
 
 import (
 	"fmt"
+	"slices"
 	"time"
+
+	"dedupledger/topics"
 )
 
 const areaPositions = "positions"
@@ -42,7 +45,11 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		if s.Open > 0 {
 			text += fmt.Sprintf(", %d with records that were decided and perhaps never committed", s.Open)
 		}
-		fs.add(Warn, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
+		level := Warn
+		if s.Open > 0 && slices.ContainsFunc(p.Partitions, func(part Partition) bool { return topics.Succeeds(part.Topic, s.Topic) }) {
+			level, text = Fail, text+"; its successor is blocked until it is retired"
+		}
+		fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
 	}
 	for _, t := range p.Open {
 		if age := now.Sub(time.UnixMilli(t.Since)); age > transactionTimeout+time.Minute {
@@ -106,6 +113,9 @@ func (p *Positions) judgeBlocked(fs *Findings, part *Partition, running bool) {
 		held(Fail, fmt.Sprintf("set kafka.group to %s, or, once its processes are stopped: dedup topics adopt %s --reason ...", row.Group, part.Topic),
 			"filtered by group %q, not %q", row.Group, p.Group)
 	case part.Open: // no offset to judge by yet
+	case part.Stand.OtherLedger:
+		held(Fail, fmt.Sprintf("correct postgres.url, restore a backup, or stop the filters and run: dedup topics adopt %s --reason ...", part.Topic),
+			"the group's offset was committed with another ledger")
 	case part.Stand.Gone != "":
 		held(Fail, part.repairs("outputs_gone"), "%s, and %s: whether %s have outputs is unknown", part.lost(), part.Stand.Gone, part.unknown())
 	case part.Reported.Reason != "" && running:

@@ -1,0 +1,134 @@
+package processor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// errAwaitsRecovery means that a batch must be fetched again after another
+// partition's recovery.
+var errAwaitsRecovery = errors.New("waiting for the recovery of another partition")
+
+// cacheHit is a cache entry for an item's key whose origin is in another partition.
+// The fencing check already proves that the item's own partition lacks nothing.
+type cacheHit struct {
+	item    *item
+	origin  ledger.Origin
+	expires time.Time
+}
+
+// agrees reports whether the registration is consistent with the cache entry.
+func (h cacheHit) agrees() bool {
+	res := h.item.res
+	return res.Entry.Origin == h.origin || res.Orphan || h.item.verdict == ledger.Invalid || !h.expires.After(res.Entry.FirstSeenAt)
+}
+
+// registerChecked registers a batch and compares the result with the cache, which
+// may know rows that PostgreSQL lost (ARCHITECTURE §9).
+func (s *session) registerChecked(ctx context.Context, b *batch) error {
+	lookup := s.startLookup(ctx, b)
+	defer lookup()
+	// A record with aliases stays NEW while it owns any of its keys, so registering it
+	// again would correct nothing. Check before it takes a key.
+	if slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 }) {
+		if _, err := s.verifyOrigins(ctx, lookup()); err != nil {
+			return err
+		}
+		return s.register(ctx, b)
+	}
+	if err := s.register(ctx, b); err != nil {
+		return err
+	}
+	conflicts := slices.DeleteFunc(lookup(), cacheHit.agrees)
+	if len(conflicts) == 0 {
+		return nil
+	}
+	lost, err := s.verifyOrigins(ctx, conflicts)
+	if err != nil {
+		return err
+	}
+	for _, it := range lost {
+		it.res.Inserted = it.verdict == ledger.New // count the mismatch, although this is a redelivery
+	}
+	return s.registerAgain(ctx, b)
+}
+
+// registerAgain repeats a registration, because a recovery may have finished between
+// the first one and the check of the positions.
+func (s *session) registerAgain(ctx context.Context, b *batch) error {
+	first := slices.Clone(b.results)
+	if err := s.register(ctx, b); err != nil {
+		return err
+	}
+	for i := range b.results {
+		if b.results[i].Entry.Origin == first[i].Entry.Origin && b.results[i].Refused == first[i].Refused {
+			b.results[i] = first[i] // only the first result says whether the row was inserted
+		}
+	}
+	return nil
+}
+
+// startLookup reads the batch's keys from the cache in the background. The returned
+// function waits for the hits. A failed lookup has none.
+func (s *session) startLookup(ctx context.Context, b *batch) func() []cacheHit {
+	cache, ok := s.cfg.Ledger.Memory.(ledger.CacheLookup)
+	if !ok {
+		return func() []cacheHit { return nil }
+	}
+	keys, owners := make([]ledger.Key, 0, len(b.keys)), make([]*item, 0, len(b.keys))
+	for i := range b.items {
+		for _, key := range b.items[i].reg.Keys {
+			keys, owners = append(keys, key), append(owners, &b.items[i])
+		}
+	}
+	done := make(chan []ledger.CachedOrigin, 1)
+	go func() {
+		found, err := cache.Lookup(ctx, keys)
+		if err != nil {
+			s.log.Debug("a batch was not compared with the cache", "error", err)
+		}
+		done <- found
+	}()
+	return sync.OnceValue(func() (hits []cacheHit) {
+		for _, c := range <-done {
+			// API registrations and imports have no outputs to recover from.
+			if it := owners[c.Index]; c.Origin.Gate == ledger.IngressKafka && partitionOfOrigin(c.Origin) != it.part.id {
+				hits = append(hits, cacheHit{it, c.Origin, c.ExpiresAt})
+			}
+		}
+		return hits
+	})
+}
+
+// verifyOrigins checks that PostgreSQL has decided the origins of the hits. If not, it
+// makes the items' partitions wait and returns errAwaitsRecovery. lost lists the
+// items whose wait has timed out.
+func (s *session) verifyOrigins(ctx context.Context, hits []cacheHit) (lost []*item, err error) {
+	if len(hits) == 0 {
+		return nil, nil
+	}
+	all, err := s.listPositions(ctx)
+	if all == nil {
+		return nil, err
+	}
+	now := time.Now()
+	for _, h := range hits {
+		switch p := h.item.part; {
+		case !all.lack(h.origin):
+		case s.stalls.timedOut(all, h.origin, now):
+			lost = append(lost, h.item)
+		default:
+			if len(p.awaits) == 0 {
+				s.log.Warn("Redis knows records that PostgreSQL has lost; waiting for their recovery", "topic", p.topic, "partition", p.partition,
+					"lost_topic", s.proc.names.of(h.origin.Topic), "lost_partition", h.origin.Partition)
+			}
+			p.awaits, err = append(p.awaits, h.origin), errAwaitsRecovery
+		}
+	}
+	return lost, err
+}
