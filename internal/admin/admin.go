@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 
 	"github.com/google/uuid"
@@ -30,7 +31,8 @@ type Stores struct {
 	Client *kgo.Client
 	Kafka  []kgo.Opt // of clients that read outputs
 	Router *topics.Router
-	Group  string // kafka.group
+	Group  string       // kafka.group
+	Log    *slog.Logger // receives progress lines; may be nil
 }
 
 // Order holds the options common to all commands.
@@ -94,6 +96,7 @@ type plan struct {
 	place   string
 	acts    []Act
 	changes []ledger.Change
+	offsets kadm.Offsets // group offsets to commit after the audit event is stored
 	detail  map[string]any
 	note    string
 }
@@ -117,7 +120,7 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 		if err != nil {
 			return nil, err
 		}
-		r := &Report{DryRun: o.DryRun, Done: len(p.changes) > 0, Acts: p.acts, Note: p.note}
+		r := &Report{DryRun: o.DryRun, Done: len(p.changes)+len(p.offsets) > 0, Acts: p.acts, Note: p.note}
 		if o.DryRun || !r.Done {
 			return r, nil
 		}
@@ -130,7 +133,7 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 		case err != nil:
 			return nil, fmt.Errorf("%s: %w", p.place, err)
 		}
-		return r, nil
+		return r, s.commitOffsets(ctx, p)
 	}
 }
 
@@ -151,6 +154,10 @@ func (s *Stores) orphans(ctx context.Context, state ledger.PartitionState, gap l
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", partitionName(state), err)
 	}
+	return s.describeOrphans(ctx, state, rows)
+}
+
+func (s *Stores) describeOrphans(ctx context.Context, state ledger.PartitionState, rows []ledger.Orphan) ([]Orphan, error) {
 	names, err := s.topicNames(ctx)
 	if err != nil {
 		return nil, err

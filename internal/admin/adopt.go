@@ -7,9 +7,12 @@ import (
 	"dedupledger/ledger"
 )
 
+const groupHasMembers = "group %q has %d members: stop every filter of that group (a killed one stays a member until kafka.session_timeout), then try again"
+
 // Adopt assigns a raw topic's partitions to the configured group. The previous group must
 // be empty. If the filter wrote that group's offset, the ledger's committed offset
-// advances to it, which shortens the new group's recovery.
+// advances to it, which shortens the new group's recovery. It also takes over offsets
+// that the configured group committed with another ledger.
 func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, error) {
 	return s.apply(ctx, "adopt", o, func(ctx context.Context) (*plan, error) {
 		id, err := s.topicID(ctx, topic)
@@ -39,13 +42,19 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 			}
 			p.changes = append(p.changes, c)
 		}
+		p.detail = map[string]any{"from": from, "to": s.Group}
+		if len(p.changes) == 0 {
+			if err := s.adoptOffsets(ctx, p, topic, id, all); err != nil {
+				return nil, err
+			}
+		}
 		switch {
+		case len(p.acts) > 0:
 		case rows == 0:
 			return nil, fmt.Errorf("%s has no positions, so there is nothing to adopt: start the filter", topic)
-		case len(p.changes) == 0:
+		default:
 			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions are filtered by group %q", rows, s.Group)}}
 		}
-		p.detail = map[string]any{"from": from, "to": s.Group}
 		return p, nil
 	})
 }
@@ -57,7 +66,7 @@ func (s *Stores) adopt(ctx context.Context, p *plan, state ledger.PartitionState
 		return c, err
 	}
 	if n > 0 {
-		return c, refuse(state, "group %q has %d members: stop every filter of that group (a killed one stays a member until kafka.session_timeout), then try again", state.Group, n)
+		return c, refuse(state, groupHasMembers, state.Group, n)
 	}
 	g, err := s.offset(ctx, state.Group, state)
 	switch {

@@ -17,9 +17,8 @@ import (
 // outputScan summarizes a raw partition's outputs after the ledger's committed offset.
 type outputScan struct {
 	found   bool
-	highest int64           // offset of the last raw record that has an output
-	first   ledger.Position // after the last NEW (only NEW proves topic ID and epoch), or W
-	gone    string          // describes outputs deleted by retention
+	highest int64  // offset of the last raw record that has an output
+	gone    string // describes outputs deleted by retention
 }
 
 // readTimeout exceeds the default transaction timeout.
@@ -37,7 +36,7 @@ type outputPartition struct {
 // scanOutputs scans the outputs written after the committed offset, up to the current high
 // watermarks. It uses read_committed, so it waits for open transactions.
 func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (outputScan, error) {
-	t := outputScan{first: state.W}
+	var t outputScan
 	targets := map[outputPartition]int64{}
 	from := map[string]map[int32]kgo.Offset{}
 	for topic, ends := range state.Outputs {
@@ -69,10 +68,11 @@ func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (
 	if len(targets) == 0 {
 		return t, nil
 	}
-	return t, s.readTo(ctx, state, from, targets, &t)
+	err := s.readTo(ctx, from, targets, func(rec *kgo.Record) { t.add(state, rec) })
+	return t, err
 }
 
-func (s *Stores) readTo(ctx context.Context, state ledger.PartitionState, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, t *outputScan) error {
+func (s *Stores) readTo(ctx context.Context, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, each func(*kgo.Record)) error {
 	cl, err := kgo.NewClient(append(slices.Clone(s.Kafka),
 		kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
@@ -100,10 +100,11 @@ func (s *Stores) readTo(ctx context.Context, state ledger.PartitionState, from m
 				return
 			}
 			if rec.Offset < end && !rec.Attrs.IsControl() {
-				t.add(state, rec)
+				each(rec)
 			}
 			if rec.Offset >= end-1 {
 				delete(targets, w)
+				cl.PauseFetchPartitions(map[string][]int32{w.topic: {w.partition}})
 			}
 		})
 	}
@@ -113,14 +114,8 @@ func (s *Stores) readTo(ctx context.Context, state ledger.PartitionState, from m
 func (t *outputScan) add(state ledger.PartitionState, rec *kgo.Record) {
 	o, err := topics.ReadOutput(rec)
 	if err != nil || o.Released || o.ReplayID != "" || o.Origin.Partition != state.Partition.Partition ||
-		!o.Origin.In(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.W.Offset {
+		!o.MayBeFrom(state.Topic, state.Partition.Topic) || o.Origin.Offset < state.W.Offset {
 		return
 	}
 	t.found, t.highest = true, max(t.highest, o.Origin.Offset)
-	if o.Verdict != ledger.New {
-		return
-	}
-	if epoch, ok := o.Epoch(state.Partition.Topic, state.W.Epoch, state.D.Epoch); ok {
-		t.first = t.first.Max(ledger.Position{Epoch: epoch, Offset: o.Origin.Offset + 1})
-	}
 }

@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"dedupledger/ledger"
@@ -33,81 +32,93 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 		if err != nil {
 			return nil, fmt.Errorf("reading partition positions: %w", err)
 		}
-		p := &plan{place: topic + "@" + id.String(), detail: map[string]any{}}
-		rows, orphans := 0, []Orphan{}
-		for _, state := range all {
-			if state.Partition.Topic != id {
-				continue
-			}
-			if state.Topic != topic {
-				return nil, fmt.Errorf("topic id %s was %s, not %s", id, state.Topic, topic)
-			}
-			rows++
-			if state.Retired {
-				continue
-			}
-			if err := s.retire(ctx, p, state, assume, slices.Contains(slices.Collect(maps.Values(names)), topic)); err != nil {
-				return nil, err
-			}
-			orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
-		}
+		all = slices.DeleteFunc(all, func(state ledger.PartitionState) bool { return state.Partition.Topic != id })
 		switch {
-		case rows == 0:
+		case len(all) == 0:
 			return nil, fmt.Errorf("no position of topic id %s: the known IDs are in dedup_position.topic_id", id)
-		case len(p.changes) == 0:
-			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, id)}}
+		case all[0].Topic != topic:
+			return nil, fmt.Errorf("topic id %s was %s, not %s", id, all[0].Topic, topic)
 		}
-		p.detail = orphansDetail(orphans)
-		return p, nil
+		p := &plan{place: topic + "@" + id.String()}
+		rows := len(all)
+		if all = slices.DeleteFunc(all, func(state ledger.PartitionState) bool { return state.Retired }); len(all) == 0 {
+			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, id)}}
+			return p, nil
+		}
+		return p, s.retireAll(ctx, p, all, names, assume)
 	})
 }
 
-func (s *Stores) retire(ctx context.Context, p *plan, state ledger.PartitionState, assume Assumption, recreated bool) error {
-	c := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &state.D, Retire: true}
-	if state.W == state.D {
-		p.report(state, "retired: everything decided, up to %d, is committed", state.W.Offset)
-		p.changes = append(p.changes, c)
-		return nil
+func (s *Stores) retireAll(ctx context.Context, p *plan, states []ledger.PartitionState, existing map[ledger.TopicID]string, assume Assumption) (err error) {
+	outcomes := map[int32]*outcome{}
+	for _, state := range states {
+		c := &outcome{state: state, earlier: map[int32]bool{}}
+		c.clean, _ = s.Router.Clean(state.Topic) // "" if it is no longer routed
+		if state.W.Less(state.D) {
+			if c.rows, err = s.Ledger.Orphans(ctx, state.Partition, ledger.Range{From: state.W, To: state.D}); err != nil {
+				return fmt.Errorf("%s: %w", partitionName(state), err)
+			}
+		}
+		outcomes[state.Partition.Partition] = c
 	}
-	end, err := s.committedEnd(ctx, state, assume, recreated)
+	logs, err := s.outputLogsOf(ctx, outcomes, existing)
 	if err != nil {
 		return err
 	}
-	gap := ledger.Range{From: end, To: state.D}
-	if !gap.From.Less(gap.To) {
-		p.report(state, "retired: everything decided, up to %d, is committed", state.D.Offset)
-		p.changes = append(p.changes, c)
-		return nil
-	}
-	c.Gap = &ledger.Gap{Partition: state.Partition, Range: gap, Kind: ledger.GapRetired}
-	orphans, err := s.orphans(ctx, state, gap)
-	if err != nil {
+	if err := s.searchOutputs(ctx, logs, outcomes); err != nil {
 		return err
 	}
-	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", gap.Offsets(), gap.From.Offset)
-	p.acts[len(p.acts)-1].Orphans = orphans
-	p.changes = append(p.changes, c)
+	var orphans []Orphan
+	for _, state := range states {
+		if err := s.retire(ctx, p, outcomes[state.Partition.Partition], logs, assume); err != nil {
+			return err
+		}
+		orphans = append(orphans, p.acts[len(p.acts)-1].Orphans...)
+	}
+	p.detail = orphansDetail(orphans)
 	return nil
 }
 
-// committedEnd returns the position after the last committed record. The group's offset
-// was deleted with the topic, so it relies on the outputs or on assume. Only NEW outputs
-// identify their topic ID, so for a recreated topic the gap starts after the last NEW. The
-// extra offsets in that gap have no ledger rows.
-func (s *Stores) committedEnd(ctx context.Context, state ledger.PartitionState, assume Assumption, recreated bool) (ledger.Position, error) {
-	t, err := s.scanOutputs(ctx, state)
-	switch {
-	case err != nil:
-		return ledger.Position{}, err
-	case t.gone == "" && t.found && !recreated && state.W.Epoch == state.D.Epoch:
-		return t.first.Max(ledger.Position{Epoch: state.D.Epoch, Offset: min(t.highest+1, state.D.Offset)}), nil
-	case t.gone == "":
-		return t.first, nil
-	case assume == AssumeCommitted:
-		return state.D, nil
-	case assume == AssumeAborted:
-		return state.W, nil
+func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLogs, assume Assumption) (err error) {
+	if err := s.checkMirrorLag(ctx, c); err != nil {
+		return err
 	}
-	return ledger.Position{}, refuse(state, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
-		state.W.Offset, state.D.Offset-1, t.gone)
+	state, gaps := c.state, c.gaps()
+	switch doubt := c.doubt(logs); {
+	case doubt == "", assume == AssumeAborted:
+	case assume == AssumeCommitted:
+		gaps = nil
+	default:
+		return refuse(state, "cannot tell whether records %d..%d have outputs: %s: add --assume committed (their copies stay duplicates) or --assume aborted (their next copies are NEW)",
+			gaps[0].From.Offset, state.D.Offset-1, doubt)
+	}
+	change := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &state.D, Retire: true}
+	var rows []ledger.Orphan
+	var offsets int64
+	for _, gap := range gaps {
+		change.Gaps = append(change.Gaps, ledger.Gap{Partition: state.Partition, Range: gap, Kind: ledger.GapRetired})
+		rows, offsets = append(rows, c.rowsIn(gap)...), offsets+gap.Offsets()
+	}
+	p.changes = append(p.changes, change)
+	if len(gaps) == 0 {
+		p.report(state, "retired: everything decided, up to %d, is committed", state.D.Offset)
+		return nil
+	}
+	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", offsets, gaps[0].From.Offset)
+	p.acts[len(p.acts)-1].Orphans, err = s.describeOrphans(ctx, state, rows)
+	return err
+}
+
+// checkMirrorLag looks for committed messages after the last one in clean. Their
+// mirrored raw copies would be dropped as duplicates.
+func (s *Stores) checkMirrorLag(ctx context.Context, c *outcome) error {
+	if !c.reachesBack() || !c.cleanEnd.Less(c.state.W) {
+		return nil
+	}
+	rows, err := s.Ledger.Orphans(ctx, c.state.Partition, ledger.Range{From: c.cleanEnd, To: c.state.W})
+	if err != nil {
+		return fmt.Errorf("%s: %w", partitionName(c.state), err)
+	}
+	c.rows, c.lagging = append(rows, c.rows...), len(rows) > 0
+	return nil
 }

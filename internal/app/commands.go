@@ -73,7 +73,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 		c.Close()
 		return nil, nil, fmt.Errorf("making the Kafka client: %w", err)
 	}
-	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group}
+	stores = &admin.Stores{Ledger: c, Client: cl, Kafka: kafka, Router: router, Group: cfg.Kafka.Group, Log: log}
 	return stores, func() { cl.Close(); c.Close() }, nil
 }
 
