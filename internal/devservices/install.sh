@@ -36,7 +36,9 @@ need() { missing="$missing $1" formulae="$formulae $2"; } # DEBIAN HOMEBREW
 have_postgres || need postgresql postgresql
 have redis-server || need redis-server redis
 have java || need default-jre-headless openjdk
-[ -f "$folder/libs/kafka_2.13-$kafka.jar" ] || have mvn || need maven maven
+have_jars() { [ -f "$folder/$1/$2-$kafka.jar" ]; } # SUBFOLDER ARTIFACT
+{ have_jars libs kafka_2.13 && { [ -z "$tools" ] || have_jars mirror connect-mirror; }; } ||
+	have mvn || need maven maven
 if [ -n "$tools" ]; then
 	have pgbouncer || [ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
 	have node || need nodejs node
@@ -75,16 +77,15 @@ if [ -n "$missing" ]; then
 	fi
 fi
 
-if [ -f "$folder/libs/kafka_2.13-$kafka.jar" ]; then
-	exit 0
-fi
-
-# The folder gets its name when it is complete: an interrupted run leaves none.
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# slf4j-simple writes the broker's warnings to its log file; with slf4j-nop a
-# broker that cannot start would say nothing.
-cat >"$work/pom.xml" <<POM
+
+# The subfolder gets its name when it is complete: an interrupted run leaves none.
+fetch_jars() { # SUBFOLDER ARTIFACT
+	! have_jars "$1" "$2" || return 0
+	# slf4j-simple writes the broker's warnings to its log file; with slf4j-nop a
+	# broker that cannot start would say nothing.
+	cat >"$work/pom.xml" <<POM
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dedupledger</groupId>
@@ -92,15 +93,19 @@ cat >"$work/pom.xml" <<POM
   <version>1</version>
   <packaging>pom</packaging>
   <dependencies>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>$kafka</version></dependency>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>$2</artifactId><version>$kafka</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>
 </project>
 POM
-echo "install.sh: fetching Kafka $kafka by Maven"
-mkdir -p "$folder"
-mvn -q -B -f "$work/pom.xml" dependency:copy-dependencies -DoutputDirectory="$work/libs"
-rm -rf "$folder/libs.new" "$folder/libs"
-cp -R "$work/libs" "$folder/libs.new"
-mv "$folder/libs.new" "$folder/libs"
-echo "install.sh: $(find "$folder/libs" -name '*.jar' | wc -l | tr -d ' ') jars in $folder/libs"
+	echo "install.sh: fetching $2 $kafka by Maven"
+	mkdir -p "$folder"
+	mvn -q -B -f "$work/pom.xml" dependency:copy-dependencies -DoutputDirectory="$work/$1"
+	rm -rf "${folder:?}/$1.new" "${folder:?}/$1"
+	cp -R "$work/$1" "$folder/$1.new"
+	mv "$folder/$1.new" "$folder/$1"
+	echo "install.sh: $(find "$folder/$1" -name '*.jar' | wc -l | tr -d ' ') jars in $folder/$1"
+}
+
+fetch_jars libs kafka_2.13
+[ -z "$tools" ] || fetch_jars mirror connect-mirror
