@@ -3,7 +3,11 @@ package outbox
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // Envelope says where the key is written.
@@ -64,4 +68,19 @@ func SetAgreement(ctx context.Context, db DB, a Agreement) error {
 		a.Partner, cmp.Or(a.Envelope, None), a.KeyFormat, cmp.Or(a.CounterDigits, 9), cmp.Or(a.CounterStart, 1),
 		cmp.Or(a.MaxLength, 100), cmp.Or(a.Window, DefaultWindow), a.ReceiptTimeout, a.Ordered)
 	return classify(err)
+}
+
+// GetAgreement returns a partner's agreement, or [ErrNoAgreement].
+func GetAgreement(ctx context.Context, db DB, partner string) (Agreement, error) {
+	rows, err := db.Query(ctx, `
+		select partner, envelope, key_format, counter_digits, counter_start, max_length, key_window, receipt_timeout, ordered
+		from dedup_outbox_agreement where partner = $1`, partner)
+	if err != nil {
+		return Agreement{}, classify(err)
+	}
+	a, err := pgx.CollectOneRow(rows, pgx.RowToStructByPos[Agreement])
+	if errors.Is(err, pgx.ErrNoRows) {
+		return a, fmt.Errorf("%w with partner %q", ErrNoAgreement, partner)
+	}
+	return a, classify(err)
 }
