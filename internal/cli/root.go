@@ -39,6 +39,7 @@ func newCommands(p *program) []*cobra.Command {
 	return []*cobra.Command{
 		newRun(p),
 		newServe(p),
+		newOutbox(p),
 		newMigrate(p),
 		newTopics(p),
 		newDoctor(p),

@@ -104,7 +104,7 @@ func (l *loader) fromEnvironment(environ []string) []Warning {
 // isNonSetting reports whether the variable belongs to the CLI or the test suite.
 func isNonSetting(name string) bool {
 	return strings.HasPrefix(name, "DEDUP_TEST_") ||
-		slices.Contains([]string{"DEDUP_CONFIG", "DEDUP_ACTOR", "DEDUP_SERVER", "DEDUP_TOKEN_FILE"}, name)
+		slices.Contains([]string{"DEDUP_CONFIG", "DEDUP_ACTOR", "DEDUP_SERVER", "DEDUP_TOKEN_FILE", "DEDUP_OUTBOX_URL"}, name)
 }
 
 func (l *loader) set(k *key, w setting.Written) {

@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/table"
+	"dedupledger/outbox"
+)
+
+func (o *outboxCommands) list() *cobra.Command {
+	var f outbox.Filter
+	c := &cobra.Command{
+		Use:     "list",
+		Short:   "list messages, oldest first; -o json adds each attempt",
+		Example: "  dedup outbox list --status dead",
+		Args:    arguments(cobra.NoArgs),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, _ []string) error {
+			if f.Limit < 1 {
+				return usage(c, errors.New("--limit must be at least 1"))
+			}
+			rows, err := outbox.List(c.Context(), pool, f)
+			if err != nil {
+				return err
+			}
+			if len(rows) == f.Limit {
+				defer o.note("There may be more: add --after %d.", rows[len(rows)-1].ID)
+			}
+			return o.print(rows, func(w io.Writer) error {
+				t := table.New(w, "ID", "CREATED", "PARTNER", "KEY", "STATUS", "ATTEMPTS", "CODE", "INTENTION")
+				for _, r := range rows {
+					t.Row(r.ID, r.CreatedAt.UTC().Format(time.RFC3339), r.Partner, r.Key, r.Status, r.Attempts, cmp.Or(r.Code, "-"), escape([]byte(r.Intention), false))
+				}
+				return t.Flush()
+			})
+		}),
+	}
+	c.Flags().StringVar(&f.Partner, "partner", "", "only this `PARTNER`")
+	c.Flags().StringVar(&f.Key, "key", "", "only this `KEY`")
+	c.Flags().StringVar((*string)(&f.Status), "status", "", "only this `STATUS`: pending, sent, acked, rejected or dead")
+	c.Flags().Int64Var(&f.After, "after", 0, "start after this `ID`")
+	c.Flags().IntVar(&f.Limit, "limit", defaultRows, "maximum number of `rows`")
+	return c
+}
+
+func (o *outboxCommands) ack() *cobra.Command {
+	var code string
+	c := &cobra.Command{
+		Use:     "ack PARTNER KEY",
+		Short:   "record a partner's receipt",
+		Example: "  dedup outbox ack globex 000004712\n  dedup outbox ack globex 000004713 --reject TA1.022",
+		Args:    arguments(cobra.ExactArgs(2)),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
+			if c.Flags().Changed("reject") && code == "" {
+				return usage(c, errors.New("--reject needs a code"))
+			}
+			result, err := outbox.Ack(c.Context(), pool, outbox.Receipt{Partner: args[0], Key: args[1], RejectCode: code})
+			switch {
+			case err != nil:
+				return err
+			case result == outbox.AckUnknown:
+				return fmt.Errorf("partner %q has no message with the key %q", args[0], args[1])
+			case result == outbox.AckUnsent:
+				return errors.New("receipt ignored: the message has not been sent yet")
+			case result == outbox.AckConflict:
+				return errors.New("receipt ignored: an earlier receipt said the opposite")
+			}
+			return o.report("receipt", result)
+		}),
+	}
+	c.Flags().StringVar(&code, "reject", "", "record a negative receipt with this `CODE`")
+	return c
+}
+
+func (o *outboxCommands) retry() *cobra.Command {
+	return &cobra.Command{
+		Use:     "retry PARTNER [KEY]",
+		Short:   "resend one dead or rejected message, or all dead ones of a partner",
+		Example: "  dedup outbox retry globex",
+		Args:    arguments(cobra.RangeArgs(1, 2)),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
+			key := cmp.Or(args[1:]...)
+			n, err := outbox.Retry(c.Context(), pool, args[0], key)
+			if err != nil {
+				return err
+			}
+			if n == 0 && key != "" {
+				return fmt.Errorf("partner %q has no dead or rejected message with the key %q", args[0], key)
+			}
+			return o.report("retried", n)
+		}),
+	}
+}
+
+func (o *outboxCommands) purge() *cobra.Command {
+	var age time.Duration
+	c := &cobra.Command{
+		Use:     "purge",
+		Short:   "delete finished messages whose uniqueness window has ended",
+		Example: "  dedup outbox purge --older-than 180d",
+		Args:    arguments(cobra.NoArgs),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, _ []string) error {
+			n, err := outbox.Purge(c.Context(), pool, age, func(n int64) { o.progress("%d deleted so far", n) })
+			if err != nil {
+				return err
+			}
+			return o.report("deleted", n)
+		}),
+	}
+	c.Flags().Func("older-than", "also keep messages that finished within this `DURATION`", durationInto(&age))
+	return c
+}
+
+func (o *outboxCommands) report(name string, value any) error {
+	return o.print(map[string]any{name: value}, func(w io.Writer) error {
+		_, err := fmt.Fprintln(w, name, value)
+		return err
+	})
+}
