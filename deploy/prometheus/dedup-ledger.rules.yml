@@ -135,3 +135,32 @@ groups:
         annotations:
           summary: "The ledger's month partitions cover only {{ $value }} more days"
           runbook: docs/runbook.md#months
+
+  # Senders and receivers export these metrics, not the filter.
+  - name: dedup-outbox-inbox
+    rules:
+      - alert: DedupOutboxDead
+        expr: max by (job) (dedup_outbox_messages{status="dead"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "The outbox of {{ $labels.job }} has dead messages"
+          runbook: docs/runbook.md#outbox
+
+      - alert: DedupOutboxUnreadable
+        expr: max by (job) (dedup_outbox_up) == 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No relay of {{ $labels.job }} can read its outbox"
+          runbook: docs/runbook.md#outbox
+
+      # increase() alone would miss dead letters written before the first scrape.
+      - alert: DedupInboxDeadLetters
+        expr: |
+          sum by (consumer) (
+            (dedup_inbox_messages_total{result="dead"} unless dedup_inbox_messages_total offset 1h)
+              or increase(dedup_inbox_messages_total{result="dead"}[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.consumer }} wrote dead letters"
+          runbook: docs/runbook.md#inbox

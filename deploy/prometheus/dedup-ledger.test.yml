@@ -263,3 +263,45 @@ tests:
             exp_annotations:
               summary: "The ledger's month partitions cover only 34 more days"
               runbook: docs/runbook.md#months
+
+  - name: The outbox of shop has dead messages
+    interval: 1m
+    input_series:
+      - {series: 'dedup_outbox_messages{job="shop",status="dead"}', values: '0x5 1x30'}
+    alert_rule_test:
+      - {alertname: DedupOutboxDead, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupOutboxDead
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: shop}
+            exp_annotations:
+              summary: "The outbox of shop has dead messages"
+              runbook: docs/runbook.md#outbox
+
+  - name: No relay of shop can read its outbox
+    interval: 1m
+    input_series:
+      - {series: 'dedup_outbox_up{job="shop"}', values: '1x5 0x30'}
+    alert_rule_test:
+      - {alertname: DedupOutboxUnreadable, eval_time: 14m, exp_alerts: []}
+      - alertname: DedupOutboxUnreadable
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: shop}
+            exp_annotations:
+              summary: "No relay of shop can read its outbox"
+              runbook: docs/runbook.md#outbox
+
+  - name: shop wrote dead letters
+    interval: 1m
+    input_series:
+      - {series: 'dedup_inbox_messages_total{consumer="shop",result="dead"}', values: '_x6 1x30'}
+    alert_rule_test:
+      - {alertname: DedupInboxDeadLetters, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupInboxDeadLetters
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: ticket, consumer: shop}
+            exp_annotations:
+              summary: "shop wrote dead letters"
+              runbook: docs/runbook.md#inbox
