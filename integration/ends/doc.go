@@ -1,0 +1,2 @@
+// Package ends tests outbox and inbox together with the built program.
+package ends
