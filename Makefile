@@ -19,6 +19,7 @@ export CGO_ENABLED ?= 0
 # Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
 WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
+NPM := node_modules/.package-lock.json
 VENV := .services/schemathesis
 SCHEMATHESIS = SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)'
 
@@ -72,7 +73,7 @@ test: servers ## run the unit tests and the quick tests on real Kafka, Redis and
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
 
 .PHONY: test-tools
-test-tools: services $(VENV)/installed ## run the tests that need promtool, Node, PgBouncer, Python or native servers
+test-tools: services $(VENV)/installed $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
 	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
@@ -87,8 +88,16 @@ test-long: services ## run test-slow, test with -race, controls, fuzz and docker
 	DEDUP_TEST_SERVICES=native $(MAKE) -j1 controls fuzz
 	$(MAKE) docker-slice
 
+# Only the linters and the browser tests need npm packages.
+$(NPM): package-lock.json
+	npm ci --no-audit --no-fund
+
+.PHONY: lint-js
+lint-js: $(NPM) ## check JavaScript and TypeScript with tsc and eslint
+	npm run --silent lint
+
 .PHONY: lint
-lint: ## check format and lint rules
+lint: lint-js ## check format and lint rules
 	@unformatted=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
 	@if golangci-lint version 2>/dev/null | grep -q 'version v\?2\.'; then golangci-lint run ./...; \

@@ -34,7 +34,7 @@ func TestTopLevel(t *testing.T) {
 	entries, err := os.ReadDir(root)
 	require.NoError(t, err)
 	for _, e := range entries {
-		built := e.Name() == "bin" || strings.HasPrefix(e.Name(), ".")
+		built := e.Name() == "bin" || e.Name() == "node_modules" || strings.HasPrefix(e.Name(), ".")
 		if e.IsDir() && !built {
 			require.Contains(t, topLevel(), e.Name(), "a folder at the top level that is none of the nouns")
 		}
@@ -88,7 +88,7 @@ func treeFiles(t *testing.T, endings ...string) []textFile {
 		}
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
-			if slices.Contains([]string{".git", ".services", "bin"}, rel) || strings.HasSuffix(rel, "testdata/fuzz") {
+			if slices.Contains([]string{".git", ".services", "bin"}, rel) || d.Name() == "node_modules" || strings.HasSuffix(rel, "testdata/fuzz") {
 				return filepath.SkipDir
 			}
 			return nil
