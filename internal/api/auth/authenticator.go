@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -25,18 +26,21 @@ type Authenticator struct {
 	Now        func() time.Time // nil: time.Now
 }
 
-// Authenticate identifies the client by bearer token, or else by verified certificate. Errors
-// never contain the token.
+// Authenticate identifies the client by bearer token, a trusted proxy's user header or a
+// verified certificate, in that order. Errors never contain the token.
 func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
-	from := peer(r)
-	c, err := d.client(r, from)
-	if err == nil && d.UserHeader != "" && d.trusts(from) {
-		c.Person = person(r.Header.Get(d.UserHeader))
+	from, user := peer(r), ""
+	if d.UserHeader != "" && d.trusts(from) {
+		user = person(r.Header.Get(d.UserHeader))
+	}
+	c, err := d.client(r, from, user)
+	if err == nil {
+		c.Person = user
 	}
 	return c, err
 }
 
-func (d *Authenticator) client(r *http.Request, from netip.Addr) (Client, error) {
+func (d *Authenticator) client(r *http.Request, from netip.Addr, user string) (Client, error) {
 	if d.File == nil {
 		return loopback(r, from)
 	}
@@ -51,6 +55,10 @@ func (d *Authenticator) client(r *http.Request, from netip.Addr) (Client, error)
 			return Client{}, ErrAuthMissing
 		}
 		return found(tokenSet.Find(secret, now()))
+	}
+	// A second value means that the proxy appended to a header that the user sent.
+	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) && len(r.Header.Values(d.UserHeader)) == 1 {
+		return found(c, err)
 	}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		return found(tokenSet.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))

@@ -17,8 +17,9 @@ import (
 type entry struct {
 	at      setting.Place
 	client  Client
-	sum     [32]byte // token hash, unless cert is set
+	sum     [32]byte // token hash, unless cert or user is set
 	cert    string   // common name of a client certificate
+	user    string   // value of a trusted proxy's user header
 	expires time.Time
 	set     []string // members present in the file
 }
@@ -52,6 +53,7 @@ func members() []member {
 		{name: "name", read: (*entry).readName},
 		{name: "sha256", read: (*entry).readSum, redact: true},
 		{name: "cert", read: (*entry).readCert},
+		{name: "user", read: (*entry).readUser},
 		{name: "tenants", read: (*entry).readTenants},
 		{name: "roles", read: (*entry).readRoles},
 		{name: "rate", read: (*entry).readRate},
@@ -97,6 +99,16 @@ func (e *entry) readCert(w setting.Written) error {
 		return errors.New("must be only the certificate's common name, such as CN=as4-gateway")
 	}
 	e.cert = name
+	return nil
+}
+
+func (e *entry) readUser(w setting.Written) (err error) {
+	if e.user, err = w.AsText(); err != nil {
+		return err
+	}
+	if e.user == "" || person(e.user) != e.user {
+		return errors.New("must be the user's name in http.user_header: 1 to 200 printable ASCII characters")
+	}
 	return nil
 }
 
@@ -182,8 +194,10 @@ func (e *entry) missing() (path, why string) {
 	switch {
 	case !has("name"):
 		return "name", "must be set: the client name stored with each registration"
-	case !has("sha256") && !has("cert"):
-		return "", "needs sha256 of a bearer token (dedup token new makes one), or cert of a client certificate"
+	case has("user") && (has("sha256") || has("cert")):
+		return "user", "cannot be combined with sha256 or cert; use two entries with the same name"
+	case !has("sha256") && !has("cert") && !has("user"):
+		return "", "needs sha256 of a bearer token (dedup token new makes one), cert of a client certificate, or user from a trusted proxy"
 	case has("sha256") && has("cert"):
 		return "cert", "cannot be combined with sha256; use two entries with the same name"
 	case !has("tenants"):

@@ -69,7 +69,7 @@ func (b *TokenSet) Find(secret string, now time.Time) (*Client, error) {
 	for i := range b.entries {
 		e := &b.entries[i]
 		same := subtle.ConstantTimeCompare(sum[:], e.sum[:])
-		if e.cert != "" {
+		if e.cert != "" || e.user != "" {
 			same = 0
 		}
 		found = subtle.ConstantTimeSelect(same, i, found)
@@ -83,6 +83,11 @@ func (b *TokenSet) FindCert(commonName string, now time.Time) (*Client, error) {
 		return nil, ErrUnknown
 	}
 	return b.client(slices.IndexFunc(b.entries, func(e entry) bool { return e.cert == commonName }), now)
+}
+
+// findUser returns the client of a user whom a trusted proxy has signed in.
+func (b *TokenSet) findUser(user string, now time.Time) (*Client, error) {
+	return b.client(slices.IndexFunc(b.entries, func(e entry) bool { return user != "" && e.user == user }), now)
 }
 
 func (b *TokenSet) client(i int, now time.Time) (*Client, error) {
@@ -181,13 +186,15 @@ func (f *reader) entry(n *yaml.Node, path string) entry {
 	return e
 }
 
-// checkDuplicate rejects a reused hash or certificate, which would make the client ambiguous.
+// checkDuplicate rejects a reused hash, certificate or user, which would make the client ambiguous.
 func (f *reader) checkDuplicate(e *entry, path string) {
 	for i := range f.tokenSet.entries {
 		other := &f.tokenSet.entries[i]
 		switch {
 		case e.cert != "" && e.cert == other.cert:
 			f.Problems = append(f.Problems, setting.Problem{At: e.at, Path: path + ".cert", Why: fmt.Sprintf("already used by tokens[%d]", i)})
+		case e.user != "" && e.user == other.user:
+			f.Problems = append(f.Problems, setting.Problem{At: e.at, Path: path + ".user", Why: fmt.Sprintf("already used by tokens[%d]", i)})
 		case e.cert == "" && other.cert == "" && e.sum != [32]byte{} && e.sum == other.sum:
 			f.Problems = append(f.Problems, setting.Problem{At: e.at, Path: path + ".sha256", Why: fmt.Sprintf("already used by tokens[%d]", i)})
 		}
