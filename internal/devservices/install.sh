@@ -42,6 +42,8 @@ have_jars() { [ -f "$folder/$1/$2-$kafka.jar" ]; } # SUBFOLDER ARTIFACT
 if [ -n "$tools" ]; then
 	have pgbouncer || [ -x /usr/sbin/pgbouncer ] || need pgbouncer pgbouncer
 	have node || need nodejs node
+	have npm || need npm node
+	[ -n "${DEDUP_TEST_CHROMIUM:-}" ] || have chromium || have chromium-browser || have google-chrome || need chromium chromium
 	have promtool || need prometheus prometheus
 	python3 -c 'import ensurepip' 2>/dev/null || need python3-venv python
 	have gcc || have cc || need 'gcc libc6-dev' gcc # for the race detector
