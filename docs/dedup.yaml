@@ -81,7 +81,7 @@ redis:
     key_file: ""                          # Private key of the client certificate
   prefix: 'dedup:'                        # Prefix of every Redis key, followed by the ledger ID
   ttl_cap: 0                              # Maximum TTL of a cache entry; 0 keeps it until its window ends. A cap saves memory and changes no verdict
-  timeout: 50ms                           # Time limit for a Redis request. The filter never waits for Redis
+  timeout: 50ms                           # Time limit for a Redis request. The filter's lookup of a batch gets 0.05 ms more per key
   circuit:
     errors: 5                             # Consecutive errors that open the circuit breaker
     open: 2s                              # How long the open circuit breaker bypasses Redis
