@@ -142,7 +142,7 @@ func (c *Client) authorize(r *http.Request) error {
 	if err != nil {
 		return fmt.Errorf("reading the token: %w", err)
 	}
-	token := strings.TrimRight(string(text), "\r\n")
+	token := tokenIn(string(text))
 	if token == "" || len(text) > maxToken || strings.ContainsFunc(token, func(c rune) bool { return c <= ' ' || c > '~' }) {
 		return errors.New(c.opts.TokenFile + " holds no token: expected only the first line of the output of dedup token new")
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -79,7 +80,13 @@ func FormatDuration(d time.Duration) string {
 // guessDuration suggests valid syntax for "60 days", "2 weeks" or "1h30m", or returns "".
 func guessDuration(text string) string {
 	number, word := splitNumber(strings.TrimSpace(text))
-	word = strings.ToLower(strings.TrimSpace(word))
+	word = strings.TrimSpace(word)
+	if word != "M" { // a capital M usually means months
+		word = strings.ToLower(word)
+	}
+	if n, ok := scaled(number, 30*Day); ok && slices.Contains([]string{"M", "mo", "mon", "mons", "month", "months"}, word) {
+		return FormatDuration(n) + " for " + number + " × 30 days"
+	}
 	if n, ok := scaled(number, 7*Day); ok && (word == "w" || word == "week" || word == "weeks") {
 		return FormatDuration(n)
 	}

@@ -105,3 +105,11 @@ func TestSecretNeverPrints(t *testing.T) {
 	require.Empty(t, setting.Secret{}.String())
 	require.Empty(t, setting.Secret{}.Reveal())
 }
+
+func TestMonthsAreAdvisedInDays(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"6M", "6mo", "6 Months"} {
+		_, err := setting.Duration(text)
+		require.ErrorContains(t, err, "write 180d", text)
+	}
+}

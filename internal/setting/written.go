@@ -45,9 +45,10 @@ func (w Written) AsText() (string, error) {
 	}
 }
 
-// AsBool reads true and false, and no other spelling.
+// AsBool reads true and false in any case.
 func (w Written) AsBool() (bool, error) {
 	text, err := w.AsText()
+	text = strings.ToLower(text)
 	if err == nil && text != "true" && text != "false" {
 		err = errors.New("write true or false")
 	}

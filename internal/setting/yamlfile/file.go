@@ -57,7 +57,7 @@ func (f *File) Top(text []byte) *yaml.Node {
 	case errors.Is(err, io.EOF):
 		return nil // nothing but comments
 	case err != nil:
-		f.Fail("not YAML: " + strings.TrimPrefix(err.Error(), "yaml: "))
+		f.Fail("not YAML: " + strings.TrimPrefix(err.Error(), "yaml: ") + invisibleCause(text))
 		return nil
 	case len(root.Content) != 1:
 		f.Fail("not one YAML document")
@@ -71,6 +71,19 @@ func (f *File) Top(text []byte) *yaml.Node {
 		return top
 	}
 	return nil
+}
+
+// invisibleCause points out characters that break YAML but look like spaces.
+func invisibleCause(text []byte) string {
+	for i, line := range strings.Split(string(text), "\n") {
+		switch {
+		case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
+			return fmt.Sprintf("; line %d is indented with a tab: use spaces", i+1)
+		case strings.Contains(line, "\u00a0"):
+			return fmt.Sprintf("; line %d has a no-break space: use a plain one", i+1)
+		}
+	}
+	return ""
 }
 
 // Pair is one key of a mapping.
