@@ -88,10 +88,12 @@ linters:
             - {pkg: github.com/jackc/pgx, desc: "the tiers never import each other"}
         msgkey:
           files: ["**/topics/msgkey/*.go", "!$test"]
+          list-mode: lax
+          allow: [golang.org/x/text, github.com/gowebpki/jcs]
           deny:
             - {pkg: dedupledger, desc: "msgkey is pure: bytes in, key or code out"}
-            - {pkg: github.com, desc: "msgkey needs the standard library alone"}
-            - {pkg: golang.org/x, desc: "msgkey needs the standard library alone"}
+            - {pkg: github.com, desc: "msgkey uses only the standard library, x/text and JCS"}
+            - {pkg: golang.org/x, desc: "msgkey uses only the standard library, x/text and JCS"}
             - {pkg: net$, desc: "msgkey is pure: no I/O"}
             - {pkg: net/http, desc: "msgkey is pure: no I/O"}
             - {pkg: "os$", desc: "msgkey is pure: no I/O"}

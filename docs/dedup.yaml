@@ -132,7 +132,8 @@ flows: []
   # - {match: '*:*', key: 'edifact:*', window: 60d}
   # - {match: '*:*', key: 'x12:*', window: 60d}
   # - {match: '*:*', key: '{ubl,cii,inv}:*', window: 90d}
-  # - {match: '*:as2*', extractors: [header, edifact, x12, ubl, cii, as2]}
-  # - {match: '*:as4*', extractors: [header, ubl, cii, sbdh, as4]}
-  # - {match: '*:peppol*', extractors: [header, ubl, cii, sbdh], aliases: [sbdh]}
-  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: raw, window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, sellers: [vat, reg, id, ep], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false}
+  # - {match: '*:*', key: '{fatturapa,ksef}:*', window: 90d}
+  # - {match: '*:as2*', extractors: [header, auto, as2]}
+  # - {match: '*:as4*', extractors: [header, auto, as4]}
+  # - {match: '*:peppol*', extractors: [header, auto], aliases: [sbdh]}
+  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: raw, window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, sellers: [vat, reg, id, ep, tax], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false, xml_paths: []}

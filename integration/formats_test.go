@@ -75,7 +75,7 @@ func peppolInvoice(scope, number, instance string) message {
 
 // TestEveryFormatInOneTopic: whatever the hub takes in, mixed in one raw topic, each by
 // the rules of its flow: built-in chains and windows, a flow's own extractor, a chain that
-// goes on behind a key error, a partner's window, a further key, and a tenant who is only
+// ends at a broken payload, a partner's window, a further key, and a tenant who is only
 // observed. What is in clean, and by which key, is judged by the laws.
 func TestEveryFormatInOneTopic(t *testing.T) {
 	t.Parallel()
@@ -89,10 +89,9 @@ func TestEveryFormatInOneTopic(t *testing.T) {
 		- {match: "newco:*", mode: observe}`})
 	messages := ofEachFormat(t)
 
-	// An interchange that is cut: its number is not taken, the transport's id is.
+	// An interchange that is cut: neither its number nor its transport ID is registered.
 	cut := cutOrder("acme:as2-orders", "7")
 	cut.Headers = []kgo.RecordHeader{{Key: "Message-ID", Value: []byte("<7@acme>")}, {Key: "AS2-From", Value: []byte("ACME")}}
-	cut.Want = want{Key: "as2:ACME/7@acme", Window: 7 * 24 * time.Hour}
 	whole := order("acme:as2-orders", "7", 5)
 	whole.Headers, whole.Want.Window = cut.Headers, 60*24*time.Hour
 
@@ -120,7 +119,7 @@ func TestEveryFormatInOneTopic(t *testing.T) {
 	b.check(t)
 
 	for n, status := range []string{
-		"NEW", "NEW", "SEEN", // by the chain
+		"INVALID", "NEW", "INVALID", // by the chain
 		"NEW", "NEW", "SEEN", // by partner
 		"NEW", "DRIFT", "NEW", // by alias
 		"NEW", "SEEN", "DRIFT", "INVALID", // observed

@@ -18,4 +18,8 @@ type Keyed struct {
 	Both bool
 	// NoPayload omits the value in the duplicates topic (payload: none).
 	NoPayload bool
+
+	// Previous is the result under the previous key version, if it has other keys that
+	// may still be live.
+	Previous *Keyed
 }

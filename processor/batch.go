@@ -18,6 +18,8 @@ type item struct {
 	observe   bool // the flow is in observe mode
 	noPayload bool // the flow omits the payload of duplicates
 
+	previous *ledger.Keyed // see usePreviousKeys
+
 	res     *ledger.Result
 	verdict ledger.Verdict
 	reason  string

@@ -82,6 +82,7 @@ type Ledger struct {
 	Positions Positions
 	Rights    Privileges
 	Memory    Cache
+	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
 }
 
 // Config configures a Processor. docs/configuration.md describes the durations and

@@ -21,7 +21,7 @@ func (s *session) decode(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
 	d := decoder{s.cfg.Input, s.cfg.Keyer, s.cfg.MaxRecord}
 	scope, err := s.scope(s.cfg.Input.Scope(rec))
 	keyed := d.decode(it.reg, rec, o, s.tenantOf(rec.Topic), scope, err)
-	it.observe, it.noPayload = keyed.Observe, keyed.NoPayload
+	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
 	if it.reg.Reason == "" {
 		it.reg.Keys = b.key(keyed.Key, keyed.Aliases)
 	}
@@ -67,12 +67,17 @@ func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origi
 		keyed = d.keyer.Key(scope.Scope, rec.Value, func(name string, back int) ([]byte, bool) {
 			return d.input.Nth(rec.Headers, name, back)
 		})
-		r.HashMode, r.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
-		if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
-			r.Both, r.Attempt = true, attemptOf(d.input, rec.Headers)
-		}
+		applyKeyed(r, &keyed, d.input, rec)
 	}
 	return keyed
+}
+
+// applyKeyed copies the result of key extraction into r, except for the keys.
+func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
+	r.HashMode, r.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
+	if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
+		r.Both, r.Attempt = true, attemptOf(input, rec.Headers)
+	}
 }
 
 // tenantOf is the tenant that records of a raw topic must have; "" for any.

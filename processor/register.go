@@ -15,6 +15,9 @@ const reasonLedgerRejected = "ledger.rejected"
 // register registers the batch chunk by chunk in poll order and sets the verdicts.
 // After an error nothing may be produced; redelivery gives the same verdicts.
 func (s *session) register(ctx context.Context, b *batch) error {
+	if err := s.usePreviousKeys(ctx, b); err != nil {
+		return err
+	}
 	size := min(s.cfg.ChunkRecords, ledger.MaxChunk)
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {

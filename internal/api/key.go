@@ -37,7 +37,7 @@ func (s *server) keyRoute() {
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 	header := recordHeaders(requestInfoOf(ctx).header)
 	if in.Scope == "" {
-		return keyOfFormat(in, header)
+		return s.keyOfFormat(in, header)
 	}
 	if in.Format != "" || in.Lenient {
 		return nil, invalidField(client.CodeQueryMalformed, "query.scope", "cannot be combined with format or lenient")
@@ -55,12 +55,12 @@ func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
 	return &keyOutput{Body: k}, nil
 }
 
-func keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, error) {
+func (s *server) keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, error) {
 	format := in.Format
 	if format == "" {
 		format = msgkey.Auto
 	}
-	extract, err := explain.Extract(format, in.Lenient, header)
+	extract, err := explain.Extract(s.cfg.Flows.Set.Version(), format, in.Lenient, header)
 	if err == nil {
 		return &keyOutput{Body: extract(in.RawBody)}, nil
 	}

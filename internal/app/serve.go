@@ -23,7 +23,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 		}
 		return err
 	}
-	a.Log.Info("serving", "fingerprint", a.keyRules.Fingerprint)
+	a.Log.Info("serving", "fingerprint", a.keyRules.InUse())
 	<-ctx.Done()
 	a.Log.Info("stopping: finishing in-flight requests")
 	return nil

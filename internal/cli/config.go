@@ -50,6 +50,9 @@ func newConfigCheck(p *program) *cobra.Command {
 				return err
 			}
 			if set, err := c.Rules(); err == nil {
+				for _, w := range set.Unreachable() {
+					p.note("warning: %s", w.Error())
+				}
 				for _, w := range c.Contradictions(set) {
 					p.note("warning: %s", w)
 				}

@@ -21,6 +21,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
 			"the new rules will not find: a resend of such a message is NEW. Processes with the old rules stop\n" +
 			"filtering within seconds. The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
+			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
 			"Needs postgres.url and the key rules.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.NoArgs),

@@ -39,7 +39,7 @@ func newKey(p *program) *cobra.Command {
 			"Without --scope no rules are read, so the key has no with_date suffix. With --scope it applies that\n" +
 			"flow's rules and shows every extractor tried, each key field with its header or byte offset (from\n" +
 			"0), aliases, hashes and the source of each setting.\n\n" +
-			"--format json reads its pointers from --header x-dedup-pointers='/order/id /seller'.",
+			"--format json and xml read their paths from --header x-dedup-pointers='/order/id /seller'.",
 		Example: "  dedup key invoice.edi\n" +
 			"  dedup key --format as2 --header Message-ID='<1@x>' --header AS2-From=ACME message.bin\n" +
 			"  dedup key -o jsonl inbox/*.edi\n" +
@@ -130,11 +130,13 @@ func atLeastOneFile(_ *cobra.Command, args []string) error {
 
 // extract returns the extractor named by --format; auto is the default rule's chain.
 func (f *keyFlags) extract(header headerFunc) (func([]byte) *client.KeyReport, error) {
-	extract, err := explain.Extract(f.format, f.lenient, header)
+	extract, err := explain.Extract(msgkey.Latest, f.format, f.lenient, header)
 	refused, isOption := errors.AsType[*msgkey.OptionError](err)
 	switch {
 	case err == nil:
 		return extract, nil
+	case isOption && refused.Value == "" && f.format == msgkey.XML:
+		return nil, fmt.Errorf("--format xml needs paths: add --header %s='/Order/Number', or use --scope with a flow that has xml_paths", headerPointers)
 	case isOption && refused.Value == "":
 		return nil, fmt.Errorf("--format json needs pointers: add --header %s='/order/id', or use --scope with a flow that has json_pointers", headerPointers)
 	case isOption:

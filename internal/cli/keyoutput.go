@@ -86,6 +86,7 @@ func printKeyFlow(w io.Writer, k *client.KeyReport, several bool) error {
 	row("flow", k.Flow.Scope)
 	row("key", k.Key)
 	row("no key", k.Code)
+	row("advice", explain.Advice(k.Code))
 	row("control numbers", strings.Join(k.ControlNumbers, " "))
 	row("aliases", strings.Join(k.Flow.Aliases, " "))
 	row("ledger scope", k.Flow.LedgerScope)

@@ -133,12 +133,14 @@ func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 // keysIn returns every key an extractor finds in value, with and without a date.
 func keysIn(value []byte) (keys []string) {
 	for _, name := range msgkey.Names() {
-		chain, err := msgkey.Options{Lenient: true}.NewChain(name)
-		if err != nil {
-			continue // it needs a flow's settings
-		}
-		if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
-			keys = append(keys, found.Key, found.KeyWithDate())
+		for v := msgkey.Version1; v <= msgkey.Latest && name != msgkey.Content; v++ { // the hash is searched anyway
+			chain, err := msgkey.Options{Version: v, Lenient: true}.NewChain(name)
+			if err != nil {
+				continue // it needs a flow's settings
+			}
+			if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
+				keys = append(keys, found.Key, found.KeyWithDate())
+			}
 		}
 	}
 	slices.Sort(keys)

@@ -17,6 +17,7 @@ type Rules struct {
 	Active    string // "" where none is
 	Refused   string // why a process with this configuration does not filter, or ""
 	Empty     bool   // the ledger has no keys yet
+	Outdated  bool   // the ledger uses the previous key version
 	Processes map[string]int
 	Observing []string // rules that are not enforced, in words
 }
@@ -62,6 +63,10 @@ func (r *Rules) Judge() (fs Findings) {
 		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
 	default:
 		fs.add(OK, areaRules, "", "fingerprint %s is active, and on %d of %s", r.Ours, r.Processes[r.Ours], processes(all))
+	}
+	if r.Outdated {
+		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/key-versions.md)",
+			"the ledger uses key version 1, which reads fewer formats and lets some duplicates and truncated files pass")
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {
 		if r.Active != "" && fingerprint != r.Active {

@@ -66,7 +66,16 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 		return err
 	}
 	r.Ours, r.Active, r.Refused = ours.Fingerprint, active.Fingerprint, ours.Mismatch(&active)
-	return AskRules(ctx, p.conn, r)
+	if err := AskRules(ctx, p.conn, r); err != nil {
+		return err
+	}
+	if r.Outdated = ours.Outdated(&active); r.Outdated {
+		// Connections are named after the latest version, but their processes follow the ledger.
+		r.Processes[r.Active] += r.Processes[r.Ours]
+		delete(r.Processes, r.Ours)
+		r.Ours = r.Active
+	}
+	return nil
 }
 
 func (p *checker) checkRedis(ctx context.Context) {

@@ -16,18 +16,20 @@ import (
 // Headers looks up a record header, like msgkey.Message.Header.
 type Headers = func(name string, back int) ([]byte, bool)
 
-// PointersHeader supplies space-separated json_pointers when no rules are loaded.
+// PointersHeader supplies space-separated json_pointers or xml_paths when no rules are loaded.
 const PointersHeader = "x-dedup-pointers"
 
 // Extract returns an extractor for one format, or for auto: the dedup-key header, then
 // format detection. A named format reports its own reason code instead of the chain's generic
 // one. Errors come from msgkey.Options.NewChain.
-func Extract(format string, lenient bool, header Headers) (func(value []byte) *client.KeyReport, error) {
+func Extract(v msgkey.Version, format string, lenient bool, header Headers) (func(value []byte) *client.KeyReport, error) {
 	if format == "cloudevents" {
 		format = msgkey.CE
 	}
-	with := msgkey.Options{Lenient: lenient}
-	if pointers, ok := header(PointersHeader, 0); ok {
+	with := msgkey.Options{Version: v, Lenient: lenient}
+	if pointers, ok := header(PointersHeader, 0); ok && format == msgkey.XML {
+		with.XMLPaths = strings.Fields(string(pointers))
+	} else if ok {
 		with.JSONPointers = strings.Fields(string(pointers))
 	}
 	names := []string{format}
@@ -78,7 +80,7 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.Key
 	flow := &client.KeyFlow{Scope: scope.String(), LedgerScope: t.Keyed.Key.Scope, Aliases: append([]string{}, t.Keyed.Aliases...), HashMode: t.Keyed.HashMode}
 	for i := range t.Chain {
 		tried := f.tried(&t.Chain[i])
-		if tried.Code == "" && first.Key == "" {
+		if tried.Code == "" && first.Key == "" && (t.Keyed.Code == "" || t.Keyed.Code == ledger.CodeFedByAPI) {
 			first, tried.Taken = t.Chain[i].Found, true
 		}
 		flow.Tried = append(flow.Tried, tried)

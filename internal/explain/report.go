@@ -189,5 +189,8 @@ func (p *Report) today() []string {
 	if len(results) > 0 {
 		words = append(words, "Extractor results: "+strings.Join(results, "; ")+".")
 	}
+	if advice := Advice(t.Reason); advice != "" {
+		words = append(words, advice)
+	}
 	return words
 }

@@ -23,6 +23,8 @@ type border struct {
 	of, but []string
 	// never are import paths, each with all below it.
 	never []string
+	// except are import paths that are allowed despite never.
+	except []string
 	// direct looks at the package's own imports only, else at all it draws in.
 	direct bool
 	// tests looks at the imports of its tests, too.
@@ -64,8 +66,8 @@ func borders() []border {
 			of:  []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
-			why: "msgkey is pure: the standard library alone",
-			of:  []string{"topics/msgkey"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
+			why: "msgkey is pure: the standard library, x/text and JCS alone", except: []string{"golang.org/x/text", "github.com/gowebpki/jcs"},
+			of: []string{"topics/msgkey"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
 			why: "msgkey is pure: no I/O, no clock, nothing to wait for",
@@ -171,7 +173,8 @@ func crossings(packages []goPackage, borders []border) []string {
 				continue
 			}
 			for _, drawn := range b.looksAt(p) {
-				if slices.ContainsFunc(b.never, func(never string) bool { return below(drawn, never) }) && drawn != p.ImportPath {
+				covers := func(path string) bool { return below(drawn, path) }
+				if slices.ContainsFunc(b.never, covers) && !slices.ContainsFunc(b.except, covers) && drawn != p.ImportPath {
 					found = append(found, fmt.Sprintf("%s draws in %s: %s", p.ImportPath, drawn, b.why))
 				}
 			}

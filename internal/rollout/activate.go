@@ -34,7 +34,9 @@ type Activation struct {
 	Lost        int64       `json:"lost"`     // live keys that the new rules cannot match
 	Unsure      int64       `json:"unsure"`   // live keys whose resend may get a different key
 	Groups      []LostGroup `json:"groups,omitempty"`
-	dryRun      bool
+	// PreviousUntil is when the filter stops looking up keys of version 1.
+	PreviousUntil time.Time `json:"previousKeysUntil,omitzero"`
+	dryRun        bool
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -51,6 +53,7 @@ type LostGroup struct {
 type Activator interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
+	LatestExpiry(ctx context.Context) (time.Time, error)
 	ActivateRules(ctx context.Context, a ledger.Action, was string, r ledger.Rules) error
 }
 
@@ -80,11 +83,18 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, fmt.Errorf("counting live keys: %w", err)
 	}
 	out.count(set, was, keys)
+	if out.PreviousUntil, err = previousUntil(ctx, l, &active); err != nil {
+		return nil, err
+	}
 	if o.DryRun {
 		return out, nil
 	}
+	stored, err := encodeRules(ours.definition.WithPreviousUntil(out.PreviousUntil))
+	if err != nil {
+		return nil, err
+	}
 	act := ledger.Action{Actor: o.Actor, Kind: "config.activate", Place: ours.Fingerprint, Reason: o.Reason, Detail: out}
-	if err := l.ActivateRules(ctx, act, active.Fingerprint, ours.rules()); err != nil {
+	if err := l.ActivateRules(ctx, act, active.Fingerprint, stored.rules()); err != nil {
 		return nil, fmt.Errorf("activating the rules: %w", err)
 	}
 	out.Activated = true
@@ -141,6 +151,9 @@ func (a *Activation) Print(w io.Writer) error {
 	if len(a.Groups) > 0 {
 		_, _ = fmt.Fprintln(t, "A resend whose key is not found is NEW. Counts are estimates by scope, flow and scheme, since no payloads are stored.\n"+
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
+	}
+	if !a.PreviousUntil.IsZero() {
+		_, _ = fmt.Fprintf(t, "Key version 2 replaces version 1. Until %s, a record whose version 1 key is live with the same payload is SEEN.\n", a.PreviousUntil.Format(time.RFC3339))
 	}
 	if a.dryRun {
 		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"dedupledger/internal/config"
@@ -17,11 +18,26 @@ type KeyRules struct {
 	definition  rules.KeyRules
 	Fingerprint string
 	text        []byte // as stored in the ledger
+
+	set      *rules.Set
+	previous *KeyRules                     // the same configuration under the previous key version
+	followed *atomic.Pointer[ledger.Rules] // the last active rules that matched either
 }
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
-	m := KeyRules{definition: set.KeyRules(c.InputKeyRules()...)}
+	previous, err := encodeRules(set.Previous().KeyRules(c.InputKeyRules()...))
+	if err != nil {
+		return KeyRules{}, err
+	}
+	m, err := encodeRules(set.KeyRules(c.InputKeyRules()...))
+	m.set, m.previous, m.followed = set, &previous, new(atomic.Pointer[ledger.Rules])
+	m.followed.Store(new(m.rules()))
+	return m, err
+}
+
+func encodeRules(definition rules.KeyRules) (KeyRules, error) {
+	m := KeyRules{definition: definition}
 	m.Fingerprint = m.definition.Fingerprint()
 	var err error
 	if m.text, err = json.Marshal(m.definition); err != nil {
@@ -34,11 +50,12 @@ func (m *KeyRules) rules() ledger.Rules {
 	return ledger.Rules{Fingerprint: m.Fingerprint, Text: m.text}
 }
 
-// Mismatch explains how m differs from the active rules, or returns "".
+// Mismatch explains how m differs from the active rules, or returns "". The previous key
+// version is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	const repair = "; preview the change with `dedup config activate --dry-run` and apply it with `dedup config activate`"
 	switch active.Fingerprint {
-	case m.Fingerprint:
+	case m.Fingerprint, m.previous.Fingerprint:
 		return ""
 	case "":
 		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2" + repair
@@ -62,6 +79,9 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	theirs, err := rules.ParseKeyRules(active.Text)
 	if err != nil {
 		return nil, err
+	}
+	if theirs.IsVersion1() {
+		return m.previous.definition.Differences(theirs), nil
 	}
 	return m.definition.Differences(theirs), nil
 }

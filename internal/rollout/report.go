@@ -13,8 +13,11 @@ import (
 // out.
 func (m *KeyRules) RegisterMetric(reg prometheus.Registerer) {
 	g := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "dedup_config_info", Help: "Always 1; labelled with the fingerprint of the key rules."}, []string{"fingerprint"})
-	g.WithLabelValues(m.Fingerprint).Set(1)
-	reg.MustRegister(g)
+	reg.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
+		inUse := g.WithLabelValues(m.InUse())
+		inUse.Set(1)
+		ch <- inUse
+	}))
 }
 
 // maxWindows bounds the series of dedup_flow_window_seconds.

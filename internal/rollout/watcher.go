@@ -32,7 +32,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 	for {
 		var active ledger.Rules
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
-			active, err = w.Store.FirstRules(ctx, w.Rules.rules(), false)
+			active, err = w.Store.FirstRules(ctx, *w.Rules.followed.Load(), false)
 			return err
 		})
 		if err != nil || matches(&active) {
@@ -53,7 +53,7 @@ func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mi
 		if err == nil && active.Fingerprint == "" {
 			// PostgreSQL was restored to before the first start. The keys that will
 			// be recovered from the outputs were made by this process's rules.
-			active, err = w.Store.FirstRules(ctx, w.Rules.rules(), true)
+			active, err = w.Store.FirstRules(ctx, *w.Rules.followed.Load(), true)
 		}
 		if err == nil {
 			compare(&active)
@@ -64,6 +64,11 @@ func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mi
 func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledger.Rules) (match bool) {
 	last := ""
 	return func(active *ledger.Rules) bool {
+		was := w.Rules.InUse()
+		w.Rules.follow(active, time.Now())
+		if is := w.Rules.InUse(); is != was {
+			w.Log.Info("following the ledger's key version", "key_version", int(w.Rules.set.Version()), "fingerprint", is)
+		}
 		mismatch := w.Rules.Mismatch(active)
 		if mismatch == last {
 			return mismatch == ""
@@ -74,7 +79,7 @@ func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledge
 			w.Log.Warn(consequence+": "+mismatch, "fingerprint", w.Rules.Fingerprint, "active", active.Fingerprint)
 			return false
 		}
-		w.Log.Info("the rules of this process are the active ones now", "fingerprint", w.Rules.Fingerprint)
+		w.Log.Info("the rules of this process are the active ones now", "fingerprint", active.Fingerprint)
 		return true
 	}
 }

@@ -92,6 +92,7 @@ func (c *checker) afterExtraction() {
 		{"json_pointers", r.JSONPointers.Set, r.JSONPointers.At},
 		{"file_pattern", r.FilePattern.Set, r.FilePattern.At},
 		{"oftp1", r.OFTP1.Set, r.OFTP1.At},
+		{"xml_paths", r.XMLPaths.Set, r.XMLPaths.At},
 	} {
 		if s.set {
 			c.report(s.at, s.name, "", "is decided before the key is known; "+
@@ -117,6 +118,8 @@ func (c *checker) extractors(list string, e Setting[[]string]) {
 			why = "unknown extractor; expected one of " + strings.Join(msgkey.Names(), ", ")
 		case name == msgkey.JSON && len(c.rule.JSONPointers.Value) == 0:
 			why = "needs json_pointers in the same rule, as [/order/id]"
+		case name == msgkey.XML && len(c.rule.XMLPaths.Value) == 0:
+			why = "needs xml_paths in the same rule, as [/Order/Number]"
 		case slices.Contains(e.Value[:i], name):
 			why = "named twice"
 		}
@@ -152,18 +155,14 @@ func (c *checker) oneOf(name string, s Setting[string], allowed ...string) {
 	}
 }
 
-// hash rejects unknown and reserved modes.
+// hash rejects unknown modes.
 func (c *checker) hash() {
 	h := c.rule.Hash
 	if !h.Set {
 		return
 	}
 	if _, err := msgkey.NewMode(h.Value); err != nil {
-		why := "no such mode; write "
-		if slices.Contains(msgkey.LaterModeNames(), h.Value) {
-			why = "not available yet; write "
-		}
-		c.report(h.At, "hash", strconv.Quote(h.Value), why+strings.Join(msgkey.ModeNames(), ", "))
+		c.report(h.At, "hash", strconv.Quote(h.Value), "no such mode; write "+strings.Join(msgkey.ModeNames(), ", "))
 	}
 }
 

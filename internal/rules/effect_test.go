@@ -58,7 +58,7 @@ func optionVectors(t *testing.T) (all []optionVector) {
 		}
 		require.NoError(t, lines.Err())
 	}
-	return all
+	return append(all, optionVector{"xml", "paths", []byte(`<PO id="7"/>`), map[string]string{"x-dedup-paths": "/PO/@id"}, "xml:PO/7"})
 }
 
 // option is the setting of a rule that the vector is about, as newSet reads it.
@@ -79,6 +79,8 @@ func (v *optionVector) option() (name, text string) {
 			return "json_pointers", "json_pointers=[" + value + "]"
 		case "x-dedup-file-pattern":
 			return "file_pattern", "file_pattern=" + value
+		case "x-dedup-paths":
+			return "xml_paths", "xml_paths=[" + value + "]"
 		case "x-dedup-oftp1":
 			return "oftp1", "oftp1=true"
 		}
@@ -95,8 +97,8 @@ func TestEachOptionMakesKeys(t *testing.T) {
 		name, text := v.option()
 		chain := "[" + v.Format + "]"
 		without := " extractors=" + chain
-		if name == "json_pointers" { // json cannot do without any
-			without += " json_pointers=[/of/another/flow]"
+		if name == "json_pointers" || name == "xml_paths" { // required by their extractors
+			without += " " + name + "=[/of/another/flow]"
 		}
 		k := NewKeyer(newSet(t, false, "match=acme:with "+text+" extractors="+chain,
 			"match=acme:alias "+text+" extractors=[header] aliases="+chain, "match=acme:without"+without))

@@ -44,7 +44,7 @@ func (r *Rule) all() []optionalText {
 		stringSetting("durability", r.Durability), stringSetting("payload", r.Payload),
 		listSetting("sellers", r.Sellers), stringSetting("scheme", r.Scheme), boolSetting("cxml_order", r.CXMLOrder),
 		stringSetting("message_level", r.MessageLevel), listSetting("json_pointers", r.JSONPointers),
-		stringSetting("file_pattern", r.FilePattern), boolSetting("oftp1", r.OFTP1),
+		stringSetting("file_pattern", r.FilePattern), boolSetting("oftp1", r.OFTP1), listSetting("xml_paths", r.XMLPaths),
 	}
 }
 
@@ -81,6 +81,7 @@ type Choice struct {
 // rule matches. Given a canonical key (without the with_date suffix), each setting has one
 // choice. Otherwise it has one per key-specific rule, plus the fallback.
 func (s *Set) Explain(scope, key string) ([]Explained, bool) {
+	s = s.inUse()
 	if f := s.resolve(scope); f == nil {
 		return nil, false
 	}

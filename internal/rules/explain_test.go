@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/topics/msgkey"
+
 	"dedupledger/internal/setting"
 )
 
@@ -32,11 +34,11 @@ func TestExplain(t *testing.T) {
 	t.Parallel()
 	s := newSet(t, true, "match=acme:* key=edifact:40/* window=1d with_date=true", "match=acme:as2 namespace=b2b", "match=beta:* window=9d")
 	lines := diffs(t, s, "acme:as2", "")
-	require.Equal(t, []string{fmt.Sprint(Builtin()[5].Extractors.Value) + " built in"}, lines["extractors"])
+	require.Equal(t, []string{fmt.Sprint(Builtin()[6].Extractors.Value) + " built in"}, lines["extractors"])
 	require.Equal(t, []string{"b2b dedup.yaml:2"}, lines["namespace"])
 	require.Equal(t, []string{"true dedup.yaml:1", "false built in"}, lines["with_date"])
-	require.Equal(t, []string{"1d dedup.yaml:1", "7d built in", "30d built in", "60d built in", "60d built in", "90d built in", "30d built in"}, lines["window"])
-	require.Len(t, lines, 19, "every setting")
+	require.Equal(t, []string{"1d dedup.yaml:1", "7d built in", "30d built in", "60d built in", "60d built in", "90d built in", "90d built in", "30d built in"}, lines["window"])
+	require.Len(t, lines, 20, "every setting")
 
 	require.Equal(t, []string{"1d dedup.yaml:1"}, diffs(t, s, "acme:as2", "edifact:40/1")["window"])
 	require.Equal(t, []string{"60d built in"}, diffs(t, s, "acme:as2", "edifact:41/1")["window"])
@@ -94,7 +96,7 @@ func TestExplainIsWhatIsDone(t *testing.T) {
 // TestTextsAreRead: what Texts writes, Read takes, and nothing is missing.
 func TestTextsAreRead(t *testing.T) {
 	t.Parallel()
-	for _, r := range append(Builtin(), defaults(), rule(t, 0, "match=a:* key=hdr:* window=90m")) {
+	for _, r := range append(Builtin(), defaults(msgkey.Latest), rule(t, 0, "match=a:* key=hdr:* window=90m")) {
 		var entries []setting.Entry
 		for _, text := range r.Texts() {
 			entries = append(entries, setting.Entry{Name: text.Name, Value: setting.Written{

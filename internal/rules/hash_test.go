@@ -51,15 +51,10 @@ func TestHash(t *testing.T) {
 	require.Equal(t, ledger.ReasonNotComparable, reason)
 }
 
-// TestLaterModes: a mode that the documentation knows and this version has not is
-// refused by its name, with those that there are.
-func TestLaterModes(t *testing.T) {
+func TestUnknownModes(t *testing.T) {
 	t.Parallel()
-	for mode, why := range map[string]string{
-		"edi-ignore-time": "not available yet", "c14n-ws": "not available yet", "jcs": "not available yet", "mask": "not available yet",
-		"md5": "no such mode", "edi/1": "no such mode", "": "no such mode",
-	} {
+	for _, mode := range []string{"mask", "md5", "edi/1", ""} {
 		_, err := New([]Rule{rule(t, 3, "match=*:* hash="+mode)}, true)
-		require.EqualError(t, err, `dedup.yaml:4: flows[3].hash: "`+mode+`": `+why+`; write raw, edi, c14n, mime-parts, mime-payload`)
+		require.EqualError(t, err, `dedup.yaml:4: flows[3].hash: "`+mode+`": no such mode; write raw, edi, c14n, mime-parts, mime-payload, jcs`)
 	}
 }

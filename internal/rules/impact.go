@@ -23,6 +23,9 @@ const (
 // Fate predicts whether s finds live keys produced by the rules was, with a reason if it
 // may not. was is nil if the previous rules are unknown.
 func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
+	if was != nil && was.version < s.version {
+		s = s.previous // the filter keeps looking up these keys
+	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	scope := tenant + ":" + k.Flow
 	flow, known := s.Flow(scope)
@@ -72,44 +75,34 @@ func position(chain []string, scheme string) int {
 		case scheme == SchemeInvoice:
 			return x == "ubl" || x == "cii" || x == msgkey.Auto
 		case x == msgkey.Auto:
-			return slices.Contains(msgkey.Sniffed(), scheme)
+			return slices.Contains(msgkey.Sniffed(), scheme) || scheme == msgkey.AS4 && !slices.Contains(chain, scheme)
 		}
 		return x == scheme
 	})
 }
 
-func dated(scheme string) bool { return scheme == msgkey.EDIFACT || scheme == msgkey.X12 }
+func dated(scheme string) bool {
+	return slices.Contains([]string{msgkey.EDIFACT, msgkey.X12, msgkey.IDoc, msgkey.Tradacoms, msgkey.VDA, msgkey.HL7}, scheme)
+}
 
 // changed returns the name of a changed option of the scheme's extractor, or "".
 func changed(was, is msgkey.Options, scheme string) string {
-	sellers := !slices.Equal(was.Sellers, is.Sellers)
-	switch scheme {
-	case "ubl", "cii", SchemeInvoice:
-		if sellers {
-			return "sellers"
-		}
-		if was.SharedInvoices != is.SharedInvoices {
-			return "scheme"
-		}
-	case msgkey.EDIFACT, msgkey.X12:
-		if was.EDIFACTMessages != is.EDIFACTMessages || was.X12Level != is.X12Level {
-			return "message_level"
-		}
-	case "cxml":
-		if was.CXMLOrder != is.CXMLOrder {
-			return "cxml_order"
-		}
-	case "json":
-		if !slices.Equal(was.JSONPointers, is.JSONPointers) {
-			return "json_pointers"
-		}
-	case "sftp":
-		if was.FilePattern != is.FilePattern {
-			return "file_pattern"
-		}
-	case "oftp2":
-		if was.OFTP1Dates != is.OFTP1Dates {
-			return "oftp1"
+	invoice := scheme == msgkey.UBL || scheme == msgkey.CII || scheme == SchemeInvoice
+	for _, option := range []struct {
+		name           string
+		applies, equal bool
+	}{
+		{"sellers", invoice, slices.Equal(was.Sellers, is.Sellers)},
+		{"scheme", invoice, was.SharedInvoices == is.SharedInvoices},
+		{"message_level", scheme == msgkey.EDIFACT || scheme == msgkey.X12, was.EDIFACTMessages == is.EDIFACTMessages && was.X12Level == is.X12Level},
+		{"cxml_order", scheme == msgkey.CXML, was.CXMLOrder == is.CXMLOrder},
+		{"json_pointers", scheme == msgkey.JSON, slices.Equal(was.JSONPointers, is.JSONPointers)},
+		{"xml_paths", scheme == msgkey.XML, slices.Equal(was.XMLPaths, is.XMLPaths)},
+		{"file_pattern", scheme == msgkey.SFTP, was.FilePattern == is.FilePattern},
+		{"oftp1", scheme == msgkey.OFTP2, was.OFTP1Dates == is.OFTP1Dates},
+	} {
+		if option.applies && !option.equal {
+			return option.name
 		}
 	}
 	return ""

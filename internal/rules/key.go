@@ -21,9 +21,19 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
+	keyed := k.set.inUse().key(s, value, header)
+	if Stage(k.set.stage.Load()) == Moving {
+		if old := k.set.previous.key(s, value, header); differs(&old, &keyed) {
+			keyed.Previous = new(old)
+		}
+	}
+	return keyed
+}
+
+func (s *Set) key(of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
 	var text [longestScope]byte
-	scope := append(append(append(text[:0], s.Tenant...), ':'), s.Flow...)
-	flow, known := k.set.flowOf(scope)
+	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
+	flow, known := s.flowOf(scope)
 	if !known {
 		return ledger.Keyed{Code: FlowUnknown, HashMode: ledger.HashRaw} // without a rule there is no observe mode
 	}

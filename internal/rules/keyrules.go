@@ -8,18 +8,20 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"dedupledger/internal/setting"
+	"dedupledger/topics/msgkey"
 )
 
-// keysVersion must be raised when a release extracts different keys under the same rules.
-const keysVersion = 1
+// fingerprintFormat is hashed first. The key version is an entry of the rules.
+const fingerprintFormat = 1
 
 // keySettings lists the rule settings that determine a message's key.
 func keySettings() []string {
 	return []string{
 		"extractors", "aliases", "namespace", "lenient", "with_date",
-		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1",
+		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
 	}
 }
 
@@ -36,11 +38,16 @@ type KeyRule struct {
 	Key   string `json:"key,omitempty"`
 	// Set has the settings by name, a list as its items.
 	Set map[string][]string `json:"set"`
+	// PreviousUntil is set only in the key version's entry.
+	PreviousUntil time.Time `json:"previousUntil,omitzero"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.
 func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
 	m := KeyRules(slices.Clone(outside))
+	if s.version > msgkey.Version1 {
+		m = slices.Insert(m, 0, versionRule(s.version))
+	}
 	for i := range s.rules {
 		if made := s.rules[i].made(); len(made.Set) > 0 {
 			m = append(m, made)
@@ -58,6 +65,9 @@ func (r *Rule) made() KeyRule {
 		if !slices.Contains(keySettings(), t.Name) {
 			continue
 		}
+		if t.Name == "xml_paths" && t.At == builtinPlace() {
+			continue // fingerprints from before this setting must stay valid
+		}
 		if m.Set[t.Name] = []string{t.Value}; t.Shape == setting.List {
 			m.Set[t.Name] = append([]string{}, t.Items...)
 		}
@@ -68,7 +78,7 @@ func (r *Rule) made() KeyRule {
 // Fingerprint returns a hash of 16 hex digits that ignores where the rules are written.
 func (m KeyRules) Fingerprint() string {
 	plain := make([]any, 0, len(m)+1)
-	plain = append(plain, keysVersion)
+	plain = append(plain, fingerprintFormat)
 	for _, made := range m {
 		plain = append(plain, []any{made.Match, made.Key, made.Set})
 	}
@@ -186,7 +196,7 @@ func (m KeyRules) Rules() (*Set, error) {
 		var entries []setting.Entry
 		add := func(name string, items ...string) {
 			w := setting.Written{At: at, Shape: setting.Scalar}
-			if slices.Contains([]string{"extractors", "aliases", "sellers", "json_pointers"}, name) {
+			if slices.Contains([]string{"extractors", "aliases", "sellers", "json_pointers", "xml_paths"}, name) {
 				w.Shape, w.Items = setting.List, items
 			} else {
 				w.Text = strings.Join(items, "")
@@ -205,6 +215,9 @@ func (m KeyRules) Rules() (*Set, error) {
 			return nil, problems
 		}
 		all = append(all, r)
+	}
+	if m.IsVersion1() {
+		return compileSet(all, false, msgkey.Version1)
 	}
 	return New(all, false)
 }

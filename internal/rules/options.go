@@ -12,7 +12,7 @@ import (
 // The values of message_level and scheme.
 const (
 	LevelInterchange = "interchange" // the interchange alone
-	LevelGroup       = "group"       // and the groups of X12
+	LevelGroup       = "group"       // and its groups
 	LevelMessage     = "message"     // and the messages of EDIFACT, the groups and transaction sets of X12
 	SchemeFormat     = "format"      // ubl:… and cii:…
 	SchemeInvoice    = "inv"         // inv:… for both
@@ -20,7 +20,7 @@ const (
 
 // options holds the index of the deciding rule for each extractor option
 // (docs/message-keys.md). Only rules without key set them.
-type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1 int }
+type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1, paths int }
 
 func (o *options) take(i int, r *Rule) {
 	first(&o.lenient, i, r.Lenient.Set)
@@ -31,10 +31,11 @@ func (o *options) take(i int, r *Rule) {
 	first(&o.pointers, i, r.JSONPointers.Set)
 	first(&o.pattern, i, r.FilePattern.Set)
 	first(&o.oftp1, i, r.OFTP1.Set)
+	first(&o.paths, i, r.XMLPaths.Set)
 }
 
 func noOptions() options {
-	return options{unset, unset, unset, unset, unset, unset, unset, unset}
+	return options{unset, unset, unset, unset, unset, unset, unset, unset, unset}
 }
 
 // of builds the extractor options from the deciding rules.
@@ -42,7 +43,7 @@ func (o *options) of(rules []compiled) msgkey.Options {
 	var r Rule
 	r.Lenient, r.Sellers, r.Scheme, r.CXMLOrder = rules[o.lenient].Lenient, rules[o.sellers].Sellers, rules[o.scheme].Scheme, rules[o.cxmlOrder].CXMLOrder
 	r.MessageLevel, r.JSONPointers, r.FilePattern = rules[o.level].MessageLevel, rules[o.pointers].JSONPointers, rules[o.pattern].FilePattern
-	r.OFTP1 = rules[o.oftp1].OFTP1
+	r.OFTP1, r.XMLPaths = rules[o.oftp1].OFTP1, rules[o.paths].XMLPaths
 	return r.options()
 }
 
@@ -51,7 +52,7 @@ func (r *Rule) options() msgkey.Options {
 	o := msgkey.Options{
 		Lenient: r.Lenient.Value, SharedInvoices: r.Scheme.Value == SchemeInvoice, CXMLOrder: r.CXMLOrder.Value,
 		EDIFACTMessages: r.MessageLevel.Value == LevelMessage, JSONPointers: r.JSONPointers.Value,
-		FilePattern: r.FilePattern.Value, OFTP1Dates: r.OFTP1.Value,
+		FilePattern: r.FilePattern.Value, OFTP1Dates: r.OFTP1.Value, XMLPaths: r.XMLPaths.Value,
 	}
 	for _, s := range r.Sellers.Value {
 		o.Sellers = append(o.Sellers, msgkey.Seller(s))
@@ -71,7 +72,7 @@ func (c *checker) options() {
 	c.oneOf("message_level", r.MessageLevel, LevelInterchange, LevelGroup, LevelMessage)
 	c.oneOf("scheme", r.Scheme, SchemeFormat, SchemeInvoice)
 	if r.Sellers.Set && len(r.Sellers.Value) == 0 {
-		c.report(r.Sellers.At, "sellers", "[]", "needs at least one of "+strings.Join(sellers(), ", "))
+		c.report(r.Sellers.At, "sellers", "[]", "needs at least one of "+strings.Join(sellers(msgkey.Latest), ", "))
 	}
 	for _, s := range []struct {
 		name string
@@ -80,6 +81,7 @@ func (c *checker) options() {
 	}{
 		{"sellers", r.Sellers.At, msgkey.Options{Sellers: (&Rule{Sellers: r.Sellers}).options().Sellers}},
 		{"json_pointers", r.JSONPointers.At, msgkey.Options{JSONPointers: r.JSONPointers.Value}},
+		{"xml_paths", r.XMLPaths.At, msgkey.Options{XMLPaths: r.XMLPaths.Value}},
 		{"file_pattern", r.FilePattern.At, msgkey.Options{FilePattern: r.FilePattern.Value}},
 	} {
 		_, err := s.o.NewChain(msgkey.Header)
@@ -89,9 +91,9 @@ func (c *checker) options() {
 	}
 }
 
-func sellers() []string {
+func sellers(v msgkey.Version) []string {
 	var names []string
-	for _, s := range msgkey.DefaultSellers() {
+	for _, s := range v.Sellers() {
 		names = append(names, string(s))
 	}
 	return names

@@ -18,24 +18,37 @@ import (
 //	  - {match: "*:*", extractors: [json], json_pointers: [/order/id]}
 //
 // The check is conservative: it may reject a list that a rule in between makes harmless.
-func emptied(rules []compiled) (problems setting.Problems) {
+// The same holds for xml_paths and xml.
+func emptied(rules []compiled) setting.Problems {
+	return append(
+		requiredList{"json_pointers", "pointers", msgkey.JSON, pointersOf}.emptied(rules),
+		requiredList{"xml_paths", "paths", msgkey.XML, pathsOf}.emptied(rules)...)
+}
+
+// requiredList is a list setting that an extractor cannot work without.
+type requiredList struct {
+	name, items, extractor string
+	of                     func(*Rule) Setting[[]string]
+}
+
+func (l requiredList) emptied(rules []compiled) (problems setting.Problems) {
 	for i := range rules {
 		r := &rules[i]
-		if p := r.JSONPointers; !p.Set || len(p.Value) > 0 || r.keyed || r.decided(rules[:i], pointersOf) {
+		if p := l.of(&r.Rule); !p.Set || len(p.Value) > 0 || r.keyed || r.decided(rules[:i], l.of) {
 			continue
 		}
 		for _, list := range []struct {
 			name string
 			of   func(*Rule) Setting[[]string]
 		}{{"extractors", extractorsOf}, {"aliases", aliasesOf}} {
-			later := r.takesFrom(rules, i, list.of)
+			later := r.takesFrom(rules, i, l.extractor, list.of)
 			if later == nil {
 				continue
 			}
 			problems = append(problems, setting.Problem{
-				At: r.JSONPointers.At, Path: r.Path + ".json_pointers", Value: "[]",
-				Why: fmt.Sprintf("leaves json in %s of %s (%s) without pointers; write at least one, as [/order/id], or give this rule %s without json",
-					list.name, later.Path, list.of(later).At, list.name),
+				At: l.of(&r.Rule).At, Path: r.Path + "." + l.name, Value: "[]",
+				Why: fmt.Sprintf("leaves %s in %s of %s (%s) without %s; write at least one, as [/order/id], or give this rule %s without %s",
+					l.extractor, list.name, later.Path, list.of(later).At, l.items, list.name, l.extractor),
 			})
 			break
 		}
@@ -44,18 +57,19 @@ func emptied(rules []compiled) (problems setting.Problems) {
 }
 
 func pointersOf(r *Rule) Setting[[]string]   { return r.JSONPointers }
+func pathsOf(r *Rule) Setting[[]string]      { return r.XMLPaths }
 func extractorsOf(r *Rule) Setting[[]string] { return r.Extractors }
 func aliasesOf(r *Rule) Setting[[]string]    { return r.Aliases }
 
-// takesFrom returns the first rule after r (index i) that overlaps r and names json in
+// takesFrom returns the first rule after r (index i) that overlaps r and names extractor in
 // list, or nil.
-func (r *compiled) takesFrom(rules []compiled, i int, list func(*Rule) Setting[[]string]) *Rule {
+func (r *compiled) takesFrom(rules []compiled, i int, extractor string, list func(*Rule) Setting[[]string]) *Rule {
 	if r.decided(rules[:i+1], list) {
 		return nil
 	}
 	for j := i + 1; j < len(rules); j++ {
 		later := &rules[j]
-		if slices.Contains(list(&later.Rule).Value, msgkey.JSON) && !later.keyed && r.match.overlaps(later.match) {
+		if slices.Contains(list(&later.Rule).Value, extractor) && !later.keyed && r.match.overlaps(later.match) {
 			return &later.Rule
 		}
 		if r.decided(rules[j:j+1], list) {

@@ -33,7 +33,7 @@ func ruleKeys() []string {
 	return []string{
 		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "window", "ttl_max",
 		"lenient", "with_date", "durability", "payload",
-		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1",
+		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
 	}
 }
 
@@ -61,6 +61,7 @@ func (r *Rule) readers() map[string]reader {
 		"cxml_order":    into(&r.CXMLOrder, setting.Written.AsBool),
 		"message_level": into(&r.MessageLevel, setting.Written.AsText),
 		"json_pointers": into(&r.JSONPointers, setting.Written.AsList),
+		"xml_paths":     into(&r.XMLPaths, setting.Written.AsList),
 		"file_pattern":  into(&r.FilePattern, setting.Written.AsText),
 		"oftp1":         into(&r.OFTP1, setting.Written.AsBool),
 	}

@@ -35,7 +35,7 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 	if !known {
 		return Asked{}, FlowUnknown
 	}
-	canonical, refused := msgkey.Explicit([]byte(key))
+	canonical, refused := flow.set.version.Explicit([]byte(key))
 	switch refused {
 	case "":
 	case msgkey.HeaderKeyTooLong:

@@ -71,12 +71,15 @@ type Rule struct {
 	CXMLOrder    Setting[bool]     // false
 	MessageLevel Setting[string]   // interchange
 	JSONPointers Setting[[]string] // RFC 6901
+	XMLPaths     Setting[[]string] // local names from the root
 	FilePattern  Setting[string]   // RE2 with capture groups
 	OFTP1        Setting[bool]     // false
 }
 
 // Builtin returns the rules that follow the user's unless builtin_rules is false.
-func Builtin() []Rule {
+func Builtin() []Rule { return builtinOf(msgkey.Latest) }
+
+func builtinOf(v msgkey.Version) []Rule {
 	windows := []struct {
 		key    string
 		window time.Duration
@@ -86,6 +89,7 @@ func Builtin() []Rule {
 		{"edifact:*", 60 * setting.Day},
 		{"x12:*", 60 * setting.Day},
 		{"{ubl,cii,inv}:*", 90 * setting.Day},
+		{"{fatturapa,ksef}:*", 90 * setting.Day},
 	}
 	chains := []struct {
 		match               string
@@ -94,6 +98,11 @@ func Builtin() []Rule {
 		{"*:as2*", []string{msgkey.Header, msgkey.EDIFACT, msgkey.X12, msgkey.UBL, msgkey.CII, msgkey.AS2}, nil},
 		{"*:as4*", []string{msgkey.Header, msgkey.UBL, msgkey.CII, msgkey.SBDH, msgkey.AS4}, nil},
 		{"*:peppol*", []string{msgkey.Header, msgkey.UBL, msgkey.CII, msgkey.SBDH}, []string{msgkey.SBDH}},
+	}
+	if v >= msgkey.Version2 { // every transport carries every payload format
+		chains[0].extractors = []string{msgkey.Header, msgkey.Auto, msgkey.AS2}
+		chains[1].extractors = []string{msgkey.Header, msgkey.Auto, msgkey.AS4}
+		chains[2].extractors = []string{msgkey.Header, msgkey.Auto}
 	}
 	rules := make([]Rule, 0, len(windows)+len(chains)+1)
 	for _, w := range windows {
@@ -106,7 +115,7 @@ func Builtin() []Rule {
 		}
 		rules = append(rules, r)
 	}
-	last := defaults()
+	last := defaults(v)
 	last.Match = builtin("*:*")
 	rules = append(rules, last)
 	for i := range rules {
@@ -116,7 +125,7 @@ func Builtin() []Rule {
 }
 
 // defaults returns the final fallback rule, which sets everything.
-func defaults() Rule {
+func defaults(v msgkey.Version) Rule {
 	return Rule{
 		At:         builtinPlace(),
 		Mode:       builtin(ModeEnforce),
@@ -132,11 +141,12 @@ func defaults() Rule {
 		Durability: builtin(DurabilityStrict),
 		Payload:    builtin(PayloadFull),
 
-		Sellers:      builtin(sellers()),
+		Sellers:      builtin(sellers(v)),
 		Scheme:       builtin(SchemeFormat),
 		CXMLOrder:    builtin(false),
 		MessageLevel: builtin(LevelInterchange),
 		JSONPointers: builtin([]string(nil)),
+		XMLPaths:     builtin([]string(nil)),
 		FilePattern:  builtin(""),
 		OFTP1:        builtin(false),
 	}

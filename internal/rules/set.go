@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"dedupledger/internal/setting"
@@ -19,6 +20,10 @@ type Set struct {
 	grams *gramIndex
 	flows cache
 
+	version  msgkey.Version
+	previous *Set         // nil in a set of version 1
+	stage    atomic.Int32 // a Stage
+
 	shared  namespaces // that a flow with entry: both may feed
 	claimed namespaces // that a flow with durability: fast may feed
 }
@@ -32,6 +37,15 @@ type compiled struct {
 // New validates and compiles the user's rules, followed by Builtin if builtinRules is set.
 // The error is setting.Problems.
 func New(own []Rule, builtinRules bool) (*Set, error) {
+	s, err := compileSet(own, builtinRules, msgkey.Latest)
+	if err != nil {
+		return nil, err
+	}
+	s.previous, err = compileSet(own, builtinRules, msgkey.Version1)
+	return s, err
+}
+
+func compileSet(own []Rule, builtinRules bool, v msgkey.Version) (*Set, error) {
 	if len(own) > maxRules {
 		return nil, setting.Problems{{
 			At: own[maxRules].At, Path: "flows",
@@ -40,9 +54,9 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 	}
 	all := own
 	if builtinRules {
-		all = append(slices.Clip(all), Builtin()...)
+		all = append(slices.Clip(all), builtinOf(v)...)
 	}
-	s := &Set{}
+	s := &Set{version: v}
 	var problems setting.Problems
 	for i := range all {
 		c := checker{rule: &all[i]}
@@ -60,7 +74,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 	}
 	s.keys, s.grams = newKeyIndex(keys)
 	s.shared, s.claimed = shared(s.rules), namespacesOf(s.rules, (*Rule).IsFast)
-	s.rules = append(s.rules, compiled{Rule: defaults()})
+	s.rules = append(s.rules, compiled{Rule: defaults(v)})
 	return s, nil
 }
 
@@ -108,7 +122,7 @@ func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 // Records of such a flow are INVALID flow.unknown. Recent results are cached.
 func (s *Set) Flow(scope string) (*Flow, bool) {
 	var text [longestScope]byte
-	return s.flowOf(append(text[:0], scope...))
+	return s.inUse().flowOf(append(text[:0], scope...))
 }
 
 // longestScope is two 40-byte parts and a colon.
@@ -148,6 +162,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.Extractors, f.Aliases = s.rules[chain].Extractors.Value, s.rules[aliases].Aliases.Value
 	f.Entry, f.Durability = s.rules[entry].Entry.Value, s.rules[durability].Durability.Value
 	f.with = with.of(s.rules)
+	f.with.Version = s.version
 	f.chain, _ = f.with.NewChain(f.Extractors...) // checked when the rules were compiled
 	for _, name := range f.Aliases {
 		alone, _ := f.with.NewChain(name) // likewise

@@ -59,10 +59,10 @@ func TestBuiltinRules(t *testing.T) {
 	t.Parallel()
 	s := newSet(t, true)
 	for scope, chain := range map[string][]string{
-		"acme:as2":         {"header", "edifact", "x12", "ubl", "cii", "as2"},
-		"acme:as2-orders":  {"header", "edifact", "x12", "ubl", "cii", "as2"},
-		"acme:as4":         {"header", "ubl", "cii", "sbdh", "as4"},
-		"acme:peppol-test": {"header", "ubl", "cii", "sbdh"},
+		"acme:as2":         {"header", "auto", "as2"},
+		"acme:as2-orders":  {"header", "auto", "as2"},
+		"acme:as4":         {"header", "auto", "as4"},
+		"acme:peppol-test": {"header", "auto"},
 		"acme:sftp":        {"header", "auto"},
 	} {
 		f, ok := s.Flow(scope)
@@ -196,7 +196,7 @@ func TestEveryErrorAtOnce(t *testing.T) {
 		`match=*:* extractors=[header ubl edi header json]`,
 		`match=*:* extractors=[] namespace=a:b`,
 		`match=*:* extractors=auto with_date=yes`,
-		`match=*:* mode=observed entry=rest aliases=[sbdh] hash=jcs ttl_max=7d lenient=true durability=fast payload=some`,
+		`match=*:* mode=observed entry=rest aliases=[sbdh] hash=md5 ttl_max=7d lenient=true durability=fast payload=some`,
 		`match=*:* sellers=[ep gln] scheme=ubl message_level=st json_pointers=[id] file_pattern=( oftp1=yes`,
 		`match=*:* key=hdr:* sellers=[ep] scheme=inv cxml_order=true message_level=group json_pointers=[/id] file_pattern=(a) oftp1=true`,
 		`match=*:* sellers=[]`,
@@ -219,7 +219,7 @@ func TestEveryErrorAtOnce(t *testing.T) {
 	names := strings.Join(msgkey.Names(), ", ")
 	require.Equal(t, strings.ReplaceAll(strings.TrimSpace(`
 dedup.yaml:1: flows[0].window: "60": not a duration; write a number with ms, s, m, h, d or y (1s to 400d)
-dedup.yaml:2: flows[1].windw: "1d": unknown key; expected one of match, key, mode, entry, extractors, aliases, namespace, hash, window, ttl_max, lenient, with_date, durability, payload, sellers, scheme, cxml_order, message_level, json_pointers, file_pattern, oftp1
+dedup.yaml:2: flows[1].windw: "1d": unknown key; expected one of match, key, mode, entry, extractors, aliases, namespace, hash, window, ttl_max, lenient, with_date, durability, payload, sellers, scheme, cxml_order, message_level, json_pointers, file_pattern, oftp1, xml_paths
 dedup.yaml:2: flows[1].match: "acme": needs exactly one colon, tenant:flow, as acme:as2 or *:*
 dedup.yaml:3: flows[2].window: "500ms": out of range; write 1s to 400d
 dedup.yaml:3: flows[2].match: not set; write a glob on tenant:flow, as acme:as2 or *:*
@@ -235,13 +235,13 @@ dedup.yaml:7: flows[6].extractors: "auto": write a list: [a, b]
 dedup.yaml:7: flows[6].with_date: "yes": write true or false
 dedup.yaml:8: flows[7].mode: "observed": write enforce or observe
 dedup.yaml:8: flows[7].payload: "some": write full or none
-dedup.yaml:8: flows[7].hash: "jcs": not available yet; write raw, edi, c14n, mime-parts, mime-payload
+dedup.yaml:8: flows[7].hash: "md5": no such mode; write raw, edi, c14n, mime-parts, mime-payload, jcs
 dedup.yaml:8: flows[7].entry: "rest": write auto or kafka or api or both
 dedup.yaml:8: flows[7].durability: "fast": needs entry: api in the same rule
 dedup.yaml:9: flows[8].oftp1: "yes": write true or false
 dedup.yaml:9: flows[8].message_level: "st": write interchange or group or message
 dedup.yaml:9: flows[8].scheme: "ubl": write format or inv
-dedup.yaml:9: flows[8].sellers: "gln": no such identifier; write vat, reg, id, ep
+dedup.yaml:9: flows[8].sellers: "gln": no such identifier; write vat, reg, id, ep, tax
 dedup.yaml:9: flows[8].json_pointers: "id": write an RFC 6901 pointer, as /orderId or /order/0/id
 dedup.yaml:9: flows[8].file_pattern: "(": error parsing regexp: missing closing ): `+"`(`"+`
 dedup.yaml:10: flows[9].sellers: is decided before the key is known; a rule with key can set only window, namespace, with_date, mode, payload, ttl_max
@@ -251,7 +251,7 @@ dedup.yaml:10: flows[9].message_level: is decided before the key is known; a rul
 dedup.yaml:10: flows[9].json_pointers: is decided before the key is known; a rule with key can set only window, namespace, with_date, mode, payload, ttl_max
 dedup.yaml:10: flows[9].file_pattern: is decided before the key is known; a rule with key can set only window, namespace, with_date, mode, payload, ttl_max
 dedup.yaml:10: flows[9].oftp1: is decided before the key is known; a rule with key can set only window, namespace, with_date, mode, payload, ttl_max
-dedup.yaml:11: flows[10].sellers: []: needs at least one of vat, reg, id, ep
+dedup.yaml:11: flows[10].sellers: []: needs at least one of vat, reg, id, ep, tax
 dedup.yaml:12: flows[11].aliases: "sbdh,as4,as2": a record has at most 2 aliases
 dedup.yaml:13: flows[12].aliases[0]: "sbd": unknown extractor; expected one of NAMES
 dedup.yaml:13: flows[12].aliases[1]: "json": needs json_pointers in the same rule, as [/order/id]

@@ -2,7 +2,7 @@ package msgkey
 
 import "bytes"
 
-// maxMessageID is the most octets a Message-ID has: those of a line (RFC 5322
+// maxMessageID is the most bytes a Message-ID has: those of a line (RFC 5322
 // §2.1.1).
 const maxMessageID = 998
 
@@ -13,9 +13,9 @@ const maxRepeats = 64
 // fromAS2 is the extractor "as2": as2:{AS2-From}/{Message-ID} of the record's
 // headers. RFC 4130 §9.3: "Detection of duplicates by Message-Id or by business
 // transaction identifiers is recommended". A record with either header is AS2.
-func fromAS2(m *Message, _ payload, _ *settings) (Found, Code, bool) {
+func fromAS2(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	name, isAS2 := m.header(HeaderAS2From)
-	id, code := as2MessageID(m)
+	id, code := as2MessageID(m, with.v2())
 	if code != "" {
 		return Found{}, code, isAS2 || code != AS2MissingMessageID
 	}
@@ -26,16 +26,16 @@ func fromAS2(m *Message, _ payload, _ *settings) (Found, Code, bool) {
 	return newKey("as2", Field{string(from)}, Field{string(id)}), "", true
 }
 
-func as2MessageID(m *Message) ([]byte, Code) {
+func as2MessageID(m *Message, spaces bool) ([]byte, Code) {
 	value, ok := m.header(HeaderMessageID)
 	if !ok {
 		return nil, AS2MissingMessageID
 	}
 	id := as2ID(value)
 	switch {
-	case len(id) == 0:
+	case len(id) == 0, spaces && len(trimmed(id)) == 0:
 		return nil, AS2EmptyMessageID
-	case len(id) > maxMessageID || !printable(id):
+	case len(id) > maxMessageID || !printable(id, spaces):
 		return nil, AS2BadMessageID
 	}
 	for back := 1; ; back++ {
@@ -61,11 +61,10 @@ func withoutBrackets(id []byte) []byte {
 	return id
 }
 
-// printable reports whether there are neither blanks nor controls; octets above
-// ASCII are let pass.
-func printable(id []byte) bool {
+// printable rejects control characters, and spaces unless they are allowed.
+func printable(id []byte, spaces bool) bool {
 	for _, c := range id {
-		if c <= ' ' || c == 0x7F {
+		if c < ' ' || c == ' ' && !spaces || c == 0x7F {
 			return false
 		}
 	}

@@ -4,12 +4,19 @@ import "bytes"
 
 // Canonical reports whether value is a key as this package writes them, so
 // that it is taken as it is: a scheme of the documentation, ":" and text of
-// the key grammar (its octets only, %XX in upper case, at most MaxKey
+// the key grammar (its bytes only, %XX in upper case, at most MaxKey
 // characters in all), or the hashed form. The scheme op is the filter's own
 // and never canonical from outside.
-func Canonical(value []byte) bool {
+func Canonical(value []byte) bool { return Latest.canonical(value) }
+
+func (v Version) canonical(value []byte) bool {
 	scheme, text, ok := bytes.Cut(value, []byte(":"))
-	if !ok || len(text) == 0 || len(value) > MaxKey || !knownScheme(scheme) {
+	if !ok || len(text) == 0 || len(value) > MaxKey {
+		return false
+	}
+	// Version 1 stored a sender's own "idoc:4711" under hdr. It must stay there, so later
+	// schemes count only with the shape that their extractor produces.
+	if !knownScheme(scheme) && (v < Version2 || !Extractable(string(value))) {
 		return false
 	}
 	head, sum, hashed := bytes.Cut(text, []byte("~"))
@@ -25,8 +32,7 @@ func Canonical(value []byte) bool {
 	return grammatical(head)
 }
 
-// knownScheme includes the schemes of formats that have no extractor yet:
-// their keys come in by header from other systems.
+// knownScheme reports whether version 1 has the scheme.
 func knownScheme(scheme []byte) bool {
 	switch string(scheme) {
 	case "edifact", "x12", "ubl", "cii", sharedScheme, "sbdh", "as4", "as2", "oftp2",
@@ -49,7 +55,7 @@ func grammatical(text []byte) bool {
 	return true
 }
 
-// withoutCutEscape drops the begin of a %XX at the end of a hashed key's head:
+// withoutCutEscape drops the start of a %XX at the end of a hashed key's head:
 // the cut at 110 characters may fall into one.
 func withoutCutEscape(head []byte) []byte {
 	n := len(head)

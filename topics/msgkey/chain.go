@@ -11,7 +11,7 @@ const (
 	Auto    = "auto"    // the extractor of the sniffed format
 	EDIFACT = "edifact" // UNB of an EDIFACT interchange
 	X12     = "x12"     // ISA of an X12 interchange
-	UBL     = "ubl"     // a UBL Invoice or CreditNote
+	UBL     = "ubl"     // a UBL document
 	CII     = "cii"     // a CrossIndustryInvoice
 	SBDH    = "sbdh"    // a Standard Business Document Header
 	AS4     = "as4"     // the UserMessage of an ebMS 3.0 envelope, bare or in MIME
@@ -22,16 +22,23 @@ const (
 	JSON    = "json"    // members of a JSON document
 	CE      = "ce"      // source and id of a CloudEvent
 	CXML    = "cxml"    // payloadID of a cXML document
+
+	FatturaPA = "fatturapa" // an Italian e-invoice
+	KSeF      = "ksef"      // a Polish e-invoice
+	IDoc      = "idoc"      // the control record of a flat or XML SAP IDoc
+	Tradacoms = "tradacoms" // STX of a TRADACOMS transmission
+	VDA       = "vda"       // the header record of a VDA transmission
+	HL7       = "hl7"       // MSH of an HL7 v2 message
+	XML       = "xml"       // configured paths in an XML document
+	Content   = "content"   // the payload hash
 )
 
 // Message is what extractors read of a record.
 type Message struct {
 	Value []byte // nil is Kafka's null
-	// Header gives the value of a header of a name: with back 0 of the last
-	// (topics.Last), with 1 of the one before it, and so on (topics.Nth). nil
-	// means that there are no headers. Names are asked for in lower case and
-	// match in any case: gateways write them in their own. A header with a
-	// null value is there, and blank.
+	// Header returns the last header with a name if back is 0, the one before it if back
+	// is 1, and so on. It gets lower-case names and must ignore case. A null value counts
+	// as present and blank. Header may be nil.
 	Header func(name string, back int) (value []byte, found bool)
 }
 
@@ -44,19 +51,19 @@ func (m *Message) headerBack(name string, back int) ([]byte, bool) {
 	return m.Header(name, back)
 }
 
-// extractor is one entry of the table.
+// extractor describes one source of keys.
 type extractor struct {
-	name   string
-	format Format // the sniffed format it reads; Unknown: it looks for itself
-	utf16  Code   // its answer to that format in UTF-16
-	absent Code   // its answer to any other format
-	// read gives a key or a code, and whether it found its format: only then
-	// its code may become the reason of the whole chain.
+	name         string
+	since        Version // zero: all versions
+	format, also Format  // the formats it reads; Unknown: it is called for any payload
+	utf16        Code    // its code for undecoded UTF-16
+	absent       Code    // its code for other formats
+	// read returns a key or a code, and whether it recognized its format. Only then can
+	// its code become the result of the chain.
 	read func(*Message, payload, *settings) (Found, Code, bool)
 }
 
-// table lists the extractors: in the order of the documentation, and of one
-// format in the order in which auto asks them.
+// table lists the extractors in the order in which auto tries them.
 func table() []extractor {
 	return []extractor{
 		{name: Header, read: fromHeader},
@@ -74,10 +81,18 @@ func table() []extractor {
 		{name: JSON, format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON, read: fromJSON},
 		{name: CE, read: fromCE},
 		{name: CXML, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromCXML},
+		{name: FatturaPA, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fatturaPA.extract},
+		{name: KSeF, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: ksef.extract},
+		{name: IDoc, since: Version2, format: FormatXML, also: formatIDoc, utf16: XMLEncoding, absent: KeyNotFound, read: fromIDoc},
+		{name: Tradacoms, since: Version2, format: FormatTradacoms, utf16: PayloadEncoding, absent: KeyNotFound, read: fromTradacoms},
+		{name: VDA, since: Version2, format: formatVDA, utf16: PayloadEncoding, absent: KeyNotFound, read: fromVDA},
+		{name: HL7, since: Version2, format: FormatHL7, utf16: PayloadEncoding, absent: KeyNotFound, read: fromHL7},
+		{name: XML, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromXML},
+		{name: Content, since: Version2, read: fromContent},
 	}
 }
 
-// Names lists the extractors there are.
+// Names lists the extractors.
 func Names() []string {
 	t := table()
 	names := make([]string, 0, len(t))
@@ -123,6 +138,15 @@ func NewChain(names ...string) (Chain, error) { return Options{}.NewChain(names.
 // NewChain makes a chain of extractors by their names. The error is an
 // *UnknownError or an *OptionError.
 func (o Options) NewChain(names ...string) (Chain, error) {
+	if o.Version < 0 || o.Version > Latest {
+		return Chain{}, &OptionError{"Version", fmt.Sprint(o.Version), "no such version"}
+	}
+	if o.Version == 0 {
+		for _, name := range names {
+			x, _ := lookUp(name)
+			o.Version = max(o.Version, x.since, Version1)
+		}
+	}
 	with, err := o.compile()
 	if err != nil {
 		return Chain{}, err
@@ -136,14 +160,20 @@ func (o Options) NewChain(names ...string) (Chain, error) {
 		if name == JSON && len(with.pointers) == 0 {
 			return Chain{}, &OptionError{"JSONPointers", "", "the extractor json needs at least one, as /orderId"}
 		}
+		if name == XML && with.paths == nil {
+			return Chain{}, &OptionError{"XMLPaths", "", "the extractor xml needs at least one, as /Order/Number"}
+		}
+		if x.since > o.Version {
+			x = extractor{name: name, read: fromNothing}
+		}
 		steps = append(steps, x)
 	}
 	return Chain{steps: steps, with: with}, nil
 }
 
-// Extract gives the first key. When all extractors fail it gives the code of
-// the first that found its format (a blank dedup-key counts, and so does an
-// empty payload where an extractor wanted one), else KeyNotFound.
+// Extract returns the first key. From version 2, a broken payload ends the chain. Without
+// a key it returns the code of the first extractor that recognized its format (a blank
+// dedup-key and an empty payload count), or KeyNotFound.
 func (c Chain) Extract(m *Message) (Found, Code) {
 	var p payload
 	var cleaned bool
@@ -151,11 +181,11 @@ func (c Chain) Extract(m *Message) (Found, Code) {
 	for i := range c.steps {
 		x := &c.steps[i]
 		if !cleaned && x.name != Header {
-			p, cleaned = clean(m.Value), true
+			p, cleaned = c.with.prepare(m.Value), true
 		}
 		f, code, found := x.extract(m, p, c.with)
-		if code == "" {
-			return f, ""
+		if code == "" || found && c.with.endsChain(code, &p) {
+			return f, code
 		}
 		if found && reason == KeyNotFound {
 			reason = code
@@ -164,7 +194,7 @@ func (c Chain) Extract(m *Message) (Found, Code) {
 	return Found{}, reason
 }
 
-// Attempt is what one extractor made of a message.
+// Attempt is the result of one extractor.
 type Attempt struct {
 	Extractor string // as named in the chain
 	Found     Found  // if Code is ""
@@ -175,10 +205,12 @@ type Attempt struct {
 	Date   KeyField
 }
 
-// Attempts shows every extractor of the chain, those behind the first key too.
-// It is for people who ask why; the filter uses Extract.
+// Attempts runs every extractor of the chain, for diagnostics. The filter uses Extract.
 func (c Chain) Attempts(m *Message) []Attempt {
-	p := clean(m.Value)
+	if len(c.steps) == 0 {
+		return []Attempt{}
+	}
+	p := c.with.prepare(m.Value)
 	attempts := make([]Attempt, 0, len(c.steps))
 	for i := range c.steps {
 		f, code, _ := c.steps[i].extract(m, p, c.with)
@@ -196,7 +228,7 @@ func (x *extractor) extract(m *Message, p payload, with *settings) (Found, Code,
 	case x.format == Unknown:
 	case p.format == Empty:
 		return Found{}, EmptyPayload, true
-	case p.format != x.format:
+	case !x.reads(p.format):
 		return Found{}, x.absent, false
 	case p.utf16:
 		return Found{}, x.utf16, true
@@ -208,34 +240,9 @@ func (x *extractor) extract(m *Message, p payload, with *settings) (Found, Code,
 	return f, code, found
 }
 
-// fromSniffed is the extractor "auto": a chain of those of the sniffed format,
-// in the table's order. The first key wins; else it gives the code of the first
-// that found its format.
-func fromSniffed(m *Message, p payload, with *settings) (Found, Code, bool) {
-	switch p.format {
-	case Empty:
-		return Found{}, EmptyPayload, true
-	case FormatTradacoms:
-		return Found{}, TradacomsNotSupported, true
-	case FormatHL7:
-		return Found{}, HL7NotSupported, true
-	case Unknown:
-		return Found{}, KeyNotFound, false
-	case FormatEDIFACT, FormatX12, FormatXML, FormatJSON, FormatMIME:
-	}
-	reason, anyFound := KeyNotFound, false
-	for i := range with.sniffed {
-		x := &with.sniffed[i]
-		if x.format != p.format {
-			continue
-		}
-		f, code, found := x.extract(m, p, with)
-		if code == "" {
-			return f, "", true
-		}
-		if found && !anyFound {
-			reason, anyFound = code, true
-		}
-	}
-	return Found{}, reason, anyFound
+func (x *extractor) reads(f Format) bool { return f == x.format || f != Unknown && f == x.also }
+
+// fromNothing replaces an extractor that the chain's version does not have.
+func fromNothing(*Message, payload, *settings) (Found, Code, bool) {
+	return Found{}, KeyNotFound, false
 }

@@ -1,5 +1,7 @@
 package msgkey
 
+import "slices"
+
 // Namespace names of CII (D16B, D22B).
 const (
 	ciiRootSpace   = "urn:un:unece:uncefact:data:standard:CrossIndustryInvoice:100"
@@ -26,9 +28,9 @@ const (
 	ciiSellerID
 	ciiCommunication
 	ciiURIID
+	ciiName
 )
 
-// ciiSteps is a table, never changed.
 var ciiSteps = []step{
 	{from: document, space: ciiRootSpace, local: "CrossIndustryInvoice", to: ciiRoot},
 	{from: document, space: sbdhSpace, local: sbdhRoot, to: envelope},
@@ -54,29 +56,50 @@ var ciiSteps = []step{
 	{from: ciiCommunication, space: ciiAggregate, local: "URIID", to: ciiURIID, text: true},
 }
 
+var ciiSteps2 = slices.Concat(ciiSteps, []step{{from: ciiSeller, space: ciiAggregate, local: "Name", to: ciiName, text: true}})
+
+func (s *settings) ciiSteps() []step {
+	if s.v2() {
+		return ciiSteps2
+	}
+	return ciiSteps
+}
+
+var ciiBuyerSteps = withElement(ciiSteps2, ciiSeller, "BuyerTradeParty")
+
 // fromCII is the extractor "cii": cii:{inv|cn}/{seller}/{BT-1}/{BT-2} of a
 // CrossIndustryInvoice, bare or in an SBDH envelope.
 func fromCII(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe("CrossIndustryInvoice", sbdhRoot) {
 		return Found{}, CIIUnknownRoot, false
 	}
-	w := newWalker(p.data, ciiSteps, CIIUnknownRoot)
-	var c cii
-	if code, found := w.read(&c); code != "" {
+	c := cii{invoice: invoice{v2: with.v2()}}
+	if code, found := c.read(p.data, with.ciiSteps()); code != "" {
 		return Found{}, code, found
 	}
-	c.offer(SellerID, c.idScheme, c.id) // of the two kinds of BT-29 the global one goes first
+	if c.selfBilled { // rare enough for a second pass
+		buyer := cii{invoice: invoice{v2: true}}
+		if code, found := buyer.read(p.data, ciiBuyerSteps); code != "" {
+			return Found{}, code, found
+		}
+		c.buyer = buyer.party(with)
+	}
 	f, code := c.key(CII, invoiceCodes{CIIMissingID, CIIMissingIssueDate, CIIBadIssueDate, CIIMissingSeller}, with)
 	return f, code, true
 }
 
-// cii is an invoice in work.
+// cii collects the identity of a CII invoice.
 type cii struct {
 	invoice
 
-	typed        bool
 	scheme       []byte // schemeID of the identifier that is open, format of a date
 	idScheme, id []byte // of the seller's first ID
+}
+
+func (c *cii) read(data []byte, steps []step) (code Code, found bool) {
+	code, found = newWalker(data, steps, CIIUnknownRoot).read(c)
+	c.offer(SellerID, c.idScheme, c.id) // used only without a GlobalID
+	return code, found
 }
 
 func (c *cii) take(w *walker, at place, ended bool) Code {
@@ -112,10 +135,7 @@ func (c *cii) close(at place, value []byte) {
 	case ciiID:
 		first(&c.number, value)
 	case ciiTypeCode:
-		if !c.typed && creditNoteCode(string(value)) {
-			c.kind = kindCreditNote
-		}
-		c.typed = true
+		c.setType(value)
 	case ciiIssueDate:
 		if len(value) > 0 && !c.dated {
 			c.dated = true
@@ -126,6 +146,8 @@ func (c *cii) close(at place, value []byte) {
 	case ciiTaxID:
 		if string(c.scheme) == "VA" { // FC is the local tax number
 			c.offer(SellerVAT, nil, value)
+		} else {
+			c.offer(SellerTax, nil, value)
 		}
 	case ciiLegalID:
 		c.offer(SellerRegistration, c.scheme, value)
@@ -135,17 +157,10 @@ func (c *cii) close(at place, value []byte) {
 		if len(c.id) == 0 {
 			c.idScheme, c.id = c.scheme, append(c.id, value...)
 		}
+	case ciiName:
+		first(&c.name, value)
 	case ciiURIID:
 		c.offer(SellerEndpoint, c.scheme, value)
 	default: // on the way to one of these
 	}
-}
-
-// creditNoteCode tells the values of BT-3 (UNTDID 1001) that are credit notes.
-func creditNoteCode(v string) bool {
-	switch v {
-	case "81", "83", "261", "262", "296", "308", "381", "396", "420", "458", "532":
-		return true
-	}
-	return false
 }

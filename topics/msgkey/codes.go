@@ -1,8 +1,15 @@
 package msgkey
 
+import "strings"
+
 // Code is the reason why a message has no key, or "" if it has one. The set is
 // fixed, so codes are safe as metric labels and header values.
 type Code string
+
+func (c Code) format() string {
+	name, _, _ := strings.Cut(string(c), ".")
+	return name
+}
 
 // Codes of the chain and of the clean-up every format shares.
 const (
@@ -10,7 +17,7 @@ const (
 	EmptyPayload Code = "empty_payload" // null, or nothing but blanks
 )
 
-// Codes of formats that are recognised only to be refused by name.
+// Codes of formats that version 1 recognizes but cannot read.
 const (
 	TradacomsNotSupported Code = "tradacoms.not_supported"
 	HL7NotSupported       Code = "hl7.not_supported"
@@ -20,7 +27,7 @@ const (
 const (
 	HeaderMissingKey Code = "header.missing_key"
 	HeaderEmptyKey   Code = "header.empty_key"    // present, but blank
-	HeaderKeyTooLong Code = "header.key_too_long" // more than MaxExplicit octets
+	HeaderKeyTooLong Code = "header.key_too_long" // more than MaxExplicit bytes
 )
 
 // Codes of EDIFACT interchanges (ISO 9735).
@@ -112,7 +119,7 @@ const (
 const (
 	AS2MissingMessageID  Code = "as2.missing_message_id"
 	AS2EmptyMessageID    Code = "as2.empty_message_id"
-	AS2BadMessageID      Code = "as2.bad_message_id"      // blanks or controls in it, or more than 998 octets
+	AS2BadMessageID      Code = "as2.bad_message_id"      // blanks or controls in it, or more than 998 bytes
 	AS2MultipleMessageID Code = "as2.multiple_message_id" // headers with different values
 	AS2MissingFrom       Code = "as2.missing_from"
 )
@@ -137,7 +144,7 @@ const (
 const (
 	RESTMissingKey    Code = "rest.missing_key"
 	RESTBadSFString   Code = "rest.bad_sf_string" // no Structured Field String, and no bare key
-	RESTKeyTooLong    Code = "rest.key_too_long"  // more than 255 octets
+	RESTKeyTooLong    Code = "rest.key_too_long"  // more than 255 bytes
 	RESTMissingClient Code = "rest.missing_client"
 )
 
@@ -147,7 +154,7 @@ const (
 	JSONPointerNotFound Code = "json.pointer_not_found"
 	JSONNotScalar       Code = "json.not_scalar" // null, an object, an array, or more than 64 KiB
 	JSONEmptyValue      Code = "json.empty_value"
-	JSONDuplicateMember Code = "json.duplicate_member" // a name on the pointer's path stands twice
+	JSONDuplicateMember Code = "json.duplicate_member" // a name on the pointer's path appears twice
 )
 
 // Codes of CloudEvents.
@@ -158,6 +165,47 @@ const (
 	CENotJSON            Code = "ce.not_json"
 	CEUnsupportedFormat  Code = "ce.unsupported_format" // structured, in another format than JSON
 	CEBatchUnsupported   Code = "ce.batch_unsupported"
+)
+
+// Codes of payloads that must be unpacked or decoded first.
+const (
+	PayloadGzip     Code = "payload.gzip"
+	PayloadZip      Code = "payload.zip"
+	PayloadAvro     Code = "payload.avro"
+	PayloadEncoding Code = "payload.encoding"
+)
+
+// Codes of XML that is read by paths.
+const (
+	XMLUnknownRoot        Code = "xml.unknown_root"
+	XMLPathNotFound       Code = "xml.path_not_found"
+	XMLRepeatedPath       Code = "xml.repeated_path"
+	FatturaPAMissingField Code = "fatturapa.missing_field"
+	KSeFMissingField      Code = "ksef.missing_field"
+)
+
+// Codes of SAP IDocs.
+const (
+	IDocMissingNumber     Code = "idoc.missing_number"
+	IDocMissingSender     Code = "idoc.missing_sender"
+	IDocTruncated         Code = "idoc.truncated"
+	IDocMultipleDocuments Code = "idoc.multiple_documents"
+)
+
+// Codes of TRADACOMS and VDA transmissions.
+const (
+	TradacomsBadSTX                Code = "tradacoms.bad_stx"
+	TradacomsNoEND                 Code = "tradacoms.no_end"
+	TradacomsMultipleTransmissions Code = "tradacoms.multiple_transmissions"
+	VDANoTrailer                   Code = "vda.no_trailer"
+	VDAMultipleTransmissions       Code = "vda.multiple_transmissions"
+)
+
+// Codes of HL7 v2 messages.
+const (
+	HL7MissingControlID Code = "hl7.missing_control_id"
+	HL7Truncated        Code = "hl7.truncated"
+	HL7MultipleMessages Code = "hl7.multiple_messages"
 )
 
 // Codes lists every code that this package can give, in the order of the
@@ -186,5 +234,10 @@ func Codes() []Code {
 		JSONNotJSON, JSONPointerNotFound, JSONNotScalar, JSONEmptyValue, JSONDuplicateMember,
 		CEMissingSpecversion, CEMissingID, CEMissingSource, CENotJSON, CEUnsupportedFormat, CEBatchUnsupported,
 		CXMLUnknownRoot, CXMLMissingPayloadID,
+		PayloadGzip, PayloadZip, PayloadAvro, PayloadEncoding,
+		XMLUnknownRoot, XMLPathNotFound, XMLRepeatedPath, FatturaPAMissingField, KSeFMissingField,
+		IDocMissingNumber, IDocMissingSender, IDocTruncated, IDocMultipleDocuments,
+		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
+		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
 	}
 }

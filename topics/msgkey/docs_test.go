@@ -19,7 +19,7 @@ func TestDocumentNamesEveryCode(t *testing.T) {
 	for _, c := range msgkey.Codes() {
 		require.Contains(t, string(page), "`"+string(c)+"`")
 	}
-	names := slices.Concat(msgkey.Names(), msgkey.ModeNames(), msgkey.HeaderNames(), []string{"edi-ignore-time", "c14n-ws", "jcs"})
+	names := slices.Concat(msgkey.Names(), msgkey.ModeNames(), msgkey.HeaderNames())
 	for _, name := range names {
 		require.Contains(t, string(page), "`"+name+"`")
 	}

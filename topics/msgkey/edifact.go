@@ -24,16 +24,16 @@ func edifact(data []byte, with *settings) (Found, Code) {
 		return Found{}, code
 	}
 	// Strict: a truncated file must not occupy the key of the complete one.
-	if code = s.checkTrailer(data, u.key[u.field:], with.Lenient); code != "" {
+	if code = s.checkTrailer(data, u.key[u.field:], with); code != "" {
 		return Found{}, code
 	}
-	if with.EDIFACTMessages {
-		u.key = s.appendMessages(u.key, data)
+	if with.EDIFACTMessages || with.edifactGroups() {
+		u.key = s.appendMessages(u.key, data, with)
 	}
 	return newInterchange(u.key, u.suffix(), u.date), ""
 }
 
-// openUNB consumes the tag and the element separator behind it.
+// openUNB consumes the tag and the element separator after it.
 func (s *service) openUNB(data []byte) ([]byte, Code) {
 	tag, rest := s.tag(data)
 	switch string(tag[:]) {

@@ -11,14 +11,14 @@ func edifactSpots(data []byte, with *settings) spots {
 	body := s.begins(data, elements[:])
 	found := inValue(elements[unbSender], elements[unbRecipient], elements[unbRef])
 	found.test.in, found.date.in = elements[unbTest], elements[unbDate]
-	for with.EDIFACTMessages {
+	for with.EDIFACTMessages || with.edifactGroups() {
 		body = s.skipBlanks(body)
 		end, ok := s.segmentEnd(body)
 		if !ok {
 			break
 		}
-		if tag, rest := s.tag(body); string(tag[:]) == "UNH" {
-			_, rest, _, _ = s.next(rest, nil) // the separator behind the tag
+		if tag, rest := s.tag(body); string(tag[:]) == "UNH" && with.EDIFACTMessages || string(tag[:]) == "UNG" && with.edifactGroups() {
+			_, rest, _, _ = s.next(rest, nil) // the separator after the tag
 			var message [3][]byte
 			s.begins(rest, message[:])
 			if len(message[1]) == 0 {
@@ -31,8 +31,8 @@ func edifactSpots(data []byte, with *settings) spots {
 	return found
 }
 
-// begins finds where the elements of a segment begin, by their numbers from 1 on: at
-// their first component that is not empty. It gives what stands behind the segment.
+// begins locates each element's first non-empty component and returns the data after
+// the segment.
 func (s *service) begins(data []byte, elements [][]byte) []byte {
 	var scratch [64]byte
 	for element := 1; ; {
@@ -110,7 +110,7 @@ func pointers(all []spot) (each []*spot) {
 	return each
 }
 
-// wrapped gives what stands at the nth octet that is no line break.
+// wrapped skips n bytes, not counting line breaks.
 func wrapped(data []byte, n int) []byte {
 	for i, c := range data {
 		if c == '\r' || c == '\n' {

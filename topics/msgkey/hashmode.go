@@ -5,40 +5,40 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 )
 
 // Names of payload-hash modes.
 const (
-	HashRaw         = "raw"          // the value's octets alone
+	HashRaw         = "raw"          // the value's bytes alone
 	HashEDI         = "edi"          // EDIFACT and X12 without line ends and service characters
 	HashC14N        = "c14n"         // XML as Exclusive XML Canonicalization 1.0 writes it
 	HashMIMEParts   = "mime-parts"   // the decoded parts, in order
 	HashMIMEPayload = "mime-payload" // those but the SOAP part, unpacked
+	HashJCS         = "jcs"          // JSON as RFC 8785 writes it
 )
 
-// Mode is a canonical form of payloads, in which two that a retry may tell
-// apart are equal. The raw hash is always kept beside it; the zero Mode is raw
-// and has no form of its own.
+// Mode is a canonical form that ignores differences a resend may introduce. The raw
+// hash is always stored too. The zero Mode is raw.
 type Mode struct {
 	name    string
 	version int
-	// write gives the form of a payload; false if it cannot be read.
+	// write returns the form of a payload; false if it cannot be read.
 	write func(w *bufio.Writer, m *Message, p payload) bool
 }
 
-func modes() [5]Mode {
+func modes() [6]Mode {
 	return [...]Mode{
 		{name: HashRaw},
 		{name: HashEDI, version: 1, write: ediForm},
 		{name: HashC14N, version: 1, write: xmlForm},
 		{name: HashMIMEParts, version: 1, write: partsForm},
 		{name: HashMIMEPayload, version: 1, write: payloadForm},
+		{name: HashJCS, version: 1, write: jsonForm},
 	}
 }
 
-// ModeNames lists the modes there are.
+// ModeNames lists the modes.
 func ModeNames() []string {
 	all := modes()
 	names := make([]string, 0, len(all))
@@ -48,19 +48,16 @@ func ModeNames() []string {
 	return names
 }
 
-// LaterModeNames lists modes that people ask for by name and that this version
-// does not have, so that a configuration can be refused with the reason.
-func LaterModeNames() []string { return []string{"edi-ignore-time", "c14n-ws", "jcs", "mask"} }
+// LaterModeNames returns nil.
+//
+// Deprecated: no mode names are reserved.
+func LaterModeNames() []string { return nil }
 
 // UnknownModeError refuses the name of a mode that this version does not have.
 type UnknownModeError struct{ Name string }
 
 func (e *UnknownModeError) Error() string {
-	why := "unknown payload-hash mode"
-	if slices.Contains(LaterModeNames(), e.Name) {
-		why = "payload-hash mode not available yet:"
-	}
-	return fmt.Sprintf("%s %q; available are %s", why, e.Name, strings.Join(ModeNames(), " "))
+	return fmt.Sprintf("unknown payload-hash mode %q; available are %s", e.Name, strings.Join(ModeNames(), " "))
 }
 
 // NewMode finds a mode by its name. The error is an *UnknownModeError.
@@ -83,10 +80,8 @@ func (m Mode) String() string {
 	return fmt.Sprintf("%s/%d", m.name, m.version)
 }
 
-// Canonical is SHA-256 of the message's canonical form. ok is false where there
-// is none: in mode raw, and where the mode cannot read the payload. Such a record has
-// its raw hash alone, under the mode raw: two of them are compared by it, and
-// one with a record whose form was read is not comparable.
+// Canonical returns the SHA-256 of the canonical form. ok is false in raw mode and for
+// payloads that the mode cannot parse; those records have only a raw hash.
 func (m Mode) Canonical(msg *Message) (sum [sha256.Size]byte, ok bool) {
 	if m.write == nil {
 		return sum, false

@@ -114,7 +114,7 @@ func TestCanonicalXMLIsThatOfLibxml2(t *testing.T) {
 // TestModes: names, what is stored, and what is refused by name.
 func TestModes(t *testing.T) {
 	t.Parallel()
-	stored := map[string]string{"raw": "raw", "edi": "edi/1", "c14n": "c14n/1", "mime-parts": "mime-parts/1", "mime-payload": "mime-payload/1"}
+	stored := map[string]string{"raw": "raw", "edi": "edi/1", "c14n": "c14n/1", "mime-parts": "mime-parts/1", "mime-payload": "mime-payload/1", "jcs": "jcs/1"}
 	require.Len(t, msgkey.ModeNames(), len(stored))
 	for _, name := range msgkey.ModeNames() {
 		m, err := msgkey.NewMode(name)
@@ -122,8 +122,8 @@ func TestModes(t *testing.T) {
 		require.Equal(t, stored[name], m.String())
 	}
 	for name, says := range map[string]string{
-		"jcs": `not available yet: "jcs"; available are raw edi c14n mime-parts mime-payload`, "edi-ignore-time": "not available yet",
-		"c14n-ws": "not available yet", "mask": "not available yet", "edi/1": "unknown payload-hash mode", "EDI": "unknown payload-hash mode",
+		"mask":  `"mask"; available are raw edi c14n mime-parts mime-payload jcs`,
+		"edi/1": "unknown payload-hash mode", "EDI": "unknown payload-hash mode",
 	} {
 		_, err := msgkey.NewMode(name)
 		var unknown *msgkey.UnknownModeError

@@ -1,11 +1,9 @@
 package msgkey
 
-import "bytes"
-
 // HeaderName is the record header of the explicit key.
 const HeaderName = "dedup-key"
 
-// MaxExplicit is the most octets an explicit key may have, blanks included.
+// MaxExplicit is the most bytes an explicit key may have, blanks included.
 const MaxExplicit = 4096
 
 // Explicit is the key of a value that the sender named: in the header
@@ -13,20 +11,23 @@ const MaxExplicit = 4096
 // canonical value is taken as it is; anything else is opaque and becomes one
 // encoded part under the scheme hdr. The code is HeaderEmptyKey,
 // HeaderKeyTooLong or "".
-func Explicit(value []byte) (string, Code) {
-	full, code := explicit(value)
+func Explicit(value []byte) (string, Code) { return Latest.Explicit(value) }
+
+// Explicit is like the function Explicit, but knows only the schemes of version v.
+func (v Version) Explicit(value []byte) (string, Code) {
+	full, code := v.explicit(value)
 	return limit(full), code
 }
 
-func explicit(value []byte) (string, Code) {
+func (v Version) explicit(value []byte) (string, Code) {
 	if len(value) > MaxExplicit {
 		return "", HeaderKeyTooLong
 	}
-	value = bytes.Trim(value, " \t\r\n")
+	value = trimBlanks(value)
 	if len(value) == 0 {
 		return "", HeaderEmptyKey
 	}
-	if Canonical(value) {
+	if v.canonical(value) {
 		return string(value), ""
 	}
 	var stack [256]byte
@@ -34,12 +35,12 @@ func explicit(value []byte) (string, Code) {
 }
 
 // fromHeader is the extractor "header".
-func fromHeader(m *Message, _ payload, _ *settings) (Found, Code, bool) {
+func fromHeader(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	value, ok := m.header(HeaderName)
 	if !ok {
 		return Found{}, HeaderMissingKey, false
 	}
-	full, code := explicit(value)
+	full, code := with.Version.explicit(value)
 	if code != "" {
 		return Found{}, code, true
 	}

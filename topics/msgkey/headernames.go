@@ -37,10 +37,15 @@ func HeaderNames() []string {
 
 const outerBlanks = " \t\r\n"
 
-func trimBlanks(value []byte) []byte { return bytes.Trim(value, outerBlanks) }
+func trimBlanks(value []byte) []byte {
+	if len(value) > 0 && !blank(value[0]) && !blank(value[len(value)-1]) {
+		return value // spares Trim's setup
+	}
+	return bytes.Trim(value, outerBlanks)
+}
 
 // headerText unfolds a header field's value (RFC 5322 §2.2.3) and trims it: a
-// line break with the blanks behind it is one space.
+// line break with the blanks after it is one space.
 func headerText(value []byte) []byte {
 	value = trimBlanks(value)
 	var out []byte

@@ -2,16 +2,13 @@ package msgkey
 
 import "bytes"
 
-// maxListed bounds what Interchanges gives of one file.
+// maxListed limits the result of Interchanges.
 const maxListed = 1000
 
-// Interchanges lists the control numbers (EDIFACT 0020, encoded as in a key; X12
-// ISA13) of the interchanges in a value that holds several of one syntax, in
-// their order, at most 1000. It is for people who must split a file that was
-// refused with edifact.multiple_interchanges or x12.multiple_interchanges, and so
-// forgiving: the list ends where a header cannot be read.
+// Interchanges lists up to 1000 control numbers (encoded 0020, or ISA13) of a bundle,
+// to help split it. The list ends at the first unreadable header.
 func Interchanges(value []byte) []string {
-	p := clean(value)
+	p := detect(value)
 	switch {
 	case p.utf16:
 		return nil

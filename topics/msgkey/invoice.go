@@ -2,6 +2,7 @@ package msgkey
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 )
 
@@ -15,7 +16,7 @@ const (
 // sharedScheme is the scheme of invoices whose syntax shall not matter.
 const sharedScheme = "inv"
 
-// invoiceCodes is what a syntax answers where something is missing.
+// invoiceCodes holds the reason codes of one syntax.
 type invoiceCodes struct{ missingID, missingDate, badDate, missingSeller Code }
 
 // invoice is what identifies an invoice of EN 16931. BT-1 is unique within the
@@ -27,7 +28,14 @@ type invoice struct {
 	number  string              // BT-1
 	date    string              // BT-2 as YYYY-MM-DD, "" if it is no date
 	dated   bool                // there is a BT-2
-	sellers [sellerKinds]string // encoded fields, in the order of DefaultSellers
+	sellers [sellerKinds]string // encoded fields, by Seller.index
+
+	v2         bool
+	typed      bool   // BT-3 was read
+	selfBilled bool   // the buyer chose the number
+	buyer      string // encoded; only if selfBilled
+	account    string // the only identifier in some UBL 2.0 profiles
+	name       string // the last resort
 }
 
 func (v *invoice) finish() Code {
@@ -39,16 +47,17 @@ func (v *invoice) finish() Code {
 
 // offer keeps the first identifier of a kind.
 func (v *invoice) offer(kind Seller, scheme, value []byte) {
-	if kind == SellerVAT {
+	taxNumber := kind == SellerVAT || kind == SellerTax
+	if taxNumber {
 		value = vatNumber(value)
 	}
 	at := &v.sellers[kind.index()]
-	if *at != "" || len(value) == 0 {
+	if *at != "" || len(value) == 0 || v.v2 && isPlaceholder(kind, value) {
 		return
 	}
 	var stack [128]byte
 	b := append(append(stack[:0], kind...), ':')
-	if kind != SellerVAT {
+	if !taxNumber {
 		b = append(appendPart(b, scheme), ':')
 	}
 	*at = string(appendPart(b, value))
@@ -62,6 +71,8 @@ func (k Seller) index() int {
 		return 1
 	case SellerID:
 		return 2
+	case SellerTax:
+		return 4
 	case SellerEndpoint:
 	}
 	return 3
@@ -81,14 +92,26 @@ func vatNumber(value []byte) []byte {
 	}, value)
 }
 
-// key gives invoice kind, seller, BT-1 and BT-2 under a scheme.
-func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found, Code) {
-	seller := ""
+// party returns the first of the configured identifiers that is present.
+func (v *invoice) party(with *settings) string {
 	for _, k := range with.Sellers {
-		if seller == "" {
-			seller = v.sellers[k.index()]
+		if id := v.sellers[k.index()]; id != "" {
+			return id
 		}
 	}
+	switch {
+	case !slices.Contains(with.Sellers, SellerID):
+	case !isPlaceholder(SellerID, []byte(v.account)):
+		return encode(string(SellerID), Field{"account", v.account})
+	case !isPlaceholder(SellerID, []byte(v.name)):
+		return encode(string(SellerID), Field{"name", v.name})
+	}
+	return ""
+}
+
+// key joins kind, seller, BT-1, BT-2 and, for self-billing, the buyer.
+func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found, Code) {
+	seller := v.party(with)
 	switch {
 	case v.number == "":
 		return Found{}, codes.missingID
@@ -106,11 +129,15 @@ func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found,
 	b := append(append(append(stack[:0], scheme...), ':'), v.kind...)
 	b = append(append(append(b, '/'), seller...), '/')
 	b = append(append(appendPart(b, v.number), '/'), v.date...)
+	if v.selfBilled {
+		b = append(append(b, "/by:"...), v.buyer...)
+		b = endField(b, 0)
+	}
 	return newFound(string(b)), ""
 }
 
 // isoDate takes YYYY-MM-DD with or without a time zone (XML Schema's date) and
-// gives it without.
+// returns it without.
 func isoDate(v string) (string, bool) {
 	if len(v) < len("2006-01-02") || !datePattern(v[:10], "dddd-dd-dd") || !monthAndDay(v[5:7], v[8:10]) {
 		return "", false

@@ -7,10 +7,8 @@ import (
 	"strings"
 )
 
-// Options are the settings of a chain that make keys: with other options the
-// same record may get another key, so they belong to a rule's fingerprint. The
-// zero value is the documented default of every format. NewChain keeps what it
-// needs; an Options may be used for several chains and must not be changed.
+// Options are the settings that affect a chain's keys. Do not modify their slices after
+// NewChain.
 type Options struct {
 	// Lenient skips the check of the trailer in EDIFACT (UNZ), X12 (IEA) and
 	// AS4 (the closing delimiter of MIME), and takes an X12 ISA that is not padded, ISA13 of 1 to 9 digits
@@ -18,7 +16,7 @@ type Options struct {
 	Lenient bool
 
 	// Sellers is which identifiers of a UBL or CII seller are read, in order;
-	// the first that is there counts. Empty is DefaultSellers.
+	// the first that is there counts. Empty means Version.Sellers.
 	Sellers []Seller
 	// SharedInvoices writes keys of UBL and CII under the one scheme "inv", so
 	// that an invoice in both syntaxes has one key.
@@ -44,6 +42,14 @@ type Options struct {
 	FilePattern string
 	// OFTP1Dates takes OFTP 1's dates (YYMMDD) and times (HHMMSS) too.
 	OFTP1Dates bool
+
+	// XMLPaths are the paths of the extractor "xml", such as /Order/Head/@id, in key order.
+	XMLPaths []string
+
+	// Version selects the extraction rules; new code should set Latest. Zero means the
+	// oldest version that has all of the chain's extractors. An extractor that is newer
+	// than an explicit version finds no key.
+	Version Version
 }
 
 // Seller is a kind of identifier of an invoice's seller, as written in the key.
@@ -55,12 +61,12 @@ const (
 	SellerRegistration Seller = "reg" // BT-30
 	SellerID           Seller = "id"  // BT-29
 	SellerEndpoint     Seller = "ep"  // BT-34
+	SellerTax          Seller = "tax" // BT-32
 )
 
-// sellerKinds is how many there are.
-const sellerKinds = 4
+const sellerKinds = 5
 
-// DefaultSellers is the order in which identifiers of a seller are looked for.
+// DefaultSellers returns the order of seller identifiers in version 1.
 func DefaultSellers() []Seller {
 	return []Seller{SellerVAT, SellerRegistration, SellerID, SellerEndpoint}
 }
@@ -84,22 +90,23 @@ type OptionError struct {
 
 func (e *OptionError) Error() string { return fmt.Sprintf("%s %q: %s", e.Option, e.Value, e.Why) }
 
-// settings is Options made ready, once for a chain.
+// settings holds compiled Options.
 type settings struct {
 	Options
 
 	sniffed     []extractor // what auto chooses from
 	filePattern *regexp.Regexp
 	pointers    []pointer
+	paths       *pathQuery
 }
 
 func (o Options) compile() (*settings, error) {
 	s := &settings{Options: o}
 	if len(s.Sellers) == 0 {
-		s.Sellers = DefaultSellers()
+		s.Sellers = o.Version.Sellers()
 	}
 	for i, k := range s.Sellers {
-		if !slices.Contains(DefaultSellers(), k) {
+		if !slices.Contains(Latest.Sellers(), k) {
 			return nil, &OptionError{"Sellers", string(k), "no such identifier; write " + sellerNames()}
 		}
 		if slices.Contains(s.Sellers[:i], k) {
@@ -121,23 +128,19 @@ func (o Options) compile() (*settings, error) {
 		}
 		s.pointers = append(s.pointers, p)
 	}
-	for _, x := range table() {
-		switch {
-		case x.format != Unknown:
-			s.sniffed = append(s.sniffed, x)
-		case x.name == AS4: // it reads two formats
-			x.utf16, x.format = XMLEncoding, FormatXML
-			s.sniffed = append(s.sniffed, x)
-			x.format = FormatMIME
-			s.sniffed = append(s.sniffed, x)
-		}
+	if err := checkPaths(o.XMLPaths); err != nil {
+		return nil, err
 	}
+	if len(o.XMLPaths) > 0 {
+		s.paths = newPathQuery(o.XMLPaths...)
+	}
+	s.sniffed = sniffedExtractors(o.Version)
 	return s, nil
 }
 
 func sellerNames() string {
 	names := make([]string, 0, sellerKinds)
-	for _, k := range DefaultSellers() {
+	for _, k := range Latest.Sellers() {
 		names = append(names, string(k))
 	}
 	return strings.Join(names, ", ")

@@ -11,7 +11,7 @@ import (
 func TestOptionsAreChecked(t *testing.T) {
 	t.Parallel()
 	for want, o := range map[string]msgkey.Options{
-		`Sellers "gln": no such identifier; write vat, reg, id, ep`:                          {Sellers: []msgkey.Seller{"gln"}},
+		`Sellers "gln": no such identifier; write vat, reg, id, ep, tax`:                     {Sellers: []msgkey.Seller{"gln"}},
 		`Sellers "ep": named twice`:                                                          {Sellers: []msgkey.Seller{"ep", "ep"}},
 		`X12Level "st": no such level; write group or transaction, or leave it out`:          {X12Level: "st"},
 		"FilePattern \"(\": error parsing regexp: missing closing ): `(`":                    {FilePattern: "("},

@@ -2,9 +2,8 @@ package msgkey
 
 import "strings"
 
-// Sender is the part of a canonical key that says who sent the message, behind its
-// scheme: edifact:4098765000014:14. It is what may stand in a log: no number of a
-// message is in it. Of a key that says nothing of a sender it is the scheme alone.
+// Sender returns a key's scheme and sender, such as edifact:4098765000014:14, or only
+// the scheme. It is safe to log because it has no message number.
 func Sender(key string) string {
 	scheme, rest, ok := strings.Cut(key, ":")
 	fields := strings.Split(rest, "/") // an encoded part has none
@@ -15,9 +14,9 @@ func Sender(key string) string {
 		return scheme
 	}
 	switch scheme {
-	case EDIFACT, X12, SBDH, AS4, AS2, OFTP2, SFTP, REST, CE:
+	case EDIFACT, X12, SBDH, AS4, AS2, OFTP2, SFTP, REST, CE, IDoc, Tradacoms, HL7:
 		return scheme + ":" + fields[0]
-	case UBL, CII, sharedScheme:
+	case UBL, CII, sharedScheme, FatturaPA, KSeF, VDA:
 		return scheme + ":" + fields[0] + "/" + fields[1]
 	case CXML:
 		if len(fields) > 2 { // payloadID, sender, order

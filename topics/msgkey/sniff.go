@@ -2,7 +2,7 @@ package msgkey
 
 import "bytes"
 
-// Format is what a payload looks like from its first octets.
+// Format is what a payload looks like from its first bytes.
 type Format string
 
 // The formats. Unknown is none of them.
@@ -14,11 +14,13 @@ const (
 	FormatXML          Format = "xml"
 	FormatJSON         Format = "json"
 	FormatMIME         Format = "mime"
-	FormatTradacoms    Format = "tradacoms" // recognised, not supported
-	FormatHL7          Format = "hl7"       // recognised, not supported
-	maxMIMEHeader             = 64 << 10    // how far a blank line is looked for
+	FormatTradacoms    Format = "tradacoms"
+	FormatHL7          Format = "hl7"
+	formatIDoc         Format = "idoc"
+	formatVDA          Format = "vda"
+	maxMIMEHeader             = 64 << 10 // how far a blank line is looked for
 	leadingBlanks             = " \t\r\n\x00"
-	utf16Look                 = 64 // code units looked at behind a UTF-16 byte order mark
+	utf16Look                 = 64 // code units looked at after a UTF-16 byte order mark
 	utf8ByteOrderMark         = "\xEF\xBB\xBF"
 	utf16BigEndianMark        = "\xFE\xFF"
 	utf16LittleEndianM        = "\xFF\xFE"
@@ -32,7 +34,7 @@ type payload struct {
 	utf16  bool   // is UTF-16: its format is known, its key is not read
 }
 
-// Sniff tells the format of a value. EDIFACT covers its interactive form (UIB).
+// Sniff detects the format of a value. EDIFACT covers its interactive form (UIB).
 func Sniff(value []byte) Format { return clean(value).format }
 
 // clean strips one UTF-8 byte order mark and leading blanks, then sniffs.
@@ -41,7 +43,9 @@ func clean(value []byte) payload {
 		return payload{data: value, format: sniff(narrowed), utf16: true}
 	}
 	data := bytes.TrimPrefix(value, []byte(utf8ByteOrderMark))
-	data = bytes.TrimLeft(data, leadingBlanks)
+	if len(data) > 0 && data[0] <= ' ' {
+		data = bytes.TrimLeft(data, leadingBlanks)
+	}
 	// UTF-16 without a mark, in either order, as its leading NUL is gone.
 	wide := bytes.HasPrefix(data, []byte("<\x00"))
 	p := payload{data: data, format: sniff(data), utf16: wide}
@@ -112,7 +116,7 @@ func fieldName(line []byte) bool {
 	return false
 }
 
-// narrow gives the first characters of UTF-16 text as octets, enough to sniff
+// narrow returns the first characters of UTF-16 text as bytes, enough to sniff
 // it. What is no ASCII becomes 0xFF; ok is false without a UTF-16 mark.
 func narrow(value []byte) (data []byte, ok bool) {
 	big := bytes.HasPrefix(value, []byte(utf16BigEndianMark))

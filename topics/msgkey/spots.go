@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// spot is where a field stands: in a header, or where these octets of the value begin.
+// spot locates a field: a header name, or the slice of the value where it starts.
 type spot struct {
 	header string
-	in     []byte // none: it stands nowhere
+	in     []byte // nil if unknown
 }
 
-// spots are those of a key's fields in their order. Nothing of them is kept while a key
-// is read, so that the filter pays nothing for them: the message is read once more.
+// spots locates a key's fields. They are found in a second pass, so that the filter
+// does not pay for them.
 type spots struct {
 	fields     []spot
 	test, date spot // of an interchange
@@ -64,8 +64,10 @@ func spotsOf(extractor string, m *Message, p payload, with *settings) spots {
 		return inHeaders(HeaderSFTPAccount, HeaderSFTPFilename) // and the content, which is all of the value
 	case REST:
 		return inHeaders(HeaderClientID, HeaderIdempotencyKey)
+	case Header:
+		return inHeaders(HeaderName)
 	}
-	return inHeaders(HeaderName)
+	return spots{}
 }
 
 func inHeaders(names ...string) (s spots) {
@@ -82,8 +84,8 @@ func inValue(places ...[]byte) (s spots) {
 	return s
 }
 
-// within is where a part of whole begins, or Nowhere: it is empty, or a copy. What
-// readers give are slices of what they are given, whose capacity reaches to its end.
+// within returns the offset of the subslice part in whole, or Nowhere if part is empty
+// or a copy.
 func within(whole, part []byte) int {
 	at := cap(whole) - cap(part)
 	if len(part) == 0 || at < 0 || at+len(part) > len(whole) || &whole[at] != &part[0] {

@@ -1,9 +1,13 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+)
 
 // Namespace names of UBL 2.1.
 const (
+	ublSpacePrefix     = "urn:oasis:names:specification:ubl:schema:xsd:"
 	ublInvoiceSpace    = "urn:oasis:names:specification:ubl:schema:xsd:Invoice-2"
 	ublCreditNoteSpace = "urn:oasis:names:specification:ubl:schema:xsd:CreditNote-2" //nolint:gosec // G101: a namespace name
 	ublAggregate       = "urn:oasis:names:specification:ubl:schema:xsd:CommonAggregateComponents-2"
@@ -26,10 +30,14 @@ const (
 	ublTaxSchemeID
 	ublLegal
 	ublLegalCompany
+	ublAccount
+	ublPartyName
+	ublName
+	ublTypeCode
 )
 
-// ublSteps is a table, never changed.
-var ublSteps = []step{
+// ublSteps leads to the fields that version 1 reads.
+var ublSteps = append([]step{
 	{from: document, space: ublInvoiceSpace, local: "Invoice", to: ublRoot},
 	{from: document, space: ublCreditNoteSpace, local: "CreditNote", to: ublRoot},
 	{from: document, space: sbdhSpace, local: sbdhRoot, to: envelope},
@@ -42,6 +50,9 @@ var ublSteps = []step{
 	{from: ublRoot, space: ublBasic, local: "IssueDate", to: ublIssueDate, text: true},
 	{from: ublRoot, space: ublAggregate, local: "AccountingSupplierParty", to: ublSupplier},
 	{from: ublSupplier, space: ublAggregate, local: "Party", to: ublParty},
+}, ublPartySteps...)
+
+var ublPartySteps = []step{
 	{from: ublParty, space: ublBasic, local: "EndpointID", to: ublEndpoint, text: true},
 	{from: ublParty, space: ublAggregate, local: "PartyIdentification", to: ublIdentification},
 	{from: ublIdentification, space: ublBasic, local: "ID", to: ublIdentificationID, text: true},
@@ -53,22 +64,61 @@ var ublSteps = []step{
 	{from: ublLegal, space: ublBasic, local: "CompanyID", to: ublLegalCompany, text: true},
 }
 
-// fromUBL is the extractor "ubl": ubl:{inv|cn}/{seller}/{BT-1}/{BT-2} of a UBL
-// 2.1 Invoice or CreditNote, bare or in an SBDH envelope.
+// ublSteps2 adds self-billing, the type code and the fallback identifiers.
+var ublSteps2 = slices.Concat([]step{
+	{from: document, space: ublSpacePrefix + "SelfBilledInvoice-2", local: "SelfBilledInvoice", to: ublRoot},
+	{from: document, space: ublSpacePrefix + "SelfBilledCreditNote-2", local: "SelfBilledCreditNote", to: ublRoot},
+	{from: envelope, space: ublSpacePrefix + "SelfBilledInvoice-2", local: "SelfBilledInvoice", to: ublRoot},
+	{from: envelope, space: ublSpacePrefix + "SelfBilledCreditNote-2", local: "SelfBilledCreditNote", to: ublRoot},
+}, ublSteps, []step{
+	{from: ublSupplier, space: ublBasic, local: "CustomerAssignedAccountID", to: ublAccount, text: true},
+	{from: ublParty, space: ublAggregate, local: "PartyName", to: ublPartyName},
+	{from: ublPartyName, space: ublBasic, local: "Name", to: ublName, text: true},
+	{from: ublLegal, space: ublBasic, local: "RegistrationName", to: ublName, text: true},
+	{from: ublRoot, space: ublBasic, local: "InvoiceTypeCode", to: ublTypeCode, text: true},
+	{from: ublRoot, space: ublBasic, local: "CreditNoteTypeCode", to: ublTypeCode, text: true},
+})
+
+var ublBuyerSteps = withElement(ublSteps2, ublSupplier, "AccountingCustomerParty")
+
+func (s *settings) ublSteps() []step {
+	if s.v2() {
+		return ublSteps2
+	}
+	return ublSteps
+}
+
+// fromUBL extracts the key of a UBL document, bare or in an SBDH envelope. Version 1
+// reads only invoices and credit notes.
 func fromUBL(_ *Message, p payload, with *settings) (Found, Code, bool) {
-	if !p.mayBe("Invoice", "CreditNote", sbdhRoot) {
+	f, code, found := fromUBLInvoice(&p, with)
+	if code == UBLUnknownRoot && with.v2() {
+		return fromUBLDocument(&p, with)
+	}
+	return f, code, found
+}
+
+// fromUBLInvoice extracts ubl:{kind}/{seller}/{BT-1}/{BT-2}.
+func fromUBLInvoice(p *payload, with *settings) (Found, Code, bool) {
+	if !p.mayBe("Invoice", "CreditNote", sbdhRoot) && (!with.v2() || !hasPrefix(p.root, "SelfBilled")) {
 		return Found{}, UBLUnknownRoot, false
 	}
-	w := newWalker(p.data, ublSteps, UBLUnknownRoot)
-	var u ubl
-	if code, found := w.read(&u); code != "" {
+	u := ubl{invoice: invoice{v2: with.v2()}}
+	if code, found := newWalker(p.data, with.ublSteps(), UBLUnknownRoot).read(&u); code != "" {
 		return Found{}, code, found
+	}
+	if u.selfBilled { // rare enough for a second pass
+		buyer := ubl{invoice: invoice{v2: true}}
+		if code, found := newWalker(p.data, ublBuyerSteps, UBLUnknownRoot).read(&buyer); code != "" {
+			return Found{}, code, found
+		}
+		u.buyer = buyer.party(with)
 	}
 	f, code := u.key(UBL, invoiceCodes{UBLMissingID, UBLMissingIssueDate, UBLBadIssueDate, UBLMissingSeller}, with)
 	return f, code, true
 }
 
-// ubl is an invoice in work.
+// ubl collects the identity of a UBL invoice.
 type ubl struct {
 	invoice
 
@@ -84,7 +134,8 @@ func (u *ubl) take(w *walker, at place, ended bool) Code {
 		u.seen, u.done = true, ended
 		if !ended {
 			u.kind = kindInvoice
-			if w.openedAs("CreditNote") {
+			u.selfBilled = hasPrefix(w.rawAttr("*"), "SelfBilled")
+			if bytes.HasSuffix(w.rawAttr("*"), []byte("CreditNote")) {
 				u.kind = kindCreditNote
 			}
 		}
@@ -117,6 +168,14 @@ func (u *ubl) close(at place, w *walker) {
 			u.dated = true
 			u.date, _ = isoDate(string(v))
 		}
+	case ublName:
+		if v := w.content(); len(v) > 0 {
+			u.name = string(v) // the legal name comes last, and is the one that CII has
+		}
+	case ublAccount:
+		first(&u.account, w.content())
+	case ublTypeCode:
+		u.setType(w.content())
 	case ublTaxCompany:
 		u.company = bytes.Clone(w.content())
 	case ublTaxSchemeID:
@@ -124,6 +183,8 @@ func (u *ubl) close(at place, w *walker) {
 	case ublTax:
 		if u.vat {
 			u.offer(SellerVAT, nil, u.company)
+		} else {
+			u.offer(SellerTax, nil, u.company)
 		}
 	case ublLegalCompany:
 		u.offer(SellerRegistration, u.scheme, w.content())

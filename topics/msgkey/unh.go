@@ -4,15 +4,18 @@ import "bytes"
 
 // appendMessages adds a field for every UNH: 0062, the message reference
 // number, and 0065, the message type. ISO 9735: 0062 with S009 is unique within
-// the interchange.
-func (s *service) appendMessages(key, data []byte) []byte {
+// its group, so version 2 also adds a field for every UNG.
+func (s *service) appendMessages(key, data []byte, with *settings) []byte {
 	for {
 		data = s.skipBlanks(data)
 		end, ok := s.segmentEnd(data)
 		if !ok {
 			return key
 		}
-		if tag, _ := s.tag(data); string(tag[:]) == "UNH" {
+		switch tag, _ := s.tag(data); {
+		case string(tag[:]) == "UNG" && with.edifactGroups():
+			key = s.appendGroup(key, data[:end+1])
+		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
 			key = s.appendMessage(key, data[:end+1])
 		}
 		data = data[end+1:]
@@ -40,6 +43,23 @@ func (s *service) appendMessage(key, segment []byte) []byte {
 		case endSegment:
 			element = 3
 		}
+	}
+	return endField(key, start)
+}
+
+func (s *settings) edifactGroups() bool {
+	return s.v2() && (s.EDIFACTMessages || s.X12Level == X12Groups)
+}
+
+// appendGroup adds the group's type (0038), sender (0040), recipient (0044) and
+// reference (0048).
+func (s *service) appendGroup(key, segment []byte) []byte {
+	var ung [6][2]string
+	s.split(segment, ung[:])
+	key = append(key, '/')
+	start := len(key)
+	for _, element := range [...]int{1, 2, 3, 5} {
+		key = append(appendPart(key, ung[element][0]), ':')
 	}
 	return endField(key, start)
 }

@@ -9,14 +9,15 @@ import (
 // end-of-file mark of old systems.
 const trailingBlanks = " \t\r\n\x00\x1A"
 
-// checkTrailer scans from behind UNB to the end: one UNZ whose element 2 is
-// ref (0020, encoded), and nothing behind it. A second interchange is refused:
+// checkTrailer scans from after UNB to the end: one UNZ whose element 2 is
+// ref (0020, encoded), and nothing after it. A second interchange is refused:
 // a key from the first alone would drop the others when a retry bundles them
 // differently. Lenient, that is all that is refused.
-func (s *service) checkTrailer(data, ref []byte, lenient bool) Code {
+func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
+	lenient := with.Lenient
 	blanks := " \t\r\n"
 	if lenient {
-		blanks = trailingBlanks // as behind a UNZ, which is a segment like any other
+		blanks = trailingBlanks // as after a UNZ, which is a segment like any other
 	}
 	for {
 		data = s.skip(data, blanks)
@@ -28,6 +29,8 @@ func (s *service) checkTrailer(data, ref []byte, lenient bool) Code {
 		switch {
 		case !ok && lenient:
 			return ""
+		case !ok && with.v2() && s.isOpenUNZ(data, ref):
+			return ""
 		case !ok:
 			return EDIFACTNoUNZ
 		case string(tag[:]) == "UNZ" && !lenient:
@@ -35,6 +38,12 @@ func (s *service) checkTrailer(data, ref []byte, lenient bool) Code {
 		}
 		data = data[end+1:]
 	}
+}
+
+// isOpenUNZ reports whether tail is a matching UNZ that lacks only its terminator.
+func (s *service) isOpenUNZ(tail, ref []byte) bool {
+	tail = bytes.TrimRight(tail, trailingBlanks)
+	return len(tail) <= maxValue && s.refersTo(append(bytes.Clone(tail), s.terminator), ref)
 }
 
 func opensInterchange(tag [3]byte) bool {

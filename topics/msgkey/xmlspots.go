@@ -6,17 +6,14 @@ import (
 	"strings"
 )
 
-// source says what an extractor keeps a value of: of an attribute of a place, of the
-// name of its element ("*"), or of its text.
+// source selects an element's attribute, its name ("*") or its text ("").
 type source struct {
 	at        place
 	attribute string
 }
 
-// trace reads a document with its format and notes where what that keeps has stood:
-//
-//	take(ublTaxCompany) ends      the VAT number is not kept yet
-//	take(ublTax) ends             it is, and has stood where ublTaxCompany has begun
+// trace wraps a format and records the location of each value that it stores. A value
+// may be stored after its element has ended, as a VAT number is.
 type trace struct {
 	format
 
@@ -68,8 +65,8 @@ func (w *walker) rawAttr(name string) []byte {
 	return nil
 }
 
-// textAt passes what does not count before a text: blanks, also as references, and what
-// is no text. It gives nothing where a child element comes first.
+// textAt skips whitespace, comments and markup before text. It returns nil if an
+// element comes first.
 func textAt(data []byte) []byte {
 	for section := false; ; {
 		data = trimLeft(data)
@@ -109,18 +106,19 @@ func invoiceSpots(extractor string, data []byte, with *settings) spots {
 	var w *walker
 	if extractor == UBL {
 		u := &ubl{}
-		v, t.format, w = &u.invoice, u, newWalker(data, ublSteps, UBLUnknownRoot)
-		t.from = []source{{ublRoot, "*"}, {at: ublID}, {at: ublIssueDate}, {at: ublTaxCompany}, {at: ublLegalCompany}, {at: ublIdentificationID}, {at: ublEndpoint}, {at: ublRoot}}
+		v, t.format, w = &u.invoice, u, newWalker(data, with.ublSteps(), UBLUnknownRoot)
+		t.from = []source{{ublRoot, "*"}, {at: ublID}, {at: ublIssueDate}, {at: ublTaxCompany}, {at: ublLegalCompany}, {at: ublIdentificationID}, {at: ublEndpoint}, {at: ublTaxCompany}, {at: ublRoot}}
 	} else {
 		c := &cii{}
 		v, t.format, w = &c.invoice, c, newWalker(data, ciiSteps, CIIUnknownRoot)
-		t.from = []source{{at: ciiTypeCode}, {at: ciiID}, {at: ciiIssueDate}, {at: ciiTaxID}, {at: ciiLegalID}, {at: ciiGlobalID}, {at: ciiURIID}, {at: ciiSellerID}}
+		t.from = []source{{at: ciiTypeCode}, {at: ciiID}, {at: ciiIssueDate}, {at: ciiTaxID}, {at: ciiLegalID}, {at: ciiGlobalID}, {at: ciiURIID}, {at: ciiTaxID}, {at: ciiSellerID}}
 		kind = func() string { return yes(c.typed) }
 		further = func() string { return string(c.id) }
 	}
+	v.v2 = with.v2()
 	t.kept = func() []string {
 		s := v.sellers
-		return []string{kind(), v.number, v.date, s[0], s[1], s[2], s[3], further()}
+		return []string{kind(), v.number, v.date, s[0], s[1], s[2], s[3], s[4], further()}
 	}
 	read := t.read(w).fields
 	seller := spot{}

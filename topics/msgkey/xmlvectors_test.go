@@ -25,6 +25,10 @@ func TestMoreVectors(t *testing.T) {
 	for _, v := range readVectors(t) {
 		told[v.Code] = true
 	}
+	told[msgkey.XMLUnknownRoot] = true // never a chain's result; TestVersion2 checks it
+	for _, c := range version2Cases() {
+		told[msgkey.Code(c.want)] = true
+	}
 	for _, c := range msgkey.Codes() {
 		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(headBorne(), scheme) {
 			require.True(t, told[c], "no vector ends with %s", c)

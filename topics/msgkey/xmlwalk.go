@@ -6,7 +6,7 @@ const (
 	maxDepth      = 200      // elements in elements
 	maxAttributes = 200      // of one element, namespace declarations included
 	maxBindings   = 200      // namespace declarations in scope
-	maxValue      = 64 << 10 // octets of an identifying value as written
+	maxValue      = 64 << 10 // bytes of an identifying value as written
 )
 
 // place is an element that an extractor wants to see. A place is reached by
@@ -20,6 +20,9 @@ const (
 	firstOwn              // the first place of an extractor's own
 )
 
+// anySpace in a step matches every namespace.
+const anySpace = "*"
+
 // step leads from a place to a child element.
 type step struct {
 	from         place
@@ -28,11 +31,10 @@ type step struct {
 	text         bool // its text is wanted
 }
 
-// walker reads a document from its first octet to its last and shows the
-// places of its steps. It checks all of the document for well-formedness (XML
-// 1.0, fifth edition, and Namespaces in XML 1.0), so that a truncated file
-// gives no key: encoding/xml takes two root elements, undeclared prefixes and
-// repeated attributes, and needs an allocation for nearly every token.
+// walker parses a document and reports the elements that its steps lead to. It checks
+// full well-formedness (XML 1.0 with namespaces), so a truncated file gets no key.
+// encoding/xml accepts two roots, undeclared prefixes and repeated attributes, and
+// allocates for nearly every token.
 type walker struct {
 	data  []byte
 	at    int
@@ -50,7 +52,7 @@ type walker struct {
 	emptied  bool   // the last event opened an element without content
 	open     []element
 	bound    []binding
-	outer    int // bindings in scope outside of the element in work
+	outer    int // bindings in scope outside of the current element
 	attrs    []attribute
 	value    []byte // text of the element whose text is wanted, references resolved
 
@@ -75,9 +77,8 @@ func newWalker(data []byte, steps []step, unknown Code) *walker {
 	return w
 }
 
-// next gives the next place whose element opens or ends, and nowhere at the end
-// of a well-formed document. The attributes of a place are there until the next
-// call, when it opens; its text, when it ends.
+// next returns the next place that opens or ends, or nowhere at the end of the document.
+// Attributes are available after an opening and text after an end, until the next call.
 func (w *walker) next() (at place, ended bool, code Code) {
 	if w.emptied {
 		w.emptied = false
@@ -175,7 +176,7 @@ func (w *walker) bounded(at place) Code {
 func (w *walker) find(parent place, space, local []byte) (to place, text bool) {
 	for i := range w.steps {
 		s := &w.steps[i]
-		if s.from == parent && (s.local == "*" || s.local == string(local) && s.space == string(space)) {
+		if s.from == parent && (s.local == "*" || s.local == string(local) && (s.space == string(space) || s.space == anySpace)) {
 			return s.to, s.text
 		}
 	}

@@ -1,0 +1,83 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// invoiceWithoutVAT returns an invoice to which key version 1 gives the same key for every seller.
+func invoiceWithoutVAT(seller string) message {
+	return message{Key: "acme:sftp", Value: fmt.Appendf(nil,
+		`<Invoice xmlns="%[1]sInvoice-2" xmlns:a="%[1]sCommonAggregateComponents-2" xmlns:b="%[1]sCommonBasicComponents-2">`+
+			`<b:ID>1</b:ID><b:IssueDate>2026-11-02</b:IssueDate><a:AccountingSupplierParty><a:Party><b:EndpointID>%s</b:EndpointID>`+
+			`<a:PartyTaxScheme><b:CompanyID>N/A</b:CompanyID><a:TaxScheme><b:ID>VAT</b:ID></a:TaxScheme></a:PartyTaxScheme>`+
+			`</a:Party></a:AccountingSupplierParty></Invoice>`, "urn:oasis:names:specification:ubl:schema:xsd:", seller)}
+}
+
+func sentOverAS2(id string, value []byte) message {
+	return message{Key: "acme:as2", Value: value, Headers: []kgo.RecordHeader{
+		{Key: "Message-ID", Value: []byte(id)}, {Key: "AS2-From", Value: []byte("ALPHA")},
+	}}
+}
+
+// What the last release accepted stays a duplicate before and after the move to key
+// version 2, which needs no restart.
+func TestUpgradeKeyVersion(t *testing.T) {
+	t.Parallel()
+	b := newReleasedBundle(t, setup{Partitions: 1})
+	expect := func(status string, messages ...message) {
+		t.Helper()
+		first := len(b.books())
+		b.produce(t, messages...)
+		b.awaitOutputs(t)
+		for i := range messages {
+			require.Equal(t, status, b.outputOf(t, first+i).Status(), "%s", messages[i].Value)
+		}
+	}
+	cut := cutOrder("acme:as2", "2").Value
+	accepted := []message{
+		order("acme:as2", "1", 5), invoiceWithoutVAT("1"), sentOverAS2("1", []byte(`<cXML payloadID="1"/>`)), sentOverAS2("2", cut),
+		keyed("acme:rest", "idoc:17", []byte("a")), keyed("acme:rest", "xml:PO/17", []byte("a")),
+	}
+	old := b.startReleased(t, 0)
+	expect("NEW", accepted...)
+	old.term(t)
+	b.upgrade(t)
+
+	t.Log("the ledger keeps version 1")
+	f := b.start(t, 0, patient)
+	awaitActiveRules := func() {
+		fingerprint := ask[string](t, b, "select fingerprint from dedup_meta")
+		f.await(t, outputsWithin, func() string { return "fingerprint " + fingerprint }, func() bool {
+			_, metrics, _ := f.get(t.Context(), "/metrics")
+			return strings.Contains(metrics, `dedup_config_info{fingerprint="`+fingerprint)
+		})
+	}
+	awaitActiveRules()
+	expect("SEEN", accepted...)
+	expect("DRIFT", invoiceWithoutVAT("2"))
+	advice := b.try(t, nil, "doctor").stdout
+	require.Contains(t, advice, "the ledger uses key version 1")
+	require.Contains(t, advice, "is active, and on 1 of 1 process")
+
+	t.Log("version 2 is activated")
+	require.Contains(t, b.command(t, nil, "config", "activate"), "6 live keys: 0 will not be found by these rules, 0 may get")
+	awaitActiveRules()
+	expect("SEEN", accepted...)
+	cxml := []byte(`<cXML payloadID="2"/>`)
+	expect("NEW", invoiceWithoutVAT("2"), invoiceWithoutVAT("3"), sentOverAS2("3", cxml))
+	expect("SEEN", invoiceWithoutVAT("2"), sentOverAS2("4", cxml))
+	expect("INVALID", sentOverAS2("5", cut))
+
+	t.Log("a restart and a further change of rules keep the old keys")
+	f.term(t)
+	changed := b.withRules(t, "  - {match: \"other:*\", with_date: true}\n")
+	changed.command(t, nil, "config", "activate")
+	f = changed.start(t, 0, patient)
+	expect("SEEN", accepted...)
+	f.term(t)
+}

@@ -1,0 +1,78 @@
+package msgkey
+
+import (
+	"bytes"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	idocControl       = "EDI_DC40"
+	idocControlLength = 524
+	idocDataLength    = 1063
+)
+
+// idocFields are the identifying fields of the control record, with their columns in a
+// flat file.
+var idocFields = []struct {
+	name     string
+	from, to int
+}{
+	{"SNDPOR", 148, 158},
+	{"SNDPRN", 162, 172},
+	{"MANDT", 10, 13},
+	{"RCVPRN", 277, 287},
+	{"MESTYP", 99, 129},
+	{"DOCNUM", 13, 29},
+	{"TEST", 38, 39},
+	{"CREDAT", 378, 386},
+}
+
+// fromIDoc extracts idoc:{SNDPOR}:{SNDPRN}:{MANDT}/{RCVPRN}/{MESTYP}/{DOCNUM} from a flat
+// or XML IDoc. SAP numbers IDocs per system and client.
+func fromIDoc(m *Message, p payload, with *settings) (Found, Code, bool) {
+	if p.format == FormatXML {
+		return idocXML.extract(m, p, with)
+	}
+	control, code := idocControlRecord(p.data)
+	if code != "" {
+		return Found{}, code, true
+	}
+	values := make([]string, len(idocFields))
+	for i, f := range idocFields {
+		values[i] = column(control, f.from, f.to)
+	}
+	f, code := idocKey(values)
+	return f, code, true
+}
+
+// idocControlRecord checks what it can: a flat IDoc has no trailer.
+func idocControlRecord(data []byte) ([]byte, Code) {
+	data = bytes.TrimRight(data, "\r\n\x00\x1A")
+	if bytes.Contains(data[1:], head(data, len("EDI_DC40  "))) {
+		return nil, IDocMultipleDocuments
+	}
+	if end := bytes.IndexAny(head(data, idocControlLength+idocDataLength), "\r\n"); end >= 0 {
+		return data[:end], ""
+	}
+	whole := func(n int) bool { return n > idocControlLength && (n-idocControlLength)%idocDataLength == 0 }
+	if !whole(len(data)) && !whole(utf8.RuneCount(data)) {
+		return nil, IDocTruncated
+	}
+	return data[:idocControlLength], ""
+}
+
+// idocKey takes the values of idocFields.
+func idocKey(v []string) (Found, Code) {
+	sender, recipient, kind, number, test, date := v[:3], v[3], v[4], strings.TrimLeft(v[5], "0"), v[6], v[7]
+	switch {
+	case number == "":
+		return Found{}, IDocMissingNumber
+	case sender[0] == "" && sender[1] == "":
+		return Found{}, IDocMissingSender
+	case test != "":
+		test = "/T"
+	}
+	key := encode(IDoc, sender, Field{recipient}, Field{kind}, Field{number})
+	return newInterchange([]byte(key), test, appendPart(nil, date)), ""
+}

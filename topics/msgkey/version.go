@@ -1,0 +1,56 @@
+package msgkey
+
+import "bytes"
+
+// Version selects the extraction rules. The keys of a released version never change,
+// because ledgers store them.
+type Version int
+
+// The versions. docs/key-versions.md lists their differences.
+const (
+	Version1 Version = 1
+	Version2 Version = 2
+	Latest           = Version2
+)
+
+// Sellers returns the version's default order of seller identifiers.
+func (v Version) Sellers() []Seller {
+	if v < Version2 {
+		return DefaultSellers()
+	}
+	return append(DefaultSellers(), SellerTax)
+}
+
+func (s *settings) v2() bool { return s.Version >= Version2 }
+
+// prepare cleans a value and detects its format.
+func (s *settings) prepare(value []byte) payload {
+	if s.v2() {
+		return detect(value)
+	}
+	return clean(value)
+}
+
+// endsChain reports whether the code of an extractor that recognized its format means
+// that the payload is broken. A later extractor must not accept it then: the repaired
+// copy would get another key and pass as well.
+func (s *settings) endsChain(code Code, p *payload) bool {
+	if !s.v2() {
+		return false
+	}
+	switch code { //nolint:exhaustive // the other codes are decided by their format
+	case EDIFACTInteractive, EDIFACTEncoding, X12Encoding, IDocMissingNumber:
+		return false // valid, but without a readable key
+	case XMLNotWellFormed:
+		return p.root != nil || bytes.HasPrefix(p.data, []byte("<?xml")) // not any text that starts with <
+	case AS4BadMultipart:
+		return bytes.Contains(p.data, []byte(ebms)) // not any text that starts with --
+	case XMLTooDeep, XMLRepeatedPath, JSONNotJSON, JSONDuplicateMember, AS4MultipleUserMessages, CENotJSON, CEBatchUnsupported:
+		return true
+	}
+	switch code.format() {
+	case EDIFACT, X12, UBL, CII, CXML, FatturaPA, KSeF, IDoc, Tradacoms, VDA, HL7:
+		return true
+	}
+	return false
+}
