@@ -23,7 +23,7 @@ func newImport(p *program) *cobra.Command {
 		Short: "import keys that another system has accepted",
 		Long: "Registers messages that another system has accepted, so that their resends are duplicates. The input\n" +
 			"is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
-			"Lines with these fields.\n\n" +
+			"with these fields. Exports from psql and Excel are read as they are, also with gzip.\n\n" +
 			"scope is TENANT:FLOW. key is what `dedup key` prints; any other text becomes hdr:TEXT. sha256 is the\n" +
 			"payload hash in 64 hex digits. first_seen is an RFC 3339 time or a date. window is a duration\n" +
 			"counted from first_seen; it defaults to --window, then to the flow's rules.\n\n" +
@@ -32,7 +32,7 @@ func newImport(p *program) *cobra.Command {
 			"running.\n\n" +
 			"Needs postgres.url and flows. The key rules must match the active ones.",
 		Example: "  dedup import --dry-run legacy-as2.csv -c /etc/dedup.yaml\n" +
-			"  gzip -dc cache.jsonl.gz | dedup import - --window 90d --reason 'cache of the old AS4 gateway' -c /etc/dedup.yaml",
+			"  dedup import cache.jsonl.gz --window 90d --reason 'cache of the old AS4 gateway' -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        arguments(oneFile),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -92,6 +92,7 @@ func (p *program) importFile(c *cobra.Command, name, window string, o *importer.
 	defer end()
 	o.Say = p.progress
 	o.Bad = func(problem setting.Problem) { p.note("%s", problem.Error()) }
+	o.Warn = func(problem setting.Problem) { p.note("warning: %s", problem.Error()) }
 	report, failed := app.Import(c.Context(), cfg, o, p.logger(cfg))
 	if report != nil {
 		if err := p.print(report, report.Print); err != nil {

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,44 +14,43 @@ import (
 
 // chunk is a batch of at most ledger.MaxChunk input lines.
 type chunk struct {
-	lines  []ledger.ImportLine
-	at     []int // numbers of the lines
-	bad    setting.Problems
-	read   int
-	opaque int
-	bytes  int64 // of the file, up to here
-	err    error // the file cannot be read further
+	lines    []ledger.ImportLine
+	at       []int // numbers of the lines
+	bad      setting.Problems
+	read     int
+	opaque   int
+	suspect  int
+	warnings setting.Problems
+	bytes    int64 // of the file, up to here
+	err      error // the file cannot be read further
 }
 
 // reader splits a file into chunks.
 type reader struct {
-	terms      *Terms
-	source     *source
-	lineFormat lineFormat
-	first      []byte // a first line that is data
+	terms    *Terms
+	source   *source
+	records  records
+	warnings setting.Problems // since the last chunk
+	warned   map[string]int   // by kind
 }
 
 // open detects the file's format. An empty file is valid.
 func open(in io.Reader, terms *Terms) (*reader, error) {
-	r := &reader{terms: terms}
-	var err error
-	if r.source, err = newSource(in); err != nil {
+	s, err := newSource(in)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", terms.Name, err)
 	}
-	first, err := r.source.next()
-	if errors.Is(err, io.EOF) {
-		r.lineFormat = jsonLines{}
-		return r, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s:%d: %w", terms.Name, r.source.line, err)
-	}
-	lineFormat, header, err := detectFormat(first)
-	if err != nil {
-		return nil, fmt.Errorf("%s:%d: %w", terms.Name, r.source.line, err)
-	}
-	if r.lineFormat = lineFormat; !header {
-		r.first = append([]byte{}, first...)
+	r := &reader{terms: terms, source: s, warned: map[string]int{}}
+	switch head := s.peekUntil(func(b []byte) bool { return len(bytes.TrimSpace(b)) > 1 }); {
+	case !jsonStart.Match(head):
+		if r.records, err = newCSVRecords(s, r.ignore); err != nil {
+			return nil, fmt.Errorf("%s:%d: %w", terms.Name, s.line, err)
+		}
+	case streamStart.Match(head):
+		s.line = 1
+		r.records = jsonRecords{(&objectStream{source: s}).object, r.ignore}
+	default:
+		r.records = jsonRecords{s.next, r.ignore}
 	}
 	return r, nil
 }
@@ -74,49 +74,34 @@ func (r *reader) chunks(ctx context.Context, to chan<- *chunk) {
 // chunk reads the next chunk. Only the last one is short.
 func (r *reader) chunk() *chunk {
 	c := &chunk{lines: make([]ledger.ImportLine, 0, ledger.MaxChunk), at: make([]int, 0, ledger.MaxChunk)}
-	for c.read < ledger.MaxChunk {
-		line, err := r.next()
-		switch {
-		case errors.Is(err, io.EOF):
-			c.bytes = r.source.bytes
-			return c
-		case errors.Is(err, errTooLong):
-			c.read++
+	defer func() { c.bytes, c.warnings, r.warnings = r.source.file.bytes, r.warnings, nil }()
+	for ; c.read < ledger.MaxChunk; c.read++ {
+		f, err := r.records.next()
+		switch _, malformed := errors.AsType[recordError](err); {
+		case err == nil:
+			r.take(c, &f)
+		case malformed, errors.Is(err, errTooLong):
 			c.bad = append(c.bad, r.problem(&fieldError{why: err.Error()}))
-			continue
-		case err != nil:
+		case errors.Is(err, io.EOF):
+			return c
+		default:
 			c.err = fmt.Errorf("%s: %w", r.terms.Name, err)
 			return c
 		}
-		c.read++
-		r.take(c, line)
 	}
-	c.bytes = r.source.bytes
 	return c
 }
 
-func (r *reader) next() ([]byte, error) {
-	if line := r.first; line != nil {
-		r.first = nil
-		return line, nil
-	}
-	return r.source.next()
-}
-
-func (r *reader) take(c *chunk, line []byte) {
-	f, err := r.lineFormat.read(line)
-	if err != nil {
-		c.bad = append(c.bad, r.problem(&fieldError{why: err.Error()}))
-		return
-	}
-	l, opaque, bad := r.terms.line(&f)
+func (r *reader) take(c *chunk, f *fields) {
+	l, zoneless, bad := r.terms.line(f)
 	if bad != nil {
 		c.bad = append(c.bad, r.problem(bad))
 		return
 	}
-	if opaque {
-		c.opaque++
+	if zoneless {
+		r.warn(columnFirst, 1, &fieldError{columnFirst, f.First, "times without a zone are read as UTC"})
 	}
+	r.checkKey(c, f.Key, l.Key.Key)
 	c.lines = append(c.lines, l)
 	c.at = append(c.at, r.source.line)
 }

@@ -1,18 +1,11 @@
 package importer
 
 import (
-	"bytes"
-	"encoding/csv"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"slices"
 	"strings"
-	"unicode/utf8"
+	"unicode"
 )
 
-// Names of the columns, and of the members of a JSON line.
+// Names of the columns, and of the members of a JSON object.
 const (
 	columnScope  = "scope"
 	columnKey    = "key"
@@ -21,153 +14,52 @@ const (
 	columnWindow = "window"
 )
 
-func columns() []string {
-	return []string{columnScope, columnKey, columnHash, columnFirst, columnWindow}
+func requiredColumns() []string { return []string{columnScope, columnKey, columnHash, columnFirst} }
+
+// columnOf returns the column that a heading names, or "". It ignores case and punctuation.
+func columnOf(heading string) string {
+	name := strings.Map(func(r rune) rune {
+		if !unicode.IsLetter(r) && !unicode.IsDigit(r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, heading)
+	switch name {
+	case columnScope, columnKey, columnHash, columnWindow:
+		return name
+	case "firstseen":
+		return columnFirst
+	}
+	return ""
 }
 
-// fields holds a line's unparsed values; missing ones are "".
-type fields struct {
-	Scope  string `json:"scope"`
-	Key    string `json:"key"`
-	SHA256 string `json:"sha256"`
-	First  string `json:"first_seen"`
-	Window string `json:"window"`
-}
+// fields holds a record's unparsed values; missing ones are "".
+type fields struct{ Scope, Key, SHA256, First, Window string }
 
-func (f *fields) of(column string) *string {
+func (f *fields) set(column, value string) {
 	switch column {
 	case columnScope:
-		return &f.Scope
+		f.Scope = value
 	case columnKey:
-		return &f.Key
+		f.Key = value
 	case columnHash:
-		return &f.SHA256
+		f.SHA256 = value
 	case columnFirst:
-		return &f.First
+		f.First = value
 	case columnWindow:
-		return &f.Window
-	default:
-		return nil
+		f.Window = value
 	}
 }
 
-// lineFormat parses a line into fields. Its errors are shown to the user.
-type lineFormat interface {
-	read(line []byte) (fields, error)
+// records reads one file format. Reading can go on after a recordError or errTooLong.
+type records interface {
+	next() (fields, error)
 }
 
-// detectFormat detects the format from the first line, and whether that line is a header.
-func detectFormat(first []byte) (f lineFormat, header bool, err error) {
-	if bytes.HasPrefix(bytes.TrimSpace(first), []byte("{")) {
-		return jsonLines{}, false, nil
-	}
-	f, err = newCSVFormat(first)
-	return f, true, err
-}
+// recordError describes a record that cannot be parsed.
+type recordError string
 
-// jsonLines is one JSON object per line.
-type jsonLines struct{}
-
-func (jsonLines) read(line []byte) (f fields, err error) {
-	if !utf8.Valid(line) {
-		return f, errors.New("not UTF-8: percent-encode other bytes of a key as %XX")
-	}
-	d := json.NewDecoder(bytes.NewReader(line))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&f); err != nil {
-		return f, fmt.Errorf("not an object with the string fields %s: %w", strings.Join(columns(), ", "), err)
-	}
-	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return f, errors.New("more than one object: write one per line")
-	}
-	return f, nil
-}
-
-// csvFormat is CSV (RFC 4180) whose first line names the columns, in any order.
-type csvFormat struct {
-	feed    *feed
-	csv     *csv.Reader
-	columns []string
-}
-
-func newCSVFormat(header []byte) (*csvFormat, error) {
-	t := &csvFormat{feed: &feed{}}
-	t.csv = csv.NewReader(t.feed)
-	t.csv.FieldsPerRecord = -1
-	t.csv.ReuseRecord = true
-	names, err := t.split(header)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		name = strings.TrimSpace(name)
-		switch {
-		case !slices.Contains(columns(), name):
-			return nil, headerError(header, fmt.Sprintf("unknown column %q", clipped(name)))
-		case slices.Contains(t.columns, name):
-			return nil, headerError(header, fmt.Sprintf("column %s appears twice", name))
-		}
-		t.columns = append(t.columns, name)
-	}
-	for _, name := range columns() {
-		if name != columnWindow && !slices.Contains(t.columns, name) {
-			return nil, headerError(header, "no column "+name)
-		}
-	}
-	return t, nil
-}
-
-func headerError(header []byte, what string) error {
-	hint := ""
-	if !bytes.ContainsRune(header, ',') && bytes.ContainsAny(header, ";\t") {
-		hint = ", with commas between them"
-	}
-	return fmt.Errorf("%s: the first line must name the columns scope,key,sha256,first_seen and optionally window, in any order%s; or use JSON Lines", what, hint)
-}
-
-func (t *csvFormat) read(line []byte) (f fields, err error) {
-	texts, err := t.split(line)
-	if err != nil {
-		return f, err
-	}
-	if len(texts) != len(t.columns) {
-		return f, fmt.Errorf("%d columns; the first line names %d", len(texts), len(t.columns))
-	}
-	for i, name := range t.columns {
-		*f.of(name) = texts[i]
-	}
-	return f, nil
-}
-
-// split parses one line in isolation, so an unclosed quote cannot swallow the next.
-func (t *csvFormat) split(line []byte) ([]string, error) {
-	t.feed.give(line)
-	texts, err := t.csv.Read()
-	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
-		return nil, fmt.Errorf("not CSV: character %d: %w", bad.Column, bad.Err)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("not CSV: %w", err)
-	}
-	return texts, nil
-}
-
-// feed is a reader that returns EOF after each line.
-type feed struct{ line, rest []byte }
-
-func (f *feed) give(line []byte) {
-	f.line = append(append(f.line[:0], line...), '\n')
-	f.rest = f.line
-}
-
-func (f *feed) Read(p []byte) (int, error) {
-	if len(f.rest) == 0 {
-		return 0, io.EOF
-	}
-	n := copy(p, f.rest)
-	f.rest = f.rest[n:]
-	return n, nil
-}
+func (e recordError) Error() string { return string(e) }
 
 const shown = 60
 

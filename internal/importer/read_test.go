@@ -131,15 +131,15 @@ func TestBadLines(t *testing.T) {
 		{csvLine("acme:as2", "k", hashA[:62], day2, ""), `sha256: "` + hashA[:60] + `…": write the SHA-256`},
 		{csvLine("acme:as2", "k", "g"+hashA[1:], day2, ""), `: write the SHA-256`},
 		{csvLine("acme:as2", "k", hashA, "", ""), `old.csv:2: first_seen: write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a date (midnight UTC)`},
-		{csvLine("acme:as2", "k", hashA, "2026-11-02T09:30:00", ""), `first_seen: "2026-11-02T09:30:00": write an RFC 3339 time`},
+		{csvLine("acme:as2", "k", hashA, "2026-11-02T25:30:00", ""), `first_seen: "2026-11-02T25:30:00": write an RFC 3339 time`},
 		{csvLine("acme:as2", "k", hashA, "2026-02-30", ""), `first_seen: "2026-02-30": write an RFC 3339 time`},
 		{csvLine("acme:as2", "k", hashA, "1969-12-31", ""), `first_seen: "1969-12-31": write an RFC 3339 time`},
 		{csvLine("acme:as2", "k", hashA, "1700000000", ""), `; 1700000000 seconds since 1970 are 2023-11-14T22:13:20Z`},
 		{csvLine("acme:as2", "k", hashA, "1700000000123", ""), `; 1700000000123 milliseconds since 1970 are 2023-11-14T22:13:20.123Z`},
-		{csvLine("acme:as2", "k", hashA, day2, "30 days"), `old.csv:2: window: "30 days": not a duration; write 30d (1s to 400d)`},
+		{csvLine("acme:as2", "k", hashA, day2, "720 hours"), `old.csv:2: window: "720 hours": not a duration; write 720h (1s to 400d)`},
 		{csvLine("acme:as2", "k", hashA, day2, "401d"), `window: "401d": out of range; write 1s to 400d`},
 		{csvLine("acme:as2", "k", hashA, day2, "1500ms"), `window: "1500ms": write whole seconds`},
-		{"acme:as2,k," + hashA + "\n", `old.csv:2: 3 columns; the first line names 5`},
+		{"acme:as2,k," + hashA + "\n", `old.csv:2: 3 columns; the header names 5`},
 		{csvLine("acme:as2", `"k`, hashA, day2, ""), `old.csv:2: not CSV: character `},
 		{csvLine("acme:as2", `k"k`, hashA, day2, ""), `old.csv:2: not CSV: character `},
 		{csvLine("acme:as2", strings.Repeat("k", maxLine), hashA, day2, ""), `old.csv:2: longer than 65536 bytes: is a line break missing?`},
@@ -156,11 +156,10 @@ func TestBadLines(t *testing.T) {
 		return `{"scope":"acme:as2","key":"k","sha256":"` + hashA + `","first_seen":"2026-11-02"` + more + "}"
 	}
 	for _, c := range []struct{ line, says string }{
-		{object(`,"ttl":5`), `old.csv:2: not an object with the string fields scope, key, sha256, first_seen, window: json: unknown field "ttl"`},
-		{object(`,"window":30`), `cannot unmarshal number into Go struct field fields.window of type string`},
-		{object(``) + object(``), `old.csv:2: more than one object: write one per line`},
-		{object(``)[1:], `not an object with the string fields`},
-		{object(``)[:20], `not an object with the string fields`},
+		{object(`,"window":30`), `window must be a string`},
+		{object(``) + object(``), `old.csv:2: not one JSON object`},
+		{object(``)[1:], `not one JSON object`},
+		{object(``)[:20], `not one JSON object`},
 		{`{"scope":"acme:as2","key":"` + "\xdc" + `"}`, `not UTF-8: percent-encode other bytes of a key as %XX`},
 		{`{"scope":"acme:as2","key":null}`, `key: header.empty_key`},
 		{`null`, `scope: write tenant:flow`},
@@ -188,14 +187,12 @@ func TestUnknownFlow(t *testing.T) {
 func TestFilesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, says string }{
-		{"scope,key,first_seen\n", "old.csv:1: no column sha256: the first line must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON Lines"},
-		{"scope,key,sha256,first_seen,ttl\n", `unknown column "ttl": the first line must name`},
+		{"scope,key,first_seen\n", "old.csv:1: no column sha256: a header must name the columns scope,key,sha256,first_seen and optionally window, in any order; or use JSON"},
 		{"scope,key,sha256,key,first_seen\n", "column key appears twice"},
-		{"scope;key;sha256;first_seen\n", "in any order, with commas between them"},
-		{"acme:as2,k," + hashA + ",2026-11-02\n", `unknown column "acme:as2"`},
-		{`"scope`, "old.csv:1: not CSV"},
-		{"\x1f\x8b\x08\x00", "old.csv: the file is compressed: unpack it first, as in gzip -dc FILE | dedup import -"},
-		{"\xff\xfes\x00", "old.csv: the file is UTF-16"},
+		{"acme:as2,k," + hashA + ",2026-11-02\n", "no header"},
+		{`"scope`, "old.csv:1: no header"},
+		{"\x1f\x8b\x08\x00", "old.csv: reading: unexpected EOF"},
+		{"PK\x03\x04", "save the sheet as CSV"},
 		{strings.Repeat("x", maxLine+1), "old.csv:1: longer than 65536 bytes"},
 	} {
 		terms := terms(t)

@@ -29,8 +29,9 @@ type Report struct {
 	Expired   int64   `json:"expired"`
 	Future    int64   `json:"future"`
 	Bad       int64   `json:"bad"`
-	Opaque    int64   `json:"opaque"`           // keys that became hdr:...
-	AtMost    bool    `json:"atMost,omitempty"` // Imported is an upper bound: a dry run exceeded maxRepeats
+	Opaque    int64   `json:"opaque"`            // keys that became hdr:...
+	Suspect   int64   `json:"suspect,omitempty"` // keys that name a format whose extractor cannot produce them
+	AtMost    bool    `json:"atMost,omitempty"`  // Imported is an upper bound: a dry run exceeded maxRepeats
 	Seconds   float64 `json:"seconds"`
 	PerSecond float64 `json:"perSecond"` // lines
 }
@@ -57,6 +58,9 @@ func (r *Report) Print(w io.Writer) error {
 	row("bad", r.Bad, "invalid and skipped; the first are listed on stderr")
 	if r.Opaque > 0 {
 		fmt.Fprintf(&b, "%d keys have no known format and were stored as hdr:...; they match only records with the same dedup-key header\n", r.Opaque)
+	}
+	if r.Suspect > 0 {
+		fmt.Fprintf(&b, "warning: %d keys do not fit their format and will not match extracted keys; the first are listed on stderr\n", r.Suspect)
 	}
 	if r.AtMost {
 		fmt.Fprintf(&b, "more than %d keys: past that limit, a dry run counts repeated keys as imported\n", maxRepeats)

@@ -30,6 +30,7 @@ type Order struct {
 	Ledger        Ledger
 	Say           func(format string, args ...any) // reports progress
 	Bad           func(setting.Problem)            // reports an invalid line
+	Warn          func(setting.Problem)            // reports something accepted but doubtful; may be nil
 }
 
 const (
@@ -56,6 +57,9 @@ func Run(ctx context.Context, o *Order) (*Report, error) {
 	switch {
 	case err == nil:
 		w.report.State, w.report.SHA256 = stateDone, hex.EncodeToString(sum.Sum(nil))
+		if w.report.Lines == 0 {
+			w.warn(setting.Problem{At: setting.Place{Name: o.Name}, Why: "the file has no records: did the export fail?"})
+		}
 	case ctx.Err() != nil:
 		w.report.State = stateInterrupted
 		err = fmt.Errorf("interrupted after %d lines: import the file again; lines already imported are skipped", w.report.Lines)
@@ -105,6 +109,9 @@ func (w *work) all(ctx context.Context, r *reader) error {
 }
 
 func (w *work) importChunk(ctx context.Context, c *chunk) error {
+	for _, p := range c.warnings {
+		w.warn(p)
+	}
 	for _, p := range c.bad {
 		w.bad(p)
 	}
@@ -117,6 +124,7 @@ func (w *work) importChunk(ctx context.Context, c *chunk) error {
 	}
 	w.report.Lines += int64(c.read)
 	w.report.Opaque += int64(c.opaque)
+	w.report.Suspect += int64(c.suspect)
 	if c.err != nil {
 		return c.err
 	}
@@ -148,6 +156,12 @@ func (w *work) count(c *chunk, states []ledger.Imported) {
 				"its month partition is detached: attach dedup_ledger_" + month + " again, or drop it",
 			}))
 		}
+	}
+}
+
+func (w *work) warn(p setting.Problem) {
+	if w.Warn != nil {
+		w.Warn(p)
 	}
 }
 

@@ -11,44 +11,45 @@ import (
 // maxLine fits a 4096-byte key with every byte escaped as \u0000, plus the other fields.
 const maxLine = 64 << 10
 
-var (
-	errTooLong = fmt.Errorf("longer than %d bytes: is a line break missing?", maxLine)
-	errGzip    = errors.New("the file is compressed: unpack it first, as in gzip -dc FILE | dedup import -")
-	errUTF16   = errors.New("the file is UTF-16: convert it to UTF-8, as in iconv -f UTF-16 -t UTF-8 FILE | dedup import -")
-)
+var errTooLong = fmt.Errorf("longer than %d bytes: is a line break missing?", maxLine)
 
-// source reads lines without their endings. Quoted values cannot span lines, so one
-// invalid line does not affect the others.
+// source reads lines without their endings.
 type source struct {
-	in    *bufio.Reader
-	line  int   // number of the last one, from 1
-	bytes int64 // read so far
+	file    *countingReader
+	in      *bufio.Reader
+	lineEnd byte
+	line    int // number of the last one, from 1
 }
 
-func newSource(in io.Reader) (*source, error) {
-	s := &source{in: bufio.NewReaderSize(in, maxLine)}
-	head, err := s.in.Peek(3)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("reading: %w", err)
+func newSource(in io.Reader) (s *source, err error) {
+	s = &source{file: &countingReader{in: in}, lineEnd: '\n'}
+	if s.in, err = decoded(s.file); err != nil {
+		return nil, err
 	}
-	switch {
-	case bytes.Equal(head, []byte("\xef\xbb\xbf")):
-		_, _ = s.in.Discard(3) // already buffered by Peek
-		s.bytes = 3
-	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
-		return nil, errGzip
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
-		return nil, errUTF16
+	// Excel's Macintosh format ends lines with CR alone.
+	head := s.peekUntil(func(b []byte) bool { return bytes.IndexByte(b, '\n') >= 0 })
+	if first, _, _ := bytes.Cut(head, []byte("\n")); bytes.IndexByte(bytes.TrimSpace(first), '\r') >= 0 {
+		s.lineEnd = '\r'
 	}
 	return s, nil
+}
+
+// peekUntil returns the start of the input, without waiting for more than is enough.
+func (s *source) peekUntil(enough func([]byte) bool) []byte {
+	for n := 1; ; {
+		head, err := s.in.Peek(max(n, s.in.Buffered()))
+		if err != nil || enough(head) {
+			return head
+		}
+		n = len(head) + 1
+	}
 }
 
 // next returns the next non-blank line, valid until the following call. The error is
 // errTooLong, io.EOF or a read error.
 func (s *source) next() ([]byte, error) {
 	for {
-		line, err := s.in.ReadSlice('\n')
-		s.bytes += int64(len(line))
+		line, err := s.in.ReadSlice(s.lineEnd)
 		if len(line) == 0 && err != nil {
 			return nil, readError(err)
 		}
@@ -59,7 +60,7 @@ func (s *source) next() ([]byte, error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, readError(err)
 		}
-		line = bytes.TrimRight(line, "\r\n")
+		line = bytes.TrimRight(line, "\r\n\x1a")
 		if len(bytes.TrimSpace(line)) > 0 {
 			return line, nil
 		}
@@ -69,8 +70,7 @@ func (s *source) next() ([]byte, error) {
 // skip passes over the rest of a line that is too long.
 func (s *source) skip() error {
 	for {
-		rest, err := s.in.ReadSlice('\n')
-		s.bytes += int64(len(rest))
+		_, err := s.in.ReadSlice(s.lineEnd)
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
 		case err == nil, errors.Is(err, io.EOF):

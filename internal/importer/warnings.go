@@ -1,0 +1,47 @@
+package importer
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"dedupledger/topics/msgkey"
+)
+
+// maxWarningKinds bounds memory, since every JSON object may have other members.
+const maxWarningKinds = 100
+
+// warn records a warning, at most limit times for each kind.
+func (r *reader) warn(kind string, limit int, f *fieldError) {
+	if r.warned[kind] < limit {
+		r.warned[kind]++
+		r.warnings = append(r.warnings, r.problem(f))
+	}
+}
+
+// ignore warns about an unknown column, which may be a misspelled window.
+func (r *reader) ignore(heading string) {
+	if heading != "" && len(r.warned) < maxWarningKinds {
+		r.warn("column "+heading, 1, &fieldError{"column", heading, "is ignored"})
+	}
+}
+
+// checkKey counts keys that match only messages with the same explicit key, and warns if
+// one looks as if it was meant to match more.
+func (r *reader) checkKey(c *chunk, written, key string) {
+	written = strings.Trim(written, " \t\r\n")
+	if key != written {
+		c.opaque++
+	}
+	scheme, _, hasScheme := strings.Cut(strings.ToLower(strings.TrimSpace(written)), ":")
+	switch {
+	case hasScheme && (msgkey.Known(scheme) || scheme == "inv") && !msgkey.Extractable(key):
+		c.suspect++
+		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, "no extractor produces this key, so it matches only an explicit key; " +
+			"compare with `dedup key FILE` (a / inside a value is %2F)"})
+	case !utf8.ValidString(written):
+		r.warn("encoding", 1, &fieldError{columnKey, written, "is not UTF-8 and is stored byte for byte; if senders use UTF-8, save the file as UTF-8"})
+	case strings.ContainsFunc(written, func(c rune) bool { return !unicode.IsPrint(c) || unicode.Is(unicode.Mn, c) }):
+		r.warn("invisible", 1, &fieldError{columnKey, written, "has invisible or combining characters; it matches only the same bytes"})
+	}
+}
