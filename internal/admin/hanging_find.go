@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/fetchbudget"
 	"dedupledger/topics"
 )
 
@@ -215,7 +216,7 @@ func (f *finder) states(ctx context.Context, id string) (states []kmsg.TxnMetada
 	if !ok || end.Err != nil {
 		return nil, fmt.Errorf("%s/%d has no end offset: %w", stateTopic, n, cmp.Or(end.Err, errors.New("no answer")))
 	}
-	cl, err := kgo.NewClient(append(slices.Clone(f.o.Client),
+	cl, err := fetchbudget.New(fetchbudget.Default).NewClient(append(slices.Clone(f.o.Client),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{stateTopic: {n: kgo.NewOffset().AtStart()}}),
 		kgo.KeepControlRecords())...)
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -73,7 +74,7 @@ func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (
 }
 
 func (s *Stores) readTo(ctx context.Context, from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64, each func(*kgo.Record)) error {
-	cl, err := kgo.NewClient(append(slices.Clone(s.Kafka),
+	cl, err := fetchbudget.New(fetchbudget.Default).NewClient(append(slices.Clone(s.Kafka),
 		kgo.ConsumePartitions(from), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())...)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/fetchbudget"
 	"dedupledger/topics/acl"
 )
 
@@ -154,7 +155,7 @@ func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 		}
 		at[p.topic][p.partition] = kgo.NewOffset().At(offset)
 	}
-	client, err := kgo.NewClient(append(append([]kgo.Opt{}, o.Client...),
+	client, err := fetchbudget.New(fetchbudget.Default).NewClient(append(append([]kgo.Opt{}, o.Client...),
 		kgo.ConsumePartitions(at), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
 		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))...)
 	if err != nil {
