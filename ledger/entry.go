@@ -94,6 +94,9 @@ type Chunk struct {
 	Gate          Ingress
 	Advances      []Advance
 	Registrations []Registration
+	// LockWait, if positive, replaces the retries after lock contention with one wait of
+	// this length, which ends in ErrLocked.
+	LockWait time.Duration
 }
 
 // Result is the outcome of one registration.

@@ -12,6 +12,8 @@ var (
 	ErrFenced = errors.New("ledger: fenced: another session took the partition, or PostgreSQL lost commits")
 	// ErrUnavailable is a connection failure or timeout. Whether the write happened is unknown.
 	ErrUnavailable = errors.New("ledger: unavailable")
+	// ErrLocked means that a lock was not granted within Chunk.LockWait. Nothing was written.
+	ErrLocked = errors.New("ledger: a lock is held by another transaction")
 	// ErrRejected is a data error (SQLSTATE class 22, 23502, 23514). Bisect the chunk to find the record.
 	ErrRejected = errors.New("ledger: the data was rejected")
 	// ErrDenied means that a privilege was revoked at run time. Nothing was written; retry

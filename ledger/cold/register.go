@@ -51,7 +51,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 			return nil, err
 		}
 		var a answer
-		if err := l.call(ctx, k.function(), p, a.read); err != nil {
+		if err := l.callWithin(ctx, c.LockWait, k.function(), p, a.read); err != nil {
 			return nil, err
 		}
 		if len(a.refusedScopes) == 0 && len(a.refusedLines) == 0 {
