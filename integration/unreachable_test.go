@@ -30,7 +30,9 @@ func TestOutagesAreNamed(t *testing.T) {
 
 	require.NoError(t, k.Stop(t.Context()))
 	f.awaitLog(t, "Kafka at "+k.Addr()+" is unreachable. No data is at risk")
-	f.awaitReason(t, `"kafka":"unreachable for`)
+	_, body, err = f.get(t.Context(), "/readyz")
+	require.NoError(t, err)
+	require.Contains(t, body, `"kafka":"unreachable for`)
 	require.NoError(t, k.Start(t.Context()))
 	f.awaitLog(t, "Kafka is reachable again")
 	f.awaitReady(t)

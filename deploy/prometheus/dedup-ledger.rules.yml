@@ -18,6 +18,25 @@ groups:
           summary: "No dedup filter is running: records are waiting in the raw topics"
           runbook: docs/runbook.md#down
 
+      # A process that starts during an outage exports no outage metric yet.
+      - alert: DedupNotFiltering
+        expr: |
+          count(dedup_build_info{component="filter"})
+            unless sum(dedup_sessions) > 0
+            unless max(dedup_unreachable_seconds{dependency="kafka"}) > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "No dedup filter has a Kafka session; /readyz says what they wait for"
+          runbook: docs/runbook.md#down
+
+      - alert: DedupKafkaUnreachable
+        expr: max(dedup_unreachable_seconds{dependency="kafka"}) > 30
+        labels: {severity: page}
+        annotations:
+          summary: "A filter has not reached Kafka for {{ $value | humanizeDuration }}: nothing is dropped"
+          runbook: docs/runbook.md#broker
+
       - alert: DedupStalled
         expr: max by (topic) (dedup_oldest_unprocessed_seconds) > 120
         for: 3m
@@ -27,7 +46,7 @@ groups:
           runbook: docs/runbook.md#stalled
 
       - alert: DedupLedgerBlocked
-        expr: max(dedup_ledger_blocked_seconds) > 30
+        expr: max(dedup_ledger_blocked_seconds) > 30 or max(dedup_unreachable_seconds{dependency="postgres"}) > 30
         labels: {severity: page}
         annotations:
           summary: "PostgreSQL has been unavailable for {{ $value | humanizeDuration }}: the filter waits, nothing is dropped"

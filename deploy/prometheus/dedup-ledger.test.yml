@@ -40,6 +40,30 @@ tests:
               summary: "No dedup filter is running: records are waiting in the raw topics"
               runbook: docs/runbook.md#down
 
+  - name: Kafka is unreachable, then the filter restarts
+    interval: 1m
+    input_series:
+      - {series: 'dedup_build_info{component="filter"}', values: '1x10'}
+      - {series: 'dedup_sessions', values: '4x3 stale'}
+      - {series: 'dedup_unreachable_seconds{dependency="kafka"}', values: '0 0 20 80 stale'}
+    alert_rule_test:
+      - {alertname: DedupKafkaUnreachable, eval_time: 2m, exp_alerts: []}
+      - alertname: DedupKafkaUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "A filter has not reached Kafka for 1m 20s: nothing is dropped"
+              runbook: docs/runbook.md#broker
+      - {alertname: DedupNotFiltering, eval_time: 5m, exp_alerts: []}
+      - alertname: DedupNotFiltering
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "No dedup filter has a Kafka session; /readyz says what they wait for"
+              runbook: docs/runbook.md#down
+
   - name: one partition of a topic is not filtered
     interval: 1m
     input_series:

@@ -32,6 +32,7 @@ func (a *app) watchPostgres(ctx context.Context) {
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
 	a.pgOutage = monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
+	a.pgOutage.Register(a.reg)
 	a.probe(ctx, "PostgreSQL probe", a.cold.Ping, func(err error) {
 		a.pgOutage.Report(err)
 		if a.component == componentAPI {
@@ -59,6 +60,7 @@ func (a *app) watchRedis(ctx context.Context) {
 
 func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.ACLChecker, firstCheck error) {
 	a.kafkaOutage = monitor.KafkaOutage(a.Config, outageLogInterval, a.Log)
+	a.kafkaOutage.Register(a.reg)
 	a.probe(ctx, "Kafka probe", func(ctx context.Context) error { return monitor.PingKafka(ctx, cl) }, a.kafkaOutage.Report)
 	acls := &monitor.MissingACLs{Check: checker.Check, Report: a.ready.SetMissingACLs, Interval: aclInterval, Log: a.Log}
 	acls.Init(a.reg, firstCheck)

@@ -49,11 +49,12 @@ func (a *app) kafkaOptions() []kgo.Opt {
 	return append(clients.KafkaOptions(a.Config.Kafka), kgo.WithHooks(a.refusals))
 }
 
-// kafkaProblem is the kafka member of /readyz, or "" if all is well.
-func (a *app) kafkaProblem() string {
+// kafkaProblem is the kafka member of /readyz, or "" if all is well. refused is
+// true if brokers refuse new connections.
+func (a *app) kafkaProblem() (why string, refused bool) {
 	outage, refusals := a.kafkaOutage.Reason(), a.refusals.Reason()
 	if outage != "" && refusals != "" {
-		return outage + "; " + refusals
+		return outage + "; " + refusals, true
 	}
-	return outage + refusals
+	return outage + refusals, refusals != ""
 }

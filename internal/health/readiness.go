@@ -19,7 +19,7 @@ type Readiness struct {
 	missingACLs      string            // missing Kafka ACLs
 	filter           Filter
 	redis            func() string
-	kafka            func() string   // why Kafka is unusable, or ""
+	kafka            func() (why string, refused bool)
 	openTransactions func() []string // open transactions that block raw partitions
 	api              *apiState       // nil unless the process serves only the API
 }
@@ -65,8 +65,8 @@ func (r *Readiness) Partitions() []string {
 }
 
 // FilterStarted makes readiness follow p. redis returns the Redis status, and kafka
-// why Kafka is unusable.
-func (r *Readiness) FilterStarted(p Filter, redis, kafka func() string) {
+// why Kafka is unusable and whether it refuses connections.
+func (r *Readiness) FilterStarted(p Filter, redis func() string, kafka func() (string, bool)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.filter, r.redis, r.kafka = p, redis, kafka
@@ -109,14 +109,16 @@ type blockedReport struct {
 
 // report is ready only if every assigned partition can make progress. Refused Kafka
 // connections count even while older ones work, so that operators can act in time.
-// Redis does not count. The caller holds the mutex.
+// Redis and failed Kafka pings do not count: the API works without either.
+// The caller holds the mutex.
 func (r *Readiness) report() (report, bool) {
 	if r.filter == nil {
 		return report{Status: "not ready", Waiting: r.waitingFor()}, false
 	}
 	st := r.filter.Status()
+	kafka, refused := r.kafka()
 	out := report{
-		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: cmp.Or(r.kafka(), "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
+		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting,
 	}
 	if st.Blocked > 0 {
@@ -141,7 +143,7 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := out.Kafka == "ok" && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
+	ready := !refused && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
 	if !ready {
 		out.Status = "not ready"
 	}

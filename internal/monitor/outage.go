@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 )
@@ -49,6 +51,21 @@ func PostgresOutage(c *config.Config, interval time.Duration, log *slog.Logger) 
 		o.Impact = "New keys of flows with durability: fast are at risk if Redis also fails. Other flows wait."
 	}
 	return o
+}
+
+// Register exports the outage's duration.
+func (o *Outage) Register(reg prometheus.Registerer) {
+	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "dedup_unreachable_seconds", Help: "How long a service has not answered pings; 0 while it does.",
+		ConstLabels: prometheus.Labels{"dependency": o.Service},
+	}, func() float64 {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		if o.failures < outageAfter {
+			return 0
+		}
+		return time.Since(o.since).Seconds()
+	}))
 }
 
 // Report records the result of a ping.
