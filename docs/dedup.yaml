@@ -40,6 +40,7 @@ kafka:
   transaction_timeout: 60s                # Time allowed for a transaction. At most the brokers' transaction.max.timeout.ms
   session_timeout: 10s                    # Time until a dead process's partitions are reassigned
   fetch_max: 16MiB                        # Maximum fetch size per broker and session
+  fetch_budget: 64MiB                     # Decompressed bytes that the Kafka consumers of a process hold together
   compression: lz4                        # Output compression: none, gzip, snappy, lz4 or zstd
 topics:
   raw: '^raw-ingest\.(.+)$'               # Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic

@@ -3,6 +3,7 @@ package processor
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"dedupledger/ledger"
 )
@@ -22,6 +23,8 @@ type rejection struct {
 type narrowing struct {
 	size     int
 	suspects map[*part]ledger.Position // end of the failed range
+	// rejectedAt is when a broker last rejected a batch; zero once caught up.
+	rejectedAt time.Time
 }
 
 // limit is how many records the next poll may take.
@@ -35,18 +38,23 @@ func (n *narrowing) limit(full int) int {
 // failed narrows to half of a batch that was refused.
 func (n *narrowing) failed(b *batch) {
 	n.size = max(1, len(b.items)/2)
-	n.suspects = b.ends()
+	n.suspects, n.rejectedAt = b.ends(), time.Now()
 }
 
 // committed restores the full batch size once the failed range is committed.
 func (n *narrowing) committed(b *batch) {
-	if n.size == 0 {
+	if n.rejectedAt.IsZero() {
 		return
 	}
+	caughtUp := true
 	for p, end := range b.ends() {
+		caughtUp = caughtUp && end.Offset+1 >= p.logEnd // a transaction marker may follow
 		if suspect, ok := n.suspects[p]; ok && !end.Less(suspect) {
 			n.forget(p)
 		}
+	}
+	if caughtUp && n.size == 0 {
+		n.rejectedAt = time.Time{}
 	}
 }
 
@@ -68,34 +76,41 @@ func (s *session) isolate(ctx context.Context, b *batch, cause error) error {
 		return nil
 	}
 	it := &b.items[0]
-	r := s.rejected[it.reg.Origin]
-	switch {
-	case it.verdict != ledger.Invalid:
-		s.at("refusal to be recorded")
-		if err := s.cfg.Ledger.Registrar.Reject(ctx, it.part.token, it.reg, reasonOutputRejected); err != nil {
-			s.afterFailure(ctx, "closing the row of a refused record", err)
-			return fatalOnly(err)
-		}
-		s.at("refusal recorded")
-		s.cacheTombstone(b, it)
-		r = rejection{reason: reasonOutputRejected}
-	case it.observed():
-		// The ledger has already counted it as INVALID. Clean rejected it, so it goes to
-		// dead-letter.
-		s.at("observed record refused")
-		r = rejection{reason: reasonOutputRejected}
-	case !r.reference:
-		s.at("reference chosen")
-		r = rejection{reason: it.reason, reference: true}
-	default:
+	if s.rejected[it.reg.Origin].reference {
 		// Only a change of topic settings can fix this. The other partitions continue with
 		// full batches.
 		s.block(it.part, blockedDeadLetter, fmt.Sprintf("the dead-letter topic rejects %s even without its value: %v", s.addressOf(it), cause))
 		s.narrow.forget(it.part)
 		return nil
 	}
-	s.rejected[it.reg.Origin] = r
+	if err := s.reject(ctx, b, it, cause); err != nil {
+		s.afterFailure(ctx, "closing the row of a refused record", err)
+		return fatalOnly(err)
+	}
 	s.narrow.failed(b)
+	return nil
+}
+
+// reject reroutes a record to dead-letter, or drops its value if it was bound there.
+func (s *session) reject(ctx context.Context, b *batch, it *item, cause error) error {
+	r := rejection{reason: reasonOutputRejected}
+	switch {
+	case it.verdict != ledger.Invalid:
+		s.at("refusal to be recorded")
+		if err := s.cfg.Ledger.Registrar.Reject(ctx, it.part.token, it.reg, reasonOutputRejected); err != nil {
+			return err
+		}
+		s.at("refusal recorded")
+		s.cacheTombstone(b, it)
+	case it.observed():
+		// The ledger has already counted it as INVALID. Clean rejected it, so it goes to
+		// dead-letter.
+		s.at("observed record refused")
+	default:
+		s.at("reference chosen")
+		r = rejection{reason: it.reason, reference: true}
+	}
+	s.rejected[it.reg.Origin] = r
 	s.log.Warn("an output topic rejected a record; sending it to dead-letter", "place", s.addressOf(it), "reason", r.reason,
 		"reference", r.reference, "error", cause)
 	return nil

@@ -1,94 +1,120 @@
 package processor
 
 import (
+	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/topics"
 )
 
 const (
 	outputRoom   = 64 << 10 // headroom that outputs need above max_record_bytes
 	maxBatchFrom = 90 << 20 // below franz-go's request size limit
-	minBatch     = 64 << 10
+	// Upper bounds of the encoding overhead of a record, with its batch header, and
+	// of a record header.
+	recordOverhead = 100
+	headerOverhead = 10
+	// clockSkew is how far a timestamp must exceed a limit before the filter stops
+	// leaving the decision to the broker.
+	clockSkew = 10 * time.Second
 )
 
-// outputLimit returns the largest batch size that every output topic accepts. A
-// broker rejects a larger batch even if each record would fit.
-func (p *Processor) outputLimit(ctx context.Context) (int32, error) {
-	limit := min(p.cfg.MaxRecord+outputRoom, maxBatchFrom)
-	cl, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(p.cfg.Brokers...)}, p.cfg.ClientOptions...)...)
-	if err != nil {
-		return 0, fmt.Errorf("opening a client for topic settings: %w", err)
-	}
-	defer cl.Close()
-	adm := kadm.NewClient(cl)
-	all, err := adm.ListTopics(ctx)
-	if err != nil {
-		return 0, fmt.Errorf("listing topics: %w", err)
-	}
-	outs := p.outputsAmong(all.Names())
-	if len(outs) == 0 {
-		return int32(limit), nil //nolint:gosec // bounded above
-	}
-	configs, err := adm.DescribeTopicConfigs(ctx, outs...)
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		configs, err = describeEach(ctx, adm, outs)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("reading max.message.bytes of outputs: %w", err)
-	}
+// maxBatch is the client's batch size limit. It ignores topic settings, because
+// franz-go would cache them and reject records that a raised limit allows.
+func (p *Processor) maxBatch() int32 {
+	return int32(min(p.cfg.MaxRecord+outputRoom, maxBatchFrom)) //nolint:gosec // bounded
+}
+
+// topicLimits are the settings by which a broker rejects records. Zero is unknown
+// or unlimited.
+type topicLimits struct {
+	bytes             int64
+	beforeMs, afterMs int64 // allowed distance of a timestamp from now
+	needsKey          bool
+	read              time.Time
+}
+
+func parseLimits(configs []kadm.Config) topicLimits {
+	settings := make(map[string]string, len(configs))
 	for _, c := range configs {
-		if c.Err != nil {
-			continue // missing: reported where the raw topic is assigned
-		}
-		for _, kv := range c.Configs {
-			if kv.Key == "max.message.bytes" && kv.Value != nil {
-				if n, err := strconv.ParseInt(*kv.Value, 10, 64); err == nil {
-					limit = min(limit, n)
-				}
-			}
-		}
+		settings[c.Key] = c.MaybeValue()
 	}
-	return int32(max(limit, minBatch)), nil // bounded above
+	number := func(key string) int64 {
+		n, _ := strconv.ParseInt(settings[key], 10, 64) // 0 if absent
+		return n
+	}
+	l := topicLimits{bytes: number("max.message.bytes"), needsKey: strings.Contains(settings["cleanup.policy"], "compact")}
+	if settings["message.timestamp.type"] == "CreateTime" {
+		l.beforeMs, l.afterMs = number("message.timestamp.before.max.ms"), number("message.timestamp.after.max.ms")
+	}
+	return l
 }
 
-// describeEach describes topics one by one and skips denied ones, because kadm
-// fails the whole request if one is denied. If a batch then proves too large, it
-// is bisected.
-func describeEach(ctx context.Context, adm *kadm.Client, names []string) (all kadm.ResourceConfigs, err error) {
-	for _, name := range names {
-		one, err := adm.DescribeTopicConfigs(ctx, name)
-		if errors.Is(err, kerr.TopicAuthorizationFailed) {
-			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, one...)
+// check returns the error that a broker would give r in a batch of its own, or nil
+// if there is any doubt.
+func (l topicLimits) check(r *kgo.Record, now time.Time, codec kgo.Compressor) error {
+	ahead, skew := r.Timestamp.Sub(now).Milliseconds(), clockSkew.Milliseconds()
+	switch {
+	case l.needsKey && r.Key == nil:
+		return fmt.Errorf("%s is compacted and needs a record key: %w", r.Topic, kerr.InvalidRecord)
+	case l.afterMs > 0 && ahead-skew > l.afterMs,
+		l.beforeMs > 0 && -ahead-skew > l.beforeMs && r.Timestamp.UnixMilli() >= 0: // -1 means no timestamp
+		return fmt.Errorf("%s limits record timestamps: %w", r.Topic, kerr.InvalidTimestamp)
+	case l.bytes > 0 && recordSize(r) > l.bytes && minWireSize(r, codec) > l.bytes:
+		return fmt.Errorf("max.message.bytes of %s is %d: %w", r.Topic, l.bytes, kerr.MessageTooLarge)
 	}
-	return all, nil
+	return nil
 }
 
-// outputsAmong returns the names that are outputs of any raw topic in names.
-func (p *Processor) outputsAmong(names []string) (outs []string) {
-	var routes []*topics.Route
-	for _, name := range names {
-		if route, err := p.cfg.Router.Route(name); err == nil { // else reported where the topic is assigned
-			routes = append(routes, route)
-		}
+// minWireSize estimates a record's compressed size from below.
+func minWireSize(r *kgo.Record, codec kgo.Compressor) int64 {
+	if codec == nil {
+		return recordSize(r)
 	}
-	for _, name := range names {
-		if slices.ContainsFunc(routes, func(r *topics.Route) bool { return r.MayWrite(name) }) {
-			outs = append(outs, name)
-		}
+	plain := append(append(make([]byte, 0, recordSize(r)), r.Key...), r.Value...)
+	for _, h := range r.Headers {
+		plain = append(append(plain, h.Key...), h.Value...)
 	}
-	return outs
+	packed, _ := codec.Compress(new(bytes.Buffer), plain)
+	n := min(len(packed), len(plain))
+	return int64(n - min(n, len(plain)-n)/10) // the real encoding may compress a little better
+}
+
+// limitsOf returns a topic's limits as read no earlier than since. If they cannot be
+// read, the broker alone decides.
+func (c *client) limitsOf(ctx context.Context, topic string, since time.Time) topicLimits {
+	if l := c.limits[topic]; l.read.After(since) {
+		return l
+	}
+	var l topicLimits
+	if all, err := c.adm.DescribeTopicConfigs(ctx, topic); err == nil && len(all) == 1 {
+		l = parseLimits(all[0].Configs)
+	}
+	l.read = time.Now()
+	c.limits[topic] = l
+	return l
+}
+
+// fitting returns how many of outs, at least one, can be produced together without
+// forming a batch above a known topic limit.
+func (c *client) fitting(outs []*kgo.Record) int {
+	if len(c.limits) == 0 {
+		return len(outs)
+	}
+	sizes := map[topicPartition]int64{}
+	for i, r := range outs {
+		w := topicPartition{r.Topic, r.Partition}
+		size := recordSize(r) + recordOverhead + headerOverhead*int64(len(r.Headers))
+		if limit := c.limits[r.Topic].bytes; limit > 0 && sizes[w] > 0 && sizes[w]+size > limit {
+			return i
+		}
+		sizes[w] += size
+	}
+	return len(outs)
 }

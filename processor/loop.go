@@ -49,6 +49,7 @@ type session struct {
 
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
+	locked   lockedScopes
 	backoff  retry.Backoff   // nil until a failure; reset by a commit
 	answered <-chan struct{} // closed when any session reaches PostgreSQL again; nil if nothing is postponed
 	denied   bool            // the last attempt lacked a PostgreSQL privilege
@@ -85,12 +86,14 @@ func (s *session) turn(stop, work context.Context) error {
 		return err
 	}
 	s.wake()
+	s.resumeUnlocked(work)
 	if err := s.resolveStarts(work); err != nil {
 		s.postpone(err)
 		if err := fatalOnly(err); err != nil {
 			return err
 		}
 	}
+	s.verifyBlocked(work)
 	s.saveBlocked(work)
 	s.markInSync(work)
 	b, err := s.poll(stop)
@@ -258,12 +261,16 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	ctx, cancel := s.kafka.during(work)
 	defer cancel()
 	began := time.Now()
-	if err := s.registerChecked(ctx, b); err != nil {
+	err := s.registerChecked(ctx, b)
+	if err == nil {
+		err = s.screen(ctx, b)
+	}
+	if err != nil {
 		s.resync("a batch was not registered")
 		if errors.Is(err, context.Canceled) {
 			return nil // revoked meanwhile: its new owner reads it
 		}
-		if errors.Is(err, errAwaitsRecovery) {
+		if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) {
 			return nil
 		}
 		s.afterFailure(stop, "registering a batch", err)

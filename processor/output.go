@@ -23,26 +23,45 @@ var errRecreated = errors.New("raw topic was created again under the same name")
 func (s *session) outputs(b *batch) []*kgo.Record {
 	outs := make([]*kgo.Record, len(b.items))
 	for i := range b.items {
-		it := &b.items[i]
-		f := topics.Decision{
-			Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
-			PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
-			Omit: omits(it.verdict, it.res, it.noPayload, s.cfg.PayloadCopies), Observed: it.observed(),
-		}
-		if it.reg.Account != ledger.UnreadableScope {
-			f.Scope = it.reg.Account
-		}
-		if len(it.reg.Keys) > 0 {
-			f.Key, f.Aliases, f.Matched = it.reg.Keys[0].Key, it.reg.Keys[1:], it.res.Matched
-		}
-		build := s.build[it.part.topic]
-		if s.rejected[it.reg.Origin].reference {
-			outs[i] = build.Reference(it.rec, &f, time.Now())
-			continue
-		}
-		outs[i] = build.Output(it.rec, &f)
+		outs[i] = s.output(&b.items[i])
 	}
 	return outs
+}
+
+func (s *session) output(it *item) *kgo.Record {
+	f := topics.Decision{
+		Origin: it.reg.Origin, Verdict: it.verdict, Reason: it.reason,
+		PayloadSHA256: it.reg.PayloadSHA256, Entry: it.res.Entry, Repeat: it.res.Repeat,
+		Omit: omits(it.verdict, it.res, it.noPayload, s.cfg.PayloadCopies), Observed: it.observed(),
+	}
+	if it.reg.Account != ledger.UnreadableScope {
+		f.Scope = it.reg.Account
+	}
+	if len(it.reg.Keys) > 0 {
+		f.Key, f.Aliases, f.Matched = it.reg.Keys[0].Key, it.reg.Keys[1:], it.res.Matched
+	}
+	build := s.build[it.part.topic]
+	if s.rejected[it.reg.Origin].reference {
+		return build.Reference(it.rec, &f, time.Now())
+	}
+	return build.Output(it.rec, &f)
+}
+
+// redirectDeadLetters sends dead letters whose topic does not exist to the unknown
+// tenant's. A mistyped tenant would otherwise block the partition.
+func (s *session) redirectDeadLetters(b *batch, outs []*kgo.Record) {
+	for i, out := range outs {
+		it := &b.items[i]
+		if it.verdict != ledger.Invalid || it.observed() || s.layout.Count(out.Topic) > 0 || s.layout.Hidden(out.Topic) {
+			continue
+		}
+		fallback := s.routes[it.part.topic].DeadLetter(topics.Scope{})
+		s.proc.warnOnce("redirected "+it.part.topic, func() {
+			s.log.Warn("a dead-letter topic does not exist; using the unknown tenant's", "place", s.addressOf(it), "missing", out.Topic, "topic", fallback)
+		})
+		out.Topic = fallback
+		out.Partition = topics.Partition(it.rec.Key, it.rec.Partition, s.layout.Count(it.part.topic), s.layout.Count(fallback))
+	}
 }
 
 // complete builds the outputs of a batch. If an output topic is missing or denied,
@@ -58,6 +77,7 @@ func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, b
 		return nil, false, fmt.Errorf("looking for output topics: %w", err)
 	}
 	outs = s.outputs(b)
+	s.redirectDeadLetters(b, outs)
 	unknown = s.unknown(outs)
 	if len(unknown) == 0 {
 		return outs, false, nil

@@ -46,6 +46,8 @@ type part struct {
 	// The missing topics and ACLs that a blocked partition waits for.
 	needs *topics.MissingError
 	lacks acl.List
+	// lockedScope is the ledger scope that a pending partition waits for, or "".
+	lockedScope string
 
 	token ledger.FencingToken
 	// inSyncOn is the PostgreSQL server ID on which the row was marked in sync under

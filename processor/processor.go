@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -36,6 +37,7 @@ type Processor struct {
 	counted atomic.Bool  // logIdle has run
 	states  []*sessionState
 	names   *names
+	budget  *fetchbudget.Budget    // shared by sessions and recoveries
 	server  atomic.Pointer[string] // latest PostgreSQL server ID; nil until known
 
 	recoveries chan struct{} // semaphore of size maxRecoveries
@@ -52,6 +54,7 @@ func New(cfg Config) *Processor {
 	}
 	cfg.Log = summarizeOutages(cfg.Log, cfg.OutageLogged)
 	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, recoveries: make(chan struct{}, maxRecoveries)}
+	p.budget = cmp.Or(cfg.FetchBudget, NewFetchBudget(fetchbudget.Default))
 	p.slot.Store(int64(cfg.Slot))
 	for range cfg.Sessions {
 		p.states = append(p.states, &sessionState{})
@@ -192,11 +195,7 @@ func within(ts []time.Time, since time.Time) []time.Time {
 // distinguishes a failed session from an unreachable broker.
 func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, err error) {
 	p.at("session begins")
-	limit, err := p.outputLimit(stop)
-	if err != nil {
-		return false, err
-	}
-	c, err := p.openClient(stop, i, limit)
+	c, err := p.openClient(stop, i)
 	if err != nil {
 		return false, err
 	}
@@ -213,7 +212,7 @@ func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, 
 		parts: map[topicPartition]*part{}, recovered: make(chan recoveryResult),
 		rejected: map[ledger.Origin]rejection{},
 	}
-	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", limit)
+	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", p.maxBatch())
 	err = s.run(stop, work)
 	s.leave()
 	if err == nil && p.leaves(stop) {

@@ -24,7 +24,7 @@ type rawRecords struct {
 
 func (p *Processor) openRaw(w topicPartition, logStart, logEnd, from int64) (*rawRecords, error) {
 	from = max(from, logStart)
-	cl, err := kgo.NewClient(append([]kgo.Opt{
+	cl, err := p.budget.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
 		kgo.ClientID(p.cfg.Group + "-learning"),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{w.topic: {w.partition: kgo.NewOffset().At(from)}}),

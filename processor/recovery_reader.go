@@ -101,7 +101,7 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
 		kgo.FetchMaxWait(250 * time.Millisecond),
 	}, p.cfg.ClientOptions...)
-	if r.cl, err = kgo.NewClient(opts...); err != nil {
+	if r.cl, err = p.budget.NewClient(opts...); err != nil {
 		return nil, fmt.Errorf("opening the reader of outputs: %w", err)
 	}
 	return r, nil

@@ -41,7 +41,7 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	c, parts := b.chunk(from, to)
 	began := time.Now()
 	s.at("chunk laid out")
-	a, err := s.cfg.Ledger.Registrar.Register(ctx, c)
+	a, err := s.registerUnlessLocked(ctx, b, c)
 	switch {
 	case err == nil:
 	case !errors.Is(err, ledger.ErrRejected):

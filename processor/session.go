@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/plugin/kprom"
 	"github.com/twmb/franz-go/plugin/kslog"
 
+	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
 )
 
@@ -26,6 +27,10 @@ type client struct {
 	deliver  time.Duration // timeout for producing a batch
 	produced time.Time     // when the last transaction finished producing
 	offsets  int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
+
+	budget *fetchbudget.Budget
+	codec  kgo.Compressor         // nil without compression
+	limits map[string]topicLimits // of output topics; read after a rejection
 
 	mu     sync.Mutex
 	events []event                 // in arrival order
@@ -50,13 +55,14 @@ type event struct {
 //	its successor gets no partition, so it never produces or fences
 //
 // Those partitions would then stall until the transaction timeout.
-func (p *Processor) openClient(ctx context.Context, i int, maxBatch int32) (*client, error) {
-	c := &client{faultPoints: p.cfg.faultPoints, deliver: p.cfg.Transaction}
-	gts, err := kgo.NewGroupTransactSession(p.clientOptions(i, maxBatch, c)...)
+func (p *Processor) openClient(ctx context.Context, i int) (*client, error) {
+	c := &client{faultPoints: p.cfg.faultPoints, deliver: p.cfg.Transaction, budget: p.budget, limits: map[string]topicLimits{}}
+	gts, err := kgo.NewGroupTransactSession(p.clientOptions(i, c)...)
 	if err != nil {
 		return nil, fmt.Errorf("opening client session %d: %w", i, err)
 	}
 	c.gts, c.adm = gts, kadm.NewClient(gts.Client())
+	c.codec, _ = gts.Client().OptValue(kgo.WithCompressor).(kgo.Compressor)
 	p.at("client made")
 	ctx, cancel := context.WithTimeoutCause(ctx, p.cfg.Transaction, errors.New("fencing the predecessor timed out"))
 	defer cancel()
@@ -78,7 +84,7 @@ func (p *Processor) transactionalID(i int) string {
 	return TransactionalID(p.cfg.Group, int(p.slot.Load()), i)
 }
 
-func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
+func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 	id := p.transactionalID(i)
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
@@ -99,15 +105,14 @@ func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
 		kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(p.cfg.FetchMax),
-		// Fetched data is buffered decompressed, so under a backlog this limit determines
-		// memory use more than FetchMax does. A larger record is still returned (KIP-74).
+		// A larger record is still returned (KIP-74).
 		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 512<<10)),
 		kgo.FetchMaxWait(250 * time.Millisecond),
 		// A new raw topic must be discovered and assigned within 30 s.
 		kgo.MetadataMaxAge(20 * time.Second),
 		kgo.AlwaysRetryEOF(),
 		kgo.ProducerLinger(0),
-		kgo.ProducerBatchMaxBytes(maxBatch),
+		kgo.ProducerBatchMaxBytes(p.maxBatch()),
 		compression(p.cfg.Compression),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.OnPartitionsAssigned(c.onAssigned),
@@ -117,6 +122,7 @@ func (p *Processor) clientOptions(i int, maxBatch int32, c *client) []kgo.Opt {
 	// The kafka_* metrics are unregistered when the client closes, so a rebuilt
 	// session can register them again.
 	opts = append(opts, kgo.WithHooks(kprom.NewMetrics("kafka", kprom.Registerer(p.cfg.Registry), kprom.WithClientLabel())))
+	opts = append(opts, p.budget.Options()...)
 	if p.cfg.Static {
 		c.instance = &id
 		opts = append(opts, kgo.InstanceID(id))
@@ -183,6 +189,7 @@ func (c *client) pause(parts []*part) {
 // fetched is the result of one poll.
 type fetched struct {
 	records []polledRecord
+	bytes   int64
 	ends    map[topicPartition]int64 // last stable offsets of the fetched partitions
 	errs    []kgo.FetchError
 	closed  bool
@@ -194,14 +201,14 @@ type polledRecord struct {
 }
 
 // poll waits up to idle for the first record, then up to gather to reach
-// maxRecords.
+// maxRecords or the session's share of the fetch budget.
 func (c *client) poll(ctx context.Context, maxRecords int, idle, gather time.Duration) fetched {
 	var f fetched
 	c.pollOnce(ctx, &f, maxRecords, idle)
 	if len(f.records) == 0 || f.closed {
 		return f
 	}
-	for end := time.Now().Add(gather); len(f.records) < maxRecords && ctx.Err() == nil; {
+	for end := time.Now().Add(gather); len(f.records) < maxRecords && f.bytes < c.budget.Share() && ctx.Err() == nil; {
 		left := time.Until(end)
 		if left <= 0 {
 			break
@@ -229,6 +236,7 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 			f.ends[topicPartition{t.Topic, p.Partition}] = p.LastStableOffset
 			for _, r := range p.Records {
 				f.records = append(f.records, polledRecord{ledger.TopicID(t.TopicID), r})
+				f.bytes += recordSize(r)
 			}
 		})
 	})
@@ -261,11 +269,14 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[to
 	defer cancel()
 	first := kgo.AbortingFirstErrPromise(c.gts.Client())
 	var refused refusals
-	for _, r := range outs {
-		c.gts.Produce(within, r, refused.promise(first.Promise()))
-		c.at("output handed over")
+	for len(outs) > 0 && err == nil && first.Err() == nil {
+		n := c.fitting(outs)
+		for _, r := range outs[:n] {
+			c.gts.Produce(within, r, refused.promise(first.Promise()))
+			c.at("output handed over")
+		}
+		outs, err = outs[n:], c.gts.Client().Flush(bg)
 	}
-	err = c.gts.Client().Flush(bg)
 	c.produced = time.Now()
 	if err != nil {
 		return broken, nil, fmt.Errorf("flushing outputs: %w", err)

@@ -77,5 +77,8 @@ func (p *part) seen() (ph phase, reason, why string) {
 	if p.unread.blocked && p.phase != blocked && p.phase != recovering {
 		return blocked, blockedUnreadable, p.unread.why()
 	}
+	if p.phase == pending && p.lockedScope != "" {
+		return running, "", "" // one tenant's lock must not take the API out of service
+	}
 	return p.phase, p.reason, p.why
 }

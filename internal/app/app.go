@@ -60,6 +60,7 @@ type app struct {
 	slot        config.Slot
 	number      atomic.Int64    // the current slot
 	slots       processor.Slots // nil if the slot is configured
+	fetchBudget *processor.FetchBudget
 	refusals    *monitor.Refusals
 	kafkaOutage *monitor.Outage
 	pgOutage    *monitor.Outage
@@ -72,6 +73,7 @@ type app struct {
 
 func newApp(o Options, component string) *app {
 	a := &app{Options: o, ready: health.ForFilter(), reg: prometheus.NewRegistry(), component: component}
+	a.fetchBudget = processor.NewFetchBudget(o.Config.Kafka.FetchBudget)
 	if o.Config.HTTP.Listen != "" && !o.NoAPI {
 		a.drain = health.NewDrain()
 	}

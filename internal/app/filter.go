@@ -91,7 +91,7 @@ func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer r
 		Principal: clients.Principal(a.Config.Kafka),
 		Brokers:   c.Kafka.Brokers, Group: c.Kafka.Group, Slot: a.slot.Number, Slots: a.slots, Sessions: c.Processor.Sessions,
 		Static: c.Processor.StaticMembership, Rebalance: c.Kafka.RebalanceTimeout, Transaction: c.Kafka.TransactionTimeout,
-		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, Compression: c.Kafka.Compression,
+		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
 		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: router, Input: input, Keyer: keyer,

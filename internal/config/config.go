@@ -68,6 +68,7 @@ type Kafka struct {
 	TransactionTimeout time.Duration // above RebalanceTimeout
 	SessionTimeout     time.Duration
 	FetchMax           int32  // bytes per broker and client session
+	FetchBudget        int64  // decompressed bytes per process
 	Compression        string // none, gzip, snappy, lz4, zstd
 }
 

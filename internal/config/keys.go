@@ -74,6 +74,7 @@ func (c *Config) kafkaKeys() []key {
 		duration("kafka.transaction_timeout", &k.TransactionTimeout, "60s", time.Second, 15*time.Minute),
 		duration("kafka.session_timeout", &k.SessionTimeout, "10s", time.Second, 30*time.Minute),
 		size("kafka.fetch_max", &k.FetchMax, "16MiB", 64*kib, gib),
+		size("kafka.fetch_budget", &k.FetchBudget, "64MiB", 1024*kib, 16*gib),
 		choice("kafka.compression", &k.Compression, "lz4", "none", "gzip", "snappy", "lz4", "zstd"),
 	}
 }

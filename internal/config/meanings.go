@@ -37,6 +37,7 @@ func meanings() map[string]string {
 		"kafka.transaction_timeout": "Time allowed for a transaction. At most the brokers' `transaction.max.timeout.ms`",
 		"kafka.session_timeout":     "Time until a dead process's partitions are reassigned",
 		"kafka.fetch_max":           "Maximum fetch size per broker and session",
+		"kafka.fetch_budget":        "Decompressed bytes that the Kafka consumers of a process hold together",
 		"kafka.compression":         "Output compression: `none`, `gzip`, `snappy`, `lz4` or `zstd`",
 
 		"topics.raw":                          "Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic",

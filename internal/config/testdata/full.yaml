@@ -25,6 +25,7 @@ kafka:
   transaction_timeout: 60s
   session_timeout: 10s                 # a process that dies and is not started again is replaced after this long
   fetch_max: 16MiB                     # per broker and client session
+  fetch_budget: 64MiB
   compression: lz4                     # none|snappy|lz4|zstd
 topics:
   raw: '^raw-ingest\.(.+)$'            # anchored; must not match an output
