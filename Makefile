@@ -20,6 +20,7 @@ export CGO_ENABLED ?= 0
 WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
+PYTHON := .services/python
 VENV := .services/schemathesis
 SCHEMATHESIS = SCHEMATHESIS='$(abspath $(VENV))/bin/schemathesis' SCHEMATHESIS_ARGS='$(ARGS)'
 
@@ -73,7 +74,7 @@ test: servers ## run the unit tests and the quick tests on real Kafka, Redis and
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
 
 .PHONY: test-tools
-test-tools: services $(VENV)/installed $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
+test-tools: services example-dependencies $(VENV)/installed $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
 	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
@@ -96,8 +97,27 @@ $(NPM): package-lock.json
 lint-js: $(NPM) ## check JavaScript and TypeScript with tsc and eslint
 	npm run --silent lint
 
+$(PYTHON)/installed: .ci/requirements.txt examples/python/requirements.txt
+	python3 -m venv --clear $(PYTHON)
+	$(PYTHON)/bin/pip install --quiet --disable-pip-version-check --no-compile -r $<
+	touch $@
+
+examples/java/target: examples/java/pom.xml
+	rm -rf $@
+	mvn -q -B -f $< dependency:copy-dependencies
+
+.PHONY: example-dependencies
+example-dependencies: $(NPM) $(PYTHON)/installed examples/java/target
+	npm run --silent build
+
+# The schemathesis hooks are older than these checks.
+.PHONY: lint-python
+lint-python: $(PYTHON)/installed ## check Python with ruff and mypy
+	$(PYTHON)/bin/ruff check --no-cache --extend-exclude schemathesis_hooks.py .
+	$(PYTHON)/bin/mypy --strict --cache-dir $(PYTHON)/cache examples/python
+
 .PHONY: lint
-lint: lint-js ## check format and lint rules
+lint: lint-js lint-python ## check format and lint rules
 	@unformatted=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
 	@if golangci-lint version 2>/dev/null | grep -q 'version v\?2\.'; then golangci-lint run ./...; \

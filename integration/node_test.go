@@ -102,14 +102,6 @@ func TestTypeScriptFunction(t *testing.T) {
 	f.term(t)
 }
 
-// TestTypeScriptFunctionIsDocumented: what people copy is what is tested.
-func TestTypeScriptFunctionIsDocumented(t *testing.T) {
-	t.Parallel()
-	page, err := os.ReadFile("../docs/api.md")
-	require.NoError(t, err)
-	require.Contains(t, string(page), checkAndRegister)
-}
-
 // between is how long a window is open.
 func between(t *testing.T, told map[string]any) time.Duration {
 	t.Helper()

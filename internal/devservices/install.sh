@@ -44,6 +44,8 @@ if [ -n "$tools" ]; then
 	have node || need nodejs node
 	have npm || need npm node
 	[ -n "${DEDUP_TEST_CHROMIUM:-}" ] || have chromium || have chromium-browser || have google-chrome || need chromium chromium
+	have javac || need default-jdk-headless openjdk
+	case $missing in *maven*) ;; *) have mvn || need maven maven ;; esac
 	have promtool || need prometheus prometheus
 	python3 -c 'import ensurepip' 2>/dev/null || need python3-venv python
 	have gcc || have cc || need 'gcc libc6-dev' gcc # for the race detector

@@ -1,0 +1,79 @@
+import { randomUUID } from "node:crypto";
+import { DedupError, isProblem, isTemporary, retry, send, type ClientOptions } from "./http.js";
+import type { BatchResult, CheckOptions, CheckRequest, Entry, SearchPage, SearchQuery, Verdict } from "./types.js";
+
+/** Calls one dedup-ledger server. Retries reuse the attempt, so a lost NEW is answered NEW again. */
+export class DedupClient {
+  readonly #options: ClientOptions;
+
+  constructor(options: ClientOptions) {
+    if (!/^https?:\/\//.test(options.url)) throw new TypeError("url must start with http:// or https://");
+    this.#options = options;
+  }
+
+  /** Registers a message unless its key is known. `ttlSeconds` defaults to the flow's window. */
+  async checkAndRegister(scope: string, key: string, payloadSha256: string, ttlSeconds?: number, options: CheckOptions = {}): Promise<Verdict> {
+    const request = withAttempt({ ...options, scope, key, payloadSha256, ttlSeconds });
+    return toVerdict(await this.#call("/v1/check-and-register", request), request.attempt);
+  }
+
+  /** Returns a verdict or a problem for each item, in order. */
+  async checkAndRegisterBatch(items: CheckRequest[]): Promise<BatchResult[]> {
+    const requests = items.map(withAttempt);
+    const results: BatchResult[] = [];
+    let undecided = [...items.keys()];
+    try {
+      await retry(this.#options, async () => {
+        const received = await this.#sendBatch(undecided.map((index) => requests[index]));
+        undecided.forEach((index, i) => (results[index] = received[i]));
+        undecided = undecided.filter((index) => isTemporary(results[index].problem?.status ?? 200));
+        if (undecided.length > 0) throw new DedupError("some items are undecided", { retryAfterMs: 0 });
+      });
+    } catch (error) {
+      // A failed retry must not hide the verdicts of the other items.
+      if (results.length === 0) throw error;
+    }
+    return results;
+  }
+
+  /** Undoes a NEW that could not be processed, so that the next copy is NEW. */
+  async withdraw(scope: string, key: string, attempt: string): Promise<Entry> {
+    const entry = await this.#call<Entry>("/v1/withdraw", { scope, key, attempt });
+    if (!entry.id) throw new DedupError("the response does not confirm the withdrawal");
+    return entry as Entry;
+  }
+
+  /** Returns one page of accepted messages. */
+  async search(query: SearchQuery): Promise<SearchPage> {
+    const parameters = new URLSearchParams();
+    for (const [name, value] of Object.entries(query)) {
+      if (value !== undefined) parameters.set(name, value instanceof Date ? value.toISOString() : String(value));
+    }
+    const page = await this.#call<SearchPage>(`/v1/registrations?${parameters.toString()}`);
+    if (!page.items) throw new DedupError("the response is not a search result");
+    return page as SearchPage;
+  }
+
+  #call<T>(path: string, body?: object): Promise<Partial<T>> {
+    return retry(this.#options, () => send<T>(this.#options, path, body));
+  }
+
+  async #sendBatch(items: { attempt: string }[]): Promise<BatchResult[]> {
+    const { results } = await send<{ results: unknown[] }>(this.#options, "/v1/check-and-register/batch", { items });
+    if (results?.length !== items.length) throw new DedupError("the response does not have one result per item");
+    return results.map((result, i) => {
+      const { attempt } = items[i];
+      return isProblem(result) ? { problem: result, attempt } : { verdict: toVerdict(result, attempt) };
+    });
+  }
+}
+
+function withAttempt(request: CheckRequest): CheckRequest & { attempt: string } {
+  return { ...request, attempt: request.attempt ?? randomUUID() };
+}
+
+function toVerdict(value: unknown, attempt: string): Verdict {
+  const status = (value as Partial<Verdict> | null)?.status;
+  if (status !== "NEW" && status !== "SEEN") throw new DedupError("the response is not a verdict");
+  return { ...(value as Verdict), attempt };
+}

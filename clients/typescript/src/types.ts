@@ -1,0 +1,89 @@
+/** Optional fields of a registration. */
+export interface CheckOptions {
+  /** An ID that survives redelivery. The default is random and protects only the retries within one call. */
+  attempt?: string;
+  /** The caller's name, shown to auditors. */
+  sourceService?: string;
+  durability?: "strict" | "fast";
+  /** Bypass the Redis cache. */
+  fresh?: boolean;
+}
+
+export interface CheckRequest extends CheckOptions {
+  scope: string;
+  key: string;
+  payloadSha256: string;
+  /** Default: the flow's window. */
+  ttlSeconds?: number;
+}
+
+/** A key in the ledger. Times are RFC 3339 in UTC. */
+export interface Entry {
+  /** The same for every copy, so it works as a downstream idempotency key. */
+  id: string;
+  scope: string;
+  key: string;
+  firstSeenAt: string;
+  expiresAt: string;
+  retryCount: number;
+}
+
+export interface Verdict extends Entry {
+  status: "NEW" | "SEEN";
+  /** The payload differs from the first copy's. */
+  payloadHashDrift: boolean;
+  firstPayloadSha256?: string;
+  reason?: string;
+  answeredBy: "hot" | "cold";
+  sameAttempt: boolean;
+  /** The attempt that was sent; `withdraw` needs it. */
+  attempt: string;
+}
+
+/** An error response (RFC 9457). */
+export interface Problem {
+  status: number;
+  code: string;
+  title: string;
+  detail?: string;
+  errors?: { location: string; message: string }[];
+}
+
+export type BatchResult =
+  | { verdict: Verdict; problem?: undefined }
+  | { verdict?: undefined; problem: Problem; attempt: string };
+
+/** Set exactly one of `key`, `keyPrefix`, `q` and `payloadSha256`. */
+export interface SearchQuery {
+  key?: string;
+  keyPrefix?: string;
+  /** An invoice or control number. */
+  q?: string;
+  payloadSha256?: string;
+  scope?: string;
+  tenant?: string;
+  since?: Date | string;
+  until?: Date | string;
+  archive?: boolean;
+  limit?: number;
+  /** `next` of the previous page. */
+  cursor?: string;
+}
+
+export interface Registration extends Entry {
+  flow: string;
+  payloadSha256: string;
+  lastSeenAt: string;
+  driftCount: number;
+  closedAt?: string;
+  closedBy?: string;
+  sourceService?: string;
+  place?: string;
+}
+
+export interface SearchPage {
+  items: Registration[];
+  next: string | null;
+  /** Check `notCovered` before trusting an empty result. */
+  searched: { since: string; until: string; archive: boolean; notCovered: string[] };
+}

@@ -1,0 +1,83 @@
+// TestTypeScriptPackage in integration/ installs the packed package and runs this file
+// against a real server and PostgreSQL.
+import assert from "node:assert/strict";
+import { env } from "node:process";
+import { after, test } from "node:test";
+import { DedupClient, DedupError, Inbox } from "dedup-ledger-client";
+import pg from "pg";
+
+const options = { url: env.DEDUP_SERVER, token: env.DEDUP_TOKEN };
+const client = new DedupClient(options);
+const hash = "a".repeat(64);
+const item = (key) => ({ scope: "as4", key, payloadSha256: hash });
+
+test("register, resend, search and withdraw", async () => {
+  const first = await client.checkAndRegister("as4", "a+1", hash, 3600);
+  assert.equal(first.status, "NEW");
+  assert.equal(Date.parse(first.expiresAt) - Date.parse(first.firstSeenAt), 3600_000);
+  const changed = await client.checkAndRegister("as4", "a+1", "b".repeat(64));
+  assert.deepEqual([changed.status, changed.payloadHashDrift], ["SEEN", true]);
+  const page = await client.search({ key: "a+1", since: new Date(first.firstSeenAt) });
+  assert.deepEqual(page.items.map((row) => row.id), [first.id]);
+  await client.withdraw("as4", "a+1", first.attempt);
+  assert.equal((await client.checkAndRegister("as4", "a+1", hash)).status, "NEW");
+});
+
+test("a lost response does not turn NEW into SEEN", async () => {
+  let calls = 0;
+  const lossy = new DedupClient({
+    ...options,
+    async fetch(...request) {
+      const response = await fetch(...request);
+      if (++calls % 2) throw new Error("connection reset");
+      return response;
+    },
+  });
+  const verdict = await lossy.checkAndRegister("as4", "lost", hash);
+  assert.deepEqual([verdict.status, verdict.sameAttempt], ["NEW", true]);
+  const results = await lossy.checkAndRegisterBatch([item("b"), item("b"), item(" ")]);
+  assert.deepEqual(results.map((r) => r.verdict?.status ?? r.problem.code), ["NEW", "SEEN", "key.empty"]);
+});
+
+test("a failed retry keeps a batch's verdicts", async () => {
+  const sent = [];
+  const fetch = (_, { body }) => {
+    if (sent.push(JSON.parse(body).items) > 1) throw new Error("connection reset");
+    return Response.json({ results: [{ status: "NEW" }, { status: 503, code: "ledger.unavailable" }] });
+  };
+  const results = await new DedupClient({ ...options, tries: 2, fetch }).checkAndRegisterBatch([item("c"), item("d")]);
+  assert.deepEqual(results.map((r) => r.verdict?.status ?? r.problem.code), ["NEW", "ledger.unavailable"]);
+  assert.deepEqual(sent[1], sent[0].slice(1));
+});
+
+test("an error is never a verdict", async () => {
+  await assert.rejects(client.checkAndRegister("beta:as4", "1", hash), (e) => e.problem.code === "scope.forbidden");
+  for (const [status, body] of [[200, "<html>"], [200, "null"], [200, '{"results":[null]}'], [502, '{"status":"SEEN"}']]) {
+    const proxied = new DedupClient({ ...options, tries: 2, fetch: () => new Response(body, { status }) });
+    await assert.rejects(proxied.checkAndRegister("as4", "1", hash), DedupError);
+    await assert.rejects(proxied.checkAndRegisterBatch([item("1")]), DedupError);
+    await assert.rejects(proxied.withdraw("as4", "1", "x"), DedupError);
+    await assert.rejects(proxied.search({ key: "1" }), DedupError);
+  }
+});
+
+test("the inbox commits mark and effect together", async () => {
+  const pool = new pg.Pool({ connectionString: env.DATABASE_URL });
+  after(() => pool.end());
+  const inbox = new Inbox(pool);
+  await Promise.all([inbox.migrate(), inbox.migrate()]);
+  await pool.query("create table effect (n int)");
+  const effect = (tx) => tx.query("insert into effect values (1)");
+  for (const fail of [
+    () => Promise.reject(new Error("handler failed")),
+    (tx) => tx.query("select 1/0").catch(() => "ignored"),
+    (tx) => tx.query("select pg_terminate_backend(pg_backend_pid())"),
+  ]) {
+    await assert.rejects(inbox.handle("billing", "1", (tx) => effect(tx).then(() => fail(tx))));
+  }
+  await assert.rejects(inbox.handle("billing", undefined, effect), RangeError);
+  const handled = await Promise.all([1, 2, 3].map(() => inbox.handle("billing", "1", effect)));
+  assert.deepEqual(handled.sort(), [false, false, true]);
+  assert.equal(await inbox.handle("shipping", "1", effect), true);
+  assert.equal((await pool.query("table effect")).rowCount, 2);
+});

@@ -1,0 +1,45 @@
+"""Store each message of a clean topic exactly once."""
+
+import os
+from contextlib import closing
+
+import psycopg
+from confluent_kafka import Consumer, KafkaException, Message
+
+NAME = os.environ["CONSUMER"]
+MARK = "insert into dedup_inbox (consumer, id) values (%s, %s) on conflict do nothing"
+
+
+def handle(db: psycopg.Connection, message: Message) -> None:
+    if message.error():
+        raise KafkaException(message.error())
+    dedup_id = dict(message.headers() or []).get("dedup-id")
+    if not isinstance(dedup_id, bytes):
+        raise TypeError("the record has no dedup-id header; is TOPIC a clean topic?")
+    with db.transaction():
+        if db.execute(MARK, (NAME, dedup_id.decode())).rowcount == 1:
+            db.execute(
+                "insert into received_invoice values (%s, %s)", (NAME, message.value())
+            )
+
+
+def main() -> None:
+    consumer = Consumer(
+        {
+            "bootstrap.servers": os.environ["BROKERS"],
+            "group.id": NAME,
+            "isolation.level": "read_committed",
+            "enable.auto.commit": False,
+            "auto.offset.reset": "earliest",
+        }
+    )
+    with closing(consumer), psycopg.connect(os.environ["DATABASE_URL"]) as db:
+        consumer.subscribe([os.environ["TOPIC"]])
+        while True:
+            if (message := consumer.poll(1.0)) is not None:
+                handle(db, message)
+                consumer.commit(message=message, asynchronous=False)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,116 @@
+//go:build tools
+
+package integration
+
+import (
+	"context"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/program"
+	"dedupledger/internal/devservices"
+)
+
+// TestExamples follows examples/README.md: both senders, the relay, the filter with its
+// default compression, and the four consumers.
+func TestExamples(t *testing.T) {
+	t.Parallel()
+	b, dir := newBundle(t, setup{Partitions: 1}), inRepository(t, "examples")
+	failed := "failed." + b.id
+	b.createTopic(t, failed, nil)
+	brokers := strings.Join(b.brokers, ",")
+	env := []string{
+		"DATABASE_URL=" + b.db.OwnerURL, "JDBC_URL=" + jdbcURL(t, b.db.OwnerURL), "DEDUP_KAFKA_BROKERS=" + brokers,
+		"BROKERS=" + brokers, "TOPIC=" + b.clean[0], "FAILED_TOPIC=" + failed,
+	}
+	runIn(t, dir, nil, "go", "build", "-ldflags=-w", "-o", b.dir, "./go/...")
+	sendExampleInvoices(t, b, env)
+
+	// Long enough to be compressed, in several LZ4 blocks.
+	b.produce(t, keyed("acme:as2", "large", []byte(strings.Repeat("invoice ", 20_000))))
+	b.start(t, 0)
+	end := redeliverFirst(t, b, 3)
+
+	for language, command := range map[string][]string{
+		"go":     {filepath.Join(b.dir, "consumer")},
+		"python": {pythonTool(t, "python"), dir + "/python/consumer.py"},
+		"node":   {"node", dir + "/node/consumer.js"},
+		"java":   {"java", "-cp", dir + "/java/target/dependency/*", dir + "/java/Consumer.java"},
+	} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			name := language + "-" + b.id
+			consumeUntil(t, b, name, end, command, append([]string{"CONSUMER=" + name}, env...))
+			require.Equal(t, []int{3, 3, 160_000}, ask[[]int](t, b,
+				"select array[count(*), count(distinct payload), max(length(payload))] from received_invoice where consumer = $1", name))
+		})
+	}
+}
+
+// sendExampleInvoices puts two invoices twice each and relays them to the raw topic.
+func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
+	t.Helper()
+	dir := inRepository(t, "examples")
+	dedup, err := program.Path()
+	require.NoError(t, err)
+	runIn(t, dir, env, dedup, "outbox", "migrate", "--database", b.db.OwnerURL)
+	for _, file := range []string{"inbox/migrations/00001_inbox.sql", "examples/schema.sql"} {
+		sql, err := os.ReadFile(inRepository(t, file))
+		require.NoError(t, err)
+		b.asOwner(t, string(sql))
+	}
+	b.asOwner(t, "grant select on sent_invoice, received_invoice to public")
+	for range 2 {
+		runIn(t, dir, env, filepath.Join(b.dir, "sender"), "RE-1", "invoice.edi")
+		runIn(t, dir, env, pythonTool(t, "python"), "python/sender.py", "RE-2", "invoice.edi")
+	}
+	require.Equal(t, 2, ask[int](t, b, "select count(*) from sent_invoice"))
+	runIn(t, dir, env, dedup, "outbox", "relay", "--once", "--database", b.db.OwnerURL, "--topic", b.raw[0], "--scope", "acme:edifact")
+}
+
+// redeliverFirst waits for n clean records, appends the first one again and returns its offset.
+func redeliverFirst(t *testing.T, b *bundle, n int) int64 {
+	t.Helper()
+	records := awaitCleanRecords(t, b, n)
+	again := &kgo.Record{Topic: b.clean[0], Key: records[0].Key, Value: records[0].Value, Headers: records[0].Headers}
+	require.NoError(t, b.client.ProduceSync(t.Context(), again).FirstErr())
+	return again.Offset
+}
+
+// consumeUntil runs a consumer until its group has committed the record at offset.
+func consumeUntil(t *testing.T, b *bundle, group string, offset int64, command, env []string) {
+	t.Helper()
+	path, err := exec.LookPath(command[0])
+	require.NoError(t, err)
+	child, err := devservices.StartChild(path, command[1:], env, filepath.Join(b.dir, group+".log"))
+	require.NoError(t, err)
+	defer func() {
+		require.NoError(t, child.Kill())
+		t.Log(child.Log())
+	}()
+	until(t, "the consumer's commit", func(ctx context.Context) (bool, error) {
+		select {
+		case <-child.Done():
+			t.Fatal("the consumer exited")
+		default:
+		}
+		offsets, err := b.admin.FetchOffsets(ctx, group)
+		committed, _ := offsets.Lookup(b.clean[0], 0)
+		return committed.At > offset, err
+	})
+}
+
+func jdbcURL(t *testing.T, postgresURL string) string {
+	t.Helper()
+	u, err := url.Parse(postgresURL)
+	require.NoError(t, err)
+	password, _ := u.User.Password()
+	return "jdbc:postgresql://" + u.Host + u.Path + "?" + url.Values{"user": {u.User.Username()}, "password": {password}}.Encode()
+}
