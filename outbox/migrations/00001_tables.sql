@@ -51,7 +51,7 @@ create table dedup_outbox (
   finished_at timestamptz
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 
--- Each query fits one index only, so a plan cached on an empty table stays good.
+-- Only the queue indexes start with partner, so that the planner does not confuse them with these two.
 create unique index dedup_outbox_by_intention on dedup_outbox (intention, partner);
 create unique index dedup_outbox_by_key on dedup_outbox (key, partner) where not key_reused;
 create index dedup_outbox_unordered on dedup_outbox (partner, due_at) where finished_at is null and seq is null;
