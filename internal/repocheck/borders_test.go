@@ -79,6 +79,11 @@ func borders() []border {
 			never: append(in("ledger/cold", "ledger/hot", "processor", "migrations"), pgx, redis),
 		},
 		{
+			why:   "outbox and inbox work without the filter",
+			of:    []string{"outbox", "inbox"},
+			never: append(in("ledger", "processor", "topics", "migrations", "internal/config"), redis),
+		},
+		{
 			why: "the schema stands alone",
 			of:  []string{"migrations"}, never: append(in("ledger", "processor", "topics", "internal"), redis, kafka),
 		},
