@@ -41,7 +41,7 @@ func Tenant(scope string) string {
 }
 
 // Span is the interval [Since, Until) on PostgreSQL's clock. The zero value covers the
-// last DefaultSince.
+// last DefaultSince, or for registrations the longest window if that is longer.
 type Span struct{ Since, Until time.Time }
 
 // Page selects up to Limit rows (0 means DefaultPage) after Cursor, the previous page's
@@ -106,8 +106,8 @@ type Registrations struct {
 	Next  string // "" at the end
 	// Searched is the time range, fixed by the first page.
 	Searched Span
-	// NotCovered lists months, such as 2026-11, in which a prefix search timed out. Items has
-	// none of their rows.
+	// NotCovered lists months, such as 2026-11, in which the search timed out. Of their rows,
+	// Items has at most those with one of a pattern's whole keys.
 	NotCovered []string
 }
 

@@ -175,6 +175,8 @@ func TestThePlanIsWhatRuns(t *testing.T) {
 	text, _, _ := strings.Cut(planned(t, byHand("dedup_owner")), "-- after every run")
 	_, err := connect(t, byHand("dedup_owner")).Exec(t.Context(), text)
 	require.NoError(t, err)
+	require.Contains(t, text, "CREATE INDEX CONCURRENTLY")
+	require.NoError(t, migrations.ReplacePayloadIndex(t.Context(), byHand("dedup_owner")))
 	require.NoError(t, migrations.Up(t.Context(), migrated("dedup_owner"), migrations.Options{}))
 	const schema = `select string_agg(x, e'\n' order by x) from (
 		select format('%s.%s %s %s', attrelid::regclass, attname, format_type(atttypid, atttypmod), attnotnull) x from pg_attribute

@@ -43,8 +43,8 @@ const (
 )
 
 // Up applies the pending migrations, each in its own transaction, then grants
-// privileges and creates the next month partitions. Concurrent calls are safe. url
-// is a connection string for the schema's owner.
+// privileges, creates the next month partitions and finishes online index builds.
+// Concurrent calls are safe. url is a connection string for the schema's owner.
 func Up(ctx context.Context, url string, o Options) error {
 	o = o.withDefaults()
 	db, err := open(url, o.LockTimeout)
@@ -85,6 +85,9 @@ func up(ctx context.Context, db *sql.DB, o Options) error {
 	}
 	if _, err := db.ExecContext(ctx, after); err != nil {
 		return fmt.Errorf("granting privileges and creating month partitions: %w", err)
+	}
+	if err := replacePayloadIndex(ctx, db, o.Logger); err != nil {
+		return fmt.Errorf("replacing the payload index (the schema is usable; run `dedup migrate up` again to finish): %w", err)
 	}
 	return nil
 }

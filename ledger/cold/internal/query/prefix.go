@@ -26,48 +26,67 @@ const monthsSQL = `select ` + MonthName + `, ` + ServesPrefixes + FromMonths + `
   and ` + MonthName + ` between $1 and $2 order by 1 desc`
 
 // In a month with the index: a range of it per scope, which ends at the limit. $1:
-// scopes; $2, $3: the range of keys; $4, $5: from and to. The cursor of this month:
+// scopes; $2, $3: sorted ranges of keys; $4, $5: from and to. The cursor of this month:
 // $6 scope, $7 key, $8 time, $9 tie; $6 null where none is in it.
 const rangedSQL = rowColumns + `
-from unnest($1::text[]) x(scope)
+from unnest($1::text[]) x(scope) cross join unnest($2::text[], $3::text[]) k(low, high)
 cross join lateral (select d.* from dedup_ledger d
-    where d.scope = x.scope and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5
-      and ($6::text is null or (d.scope, d.key) >= ($6, $7))` + afterKey + `
+    where d.scope = x.scope and d.key >= k.low and d.key < k.high and d.first_seen_at >= $4 and d.first_seen_at < $5
+      and ($6::text is null or (d.scope, d.key) >= ($6, $7))` + inScope + matches + afterKey + `
     order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10) d
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
 // A month without the index is scanned once.
 const scannedSQL = rowColumns + `
-from dedup_ledger d
-where d.scope = any($1::text[]) and d.key >= $2 and ($3::text is null or d.key < $3) and d.first_seen_at >= $4 and d.first_seen_at < $5` + afterKey + `
+from dedup_ledger d` + scannedWhere
+
+// Only the whole keys, by their digests $17.
+const probedSQL = rowColumns + `
+from unnest($17::bigint[]) x(h) cross join lateral (select d.* from dedup_ledger d
+    where d.h = x.h and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d` + scannedWhere
+
+const scannedWhere = `
+where d.scope = any($1::text[]) and ($2::text[] is null or d.key >= $2[1] and d.key < ($3::text[])[cardinality($2)])
+  and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + matches + afterKey + `
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
 const afterKey = `
       and ($6::text is null or (d.scope, d.key) > ($6, $7)
            or (d.scope, d.key) = ($6, $7) and (d.first_seen_at < $8 or d.first_seen_at = $8 and ` + tie + ` > $9))`
 
-// prefixed is a prefix search. Each month has its own snapshot, so a timeout in one keeps
+// prefixed is a search by prefix or regular expression. Each month has its own snapshot, so a timeout in one keeps
 // the others' results.
 type prefixed struct {
-	r      *Reader
-	q      *ledger.RegistrationsQuery
-	g      *pager
-	scopes []string
-	months []month
-	end    time.Time // deadline
-	rows   map[string][]found
-	open   []string // months that timed out
+	r         *Reader
+	q         *ledger.RegistrationsQuery
+	g         *pager
+	scopes    []string
+	low, high []string // key ranges; nil if any key can match
+	months    []month
+	end       time.Time // deadline
+	rows      map[string][]found
+	open      []string // months that timed out
 }
 
 func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
 	if strings.ContainsFunc(q.Prefix, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return nil, fmt.Errorf("%w: a key prefix must be ASCII", ledger.ErrQuery)
 	}
-	g, err := newPager(q.Page, 4, "prefix", q.Scope, q.Prefix)
+	id, prefixes, timeout := q.Prefix, []string{q.Prefix}, r.Timeout
+	if q.Pattern != nil {
+		id, prefixes = q.Pattern.Regexp.String(), slices.Sorted(slices.Values(q.Pattern.Prefixes))
+	}
+	if prefixes == nil && !q.Thorough {
+		timeout = min(timeout, quickSearch)
+	}
+	g, err := newPager(q.Page, 4, "prefix", q.Scope, id)
 	if err != nil {
 		return nil, err
 	}
-	p := &prefixed{r: r, q: q, g: g, end: time.Now().Add(r.Timeout), rows: map[string][]found{}}
+	p := &prefixed{r: r, q: q, g: g, low: prefixes, end: time.Now().Add(timeout), rows: map[string][]found{}}
+	for _, prefix := range prefixes {
+		p.high = append(p.high, above(prefix))
+	}
 	if err := p.plan(ctx); err != nil {
 		return nil, err
 	}
@@ -81,9 +100,8 @@ const prefixAttempt = "looking for registrations by prefix"
 
 // plan selects the scopes and months to search.
 func (p *prefixed) plan(ctx context.Context) error {
-	return p.r.read(ctx, time.Until(p.end), prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
-		p.g.span(p.q.Span, s.now, ledger.DefaultSince)
-		if p.scopes, err = scopesOf(ctx, s, p.q.Tenants, p.q.Scope); err != nil {
+	return p.r.read(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
+		if p.scopes, err = searchedScopes(ctx, s, p.q, p.g); err != nil {
 			return err
 		}
 		all, err := collect(ctx, s, func(r pgx.CollectableRow) (m month, err error) {
@@ -97,6 +115,7 @@ func (p *prefixed) plan(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("reading a month's name: %w", err)
 			}
+			m.indexed = m.indexed && p.low != nil
 			to := from.AddDate(0, 1, 0)
 			if m.from, m.to = later(from, micro(p.g.Since)), earlier(to, micro(p.g.Till)); m.from.Before(m.to) && (!p.g.begun || m.name <= p.g.key(0)) {
 				p.months = append(p.months, m)
@@ -128,54 +147,54 @@ func earlier(a, b time.Time) time.Time {
 // search reads indexed months, newest first, until the page is full. It spends the
 // remaining time on newer unindexed months.
 func (p *prefixed) search(ctx context.Context) error {
-	last, n := "", 0
-	for _, m := range p.months {
-		if !m.indexed {
-			continue
-		}
-		if err := p.read(ctx, m); err != nil {
-			return err
-		}
-		if n += len(p.rows[m.name]); n > p.g.limit {
-			last = m.name
-			break
-		}
-	}
-	for _, m := range p.months {
-		if m.indexed || m.name < last {
-			continue
-		}
-		if err := p.read(ctx, m); err != nil {
-			return err
+	for _, indexed := range []bool{true, false} {
+		n := 0
+		for _, m := range p.months {
+			if m.indexed == indexed && n <= p.g.limit {
+				if err := p.read(ctx, m); err != nil {
+					return err
+				}
+			}
+			n += len(p.rows[m.name])
 		}
 	}
 	return nil
 }
 
-// read searches one month, or records its timeout.
+// read searches one month, or records its timeout. A search for fields then still looks up
+// its whole keys.
 func (p *prefixed) read(ctx context.Context, m month) error {
-	left := time.Until(p.end)
-	if left <= 0 {
-		p.open = append(p.open, m.name)
-		return nil
-	}
 	sql := scannedSQL
 	if m.indexed {
 		sql = rangedSQL
 	}
-	args := []any{p.scopes, p.q.Prefix, OrNull(above(p.q.Prefix)), m.from, m.to, nil, "", micro(0), "", p.g.limit + 1}
+	if left := time.Until(p.end); left > 0 {
+		if err := p.query(ctx, m, left, sql); !errors.Is(err, ledger.ErrTimeout) {
+			return err
+		}
+	}
+	p.open = append(p.open, m.name)
+	if p.low != nil {
+		return nil
+	}
+	digests, _ := probes(p.scopes, p.q.Pattern.Keys)
+	return p.query(ctx, m, p.r.Timeout, probedSQL, digests)
+}
+
+func (p *prefixed) query(ctx context.Context, m month, timeout time.Duration, sql string, more ...any) error {
+	args := slices.Concat([]any{p.scopes, p.low, p.high, m.from, m.to, nil, "", micro(0), "", p.g.limit + 1}, matchArgs(p.q), more)
 	if p.g.begun && p.g.key(0) == m.name {
 		args[5], args[6], args[7], args[8] = p.g.key(1), p.g.key(2), micro(p.g.At), p.g.key(3)
 	}
-	err := p.r.read(ctx, left, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
+	return p.r.read(ctx, timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
+		if sql == scannedSQL {
+			if _, err := s.tx.Exec(ctx, allowScanSQL); err != nil {
+				return err
+			}
+		}
 		p.rows[m.name], err = collect(ctx, s, readFound, sql, args...)
 		return err
 	})
-	if errors.Is(err, ledger.ErrTimeout) {
-		p.open = append(p.open, m.name)
-		return nil
-	}
-	return err
 }
 
 // answer puts the months together, newest first.
@@ -201,11 +220,11 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 	return answer, nil
 }
 
-// above returns the exclusive upper bound of an ASCII prefix, or "" if there is none.
+// above returns the exclusive upper bound of an ASCII prefix.
 func above(prefix string) string {
 	b := []byte(strings.TrimRight(prefix, "\x7f"))
 	if len(b) == 0 {
-		return ""
+		return "\u0080"
 	}
 	b[len(b)-1]++
 	return string(b)

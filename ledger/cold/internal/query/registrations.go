@@ -3,22 +3,24 @@ package query
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"dedupledger/ledger"
 )
 
 // By key: a probe of the hash index per ledger scope and month. $1, $2: digests and
-// scopes; $3: key; $4, $5: from and to. The cursor: $6 the time, $7 scope, $8 key,
+// scopes; $3: keys; $4, $5: from and to. The cursor: $6 the time, $7 scope, $8 key,
 // $9 tie, all null on the first page.
 const byKeySQL = rowColumns + `
 from (select unnest($1::bigint[]) h, unnest($2::text[]) scope) x
 cross join lateral (select d.* from dedup_ledger d
-    where d.h = x.h and d.scope = x.scope and d.key = $3 and d.first_seen_at >= $4 and d.first_seen_at < $5) d` + afterSQL
+    where d.h = x.h and d.scope = x.scope and d.key = any($3::text[]) and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + `) d` + afterSQL
 
 // By payload: $1 hash, $2 tenants (null is all), $3 scope (null is any).
 const byPayloadSQL = rowColumns + `
 from dedup_ledger d
-where d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5
+where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5
   and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andAfterSQL
 
 const afterSQL = `
@@ -28,18 +30,26 @@ const andAfterSQL = `
   and ($6::timestamptz is null or d.first_seen_at < $6 or d.first_seen_at = $6 and (d.scope, d.key, ` + tie + `) > ($7, $8, $9))
 order by d.first_seen_at desc, d.scope, d.key, ` + tie + ` limit $10`
 
-// Registrations finds rows by key, prefix or payload hash.
+// Registrations finds rows by key, prefix, pattern or payload hash.
 func (r *Reader) Registrations(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
-	if err := Authorize(q.Tenants, q.Scope, q.Key, q.Prefix); err != nil {
+	if err := Authorize(q.Tenants, q.Scope, q.Key, q.Prefix, q.Flow); err != nil {
 		return nil, err
 	}
+	given := slices.DeleteFunc([]bool{q.Key != "", q.Prefix != "", q.Pattern != nil, q.PayloadSHA256 != nil}, func(set bool) bool { return !set })
 	switch {
-	case q.Key != "" && q.Prefix == "" && q.PayloadSHA256 == nil, q.Key == "" && q.Prefix == "" && q.PayloadSHA256 != nil:
-		return r.exact(ctx, q)
-	case q.Key == "" && q.Prefix != "" && q.PayloadSHA256 == nil:
+	case len(given) != 1:
+		return nil, fmt.Errorf("%w: give exactly one of key, prefix, pattern and payload hash", ledger.ErrQuery)
+	case q.Prefix != "", q.Pattern != nil && q.Pattern.Regexp != nil:
 		return r.byPrefix(ctx, q)
 	}
-	return nil, fmt.Errorf("%w: give exactly one of key, prefix and payload hash", ledger.ErrQuery)
+	return r.exact(ctx, q)
+}
+
+func wholeKeys(q *ledger.RegistrationsQuery) []string {
+	if q.Pattern != nil {
+		return q.Pattern.Keys
+	}
+	return []string{q.Key}
 }
 
 func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledger.Registrations, error) {
@@ -47,13 +57,12 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 	if q.PayloadSHA256 != nil {
 		hash = *q.PayloadSHA256
 	}
-	g, err := newPager(q.Page, 3, "exact", q.Scope, q.Key, hash)
+	g, err := newPager(q.Page, 3, "exact", q.Scope, strings.Join(wholeKeys(q), " "), hash)
 	if err != nil {
 		return nil, err
 	}
 	answer := &ledger.Registrations{}
 	err = r.read(ctx, r.Timeout, "looking for registrations", func(ctx context.Context, s snapshot) error {
-		g.span(q.Span, s.now, ledger.DefaultSince)
 		rows, err := exactRows(ctx, s, q, g)
 		if err != nil {
 			return err
@@ -74,6 +83,10 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 }
 
 func exactRows(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g *pager) ([]found, error) {
+	scopes, err := searchedScopes(ctx, s, q, g)
+	if err != nil {
+		return nil, err
+	}
 	till := g.Till
 	var at any
 	if g.begun {
@@ -81,20 +94,13 @@ func exactRows(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g 
 		at = micro(g.At)
 	}
 	page := []any{micro(g.Since), micro(till), at, g.key(0), g.key(1), g.key(2), g.limit + 1}
-	if q.Key == "" {
+	if q.PayloadSHA256 != nil {
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {
 			return nil, err
 		}
 		return collect(ctx, s, readFound, byPayloadSQL, append([]any{q.PayloadSHA256[:], names, OrNull(q.Scope)}, page...)...)
 	}
-	scopes, err := scopesOf(ctx, s, q.Tenants, q.Scope)
-	if err != nil {
-		return nil, err
-	}
-	digests := make([]int64, len(scopes))
-	for i, scope := range scopes {
-		digests[i] = ledger.Key{Scope: scope, Key: q.Key}.Digest()
-	}
-	return collect(ctx, s, readFound, byKeySQL, append([]any{digests, scopes, q.Key}, page...)...)
+	digests, of := probes(scopes, wholeKeys(q))
+	return collect(ctx, s, readFound, byKeySQL, slices.Concat([]any{digests, of, wholeKeys(q)}, page, []any{q.Scope, flowOf(q)})...)
 }

@@ -1,0 +1,76 @@
+package query
+
+import (
+	"context"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+)
+
+// quickSearch lets a search for fields, which no index serves, answer within two seconds.
+const quickSearch = 1700 * time.Millisecond
+
+// inScope limits rows to the ledger scope $11 and the flow $12, unless $12 is null.
+const inScope = ` and ($12::text is null or d.scope = $11::text or d.flow = $12)`
+
+// matches tests the cheapest condition first. $13: whole keys; $14, $15: LIKE and ILIKE
+// patterns; $16: regular expression, null for any key.
+const matches = ` and ($16::text is null or d.key like $14 and d.key ilike $15 and d.key ~ $16 or d.key = any($13::text[]))`
+
+// A sequential scan uses a ring buffer, so it does not evict the pages that registration needs.
+const allowScanSQL = `select set_config('enable_seqscan', 'on', true)`
+
+// matchArgs returns $11 to $16.
+func matchArgs(q *ledger.RegistrationsQuery) []any {
+	if q.Pattern == nil {
+		return []any{q.Scope, nil, nil, "", "", nil}
+	}
+	ilike := "%" + strings.NewReplacer(`\`, `\\`, "%", `\%`, "_", `\_`).Replace(q.Pattern.Contains) + "%"
+	like := strings.Map(func(r rune) rune { // ILIKE copies each key to fold its case
+		if unicode.IsLetter(r) {
+			return '_'
+		}
+		return r
+	}, ilike)
+	return []any{q.Scope, flowOf(q), q.Pattern.Keys, like, ilike, q.Pattern.Regexp.String()}
+}
+
+func flowOf(q *ledger.RegistrationsQuery) *string {
+	if q.Scope == "" || q.Pattern == nil {
+		return nil
+	}
+	return OrNull(q.Flow)
+}
+
+// searchedScopes returns the ledger scopes to search. It sets the default time range to
+// their longest window, so that a message that is still a duplicate is found.
+func searchedScopes(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g *pager) (scopes []string, err error) {
+	if flowOf(q) != nil {
+		scopes, err = collect(ctx, s, pgx.RowTo[string], scopesSQL, []string{ledger.Tenant(q.Scope)})
+	} else {
+		scopes, err = scopesOf(ctx, s, q.Tenants, q.Scope)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var seconds int64
+	if !g.begun && q.Since.IsZero() {
+		err = s.tx.QueryRow(ctx, `select coalesce(max(max_window), 0) from dedup_scope where scope = any($1)`, scopes).Scan(&seconds)
+	}
+	g.span(q.Span, s.now, max(ledger.DefaultSince, time.Duration(seconds)*time.Second))
+	return scopes, err
+}
+
+// probes returns the digest and scope of each key in each scope.
+func probes(scopes, keys []string) (digests []int64, of []string) {
+	for _, scope := range scopes {
+		for _, key := range keys {
+			digests, of = append(digests, ledger.Key{Scope: scope, Key: key}.Digest()), append(of, scope)
+		}
+	}
+	return digests, of
+}

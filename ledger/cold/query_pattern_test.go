@@ -1,0 +1,111 @@
+package cold_test
+
+import (
+	"flag"
+	"fmt"
+	"regexp"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+func TestPatternPages(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	var records []rec
+	for i, key := range []string{"x:A/1", "x:A%2F1", "x:A/2", "x:A%2F2", "x:A/3", "x:B/1"} {
+		records = append(records, rec{offset: int64(i), key: key, payload: "a"})
+	}
+	b.session(1, 0).run(append(records, rec{offset: 9, scope: "t2:as2", key: "x:A/1", payload: "a"})...)
+	for _, indexed := range []bool{false, true} {
+		b.ensure(cold.Upkeep{IndexAll: indexed})
+		for _, prefixes := range [][]string{nil, {"x:A/", "x:A%2F"}} {
+			q := ledger.RegistrationsQuery{
+				Tenants: tenants{"t1"}, Thorough: true, Page: ledger.Page{Limit: 1},
+				Pattern: &ledger.KeyPattern{Regexp: regexp.MustCompile(`(?i)a(?:/|%2F)[12]`), Contains: "a", Prefixes: prefixes},
+			}
+			var keys []string
+			for more := true; more; more = q.Cursor != "" {
+				page := b.registrations(q)
+				keys, q.Cursor = append(keys, page.Items[0].Key), page.Next
+			}
+			require.Equal(t, []string{"x:A%2F1", "x:A%2F2", "x:A/1", "x:A/2"}, keys)
+		}
+	}
+}
+
+func TestUnfinishedScanStillFindsTheWholeKey(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.session(1, 0).run(rec{offset: 0, key: "hdr:7", payload: "a"}, rec{offset: 1, key: "x:a/7", payload: "a"})
+	b.exec(`alter table dedup_ledger enable row level security;
+		create policy slow on dedup_ledger using (case key when 'hdr:7' then true else pg_sleep(600) is not null end)`)
+	a := b.registrations(ledger.RegistrationsQuery{Pattern: &ledger.KeyPattern{Keys: []string{"hdr:7"}, Regexp: regexp.MustCompile(`7`)}})
+	require.Len(t, a.Items, 1)
+	require.Contains(t, a.NotCovered, a.Items[0].FirstSeenAt.Format("2006-01"))
+}
+
+var ledgerRows = flag.Int("ledger-rows", 100_000, "rows that the search and skew benchmarks start with")
+
+// preload inserts expired rows of t1:as2. key and payload are SQL expressions of the row number i.
+func (b *bundle) preload(rows int, key, payload string) {
+	b.Helper()
+	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
+		select dedup_digest_1('t1:as2', `+key+`), now(), now(), now() + interval '1 microsecond', 3, 't1:as2', `+key+`, sha256(`+payload+`::text::bytea), 'raw', 'as2'
+		from generate_series(1, $1) i`, rows)
+}
+
+const invoiceKey = `'ubl:inv/vat:DE811569869/RE-2026-' || i || '/2026-11-02'`
+
+func BenchmarkSearchByNumber(b *testing.B) {
+	bb := setup(b)
+	bb.preload(*ledgerRows, invoiceKey, "i")
+	pattern := &ledger.KeyPattern{Keys: []string{"hdr:RE-2026-42"}, Regexp: regexp.MustCompile(`(?i)[:/]RE-2026-42(?:$|[:/])`), Contains: "RE-2026-42"}
+	for b.Loop() {
+		a := bb.registrations(ledger.RegistrationsQuery{Scope: "t1:as2", Pattern: pattern})
+		require.True(b, len(a.Items) == 1 || len(a.NotCovered) > 0)
+		b.ReportMetric(float64(len(a.NotCovered)), "months-not-covered")
+	}
+}
+
+// BenchmarkOnePayload compares the rate of keys that share a payload with that of distinct payloads.
+func BenchmarkOnePayload(b *testing.B) {
+	bb := setup(b)
+	bb.preload(*ledgerRows, invoiceKey, "0")
+	s, offset := bb.session(1, 0), int64(0)
+	var took [2]time.Duration
+	for b.Loop() {
+		for distinct := range int64(2) {
+			records := make([]rec, ledger.MaxChunk)
+			for i := range records {
+				records[i] = rec{offset: offset, key: fmt.Sprint("k", offset), payload: fmt.Sprint(offset * distinct)}
+				offset++
+			}
+			start := time.Now()
+			s.run(records...)
+			took[distinct] += time.Since(start)
+		}
+	}
+	b.ReportMetric(took[1].Seconds()/took[0].Seconds(), "of-normal-rate")
+}
+
+// BenchmarkReusedKey compares the lookup of a key with many expired rows with that of another key.
+func BenchmarkReusedKey(b *testing.B) {
+	bb := setup(b)
+	bb.preload(*ledgerRows/10, "'reused'", "i")
+	s, offset := bb.session(1, 0), int64(0)
+	var took [2]time.Duration
+	for b.Loop() {
+		for i, key := range []string{"other", "reused"} {
+			start := time.Now()
+			s.run(rec{offset: offset, key: key, payload: "a"})
+			took[i] += time.Since(start)
+			offset++
+		}
+	}
+	b.ReportMetric(float64(took[1]-took[0])/float64(b.N)/float64(*ledgerRows/10), "ns/expired-row")
+}
