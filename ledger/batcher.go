@@ -19,8 +19,8 @@ type BatcherConfig struct {
 	Next Caller
 	// Waiting limits the queue per ledger scope; 0 means 10,000. Further requests get ErrUnavailable.
 	Waiting int
-	// Timeout limits one batch; 0 means 2 s. It is independent of callers' deadlines, so one
-	// cancellation does not fail the others.
+	// Timeout limits one batch; 0 means 2 s. A batch also ends at its callers' latest deadline,
+	// but one cancellation does not fail the others.
 	Timeout time.Duration
 }
 
@@ -37,6 +37,7 @@ type Batcher struct {
 // waiting holds one caller's requests.
 type waiting struct {
 	requests []Request
+	deadline time.Time     // zero: none
 	done     chan struct{} // closed when answer or err is there
 	answer   *Response
 	err      error
@@ -61,6 +62,7 @@ func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, erro
 		return g.cfg.Next.Call(ctx, requests)
 	}
 	w := &waiting{requests: requests, done: make(chan struct{})}
+	w.deadline, _ = ctx.Deadline()
 	if err := g.enter(ctx, scope, w); err != nil {
 		return nil, err
 	}
@@ -68,7 +70,9 @@ func (g *Batcher) Call(ctx context.Context, requests []Request) (*Response, erro
 	case <-w.done:
 		return w.answer, w.err
 	case <-ctx.Done():
-		g.leave(scope, w)
+		if g.leave(scope, w) {
+			return nil, fmt.Errorf("registering requests: %w: %w: %w", ErrUnavailable, ErrNotWritten, context.Cause(ctx))
+		}
 		return nil, fmt.Errorf("registering requests: %w: %w", ErrUnavailable, context.Cause(ctx))
 	}
 }
@@ -96,23 +100,24 @@ func (g *Batcher) enter(ctx context.Context, scope string, w *waiting) error {
 		return nil
 	}
 	if len(queue) >= g.cfg.Waiting {
-		return fmt.Errorf("registering requests: %w: %d requests are already queued for this scope", ErrUnavailable, len(queue))
+		return fmt.Errorf("registering requests: %w: %w: %d requests are already queued for this scope", ErrUnavailable, ErrNotWritten, len(queue))
 	}
 	g.scopes[scope] = append(queue, w)
 	return nil
 }
 
 // leave removes requests that have not been sent.
-func (g *Batcher) leave(scope string, w *waiting) {
+func (g *Batcher) leave(scope string, w *waiting) (unsent bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	queue := g.scopes[scope]
 	for i := range queue {
 		if queue[i] == w {
 			g.scopes[scope] = append(queue[:i:i], queue[i+1:]...)
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // work registers batches until the queue is empty.
@@ -148,7 +153,7 @@ func (g *Batcher) register(ctx context.Context, batch []*waiting) {
 	for _, w := range batch {
 		requests = append(requests, w.requests...)
 	}
-	answer, err := g.forward(ctx, requests)
+	answer, err := g.forward(ctx, g.timeout(batch), requests)
 	if errors.Is(err, ErrRejected) && len(batch) > 1 {
 		for _, w := range batch {
 			g.register(ctx, []*waiting{w})
@@ -168,8 +173,19 @@ func (g *Batcher) register(ctx context.Context, batch []*waiting) {
 	}
 }
 
-func (g *Batcher) forward(ctx context.Context, requests []Request) (*Response, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, g.cfg.Timeout, fmt.Errorf("no answer within %s", g.cfg.Timeout))
+// timeout is how long some caller still waits for the batch.
+func (g *Batcher) timeout(batch []*waiting) (longest time.Duration) {
+	for _, w := range batch {
+		if w.deadline.IsZero() {
+			return g.cfg.Timeout
+		}
+		longest = max(longest, time.Until(w.deadline))
+	}
+	return min(longest, g.cfg.Timeout)
+}
+
+func (g *Batcher) forward(ctx context.Context, timeout time.Duration, requests []Request) (*Response, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("no answer within %s", g.cfg.Timeout))
 	defer cancel()
 	answer, err := g.cfg.Next.Call(ctx, requests)
 	switch {

@@ -3,26 +3,14 @@ package ledger
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 )
 
-// flushWithin flushes and waits no longer than ctx.
-func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
-	return within(ctx, "counting repeats", func() error { return r.flush(ctx, keys) })
-}
-
-// flush writes the buffered duplicates of keys (nil means all). Unconfirmed batches go
-// first, with their original numbers.
-func (r *Repeats) flush(ctx context.Context, keys []Key) error {
-	select {
-	case r.turn <- struct{}{}:
-		defer func() { <-r.turn }()
-	case <-ctx.Done():
-		return fmt.Errorf("counting repeats: %w: %w", ErrUnavailable, context.Cause(ctx))
-	}
+// flush writes the buffered duplicates of keys, which are in the lane's scope. Unconfirmed
+// batches go first, with their original numbers.
+func (r *Repeats) flush(ctx context.Context, l *lane, keys []Key) error {
 	for left := r.waiting(keys); ; {
-		if err := r.sendPending(ctx); err != nil {
+		if err := r.sendPending(ctx, l); err != nil {
 			return err
 		}
 		if left <= 0 {
@@ -32,7 +20,7 @@ func (r *Repeats) flush(ctx context.Context, keys []Key) error {
 		if n == 0 {
 			return nil
 		}
-		r.stuck = append(r.stuck, b)
+		l.stuck = append(l.stuck, b)
 		left -= n
 	}
 }
@@ -67,23 +55,23 @@ func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 
 // sendPending sends queued batches. A rejected batch wrote nothing; it is bisected and the
 // offending row dropped.
-func (r *Repeats) sendPending(ctx context.Context) error {
-	for len(r.stuck) > 0 {
-		b := r.stuck[0]
+func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
+	for len(l.stuck) > 0 {
+		b := l.stuck[0]
 		if b.flush.Number == 0 {
-			r.number++
-			b.flush.Process, b.flush.Number = r.process, r.number
+			l.number++
+			b.flush.Process, b.flush.Number = l.process, l.number
 		}
 		local := time.Now()
 		answer, err := r.cfg.Cold.Repeat(ctx, &b.flush)
 		switch {
 		case err == nil:
-			r.stuck = r.stuck[1:]
+			l.stuck = l.stuck[1:]
 			r.counted(b, answer, local)
 		case errors.Is(err, ErrRejected):
 			r.failed()
-			r.stuck = r.stuck[1:]
-			r.halve(ctx, b, err)
+			l.stuck = l.stuck[1:]
+			r.halve(ctx, l, b, err)
 		default:
 			r.failed()
 			return err
@@ -98,13 +86,13 @@ func (r *Repeats) failed() {
 	r.stats.Failed++
 }
 
-func (r *Repeats) halve(ctx context.Context, b *batch, why error) {
+func (r *Repeats) halve(ctx context.Context, l *lane, b *batch, why error) {
 	n := len(b.of)
 	if n > 1 {
-		r.stuck = append([]*batch{
+		l.stuck = append([]*batch{
 			{flush: RepeatFlush{Rows: b.flush.Rows[:n/2]}, of: b.of[:n/2]},
 			{flush: RepeatFlush{Rows: b.flush.Rows[n/2:]}, of: b.of[n/2:]},
-		}, r.stuck...)
+		}, l.stuck...)
 		return
 	}
 	r.mu.Lock()

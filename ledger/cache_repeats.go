@@ -31,7 +31,7 @@ type Repeater interface {
 	Repeat(ctx context.Context, f *RepeatFlush) (*RepeatAnswer, error)
 }
 
-// RepeatFlush is one statement's duplicates. A process has at most one in flight.
+// RepeatFlush is one statement's duplicates. Each Process ID has at most one in flight.
 type RepeatFlush struct {
 	Process uuid.UUID
 	Number  int64 // per-process sequence from 1; unchanged on retry
@@ -93,16 +93,10 @@ type RepeatsStats struct {
 // Repeats buffers duplicates answered from the cache until PostgreSQL has counted them. It
 // flushes periodically, when filling up, before a key goes to PostgreSQL, and on Close.
 type Repeats struct {
-	cfg     RepeatsConfig
-	process uuid.UUID
-	turn    chan struct{} // flush lock
-	wake    chan struct{} // requests an early flush
-	stop    chan struct{}
-	done    chan struct{}
-
-	// Guarded by turn.
-	number int64
-	stuck  []*batch // unconfirmed or bisected batches, oldest first
+	cfg  RepeatsConfig
+	wake chan struct{} // requests an early flush
+	stop chan struct{}
+	done chan struct{}
 
 	mu   sync.Mutex
 	rows map[scopedKey][]*bufferedRow // several per key only if it was registered again
@@ -115,6 +109,12 @@ type Repeats struct {
 	closed   bool
 	now      Clock // of the latest flush that was counted
 	stats    RepeatsStats
+
+	added    int              // lines since the last background flush
+	lanes    map[string]*lane // by ledger scope
+	spare    []*lane
+	flushing map[string]bool // scopes with a background flush running
+	failing  map[string]bool // scopes whose last background flush failed
 }
 
 type scopedKey struct{ scope, key string }
@@ -159,8 +159,9 @@ func NewRepeats(cfg RepeatsConfig) *Repeats {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	r := &Repeats{
-		cfg: cfg, process: uuid.New(), rows: map[scopedKey][]*bufferedRow{},
-		turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
+		cfg: cfg, rows: map[scopedKey][]*bufferedRow{},
+		lanes: map[string]*lane{}, flushing: map[string]bool{}, failing: map[string]bool{},
+		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	go r.work()
 	return r
@@ -201,10 +202,11 @@ func (r *Repeats) Take(f *CacheEntry, c *Request, at time.Time) (number int64, o
 		k.lines = append(k.lines, line)
 		k.pending++
 		r.held++
+		r.added++
 	}
 	k.high, k.tick = number, r.tick
 	r.stats.Answered++
-	if r.held >= r.cfg.Early {
+	if r.added >= r.cfg.Early {
 		r.signal()
 	}
 	return number, true
@@ -364,14 +366,12 @@ func (r *Repeats) signal() {
 	}
 }
 
-// work flushes until Close, logging only the first of consecutive errors.
+// work flushes until Close.
 func (r *Repeats) work() {
 	defer close(r.done)
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
+	ctx := context.Background()
 	ticker := time.NewTicker(r.cfg.Every)
 	defer ticker.Stop()
-	failing := false
 	for {
 		select {
 		case <-r.stop:
@@ -381,18 +381,9 @@ func (r *Repeats) work() {
 			r.tick++
 			r.forget(r.tick-3, r.rowCount)
 			r.mu.Unlock()
+			r.startFlushes(ctx, true)
 		case <-r.wake:
-			if failing || r.Stats().Lines < r.cfg.Early { // in-flight lines can cause a stale wake-up
-				continue // the next tick tries again
-			}
+			r.startFlushes(ctx, false)
 		}
-		err := r.flush(ctx, nil)
-		switch {
-		case err != nil && !failing:
-			r.cfg.Log.WarnContext(ctx, "cannot write duplicate counts to PostgreSQL; keeping them in memory and retrying", "lines", r.Stats().Lines, "error", err)
-		case err == nil && failing:
-			r.cfg.Log.InfoContext(ctx, "duplicate counts are reaching PostgreSQL again")
-		}
-		failing = err != nil
 	}
 }

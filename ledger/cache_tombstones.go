@@ -31,8 +31,7 @@ type tombstoneQueue struct {
 }
 
 // Withdraw implements Withdrawer. It writes a tombstone before returning, so the cache
-// stops answering SEEN. A failed write is retried every second; until then other processes
-// may read the stale entry.
+// stops answering SEEN. A failed write gives ErrStaleCache and is retried every second.
 func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) {
 	blind := false
 	if h.cfg.Drain != nil && w.Claimed {
@@ -51,7 +50,9 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 	if err != nil {
 		return nil, err
 	}
-	h.invalidate(ctx, e)
+	if err := h.invalidate(ctx, e); err != nil {
+		return nil, err
+	}
 	return e, nil
 }
 

@@ -14,6 +14,8 @@ var (
 	ErrUnavailable = errors.New("ledger: unavailable")
 	// ErrLocked means that a lock was not granted within Chunk.LockWait. Nothing was written.
 	ErrLocked = errors.New("ledger: a lock is held by another transaction")
+	// ErrNotWritten accompanies ErrUnavailable if the statement was never sent or was rolled back.
+	ErrNotWritten = errors.New("nothing was written")
 	// ErrRejected is a data error (SQLSTATE class 22, 23502, 23514). Bisect the chunk to find the record.
 	ErrRejected = errors.New("ledger: the data was rejected")
 	// ErrDenied means that a privilege was revoked at run time. Nothing was written; retry

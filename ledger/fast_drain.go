@@ -50,6 +50,9 @@ type Drain struct {
 	stop context.CancelFunc
 	done chan struct{}
 
+	writing    sync.Map // ledger scopes that the worker is writing
+	background sync.WaitGroup
+
 	mu     sync.Mutex
 	held   map[scopedKey][]*Queued
 	count  int           // rows in held
@@ -79,6 +82,7 @@ func (d *Drain) Close(ctx context.Context) {
 	d.stop()
 	err := within(ctx, "draining", func() error {
 		<-d.done
+		defer d.background.Wait()
 		return d.persist(ctx, d.all())
 	})
 	if left := len(d.all()); left > 0 {
@@ -128,7 +132,7 @@ func (d *Drain) work(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-sweep.C:
-			own = d.persist(ctx, d.all())
+			own = d.persistUnblocked(ctx, d.all())
 			err := errors.Join(own, d.sweep(ctx, own == nil))
 			if err == nil {
 				d.retryMissed(ctx)
@@ -140,7 +144,7 @@ func (d *Drain) work(ctx context.Context) {
 		case <-d.wake:
 		}
 		if own == nil {
-			own = d.persist(ctx, d.all())
+			own = d.persistUnblocked(ctx, d.all())
 		}
 	}
 }
@@ -160,7 +164,7 @@ func (d *Drain) sweep(ctx context.Context, take bool) error {
 		if len(rows) == 0 {
 			return err
 		}
-		if err := d.persist(ctx, append(d.all(), rows...)); err != nil {
+		if err := d.persistUnblocked(ctx, append(d.all(), rows...)); err != nil {
 			return err
 		}
 		if queued <= int64(len(rows)) || len(rows) < most/2 {

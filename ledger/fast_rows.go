@@ -65,7 +65,7 @@ func (d *Drain) hold(row *Queued) bool {
 		return false
 	}
 	d.held[at] = append(d.held[at], row)
-	if d.count++; d.count >= MaxChunk {
+	if d.count++; d.count%MaxChunk == 0 {
 		select {
 		case d.wake <- struct{}{}:
 		default:
@@ -101,8 +101,8 @@ func (d *Drain) of(keys []Key) (rows []Queued) {
 	return rows
 }
 
-// persist writes rows to PostgreSQL and only then acknowledges them in Redis.
-func (d *Drain) persist(ctx context.Context, rows []Queued) error {
+// persistScope writes rows to PostgreSQL and only then acknowledges them in Redis.
+func (d *Drain) persistScope(ctx context.Context, rows []Queued) error {
 	for len(rows) > 0 {
 		var chunk []Queued
 		chunk, rows = cutChunk(rows)

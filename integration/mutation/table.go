@@ -680,7 +680,7 @@ const (
 	{
 		name:    "a withdrawn row's fact left in Redis",
 		file:    "ledger/cache_tombstones.go",
-		changes: []change{{`	h.invalidate(ctx, e)`, `	_ = h.invalidate`}},
+		changes: []change{{`h.invalidate(ctx, e)`, `error(nil)`}},
 		in:      integration, test: "TestServeWithdrawn", says: `actual +: "SEEN`,
 	},
 	{

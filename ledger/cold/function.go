@@ -80,6 +80,9 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 		if err == nil {
 			return nil
 		}
+		if sqlstate(err) == codeLockNotAvailable || sqlstate(err) == codeCanceled {
+			l.endSilentBackends(ctx)
+		}
 		delay, exhausted := backoff.Next()
 		if exhausted || !wroteNothing(err) {
 			return l.failed(ctx, "calling "+f.name, err)

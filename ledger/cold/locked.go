@@ -50,5 +50,8 @@ func (l *Ledger) LockedScopes(ctx context.Context, scopes []string) (map[string]
 	if err != nil {
 		return nil, l.failed(ctx, "looking for locked scopes", err)
 	}
+	if len(holders) > 0 {
+		l.endSilentBackends(ctx)
+	}
 	return holders, nil
 }

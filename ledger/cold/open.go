@@ -30,7 +30,9 @@ type Ledger struct {
 	id      uuid.UUID
 	name    atomic.Pointer[string] // application_name of new connections
 
-	behindLoggedAt atomic.Int64 // Unix nanoseconds
+	behindLoggedAt  atomic.Int64 // Unix nanoseconds
+	silentCheckedAt atomic.Pointer[time.Time]
+	lastClock       atomic.Pointer[ledger.Clock]
 }
 
 // Open connects, checks the schema and reads the ledger's id. A schema of
@@ -129,6 +131,7 @@ func (l *Ledger) Clock(ctx context.Context) (ledger.Clock, error) {
 		return ledger.Clock{}, classify("reading PostgreSQL's clock", err)
 	}
 	now.Postgres = now.Postgres.UTC()
+	l.lastClock.Store(&now)
 	return now, nil
 }
 

@@ -44,7 +44,7 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	p.text(c.Origin.Attempt)
 	p.bool(c.Named)
 	var at *time.Time
-	if err := l.call(ctx, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
+	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
 		return nil, err
 	}
 	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}}

@@ -100,7 +100,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	}
 	var a answer
 	var known known
-	err = l.call(ctx, f, p, func(r *row) { a.read(r); known.read(r) })
+	err = l.callBeforeDeadline(ctx, calls, f, p, func(r *row) { a.read(r); known.read(r) })
 	if errors.Is(err, ledger.ErrBehind) {
 		return l.refuseBehind(ctx, k, calls, open, out)
 	}

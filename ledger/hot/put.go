@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -27,6 +28,7 @@ type write struct {
 	key   string
 	value []byte
 	px    int64 // milliseconds
+	force bool  // write it even if Redis is full
 }
 
 // Remember puts entries into the cache in one pipeline and returns mismatches. now is the
@@ -41,14 +43,17 @@ func (h *Hot) Remember(ctx context.Context, now ledger.Clock, entries []ledger.C
 		return nil, cmp.Or(bad, ledger.ErrOver)
 	}
 	probe, ok := h.circuit.allow()
-	if !ok {
+	// Other processes may still read the entry that a tombstone replaces.
+	if !ok && slices.ContainsFunc(writes, func(w write) bool { return !w.entry.Closed }) {
 		return nil, ErrCircuitOpen
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.timeout+time.Duration(len(writes))*perEntry)
 	defer cancel()
 	run := run{hot: h, latest: now.Postgres.Add(elapsed + horizon).UnixMicro()}
 	run.all(ctx, writes)
-	h.circuit.done(ctx, probe, run.verdict(len(writes)))
+	if ok {
+		h.circuit.done(ctx, probe, run.verdict(len(writes)))
+	}
 	return run.mismatches, errors.Join(bad, run.err(len(writes)))
 }
 
@@ -68,7 +73,7 @@ func (h *Hot) writes(now ledger.Clock, elapsed time.Duration, entries []ledger.C
 			continue
 		}
 		out = append(out, write{
-			entry: &entries[i], value: values[start:], px: px,
+			entry: &entries[i], value: values[start:], px: px, force: entries[i].Closed,
 			key: h.key(entries[i].Scope, entries[i].Key),
 		})
 	}
@@ -108,18 +113,21 @@ type run struct {
 	hot        *Hot
 	latest     int64 // highest first-seen that can be true, microseconds
 	mismatches []ledger.CacheMismatch
+	full       []write // to be forced
 	failed     int
 	first      error
 }
 
-// all uses EVALSHA and falls back to EVAL on nodes that lack the script.
+// all uses EVALSHA and falls back to EVAL on nodes that lack the script. Tombstones
+// may exceed maxmemory: a full Redis still answers reads from the entries they replace.
 func (r *run) all(ctx context.Context, writes []write) {
 	unknown := r.pipeline(ctx, writes, "evalsha", r.hot.script.Hash())
-	if len(unknown) == 0 {
-		return
+	if len(unknown) > 0 {
+		r.fail(len(r.pipeline(ctx, unknown, "eval", putSource)), redis.ErrNoScript)
 	}
-	still := r.pipeline(ctx, unknown, "eval", putSource)
-	r.fail(len(still), redis.ErrNoScript)
+	if len(r.full) > 0 {
+		r.fail(len(r.pipeline(ctx, r.full, "eval", "#!lua flags=allow-oom"+putSource)), redis.ErrNoScript)
+	}
 }
 
 // keyAt is the key's argument index.
@@ -151,6 +159,9 @@ func (r *run) pipeline(ctx context.Context, writes []write, call, script string)
 			r.compare(writes[i].entry, was)
 		case redis.HasErrorPrefix(err, "NOSCRIPT"):
 			unknown = append(unknown, writes[i])
+		case writes[i].force && redis.HasErrorPrefix(err, "OOM"):
+			writes[i].force = false
+			r.full = append(r.full, writes[i])
 		default:
 			r.fail(1, err)
 		}

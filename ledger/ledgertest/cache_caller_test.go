@@ -295,7 +295,7 @@ func TestHotWithdrawnWhileRedisIsAway(t *testing.T) {
 	d.known("k", 0)
 	require.NoError(t, s.redis.Stop(t.Context()))
 	_, err := d.Withdraw(t.Context(), ledger.Withdrawal{Key: question("k", "a", "1").Keys[0], Client: "gw", Attempt: "1"})
-	require.NoError(t, err)
+	require.ErrorIs(t, err, ledger.ErrStaleCache)
 	require.Equal(t, 1, d.PendingTombstones())
 	require.Equal(t, "NEW 0", d.ask("k", "a", "2"))
 	require.NoError(t, d.tiers.Close(t.Context())) // its fact is lost by now

@@ -1,0 +1,129 @@
+package ledger
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+)
+
+// lane flushes one ledger scope, so that a locked scope delays no other. PostgreSQL keeps
+// a row per sender ID, so idle lanes are reused for other scopes.
+type lane struct {
+	process uuid.UUID
+	turn    chan struct{} // flush lock
+	users   int           // guarded by Repeats.mu
+
+	// Guarded by turn.
+	number int64
+	stuck  []*batch // unconfirmed or bisected batches, oldest first
+}
+
+// enterLane returns the scope's lane. The caller holds r.mu and must call flushLane.
+func (r *Repeats) enterLane(scope string) *lane {
+	l := r.lanes[scope]
+	if last := len(r.spare) - 1; l == nil && last >= 0 {
+		l, r.spare = r.spare[last], r.spare[:last]
+	} else if l == nil {
+		l = &lane{process: uuid.New(), turn: make(chan struct{}, 1)}
+	}
+	r.lanes[scope] = l
+	l.users++
+	return l
+}
+
+// flushLane flushes keys in their turn and leaves the lane.
+func (r *Repeats) flushLane(ctx context.Context, scope string, l *lane, keys []Key) (err error) {
+	select {
+	case l.turn <- struct{}{}:
+		err = r.flush(ctx, l, keys)
+		<-l.turn
+	case <-ctx.Done():
+		err = fmt.Errorf("counting repeats: %w: %w", ErrUnavailable, context.Cause(ctx))
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if l.users--; l.users == 0 && len(l.stuck) == 0 {
+		delete(r.lanes, scope)
+		r.spare = append(r.spare, l)
+	}
+	return err
+}
+
+// due groups the pending ones of keys (nil means all) by scope. The caller holds r.mu.
+func (r *Repeats) due(keys []Key) map[string][]Key {
+	scopes := map[string][]Key{}
+	if keys == nil {
+		for scope := range r.lanes {
+			scopes[scope] = []Key{}
+		}
+	}
+	r.each(keys, func(k *bufferedRow) bool {
+		if e := &k.entry; k.pending > 0 {
+			scopes[e.Scope] = append(scopes[e.Scope], Key{Scope: e.Scope, Key: e.Key})
+		}
+		return true
+	})
+	return scopes
+}
+
+// flushWithin flushes keys (nil means all) and waits no longer than ctx.
+func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
+	r.mu.Lock()
+	scopes := r.due(keys)
+	r.mu.Unlock()
+	return within(ctx, "counting repeats", func() error {
+		return eachScope(scopes, func(scope string, keys []Key) error {
+			r.mu.Lock()
+			l := r.enterLane(scope)
+			r.mu.Unlock()
+			return r.flushLane(ctx, scope, l, keys)
+		})
+	})
+}
+
+// startFlushes flushes in the background. Only a tick retries a scope that has failed.
+func (r *Repeats) startFlushes(ctx context.Context, tick bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.added = 0
+	for scope, keys := range r.due(nil) {
+		if r.flushing[scope] || !tick && r.failing[scope] {
+			continue
+		}
+		r.flushing[scope] = true
+		l := r.enterLane(scope)
+		go func() { r.flushEnded(ctx, scope, r.flushLane(ctx, scope, l, keys)) }()
+	}
+}
+
+// flushEnded logs when the first scope starts to fail and when the last recovers.
+func (r *Repeats) flushEnded(ctx context.Context, scope string, err error) {
+	r.mu.Lock()
+	before := len(r.failing)
+	delete(r.flushing, scope)
+	if r.failing[scope] = true; err == nil {
+		delete(r.failing, scope)
+	}
+	after, lines := len(r.failing), r.held
+	r.mu.Unlock()
+	switch {
+	case before == 0 && after > 0:
+		r.cfg.Log.WarnContext(ctx, "cannot write duplicate counts to PostgreSQL; keeping them in memory and retrying", "lines", lines, "error", err)
+	case before > 0 && after == 0:
+		r.cfg.Log.InfoContext(ctx, "duplicate counts are reaching PostgreSQL again")
+	}
+}
+
+// eachScope runs do for all scopes concurrently and returns the first error.
+func eachScope[T any](scopes map[string]T, do func(string, T) error) (first error) {
+	results := make(chan error)
+	for scope, part := range scopes {
+		go func() { results <- do(scope, part) }()
+	}
+	for range scopes {
+		first = cmp.Or(first, <-results)
+	}
+	return first
+}
