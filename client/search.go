@@ -9,7 +9,8 @@ type SearchRange struct {
 	Since      Time     `json:"since"`
 	Until      Time     `json:"until"`
 	Archive    bool     `json:"archive" doc:"whether archived months were searched"`
-	NotCovered []string `json:"notCovered" nullable:"false" doc:"months, such as 2026-11, that a prefix search did not finish; items has none of their rows"`
+	NotCovered []string `json:"notCovered" nullable:"false" doc:"months, such as 2026-11, that the search did not finish; items may lack their rows"`
+	Keys       []string `json:"keys,omitempty" nullable:"false" doc:"the keys or hash that a registration search looked for, in words"`
 
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
 }

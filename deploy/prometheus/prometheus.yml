@@ -11,5 +11,6 @@ scrape_configs:
     static_configs:
       - targets: ["dedup:8080"]
   - job_name: dedup-serve # down unless the serve profile runs
+    authorization: {credentials: local} # for the series that name tenants
     static_configs:
       - targets: ["serve:8080"]

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
@@ -21,7 +22,9 @@ type Authenticator interface {
 	Authenticate(r *http.Request) (auth.Client, error)
 }
 
-// admit checks credentials, role and rate limit before the body is read.
+const rejectedBodyTimeout = 2 * time.Second
+
+// admit checks credentials, role, rate limit and body budget before the body is read.
 func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 	return func(hc huma.Context, next func(huma.Context)) {
 		r, w := humago.Unwrap(hc)
@@ -33,9 +36,21 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 			problem = s.authorize(&x.client, role, hc)
 		}
 		if problem != nil {
+			if r.ContentLength != 0 { // net/http reads the body before it responds
+				_ = hc.SetReadDeadline(time.Now().Add(rejectedBodyTimeout))
+			}
 			writeProblem(w, problem)
 			return
 		}
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // searches and actions may take long
+		held, problem := s.reserveBody(w, r, c.Name)
+		if problem != nil {
+			s.bodies.add(c.Name, -held)
+			s.discardBody(r)
+			writeProblem(w, problem)
+			return
+		}
+		defer s.bodies.add(c.Name, -held)
 		normalizeQuery(r.URL, hc.Operation().Parameters)
 		next(hc)
 	}

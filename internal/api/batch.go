@@ -34,6 +34,7 @@ func (s *server) batchRoute() {
 
 func (s *server) batch(ctx context.Context, in *batchInput) (*batchOutput, error) {
 	c := clientOf(ctx)
+	in.Attempt = unquoteAttempt(in.Attempt)
 	o := readEnvelope(in.RawBody, "body")
 	if o.members != nil {
 		o.allowOnly("items")
@@ -103,7 +104,7 @@ func (b *batch) add(s *server, c *auth.Client, i int, it item, o *object) {
 	if !own {
 		q.call.Origin.Attempt = b.nextAttempt(key)
 	}
-	if at, twice := b.byAttempt[key][q.call.Origin.Attempt]; twice {
+	if at, twice := b.byAttempt[key][q.call.Origin.Attempt]; twice && b.requests[at].call.PayloadSHA256 == it.sha256 {
 		b.indexes[at] = append(b.indexes[at], i)
 		return
 	}

@@ -59,6 +59,8 @@ func documentText(name string, s *huma.Schema) {
 		s.Pattern = `^[A-Za-z0-9._*?{},-]+$`
 	case "key":
 		s.Pattern = `[^ \t\r\n]`
+	case "q":
+		s.Pattern = `[^* \t\r\n]`
 	case "keyPrefix":
 		s.Pattern = `^[\x21-\x7f]+$`
 	case "payloadSha256":

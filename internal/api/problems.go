@@ -57,6 +57,8 @@ func kindOf(code string) kind {
 		return kind{http.StatusServiceUnavailable, "The ledger is unavailable"}
 	case client.CodeBehindKafka:
 		return kind{http.StatusServiceUnavailable, "The ledger may be behind Kafka"}
+	case client.CodeBusy:
+		return kind{http.StatusServiceUnavailable, "The server is busy"}
 	case client.CodeStarting:
 		return kind{http.StatusServiceUnavailable, "The service is starting"}
 	case client.CodeRecordsUnavailable:

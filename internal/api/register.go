@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -57,12 +58,23 @@ func (o *object) attemptOr(own, header string) string {
 	if header == "" {
 		return own
 	}
+	if header != own {
+		header = unquoteAttempt(header)
+	}
 	if err := printable(header, maxAttempt); err != nil {
 		o.addHeaderError(err.Error(), header)
 	} else if own != "" && own != header {
 		o.addHeaderError("differs from attempt in the body", header)
 	}
 	return header
+}
+
+// unquoteAttempt decodes the header's standard form, a Structured Field string (RFC 9651).
+func unquoteAttempt(header string) string {
+	if len(header) <= 2 || header[0] != '"' || header[len(header)-1] != '"' {
+		return header
+	}
+	return strings.NewReplacer(`\\`, `\`, `\"`, `"`).Replace(header[1 : len(header)-1])
 }
 
 func (o *object) addHeaderError(message, value string) {
@@ -78,7 +90,7 @@ func (s *server) call(ctx context.Context, requests []request) []client.BatchRes
 	for i := range requests {
 		calls[i] = requests[i].call
 	}
-	batch := register.Batch{Ledger: s.cfg.Ledger, Timeout: s.cfg.CallTimeout, OnError: func(err error) {
+	batch := register.Batch{Ledger: s.cfg.Ledger, Undelivered: s.cfg.Undelivered, Timeout: s.cfg.CallTimeout, OnError: func(err error) {
 		s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
 	}}
 	results := make([]client.BatchResult, len(requests))

@@ -35,6 +35,7 @@ const (
 	requestIDHeader   = "X-Request-Id"
 	traceparentHeader = "Traceparent"
 	maxRequestID      = 128
+	responseTimeout   = 5 * time.Minute
 )
 
 // withRequestInfo assigns the request ID, echoes the trace header, and records logs and metrics.
@@ -106,6 +107,8 @@ type statusWriter struct {
 func (w *statusWriter) WriteHeader(status int) {
 	if w.status == 0 {
 		w.status = status
+		// A client that never reads would keep its share of the body budget.
+		_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(responseTimeout))
 	}
 	w.ResponseWriter.WriteHeader(status)
 }

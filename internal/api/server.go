@@ -17,6 +17,8 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/fair"
+	"dedupledger/internal/register"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -36,6 +38,8 @@ type Config struct {
 	Judge    explain.Evaluator
 	Flows    explain.Flows
 	LedgerID uuid.UUID // namespace of the ids of API registrations
+
+	Undelivered *register.Undelivered // optional
 
 	DefaultTenant string        // for a bare flow from a multi-tenant client; optional
 	MaxBody       int64         // bytes; default 10 MiB
@@ -89,6 +93,8 @@ type server struct {
 	api       huma.API
 	mux       *http.ServeMux
 	limits    limits
+	bodies    *bodyBudget
+	scans     *fair.Limiter
 	inspector *explain.Inspector
 }
 
@@ -100,6 +106,8 @@ func New(cfg Config) http.Handler {
 func newServer(cfg Config) *server {
 	cfg.withDefaults()
 	s := &server{cfg: cfg, log: cfg.Log, mux: http.NewServeMux(), limits: limits{now: time.Now}}
+	s.bodies = &bodyBudget{perClient: max(minClientBudget, cfg.MaxBody), held: map[string]int64{}}
+	s.scans = fair.NewLimiter(maxScans)
 	s.inspector = &explain.Inspector{Ledger: cfg.Ask, Records: cfg.Records, Kind: cfg.Kind, Evaluator: cfg.Judge, Rules: cfg.Rules, Flows: cfg.Flows}
 	s.api = humago.New(s.mux, huma.Config{
 		OpenAPI: &huma.OpenAPI{

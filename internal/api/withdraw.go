@@ -64,6 +64,8 @@ func (s *server) withdrawProblem(ctx context.Context, scope topics.Scope, err er
 	switch {
 	case errors.Is(err, ledger.ErrBehind):
 		return behindKafka(scope)
+	case errors.Is(err, ledger.ErrStaleCache):
+		return newProblem(client.CodeLedgerUnavailable, "The row is closed, but Redis could not be updated and may still answer SEEN. Retry until the request succeeds.")
 	case errors.Is(err, ledger.ErrNotFound):
 		return newProblem(client.CodeNotFound, "The key has no live row.")
 	case errors.Is(err, ledger.ErrNotYours):

@@ -79,7 +79,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		return err
 	}
 	c := a.Config.HTTP
-	calls := register.Start(ctx, &register.Options{
+	calls, undelivered := register.Start(ctx, &register.Options{
 		Config: a.Config, Store: a.cold, Cache: a.hot, Tiers: tiers, Observe: a.metrics.Observe(gate),
 		Registry: a.reg, Log: a.Log, OnStop: a.cleanup.onStop,
 	})
@@ -95,7 +95,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		return fmt.Errorf("compiling the topic names: %w", err)
 	}
 	handler := api.New(api.Config{
-		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, LedgerID: a.cold.ID(),
+		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(),
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:         &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:         explain.Flows{Set: set, Input: input},

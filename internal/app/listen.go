@@ -9,13 +9,14 @@ import (
 	"net"
 	"net/http"
 	"time"
-
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
 const (
 	headerTimeout = 5 * time.Second
-	idleTimeout   = 2 * time.Minute
+	// stallTimeout ends a request whose body or response has stalled. The API sets its own
+	// deadlines for authenticated clients.
+	stallTimeout = 35 * time.Second
+	idleTimeout  = 2 * time.Minute
 )
 
 // listeners are the bound addresses, empty where disabled.
@@ -23,7 +24,7 @@ type listeners struct{ http, ops string }
 
 // listen opens http.listen and http.ops_listen. If the latter is set, health and
 // metrics are served only there.
-func (a *app) listen(ctx context.Context) (l listeners, err error) {
+func (a *app) listen(ctx context.Context, ops http.Handler) (l listeners, err error) {
 	c := a.Config.HTTP
 	var secure *tls.Config
 	if c.TLS.Enabled() {
@@ -34,16 +35,15 @@ func (a *app) listen(ctx context.Context) (l listeners, err error) {
 			return l, fmt.Errorf("http.tls: %w", err)
 		}
 	}
-	if l.http, err = a.serve(ctx, "http.listen", c.Listen, a.mainHandler(), secure); err != nil {
+	if l.http, err = a.serve(ctx, "http.listen", c.Listen, a.mainHandler(ops), secure); err != nil {
 		return l, err
 	}
-	l.ops, err = a.serve(ctx, "http.ops_listen", c.OpsListen, a.opsHandler(), nil)
+	l.ops, err = a.serve(ctx, "http.ops_listen", c.OpsListen, ops, nil)
 	return l, err
 }
 
-func (a *app) mainHandler() http.Handler {
+func (a *app) mainHandler(ops http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	ops := a.opsHandler()
 	if at := a.Config.HTTP.OpsListen; at != "" {
 		ops = moved(at)
 	}
@@ -61,14 +61,14 @@ func (a *app) mainHandler() http.Handler {
 
 func opsPaths() []string { return []string{"/healthz", "/readyz", "/metrics"} }
 
-// opsHandler serves health and metrics. They reveal no message data and need no token.
-func (a *app) opsHandler() http.Handler {
+// opsHandler serves health and metrics.
+func (a *app) opsHandler(metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = w.Write([]byte("ok\n"))
 	})
 	mux.Handle("GET /readyz", a.ready)
-	mux.Handle("GET /metrics", promhttp.HandlerFor(a.reg, promhttp.HandlerOpts{}))
+	mux.Handle("GET /metrics", metrics)
 	return mux
 }
 
@@ -92,6 +92,7 @@ func (a *app) serve(ctx context.Context, key, listen string, h http.Handler, sec
 	}
 	srv := &http.Server{
 		Handler: h, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleTimeout, TLSConfig: secure,
+		ReadTimeout: stallTimeout, WriteTimeout: stallTimeout,
 		// Disconnects and failed handshakes are the client's problem.
 		ErrorLog: slog.NewLogLogger(a.Log.Handler(), slog.LevelDebug),
 	}

@@ -41,7 +41,7 @@ func newCheck(p *program) *cobra.Command {
 			"outcome may be unknown, so retry. Requires a running `dedup serve`.\n\n" +
 			"Set --attempt to a stable ID of the delivery, such as a queue's message ID. A retry with the same\n" +
 			"attempt gets the same verdict. Without it, the retry of a NEW whose response was lost is SEEN.",
-		Example: "  dedup check --scope acme:as4 --key 1@x --payload m.xml --exit-code\n" +
+		Example: "  dedup check --scope acme:as4 --key 1@x --payload m.xml --attempt delivery-1 --exit-code\n" +
 			"  dedup check --scope acme:sftp --key order-77001 --sha256 \"$(sha256sum < m.edi | cut -c1-64)\" --attempt \"$PWD/m.edi\"",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),

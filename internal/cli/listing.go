@@ -31,6 +31,7 @@ type page[T any] struct {
 		Until      string   `json:"until"`
 		Archive    bool     `json:"archive"`
 		NotCovered []string `json:"notCovered"`
+		Keys       []string `json:"keys,omitempty"`
 
 		SkippedMonths []client.SkippedMonth `json:"skippedMonths,omitempty"`
 	} `json:"searched,omitzero"`
@@ -45,10 +46,13 @@ type listing[T any] struct {
 	row     func(*T) []string
 	columns string        // of csv
 	wanted  func(*T) bool // nil keeps every row
+	// suffices, if set, marks a row that makes an unfinished search a success.
+	suffices func(*T) bool
 
 	all   page[T]
 	taken int
 	more  bool
+	found bool // a row sufficed
 	out   *rowWriter
 }
 
@@ -107,6 +111,8 @@ func (l *listing[T]) take(answer *page[T]) error {
 	slices.Sort(answer.Searched.NotCovered)
 	answer.Searched.NotCovered = slices.Compact(answer.Searched.NotCovered)
 	answer.Searched.SkippedMonths = mergeSkipped(answer.Searched.SkippedMonths, l.all.Searched.SkippedMonths)
+	answer.Searched.Keys = slices.Compact(slices.Sorted(slices.Values(append(answer.Searched.Keys, l.all.Searched.Keys...))))
+	l.found = l.found || l.suffices != nil && slices.ContainsFunc(items, func(k kept[T]) bool { return l.suffices(&k.read) })
 	l.all.Next, l.all.Searched = answer.Next, answer.Searched
 	if l.out.p.byRow() {
 		return l.out.write(rowsOf(items)...)
@@ -129,16 +135,23 @@ func (l *listing[T]) table(w io.Writer) error {
 }
 
 func (l *listing[T]) tellRest(p *program) error {
+	if s := &l.all.Searched; l.taken == 0 && len(s.Keys) > 0 {
+		p.note("Nothing found from %s to %s. Searched for:", s.Since, s.Until)
+		for _, key := range s.Keys {
+			p.note("  %s", escape([]byte(key), false))
+		}
+	}
 	if l.more {
 		p.note("There are more: raise --limit (0: all), or narrow --since and --until.")
 	}
 	for _, month := range l.all.Searched.NotCovered {
-		p.note("%s is not covered: no prefix index before the month closes. Search by whole key, hash or file, or set months.prefix_index: all", month)
+		p.note("%s is not covered: its scan timed out. Try --thorough with --since and --until, or a whole key, hash or file. "+
+			"For key prefixes, set months.prefix_index: all", month)
 	}
 	if err := p.noteSkipped(l.all.Searched.SkippedMonths); err != nil {
 		return err
 	}
-	if len(l.all.Searched.NotCovered) > 0 {
+	if len(l.all.Searched.NotCovered) > 0 && !l.found {
 		return bareError("")
 	}
 	return nil

@@ -19,10 +19,12 @@ func TestSearch(t *testing.T) {
 	require.Equal(t, outcome{code: exitDone, stdout: "FIRST SEEN                SCOPE     KEY      REPEATS  DRIFTS  UNTIL                     PLACE                  SHA256\n" +
 		"2026-11-29T14:02:11.480Z  acme:as2  hdr:1@x  2        1       2026-12-29T14:02:11.480Z  raw-ingest.as2/3/7741  ba7816bf8f01\n"}, o)
 	require.Equal(t, "/v1/registrations", s.asked.URL.Path)
-	require.Equal(t, "key=1%40x&limit=7&scope=acme%3Aas2&since=2026-11-01T00%3A00%3A00Z", s.asked.URL.RawQuery)
+	require.Equal(t, "limit=7&q=1%40x&scope=acme%3Aas2&since=2026-11-01T00%3A00%3A00Z", s.asked.URL.RawQuery)
 
 	require.Equal(t, exitDone, c.run(t, "search", "edifact:1/*", "-o", "json").code)
-	require.Equal(t, "edifact:1/", s.asked.URL.Query().Get("keyPrefix"))
+	require.Equal(t, "edifact:1/*", s.asked.URL.Query().Get("q"))
+	require.Equal(t, exitDone, c.run(t, "search", "a*", "--exact").code)
+	require.Equal(t, "a*", s.asked.URL.Query().Get("key"))
 	c.stdin = []byte("abc")
 	require.Equal(t, o, c.run(t, "search", "--file", "-"), "a row that several queries find is listed once")
 
@@ -31,6 +33,9 @@ func TestSearch(t *testing.T) {
 	require.Equal(t, exitFailed, o.code)
 	require.Contains(t, o.stderr, "There are more: ")
 	require.Contains(t, o.stderr, "2026-11 is not covered: ")
+
+	s.answer = `{"items":[{"key":"hdr:7"}],"searched":{"notCovered":["2026-11"]}}`
+	require.Equal(t, exitDone, c.run(t, "search", "7").code, "the whole key was found")
 }
 
 // TestAskingUsage: what cannot be asked is said before anybody is.

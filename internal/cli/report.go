@@ -35,7 +35,11 @@ func newReport(p *program) *cobra.Command {
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}
-			return list.run(c, p, q)
+			err := list.run(c, p, q)
+			if s := &list.all.Searched; err == nil && s.Since != "" {
+				p.note("Counted from %s to %s.", s.Since, s.Until)
+			}
+			return err
 		},
 	}
 	c.Flags().SortFlags = false

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 )
 
@@ -97,12 +98,13 @@ func member(raw json.RawMessage, path string) string {
 	return text
 }
 
-// noFormula stops spreadsheets from evaluating untrusted text as a formula.
+// formulaStart also matches after a semicolon: a spreadsheet that splits on semicolons
+// starts a cell there, whatever the quoting.
+var formulaStart = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
+
+// noFormula keeps untrusted text from being a formula or a terminal control sequence.
 func noFormula(cell string) string {
-	if strings.IndexAny(cell, "=+-@\t\r") == 0 {
-		return "'" + cell
-	}
-	return cell
+	return formulaStart.ReplaceAllString(escape([]byte(cell), false), "$1'$2")
 }
 
 // rowsOf converts items for printAnswer.

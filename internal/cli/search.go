@@ -11,6 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/client"
+	"dedupledger/internal/keysearch"
 	"dedupledger/internal/rules"
 	"dedupledger/topics/msgkey"
 )
@@ -19,19 +21,20 @@ type searchFlags struct {
 	scope, tenant, sha256, file, open string
 	span                              spanFlags
 	limit                             int
-	archive                           bool
+	archive, exact, thorough          bool
 }
 
 func newSearch(p *program) *cobra.Command {
 	var f searchFlags
 	c := &cobra.Command{
-		Use:   "search (KEY | PREFIX* | --sha256 HASH | --file FILE | --open KIND) [flags]",
-		Short: "find registrations by key, prefix, hash or file",
-		Long: "Finds registrations in --scope, or in all flows the token may see. --file searches by the file's SHA-256\n" +
-			"and by every key in its content, so a modified copy finds the original. If a prefix search does not\n" +
-			"finish a month, it names the month on stderr and exits with 1. --open lists items of any age that await\n" +
-			"review instead. Requires a running `dedup serve`.",
-		Example: "  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
+		Use:   "search (NUMBER | KEY | PREFIX* | --sha256 HASH | --file FILE | --open KIND) [flags]",
+		Short: "find registrations by number, key, prefix, hash or file",
+		Long: "Finds registrations in --scope, or in all flows the token may see. NUMBER is any field of a key, such as\n" +
+			"an invoice or control number; * is a wildcard. --file searches by the file's SHA-256 and by every key in\n" +
+			"its content, so a modified copy finds the original. A month that the search did not finish is named on\n" +
+			"stderr; the exit code is then 1, unless the argument was found as a whole key. --open lists items of any\n" +
+			"age that await review instead. Requires a running `dedup serve`.",
+		Example: "  dedup search RE-2026-0042\n  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
 			"  dedup search --scope 'acme:*' --file invoice.xml --since 400d -o csv\n  dedup search --open drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.MaximumNArgs(1)),
@@ -43,7 +46,10 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the payload, 64 hexadecimal digits")
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
+	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key, which never scans")
+	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan for the server's whole http.search_timeout instead of two seconds")
 	f.span.add(c)
+	c.Flags().Lookup("since").Usage = sinceUsage + " (default: the longest window, at least 30 days)"
 	archiveFlag(c, &f.archive)
 	limitFlag(c, &f.limit, defaultRows)
 	return c
@@ -73,7 +79,10 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	if f.open != "" {
 		return listOpenItems(f.limit, inFlow).run(c, p, queries...)
 	}
-	return listRegistrations(f.limit, inFlow, len(queries) > 1).run(c, p, queries...)
+	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
+	whole, _ := msgkey.Explicit([]byte(key))
+	list.suffices = func(r *client.Registration) bool { return r.Key == whole }
+	return list.run(c, p, queries...)
 }
 
 func (f *searchFlags) check(key string) error {
@@ -109,40 +118,25 @@ func (f *searchFlags) where() (q url.Values, inFlow func(string) bool, err error
 
 // what returns one query per key or hash.
 func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
-	switch prefix, isPrefix := strings.CutSuffix(key, "*"); {
+	switch {
 	case f.open != "":
 		return []url.Values{{"state": {"open"}, "status": {strings.ToUpper(f.open)}}}, nil
 	case f.sha256 != "":
 		return []url.Values{{"payloadSha256": {strings.ToLower(f.sha256)}}}, nil
-	case isPrefix:
-		return []url.Values{{"keyPrefix": {prefix}}}, nil
-	case key != "":
+	case key != "" && f.exact:
 		return []url.Values{{"key": {key}}}, nil
+	case key != "" && f.thorough:
+		return []url.Values{{"q": {key}, "thorough": {"true"}}}, nil
+	case key != "":
+		return []url.Values{{"q": {key}}}, nil
 	}
 	value, err := p.read(f.file)
 	if err != nil {
 		return nil, err
 	}
 	queries := []url.Values{{"payloadSha256": {fmt.Sprintf("%x", msgkey.PayloadSHA256(value))}}}
-	for _, key := range keysIn(value) {
+	for _, key := range keysearch.KeysIn(value) {
 		queries = append(queries, url.Values{"key": {key}})
 	}
 	return queries, nil
-}
-
-// keysIn returns every key an extractor finds in value, with and without a date.
-func keysIn(value []byte) (keys []string) {
-	for _, name := range msgkey.Names() {
-		for v := msgkey.Version1; v <= msgkey.Latest && name != msgkey.Content; v++ { // the hash is searched anyway
-			chain, err := msgkey.Options{Version: v, Lenient: true}.NewChain(name)
-			if err != nil {
-				continue // it needs a flow's settings
-			}
-			if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
-				keys = append(keys, found.Key, found.KeyWithDate())
-			}
-		}
-	}
-	slices.Sort(keys)
-	return slices.Compact(keys)
 }

@@ -2,13 +2,14 @@ package register
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/fair"
 	"dedupledger/ledger"
 )
 
@@ -22,6 +23,7 @@ type Store interface {
 	ledger.Repeater
 	ledger.Withdrawer
 	ledger.Drainer
+	ID() uuid.UUID
 	APIScopes(ctx context.Context) ([]string, error)
 }
 
@@ -47,7 +49,8 @@ type Options struct {
 
 // Start builds the registration path. Its shutdown steps flush the duplicates that
 // Redis answered, so they must run before the tiers close.
-func Start(ctx context.Context, o *Options) *ledger.HotCaller {
+func Start(ctx context.Context, o *Options) (*ledger.HotCaller, *Undelivered) {
+	o.Store = fairStore{o.Store, fair.NewLimiter(o.Config.Postgres.Pool.Max)}
 	log := o.Log.With("component", "api")
 	var counter ledger.Repeater = o.Store
 	drain := o.drain(log)
@@ -59,7 +62,7 @@ func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 	})
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
-		Next: deadlineCaller{ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout})},
+		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout}),
 		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
@@ -68,7 +71,12 @@ func Start(ctx context.Context, o *Options) *ledger.HotCaller {
 	if drain != nil {
 		o.admitScopes(ctx, h)
 	}
-	return h
+	u := newUndelivered(h, o.Store.ID(), o.Config.HTTP.CallTimeout, log)
+	o.OnStop("undelivered registrations", u.close)
+	byOutcome(o.Registry, prometheus.CounterOpts{
+		Name: "dedup_undelivered_total", Help: "Failed requests without an attempt whose row was withdrawn, or that the full queue dropped.",
+	}, map[string]func() int64{"withdrawn": u.withdrawn.Load, "dropped": u.dropped.Load})
+	return h, u
 }
 
 // measuredCaller records PostgreSQL calls in the metrics.
@@ -83,28 +91,4 @@ func (o *measuredCaller) Call(ctx context.Context, calls []ledger.Request) (*led
 	answer, err := o.next.Call(ctx, calls)
 	o.observe(ledger.TierCold, time.Since(start), err)
 	return answer, err
-}
-
-// deadlineCaller returns at the caller's deadline, although the statement is never cancelled
-// and may still commit. It wraps only PostgreSQL, so a batch keeps the answers that
-// Redis gave.
-type deadlineCaller struct{ next ledger.Caller }
-
-// Call implements ledger.Caller.
-func (b deadlineCaller) Call(ctx context.Context, calls []ledger.Request) (*ledger.Response, error) {
-	type outcome struct {
-		answer *ledger.Response
-		err    error
-	}
-	done := make(chan outcome, 1)
-	go func() {
-		answer, err := b.next.Call(ctx, calls)
-		done <- outcome{answer, err}
-	}()
-	select {
-	case o := <-done:
-		return o.answer, o.err
-	case <-ctx.Done():
-		return nil, fmt.Errorf("registering calls: %w: %w", ledger.ErrUnavailable, context.Cause(ctx))
-	}
 }

@@ -25,17 +25,18 @@ func TestTimely(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})
-		b := deadlineCaller{callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) {
+		b := ledger.NewBatcher(ledger.BatcherConfig{Next: callerFunc(func(context.Context, []ledger.Request) (*ledger.Response, error) {
 			<-goOn
-			return &ledger.Response{}, nil
-		})}
+			return &ledger.Response{Called: make([]ledger.RequestResult, 1)}, nil
+		})})
+		requests := []ledger.Request{{Registration: ledger.Registration{Keys: []ledger.Key{{Scope: "a:b"}}}}}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		_, err := b.Call(ctx, nil)
+		_, err := b.Call(ctx, requests)
 		require.ErrorIs(t, err, ledger.ErrUnavailable)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		close(goOn)
-		answer, err := b.Call(t.Context(), nil)
+		answer, err := b.Call(t.Context(), requests)
 		require.NoError(t, err)
 		require.NotNil(t, answer)
 	})
