@@ -120,8 +120,8 @@ func midRegistration(ctx context.Context, c *campaign, rng *rand.Rand) (time.Tim
 		return time.Now(), err
 	}
 	// The lock of a busy scope is waited for within moments; a filter gives up
-	// after lock_timeout and asks again.
-	if err := hold(ctx, between(rng, 500*time.Millisecond, 3*time.Second)); err != nil {
+	// after half a second and pauses the partition.
+	if err := hold(ctx, between(rng, 200*time.Millisecond, 500*time.Millisecond)); err != nil {
 		return time.Now(), err
 	}
 	if err := f.child.Pause(); err != nil {
