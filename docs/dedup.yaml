@@ -44,7 +44,7 @@ kafka:
   compression: lz4                        # Output compression: none, gzip, snappy, lz4 or zstd
 topics:
   raw: '^raw-ingest\.(.+)$'               # Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic
-  operator: dedup-operator                # (later) Internal raw topic for messages that operators resend
+  operator: dedup-operator                # Compacted topic for the receipts of release, redrive and replay
   clean: 'clean.$1'                       # Clean topic name. $1 or ${1} inserts a group of topics.raw
   duplicates: duplicates                  # Duplicates topic name, or a template with $1, {tenant} and {flow}
   dead_letter: dead-letter                # Dead-letter topic name or template. {tenant} and {flow} are unknown if the scope is invalid
@@ -105,7 +105,7 @@ months:
   keep: 14                                # Months that must stay online; must cover the longest window. Nothing is dropped automatically
   prefix_index: closed                    # Months that dedup months ensure indexes for prefix search: closed or all. all slows registration
 sightings:
-  keep_per_key: 100                       # Duplicate events stored per key. Later ones are only counted
+  keep_per_key: 100                       # Duplicate events stored per key. Later ones are only counted, except a DRIFT with a new payload
   loop_threshold: 20                      # Duplicates of a key per hour that count as a retry loop
 duplicates:
   payload_copies: 20                      # How many SEEN copies, and how many DRIFT copies, of a message keep their payload. Later ones carry only headers and dedup-payload: omitted. 0 to sightings.keep_per_key

@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -68,6 +69,9 @@ func (h *hub) probes() []string {
 		"GET /v1/sightings?scope=acme:as4", "GET /v1/actions/1", "GET /v1/gaps", "GET /v1/explain?place=api:all/a0",
 		"GET /v1/explain?place=api:all/a1", `POST /v1/dismiss {"places":["api:all/a1","api:all/a2"],"reason":"r"}`,
 	}
+	for probe := range h.actionProbes() {
+		all = append(all, probe)
+	}
 	for _, list := range []string{
 		"registrations?key=k", "registrations?keyPrefix=edifact:", "registrations?payloadSha256=" + shaOne, "sightings?limit=1",
 		"sightings?state=open", "sightings?groupBy=key&minRepeats=1", "hours?by=month", "actions?limit=1",
@@ -81,6 +85,22 @@ func (h *hub) probes() []string {
 	}
 	return append(all, "GET /v1/explain?place="+h.clean[0]+"/0/0", "GET /v1/sightings/payload?place="+h.clean[0]+"/0/0",
 		`POST /v1/withdraw {"scope":"acme:as4","key":"k","attempt":"a0"}`)
+}
+
+// actionProbes maps probes to what a token of all tenants gets. They are dry runs, because
+// a refused action is audited.
+func (h *hub) actionProbes() map[string]string {
+	const dry = `,"reason":"r","dryRun":true}`
+	return map[string]string{
+		`POST /v1/release {"places":["` + h.raw[0] + `/0/1","` + h.duplicates + `/0/0"]` + dry: `^200 .*acme.*acme`,
+		`POST /v1/redrive {"places":["` + h.raw[0] + `/0/3","` + h.deadLetter + `/0/0"]` + dry: `^200 .*no_unz.*no_unz`,
+
+		`POST /v1/redrive {"reasonCode":"edifact.no_unz"` + dry:                  `^200 .*no_unz`,
+		`POST /v1/reopen {"scope":"acme:as4","key":"k"` + dry:                    `^200 .*acme`,
+		`POST /v1/replays {"topic":"` + h.raw[0] + `","offsets":["0:0-3"]` + dry: `^200 .*"new":1,"seen":1,"drift":1,"invalid":1`,
+
+		"GET /v1/replays": "^200 ", "GET /v1/replays/1": "^404 ", `POST /v1/replays/1/cancel {"reason":"r"}`: "^404 ",
+	}
 }
 
 // seenByOthers are the answers to all probes, without the times that were searched.
@@ -122,7 +142,7 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 			want = "^200 "
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}
-		require.Regexp(t, want, h.request(t, "all", probe), probe)
+		require.Regexp(t, cmp.Or(h.actionProbes()[probe], want), h.request(t, "all", probe), probe)
 	}
 	endpoints, err := api.Endpoints()
 	require.NoError(t, err)

@@ -19,11 +19,20 @@ type Evaluator struct {
 // Registration builds the registration for a raw record. Its Account is
 // ledger.UnreadableScope if the scope cannot be parsed.
 func (a *Evaluator) Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration {
-	d := decoder{input: a.Input, keyer: a.Keyer, maxRecord: a.MaxRecord}
+	return a.Decoder(rec.Topic)(rec, o)
+}
+
+// Decoder returns Registration for many records of one raw topic.
+func (a *Evaluator) Decoder(topic string) func(*kgo.Record, ledger.Origin) ledger.Registration {
 	tenant := ""
-	if route, err := a.Router.Route(rec.Topic); err == nil {
+	if route, err := a.Router.Route(topic); err == nil {
 		tenant = route.Tenant
 	}
+	return func(rec *kgo.Record, o ledger.Origin) ledger.Registration { return a.registration(rec, o, tenant) }
+}
+
+func (a *Evaluator) registration(rec *kgo.Record, o ledger.Origin, tenant string) ledger.Registration {
+	d := decoder{input: a.Input, keyer: a.Keyer, maxRecord: a.MaxRecord}
 	var r ledger.Registration
 	text := string(a.Input.Scope(rec))
 	scope, err := topics.ParseScope(text)

@@ -35,6 +35,14 @@ func (e *ReplicationError) Error() string {
 // It never alters an existing topic: mismatches are reported with a repair command
 // and are not errors. After an error the report lists what was already created.
 func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
+	report, err := p.ensure(ctx, adm)
+	if err == nil && p.Operator && len(report.Created)+len(report.Present) > 0 {
+		err = report.operator(ctx, adm, &p)
+	}
+	return report, err
+}
+
+func (p *Plan) ensure(ctx context.Context, adm *kadm.Client) (Report, error) {
 	report := Report{DryRun: p.DryRun, CheckOnly: p.CheckOnly, Pattern: p.Router.Pattern()}
 	meta, err := freshMetadata(ctx, adm)
 	if err != nil {
@@ -47,7 +55,7 @@ func Ensure(ctx context.Context, adm *kadm.Client, p Plan) (Report, error) {
 	}
 	if p.CheckOnly {
 		report.Unread = unread
-		return report, report.look(ctx, adm, &p, states)
+		return report, report.look(ctx, adm, p, states)
 	}
 	if err := p.checkReplication(states, meta.Brokers); err != nil {
 		return report, err

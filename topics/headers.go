@@ -14,7 +14,7 @@ const (
 	HeaderKey         = "dedup-key"     // in: explicit key; out: the final key
 	HeaderScope       = "dedup-scope"   // in: where scope_from says so; out: tenant:flow
 	HeaderAttempt     = "dedup-attempt" // input only: client/attempt of an API registration
-	HeaderAction      = "dedup-action"  // on the operator topic only
+	HeaderAction      = "dedup-action"  // on a redriven record in raw
 	HeaderID          = "dedup-id"      // UUIDv5 of the accepted record: the reader's idempotency key
 	HeaderStatus      = "dedup-status"
 	HeaderOrigin      = "dedup-origin"   // topic/partition/offset of this raw record

@@ -45,6 +45,7 @@ type Plan struct {
 	Scopes         []Scope  // scopes whose per-scope outputs are created
 	MaxRecordBytes int64
 	Create         Create
+	Operator       bool   // include the operator topic
 	CheckOnly      bool   // only report missing topics, with the commands that create them
 	Partial        bool   // with CheckOnly: list missing ACLs in Report.Unread instead of failing
 	DryRun         bool   // report what would be created, create nothing

@@ -225,6 +225,7 @@ func (b *Builder) deadHeaders(in *kgo.Record, f *Decision) headerWriter {
 	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.text(HeaderReason, f.Reason)
+	w.inputKey(in, f)
 	return w
 }
 

@@ -18,6 +18,7 @@ type Report struct {
 	Mismatches []Mismatch
 	Settings   map[string]map[string]string // with CheckOnly: the readable settings by topic
 	Unread     acl.List                     // with Partial: the ACLs missing for a full check
+	Operator   *Mismatch                    // what is wrong with the operator topic; the filter is not affected
 
 	brokers   int           // of the cluster
 	principal acl.Principal // the client's principal
@@ -69,6 +70,9 @@ func (r *Report) Print(w io.Writer) error {
 	}
 	for _, m := range r.Mismatches {
 		fmt.Fprintf(&b, "mismatch     %s: %s\n             repair: %s\n", m.Topic, m.Text, m.Repair)
+	}
+	if m := r.Operator; m != nil {
+		fmt.Fprintf(&b, "note         %s: %s\n             repair: %s\n", m.Topic, m.Text, m.Repair)
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
 		return fmt.Errorf("printing the report: %w", err)

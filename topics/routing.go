@@ -13,7 +13,7 @@ import (
 // Names holds the topic names from the topics block of the configuration.
 type Names struct {
 	Raw        string // pattern, anchored on both sides: '^raw-ingest\.(.+)$'
-	Operator   string // internal raw topic: dedup-operator
+	Operator   string // receipts of operator actions: dedup-operator
 	Clean      string // template over the pattern's groups: clean.$1
 	Duplicates string // template over the groups, {tenant} and {flow}
 	DeadLetter string // likewise
@@ -126,7 +126,7 @@ func (r *Router) RawNames() acl.Name {
 	return acl.Named("*")
 }
 
-// Operator is the internal raw topic. Nothing reads or creates it yet.
+// Operator is the topic that holds the receipts of operator actions.
 func (r *Router) Operator() string { return r.names.Operator }
 
 // IsRaw reports whether the topic is to be filtered.

@@ -34,7 +34,7 @@ func (f *Fault) Unwrap() error { return f.Err }
 func (o *Observation) Judge() error {
 	var faults []error
 	for _, law := range []func(*Observation) []error{
-		LawOne, LawTwo, NothingLost, Verdicts, Repeats, OrderKept, Untouched, OurHeaders, HoursClose, PositionsClose,
+		LawOne, LawTwo, NothingLost, Verdicts, Repeats, OrderKept, Untouched, OurHeaders, HoursClose, PositionsClose, ActionsOnce,
 	} {
 		faults = append(faults, law(o)...)
 	}
@@ -112,6 +112,9 @@ func LawTwo(o *Observation) (faults []error) {
 				faults = append(faults, &Fault{Of: out.Origin, Err: fmt.Errorf("law 2: %s and %s are both in clean for %s %s within one window", outs[i-1], out, k.scope, k.key)})
 			}
 			before = first.Add(s.Window())
+			if o.Reopened[out.Origin] {
+				before = first
+			}
 		}
 	}
 	return faults

@@ -76,6 +76,8 @@ type Observation struct {
 	Ended     map[Place]bool     // raw partitions that are no more, offset 0: nothing is said of their positions
 	Stopped   bool               // after a clean stop: W = D, at or behind the last record
 	Taken     time.Time
+
+	Actions
 }
 
 // NewObservation has nothing in it yet.

@@ -158,7 +158,7 @@ var controls = []control{
 	},
 	{
 		name: "an orphan decides like any row",
-		file: "migrations/sql/00011_aliases.sql",
+		file: "migrations/sql/00023_actions.sql",
 		changes: []change{{
 			`            continue when not exists (
                 select from dedup_gap g`,
@@ -169,7 +169,7 @@ var controls = []control{
 	},
 	{
 		name: "rows below the committed end treated as orphans",
-		file: "migrations/sql/00011_aliases.sql",
+		file: "migrations/sql/00023_actions.sql",
 		changes: []change{{
 			`                  and (g.from_epoch, g.from_offset) <= (v_row.epoch, v_row."offset")
 `, ``,
@@ -236,7 +236,7 @@ var controls = []control{
 	},
 	{
 		name:    "look-back without the scope lock",
-		file:    "migrations/sql/00011_aliases.sql",
+		file:    "migrations/sql/00023_actions.sql",
 		changes: []change{{`for no key update /* the scope lock */`, ``}},
 		in:      cold, test: "TestRacingWriters", says: `are both NEW|was NEW and is \w+`,
 	},
@@ -293,7 +293,7 @@ var controls = []control{
 	},
 	{
 		name:    "the claim not checked",
-		file:    "migrations/sql/00011_aliases.sql",
+		file:    "migrations/sql/00023_actions.sql",
 		changes: []change{{`p.claim <> i.claim or p.timeline`, `p.timeline`}},
 		in:      integration, test: "TestZombieBehindItsPoll", says: `the copy after the window|the answer to the registration that came late`,
 	},
@@ -527,7 +527,7 @@ const (
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/sql/00011_aliases.sql",
+		file: "migrations/sql/00023_actions.sql",
 		changes: []change{{
 			`        from (select unnest(k_line) i, unnest(k_h) h, unnest(k_key) key, unnest(v_claim) claim) x
         where x.claim;`,

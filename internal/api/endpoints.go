@@ -17,6 +17,11 @@ type Endpoint struct {
 	Statuses      []int
 }
 
+// IsAction reports whether the route belongs to release, redrive, reopen or replay.
+func (e Endpoint) IsAction() bool {
+	return slices.Contains([]string{"/v1/release", "/v1/redrive", "/v1/reopen"}, e.Route) || strings.HasPrefix(e.Route, "/v1/replays")
+}
+
 // Endpoints lists the routes of openapi.json, so that counters can start at zero.
 func Endpoints() ([]Endpoint, error) {
 	var described struct {

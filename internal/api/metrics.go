@@ -1,6 +1,10 @@
 package api
 
-import "net/http"
+import (
+	"net/http"
+
+	"dedupledger/internal/actions/state"
+)
 
 // Kinds of audit event that the API writes to dedup_action.
 const (
@@ -9,7 +13,9 @@ const (
 )
 
 // Acts lists the audit event kinds, for metric labels.
-func Acts() []string { return []string{ActDismiss, ActPayload} }
+func Acts() []string {
+	return []string{ActDismiss, ActPayload, state.KindRelease, state.KindRedrive, state.KindReopen, state.KindReplay}
+}
 
 // Outcomes of an audited request.
 const (

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 
 	"dedupledger/client"
+	"dedupledger/internal/actions"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/fair"
@@ -40,6 +41,9 @@ type Config struct {
 	LedgerID uuid.UUID // namespace of the ids of API registrations
 
 	Undelivered *register.Undelivered // optional
+
+	Actions *actions.Service // nil without Kafka
+	Reopen  func(context.Context, *ledger.Reopening) (*ledger.Reopened, error)
 
 	DefaultTenant string        // for a bare flow from a multi-tenant client; optional
 	MaxBody       int64         // bytes; default 10 MiB
@@ -154,6 +158,9 @@ func (s *server) routes() {
 	s.actionsRoute()
 	s.gapsRoute()
 	s.dismissRoute()
+	s.resendRoutes()
+	s.reopenRoute()
+	s.replayRoutes()
 }
 
 //go:embed openapi.json

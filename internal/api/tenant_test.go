@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"maps"
 	"net/http"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/ledger"
 )
 
 // foreign are requests about tenant beta, one of each endpoint, with what a client of
@@ -33,6 +35,14 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/actions":                   {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/actions/{id}":              {"", "", client.CodeNotFound},
 		"POST /v1/dismiss":                  {"", `{"places":["raw/0/1"],"reason":"x"}`, "in items"},
+		"POST /v1/reopen":                   {"", `{"scope":"beta:as4","key":"1@x","reason":"x"}`, client.CodeScopeForbidden},
+		"GET /v1/replays":                   {"", "", "no items"},
+		"GET /v1/replays/{id}":              {"", "", client.CodeScopeForbidden},
+		"POST /v1/replays":                  {"", `{"topic":"raw-ingest.as2","offsets":["0:0-1"],"reason":"x"}`, client.CodeScopeForbidden},
+		"POST /v1/replays/{id}/cancel":      {"", `{"reason":"x"}`, client.CodeScopeForbidden},
+		"POST /v1/redrive":                  {"", `{"reasonCode":"flow.unknown","tenant":"beta","reason":"x"}`, client.CodeScopeForbidden},
+		// A release needs Kafka: TestActionsAfterRetention tries another tenant's places.
+		"POST /v1/release": {"", `{"places":["duplicates/0/1"],"reason":"x"}`, client.CodeActionUnavailable},
 	}
 }
 
@@ -57,6 +67,7 @@ func TestTenantsAreApart(t *testing.T) {
 	kafka.put(t, "duplicates/0/1", "beta:as4", "x", copyHeaders("SEEN", "beta:as4", "raw-ingest.as2/0/1", "x")...)
 	b := setup(t, func(c *Config) {
 		c.Records, c.Record = kafka, &fakeRecorder{}
+		c.Reopen = func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) { return nil, ledger.ErrNotFound }
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
 		c.Auth.(fakeAuth)["idle"] = auth.Client{Name: "idle", Tenants: bound(t, "*")}
 	})
@@ -70,7 +81,9 @@ func TestTenantsAreApart(t *testing.T) {
 		method, path, _ := strings.Cut(endpoint, " ")
 		a := b.send(t, method, path+c.query, "acme", c.body)
 		switch c.code {
-		case client.CodeNotFound:
+		case "no items":
+			require.Equal(t, []any{}, a.body["items"])
+		case client.CodeNotFound, client.CodeActionUnavailable:
 			requireProblem(t, a, c.code)
 		case "in items":
 			require.Equal(t, client.CodeNotFound, first(a)["problem"].(map[string]any)["code"])
@@ -95,8 +108,8 @@ func TestTenantsAreApart(t *testing.T) {
 	for endpoint, c := range asked {
 		method, path, _ := strings.Cut(endpoint, " ")
 		who := "two"
-		if path == "/v1/gaps" {
-			who = "all" // gaps are of no tenant
+		if path == "/v1/gaps" || strings.HasPrefix(path, "/v1/replays") {
+			who = "all" // these are of no tenant
 		}
 		require.NotEqual(t, http.StatusForbidden, b.send(t, method, path+c.query, who, c.body).status, endpoint)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/actions"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/health"
@@ -51,6 +52,9 @@ type Options struct {
 // app holds the parts of a running process.
 type app struct {
 	Options
+
+	actions *actions.Service // nil without Kafka
+
 	cleanup     cleanup
 	ready       *health.Readiness
 	reg         *prometheus.Registry
@@ -164,6 +168,9 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	}
 	a.openTiers()
 	a.watchRedis(ctx)
+	if err := a.openActions(ctx); err != nil {
+		return nil, err
+	}
 	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return nil, err
 	}

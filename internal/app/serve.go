@@ -55,6 +55,9 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.watchRedis(ctx)
+	if err := a.openActions(ctx); err != nil {
+		return err
+	}
 	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (f *spanFlags) into(c *cobra.Command, q url.Values, now time.Time) error {
 
 // parseTimeOrAge parses a timestamp, a date or an age.
 func parseTimeOrAge(text string, now time.Time) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00", time.DateOnly} {
 		if at, err := time.Parse(layout, text); err == nil {
 			return at, nil
 		}

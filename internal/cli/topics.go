@@ -165,7 +165,7 @@ func planOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan
 	return topics.Plan{
 		Router: router, Raw: raw, MaxRecordBytes: cfg.Topics.MaxRecordBytes,
 		Create: topics.Create(cfg.Topics.Create), Bootstrap: strings.Join(cfg.Kafka.Brokers, ","),
-		Principal: cfg.Kafka.Principal(),
+		Principal: cfg.Kafka.Principal(), Operator: true,
 	}
 }
 
@@ -175,6 +175,7 @@ type ensured struct {
 	Created    []topic    `json:"created"`
 	Present    []topic    `json:"present"`
 	Mismatches []mismatch `json:"mismatches"`
+	Operator   *mismatch  `json:"operator,omitempty"`
 }
 
 type topic struct {
@@ -193,7 +194,7 @@ type mismatch struct {
 func topicOf(t topics.NewTopic) topic { return topic{t.Name, t.Partitions, t.Replication, t.Settings} }
 
 func ensuredOf(r *topics.Report) ensured {
-	e := ensured{DryRun: r.DryRun, Created: []topic{}, Present: []topic{}, Mismatches: []mismatch{}}
+	e := ensured{DryRun: r.DryRun, Created: []topic{}, Present: []topic{}, Mismatches: []mismatch{}, Operator: (*mismatch)(r.Operator)}
 	for _, t := range r.Created {
 		e.Created = append(e.Created, topicOf(t))
 	}

@@ -83,7 +83,7 @@ func (c *Config) topicKeys() []key {
 	t, create := &c.Topics, &c.Topics.Create
 	return []key{
 		text("topics.raw", &t.Names.Raw, `^raw-ingest\.(.+)$`, anything),
-		operatorTopic("topics.operator", &t.Names.Operator),
+		text("topics.operator", &t.Names.Operator, "dedup-operator", anything),
 		text("topics.clean", &t.Names.Clean, "clean.$1", anything),
 		text("topics.duplicates", &t.Names.Duplicates, "duplicates", anything),
 		text("topics.dead_letter", &t.Names.DeadLetter, "dead-letter", anything),

@@ -41,7 +41,7 @@ func meanings() map[string]string {
 		"kafka.compression":         "Output compression: `none`, `gzip`, `snappy`, `lz4` or `zstd`",
 
 		"topics.raw":                          "Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic",
-		"topics.operator":                     "Internal raw topic for messages that operators resend",
+		"topics.operator":                     "Compacted topic for the receipts of release, redrive and replay",
 		"topics.clean":                        "Clean topic name. `$1` or `${1}` inserts a group of `topics.raw`",
 		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](operations.md#topics-per-tenant))",
 		"topics.dead_letter":                  "Dead-letter topic name or template. `{tenant}` and `{flow}` are `unknown` if the scope is invalid",
@@ -97,7 +97,7 @@ func meanings() map[string]string {
 		"months.ahead":              "Month partitions to create in advance",
 		"months.keep":               "Months that must stay online; must cover the longest window. Nothing is dropped automatically ([tables](tables.md#purges))",
 		"months.prefix_index":       "Months that `dedup months ensure` indexes for prefix search: `closed` or `all`. `all` slows registration",
-		"sightings.keep_per_key":    "Duplicate events stored per key. Later ones are only counted",
+		"sightings.keep_per_key":    "Duplicate events stored per key. Later ones are only counted, except a DRIFT with a new payload",
 		"sightings.loop_threshold":  "Duplicates of a key per hour that count as a retry loop ([runbook](runbook.md#loop))",
 		"duplicates.payload_copies": "How many SEEN copies, and how many DRIFT copies, of a message keep their payload. Later ones carry only headers and `dedup-payload: omitted`. 0 to `sightings.keep_per_key`",
 

@@ -104,19 +104,6 @@ func postgresURL(s string) error {
 	return nil
 }
 
-// operatorTopic defines a reserved key. No other topic may use its name.
-func operatorTopic(path string, into *string) key {
-	const defaultValue = "dedup-operator"
-	k := text(path, into, defaultValue, func(s string) error {
-		if s != defaultValue {
-			return reservedError(defaultValue)
-		}
-		return nil
-	})
-	k.reserved = true
-	return k
-}
-
 // ttlCap is a duration that may also be 0, for none.
 func ttlCap(path string, into *time.Duration) key {
 	return scalar(path, "0", func(s string) error {

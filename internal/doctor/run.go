@@ -153,7 +153,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 	c := p.Config
 	report, err := topics.Ensure(ctx, p.adm, topics.Plan{
 		Router: p.router, MaxRecordBytes: c.Topics.MaxRecordBytes, Create: topics.Create(c.Topics.Create),
-		Bootstrap: p.who.Bootstrap, Principal: p.who.Name, CheckOnly: true, Partial: true,
+		Bootstrap: p.who.Bootstrap, Principal: p.who.Name, CheckOnly: true, Partial: true, Operator: true,
 	})
 	if err != nil {
 		p.failed("topics", "", p.explain(err))

@@ -103,6 +103,9 @@ func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 		return nil, err
 	}
 	for _, e := range endpoints {
+		if e.IsAction() { // rarely called, and dedup_actions_total starts at 0 for them
+			continue
+		}
 		for _, status := range e.Statuses {
 			count.WithLabelValues(e.Route, e.Method, strconv.Itoa(status))
 		}

@@ -236,16 +236,16 @@ func TestRejectARepeatByAnAlias(t *testing.T) {
 	b := setup(t)
 	b.l = b.open(cold.Config{KeepPerKey: 1})
 	s := b.session(1, 0)
-	s.run(as(0, "x", "p1", "a1"), as(1, "x", "p2", "a1"), as(2, "y", "p3", "a1"))
-	require.Equal(t, "t1:as2 DRIFT 1, t1:as2 NEW 1, t1:as2 SEEN 1", b.hours())
+	s.run(as(0, "x", "p1", "a1"), as(1, "y", "p2", "a1"), as(2, "y", "p3", "a1"))
+	require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 1", b.hours())
 	require.Equal(t, "1", b.one(`select count(*) from dedup_sighting`))
 	reg := s.registration(as(2, "y", "p3", "a1"))
 	for range 2 {
 		require.NoError(t, b.l.Reject(t.Context(), s.claim, &reg, "output.rejected"))
-		require.Equal(t, "t1:as2 INVALID 1, t1:as2 NEW 1, t1:as2 SEEN 1", b.hours())
-		require.Equal(t, "1/0", b.counters("p1"), "the row that it matched counts it no more")
+		require.Equal(t, "t1:as2 DRIFT 1, t1:as2 INVALID 1, t1:as2 NEW 1", b.hours())
+		require.Equal(t, "1/1", b.counters("p1"), "the row that it matched counts it no more")
 	}
-	reg = s.registration(as(1, "x", "p2", "a1"))
+	reg = s.registration(as(1, "y", "p2", "a1"))
 	require.NoError(t, b.l.Reject(t.Context(), s.claim, &reg, "output.rejected"))
 	require.Equal(t, "0/0", b.counters("p1"), "one with a sighting")
 }

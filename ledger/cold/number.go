@@ -135,7 +135,9 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 			if err := rows.Scan(&i, &repeat, &kind); err != nil {
 				return fmt.Errorf("reading: %w", err)
 			}
-			again[i-1].res.Repeat, again[i-1].res.Copy = repeat, kind
+			if repeat <= int64(l.config.KeepPerKey) { // later DRIFT events have uncounted duplicates before them
+				again[i-1].res.Repeat, again[i-1].res.Copy = repeat, kind
+			}
 		}
 		return rows.Err()
 	})

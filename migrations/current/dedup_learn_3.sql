@@ -159,7 +159,9 @@ begin
                 v_kept := 0;
             end if;
         end if;
-        if v_kept <= p_keep then
+        if v_kept <= p_keep or l_status[i] = 'DRIFT' and (
+            select k.room > 0 and l_payload[i] <> all(k.hashes) from dedup_drifts_1(l_scope[i], v_row_key, v_first) k)
+        then
             insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
                                         scope, key, status, state, reason, payload_sha256, source_service, flow)
             values (v_now, case when v_kept > 0 then v_first else l_first[i] end, nullif(v_row_key, l_key[i]), l_matched[i],

@@ -121,6 +121,7 @@ declare
     v_drift    bigint[];
     v_row      record;
     v_next     integer;
+    v_review   integer[];
     -- With aliases only. By line: v_name, v_mine (a row of its own), v_stays (the row
     -- that it was a repeat of), v_matched; by key number: v_met (the live row), v_maker
     -- (the line that makes it here); by row: v_same, v_first; by alias: v_claim.
@@ -747,6 +748,21 @@ begin
                     from unnest(v_repeats) r where r.hit > 0 and r.adds group by r.hit) r) x
         where l.ctid = x.place and l.first_seen_at = x.first_seen_at;
 
+        -- Rows that pass p_keep still get an event for each DRIFT with a new payload.
+        for v_row in
+            select r.head, r.hit from unnest(v_repeats) r where r.adds group by r.head, r.hit
+            having bool_or(r.status = 'DRIFT') and count(*) + coalesce((v_hits[r.hit]).retry_count, 0) > p_keep
+        loop
+            v_review := v_review || array(
+                select x.line
+                from (select min(r.line) as line, row_number() over (order by min(r.line)) <= min(k.room) as fits
+                      from dedup_drifts_1(p_scopes[l_scope[v_row.head]], coalesce((v_hits[v_row.hit]).key, l_key[v_row.head]),
+                                          coalesce((v_hits[v_row.hit]).first_seen_at, at)) k, unnest(v_repeats) r
+                      where k.room > 0 and r.head = v_row.head and r.fresh and r.status = 'DRIFT' and l_payload[r.line] <> all(k.hashes)
+                      group by l_payload[r.line]) x
+                where x.fits);
+        end loop;
+
         -- p_keep includes the events that this chunk moved to the row.
         insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
                                     scope, key, status, state, reason, payload_sha256, source_service, flow, origin_client, origin_attempt)
@@ -757,7 +773,7 @@ begin
                r.status, case when r.status <> 'SEEN' then 'open' end, r.reason, l_payload[r.line], l_source[r.line],
                split_part(p_accounts[l_account[r.line]], ':', 2), l_client[r.line], l_attempt[r.line]
         from (select x.*, count(*) filter (where x.adds) over (partition by x.head order by x.line) as ordinal from unnest(v_repeats) x) r
-        where r.fresh and (r.status = 'INVALID'
+        where r.fresh and (r.status = 'INVALID' or r.line = any(v_review)
               or r.status in ('SEEN', 'DRIFT') and r.ordinal + case when r.hit > 0 then (v_hits[r.hit]).retry_count else 0 end <= p_keep);
     end if;
 

@@ -1,0 +1,104 @@
+package actions
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/topics/acl"
+)
+
+// receipt is a record of the operator topic. Installations may share that topic. A
+// receipt is ours if the ledger or the group matches, because either can be replaced.
+type receipt struct {
+	Ledger uuid.UUID     `json:"ledger"`
+	Group  string        `json:"group"`
+	Resend *state.Resend `json:"resend,omitempty"`
+	Replay *state.Replay `json:"replay,omitempty"`
+}
+
+// receiptBatch is the number of receipts per statement.
+const receiptBatch = 500
+
+// record encodes a receipt. Compaction keeps the last one of each action.
+func (s *Service) record(r receipt) (*kgo.Record, error) {
+	r.Ledger, r.Group = s.cfg.Store.ID(), s.cfg.Group
+	value, err := json.Marshal(r)
+	if err != nil {
+		return nil, fmt.Errorf("encoding a receipt: %w", err)
+	}
+	rec := &kgo.Record{Topic: s.cfg.Router.Operator(), Value: value}
+	if r.Resend != nil {
+		rec.Key = fmt.Appendf(nil, "%s/%s/%s", r.Group, r.Resend.Kind, r.Resend.ID)
+	} else {
+		rec.Key = fmt.Appendf(nil, "%s/%s/%s", r.Group, state.KindReplay, r.Replay.ID)
+	}
+	return rec, nil
+}
+
+// current answers q after copying all receipts written so far to PostgreSQL. It reads up
+// to the high watermark, because a committed receipt can lie behind an open transaction.
+func (s *Service) current(ctx context.Context, q state.Query) (*state.Snapshot, error) {
+	topic := s.cfg.Router.Operator()
+	l, err := s.layout(ctx, topic, acl.Read, acl.Write)
+	if err != nil {
+		return nil, err
+	}
+	id, _ := l.ID(topic)
+	q.Journal = uuid.UUID(id)
+	snap, err := s.cfg.Store.Snapshot(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	ranges, err := bounds(ctx, topic, s.adm.ListStartOffsets, s.adm.ListEndOffsets)
+	if err != nil {
+		return nil, err
+	}
+	log := ranges[0]
+	for truncated := snap.Applied > log.To; truncated || snap.Applied < log.To; truncated = false {
+		if truncated || snap.Applied < log.From {
+			_, err = s.cfg.Store.Apply(ctx, &state.Receipts{TopicID: q.Journal, From: snap.Applied, To: log.From})
+		} else {
+			log.Next = snap.Applied
+			err = s.copyReceipts(ctx, q.Journal, log)
+		}
+		if err != nil && !errors.Is(err, errStop) {
+			return nil, err
+		}
+		if snap, err = s.cfg.Store.Snapshot(ctx, q); err != nil {
+			return nil, err
+		}
+	}
+	return snap, nil
+}
+
+// copyReceipts returns errStop if the applied offset changed meanwhile.
+func (s *Service) copyReceipts(ctx context.Context, topic uuid.UUID, log state.Range) error {
+	ranges, from := []state.Range{log}, log.Next
+	return s.scan(ctx, ranges, receiptBatch, func(recs []*kgo.Record) error {
+		batch := &state.Receipts{TopicID: topic, From: from, To: ranges[0].Next}
+		for _, rec := range recs {
+			var r receipt
+			switch err := json.Unmarshal(rec.Value, &r); {
+			case err != nil:
+				s.cfg.Log.Warn("skipping a record of the operator topic that is not a receipt", "topic", rec.Topic, "offset", rec.Offset)
+			case r.Ledger != s.cfg.Store.ID() && r.Group != s.cfg.Group:
+			case r.Resend != nil:
+				batch.Resends = append(batch.Resends, *r.Resend)
+			case r.Replay != nil:
+				batch.Replays = append(batch.Replays, *r.Replay)
+			}
+		}
+		applied, err := s.cfg.Store.Apply(ctx, batch)
+		if err == nil && !applied {
+			return errStop
+		}
+		from = batch.To
+		return err
+	})
+}

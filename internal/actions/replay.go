@@ -1,0 +1,225 @@
+package actions
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+	"dedupledger/topics/acl"
+)
+
+// ReplayRequest asks for a new replay, or for resuming the one with this ID.
+type ReplayRequest struct {
+	Operator
+	ID          string // default: Fingerprint
+	Selection   client.ReplaySelection
+	Fingerprint string
+	Rate        int  // records per second, or 0
+	Background  bool // a filter's worker runs it
+}
+
+// StartReplay fixes the range of a new replay, or marks an unfinished one as running. A dry
+// run stores nothing.
+func (s *Service) StartReplay(ctx context.Context, q *ReplayRequest) (*state.ReplayStatus, error) {
+	r, err := s.startReplay(ctx, q)
+	if q.DryRun || err == nil && r.Finished {
+		return r, err
+	}
+	event := &ledger.Action{Actor: q.Actor, Kind: state.KindReplay, Reason: q.Reason}
+	if err != nil {
+		event.Detail = map[string]any{"outcome": client.ReplayFailed, "error": err.Error()}
+	} else {
+		event.Place, event.Detail = r.Selection.Topic, map[string]any{"outcome": "started", "id": r.ID, "selection": r.Selection}
+		s.wake()
+	}
+	_, auditErr := s.cfg.Store.Record(ctx, ledger.Key{}, event)
+	return r, cmp.Or(err, auditErr)
+}
+
+func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.ReplayStatus, error) {
+	id := cmp.Or(q.ID, q.Fingerprint)
+	if !replayID.MatchString(id) {
+		return nil, invalid("replay ID %.100q: use 1 to 64 characters from A-Z a-z 0-9 . _ -, starting with a letter or digit", id)
+	}
+	sel, err := parseSelection(&q.Selection, s.cfg.Router)
+	if err != nil {
+		return nil, err
+	}
+	// A receipt that PostgreSQL has lost replaces this plan when the sender takes over.
+	snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replay: id})
+	if err != nil {
+		return nil, err
+	}
+	r := &state.ReplayStatus{Replay: state.Replay{
+		ID: id, Fingerprint: q.Fingerprint, Selection: q.Selection, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
+	}}
+	if len(snap.Replays) > 0 {
+		r, err = sameReplay(snap, &r.Replay)
+	} else {
+		err = s.planReplay(ctx, &r.Replay, sel)
+	}
+	if err != nil || q.DryRun || r.Finished {
+		return r, err
+	}
+	if err := s.cfg.Store.StartReplay(ctx, &r.Replay, q.Rate, q.Background); err != nil {
+		return nil, err
+	}
+	if snap, err = s.cfg.Store.Snapshot(ctx, state.Query{Replay: id}); err != nil {
+		return nil, err
+	}
+	return sameReplay(snap, &r.Replay) // another operator may have been first
+}
+
+// sameReplay returns the stored replay, which must have the selection of want.
+func sameReplay(snap *state.Snapshot, want *state.Replay) (*state.ReplayStatus, error) {
+	if len(snap.Replays) == 0 {
+		return nil, refuse(client.CodeNotFound, "PostgreSQL has lost replay %s; start it again", want.ID)
+	}
+	r := &snap.Replays[0]
+	if r.Fingerprint != want.Fingerprint && Fingerprint(&r.Selection) != want.Fingerprint {
+		first, _ := json.Marshal(r.Selection) // only strings and a boolean
+		return nil, refuse(client.CodeActionConflict, "replay %s was started with other arguments: %s; repeat those or choose another ID", r.ID, first)
+	}
+	return r, nil
+}
+
+// planReplay sets the ranges. Producers choose timestamps, so a time range reaches to the
+// end of the log.
+func (s *Service) planReplay(ctx context.Context, r *state.Replay, sel *selection) error {
+	topic := r.Selection.Topic
+	l, err := s.layout(ctx, topic, acl.Read)
+	if err != nil {
+		return err
+	}
+	if _, err := s.layout(ctx, sel.to, acl.Describe); err != nil {
+		return err
+	}
+	id, _ := l.ID(topic)
+	r.TopicID = uuid.UUID(id)
+	logs, err := s.committed(ctx, topic, time.Time{})
+	if err != nil {
+		return err
+	}
+	for _, want := range sel.offsets {
+		if int(want.Partition) >= len(logs) {
+			return invalid("topic %s has no partition %d", topic, want.Partition)
+		}
+		want.To = max(want.From, min(want.To, logs[want.Partition].To))
+		r.Ranges = append(r.Ranges, want)
+	}
+	if len(sel.offsets) == 0 {
+		if r.Ranges, err = s.committed(ctx, topic, sel.since); err != nil {
+			return err
+		}
+		for i, log := range logs {
+			if log.From > 0 && i < len(r.Ranges) && r.Ranges[i].From <= log.From+1 { // the log may start with a marker
+				r.Notes = append(r.Notes, fmt.Sprintf("retention has deleted %s/%d before offset %d; the range may have begun earlier", topic, log.Partition, log.From))
+			}
+		}
+	}
+	skipDeleted(r, logs)
+	r.Ranges = slices.DeleteFunc(r.Ranges, func(x state.Range) bool { return !unread(x) })
+	return s.requireRecords(ctx, r, sel)
+}
+
+// requireRecords refuses an empty range before it uses up the ID.
+func (s *Service) requireRecords(ctx context.Context, r *state.Replay, sel *selection) error {
+	release, err := s.scanTurn(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+	err = s.scan(ctx, slices.Clone(r.Ranges), scanBatch, func(recs []*kgo.Record) error {
+		if slices.ContainsFunc(recs, func(rec *kgo.Record) bool { return sel.covers(rec.Timestamp) }) {
+			return errStop
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, errStop):
+		return nil
+	case err != nil:
+		return err
+	case len(r.Notes) > 0:
+		return refuse(client.CodePayloadExpired, "the range is empty: %s", r.Notes[0])
+	}
+	return invalid("the range is empty: %s has no committed record in it", r.Selection.Topic)
+}
+
+// skipDeleted moves the ranges past what retention has deleted, with a note.
+func skipDeleted(r *state.Replay, logs []state.Range) {
+	for i := range r.Ranges {
+		x := &r.Ranges[i]
+		if int(x.Partition) >= len(logs) {
+			continue
+		}
+		if start := min(logs[x.Partition].From, x.To); x.Next < start {
+			r.Notes = append(r.Notes, fmt.Sprintf("retention has deleted offsets %d to %d of %s/%d", x.Next, start-1, x.Topic, x.Partition))
+			x.Next = start
+		}
+	}
+}
+
+// Replays lists the running replays and the newest.
+func (s *Service) Replays(ctx context.Context) ([]client.Replay, error) {
+	snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replays: true})
+	if err != nil {
+		return nil, err
+	}
+	all := make([]client.Replay, len(snap.Replays))
+	for i := range all {
+		all[i] = *View(&snap.Replays[i])
+	}
+	return all, nil
+}
+
+// Replay returns the state of one replay.
+func (s *Service) Replay(ctx context.Context, id string) (*client.Replay, error) {
+	if replayID.MatchString(id) {
+		snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replay: id})
+		if err != nil {
+			return nil, err
+		}
+		if len(snap.Replays) > 0 {
+			return View(&snap.Replays[0]), nil
+		}
+	}
+	return nil, refuse(client.CodeNotFound, "there is no replay %.100q", id)
+}
+
+// CancelReplay stops a replay after its current transaction.
+func (s *Service) CancelReplay(ctx context.Context, id string, o Operator) (*client.Replay, error) {
+	if r, err := s.Replay(ctx, id); err != nil || o.DryRun {
+		return r, err
+	}
+	if err := s.cfg.Store.StopReplay(ctx, id, client.ReplayCancelled, "", o.Actor, o.Reason); err != nil {
+		return nil, err
+	}
+	return s.Replay(ctx, id)
+}
+
+// View converts a stored replay to its API form.
+func View(r *state.ReplayStatus) *client.Replay {
+	v := &client.Replay{
+		ID: r.ID, ReplaySelection: r.Selection, State: r.State, Actor: r.Actor, Reason: r.Reason,
+		StartedAt: client.Time(r.StartedAt), Counts: r.Counts, Notes: r.Notes, Error: r.Error,
+	}
+	if r.State == client.ReplayRunning && !r.Leased && !r.Background {
+		v.State = client.ReplayInterrupted
+	}
+	for _, x := range r.Ranges {
+		v.Done += x.Next - x.From
+		v.Total += x.To - x.From
+	}
+	return v
+}

@@ -1,0 +1,155 @@
+package actions
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+const (
+	// filterPatience is how long a replay waits for the filter to commit a record.
+	filterPatience = 30 * time.Second
+	namedUnjudged  = 5
+)
+
+// judge picks the records that were NEW and keeps the replay's progress.
+type judge struct {
+	*Service
+	replay  *state.Replay
+	sel     *selection
+	decoder Decoder
+	build   func(*kgo.Record, *topics.Decision) *kgo.Record // nil in a dry run
+	emit    func(step) error
+	batch   int
+
+	outs    []*kgo.Record
+	emitted time.Time
+}
+
+// take processes one poll, which ended at scanned.
+func (j *judge) take(ctx context.Context, recs []*kgo.Record, scanned []state.Range) error {
+	recs, regs := j.decode(recs)
+	verdicts, err := j.verdicts(ctx, recs, regs)
+	if err != nil {
+		return err
+	}
+	var at *state.Range
+	for i, rec := range recs {
+		if at == nil || at.Partition != rec.Partition {
+			at = &j.replay.Ranges[slices.IndexFunc(scanned, func(r state.Range) bool { return r.Partition == rec.Partition })]
+		}
+		at.Next = rec.Offset + 1
+		if j.add(rec, &regs[i], &verdicts[i]); len(j.outs) == j.batch {
+			if err := j.flush(); err != nil {
+				return err
+			}
+		}
+	}
+	copy(j.replay.Ranges, scanned)
+	if len(j.outs) == 0 && time.Since(j.emitted) < time.Second {
+		return nil
+	}
+	return j.flush()
+}
+
+func (j *judge) flush() error {
+	j.replay.Seq++
+	st := step{recs: j.outs, after: *j.replay}
+	st.after.Ranges = slices.Clone(st.after.Ranges)
+	j.outs, j.emitted = nil, time.Now()
+	return j.emit(st)
+}
+
+// decode drops the records of other times and scopes. An unreadable scope may have been
+// readable under earlier settings, so the ledger decides about those.
+func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration) {
+	kept, regs = recs[:0], make([]ledger.Registration, 0, len(recs))
+	for _, rec := range recs {
+		if !j.sel.covers(rec.Timestamp) {
+			continue
+		}
+		reg := j.decoder(rec, ledger.Origin{
+			Gate: ledger.IngressKafka, Topic: ledger.TopicID(j.replay.TopicID), Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
+		})
+		if reg.Account == ledger.UnreadableScope || j.sel.scope(reg.Account) {
+			kept, regs = append(kept, rec), append(regs, reg)
+		}
+	}
+	return kept, regs
+}
+
+// verdicts waits until the filter has committed the records. Before that a verdict can
+// change, or is missing from a restored ledger.
+func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.Registration) ([]state.Verdict, error) {
+	if len(recs) == 0 {
+		return nil, nil
+	}
+	since := slices.MinFunc(recs, func(a, b *kgo.Record) int { return a.Timestamp.Compare(b.Timestamp) }).Timestamp.Add(-time.Hour)
+	if since.Unix() < 0 || since.After(time.Now()) {
+		since = time.Unix(0, 0)
+	}
+	for end := time.Now().Add(filterPatience); ; {
+		verdicts, err := j.cfg.Store.Verdicts(ctx, regs, since)
+		n := slices.IndexFunc(verdicts, func(v state.Verdict) bool { return v.Uncommitted })
+		if err != nil || n < 0 {
+			return verdicts, err
+		}
+		if time.Now().After(end) {
+			return nil, refuse(client.CodeBehindKafka, "the filter has not committed %s yet; repeat the replay when dedup run has caught up", addressOf(recs[n]))
+		}
+		if err := pause(ctx, 250*time.Millisecond); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// add counts a selected record, and builds its output if it was NEW.
+func (j *judge) add(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) {
+	if v.Verdict == ledger.New {
+		reg.Account = v.Account
+	}
+	hasKey := j.sel.key == "" || v.Key == j.sel.key || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == j.sel.key })
+	if !hasKey || !j.sel.scope(reg.Account) {
+		return
+	}
+	switch counts := &j.replay.Counts; v.Verdict {
+	case ledger.New:
+		if counts.New++; j.build != nil {
+			j.outs = append(j.outs, j.build(rec, decision(reg, v)))
+		}
+	case ledger.Seen:
+		counts.Seen++
+	case ledger.Drift:
+		counts.Drift++
+	case ledger.Invalid:
+		counts.Invalid++
+	default:
+		if counts.Unjudged++; counts.Unjudged <= namedUnjudged {
+			j.replay.Notes = append(j.replay.Notes, fmt.Sprintf("the ledger has no verdict for %s", addressOf(rec)))
+		}
+	}
+}
+
+// decision has the key and window of the record's row, not those of the current rules.
+func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
+	d := &topics.Decision{
+		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
+		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt},
+	}
+	if len(reg.Keys) > 0 && reg.Keys[0].Key == v.Key {
+		d.Aliases = reg.Keys[1:]
+	}
+	return d
+}
+
+func addressOf(rec *kgo.Record) topics.RecordAddress {
+	return topics.RecordAddress{Topic: rec.Topic, Partition: rec.Partition, Offset: rec.Offset}
+}

@@ -1,0 +1,189 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/acl"
+)
+
+// replayPatience is how long a replay retries without progress before it fails.
+const replayPatience = 2 * time.Minute
+
+// RunReplay sends what is left of a started replay. It returns nil once the replay is done
+// or cancelled. If another process is running it, RunReplay follows that one and takes over
+// if it dies.
+func (s *Service) RunReplay(ctx context.Context, r *state.ReplayStatus, progress func(*client.Replay)) error {
+	moved := time.Now()
+	report := func(v *client.Replay) { moved = time.Now(); progress(v) }
+	for !r.Finished {
+		err := s.withLease(ctx, "replay-"+r.ID, func(ctx context.Context) error { return s.resume(ctx, r, report) })
+		switch {
+		case err == nil || errors.Is(err, errStop):
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case errors.Is(err, errBusy) && r.Background:
+			return nil
+		case errors.Is(err, errBusy):
+			if v, err := s.Replay(ctx, r.ID); err == nil {
+				report(v)
+			}
+		case isRefused(err) || errors.Is(err, ledger.ErrDenied) || time.Since(moved) > replayPatience:
+			return errors.Join(err, s.cfg.Store.StopReplay(ctx, r.ID, client.ReplayFailed, err.Error(), r.Actor, r.Reason))
+		default:
+			s.cfg.Log.Warn("the replay was interrupted; resuming", "id", r.ID, "error", err)
+		}
+		if err := pause(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// step is one transaction of a replay: records, and the progress that includes them.
+type step struct {
+	recs  []*kgo.Record
+	after state.Replay
+}
+
+// resume continues from the last receipt. It judges one batch while it commits the one before.
+func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progress func(*client.Replay)) error {
+	sel, err := parseSelection(&started.Selection, s.cfg.Router)
+	if err != nil {
+		return err
+	}
+	to, err := s.target(ctx, sel.to)
+	if err != nil {
+		return err
+	}
+	p, snap, err := s.takeOver(ctx, "replay-"+started.ID, to.maxBytes, state.Query{Replay: started.ID})
+	if err != nil {
+		return err
+	}
+	defer p.cl.Close()
+	r, err := sameReplay(snap, &started.Replay)
+	if err != nil || r.State != client.ReplayRunning {
+		return err
+	}
+	batch, limit := scanBatch, rate.NewLimiter(rate.Inf, 0)
+	if started.Rate > 0 {
+		batch = min(batch, started.Rate/4+1)
+		limit = rate.NewLimiter(rate.Limit(started.Rate), batch)
+	}
+	steps := make(chan step)
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error {
+		defer close(steps)
+		return s.read(ctx, r.Replay, to, func(st step) error {
+			select {
+			case steps <- st:
+				return nil
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}, batch)
+	})
+	g.Go(func() error {
+		for st := range steps {
+			if err := limit.WaitN(ctx, len(st.recs)); err != nil {
+				return err
+			}
+			if err := p.commitStep(ctx, &st, progress); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return g.Wait()
+}
+
+// commitStep returns errStop if the replay is now done or cancelled.
+func (p *sender) commitStep(ctx context.Context, st *step, progress func(*client.Replay)) error {
+	if err := p.commit(ctx, st.recs, func() []receipt { return []receipt{{Replay: &st.after}} }); err != nil {
+		return err
+	}
+	// Store the progress even after Ctrl-C, so that the final counts are exact.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopGrace)
+	defer cancel()
+	if _, err := p.cfg.Store.Apply(ctx, &state.Receipts{Replays: []state.Replay{st.after}}); err != nil {
+		return err
+	}
+	v, err := p.Replay(ctx, st.after.ID)
+	if err != nil {
+		return err
+	}
+	progress(v)
+	if v.State == client.ReplayDone || v.State == client.ReplayCancelled {
+		return errStop
+	}
+	return nil
+}
+
+// CountReplay is the dry run of a started replay.
+func (s *Service) CountReplay(ctx context.Context, r *state.ReplayStatus, progress func(*client.Replay)) (*client.Replay, error) {
+	v := View(r)
+	if r.Finished {
+		return v, nil
+	}
+	release, err := s.scanTurn(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	err = s.read(ctx, r.Replay, nil, func(st step) error {
+		v = View(&state.ReplayStatus{Replay: st.after, State: client.ReplayDryRun})
+		progress(v)
+		return nil
+	}, scanBatch)
+	return v, err
+}
+
+// read turns the rest of the range into steps of at most batch records. Without a target
+// it only counts.
+func (s *Service) read(ctx context.Context, r state.Replay, to *target, emit func(step) error, batch int) error {
+	sel, err := parseSelection(&r.Selection, s.cfg.Router)
+	if err != nil {
+		return err
+	}
+	topic := r.Selection.Topic
+	l, err := s.layout(ctx, topic, acl.Read)
+	if err != nil {
+		return err
+	}
+	id, _ := l.ID(topic)
+	if uuid.UUID(id) != r.TopicID {
+		return refuse(client.CodePayloadExpired, "topic %s was recreated after replay %s started", topic, r.ID)
+	}
+	logs, err := s.committed(ctx, topic, time.Time{})
+	if err != nil {
+		return err
+	}
+	skipDeleted(&r, logs)
+	j := &judge{Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), emit: emit, batch: batch, emitted: time.Now()}
+	j.build = func(rec *kgo.Record, d *topics.Decision) *kgo.Record {
+		out := topics.Replayed(rec, d, r.ID, r.Selection.NewID)
+		to.address(out, rec.Partition, l.Count(topic))
+		return out
+	}
+	if to == nil {
+		j.build = nil
+	}
+	scanned := slices.Clone(r.Ranges)
+	if err := s.scan(ctx, scanned, scanBatch, func(recs []*kgo.Record) error { return j.take(ctx, recs, scanned) }); err != nil {
+		return err
+	}
+	r.Finished = true
+	return j.flush()
+}

@@ -1,0 +1,157 @@
+package actions
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions/state"
+	"dedupledger/internal/records"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// ErrHidden is all that a caller limited to some tenants learns about a record that is
+// missing or another tenant's.
+var ErrHidden = errors.New("no such record is visible to this client")
+
+// Request asks for a release or a redrive.
+type Request struct {
+	Operator
+	Kind    string
+	Tenants ledger.Tenants
+	Places  []string
+	SHA256  string        // the payload hash that each record must have, if set
+	Wait    time.Duration // for the commits
+}
+
+func (q *Request) maySee(scope string) bool {
+	return q.Tenants.AllTenants() || scope != "" && scope != ledger.UnreadableScope && q.Tenants.MayTenant(ledger.Tenant(scope))
+}
+
+// Item is the outcome for one place. State is empty if the record was not queued.
+type Item struct {
+	state.ResendStatus
+	Err error
+	at  topics.RecordAddress
+}
+
+// Done reports whether the record's output is committed.
+func (it *Item) Done() bool {
+	return it.State == state.Sent && (it.Kind == state.KindRelease || it.Verdict != "")
+}
+
+// Resend checks the records, queues them for a filter's worker and waits for the outcome.
+// It only reads Kafka.
+func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
+	items := s.plan(ctx, q)
+	// A record that was sent stays sent, even if it could not be sent now.
+	if err := s.refresh(ctx, items, state.Queued, state.Sent); err != nil || q.DryRun {
+		return items, err
+	}
+	var fresh []state.Resend
+	for i := range items {
+		if it := &items[i]; it.Err == nil && it.State == "" {
+			fresh, it.State = append(fresh, it.Resend), state.Queued
+		}
+	}
+	if len(fresh) > 0 {
+		if err := s.cfg.Store.Enqueue(ctx, fresh); err != nil {
+			return nil, err
+		}
+		s.wake()
+	}
+	waiting := func(it Item) bool { return it.Err == nil && !it.Done() }
+	for end := time.Now().Add(q.Wait); slices.ContainsFunc(items, waiting) && time.Now().Before(end); {
+		if err := pause(ctx, 100*time.Millisecond); err != nil {
+			return nil, err
+		}
+		if err := s.refresh(ctx, items, state.Sent, state.Failed); err != nil {
+			return nil, err
+		}
+	}
+	return items, s.cfg.Store.CloseReviews(ctx)
+}
+
+func (s *Service) plan(ctx context.Context, q *Request) []Item {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout+kafkaTimeout)
+	defer cancel()
+	items := make([]Item, len(q.Places))
+	for i, place := range q.Places {
+		it := &items[i]
+		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place}
+		var err error
+		if strings.HasPrefix(place, "api:") {
+			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; reopen its key instead")
+		} else if it.at, err = topics.ParseRecordAddress(place); err != nil {
+			it.Err = refuse(client.CodeQueryMalformed, "%v", err)
+		}
+	}
+	s.locate(ctx, q, items)
+	for i := range items {
+		it := &items[i]
+		if it.Err == nil {
+			it.Err = s.check(ctx, q, it)
+		}
+		// Outages and malformed places reveal nothing about a record.
+		revealing := it.Err == nil || isRefused(it.Err) || errors.As(it.Err, new(*records.AbsentError))
+		if revealing && it.at.Topic != "" && !q.maySee(it.Scope) {
+			*it = Item{Err: ErrHidden}
+		}
+	}
+	return items
+}
+
+// check makes sure that the record can be sent.
+func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
+	h, err := s.readHeld(ctx, it.at)
+	if err != nil {
+		return err
+	}
+	if !q.Tenants.AllTenants() && (h.out.Scope == topics.Scope{} || !q.maySee(h.out.Scope.String())) {
+		return ErrHidden
+	}
+	_, err = s.prepare(ctx, h, &it.Resend)
+	if q.SHA256 != "" && !strings.EqualFold(q.SHA256, it.SHA256) {
+		it.ID = uuid.Nil
+		return refuse(client.CodeActionConflict, "the payload's SHA-256 is %s, not the expected one", it.SHA256)
+	}
+	return err
+}
+
+// refresh updates the items whose stored state is one of states.
+func (s *Service) refresh(ctx context.Context, items []Item, states ...string) error {
+	var q state.Query
+	for i := range items {
+		q.Resends = append(q.Resends, items[i].ID)
+	}
+	snap, err := s.cfg.Store.Snapshot(ctx, q)
+	if err != nil {
+		return err
+	}
+	for i := range items {
+		it := &items[i]
+		n := slices.IndexFunc(snap.Resends, func(r state.ResendStatus) bool {
+			return r.ID == it.ID && r.Kind == it.Kind && slices.Contains(states, r.State)
+		})
+		switch {
+		case n < 0:
+		case snap.Resends[n].State != state.Failed:
+			it.ResendStatus, it.Err = snap.Resends[n], nil
+		case it.Err == nil:
+			it.ResendStatus = snap.Resends[n]
+			it.Err = &RefusedError{Code: it.Code, Detail: it.Error}
+		}
+	}
+	return nil
+}
+
+// DeadLetters returns a page of the raw addresses of open dead letters, oldest first.
+func (s *Service) DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error) {
+	return s.cfg.Store.DeadLetters(ctx, q)
+}

@@ -1,0 +1,110 @@
+package actions
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions/state"
+	"dedupledger/internal/rules"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
+
+var (
+	replayID     = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+	topicName    = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
+	offsetsRange = regexp.MustCompile(`^(\d{1,9}):(\d{1,18})-(\d{1,18})$`)
+)
+
+// selection is a parsed client.ReplaySelection.
+type selection struct {
+	since, until time.Time
+	offsets      []state.Range
+	scope        func(string) bool
+	key          string
+	to           string
+}
+
+func invalid(format string, args ...any) error {
+	return refuse(client.CodeQueryMalformed, format, args...)
+}
+
+// Fingerprint identifies a selection. A command takes it before resolving times such as
+// "2h", so that the same command line resumes its replay.
+func Fingerprint(s *client.ReplaySelection) string {
+	fields := append([]string{s.Topic, s.Since, s.Until, s.Tenant, s.Flow, s.Key, s.ToTopic, strconv.FormatBool(s.NewID)}, slices.Sorted(slices.Values(s.Offsets))...)
+	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%q", fields)))
+}
+
+func parseSelection(in *client.ReplaySelection, router *topics.Router) (*selection, error) {
+	route, err := router.Route(in.Topic)
+	if err != nil || !topicName.MatchString(in.Topic) {
+		return nil, invalid("%.300q is not a raw topic: its name must match %s", in.Topic, router.Pattern())
+	}
+	s := &selection{to: cmp.Or(in.ToTopic, route.Clean), scope: func(string) bool { return true }}
+	if kind := router.Kind(s.to); !topicName.MatchString(s.to) || s.to == router.Operator() || kind != topics.KindClean && kind != topics.KindNone {
+		return nil, invalid("cannot replay to %.300q: choose a clean topic or one that the filter does not use", s.to)
+	}
+	if in.Tenant != "" || in.Flow != "" {
+		if s.scope, err = rules.ScopeGlob(cmp.Or(in.Tenant, "*") + ":" + cmp.Or(in.Flow, "*")); err != nil {
+			return nil, invalid("tenant or flow: %v", err)
+		}
+	}
+	if in.Key != "" {
+		var code msgkey.Code
+		if s.key, code = msgkey.Explicit([]byte(in.Key)); code != "" {
+			return nil, invalid("the key is blank or too long")
+		}
+	}
+	switch {
+	case len(in.Offsets) > 0 && in.Since == "" && in.Until == "":
+		return s, s.parseOffsets(in)
+	case len(in.Offsets) == 0 && in.Since != "":
+		return s, s.parseTimes(in)
+	}
+	return nil, invalid("give either a time range (since, until) or offsets")
+}
+
+func (s *selection) parseTimes(in *client.ReplaySelection) (err error) {
+	if s.since, err = time.Parse(time.RFC3339, in.Since); err != nil {
+		return invalid("since %.100q is not an RFC 3339 time", in.Since)
+	}
+	if in.Until == "" {
+		return nil
+	}
+	if s.until, err = time.Parse(time.RFC3339, in.Until); err != nil {
+		return invalid("until %.100q is not an RFC 3339 time", in.Until)
+	}
+	if !s.since.Before(s.until) {
+		return invalid("the time range is empty or reversed: since %s is not before until %s", in.Since, in.Until)
+	}
+	return nil
+}
+
+func (s *selection) parseOffsets(in *client.ReplaySelection) error {
+	for _, text := range in.Offsets {
+		if !offsetsRange.MatchString(text) {
+			return invalid("offsets %.100q: write PARTITION:FIRST-LAST, as in 3:100-250", text)
+		}
+		r := state.Range{Topic: in.Topic}
+		if _, err := fmt.Sscanf(text, "%d:%d-%d", &r.Partition, &r.From, &r.To); err != nil || r.From > r.To {
+			return invalid("offsets %s: the range is reversed", text)
+		}
+		if slices.ContainsFunc(s.offsets, func(o state.Range) bool { return o.Partition == r.Partition }) {
+			return invalid("offsets: partition %d is named twice", r.Partition)
+		}
+		r.Next, r.To = r.From, r.To+1
+		s.offsets = append(s.offsets, r)
+	}
+	return nil
+}
+
+func (s *selection) covers(t time.Time) bool {
+	return !t.Before(s.since) && (s.until.IsZero() || t.Before(s.until))
+}

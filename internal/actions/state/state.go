@@ -1,0 +1,133 @@
+// Package state defines what operator actions store in PostgreSQL and in the operator
+// topic. The JSON names are a stored format, and SQL reads some of them.
+package state
+
+import (
+	"time"
+
+	"github.com/google/uuid"
+
+	"dedupledger/client"
+	"dedupledger/ledger"
+)
+
+// Kinds of action, as in dedup_action.
+const (
+	KindRelease = "release"
+	KindRedrive = "redrive"
+	KindReopen  = "reopen"
+	KindReplay  = "replay"
+)
+
+// States of a resend.
+const (
+	Queued = "queued"
+	Sent   = "sent"
+	Failed = "failed"
+)
+
+// Address locates a Kafka record.
+type Address struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
+}
+
+// Resend is the release or redrive of one held record.
+type Resend struct {
+	ID     uuid.UUID `json:"id"` // the same for every request that names this record
+	Kind   string    `json:"kind"`
+	Actor  string    `json:"actor"`
+	Reason string    `json:"reason"`
+	Place  string    `json:"place"` // as the operator typed it
+	Held   Address   `json:"held"`  // in duplicates or dead-letter
+	Raw    Address   `json:"raw"`
+	SHA256 string    `json:"sha256"`
+	Scope  string    `json:"scope"` // ledger scope
+	Key    string    `json:"key"`
+
+	// Only the topic is known before the record is sent.
+	To        Address   `json:"to"`
+	ToTopicID uuid.UUID `json:"toTopicId"`
+	SentAt    time.Time `json:"sentAt"`
+}
+
+// ResendStatus is a row of dedup_resend.
+type ResendStatus struct {
+	Resend
+	State   string `json:"state"`
+	Action  int64  `json:"action"`
+	Code    string `json:"code"` // of a failure
+	Error   string `json:"error"`
+	Verdict string `json:"verdict"` // of a redriven record, once the filter has committed it
+}
+
+// Range is the offsets [From, To) of a partition, of which those before Next were read.
+type Range struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	From      int64  `json:"from"`
+	Next      int64  `json:"next"`
+	To        int64  `json:"to"`
+}
+
+// Replay is a replay's fixed range and committed progress.
+type Replay struct {
+	ID          string                 `json:"id"`
+	Fingerprint string                 `json:"fingerprint"` // of the selection as it was typed
+	Selection   client.ReplaySelection `json:"selection"`   // with absolute times
+	Actor       string                 `json:"actor"`
+	Reason      string                 `json:"reason"`
+	StartedAt   time.Time              `json:"startedAt"`
+	TopicID     uuid.UUID              `json:"topicId"`
+
+	Seq      int64               `json:"seq"` // committed transactions
+	Ranges   []Range             `json:"ranges"`
+	Counts   client.ReplayCounts `json:"counts"`
+	Notes    []string            `json:"notes"`
+	Finished bool                `json:"finished"`
+}
+
+// ReplayStatus is a row of dedup_replay.
+type ReplayStatus struct {
+	Replay
+	State      string `json:"state"`
+	Error      string `json:"error"`
+	Rate       int    `json:"rate"`
+	Background bool   `json:"background"` // a filter runs it, not a command
+	Leased     bool   `json:"leased"`
+}
+
+// Receipts are the contents of offsets [From, To) of the operator topic.
+type Receipts struct {
+	TopicID uuid.UUID `json:"topicId"`
+	From    int64     `json:"from"`
+	To      int64     `json:"to"`
+	Resends []Resend  `json:"resends,omitempty"`
+	Replays []Replay  `json:"replays,omitempty"`
+}
+
+// Query selects the contents of a Snapshot.
+type Query struct {
+	Journal uuid.UUID   `json:"journal"` // ID of the operator topic
+	Resends []uuid.UUID `json:"resends,omitempty"`
+	Replay  string      `json:"replay"`
+	Pending bool        `json:"pending"` // the oldest queued resends, and running replays
+	Replays bool        `json:"replays"` // running replays, then the newest
+}
+
+// Snapshot is the result of one statement, so it includes every receipt before Applied.
+type Snapshot struct {
+	Applied int64          `json:"applied"`
+	Resends []ResendStatus `json:"resends"`
+	Replays []ReplayStatus `json:"replays"`
+}
+
+// Verdict is what the filter decided about a raw record. It is zero if that is unknown.
+type Verdict struct {
+	Verdict     ledger.Verdict
+	Uncommitted bool // the filter's committed offset has not passed the record
+	// The record's row, if it was NEW.
+	Account, Key           string
+	FirstSeenAt, ExpiresAt time.Time
+}

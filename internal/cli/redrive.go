@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/time/rate"
+
+	"dedupledger/client"
+	"dedupledger/internal/setting"
+)
+
+type redriveCommand struct {
+	resendCommand
+	code, tenant, rate string
+	span               spanFlags
+}
+
+func newRedrive(p *program) *cobra.Command {
+	r := &redriveCommand{resendCommand: resendCommand{p: p}}
+	r.byPlace = func(places []string) any {
+		return client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry}
+	}
+	c := &cobra.Command{
+		Use:   "redrive (PLACE... | --reason-code CODE) --reason WHY",
+		Short: "judge dead letters again under the current rules",
+		Long: "Appends each dead letter to its raw topic, once, and prints its new verdict. A record that is still\n" +
+			"invalid stays open, and the exit code is 1. PLACE is a topic/partition/offset in dead-letter or in\n" +
+			"the raw topic. Safe to repeat. Requires the API and a running filter.",
+		Example:     "  dedup redrive --reason-code flow.unknown --since 2d --reason 'rule added'",
+		Annotations: map[string]string{heading: underAct, opens: opensServer},
+		Args:        arguments(cobra.ArbitraryArgs),
+		RunE:        r.run,
+	}
+	c.Flags().StringVar(&r.code, "reason-code", "", "all open dead letters with this `CODE`, oldest first")
+	c.Flags().StringVar(&r.tenant, "tenant", "", "only those of this `TENANT` or glob")
+	r.span.add(c)
+	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
+	c.Flags().StringVar(&r.rate, "rate", "200/s", "maximum average `RATE` of records")
+	r.add(c)
+	return c
+}
+
+func (r *redriveCommand) run(c *cobra.Command, places []string) error {
+	n, err := setting.ParseRate(r.rate)
+	if err != nil {
+		return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
+	}
+	r.limit = rate.NewLimiter(rate.Limit(n), placesPerRequest)
+	times := url.Values{}
+	if err := r.span.into(c, times, time.Now()); err != nil {
+		return err
+	}
+	switch {
+	case len(places) > 0 && r.code == "" && r.tenant == "" && len(times) == 0:
+		return r.places(c, places)
+	case len(places) > 0 || r.code == "":
+		return usage(c, errors.New("give either places, or --reason-code with --tenant, --since and --until as needed"))
+	}
+	q := client.RedriveRequest{ReasonCode: r.code, Tenant: r.tenant, Since: times.Get("since"), Until: times.Get("until"), Reason: r.why(), DryRun: r.dry}
+	for {
+		if q.Cursor, err = r.post(c, q); err != nil || q.Cursor == "" {
+			return r.finish(c, err)
+		}
+		r.p.progress("%d dead letters so far", len(r.all.Items))
+	}
+}

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+)
+
+func newReopen(p *program) *cobra.Command {
+	var f actionFlags
+	c := &cobra.Command{
+		Use:   "reopen SCOPE KEY --reason WHY",
+		Short: "end a key's window, so that its next copy is NEW",
+		Long: "Closes the registration of a key and its aliases. Nothing is sent. Repeating the command with the\n" +
+			"same reason never ends a later window. Requires a running `dedup serve`.",
+		Example:     "  dedup reopen acme:as4 order-1 --reason 'INC-90: partner will resend'",
+		Annotations: map[string]string{heading: underAct, opens: opensServer},
+		Args:        arguments(cobra.ExactArgs(2)),
+		RunE: func(c *cobra.Command, args []string) error {
+			server, err := f.client(c, p)
+			if err != nil {
+				return err
+			}
+			var r client.Reopening
+			if err := server.Post(c.Context(), "/v1/reopen", client.ReopenRequest{Scope: args[0], Key: args[1], Reason: f.why(), DryRun: f.dry}, &r); err != nil {
+				return err
+			}
+			return p.printAnswer(r, func(w io.Writer) error {
+				outcome := "reopened: the next copy is NEW"
+				if r.State == client.StateOpen {
+					outcome = "dry run: this window would end now"
+				}
+				_, err := fmt.Fprintf(w, "%s %s, window %s to %s\n%s\n", r.Scope, r.Key, r.FirstSeenAt, r.ExpiresAt, outcome)
+				return err
+			}, "state action scope key firstSeenAt expiresAt", r)
+		},
+	}
+	f.add(c)
+	return c
+}

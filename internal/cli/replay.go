@@ -1,0 +1,197 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"os"
+	"runtime/debug"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions"
+	"dedupledger/internal/app"
+	"dedupledger/internal/setting"
+)
+
+// replayMemory is a soft limit that keeps the process below 200 MB.
+const replayMemory = 140 << 20
+
+type replayCommand struct {
+	actionFlags
+	p      *program
+	q      actions.ReplayRequest
+	span   spanFlags
+	rate   string
+	cancel bool
+}
+
+func newReplay(p *program) *cobra.Command {
+	r := &replayCommand{p: p}
+	c := &cobra.Command{
+		Use:   "replay --topic RAW (--since TIME | --offsets RANGE) --reason WHY",
+		Short: "send what was NEW in a range of a raw topic again",
+		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
+			"resumes after a crash or Ctrl-C. The exit code is 1 unless every record was judged and the replay\n" +
+			"is done. Needs the filter's configuration and Kafka ACLs.",
+		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
+			"  dedup replay --topic raw-ingest.as2 --offsets 3:100-250 --id INC-91 --reason 'clean was deleted'",
+		Annotations: map[string]string{heading: underAct, opens: opensAll},
+		Args:        arguments(cobra.NoArgs),
+		RunE:        func(c *cobra.Command, _ []string) error { return r.run(c) },
+	}
+	f, s := c.Flags(), &r.q.Selection
+	f.StringVar(&s.Topic, "topic", "", "the `RAW` topic")
+	r.span.add(c)
+	f.Lookup("since").Usage = sinceUsage
+	f.StringSliceVar(&s.Offsets, "offsets", nil, "`RANGE` as PARTITION:FIRST-LAST, inclusive; one per partition")
+	f.StringVar(&s.Tenant, "tenant", "", "only this `TENANT` or glob")
+	f.StringVar(&s.Flow, "flow", "", "only this `FLOW` or glob")
+	f.StringVar(&s.Key, "key", "", "only this message `KEY`")
+	f.StringVar(&s.ToTopic, "to-topic", "", "send to this `TOPIC` instead of clean")
+	f.BoolVar(&s.NewID, "new-id", false, "give each record a new dedup-id, so that consumers process it again")
+	f.StringVar(&r.q.ID, "id", "", "`ID` of the replay (default: derived from the arguments)")
+	f.StringVar(&r.rate, "rate", "", "maximum `RATE` of records sent, such as 500/s (default: unlimited)")
+	f.BoolVar(&r.cancel, "cancel", false, "stop the replay named by --id, wherever it runs")
+	r.add(c)
+	return c
+}
+
+func (r *replayCommand) parse(c *cobra.Command) (err error) {
+	s := &r.q.Selection
+	switch {
+	case r.cancel && r.q.ID == "":
+		return usage(c, errors.New("--cancel needs --id"))
+	case !r.cancel && s.Topic == "":
+		return usage(c, errors.New("--topic is missing: name a raw topic"))
+	case r.rate != "":
+		if r.q.Rate, err = setting.ParseRate(r.rate); err != nil {
+			return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
+		}
+	}
+	s.Since, s.Until = r.span.since, r.span.until
+	r.q.Fingerprint = actions.Fingerprint(s)
+	times := url.Values{}
+	if err := r.span.into(c, times, time.Now()); err != nil {
+		return err
+	}
+	s.Since, s.Until, r.q.Reason, r.q.DryRun = times.Get("since"), times.Get("until"), r.reason, r.dry
+	if r.q.Actor, err = r.p.actor(); err != nil {
+		return err
+	}
+	return checkReason(c, r.reason, r.dry)
+}
+
+func (r *replayCommand) run(c *cobra.Command) error {
+	if err := r.parse(c); err != nil {
+		return err
+	}
+	cfg, err := r.p.load("kafka.brokers", "postgres.url")
+	if err != nil {
+		return err
+	}
+	debug.SetMemoryLimit(min(debug.SetMemoryLimit(-1), replayMemory))
+	service, end, err := app.OpenActions(c.Context(), cfg, r.p.logger(cfg))
+	if err != nil {
+		return err
+	}
+	defer end()
+	v, err := r.execute(c.Context(), service)
+	if refused, is := errors.AsType[*actions.RefusedError](err); is && refused.Code == client.CodeQueryMalformed {
+		return usage(c, err)
+	} else if err != nil {
+		return app.ExplainSettle(cfg, err)
+	}
+	if err := r.p.print(v, func(w io.Writer) error { return printReplay(w, v) }); err != nil || r.cancel {
+		return err
+	}
+	switch {
+	case v.State != client.ReplayDone && v.State != client.ReplayDryRun:
+		return fmt.Errorf("replay %s is incomplete; the same command resumes it", v.ID)
+	case v.Counts.Unjudged > 0:
+		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
+	case v.Counts == client.ReplayCounts{}:
+		return errors.New("no record in the range matches --tenant, --flow and --key")
+	}
+	return nil
+}
+
+func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*client.Replay, error) {
+	if r.cancel {
+		return s.CancelReplay(ctx, r.q.ID, r.q.Operator)
+	}
+	started, err := s.StartReplay(ctx, &r.q)
+	if err != nil {
+		return nil, err
+	}
+	bar := &replayBar{p: r.p}
+	defer bar.end()
+	switch {
+	case started.Finished:
+		r.p.note("replay %s was done before, so nothing is sent; another --id sends the records again", started.ID)
+		return actions.View(started), nil
+	case r.dry:
+		return s.CountReplay(ctx, started, bar.show)
+	}
+	err = s.RunReplay(ctx, started, bar.show)
+	if ctx.Err() != nil {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+		defer cancel()
+		return s.CancelReplay(ctx, started.ID, r.q.Operator)
+	} else if err != nil {
+		return nil, err
+	}
+	return s.Replay(ctx, started.ID)
+}
+
+func printReplay(w io.Writer, v *client.Replay) error {
+	sent := "sent"
+	if v.State == client.ReplayDryRun {
+		sent = "would be sent"
+	}
+	n := v.Counts
+	lines := append([]string{
+		strings.TrimSpace(fmt.Sprintf("replay %s: %s %s", v.ID, strings.ReplaceAll(v.State, "_", " "), v.Error)),
+		fmt.Sprintf("NEW %d (%s)  SEEN %d  DRIFT %d  INVALID %d  not judged %d", n.New, sent, n.Seen, n.Drift, n.Invalid, n.Unjudged),
+	}, v.Notes...)
+	if !v.NewID && n.New > 0 {
+		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id")
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+// replayBar redraws one line on a terminal. Elsewhere it prints a line every two seconds.
+type replayBar struct {
+	p     *program
+	shown time.Time
+	drawn bool
+}
+
+func (b *replayBar) show(v *client.Replay) {
+	const width = 30
+	share := float64(v.Done) / float64(max(v.Total, 1))
+	line := fmt.Sprintf("replay %s [%-*s] %3.0f%%  %d NEW", v.ID, width, strings.Repeat("=", int(share*width)), 100*share, v.Counts.New)
+	if f, is := b.p.stderr.(*os.File); is && !b.p.quiet {
+		if info, err := f.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
+			_, _ = fmt.Fprint(f, "\r"+line) // progress is optional
+			b.drawn = true
+			return
+		}
+	}
+	if time.Since(b.shown) > 2*time.Second {
+		b.shown = time.Now()
+		b.p.progress("%s", line)
+	}
+}
+
+func (b *replayBar) end() {
+	if b.drawn {
+		_, _ = fmt.Fprintln(b.p.stderr)
+	}
+}

@@ -1,0 +1,161 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/time/rate"
+
+	"dedupledger/client"
+	"dedupledger/internal/table"
+)
+
+const (
+	placesPerRequest = 100
+	// resendRequests is how often a command asks about a queued record. The server waits
+	// 15 seconds each time.
+	resendRequests = 4
+)
+
+// actionFlags holds --reason and --dry-run.
+type actionFlags struct {
+	reason string
+	dry    bool
+}
+
+func (f *actionFlags) add(c *cobra.Command) {
+	c.Flags().SortFlags = false
+	c.Flags().StringVar(&f.reason, "reason", "", "`WHY` you are doing this, for the audit log")
+	c.Flags().BoolVar(&f.dry, "dry-run", false, "show what would be done, change nothing")
+}
+
+// why is the reason to send. The API requires one even for a dry run.
+func (f *actionFlags) why() string { return cmp.Or(f.reason, "dry run") }
+
+// client checks the reason and returns the API client.
+func (f *actionFlags) client(c *cobra.Command, p *program) (*client.Client, error) {
+	if err := checkReason(c, f.reason, f.dry); err != nil {
+		return nil, err
+	}
+	return p.client(c)
+}
+
+// resendCommand holds what release and redrive have in common.
+type resendCommand struct {
+	actionFlags
+	p       *program
+	byPlace func(places []string) any // builds a request
+	limit   *rate.Limiter             // optional
+	all     client.ResendResponse
+}
+
+// post sends one request and follows its queued records. It returns the cursor of the next page.
+func (r *resendCommand) post(c *cobra.Command, request any) (next string, err error) {
+	server, err := r.client(c, r.p)
+	if err != nil {
+		return "", err
+	}
+	if r.limit != nil && !r.dry {
+		if err := r.limit.WaitN(c.Context(), placesPerRequest); err != nil {
+			return "", err
+		}
+	}
+	var page client.ResendResponse
+	if err := server.Post(c.Context(), "/v1/"+c.Name(), request, &page); err != nil {
+		return "", err
+	}
+	r.all.Items = append(r.all.Items, page.Items...)
+	items := r.all.Items[len(r.all.Items)-len(page.Items):]
+	for asked := 1; !r.dry; asked++ {
+		queued := map[string]bool{}
+		for i := range items {
+			if items[i].State == client.StateQueued {
+				queued[items[i].Place] = true
+			}
+		}
+		if len(queued) == 0 {
+			break
+		}
+		if asked == resendRequests {
+			return "", fmt.Errorf("%d records are still queued; they are sent when `dedup run` of this version is running", len(queued))
+		}
+		r.p.progress("waiting for the filter to commit %d records", len(queued))
+		var again client.ResendResponse
+		if err := server.Post(c.Context(), "/v1/"+c.Name(), r.byPlace(slices.Sorted(maps.Keys(queued))), &again); err != nil {
+			return "", err
+		}
+		for i := range items {
+			if n := slices.IndexFunc(again.Items, func(x client.ResendResult) bool { return x.Place == items[i].Place }); n >= 0 {
+				items[i] = again.Items[n]
+			}
+		}
+	}
+	return page.Next, nil
+}
+
+func (r *resendCommand) places(c *cobra.Command, places []string) error {
+	for some := range slices.Chunk(places, placesPerRequest) {
+		if _, err := r.post(c, r.byPlace(some)); err != nil {
+			return r.finish(c, err)
+		}
+	}
+	return r.finish(c, nil)
+}
+
+// finish prints the results, including those from before an error.
+func (r *resendCommand) finish(c *cobra.Command, cause error) error {
+	if len(r.all.Items) == 0 {
+		if cause != nil {
+			return cause
+		}
+		r.all.Items = []client.ResendResult{}
+		c.PrintErrln("no open dead letter matches")
+	}
+	err := r.p.printAnswer(r.all, r.table, "place state to verdict dedupId action scope key problem.code problem.detail", rowsOf(r.all.Items)...)
+	if r.dry {
+		c.PrintErrln("dry run: nothing was changed; the open records would be sent")
+	}
+	if err = errors.Join(cause, err); err == nil && slices.ContainsFunc(r.all.Items, func(x client.ResendResult) bool { return x.Problem != nil || x.Verdict == "INVALID" }) {
+		return bareError("")
+	}
+	return err
+}
+
+func (r *resendCommand) table(w io.Writer) error {
+	t := table.New(w)
+	for i := range r.all.Items {
+		if x := &r.all.Items[i]; x.Problem != nil {
+			t.Row(x.Place, x.Problem.Code, x.Problem.Detail)
+		} else {
+			t.Row(x.Place, x.State, "to "+x.To, x.Verdict, x.Scope, x.Key)
+		}
+	}
+	return t.Flush()
+}
+
+func newRelease(p *program) *cobra.Command {
+	var sha256 string
+	r := &resendCommand{p: p}
+	r.byPlace = func(places []string) any {
+		return client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Reason: r.why(), DryRun: r.dry}
+	}
+	c := &cobra.Command{
+		Use:   "release PLACE... --reason WHY",
+		Short: "send a held duplicate to clean, once",
+		Long: "Sends a SEEN or DRIFT record to clean with status RELEASED and its own dedup-id. PLACE is its\n" +
+			"topic/partition/offset in duplicates or in the raw topic. The key's window is unchanged. Safe to\n" +
+			"repeat. Requires the API and a running filter.",
+		Example:     "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'",
+		Annotations: map[string]string{heading: underAct, opens: opensServer},
+		Args:        arguments(cobra.MinimumNArgs(1)),
+		RunE:        r.places,
+	}
+	c.Flags().StringVar(&sha256, "sha256", "", "fail unless the payload has this `HASH`")
+	r.add(c)
+	return c
+}

@@ -1,0 +1,174 @@
+package cold
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"dedupledger/internal/actions/state"
+)
+
+// ActionStore stores releases, redrives and replays. It is for the dedup command only.
+type ActionStore struct{ *Ledger }
+
+// run executes a statement whose only parameter is JSON. It scans the result into dst, if given.
+func (s ActionStore) run(ctx context.Context, attempt, sql string, arg any, dst ...any) error {
+	doc, err := json.Marshal(arg)
+	if err != nil {
+		return fmt.Errorf("%s: %w", attempt, err)
+	}
+	err = s.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
+		if len(dst) > 0 {
+			return conn.QueryRow(sent, sql, string(doc)).Scan(dst...)
+		}
+		_, err := conn.Exec(sent, sql, string(doc))
+		return err
+	})
+	if err != nil {
+		return s.failed(ctx, attempt, err)
+	}
+	return nil
+}
+
+// redrivenVerdictSQL is null until the filter has committed the record that r sent to raw.
+const redrivenVerdictSQL = `
+select coalesce(
+    (select s.status from dedup_sighting s where s.origin_topic = p.topic_id and s.origin_partition = p.partition
+     and s.origin_offset = t.o and s.state is not null limit 1),
+    (select 'NEW' from dedup_ledger d where d.h = t.h
+     and d.origin_topic = p.topic_id and d.origin_partition = p.partition and d.origin_offset = t.o limit 1),
+    'SEEN')
+from dedup_position p, (select (r.doc#>>'{to,offset}')::bigint o, dedup_digest_1(r.doc->>'scope', r.doc->>'key') h) t
+where r.state = 'sent' and p.topic_id = (r.doc->>'toTopicId')::uuid and p.partition = (r.doc#>>'{to,partition}')::integer and p.w_offset > t.o`
+
+const snapshotSQL = `
+select jsonb_build_object(
+    'applied', (select j.next_offset from dedup_journal j where j.topic_id = ($1::jsonb->>'journal')::uuid),
+    'resends', (
+        select jsonb_agg(r.doc || jsonb_build_object('state', r.state, 'action', r.action, 'verdict', (` + redrivenVerdictSQL + `)) order by r.queued_at)
+        from dedup_resend r
+        where r.id = any(array(select jsonb_array_elements_text($1::jsonb->'resends')::uuid)
+            || array(select q.id from dedup_resend q where ($1::jsonb->>'pending')::boolean and q.state = 'queued' order by q.queued_at limit 100))),
+    'replays', array(
+        select r.doc || jsonb_build_object('state', r.state, 'error', r.error, 'rate', r.rate, 'background', r.background,
+            'leased', exists (select from dedup_lease l where l.name = 'replay-' || r.id and l.expires_at > clock_timestamp()))
+        from dedup_replay r
+        where r.id = $1::jsonb->>'replay' or ($1::jsonb->>'replays')::boolean
+           or ($1::jsonb->>'pending')::boolean and r.state = 'running' and r.background
+        order by r.state = 'running' desc, (r.doc->>'startedAt')::timestamptz desc limit 100))`
+
+// Snapshot reads resends and replays together with the applied offset of the operator topic.
+func (s ActionStore) Snapshot(ctx context.Context, q state.Query) (*state.Snapshot, error) {
+	doc, err := json.Marshal(q)
+	if err != nil {
+		return nil, fmt.Errorf("encoding a query: %w", err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout)
+	defer cancel()
+	var snap state.Snapshot
+	if err := s.pool.QueryRow(ctx, snapshotSQL, string(doc)).Scan(&snap); err != nil {
+		return nil, s.failed(ctx, "reading operator actions", err)
+	}
+	return &snap, nil
+}
+
+// Rows are locked in the order of their IDs, but queued in the order of the request.
+const enqueueSQL = `
+insert into dedup_resend as r (id, state, doc, queued_at)
+select distinct on (1) (x.doc->>'id')::uuid, 'queued', x.doc, now() + x.n * interval '1 microsecond'
+from jsonb_array_elements($1::jsonb) with ordinality x(doc, n) order by 1, x.n
+on conflict (id) do update set state = 'queued', doc = excluded.doc, queued_at = excluded.queued_at where r.state = 'failed'`
+
+// Enqueue queues the resends that are neither queued nor sent.
+func (s ActionStore) Enqueue(ctx context.Context, rs []state.Resend) error {
+	return s.run(ctx, "queueing records", enqueueSQL, rs)
+}
+
+const failResendSQL = `
+with r as (update dedup_resend set state = 'failed', doc = doc || $1::jsonb
+           where id = ($1::jsonb->>'id')::uuid and state = 'queued' returning doc)
+insert into dedup_action (actor, kind, scope, key, place, reason, detail)
+select doc->>'actor', doc->>'kind', doc->>'scope', doc->>'key', doc->>'place', doc->>'reason',
+       jsonb_build_object('outcome', 'failed', 'code', doc->'code', 'error', doc->'error') from r`
+
+// FailResend takes a resend off the queue and audits the failure.
+func (s ActionStore) FailResend(ctx context.Context, id uuid.UUID, code, why string) error {
+	return s.run(ctx, "recording a failed action", failResendSQL, map[string]any{"id": id, "code": code, "error": why})
+}
+
+// Apply stores receipts. It returns false if the applied offset is not r.From.
+func (s ActionStore) Apply(ctx context.Context, r *state.Receipts) (applied bool, err error) {
+	err = s.run(ctx, "storing receipts", `select dedup_receipts_1($1::jsonb)`, r, &applied)
+	return applied, err
+}
+
+// After a restore, a receipt can be back before recovery has rebuilt the record's event.
+// The event exists once the decided offset has passed the record.
+const closeReviewsSQL = `
+with due as (
+    select r.id, r.action, r.doc, p.topic_id, p.partition, (r.doc#>>'{raw,offset}')::bigint o
+    from dedup_resend r
+    join dedup_position p on p.topic = r.doc#>>'{raw,topic}' and p.partition = (r.doc#>>'{raw,partition}')::integer
+    where r.state = 'sent' and not r.reviewed and p.d_offset > (r.doc#>>'{raw,offset}')::bigint
+    limit 5000 for no key update of r skip locked
+), closed as (
+    update dedup_sighting s set state = case due.doc->>'kind' when 'release' then 'released' else 'redriven' end, action = due.action
+    from due
+    where s.origin_topic = due.topic_id and s.origin_partition = due.partition and s.origin_offset = due.o
+      and s.state is not null and s.payload_sha256 = decode(due.doc->>'sha256', 'hex')
+)
+update dedup_resend r set reviewed = true from due where r.id = due.id`
+
+// CloseReviews takes the records that were sent off the review list.
+func (s ActionStore) CloseReviews(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout) // safe to cancel: it is repeated
+	defer cancel()
+	if _, err := s.pool.Exec(ctx, closeReviewsSQL); err != nil {
+		return s.failed(ctx, "closing review items", err)
+	}
+	return nil
+}
+
+const startReplaySQL = `
+insert into dedup_replay as r (id, state, rate, background, doc)
+select x.doc->>'id', 'running', x.rate, x.background, x.doc from jsonb_to_record($1::jsonb) x(doc jsonb, rate integer, background boolean)
+on conflict (id) do update set state = 'running', error = '', rate = excluded.rate, background = excluded.background
+where r.state <> 'done' and r.doc->'fingerprint' = excluded.doc->'fingerprint'`
+
+// StartReplay stores a new replay, or marks the unfinished one with that ID and selection
+// as running.
+func (s ActionStore) StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error {
+	return s.run(ctx, "starting a replay", startReplaySQL, map[string]any{"doc": r, "rate": rate, "background": background})
+}
+
+const stopReplaySQL = `
+with r as (
+    update dedup_replay r set state = x.state, error = x.error
+    from jsonb_to_record($1::jsonb) x(id text, state text, error text, actor text, reason text)
+    where r.id = x.id and r.state = 'running' returning r.doc, x.*)
+insert into dedup_action (actor, kind, place, reason, detail)
+select actor, 'replay', doc#>>'{selection,topic}', reason,
+       jsonb_strip_nulls(jsonb_build_object('outcome', state, 'id', id, 'error', nullif(error, ''))) from r`
+
+// StopReplay marks a running replay as cancelled or failed, and audits that.
+func (s ActionStore) StopReplay(ctx context.Context, id, outcome, why, actor, reason string) error {
+	return s.run(ctx, "stopping a replay", stopReplaySQL, map[string]string{"id": id, "state": outcome, "error": why, "actor": actor, "reason": reason})
+}
+
+const leaseSQL = `
+with taken as (
+    insert into dedup_lease as l (name, holder, expires_at)
+    select x.name, x.holder, clock_timestamp() + make_interval(secs => x.seconds) from jsonb_to_record($1::jsonb) x(name text, holder uuid, seconds float8)
+    on conflict (name) do update set holder = excluded.holder, expires_at = excluded.expires_at
+    where l.holder = excluded.holder or l.expires_at <= clock_timestamp() returning 1)
+select exists (select from taken)`
+
+// Lease takes or renews a lease. A ttl of 0 releases it.
+func (s ActionStore) Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (held bool, err error) {
+	err = s.run(ctx, "taking a lease", leaseSQL, map[string]any{"name": name, "holder": holder, "seconds": ttl.Seconds()}, &held)
+	return held, err
+}

@@ -1,0 +1,77 @@
+package cold_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+func TestNewDriftPayloadPassesTheCap(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.l = b.open(cold.Config{KeepPerKey: 3})
+	for _, size := range []int{1, 3, 10} {
+		key := fmt.Sprint("k", size)
+		s := b.session(1, int32(size))
+		var records []rec
+		for i, payload := range "aaaaabbacb" {
+			records = append(records, rec{offset: int64(i), key: key, payload: string(payload)})
+		}
+		for chunk := range slices.Chunk(records, size) {
+			s.run(chunk...)
+		}
+		s.run(records...) // redelivered
+		require.Equal(t, "5 8", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting where state = 'open' and key = '`+key+`'`))
+	}
+
+	s := b.session(1, 0)
+	var flood []rec
+	for i := range 1100 {
+		flood = append(flood, rec{offset: int64(i), key: "shared", payload: fmt.Sprint(i)})
+	}
+	for chunk := range slices.Chunk(flood, ledger.MaxChunk) {
+		s.run(chunk...)
+	}
+	require.Equal(t, "1000", b.one(`select count(*) from dedup_sighting where key = 'shared'`))
+}
+
+func TestReopenClosesAliases(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	s.run(rec{offset: 0, key: "p", aliases: []string{"a", "b"}, payload: "x"}, rec{offset: 1, key: "other", payload: "x"})
+	r := &ledger.Reopening{Key: ledger.Key{Scope: "t1:as2", Key: "a"}, Actor: "ops", Reason: "INC-90"}
+	_, err := b.l.Reopen(t.Context(), r)
+	require.ErrorIs(t, err, ledger.ErrUncommitted)
+
+	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
+	first, err := b.l.Reopen(t.Context(), r)
+	require.NoError(t, err)
+	require.Equal(t, "p", first.Rows[0].Key)
+	require.Equal(t, "a b p", b.one(`select string_agg(key, ' ' order by key) from dedup_ledger where closed_by = 'reopened'`))
+	again, err := b.l.Reopen(t.Context(), r)
+	require.NoError(t, err)
+	require.Equal(t, first, again)
+
+	require.Equal(t, []string{"NEW"}, s.run(rec{offset: 2, key: "p", aliases: []string{"a", "b"}, payload: "x"}))
+	_, err = b.l.Reopen(t.Context(), r)
+	require.ErrorIs(t, err, ledger.ErrReopenedBefore)
+}
+
+func TestNewDriftPayloadPassesTheCapInRecovery(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.l = b.open(cold.Config{KeepPerKey: 1})
+	s, first := b.session(1, 0), ago(0)
+	var outputs []ledger.RecoveredOutput
+	for i, v := range []ledger.Verdict{ledger.New, ledger.Seen, ledger.Seen, ledger.Drift, ledger.Drift, ledger.Drift} {
+		outputs = append(outputs, s.learned(v, rec{offset: int64(i), key: "k", payload: "aaabbc"[i : i+1]}, first))
+	}
+	s.learn(6, 1, outputs...)
+	require.Equal(t, "1 3 5", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting`))
+}

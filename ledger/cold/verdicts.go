@@ -1,0 +1,140 @@
+package cold
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+)
+
+// Each lookup below gets the records that the earlier ones left open.
+const (
+	verdictInput = `
+with q as not materialized (select $1::text::uuid topic, $2::timestamptz since),
+x as (select generate_subscripts($3::integer[], 1) i, unnest($3::integer[]) part, unnest($4::integer[]) epoch, unnest($5::bigint[]) o,
+             unnest($6::bigint[]) h, unnest($7::text[]) scope, unnest($8::text[]) key, unnest($9::bytea[]) payload) `
+	sameOrigin = ` d.origin_topic = q.topic and d.origin_partition = x.part and d.origin_epoch = x.epoch and d.origin_offset = x.o `
+	rowColumns = `, split_part(d.scope, ':', 1) || ':' || d.flow, coalesce(d.alias_of, d.key), d.first_seen_at, d.expires_at `
+	noRow      = `, '', '', now(), now() `
+
+	withoutOutputSQL = `
+select x.i, case when g.id is null then 'uncommitted' else 'gap' end` + noRow + `
+from q cross join x
+left join dedup_position p on p.topic_id = q.topic and p.partition = x.part
+left join dedup_gap g on g.topic_id = q.topic and g.partition = x.part
+    and (g.from_epoch, g.from_offset) <= (x.epoch, x.o) and (x.epoch, x.o) < (g.to_epoch, g.to_offset)
+where g.id is not null or ((x.epoch, x.o) < (p.w_epoch, p.w_offset)) is not true`
+
+	ownRowByKeySQL = `
+select x.i, 'NEW'` + rowColumns + `from q, x, lateral (
+    select d.* from dedup_ledger d
+    where d.h = x.h and d.first_seen_at between q.since and now() and` + sameOrigin + `and (d.closed_by is null or d.closed_by = 'reopened') limit 1) d`
+
+	eventSQL = `
+select x.i, e.status` + noRow + `from q, x, lateral (
+    select d.status from dedup_sighting d where d.scope = x.scope and d.key = x.key and` + sameOrigin + `
+    union all
+    select d.status from dedup_sighting d where d.state is not null and` + sameOrigin + `limit 1) e`
+
+	// The payload hash finds a record's row whatever the key rules were.
+	ownRowByPayloadSQL = `, candidates as materialized (
+    select d.* from q, (select payload, min(o) first, max(o) last from x group by 1) y, lateral (
+        select d.* from dedup_ledger d
+        where d.payload_sha256 = y.payload and substr(d.payload_sha256, 1, 7) = substr(y.payload, 1, 7)
+          and d.origin_topic = q.topic and d.origin_offset between y.first and y.last
+          and d.alias_of is null and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan') offset 0) d)
+select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
+
+	// A duplicate may have no event. It needs a row that is not that of a later record.
+	earlier     = ` (d.origin_topic = q.topic and d.origin_partition = x.part and d.origin_offset >= x.o) is not true `
+	otherRowSQL = `
+select x.i, e.status` + noRow + `from q, x, lateral (
+    select case when d.payload_sha256 = x.payload or d.hash_mode <> 'raw' then 'SEEN' else 'DRIFT' end status
+    from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key = x.key and d.retry_count > 0 and` + earlier + `
+    union all
+    select 'SEEN' from dedup_ledger d
+    where d.payload_sha256 = x.payload and substr(d.payload_sha256, 1, 7) = substr(x.payload, 1, 7)
+      and split_part(d.scope, ':', 1) = split_part(x.scope, ':', 1) and d.retry_count > 0 and` + earlier + `limit 1) e`
+)
+
+// Verdicts returns what the filter decided about records of one raw topic. since is when
+// they were probably registered at the earliest; a wrong guess only costs time.
+func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, since time.Time) ([]state.Verdict, error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.config.StatementTimeout)
+	defer cancel()
+	v := &verdictLookup{regs: regs, since: since, found: make([]state.Verdict, len(regs)), closed: make([]bool, len(regs))}
+	// One snapshot: positions from before a restore must not vouch for rows from after it.
+	err := pgx.BeginTxFunc(ctx, s.pool, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, `set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off; set local plan_cache_mode = force_custom_plan`); err != nil {
+			return err
+		}
+		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, eventSQL, ownRowByPayloadSQL, otherRowSQL} {
+			if err := v.lookUp(ctx, tx, sql); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, s.failed(ctx, "looking up verdicts", err)
+	}
+	return v.found, nil
+}
+
+type verdictLookup struct {
+	regs   []ledger.Registration
+	since  time.Time
+	found  []state.Verdict
+	closed []bool
+}
+
+// params returns the indexes of the open records and the parameters of verdictInput.
+func (v *verdictLookup) params(keys bool) (open []int, args []any) {
+	var (
+		partitions, epochs []int32
+		offsets, digests   []int64
+		scopes, texts      []string
+		payloads           [][]byte
+		topic              ledger.TopicID
+	)
+	for i := range v.regs {
+		if v.closed[i] {
+			continue
+		}
+		r := &v.regs[i]
+		key := ledger.Key{Scope: r.Account}
+		if len(r.Keys) > 0 {
+			key = r.Keys[0]
+		}
+		open, topic, digests = append(open, i), r.Origin.Topic, append(digests, key.Digest())
+		partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
+		if keys {
+			scopes, texts, payloads = append(scopes, key.Scope), append(texts, key.Key), append(payloads, r.PayloadSHA256[:])
+		}
+	}
+	return open, []any{topic.String(), v.since, partitions, epochs, offsets, digests, scopes, texts, payloads}
+}
+
+func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error {
+	open, args := v.params(sql != withoutOutputSQL && sql != ownRowByKeySQL) // these two see every record and need no text
+	if len(open) == 0 {
+		return nil
+	}
+	rows, err := tx.Query(ctx, verdictInput+sql, args...)
+	if err != nil {
+		return err
+	}
+	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid}
+	var line int
+	var status string
+	var f state.Verdict
+	_, err = pgx.ForEachRow(rows, []any{&line, &status, &f.Account, &f.Key, &f.FirstSeenAt, &f.ExpiresAt}, func() error {
+		f.Verdict, f.Uncommitted = verdicts[status], status == "uncommitted"
+		v.found[open[line-1]], v.closed[open[line-1]] = f, true
+		return nil
+	})
+	return err
+}

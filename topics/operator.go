@@ -1,0 +1,89 @@
+package topics
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/topics/acl"
+	"dedupledger/topics/msgkey"
+)
+
+// HeaderInputKey keeps the producer's dedup-key, in canonical form, on a dead letter that
+// got no key. A redrive needs it once the raw record has expired.
+const HeaderInputKey = "dedup-input-key"
+
+func (w *headerWriter) inputKey(in *kgo.Record, f *Decision) {
+	if sent, ok := Last(in.Headers, HeaderKey); ok && f.Key == "" && f.Reason != CodeRecordTooLarge {
+		key, _ := msgkey.Explicit(sent) // "" if it is invalid
+		w.optional(HeaderInputKey, key)
+	}
+}
+
+// Released builds the clean record for a record of duplicates. The caller sets its topic
+// and partition.
+func Released(held *kgo.Record, payload []byte, id uuid.UUID) *kgo.Record {
+	w := headerWriter{headers: appendForeign(nil, held.Headers)}
+	for _, name := range []string{HeaderKey, HeaderScope, HeaderOrigin, HeaderFirstSeenAt, HeaderExpiresAt, HeaderSHA256} {
+		value, _ := Last(held.Headers, name)
+		w.text(name, string(value))
+	}
+	w.uuid(HeaderID, id)
+	w.text(HeaderStatus, StatusReleased)
+	return &kgo.Record{Key: held.Key, Value: payload, Headers: w.headers, Timestamp: held.Timestamp}
+}
+
+// Replayed builds a raw record's clean record again, marked with the replay's ID. With
+// newID, its dedup-id is the UUIDv5 of that ID in the namespace of the original dedup-id.
+// The caller sets its topic and partition.
+func Replayed(in *kgo.Record, f *Decision, replayID string, newID bool) *kgo.Record {
+	out := new(Builder).Clean(in, f)
+	if newID {
+		n := slices.IndexFunc(out.Headers, func(h kgo.RecordHeader) bool { return h.Key == HeaderID })
+		out.Headers[n].Value = []byte(uuid.NewSHA1(f.Origin.ID(), []byte(replayID)).String())
+	}
+	out.Headers = append(out.Headers, kgo.RecordHeader{Key: HeaderReplayID, Value: []byte(replayID)})
+	return out
+}
+
+// operator creates or checks the operator topic. The filter works without it, so a missing
+// ACL or a wrong setting is only a note.
+func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error {
+	name := p.Router.Operator()
+	have, err := FetchLayout(ctx, adm, name)
+	if err != nil {
+		return err
+	}
+	t := p.state(name, roleRaw, 1, have)
+	const needed = "release, redrive and replay need this topic: "
+	switch {
+	case have.hidden[name] && !p.CheckOnly:
+		err = &acl.MissingError{Principal: r.principal, Rights: acl.Ensure([]acl.Name{acl.Named(name)})}
+	case have.hidden[name]:
+	case !t.present && p.CheckOnly:
+		r.Operator = &Mismatch{Topic: name, Text: needed + "it does not exist", Repair: "dedup topics ensure"}
+	case !t.present:
+		t.settings[cfgCleanup] = "compact"
+		delete(t.settings, cfgRetention)
+		err = r.create(ctx, adm, []*topicState{t})
+	default:
+		t.unread = len(have.lacksCompare([]string{name})) > 0
+		err = describe(ctx, adm, []*topicState{t})
+		if policy, known := t.settings[cfgCleanup]; known && policy != "compact" {
+			r.Operator = &Mismatch{
+				Topic: name, Repair: (&comparison{plan: p}).set(t, cfgCleanup, "compact"),
+				Text: fmt.Sprintf("%s=%s: receipts expire, so an action could be repeated after a PostgreSQL restore", cfgCleanup, policy),
+			}
+		}
+	}
+	if missing, is := errors.AsType[*acl.MissingError](err); is {
+		r.Operator = &Mismatch{Topic: name, Text: needed + "creating it is not permitted", Repair: r.principal.Commands(missing.Rights)[0]}
+		return nil
+	}
+	return err
+}
