@@ -51,6 +51,9 @@ func bench(ctx context.Context, o *options) (err error) {
 	if o.startup {
 		return s.runStartup(ctx)
 	}
+	if o.replay {
+		return s.runReplay(ctx)
+	}
 	if o.idle > 0 {
 		return s.runIdle(ctx)
 	}

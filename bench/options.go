@@ -27,6 +27,7 @@ type options struct {
 	output   string        // text, json
 	idle     int           // topics in the cluster of an idle filter; 0: measure messages
 	startup  bool          // measure the time to the first record instead
+	replay   bool          // measure dedup replay instead
 	rate     int           // of messages that come during phase outage, a second
 	away     time.Duration // PostgreSQL, in phase outage
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
@@ -50,6 +51,7 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.StringVar(&o.output, "o", "text", "`format` of the report: text or json")
 	f.IntVar(&o.idle, "idle", 0, "instead of all that: the memory of a filter without a message, among so many `topics`")
 	f.BoolVar(&o.startup, "startup", false, "measure only the time from process start to the first clean record")
+	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
 	f.StringVar(&o.profile, "profile", "", "run the filter inside this process and write its CPU profile to `FILE`, its allocations to FILE.allocs")
 	f.IntVar(&o.rate, "rate", 2000, "phase outage: `messages` a second that come all along; fewer than are filtered")
 	f.DurationVar(&o.away, "away", time.Minute, "phase outage: for how `long` PostgreSQL is stopped")

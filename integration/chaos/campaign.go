@@ -48,6 +48,7 @@ type campaign struct {
 	saved     []*kgo.Record        // outputs that were deleted since
 	ids       map[string]uuid.UUID // of raw topics that are no more, by the names of their generations
 	destroyed []destroyed
+	asked     invariants.Actions
 	unread    int // records of those that nobody had read
 }
 

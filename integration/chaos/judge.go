@@ -40,6 +40,7 @@ func (c *campaign) judge(ctx context.Context) error {
 	c.lawTwo(o, v)
 	for _, law := range []func(*invariants.Observation) []error{
 		invariants.NothingLost, invariants.Verdicts, invariants.Repeats, invariants.OrderKept, invariants.Untouched, invariants.OurHeaders, invariants.PositionsClose,
+		invariants.ActionsOnce,
 	} {
 		v.blame(law(o))
 	}

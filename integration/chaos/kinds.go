@@ -59,6 +59,7 @@ func kinds() []kind {
 		{name: "offsets-deleted", what: "group offsets deleted", do: offsets("deleted"), ends: true},
 		{name: "outputs-gone", what: "group offsets not ours and outputs expired: held, dedup repair", do: loseOutputs, waits: true, ends: true},
 		{name: "expired", what: "raw records expired before they were read: gap", do: expire, waits: true, ends: true},
+		{name: "actions", what: "two operators release, redrive, reopen and replay; a filter and a replay kill -9", do: act, waits: true},
 		{name: "skip", what: "dedup skip: gap", do: skip, waits: true, ends: true},
 		{name: "group", what: "group renamed: refused, dedup topics adopt", do: rename, waits: true, ends: true},
 		{name: "recreate", what: "raw topic deleted and created again, dedup topics retire", do: recreate, waits: true, ends: true},

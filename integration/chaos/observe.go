@@ -22,7 +22,7 @@ func (c *campaign) observe(ctx context.Context) (*invariants.Observation, error)
 	defer cancel()
 	o := invariants.NewObservation()
 	o.Stopped = true
-	for _, step := range []func(context.Context, *invariants.Observation) error{c.observeTopics, c.observeRaw, c.observeOutputs, c.observeLedger} {
+	for _, step := range []func(context.Context, *invariants.Observation) error{c.observeTopics, c.observeRaw, c.observeOutputs, c.observeActions, c.observeLedger} {
 		if err := step(ctx, o); err != nil {
 			return nil, err
 		}

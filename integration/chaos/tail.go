@@ -40,6 +40,8 @@ type tail struct {
 	kept    []rawRecord                // all raw records, also those that are gone from raw by now
 	waiting map[chan struct{}]struct{} // are told that something came
 
+	redriven []invariants.Place // raw records, once per redriven copy
+
 	last  time.Time // an output came
 	pause time.Duration
 }
@@ -75,7 +77,7 @@ func (t *tail) take(fetches kgo.Fetches) {
 		p := invariants.PlaceOf(r)
 		t.read[partitionOf(p.Topic, p.Partition)] = p.Offset + 1
 		switch {
-		case r.Attrs.IsControl():
+		case r.Attrs.IsControl(), !slices.Contains(t.s.raw, r.Topic) && invariants.CopyAction(r) != "":
 		case slices.Contains(t.s.raw, r.Topic):
 			t.takeRaw(r)
 		default:
@@ -92,6 +94,10 @@ func (t *tail) take(fetches kgo.Fetches) {
 
 func (t *tail) takeRaw(r *kgo.Record) {
 	p := t.gens.raw(r)
+	if of, is := invariants.RedriveOf(r); is {
+		of.Topic = p.Topic
+		t.redriven = append(t.redriven, of)
+	}
 	t.kept = append(t.kept, rawRecord{p, r.LeaderEpoch, invariants.Header(r, idHeader), r.Timestamp})
 	t.ends[partitionOf(p.Topic, p.Partition)] = p.Offset + 1
 	if t.done[p] == 0 {

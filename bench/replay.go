@@ -1,0 +1,73 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"time"
+
+	"dedupledger/bench/traffic"
+	"dedupledger/client"
+)
+
+// runReplay filters the topic, then replays a tenth of it and all of it.
+func (s *stage) runReplay(ctx context.Context) error {
+	if err := s.fill(ctx); err != nil {
+		return err
+	}
+	set, err := s.prepare(ctx, "replay", s.create)
+	if err != nil {
+		return err
+	}
+	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
+	defer s.drop(ctx, set.db)
+	filter, err := s.drainWith(ctx, set.group, s.binary, []string{"run", "-c", set.config}, nil, set.log)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stdout, "filter  %9d records  %7.0f records/s\n", s.o.messages, filter.PerSecond)
+	for _, divisor := range []int64{10, 1} {
+		args := []string{"replay", "-c", set.config, "-o", "json", "--topic", s.raw, "--reason", "benchmark"}
+		for p, n := range s.offsets(ctx, set.group, s.raw) {
+			args = append(args, "--offsets", fmt.Sprintf("%d:0-%d", p, n/divisor))
+		}
+		began := time.Now()
+		r, used, err := s.replay(ctx, args)
+		if err != nil {
+			return err
+		}
+		if want := s.o.messages - traffic.Resends(s.o.messages); divisor == 1 && r.Counts.New != want {
+			return fmt.Errorf("the replay sent %d records, not %d", r.Counts.New, want)
+		}
+		rate := float64(r.Total) / time.Since(began).Seconds()
+		fmt.Fprintf(os.Stdout, "replay  %9d records  %7.0f records/s  %.2f of the filter  CPU %s  peak %d MiB\n", r.Total, rate, rate/filter.PerSecond, used.cpu, used.peak>>20)
+	}
+	return nil
+}
+
+// replay runs the command and returns its last resource usage.
+func (s *stage) replay(ctx context.Context, args []string) (r client.Replay, used usage, err error) {
+	var out bytes.Buffer
+	c := exec.CommandContext(ctx, s.binary, args...)
+	c.Stdout, c.Stderr = &out, os.Stderr
+	if err := c.Start(); err != nil {
+		return r, used, fmt.Errorf("starting the replay: %w", err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- c.Wait() }()
+	for {
+		select {
+		case err := <-ended:
+			err = errors.Join(err, json.Unmarshal(out.Bytes(), &r))
+			return r, used, err
+		case <-time.After(20 * time.Millisecond):
+			if u, err := usageOf(c.Process.Pid); err == nil {
+				used = u
+			}
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package integration
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+)
+
+// launchAction starts an action without waiting for it.
+func (o *operated) launchAction(t *testing.T, args ...string) *filter {
+	t.Helper()
+	binary, err := shared.binary()
+	require.NoError(t, err)
+	return o.launchCommand(t, binary, strings.Join(args, " ")+" --reason INC-88", "DEDUP_SERVER="+o.f.url)
+}
+
+// The processes are killed at the worst moment: Kafka has committed, and PostgreSQL does
+// not know. Then PostgreSQL is restored to a time before all actions.
+func TestActionsSurviveKillAndRestore(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, actionSetup)
+	o := operate(t, b, true)
+	o.f = o.start(t, 0)
+	dead := o.feedDead(t, order("acme:strict", "1", 5))[0]
+	o.changeRules(t, readsX12, readsEDIFACT)
+	backup := o.copyData(t, pg)
+	var orders []message
+	for i := range 30 {
+		orders = append(orders, order("acme:edifact", fmt.Sprint(i), 5))
+	}
+	o.due("replay r", o.feed(t, orders...)...)
+	drift := o.feed(t, order("acme:edifact", "0", 6))[0]
+	o.due("release", drift)
+	release, redrive := []string{"release", drift.String()}, []string{"redrive", dead.String()}
+	replay := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-31", "--id", "r"}
+
+	// One replay transaction commits, and the next attempt cannot store its receipt.
+	o.asOwner(t, `alter table dedup_replay add constraint stalled check (doc->>'seq' = '0')`)
+	replaying := o.launchAction(t, append(replay, "--rate", "8/s")...)
+	replaying.awaitLog(t, "stalled")
+	replaying.kill(t)
+	o.asOwner(t, `alter table dedup_replay drop constraint stalled`)
+
+	o.asOwner(t, `alter table dedup_resend add constraint stalled check (state <> 'sent')`)
+	o.asOwner(t, `insert into dedup_lease values ('infinity', gen_random_uuid(), 'operator')`) // until both are queued
+	o.launchAction(t, release...)
+	o.launchAction(t, redrive...)
+	o.awaitSQL(t, `select count(*) = 2 from dedup_resend`)
+	o.asOwner(t, `delete from dedup_lease`)
+	o.f.awaitLog(t, `check constraint`)
+	o.f.kill(t)
+	o.asOwner(t, `alter table dedup_resend drop constraint stalled`)
+	o.f = o.start(t, 0)
+	released, redriven := o.resent(t, release...), o.resent(t, redrive...)
+
+	replaying = o.launchAction(t, append(replay, "--rate", "1/s")...)
+	o.awaitSQL(t, `select (doc->>'seq')::int > 1 from dedup_replay`)
+	require.Equal(t, client.ReplayCancelled, actDone[client.Replay](t, o, "replay", "--cancel", "--id", "r").State)
+	code, log := replaying.ends(t)
+	require.Equal(t, 1, code, log)
+	require.EqualValues(t, 30, actTwice[client.Replay](t, o, replay...).Counts.New)
+
+	o.f.kill(t)
+	o.putBack(t, pg, backup)
+	require.EqualValues(t, 30, actDone[client.Replay](t, o, replay...).Counts.New)
+	o.f = o.start(t, 0)
+	require.Equal(t, redriven.To, o.resent(t, redrive...).To)
+	require.Equal(t, released.To, o.resent(t, release...).To)
+	o.feed(t, order("acme:strict", "1", 5), orders[0])
+	o.awaitSQL(t, `select count(*) = 0 from dedup_sighting where state = 'open'`)
+	require.Equal(t, "redrive release replay", ask[string](t, b, `select string_agg(kind, ' ' order by kind) from dedup_action where detail->>'outcome' = 'done'`))
+	o.verify(t)
+}
+
+// The last release filters beside the actions, and later recovers from a clean topic that
+// holds their records. A stalled replay wakes up after another has finished its work.
+func TestActionsBesideTheLastRelease(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true})
+	o := operate(t, b, true)
+	startOld := func() *filter { // it accepts only the default name
+		o.edit(t, "  operator:", "  #operator:")
+		defer o.edit(t, "  #operator:", "  operator:")
+		return o.startReleased(t, 1)
+	}
+	old := startOld()
+	o.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:api', 2)`)
+	refused := order("acme:api", "1", 5)
+	accepted := refused.Want
+	refused.Want.Code = "scope.fed_by_api"
+	dead := o.feed(t, refused)[0]
+	o.redriven[dead] = accepted
+	o.asOwner(t, `update dedup_scope set gate = 1`)
+	backup := o.copyData(t, pg)
+	var orders []message
+	for i := range 20 {
+		orders = append(orders, order("acme:edifact", fmt.Sprint(i), 5))
+	}
+	o.due("replay r", o.feed(t, orders...)...)
+	drift := o.feed(t, order("acme:edifact", "0", 6))[0]
+	o.due("release", drift)
+	o.due("redrive", dead)
+
+	o.f = o.start(t, 0)
+	require.Equal(t, client.StateReleased, o.resent(t, "release", drift.String()).State)
+	require.Equal(t, "NEW", o.resent(t, "redrive", dead.String()).Verdict)
+	replay := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-21", "--id", "r"}
+	stalled := o.launchAction(t, append(replay, "--rate", "1/s")...)
+	o.awaitSQL(t, `select count(*) > 0 from dedup_replay where doc->>'seq' <> '0'`)
+	stalled.freeze(t)
+	require.EqualValues(t, 20, actDone[client.Replay](t, o, replay...).Counts.New)
+	stalled.thaw(t)
+	code, log := stalled.ends(t)
+	require.Zero(t, code, log)
+
+	o.f.term(t)
+	old.term(t)
+	o.vacate(t)
+	o.putBack(t, pg, backup)
+	startOld()
+	o.feed(t, orders[0], order("acme:api", "1", 5))
+	o.verify(t)
+}
