@@ -65,6 +65,8 @@ func (h *hub) probes() []string {
 	all := []string{
 		"POST " + checkPath + " " + checkBody("k", ""), "POST " + checkPath + `/batch {"items":[` + checkBody("k", "") + `]}`,
 		"POST /v1/key?scope=acme:as4 m", "POST /v1/key?scope=acm:as4 m", "GET /v1/flows?scope=acme:as4", "GET /v1/flows?scope=acm:as4",
+		"POST /v1/flows/try?scope=acme:as4 m", "POST /v1/flows/try?scope=acm:as4 m", "POST /v1/file-keys m", "GET /v1/whoami",
+		"GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
 		"GET /v1/history?scope=acme:as4&key=k", "GET /v1/explain?scope=acme:as4&key=k", "GET /v1/registrations?scope=acme:as4&key=k",
 		"GET /v1/sightings?scope=acme:as4", "GET /v1/actions/1", "GET /v1/gaps", "GET /v1/explain?place=api:all/a0",
 		"GET /v1/explain?place=api:all/a1", `POST /v1/dismiss {"places":["api:all/a1","api:all/a2"],"reason":"r"}`,
@@ -74,7 +76,7 @@ func (h *hub) probes() []string {
 	}
 	for _, list := range []string{
 		"registrations?key=k", "registrations?keyPrefix=edifact:", "registrations?payloadSha256=" + shaOne, "sightings?limit=1",
-		"sightings?state=open", "sightings?groupBy=key&minRepeats=1", "hours?by=month", "actions?limit=1",
+		"sightings?state=open", "sightings?groupBy=key&minRepeats=1", "hours?by=month", "totals?by=month", "actions?limit=1",
 	} {
 		for _, tenant := range []string{"", "&tenant=acme", "&tenant=*", "&tenant=acme*", "&tenant={acme,acm}"} {
 			all = append(all, "GET /v1/"+list+tenant)
@@ -138,7 +140,10 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 
 	for _, probe := range h.probes() {
 		want := `(?s)^200 .*(acme|UNB\+)`
-		if probe == "GET /v1/gaps" { // they are of no tenant
+		if probe == "GET /v1/whoami" || probe == "POST /v1/file-keys m" { // they read no ledger
+			want = "^200 "
+		}
+		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" { // they are of no tenant
 			want = "^200 "
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}

@@ -17,7 +17,7 @@ BEYOND_A_SCHEMA = [
     # The limit counts bytes, maxLength characters.
     r"key: has \d+ bytes",
     # The braces of a glob must match; partition and offset must fit 32 and 64 bits.
-    r"query\.tenant: must be|query\.place: must be",
+    r"query\.tenant: must be|query\.(place|original): must be",
 ]
 
 

@@ -44,14 +44,17 @@ func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error
 	}
 	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
-		h := &a.Items[i]
-		out.Body.Items = append(out.Body.Items, client.PeriodCounts{
-			At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
-		})
+		out.Body.Items = append(out.Body.Items, countsOf(&a.Items[i]))
 	}
 	return out, nil
 }
 
 func tally(t ledger.Tally) client.Tally {
 	return client.Tally{Count: t.Count, Bytes: strconv.FormatInt(t.Bytes, 10)}
+}
+
+func countsOf(h *ledger.Hour) client.PeriodCounts {
+	return client.PeriodCounts{
+		At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
+	}
 }

@@ -38,6 +38,7 @@ type Config struct {
 	Kind     func(topic string) topics.Kind // classifies a topic; optional
 	Judge    explain.Evaluator
 	Flows    explain.Flows
+	Console  Console
 	LedgerID uuid.UUID // namespace of the ids of API registrations
 
 	Undelivered *register.Undelivered // optional
@@ -155,6 +156,7 @@ func (s *server) routes() {
 	s.sightingsRoute()
 	s.payloadRoute()
 	s.hoursRoute()
+	s.consoleRoutes()
 	s.actionsRoute()
 	s.gapsRoute()
 	s.dismissRoute()

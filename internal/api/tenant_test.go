@@ -31,6 +31,13 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/sightings/payload":         {"?place=duplicates/0/1", "", client.CodeNotFound},
 		"GET /v1/sightings":                 {"?scope=beta:as4", "", client.CodeScopeForbidden},
 		"GET /v1/hours":                     {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/totals":                    {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/diff":                      {"?place=duplicates/0/1", "", client.CodeNotFound},
+		"GET /v1/whoami":                    {"", "", "own data"},
+		"POST /v1/file-keys":                {"", "UNB", "own data"},
+		"GET /v1/status":                    {"", "", client.CodeScopeForbidden},
+		"POST /v1/doctor":                   {"", "", client.CodeScopeForbidden},
+		"POST /v1/flows/try":                {"?scope=beta:as4", "UNB", client.CodeScopeForbidden},
 		"GET /v1/gaps":                      {"", "", client.CodeScopeForbidden},
 		"GET /v1/actions":                   {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/actions/{id}":              {"", "", client.CodeNotFound},
@@ -69,6 +76,7 @@ func TestTenantsAreApart(t *testing.T) {
 		c.Records, c.Record = kafka, &fakeRecorder{}
 		c.Reopen = func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) { return nil, ledger.ErrNotFound }
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
+		c.Console = Console{Totals: c.Ask.Hours, Status: func() []client.Finding { return nil }}
 		c.Auth.(fakeAuth)["idle"] = auth.Client{Name: "idle", Tenants: bound(t, "*")}
 	})
 	asked := foreign(t)
@@ -87,6 +95,9 @@ func TestTenantsAreApart(t *testing.T) {
 			requireProblem(t, a, c.code)
 		case "in items":
 			require.Equal(t, client.CodeNotFound, first(a)["problem"].(map[string]any)["code"])
+		case "own data":
+			require.Equal(t, http.StatusOK, a.status)
+			require.NotContains(t, a.raw, "beta")
 		case "in results":
 			require.Equal(t, http.StatusOK, a.status)
 			require.Equal(t, client.CodeScopeForbidden, a.body["results"].([]any)[0].(map[string]any)["code"], endpoint)
@@ -108,7 +119,7 @@ func TestTenantsAreApart(t *testing.T) {
 	for endpoint, c := range asked {
 		method, path, _ := strings.Cut(endpoint, " ")
 		who := "two"
-		if path == "/v1/gaps" || strings.HasPrefix(path, "/v1/replays") {
+		if path == "/v1/status" || path == "/v1/doctor" || path == "/v1/gaps" || strings.HasPrefix(path, "/v1/replays") {
 			who = "all" // these are of no tenant
 		}
 		require.NotEqual(t, http.StatusForbidden, b.send(t, method, path+c.query, who, c.body).status, endpoint)

@@ -100,6 +100,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Judge:   &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:   explain.Flows{Set: set, Input: input},
 		Actions: a.actions, Reopen: a.reopener(calls),
+		Console:       a.consoleSources(),
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count,
 	})

@@ -17,8 +17,13 @@ import (
 
 // Doctor runs `dedup doctor` against the configured services.
 func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
+	hot.RouteLibraryLog(slog.New(slog.DiscardHandler))
+	return runDoctor(ctx, o)
+}
+
+// runDoctor leaves go-redis's global logger alone, so a running server can call it.
+func runDoctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 	log := slog.New(slog.DiscardHandler) // problems are reported as findings
-	hot.RouteLibraryLog(log)
 	c := coldConfig(o.Config, "dedup doctor", log)
 	c.RequireSyncStandby = false // the settings check reports it
 	return doctor.Run(ctx, o, doctor.Tiers{

@@ -17,11 +17,7 @@ with recursive s(scope) as (
     (select d.scope from dedup_hour d order by d.scope limit 1)
     union all
     select (select d.scope from dedup_hour d where d.scope > s.scope order by d.scope limit 1) from s where s.scope is not null)
-select x.at, x.scope,
-       coalesce(sum(x.count) filter (where x.status = 'NEW'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'NEW'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'SEEN'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'SEEN'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'DRIFT'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'DRIFT'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'INVALID'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'INVALID'), 0)::bigint
+select x.at, x.scope, ` + talliesSQL + `
 from (select date_trunc($3, d.hour, 'UTC') as at, d.scope, d.status, d.count, d.bytes
       from s cross join lateral (select * from dedup_hour d where d.scope = s.scope and d.hour >= $4 and d.hour < $5) d
       where s.scope is not null and ($1::text[] is null or split_part(s.scope, ':', 1) = any($1))
@@ -29,6 +25,13 @@ from (select date_trunc($3, d.hour, 'UTC') as at, d.scope, d.status, d.count, d.
 where $6::timestamptz is null or (x.at, x.scope) > ($6, $7)
 group by x.at, x.scope having count(*) filter (where x.count <> 0 or x.bytes <> 0) > 0
 order by x.at, x.scope limit $8`
+
+// talliesSQL are the sums that readHour scans.
+const talliesSQL = `
+       coalesce(sum(x.count) filter (where x.status = 'NEW'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'NEW'), 0)::bigint,
+       coalesce(sum(x.count) filter (where x.status = 'SEEN'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'SEEN'), 0)::bigint,
+       coalesce(sum(x.count) filter (where x.status = 'DRIFT'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'DRIFT'), 0)::bigint,
+       coalesce(sum(x.count) filter (where x.status = 'INVALID'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'INVALID'), 0)::bigint`
 
 func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 	err = r.Scan(&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes,
@@ -45,13 +48,9 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 	if err := Authorize(q.Tenants, "", q.Flow); err != nil {
 		return nil, err
 	}
-	by := q.By
-	switch by {
-	case "":
-		by = ledger.ByHour
-	case ledger.ByHour, ledger.ByDay, ledger.ByMonth:
-	default:
-		return nil, fmt.Errorf("%w: counts can be grouped only by hour, day or month", ledger.ErrQuery)
+	by, err := period(q.By)
+	if err != nil {
+		return nil, err
 	}
 	g, err := newPager(q.Page, 1, "hours", q.Flow, by)
 	if err != nil {

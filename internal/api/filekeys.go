@@ -1,0 +1,34 @@
+package api
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/keysearch"
+	"dedupledger/topics/msgkey"
+)
+
+type fileKeysInput struct {
+	RawBody []byte `contentType:"application/octet-stream"`
+}
+
+type fileKeysOutput struct{ Body client.FileKeys }
+
+func (s *server) fileKeysRoute() {
+	handle(s, &huma.Operation{
+		OperationID: "fileKeys", Method: http.MethodPost, Path: "/v1/file-keys",
+		Summary: "List the hash and keys by which to search for a file", Description: "Send the file as the body. Nothing is stored or looked up.",
+	}, auth.RoleRead, fileKeys, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
+	s.api.OpenAPI().Paths["/v1/file-keys"].Post.RequestBody.Required = false // an empty file has a hash
+}
+
+func fileKeys(_ context.Context, in *fileKeysInput) (*fileKeysOutput, error) {
+	return &fileKeysOutput{client.FileKeys{
+		SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(in.RawBody)), Keys: append([]string{}, keysearch.KeysIn(in.RawBody)...),
+	}}, nil
+}
