@@ -170,7 +170,7 @@ func TestServePipelined(t *testing.T) {
 	var all bytes.Buffer
 	for range 20 {
 		body := checkBody("k", `,"fresh":true`)
-		fmt.Fprintf(&all, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", checkPath, len(body), body)
+		fmt.Fprintf(&all, "POST %s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", checkPath, len(body), body)
 	}
 	_, err := c.Write(all.Bytes())
 	require.NoError(t, err)
@@ -224,7 +224,7 @@ func TestServeSlowAndGone(t *testing.T) {
 	before, err := f.metric(t.Context(), "go_goroutines")
 	require.NoError(t, err)
 
-	head := "POST " + checkPath + " HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n"
+	head := "POST " + checkPath + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n"
 	slowHead, slowBody := f.dial(t), f.dial(t)
 	for c, text := range map[net.Conn]string{slowHead: head, slowBody: head + "\r\n" + `{"scope":`} {
 		_, err := io.WriteString(c, text)

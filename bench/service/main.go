@@ -79,6 +79,7 @@ func phases() []phase {
 		{"reads", reads},
 		{"filter", besideFilter},
 		{"search", search},
+		{"console", console},
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"dedupledger/internal/console"
 )
 
 const (
@@ -52,7 +54,7 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 	}
 	switch {
 	case a.drain != nil:
-		mux.Handle("/", a.drain)
+		mux.Handle("/", console.New(a.drain, a.Config.HTTP.TokensFile == ""))
 	case a.Config.HTTP.OpsListen != "":
 		mux.Handle("/", ops)
 	}

@@ -1,0 +1,19 @@
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { chromium } from "playwright-core";
+
+/** Starts DEDUP_TEST_CHROMIUM, or the browser on PATH. It can reach only loopback. */
+export function launch() {
+  const folders = process.env.PATH?.split(delimiter) ?? [];
+  const candidates = ["chromium", "chromium-browser", "google-chrome"].flatMap((name) => folders.map((folder) => join(folder, name)));
+  const executablePath = process.env.DEDUP_TEST_CHROMIUM ?? candidates.find(existsSync);
+  if (!executablePath) throw new Error("Chromium is not on PATH: run make services, or set DEDUP_TEST_CHROMIUM");
+  const offline = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-proxy-server"];
+  return chromium.launch({
+    executablePath,
+    args: [...offline, "--no-first-run", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"],
+  });
+}
+
+/** Waits until every part of the page has loaded. @param {import("playwright-core").Page} page */
+export const settled = (page) => page.locator("body:has(main):not(:has([aria-busy]))").waitFor();

@@ -1,0 +1,219 @@
+// TestConsole in ../console_tools_test.go starts the server and runs this file. The tests run in order.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { after, afterEach, test } from "node:test";
+import { launch, settled } from "./chromium.js";
+
+/** @type {Record<string, string>} */
+const fixture = JSON.parse(process.env.FIXTURE ?? "");
+const browser = await launch();
+const page = await browser.newPage({ baseURL: fixture.server });
+page.setDefaultTimeout(90_000);
+after(() => browser.close());
+
+/** @type {string[]} */
+const errors = [];
+page.on("pageerror", (error) => errors.push(error.message));
+page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && errors.push(message.text()));
+afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+/** The text of the open dialog, or else of the page, once it has loaded. */
+async function text() {
+  await settled(page);
+  return page.locator("main, dialog[open]").last().innerText();
+}
+
+/** @param {string} path */
+async function open(path) {
+  await page.goto(path);
+  return text();
+}
+
+/** @param {string} name @param {"button" | "link"} role */
+async function click(name, role = "button") {
+  await page.getByRole(role, { name, exact: true }).last().click();
+  return text();
+}
+
+/** Confirms the open dialog. @param {string} verb @param {string} reason */
+async function submit(verb, reason = "INC-88") {
+  await page.locator("dialog [name=reason]").fill(reason);
+  return click(verb);
+}
+
+/** @param {string} token */
+async function signIn(token) {
+  await page.getByLabel("Token").fill(token);
+  await page.keyboard.press("Enter");
+  await page.getByRole("button", { name: "Sign out" }).waitFor();
+}
+
+async function signOut() {
+  await page.getByRole("button", { name: "Sign out" }).click();
+  await page.getByLabel("Token").waitFor();
+}
+
+async function backToOperator() {
+  await page.setExtraHTTPHeaders({});
+  await page.context().clearCookies();
+  await open("/");
+  await signIn("operator");
+}
+
+/** @param {string} content @param {number} times */
+async function drop(content, times = 1) {
+  await page.evaluate(({ content, times }) => {
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([content.repeat(times)], "order.edi"));
+    document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+  }, { content, times });
+  return text();
+}
+
+/** @param {string} place */
+async function showPayload(place) {
+  await open(`/review?place=${place}`);
+  return click("Show payload");
+}
+
+test("a token signs in and stays hidden from scripts", async () => {
+  await open("/");
+  await page.getByLabel("Token").fill("wrong");
+  await page.keyboard.press("Enter");
+  await page.getByRole("alert").waitFor();
+  await signIn("operator");
+  assert.deepEqual(await page.evaluate(() => [document.cookie, localStorage.length, sessionStorage.length]), ["", 0, 0]);
+});
+
+test("the overview counts verdicts and finds the retry loop", async () => {
+  assert.match(await text(), /acme:edifact\s+23\s+1\s+20\s+1\s+1\s/);
+  assert.deepEqual(await page.locator(".tile > strong").allInnerTexts(), ["27", "2", "20", "4", "1"]);
+  assert.match(await page.getByLabel("Retry loops").innerText(), /77001.*\s21\s/s);
+  assert.match(await click("30 days", "link"), /Received\s+27\s/);
+});
+
+test("search finds a number and says what it covered", async () => {
+  await page.keyboard.type("/77001\n");
+  assert.match(await text(), /acme:edifact/);
+  assert.match(await open("/search?q=RE-404"), /Searched for .*RE-404.* from \d{4}.*Nothing found/s);
+  assert.match(await open(`/search?q=${fixture.drift}`), /Record .* DRIFT/);
+});
+
+test("search names the months it left out", async () => {
+  await page.route("**/v1/registrations?*", async (route) => {
+    const json = await (await route.fetch()).json();
+    Object.assign(json.searched, { notCovered: ["2020-01"], skippedMonths: [{ month: "2019-03", reason: "excluded" }] });
+    await route.fulfill({ json });
+  }, { times: 1 });
+  assert.match(await open("/search?q=77001"), /did not finish 2020-01.*not searched: 2019-03/s);
+  const [response] = await Promise.all([page.waitForResponse(/registrations.*archive=true/), click("Include the archive", "link")]);
+  assert.equal(response.status(), 200);
+});
+
+test("a second tenant sees nothing", async (t) => {
+  t.after(backToOperator);
+  await signOut();
+  await signIn("beta");
+  for (const name of ["Overview", "Review", "Actions", "Flows", "Health"]) {
+    assert.doesNotMatch(await click(name, "link"), /acme|77001|raw-ingest/);
+    assert.equal(await page.getByRole("alert").count(), 0);
+  }
+  assert.match(await drop(fixture.corrected), /Nothing found/);
+  assert.match(await open(`/review?place=${fixture.drift}`), /can see no record/);
+  assert.match(await open("/m?scope=acme:edifact&key=77001"), /no access/);
+});
+
+test("a trusted proxy signs in a user with that user's roles", async (t) => {
+  t.after(backToOperator);
+  await signOut();
+  await page.setExtraHTTPHeaders({ "X-Forwarded-User": "auditor" });
+  assert.match(await open(`/review?place=${fixture.drift}`), /requires the role payload/);
+  assert.equal(await page.getByRole("button").count(), 0);
+});
+
+test("a form of another origin cannot use the session", async (t) => {
+  const html = `<form method="post" action="${fixture.server}/v1/doctor"><button>Send</button></form>`;
+  const other = createServer((_, response) => response.setHeader("Content-Type", "text/html").end(html)).listen(0, "127.0.0.1");
+  t.after(() => other.close());
+  await once(other, "listening");
+  await page.goto(`http://127.0.0.1:${Object(other.address()).port}`);
+  const [response] = await Promise.all([page.waitForResponse(/doctor/), page.click("button"), page.waitForURL(/doctor/)]);
+  assert.equal(response.status(), 401);
+});
+
+test("drop a file, open the diff, release", async () => {
+  await open("/");
+  assert.match(await drop(fixture.corrected), /Same key as your file, different bytes/);
+  await page.getByRole("link", { name: "77001" }).click();
+  await click("Compare", "link");
+  assert.deepEqual(await page.locator("del, ins").allInnerTexts(), ["5", "6"]);
+  assert.match(await click("Release"), /dedup release raw-ingest/);
+  assert.match(await click("Dry run"), /1 item passed. Nothing was changed/);
+  assert.match(await submit("Release"), new RegExp(`Done.*${fixture.clean}/0/\\d`, "s"));
+  await click("Close");
+  await page.locator("h1 .released").waitFor();
+});
+
+test("markup in keys and payloads stays text", async () => {
+  assert.ok((await showPayload(fixture.markupDrift)).includes(fixture.markup));
+  assert.equal(await page.locator("main :is(img, b)").count(), 0);
+  assert.match(await open(`/search?q=${encodeURIComponent(fixture.markup)}`), /onerror.*acme:rest/s);
+  assert.equal(await page.locator("main :is(img, b)").count(), 0);
+});
+
+test("bad input gets a clear message", async () => {
+  assert.match(await drop("a", 30 << 20), /order.edi could not be uploaded.*http.max_body/);
+  assert.match(await showPayload(fixture.binaryDrift), /The copy is binary/);
+  assert.match(await showPayload(fixture.largeDrift), /too large to show \(30.0 MiB/);
+  assert.match(await open(`/review?place=${fixture.raw}/0/999`), /no record/);
+  assert.match(await open("/search?q=1&from=2020-02-01&to=2020-01-01"), /first day is after the last/);
+});
+
+test("a bulk dismissal is audited, and its reason stays text in the page and the CSV", async () => {
+  await click("Review", "link");
+  await page.getByLabel("Select all").check();
+  await click("Dismiss");
+  assert.match(await submit("Dismiss", `=1+1 ${fixture.markup}`), /Done: 3 items/);
+  await click("Close");
+  await page.getByText("No open drifts").waitFor();
+  assert.ok((await click("Actions", "link")).includes(fixture.markup));
+  const [download] = await Promise.all([page.waitForEvent("download"), click("CSV")]);
+  assert.match(await readFile(await download.path(), "utf8"), /"maria","dismiss".*"'=1\+1 <img/);
+});
+
+test("a replay rejects bad ranges and shows its progress", async () => {
+  /** @param {string} offsets */
+  async function replay(offsets) {
+    await open("/actions");
+    await click("New replay");
+    for (const [name, value] of Object.entries({ topic: fixture.raw, id: "first", offsets })) await page.fill(`dialog [name=${name}]`, value);
+    await submit("Start replay");
+    return (await page.getByRole("alert").allInnerTexts()).join();
+  }
+  assert.match(await replay("0:2-0"), /reversed/);
+  assert.equal(await replay("0:0-2"), "");
+  assert.match(await replay("0:0-3"), /other arguments/);
+  await click("Close");
+  await page.getByLabel("Replays").locator("tr:has(.done)", { hasText: "100.0% of 3 offsets" }).waitFor();
+});
+
+test("redrive by reason code, and reopen", async () => {
+  await open("/review?queue=invalid");
+  await click("edifact.no_unz", "link");
+  await click("Redrive all with this code");
+  assert.match(await submit("Redrive"), /INVALID/);
+  await open(`/m?scope=acme:rest&key=${encodeURIComponent(fixture.markup)}`);
+  await click("Reopen");
+  assert.match(await submit("Reopen"), /Done/);
+  await click("Close");
+  await page.getByText("Window ended", { exact: true }).waitFor();
+});
+
+test("a flow tries a file, and health runs the doctor", async () => {
+  assert.match(await open("/flows?scope=acme:edifact"), /window/);
+  assert.match(await drop(fixture.corrected), /Its key is edifact:.*77001/);
+  assert.match(await click("Health", "link"), /PostgreSQL\s+Connected/);
+  assert.match(await click("Run checks"), /ok\s+kafka/);
+});

@@ -1,0 +1,89 @@
+package console
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	local      = "http://localhost:8080"
+	reachedAPI = http.StatusTeapot
+)
+
+// send calls the handler directly. The stand-in API echoes the credentials it got.
+func send(t *testing.T, tokenless bool, method, url string, headers ...string) *httptest.ResponseRecorder {
+	t.Helper()
+	r := httptest.NewRequestWithContext(t.Context(), method, url, http.NoBody)
+	for i := 0; i < len(headers); i += 2 {
+		r.Header.Set(headers[i], headers[i+1])
+	}
+	w := httptest.NewRecorder()
+	New(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Got", r.Header.Get("Authorization"))
+		w.WriteHeader(reachedAPI)
+	}), tokenless).ServeHTTP(w, r)
+	return w
+}
+
+func TestPages(t *testing.T) {
+	t.Parallel()
+	for path, kind := range map[string]string{"/": "text/html", "/m?key=1": "text/html", "/console/main.js": "javascript"} {
+		w := send(t, false, "GET", local+path, "Sec-Fetch-Site", "cross-site") // a mailed link
+		require.Equal(t, http.StatusOK, w.Code, path)
+		require.Contains(t, w.Header().Get("Content-Type"), kind)
+		require.Contains(t, w.Header().Get("Content-Security-Policy"), "default-src 'none'")
+		require.Equal(t, http.StatusNotModified, send(t, false, "GET", local+path, "If-None-Match", w.Header().Get("ETag")).Code)
+	}
+	for _, path := range []string{"/v1/hours", "/console/", "/console/../console.go", "/other"} {
+		require.Equal(t, reachedAPI, send(t, false, "GET", local+path).Code, path)
+	}
+}
+
+func TestOtherOriginsAreRefused(t *testing.T) {
+	t.Parallel()
+	for header, want := range map[[2]string]int{
+		{"Sec-Fetch-Site", "cross-site"}:    http.StatusUnauthorized,
+		{"Sec-Fetch-Site", "same-site"}:     http.StatusUnauthorized,
+		{"Origin", "http://localhost:3000"}: http.StatusUnauthorized,
+		{"Origin", "null"}:                  http.StatusUnauthorized,
+		{"Sec-Fetch-Site", "same-origin"}:   reachedAPI,
+		{"Origin", local}:                   reachedAPI,
+	} {
+		for _, tokenless := range []bool{true, false} {
+			require.Equal(t, want, send(t, tokenless, "POST", local+"/v1/release", header[:]...).Code, header)
+			require.Equal(t, want, send(t, tokenless, "GET", local+"/v1/diff", header[:]...).Code, header)
+		}
+	}
+}
+
+func TestTokenlessChecksTheHost(t *testing.T) {
+	t.Parallel()
+	for _, host := range []string{"LOCALHOST", "127.0.0.1:8080", "[::1]:8080", "dedup.localhost."} {
+		require.Equal(t, reachedAPI, send(t, true, "GET", "http://"+host+"/v1/hours").Code, host)
+	}
+	for _, host := range []string{"other.invalid:8080", "localhost.invalid", "127.0.0.1.invalid"} {
+		require.Equal(t, http.StatusUnauthorized, send(t, true, "GET", "http://"+host+"/v1/hours").Code, host)
+		require.Equal(t, reachedAPI, send(t, false, "GET", "http://"+host+"/v1/hours").Code, host)
+	}
+}
+
+func TestSession(t *testing.T) {
+	t.Parallel()
+	w := send(t, false, "POST", local+sessionPath, consoleHeader, "1", "Authorization", "Bearer a;b", "Origin", "https://localhost:8080")
+	c, err := http.ParseSetCookie(w.Header().Get("Set-Cookie"))
+	require.NoError(t, err)
+	require.True(t, c.HttpOnly)
+	require.True(t, c.Secure)
+	require.Equal(t, http.SameSiteStrictMode, c.SameSite)
+
+	got := func(headers ...string) string {
+		return send(t, false, "POST", local+"/v1/release", append(headers, "Cookie", c.Name+"="+c.Value)...).Header().Get("Got")
+	}
+	require.Equal(t, "Bearer a;b", got(consoleHeader, "1"))
+	require.Empty(t, got(), "a form cannot use the cookie")
+	require.Equal(t, "Bearer proxy", got(consoleHeader, "1", "Authorization", "Bearer proxy"))
+	require.Contains(t, send(t, false, "DELETE", local+sessionPath, consoleHeader, "1").Header().Get("Set-Cookie"), "Max-Age=0")
+}

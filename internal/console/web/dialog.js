@@ -1,0 +1,68 @@
+import { fill, formValues, h } from "./dom.js";
+import { shell } from "./format.js";
+import { refresh } from "./navigation.js";
+import { button, failure, field, form, loading } from "./ui.js";
+
+/**
+ * @typedef {object} Attempt
+ * @property {Record<string, string>} values of the form
+ * @property {{reason: string, dryRun: boolean}} common members of every request body
+ * @property {(progress: Child) => boolean} report shows progress; false once the dialog is closed
+ *
+ * @typedef {object} Action
+ * @property {string} title
+ * @property {string} effect
+ * @property {string} verb on the confirming button
+ * @property {Child} [fields]
+ * @property {boolean} [noDryRun]
+ * @property {(values: Record<string, string>) => string[]} command arguments of the equivalent dedup command
+ * @property {(attempt: Attempt) => Promise<Child>} send
+ */
+
+/** Asks for a reason, runs an action and shows its result. @param {Action} action */
+export function confirm(action) {
+  const [command, result] = [h("pre"), h("div", { className: "result", ariaLive: "polite" })];
+  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*" });
+  const inputs = h("fieldset", "fields", action.fields, reason);
+  const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
+  const close = button("Close", () => dialog.close());
+  const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), inputs, command, result, h("footer", {}, close, buttons));
+  const dialog = h("dialog", { ariaLabel: action.title }, body);
+  let attempted = false;
+
+  /** @param {Child} progress */
+  function report(progress) {
+    fill(result, progress);
+    return dialog.open;
+  }
+
+  /** @param {boolean} dryRun */
+  async function run(dryRun) {
+    const values = formValues(body);
+    attempted ||= !dryRun;
+    inputs.disabled = buttons.disabled = true;
+    report(loading("Working…"));
+    report(await action.send({ values, common: { reason: values.reason ?? "dry run", dryRun }, report }).catch(failure));
+    const done = !dryRun && !result.querySelector("[role=alert]");
+    inputs.disabled = buttons.disabled = buttons.hidden = done;
+    if (done) close.focus();
+  }
+
+  function showCommand() {
+    const values = formValues(body);
+    const words = [...action.command(values), "--reason", values.reason ?? "REASON"];
+    fill(command, "dedup", words.map((word) => [" ", h("span", word.startsWith("--") ? "flag" : "", shell(word))]));
+  }
+
+  body.oninput = showCommand;
+  dialog.onclose = () => {
+    dialog.remove();
+    if (attempted) refresh();
+  };
+  showCommand();
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/** Command-line flags for the values that are set. @param {Record<string, string | undefined>} values */
+export const flags = (values) => Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));

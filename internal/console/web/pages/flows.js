@@ -1,0 +1,76 @@
+import { get, upload } from "../api.js";
+import { stack, VERDICTS } from "../chart.js";
+import { h } from "../dom.js";
+import { bytes, hoursAgo, percent } from "../format.js";
+import { url } from "../navigation.js";
+import { listing, loaded, table } from "../table.js";
+import { card, code, dropZone, empty, facts, filters, heading, later, link, messageLink, notice } from "../ui.js";
+import { snippets } from "./snippets.js";
+
+const MAX_SCOPES = 500; // of /v1/totals
+
+/** @param {View} view */
+export async function flows(view) {
+  if (view.query.scope) return flow(view.query.scope, view.file);
+  const totals = get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
+  return [
+    heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
+    card("Active in the last 7 days", later(totals.then((t) => flowTable(t.scopes)))),
+  ];
+}
+
+/** @param {Api["HourItem"][]} scopes */
+export async function flowTable(scopes) {
+  /** @type {Column<Api["HourItem"]>[]} */
+  const verdicts = VERDICTS.map((v) => ({ name: v.toUpperCase(), kind: "number", value: (s) => s[v].count }));
+  /** @type {Column<Api["HourItem"]>[]} */
+  const columns = [
+    { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? "Malformed record key" : link(url("/flows", { scope }), scope)) },
+    { name: "Received", kind: "number", value: (s) => s.in.count },
+    ...verdicts,
+    { name: "Resends", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },
+    { name: "", cell: (s) => stack("share", s) },
+  ];
+  return [
+    scopes.length === MAX_SCOPES && notice("info", `These are the ${MAX_SCOPES} busiest flows. Filter the overview by tenant to see others.`),
+    await listing("flows", loaded(scopes), columns, empty("flows", "No active flows", "A flow appears with its first message.")),
+  ];
+}
+
+/** @param {string} name @param {File} [file] */
+async function flow(name, file) {
+  const { scope, ledgerScope, settings } = await get("/v1/flows", { scope: name });
+  const [tenant, flow] = scope.split(":");
+  /** @type {Column<Api["Setting"]>[]} */
+  const columns = [
+    { name: "Setting", value: (s) => s.name, cell: (s) => [s.name, s.keys !== "*" && h("span", "muted", " for ", code(s.keys))] },
+    { name: "Keys", kind: "csv", value: (s) => s.keys },
+    { name: "Value", value: (s) => String(s.value), cell: (s) => code([s.value].flat().join(", ") || "–") },
+    { name: "Set by", value: (s) => s.from, cell: (s) => h("span", "muted", s.from, " ", code(s.match)) },
+  ];
+  const trial = [h("div", "column", dropZone(file, "See which key it gets. Nothing is registered.")), file && later(tryFile(scope, file))];
+  return [
+    heading(scope, `Keys are unique within ${ledgerScope}`, link(url("/", { tenant, flow, range: "30d" }), "Show traffic", "button")),
+    h(
+      "div",
+      "pair start",
+      card("Effective rules", h("div", "rules", await listing("rules", loaded(settings, 100), columns, null))),
+      h("div", "cards", card("Try a file", trial), snippets(scope)),
+    ),
+  ];
+}
+
+/** @param {string} scope @param {File} file */
+async function tryFile(scope, file) {
+  const { key, code: reason, sha256, size, flow } = await upload("/v1/flows/try", { scope }, file);
+  /** @type {Column<Api["Tried"]>[]} */
+  const columns = [
+    { name: "Extractor", value: (t) => t.extractor },
+    { name: "Result", kind: "wide", cell: (t) => [code(t.key ?? t.code), t.fields?.map((f) => h("small", {}, `${f.name}: ${f.value}`))] },
+  ];
+  return [
+    key ? notice("ok", "Its key is ", messageLink({ scope, key })) : notice("warn", "Without headers it would be INVALID: ", code(reason)),
+    facts({ Window: flow?.window, Size: bytes(size), Aliases: code(flow?.aliases.join(" ")), "SHA-256": code(sha256) }),
+    table(columns, flow?.tried ?? []),
+  ];
+}

@@ -1,0 +1,82 @@
+import { get } from "../api.js";
+import { archiveNotices } from "../archive.js";
+import { h } from "../dom.js";
+import { number } from "../format.js";
+import { url } from "../navigation.js";
+import { operationButtons, reopen } from "../operations.js";
+import { listing } from "../table.js";
+import { badge, button, card, code, empty, facts, heading, keyText, link, messageLink, notice, time } from "../ui.js";
+
+/** @typedef {Api["HistoryEvent"]} HistoryEvent */
+
+/** The timeline of one key. @param {View} view */
+export async function message({ me, query: { scope, key, archive } }) {
+  if (!scope || !key) return notice("FAIL", "This link lacks a scope or a key. ", link(url("/search"), "Search for the message"));
+  const load = (cursor = "") => get("/v1/history", { scope, key, archive, cursor, limit: 500 });
+  // The timeline stands without the explanation, which is 404 for an unknown key.
+  const [first, explanation] = await Promise.all([load(), get("/v1/explain", { scope, key, archive }).catch(() => null)]);
+  const row = first.items.findLast((event) => event.registration)?.registration;
+  const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
+  const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
+  const timeline = await listing("timeline", async (cursor) => (cursor ? load(cursor) : first), columns(me, archive), none);
+  return [
+    heading(keyText(first.key), `Message in ${first.scope}`, mayReopen && button("Reopen", () => reopen(scope, key))),
+    archiveNotices(first.skippedMonths),
+    explanation?.next && notice("info", explanation.next),
+    row && card("Accepted copy", details(row)),
+    card("Timeline", h("div", "timeline", timeline)),
+    explanation?.items[0] && card("Explanation", h("div", "prose", explanation.items.map((item) => h("p", {}, item.words)))),
+  ];
+}
+
+/** @param {Api["Registration"]} row */
+const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
+
+/** @param {Api["Registration"]} row */
+function details(row) {
+  return facts({
+    "First seen": time(row.firstSeenAt),
+    "Last seen": time(row.lastSeenAt),
+    [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
+    Resends: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
+    "Sent to clean": badge(row.forwarded),
+    "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
+    "dedup-id": code(row.id),
+    "SHA-256": code(row.payloadSha256),
+    [`Canonical hash (${row.hashMode})`]: code(row.canonicalSha256),
+  });
+}
+
+/** @param {Api["Identity"]} me @param {string} [archive] @returns {Column<HistoryEvent>[]} */
+function columns(me, archive) {
+  const kind = (/** @type {HistoryEvent} */ e) => e.sighting?.status ?? e.action?.kind ?? "NEW";
+  const place = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting ?? e.action)?.place;
+  const buttons = (/** @type {HistoryEvent} */ e) => [
+    !e.action && place(e) && link(url("/review", { place: place(e), archive }), kind(e) === "DRIFT" ? "Compare" : "Inspect", "button small"),
+    e.sighting && operationButtons(me, e.sighting, true),
+  ];
+  return [
+    { name: "Time", value: (e) => e.at, cell: (e) => h("span", `swatch ${kind(e)}`, time(e.at)) },
+    { name: "Event", value: kind, cell: (e) => badge(kind(e)) },
+    { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, code(place(e)))] },
+    { name: "Record", kind: "csv", value: place },
+    { name: "SHA-256", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.payloadSha256 },
+    { name: "", kind: "buttons", cell: buttons },
+  ];
+}
+
+/** @param {HistoryEvent} event */
+function describe({ registration, sighting, action }) {
+  if (action?.kind === "payload") return `${action.actor} read the payload`;
+  if (action) return `${action.actor}: ${action.reason}${Object(action.detail).outcome === "failed" ? " (failed)" : ""}`;
+  const source = (registration ?? sighting)?.sourceService;
+  const what = { SEEN: "Resent", DRIFT: `Resent with a different payload (${sighting?.payloadSha256.slice(0, 8)})`, INVALID: "Rejected" };
+  const parts = [
+    sighting ? what[sighting.status] : "Accepted as the first copy",
+    source && `from ${source}`,
+    sighting?.matched && `matched by ${sighting.matched}`,
+    sighting?.reason,
+    sighting?.state === "open" ? "waiting for review" : sighting?.state,
+  ];
+  return parts.filter(Boolean).join(", ");
+}

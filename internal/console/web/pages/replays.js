@@ -1,0 +1,111 @@
+import { get, post } from "../api.js";
+import { confirm, flags } from "../dialog.js";
+import { fill, h } from "../dom.js";
+import { counted, number, percent } from "../format.js";
+import { listing } from "../table.js";
+import { badge, button, code, empty, failure, field, loading, notice, time } from "../ui.js";
+
+const POLL_MS = 2000;
+
+/** The list of replays, updated while it is on the page. @param {boolean} mayCancel */
+export function replays(mayCancel) {
+  const slot = h("div", {}, loading());
+  const none = empty("flows", "No replays", "A replay sends the NEW records of a range to clean again.");
+  let shown = "";
+  async function update() {
+    try {
+      const list = await get("/v1/replays");
+      const state = JSON.stringify(list);
+      if (state !== shown) fill(slot, await listing("replays", async () => list, columns(mayCancel), none));
+      shown = state;
+    } catch (error) {
+      fill(slot, failure(error));
+      shown = "";
+    }
+    setTimeout(() => slot.isConnected && update(), POLL_MS);
+  }
+  update();
+  return slot;
+}
+
+/** @param {boolean} mayCancel @returns {Column<Api["Replay"]>[]} */
+function columns(mayCancel) {
+  const active = ["running", "interrupted"];
+  return [
+    { name: "Replay", kind: "wide", value: (r) => r.id, cell: (r) => [h("strong", {}, r.id), h("small", {}, code(selection(r)))] },
+    { name: "Started", kind: "wide", value: (r) => r.startedAt, cell: (r) => [time(r.startedAt), h("small", {}, `${r.actor}: ${r.reason}`)] },
+    { name: "Progress", kind: "wide", value: (r) => `${r.done} of ${r.total}`, cell: progress },
+    { name: "Sent", kind: "number", value: (r) => r.counts.new },
+    { name: "State", value: (r) => r.state, cell: (r) => badge(r.state) },
+    { name: "", kind: "buttons", cell: (r) => mayCancel && active.includes(r.state) && button("Cancel", () => cancel(r.id), "small") },
+  ];
+}
+
+/** @param {Api["Replay"]} r */
+const selection = (r) =>
+  [r.topic, r.offsets?.join(), r.since && `from ${r.since}`, r.until && `until ${r.until}`, r.tenant, r.flow, r.key].filter(Boolean).join(" ");
+
+/** @param {Api["Replay"]} r */
+const warnings = (r) =>
+  [r.error, r.counts.unjudged > 0 && `${counted(r.counts.unjudged, "record")} could not be judged.`, ...(r.notes ?? [])].filter(Boolean);
+
+/** @param {Api["Replay"]} r */
+function progress(r) {
+  return [
+    h("progress", { max: r.total || 1, value: r.done, ariaLabel: `Progress of ${r.id}` }),
+    h("small", {}, `${percent(r.done, r.total)} of ${number(r.total)} offsets`),
+    warnings(r).map((text) => h("small", "warn", text)),
+  ];
+}
+
+/** @param {string} id */
+function cancel(id) {
+  confirm({
+    title: `Cancel replay ${id}`,
+    verb: "Cancel replay",
+    effect: "Stops the replay. Records that it has sent stay in their topic.",
+    noDryRun: true,
+    command: () => ["replay", "--cancel", "--id", id],
+    async send({ common: { reason } }) {
+      const { state } = await post("/v1/replays/{id}/cancel", { reason }, id);
+      return notice("ok", `The replay is ${state}.`);
+    },
+  });
+}
+
+/** @param {Record<string, string>} values of the form */
+function requestOf({ topic, since, until, offsets, tenant, flow, key, toTopic, id, rate, newId }) {
+  const range = { since: since && `${since}:00Z`, until: until && `${until}:00Z`, offsets: offsets?.split(/[\s,]+/) };
+  return { topic, ...range, tenant, flow, key, toTopic, id, rate: Number(rate) || undefined, newId: Boolean(newId) };
+}
+
+export function startReplay() {
+  confirm({
+    title: "New replay",
+    verb: "Start replay",
+    effect: "Sends the records that were NEW in a range again, once per replay ID. Give either times or offsets.",
+    fields: [
+      field("Raw topic", { name: "topic", required: true }),
+      field("Offsets", { name: "offsets", placeholder: "PARTITION:FIRST-LAST" }),
+      field("From (UTC)", { name: "since", type: "datetime-local" }),
+      field("Until (UTC)", { name: "until", type: "datetime-local" }),
+      field("Tenant", { name: "tenant", placeholder: "All" }),
+      field("Flow", { name: "flow", placeholder: "All" }),
+      field("Key", { name: "key", placeholder: "All" }),
+      field("Target topic", { name: "toTopic", placeholder: "Its clean topic" }),
+      field("Replay ID", { name: "id", placeholder: "From the selection" }),
+      field("Records per second", { name: "rate", type: "number", min: "1", placeholder: "Unlimited" }),
+      field("Assign new dedup-ids, so that consumers process the records again", { name: "newId", type: "checkbox" }),
+    ],
+    command(values) {
+      const { offsets, toTopic, rate, newId, ...same } = requestOf(values);
+      const named = flags({ ...same, offsets: offsets?.join(), "to-topic": toTopic, rate: rate ? `${rate}/s` : "" });
+      return ["replay", ...named, ...(newId ? ["--new-id"] : [])];
+    },
+    async send({ values, common }) {
+      const r = await post("/v1/replays", { ...requestOf(values), ...common });
+      const result = r.state === "dry_run" ? `Dry run: ${counted(r.counts.new, "record")} would be sent.` : `Replay ${r.id} is ${r.state}.`;
+      return [notice("info", result), warnings(r).map((text) => notice("warn", text))];
+    },
+  });
+}

@@ -1,0 +1,116 @@
+import { get, upload } from "../api.js";
+import { archiveNotices } from "../archive.js";
+import { fill, h } from "../dom.js";
+import { HOUR } from "../format.js";
+import { go, here, url } from "../navigation.js";
+import { listing } from "../table.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, recordLink, time } from "../ui.js";
+
+const SHA256 = /^[0-9a-f]{64}$/i;
+const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
+
+/** @param {View} view */
+export async function search(view) {
+  const { me, query, file } = view;
+  const criteria = form(
+    "criteria",
+    (values) => go(url("/search", { ...values, file: !values.q && file?.name })),
+    field("Number, key, prefix*, SHA-256 or record address", { name: "q", type: "search", value: query.q ?? "" }),
+    !me.tenant && field("Tenant", { name: "tenant", value: query.tenant ?? "", placeholder: "All" }),
+    field("First day", { name: "from", type: "date", value: query.from ?? "" }),
+    field("Last day", { name: "to", type: "date", value: query.to ?? "" }),
+    field("Include archive", { name: "archive", type: "checkbox", value: "true", checked: Boolean(query.archive) }),
+    h("button", "button primary", "Search"),
+  );
+  const examples = ["Try an invoice number such as ", code("RE-2026-0042"), ", a control number such as ", code("77001"), ", or ", code("order-*"), "."];
+  return [
+    heading("Search", "Was this message here before?"),
+    h("div", "card column", criteria, dropZone(file, "It is looked up by its keys and its hash, and not stored.")),
+    query.file && !file && notice("info", "A link cannot carry a file. Drop it again."),
+    RECORD_ADDRESS.test(query.q ?? "") && later(recordAt(query.q)),
+    query.q || file ? card("Results", later(results(view), "Searching…")) : empty("search", "Search by what you know", examples),
+  ];
+}
+
+/** An invoice number such as RE/2026/42 looks like an address, so both are tried. @param {string} [place] */
+async function recordAt(place) {
+  try {
+    const explanation = await get("/v1/explain", { place });
+    return notice("ok", "Record ", recordLink(place), " ", badge(explanation.place?.status), " ", messageLink(explanation));
+  } catch (error) {
+    return notice("info", "As a record address: ", error instanceof Error && error.message);
+  }
+}
+
+/** @param {string | undefined} day @param {number} hours after its start */
+function instant(day, hours) {
+  if (!day) return undefined;
+  if (Number.isNaN(Date.parse(day))) throw new Error(`${day} is not a date such as 2026-11-29.`);
+  return new Date(Date.parse(day) + hours * HOUR).toISOString();
+}
+
+/** @param {View} view */
+async function results({ query: { q = "", tenant, from, to, archive, thorough }, file }) {
+  const common = { tenant, since: instant(from, 0), until: instant(to, 24), archive, thorough };
+  if (from && to && from > to) return notice("FAIL", "The first day is after the last day.");
+  const found = file && (await upload("/v1/file-keys", {}, file));
+  /** @type {Params[]} */
+  const queries = found ? found.keys.map((key) => ({ key })) : [{ q }];
+  if (found || SHA256.test(q)) queries.push({ payloadSha256: found?.sha256 ?? q.toLowerCase() });
+  const coverage = h("div");
+  const source = merged(queries.map((one) => ({ ...common, ...one })), (searched) => fill(coverage, describeCoverage(searched, !thorough)));
+  const none = empty("search", "Nothing found", "Try an earlier first day, or include the archive.");
+  return [coverage, await listing("search", source, columns(archive, found?.sha256), none)];
+}
+
+/**
+ * Pages through several queries at once. Its cursor is the list of unfinished queries.
+ * @param {Params[]} queries @param {(searched: Api["Searched"][]) => void} report
+ * @returns {import("../table.js").Source<Api["Registration"]>}
+ */
+function merged(queries, report) {
+  /** @type {Api["Searched"][]} */
+  const searched = [];
+  const keys = queries.map((one) => one.key);
+  return async (cursor) => {
+    /** @type {Params[]} */
+    const open = cursor ? JSON.parse(cursor) : queries;
+    const pages = await Promise.all(open.map((one) => get("/v1/registrations", one)));
+    searched.push(...pages.map((page) => page.searched));
+    report(searched);
+    // A row with one of the file's keys is found by that key, so the hash need not repeat it.
+    const items = pages.flatMap((page, i) => page.items.filter((row) => open[i].key || !keys.includes(row.key)));
+    const rest = pages.flatMap((page, i) => (page.next ? [{ ...open[i], cursor: page.next }] : []));
+    return { items, next: rest.length ? JSON.stringify(rest) : null };
+  };
+}
+
+/** @param {Api["Searched"][]} searched @param {boolean} mayTryHarder */
+function describeCoverage(searched, mayTryHarder) {
+  const keys = [...new Set(searched.flatMap((s) => s.keys ?? []))].join("; ");
+  const unfinished = [...new Set(searched.flatMap((s) => s.notCovered))].join(", ");
+  const [{ since, until, archive }] = searched;
+  const advice = mayTryHarder ? link(here({ thorough: true }), "Search for longer") : "Narrow the dates or name a tenant.";
+  return [
+    h("p", "coverage", `Searched for ${keys} from `, time(since), " to ", time(until), archive ? ", including the archive." : "."),
+    unfinished && notice("warn", `The search did not finish ${unfinished}. `, advice),
+    archiveNotices(searched.flatMap((s) => s.skippedMonths ?? [])),
+  ];
+}
+
+/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
+function columns(archive, fileSha256) {
+  const match = (/** @type {Api["Registration"]} */ r) =>
+    r.payloadSha256 === fileSha256 ? h("small", {}, "Same bytes as your file") : h("small", "warn", "Same key as your file, different bytes");
+  return [
+    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), fileSha256 && match(r)] },
+    { name: "Scope", value: (r) => r.scope },
+    { name: "First seen", value: (r) => r.firstSeenAt, cell: (r) => time(r.firstSeenAt) },
+    { name: "Window end", value: (r) => r.closedAt ?? r.expiresAt, cell: (r) => time(r.closedAt ?? r.expiresAt) },
+    { name: "Resends", kind: "number", value: (r) => r.retryCount },
+    { name: "Changed", kind: "number", value: (r) => r.driftCount },
+    { name: "Record", kind: "csv", value: (r) => r.place },
+    { name: "dedup-id", kind: "csv", value: (r) => r.id },
+    { name: "SHA-256", kind: "csv", value: (r) => r.payloadSha256 },
+  ];
+}
