@@ -85,7 +85,7 @@ func (b *broker) ensure(ctx context.Context) error {
 	}
 	const retention = 24 * time.Hour
 	_, err = topics.Ensure(ctx, b.admin, topics.Plan{
-		Router: r, Raw: []string{rawTopic}, MaxRecordBytes: 32 << 20,
+		Router: r, Raw: []string{rawTopic}, MaxRecordBytes: 32 << 20, Operator: true,
 		Create: topics.Create{
 			Partitions: partitions, Replication: 1,
 			RawRetention: retention, CleanRetention: retention, DuplicatesRetention: retention, DeadLetterRetention: retention,

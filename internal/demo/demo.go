@@ -147,6 +147,9 @@ func (d *demo) lookAround(ctx context.Context) error {
 	if err := d.services.StartRedis(); err != nil {
 		return err
 	}
+	if err := d.fillConsole(ctx); err != nil {
+		return err
+	}
 	sample := filepath.Join(d.folder, "77001.edi")
 	if err := os.WriteFile(sample, invoice(gln(0), firstControl, 5), 0o644); err != nil { //nolint:gosec // an example
 		return fmt.Errorf("writing the sample: %w", err)
@@ -180,6 +183,10 @@ func (d *demo) hints(sample string) {
 	hint("kafka", d.services.KafkaAddr, "read with isolation level read_committed")
 	hint("ledger", "postgres://dedup_read@"+d.services.PostgresAddr+"/"+d.services.Database.Name, "select * from dedup_ledger_v")
 	hint("for real", "docker compose up", "see README")
+	d.line("")
+	d.line("Open the console: http://%s/", d.front.addr)
+	d.line("   The DRIFT of part 1 waits under Review: compare it with the original, then release it.")
+	d.line("   Counts for the hours before this run are generated, to fill the charts.")
 }
 
 // withLog adds the end of the filter's log to an error it may explain.

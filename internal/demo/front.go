@@ -8,12 +8,18 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"strconv"
 	"sync/atomic"
 	"time"
+
+	"dedupledger/internal/console"
 )
 
 const usualPort = 8080
+
+// envConsole names the folder internal/console, to serve its pages without rebuilding.
+const envConsole = "DEDUP_TEST_CONSOLE"
 
 // front is a reverse proxy that keeps one HTTP address across filter restarts.
 // Without it another program could take the port between a kill and the restart.
@@ -36,6 +42,9 @@ func openFront(ctx context.Context) (*front, error) {
 	}
 	f := &front{addr: l.Addr().String(), done: make(chan error, 1)}
 	f.server = &http.Server{Handler: f.proxy(), ReadHeaderTimeout: 5 * time.Second}
+	if dir := os.Getenv(envConsole); dir != "" {
+		f.server.Handler = console.Pages(os.DirFS(dir), f.server.Handler)
+	}
 	go func() { f.done <- f.server.Serve(l) }()
 	return f, nil
 }
@@ -47,7 +56,10 @@ func (f *front) proxy() http.Handler {
 	proxy := &httputil.ReverseProxy{
 		Transport:    &http.Transport{DisableKeepAlives: true},
 		ErrorHandler: gone,
-		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(f.filter.Load()) },
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(f.filter.Load())
+			r.Out.Host = r.In.Host // the tokenless API checks it
+		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if f.filter.Load() == nil {
