@@ -9,10 +9,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
+	"dedupledger/topics/fetchbudget"
 )
 
 // Registrar registers chunks of records in PostgreSQL.
@@ -86,12 +86,6 @@ type Ledger struct {
 	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
 }
 
-// FetchBudget bounds the decompressed bytes of the Kafka consumers that share it.
-type FetchBudget = fetchbudget.Budget
-
-// NewFetchBudget returns a budget of so many bytes.
-func NewFetchBudget(bytes int64) *FetchBudget { return fetchbudget.New(bytes) }
-
 // Config configures a Processor. docs/configuration.md describes the durations and
 // sizes.
 type Config struct {
@@ -106,7 +100,7 @@ type Config struct {
 	Transaction time.Duration
 	Session     time.Duration
 	FetchMax    int32
-	FetchBudget *FetchBudget // nil selects 64 MiB for this processor
+	FetchBudget *fetchbudget.Budget // nil selects 64 MiB for this processor
 	Compression string
 
 	MaxRecord     int64 // bytes, uncompressed

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/fetchbudget"
 )
 
 // The process exits after more than maxRebuilds in rebuildWindow, so that a
@@ -54,7 +54,7 @@ func New(cfg Config) *Processor {
 	}
 	cfg.Log = summarizeOutages(cfg.Log, cfg.OutageLogged)
 	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, recoveries: make(chan struct{}, maxRecoveries)}
-	p.budget = cmp.Or(cfg.FetchBudget, NewFetchBudget(fetchbudget.Default))
+	p.budget = cmp.Or(cfg.FetchBudget, fetchbudget.New(fetchbudget.Default))
 	p.slot.Store(int64(cfg.Slot))
 	for range cfg.Sessions {
 		p.states = append(p.states, &sessionState{})

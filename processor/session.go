@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/plugin/kprom"
 	"github.com/twmb/franz-go/plugin/kslog"
 
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/ledger"
+	"dedupledger/topics/fetchbudget"
 )
 
 // client is a session's Kafka client and the events queued by its callbacks.

@@ -19,11 +19,11 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
+	"dedupledger/topics/fetchbudget"
 )
 
 // Store is PostgreSQL. cold.ActionStore documents the methods.

@@ -11,11 +11,11 @@ import (
 	"dedupledger/internal/actions"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"
+	"dedupledger/topics/fetchbudget"
 )
 
 func newActions(cfg *config.Config, l *cold.Ledger, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {

@@ -23,6 +23,7 @@ import (
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/processor"
+	"dedupledger/topics/fetchbudget"
 )
 
 // Values of the component label of dedup_build_info.
@@ -64,7 +65,7 @@ type app struct {
 	slot        config.Slot
 	number      atomic.Int64    // the current slot
 	slots       processor.Slots // nil if the slot is configured
-	fetchBudget *processor.FetchBudget
+	fetchBudget *fetchbudget.Budget
 	refusals    *monitor.Refusals
 	kafkaOutage *monitor.Outage
 	pgOutage    *monitor.Outage
@@ -77,7 +78,7 @@ type app struct {
 
 func newApp(o Options, component string) *app {
 	a := &app{Options: o, ready: health.ForFilter(), reg: prometheus.NewRegistry(), component: component}
-	a.fetchBudget = processor.NewFetchBudget(o.Config.Kafka.FetchBudget)
+	a.fetchBudget = fetchbudget.New(o.Config.Kafka.FetchBudget)
 	if o.Config.HTTP.Listen != "" && !o.NoAPI {
 		a.drain = health.NewDrain()
 	}

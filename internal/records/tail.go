@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/internal/fetchbudget"
 	"dedupledger/topics/acl"
+	"dedupledger/topics/fetchbudget"
 )
 
 // Memory limits of Tail.
