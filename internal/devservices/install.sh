@@ -111,5 +111,21 @@ POM
 	echo "install.sh: $(find "$folder/$1" -name '*.jar' | wc -l | tr -d ' ') jars in $folder/$1"
 }
 
+# The archive's tests need MinIO and DuckDB, which Debian does not package.
+if [ -n "$tools" ]; then
+	services=${DEDUP_SERVICES:-$root/.services}
+	if ! have minio && [ ! -x "$services/minio/bin/minio" ]; then
+		conda=$(command -v micromamba || command -v conda) || {
+			echo "The tests need MinIO: put minio on PATH, or install micromamba or conda." >&2
+			exit 1
+		}
+		"$conda" create -q -y -p "$services/minio" --override-channels -c conda-forge minio-server=2025.01.20.14.49.07
+	fi
+	if [ ! -d "$services/duckdb/duckdb" ]; then
+		python3 -m venv "$services/pip"
+		"$services/pip/bin/pip" install -q --target "$services/duckdb" duckdb==2.0.1
+	fi
+fi
+
 fetch_jars libs kafka_2.13
 [ -z "$tools" ] || fetch_jars mirror connect-mirror

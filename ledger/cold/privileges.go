@@ -14,6 +14,8 @@ import (
 func needs() (privileges, objects []string) {
 	for _, n := range []struct{ privileges, object string }{
 		{"select", "dedup_migration"},
+		{"select", "dedup_archive"},
+		{"select", "dedup_archive_file"},
 		{"select insert update", "dedup_ledger"},
 		{"select insert update delete", "dedup_sighting"},
 		{"select insert update delete", "dedup_flush"},

@@ -1,0 +1,94 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+)
+
+// withTenant has March archived and restored, and April online with live keys.
+func withTenant(t *testing.T) *fixture {
+	t.Helper()
+	f := newFixture(t).fill(march, 12)
+	f.archivesWhole()
+	f.fill(april, 12).sql(`update dedup_ledger set expires_at = now() + '1d';
+		insert into dedup_hour (hour, count, bytes, scope, status) select now(), 4, 1, scope, 'NEW' from dedup_scope`)
+	return f
+}
+
+func TestExportTenant(t *testing.T) {
+	t.Parallel()
+	f, dir := withTenant(t), filepath.Join(t.TempDir(), "out")
+	for _, dry := range []bool{true, false} {
+		require.NoDirExists(t, dir)
+		d, err := f.ExportTenant(t.Context(), &TenantOptions{Tenant: "acme", DryRun: dry}, dir)
+		require.NoError(t, err)
+		require.Equal(t, &TenantData{Tenant: "acme", DryRun: dry, Rows: 4, Sightings: 4, Actions: 2, HourlyCounts: 1, ArchiveFiles: 2}, d)
+	}
+	sums, err := os.ReadFile(filepath.Join(dir, "SHA256SUMS"))
+	require.NoError(t, err)
+	require.Regexp(t, `^(\w{64}  tenant=acme/.*\n){6}$`, string(sums))
+	for line := range strings.Lines(string(sums)) {
+		data, err := os.ReadFile(filepath.Join(dir, strings.Fields(line)[1]))
+		require.NoError(t, err)
+		require.Equal(t, line[:64], hashOf(data))
+	}
+	require.Equal(t, "acme", f.value("select place from dedup_action where kind = 'tenant.export'"))
+
+	_, err = f.ExportTenant(t.Context(), &TenantOptions{Tenant: "acme"}, dir)
+	require.ErrorContains(t, err, "not empty")
+	for tenant, message := range map[string]string{"Acme": "nothing is stored", "acme*": "write 1 to 40", "": "write 1 to 40", "o'neil": "write 1 to 40"} {
+		_, err = f.ExportTenant(t.Context(), &TenantOptions{Tenant: tenant}, t.TempDir())
+		require.ErrorContains(t, err, message)
+	}
+}
+
+func TestEraseTenant(t *testing.T) {
+	t.Parallel()
+	f := withTenant(t)
+	stored := func(condition string) (rows string) {
+		for _, table := range []string{"ledger", "sighting", "hour", "restored_2019_03", "restored_2019_03_sighting"} {
+			rows += f.rows("(select * from dedup_" + table + " where scope " + condition + " 'acme:as2')")
+		}
+		return rows
+	}
+	ours, others := stored("="), stored("<>")
+	o := &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme", DryRun: true}}
+	e, err := f.EraseTenant(t.Context(), o)
+	require.NoError(t, err)
+	require.Equal(t, []int64{4, 2, 3}, []int64{e.Rows, e.LiveKeys, int64(e.ArchiveFiles)})
+	o.DryRun = false
+	_, err = f.EraseTenant(t.Context(), o)
+	require.ErrorContains(t, err, "--live")
+	require.Equal(t, ours, stored("="))
+
+	o.Live, o.Evict = true, func(context.Context, []ledger.Key) error { return errors.New("connection refused") }
+	_, err = f.EraseTenant(t.Context(), o)
+	require.ErrorContains(t, err, "incomplete")
+	var evicted []ledger.Key
+	o.KeepArchive, o.Evict = true, func(_ context.Context, keys []ledger.Key) error { evicted = append(evicted, keys...); return nil }
+	_, err = f.EraseTenant(t.Context(), o)
+	require.NoError(t, err)
+	require.Len(t, evicted, 4, "the rows outlive a failed eviction")
+	require.Empty(t, stored("="))
+	s := f.searcher()
+	requireLookUp(t, s, "hdr:6", 1, "")
+
+	o.KeepArchive = false
+	_, err = f.EraseTenant(t.Context(), o)
+	require.NoError(t, err)
+	require.NoDirExists(t, filepath.Join(f.dir, "tenant=acme"))
+	requireLookUp(t, s, "hdr:6", 0, "")
+	requireLookUp(t, s, "hdr:7", 2, "")
+	require.Empty(t, f.problems())
+	f.restore()
+	require.Equal(t, []string{"", others}, []string{stored("="), stored("<>")})
+	require.Equal(t, "{begun,begun,done,begun,done}", f.value("select array_agg(detail->>'state' order by id) from dedup_action where kind = 'tenant.erase'"))
+}

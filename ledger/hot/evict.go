@@ -1,0 +1,26 @@
+package hot
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"dedupledger/ledger"
+)
+
+const evictBatch = 500
+
+// Evict removes the entries of keys. It sets an expiry in the past, because the documented
+// ACL rules do not include DEL.
+func (h *Hot) Evict(ctx context.Context, keys []ledger.Key) error {
+	for batch := range slices.Chunk(keys, evictBatch) {
+		pipe := h.client.Pipeline()
+		for _, k := range batch {
+			pipe.Do(ctx, "set", h.key(k.Scope, k.Key), "", "pxat", 1)
+		}
+		if _, err := pipe.Exec(ctx); err != nil {
+			return fmt.Errorf("removing cache entries from Redis: %w", err)
+		}
+	}
+	return nil
+}
