@@ -3,6 +3,7 @@
 #   docker compose up                       everything; nothing else is needed
 #   docker compose --profile sample up      sample messages too, and their outputs
 #   docker compose --profile serve up       the API at 28081 too, with the token "local"
+#   docker compose --profile archive up     archives old months to a volume too
 #   docker compose --profile monitoring up  Prometheus at 29090 too, and Grafana at 23000
 #
 # Needs Compose 2; 1.29 reads it, too. All ports are on 127.0.0.1: Kafka 29092, Redis
@@ -146,8 +147,9 @@ services:
       DEDUP_REDIS_ADDRS: redis:6379
       DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
       DEDUP_HTTP_TOKENS_FILE: /etc/dedup/tokens.yaml
+      DEDUP_ARCHIVE_DIR: /archive
     ports: ["127.0.0.1:${API_PORT:-28081}:8080"]
-    volumes: ["./deploy/compose/tokens.yaml:/etc/dedup/tokens.yaml:ro"]
+    volumes: ["archive:/archive:ro", "./deploy/compose/tokens.yaml:/etc/dedup/tokens.yaml:ro"]
     restart: unless-stopped
     healthcheck:
       test: [CMD, /dedup, healthcheck]
@@ -157,6 +159,26 @@ services:
     depends_on:
       migrate: {condition: service_completed_successfully}
       redis: {condition: service_healthy}
+
+  # One run per start: docs/archive.md.
+  archive:
+    <<: *dedup
+    profiles: [archive]
+    command: [archive, run]
+    environment:
+      DEDUP_POSTGRES_URL: postgres://dedup_owner:${DEDUP_OWNER_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
+      DEDUP_ARCHIVE_DIR: /archive
+    volumes: ["archive:/archive"]
+    depends_on:
+      migrate: {condition: service_completed_successfully}
+      archive-volume: {condition: service_completed_successfully}
+
+  # A new volume belongs to root, and the program's image has no chown.
+  archive-volume:
+    profiles: [archive]
+    image: redis:7.4.5-alpine
+    entrypoint: [chown, "65532:65532", /archive]
+    volumes: ["archive:/archive"]
 
   # Rules and alerts, without an Alertmanager: they show at /alerts.
   prometheus:
@@ -200,6 +222,7 @@ services:
     command: [topics, tail, duplicates, -n, "1000", -f, -v]
 
 volumes:
+  archive:
   kafka:
   redis:
   postgres:

@@ -102,7 +102,7 @@ postgres:
   require_sync_standby: false             # Start only with synchronous replication configured, and wait for a standby to attach. dedup_app needs pg_read_all_stats
 months:
   ahead: 3                                # Month partitions to create in advance
-  keep: 14                                # Months that must stay online; must cover the longest window. Nothing is dropped automatically
+  keep: 14                                # Months that must stay online; must cover the longest window. Older ones are dropped only once archived
   prefix_index: closed                    # Months that dedup months ensure indexes for prefix search: closed or all. all slows registration
 sightings:
   keep_per_key: 100                       # Duplicate events stored per key. Later ones are only counted, except a DRIFT with a new payload
@@ -110,16 +110,19 @@ sightings:
 duplicates:
   payload_copies: 20                      # How many SEEN copies, and how many DRIFT copies, of a message keep their payload. Later ones carry only headers and dedup-payload: omitted. 0 to sightings.keep_per_key
 archive:
-  enabled: false                          # (later) Archive closed months to object storage
+  enabled: false                          # Run the archive hourly in this process. Commands and searches do not need it
+  dir: ""                                 # Existing directory for the archive, instead of S3
   s3:
-    endpoint: ""                          # (later) S3 endpoint
-    bucket: ""                            # (later) S3 bucket
-    prefix: dedup                         # (later) Object name prefix
-    region: ""                            # (later) Bucket region
-    storage_class: STANDARD_IA            # (later) Object storage class
-    access_key_file: ""                   # (later) File containing the access key
-    secret_key_file: ""                   # (later) File containing the secret key
-  keep: 10y                               # (later) Retention of archived months
+    endpoint: ""                          # URL of an S3-compatible server. Empty is AWS
+    bucket: ""                            # Bucket for the archive
+    prefix: dedup                         # Folder in the bucket; one per ledger
+    region: ""                            # Bucket region. Empty asks the server
+    storage_class: STANDARD_IA            # Storage class of the Parquet files. Must be readable at once
+    object_lock: none                     # Object Lock mode of new objects: none, governance or compliance
+    access_key_file: ""                   # File containing the access key. Empty uses the AWS credential chain
+    secret_key_file: ""                   # File containing the secret key
+  keep: 10y                               # Retention for Object Lock. dedup doctor compares the lifecycle rules with it; the program expires nothing
+  postgres_url: ""                        # URL of the schema's owner, with its own password or passfile. Defaults to postgres.url
 metrics:
   scopes: 200                             # Maximum tenant/flow pairs in dedup_scope_messages_total. Pairs that a process meets later count as other. 0 disables the metric
 otel:

@@ -155,6 +155,13 @@ groups:
           summary: "The ledger's month partitions cover only {{ $value }} more days"
           runbook: docs/runbook.md#months
 
+      - alert: DedupArchiveBehind
+        expr: max(dedup_archive_oldest_unarchived_seconds) > 7 * 86400
+        labels: {severity: ticket}
+        annotations:
+          summary: "A month has been past months.keep for more than a week and is still in PostgreSQL"
+          runbook: docs/runbook.md#archive
+
   # Senders and receivers export these metrics, not the filter.
   - name: dedup-outbox-inbox
     rules:

@@ -288,6 +288,20 @@ tests:
               summary: "The ledger's month partitions cover only 34 more days"
               runbook: docs/runbook.md#months
 
+  - name: a month is not archived
+    interval: 1m
+    input_series:
+      - {series: 'dedup_archive_oldest_unarchived_seconds{instance="a"}', values: '604800x5 608400x5'}
+    alert_rule_test:
+      - {alertname: DedupArchiveBehind, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupArchiveBehind
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "A month has been past months.keep for more than a week and is still in PostgreSQL"
+              runbook: docs/runbook.md#archive
+
   - name: The outbox of shop has dead messages
     interval: 1m
     input_series:

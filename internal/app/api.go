@@ -94,8 +94,12 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	if err != nil {
 		return fmt.Errorf("compiling the topic names: %w", err)
 	}
+	archived, err := a.archiveSearcher()
+	if err != nil {
+		return err
+	}
 	handler := api.New(api.Config{
-		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(),
+		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:   &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:   explain.Flows{Set: set, Input: input},

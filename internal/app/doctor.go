@@ -40,6 +40,7 @@ func runDoctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 			return l.ID(), nil
 		},
 		ActiveRules: cold.QueryRules,
+		OpenArchive: archiveStore,
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			h, err := hot.Open(hotConfig(o.Config, ledgerID, log))
 			return doctorRedis{h, o.Config.Redis}, err

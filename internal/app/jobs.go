@@ -31,6 +31,7 @@ func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
+	a.watchArchive(ctx)
 	a.pgOutage = monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
 	a.pgOutage.Register(a.reg)
 	a.probe(ctx, "PostgreSQL probe", a.cold.Ping, func(err error) {

@@ -30,7 +30,10 @@ func pages[T any](t *testing.T, p *ledger.Page, fetch func() ([]T, string)) (all
 
 func listings(t *testing.T, q ledger.Querier, who access) (all []any) {
 	t.Helper()
+	number, err := keysearch.Parse("006")
+	require.NoError(t, err)
 	for _, r := range []*ledger.RegistrationsQuery{
+		{Pattern: &number.KeyPattern, Thorough: true},
 		{Key: "hdr:6"},
 		{Key: "hdr:7"},
 		{Prefix: "hdr:1"},
@@ -126,16 +129,6 @@ func TestSearchNamesWhatItLeavesOut(t *testing.T) {
 	r.Prefix = "x12:"
 	_, err = q.Registrations(t.Context(), r)
 	require.ErrorIs(t, err, ledger.ErrQuery)
-
-	for text, want := range map[string]int{"006": 2, "hdr:1*": 8} {
-		pattern, err := keysearch.Parse(text)
-		require.NoError(t, err)
-		search := registrationSearch(&ledger.RegistrationsQuery{Tenants: everyone, Pattern: &pattern.KeyPattern})
-		search.limit = ledger.MaxPage
-		events, _, err := (&view{searcher: s}).find(t.Context(), search)
-		require.NoError(t, err)
-		require.Len(t, events, want, text)
-	}
 
 	s.store = nil
 	requireLookUp(t, s, "hdr:6", 0, "2019-03 unavailable 2019-04 unavailable")

@@ -60,6 +60,8 @@ func newCommands(p *program) []*cobra.Command {
 		newSkip(p),
 		newImport(p),
 		newMonths(p),
+		newArchive(p),
+		newTenant(p),
 		newWarm(p),
 		newRepair(p),
 		newDemo(p),

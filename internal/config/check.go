@@ -26,6 +26,7 @@ func (l *loader) check() {
 	l.checkAccess()
 	l.checkTopics()
 	l.checkCopies()
+	l.checkArchive()
 	l.checkRules()
 }
 

@@ -25,6 +25,7 @@ type Config struct {
 	Months     Months
 	Sightings  Sightings
 	Duplicates Duplicates
+	Archive    Archive
 	Metrics    Metrics
 
 	BuiltinRules bool         // the built-in rules follow Flows

@@ -22,7 +22,7 @@ func (c *Config) keys() []key {
 	var all []key
 	for _, section := range [][]key{
 		c.logKeys(), c.httpKeys(), c.kafkaKeys(), c.topicKeys(), c.processorKeys(), c.redisKeys(), c.postgresKeys(),
-		c.ledgerKeys(), c.restKeys(),
+		c.ledgerKeys(), c.Archive.keys(), c.restKeys(),
 	} {
 		all = append(all, section...)
 	}
@@ -166,15 +166,6 @@ func (c *Config) ledgerKeys() []key {
 
 func (c *Config) restKeys() []key {
 	return []key{
-		reserved("archive.enabled", "false"),
-		reserved("archive.s3.endpoint", ""),
-		reserved("archive.s3.bucket", ""),
-		reserved("archive.s3.prefix", "dedup"),
-		reserved("archive.s3.region", ""),
-		reserved("archive.s3.storage_class", "STANDARD_IA"),
-		reserved("archive.s3.access_key_file", ""),
-		reserved("archive.s3.secret_key_file", ""),
-		reserved("archive.keep", "10y"),
 		integer("metrics.scopes", &c.Metrics.Scopes, "200", 0, 10_000),
 		reserved("otel.endpoint", ""),
 		reserved("otel.sample_ratio", "0"),

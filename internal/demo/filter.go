@@ -48,7 +48,8 @@ processor: {sessions: %d, slot: "%d", batch_records: 1000, chunk_records: 250}
 http: {search_timeout: 1m}
 redis: {addrs: [%q]}
 postgres: {url: %q}
-`, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL)
+archive: {enabled: true, dir: %q, postgres_url: %q}
+`, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL, folder, e.Database.OwnerURL)
 	if err := os.WriteFile(f.config, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the filter's configuration: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/archive/store"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/monitor"
@@ -38,6 +39,7 @@ type Tiers struct {
 	Connect     func(context.Context) (*pgx.Conn, error)
 	LedgerID    func(context.Context) (uuid.UUID, error) // fails if the ledger is unusable
 	ActiveRules func(context.Context, *pgx.Conn) (ledger.Rules, error)
+	OpenArchive func(*config.Archive) (store.Store, error)
 	OpenRedis   func(ledgerID string) (Redis, error)
 }
 
@@ -70,7 +72,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			_ = p.conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		}
 	}()
-	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkRules, p.checkRedis, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDeep}
+	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkRules, p.checkRedis, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkArchive, p.checkDeep}
 	if o.Drained {
 		areas = []func(context.Context){p.connect, p.checkDrained}
 	}

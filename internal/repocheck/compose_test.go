@@ -106,7 +106,7 @@ func TestComposeConfiguresTheProgram(t *testing.T) {
 	t.Parallel()
 	needs := map[string][]string{
 		"migrate": {"postgres.url"}, "topics": {"kafka.brokers"}, "dedup": config.Required(),
-		"clean": {"kafka.brokers"}, "duplicates": {"kafka.brokers"},
+		"clean": {"kafka.brokers"}, "duplicates": {"kafka.brokers"}, "archive": {"postgres.url"},
 		"serve": {"redis.addrs", "postgres.url", "http.listen"},
 	}
 	var ours []string

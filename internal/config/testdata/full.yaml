@@ -72,7 +72,9 @@ postgres:
 months: {ahead: 3, keep: 14, prefix_index: closed}   # made ahead · kept online (>= longest window), older ones go only when archived and verified · closed|all: §3 Prefixes (all: registration a quarter slower)
 archive:
   enabled: false
-  s3: {endpoint: "", bucket: "", prefix: dedup, region: "", storage_class: STANDARD_IA, access_key_file: "", secret_key_file: ""}
+  dir: ""
+  postgres_url: ""
+  s3: {object_lock: none, endpoint: "", bucket: "", prefix: dedup, region: "", storage_class: STANDARD_IA, access_key_file: "", secret_key_file: ""}
   keep: 10y                            # object lifecycle is checked, not set
 sightings: {keep_per_key: 100, loop_threshold: 20}   # repeats kept one by one, later ones only counted · repeats of a key in an hour = "retry loop"
 duplicates: {payload_copies: 20}       # full payload for the first N repeats of one key and hash, then headers only

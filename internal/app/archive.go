@@ -1,0 +1,111 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"dedupledger/internal/archive"
+	"dedupledger/internal/archive/store"
+	"dedupledger/internal/config"
+	"dedupledger/ledger/cold"
+	"dedupledger/ledger/hot"
+	"dedupledger/migrations"
+)
+
+const (
+	archiveInterval = time.Hour
+	evictTimeout    = 10 * time.Second
+)
+
+// archiveStore returns nil if no archive is configured.
+func archiveStore(c *config.Archive) (store.Store, error) {
+	if !c.Configured() {
+		return nil, nil
+	}
+	if c.Dir != "" {
+		return store.NewDir(c.Dir), nil
+	}
+	s := &c.S3
+	bucket := &store.S3Config{Endpoint: s.Endpoint, Bucket: s.Bucket, Prefix: s.Prefix, Region: s.Region, StorageClass: s.StorageClass, ObjectLock: s.ObjectLock}
+	if s.AccessKey.File != "" {
+		bucket.Keys = func() (string, string, error) {
+			access, accessErr := s.AccessKey.Reveal()
+			secret, secretErr := s.SecretKey.Reveal()
+			return access, secret, errors.Join(accessErr, secretErr)
+		}
+	}
+	return store.NewS3(bucket)
+}
+
+// WithArchive connects to the archive and PostgreSQL for the duration of do.
+func WithArchive(ctx context.Context, cfg *config.Config, log *slog.Logger, do func(*archive.Archive) error) error {
+	s, err := archiveStore(&cfg.Archive)
+	if err != nil {
+		return err
+	}
+	cfg = cfg.ForArchiving()
+	c := commandConfig(cfg, "dedup archive", log)
+	c.NoStatementCache = false // the connection is direct
+	conn, err := cold.Connect(ctx, c)
+	if err != nil {
+		return ExplainPostgres(cfg.Postgres, err)
+	}
+	defer func() {
+		_ = conn.Close(context.WithoutCancel(ctx))
+		<-conn.PgConn().CleanupDone() // an interrupted statement is canceled in the background
+	}()
+	if err := migrations.Check(ctx, conn); err != nil {
+		return err
+	}
+	return do(&archive.Archive{Conn: conn, Store: s, KeepOnline: cfg.Months.Keep, Retention: cfg.Archive.Keep, Actor: "archive job"})
+}
+
+// RunArchive archives all due months once.
+func RunArchive(ctx context.Context, cfg *config.Config, log *slog.Logger) (outcomes []archive.Outcome, err error) {
+	err = WithArchive(ctx, cfg, log, func(a *archive.Archive) error {
+		a.Progress = func(step string, done, total int64) {
+			if done == 0 {
+				log.Info("archiving", "step", step, "total", total)
+			}
+		}
+		outcomes, err = a.Run(ctx, archive.RunOptions{})
+		return err
+	})
+	return outcomes, err
+}
+
+// EraseTenant runs `dedup tenant erase`.
+func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o *archive.EraseOptions, log *slog.Logger) (*archive.Erasure, error) {
+	id, err := a.LedgerID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	hot.RouteLibraryLog(log)
+	c := hotConfig(cfg, id, log)
+	c.Timeout = evictTimeout
+	h, err := hot.Open(c)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = h.Close() }()
+	o.Evict = h.Evict
+	return a.EraseTenant(ctx, o)
+}
+
+func (a *app) archiveSearcher() (*archive.Searcher, error) {
+	s, err := archiveStore(&a.Config.Archive)
+	return archive.NewSearcher(a.cold, s, a.Config.HTTP.SearchTimeout, a.Log.With("component", "archive")), err
+}
+
+func (a *app) watchArchive(ctx context.Context) {
+	job := &archive.Job{Ledger: a.cold, KeepOnline: a.Config.Months.Keep, Interval: archiveInterval, Registry: a.reg, Log: a.Log.With("component", "archive")}
+	if a.Config.Archive.Enabled {
+		job.Archive = func(ctx context.Context) ([]archive.Outcome, error) { return RunArchive(ctx, a.Config, job.Log) }
+	}
+	job.Register()
+	if a.Config.Archive.Configured() {
+		a.background(ctx, "archive", job.Run)
+	}
+}

@@ -1,0 +1,183 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/app"
+	"dedupledger/internal/archive"
+	"dedupledger/internal/config"
+	"dedupledger/internal/table"
+)
+
+func newArchive(p *program) *cobra.Command {
+	c := &cobra.Command{
+		Use:         "archive run|list|verify|restore",
+		Short:       "move old months to S3 or a directory",
+		Long:        "Manages the Parquet archive of months past months.keep. Needs postgres.url and the archive settings.",
+		Example:     "  dedup archive list -c /etc/dedup.yaml",
+		Annotations: map[string]string{heading: underKeep, opens: opensAll},
+		Args:        noArguments,
+		RunE:        needsCommand,
+
+		DisableFlagsInUseLine: true,
+	}
+	c.AddCommand(newArchiveRun(p), newArchiveList(p), newArchiveVerify(p), newArchiveRestore(p))
+	return c
+}
+
+// onArchive runs do with a progress bar. needs names further required settings.
+func onArchive[T any](c *cobra.Command, p *program, do func(*config.Config, *archive.Archive) (T, error), needs ...string) (result T, err error) {
+	cfg, err := p.load(append(needs, "postgres.url")...)
+	if err != nil {
+		return result, err
+	}
+	bar := newStepBar(p)
+	defer bar.clear()
+	err = app.WithArchive(c.Context(), cfg, p.logger(cfg), func(a *archive.Archive) error {
+		a.Progress = bar.show
+		if a.Actor, err = p.actor(); err == nil {
+			result, err = do(cfg, a)
+		}
+		return err
+	})
+	return result, err
+}
+
+// withMonth completes a command that takes --month and no arguments.
+func withMonth(c *cobra.Command, run func(*cobra.Command, archive.Month) error) *cobra.Command {
+	text := c.Flags().String("month", "", "one `MONTH`, such as 2019-03")
+	c.Args = arguments(cobra.NoArgs)
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		month, err := archive.ParseMonth(*text)
+		if err != nil && c.Flags().Changed("month") {
+			return usage(c, fmt.Errorf("--month %q: %w", *text, err))
+		}
+		return run(c, month)
+	}
+	return c
+}
+
+func newArchiveRun(p *program) *cobra.Command {
+	var o archive.RunOptions
+	c := &cobra.Command{
+		Use:   "run",
+		Short: "export, check and drop the months past months.keep",
+		Long: "Exports each month past months.keep, compares the files with the database and drops the month.\n" +
+			"Exits with 1 if a month had to be kept. Safe to interrupt and repeat while filters run. Needs the\n" +
+			"schema owner and a direct connection to PostgreSQL.",
+		Example: "  dedup archive run --dry-run\n  dedup archive run --month 2019-03",
+	}
+	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
+	c.Flags().BoolVar(&o.KeepOnline, "keep-online", false, "export but do not drop; --month may then be any month that has ended")
+	return withMonth(c, func(c *cobra.Command, month archive.Month) error {
+		o.Month = month
+		outcomes, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) ([]archive.Outcome, error) { return a.Run(c.Context(), o) })
+		if outcomes == nil {
+			return err
+		}
+		return errors.Join(err, p.print(outcomes, func(w io.Writer) error {
+			if len(outcomes) == 0 {
+				_, err := fmt.Fprintln(w, "No month was archived.")
+				return err
+			}
+			t := table.New(w, "month", "result", "rows")
+			for _, o := range outcomes {
+				t.Row(o.Month, o.Result, o.Rows)
+			}
+			return t.Flush()
+		}))
+	})
+}
+
+func newArchiveList(p *program) *cobra.Command {
+	return withMonth(&cobra.Command{
+		Use:     "list",
+		Short:   "list the archived months",
+		Long:    "Lists the months in the archive. The state is exported while a month is also in PostgreSQL.",
+		Example: "  dedup archive list -o json",
+	}, func(c *cobra.Command, month archive.Month) error {
+		exports, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) ([]archive.Export, error) {
+			return a.List(c.Context(), month)
+		})
+		if err != nil {
+			return err
+		}
+		return p.print(exports, func(w io.Writer) error {
+			t := table.New(w, "month", "part", "state", "rows", "sightings", "actions", "files", "bytes", "exported")
+			for _, e := range exports {
+				t.Row(e.Month, e.Part, e.State, e.Rows, e.Sightings, e.Actions, e.Files, e.Bytes, e.CreatedAt.UTC().Format(time.DateOnly))
+			}
+			return t.Flush()
+		})
+	})
+}
+
+func newArchiveVerify(p *program) *cobra.Command {
+	return withMonth(&cobra.Command{
+		Use:     "verify",
+		Short:   "detect changed, missing or swapped files",
+		Long:    "Checks the chain of manifests and the hash of every file. Exits with 1 if a file is damaged or in Glacier.",
+		Example: "  dedup archive verify --month 2019-03",
+	}, func(c *cobra.Command, month archive.Month) error {
+		v, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.Verification, error) {
+			return a.Verify(c.Context(), month)
+		})
+		if err != nil {
+			return err
+		}
+		err = p.print(v, func(w io.Writer) error {
+			t := table.New(w, "month", "intact", "damaged", "frozen", "expired")
+			for _, m := range v.Months {
+				t.Row(m.Month, m.Intact, m.Damaged, m.Frozen, m.Expired)
+			}
+			fmt.Fprintf(t, "\nhead\t%s\nerased tenants\t%s\n", cmp.Or(v.Head, "none"), cmp.Or(strings.Join(v.Erased, " "), "none"))
+			return t.Flush()
+		})
+		if err == nil && len(v.Problems) > 0 {
+			return bareError(strings.Join(v.Problems, "\n"))
+		}
+		return err
+	})
+}
+
+func newArchiveRestore(p *program) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "restore --month MONTH",
+		Short: "thaw a month and load it into tables",
+		Long: "Requests the thaw of the month's files in Glacier, and exits with 1 until they can be read. Then loads\n" +
+			"the month into dedup_restored_YYYY_MM for seven days, which needs the schema owner.",
+		Example: "  dedup archive restore --month 2019-03",
+	}
+	thawOnly := c.Flags().Bool("thaw-only", false, "create no tables; enough for searches and verify")
+	return withMonth(c, func(c *cobra.Command, month archive.Month) error {
+		if month == "" {
+			return usage(c, errors.New("--month is required, as in --month 2019-03"))
+		}
+		r, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.Restored, error) {
+			return a.Restore(c.Context(), month, *thawOnly)
+		})
+		if err != nil {
+			return err
+		}
+		err = p.print(r, func(w io.Writer) error {
+			t := table.New(w, fmt.Sprintf("%s: %d of %d files are readable", month, int64(r.Files)-r.Thawing, r.Files))
+			for _, name := range slices.Sorted(maps.Keys(r.Tables)) {
+				t.Row(name, fmt.Sprint(r.Tables[name], " rows"), "until "+r.Expires.Format(time.DateOnly))
+			}
+			return t.Flush()
+		})
+		if err == nil && r.Thawing > 0 {
+			return bareError("Glacier is thawing the rest, which takes hours. Repeat this command later.")
+		}
+		return err
+	})
+}

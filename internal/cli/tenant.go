@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/app"
+	"dedupledger/internal/archive"
+	"dedupledger/internal/config"
+	"dedupledger/internal/setting"
+	"dedupledger/internal/table"
+)
+
+func newTenant(p *program) *cobra.Command {
+	c := &cobra.Command{
+		Use:         "tenant export|erase",
+		Short:       "export or erase a tenant's data",
+		Long:        "Exports or erases what PostgreSQL, Redis and the archive hold about one tenant.",
+		Example:     "  dedup tenant erase acme --dry-run",
+		Annotations: map[string]string{heading: underKeep, opens: opensAll},
+		Args:        noArguments,
+		RunE:        needsCommand,
+
+		DisableFlagsInUseLine: true,
+	}
+	c.AddCommand(newTenantExport(p), newTenantErase(p))
+	return c
+}
+
+// withTenant completes a command that takes a tenant, --reason and --dry-run.
+func withTenant(c *cobra.Command, o *archive.TenantOptions, run func() error) *cobra.Command {
+	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
+	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
+	c.Args = arguments(cobra.ExactArgs(1))
+	c.RunE = func(c *cobra.Command, args []string) error {
+		o.Tenant = args[0]
+		if err := archive.CheckTenant(o.Tenant); err != nil {
+			return usage(c, err)
+		}
+		if err := checkReason(c, o.Reason, o.DryRun); err != nil {
+			return err
+		}
+		return run()
+	}
+	return c
+}
+
+func tenantTable(w io.Writer, d *archive.TenantData, result string) table.Table {
+	if d.DryRun {
+		result = "would be " + result
+	}
+	t := table.New(w, d.Tenant, result)
+	t.Row("ledger rows", d.Rows)
+	t.Row("sightings", d.Sightings)
+	t.Row("hourly counts", d.HourlyCounts)
+	t.Row("archive files", d.ArchiveFiles)
+	return t
+}
+
+func newTenantExport(p *program) *cobra.Command {
+	var o archive.TenantOptions
+	c := &cobra.Command{
+		Use:     "export TENANT",
+		Short:   "write a tenant's data to Parquet files",
+		Long:    "Writes the tenant's ledger rows, sightings, audit events, hourly counts and archived files to a directory.",
+		Example: "  dedup tenant export acme --reason 'contract ended'",
+	}
+	flag := c.Flags().String("dir", "", "a new or empty `DIRECTORY` (default: TENANT-export)")
+	return withTenant(c, &o, func() error {
+		dir := cmp.Or(*flag, o.Tenant+"-export")
+		d, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.TenantData, error) {
+			return a.ExportTenant(c.Context(), &o, dir)
+		})
+		if err != nil {
+			return err
+		}
+		return p.print(d, func(w io.Writer) error {
+			t := tenantTable(w, d, "exported to "+dir)
+			t.Row("audit events", d.Actions)
+			return t.Flush()
+		})
+	})
+}
+
+func newTenantErase(p *program) *cobra.Command {
+	var o archive.EraseOptions
+	c := &cobra.Command{
+		Use:   "erase TENANT",
+		Short: "delete a tenant's data for good",
+		Long: "Deletes the tenant's ledger rows, sightings, hourly counts, cache entries and archived files, and lists\n" +
+			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner and Redis.",
+		Example: "  dedup tenant erase acme --dry-run\n  dedup tenant erase acme --keep-archive --reason 'contract ended'",
+	}
+	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "leave the archived files; online rows are not archived first")
+	c.Flags().BoolVar(&o.Live, "live", false, "also erase keys within their window, whose resends will be NEW")
+	return withTenant(c, &o.TenantOptions, func() error {
+		e, err := onArchive(c, p, func(cfg *config.Config, a *archive.Archive) (*erasure, error) {
+			e, err := app.EraseTenant(c.Context(), cfg, a, &o, p.logger(cfg))
+			if err != nil {
+				return nil, err
+			}
+			return &erasure{e, remainsOf(e, &cfg.Topics.Create)}, nil
+		}, "redis.addrs")
+		if err != nil {
+			return err
+		}
+		return p.print(e, e.write)
+	})
+}
+
+type erasure struct {
+	*archive.Erasure
+	Remains []string `json:"remains"`
+}
+
+func remainsOf(e *archive.Erasure, topics *config.Create) []string {
+	d := setting.FormatDuration
+	all := []string{
+		fmt.Sprintf("Kafka records until their retention ends (as configured: raw %s, clean %s, duplicates %s, dead-letter %s)",
+			d(topics.RawRetention), d(topics.CleanRetention), d(topics.DuplicatesRetention), d(topics.DeadLetterRetention)),
+		fmt.Sprintf("%d audit events, the records of releases and replays, scope names and backups", e.Actions),
+	}
+	switch {
+	case e.KeptArchive:
+		all = append(all, "all archive files")
+	case e.LegalHold:
+		all = append(all, fmt.Sprintf("%d archive files under Object Lock, including a legal hold; repeat this command when it is lifted", e.LockedFiles))
+	case e.LockedFiles > 0:
+		all = append(all, fmt.Sprintf("%d archive files under Object Lock; repeat this command after %s", e.LockedFiles, e.LockedUntil.Format(time.DateOnly)))
+	}
+	return all
+}
+
+func (e *erasure) write(w io.Writer) error {
+	t := tenantTable(w, &e.TenantData, "erased")
+	t.Row("live keys, also in Redis", e.LiveKeys)
+	for _, text := range e.Remains {
+		t.Row("remains", text)
+	}
+	return t.Flush()
+}

@@ -1,0 +1,93 @@
+package config
+
+import (
+	"errors"
+	"net/url"
+	"strings"
+	"time"
+
+	"dedupledger/internal/connect"
+	"dedupledger/internal/setting"
+)
+
+// Archive configures where old months go.
+type Archive struct {
+	Enabled     bool // run in the background
+	Dir         string
+	S3          S3
+	Keep        time.Duration
+	PostgresURL setting.Secret
+}
+
+// S3 locates the archive's bucket.
+type S3 struct {
+	Endpoint, Bucket, Prefix, Region string
+	StorageClass, ObjectLock         string
+	AccessKey, SecretKey             connect.Password
+}
+
+// Configured reports whether there is a place to archive to.
+func (a *Archive) Configured() bool { return a.Dir != "" || a.S3.Bucket != "" }
+
+// ForArchiving returns the configuration with archive.postgres_url in place of postgres.url.
+func (c *Config) ForArchiving() *Config {
+	owner := *c
+	if !c.Archive.PostgresURL.Empty() {
+		owner.Postgres.URL, owner.Postgres.Password = c.Archive.PostgresURL, connect.Password{}
+	}
+	return &owner
+}
+
+func (a *Archive) keys() []key {
+	return []key{
+		flag("archive.enabled", &a.Enabled, "false"),
+		text("archive.dir", &a.Dir, "", anything),
+		text("archive.s3.endpoint", &a.S3.Endpoint, "", s3Endpoint),
+		text("archive.s3.bucket", &a.S3.Bucket, "", bucketName),
+		text("archive.s3.prefix", &a.S3.Prefix, "dedup", anything),
+		text("archive.s3.region", &a.S3.Region, "", anything),
+		text("archive.s3.storage_class", &a.S3.StorageClass, "STANDARD_IA", storageClass),
+		choice("archive.s3.object_lock", &a.S3.ObjectLock, "none", "none", "governance", "compliance"),
+		text("archive.s3.access_key_file", &a.S3.AccessKey.File, "", anything),
+		text("archive.s3.secret_key_file", &a.S3.SecretKey.File, "", anything),
+		duration("archive.keep", &a.Keep, "10y", setting.Day, 100*setting.Year),
+		secret("archive.postgres_url", &a.PostgresURL, postgresURL),
+	}
+}
+
+func s3Endpoint(s string) error {
+	u, err := url.Parse(s)
+	if s != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || strings.TrimSuffix(s, "/") != u.Scheme+"://"+u.Host) {
+		return errors.New("write a URL without a path, such as https://s3.example.com")
+	}
+	return nil
+}
+
+func bucketName(s string) error {
+	if strings.ContainsAny(s, "/ ") {
+		return errors.New("write only the bucket's name; a folder goes in archive.s3.prefix")
+	}
+	return nil
+}
+
+func storageClass(s string) error {
+	if s == "GLACIER" || s == "DEEP_ARCHIVE" {
+		return errors.New("files must be read back before a month is dropped; use a lifecycle rule to move them there later")
+	}
+	return nil
+}
+
+func (l *loader) checkArchive() {
+	const bucket, access, secret = "archive.s3.bucket", "archive.s3.access_key_file", "archive.s3.secret_key_file"
+	switch a := &l.config.Archive; {
+	case !l.ok(bucket):
+	case a.Enabled && !a.Configured():
+		l.report("archive.enabled", bucket, "true", "needs archive.s3.bucket or archive.dir")
+	case a.Dir != "" && a.S3.Bucket != "":
+		l.report("archive.dir", bucket, a.Dir, "conflicts with archive.s3.bucket; set only one")
+	case a.S3.Bucket == "" && a.S3.ObjectLock != "none":
+		l.report("archive.s3.object_lock", bucket, a.S3.ObjectLock, "needs archive.s3.bucket")
+	case (a.S3.AccessKey.File == "") != (a.S3.SecretKey.File == ""):
+		l.report(access, secret, "", "must be set together with "+secret)
+	}
+}
