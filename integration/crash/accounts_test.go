@@ -169,7 +169,7 @@ func (l *lane) auditRows(ctx context.Context) error {
 			return fmt.Errorf("asking Redis: %w", err)
 		}
 		if found && !slices.ContainsFunc(outs, func(o *outcome) bool { return f.Origin.ID() == o.ID }) {
-			return fmt.Errorf("wrong: Redis remembers %s %s of offset %d, which is not in clean", k.scope, k.key, f.Origin.Offset)
+			return fmt.Errorf("wrong: Redis remembers %s %s of offset %d, which is not in clean (rejected by an output: %t)", k.scope, k.key, f.Origin.Offset, closed[f.Origin.ID()])
 		}
 	}
 	return nil
