@@ -168,8 +168,10 @@ func (l *lane) auditRows(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("asking Redis: %w", err)
 		}
-		if found && !slices.ContainsFunc(outs, func(o *outcome) bool { return f.Origin.ID() == o.ID }) {
-			return fmt.Errorf("wrong: Redis remembers %s %s of offset %d, which is not in clean (rejected by an output: %t)", k.scope, k.key, f.Origin.Offset, closed[f.Origin.ID()])
+		// A rejected record's tombstone stays if a crash drops the next copy's cache write.
+		accepted := slices.ContainsFunc(outs, func(o *outcome) bool { return f.Origin.ID() == o.ID })
+		if found && accepted == f.Closed {
+			return fmt.Errorf("wrong: Redis remembers %s %s of offset %d (tombstone: %t, in clean: %t)", k.scope, k.key, f.Origin.Offset, f.Closed, accepted)
 		}
 	}
 	return nil
