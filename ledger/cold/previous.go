@@ -11,24 +11,34 @@ import (
 
 const samePayloadSQL = `
 select distinct x.i
-from unnest($1::integer[], $2::bigint[], $3::text[], $4::text[], $5::bytea[], $6::text[], $7::bytea[])
-         x(i, h, scope, key, payload, mode, canonical)
+from unnest($1::integer[], $2::bigint[], $3::text[], $4::text[], $5::bytea[], $6::text[], $7::bytea[],
+            $8::text[], $9::uuid[], $10::integer[], $11::integer[], $12::bigint[])
+         x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o)
 join dedup_scope s on s.scope = x.scope,
 lateral (select from dedup_ledger d
          where d.h = x.h and d.key = x.key and d.scope = x.scope
            and d.first_seen_at >= now() - make_interval(secs => s.max_window) - interval '1 hour'
-           and d.closed_at is null and d.expires_at > now()
+           and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
+                    then coalesce(d.alias_of, d.key) = x.primary_key
+                    else d.closed_at is null and d.expires_at > now() end
            and (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical)
          limit 1) live`
 
 // SamePayload returns the indexes of the registrations that have a live key with an equal
 // payload. It writes and locks nothing.
+//
+// A redelivered record must keep the keys it first registered, or a rejection would close
+// the wrong rows. So its own row counts even if closed, but only under the same primary key.
 func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
 	var (
 		indexes              []int
 		digests              []int64
 		scopes, keys, modes  []string
 		payloads, canonicals [][]byte
+		primaries            []string
+		topics               [][16]byte
+		partitions, epochs   []int32
+		offsets              []int64
 	)
 	for i := range regs {
 		r := &regs[i]
@@ -36,9 +46,12 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 			indexes, digests = append(indexes, i), append(digests, k.Digest())
 			scopes, keys, modes = append(scopes, k.Scope), append(keys, k.Key), append(modes, r.HashMode)
 			payloads, canonicals = append(payloads, r.PayloadSHA256[:]), append(canonicals, r.CanonicalSHA256[:])
+			primaries, topics = append(primaries, r.Keys[0].Key), append(topics, r.Origin.Topic)
+			partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
 		}
 	}
-	rows, _ := l.pool.Query(ctx, samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals) // CollectRows returns the error
+	rows, _ := l.pool.Query(ctx, samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals,
+		primaries, topics, partitions, epochs, offsets) // CollectRows returns the error
 	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	if err != nil {
 		return nil, l.failed(ctx, "looking up keys of the previous version", err)
