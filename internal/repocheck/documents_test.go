@@ -207,7 +207,7 @@ var name = regexp.MustCompile(`\b(DEDUP_[A-Z0-9_]+|dedup_[a-z0-9_]+|dedup-[a-z0-
 func sourceNames(t *testing.T) map[string]bool {
 	t.Helper()
 	known := map[string]bool{}
-	for _, f := range treeFiles(t, ".go", ".ts", ".sql", "Makefile", "docker-compose.yml") {
+	for _, f := range treeFiles(t, ".go", ".js", ".ts", ".sql", "Makefile", "docker-compose.yml") {
 		if strings.HasSuffix(f.path, "_test.go") || strings.HasPrefix(f.path, "internal/repocheck/") {
 			continue
 		}
