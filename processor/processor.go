@@ -42,6 +42,8 @@ type Processor struct {
 
 	recoveries chan struct{} // semaphore of size maxRecoveries
 	broadcast  broadcast     // fires when PostgreSQL is available again
+	loops      atomic.Int32  // running session loops
+	loopEnded  broadcast
 
 	mu     sync.Mutex
 	warned map[string]bool // keys of warnOnce; grows only with topic changes
@@ -213,7 +215,7 @@ func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, 
 		rejected: map[ledger.Origin]rejection{},
 	}
 	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", p.maxBatch())
-	err = s.run(stop, work)
+	err = p.runLoop(stop, work, s)
 	s.leave()
 	if err == nil && p.leaves(stop) {
 		p.leaveGroup(work, c, i)

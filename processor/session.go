@@ -64,9 +64,13 @@ func (p *Processor) openClient(ctx context.Context, i int) (*client, error) {
 	c.gts, c.adm = gts, kadm.NewClient(gts.Client())
 	c.codec, _ = gts.Client().OptValue(kgo.WithCompressor).(kgo.Compressor)
 	p.at("client made")
+	stop := ctx
 	ctx, cancel := context.WithTimeoutCause(ctx, p.cfg.Transaction, errors.New("fencing the predecessor timed out"))
 	defer cancel()
 	if _, _, err := gts.Client().ProducerID(ctx); err != nil {
+		if stop.Err() != nil { // the client may have joined the group; see runLoop
+			p.awaitLoops(context.WithoutCancel(stop))
+		}
 		gts.CloseAllowingRebalance()
 		return nil, fmt.Errorf("fencing transactional id %s: %w", p.transactionalID(i), err)
 	}
