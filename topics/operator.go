@@ -15,11 +15,11 @@ import (
 )
 
 // HeaderInputKey keeps the producer's dedup-key, in canonical form, on a dead letter that
-// got no key. A redrive needs it once the raw record has expired.
+// has its payload. A redrive needs it once the raw record has expired.
 const HeaderInputKey = "dedup-input-key"
 
-func (w *headerWriter) inputKey(in *kgo.Record, f *Decision) {
-	if sent, ok := Last(in.Headers, HeaderKey); ok && f.Key == "" && f.Reason != CodeRecordTooLarge {
+func (w *headerWriter) inputKey(in *kgo.Record) {
+	if sent, ok := Last(in.Headers, HeaderKey); ok {
 		key, _ := msgkey.Explicit(sent) // "" if it is invalid
 		w.optional(HeaderInputKey, key)
 	}

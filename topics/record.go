@@ -181,7 +181,9 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Reason == CodeRecordTooLarge {
 		return b.Reference(in, f, time.Time{})
 	}
-	return b.record(in, b.dead(f), b.deadHeaders(in, f).headers)
+	w := b.deadHeaders(in, f)
+	w.inputKey(in)
+	return b.record(in, b.dead(f), w.headers)
 }
 
 // Reference builds a dead letter without the value. HeaderOrigin points to the raw
@@ -225,7 +227,6 @@ func (b *Builder) deadHeaders(in *kgo.Record, f *Decision) headerWriter {
 	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.text(HeaderReason, f.Reason)
-	w.inputKey(in, f)
 	return w
 }
 

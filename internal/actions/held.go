@@ -127,10 +127,17 @@ func (s *Service) rebuildRaw(h *held) (*kgo.Record, error) {
 	}
 	rec := &kgo.Record{Topic: h.out.Origin.Topic, Key: h.Key, Value: h.Value}
 	rec.Headers = slices.DeleteFunc(slices.Clone(h.Headers), func(x kgo.RecordHeader) bool { return topics.Ours(x.Key) && x.Key != topics.HeaderScope })
-	if key, sent := topics.Last(h.Headers, topics.HeaderInputKey); sent {
+	switch key, sent := topics.Last(h.Headers, topics.HeaderInputKey); {
+	case sent:
 		setHeader(rec, topics.HeaderKey, string(key))
-	} else if keys := s.cfg.Decoder(rec.Topic)(rec, ledger.Origin{}).Keys; h.out.Key != "" && (len(keys) == 0 || keys[0].Key != h.out.Key) {
+	case h.out.TopicID != ledger.TopicID{} || h.out.Key == "":
+	// Release 0.1.0 wrote neither a topic ID nor the producer's key.
+	case strings.HasPrefix(h.out.Key, "hdr:"):
 		setHeader(rec, topics.HeaderKey, h.out.Key)
+	default:
+		if keys := s.cfg.Decoder(rec.Topic)(rec, ledger.Origin{}).Keys; len(keys) == 0 || keys[0].Key != h.out.Key {
+			return nil, refuse(client.CodePayloadExpired, "the raw record %s has expired, and the dead letter does not say whether its key came from the producer or from earlier rules", h.out.Origin)
+		}
 	}
 	return rec, nil
 }

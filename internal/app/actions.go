@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/actions"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/rollout"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -18,11 +19,11 @@ import (
 	"dedupledger/topics/fetchbudget"
 )
 
-func newActions(cfg *config.Config, l *cold.Ledger, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {
-	set, err1 := cfg.Rules()
-	router, err2 := cfg.Router()
-	input, err3 := cfg.Input()
-	if err := errors.Join(err1, err2, err3); err != nil {
+// newActions needs a set that is on the ledger's key version.
+func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {
+	router, err1 := cfg.Router()
+	input, err2 := cfg.Input()
+	if err := errors.Join(err1, err2); err != nil {
 		return nil, fmt.Errorf("compiling the configuration: %w", err)
 	}
 	keyer := rules.NewKeyer(set)
@@ -36,11 +37,11 @@ func newActions(cfg *config.Config, l *cold.Ledger, budget *fetchbudget.Budget, 
 
 // openActions sets a.actions if brokers are configured. Only a filter executes actions, so
 // `dedup serve` never writes to Kafka.
-func (a *app) openActions(ctx context.Context) (err error) {
+func (a *app) openActions(ctx context.Context, set *rules.Set) (err error) {
 	if len(a.Config.Kafka.Brokers) == 0 {
 		return nil
 	}
-	if a.actions, err = newActions(a.Config, a.cold, a.fetchBudget, a.Log, a.ClientOptions...); err != nil {
+	if a.actions, err = newActions(a.Config, set, a.cold, a.fetchBudget, a.Log, a.ClientOptions...); err != nil {
 		return err
 	}
 	a.cleanup.onStop("actions", func(context.Context) error { a.actions.Close(); return nil })
@@ -59,11 +60,32 @@ func OpenActions(ctx context.Context, cfg *config.Config, log *slog.Logger) (s *
 	if err != nil {
 		return nil, nil, err
 	}
-	if s, err = newActions(cfg, l, fetchbudget.New(replayBudget), log); err != nil {
+	set, err := rulesOfLedger(ctx, cfg, l)
+	if err == nil {
+		s, err = newActions(cfg, set, l, fetchbudget.New(replayBudget), log)
+	}
+	if err != nil {
 		l.Close()
 		return nil, nil, err
 	}
 	return s, func() { s.Close(); l.Close() }, nil
+}
+
+// rulesOfLedger compiles the rules at the ledger's key version.
+func rulesOfLedger(ctx context.Context, cfg *config.Config, l *cold.Ledger) (*rules.Set, error) {
+	set, err := cfg.Rules()
+	if err != nil {
+		return nil, fmt.Errorf("compiling the rules: %w", err)
+	}
+	ours, err := rollout.NewKeyRules(cfg, set)
+	if err != nil {
+		return nil, err
+	}
+	active, err := l.ActiveRules(ctx)
+	if err == nil && ours.Outdated(&active) {
+		set.Use(rules.OnPrevious)
+	}
+	return set, err
 }
 
 func (a *app) reopener(cache *ledger.HotCaller) func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) {

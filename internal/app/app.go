@@ -169,7 +169,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	}
 	a.openTiers()
 	a.watchRedis(ctx)
-	if err := a.openActions(ctx); err != nil {
+	if err := a.openActions(ctx, set); err != nil {
 		return nil, err
 	}
 	if err := a.openAPI(ctx, authenticator, set); err != nil {

@@ -55,7 +55,7 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.watchRedis(ctx)
-	if err := a.openActions(ctx); err != nil {
+	if err := a.openActions(ctx, set); err != nil {
 		return err
 	}
 	if err := a.openAPI(ctx, authenticator, set); err != nil {

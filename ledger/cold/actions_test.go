@@ -75,3 +75,19 @@ func TestNewDriftPayloadPassesTheCapInRecovery(t *testing.T) {
 	s.learn(6, 1, outputs...)
 	require.Equal(t, "1 3 5", b.one(`select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting`))
 }
+
+func TestVerdictsOfARecordThatLostItsRow(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, r := b.session(1, 0), rec{offset: 0, key: "k", payload: "a"}
+	require.Equal(t, []string{"NEW"}, s.run(r))
+	other := b.session(1, 1)
+	other.learn(1, 1, other.learned(ledger.New, r, ago(0)))
+	require.Contains(t, s.run(r)[0], "SEEN")
+	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
+
+	r.key = "changed-rules"
+	v, err := cold.ActionStore{Ledger: b.l}.Verdicts(t.Context(), []ledger.Registration{s.registration(r), other.registration(r)}, ago(0))
+	require.NoError(t, err)
+	require.Equal(t, []ledger.Verdict{ledger.Seen, ledger.New}, []ledger.Verdict{v[0].Verdict, v[1].Verdict})
+}

@@ -45,7 +45,11 @@ select x.i, e.status` + noRow + `from q, x, lateral (
         select d.* from dedup_ledger d
         where d.payload_sha256 = y.payload and substr(d.payload_sha256, 1, 7) = substr(y.payload, 1, 7)
           and d.origin_topic = q.topic and d.origin_offset between y.first and y.last
-          and d.alias_of is null and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan') offset 0) d)
+          and d.alias_of is null and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
+          and (d.closed_by is distinct from 'learned' or not exists ( -- recovery may have made it a duplicate
+              select from dedup_sighting s where s.scope = d.scope and s.key = d.key and s.origin_topic = d.origin_topic
+                and s.origin_partition = d.origin_partition and s.origin_epoch = d.origin_epoch and s.origin_offset = d.origin_offset))
+        offset 0) d)
 select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
 
 	// A duplicate may have no event. It needs a row that is not that of a later record.
