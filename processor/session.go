@@ -23,6 +23,7 @@ type client struct {
 	faultPoints
 	gts      *kgo.GroupTransactSession
 	adm      *kadm.Client
+	abort    func()        // fails the requests in flight
 	instance *string       // nil unless membership is static
 	deliver  time.Duration // timeout for producing a batch
 	produced time.Time     // when the last transaction finished producing
@@ -57,8 +58,11 @@ type event struct {
 // Those partitions would then stall until the transaction timeout.
 func (p *Processor) openClient(ctx context.Context, i int) (*client, error) {
 	c := &client{faultPoints: p.cfg.faultPoints, deliver: p.cfg.Transaction, budget: p.budget, limits: map[string]topicLimits{}}
-	gts, err := kgo.NewGroupTransactSession(p.clientOptions(i, c)...)
+	lifetime, abort := context.WithCancel(context.WithoutCancel(ctx))
+	c.abort = abort
+	gts, err := kgo.NewGroupTransactSession(append([]kgo.Opt{kgo.WithContext(lifetime)}, p.clientOptions(i, c)...)...)
 	if err != nil {
+		abort()
 		return nil, fmt.Errorf("opening client session %d: %w", i, err)
 	}
 	c.gts, c.adm = gts, kadm.NewClient(gts.Client())
@@ -71,7 +75,7 @@ func (p *Processor) openClient(ctx context.Context, i int) (*client, error) {
 		if stop.Err() != nil { // the client may have joined the group; see runLoop
 			p.awaitLoops(context.WithoutCancel(stop))
 		}
-		gts.CloseAllowingRebalance()
+		c.close()
 		return nil, fmt.Errorf("fencing transactional id %s: %w", p.transactionalID(i), err)
 	}
 	p.at("predecessor fenced")
@@ -374,4 +378,11 @@ func isFatal(err error) bool {
 }
 
 // close ends the client; a static member keeps its partitions for its return.
-func (c *client) close() { c.gts.CloseAllowingRebalance() }
+func (c *client) close() {
+	defer c.abort()
+	if c.instance != nil {
+		// A pending JoinGroup would wait for closed siblings until the rebalance timeout.
+		defer time.AfterFunc(time.Second, c.abort).Stop()
+	}
+	c.gts.CloseAllowingRebalance()
+}
