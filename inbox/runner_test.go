@@ -51,7 +51,12 @@ func (s *stream) produce(key, id, value string) {
 
 // committed sums the group's offsets.
 func (s *stream) committed() (sum int64) {
-	offsets, err := kadm.NewClient(s.kafka).FetchOffsets(s.t.Context(), s.Consumer)
+	var offsets kadm.OffsetResponses
+	var err error
+	testbed.Until(s.t, "the group has a coordinator", func() bool {
+		offsets, err = kadm.NewClient(s.kafka).FetchOffsets(s.t.Context(), s.Consumer)
+		return !kerr.IsRetriable(err)
+	})
 	if !errors.Is(err, kerr.GroupIDNotFound) {
 		require.NoError(s.t, err)
 	}

@@ -33,6 +33,8 @@ const (
 	// EnvFolder is the folder install.sh fills, if it is not .services under
 	// the repository root.
 	EnvFolder = "DEDUP_SERVICES"
+	// EnvData is the folder for the servers' data, if not the temporary folder.
+	EnvData = "DEDUP_TEST_DATA"
 	// EnvServices is ServicesDocker or ServicesNative; empty takes what is there.
 	EnvServices = "DEDUP_TEST_SERVICES"
 	// EnvLine hands the line of Describe to programs that were given all

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
+	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -48,7 +50,7 @@ func restrictedProperties(ports []int, plain string) string {
 	}, "\n") + "\n"
 }
 
-// Grant creates ACLs for a user; brokers apply them a moment later. It sends one
+// Grant creates ACLs for a user and waits until they apply. It sends one
 // request, because a broker forwards requests to the controller one at a time.
 func Grant(ctx context.Context, client kmsg.Requestor, user string, entries ...acl.Entry) error {
 	req := kmsg.NewPtrCreateACLsRequest()
@@ -64,7 +66,7 @@ func Grant(ctx context.Context, client kmsg.Requestor, user string, entries ...a
 			return fmt.Errorf("granting %s to %s: %w", entries[i], user, err)
 		}
 	}
-	return nil
+	return awaitACLs(ctx, client, user, entries, true)
 }
 
 // Revoke deletes all the ACLs that exist, and fails if one did not.
@@ -90,7 +92,28 @@ func Revoke(ctx context.Context, client kmsg.Requestor, user string, entries ...
 			return fmt.Errorf("revoking %s from %s: %w", entries[i], user, err)
 		}
 	}
-	return nil
+	return awaitACLs(ctx, client, user, entries, false)
+}
+
+// awaitACLs waits until the broker has caught up with the controller, which takes
+// seconds while it creates topics.
+func awaitACLs(ctx context.Context, client kmsg.Requestor, user string, entries []acl.Entry, present bool) error {
+	return retry.Do(ctx, retry.WithMaxDuration(time.Minute, retry.NewConstant(50*time.Millisecond)), func(ctx context.Context) error {
+		for _, e := range entries {
+			b := binding(user, e)
+			resp, err := (&kmsg.DescribeACLsRequest{
+				ResourceType: b.ResourceType, ResourceName: &b.ResourceName, ResourcePatternType: b.ResourcePatternType,
+				Principal: &b.Principal, Host: &b.Host, Operation: b.Operation, PermissionType: b.PermissionType,
+			}).RequestWith(ctx, client)
+			if err != nil {
+				return fmt.Errorf("reading ACLs of %s: %w", user, err)
+			}
+			if (len(resp.Resources) > 0) != present {
+				return retry.RetryableError(fmt.Errorf("the broker has not applied the change of %s for %s", e, user))
+			}
+		}
+		return nil
+	})
 }
 
 func binding(user string, e acl.Entry) kmsg.CreateACLsRequestCreation {
