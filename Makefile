@@ -18,6 +18,9 @@ export CGO_ENABLED ?= 0
 
 # Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
 WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
+# Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
+RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
+test test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
 PYTHON := .services/python
@@ -52,9 +55,15 @@ servers:
 .PHONY: services-if-needed
 services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
 
+# Inlining is off where speed does not matter, which keeps the image within its size limit.
+NOT_INLINED := github.com/twmb/franz-go/pkg/kfake github.com/alicebob/... github.com/yuin/... github.com/lib/pq \
+	github.com/andybalholm/brotli github.com/minio/minio-go/... $(addprefix dedupledger/internal/,admin cli config demo doctor)
+BINARY := bin/dedup
+
 .PHONY: build
 build: ## build the static program bin/dedup; TAGS=nodemo leaves out the demo
-	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags '$(TAGS)' -ldflags '-s -w -X main.version=$(VERSION)' -o bin/dedup ./cmd/dedup
+	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags '$(TAGS)' $(NOT_INLINED:%=-gcflags=%=-l) \
+		-ldflags '-s -w -X main.version=$(VERSION) $(LINKFLAGS)' -o '$(BINARY)' ./cmd/dedup
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 .PHONY: dist

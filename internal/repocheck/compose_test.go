@@ -230,7 +230,7 @@ func TestProgramIsSmall(t *testing.T) {
 	t.Parallel()
 	const limit = 40_000_000 // bytes, as deploy/compose/check.sh has it
 	program := filepath.Join(t.TempDir(), "dedup")
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags", "-s -w -dumpdep", "-o", program, "./cmd/dedup")
+	cmd := exec.CommandContext(t.Context(), "make", "build", "LINKFLAGS=-dumpdep", "BINARY="+program)
 	cmd.Dir = root
 	dependencies, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(dependencies[max(0, len(dependencies)-4<<10):]))
