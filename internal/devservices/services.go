@@ -1,6 +1,7 @@
 package devservices
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,7 +105,7 @@ func New(ctx context.Context, o Options) (*Services, error) {
 	if err := s.connect(ctx); err != nil {
 		return nil, err
 	}
-	if s.temp, err = temporary(o.Temp); err != nil {
+	if s.temp, err = temporary(cmp.Or(o.Temp, os.Getenv(EnvData))); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
