@@ -17,9 +17,11 @@ type Endpoint struct {
 	Statuses      []int
 }
 
-// IsAction reports whether the route belongs to release, redrive, reopen or replay.
-func (e Endpoint) IsAction() bool {
-	return slices.Contains([]string{"/v1/release", "/v1/redrive", "/v1/reopen"}, e.Route) || strings.HasPrefix(e.Route, "/v1/replays")
+// Interactive reports whether the route serves an operator action or the console.
+func (e Endpoint) Interactive() bool {
+	return strings.HasPrefix(e.Route, "/v1/replays") || slices.Contains([]string{
+		"/v1/diff", "/v1/doctor", "/v1/file-keys", "/v1/flows/try", "/v1/redrive", "/v1/release", "/v1/reopen", "/v1/status", "/v1/totals", "/v1/whoami",
+	}, e.Route)
 }
 
 // Endpoints lists the routes of openapi.json, so that counters can start at zero.

@@ -90,7 +90,7 @@ func (m *TierMetrics) RegisterMismatches(gate ledger.Ingress, t *ledger.Tiers) {
 	}, func() float64 { return float64(t.Stats().Witnesses[gate]) }))
 }
 
-// RequestMetrics counts and times API requests. Every series starts at 0, so that
+// RequestMetrics counts and times API requests. Series start at 0, so that
 // alerts see its first increase.
 func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	labels := []string{"route", "method", "code"}
@@ -103,7 +103,7 @@ func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 		return nil, err
 	}
 	for _, e := range endpoints {
-		if e.IsAction() { // rarely called, and dedup_actions_total starts at 0 for them
+		if e.Interactive() { // a person sees these errors, and the number of series is limited
 			continue
 		}
 		for _, status := range e.Statuses {
@@ -118,7 +118,7 @@ func RequestMetrics(reg prometheus.Registerer) (func(api.Observed), error) {
 	}, nil
 }
 
-// ActionMetrics counts operator actions. Every series starts at 0.
+// ActionMetrics counts operator actions. Series start at 0.
 func ActionMetrics(reg prometheus.Registerer) func(kind, outcome string) {
 	count := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "dedup_actions_total", Help: "Operator actions requested through the API, excluding dry runs.",
