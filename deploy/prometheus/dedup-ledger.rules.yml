@@ -100,6 +100,13 @@ groups:
           summary: "Redis lost keys of fast flows: about {{ $value | humanize }} messages were NEW twice; run dedup warm"
           runbook: docs/runbook.md#fast-doubled
 
+      - alert: DedupWithdrawalsDropped
+        expr: sum(increase(dedup_undelivered_total{outcome="dropped"}[1h])) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Failed API calls without an attempt were not withdrawn; their retries may get SEEN and be lost"
+          runbook: docs/runbook.md#undelivered
+
       - alert: DedupRecordsLostUnread
         expr: max by (topic) (dedup_gap_records_unacknowledged) > 0
         labels: {severity: page}

@@ -190,6 +190,22 @@ tests:
               runbook: docs/runbook.md#fast-doubled
       - {alertname: DedupFastDoubled, eval_time: 125m, exp_alerts: []} # long ago
 
+  - name: the withdrawal queue overflows
+    interval: 1m
+    input_series:
+      - {series: 'dedup_undelivered_total{outcome="dropped",instance="a"}', values: '0x5 3x70'}
+      - {series: 'dedup_undelivered_total{outcome="withdrawn",instance="a"}', values: '0+10x75'}
+    alert_rule_test:
+      - {alertname: DedupWithdrawalsDropped, eval_time: 5m, exp_alerts: []}
+      - alertname: DedupWithdrawalsDropped
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "Failed API calls without an attempt were not withdrawn; their retries may get SEEN and be lost"
+              runbook: docs/runbook.md#undelivered
+      - {alertname: DedupWithdrawalsDropped, eval_time: 70m, exp_alerts: []}
+
   - name: records expire unread
     interval: 1m
     input_series: # every process reports the same total

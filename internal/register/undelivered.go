@@ -21,11 +21,17 @@ const (
 	withdrawInterval       = time.Second
 )
 
+// withdrawer is the part of [ledger.HotCaller] that Undelivered uses.
+type withdrawer interface {
+	ledger.Withdrawer
+	PendingTombstones() int
+}
+
 // Undelivered withdraws the rows of requests that had no attempt ID and whose client got
 // no verdict. No retry can claim such a row, so it would get SEEN and lose the message.
 // A nil *Undelivered does nothing.
 type Undelivered struct {
-	store    ledger.Withdrawer
+	store    withdrawer
 	ledgerID uuid.UUID
 	timeout  time.Duration // of a ledger call
 	log      *slog.Logger
@@ -37,6 +43,7 @@ type Undelivered struct {
 	mu     sync.Mutex
 	scopes map[string]map[uuid.UUID]*suspect // by ledger scope and dedup-id
 	count  int
+	warned time.Time // of the last logged drop
 }
 
 // suspect is a request that may have registered a row.
@@ -44,9 +51,10 @@ type suspect struct {
 	ledger.Withdrawal
 	commitsBy time.Time // until then, a missing row may still appear
 	forgetAt  time.Time // set once it has no live row
+	cached    bool      // Redis may still answer SEEN from its closed row
 }
 
-func newUndelivered(store ledger.Withdrawer, ledgerID uuid.UUID, timeout time.Duration, log *slog.Logger) *Undelivered {
+func newUndelivered(store withdrawer, ledgerID uuid.UUID, timeout time.Duration, log *slog.Logger) *Undelivered {
 	return &Undelivered{store: store, ledgerID: ledgerID, timeout: timeout, log: log, stop: make(chan struct{}), scopes: map[string]map[uuid.UUID]*suspect{}}
 }
 
@@ -61,7 +69,7 @@ func (u *Undelivered) add(ctx context.Context, r *ledger.Request) {
 	defer u.mu.Unlock()
 	if u.scopes[key.Scope][id] == nil {
 		if u.stopping() || u.count >= maxUndelivered || len(u.scopes[key.Scope]) >= maxUndeliveredPerScope {
-			u.dropped.Add(1)
+			u.drop(ctx, key.Scope)
 			return
 		}
 		u.count++
@@ -73,6 +81,16 @@ func (u *Undelivered) add(ctx context.Context, r *ledger.Request) {
 	u.scopes[key.Scope][id] = &suspect{
 		Withdrawal: ledger.Withdrawal{Key: key, Client: r.Origin.Client, Attempt: r.Origin.Attempt, Entry: r.Entry, Shared: r.Shared, Claimed: r.Claimed},
 		commitsBy:  time.Now().Add(u.timeout + withdrawInterval),
+	}
+}
+
+// drop counts a request that cannot be queued, and logs once a minute. The caller holds mu.
+func (u *Undelivered) drop(ctx context.Context, scope string) {
+	total := u.dropped.Add(1)
+	if time.Since(u.warned) >= time.Minute {
+		u.warned = time.Now()
+		u.log.ErrorContext(ctx, "the withdrawal queue is full or closed; retries of failed requests without an attempt may get SEEN",
+			"scope", scope, "count", total)
 	}
 }
 
@@ -118,6 +136,12 @@ func (u *Undelivered) pending(scope string) (open []*suspect, more bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	suspects, now := u.scopes[scope], time.Now()
+	stale := u.store.PendingTombstones() > 0
+	for _, s := range suspects {
+		if s.cached {
+			s.cached, s.forgetAt = stale, now.Add(2*u.timeout)
+		}
+	}
 	u.count -= len(suspects)
 	maps.DeleteFunc(suspects, func(_ uuid.UUID, s *suspect) bool { return s.resolved() && now.After(s.forgetAt) })
 	u.count += len(suspects)
@@ -135,13 +159,15 @@ func (u *Undelivered) withdraw(ctx context.Context, s *suspect) error {
 	defer cancel()
 	final := time.Now().After(s.commitsBy)
 	_, err := u.store.Withdraw(ctx, s.Withdrawal)
-	closed := err == nil || errors.Is(err, ledger.ErrStaleCache) // tombstones have their own retries
+	stale := errors.Is(err, ledger.ErrStaleCache) // tombstones have their own retries
+	closed := err == nil || stale
 	absent := errors.Is(err, ledger.ErrNotFound) || errors.Is(err, ledger.ErrNotYours) || errors.Is(err, ledger.ErrRejected)
 	if !closed && !absent {
 		return err
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	s.cached = s.cached || stale
 	if closed && !s.resolved() {
 		u.withdrawn.Add(1)
 	}

@@ -3,6 +3,7 @@ package register
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -16,9 +17,12 @@ import (
 
 // oneKey is a ledger of one key. While down is set, it registers but reports an error.
 type oneKey struct {
-	row  atomic.Pointer[ledger.Entry]
-	down atomic.Bool
+	row        atomic.Pointer[ledger.Entry]
+	down       atomic.Bool
+	tombstones atomic.Int32 // if positive, withdrawals leave the cache stale
 }
+
+func (l *oneKey) PendingTombstones() int { return int(l.tombstones.Load()) }
 
 func (l *oneKey) Call(_ context.Context, requests []ledger.Request) (*ledger.Response, error) {
 	r := &requests[0]
@@ -37,6 +41,10 @@ func (l *oneKey) Withdraw(_ context.Context, w ledger.Withdrawal) (*ledger.Entry
 	}
 	if row := l.row.Load(); row == nil || row.Origin.Attempt != w.Attempt {
 		return nil, ledger.ErrNotFound
+	}
+	if l.PendingTombstones() > 0 {
+		l.row.Store(nil)
+		return nil, ledger.ErrStaleCache
 	}
 	return l.row.Swap(nil), nil
 }
@@ -63,4 +71,45 @@ func TestRetryOvertakesTheWithdrawal(t *testing.T) {
 			require.Equal(t, ledger.Seen, register("4").Result.Verdict)
 		})
 	}
+}
+
+func anonymousRequest() *ledger.Request {
+	r := &ledger.Request{}
+	r.Origin, r.Keys = ledger.Origin{Gate: ledger.IngressAPI, Attempt: "1"}, []ledger.Key{{Scope: "a:b", Key: "k"}}
+	return r
+}
+
+func TestSuspectOutlivesItsCacheEntry(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, r := &oneKey{}, anonymousRequest()
+		first, err := l.Call(t.Context(), []ledger.Request{*r})
+		require.NoError(t, err)
+		hit := &ledger.RequestResult{Result: first.Called[0].Result, Verdict: ledger.Seen}
+		l.tombstones.Store(1)
+		u := newUndelivered(l, uuid.Nil, time.Second, slog.New(slog.DiscardHandler))
+		u.add(t.Context(), r)
+		<-time.After(time.Minute)
+		require.NotNil(t, u.matched(hit))
+		l.tombstones.Store(0)
+		<-time.After(2 * time.Second)
+		require.NotNil(t, u.matched(hit), "a call in flight may have read the entry")
+		u.workers.Wait()
+		require.Nil(t, u.matched(hit))
+	})
+}
+
+func TestDropsAreLoggedOnceAMinute(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		u := newUndelivered(&oneKey{}, uuid.Nil, time.Second, slog.New(slog.NewTextHandler(&log, nil)))
+		u.count = maxUndelivered
+		for range 90 {
+			u.add(t.Context(), anonymousRequest())
+			<-time.After(time.Second)
+		}
+		require.EqualValues(t, 90, u.dropped.Load())
+		require.Equal(t, 2, strings.Count(log.String(), "scope=a:b"))
+	})
 }
