@@ -166,3 +166,22 @@ func TestAgreementIsReplaced(t *testing.T) {
 	require.Equal(t, want, got)
 	require.Equal(t, "A070", f.put("a", "1"))
 }
+
+func TestSharedCounterWraps(t *testing.T) {
+	t.Parallel()
+	agreement := func(partner string, digits int, window time.Duration) outbox.Agreement {
+		return outbox.Agreement{Partner: partner, Envelope: outbox.HTTP, KeyFormat: "{counter}", CounterDigits: digits, CounterStart: 9, Window: window}
+	}
+	f := setup(t, agreement("a", 1, 72*time.Hour), agreement("b", 1, time.Hour), agreement("wide", 3, time.Hour))
+	require.Equal(t, "009", f.put("wide", "1"))
+	require.Equal(t, "010", f.put("wide", "2"))
+	require.Equal(t, "9", f.put("a", "1"))
+	require.Equal(t, "011", f.put("wide", "3"))
+	for range 2 { // unsent, then within a's window
+		_, err := f.try(outbox.Message{Partner: "b", Intention: "1", Payload: []byte("x")})
+		require.ErrorIs(t, err, outbox.ErrCounterExhausted)
+		f.drain(nil)
+		f.elapse(2)
+	}
+	require.Equal(t, "9", f.put("b", "1"))
+}

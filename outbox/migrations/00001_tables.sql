@@ -21,7 +21,7 @@ create table dedup_outbox_agreement (
 
 create table dedup_outbox_counter (
   partner text not null, -- empty if all partners share the counter
-  series text not null,  -- the key format with type and date filled in
+  series text not null,  -- the key format with type and date filled in, and the digits if shared
   day date,              -- set if the series has a date, so that it can be purged
   value bigint not null,
   primary key (partner, series)
@@ -51,8 +51,10 @@ create table dedup_outbox (
   finished_at timestamptz
 ) with (autovacuum_vacuum_scale_factor = 0.02);
 
--- Only the queue indexes start with partner, so that the planner does not confuse them with these two.
+-- Only the queue indexes start with partner, so that the planner does not confuse them with these three.
 create unique index dedup_outbox_by_intention on dedup_outbox (intention, partner);
 create unique index dedup_outbox_by_key on dedup_outbox (key, partner) where not key_reused;
+-- A transport ID is unique across partners.
+create unique index dedup_outbox_by_transport_id on dedup_outbox (key) where not key_reused and envelope in ('as2', 'as4', 'http');
 create index dedup_outbox_unordered on dedup_outbox (partner, due_at) where finished_at is null and seq is null;
 create index dedup_outbox_ordered on dedup_outbox (partner, seq) where finished_at is null and seq is not null;

@@ -5,6 +5,7 @@
 create function dedup_outbox_next_key(a dedup_outbox_agreement, type text) returns text language plpgsql as $$
 declare
   edi boolean := a.envelope in ('edifact', 'x12');
+  shared boolean := a.envelope in ('as2', 'as4', 'http');
   key text := coalesce(nullif(a.key_format, ''), case when edi then '{counter}' else '{uuid}' end);
   room int := least(a.max_length, case a.envelope when 'edifact' then 14 when 'x12' then 9 end);
   today date;
@@ -22,8 +23,10 @@ begin
   end if;
   if key like '%{counter}%' then
     -- Receivers identify a transport ID by its sender alone, so partners share those counters.
+    -- Each width has its own, or a narrow counter would wrap a wide one.
     insert into dedup_outbox_counter as c (partner, series, day, value)
-    values (case when edi or a.envelope = 'none' then a.partner else '' end, key, today, a.counter_start)
+    values (case when shared then '' else a.partner end,
+      case when shared then key || ':' || a.counter_digits else key end, today, a.counter_start)
     on conflict (partner, series) do update
       set value = case when length((c.value + 1)::text) > a.counter_digits then a.counter_start
                        else greatest(c.value + 1, a.counter_start) end
@@ -106,7 +109,9 @@ begin
       end case;
     else
       update dedup_outbox o set key_reused = true
-      where o.key = new_key and o.partner = partner and not o.key_reused and o.finished_at < now() - a.key_window;
+      where o.key = new_key and not o.key_reused
+        and (o.partner = partner or a.envelope in ('as2', 'as4', 'http') and o.envelope in ('as2', 'as4', 'http'))
+        and o.finished_at < now() - coalesce((select g.key_window from dedup_outbox_agreement g where g.partner = o.partner), a.key_window);
       if not found then
         raise 'the next key of partner % is still in its uniqueness window', partner using errcode = 'DO005';
       end if;
