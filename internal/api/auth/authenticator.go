@@ -30,8 +30,9 @@ type Authenticator struct {
 // verified certificate, in that order. Errors never contain the token.
 func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
 	from, user := peer(r), ""
-	if d.UserHeader != "" && d.trusts(from) {
-		user = person(r.Header.Get(d.UserHeader))
+	// A second value means that the proxy appended to a header that the user sent.
+	if users := r.Header.Values(d.UserHeader); len(users) == 1 && d.trusts(from) {
+		user = person(users[0])
 	}
 	c, err := d.client(r, from, user)
 	if err == nil {
@@ -49,18 +50,15 @@ func (d *Authenticator) client(r *http.Request, from netip.Addr, user string) (C
 		now = d.Now
 	}
 	tokenSet := d.File.Now()
-	if header := r.Header.Get("Authorization"); header != "" {
-		secret, ok := bearer(header)
-		if !ok {
-			return Client{}, ErrAuthMissing
-		}
+	header := r.Header.Get("Authorization")
+	if secret, ok := bearer(header); ok {
 		return found(tokenSet.Find(secret, now()))
 	}
-	// A second value means that the proxy appended to a header that the user sent.
-	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) && len(r.Header.Values(d.UserHeader)) == 1 {
+	// Other credentials, such as Basic, were meant for the proxy.
+	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) {
 		return found(c, err)
 	}
-	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
+	if header == "" && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		return found(tokenSet.FindCert(r.TLS.VerifiedChains[0][0].Subject.CommonName, now()))
 	}
 	return Client{}, ErrAuthMissing

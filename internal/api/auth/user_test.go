@@ -28,6 +28,15 @@ func TestProxySignsInListedUsers(t *testing.T) {
 	require.Empty(t, name(proxy, "", ""))
 	require.Empty(t, name(proxy, "", "maria@hub", "other"))
 	require.Empty(t, name(proxy, "Bearer maria@hub"))
+	require.Equal(t, "sso", name(proxy, "Basic eDp5", "maria@hub"))
+	require.Empty(t, name("192.0.2.2:4000", "Basic eDp5", "maria@hub"))
+	require.Empty(t, name(proxy, "Bearer wrong", "maria@hub"))
+
+	r := call(proxy, "Bearer one")
+	r.Header["X-User"] = []string{"forged", "maria@hub"}
+	c, err := a.Authenticate(r)
+	require.NoError(t, err)
+	require.Empty(t, c.Person, "a repeated header names no actor")
 }
 
 func TestInvalidUserEntries(t *testing.T) {
