@@ -2,7 +2,9 @@ package console
 
 import (
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptest"
+	"net/url"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -14,9 +16,9 @@ const (
 )
 
 // send calls the handler directly. The stand-in API echoes the credentials it got.
-func send(t *testing.T, tokenless bool, method, url string, headers ...string) *httptest.ResponseRecorder {
+func send(t *testing.T, tokenless bool, method, target string, headers ...string) *httptest.ResponseRecorder {
 	t.Helper()
-	r := httptest.NewRequestWithContext(t.Context(), method, url, http.NoBody)
+	r := httptest.NewRequestWithContext(t.Context(), method, target, http.NoBody)
 	for i := 0; i < len(headers); i += 2 {
 		r.Header.Set(headers[i], headers[i+1])
 	}
@@ -86,4 +88,29 @@ func TestSession(t *testing.T) {
 	require.Empty(t, got(), "a form cannot use the cookie")
 	require.Equal(t, "Bearer proxy", got(consoleHeader, "1", "Authorization", "Bearer proxy"))
 	require.Contains(t, send(t, false, "DELETE", local+sessionPath, consoleHeader, "1").Header().Get("Set-Cookie"), "Max-Age=0")
+}
+
+func TestCookieReachesOnlyTheAPI(t *testing.T) {
+	t.Parallel()
+	c, err := http.ParseSetCookie(send(t, false, "POST", local+sessionPath, consoleHeader, "1", "Authorization", "Bearer a").Header().Get("Set-Cookie"))
+	require.NoError(t, err)
+	at := func(path string) *url.URL { return &url.URL{Scheme: "http", Host: "localhost", Path: path} }
+	for _, prefix := range []string{"", "/dedup"} {
+		jar, err := cookiejar.New(nil)
+		require.NoError(t, err)
+		jar.SetCookies(at(prefix+sessionPath), []*http.Cookie{c})
+		require.Len(t, jar.Cookies(at(prefix+"/v1/whoami")), 1)
+		require.Empty(t, jar.Cookies(at(prefix+"/")))
+		require.Empty(t, jar.Cookies(at("/wiki/v1/pages")))
+	}
+}
+
+func TestProgramsRegisterUnderAnyHostName(t *testing.T) {
+	t.Parallel()
+	const alias = "http://alias.invalid"
+	require.Equal(t, reachedAPI, send(t, true, "POST", alias+"/v1/check-and-register").Code)
+	require.Equal(t, http.StatusUnauthorized, send(t, true, "POST", alias+"/v1/check-and-register", "Origin", alias).Code)
+	require.Equal(t, http.StatusUnauthorized, send(t, true, "HEAD", alias+"/v1/hours").Code)
+	require.True(t, localHost("hub:8080", "hub.corp.invalid"))
+	require.False(t, localHost("hub.other.invalid", "hub"))
 }

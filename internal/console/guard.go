@@ -20,8 +20,8 @@ func guard(next http.Handler, tokenless bool) http.Handler {
 			next.ServeHTTP(w, r)
 		case crossOrigin(r):
 			api.Unauthenticated(w, r, "Requests from pages of another origin are refused.")
-		case tokenless && !localHost(r.Host, hostname):
-			api.Unauthenticated(w, r, "http.tokens_file is not set, so the server accepts only loopback requests addressed to localhost, its host name or an IP address.")
+		case tokenless && maybeBrowser(r) && !localHost(r.Host, hostname):
+			api.Unauthenticated(w, r, "http.tokens_file is not set, so the server accepts only loopback requests addressed to localhost, its host name or an IP address. Change the URL or the Host header, or configure tokens.")
 		default:
 			next.ServeHTTP(w, r)
 		}
@@ -39,11 +39,18 @@ func crossOrigin(r *http.Request) bool {
 	return origin != "" && host != r.Host
 }
 
+// maybeBrowser relies on browsers sending Origin with every method but GET and HEAD.
+// Those two look like a program's when they come from a page on plain HTTP.
+func maybeBrowser(r *http.Request) bool {
+	return r.Method == http.MethodGet || r.Method == http.MethodHead || r.Header.Get("Origin") != "" || r.Header.Get("Sec-Fetch-Site") != ""
+}
+
 // localHost rejects names that someone else's DNS could point at loopback.
 func localHost(host, hostname string) bool {
 	name := strings.ToLower(strings.TrimSuffix((&url.URL{Host: host}).Hostname(), "."))
 	if _, err := netip.ParseAddr(name); err == nil {
 		return true
 	}
-	return name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost") || strings.EqualFold(name, hostname)
+	short, _, _ := strings.Cut(hostname, ".")
+	return name == "" || name == "localhost" || strings.HasSuffix(name, ".localhost") || strings.EqualFold(name, hostname) || strings.EqualFold(name, short)
 }

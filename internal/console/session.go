@@ -7,7 +7,9 @@ import (
 )
 
 const (
-	sessionPath = "/console/session"
+	// The cookie has no Path, so browsers limit it to the folder of sessionPath. That
+	// includes a prefix that a proxy strips and the server never sees.
+	sessionPath = "/v1/session"
 	cookieName  = "dedup_session"
 	// consoleHeader marks the console's requests. Another origin cannot set it without
 	// a CORS preflight, which the server never grants. In a response it says that the
@@ -41,7 +43,7 @@ func withSession(api http.Handler) http.Handler {
 
 func sessionCookie(r *http.Request) *http.Cookie {
 	c := &http.Cookie{ //nolint:gosec // Secure would prevent signing in over plain HTTP
-		Name: cookieName, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
+		Name: cookieName, HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://"),
 	}
 	if r.Method == http.MethodDelete {

@@ -27,13 +27,13 @@ async function openSession(token = "") {
   if (!/^[ -~]+$/.test(token)) throw new Error("A token consists of ASCII characters. Copy it again.");
   const headers = { Authorization: `Bearer ${token}` };
   await request("/v1/whoami", {}, { headers });
-  await request("/console/session", {}, { method: "POST", headers });
+  await request("/v1/session", {}, { method: "POST", headers });
   location.reload();
 }
 
 export async function signOut() {
   try {
-    await request("/console/session", {}, { method: "DELETE" });
+    await request("/v1/session", {}, { method: "DELETE" });
     location.reload();
   } catch (error) {
     document.querySelector("main")?.prepend(failure(error));
