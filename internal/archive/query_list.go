@@ -73,9 +73,11 @@ func (v *view) continueListing(ctx context.Context, q *search, id string, p ledg
 		}
 		*span, q.from = c.Span, c.From
 	}
-	if q.span = *span; !v.reads() {
+	if !v.reads() {
+		// q.span is still the requested range. The default range would hide every archived month.
 		return nil, v.skipAll(ctx, q)
 	}
+	q.span = *span
 	if *next != "" {
 		return nil, nil
 	}
@@ -104,7 +106,7 @@ func (v *view) Registrations(ctx context.Context, asked *ledger.RegistrationsQue
 }
 
 func registrationSearch(q *ledger.RegistrationsQuery) *search {
-	s := &search{tenants: q.Tenants, scope: q.Scope, kinds: []string{kindLedger}, column: "key", prefix: q.Prefix}
+	s := &search{tenants: q.Tenants, scope: q.Scope, span: q.Span, kinds: []string{kindLedger}, column: "key", prefix: q.Prefix}
 	matches := func(value string) bool { return slices.Contains(s.terms, value) }
 	switch {
 	case q.PayloadSHA256 != nil:
@@ -137,7 +139,7 @@ func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (pag
 			return nil, err
 		}
 	}
-	s := &search{tenants: q.Tenants, scope: q.Scope, kinds: []string{kindSighting}, limit: pageLimit(q.Page) - len(page.Items)}
+	s := &search{tenants: q.Tenants, scope: q.Scope, span: q.Span, kinds: []string{kindSighting}, limit: pageLimit(q.Page) - len(page.Items)}
 	s.match = func(r *record) bool {
 		return r.is("scope", q.Scope) && r.is("flow", q.Flow) && r.is("state", q.State) && r.is("reason", q.Reason) &&
 			(q.Verdict == 0 || r.is("status", q.Verdict.String()))

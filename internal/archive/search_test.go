@@ -171,3 +171,19 @@ func TestLookUpReadsOneRowGroup(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultRangeNamesArchivedMonths(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12).fill(april, 12)
+	f.run(RunOptions{})
+	for span, want := range map[ledger.Span]int{{}: 2, {Since: april.start()}: 1, {Until: april.start()}: 1} {
+		q, skipped := f.searcher().Querier(false)
+		_, err := q.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: everyone, Key: "hdr:6", Span: span})
+		require.NoError(t, err)
+		require.Len(t, skipped(), want)
+		q, skipped = f.searcher().Querier(false)
+		_, err = q.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: everyone, Span: span})
+		require.NoError(t, err)
+		require.Len(t, skipped(), want)
+	}
+}
