@@ -30,6 +30,18 @@ have_postgres() {
 
 have() { command -v "$1" >/dev/null 2>&1; }
 
+check_node() {
+	[ -n "$tools" ] && have node || return 0
+	version=$(node --version)
+	minor=${version#*.}
+	major=${version%%.*}
+	if [ $((${major#v} * 1000 + ${minor%%.*})) -lt 20019 ]; then
+		echo "The tests need Node 20.19 or later, but PATH has $version. Upgrade it, or pass --servers to leave the tools out." >&2
+		exit 1
+	fi
+}
+check_node
+
 missing= formulae=
 need() { missing="$missing $1" formulae="$formulae $2"; } # DEBIAN HOMEBREW
 
@@ -79,6 +91,7 @@ if [ -n "$missing" ]; then
 		rm -f "$policy"
 		trap - EXIT
 	fi
+	check_node # the distribution's may be too old
 fi
 
 work=$(mktemp -d)
