@@ -2,8 +2,11 @@ package integration
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
@@ -41,7 +44,12 @@ func (b *bundle) undecided(t *testing.T, copied bool) (f *filter, env []string) 
 	env = b.byTenant(t, "acme")
 	b.migrate(t)
 	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme")
-	b.produce(t, in0(order("acme:edifact", "1", 5)), in0(cutOrder("gamma:edifact", "2")))
+	// gamma's record must be a duplicate: a dead letter would go to the unknown tenant.
+	known := filepath.Join(b.dir, "known.csv")
+	require.NoError(t, os.WriteFile(known, []byte(cacheHeader+cached("gamma:rest", "2", "x", time.Hour, "30d")), 0o600))
+	b.act(t, 0, "", env, "import", known)
+	b.asOwner(t, "delete from dedup_action")
+	b.produce(t, in0(order("acme:edifact", "1", 5)), in0(keyed("gamma:rest", "2", []byte("x"))))
 	f = b.launch(t, 0, env...)
 	f.awaitHeld(t, b.raw[0]+"/0", "topics")
 	if copied {
