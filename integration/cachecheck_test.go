@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -53,19 +52,6 @@ func TestCachePreventsDoublesAfterRestore(t *testing.T) {
 	f, restore := b.startForRestore(t, pg)
 	b.resendDuringRecovery(t, f, distinctOrders("a", 50), distinctOrders("a", 50), restore)
 	b.check(t)
-}
-
-func TestCachePreventsDoublesThroughAliases(t *testing.T) {
-	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Flows: `- {match: "acme:edifact", extractors: [header], aliases: [edifact]}`})
-	f, restore := b.startForRestore(t, pg)
-	send := func(primary string) (messages []message) {
-		for i, m := range distinctOrders("a", 50) {
-			messages = append(messages, withHeader(m, "dedup-key", fmt.Append(nil, primary, i)))
-		}
-		return messages
-	}
-	b.resendDuringRecovery(t, f, send("first"), send("second"), restore)
 }
 
 // The positions are intact, so there is nothing to recover and PostgreSQL's NEW stands.

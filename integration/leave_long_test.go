@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -43,5 +44,24 @@ func TestRollingRestart(t *testing.T) {
 	for _, f := range fs {
 		f.term(t)
 	}
+	b.checkStopped(t)
+}
+
+// TestDynamicMembersLeave: without static membership each stop leaves.
+func TestDynamicMembersLeave(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	b := newBundle(t, setup{})
+	dynamic := slices.Concat(auto, []string{"DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false"})
+	f, g := b.start(t, 0, dynamic...), b.start(t, 1, dynamic...)
+	f.awaitPartitions(t, 2)
+	l := b.startLoad(t, rng, "y", 8)
+	l.passMore(t, 300)
+	g.term(t)
+	f.awaitPartitions(t, 4)
+	l.passMore(t, 300)
+	l.end(t)
+	b.check(t)
+	f.term(t)
 	b.checkStopped(t)
 }

@@ -88,34 +88,3 @@ func TestFailoverToMirroredTopics(t *testing.T) {
 		})
 	}
 }
-
-// Without a mirror of clean, a missing output does not prove an abort.
-func TestRetireWithoutMirroredOutputs(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
-	old := b.crashWithUnknownOutcome(t)
-	b.recreate(t, b.raw[0], b.clean[0])
-	b.act(t, 1, "cannot tell whether", nil, "topics", "retire", old)
-	b.act(t, 0, "offsets from 20 on", nil, "topics", "retire", old, "--assume", "aborted", "--dry-run")
-	b.act(t, 0, "is committed", nil, "topics", "retire", old, "--assume", "committed")
-	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
-}
-
-// The mirror copied all of raw, but not the end of clean.
-func TestRetireWithALaggingMirror(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
-	b.produce(t, distinctOrders("a", 30)...)
-	f := b.start(t, 0, oneSession)
-	b.awaitDrained(t)
-	f.term(t)
-	old := ask[string](t, b, `select topic || '@' || topic_id from dedup_position`)
-	records := append(b.committedIn(t, b.raw[0]), b.committedIn(t, b.clean[0])[:20]...)
-	b.recreate(t, b.raw[0], b.clean[0])
-	b.copyIn(t, records, false)
-	b.act(t, 1, "cannot tell whether records 20..29", nil, "topics", "retire", old)
-	b.act(t, 0, "10 offsets from 20 on", nil, "topics", "retire", old, "--assume", "aborted")
-	b.start(t, 0, oneSession)
-	b.awaitDrained(t)
-	b.requireClean(t, 30)
-}

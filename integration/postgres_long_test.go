@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"dedupledger/internal/devservices"
 
 	"github.com/stretchr/testify/require"
@@ -51,6 +53,60 @@ func TestPostgresDownTwentySeconds(t *testing.T) {
 			l.end(t)
 			b.check(t)
 			f.term(t)
+			b.checkStopped(t)
+		})
+	}
+}
+
+// TestConnectionsKilled: every connection of the filter is cut again and again
+// in the middle of its work.
+// Fault card: F03.
+func TestConnectionsKilled(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	b := newBundle(t, setup{})
+	f := b.start(t, 0, "DEDUP_PROCESSOR_BATCH_RECORDS=100", "DEDUP_PROCESSOR_CHUNK_RECORDS=20")
+	l := b.startLoad(t, rng, "c", 8)
+	killed := 0
+	for range 20 {
+		l.passMore(t, 1+rng.IntN(150))
+		killed += ask[int](t, b, `select count(pg_terminate_backend(pid)) from pg_stat_activity
+			where datname = current_database() and usename = 'dedup_app'`)
+	}
+	require.Positive(t, killed)
+	l.end(t)
+	b.check(t)
+	f.awaitReady(t)
+	f.term(t)
+	b.checkStopped(t)
+}
+
+// TestIsolationOfTheDatabase: a database, and its roles, that default to
+// repeatable read do not reach our connections; under it the functions refuse.
+func TestIsolationOfTheDatabase(t *testing.T) {
+	t.Parallel()
+	for _, level := range []string{"repeatable read", "serializable"} {
+		t.Run(level, func(t *testing.T) {
+			t.Parallel()
+			b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 2, Unprepared: true})
+			b.asOwner(t, `alter database `+pgx.Identifier{b.db.Name}.Sanitize()+` set default_transaction_isolation = '`+level+`'`)
+			require.Equal(t, level, ask[string](t, b, `show default_transaction_isolation`))
+			b.migrate(t)
+			b.ensureTopics(t)
+			f, g := b.start(t, 0), b.start(t, 1)
+			// Both topics of one flow: two sessions meet at one scope.
+			var batch []message
+			for i, m := range orders("acme:edifact", 0, 300) {
+				m.Topic, m.Partition = i%2, int32(i/2%2)
+				batch = append(batch, m)
+			}
+			b.produce(t, batch...)
+			b.check(t)
+			b.requireRefusal(t, "dedup_register_3", level)
+			b.requireRefusal(t, "dedup_reject_2", level)
+			b.requireRefusal(t, "dedup_learn_3", level)
+			f.term(t)
+			g.term(t)
 			b.checkStopped(t)
 		})
 	}

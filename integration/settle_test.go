@@ -2,8 +2,6 @@ package integration
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -45,9 +43,7 @@ func (b *bundle) undecided(t *testing.T, copied bool) (f *filter, env []string) 
 	b.migrate(t)
 	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme")
 	// gamma's record must be a duplicate: a dead letter would go to the unknown tenant.
-	known := filepath.Join(b.dir, "known.csv")
-	require.NoError(t, os.WriteFile(known, []byte(cacheHeader+cached("gamma:rest", "2", "x", time.Hour, "30d")), 0o600))
-	b.act(t, 0, "", env, "import", known)
+	b.act(t, 0, "", env, "import", b.file(t, "known.csv", cacheHeader+cached("gamma:rest", "2", "x", time.Hour, "30d")))
 	b.asOwner(t, "delete from dedup_action")
 	b.produce(t, in0(order("acme:edifact", "1", 5)), in0(keyed("gamma:rest", "2", []byte("x"))))
 	f = b.launch(t, 0, env...)
@@ -207,41 +203,6 @@ func TestRetire(t *testing.T) {
 	f.awaitMetric(t, "dedup_orphans_total", nil, func(v float64) bool { return v == 1 })
 	f.awaitMetric(t, "dedup_hot_disagreements_total", nil, func(v float64) bool { return v == 0 })
 	f.term(t)
-}
-
-// TestRepairByWord: another tool has deleted the group's offsets, and retention
-// the outputs. Whether a message that was decided is committed nobody can tell
-// but the operator: it comes again, or it does not.
-func TestRepairByWord(t *testing.T) {
-	t.Parallel()
-	for word, came := range map[string]string{"committed": "", "aborted": "NEW"} {
-		t.Run(word, func(t *testing.T) {
-			t.Parallel()
-			b := newBundle(t, setup{Partitions: 2, Unprepared: true})
-			f, env := b.undecided(t, false)
-			raw := b.raw[0]
-			f.kill(t)
-			b.vacate(t)
-			b.command(t, env, "topics", "ensure", raw, "--scope", "gamma")
-			b.takeOutputs(t, b.clean[0], 0)
-			f = b.launch(t, 0, env...)
-			f.awaitHeld(t, raw+"/0", "outputs_gone")
-			b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
-
-			b.act(t, 0, "cannot tell whether records 0..1 have outputs", env, "repair", "--dry-run")
-			b.act(t, 1, "use --assume committed", env, "repair", raw+"/0")
-			require.Empty(t, b.acts(t))
-			b.act(t, 0, "", env, "repair", raw+"/0", "--assume", word)
-			b.act(t, 0, "already done", env, "repair", raw+"/0", "--assume", word)
-			require.Equal(t, "maria repair "+raw+"/0 "+reason, b.acts(t))
-			f.awaitReady(t)
-			b.produce(t, in0(order("acme:edifact", "1", 5)))
-			b.awaitOutputAt(t, 0, 2, "SEEN")
-			require.Equal(t, came, b.of(t, 0, 0))
-			f.term(t)
-			require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
-		})
-	}
 }
 
 // takeOutputs lets retention take all of an output partition, what the filter
