@@ -49,6 +49,8 @@ type process struct {
 	once  sync.Once
 	tiers *ledger.Tiers
 
+	opening atomic.Pointer[kgo.Client]
+
 	mu      sync.Mutex
 	conns   map[net.Conn]bool
 	clients []*kgo.Client
@@ -89,9 +91,16 @@ func (l *lane) start(slot int) *process {
 	return p
 }
 
-// OnNewClient keeps the clients, to close them. Another goroutine may have killed
-// the process while this one was making its client: nobody looks through them again.
+// OnNewClient notes the session's client. It is not initialised yet, so closing it
+// now would be a data race. Other clients end with their context.
 func (p *process) OnNewClient(cl *kgo.Client) {
+	if cl.OptValue(kgo.ConsumerGroup) == group {
+		p.opening.Store(cl)
+	}
+}
+
+// track lets kill close the client, or closes it if kill has already run.
+func (p *process) track(cl *kgo.Client) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.clients = append(p.clients, cl)
@@ -130,6 +139,9 @@ func (p *process) alive() {
 
 // step is asked at each point between two steps.
 func (p *process) step(point string) {
+	if point == "client made" {
+		p.track(p.opening.Load())
+	}
 	told := strings.HasPrefix(point, "told ") // from a goroutine of the client's
 	if !told {
 		p.alive()
