@@ -34,6 +34,10 @@ func needs() (privileges, objects []string) {
 		{"update", "dedup_meta.witness_api"},
 		{"update", "dedup_meta.witness_last_at"},
 		{"update", "dedup_meta.witness_last"},
+		{"select insert update", "dedup_resend"},
+		{"select insert update", "dedup_replay"},
+		{"select insert update", "dedup_journal"},
+		{"select insert update", "dedup_lease"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
 			privileges, objects = append(privileges, p), append(objects, n.object)

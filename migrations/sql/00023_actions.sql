@@ -14,7 +14,7 @@ create index dedup_resend_queued on dedup_resend (queued_at) where state = 'queu
 create index dedup_resend_unreviewed on dedup_resend (id) where state = 'sent' and not reviewed;
 
 create table dedup_replay (
-    rate       integer     not null default 0,
+    rate       bigint      not null default 0,
     background boolean     not null default false,
     id         varchar(64) collate "C" not null,
     state      varchar(9)  collate "C" not null,

@@ -2,8 +2,8 @@
 -- The archive's catalog: one row per manifest, and one per file that it lists.
 create table dedup_archive (
     created_at timestamptz not null,
-    sequence   integer     not null,
-    part       integer     not null,
+    sequence   bigint      not null,
+    part       bigint      not null,
     month      text        collate "C",
     state      text        collate "C" not null,
     sha256     text        collate "C" not null,
@@ -14,9 +14,9 @@ create table dedup_archive (
 create table dedup_archive_file (
     row_count     bigint  not null,
     bytes         bigint  not null,
-    sequence      integer not null,
-    ordinal       integer not null,
-    first_ordinal integer not null,
+    sequence      bigint  not null,
+    ordinal       bigint  not null,
+    first_ordinal bigint  not null,
     kind          text    collate "C" not null,
     tenant        text    collate "C" not null,
     sha256        text    collate "C" not null,
