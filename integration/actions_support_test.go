@@ -173,8 +173,8 @@ func (o *operated) feedDead(t *testing.T, orders ...message) []place {
 		dead[i].Want = want{Code: "key.not_found"}
 	}
 	at := o.feed(t, dead...)
-	for i, p := range at {
-		o.redriven[p] = orders[i].Want
+	for i, m := range orders {
+		o.redriven[at[i]] = m.Want
 	}
 	o.due("redrive", at...)
 	return at

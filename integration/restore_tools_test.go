@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -27,7 +26,7 @@ func TestPgRestoreUnderAnIdleFilter(t *testing.T) {
 	// It exits with 1 because it cannot drop the partitions' inherited indexes one by one.
 	out, _ = exec.CommandContext(t.Context(), "pg_restore", "--clean", "-d", b.db.AdminURL, dump).CombinedOutput()
 	require.Equal(t, 2, ask[int](t, b, `select count(*) from dedup_ledger`), "%s", out)
-	assert.Equal(t, "ledger.behind_kafka", s.ask(t, "acme:both", "another").verdict())
+	require.Equal(t, "ledger.behind_kafka", s.ask(t, "acme:both", "another").verdict())
 	s.filter.thaw(t)
 	require.Equal(t, map[string]int{"SEEN": 50}, s.awaitVerdicts(t))
 	var resends []message

@@ -80,7 +80,7 @@ func TestCSVStaysText(t *testing.T) {
 	b := newAPIBundle(t, setup{})
 	f := b.serve(t)
 	f.batch(t, map[string]any{"scope": "acme:as4", "key": "k", "payloadSha256": shaOne})
-	for source, want := range map[string]string{"gw;=1+1;": "gw;'=1+1;", ` =1;"@a`: `' =1;'"@a`, "a\x1b[2J\n=1": `a\x1b[2J\n=1`, "Mü;a-b": "Mü;a-b"} {
+	for source, want := range map[string]string{"gw;=1+1;": "gw;'=1+1;", ` =1;"@a`: `' =1;'"@a`, "a\x1b[2J\n=1": `a\x1b[2J\n=1`, "Mü;a-b": "Mü;a-b"} { //nolint:gocritic // the leading space is the case
 		b.asOwner(t, "update dedup_ledger set source_service = $1", source)
 		require.Equal(t, []string{want}, b.csv(t, f, "search", "hdr:k")["sourceService"])
 	}

@@ -12,7 +12,7 @@ import (
 
 func must(err error) {
 	if err != nil {
-		panic(err) //nolint:forbidigo // an example has no testing.T
+		panic(err)
 	}
 }
 

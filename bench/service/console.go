@@ -39,8 +39,8 @@ type consolePage struct {
 }
 
 func consolePages(n int) []consolePage {
-	since := func(hours time.Duration) string {
-		return "&since=" + time.Now().UTC().Add(-hours*time.Hour).Format(time.RFC3339)
+	since := func(hours int) string {
+		return "&since=" + time.Now().UTC().Add(-time.Duration(hours)*time.Hour).Format(time.RFC3339)
 	}
 	overview := func(totals string) []string {
 		return []string{totals, "status", "sightings?state=open&limit=4", "sightings?groupBy=key&limit=5" + since(24)}

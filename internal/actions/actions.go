@@ -103,7 +103,7 @@ func (s *Service) connect(opts ...kgo.Opt) (*kgo.Client, error) {
 }
 
 // maxFetch is room for the largest record and the rest of its batch.
-func (s *Service) maxFetch() int32 { return int32(min(max(2*s.cfg.MaxRecord, 64<<20), 1<<30)) } //nolint:gosec // bounded here
+func (s *Service) maxFetch() int32 { return int32(min(max(2*s.cfg.MaxRecord, 64<<20), 1<<30)) }
 
 // Operator is who asks for an action, and why.
 type Operator struct {

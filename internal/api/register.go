@@ -94,7 +94,9 @@ func (s *server) call(ctx context.Context, requests []request) []client.BatchRes
 		s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
 	}}
 	results := make([]client.BatchResult, len(requests))
-	for i, o := range batch.Register(ctx, calls) {
+	outcomes := batch.Register(ctx, calls)
+	for i := range requests {
+		o := outcomes[i]
 		switch {
 		case o.Err != nil:
 			results[i].Problem = ledgerProblem(o.Err, s.cfg.CallTimeout)

@@ -122,7 +122,7 @@ func s3Failures(t *testing.T, b *bucket) {
 			_, _ = conn.Write(request[:len(request)*3/4])
 			_ = conn.Close()
 		}
-		panic(http.ErrAbortHandler)
+		panic(http.ErrAbortHandler) //nolint:forbidigo // net/http's way to cut a connection
 	})
 	b.refuses("s3://failures/dedup/tenant=")
 	names, err := b.direct().List(t.Context(), "")

@@ -107,7 +107,8 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	} else if err != nil {
 		return app.ExplainSettle(cfg, err)
 	}
-	if err := r.p.print(v, func(w io.Writer) error { return printReplay(w, v) }); err != nil || r.cancel {
+	p := r.p
+	if err := p.print(v, func(w io.Writer) error { return printReplay(w, v) }); err != nil || r.cancel {
 		return err
 	}
 	switch {

@@ -78,7 +78,7 @@ func storageClass(s string) error {
 }
 
 func (l *loader) checkArchive() {
-	const bucket, access, secret = "archive.s3.bucket", "archive.s3.access_key_file", "archive.s3.secret_key_file"
+	const bucket, access, secret = "archive.s3.bucket", "archive.s3.access_key_file", "archive.s3.secret_key_file" //nolint:gosec // names of settings
 	switch a := &l.config.Archive; {
 	case !l.ok(bucket):
 	case a.Enabled && !a.Configured():

@@ -14,7 +14,7 @@ import (
 // The key pair of the S3 test server.
 const (
 	S3AccessKey = "dedup-test"
-	S3SecretKey = "dedup-test-secret" //nolint:gosec // of a throwaway server on loopback
+	S3SecretKey = "dedup-test-secret" // of a throwaway server on loopback
 )
 
 // S3 is a native MinIO server without buckets.

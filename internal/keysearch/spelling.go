@@ -16,7 +16,7 @@ const maxSpellings = 64
 func spellings(c byte) []string {
 	typed := string([]byte{c})
 	encoded := msgkey.Encode("", msgkey.Field{typed})[1:]
-	if strings.Contains("/:%~", typed) {
+	if strings.ContainsAny(typed, "/:%~") {
 		return []string{typed, encoded}
 	}
 	return []string{encoded}

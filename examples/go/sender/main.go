@@ -16,7 +16,7 @@ import (
 func main() {
 	if err := run(context.Background(), os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		os.Exit(1) //nolint:forbidigo // this is main
 	}
 }
 
@@ -25,7 +25,7 @@ func run(ctx context.Context, args []string) error {
 		return errors.New("usage: sender NUMBER FILE")
 	}
 	number := args[0]
-	payload, err := os.ReadFile(args[1])
+	payload, err := os.ReadFile(args[1]) //nolint:gosec // the user names the file
 	if err != nil {
 		return err
 	}
