@@ -87,6 +87,8 @@ func TestWarnings(t *testing.T) {
 	for text, want := range map[string]string{
 		"scope,key,sha256,first_seen,ttl\n":                                             `old.csv:1: column: "ttl": is ignored`,
 		csvHeader + csvLine("a:b", "ubl:inv/vat:DE1/RE/17/2026-12-01", hashA, day2, ""): "no extractor produces",
+		csvHeader + csvLine("a:b", "4.09877E+12", hashA, day2, ""):                      "rounded by Excel",
+		csvHeader + csvLine("a:b", "4E+12", hashA, day2, ""):                            "rounded by Excel",
 		csvHeader + csvLine("a:b", "EDIFACT:A/B/1", hashA, day2, ""):                    "no extractor produces",
 		csvHeader + csvLine("a:b", "x12:ZZ:A/ZZ:B/17", hashA, day2, ""):                 "no extractor produces",
 		csvHeader + csvLine("a:b", "M\xfcller", hashA, day2, ""):                        "not UTF-8",

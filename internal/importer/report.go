@@ -43,12 +43,23 @@ func (r *Report) took(d time.Duration) {
 	}
 }
 
+func counted(n int64, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
 // Print writes the report as text.
 func (r *Report) Print(w io.Writer) error {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d lines in %.1f s, %.0f/s\n", r.File, r.Lines, r.Seconds, r.PerSecond)
+	effect, stored := "their copies are duplicates from now on", "stored"
+	if r.DryRun {
+		effect, stored = "their copies would be duplicates", "would be stored"
+	}
+	fmt.Fprintf(&b, "%s: %s in %.1f s, %.0f/s\n", r.File, counted(r.Lines, "line"), r.Seconds, r.PerSecond)
 	row := func(name string, n int64, says string) { fmt.Fprintf(&b, "  %-9s %12d  %s\n", name, n, says) }
-	row("imported", r.Imported, "their copies are duplicates from now on")
+	row("imported", r.Imported, effect)
 	row("known", r.Known, "already in the ledger; unchanged")
 	if r.OtherHash > 0 {
 		row("", r.OtherHash, "of these have a different payload hash")
@@ -57,10 +68,10 @@ func (r *Report) Print(w io.Writer) error {
 	row("future", r.Future, "first_seen is in the future; skipped")
 	row("bad", r.Bad, "invalid and skipped; the first are listed on stderr")
 	if r.Opaque > 0 {
-		fmt.Fprintf(&b, "%d keys have no known format and were stored as hdr:...; they match only records with the same dedup-key header\n", r.Opaque)
+		fmt.Fprintf(&b, "%s of no known format %s as hdr:...; such keys match only records with the same dedup-key header\n", counted(r.Opaque, "key"), stored)
 	}
 	if r.Suspect > 0 {
-		fmt.Fprintf(&b, "warning: %d keys do not fit their format and will not match extracted keys; the first are listed on stderr\n", r.Suspect)
+		fmt.Fprintf(&b, "warning: %s will not match extracted keys; the first are listed on stderr\n", counted(r.Suspect, "malformed key"))
 	}
 	if r.AtMost {
 		fmt.Fprintf(&b, "more than %d keys: past that limit, a dry run counts repeated keys as imported\n", maxRepeats)

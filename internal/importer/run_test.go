@@ -220,15 +220,22 @@ func TestPrint(t *testing.T) {
 	r := Report{File: "old.csv", Lines: 10, Imported: 3, Known: 2, OtherHash: 1, Expired: 2, Future: 1, Bad: 2, Opaque: 4, DryRun: true, Seconds: 0.25, PerSecond: 40}
 	require.NoError(t, r.Print(&b))
 	require.Equal(t, `old.csv: 10 lines in 0.2 s, 40/s
-  imported             3  their copies are duplicates from now on
+  imported             3  their copies would be duplicates
   known                2  already in the ledger; unchanged
                        1  of these have a different payload hash
   expired              2  window has ended; skipped
   future               1  first_seen is in the future; skipped
   bad                  2  invalid and skipped; the first are listed on stderr
-4 keys have no known format and were stored as hdr:...; they match only records with the same dedup-key header
+4 keys of no known format would be stored as hdr:...; such keys match only records with the same dedup-key header
 dry run: nothing was changed
 `, b.String())
+
+	b.Reset()
+	r = Report{Lines: 1, Imported: 1, Opaque: 1, Suspect: 1}
+	require.NoError(t, r.Print(&b))
+	for _, want := range []string{"1 line in", "duplicates from now on", "1 key of no known format stored", "1 malformed key will"} {
+		require.Contains(t, b.String(), want)
+	}
 }
 
 func TestKeptNames(t *testing.T) {

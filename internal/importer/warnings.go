@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -10,6 +11,9 @@ import (
 
 // maxWarningKinds bounds memory, since every JSON object may have other members.
 const maxWarningKinds = 100
+
+// roundedNumber matches a long number as Excel saves it, such as 4.09877E+12.
+var roundedNumber = regexp.MustCompile(`^\d([.,]\d+)?[Ee]\+\d+$`)
 
 // warn records a warning, at most limit times for each kind.
 func (r *reader) warn(kind string, limit int, f *fieldError) {
@@ -39,6 +43,9 @@ func (r *reader) checkKey(c *chunk, written, key string) {
 		c.suspect++
 		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, "no extractor produces this key, so it matches only an explicit key; " +
 			"compare with `dedup key FILE` (a / inside a value is %2F)"})
+	case !hasScheme && roundedNumber.MatchString(written):
+		r.warn("rounded", maxErrorsShown, &fieldError{columnKey, written, "looks like a number rounded by Excel and will not match the original; " +
+			"export the column again as text"})
 	case !utf8.ValidString(written):
 		r.warn("encoding", 1, &fieldError{columnKey, written, "is not UTF-8 and is stored byte for byte; if senders use UTF-8, save the file as UTF-8"})
 	case strings.ContainsFunc(written, func(c rune) bool { return !unicode.IsPrint(c) || unicode.Is(unicode.Mn, c) }):
