@@ -72,9 +72,9 @@ func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (months []Due, e
 	if err != nil {
 		return nil, err
 	}
-	keep, rule := a.KeepOnline, fmt.Sprintf("is within months.keep (%d)", a.KeepOnline)
+	keep := a.KeepOnline
 	if o.KeepOnline && o.Month != "" {
-		keep, rule = 0, "has not ended"
+		keep = 0
 	}
 	if months, err = DueMonths(ctx, a.Conn, keep); err != nil || o.Month == "" {
 		return months, err
@@ -84,9 +84,28 @@ func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (months []Due, e
 	}
 	exports, err := a.List(ctx, o.Month)
 	if err == nil && (len(exports) == 0 || exports[len(exports)-1].State != ResultArchived) {
-		err = fmt.Errorf("%s is not in PostgreSQL, or %s", o.Month, rule)
+		err = a.whyNotDue(ctx, o.Month)
 	}
 	return nil, err
+}
+
+// whyNotDue explains why a month that is not archived yet cannot be archived.
+func (a *Archive) whyNotDue(ctx context.Context, month Month) error {
+	var current string
+	if err := a.Conn.QueryRow(ctx, "select to_char(now() at time zone 'UTC', 'YYYY-MM')").Scan(&current); err != nil {
+		return fmt.Errorf("reading the current month: %w", err)
+	}
+	if string(month) >= current {
+		return fmt.Errorf("%s has not ended (UTC); choose an earlier month", month)
+	}
+	ended, err := DueMonths(ctx, a.Conn, 0)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(ended, func(d Due) bool { return d.Month == month }) {
+		return fmt.Errorf("%s is not in PostgreSQL; `dedup archive run --dry-run` lists the months that are due", month)
+	}
+	return fmt.Errorf("%s is within months.keep (%d); add --keep-online to export it without dropping it", month, a.KeepOnline)
 }
 
 func (a *Archive) runMonth(ctx context.Context, o RunOptions, out *Outcome) (err error) {

@@ -86,7 +86,7 @@ func newArchiveRun(p *program) *cobra.Command {
 		}
 		return errors.Join(err, p.print(outcomes, func(w io.Writer) error {
 			if len(outcomes) == 0 {
-				_, err := fmt.Fprintln(w, "No month was archived.")
+				_, err := fmt.Fprintln(w, nothingArchived(month, err))
 				return err
 			}
 			t := table.New(w, "month", "result", "rows")
@@ -96,6 +96,18 @@ func newArchiveRun(p *program) *cobra.Command {
 			return t.Flush()
 		}))
 	})
+}
+
+// nothingArchived explains a run without outcomes.
+func nothingArchived(month archive.Month, err error) string {
+	switch {
+	case err != nil: // the error gives the cause
+		return "No month was archived."
+	case month != "":
+		return string(month) + " is already archived; see `dedup archive list`."
+	}
+	return "No month in PostgreSQL is older than months.keep, so none was archived.\n" +
+		"To export a month that has ended without dropping it, use --keep-online --month YYYY-MM."
 }
 
 func newArchiveList(p *program) *cobra.Command {
