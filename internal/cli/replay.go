@@ -29,6 +29,8 @@ type replayCommand struct {
 	span   spanFlags
 	rate   string
 	cancel bool
+
+	repeated bool // an earlier run finished this replay
 }
 
 func newReplay(p *program) *cobra.Command {
@@ -108,7 +110,7 @@ func (r *replayCommand) run(c *cobra.Command) error {
 		return app.ExplainSettle(cfg, err)
 	}
 	p := r.p
-	if err := p.print(v, func(w io.Writer) error { return printReplay(w, v) }); err != nil || r.cancel {
+	if err := p.print(v, func(w io.Writer) error { return printReplay(w, v, r.repeated) }); err != nil || r.cancel {
 		return err
 	}
 	switch {
@@ -134,6 +136,7 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 	defer bar.end()
 	switch {
 	case started.Finished:
+		r.repeated = true
 		r.p.note("replay %s was done before, so nothing is sent; another --id sends the records again", started.ID)
 		return actions.View(started), nil
 	case r.dry:
@@ -150,10 +153,12 @@ func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*clien
 	return s.Replay(ctx, started.ID)
 }
 
-func printReplay(w io.Writer, v *client.Replay) error {
+func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 	sent := "sent"
 	if v.State == client.ReplayDryRun {
 		sent = "would be sent"
+	} else if repeated {
+		sent = "sent earlier"
 	}
 	n := v.Counts
 	lines := append([]string{
