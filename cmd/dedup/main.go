@@ -10,6 +10,6 @@ import (
 )
 
 // version is set by the build: -ldflags "-X main.version=...".
-var version = "0.1.0"
+var version = "0.2.0-dev"
 
 func main() { os.Exit(cli.Main(version)) }
