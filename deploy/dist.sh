@@ -12,6 +12,13 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
 mkdir "$work/dist"
 
+# Files outside docs that the manual links to, without the examples' build output.
+tar -cf "$work/linked.tar" examples/README.md examples/*.edi examples/*.sql examples/go/*/*.go \
+	examples/java/*.java examples/java/pom.xml examples/python/*.py examples/python/requirements.txt \
+	examples/node/*.js examples/node/package.json examples/node/tsconfig.json \
+	inbox/migrations inbox/example_test.go outbox/example_test.go \
+	Dockerfile docker-compose.yml migrations/current integration/testdata/generated_client.py
+
 for platform; do
 	os=${platform%/*} arch=${platform#*/}
 	name=dedup_$(printf %s "$version" | tr / -)_${os}_$arch
@@ -19,7 +26,9 @@ for platform; do
 	CGO_ENABLED=${CGO_ENABLED:-0} GOOS=$os GOARCH=$arch "${GO:-go}" build -buildvcs=false -trimpath \
 		-ldflags "-s -w -X main.version=$version" -o "$work/$name/dedup" ./cmd/dedup
 	cp -R LICENSE ./*.md docs deploy "$work/$name"
-	COPYFILE_DISABLE=1 tar -czf "$work/dist/$name.tar.gz" --exclude '*.go' --exclude dist.sh -C "$work" "$name"
+	find "$work/$name" -name '*.go' -delete
+	tar -xf "$work/linked.tar" -C "$work/$name"
+	COPYFILE_DISABLE=1 tar -czf "$work/dist/$name.tar.gz" --exclude dist.sh -C "$work" "$name"
 done
 
 sha256() { if command -v sha256sum >/dev/null; then sha256sum "$@"; else shasum -a 256 "$@"; fi; }
