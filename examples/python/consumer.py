@@ -1,7 +1,7 @@
 """Store each message of a clean topic exactly once."""
 
 import os
-from contextlib import closing
+from contextlib import closing, suppress
 
 import psycopg
 from confluent_kafka import Consumer, KafkaException, Message
@@ -42,4 +42,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    with suppress(KeyboardInterrupt):
+        main()
