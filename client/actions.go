@@ -15,19 +15,19 @@ const CodeActionUnavailable = "action.unavailable"
 // ReleaseRequest is the body of POST /v1/release.
 type ReleaseRequest struct {
 	Places       []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of records in duplicates, or of their raw records"`
-	ExpectSHA256 string   `json:"expectSha256,omitempty" pattern:"^[0-9a-fA-F]{64}$" doc:"release only a copy with this payload hash"`
+	ExpectSHA256 string   `json:"expectSha256,omitempty" nullable:"true" pattern:"^[0-9a-fA-F]{64}$" doc:"release only a copy with this payload hash"`
 	Reason       string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"corrected invoice"`
 	DryRun       bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }
 
 // RedriveRequest is the body of POST /v1/redrive. It has either Places or ReasonCode.
 type RedriveRequest struct {
-	Places     []string `json:"places,omitempty" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of dead letters, or of their raw records"`
-	ReasonCode string   `json:"reasonCode,omitempty" maxLength:"64" example:"flow.unknown" doc:"instead of places: the open dead letters with this reason code, 100 per request"`
-	Tenant     string   `json:"tenant,omitempty" doc:"with reasonCode: a tenant or a glob"`
-	Since      string   `json:"since,omitempty" doc:"with reasonCode: RFC 3339"`
-	Until      string   `json:"until,omitempty" doc:"with reasonCode: RFC 3339"`
-	Cursor     string   `json:"cursor,omitempty" doc:"with reasonCode: next of the previous response"`
+	Places     []string `json:"places,omitempty" nullable:"true" minItems:"1" maxItems:"100" doc:"topic/partition/offset of dead letters, or of their raw records"`
+	ReasonCode string   `json:"reasonCode,omitempty" nullable:"true" maxLength:"64" example:"flow.unknown" doc:"instead of places: the open dead letters with this reason code, 100 per request"`
+	Tenant     string   `json:"tenant,omitempty" nullable:"true" doc:"with reasonCode: a tenant or a glob"`
+	Since      string   `json:"since,omitempty" nullable:"true" doc:"with reasonCode: RFC 3339"`
+	Until      string   `json:"until,omitempty" nullable:"true" doc:"with reasonCode: RFC 3339"`
+	Cursor     string   `json:"cursor,omitempty" nullable:"true" doc:"with reasonCode: next of the previous response"`
 	Reason     string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"rule added"`
 	DryRun     bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }
@@ -57,8 +57,8 @@ type ResendResponse struct {
 
 // ReopenRequest is the body of POST /v1/reopen.
 type ReopenRequest struct {
-	Scope  string `json:"scope" minLength:"1" example:"acme:edifact"`
-	Key    string `json:"key" minLength:"1" example:"order-1"`
+	Scope  string `json:"scope" pattern:"^([A-Za-z0-9._-]{1,40}:)?[A-Za-z0-9._-]{1,40}$" example:"acme:edifact"`
+	Key    string `json:"key" minLength:"1" maxLength:"4096" pattern:"[^ \\t\\r\\n]" example:"order-1"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"partner will resend"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }

@@ -13,21 +13,21 @@ const (
 // ReplaySelection says which records a replay sends, and where. It has either Since or Offsets.
 type ReplaySelection struct {
 	Topic   string   `json:"topic" example:"raw-ingest.as2" doc:"a raw topic"`
-	Since   string   `json:"since,omitempty" doc:"first record timestamp, RFC 3339"`
-	Until   string   `json:"until,omitempty" doc:"exclusive, RFC 3339; default: the end of the topic at the first start"`
-	Offsets []string `json:"offsets,omitempty" nullable:"false" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
-	Tenant  string   `json:"tenant,omitempty" doc:"a tenant or a glob"`
-	Flow    string   `json:"flow,omitempty" doc:"a flow or a glob"`
-	Key     string   `json:"key,omitempty"`
-	ToTopic string   `json:"toTopic,omitempty" doc:"default: the raw topic's clean topic"`
-	NewID   bool     `json:"newId,omitempty" doc:"give each record a new dedup-id, so that consumers process it again"`
+	Since   string   `json:"since,omitempty" nullable:"true" doc:"first record timestamp, RFC 3339"`
+	Until   string   `json:"until,omitempty" nullable:"true" doc:"exclusive, RFC 3339; default: the end of the topic at the first start"`
+	Offsets []string `json:"offsets,omitempty" nullable:"true" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
+	Tenant  string   `json:"tenant,omitempty" nullable:"true" doc:"a tenant or a glob"`
+	Flow    string   `json:"flow,omitempty" nullable:"true" doc:"a flow or a glob"`
+	Key     string   `json:"key,omitempty" nullable:"true"`
+	ToTopic string   `json:"toTopic,omitempty" nullable:"true" doc:"default: the raw topic's clean topic"`
+	NewID   bool     `json:"newId,omitempty" nullable:"true" doc:"give each record a new dedup-id, so that consumers process it again"`
 }
 
 // ReplayRequest is the body of POST /v1/replays.
 type ReplayRequest struct {
-	ID string `json:"id,omitempty" pattern:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" doc:"each record is sent once per ID; default: derived from the selection"`
+	ID string `json:"id,omitempty" nullable:"true" pattern:"^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$" doc:"each record is sent once per ID; default: derived from the selection"`
 	ReplaySelection
-	Rate   int    `json:"rate,omitempty" minimum:"0" doc:"records per second; default: unlimited"`
+	Rate   int    `json:"rate,omitempty" nullable:"true" minimum:"0" doc:"records per second; default: unlimited"`
 	Reason string `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"clean topic was deleted"`
 	DryRun bool   `json:"dryRun,omitempty" nullable:"true" doc:"count the records without sending them"`
 }

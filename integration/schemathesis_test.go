@@ -15,6 +15,7 @@ import (
 // TestSchemathesis holds a running server with data to its own /openapi.json.
 // SCHEMATHESIS names the program, SCHEMATHESIS_ARGS are handed to it.
 func TestSchemathesis(t *testing.T) {
+	t.Parallel()
 	program := os.Getenv("SCHEMATHESIS")
 	require.NotEmpty(t, program, "SCHEMATHESIS is not set: run make schemathesis")
 	data, err := filepath.Abs("testdata")

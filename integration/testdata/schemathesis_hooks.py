@@ -9,7 +9,7 @@ from schemathesis.openapi.checks import RejectedPositiveData
 # Details of a 422 to a request that fits the schema.
 BEYOND_A_SCHEMA = [
     # Parameters that exclude or need each other.
-    r"exactly one of key|cannot be combined with (scope|status|format)|required unless scope|requires (place|groupBy)",
+    r"exactly one of q, key|must have either places|cannot be combined with (scope|status|format)|required unless scope|requires (place|groupBy)",
     # The attempt comes in the body or in a header, and format=json needs a header.
     r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
     # The rules of the flow decide.
@@ -20,13 +20,18 @@ BEYOND_A_SCHEMA = [
     r"query\.tenant: must be|query\.(place|original): must be",
 ]
 
+# A selection is free text, checked against the configuration and the other fields.
+BAD_SELECTION = r"is not a raw topic|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode): "
+
 
 def beyond_a_schema(case, problem):
     detail = problem.get("detail", "")
     if "the cursor belongs to another query" in detail:
-        return bool((case.query or {}).get("cursor"))  # only the server makes cursors
+        return bool((case.body if case.method == "POST" else case.query or {}).get("cursor"))  # only the server makes cursors
     if problem["code"] == "reason.missing":
         return not case.body["reason"].strip()  # dialects of patterns differ on what a blank is
+    if case.path in ("/v1/replays", "/v1/redrive") and re.search(BAD_SELECTION, detail):
+        return True
     return any(re.search(pattern, detail) for pattern in BEYOND_A_SCHEMA)
 
 

@@ -46,6 +46,9 @@ func (s *server) resendRoutes() {
 		OperationID: "redrive", Method: http.MethodPost, Path: "/v1/redrive", Summary: "Judge dead letters again under the current rules", Description: description,
 	}, auth.RoleOperate, s.redrive, bodyFailures(http.StatusGatewayTimeout)...)
 	documentBody[client.RedriveRequest](s, "/v1/redrive")
+	for _, name := range []string{"ReleaseRequest", "RedriveRequest"} {
+		s.api.OpenAPI().Components.Schemas.Map()[name].Properties["places"].Items.MinLength = new(1)
+	}
 	for _, path := range []string{"/v1/release", "/v1/redrive"} {
 		responses := s.api.OpenAPI().Paths[path].Post.Responses
 		responses["202"] = &huma.Response{Description: "Some records are still queued", Content: responses["200"].Content}
