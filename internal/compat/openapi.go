@@ -40,6 +40,11 @@ var (
 // and input that old clients would have to start sending.
 func diffOpenAPI(old, now any) result {
 	before, after := flatten("", old), flatten("", now)
+	for i, line := range before {
+		if wider, ok := widened(line); ok {
+			before[i] = wider
+		}
+	}
 	r, requests := missing(before, after), requestSchemas(before)
 	for _, line := range after {
 		input, member := requiredInput.FindStringSubmatch(line), requiredMember.FindStringSubmatch(line)
@@ -49,6 +54,15 @@ func diffOpenAPI(old, now any) result {
 		}
 	}
 	return r
+}
+
+// widened returns today's form of an input pattern that accepts more than the release's.
+func widened(line string) (string, bool) {
+	input, ok := strings.CutSuffix(line, " pattern = ^[0-9a-f]{64}$")
+	return input + " pattern = ^[0-9a-fA-F]{64}$", ok && slices.Contains([]string{
+		" components schemas CheckRequest properties payloadSha256",
+		" paths /v1/registrations get parameters query:payloadSha256 schema",
+	}, input)
 }
 
 var schemaReference = regexp.MustCompile(`^( \S+ \S+ \S+) (\S+) .*= #/components/schemas/(\S+)$`)
