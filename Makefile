@@ -82,7 +82,9 @@ test-unit: ## run the tests that need no services
 test: servers ## run the unit tests and the quick tests on real Kafka, Redis and PostgreSQL
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
 
+# Schemathesis fuzzes only in test-long.
 .PHONY: test-tools
+test-tools: ARGS = --phases examples,coverage
 test-tools: services example-dependencies $(VENV)/installed $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
 	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
@@ -91,11 +93,11 @@ test-slow: services ## run the tests with the build tag long
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
 
 .PHONY: test-long
-test-long: services ## run test-slow, test with -race, controls, fuzz and docker-slice
+test-long: services ## run test-slow, test with -race, controls, fuzz, schemathesis and docker-slice
 	@docker version >/dev/null 2>&1 || { echo 'make test-long needs a Docker engine; as root on Debian, .ci/run long starts one' >&2; exit 1; }
 	DEDUP_TEST_SERVICES=native $(MAKE) test-slow
 	DEDUP_TEST_SERVICES=native $(MAKE) test TESTFLAGS=-race
-	DEDUP_TEST_SERVICES=native $(MAKE) -j1 controls fuzz
+	DEDUP_TEST_SERVICES=native $(MAKE) -j1 controls fuzz schemathesis
 	$(MAKE) docker-slice
 
 # Only the linters and the browser tests need npm packages.

@@ -21,7 +21,7 @@ BEYOND_A_SCHEMA = [
 ]
 
 # A selection is free text, checked against the configuration and the other fields.
-BAD_SELECTION = r"is not a raw topic|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode): "
+BAD_SELECTION = r"is not a raw topic|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode): "
 
 
 def beyond_a_schema(case, problem):
