@@ -381,13 +381,21 @@ var controls = []control{
 			{`"fmt"`, `"errors"; "fmt"`},
 			{`	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
 `, `	token, made, err := p.token, true, error(nil)
+	s.cfg.Ledger.Positions = alwaysInSync{s.cfg.Ledger.Positions}
 	s.cfg.Ledger.Registrar = &rowWithChunk{s.cfg.Ledger.Registrar, func() error {
 		_, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, token, at, outs)
 		return err
 	}}
 `},
 			{`const (
-	blockedWait `, `type rowWithChunk struct {
+	blockedWait `, `type alwaysInSync struct{ Positions }
+
+func (a alwaysInSync) Vouch(ctx context.Context, _ []ledger.Advance) (string, []ledger.Partition, error) {
+	server, err := a.Server(ctx)
+	return server, nil, err
+}
+
+type rowWithChunk struct {
 	Registrar
 	open func() error
 }
@@ -547,7 +555,7 @@ const (
 		name:    "raw topics looked for once in a minute",
 		file:    "processor/session.go",
 		changes: []change{{`kgo.MetadataMaxAge(20 * time.Second)`, `kgo.MetadataMaxAge(60 * time.Second)`}},
-		in:      unit, test: "TestANewRawTopicIsFoundSoon", says: `outputs did not come`,
+		in:      unit, test: "TestANewRawTopicIsFoundWithDefaultSettings", says: `outputs did not come`,
 	},
 	{
 		name:    "aliases not learned",
