@@ -10,6 +10,11 @@ import (
 	"dedupledger/ledger"
 )
 
+// SetScanBudget sets the pages of the budget, and lifts the two-second limit.
+func (l *Ledger) SetScanBudget(pages int64) {
+	l.search.LatestPages, l.search.QuickSearch = pages, l.search.Timeout
+}
+
 // TimeOutScans makes every scan of a whole month time out, and sets how many pages are read before it.
 func (l *Ledger) TimeOutScans(latestPages int64) {
 	l.search.LatestPages = latestPages

@@ -49,15 +49,52 @@ func TestUnfinishedScanStillFindsTheWholeKey(t *testing.T) {
 	require.Contains(t, a.NotCovered, a.Items[0].FirstSeenAt.Format("2006-01"))
 }
 
-func TestUnfinishedScanFindsTheLatestRowsOfItsRange(t *testing.T) {
-	t.Parallel()
-	b := setup(t)
-	b.session(1, 0).run(rec{offset: 0, key: "k", payload: "a"})
+// fillMarch stores the keys x:1 to x:3000 in March 2020, one a minute, and returns the month's start.
+func (b *bundle) fillMarch() time.Time {
+	b.Helper()
 	march := time.Date(2020, time.March, 1, 0, 0, 0, 0, time.UTC)
 	b.exec(`select dedup_month_1($1)`, march)
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 		select dedup_digest_1('t1:as2', 'x:' || i), $1::timestamptz + i * interval '1 minute', now(), now(), 3, 't1:as2', 'x:' || i, sha256(''), 'raw', 'as2'
 		from generate_series(1, 3000) i`, march)
+	return march
+}
+
+func TestScanYieldsToAFilterWithABacklog(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.session(1, 0).run(rec{offset: 0, key: "k", payload: "a"})
+	march := b.fillMarch()
+	b.l.SetScanBudget(8)
+	search := func(thorough bool) (found int, notCovered []string) {
+		a := b.registrations(ledger.RegistrationsQuery{
+			Thorough: thorough, Span: ledger.Span{Since: march, Until: march.AddDate(0, 0, 9)},
+			Pattern: &ledger.KeyPattern{Keys: []string{"x:5"}, Regexp: regexp.MustCompile(`:999$`), Contains: "999"},
+		})
+		return len(a.Items), a.NotCovered
+	}
+	b.exec(`update dedup_position set d_offset = w_offset + $1, updated_at = 'infinity'`, ledger.MaxChunk)
+	found, notCovered := search(false)
+	require.Equal(t, 1, found, "only the whole key: the other match is not among the latest pages")
+	require.Equal(t, []string{"2020-03"}, notCovered)
+
+	found, notCovered = search(true)
+	require.Equal(t, 2, found)
+	require.Empty(t, notCovered)
+
+	for _, calm := range []string{`d_offset = w_offset + 20`, `d_offset = w_offset + 2000, updated_at = now() - interval '1 minute'`} {
+		b.exec(`update dedup_position set ` + calm)
+		found, notCovered = search(false)
+		require.Equal(t, 2, found, calm)
+		require.Empty(t, notCovered, calm)
+	}
+}
+
+func TestUnfinishedScanFindsTheLatestRowsOfItsRange(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.session(1, 0).run(rec{offset: 0, key: "k", payload: "a"})
+	march := b.fillMarch()
 	search := func(minutes int, whole ...string) (keys, notCovered []string) {
 		a := b.registrations(ledger.RegistrationsQuery{
 			Thorough: true, Span: ledger.Span{Since: march, Until: march.Add(time.Duration(minutes) * time.Minute)},

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -60,8 +59,9 @@ func (p *prefixed) findWholeKeys(ctx context.Context, s snapshot) error {
 // readLikely finds the matches that do not need the whole scan: the pattern's whole keys
 // and, in a large month, those among the latest rows of the time range.
 func (p *prefixed) readLikely(ctx context.Context, m month) error {
-	digests, pages := p.wholeKeys[m.name], cmp.Or(p.r.LatestPages, latestPages)
-	if m.pages > largeMonth*pages && time.Now().Before(p.end) {
+	digests, pages := p.wholeKeys[m.name], p.r.latestPages()
+	large := m.pages > largeMonth*pages || p.budget != nil && m.pages > pages
+	if large && time.Now().Before(p.end) && p.mayScan(ctx, pages) {
 		end, err := p.endPage(ctx, m)
 		if err == nil {
 			err = p.query(ctx, m, time.Until(p.end), likelySQL, digests, pageStart(max(end-pages, 0)), pageStart(end))

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"unicode"
 
 	"github.com/jackc/pgx/v5"
+	"golang.org/x/time/rate"
 
 	"dedupledger/ledger"
 )
@@ -61,6 +63,7 @@ type prefixed struct {
 	months    []month
 	wholeKeys map[string][]int64 // by month: digests of the pattern's whole keys that have rows
 	end       time.Time          // deadline
+	budget    *rate.Limiter      // of pages; nil unless scans are paced
 	rows      map[string][]found
 	open      []string // months that timed out
 }
@@ -74,7 +77,7 @@ func (r *Reader) byPrefix(ctx context.Context, q *ledger.RegistrationsQuery) (*l
 		id, prefixes = q.Pattern.Regexp.String(), slices.Sorted(slices.Values(q.Pattern.Prefixes))
 	}
 	if prefixes == nil && !q.Thorough {
-		timeout = min(timeout, quickSearch)
+		timeout = min(timeout, cmp.Or(r.QuickSearch, quickSearch))
 	}
 	g, err := newPager(q.Page, 4, "prefix", q.Scope, id)
 	if err != nil {
@@ -118,10 +121,13 @@ func (p *prefixed) plan(ctx context.Context) error {
 				p.months = append(p.months, m)
 			}
 		}
-		if p.low == nil {
-			return p.findWholeKeys(ctx, s)
+		if p.low != nil {
+			return nil
 		}
-		return nil
+		if err := p.findBudget(ctx, s); err != nil {
+			return err
+		}
+		return p.findWholeKeys(ctx, s)
 	})
 }
 
@@ -169,8 +175,9 @@ func (p *prefixed) read(ctx context.Context, m month) (err error) {
 			return err
 		}
 	}
+	allowed := p.mayScan(ctx, m.pages)
 	switch left := time.Until(p.end); {
-	case left <= 0:
+	case left <= 0 || !allowed:
 		err = ledger.ErrTimeout
 	case m.indexed:
 		err = p.query(ctx, m, left, rangedSQL)

@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+	"golang.org/x/time/rate"
 
 	"dedupledger/ledger"
 )
@@ -22,10 +24,14 @@ type Reader struct {
 	Timeout     time.Duration // per query
 	KeepPerKey  int           // sightings.keep_per_key
 	LatestPages int64         // overrides latestPages in tests
+	QuickSearch time.Duration // overrides quickSearch in tests
 	// Classify wraps a driver error in the matching error of package ledger.
 	Classify func(operation string, err error) error
 	// WrapTx, if set, decorates each transaction. Tests use it to read query plans.
 	WrapTx func(pgx.Tx) pgx.Tx
+
+	budgetOnce sync.Once
+	budget     *rate.Limiter // in pages; see pace.go
 }
 
 // codeCanceled is the SQLSTATE of a statement timeout.

@@ -1,0 +1,52 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"dedupledger/ledger"
+)
+
+// A filter with a backlog loses whatever CPU time a scan takes. Quick searches then share a
+// budget of pages, which keeps that loss below 5% on two cores.
+const (
+	// budgetRefill is the time in which the budget grows by latestPages, which is also its limit.
+	budgetRefill = 2 * time.Second
+	// scanMargin is left of a search's time for the scan after a wait for the budget.
+	scanMargin = 400 * time.Millisecond
+)
+
+// A filter has a backlog if a whole chunk ($1) is decided and not yet known to be committed.
+// A replica's scans cost it nothing.
+const backlogSQL = `
+select not pg_is_in_recovery() and coalesce(sum(d_offset - w_offset), 0) >= $1
+from dedup_position where updated_at > now() - interval '5 seconds'`
+
+func (r *Reader) latestPages() int64 { return cmp.Or(r.LatestPages, latestPages) }
+
+// findBudget sets p.budget if the scans must be paced.
+func (p *prefixed) findBudget(ctx context.Context, s snapshot) error {
+	var backlog bool
+	if err := s.tx.QueryRow(ctx, backlogSQL, ledger.MaxChunk).Scan(&backlog); err != nil || !backlog || p.q.Thorough {
+		return err
+	}
+	p.r.budgetOnce.Do(func() {
+		pages := p.r.latestPages()
+		p.r.budget = rate.NewLimiter(rate.Limit(float64(pages)/budgetRefill.Seconds()), int(pages))
+	})
+	p.budget = p.r.budget
+	return nil
+}
+
+// mayScan waits until the budget has the pages, and reports false at once if that would take too long.
+func (p *prefixed) mayScan(ctx context.Context, pages int64) bool {
+	if p.budget == nil {
+		return true
+	}
+	ctx, cancel := context.WithDeadline(ctx, p.end.Add(-scanMargin))
+	defer cancel()
+	return p.budget.WaitN(ctx, int(pages)) == nil
+}
