@@ -86,7 +86,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 }
 
 func (s *Service) plan(ctx context.Context, q *Request) []Item {
-	ctx, cancel := context.WithTimeout(ctx, searchTimeout+kafkaTimeout)
+	ctx, cancel := context.WithTimeout(records.KeepBatches(ctx), searchTimeout+kafkaTimeout)
 	defer cancel()
 	items := make([]Item, len(q.Places))
 	for i, place := range q.Places {

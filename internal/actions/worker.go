@@ -82,7 +82,7 @@ func (s *Service) sendQueued(ctx context.Context, queued []state.ResendStatus) e
 	if err != nil {
 		return s.fail(ctx, err, queued...)
 	}
-	err = p.resend(ctx, snap.Resends)
+	err = p.resend(records.KeepBatches(ctx), snap.Resends)
 	p.cl.Close()
 	switch {
 	case err == nil:

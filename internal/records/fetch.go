@@ -26,6 +26,10 @@ type partitionInfo struct {
 	leader int32
 }
 
+func (f *partitionInfo) copyOf(rec *kgo.Record) *Record {
+	return &Record{Record: detach(rec), TopicID: f.id, Kind: f.kind}
+}
+
 // readFromLeader fetches one batch directly from the leader, without a consumer's sessions and
 // buffers.
 func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (*Record, error) {
@@ -35,9 +39,10 @@ func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topic
 		if err != nil {
 			return nil, err
 		}
-		rec, err := r.fetch(ctx, client, p, &f)
+		recs, err := r.fetch(ctx, client, p, &f)
 		if err == nil {
-			return &Record{Record: detach(rec), TopicID: f.id, Kind: f.kind}, nil
+			keptIn(ctx).keep(keptBatch{p.Topic, f, recs})
+			return f.copyOf(recs[0]), nil
 		}
 		if !kerr.IsRetriable(err) || ctx.Err() != nil {
 			return nil, err
@@ -100,7 +105,7 @@ func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseT
 }
 
 // fetch requests one byte, so Kafka returns only the batch that contains the offset.
-func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*kgo.Record, error) {
+func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) ([]*kgo.Record, error) {
 	part := kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, 1
 	topic := kmsg.NewFetchRequestTopic()
@@ -133,23 +138,23 @@ func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordA
 
 const committed = 1 // read_committed in the Kafka protocol
 
-// pick returns the record from the batch, or the reason it is absent.
-func (r *Reader) pick(client *kgo.Client, p topics.RecordAddress, f *partitionInfo, got *kmsg.FetchResponseTopicPartition) (*kgo.Record, error) {
-	all := func(level kgo.IsolationLevel, control bool) (*kgo.Record, error) {
+// pick returns the batch from the record on, or the reason that the record is absent.
+func (r *Reader) pick(client *kgo.Client, p topics.RecordAddress, f *partitionInfo, got *kmsg.FetchResponseTopicPartition) ([]*kgo.Record, error) {
+	all := func(level kgo.IsolationLevel, control bool) ([]*kgo.Record, error) {
 		unpack, _ := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor) // enforces the client's size limit
 		read, _ := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 			KeepControlRecords: control, Offset: p.Offset, IsolationLevel: level, Topic: f.topic, Partition: p.Partition,
 		}, got, unpack, nil)
-		for _, rec := range read.Records {
+		for i, rec := range read.Records {
 			if rec.Offset == p.Offset {
-				return rec, nil
+				return read.Records[i:], nil
 			}
 		}
 		return nil, read.Err
 	}
-	rec, err := all(kgo.ReadCommitted(), false)
-	if rec != nil || err != nil {
-		return rec, err
+	recs, err := all(kgo.ReadCommitted(), false)
+	if recs != nil || err != nil {
+		return recs, err
 	}
 	absent := &AbsentError{Place: p, Why: Hole, Start: got.LogStartOffset, End: got.LastStableOffset}
 	switch {
@@ -158,12 +163,12 @@ func (r *Reader) pick(client *kgo.Client, p topics.RecordAddress, f *partitionIn
 	case p.Offset >= got.LastStableOffset:
 		absent.Why = Open
 	default:
-		if rec, err = all(kgo.ReadUncommitted(), true); err != nil {
+		if recs, err = all(kgo.ReadUncommitted(), true); err != nil {
 			return nil, err
 		}
-		if rec != nil && rec.Attrs.IsControl() {
+		if recs != nil && recs[0].Attrs.IsControl() {
 			absent.Why = Marker
-		} else if rec != nil {
+		} else if recs != nil {
 			absent.Why = Aborted
 		}
 	}

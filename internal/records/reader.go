@@ -78,6 +78,9 @@ func (r *Reader) Close() {
 // Read returns the committed record at p, whose topic may be a name or an ID. The error
 // is an AbsentError or a DeniedError, or wraps ErrUnavailable.
 func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, error) {
+	if rec := keptIn(ctx).find(p); rec != nil {
+		return rec, nil
+	}
 	ctx, cancel := context.WithTimeoutCause(ctx, r.cfg.Timeout, fmt.Errorf("timed out after %s", r.cfg.Timeout))
 	defer cancel()
 	select {
