@@ -18,7 +18,8 @@ import (
 //
 //	filter 0 is killed between its offsets and the end of its transaction
 //	its session times out, and the group gives its partition to filter 1
-//	filter 1 has another transactional id: the group's offset is not stable, it waits
+//	filter 1 has another transactional id: the group's offset is not stable
+//	it cannot list transactions, so it waits
 //	filter 0 is started again and is given no partition: nothing to read or write
 //
 // Unless filter 0 asks for its producer id all the same, the partition stands still
@@ -35,6 +36,10 @@ func TestASessionWithoutAPartitionEndsItsPredecessorsTransaction(t *testing.T) {
 	b.produce(0, "b")
 	b.leaveOpen(TransactionalID("dedup", 0, 0), id, 2)
 	b.leave()
+	b.cluster.ControlKey(kmsg.ListTransactions.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		b.cluster.KeepControl()
+		return req.ResponseKind(), nil, true
+	})
 	var log lines
 	b.start(long, func(c *Config) {
 		c.Slot, c.overdue = 1, time.Nanosecond

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,9 +45,9 @@ type session struct {
 
 	joined bool // the first assignment has arrived
 
-	recoveryCtx context.Context //nolint:containedctx // bounds the recoveries that this session starts
-	recoveries  sync.WaitGroup
-	recovered   chan recoveryResult
+	backgroundCtx context.Context //nolint:containedctx // bounds the goroutines that this session starts
+	background    sync.WaitGroup
+	recovered     chan recoveryResult
 
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing
@@ -64,8 +65,8 @@ type session struct {
 // by the shutdown grace period, so the in-flight batch can finish.
 func (s *session) run(stop, work context.Context) error {
 	var end context.CancelFunc
-	s.recoveryCtx, end = context.WithCancel(work)
-	defer s.recoveries.Wait()
+	s.backgroundCtx, end = context.WithCancel(work)
+	defer s.background.Wait()
 	defer end()
 	for stop.Err() == nil {
 		if err := s.turn(stop, work); err != nil {
@@ -131,6 +132,9 @@ func (s *session) takeEvents(work context.Context) error {
 			s.parts[e.topicPartition] = &part{topicPartition: e.topicPartition, phase: pending}
 			s.m.rawTopic(e.topic)
 		}
+	}
+	if slices.ContainsFunc(events, func(e event) bool { return e.gained }) {
+		s.background.Go(func() { s.abortAbandoned(s.backgroundCtx) })
 	}
 	if len(s.parts) == 0 {
 		s.ledgerAnswered() // a session without partitions does not wait for PostgreSQL

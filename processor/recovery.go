@@ -82,17 +82,17 @@ type recovery struct {
 
 // startRecovery starts a recovery. The result arrives on s.recovered.
 func (s *session) startRecovery(p *part, l recoveryRange) {
-	ctx, cancel := context.WithCancel(s.recoveryCtx)
+	ctx, cancel := context.WithCancel(s.backgroundCtx)
 	p.phase, p.stopRecovery = recovering, cancel
 	w := &recovery{
 		s: s, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.counts(p), seq: p.seq, decided: p.decided, last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0,
 	}
-	s.recoveries.Go(func() {
+	s.background.Go(func() {
 		defer cancel()
 		select {
 		case s.recovered <- w.inTurn(ctx, s.proc.recoveries):
-		case <-s.recoveryCtx.Done():
+		case <-s.backgroundCtx.Done():
 		}
 	})
 }

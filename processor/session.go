@@ -100,7 +100,7 @@ func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 	id := p.transactionalID(i)
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
-		kgo.ClientID("dedup-ledger-" + id),
+		kgo.ClientID(clientIDPrefix + id),
 		kgo.WithLogger(kafkaLog{kslog.New(p.cfg.Log.With("component", "kafka", "session", i))}),
 		kgo.ConsumerGroup(p.cfg.Group),
 		kgo.TransactionalID(id),

@@ -379,6 +379,12 @@ var controls = []control{
 		in:      unit, test: "TestASessionWithoutAPartitionEndsItsPredecessorsTransaction", says: `outputs did not come`,
 	},
 	{
+		name:    "the transactions of other groups count as abandoned",
+		file:    "processor/abandoned.go",
+		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
+		in:      unit, test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
+	},
+	{
 		name: "no row before the first poll",
 		file: "processor/assign.go",
 		changes: []change{
