@@ -22,6 +22,7 @@ type peerOptions struct {
 	workloads  []workload
 	lanes      []lane
 	repeat     int
+	sessions   int
 	latencyFor time.Duration // 0 if latency is not measured
 	built      string        // directory of the built peers
 	chart      string
@@ -45,6 +46,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	subset(f, "workloads", &workloadNames)
 	subset(f, "lanes", &laneNames)
 	f.IntVar(&o.repeat, "repeat", 3, "`runs` of each lane; kill runs once")
+	f.IntVar(&o.sessions, "sessions", defaultSessions, "the filter's `sessions`, also of the release")
 	f.DurationVar(&o.latencyFor, "latency-for", 10*time.Second, "`duration` of a latency run")
 	f.StringVar(&o.built, "peers", "bin/peers", "`directory` of the built peers")
 	f.StringVar(&o.chart, "chart", "bin/peers.svg", "`file` for the chart of the base workload")
@@ -58,6 +60,8 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 		return nil, fmt.Errorf("a workload needs at least %d records", 10*batch)
 	case o.repeat < 1 || o.latencyFor < time.Second:
 		return nil, errors.New("-repeat must be at least 1 and -latency-for at least 1s")
+	case o.sessions < 1 || o.sessions > partitions:
+		return nil, fmt.Errorf("-sessions must be 1 to %d", partitions)
 	}
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
@@ -91,7 +95,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	s, err := newStage(ctx, &options{sessions: defaultSessions})
+	s, err := newStage(ctx, &options{sessions: o.sessions})
 	if err != nil {
 		return err
 	}
