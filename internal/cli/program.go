@@ -121,7 +121,7 @@ func (p *program) load(required ...string) (*config.Config, error) {
 	}
 	if err != nil {
 		if _, absent := os.Stat("dedup.yaml"); p.file() == "" && absent == nil {
-			p.note("dedup.yaml is read only with -c dedup.yaml or DEDUP_CONFIG")
+			p.note("dedup.yaml was not read: pass -c dedup.yaml, or set DEDUP_CONFIG")
 		}
 		return nil, err
 	}
