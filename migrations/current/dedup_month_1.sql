@@ -20,6 +20,10 @@ begin
         continue when exists (select from pg_class where relname = v_month and relnamespace = 'public'::regnamespace);
         execute format('create table public.%I (like public.%I including defaults including constraints including storage)',
             v_month, v_table);
+        -- Free space lets a duplicate update its row in place, without two new index entries.
+        if v_table = 'dedup_ledger' then
+            execute format('alter table public.%I set (fillfactor = 90)', v_month);
+        end if;
         -- A published table needs a replica identity to be updated, and partitions inherit none.
         execute format('alter table public.%I replica identity full', v_month);
         execute format('alter table public.%I attach partition public.%I for values from (%L) to (%L)',
