@@ -62,9 +62,22 @@ func TestReopenClosesAliases(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, first, again)
 
+	colleague := &ledger.Reopening{Key: r.Key, Actor: "other", Reason: "INC-91", DryRun: true}
+	again, err = b.l.Reopen(t.Context(), colleague)
+	require.NoError(t, err)
+	require.Equal(t, first, again)
+	colleague.DryRun = false
+	again, err = b.l.Reopen(t.Context(), colleague)
+	require.NoError(t, err)
+	require.Equal(t, first.Rows, again.Rows)
+	require.Equal(t, "INC-90 INC-91", b.one(`select string_agg(reason, ' ' order by id) from dedup_action`))
+
 	require.Equal(t, []string{"NEW"}, s.run(rec{offset: 2, key: "p", aliases: []string{"a", "b"}, payload: "x"}))
-	_, err = b.l.Reopen(t.Context(), r)
-	require.ErrorIs(t, err, ledger.ErrReopenedBefore)
+	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
+	for _, retry := range []*ledger.Reopening{r, colleague} {
+		_, err = b.l.Reopen(t.Context(), retry)
+		require.ErrorIs(t, err, ledger.ErrReopenedBefore, retry.Reason)
+	}
 }
 
 func TestNewDriftPayloadPassesTheCapInRecovery(t *testing.T) {

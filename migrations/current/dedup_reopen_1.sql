@@ -48,21 +48,21 @@ begin
       and d.scope = p_scope and coalesce(d.alias_of, d.key) = v_key and d.closed_at is not distinct from v_row.closed_at;
     select max(a.id) into action from dedup_action a
     where a.scope = p_scope and a.key = v_key and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
-      and (v_row.closed_at is not null or a.reason = p_reason);
+      and (a.reason = p_reason or p_dry and v_row.closed_at is not null);
 
-    if v_row.closed_at is not null then
-        state := 'reopened';
-    elsif action is not null then
-        state := 'stale';
-    elsif exists (select from dedup_position p
-                  where p.topic_id = v_row.origin_topic and p.partition = v_row.origin_partition and p.retired_at is null
-                    and (p.w_epoch, p.w_offset) <= (v_row.origin_epoch, v_row.origin_offset)) then
+    if action is not null then
+        state := case when v_row.closed_at is null then 'stale' else 'reopened' end;
+    elsif v_row.closed_at is null and exists (
+            select from dedup_position p
+            where p.topic_id = v_row.origin_topic and p.partition = v_row.origin_partition and p.retired_at is null
+              and (p.w_epoch, p.w_offset) <= (v_row.origin_epoch, v_row.origin_offset)) then
         state := 'uncommitted';
     elsif p_dry then
         state := 'open';
     else
         update dedup_ledger d set closed_at = v_now, closed_by = 'reopened'
-        where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at;
+        where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at and d.closed_at is null;
+        -- Also if another reason closed the rows: without its own event, a retry would end the next window.
         insert into dedup_action (actor, kind, scope, key, reason, detail)
         values (p_actor, 'reopen', p_scope, v_key, p_reason,
                 jsonb_build_object('outcome', 'done', 'firstSeenAt', v_row.first_seen_at, 'expiresAt', v_row.expires_at))
