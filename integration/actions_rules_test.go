@@ -48,6 +48,7 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "api", a.body["id"], a.body)
 
+	require.Contains(t, o.act(t, "redrive", "--reason-code", "key.not_found", "--dry-run").stderr, "102 of 102 records can be sent")
 	redriven := actDone[client.ResendResponse](t, o, "redrive", "--reason-code", "key.not_found", "--tenant", "acme").Items
 	require.Len(t, redriven, 102)
 	require.Equal(t, []string{"NEW", "DRIFT", "NEW"}, []string{redriven[0].Verdict, redriven[1].Verdict, redriven[101].Verdict})

@@ -64,7 +64,7 @@ func (s *server) reopenProblem(ctx context.Context, err error) *Problem {
 	case err == nil:
 		return nil
 	case errors.Is(err, ledger.ErrNotFound):
-		return newProblem(client.CodeNotFound, "The key has no open window in this scope.")
+		return newProblem(client.CodeNotFound, "The key has no open window in this scope. Spell it as a search prints it.")
 	case errors.Is(err, ledger.ErrUncommitted):
 		return newProblem(client.CodeActionConflict, "The filter has not committed the key's first record yet. Retry when it has caught up.")
 	case errors.Is(err, ledger.ErrReopenedBefore):

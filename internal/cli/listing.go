@@ -48,6 +48,7 @@ type listing[T any] struct {
 	wanted  func(*T) bool // nil keeps every row
 	// suffices, if set, marks a row that makes an unfinished search a success.
 	suffices func(*T) bool
+	advice   string // follows an empty search
 
 	all   page[T]
 	taken int
@@ -140,7 +141,7 @@ func (l *listing[T]) tellRest(p *program) error {
 		for _, key := range s.Keys {
 			p.note("  %s", escape([]byte(key), false))
 		}
-		p.note("Only keys are searched. EDIFACT and X12 keys hold the control number, not the invoice number.")
+		p.note("%s", l.advice)
 	}
 	if l.more {
 		p.note("There are more: raise --limit (0: all), or narrow --since and --until.")

@@ -43,8 +43,8 @@ func TestAskingUsage(t *testing.T) {
 	t.Parallel()
 	s, c := startAPI(t)
 	for args, want := range map[string]string{
-		"search":                          "exactly one of KEY, PREFIX*, --sha256, --file and --open is required",
-		"search k --sha256 " + shaOfAbc:   "exactly one of KEY, PREFIX*, --sha256, --file and --open is required",
+		"search":                          "exactly one of NUMBER, KEY, PREFIX*, --sha256, --file and --open is required",
+		"search k --sha256 " + shaOfAbc:   "exactly one of NUMBER, KEY, PREFIX*, --sha256, --file and --open is required",
 		"search --sha256 abc":             `--sha256 "abc": must be 64 hexadecimal digits`,
 		"search k --since soon":           `--since "soon": must be RFC 3339 (2026-11-28T00:00:00Z), a date, or an age such as 90m or 30d`,
 		"search --open seen":              "must be drift or invalid",

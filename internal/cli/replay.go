@@ -122,7 +122,7 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	case v.Counts.Unjudged > 0:
 		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
 	case v.Counts == client.ReplayCounts{}:
-		return errors.New("no record in the range matches --tenant, --flow and --key")
+		return errors.New("no record in the range matches --tenant, --flow and --key; spell a key as dedup search prints it")
 	}
 	return nil
 }

@@ -118,10 +118,19 @@ func (r *resendCommand) finish(c *cobra.Command, cause error) error {
 		c.PrintErrln("no open dead letter matches; dedup search --open invalid lists them with their codes")
 	}
 	err := r.p.printAnswer(r.all, r.table, "place state to verdict dedupId action scope key problem.code problem.detail repeated", rowsOf(r.all.Items)...)
-	if r.dry {
-		c.PrintErrln("dry run: nothing was changed; the open records would be sent")
+	failed := 0
+	for i := range r.all.Items {
+		if x := &r.all.Items[i]; x.Problem != nil || x.Verdict == "INVALID" {
+			failed++
+		}
 	}
-	if err = errors.Join(cause, err); err == nil && slices.ContainsFunc(r.all.Items, func(x client.ResendResult) bool { return x.Problem != nil || x.Verdict == "INVALID" }) {
+	switch total := len(r.all.Items); {
+	case r.dry:
+		c.PrintErrf("dry run: nothing was changed; %d of %d records can be sent\n", total-failed, total)
+	case total > 1:
+		c.PrintErrf("%d records, %d failed\n", total, failed)
+	}
+	if err = errors.Join(cause, err); err == nil && failed > 0 {
 		return bareError("")
 	}
 	return err

@@ -82,14 +82,27 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
 	whole, _ := msgkey.Explicit([]byte(key))
 	list.suffices = func(r *client.Registration) bool { return r.Key == whole }
+	list.advice = f.advice(len(queries))
 	return list.run(c, p, queries...)
+}
+
+// advice explains an empty result. A file has one query for its hash and one per key.
+func (f *searchFlags) advice(queries int) string {
+	const byHash = "A hash finds only accepted copies. For a DRIFT or a dead letter, search by its key or use --open."
+	switch {
+	case f.sha256 != "":
+		return byHash
+	case f.file != "" && queries == 1:
+		return "The file contains no key. " + byHash
+	}
+	return "Only keys are searched. EDIFACT and X12 keys hold the control number, not the invoice number."
 }
 
 func (f *searchFlags) check(key string) error {
 	ways := slices.DeleteFunc([]string{key, f.sha256, f.file, f.open}, func(way string) bool { return way == "" })
 	switch {
 	case len(ways) != 1:
-		return errors.New("exactly one of KEY, PREFIX*, --sha256, --file and --open is required")
+		return errors.New("exactly one of NUMBER, KEY, PREFIX*, --sha256, --file and --open is required")
 	case key == "*":
 		return errors.New(`"*": a prefix needs at least one character, as in edifact:*`)
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):

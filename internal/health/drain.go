@@ -75,7 +75,7 @@ func (f *Drain) enter() (h http.Handler, why string) {
 	case f.why != "":
 		return nil, f.why
 	case f.handler == nil:
-		return nil, "This process is starting; see /readyz for details."
+		return nil, "This process is starting or waiting for an operator; /readyz and its log say which."
 	}
 	f.inFlight++
 	return f.handler, ""
