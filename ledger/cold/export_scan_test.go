@@ -13,6 +13,7 @@ import (
 // SetScanBudget sets the pages of the budget, and lifts the two-second limit.
 func (l *Ledger) SetScanBudget(pages int64) {
 	l.search.LatestPages, l.search.QuickSearch = pages, l.search.Timeout
+	l.search.Budget = l.search.NewBudget()
 }
 
 // TimeOutScans makes every scan of a whole month time out, and sets how many pages are read before it.

@@ -68,6 +68,7 @@ func Open(ctx context.Context, c Config) (*Ledger, error) {
 		return nil, err
 	}
 	l.search = &query.Reader{Pool: search, Timeout: c.SearchTimeout, KeepPerKey: c.KeepPerKey, Classify: classify}
+	l.search.Budget = l.search.NewBudget()
 	l.primary = &query.Reader{Pool: pool, Timeout: c.StatementTimeout, KeepPerKey: c.KeepPerKey, Classify: classify}
 	return l, nil
 }

@@ -27,18 +27,19 @@ from dedup_position where updated_at > now() - interval '5 seconds'`
 
 func (r *Reader) latestPages() int64 { return cmp.Or(r.LatestPages, latestPages) }
 
+// NewBudget returns a value for r.Budget.
+func (r *Reader) NewBudget() *rate.Limiter {
+	return rate.NewLimiter(rate.Limit(float64(r.latestPages())/budgetRefill.Seconds()), int(r.latestPages()))
+}
+
 // findBudget sets p.budget if the scans must be paced.
 func (p *prefixed) findBudget(ctx context.Context, s snapshot) error {
 	var backlog bool
-	if err := s.tx.QueryRow(ctx, backlogSQL, ledger.MaxChunk).Scan(&backlog); err != nil || !backlog || p.q.Thorough {
-		return err
+	err := s.tx.QueryRow(ctx, backlogSQL, ledger.MaxChunk).Scan(&backlog)
+	if backlog && !p.q.Thorough {
+		p.budget = p.r.Budget
 	}
-	p.r.budgetOnce.Do(func() {
-		pages := p.r.latestPages()
-		p.r.budget = rate.NewLimiter(rate.Limit(float64(pages)/budgetRefill.Seconds()), int(pages))
-	})
-	p.budget = p.r.budget
-	return nil
+	return err
 }
 
 // mayScan waits until the budget has the pages, and reports false at once if that would take too long.

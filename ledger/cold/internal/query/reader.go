@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -29,9 +28,8 @@ type Reader struct {
 	Classify func(operation string, err error) error
 	// WrapTx, if set, decorates each transaction. Tests use it to read query plans.
 	WrapTx func(pgx.Tx) pgx.Tx
-
-	budgetOnce sync.Once
-	budget     *rate.Limiter // in pages; see pace.go
+	// Budget, if set, paces quick searches while a filter has a backlog.
+	Budget *rate.Limiter
 }
 
 // codeCanceled is the SQLSTATE of a statement timeout.
