@@ -146,3 +146,32 @@ func (b *bundle) inTheirPartitions(t *testing.T, from int) {
 		}
 	}
 }
+
+// TestPartitionAddedDuringARestart: static members get their old assignment back, and the
+// restarted leader sees no change in the topic.
+func TestPartitionAddedDuringARestart(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 2})
+	f := b.start(t, 0)
+	b.produce(t, b.everywhere("a", 2)...)
+	b.awaitOutputs(t)
+	f.term(t)
+	b.grow(t, 3, b.clean[0], b.raw[0])
+
+	f = b.start(t, 0)
+	b.produce(t, in(2, order("acme:edifact", "late", 5))...)
+	b.awaitOutputs(t)
+	f.term(t)
+}
+
+func TestTopicAddedDuringARestart(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Topics: []string{"as2", "sftp"}, Partitions: 1})
+	f := b.start(t, 0, `DEDUP_TOPICS_RAW=^raw-ingest\.(`+b.id+`\.as2)$`)
+	f.awaitPartitions(t, 1)
+	f.term(t)
+
+	f = b.launch(t, 0)
+	f.awaitPartitions(t, 2)
+	f.term(t)
+}

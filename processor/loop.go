@@ -68,6 +68,7 @@ func (s *session) run(stop, work context.Context) error {
 	s.backgroundCtx, end = context.WithCancel(work)
 	defer s.background.Wait()
 	defer end()
+	s.background.Go(func() { s.watchAssignment(s.backgroundCtx) })
 	for stop.Err() == nil {
 		if err := s.turn(stop, work); err != nil {
 			return err
