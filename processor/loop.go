@@ -96,6 +96,9 @@ func (s *session) turn(stop, work context.Context) error {
 			return err
 		}
 	}
+	if err := s.checkDropped(); err != nil {
+		return err
+	}
 	s.verifyBlocked(work)
 	s.saveBlocked(work)
 	s.markInSync(work)

@@ -44,6 +44,8 @@ type client struct {
 	cancel context.CancelFunc      // cancels the in-flight batch
 	mine   map[topicPartition]bool // the assignment according to events
 	synced map[topicPartition]bool // the last full assignment; nil before the first
+
+	dropped map[topicPartition]error // see checkDropped
 }
 
 // event is a partition gained or lost.
@@ -62,6 +64,7 @@ type event struct {
 // Those partitions would then stall until the transaction timeout.
 func (p *Processor) openClient(ctx context.Context, i int) (*client, error) {
 	c := &client{faultPoints: p.cfg.faultPoints, deliver: p.cfg.Transaction, budget: p.budget, limits: map[string]topicLimits{}}
+	c.dropped = map[topicPartition]error{}
 	lifetime, abort := context.WithCancel(context.WithoutCancel(ctx))
 	c.abort = abort
 	gts, err := kgo.NewGroupTransactSession(append([]kgo.Opt{kgo.WithContext(lifetime)}, p.clientOptions(i, c)...)...)
@@ -132,6 +135,7 @@ func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 		kgo.ProducerBatchMaxBytes(p.maxBatch()),
 		compression(p.cfg.Compression),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.OnOffsetsFetched(c.onOffsetsFetched),
 		kgo.OnPartitionsAssigned(c.onAssigned),
 		kgo.OnPartitionsRevoked(c.onRevoked),
 		kgo.OnPartitionsLost(c.onLost),

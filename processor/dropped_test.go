@@ -1,0 +1,40 @@
+package processor
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The first client's offset fetch fails for every partition. The session's own, with the
+// topic's current ID, succeeds.
+func TestPartitionThatTheClientDroppedIsFetchedAgain(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.onePartition()
+	b.produce(0, "a")
+	failed := false
+	b.cluster.ControlKey(kmsg.OffsetFetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		b.cluster.KeepControl()
+		req := r.(*kmsg.OffsetFetchRequest)
+		if failed {
+			return nil, nil, false
+		}
+		failed = true
+		resp := req.ResponseKind().(*kmsg.OffsetFetchResponse)
+		g := kmsg.NewOffsetFetchResponseGroup()
+		g.Group = req.Groups[0].Group
+		for _, asked := range req.Groups[0].Topics {
+			topic := kmsg.NewOffsetFetchResponseGroupTopic()
+			topic.Topic, topic.TopicID = asked.Topic, asked.TopicID
+			topic.Partitions = []kmsg.OffsetFetchResponseGroupTopicPartition{{ErrorCode: kerr.TopicAuthorizationFailed.Code}}
+			g.Topics = append(g.Topics, topic)
+		}
+		resp.Groups = append(resp.Groups, g)
+		return resp, nil, true
+	})
+	b.start()
+	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
+}
