@@ -268,23 +268,16 @@ func TestImportBesideTheFilter(t *testing.T) {
 	s := b.session(1, 0)
 	var verdicts []string
 	states := make([]ledger.Imported, 0, keys)
-	var both sync.WaitGroup
-	both.Go(func() {
-		for i := 0; i < keys; i += chunk {
-			verdicts = append(verdicts, s.run(records[i:i+chunk]...)...)
-		}
-	})
-	both.Go(func() {
-		for i := keys - chunk; i >= 0; i -= chunk { // from the other end: they meet
-			states = append(states, b.bring(imported(all[i:i+chunk]...))...)
-		}
-	})
-	both.Wait()
+	for i := 0; i < keys; i += chunk { // they race for every chunk
+		var both sync.WaitGroup
+		both.Go(func() { verdicts = append(verdicts, s.run(records[i:i+chunk]...)...) })
+		both.Go(func() { states = append(states, b.bring(imported(all[i:i+chunk]...))...) })
+		both.Wait()
+	}
 	require.Equal(t, fmt.Sprint(keys), b.one(`select count(*) from dedup_ledger`))
 	require.Equal(t, fmt.Sprint(keys), b.one(`select count(distinct (scope, key)) from dedup_ledger`))
 	for i, v := range verdicts {
-		at := keys - chunk - i/chunk*chunk + i%chunk
-		require.Equal(t, v == "NEW", states[at] == ledger.Known, "%s: %s, %d", records[i].key, v, states[at])
+		require.Equal(t, v == "NEW", states[i] == ledger.Known, "%s: %s, %d", records[i].key, v, states[i])
 	}
 }
 
