@@ -51,6 +51,7 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	require.Contains(t, o.act(t, "redrive", "--reason-code", "key.not_found", "--dry-run").stderr, "102 of 102 records can be sent")
 	redriven := actDone[client.ResendResponse](t, o, "redrive", "--reason-code", "key.not_found", "--tenant", "acme").Items
 	require.Len(t, redriven, 102)
+	require.Contains(t, o.act(t, "redrive", redriven[0].Place, "--dry-run").stderr, "0 of 1 records can be sent")
 	require.Equal(t, []string{"NEW", "DRIFT", "NEW"}, []string{redriven[0].Verdict, redriven[1].Verdict, redriven[101].Verdict})
 	o.awaitSQL(t, `select count(*) = 102 from dedup_sighting where state = 'redriven'`)
 	require.Equal(t, counts, actDone[client.Replay](t, o, replay("--since", "1h", "--id", "all")...).Counts, "the range is fixed")

@@ -22,7 +22,7 @@ const (
 
 // abortAbandoned aborts the open transactions of sessions that are no longer in the group.
 // Until its successor starts or it times out, a dead process's transaction blocks the
-// group's offsets and every consumer of its outputs. A failure only leaves it to them.
+// group's offsets and every consumer of its outputs. If this fails, that wait remains.
 func (s *session) abortAbandoned(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, abandonedLimit)
 	defer cancel()
@@ -84,7 +84,7 @@ func withoutMember(all []kadm.DescribedTransaction, members []kadm.DescribedGrou
 }
 
 // fenceProducer makes the coordinator abort t, as at its timeout. Naming the epoch (KIP-360)
-// spares a successor that has taken the transactional ID meanwhile.
+// spares a successor that has taken the transactional ID meanwhile and has no open transaction.
 func (c *client) fenceProducer(ctx context.Context, t *kadm.DescribedTransaction) error {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &t.TxnID, t.TimeoutMillis

@@ -147,7 +147,7 @@ func (l *listing[T]) tellRest(p *program) error {
 		p.note("There are more: raise --limit (0: all), or narrow --since and --until.")
 	}
 	for _, month := range l.all.Searched.NotCovered {
-		p.note("%s is not covered: its scan timed out. Try --thorough with --since and --until, or a whole key, hash or file. "+
+		p.note("%s is not covered: its scan timed out or gave way to a busy filter. Try --thorough with --since and --until, or a whole key, hash or file. "+
 			"For key prefixes, set months.prefix_index: all", month)
 	}
 	if err := p.noteSkipped(l.all.Searched.SkippedMonths); err != nil {

@@ -118,15 +118,17 @@ func (r *resendCommand) finish(c *cobra.Command, cause error) error {
 		c.PrintErrln("no open dead letter matches; dedup search --open invalid lists them with their codes")
 	}
 	err := r.p.printAnswer(r.all, r.table, "place state to verdict dedupId action scope key problem.code problem.detail repeated", rowsOf(r.all.Items)...)
-	failed := 0
+	failed, open := 0, 0
 	for i := range r.all.Items {
 		if x := &r.all.Items[i]; x.Problem != nil || x.Verdict == "INVALID" {
 			failed++
+		} else if x.State == client.StateOpen {
+			open++
 		}
 	}
 	switch total := len(r.all.Items); {
 	case r.dry:
-		c.PrintErrf("dry run: nothing was changed; %d of %d records can be sent\n", total-failed, total)
+		c.PrintErrf("dry run: nothing was changed; %d of %d records can be sent\n", open, total)
 	case total > 1:
 		c.PrintErrf("%d records, %d failed\n", total, failed)
 	}
