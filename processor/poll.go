@@ -101,11 +101,11 @@ type fetchedRun struct {
 
 // refetchTime returns how long to wait for one more fetch. A response that the
 // client had buffered dates from the start of the previous batch; without another
-// one, whatever arrived since would wait for a whole further transaction. A commit
-// takes three round trips, so half of it allows for one with some margin. The time
-// that the poll was blocked counts, because the response is that much newer.
+// one, whatever arrived since would wait for a whole further transaction. The fetch
+// competes with the commit's markers at the broker, so it gets as long as the commit
+// took. The time that the poll was blocked counts: the response is that much newer.
 func refetchTime(commit, blocked time.Duration) time.Duration {
-	return max(0, commit/2-blocked)
+	return max(0, commit-blocked)
 }
 
 // fillTime returns how long a batch may wait for more records after its first.
