@@ -26,11 +26,14 @@ func (s *stage) copy(ctx context.Context, n int) (figures, error) {
 	}
 	defer s.dropTopics(context.WithoutCancel(ctx), name)
 	group := "bench-" + name
-	args := []string{
-		copyCommand, "-brokers", strings.Join(s.services.KafkaBrokers, ","), "-from", s.raw, "-to", name,
+	return s.drainWith(ctx, group, s.self, s.copyArgs(name, group), nil, filepath.Join(s.dir, name+".log"))
+}
+
+func (s *stage) copyArgs(to, group string) []string {
+	return []string{
+		copyCommand, "-brokers", strings.Join(s.services.KafkaBrokers, ","), "-from", s.raw, "-to", to,
 		"-group", group, "-sessions", strconv.Itoa(s.o.sessions),
 	}
-	return s.drainWith(ctx, group, s.self, args, nil, filepath.Join(s.dir, name+".log"))
 }
 
 // copier is the child process.

@@ -23,76 +23,121 @@ const (
 	latencyWarmUp = 2 * latencyRate // messages that are not timed
 )
 
-// compareLatency alternates between this checkout and the last release.
+// latencyLane is a program whose latency is measured.
+type latencyLane struct {
+	title, binary string
+	sessions      int
+	args          func(s *stage, set *setting) []string
+	env           []string
+	p50, p99, cpu []float64 // by repetition; cpu is in cores, with the servers'
+}
+
+func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", set.config} }
+
+// latencyLanes returns the release first. The copy shows what Kafka's transactions cost.
+func (s *stage) latencyLanes(release string) []*latencyLane {
+	n := s.o.sessions
+	return []*latencyLane{
+		{title: "release " + released.Commit, binary: release, sessions: n, args: filterArgs},
+		{title: "this checkout", binary: s.binary, sessions: n, args: filterArgs},
+		{
+			title: "this checkout, 1 session, batch_wait 5ms", binary: s.binary, sessions: 1, args: filterArgs,
+			env: []string{"DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_BATCH_WAIT=5ms"},
+		},
+		{
+			title: "exactly-once copy", binary: s.self, sessions: n,
+			args: func(s *stage, set *setting) []string { return s.copyArgs(set.outputs[0], set.group) },
+		},
+	}
+}
+
+// compareLatency runs the lanes in turn.
 func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 	say("building release %s", released.Commit)
 	dir, err := os.MkdirTemp(s.dir, "release")
 	if err != nil {
 		return err
 	}
-	builds := []struct {
-		title, binary string
-		p50, p99      []float64
-	}{{title: "this checkout", binary: s.binary}, {title: "release " + released.Commit, binary: filepath.Join(dir, "dedup")}}
-	if err := released.Build(ctx, dir, builds[1].binary); err != nil {
+	lanes := s.latencyLanes(filepath.Join(dir, "dedup"))
+	if err := released.Build(ctx, dir, lanes[0].binary); err != nil {
 		return err
 	}
-	// The broker's JIT compiler would take the CPU from whichever build ran first.
-	count := traffic.Due(latencyRate, o.latencyFor)
-	if _, err := s.sub("warm").latencies(ctx, 2*count); err != nil {
+	// The broker's JIT compiler would take the CPU from whichever lane ran first.
+	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[1]
+	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {
 		return fmt.Errorf("warming up the broker: %w", err)
 	}
 	for n := range o.repeat {
-		for i := range builds {
-			b, sub := &builds[(i+n)%len(builds)], s.sub(fmt.Sprintf("l%d%d", n, i))
-			sub.binary = b.binary
-			ms, err := sub.latencies(ctx, count)
-			if err != nil {
-				return fmt.Errorf("latency of %s: %w", b.title, err)
+		for i := range lanes {
+			l := lanes[(i+n)%len(lanes)]
+			if err := s.sub(fmt.Sprintf("l%d%d", n, i)).timeLane(ctx, l, count); err != nil {
+				return fmt.Errorf("latency of %s: %w", l.title, err)
 			}
-			slices.Sort(ms)
-			b.p50, b.p99 = append(b.p50, median(ms)), append(b.p99, ms[len(ms)*99/100])
-			say("latency of %s: p50 %.1f ms, p99 %.1f ms", b.title, b.p50[n], b.p99[n])
+			say("latency of %s: p50 %.1f ms, p99 %.1f ms", l.title, l.p50[n], l.p99[n])
 		}
 	}
-	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor), "Build", "p50, ms", "p99, ms", "p99 / release")
-	for _, b := range builds {
-		printRow(os.Stdout, b.title, fmt.Sprintf("%.1f", median(b.p50)), fmt.Sprintf("%.1f", median(b.p99)), fmt.Sprintf("%.2f", median(b.p99)/median(builds[1].p99)))
+	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
+		"Program", "p50, ms", "p99, ms", "p99 / release", "Cores, with the servers")
+	for _, l := range lanes {
+		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
+			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)))
 	}
 	return nil
 }
 
-// latencies starts a filter and returns the milliseconds that count messages took.
-func (s *stage) latencies(ctx context.Context, count int64) (ms []float64, err error) {
+// timeLane starts the lane's program, times count messages and adds the figures to l.
+func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(count)*latencyGap+stuckAfter)
 	defer cancel()
 	if err := s.makeTopic(ctx, s.raw); err != nil {
-		return nil, err
+		return err
 	}
 	set, err := s.prepare(ctx, "1", s.create)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
 	defer s.drop(ctx, set.db)
-	child, err := devservices.StartChild(s.binary, []string{"run", "-c", set.config}, nil, set.log)
+	child, err := devservices.StartChild(l.binary, l.args(s, set), l.env, set.log)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer func() { err = errors.Join(err, child.Kill()) }()
-	for tick := time.Tick(watchEvery); !s.balanced(ctx, set.group); <-tick {
+	for tick := time.Tick(watchEvery); !s.balanced(ctx, set.group, l.sessions); <-tick {
 		if ctx.Err() != nil {
-			return nil, fmt.Errorf("waiting for the group to balance: %w; the filter logged:\n%s", context.Cause(ctx), child.Log())
+			return fmt.Errorf("waiting for the group to balance: %w; the program logged:\n%s", context.Cause(ctx), child.Log())
 		}
 	}
-	return s.timeMessages(ctx, set.outputs[0], count)
+	before, err := cpuWithServers(child.PID())
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	ms, err := s.timeMessages(ctx, set.outputs[0], count)
+	if err != nil {
+		return err
+	}
+	after, err := cpuWithServers(child.PID())
+	slices.Sort(ms)
+	l.p50, l.p99 = append(l.p50, median(ms)), append(l.p99, ms[len(ms)*99/100])
+	l.cpu = append(l.cpu, (after-before).Seconds()/time.Since(began).Seconds())
+	return err
+}
+
+// cpuWithServers returns the CPU time of a process, the broker, PostgreSQL and Redis.
+func cpuWithServers(pid int) (time.Duration, error) {
+	u, err := usageOf(pid)
+	for _, used := range readServerCPU(pid) {
+		u.cpu += time.Duration(used) * time.Microsecond
+	}
+	return u.cpu, err
 }
 
 // balanced reports whether every session has its share of the partitions.
-func (s *stage) balanced(ctx context.Context, group string) bool {
+func (s *stage) balanced(ctx context.Context, group string, sessions int) bool {
 	described, err := s.admin.DescribeGroups(ctx, group)
 	g := described[group]
-	return err == nil && g.State == "Stable" && len(g.Members) == s.o.sessions && len(g.AssignedPartitions()[s.raw]) == partitions
+	return err == nil && g.State == "Stable" && len(g.Members) == sessions && len(g.AssignedPartitions()[s.raw]) == partitions
 }
 
 // timeMessages times each message from when it was due until a read_committed
