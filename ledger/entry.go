@@ -8,8 +8,12 @@ import (
 	"github.com/google/uuid"
 )
 
-// MaxChunk is the largest number of registrations in one Chunk.
+// MaxChunk is the largest number of API requests, imported lines or recovered outputs in one statement.
 const MaxChunk = 500
+
+// MaxKafkaChunk is the largest number of registrations in one Chunk. A backlog is limited by
+// PostgreSQL's CPU, and larger statements spend less of it on each record.
+const MaxKafkaChunk = 2000
 
 // MaxAliases limits a record's additional keys, so that clean-topic headers stay below 1 KiB.
 const MaxAliases = 2
@@ -88,7 +92,7 @@ type Advance struct {
 	Outputs   Outputs  // output end offsets at W
 }
 
-// Chunk is what one registration statement takes: at most MaxChunk records in
+// Chunk is what one registration statement takes: at most MaxKafkaChunk records in
 // poll order, and one Advance per raw partition among them.
 type Chunk struct {
 	Gate          Ingress

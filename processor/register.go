@@ -18,7 +18,7 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	if err := s.usePreviousKeys(ctx, b); err != nil {
 		return err
 	}
-	size := min(s.cfg.ChunkRecords, ledger.MaxChunk)
+	size := min(s.cfg.ChunkRecords, ledger.MaxKafkaChunk)
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {
 			return err

@@ -66,7 +66,7 @@ func meanings() map[string]string {
 		"processor.slot":              "Unique process number in transactional and static member IDs, `<group>-<slot>-<i>`. `auto` takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or `$ordinal` for a StatefulSet's host name suffix (`dedup-7` is 7). `auto` is rejected behind PgBouncer in transaction mode ([operations](operations.md#several-processes))",
 		"processor.static_membership": "Keep partitions across a restart. If `false`, every stop leaves the group ([deploy](deploy.md#scale-in-scale-out-restart))",
 		"processor.batch_records":     "Maximum records per poll and Kafka transaction",
-		"processor.chunk_records":     "Maximum records per registration statement, up to 500. Bounds how long a ledger scope is locked",
+		"processor.chunk_records":     "Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked",
 		"processor.batch_wait":        "Maximum wait to fill a batch",
 		"processor.stall_exit":        "Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process",
 		"processor.shutdown_grace":    "Time to finish the current batch after SIGTERM",

@@ -6,14 +6,17 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
 )
 
 // trafficShape describes the chunks of one benchmark.
 type trafficShape struct {
 	name            string
-	records, scopes int64
+	records, scopes int64 // records per chunk
 	resends         int64 // of ten records
 	aliases         bool
+	redelivered     bool // each chunk is registered twice, and the second time counts
 }
 
 func (t trafficShape) record(offset, key int64) rec {
@@ -30,14 +33,17 @@ func (t trafficShape) record(offset, key int64) rec {
 // BenchmarkTrafficShapes registers one chunk per operation. Resends repeat one of the last 1,000 keys.
 func BenchmarkTrafficShapes(b *testing.B) {
 	for _, t := range []trafficShape{
-		{name: "usual", records: 500, scopes: 8, resends: 1},
-		{name: "resends", records: 500, scopes: 8, resends: 9},
-		{name: "one-scope", records: 500, scopes: 1, resends: 1},
-		{name: "many-scopes", records: 500, scopes: 10_000, resends: 1},
-		{name: "aliases", records: 500, scopes: 8, resends: 1, aliases: true},
-		{name: "two-records", records: 2, scopes: 8, resends: 1},
+		{name: "usual", scopes: 8, resends: 1},
+		{name: "resends", scopes: 8, resends: 9},
+		{name: "one-scope", scopes: 1, resends: 1},
+		{name: "many-scopes", scopes: 10_000, resends: 1},
+		{name: "aliases", scopes: 8, resends: 1, aliases: true},
+		{name: "redelivery", scopes: 8, resends: 5, redelivered: true},
+		{name: "redelivered-aliases", scopes: 8, resends: 5, aliases: true, redelivered: true},
 	} {
-		b.Run(t.name, t.run)
+		for _, t.records = range []int64{2, ledger.MaxChunk, ledger.MaxKafkaChunk} {
+			b.Run(fmt.Sprintf("%s/%d", t.name, t.records), t.run)
+		}
 	}
 }
 
@@ -60,6 +66,12 @@ func (t trafficShape) run(b *testing.B) {
 		a, err := bb.l.Register(b.Context(), c)
 		require.NoError(b, err)
 		s.seq, s.d = a.Seqs[0], c.Advances[0].NewD
+		if t.redelivered {
+			c, start = s.chunk(records...), time.Now()
+			a, err = bb.l.Register(b.Context(), c)
+			require.NoError(b, err)
+			s.seq = a.Seqs[0]
+		}
 		return time.Since(start)
 	}
 	for keys < max(recent, t.scopes) {

@@ -57,8 +57,8 @@ func layOut(c *ledger.Chunk, refused refusals) (*chunk, error) {
 
 // check catches caller bugs. A wrong ingress would make a record a duplicate of its own row.
 func (k *chunk) check() error {
-	if len(k.Registrations) > ledger.MaxChunk {
-		return fmt.Errorf("a chunk of %d registrations; %d are allowed", len(k.Registrations), ledger.MaxChunk)
+	if len(k.Registrations) > ledger.MaxKafkaChunk {
+		return fmt.Errorf("a chunk of %d registrations; %d are allowed", len(k.Registrations), ledger.MaxKafkaChunk)
 	}
 	for i := range k.Registrations {
 		r := &k.Registrations[i]
@@ -145,7 +145,7 @@ func (k *chunk) layHeads() {
 	if !several {
 		return
 	}
-	next := int32(len(k.Registrations)) //nolint:gosec // at most MaxChunk
+	next := int32(len(k.Registrations)) //nolint:gosec // at most MaxKafkaChunk
 	for i := range k.Registrations {
 		if !k.keyed(i) {
 			continue

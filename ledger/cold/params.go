@@ -152,7 +152,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	}
 	c.begin()
 	c.int4(int32(c.n))   //nolint:gosec // a few per record
-	c.int4(int32(i + 1)) //nolint:gosec // at most MaxChunk
+	c.int4(int32(i + 1)) //nolint:gosec // at most MaxKafkaChunk
 	c.int4If(keyed, ref.head)
 	c.int4If(keyed, k.scope[i])
 	c.int8If(keyed, key.Digest())

@@ -29,7 +29,7 @@ var register = newFunction("dedup_register_4", registerAnswer, registerArgs)
 func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
 	refused := make(refusals, len(c.Registrations))
 	// Each round refuses at least one record more; in practice there are two.
-	for range ledger.MaxChunk + 1 {
+	for range len(c.Registrations) + 1 {
 		k, err := layOut(c, refused)
 		if err != nil {
 			return nil, fmt.Errorf("encoding a chunk: %w", err)

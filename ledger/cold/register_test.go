@@ -185,3 +185,28 @@ func TestRegisterAnswersTheRow(t *testing.T) {
 	made.Entry.RetryCount = 1
 	require.Equal(t, made.Entry, met.Entry)
 }
+
+func TestTheLargestChunk(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	const half = ledger.MaxKafkaChunk / 2
+	records := make([]rec, ledger.MaxKafkaChunk+1)
+	for i := range records { // the second half repeats the first through an alias
+		records[i] = as(int64(i), "x", fmt.Sprint("p", i), fmt.Sprint("a", i%half), fmt.Sprint("b", i))
+	}
+	_, err := b.l.Register(t.Context(), s.chunk(records...))
+	require.ErrorContains(t, err, "a chunk of 2001 registrations; 2000 are allowed")
+
+	for range 2 { // a redelivery gets the same answer and is not counted
+		c := s.chunk(records[:ledger.MaxKafkaChunk]...)
+		a, err := b.l.Register(t.Context(), c)
+		require.NoError(t, err)
+		s.seq, s.d = a.Seqs[0], c.Advances[0].NewD
+		for i, res := range a.Results {
+			require.EqualValues(t, i%half, res.Entry.Origin.Offset)
+		}
+		require.Equal(t, "NEW 1000, SEEN 1000", b.one(`select string_agg(status || ' ' || n, ', ' order by status)
+			from (select status, sum(count) n from dedup_hour group by status) x`))
+	}
+}

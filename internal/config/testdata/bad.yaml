@@ -21,7 +21,7 @@ topics:
   duplicates: raw.{tenant}
   scope_from: [header, topic]
   header_names: {message: X-AS2-Message-ID}
-processor: {sessions: 20, slot: "10000", chunk_records: 501, static_membership: yes}
+processor: {sessions: 20, slot: "10000", chunk_records: 2001, static_membership: yes}
 redis:
   addrs: redis:6379
   password:

@@ -19,7 +19,7 @@ const (
 	scanMargin = 400 * time.Millisecond
 )
 
-// A filter has a backlog if a whole chunk ($1) is decided and not yet known to be committed.
+// A filter has a backlog if $1 records are decided and not yet known to be committed.
 // A replica's scans cost it nothing.
 const backlogSQL = `
 select not pg_is_in_recovery() and coalesce(sum(d_offset - w_offset), 0) >= $1
