@@ -20,6 +20,7 @@ type lane struct {
 func allLanes() []lane {
 	return []lane{
 		{filterLane, "dedup-ledger", (*trial).filterJob},
+		{filterLane + "-tuned", "dedup-ledger, tuned", (*trial).tunedFilterJob},
 		{"bento", "Bento, tuned", (*trial).bentoJob},
 		{"streams", "Kafka Streams, default", (*trial).streamsJob},
 		{"streams-tuned", "Kafka Streams, tuned", (*trial).tunedStreamsJob},
@@ -54,6 +55,16 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 			t.drop(ctx, set.db)
 		},
 	}, nil
+}
+
+// tunedFilterJob holds as many records as the defaults, in half as many transactions.
+func (t *trial) tunedFilterJob(ctx context.Context) (*job, error) {
+	j, err := t.filterJob(ctx)
+	if err != nil {
+		return nil, err
+	}
+	j.env = append(j.env, "DEDUP_PROCESSOR_SESSIONS=2", "DEDUP_PROCESSOR_BATCH_RECORDS=4000")
+	return j, nil
 }
 
 // peerJob names a peer's group and creates its output topic.

@@ -117,7 +117,7 @@ func chart(load workload, results, killed []laneResult) []byte {
 			continue
 		}
 		rate, color := median(r.rates()), "#8c959f"
-		if r.name == filterLane {
+		if strings.HasPrefix(r.name, filterLane) {
 			color = "#0969da"
 		}
 		length := int(barWidth * rate / fastest)
