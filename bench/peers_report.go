@@ -95,8 +95,10 @@ func chart(load workload, results, killed []laneResult) []byte {
 		svg = fmt.Appendf(svg, "<text x=\"%d\" y=\"%d\"%s>%s</text>\n", x, y, attributes, s)
 	}
 	text(barLeft, 28, ` font-weight="bold"`, "Messages per second")
+	caption := load.String()
 	if killed != nil {
 		text(killLeft, 28, ` font-weight="bold"`, "After three kill -9")
+		caption += "; kill -9 on a fifth as many"
 	}
 	var fastest float64
 	for _, r := range results {
@@ -124,6 +126,6 @@ func chart(load workload, results, killed []laneResult) []byte {
 		svg = fmt.Appendf(svg, "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"24\" fill=%q/>\n", barLeft, y, length, color)
 		text(barLeft+length+8, y+17, "", thousands(rate))
 	}
-	text(margin, height-14, ` font-size="12" fill="#59636e"`, load.String())
+	text(margin, height-14, ` font-size="12" fill="#59636e"`, caption)
 	return append(svg, "</svg>\n"...)
 }

@@ -65,12 +65,12 @@ topics:
     dead_letter_retention: 30d            # Retention of new dead-letter topics, at least the raw retention
 processor:
   enabled: true                           # false makes dedup run act as dedup serve: API and console, without the filter
-  sessions: 4                             # Kafka client sessions per process. Sessions in the group beyond the number of raw partitions stay idle
+  sessions: 4                             # Kafka client sessions per process, up to 64. Sessions in the group beyond the number of raw partitions stay idle
   slot: auto                              # Unique process number in transactional and static member IDs, <group>-<slot>-<i>. auto takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or $ordinal for a StatefulSet's host name suffix (dedup-7 is 7). auto is rejected behind PgBouncer in transaction mode
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
-  batch_records: 2000                     # Maximum records per poll and Kafka transaction
+  batch_records: 2000                     # Maximum records per poll and Kafka transaction, up to 10000
   chunk_records: 2000                     # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked
-  batch_wait: 20ms                        # Maximum wait to fill a batch
+  batch_wait: 20ms                        # Maximum wait to fill a batch, 1ms to 5s
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process
   shutdown_grace: 25s                     # Time to finish the current batch after SIGTERM
 redis:
