@@ -135,17 +135,13 @@ func (t *traffic) renew() {
 // transact sends a transaction and commits or aborts it. What became of one that
 // a broker's end interrupted is told by raw.
 func (t *traffic) transact(ctx context.Context, batch []invariants.Message, commit bool) error {
-	c, err := kgo.NewClient(kgo.SeedBrokers(t.s.kafka.Addrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.TransactionalID("sender-"+t.s.id), kgo.TransactionTimeout(10*time.Second), kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(4<<20))
-	if err != nil {
-		return fmt.Errorf("making a producer: %w", err)
-	}
-	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if err := c.BeginTransaction(); err != nil {
-		return fmt.Errorf("beginning a transaction: %w", err)
+	c, err := t.begin(ctx)
+	if err != nil {
+		return err
 	}
+	defer c.Close()
 	err = c.ProduceSync(ctx, t.records(batch)...).FirstErr()
 	if err != nil {
 		commit = false
@@ -157,6 +153,25 @@ func (t *traffic) transact(ctx context.Context, batch []invariants.Message, comm
 		t.mu.Unlock()
 	}
 	return nil
+}
+
+// begin returns a new producer in a transaction. A fault may close the connection that asks
+// for the producer ID, which franz-go does not retry, so another client tries until ctx ends.
+func (t *traffic) begin(ctx context.Context) (*kgo.Client, error) {
+	for {
+		c, err := kgo.NewClient(kgo.SeedBrokers(t.s.kafka.Addrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+			kgo.TransactionalID("sender-"+t.s.id), kgo.TransactionTimeout(10*time.Second), kgo.ProducerLinger(0), kgo.ProducerBatchMaxBytes(4<<20))
+		if err != nil {
+			return nil, fmt.Errorf("making a producer: %w", err)
+		}
+		if err = c.BeginTransaction(); err == nil {
+			return c, nil
+		}
+		c.Close()
+		if hold(ctx, tick) != nil {
+			return nil, fmt.Errorf("beginning a transaction: %w", err)
+		}
+	}
 }
 
 // records books the messages and makes records of them.
