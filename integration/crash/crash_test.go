@@ -183,6 +183,7 @@ func (c *campaign) lane(ctx context.Context, n int, learns bool, todo [3]chan ro
 	if l.learns {
 		own = todo[whereLearned]
 	}
+	visited := false
 	for done := 0; (common != nil || own != nil) && c.w.table.total() < c.want && done < laneRounds && len(l.raws) < laneTopics; done++ {
 		var r round
 		var ok bool
@@ -201,11 +202,13 @@ func (c *campaign) lane(ctx context.Context, n int, learns bool, todo [3]chan ro
 		if !ok {
 			continue
 		}
+		visited = true
 		if err := l.visit(r); err != nil && ctx.Err() == nil {
 			return err
 		}
 	}
-	if ctx.Err() != nil {
+	// A lane that began as the rounds ran out has no records, and no group to audit.
+	if ctx.Err() != nil || !visited {
 		return nil
 	}
 	return l.last()
