@@ -130,12 +130,14 @@ func (l *Ledger) send(ctx context.Context, do func(context.Context, *pgxpool.Con
 	if l.pinned != nil {
 		return do(ctx, l.pinned)
 	}
+	limit := l.config.StatementTimeout + l.config.LockTimeout
+	ctx, stop := context.WithTimeout(ctx, limit) // the pool may try each of its connections in turn
+	defer stop()
 	conn, err := l.pool.Acquire(ctx)
 	if err != nil {
 		return fmt.Errorf("waiting for a connection: %w", err)
 	}
 	defer conn.Release()
-	limit := l.config.StatementTimeout + l.config.LockTimeout
 	sent, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), limit, fmt.Errorf("no answer within %s", limit))
 	defer cancel()
 	err = do(sent, conn)

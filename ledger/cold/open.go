@@ -165,6 +165,7 @@ func poolConfig(c Config) (*pgxpool.Config, error) {
 	config.MaxConns = c.MaxConns
 	config.MaxConnLifetime = c.Lifetime
 	config.MaxConnLifetimeJitter = c.Lifetime / 10
+	config.PingTimeout = c.ConnectTimeout // or a frozen server would block every call that gets an idle connection
 	conn := config.ConnConfig
 	conn.ConnectTimeout = c.ConnectTimeout
 	conn.DialFunc = migrations.AskTLS(dialer(c).DialContext)
