@@ -57,13 +57,13 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 	}, nil
 }
 
-// tunedFilterJob holds as many records as the defaults, in half as many transactions.
+// tunedFilterJob holds as many records as the defaults, in fewer transactions and statements.
 func (t *trial) tunedFilterJob(ctx context.Context) (*job, error) {
 	j, err := t.filterJob(ctx)
 	if err != nil {
 		return nil, err
 	}
-	j.env = append(j.env, "DEDUP_PROCESSOR_SESSIONS=2", "DEDUP_PROCESSOR_BATCH_RECORDS=4000")
+	j.env = append(j.env, "DEDUP_PROCESSOR_SESSIONS=2", "DEDUP_PROCESSOR_BATCH_RECORDS=4000", "DEDUP_PROCESSOR_CHUNK_RECORDS=2000")
 	return j, nil
 }
 

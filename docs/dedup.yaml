@@ -69,7 +69,7 @@ processor:
   slot: auto                              # Unique process number in transactional and static member IDs, <group>-<slot>-<i>. auto takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or $ordinal for a StatefulSet's host name suffix (dedup-7 is 7). auto is rejected behind PgBouncer in transaction mode
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
   batch_records: 2000                     # Maximum records per poll and Kafka transaction, up to 10000
-  chunk_records: 2000                     # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked
+  chunk_records: 500                      # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked
   batch_wait: 20ms                        # Maximum wait to fill a batch, 1ms to 5s
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process
   shutdown_grace: 25s                     # Time to finish the current batch after SIGTERM

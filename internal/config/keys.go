@@ -113,7 +113,7 @@ func (c *Config) processorKeys() []key {
 		slot("processor.slot", &p.Slot),
 		flag("processor.static_membership", &p.StaticMembership, "true"),
 		integer("processor.batch_records", &p.BatchRecords, "2000", 1, 10_000),
-		integer("processor.chunk_records", &p.ChunkRecords, "2000", 1, ledger.MaxKafkaChunk),
+		integer("processor.chunk_records", &p.ChunkRecords, "500", 1, ledger.MaxKafkaChunk),
 		duration("processor.batch_wait", &p.BatchWait, "20ms", time.Millisecond, 5*time.Second),
 		duration("processor.stall_exit", &p.StallExit, "5m", time.Second, setting.Day),
 		duration("processor.shutdown_grace", &p.ShutdownGrace, "25s", time.Second, 10*time.Minute),

@@ -45,7 +45,7 @@ processor:
   slot: auto                           # <group>-<slot>-<i>: transactional id, static member. auto = lowest free, advisory lock in Postgres; behind PgBouncer a number, or $ordinal (the one that ends the host name)
   static_membership: true              # a restarted process gets its partitions back at once
   batch_records: 2000                  # per poll and Kafka transaction
-  chunk_records: 2000                  # per registration statement (at most 2000): so long a ledger scope stays locked
+  chunk_records: 500                   # per registration statement (at most 2000): so long a ledger scope stays locked
   batch_wait: 20ms                     # wait at most this long to fill a batch: the floor of latency
   stall_exit: 5m                       # no batch done although the ledger answers: exit, let the platform restart
   shutdown_grace: 25s
