@@ -19,13 +19,14 @@ const peersCommand = "peers"
 const latencyWorkload = "latency"
 
 type peerOptions struct {
-	workloads  []workload
-	lanes      []lane
-	repeat     int
-	sessions   int
-	latencyFor time.Duration // 0 if latency is not measured
-	built      string        // directory of the built peers
-	chart      string
+	workloads   []workload
+	lanes       []lane
+	repeat      int
+	sessions    int
+	killRecords int64
+	latencyFor  time.Duration // 0 if latency is not measured
+	built       string        // directory of the built peers
+	chart       string
 }
 
 func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
@@ -63,6 +64,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	case o.sessions < 1 || o.sessions > partitions:
 		return nil, fmt.Errorf("-sessions must be 1 to %d", partitions)
 	}
+	o.killRecords = *kill
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
 	if !slices.Contains(workloadNames, latencyWorkload) {
@@ -115,7 +117,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			}
 		}
 		if base := results[baseWorkload]; base != nil {
-			failures = append(failures, os.WriteFile(o.chart, chart(o.workloads[0], base, results[killWorkload]), 0o644))
+			failures = append(failures, os.WriteFile(o.chart, chart(o.workloads[0], base, results[killWorkload], o.killRecords), 0o644))
 		}
 	}
 	if o.latencyFor > 0 {

@@ -84,7 +84,7 @@ func (r *laneResult) cells(filter *laneResult) []string {
 }
 
 // chart draws the median rates as SVG bars, beside the results of the kill workload.
-func chart(load workload, results, killed []laneResult) []byte {
+func chart(load workload, results, killed []laneResult, killRecords int64) []byte {
 	const width, margin, top, rowHeight, barLeft, barWidth, killLeft = 780, 16, 44, 34, 190, 320, 590
 	height := top + rowHeight*len(results) + 30
 	svg := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img" font-family="sans-serif" font-size="14" fill="#1f2328">
@@ -98,7 +98,7 @@ func chart(load workload, results, killed []laneResult) []byte {
 	caption := load.String()
 	if killed != nil {
 		text(killLeft, 28, ` font-weight="bold"`, "After three kill -9")
-		caption += "; kill -9 on a fifth as many"
+		caption += "; kill -9 on " + thousands(float64(killRecords)) + " records"
 	}
 	var fastest float64
 	for _, r := range results {

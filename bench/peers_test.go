@@ -64,8 +64,9 @@ func TestFailedLaneIsReportedWithoutARate(t *testing.T) {
 	var svg struct {
 		Text []string `xml:"text"`
 	}
-	require.NoError(t, xml.Unmarshal(chart(load, results, nil), &svg))
+	require.NoError(t, xml.Unmarshal(chart(load, results, nil, 0), &svg))
 	require.Equal(t, []string{"dedup-ledger", "3,000", "Bento, tuned", "failed", "Kafka Streams, default", "2,000"}, svg.Text[1:7])
+	require.Contains(t, string(chart(load, results, results, 30_000)), "; kill -9 on 30,000 records")
 }
 
 func TestPeerOptions(t *testing.T) {

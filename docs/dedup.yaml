@@ -103,7 +103,7 @@ postgres:
   pool:
     max: 12                               # Pool size, at least processor.sessions + 2. processor.slot: auto uses one more connection
     lifetime: 30m                         # Maximum age of a connection
-    connect_timeout: 5s                   # Time limit for one connection attempt
+    connect_timeout: 5s                   # Time limit for one connection attempt, or for checking an idle connection
     tcp_user_timeout: 5s                  # Close a connection whose data stays unacknowledged this long (Linux)
   statement_cache: true                   # Cache prepared statements. Set false behind PgBouncer in transaction mode
   lock_timeout: 5s                        # Wait for a ledger scope's lock before retrying. Must be below postgres.statement_timeout

@@ -97,7 +97,7 @@ func meanings() map[string]string {
 		"postgres.search_url":            "URL of a replica for searches. Defaults to `postgres.url`; its password defaults to `postgres.password_file`",
 		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. `processor.slot: auto` uses one more connection",
 		"postgres.pool.lifetime":         "Maximum age of a connection",
-		"postgres.pool.connect_timeout":  "Time limit for one connection attempt",
+		"postgres.pool.connect_timeout":  "Time limit for one connection attempt, or for checking an idle connection",
 		"postgres.pool.tcp_user_timeout": "Close a connection whose data stays unacknowledged this long (Linux)",
 		"postgres.statement_cache":       "Cache prepared statements. Set `false` behind PgBouncer in transaction mode",
 		"postgres.lock_timeout":          "Wait for a ledger scope's lock before retrying. Must be below `postgres.statement_timeout`",

@@ -16,7 +16,7 @@ type trafficShape struct {
 	records, scopes int64 // records per chunk
 	resends         int64 // of ten records
 	aliases         bool
-	redelivered     bool // each chunk is registered twice, and the second time counts
+	redelivered     bool // each chunk is registered twice; the time is the second's, the CPU is of both
 }
 
 func (t trafficShape) record(offset, key int64) rec {
