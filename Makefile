@@ -55,19 +55,11 @@ servers:
 .PHONY: services-if-needed
 services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
 
-# Inlining is off where speed does not matter, which keeps the image within its size limit.
-NOT_INLINED := github.com/twmb/franz-go/pkg/kfake github.com/alicebob/... github.com/yuin/... github.com/lib/pq \
-	github.com/andybalholm/brotli github.com/minio/minio-go/... go.opentelemetry.io/... go.yaml.in/... \
-	google.golang.org/protobuf/... github.com/spf13/... github.com/pressly/... github.com/fergusstrange/... \
-	gopkg.in/ini.v1 github.com/prometheus/procfs/... github.com/twmb/franz-go/pkg/kadm dedupledger/migrations \
-	$(addprefix dedupledger/internal/,admin app cli config demo devservices doctor explain rollout setup)
 BINARY := bin/dedup
 
-# internal/pgtypes explains the tag.
 .PHONY: build
 build: ## build the static program bin/dedup; TAGS=nodemo leaves out the demo
-	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags 'nopgxregisterdefaulttypes,$(TAGS)' $(NOT_INLINED:%=-gcflags=%=-l) \
-		-ldflags '-s -w -X main.version=$(VERSION) $(LINKFLAGS)' -o '$(BINARY)' ./cmd/dedup
+	CGO_ENABLED=0 $(GO) build -buildvcs=false -trimpath -tags '$(TAGS)' -ldflags '-s -w -X main.version=$(VERSION)' -o '$(BINARY)' ./cmd/dedup
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 .PHONY: dist

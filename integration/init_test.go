@@ -69,7 +69,6 @@ func TestInitThenRun(t *testing.T) {
 	f.term(t)
 }
 
-// Unprepared statements rely on the parameter types of internal/pgtypes.
 func TestInitWithOneRoleAndUnpreparedStatements(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Unprepared: true, Partitions: 1})

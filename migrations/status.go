@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-
-	"dedupledger/internal/pgtypes"
 )
 
 // State is one migration and whether it was applied.
@@ -20,7 +18,7 @@ func Status(ctx context.Context, url string) ([]State, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := pgtypes.Connect(ctx, config)
+	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("reading the migration status: %w", Brief(err))
 	}

@@ -14,8 +14,6 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
-
-	"dedupledger/internal/pgtypes"
 )
 
 // Options of Up. The zero value is the default.
@@ -109,7 +107,7 @@ func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 	config.RuntimeParams["search_path"] = "public"
 	config.RuntimeParams["default_transaction_isolation"] = "read committed"
 	config.RuntimeParams["application_name"] = "dedup-migrate"
-	return stdlib.OpenDB(*config, stdlib.OptionAfterConnect(pgtypes.AfterConnect)), nil
+	return stdlib.OpenDB(*config), nil
 }
 
 // parse never repeats the URL in its error: it may hold a password.

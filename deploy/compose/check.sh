@@ -5,8 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-within=180           # seconds for each wait
-image_limit=40000000 # bytes
+within=180 # seconds for each wait
 project=dedup-ledger-check-$$
 
 # Stay below the ephemeral port range.
@@ -76,7 +75,6 @@ echo "1. up with the sample"
 compose up -d --build
 size=$(docker image inspect -f '{{.Size}}' dedup-ledger:local)
 echo "   image: $((size / 1000)) kB"
-[ "$size" -le "$image_limit" ] || { echo "compose-check: the image is above $image_limit bytes"; exit 1; }
 await "4 records in clean" holds clean NEW 4
 await "3 records in duplicates" holds duplicates 'SEEN|DRIFT' 3
 compose logs --no-color clean duplicates

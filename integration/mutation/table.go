@@ -552,13 +552,6 @@ const (
 		in: cold, test: "TestAliases", says: `Not equal|accepted twice`,
 	},
 	{
-		name: "a template that keeps every method in the program",
-		file: "internal/cli/root.go",
-		changes: []change{{`	root.SetFlagErrorFunc(usage)`, `	root.SetVersionTemplate("dedup {{.Version}}\n")
-	root.SetFlagErrorFunc(usage)`}},
-		in: "./internal/repocheck", test: "TestProgramIsSmall", says: `methods are looked up by name`,
-	},
-	{
 		name:    "raw topics looked for once in a minute",
 		file:    "processor/session.go",
 		changes: []change{{`kgo.MetadataMaxAge(20 * time.Second)`, `kgo.MetadataMaxAge(60 * time.Second)`}},

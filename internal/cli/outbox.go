@@ -7,7 +7,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/pgtypes"
 	"dedupledger/internal/setting"
 	"dedupledger/outbox"
 )
@@ -49,7 +48,6 @@ func (o *outboxCommands) connected(run func(*cobra.Command, *pgxpool.Pool, []str
 		if err != nil { // its text could quote the password
 			return usage(c, errors.New("the database URL is malformed or names an unreadable file; write postgres://user@host/database"))
 		}
-		settings.AfterConnect = pgtypes.AfterConnect
 		pool, err := pgxpool.NewWithConfig(c.Context(), settings)
 		if err != nil {
 			return err

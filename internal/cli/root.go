@@ -90,8 +90,6 @@ func newRoot(p *program) *cobra.Command {
 	flags.BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings and errors to stderr")
 	flags.BoolVarP(&p.verbose, "verbose", "v", false, "log at debug level")
 	flags.BoolP("help", "h", false, "show a command's description, flags and examples")
-	// Customizing cobra's Version needs text/template, which disables the linker's dead method
-	// elimination and adds 10 MB.
 	root.Flags().BoolVar(&p.showVersion, "version", false, "print the version")
 	root.SetFlagErrorFunc(usage)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {

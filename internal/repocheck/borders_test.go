@@ -84,8 +84,8 @@ func borders() []border {
 			never: append(in("ledger", "processor", "topics", "migrations", "internal/config"), redis),
 		},
 		{
-			why: "the schema stands alone", except: in("internal/pgtypes"),
-			of: []string{"migrations"}, never: append(in("ledger", "processor", "topics", "internal"), redis, kafka),
+			why: "the schema stands alone",
+			of:  []string{"migrations"}, never: append(in("ledger", "processor", "topics", "internal"), redis, kafka),
 		},
 		{
 			why: "only internal/app knows the tiers",

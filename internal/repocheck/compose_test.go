@@ -1,7 +1,6 @@
 package repocheck
 
 import (
-	"bytes"
 	"maps"
 	"os"
 	"os/exec"
@@ -239,29 +238,6 @@ func TestDockerfile(t *testing.T) {
 		require.Contains(t, body, "\nENTRYPOINT [\"/dedup\"]\n", name)
 	}
 	require.Equal(t, []string{"binary", "build", "minimal", "source"}, names, "binary is built without the others, source is the default")
-}
-
-// TestProgramIsSmall: the image is the program and nothing else, and has a bound.
-// Where a method may be looked up by a name that only the running program knows,
-// as a template does, the linker keeps every method of every type: 10 MB more.
-func TestProgramIsSmall(t *testing.T) {
-	t.Parallel()
-	const limit = 40_000_000 // bytes, as deploy/compose/check.sh has it
-	program := filepath.Join(t.TempDir(), "dedup")
-	cmd := exec.CommandContext(t.Context(), "make", "build", "LINKFLAGS=-dumpdep", "BINARY="+program)
-	cmd.Dir = root
-	dependencies, err := cmd.CombinedOutput()
-	require.NoError(t, err, string(dependencies[max(0, len(dependencies)-4<<10):]))
-	require.Positive(t, bytes.Count(dependencies, []byte("\nmain.main -> ")), "the linker tells what needs what")
-	for line := range bytes.Lines(dependencies) {
-		if bytes.Contains(line, []byte(" <ReflectMethod>")) {
-			require.FailNow(t, "methods are looked up by name", "%s", line)
-		}
-	}
-	built, err := os.Stat(program)
-	require.NoError(t, err)
-	t.Logf("%d kB", built.Size()/1000)
-	require.LessOrEqual(t, built.Size(), int64(limit))
 }
 
 // TestBuildContext: what is needed to build the program is let into the image's

@@ -15,7 +15,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/pgtypes"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 	"dedupledger/migrations"
@@ -84,7 +83,7 @@ func Connect(ctx context.Context, c Config) (*pgx.Conn, error) {
 	if err := c.renew(ctx, config.ConnConfig); err != nil {
 		return nil, err
 	}
-	conn, err := pgtypes.Connect(ctx, config.ConnConfig)
+	conn, err := pgx.ConnectConfig(ctx, config.ConnConfig)
 	if err != nil {
 		return nil, atStart("connecting to PostgreSQL", err)
 	}
@@ -174,7 +173,6 @@ func poolConfig(c Config) (*pgxpool.Config, error) {
 	}
 	maps.Copy(conn.RuntimeParams, runtimeParams(c))
 	config.BeforeConnect = c.renew
-	config.AfterConnect = pgtypes.AfterConnect
 	return config, nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"dedupledger/internal/pgtypes"
 	"dedupledger/ledger"
 )
 
@@ -100,7 +99,6 @@ func searchPool(ctx context.Context, c Config, id uuid.UUID) (*pgxpool.Pool, err
 // sameLedger refuses a server that holds a different ledger.
 func sameLedger(id uuid.UUID) func(context.Context, *pgx.Conn) error {
 	return func(ctx context.Context, conn *pgx.Conn) error {
-		pgtypes.Register(conn.TypeMap()) // this hook replaces the pool's own
 		var its uuid.UUID
 		if err := conn.QueryRow(ctx, "select ledger_id from dedup_meta").Scan(&its); err != nil {
 			return fmt.Errorf("reading the ledger's id: %w", err)

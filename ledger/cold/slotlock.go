@@ -11,7 +11,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/pgtypes"
 	"dedupledger/ledger"
 )
 
@@ -110,7 +109,7 @@ func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 			return nil, err
 		}
 	}
-	return pgtypes.Connect(ctx, config)
+	return pgx.ConnectConfig(ctx, config)
 }
 
 // endZombie terminates the backend of an abandoned connection. After a stall it may still
