@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	batch "k8s.io/api/batch/v1"
-	"sigs.k8s.io/yaml"
 
 	"dedupledger/internal/config"
 )
@@ -15,8 +13,8 @@ func TestArchiveCronJob(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("archive/cronjob.yaml")
 	require.NoError(t, err)
-	var cron batch.CronJob
-	require.NoError(t, yaml.UnmarshalStrict(text, &cron))
+	var cron cronJob
+	require.NoError(t, decodeStrict(string(text), &cron))
 	m, err := decode(files(t))
 	require.NoError(t, err)
 	ours, months := cron.Spec.JobTemplate.Spec.Template.Spec.Containers[0], m.months.Spec.JobTemplate.Spec.Template.Spec.Containers[0]

@@ -17,10 +17,6 @@ import (
 	"testing"
 	"time"
 
-	core "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/util/intstr"
-
 	"dedupledger/internal/config"
 )
 
@@ -64,21 +60,21 @@ type sayer func(wrong bool, format string, args ...any)
 type pod struct {
 	name      string
 	labels    map[string]string
-	spec      *core.PodSpec
-	container *core.Container
+	spec      *podSpec
+	container *container
 }
 
 // pods are the filter's, then those of the jobs, of the API and of the CronJob.
 func (m *manifests) pods() []pod {
-	all := []pod{{m.filter.Name, m.filter.Spec.Template.Labels, &m.filter.Spec.Template.Spec, nil}}
+	all := []pod{{m.filter.Metadata.Name, m.filter.Spec.Template.Metadata.Labels, &m.filter.Spec.Template.Spec, nil}}
 	for i := range m.jobs {
 		j := &m.jobs[i]
-		all = append(all, pod{j.Name, j.Spec.Template.Labels, &j.Spec.Template.Spec, nil})
+		all = append(all, pod{j.Metadata.Name, j.Spec.Template.Metadata.Labels, &j.Spec.Template.Spec, nil})
 	}
 	api := &m.serve.pods
-	all = append(all, pod{api.Name, api.Spec.Template.Labels, &api.Spec.Template.Spec, nil})
+	all = append(all, pod{api.Metadata.Name, api.Spec.Template.Metadata.Labels, &api.Spec.Template.Spec, nil})
 	months := &m.months.Spec.JobTemplate.Spec.Template
-	all = append(all, pod{m.months.Name, months.Labels, &months.Spec, nil})
+	all = append(all, pod{m.months.Metadata.Name, months.Metadata.Labels, &months.Spec, nil})
 	for i := range all {
 		all[i].container = &all[i].spec.Containers[0]
 	}
@@ -89,7 +85,7 @@ func (m *manifests) pods() []pod {
 func (m *manifests) labels(say sayer) {
 	filter := m.filter.Spec.Selector.MatchLabels
 	for _, p := range m.pods() {
-		isFilter := p.name == m.filter.Name
+		isFilter := p.name == m.filter.Metadata.Name
 		for name, selector := range map[string]map[string]string{
 			"StatefulSet": filter, "Service": m.service.Spec.Selector, "PodDisruptionBudget": m.budget.Spec.Selector.MatchLabels,
 			"topologySpreadConstraints": m.filter.Spec.Template.Spec.TopologySpreadConstraints[0].LabelSelector.MatchLabels,
@@ -98,7 +94,7 @@ func (m *manifests) labels(say sayer) {
 		}
 		say(!selects(m.network.Spec.PodSelector.MatchLabels, p.labels), "labels: the NetworkPolicy does not select %s", p.name)
 	}
-	say(m.filter.Spec.ServiceName != m.service.Name || m.service.Spec.ClusterIP != core.ClusterIPNone || m.service.Spec.Type != "",
+	say(m.filter.Spec.ServiceName != m.service.Metadata.Name || m.service.Spec.ClusterIP != "None" || m.service.Spec.Type != "",
 		"the Service is not the headless one that the StatefulSet names")
 }
 
@@ -118,15 +114,15 @@ func (p *pod) safe(say sayer) {
 	c, all := p.container, p.spec.SecurityContext
 	own := c.SecurityContext
 	say(len(p.spec.Containers) != 1, "%s: more containers than one", p.name)
-	say(all.RunAsNonRoot == nil || !*all.RunAsNonRoot || *all.RunAsUser == 0 || !*own.ReadOnlyRootFilesystem ||
-		*own.AllowPrivilegeEscalation || !slices.Equal(own.Capabilities.Drop, []core.Capability{"ALL"}), "%s: may do as root does", p.name)
+	say(!all.RunAsNonRoot || all.RunAsUser == 0 || !own.ReadOnlyRootFilesystem ||
+		*own.AllowPrivilegeEscalation || !slices.Equal(own.Capabilities.Drop, []string{"ALL"}), "%s: may do as root does", p.name)
 	say(*p.spec.AutomountServiceAccountToken || *p.spec.EnableServiceLinks, "%s: is told of the cluster what it does not need", p.name)
 	say(!image.MatchString(c.Image) || c.Image != "dedup-ledger:0.2.0", "%s: image %s: one version everywhere", p.name, c.Image)
-	memory := c.Resources.Limits.Memory()
-	say(memory.IsZero() || c.Resources.Requests.Cpu().IsZero(), "%s: no resources", p.name)
+	memory := mebibytes(c.Resources.Limits.Memory)
+	say(memory == 0 || c.Resources.Requests.CPU == "", "%s: no resources", p.name)
 	for _, e := range c.Env {
-		limit, err := resource.ParseQuantity(strings.TrimSuffix(e.Value, "B"))
-		say(e.Name == "GOMEMLIMIT" && (err != nil || limit.Cmp(*memory) >= 0), "%s: GOMEMLIMIT %s is not below the limit %s", p.name, e.Value, memory)
+		limit := mebibytes(e.Value)
+		say(e.Name == "GOMEMLIMIT" && (limit == 0 || limit >= memory), "%s: GOMEMLIMIT %s is not below the limit of %d MiB", p.name, e.Value, memory)
 	}
 }
 
@@ -178,14 +174,9 @@ func (p *pod) mounted() (all []string) {
 		at[m.Name] = m.MountPath
 	}
 	for _, v := range p.spec.Volumes {
-		var items []core.KeyToPath
-		if v.Secret != nil {
-			items = v.Secret.Items
-		}
-		if v.Projected != nil {
-			for _, s := range v.Projected.Sources {
-				items = append(items, s.Secret.Items...)
-			}
+		items := slices.Clone(v.Secret.Items)
+		for _, s := range v.Projected.Sources {
+			items = append(items, s.Secret.Items...)
 		}
 		for _, i := range items {
 			all = append(all, path.Join(at[v.Name], i.Path))
@@ -208,7 +199,7 @@ func (p *pod) runs(t *testing.T, say sayer) {
 }
 
 func (m *manifests) grace(cfg *config.Config, say sayer) {
-	seconds := time.Duration(*m.filter.Spec.Template.Spec.TerminationGracePeriodSeconds) * time.Second
+	seconds := time.Duration(m.filter.Spec.Template.Spec.TerminationGracePeriodSeconds) * time.Second
 	needs := cfg.Processor.ShutdownGrace + closing
 	say(seconds <= needs, "terminationGracePeriodSeconds is %s, processor.shutdown_grace and the closing take up to %s", seconds, needs)
 }
@@ -220,13 +211,13 @@ func (m *manifests) ports(cfg *config.Config, say sayer) {
 	number, numberErr := strconv.Atoi(ops)
 	say(err != nil || numberErr != nil, "http.ops_listen: %v %v", err, numberErr)
 	port := c.Ports[0]
-	say(port.Name != "ops" || int(port.ContainerPort) != number, "port ops is %d, http.ops_listen %s", port.ContainerPort, cfg.HTTP.OpsListen)
+	say(port.Name != "ops" || port.ContainerPort != number, "port ops is %d, http.ops_listen %s", port.ContainerPort, cfg.HTTP.OpsListen)
 	probes(&c, say)
-	say(m.service.Spec.Ports[0].TargetPort != intstr.FromString("ops") || int(m.service.Spec.Ports[0].Port) != number, "the Service's port is not ops")
-	marks := m.filter.Spec.Template.Annotations
+	say(m.service.Spec.Ports[0].TargetPort != "ops" || m.service.Spec.Ports[0].Port != number, "the Service's port is not ops")
+	marks := m.filter.Spec.Template.Metadata.Annotations
 	say(marks["prometheus.io/port"] != ops || marks["prometheus.io/path"] != "/metrics" || marks["prometheus.io/scrape"] != "true", "prometheus.io/port is not %s: %v", ops, marks)
 	in := m.network.Spec.Ingress[0].Ports[0].Port
-	say(*in != intstr.FromString("ops"), "the NetworkPolicy lets in port %s", in.String())
+	say(in != "ops", "the NetworkPolicy lets in port %s", in)
 }
 
 // waysOut: the NetworkPolicy lets out to every port of the configuration.
@@ -234,7 +225,7 @@ func (m *manifests) waysOut(cfg *config.Config, say sayer) {
 	open := map[string]bool{}
 	for _, e := range m.network.Spec.Egress {
 		for _, p := range e.Ports {
-			open[p.Port.String()] = true
+			open[p.Port] = true
 		}
 	}
 	addresses := slices.Concat(cfg.Kafka.Brokers, cfg.Redis.Addrs)

@@ -1,4 +1,4 @@
-// Package kubernetes holds the manifests to the types of Kubernetes and to the
+// Package kubernetes checks the manifests against each other, the program and the
 // configuration that they carry.
 package kubernetes
 
@@ -11,31 +11,25 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	apps "k8s.io/api/apps/v1"
-	batch "k8s.io/api/batch/v1"
-	core "k8s.io/api/core/v1"
-	networking "k8s.io/api/networking/v1"
-	policy "k8s.io/api/policy/v1"
-	"sigs.k8s.io/yaml"
 )
 
 // manifests are the objects of this folder.
 type manifests struct {
-	filter  apps.StatefulSet
-	jobs    []batch.Job
-	months  batch.CronJob
-	config  core.ConfigMap
-	service core.Service
-	budget  policy.PodDisruptionBudget
-	network networking.NetworkPolicy
+	filter  workload
+	jobs    []job
+	months  cronJob
+	config  configMap
+	service service
+	budget  budget
+	network networkPolicy
 	serve   serving
 }
 
 // serving is the API without the filter.
 type serving struct {
-	pods    apps.Deployment
-	service core.Service
-	network networking.NetworkPolicy
+	pods    workload
+	service service
+	network networkPolicy
 }
 
 // files are the manifests as text, by name.
@@ -57,7 +51,7 @@ func files(t *testing.T) map[string]string {
 // unknown or written twice.
 func decode(files map[string]string) (*manifests, error) {
 	m := &manifests{}
-	var migrate, topics batch.Job
+	var migrate, topics job
 	into := map[string]any{
 		"statefulset.yaml": &m.filter, "migrate-job.yaml": &migrate, "topics-job.yaml": &topics, "configmap.yaml": &m.config,
 		"service.yaml": &m.service, "poddisruptionbudget.yaml": &m.budget, "networkpolicy.yaml": &m.network,
@@ -68,7 +62,7 @@ func decode(files map[string]string) (*manifests, error) {
 		if into[name] == nil {
 			return nil, fmt.Errorf("%s: of no kind that is known here", name)
 		}
-		if err := yaml.UnmarshalStrict([]byte(text), into[name]); err != nil {
+		if err := decodeStrict(text, into[name]); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
@@ -89,7 +83,7 @@ func decode(files map[string]string) (*manifests, error) {
 			return nil, fmt.Errorf("%s where %s is expected", kind.got, kind.want)
 		}
 	}
-	m.jobs = []batch.Job{migrate, topics}
+	m.jobs = []job{migrate, topics}
 	return m, nil
 }
 
@@ -150,13 +144,10 @@ func TestManifestsWithoutTLS(t *testing.T) {
 	plain := m.config.Data["dedup.yaml"]
 	for _, p := range m.pods() {
 		for _, v := range p.spec.Volumes {
-			if v.Projected == nil {
-				continue
-			}
 			for _, s := range v.Projected.Sources {
 				for _, i := range s.Secret.Items {
 					needed := !strings.HasPrefix(i.Path, "kafka-") && !strings.HasSuffix(i.Path, "-ca.crt")
-					require.Equal(t, !needed, s.Secret.Optional != nil && *s.Secret.Optional, "%s: %s", p.name, i.Path)
+					require.Equal(t, !needed, s.Secret.Optional, "%s: %s", p.name, i.Path)
 				}
 			}
 		}
@@ -168,9 +159,9 @@ func TestManifestsWithoutTLS(t *testing.T) {
 func TestManifestsBite(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ file, from, to, says string }{
-		{"statefulset.yaml", "replicas: 2", "replica: 2", "unknown field"},
+		{"statefulset.yaml", "replicas: 2", "replica: 2", "field replica not found"},
 		{"statefulset.yaml", "replicas: 2", "replicas: two", "statefulset.yaml"},
-		{"statefulset.yaml", "replicas: 2", "replicas: 2\n  replicas: 3", "already set"},
+		{"statefulset.yaml", "replicas: 2", "replicas: 2\n  replicas: 3", "already defined"},
 		{"poddisruptionbudget.yaml", "policy/v1", "policy/v1beta1", "policy/v1beta1 PodDisruptionBudget"},
 		{"statefulset.yaml", "terminationGracePeriodSeconds: 45", "terminationGracePeriodSeconds: 30", "terminationGracePeriodSeconds"},
 		{"configmap.yaml", "shutdown_grace: 25s", "shutdown_grace: 60s", "terminationGracePeriodSeconds"},
@@ -196,7 +187,7 @@ func TestManifestsBite(t *testing.T) {
 		{"statefulset.yaml", "[run, --config", "[run, --confog", "unknown flag"},
 		{"topics-job.yaml", "[topics, ensure", "[topics, make", "no such command: dedup topics make"},
 		{"migrate-job.yaml", "DEDUP_POSTGRES_URL", "DEDUP_POSTGRES_URI", "DEDUP_POSTGRES_URI"},
-		{"serve-deployment.yaml", "replicas: 2", "replica: 2", "unknown field"},
+		{"serve-deployment.yaml", "replicas: 2", "replica: 2", "field replica not found"},
 		{"serve-deployment.yaml", "[serve, --config", "[server, --config", "no such command: dedup server"},
 		{"serve-deployment.yaml", "value: \":8080\"", "value: \":8081\"", "port http"},
 		{"serve-deployment.yaml", "containerPort: 9090", "containerPort: 9091", "port ops"},

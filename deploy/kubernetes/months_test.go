@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	batch "k8s.io/api/batch/v1"
-
 	"dedupledger/internal/config"
 )
 
@@ -15,7 +13,7 @@ import (
 func (m *manifests) upkeep(say sayer) {
 	cron := &m.months.Spec
 	say(!regexp.MustCompile(`^\d+ \d+ \* \* \*$`).MatchString(cron.Schedule), "the CronJob's schedule %q is not daily", cron.Schedule)
-	say(cron.ConcurrencyPolicy != batch.ForbidConcurrent, "the CronJob does not keep to one run at a time")
+	say(cron.ConcurrencyPolicy != "Forbid", "the CronJob does not keep to one run at a time")
 	ours, migration := &cron.JobTemplate.Spec.Template.Spec, &m.jobs[0].Spec.Template.Spec
 	same := reflect.DeepEqual(ours.Volumes, migration.Volumes)
 	for _, e := range migration.Containers[0].Env {
