@@ -3,6 +3,8 @@ package migrations
 import (
 	"context"
 	"fmt"
+
+	"github.com/jackc/pgx/v5"
 	"io/fs"
 )
 
