@@ -70,7 +70,7 @@ func (r *Rules) Judge() (fs Findings) {
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {
 		if r.Active != "" && fingerprint != r.Active {
-			fs.add(Warn, areaRules, "give them the configuration of the active rules, or activate theirs",
+			fs.add(Warn, areaRules, "restart them with the configuration of the active rules, unless their rules are new and await activation",
 				"%s not filtering: other rules, fingerprint %s", processes(r.Processes[fingerprint]), fingerprint)
 		}
 	}

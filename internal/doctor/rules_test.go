@@ -28,7 +28,7 @@ func TestJudgeRules(t *testing.T) {
 			Rules{Ours: "9c41", Active: "77aa", Refused: "they differ", Processes: map[string]int{"9c41": 1, "77aa": 2}},
 			Findings{
 				{Fail, areaRules, "they differ", "dedup config activate --dry-run, or use the configuration of the active rules"},
-				{Warn, areaRules, "1 process not filtering: other rules, fingerprint 9c41", "give them the configuration of the active rules, or activate theirs"},
+				{Warn, areaRules, "1 process not filtering: other rules, fingerprint 9c41", "restart them with the configuration of the active rules, unless their rules are new and await activation"},
 			},
 		},
 		"observing": {

@@ -53,12 +53,11 @@ func (m *KeyRules) rules() ledger.Rules {
 // Mismatch explains how m differs from the active rules, or returns "". The previous key
 // version is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
-	const repair = "; preview the change with `dedup config activate --dry-run` and apply it with `dedup config activate`"
 	switch active.Fingerprint {
 	case m.Fingerprint, m.previous.Fingerprint:
 		return ""
 	case "":
-		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2" + repair
+		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2; " + howToActivate
 	}
 	what := "the configured key rules are not the active ones"
 	differ, err := m.differences(active)
@@ -68,8 +67,19 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	case len(differ) == 0:
 		differ = []string{"the active rules come from a version that derives keys differently"}
 	}
-	return fmt.Sprintf("%s: fingerprint %s here, %s active since %s. %s%s", what, m.Fingerprint, active.Fingerprint,
-		active.Since.Format(time.RFC3339), strings.Join(differ, "; "), repair)
+	return fmt.Sprintf("%s: fingerprint %s here, %s active since %s. %s. %s", what, m.Fingerprint, active.Fingerprint,
+		active.Since.Format(time.RFC3339), strings.Join(differ, "; "), m.advice(active))
+}
+
+const howToActivate = "preview the change with `dedup config activate --dry-run` and apply it with `dedup config activate`"
+
+// advice never suggests activating rules that this process saw being replaced: that would
+// undo the change. After a restore the active rules can be older than the followed ones.
+func (m *KeyRules) advice(active *ledger.Rules) string {
+	if since := m.followed.Load().Since; !since.IsZero() && active.Since.After(since) {
+		return "The rules of this process were replaced: restart it with the new configuration"
+	}
+	return "If this configuration is outdated, use the one that was activated. Only if it is meant to replace the active rules, " + howToActivate
 }
 
 func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {

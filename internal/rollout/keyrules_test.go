@@ -90,3 +90,21 @@ func TestWindowBelowRawRetention(t *testing.T) {
 	require.Regexp(t, `level=WARN msg="the shortest window is below raw retention" window=36h0m0s rule=\S+/dedup.yaml:3 raw_retention=72h0m0s\n$`, said(flows))
 	require.Empty(t, said("topics: {create: {raw_retention: 36h}}\n"+flows))
 }
+
+func TestAdviceDoesNotUndoAnActivation(t *testing.T) {
+	t.Parallel()
+	_, _, old := configured(t, "flows:\n  - {match: 'acme:*', extractors: [header, edifact]}\n")
+	_, _, changed := configured(t, "flows:\n  - {match: 'acme:*', extractors: [header, x12]}\n")
+	before, after := old.rules(), changed.rules()
+	before.Since = time.Date(2026, 11, 30, 14, 0, 0, 0, time.UTC)
+	after.Since = before.Since.Add(time.Hour)
+	require.Contains(t, changed.Mismatch(&before), "config activate", "a new process waits for the activation")
+
+	old.follow(&before, before.Since)
+	old.follow(&after, after.Since)
+	require.NotContains(t, old.Mismatch(&after), "config activate")
+	require.Contains(t, old.Mismatch(&after), "restart")
+
+	changed.follow(&after, after.Since)
+	require.Contains(t, changed.Mismatch(&before), "config activate", "a restore lost the activation")
+}
