@@ -116,6 +116,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	})
 	a.drain.Open(handler)
 	a.cleanup.onStop("requests", a.drain.Stop)
+	a.Log.Info("the console and the API are open", "url", a.consoleURL)
 	return nil
 }
 

@@ -76,6 +76,7 @@ type app struct {
 	verdicts    *processor.Counters
 	component   string        // filter, api
 	drain       *health.Drain // nil: there is no API
+	consoleURL  string
 }
 
 func newApp(o Options, component string) *app {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 
 	"dedupledger/internal/console"
@@ -40,8 +41,20 @@ func (a *app) listen(ctx context.Context, ops http.Handler) (l listeners, err er
 	if l.http, err = a.serve(ctx, "http.listen", c.Listen, a.mainHandler(ops), secure); err != nil {
 		return l, err
 	}
+	a.consoleURL = browserURL(l.http, secure != nil)
 	l.ops, err = a.serve(ctx, "http.ops_listen", c.OpsListen, ops, nil)
 	return l, err
+}
+
+// browserURL is where a browser on this machine reaches a bound address.
+func browserURL(bound string, secure bool) string {
+	if at, err := netip.ParseAddrPort(bound); err == nil && at.Addr().IsUnspecified() {
+		bound = fmt.Sprintf("localhost:%d", at.Port())
+	}
+	if secure {
+		return "https://" + bound + "/"
+	}
+	return "http://" + bound + "/"
 }
 
 func (a *app) mainHandler(ops http.Handler) http.Handler {
