@@ -12,7 +12,8 @@ import (
 	"dedupledger/internal/cli"
 )
 
-// version is set by the build: -ldflags "-X main.version=...".
-var version = "0.2.0-dev"
+// version is set by the build: -ldflags "-X main.version=...". Otherwise the commit
+// is appended.
+var version = "0.3.0-dev"
 
 func main() { os.Exit(cli.Main(version)) }

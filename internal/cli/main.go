@@ -16,6 +16,6 @@ func Main(version string) int {
 	defer stop()
 	context.AfterFunc(ctx, stop)
 	return execute(ctx, &program{
-		version: version, args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
+		version: withCommit(version, buildInfo()), args: os.Args[1:], environ: os.Environ(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr,
 	})
 }
