@@ -27,12 +27,12 @@ const transcript = `dedup {version} demo. Everything runs on this machine, in a 
 
 1. What it does                                                     sent as key   verdict   went to
    invoice interchange 77001                                        acme:edifact  NEW       clean.demo/0/0
-   the same bytes again (partner got no receipt)                    acme:edifact  SEEN      duplicates/0/{n}  repeat 1 of {time}
+   the same bytes again (partner got no receipt)                    acme:edifact  SEEN      duplicates/0/{n}  duplicate 1 of {time}
    77001 again, but quantity 5 is now 6                             acme:edifact  DRIFT     duplicates/0/{n}  {hash} -> {hash}
    77002, cut off in transit: no UNZ                                acme:edifact  INVALID   dead-letter/0/{n} edifact.no_unz
    77001 from another tenant                                        beta:edifact  NEW       clean.demo/2/0
 
-2. Crash. 10,000 messages, 2,000 of them resends; kill -9 in the middle, twice
+2. Crash. 10,000 messages, 2,000 of them duplicates; kill -9 in the middle, twice
    killed pid {pid}   {n} outputs committed; the ledger had already registered {n} more
    killed pid {pid}   {n} outputs committed; the ledger had already registered {n} more
    pid {pid} back at work {seconds} s after the kill

@@ -19,7 +19,7 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 	listed := map[[4]string]bool{}
 	return &listing[client.Registration]{
 		path: "/v1/registrations", limit: limit, row: registrationRow,
-		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "REPEATS", "DRIFTS", "UNTIL", "PLACE", "SHA256"},
+		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256"},
 		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id",
 		wanted: func(r *client.Registration) bool {
 			row := [4]string{r.ID.String(), r.Scope, r.Key, r.FirstSeenAt.String()}

@@ -64,7 +64,7 @@ func (d *demo) exampleLine(e example, i int) string {
 	note := ""
 	switch o.Verdict {
 	case ledger.Seen:
-		note = fmt.Sprintf("repeat %s of %s", o.retry, o.FirstSeenAt.Format("15:04:05.000"))
+		note = fmt.Sprintf("duplicate %s of %s", o.retry, o.FirstSeenAt.Format("15:04:05.000"))
 	case ledger.Drift:
 		d.drift = o.place.String()
 		note = fmt.Sprintf("%.8s -> %.8s", o.first, hex.EncodeToString(o.PayloadSHA256[:]))

@@ -25,7 +25,7 @@ type killed struct {
 
 // crash is part 2.
 func (d *demo) crash(ctx context.Context) error {
-	d.line("2. Crash. %s messages, %s of them resends; kill -9 in the middle, twice", thousands(distinct+resends), thousands(resends))
+	d.line("2. Crash. %s messages, %s of them duplicates; kill -9 in the middle, twice", thousands(distinct+resends), thousands(resends))
 	from := len(d.broker.tracker.sent)
 	if err := d.broker.send(ctx, traffic()); err != nil {
 		return err

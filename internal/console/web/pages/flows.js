@@ -53,7 +53,7 @@ export async function flowTable({ scopes, windows }) {
     { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? "Malformed record key" : link(url("/flows", { scope }), scope)) },
     { name: "Received", kind: "number", value: (s) => s.in.count },
     ...verdicts,
-    { name: "Resends", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },
+    { name: "Duplicates", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },
     windowColumn(windows),
     { name: "", cell: (s) => stack("share", s) },
   ];

@@ -4,10 +4,13 @@ import { counted } from "../format.js";
 import { listing, loaded } from "../table.js";
 import { badge, button, card, code, empty, heading, later, notice, time } from "../ui.js";
 
+/** The API keeps the released name of the cache check. @param {Api["Finding"]} f */
+const area = (f) => (f.area === "witness" ? "cache" : f.area);
+
 /** @type {Column<Api["Finding"]>[]} */
 const columns = [
   { name: "State", value: (f) => f.level, cell: (f) => badge(f.level) },
-  { name: "Area", value: (f) => f.area, cell: (f) => h("strong", {}, f.area) },
+  { name: "Area", value: area, cell: (f) => h("strong", {}, area(f)) },
   { name: "Finding", kind: "wide", value: (f) => f.text, cell: (f) => [f.text, f.repair && h("small", {}, "Repair: ", code(f.repair))] },
   { name: "Repair", kind: "csv", value: (f) => f.repair },
 ];

@@ -38,7 +38,7 @@ function details(row) {
     "First seen": time(row.firstSeenAt),
     "Last seen": time(row.lastSeenAt),
     [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
-    Resends: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
+    Duplicates: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
     "Sent to clean": badge(row.forwarded),
     "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
     "dedup-id": code(row.id),

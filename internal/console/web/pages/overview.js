@@ -13,7 +13,7 @@ const ranges = [
   { name: "30d", label: "30 days", periods: 30, hours: 24 },
 ];
 
-const meanings = { new: "first copies", seen: "identical resends", drift: "changed resends", invalid: "dead letters" };
+const meanings = { new: "first copies", seen: "identical duplicates", drift: "changed duplicates", invalid: "dead letters" };
 
 /** @param {View} view */
 export async function overview(view) {
@@ -67,7 +67,7 @@ function charts(totals, hours) {
 /** @param {string} [tenant] */
 async function openItems(tenant) {
   const { items } = await get("/v1/sightings", { tenant, state: "open", limit: 4 });
-  if (items.length === 0) return empty("ok", "Nothing to review", "Changed resends and dead letters appear here.");
+  if (items.length === 0) return empty("ok", "Nothing to review", "Changed duplicates and dead letters appear here.");
   return items.map((s) => {
     const about = h("div", {}, keyText(s.key ?? s.reason ?? s.place), h("small", {}, `${s.scope} · `, time(s.seenAt)));
     return link(url("/review", { place: s.place }), [about, badge(s.status)], "item");
@@ -86,7 +86,7 @@ function loops(tenant) {
     { name: "Scope", kind: "csv", value: (l) => l.scope },
     { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${l.scope} · since `, time(l.firstSeenAt))] },
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
-    { name: "Resends", kind: "number", value: (l) => l.repeats },
+    { name: "Duplicates", kind: "number", value: (l) => l.repeats },
     { name: "Every", kind: "number", value: (l) => duration(l.intervalSeconds) },
   ];
   return listing("retry-loops", source, columns, empty("ok", "No retry loops", "Keys that were resent 20 times or more appear here."));

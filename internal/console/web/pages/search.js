@@ -107,7 +107,7 @@ function columns(archive, fileSha256) {
     { name: "Scope", value: (r) => r.scope },
     { name: "First seen", value: (r) => r.firstSeenAt, cell: (r) => time(r.firstSeenAt) },
     { name: "Window end", value: (r) => r.closedAt ?? r.expiresAt, cell: (r) => time(r.closedAt ?? r.expiresAt) },
-    { name: "Resends", kind: "number", value: (r) => r.retryCount },
+    { name: "Duplicates", kind: "number", value: (r) => r.retryCount },
     { name: "Changed", kind: "number", value: (r) => r.driftCount },
     { name: "Record", kind: "csv", value: (r) => r.place },
     { name: "dedup-id", kind: "csv", value: (r) => r.id },
