@@ -76,7 +76,7 @@ func TestDoctorOnAHealthySetUp(t *testing.T) {
 	requireFindings(t, said, "ok kafka 1 broker", "transactions work (tried: begin, produce, abort on "+b.clean[0]+")",
 		"ok topics "+b.raw[0]+" 2, "+b.clean[0]+" 2, "+b.duplicates+" 2", "ok acl the filter has all required ACLs", "ok redis accepts writes",
 		"ok clocks this machine and Kafka, PostgreSQL, Redis within 2s", "ok group "+b.group+" is stable, 2 sessions",
-		"ok positions 2 partitions exact", "ok months", "ok witness", "warn postgres no synchronous standby", "0 failures")
+		"ok positions 2 partitions consistent", "ok months", "ok cache", "warn postgres no synchronous standby", "0 failures")
 	f.term(t)
 	require.Empty(t, b.doctor(t, 0, "--acls"))
 	requireFindings(t, b.doctor(t, 0, "--drained"), "ok drained 2 partitions of 1 raw topic filtered to the end")

@@ -51,10 +51,13 @@ func TestInitThenRun(t *testing.T) {
 	require.NoFileExists(t, b.config)
 	require.True(t, ask[bool](t, b, `select to_regclass('dedup_ledger') is null`))
 
-	run(0, "created topic "+b.clean[0], owner)
+	first := run(0, "created topic "+b.clean[0], owner)
+	require.Contains(t, first.stdout, "no synchronous standby")
+	require.NotRegexp(t, `repair:|witness|exact|no member`, first.stdout+first.stderr)
 	written := b.configText(t)
 	require.NotContains(t, written, "dedup_owner")
 	f := b.start(t, 0)
+	f.awaitLog(t, f.url+"/")
 	b.produce(t, order("acme:edifact", "1", 5))
 	b.check(t)
 

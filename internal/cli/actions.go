@@ -27,7 +27,7 @@ func newActions(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:         "actions [flags]",
 		Short:       "list the audit log",
-		Long:        "Lists operator actions on the ledger: when, who, what and why. Requires a running `dedup serve`.",
+		Long:        "Lists operator actions on the ledger: when, who, what and why. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup actions --since 7d --kind dismiss",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -75,7 +75,7 @@ func newDismiss(p *program) *cobra.Command {
 		Short: "close an open drift, dead letter or gap; nothing is sent",
 		Long: "Marks open items as reviewed. PLACE is the topic/partition/offset of a raw or output record, or\n" +
 			"api:client/attempt for an API request. If an item cannot be closed, the others still are and the\n" +
-			"exit code is 1. Requires a running `dedup serve`.",
+			"exit code is 1. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.MinimumNArgs(1)),

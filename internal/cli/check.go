@@ -38,7 +38,7 @@ func newCheck(p *program) *cobra.Command {
 		Short: "check a message and register it if it is new",
 		Long: "Checks a message against the ledger and registers it if it is new. NEW: process it. SEEN: it is a\n" +
 			"duplicate. DRIFT: its key is known with a different payload. On an error the exit code is 1 and the\n" +
-			"outcome may be unknown, so retry. Requires a running `dedup serve`.\n\n" +
+			"outcome may be unknown, so retry. Needs `dedup run` or `dedup serve`.\n\n" +
 			"Set --attempt to a stable ID of the delivery, such as a queue's message ID. A retry with the same\n" +
 			"attempt gets the same verdict. Without it, the retry of a NEW whose response was lost is SEEN.",
 		Example: "  dedup check --scope acme:as4 --key 1@x --payload m.xml --attempt delivery-1 --exit-code\n" +
@@ -182,7 +182,7 @@ func (a *checkResult) table(w io.Writer) error {
 	row("first sha256", a.FirstSHA256)
 	row("window until", a.ExpiresAt.String())
 	if a.Status != "NEW" {
-		row("repeats", fmt.Sprint(a.RetryCount))
+		row("duplicates", fmt.Sprint(a.RetryCount))
 	}
 	row("reason", a.Reason)
 	row("answered by", map[string]string{"hot": "Redis", "cold": "PostgreSQL"}[a.AnsweredBy])

@@ -134,7 +134,7 @@ func TestCheckWithoutAVerdict(t *testing.T) {
 	}
 	o := call{}.run(t, append(args, "--server", "http://127.0.0.1:1")...)
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stderr, "connection refused; check --server or DEDUP_SERVER")
+	require.Contains(t, o.stderr, "connection refused; start `dedup run`, or check --server or DEDUP_SERVER")
 }
 
 func TestCheckUsage(t *testing.T) {

@@ -107,6 +107,7 @@ func newConfigShow(p *program) *cobra.Command {
 
 // explain loads the configuration for display, requiring no setting.
 func (p *program) explain() (*config.Effective, error) {
+	p.noteLocalFile()
 	e, warnings, err := config.Explain(p.file(), p.environ)
 	for _, w := range warnings {
 		p.note("warning: %s", w)

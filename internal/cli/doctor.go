@@ -50,7 +50,7 @@ func newDoctor(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.printFindings(found)
+			return p.printFindings(found, found.Print)
 		},
 	}
 	c.Flags().BoolVar(&acls, "acls", false, "only print kafka-acls.sh commands for the ACLs that the filter lacks")
@@ -66,9 +66,9 @@ type diagnosis struct {
 	Warnings int             `json:"warnings"`
 }
 
-func (p *program) printFindings(found doctor.Findings) error {
+func (p *program) printFindings(found doctor.Findings, text func(io.Writer) error) error {
 	d := diagnosis{append(doctor.Findings{}, found...), found.Count(doctor.Fail), found.Count(doctor.Warn)}
-	if err := p.print(d, found.Print); err != nil {
+	if err := p.print(d, text); err != nil {
 		return err
 	}
 	if d.Failures > 0 {

@@ -100,7 +100,7 @@ func newExplain(p *program) *cobra.Command {
 		Use:   "explain PLACE | SCOPE KEY",
 		Short: "explain the verdict of a record or key",
 		Long: "With SCOPE and KEY, shows the key's history: the original and its window, stored duplicates, operator\n" +
-			"actions, and the verdict the next copy would get. Requires a running `dedup serve`.\n\n" +
+			"actions, and the verdict the next copy would get. Needs `dedup run` or `dedup serve`.\n\n" +
 			"With PLACE, explains one record. PLACE is the topic/partition/offset of a raw or output record, or\n" +
 			"api:client/attempt for an API request. The server evaluates the record under the current rules and\n" +
 			"reports any difference from the recorded verdict. If the raw record has expired, it searches the\n" +

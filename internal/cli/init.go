@@ -25,6 +25,7 @@ type initCommand struct {
 	assignments                   []string
 
 	path    string
+	option  string // what later commands need to find path
 	cfg     *config.Config
 	unsaved setup.Settings // nil if the file exists
 }
@@ -35,9 +36,9 @@ func newInit(p *program) *cobra.Command {
 		Use:   "init [RAW...]",
 		Short: "set up the configuration, schema and topics, then run doctor",
 		Long: "Connects to the three services, migrates the database, creates the named raw topics and their\n" +
-			"outputs, writes the configuration (--config, default dedup.yaml) and runs `dedup doctor`. If no raw\n" +
-			"topic is named or exists, it creates " + firstRawTopic + ". Topics get three replicas, or one per\n" +
-			"broker in a smaller cluster.\n\n" +
+			"outputs, writes the configuration (--config, default dedup.yaml) and summarises the checks of\n" +
+			"`dedup doctor`. If no raw topic is named or exists, it creates " + firstRawTopic + ". Topics get three\n" +
+			"replicas, or one per broker in a smaller cluster.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
 			"it. Repeating the command is safe: it never changes an existing file or topic.",
 		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
@@ -72,7 +73,10 @@ func (i *initCommand) configure() error {
 			i.note("warning: %s differs from the flags; unset it, or it overrides the file in `dedup run`", k.Env)
 		}
 	}
-	i.path = cmp.Or(i.file(), "dedup.yaml")
+	i.path = cmp.Or(i.file(), localFile)
+	if i.file() != "" || len(environment) > 0 {
+		i.option = " -c " + i.path
+	}
 	i.environ = slices.Concat(i.environ, flags.Environ())
 	if _, err := os.Lstat(i.path); errors.Is(err, fs.ErrNotExist) {
 		maps.Copy(environment, flags)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"time"
@@ -173,9 +174,10 @@ func (i *initCommand) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := i.printFindings(found); err != nil {
+	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option) }
+	if err := i.printFindings(found, brief); err != nil {
 		return err
 	}
-	i.progress("start the filter with: dedup run -c %s", i.path)
+	i.progress("start the filter with: dedup run%s", i.option)
 	return nil
 }

@@ -113,16 +113,20 @@ func (p *program) progress(format string, args ...any) {
 }
 
 // load reads the configuration file and the environment. required names the settings the
-// command needs; if empty, it needs all of config.Required.
+// command needs; if empty, it needs all of config.Required. If one is missing and no file is
+// named, it reads the local file.
 func (p *program) load(required ...string) (*config.Config, error) {
 	c, warnings, err := config.Load(p.file(), p.environ, required...)
+	if problems, _ := errors.AsType[setting.Problems](err); problems.Incomplete() && p.skipsLocalFile() {
+		p.progress("using ./%s", localFile)
+		p.configFile = localFile
+		c, warnings, err = config.Load(localFile, p.environ, required...)
+	}
+	p.noteLocalFile()
 	for _, w := range warnings {
 		p.note("warning: %s", w)
 	}
 	if err != nil {
-		if _, absent := os.Stat("dedup.yaml"); p.file() == "" && absent == nil {
-			p.note("dedup.yaml was not read: pass -c dedup.yaml, or set DEDUP_CONFIG")
-		}
 		return nil, err
 	}
 	switch {
@@ -132,6 +136,22 @@ func (p *program) load(required ...string) (*config.Config, error) {
 		c.Log.Level = max(c.Log.Level, slog.LevelWarn)
 	}
 	return c, nil
+}
+
+// localFile is the configuration that `dedup init` writes by default.
+const localFile = "dedup.yaml"
+
+// skipsLocalFile reports whether the working directory has a configuration although none is named.
+func (p *program) skipsLocalFile() bool {
+	_, err := os.Stat(localFile)
+	return p.file() == "" && err == nil
+}
+
+// noteLocalFile tells the user of a command that can do without the local file.
+func (p *program) noteLocalFile() {
+	if p.skipsLocalFile() {
+		p.progress("./%[1]s was not read; to use it, pass -c %[1]s", localFile)
+	}
 }
 
 // logger logs to stderr: stdout is for data.

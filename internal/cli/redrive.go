@@ -29,7 +29,7 @@ func newRedrive(p *program) *cobra.Command {
 		Short: "judge dead letters again under the current rules",
 		Long: "Appends each dead letter to its raw topic, once, and prints its new verdict. A record that is still\n" +
 			"invalid stays open, and the exit code is 1. PLACE is a topic/partition/offset in dead-letter or in\n" +
-			"the raw topic. Safe to repeat. Requires the API and a running filter.",
+			"the raw topic. Safe to repeat. Needs the API and the filter; `dedup run` has both.",
 		Example:     "  dedup redrive --reason-code flow.unknown --since 2d --reason 'rule added'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ArbitraryArgs),

@@ -15,7 +15,7 @@ func newReopen(p *program) *cobra.Command {
 		Use:   "reopen SCOPE KEY --reason WHY",
 		Short: "end a key's window, so that its next copy is NEW",
 		Long: "Closes the registration of a key and its aliases. Nothing is sent. Repeating the command with the\n" +
-			"same reason never ends a later window. Requires a running `dedup serve`.",
+			"same reason never ends a later window. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup reopen acme:as4 order-1 --reason 'INC-90: partner will resend'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ExactArgs(2)),

@@ -21,7 +21,7 @@ func newReport(p *program) *cobra.Command {
 		Use:   "report [flags]",
 		Short: "count messages per tenant, flow, period and verdict",
 		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
-			"IN = NEW + SEEN + DRIFT + INVALID. Requires a running `dedup serve`.",
+			"IN = NEW + SEEN + DRIFT + INVALID. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup report --tenant acme --since 30d --by day -o csv",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),

@@ -164,7 +164,7 @@ func newRelease(p *program) *cobra.Command {
 		Short: "send a held duplicate to clean, once",
 		Long: "Sends a SEEN or DRIFT record to clean with status RELEASED and its own dedup-id. PLACE is its\n" +
 			"topic/partition/offset in duplicates or in the raw topic. The key's window is unchanged. Safe to\n" +
-			"repeat. Requires the API and a running filter.",
+			"repeat. Needs the API and the filter; `dedup run` has both.",
 		Example:     "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.MinimumNArgs(1)),

@@ -83,7 +83,7 @@ func newRoot(p *program) *cobra.Command {
 	}
 	flags := root.PersistentFlags()
 	flags.SortFlags = false
-	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG)")
+	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG); ./dedup.yaml is used if required settings are missing")
 	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER, default "+standardServer+")")
 	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` containing the API token (DEDUP_TOKEN_FILE)")
 	flags.StringVarP(&p.output, "output", "o", outputTable, "output `FORMAT`: table or json; [H] commands also take jsonl and csv; topics tail takes table or jsonl")
@@ -174,8 +174,8 @@ func needsCommand(c *cobra.Command, _ []string) error {
 
 const helpTail = `
 [S] connects to Kafka, Redis or PostgreSQL; configure it with --config or environment variables
-    (DEDUP_KAFKA_BROKERS, ...).
-[H] calls the HTTP API of 'dedup serve' or 'dedup run' at --server.
+    (DEDUP_KAFKA_BROKERS, ...). If these lack a required setting, it reads ./dedup.yaml.
+[H] calls the HTTP API of 'dedup run' or 'dedup serve' at --server.
 [L] runs locally and needs no service.
 
 Data goes to stdout, everything else to stderr.

@@ -21,7 +21,7 @@ func newRun(p *program) *cobra.Command {
 		Use:   "run",
 		Short: "filter raw topics into clean, duplicates and dead-letter topics",
 		Long: "Runs the filter until SIGTERM or Ctrl-C, then finishes the current batch. If http.listen is set, it\n" +
-			"also serves the API, /healthz, /readyz and /metrics.\n\n" +
+			"also serves the console, the API, /healthz, /readyz and /metrics.\n\n" +
 			"It waits for Kafka and PostgreSQL if they are unreachable, and runs without Redis. It exits with 1\n" +
 			"on errors that waiting cannot fix: wrong credentials, an outdated schema, a missing Kafka ACL, or\n" +
 			"another process with the same processor.slot.\n\n" +

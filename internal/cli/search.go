@@ -33,7 +33,7 @@ func newSearch(p *program) *cobra.Command {
 			"an invoice or control number; * is a wildcard. --file searches by the file's SHA-256 and by every key in\n" +
 			"its content, so a modified copy finds the original. A month that the search did not finish is named on\n" +
 			"stderr; the exit code is then 1, unless the argument was found as a whole key. --open lists items of any\n" +
-			"age that await review instead. Requires a running `dedup serve`.",
+			"age that await review instead. Needs `dedup run` or `dedup serve`.",
 		Example: "  dedup search RE-2026-0042\n  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
 			"  dedup search --scope 'acme:*' --file invoice.xml --since 400d -o csv\n  dedup search --open drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},

@@ -41,7 +41,7 @@ type hintTransport struct{}
 func (hintTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := http.DefaultTransport.RoundTrip(r)
 	if err != nil {
-		return nil, fmt.Errorf("%w; check --server or DEDUP_SERVER", err)
+		return nil, fmt.Errorf("%w; start `dedup run`, or check --server or DEDUP_SERVER", err)
 	}
 	return response, nil
 }

@@ -145,7 +145,7 @@ func (l *loader) require(paths []string, file string) {
 			continue // already reported as invalid
 		}
 		l.problems = append(l.problems, setting.Problem{
-			At: at, Path: k.path, Why: "must be set, here or in " + k.env(),
+			At: at, Path: k.path, Why: "must be set, here or in " + k.env(), Missing: true,
 		})
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"dedupledger/internal/setting"
 )
 
-const minimalHead = "# Written by `dedup init`. `dedup config show` prints every other setting.\n"
+const minimalHead = "# Written by `dedup init`. `dedup config show -c FILE` prints every other setting.\n"
 
 // Minimal returns a file with only the settings in environ, secrets included.
 func Minimal(environ []string) string {

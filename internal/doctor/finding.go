@@ -64,17 +64,32 @@ func counted(n int, what string) string {
 
 // Print writes the report as text.
 func (fs Findings) Print(w io.Writer) error {
-	const indent = "                 "
 	var b strings.Builder
 	for i := range fs {
-		f := &fs[i]
-		fmt.Fprintf(&b, "%-5s %-10s %s\n", f.Level, f.Area, f.Text)
-		if f.Repair != "" {
-			b.WriteString(indent + "repair: " + f.Repair + "\n")
-		}
+		b.WriteString(fs[i].lines())
 	}
-	b.WriteString(fs.Summary() + "\n")
-	if _, err := io.WriteString(w, b.String()); err != nil {
+	return write(w, b.String()+fs.Summary()+"\n")
+}
+
+func (f *Finding) lines() string {
+	const indent = "                 "
+	text := fmt.Sprintf("%-5s %-10s %s\n", f.Level, f.label(), f.Text)
+	if f.Repair != "" {
+		text += indent + "repair: " + f.Repair + "\n"
+	}
+	return text
+}
+
+// label is the area as people read it. JSON keeps the released spelling.
+func (f *Finding) label() string {
+	if f.Area == areaWitness {
+		return "cache"
+	}
+	return f.Area
+}
+
+func write(w io.Writer, report string) error {
+	if _, err := io.WriteString(w, report); err != nil {
 		return fmt.Errorf("printing the report: %w", err)
 	}
 	return nil

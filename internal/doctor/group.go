@@ -48,6 +48,9 @@ func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error)
 // filterClientPrefix prefixes the client ID of every filter session.
 const filterClientPrefix = "dedup-ledger-"
 
+// startFilter is the repair of an empty group.
+const startFilter = "dedup run"
+
 // Judge reports foreign members, a rebalance or an empty group.
 func (g *Group) Judge() (fs Findings) {
 	for _, m := range g.Members {
@@ -59,7 +62,7 @@ func (g *Group) Judge() (fs Findings) {
 	case "PreparingRebalance", "CompletingRebalance":
 		fs.add(Warn, areaGroup, "run dedup doctor again in a moment", "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
 	case "Empty", "Dead":
-		fs.add(Warn, areaGroup, "dedup run", "%s has no member: no filter is running, so lag is growing", g.Name)
+		fs.add(Warn, areaGroup, startFilter, "%s has no member: no filter is running, so lag is growing", g.Name)
 	}
 	return fs.orOK(areaGroup, "%s is %s, %s", g.Name, strings.ToLower(g.State), counted(len(g.Members), "session"))
 }

@@ -56,7 +56,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 			fs.add(Fail, areaPositions, "dedup topics hanging", "transaction %s is open for %s, longer than kafka.transaction_timeout: it blocks read_committed consumers", t.ID, days(age))
 		}
 	}
-	return fs.orOK(areaPositions, "%s exact", counted(len(p.Partitions), "partition"))
+	return fs.orOK(areaPositions, "%s consistent with Kafka", counted(len(p.Partitions), "partition"))
 }
 
 // judgeUnsynced reports partitions that make API callers wait. A running filter marks

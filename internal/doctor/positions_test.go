@@ -28,9 +28,9 @@ func judged(change func(*Partition)) Findings {
 
 func TestJudgePositions(t *testing.T) {
 	t.Parallel()
-	requireOne(t, judged(func(*Partition) {}), "ok positions 1 partition exact", "")
-	requireOne(t, judged(func(p *Partition) { p.Row, p.Stand, p.Offset, p.Next = nil, processor.PartitionState{}, -1, at(0) }), "ok positions 1 partition exact", "")
-	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Learns: true}; p.Offset = -1 }), "ok positions 1 partition exact", "")
+	requireOne(t, judged(func(*Partition) {}), "ok positions 1 partition consistent with Kafka", "")
+	requireOne(t, judged(func(p *Partition) { p.Row, p.Stand, p.Offset, p.Next = nil, processor.PartitionState{}, -1, at(0) }), "ok positions 1 partition consistent with Kafka", "")
+	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Learns: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
 	verify := processor.PartitionState{Found: true, Learns: true, From: at(7741), At: at(7741)}
 	foreign := func(p *Partition) { p.Offset, p.Stand, p.Row.W, p.Next = 0, verify, at(7741), at(7741) }
 	requireOne(t, judged(foreign), "warn positions raw-ingest.as2/3: another tool set offset 0. The filter ignores this and resumed after its last committed output, at 7741 or later; "+
@@ -109,7 +109,7 @@ func TestJudgeWhatIsLeft(t *testing.T) {
 	requireOne(t, p.Judge(now, time.Minute, true), "warn positions raw-ingest.old with id id-1 no longer exists; the ledger still has 2 positions for it, 1 with records that were decided and perhaps never committed",
 		"dedup topics retire raw-ingest.old@id-1 --reason ...")
 	p = Positions{Group: "g", Open: []Transaction{{ID: "g-0-1", Since: 10_000_000 - 60_000}}}
-	requireOne(t, p.Judge(now, time.Minute, true), "ok positions 0 partitions exact", "")
+	requireOne(t, p.Judge(now, time.Minute, true), "ok positions 0 partitions consistent with Kafka", "")
 	p.Open[0].Since = 10_000_000 - 300_000
 	requireOne(t, p.Judge(now, time.Minute, true), "FAIL positions transaction g-0-1 is open for 5m, longer than kafka.transaction_timeout: it blocks read_committed consumers", "dedup topics hanging")
 }

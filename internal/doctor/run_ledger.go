@@ -174,7 +174,7 @@ func (p *checker) checkLedger(ctx context.Context) {
 		p.add(JudgeGaps(g, name))
 	}
 	if w, err := AskCacheMismatches(ctx, p.conn); err != nil {
-		p.failed("witness", "", err)
+		p.failed(areaWitness, "", err)
 	} else {
 		p.add(w.Judge(name))
 	}

@@ -30,6 +30,8 @@ type Problem struct {
 	Why   string // what is wrong, and what is allowed
 	// Harmful marks a well-formed value that is rejected as unsafe.
 	Harmful bool
+	// Missing marks a required setting that has no value.
+	Missing bool
 }
 
 // Error joins the location, setting, value and reason, omitting empty parts.
@@ -58,6 +60,11 @@ func (ps Problems) Error() string {
 // WellWritten reports whether every problem is Harmful rather than malformed.
 func (ps Problems) WellWritten() bool {
 	return !slices.ContainsFunc(ps, func(p Problem) bool { return !p.Harmful })
+}
+
+// Incomplete reports whether a required setting is missing.
+func (ps Problems) Incomplete() bool {
+	return slices.ContainsFunc(ps, func(p Problem) bool { return p.Missing })
 }
 
 // Sorted orders problems by file and line, then environment variables, then unset keys.

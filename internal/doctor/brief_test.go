@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func brief(t *testing.T, parts ...Findings) string {
+	t.Helper()
+	var text strings.Builder
+	require.NoError(t, slices.Concat(parts...).PrintBrief(&text, "dedup doctor"))
+	return text.String()
+}
+
+func TestBriefReport(t *testing.T) {
+	t.Parallel()
+	stock := &Server{
+		Number: "170000", Fsync: true, FullPageWrites: true, Autovacuum: true, SynchronousCommit: "on", Isolation: "read committed",
+		MaxWAL: 1 << 30, SharedBuffers: 128 << 20, CheckpointSeconds: 300, MaxConnections: 100,
+	}
+	notStarted := (&Group{Name: "g", State: "Dead"}).Judge()
+	require.Equal(t, 1, strings.Count(brief(t, notStarted), "\n"), "the filter is not expected to run yet")
+
+	text := brief(t, stock.Judge(), notStarted, (&CacheMismatches{}).Judge(nil))
+	require.Equal(t, 3, strings.Count(text, "\n"), text)
+	for _, want := range []string{"ready", "4 warnings", "dedup doctor", "max_wal_size", "checkpoint_timeout", "shared_buffers", "no synchronous standby"} {
+		require.Contains(t, text, want)
+	}
+
+	stock.Fsync = false
+	text = brief(t, stock.Judge(), Findings{{Level: Warn, Area: areaTopics, Text: "dedup-operator: cleanup.policy=delete: receipts expire"}})
+	require.NotContains(t, text, "ready")
+	require.Regexp(t, `FAIL +postgres +fsync is off.*\n +repair: `, text)
+	require.Contains(t, text, "topics: dedup-operator: cleanup.policy=delete\n")
+}
+
+func TestCacheAreaKeepsItsNameInJSON(t *testing.T) {
+	t.Parallel()
+	found := (&CacheMismatches{}).Judge(nil)
+	var text strings.Builder
+	require.NoError(t, found.Print(&text))
+	require.Regexp(t, `^ok +cache `, text.String())
+	require.Equal(t, "witness", found[0].Area)
+}
