@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -95,11 +96,15 @@ func (s *Service) Close() {
 }
 
 func (s *Service) connect(opts ...kgo.Opt) (*kgo.Client, error) {
-	cl, err := kgo.NewClient(append(append([]kgo.Opt{kgo.ClientID("dedup-ledger-actions")}, s.cfg.Kafka...), opts...)...)
+	cl, err := kgo.NewClient(s.clientOptions(opts...)...)
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	return cl, nil
+}
+
+func (s *Service) clientOptions(more ...kgo.Opt) []kgo.Opt {
+	return slices.Concat([]kgo.Opt{kgo.ClientID("dedup-ledger-actions")}, s.cfg.Kafka, more)
 }
 
 // maxFetch is room for the largest record and the rest of its batch.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/kafkarange"
 )
 
 const (
@@ -26,61 +27,34 @@ func unread(r state.Range) bool { return r.Next < r.To }
 // scan reads the committed records of ranges of one topic. Before each call of each, it
 // moves the ranges' Next past the records that it passes.
 func (s *Service) scan(ctx context.Context, ranges []state.Range, batch int, each func([]*kgo.Record) error) error {
-	open, from := map[int32]*state.Range{}, map[int32]kgo.Offset{}
+	left := make([]kafkarange.Range, len(ranges))
 	for i, r := range ranges {
-		if unread(r) {
-			open[r.Partition], from[r.Partition] = &ranges[i], kgo.NewOffset().At(r.Next)
-		}
+		left[i] = kafkarange.Range{Topic: r.Topic, Partition: r.Partition, From: r.Next, To: r.To}
 	}
-	if len(open) == 0 {
-		return nil
-	}
-	topic := ranges[0].Topic
-	cl, err := s.connect(append(s.cfg.Budget.Options(),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: from}), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), // a range may end with a marker
-		kgo.FetchMaxBytes(scanFetch), kgo.FetchMaxPartitionBytes(scanFetch), kgo.BrokerMaxReadBytes(s.maxFetch()),
-		kgo.FetchMaxWait(250*time.Millisecond))...)
+	reader, err := kafkarange.Open(left, kafkarange.Options{
+		Client: s.clientOptions(append(s.cfg.Budget.Options(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+			kgo.FetchMaxBytes(scanFetch), kgo.FetchMaxPartitionBytes(scanFetch), kgo.BrokerMaxReadBytes(s.maxFetch()),
+			kgo.FetchMaxWait(250*time.Millisecond))...),
+		Batch:   batch,
+		Silence: s.cfg.Transaction + kafkaTimeout, // a killed producer's transaction must expire first
+	})
 	if err != nil {
 		return err
 	}
-	defer cl.Close()
-	for len(open) > 0 {
-		recs, err := s.poll(ctx, cl, batch)
+	defer reader.Close()
+	for !reader.Done() {
+		recs, err := reader.Poll(ctx)
 		if err != nil {
-			return fmt.Errorf("reading %s: %w", topic, err)
+			return fmt.Errorf("scanning %s: %w", ranges[0].Topic, err)
 		}
-		kept := recs[:0]
-		for _, rec := range recs {
-			r := open[rec.Partition]
-			if r == nil || rec.Offset < r.Next {
-				continue
-			}
-			if rec.Offset < r.To && !rec.Attrs.IsControl() {
-				kept = append(kept, rec)
-			}
-			if r.Next = min(rec.Offset+1, r.To); r.Next == r.To {
-				delete(open, r.Partition)
-				cl.PauseFetchPartitions(map[string][]int32{topic: {r.Partition}})
-			}
+		for i, r := range ranges {
+			ranges[i].Next = reader.Next(r.Topic, r.Partition)
 		}
-		if err := each(kept); err != nil {
+		if err := each(recs); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// poll waits long enough for a killed producer's transaction to expire.
-func (s *Service) poll(ctx context.Context, cl *kgo.Client, batch int) ([]*kgo.Record, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.Transaction+kafkaTimeout,
-		errors.New("no records arrived: Kafka is unreachable or a transaction is hanging"))
-	defer cancel()
-	fetches := cl.PollRecords(ctx, batch)
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
-	return fetches.Records(), fetches.Err()
 }
 
 type listOffsets func(context.Context, ...string) (kadm.ListedOffsets, error)

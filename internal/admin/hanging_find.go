@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
 )
@@ -216,28 +217,15 @@ func (f *finder) states(ctx context.Context, id string) (states []kmsg.TxnMetada
 	if !ok || end.Err != nil {
 		return nil, fmt.Errorf("%s/%d has no end offset: %w", stateTopic, n, cmp.Or(end.Err, errors.New("no answer")))
 	}
-	cl, err := fetchbudget.New(fetchbudget.Default).NewClient(append(slices.Clone(f.o.Client),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{stateTopic: {n: kgo.NewOffset().AtStart()}}),
-		kgo.KeepControlRecords())...)
-	if err != nil {
-		return nil, fmt.Errorf("creating the consumer of %s: %w", stateTopic, err)
-	}
-	defer cl.Close()
-	for next := int64(0); next < end.Offset; {
-		fs := cl.PollFetches(ctx)
-		if err := fs.Err(); err != nil {
-			return nil, fmt.Errorf("reading %s/%d: %w", stateTopic, n, err)
+	// Compaction moves the log start.
+	client := slices.Concat(fetchbudget.New(fetchbudget.Default).Options(), f.o.Client, []kgo.Opt{kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())})
+	whole := []kafkarange.Range{{Topic: stateTopic, Partition: n, To: end.Offset}}
+	err = kafkarange.Each(ctx, whole, kafkarange.Options{Client: client}, func(r *kgo.Record) error {
+		v, ok, err := stateOf(id, r.Key, r.Value)
+		if ok {
+			states = append(states, v)
 		}
-		for r := range fs.RecordsAll() {
-			next = r.Offset + 1
-			v, ok, err := stateOf(id, r.Key, r.Value)
-			if err != nil {
-				return nil, err
-			}
-			if ok {
-				states = append(states, v)
-			}
-		}
-	}
-	return states, nil
+		return err
+	})
+	return states, err
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -44,10 +44,7 @@ func TestSearchWindowsCoverTheLogOnce(t *testing.T) {
 		ends:   kadm.ListedOffsets{"clean": {0: {Topic: "clean", Offset: 100}}},
 	}
 	for _, c := range []struct{ done, depth, from, to int64 }{{0, 10, 90, 100}, {10, 40, 70, 90}} {
-		from, targets := logs.window(c.done, c.depth)
-		require.Equal(t, kgo.NewOffset().At(c.from), from["clean"][0])
-		require.Equal(t, c.to, targets[outputPartition{"clean", 0}])
+		require.Equal(t, []kafkarange.Range{{Topic: "clean", From: c.from, To: c.to}}, logs.window(c.done, c.depth))
 	}
-	_, targets := logs.window(40, 160)
-	require.Empty(t, targets)
+	require.Empty(t, logs.window(40, 160))
 }

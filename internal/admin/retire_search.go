@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -38,35 +39,28 @@ func (s *Stores) searchOutputs(ctx context.Context, logs outputLogs, open map[in
 		}
 	}
 	for done, depth := int64(0), int64(searchWindow); ; done, depth = depth, 4*depth {
-		from, targets := logs.window(done, depth)
+		ranges := logs.window(done, depth)
 		complete := done > 0 // the first round also shows whether a mirror lags
 		for _, o := range open {
 			complete = complete && o.complete()
 		}
-		if complete || len(targets) == 0 {
+		if complete || len(ranges) == 0 {
 			return nil
 		}
-		if err := s.readTo(ctx, from, targets, each); err != nil {
+		if err := s.readOutputs(ctx, ranges, each); err != nil {
 			return err
 		}
 	}
 }
 
 // window returns the offsets that lie between done and depth before each log end.
-func (l outputLogs) window(done, depth int64) (from map[string]map[int32]kgo.Offset, targets map[outputPartition]int64) {
-	from, targets = map[string]map[int32]kgo.Offset{}, map[outputPartition]int64{}
+func (l outputLogs) window(done, depth int64) (ranges []kafkarange.Range) {
 	l.ends.Each(func(end kadm.ListedOffset) {
-		start := l.starts[end.Topic][end.Partition].Offset
-		if end.Offset-done <= start {
-			return
+		if start := l.starts[end.Topic][end.Partition].Offset; end.Offset-done > start {
+			ranges = append(ranges, kafkarange.Range{Topic: end.Topic, Partition: end.Partition, From: max(start, end.Offset-depth), To: end.Offset - done})
 		}
-		if from[end.Topic] == nil {
-			from[end.Topic] = map[int32]kgo.Offset{}
-		}
-		from[end.Topic][end.Partition] = kgo.NewOffset().At(max(start, end.Offset-depth))
-		targets[outputPartition{end.Topic, end.Partition}] = end.Offset - done
 	})
-	return from, targets
+	return ranges
 }
 
 // outputLogsOf lists the output topics that the positions name, and their mirrors.

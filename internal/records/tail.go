@@ -146,6 +146,14 @@ func (o *TailOptions) committedSpans(ctx context.Context, adm *kadm.Client) (map
 	return spans, nil
 }
 
+// consumerOptions go on at the log start if retention overtakes the consumer.
+func (o *TailOptions) consumerOptions() []kgo.Opt {
+	return slices.Concat(fetchbudget.New(fetchbudget.Default).Options(), o.Client, []kgo.Opt{
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes / 8),
+	})
+}
+
 // open creates a consumer at the given offsets.
 func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 	at := map[string]map[int32]kgo.Offset{}
@@ -155,9 +163,7 @@ func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
 		}
 		at[p.topic][p.partition] = kgo.NewOffset().At(offset)
 	}
-	client, err := fetchbudget.New(fetchbudget.Default).NewClient(append(append([]kgo.Opt{}, o.Client...),
-		kgo.ConsumePartitions(at), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes/8))...)
+	client, err := kgo.NewClient(append(o.consumerOptions(), kgo.ConsumePartitions(at))...)
 	if err != nil {
 		return nil, fmt.Errorf("creating the Kafka consumer: %w", err)
 	}

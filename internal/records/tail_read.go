@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/topics/acl"
 )
 
@@ -51,30 +52,17 @@ func (o *TailOptions) last(ctx context.Context, p topicPartition, s span) (found
 
 // read keeps the last records of a partition between two offsets.
 func (o *TailOptions) read(ctx context.Context, p topicPartition, from, end int64) (found []TailRecord, err error) {
-	client, err := o.open(map[topicPartition]int64{p: from})
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	for next := from; next < end; {
-		fetches := client.PollFetches(ctx)
-		if err := o.denied(fetches); err != nil {
-			return nil, err
+	ranges := []kafkarange.Range{{Topic: p.topic, Partition: p.partition, From: from, To: end}}
+	err = kafkarange.Each(ctx, ranges, kafkarange.Options{Client: o.consumerOptions()}, func(r *kgo.Record) error {
+		if found = append(found, o.truncate(r)); len(found) > o.Last {
+			found = slices.Delete(found, 0, 1)
 		}
-		if err := fetches.Err(); err != nil {
-			return nil, fmt.Errorf("reading %s/%d: %w", p.topic, p.partition, err)
-		}
-		fetches.EachRecord(func(r *kgo.Record) {
-			next = r.Offset + 1
-			if r.Attrs.IsControl() || r.Offset >= end {
-				return
-			}
-			if found = append(found, o.truncate(r)); len(found) > o.Last {
-				found = slices.Delete(found, 0, 1)
-			}
-		})
+		return nil
+	})
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return nil, &acl.MissingError{Principal: o.Who, Rights: acl.List{readACL(p.topic)}}
 	}
-	return found, nil
+	return found, err
 }
 
 // follow shows records after the spans, including those in new partitions.
@@ -106,9 +94,6 @@ func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[top
 			return fmt.Errorf("following: %w", err)
 		}
 		for _, r := range fetches.Records() {
-			if r.Attrs.IsControl() {
-				continue
-			}
 			if err := show(o.truncate(r)); err != nil {
 				return err
 			}
