@@ -132,9 +132,10 @@ type Config struct {
 	OnBatch func(BatchReport)
 
 	// Tests shorten these intervals. Zero selects the default.
-	overdue      time.Duration // until an open transaction is reported
-	blockedRetry time.Duration // between retries of a blocked partition
-	rebuildMax   time.Duration // longest delay before a session is rebuilt
+	overdue       time.Duration // until an open transaction is reported
+	blockedRetry  time.Duration // between retries of a blocked partition
+	readerSilence time.Duration // until a recovery gives up waiting for records
+	rebuildMax    time.Duration // longest delay before a session is rebuilt
 
 	// ClientOptions are added to every Kafka client (metrics hooks, tests).
 	ClientOptions []kgo.Opt

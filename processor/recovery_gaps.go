@@ -3,9 +3,11 @@ package processor
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 )
 
@@ -13,7 +15,7 @@ import (
 // rather than only transaction markers and aborted records. It reads forward only
 // and is opened on first use.
 type rawRecords struct {
-	cl             *kgo.Client
+	log            *kafkarange.Reader
 	topicPartition topicPartition
 	starts         int64 // log start offset
 	ends           int64 // log end offset, which truncation may have lowered
@@ -24,20 +26,11 @@ type rawRecords struct {
 
 func (p *Processor) openRaw(w topicPartition, logStart, logEnd, from int64) (*rawRecords, error) {
 	from = max(from, logStart)
-	cl, err := p.budget.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(p.cfg.Brokers...),
-		kgo.ClientID(p.cfg.Group + "-learning"),
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{w.topic: {w.partition: kgo.NewOffset().At(from)}}),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // needed to detect the end of a range
-		kgo.FetchMaxBytes(min(p.cfg.FetchMax, readerFetch)),
-		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
-	}, p.cfg.ClientOptions...)...)
+	log, err := p.openRanges(w.span(from, math.MaxInt64)) // callers stop at their own end
 	if err != nil {
 		return nil, fmt.Errorf("opening the reader of raw records: %w", err)
 	}
-	return &rawRecords{cl: cl, topicPartition: w, starts: logStart, ends: logEnd, next: from}, nil
+	return &rawRecords{log: log, topicPartition: w, starts: logStart, ends: logEnd, next: from}, nil
 }
 
 // in reports whether [from, to) contains records. A range that is no longer in the
@@ -63,33 +56,20 @@ func (r *rawRecords) in(ctx context.Context, from, to int64) (bool, error) {
 }
 
 func (r *rawRecords) fill(ctx context.Context) error {
-	waiting, cancel := context.WithTimeoutCause(ctx, readerSilence, errReaderSilent)
-	defer cancel()
-	fs := r.cl.PollRecords(waiting, 2000)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	if fs.NumRecords() == 0 && waiting.Err() != nil {
-		return context.Cause(waiting)
-	}
-	for _, e := range fs.Errors() {
-		return fmt.Errorf("reading raw %s/%d: %w", e.Topic, e.Partition, e.Err)
-	}
-	fs.EachRecord(func(rec *kgo.Record) {
-		r.next = rec.Offset + 1
-		if !rec.Attrs.IsControl() {
-			r.ahead = append(r.ahead, rec.Offset)
-			if r.each != nil {
-				r.each(rec)
-			}
+	records, err := r.log.Poll(ctx)
+	for _, rec := range records {
+		r.ahead = append(r.ahead, rec.Offset)
+		if r.each != nil {
+			r.each(rec)
 		}
-	})
-	return nil
+	}
+	r.next = r.log.Next(r.topicPartition.topic, r.topicPartition.partition)
+	return err
 }
 
 func (r *rawRecords) close() {
 	if r != nil {
-		r.cl.Close()
+		r.log.Close()
 	}
 }
 

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 )
 
@@ -18,15 +20,10 @@ const (
 	readerResume = 1000
 )
 
-const (
-	readerFetch = 4 << 20 // bytes that a reader buffers per broker
-	// readerSilence exceeds the lifetime of the filter's transactions. A reader that
-	// gets nothing for this long is stuck at a hanging transaction and lets another
-	// recovery run.
-	readerSilence = 2 * time.Minute
-)
+const readerFetch = 4 << 20 // bytes that a reader buffers per broker
 
-// errReaderSilent means that records exist but could not be read in time.
+// errReaderSilent means that records exist but could not be read in time. The reader
+// gives up, so that another recovery can run.
 var errReaderSilent = errors.New("reading the outputs timed out: a transaction on an output topic is hanging; `dedup topics hanging` finds it and `dedup topics hanging --end` ends it")
 
 // stream buffers one output partition for the merge.
@@ -35,7 +32,6 @@ type stream struct {
 	next    int64 // next offset to be seen, control records included
 	target  int64 // high watermark at the start of reading
 	waiting []recoveredOutput
-	paused  bool
 }
 
 func (st *stream) done() bool { return st.next >= st.target }
@@ -45,10 +41,9 @@ func (st *stream) done() bool { return st.next >= st.target }
 // reads with read_committed up to the initial high watermarks, which makes it wait
 // for earlier open transactions.
 type outputReader struct {
-	cl      *kgo.Client
+	log     *kafkarange.Reader
 	streams map[topicPartition]*stream
 	keep    func(*kgo.Record) (recoveredOutput, bool)
-	silence time.Duration
 }
 
 // openReader starts at the offsets in begin, or 0 where absent. It returns
@@ -63,55 +58,41 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 	if err != nil {
 		return nil, fmt.Errorf("listing output ends: %w", err)
 	}
-	r := &outputReader{streams: map[topicPartition]*stream{}, keep: keep, silence: readerSilence}
-	from := map[string]map[int32]kgo.Offset{}
+	r := &outputReader{streams: map[topicPartition]*stream{}, keep: keep}
+	var ranges []kafkarange.Range
 	for _, w := range of {
 		lo, ok := first.Lookup(w.topic, w.partition)
 		hi, ok2 := last.Lookup(w.topic, w.partition)
 		if !ok || !ok2 || lo.Err != nil || hi.Err != nil {
 			return nil, fmt.Errorf("output %s/%d: the broker returned no offsets", w.topic, w.partition)
 		}
-		at := begin[w.topic][w.partition]
-		if at > hi.Offset {
-			at = lo.Offset // the topic was recreated
+		unread, gone := kafkarange.OutputsAfter(w.span(lo.Offset, hi.Offset), begin[w.topic][w.partition])
+		if gone != "" {
+			return nil, fmt.Errorf("%w: %s", errOutputsGone, gone)
 		}
-		if outputsGone(at, lo.Offset, hi.Offset) {
-			return nil, fmt.Errorf("%w: %s/%d starts at %d, needed from %d", errOutputsGone, w.topic, w.partition, lo.Offset, at)
-		}
-		at = max(at, lo.Offset)
-		r.streams[w] = &stream{topicPartition: w, next: at, target: hi.Offset}
-		if at < hi.Offset {
-			if from[w.topic] == nil {
-				from[w.topic] = map[int32]kgo.Offset{}
-			}
-			from[w.topic][w.partition] = kgo.NewOffset().At(at)
-		}
+		r.streams[w], ranges = &stream{topicPartition: w, next: unread.From, target: unread.To}, append(ranges, unread)
 	}
-	if len(from) == 0 {
-		return r, nil
-	}
-	opts := append([]kgo.Opt{
-		kgo.SeedBrokers(p.cfg.Brokers...),
-		kgo.ClientID(p.cfg.Group + "-learning"),
-		kgo.ConsumePartitions(from),
-		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.KeepControlRecords(), // needed to detect the log end
-		kgo.FetchMaxBytes(min(p.cfg.FetchMax, readerFetch)),
-		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
-		kgo.FetchMaxWait(250 * time.Millisecond),
-	}, p.cfg.ClientOptions...)
-	if r.cl, err = p.budget.NewClient(opts...); err != nil {
+	if r.log, err = p.openRanges(ranges...); err != nil {
 		return nil, fmt.Errorf("opening the reader of outputs: %w", err)
 	}
 	return r, nil
 }
 
-// outputsGone reports whether outputs at or after at may have been deleted from
-// the log [start, end). A committed output is followed by a marker, so a log that
-// grew by only one offset had no further output.
-func outputsGone(at, start, end int64) bool {
-	return at < start && end > at+1
+func (w topicPartition) span(from, to int64) kafkarange.Range {
+	return kafkarange.Range{Topic: w.topic, Partition: w.partition, From: from, To: to}
+}
+
+// openRanges opens a read_committed reader for a recovery.
+func (p *Processor) openRanges(ranges ...kafkarange.Range) (*kafkarange.Reader, error) {
+	client := slices.Concat(p.budget.Options(), []kgo.Opt{
+		kgo.SeedBrokers(p.cfg.Brokers...),
+		kgo.ClientID(p.cfg.Group + "-learning"),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.FetchMaxBytes(min(p.cfg.FetchMax, readerFetch)),
+		kgo.FetchMaxPartitionBytes(min(p.cfg.FetchMax, 1<<20)),
+		kgo.FetchMaxWait(250 * time.Millisecond),
+	}, p.cfg.ClientOptions)
+	return kafkarange.Open(ranges, kafkarange.Options{Client: client, Silence: p.cfg.readerSilence, Silent: errReaderSilent})
 }
 
 func topicsOf(of []topicPartition) []string {
@@ -157,48 +138,24 @@ func (r *outputReader) next(ctx context.Context) (recoveredOutput, bool, error) 
 
 // fill polls once and keeps a stream that is far ahead from filling memory.
 func (r *outputReader) fill(ctx context.Context) error {
-	waiting, cancel := context.WithTimeoutCause(ctx, r.silence, errReaderSilent)
-	defer cancel()
-	fs := r.cl.PollRecords(waiting, 2000)
-	if err := ctx.Err(); err != nil {
+	for _, st := range r.streams {
+		if n := len(st.waiting); n > readerPause || n < readerResume {
+			r.log.Pause(st.topic, st.partition, n > readerPause)
+		}
+	}
+	records, err := r.log.Poll(ctx)
+	if err != nil {
 		return err
 	}
-	if fs.NumRecords() == 0 && waiting.Err() != nil {
-		return context.Cause(waiting)
-	}
-	for _, e := range fs.Errors() {
-		return fmt.Errorf("reading output %s/%d: %w", e.Topic, e.Partition, e.Err)
-	}
-	fs.EachRecord(func(rec *kgo.Record) {
-		st := r.streams[topicPartition{rec.Topic, rec.Partition}]
-		if st == nil || rec.Offset < st.next {
-			return
-		}
-		st.next = rec.Offset + 1
-		if rec.Offset >= st.target || rec.Attrs.IsControl() {
-			return
-		}
+	for _, rec := range records {
 		if t, ok := r.keep(rec); ok {
+			st := r.streams[topicPartition{rec.Topic, rec.Partition}]
 			t.at = rec.Offset
 			st.waiting = append(st.waiting, t)
 		}
-	})
-	pause, resume := map[string][]int32{}, map[string][]int32{}
+	}
 	for _, st := range r.streams {
-		switch {
-		case !st.paused && (len(st.waiting) > readerPause || st.done()):
-			st.paused = true
-			pause[st.topic] = append(pause[st.topic], st.partition)
-		case st.paused && len(st.waiting) < readerResume && !st.done():
-			st.paused = false
-			resume[st.topic] = append(resume[st.topic], st.partition)
-		}
-	}
-	if len(pause) > 0 {
-		r.cl.PauseFetchPartitions(pause)
-	}
-	if len(resume) > 0 {
-		r.cl.ResumeFetchPartitions(resume)
+		st.next = r.log.Next(st.topic, st.partition)
 	}
 	return nil
 }
@@ -219,8 +176,4 @@ func (r *outputReader) ends() ledger.Outputs {
 	return o
 }
 
-func (r *outputReader) close() {
-	if r.cl != nil {
-		r.cl.Close()
-	}
-}
+func (r *outputReader) close() { r.log.Close() }

@@ -52,12 +52,11 @@ func TestReadingBehindAHangingTransaction(t *testing.T) {
 	t.Cleanup(cl.Close)
 	require.NoError(t, cl.BeginTransaction())
 	require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{Topic: "duplicates", Value: []byte("x")}).FirstErr())
-	p := New(Config{Brokers: b.cluster.ListenAddrs(), FetchMax: 1 << 20, Registry: prometheus.NewRegistry()})
+	p := New(Config{Brokers: b.cluster.ListenAddrs(), FetchMax: 1 << 20, Registry: prometheus.NewRegistry(), readerSilence: 100 * time.Millisecond})
 	all := []topicPartition{{"duplicates", 0}, {"duplicates", 1}, {"duplicates", 2}}
 	r, err := p.openReader(t.Context(), b.adm, nil, all, func(*kgo.Record) (recoveredOutput, bool) { return recoveredOutput{}, false })
 	require.NoError(t, err)
 	defer r.close()
-	r.silence = 100 * time.Millisecond
 	_, _, err = r.next(t.Context())
 	require.ErrorIs(t, err, errReaderSilent)
 }

@@ -1,10 +1,9 @@
 package processor
 
 import (
-	"fmt"
-
 	"github.com/google/uuid"
 
+	"dedupledger/internal/kafkarange"
 	"dedupledger/ledger"
 )
 
@@ -59,16 +58,13 @@ func (p *Snapshot) State() PartitionState {
 	return s
 }
 
-// gone describes the first needed output that retention has deleted. It must agree
-// with openReader.
+// gone describes the first needed output that retention has deleted.
 func (p *Snapshot) gone(outs ledger.Outputs) string {
 	for _, w := range recoveryPartitions(topicPartition{p.Topic, p.Partition.Partition}, p.Counts, outs) {
 		start, end, known := p.Log(w.topic, w.partition)
-		at := outs[w.topic][w.partition]
-		if !known || at > end || !outputsGone(at, start, end) {
-			continue
+		if _, gone := kafkarange.OutputsAfter(w.span(start, end), outs[w.topic][w.partition]); known && gone != "" {
+			return gone
 		}
-		return fmt.Sprintf("%s/%d starts at %d, needed from %d", w.topic, w.partition, start, at)
 	}
 	return ""
 }
