@@ -30,9 +30,10 @@ type Cluster struct {
 
 // Trial is the result of the test transaction.
 type Trial struct {
-	Topic string // "": there was no clean topic to try it on
-	Err   error
-	Clock Reading // the coordinator's clock; zero if unknown
+	Topic  string // "": there was no clean topic to try it on
+	Unsafe bool   // it could have blocked a raw partition, so it was not tried
+	Err    error
+	Clock  Reading // the coordinator's clock; zero if unknown
 }
 
 // AskCluster lists the brokers and their versions.
@@ -66,14 +67,11 @@ func AskCluster(ctx context.Context, adm *kadm.Client) (Cluster, error) {
 	return c, nil
 }
 
-// Try begins a transaction, produces one empty record to partition 0 of a clean
+// Try begins a transaction, produces one empty record to a partition of a clean
 // topic and aborts it, under a transactional id of the group's own: a reader with
 // read_committed never sees it.
-func Try(ctx context.Context, opts []kgo.Opt, group, topic string) Trial {
+func Try(ctx context.Context, opts []kgo.Opt, group, topic string, partition int32) Trial {
 	t := Trial{Topic: topic}
-	if topic == "" {
-		return t
-	}
 	id := group + "-doctor"
 	cl, err := kgo.NewClient(append(slices.Clone(opts), kgo.TransactionalID(id), kgo.TransactionTimeout(trialTimeout),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))...)
@@ -87,7 +85,7 @@ func Try(ctx context.Context, opts []kgo.Opt, group, topic string) Trial {
 		return t
 	}
 	before := time.Now()
-	err = cl.ProduceSync(ctx, &kgo.Record{Topic: topic, Headers: []kgo.RecordHeader{{Key: "dedup-doctor", Value: []byte("aborted")}}}).FirstErr()
+	err = cl.ProduceSync(ctx, &kgo.Record{Topic: topic, Partition: partition, Headers: []kgo.RecordHeader{{Key: "dedup-doctor", Value: []byte("aborted")}}}).FirstErr()
 	if err != nil {
 		t.Err = fmt.Errorf("producing: %w", err)
 	} else {
@@ -156,6 +154,8 @@ func (c *Cluster) Judge(explain func(error) error) (fs Findings) {
 	}
 	transactions := "no transaction was tried: there is no clean topic yet"
 	switch {
+	case c.Trial.Unsafe:
+		transactions = "no transaction was tried: retention may have passed the filter's stored offsets in clean, where a test record would block its next start"
 	case c.Trial.Topic == "":
 	case errors.Is(c.Trial.Err, kerr.ProducerFenced), errors.Is(c.Trial.Err, kerr.InvalidProducerEpoch):
 		fs.add(Warn, areaKafka, "run dedup doctor again", "another doctor tried a transaction at the same moment")

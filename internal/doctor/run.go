@@ -148,23 +148,9 @@ func (p *checker) checkKafka(ctx context.Context) {
 	}
 	ctx, cancel := withTimeout(ctx)
 	defer cancel()
-	c.Trial = Try(ctx, p.clientOptions(), p.Config.Kafka.Group, p.anyCleanTopic(ctx))
+	c.Trial = p.tryTransaction(ctx)
 	p.clocks = append(p.clocks, c.Trial.Clock)
 	p.add(c.Judge(p.explain))
-}
-
-// anyCleanTopic returns any existing clean topic, or "".
-func (p *checker) anyCleanTopic(ctx context.Context) string {
-	all, err := p.adm.ListTopics(kadm.WithAuthorizedOps(ctx))
-	if err != nil {
-		return ""
-	}
-	for _, name := range all.Names() {
-		if clean, err := p.router.Clean(name); err == nil && all.Has(clean) {
-			return clean
-		}
-	}
-	return ""
 }
 
 func (p *checker) checkTopics(ctx context.Context) {
