@@ -41,8 +41,7 @@ linters:
     - usetesting
 
   settings:
-    # The borders of ARCHITECTURE.md. internal/repocheck holds them too, over all
-    # that a package draws in; here the editor shows them at the line.
+    # The import rules between packages are in internal/repocheck, which also sees indirect imports.
     depguard:
       rules:
         everywhere:
@@ -61,48 +60,6 @@ linters:
             - {pkg: go.uber.org/goleak, desc: "the product carries no test code"}
             - {pkg: dedupledger/ledger/ledgertest, desc: "for tests only"}
             - {pkg: dedupledger/integration, desc: "for tests only"}
-        processor:
-          files: ["**/processor/**"]
-          deny:
-            - {pkg: github.com/jackc/pgx, desc: "the processor asks ledger's contract, never a driver"}
-            - {pkg: github.com/redis/go-redis, desc: "the processor asks ledger's contract, never a driver"}
-            - {pkg: dedupledger/ledger/cold, desc: "the processor asks ledger's contract, never a tier"}
-            - {pkg: dedupledger/ledger/hot, desc: "the processor asks ledger's contract, never a tier"}
-            - {pkg: dedupledger/internal, desc: "the processor gets its rules and settings from internal/app"}
-            - {pkg: dedupledger/migrations, desc: "the schema is ledger/cold's matter"}
-        contract:
-          files: ["**/ledger/*.go"]
-          deny:
-            - {pkg: github.com/jackc/pgx, desc: "drivers stay in ledger/cold"}
-            - {pkg: github.com/redis/go-redis, desc: "drivers stay in ledger/hot"}
-            - {pkg: github.com/twmb/franz-go, desc: "the contract knows no Kafka client"}
-        cold:
-          files: ["**/ledger/cold/**"]
-          deny:
-            - {pkg: dedupledger/ledger/hot, desc: "the tiers never import each other"}
-            - {pkg: github.com/redis/go-redis, desc: "the tiers never import each other"}
-        hot:
-          files: ["**/ledger/hot/**"]
-          deny:
-            - {pkg: dedupledger/ledger/cold, desc: "the tiers never import each other"}
-            - {pkg: github.com/jackc/pgx, desc: "the tiers never import each other"}
-        msgkey:
-          files: ["**/topics/msgkey/*.go", "!$test"]
-          list-mode: lax
-          allow: [golang.org/x/text, github.com/gowebpki/jcs]
-          deny:
-            - {pkg: dedupledger, desc: "msgkey is pure: bytes in, key or code out"}
-            - {pkg: github.com, desc: "msgkey uses only the standard library, x/text and JCS"}
-            - {pkg: golang.org/x, desc: "msgkey uses only the standard library, x/text and JCS"}
-            - {pkg: net$, desc: "msgkey is pure: no I/O"}
-            - {pkg: net/http, desc: "msgkey is pure: no I/O"}
-            - {pkg: "os$", desc: "msgkey is pure: no I/O"}
-            - {pkg: "time$", desc: "msgkey is pure: no clock"}
-            - {pkg: context, desc: "msgkey is pure: nothing to wait for"}
-        app:
-          files: ["!**/internal/app/**", "!**/internal/cli/**", "!**/integration/**", "!**/bench/**", "!**/deploy/**", "!**/internal/repocheck/**"]
-          deny:
-            - {pkg: dedupledger/internal/app, desc: "only cmd, integration and bench stand above app"}
 
     errcheck:
       exclude-functions:

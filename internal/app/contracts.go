@@ -1,0 +1,19 @@
+package app
+
+import (
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+	"dedupledger/ledger/hot"
+	"dedupledger/processor"
+)
+
+// Type assertions switch these features on at run time. Without the checks, a changed
+// method signature would switch one off without an error.
+var (
+	_ processor.ScopeLocks     = (*cold.Ledger)(nil)
+	_ processor.PositionLister = (*cold.Ledger)(nil)
+	_ ledger.CacheLookup       = (*ledger.Tiers)(nil)
+	_ ledger.CacheLookup       = (*hot.Hot)(nil)
+	_ ledger.LiveReader        = (*hot.Hot)(nil)
+	_ ledger.AttemptCache      = (*hot.Hot)(nil)
+)
