@@ -41,9 +41,10 @@ type batch struct {
 	results []ledger.Result       // parallel to items; set by register
 	keys    []ledger.Key          // backing store for the keys of regs
 
-	clock                         ledger.Clock // from the first chunk, so cache entries never outlive their rows
-	polled, registered, committed time.Time
-	confirmed                     bool // the commit is known to have succeeded
+	clock                                  ledger.Clock // from the first chunk, so cache entries never outlive their rows
+	polled, decoded, registered, committed time.Time
+	aliases                                bool // a record had several keys when it was decoded
+	confirmed                              bool // the commit is known to have succeeded
 }
 
 // reset empties the batch and allocates for n records. The slices must not grow

@@ -28,23 +28,24 @@ func (h cacheHit) agrees() bool {
 	return res.Entry.Origin == h.origin || res.Orphan || h.item.verdict == ledger.Invalid || !h.expires.After(res.Entry.FirstSeenAt)
 }
 
-// registerChecked registers a batch and compares the result with the cache, which
-// may know rows that PostgreSQL lost (ARCHITECTURE §9).
-func (s *session) registerChecked(ctx context.Context, b *batch) error {
-	lookup := s.startLookup(ctx, b)
-	defer lookup()
-	// A record with aliases stays NEW while it owns any of its keys, so registering it
-	// again would correct nothing. Check before it takes a key.
-	if slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 }) {
-		if _, err := s.verifyOrigins(ctx, lookup()); err != nil {
-			return err
-		}
-		return s.register(ctx, b)
+// checkAliases compares a batch that has aliases with the cache before it is registered.
+// Such a record stays NEW while it owns any of its keys, so registering it again would
+// correct nothing.
+func (s *session) checkAliases(ctx context.Context, b *batch, cached func() []cacheHit) error {
+	if !b.aliases {
+		return nil
 	}
-	if err := s.register(ctx, b); err != nil {
-		return err
+	_, err := s.verifyOrigins(ctx, cached())
+	return err
+}
+
+// checkCache compares the verdicts of any other batch with the cache, which may know rows
+// that PostgreSQL lost (ARCHITECTURE §9).
+func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cacheHit) error {
+	if b.aliases {
+		return nil
 	}
-	conflicts := slices.DeleteFunc(lookup(), cacheHit.agrees)
+	conflicts := slices.DeleteFunc(cached(), cacheHit.agrees)
 	if len(conflicts) == 0 {
 		return nil
 	}
@@ -55,16 +56,12 @@ func (s *session) registerChecked(ctx context.Context, b *batch) error {
 	for _, it := range lost {
 		it.res.Inserted = it.verdict == ledger.New // count the mismatch, although this is a redelivery
 	}
-	return s.registerAgain(ctx, b)
-}
-
-// registerAgain repeats a registration, because a recovery may have finished between
-// the first one and the check of the positions.
-func (s *session) registerAgain(ctx context.Context, b *batch) error {
+	// A recovery may have finished between the registration and the check of the positions.
 	first := slices.Clone(b.results)
 	if err := s.register(ctx, b); err != nil {
 		return err
 	}
+	s.decide(b.items)
 	for i := range b.results {
 		if b.results[i].Entry.Origin == first[i].Entry.Origin && b.results[i].Refused == first[i].Refused {
 			b.results[i] = first[i] // only the first result says whether the row was inserted

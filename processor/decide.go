@@ -2,6 +2,15 @@ package processor
 
 import "dedupledger/ledger"
 
+// decide sets the verdicts of registered items.
+func (s *session) decide(items []item) {
+	for i := range items {
+		it := &items[i]
+		it.verdict, it.reason = decide(it.reg, it.res)
+	}
+	s.applyRejections(items)
+}
+
 // decide computes the verdict from a registration and the row that the ledger
 // returned. It is pure.
 func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {

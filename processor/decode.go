@@ -2,6 +2,7 @@ package processor
 
 import (
 	"crypto/sha256"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -15,9 +16,20 @@ const (
 	reasonTooLarge       = topics.CodeRecordTooLarge
 )
 
-// decode builds a record's registration. INVALID records pass through the same
+// decode builds the registrations of a batch. INVALID records pass through the same
 // later steps as valid ones.
-func (s *session) decode(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
+func (s *session) decode(b *batch) {
+	began := time.Now()
+	for i := range b.items {
+		it := &b.items[i]
+		s.decodeRecord(b, it, it.rec, it.reg.Origin)
+		b.aliases = b.aliases || len(it.reg.Keys) > 1
+	}
+	b.decoded = time.Now()
+	s.m.stage("decode", b.decoded.Sub(began))
+}
+
+func (s *session) decodeRecord(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
 	d := decoder{s.cfg.Input, s.cfg.Keyer, s.cfg.MaxRecord}
 	scope, err := s.scope(s.cfg.Input.Scope(rec))
 	keyed := d.decode(it.reg, rec, o, s.tenantOf(rec.Topic), scope, err)

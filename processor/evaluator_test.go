@@ -36,7 +36,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 		rec.Topic = raw
 		o := ledger.Origin{Gate: ledger.IngressKafka, Offset: 7}
 		var want ledger.Registration
-		s.decode(new(batch), &item{reg: &want}, rec, o)
+		s.decodeRecord(new(batch), &item{reg: &want}, rec, o)
 		got := again.Registration(rec, o)
 		require.Equal(t, want, got, name)
 		for _, entry := range []ledger.Entry{{Origin: o}, {PayloadSHA256: want.PayloadSHA256, HashMode: ledger.HashRaw}, {HashMode: ledger.HashRaw}} {

@@ -33,9 +33,9 @@ type lockedScopes struct {
 	checked time.Time
 }
 
-// registerUnlessLocked registers a chunk of b. If one of its scopes stays locked, it
+// sendUnlessLocked registers a chunk of b. If one of its scopes stays locked, it
 // pauses the partitions that need the scope and returns errScopeLocked.
-func (s *session) registerUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
+func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
 	locks, ok := s.cfg.Ledger.Positions.(ScopeLocks)
 	if !ok {
 		return s.cfg.Ledger.Registrar.Register(ctx, c)

@@ -195,56 +195,82 @@ func (s *session) resync(why string) {
 	}
 }
 
-// process takes a batch from registration to commit.
+// process takes a polled batch through the steps of ARCHITECTURE §5. If one fails, the
+// batch is dropped and its records are fetched again.
 func (s *session) process(stop, work context.Context, b *batch) error {
 	defer s.report(b)
-	s.m.batchRecords(len(b.items))
-	ctx, cancel := s.kafka.during(work)
+	owned, cancel := s.kafka.during(work) // a revoke ends it
 	defer cancel()
-	began := time.Now()
-	err := s.registerChecked(ctx, b)
-	if err == nil {
-		err = s.screen(ctx, b)
+
+	s.decode(b)
+	cached := s.startLookup(owned, b)
+	defer cached()
+	if err := s.checkAliases(owned, b, cached); err != nil {
+		return s.notRegistered(stop, err)
 	}
-	if err != nil {
-		s.resync("a batch was not registered")
-		if errors.Is(err, context.Canceled) {
-			return nil // revoked meanwhile: its new owner reads it
-		}
-		if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) {
-			return nil
-		}
-		s.afterFailure(stop, "registering a batch", err)
-		return fatalOnly(err)
+	if err := s.register(owned, b); err != nil {
+		return s.notRegistered(stop, err)
 	}
-	b.registered = time.Now()
-	s.m.stage("register", b.registered.Sub(began))
-	s.ledgerAnswered()
-	s.at("batch registered")
-	return s.commit(work, b)
+	s.decide(b.items)
+	if err := s.checkCache(owned, b, cached); err != nil {
+		return s.notRegistered(stop, err)
+	}
+	if err := s.screen(owned, b); err != nil {
+		return s.notRegistered(stop, err)
+	}
+	s.noteRegistered(b)
+	outs, err := s.buildOutputs(work, b)
+	if outs == nil {
+		return err
+	}
+	if ended, err := s.awaitPreviousTxn(work, owned, outs); !ended {
+		return err
+	}
+	if done, err := s.commit(work, b, outs); !done {
+		return err
+	}
+	s.confirm(b, outs)
+	return nil
 }
 
-// commit produces the outputs and commits them with the offsets.
-func (s *session) commit(work context.Context, b *batch) error {
-	outs, blocked, err := s.complete(work, b)
-	switch {
-	case blocked:
+// notRegistered drops a batch that has no final verdicts. It returns only an error
+// that ends the session.
+func (s *session) notRegistered(stop context.Context, err error) error {
+	s.resync("a batch was not registered")
+	if errors.Is(err, context.Canceled) {
+		return nil // revoked meanwhile: its new owner reads it
+	}
+	if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) {
 		return nil
-	case err != nil:
-		s.resync("outputs were not looked up")
-		s.afterFailure(work, "looking for outputs", err)
-		return fatalOnly(err)
 	}
-	ctx, cancel := s.kafka.during(work)
-	ended, err := s.awaitEnded(ctx, partitionsOf(outs))
-	cancel()
-	if !ended {
-		s.resync("the previous transaction is still open")
-		if err != nil && !errors.Is(err, context.Canceled) {
-			s.afterFailure(work, "waiting for the previous transaction to end", err)
-		}
-		return fatalOnly(err)
+	s.afterFailure(stop, "registering a batch", err)
+	return fatalOnly(err)
+}
+
+func (s *session) noteRegistered(b *batch) {
+	b.registered = time.Now()
+	s.m.stage("register", b.registered.Sub(b.decoded))
+	s.ledgerAnswered()
+	s.at("batch registered")
+}
+
+// awaitPreviousTxn reports whether the session's previous transaction has ended on
+// the partitions of outs.
+func (s *session) awaitPreviousTxn(work, owned context.Context, outs []*kgo.Record) (bool, error) {
+	ended, err := s.awaitEnded(owned, partitionsOf(outs))
+	if ended {
+		return true, nil
 	}
+	s.resync("the previous transaction is still open")
+	if err != nil && !errors.Is(err, context.Canceled) {
+		s.afterFailure(work, "waiting for the previous transaction to end", err)
+	}
+	return false, fatalOnly(err)
+}
+
+// commit produces the outputs and commits them with the offsets. It returns true
+// only if the commit is known to have succeeded.
+func (s *session) commit(work context.Context, b *batch, outs []*kgo.Record) (bool, error) {
 	marks := s.marks(b)
 	s.at("outputs built")
 	o, dataErr, err := s.kafka.transact(work, outs, marks)
@@ -256,26 +282,22 @@ func (s *session) commit(work context.Context, b *batch) error {
 	case o == committed:
 		s.backoff = nil
 		s.at("commit known")
-		s.confirm(b, outs)
-		s.m.stage("confirm", time.Since(b.committed))
-		s.at("batch confirmed")
-		return nil
+		return true, nil
 	case o == broken:
-		return err
+		return false, err
 	case dataErr != nil:
 		s.resync("an output refused a record")
-		return s.isolate(work, b, dataErr)
+		return false, s.isolate(work, b, dataErr)
 	case errors.As(err, &denied):
 		s.resync("writing to an output topic was denied")
 		s.blockDenied(b, outs, s.missingACLs(work, denied.topics))
-		return nil
 	default:
 		s.waitAfterAbort(work, err)
 		// EndTxn may have succeeded despite the error, so read the offsets from the
 		// coordinator.
 		s.resync("the transaction's outcome is unknown")
-		return nil
 	}
+	return false, nil
 }
 
 // waitAfterAbort backs off after an abort. The first abort without an error is
@@ -326,6 +348,8 @@ func (s *session) confirm(b *batch, outs []*kgo.Record) {
 	s.logTraces(b)
 	s.at("position moved")
 	s.cfg.Ledger.Memory.Confirm(ledger.CacheEntriesOf(b.regs, b.results), b.clock)
+	s.m.stage("confirm", time.Since(b.committed))
+	s.at("batch confirmed")
 }
 
 func (s *session) anyPending() bool {

@@ -64,23 +64,25 @@ func (s *session) redirectDeadLetters(b *batch, outs []*kgo.Record) {
 	}
 }
 
-// complete builds the outputs of a batch. If an output topic is missing or denied,
-// it blocks the partitions that need it and returns no outputs. The other
+// buildOutputs returns the outputs of a batch, or nil if the batch is dropped. If an
+// output topic is missing or denied, it blocks the partitions that need it. The other
 // partitions fetch their records again.
-func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, blocked bool, err error) {
-	outs = s.outputs(b)
+func (s *session) buildOutputs(ctx context.Context, b *batch) ([]*kgo.Record, error) {
+	outs := s.outputs(b)
 	unknown := s.unknown(outs)
 	if len(unknown) == 0 {
-		return outs, false, nil
+		return outs, nil
 	}
 	if err := s.layout.Extend(ctx, s.kafka.adm, unknown...); err != nil {
-		return nil, false, fmt.Errorf("looking for output topics: %w", err)
+		s.resync("outputs were not looked up")
+		s.afterFailure(ctx, "looking for outputs", err)
+		return nil, fatalOnly(err)
 	}
 	outs = s.outputs(b)
 	s.redirectDeadLetters(b, outs)
 	unknown = s.unknown(outs)
 	if len(unknown) == 0 {
-		return outs, false, nil
+		return outs, nil
 	}
 	s.resync("an output topic is missing")
 	s.blockDenied(b, outs, s.hidden(unknown))
@@ -88,7 +90,7 @@ func (s *session) complete(ctx context.Context, b *batch) (outs []*kgo.Record, b
 		p.needs = m
 		s.block(p, blockedTopics, m.Error())
 	}
-	return nil, true, nil
+	return nil, nil
 }
 
 // unknown returns the output topics that are not in the layout.

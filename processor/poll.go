@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// poll fetches and decodes a batch from the running partitions.
+// poll fetches a batch from the running partitions.
 func (s *session) poll(stop context.Context) (*batch, error) {
 	idle := idlePoll
 	if !s.joined || len(s.waiting()) > 0 || s.anyPending() {
@@ -24,7 +24,6 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	b := &s.batch
 	b.reset(f.records)
 	s.arena.Reset()
-	polled := time.Now()
 	for _, run := range f.runs {
 		p := s.parts[run.topicPartition]
 		if p == nil {
@@ -42,8 +41,8 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	}
 	if len(b.items) > 0 {
 		s.at("batch polled")
-		s.m.stage("poll", polled.Sub(began))
-		s.m.stage("decode", time.Since(polled))
+		s.m.stage("poll", time.Since(began))
+		s.m.batchRecords(len(b.items))
 		s.m.lagCollector.inFlight(b)
 	}
 	return b, nil
@@ -78,7 +77,7 @@ func (s *session) admit(b *batch, p *part, topicID ledger.TopicID, rec *kgo.Reco
 		return
 	}
 	p.next = p.next.Max(o.Next())
-	s.decode(b, b.add(p, rec), rec, o)
+	*b.add(p, rec).reg = ledger.Registration{Origin: o}
 }
 
 // fetched is the result of one poll.

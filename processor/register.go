@@ -12,7 +12,7 @@ import (
 // store.
 const reasonLedgerRejected = "ledger.rejected"
 
-// register registers the batch chunk by chunk in poll order and sets the verdicts.
+// register registers the batch chunk by chunk in poll order.
 // After an error nothing may be produced; redelivery gives the same verdicts.
 func (s *session) register(ctx context.Context, b *batch) error {
 	if err := s.usePreviousKeys(ctx, b); err != nil {
@@ -41,7 +41,7 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	c, parts := b.chunk(from, to)
 	began := time.Now()
 	s.at("chunk laid out")
-	a, err := s.registerUnlessLocked(ctx, b, c)
+	a, err := s.sendUnlessLocked(ctx, b, c)
 	switch {
 	case err == nil:
 	case !errors.Is(err, ledger.ErrRejected):
@@ -71,12 +71,9 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	}
 	copy(b.results[from:to], a.Results)
 	for i := range items {
-		it := &items[i]
-		it.verdict, it.reason = decide(it.reg, it.res)
-		if it.res.Orphan { // count now: a redelivery will not report it again
+		if it := &items[i]; it.res.Orphan { // count now: a redelivery will not report it again
 			s.m.orphan(it.part.topic)
 		}
 	}
-	s.applyRejections(items)
 	return nil
 }

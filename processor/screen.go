@@ -19,6 +19,7 @@ func (s *session) screen(ctx context.Context, b *batch) error {
 		if err := s.register(ctx, b); err != nil {
 			return err
 		}
+		s.decide(b.items)
 	}
 	return nil
 }
@@ -31,6 +32,7 @@ func (s *session) screenOnce(ctx context.Context, b *batch) (rejected bool, err 
 			if err := s.registerChunk(ctx, b, i, i+1); err != nil {
 				return false, err
 			}
+			s.decide(b.items[i : i+1])
 		}
 		if cause := s.violation(ctx, b, it); cause != nil {
 			if err := s.reject(ctx, b, it, cause); err != nil {

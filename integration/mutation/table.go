@@ -29,8 +29,8 @@ var controls = []control{
 		name: "a transaction begun behind one of ours that hangs",
 		file: "processor/loop.go",
 		changes: []change{{
-			`	ended, err := s.awaitEnded(ctx, partitionsOf(outs))
-`, `	ended, err := ctx != nil, error(nil)
+			`	ended, err := s.awaitEnded(owned, partitionsOf(outs))
+`, `	ended, err := owned != nil, error(nil)
 `,
 		}},
 		in: unit, test: "TestNothingIsBegunBehindAHangingTransaction", says: `while it runs`,
@@ -324,7 +324,7 @@ var controls = []control{
 	},
 	{
 		name: "a batch collapsed by key before it is decided",
-		file: "processor/register.go",
+		file: "processor/decide.go",
 		changes: []change{{
 			`		it.verdict, it.reason = decide(it.reg, it.res)
 `,
