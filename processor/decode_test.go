@@ -48,3 +48,41 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 		})
 	}
 }
+
+// TestAgainIsTheFiltersJudgement: whoever asks why is told what the session itself
+// makes of a record, whatever is wrong with it.
+func TestAgainIsTheFiltersJudgement(t *testing.T) {
+	t.Parallel()
+	router, err := topics.New(topics.Names{
+		Raw: `^raw-ingest\.(.+)$`, Operator: "dedup-operator", Clean: "clean.$1", Duplicates: "duplicates", DeadLetter: "dead-letter",
+		TenantFromTopic: `^raw-ingest\.([^.]+)`,
+	})
+	require.NoError(t, err)
+	raw := "raw-ingest.acme"
+	route, err := router.Route(raw)
+	require.NoError(t, err)
+	s := &session{cfg: &Config{Keyer: headerKey{}, MaxRecord: 1000}, routes: map[string]*topics.Route{raw: route}}
+	again := Evaluator{Router: router, Keyer: headerKey{}, MaxRecord: 1000}
+	key := []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte("1")}}
+	for name, rec := range map[string]*kgo.Record{
+		"a key":         {Key: []byte("acme:as2"), Headers: key, Value: []byte("x")},
+		"none":          {Key: []byte("acme:as2"), Value: []byte("x")},
+		"no scope":      {Key: []byte("acme"), Headers: key},
+		"no record key": {Headers: key},
+		"forged":        {Key: []byte("beta:as2"), Headers: key},
+		"too large":     {Key: []byte("acme:as2"), Headers: key, Value: make([]byte, 2000)},
+	} {
+		rec.Topic = raw
+		o := ledger.Origin{Gate: ledger.IngressKafka, Offset: 7}
+		var want ledger.Registration
+		s.decodeRecord(new(batch), &item{reg: &want}, rec, o)
+		got := again.Registration(rec, o)
+		require.Equal(t, want, got, name)
+		for _, entry := range []ledger.Entry{{Origin: o}, {PayloadSHA256: want.PayloadSHA256, HashMode: ledger.HashRaw}, {HashMode: ledger.HashRaw}} {
+			res := ledger.Result{Entry: entry}
+			v, reason := decide(&want, &res)
+			v2, reason2 := again.Decide(&got, &res)
+			require.Equal(t, []any{v, reason}, []any{v2, reason2}, name)
+		}
+	}
+}

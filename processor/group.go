@@ -2,9 +2,14 @@ package processor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // observed wraps a balancer to capture each full assignment. The callbacks report
@@ -120,4 +125,196 @@ func (c *client) during(ctx context.Context) (context.Context, context.CancelFun
 		cancel()
 	}
 	return ctx, cancel
+}
+
+const leaveTimeout = 5 * time.Second
+
+// leaves reports whether this shutdown should remove the static members from the
+// group. It does not if another process now has the slot.
+func (p *Processor) leaves(stop context.Context) bool {
+	if !p.cfg.Static || errors.Is(context.Cause(stop), errMoved) {
+		return false
+	}
+	select {
+	case <-p.cfg.Leaving:
+		return true
+	default:
+		return false
+	}
+}
+
+// leaveGroup removes a static member so that its partitions move at once. On
+// failure they move after the session timeout.
+func (p *Processor) leaveGroup(ctx context.Context, c *client, i int) {
+	ctx, cancel := context.WithTimeoutCause(ctx, leaveTimeout, errors.New("Kafka did not respond within "+leaveTimeout.String()))
+	defer cancel()
+	id := p.transactionalID(i)
+	p.at("group to be left")
+	if err := c.leave(ctx, p.cfg.Group, id); err != nil {
+		p.cfg.Log.Warn("leaving the group failed: the partitions move after the session timeout", "session", i, "instance", id, "error", err)
+		return
+	}
+	p.at("group left")
+	p.cfg.Log.Info("left the group", "session", i, "instance", id)
+}
+
+// leave sends the LeaveGroup request that franz-go omits for static members. It
+// stops heartbeats first, or the client would rejoin. The request includes the
+// member ID (KIP-345), so it cannot evict a newer process with the same instance
+// ID.
+func (c *client) leave(ctx context.Context, group, instance string) error {
+	cl := c.gts.Client()
+	member, _ := cl.GroupMetadata()
+	c.gts.AllowRebalance()
+	if err := cl.LeaveGroupContext(ctx); err != nil {
+		return fmt.Errorf("ending the membership: %w", err)
+	}
+	if member == "" {
+		return nil // never joined
+	}
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Group, req.MemberID = group, member
+	m := kmsg.NewLeaveGroupRequestMember()
+	m.MemberID, m.InstanceID, m.Reason = member, &instance, new("permanent shutdown")
+	req.Members = append(req.Members, m)
+	resp, err := req.RequestWith(ctx, cl)
+	if err != nil {
+		return fmt.Errorf("leaving the group: %w", err)
+	}
+	err = kerr.ErrorForCode(resp.ErrorCode)
+	for _, m := range resp.Members {
+		err = errors.Join(err, kerr.ErrorForCode(m.ErrorCode))
+	}
+	if errors.Is(err, kerr.UnknownMemberID) {
+		return nil // already removed
+	}
+	return err
+}
+
+const (
+	assignmentEvery   = 20 * time.Second
+	assignmentRecheck = 2 * time.Second // a cooperative rebalance leaves partitions unassigned briefly
+)
+
+// watchAssignment forces a rebalance if a raw partition has no member. The group leader
+// normally notices new partitions, but only by comparing with its own earlier metadata:
+//
+//	the leader's client closes, and its static member stays in the group
+//	a raw topic gets another partition
+//	the new client sees that partition from the start, and gets the old assignment
+//
+// Every session watches, because only the leader's rejoin is sure to start a rebalance.
+func (s *session) watchAssignment(ctx context.Context) {
+	wait, before := assignmentRecheck, false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		missing, stable, err := s.kafka.unassigned(ctx, s.cfg.Group)
+		wait = assignmentEvery
+		switch {
+		case err != nil:
+			s.log.Debug("checking the group's assignment failed", "error", err)
+		case !stable, len(missing) > 0 && !before:
+			wait = assignmentRecheck
+		case len(missing) > 0:
+			s.log.Info("raw partitions are assigned to no session; starting a rebalance", "topic", missing[0].topic, "partition", missing[0].partition, "count", len(missing))
+			s.kafka.gts.Client().ForceMetadataRefresh()
+			s.kafka.gts.Client().ForceRebalance()
+		}
+		before = len(missing) > 0 && !before
+	}
+}
+
+// unassigned returns the partitions of the group's topics that no member has. It returns
+// none unless the group is stable.
+func (c *client) unassigned(ctx context.Context, group string) (missing []topicPartition, stable bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, assignmentEvery)
+	defer cancel()
+	if member, _ := c.gts.Client().GroupMetadata(); member == "" {
+		return nil, true, nil // no raw topic exists yet
+	}
+	groups, err := c.adm.DescribeGroups(ctx, group)
+	if err := errors.Join(err, groups.Error()); err != nil {
+		return nil, false, fmt.Errorf("describing the group: %w", err)
+	}
+	g := groups[group]
+	subscribed := g.JoinTopics()
+	if g.State != "Stable" || len(subscribed) == 0 {
+		return nil, g.State == "Stable", nil
+	}
+	details, err := c.adm.ListTopics(ctx, subscribed...)
+	if err != nil {
+		return nil, true, fmt.Errorf("listing the raw partitions: %w", err)
+	}
+	assigned := g.AssignedPartitions()
+	details.EachPartition(func(p kadm.PartitionDetail) {
+		if !assigned.Lookup(p.Topic, p.Partition) {
+			missing = append(missing, topicPartition{p.Topic, p.Partition})
+		}
+	})
+	return missing, true, nil
+}
+
+// onOffsetsFetched notes the assigned partitions whose offsets the client could not fetch.
+func (c *client) onOffsetsFetched(_ context.Context, _ *kgo.Client, resp *kmsg.OffsetFetchResponse) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			w := topicPartition{t.Topic, p.Partition}
+			if c.dropped[w] = kerr.ErrorForCode(p.ErrorCode); p.ErrorCode == 0 {
+				delete(c.dropped, w)
+			}
+		}
+	}
+	return nil
+}
+
+// checkDropped returns an error if the session needs a new client. franz-go reports a failed
+// offset fetch as one fetch error and then never fetches that partition, even after a seek.
+// The rebuild waits until the partition can start, so that a lasting cause stops no other.
+func (s *session) checkDropped() error {
+	s.kafka.mu.Lock()
+	defer s.kafka.mu.Unlock()
+	for w, err := range s.kafka.dropped {
+		// The response has no name for a topic ID that the client no longer knows.
+		if p := s.parts[w]; w.topic == "" || p != nil && p.phase == running {
+			return fmt.Errorf("the client could not fetch the offset of %s/%d: %w", w.topic, w.partition, err)
+		}
+	}
+	return nil
+}
+
+// runLoop runs a session's loop. At shutdown it returns only when the other loops
+// have ended too, so that the client stays in the group until then. Otherwise:
+//
+//	a rebalance begins
+//	an idle session closes its client without rejoining or leaving
+//	another session's last commit waits for the rebalance timeout
+func (p *Processor) runLoop(stop, work context.Context, s *session) error {
+	p.loops.Add(1)
+	err := s.run(stop, work)
+	p.loops.Add(-1)
+	p.loopEnded.notify()
+	if err == nil {
+		p.awaitLoops(work)
+	}
+	return err
+}
+
+// awaitLoops waits, at most for the shutdown grace period, until no loop runs.
+func (p *Processor) awaitLoops(work context.Context) {
+	timeout := time.After(p.cfg.ShutdownGrace)
+	for ended := p.loopEnded.next(); p.loops.Load() > 0; ended = p.loopEnded.next() {
+		select {
+		case <-ended:
+		case <-work.Done():
+			return
+		case <-timeout:
+			return
+		}
+	}
 }

@@ -1,12 +1,17 @@
 package processor
 
 import (
+	"context"
+	"fmt"
 	"iter"
+	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // BatchReport describes a batch that has just ended.
@@ -35,4 +40,85 @@ func (s *session) report(b *batch) {
 			}
 		},
 	})
+}
+
+const (
+	traceHeader = "traceparent" // W3C Trace Context; forwarded like any other header
+	longTrace   = 128           // a later version of it may be longer than 55
+)
+
+// logTraces logs, at DEBUG, the address and verdict of each record that has a
+// trace context.
+func (s *session) logTraces(b *batch) {
+	if !s.log.Enabled(context.Background(), slog.LevelDebug) {
+		return
+	}
+	for i := range b.items {
+		it := &b.items[i]
+		value, _ := topics.Last(it.rec.Headers, traceHeader)
+		if trace := traceOf(value); trace != "" {
+			s.log.Debug("record committed", "traceparent", trace, "place", s.addressOf(it), "status", it.verdict.String(), "reason", it.reason)
+		}
+	}
+}
+
+// traceOf returns the header if it is a well-formed traceparent. Arbitrary
+// producer text must stay out of the log.
+func traceOf(value []byte) string {
+	text := string(value[:min(len(value), longTrace+1)])
+	parts := strings.Split(text, "-")
+	if len(text) > longTrace || len(parts) < 4 || len(parts[0]) != 2 || len(parts[1]) != 32 || len(parts[2]) != 16 || len(parts[3]) != 2 ||
+		strings.Trim(text, "0123456789abcdef-") != "" {
+		return ""
+	}
+	return text
+}
+
+// logIdle logs once, after all local sessions have joined, if the group has more
+// sessions than raw partitions. A failed check does not stop the filter.
+func (s *session) logIdle(ctx context.Context) {
+	if s.index != 0 || !s.proc.allJoined() || s.proc.counted.Swap(true) {
+		return
+	}
+	members, partitions, err := s.sums(ctx)
+	switch {
+	case err != nil:
+		s.log.Debug("counting the group's sessions failed", "error", err)
+	case members > partitions:
+		s.log.Info("more sessions than raw partitions: some stay idle",
+			"sessions", members, "raw_partitions", partitions, "idle", members-partitions, "sessions_here", s.cfg.Sessions)
+	}
+}
+
+// sums counts the group's members and the raw partitions.
+func (s *session) sums(ctx context.Context) (members, partitions int, err error) {
+	groups, err := s.kafka.adm.DescribeGroups(ctx, s.cfg.Group)
+	if err == nil {
+		err = groups.Error()
+	}
+	if err != nil {
+		return 0, 0, fmt.Errorf("describing the group: %w", err)
+	}
+	all, err := s.kafka.adm.ListTopics(ctx)
+	if err != nil {
+		return 0, 0, fmt.Errorf("listing topics: %w", err)
+	}
+	for _, t := range all {
+		if t.Err == nil && s.cfg.Router.IsRaw(t.Topic) {
+			partitions += len(t.Partitions)
+		}
+	}
+	return len(groups[s.cfg.Group].Members), partitions, nil
+}
+
+func (p *Processor) allJoined() bool {
+	for _, st := range p.states {
+		st.mu.Lock()
+		joined := st.joined
+		st.mu.Unlock()
+		if !joined {
+			return false
+		}
+	}
+	return true
 }

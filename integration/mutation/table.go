@@ -380,7 +380,7 @@ var controls = []control{
 	},
 	{
 		name:    "the transactions of other groups count as abandoned",
-		file:    "processor/abandoned.go",
+		file:    "processor/opentxn.go",
 		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
 		in:      unit, test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
 	},

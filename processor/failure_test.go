@@ -16,9 +16,43 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/plugin/kslog"
 
 	"dedupledger/ledger"
 )
+
+// When the ledger answers one session, those that wait for it ask at once, and not at
+// the end of their waits, which are seconds long by then.
+func TestAnAnswerWakesTheSessionsThatWait(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		proc := New(Config{Sessions: 3, Registry: prometheus.NewRegistry()})
+		sessionOf := func(i int) *session {
+			return &session{
+				proc: proc, cfg: &proc.cfg, m: proc.m, state: proc.states[i], log: slog.New(slog.DiscardHandler),
+				parts: map[topicPartition]*part{{"raw", 0}: {phase: pending}}, backoff: newBackoff(retryMax, retryMax),
+			}
+		}
+		first, postponed, busy := sessionOf(0), sessionOf(1), sessionOf(2)
+		first.noteFailure("asking", ledger.ErrUnavailable)
+		postponed.postpone(ledger.ErrUnavailable)
+		postponed.wake()
+		require.Empty(t, postponed.waiting(), "before anybody has had an answer")
+
+		began := time.Now()
+		waited := make(chan time.Duration)
+		go func() {
+			busy.afterFailure(t.Context(), "registering", ledger.ErrUnavailable)
+			waited <- time.Since(began)
+		}()
+		synctest.Wait()
+		<-time.After(time.Second) // of the bubble
+		first.ledgerAnswered()
+		require.Equal(t, time.Second, <-waited, "a session that waits between two batches")
+		postponed.wake()
+		require.Len(t, postponed.waiting(), 1, "partitions that wait for the position rule")
+	})
+}
 
 // silentPositions does not answer while it is silent.
 type silentPositions struct {
@@ -156,4 +190,17 @@ func TestALostBrokerIsLoggedOnce(t *testing.T) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
 	require.Len(t, regexp.MustCompile(`level=(WARN|ERROR).*`).FindAllString(string(log.text), -1), 1)
+}
+
+func TestLibraryLog(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[slog.Level]kgo.LogLevel{
+		slog.LevelDebug: kgo.LogLevelDebug,
+		slog.LevelInfo:  kgo.LogLevelWarn,
+		slog.LevelWarn:  kgo.LogLevelWarn,
+		slog.LevelError: kgo.LogLevelError,
+	} {
+		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: level}))
+		require.Equal(t, want, kafkaLog{kslog.New(log)}.Level(), level)
+	}
 }
