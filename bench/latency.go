@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -38,7 +37,7 @@ func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", 
 func (s *stage) latencyLanes(release string) []*latencyLane {
 	n := s.o.sessions
 	return []*latencyLane{
-		{title: "release " + released.Commit, binary: release, sessions: n, args: filterArgs},
+		{title: "release " + released.Last().Version, binary: release, sessions: n, args: filterArgs},
 		{title: "this checkout", binary: s.binary, sessions: n, args: filterArgs},
 		{
 			title: "this checkout, 1 session, batch_wait 5ms", binary: s.binary, sessions: 1, args: filterArgs,
@@ -53,15 +52,12 @@ func (s *stage) latencyLanes(release string) []*latencyLane {
 
 // compareLatency runs the lanes in turn.
 func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
-	say("building release %s", released.Commit)
-	dir, err := os.MkdirTemp(s.dir, "release")
+	say("building release %s", released.Last())
+	release, err := released.Last().Program(ctx)
 	if err != nil {
 		return err
 	}
-	lanes := s.latencyLanes(filepath.Join(dir, "dedup"))
-	if err := released.Build(ctx, dir, lanes[0].binary); err != nil {
-		return err
-	}
+	lanes := s.latencyLanes(release)
 	// The broker's JIT compiler would take the CPU from whichever lane ran first.
 	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[1]
 	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {

@@ -9,9 +9,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
+	"dedupledger/internal/compat/released"
 )
 
-// The last release filters beside the actions, and later recovers from a clean topic that
+// Release 0.1.0 filters beside the actions, and later recovers from a clean topic that
 // holds their records. A stalled replay wakes up after another has finished its work.
 func TestActionsBesideTheLastRelease(t *testing.T) {
 	t.Parallel()
@@ -20,7 +21,7 @@ func TestActionsBesideTheLastRelease(t *testing.T) {
 	startOld := func() *filter { // it accepts only the default name
 		o.edit(t, "  operator:", "  #operator:")
 		defer o.edit(t, "  #operator:", "  operator:")
-		return o.startReleased(t, 1)
+		return o.startReleased(t, released.V010, 1)
 	}
 	old := startOld()
 	o.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:api', 2)`)

@@ -67,19 +67,3 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	o.asOwner(t, `delete from dedup_ledger where scope = 'beta:short'`)
 	o.refused(t, "1 records could not be judged", replay("--offsets", "0:2-2")...)
 }
-
-func TestActionsUseTheLedgersKeyVersion(t *testing.T) {
-	t.Parallel()
-	b := newReleasedBundle(t, setup{Partitions: 1})
-	old := b.startReleased(t, 0)
-	b.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:sftp', 2)`)
-	b.produce(t, invoiceWithoutVAT("1"))
-	b.awaitOutputs(t)
-	old.term(t)
-	b.asOwner(t, `update dedup_scope set gate = 1`)
-	o := operate(t, b, true)
-	o.f = o.start(t, 0)
-	r := o.resent(t, "redrive", b.books()[0].Place.String())
-	require.Equal(t, "NEW", r.Verdict)
-	require.Equal(t, ask[string](t, b, `select key from dedup_ledger where alias_of is null`), r.Key)
-}

@@ -51,19 +51,28 @@ func (b *bundle) requireRestores(t *testing.T, env []string, want string) {
 	require.Equal(t, want, b.everyValue(t, "dedup_restored_2019_03", "dedup_restored_2019_03_sighting"))
 }
 
-// TestArchiveOfAReleasedLedger dates the last release's rows back to 2019, and lets the
-// background job archive them.
-func TestArchiveOfAReleasedLedger(t *testing.T) {
+func TestArchiveOfAFilteredMonth(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, setup{Partitions: 1})
-	old := b.startReleased(t, 0)
+	b := newBundle(t, setup{Partitions: 1})
+	b.fillOldMonth(t, b.start(t, 0, patient))
+	b.requireOldMonthArchived(t)
+}
+
+// fillOldMonth lets f write ledger rows, stops it and dates the rows back to 2019.
+func (b *bundle) fillOldMonth(t *testing.T, f *filter) {
+	t.Helper()
 	b.produce(t, ordersAndResends(1)...)
 	b.check(t)
-	old.term(t)
+	f.term(t)
 	b.asOwner(t, `select dedup_month_1('2019-03-15');
 		update dedup_ledger set first_seen_at = '2019-03-15Z', last_seen_at = '2019-03-16Z', expires_at = '2019-04-15Z';
 		update dedup_sighting set seen_at = '2019-03-16Z', row_first_seen_at = case when key is not null then '2019-03-15Z'::timestamptz end, state = replace(state, 'open', 'dismissed')`)
-	b.upgrade(t)
+}
+
+// requireOldMonthArchived lets the background job archive the rows of fillOldMonth, then
+// restores, searches and exports them.
+func (b *bundle) requireOldMonthArchived(t *testing.T) {
+	t.Helper()
 	want := b.everyValue(t, "dedup_ledger", "dedup_sighting")
 	key := ask[string](t, b, "select key from dedup_ledger where drift_count > 0")
 	require.Contains(t, b.try(t, nil, "doctor").stdout, "1 month past months.keep")

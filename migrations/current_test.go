@@ -112,7 +112,7 @@ func TestGeneratedMigrationInstallsAnEdit(t *testing.T) {
 
 // schemaContract lists what a running program relies on: function signatures,
 // columns, the columns an insert must fill, and permission to start.
-var schemaContract = fmt.Sprintf(`
+const schemaContract = `
 	with columns as (
 		select c.relname, a.* from pg_class c join pg_attribute a on a.attrelid = c.oid
 		where c.relname ~ '^dedup_' and c.relkind in ('r', 'p', 'v', 'c') and not c.relispartition and a.attnum > 0 and not a.attisdropped)
@@ -120,10 +120,20 @@ var schemaContract = fmt.Sprintf(`
 	union all select concat(relname, '.', attname, ' ', format_type(atttypid, atttypmod)) from columns
 	union all select concat(relname, ' requires ', array_agg(attname order by attnum) filter (where attnotnull and not atthasdef and attidentity = ''))
 		from columns group by relname
-	union all select concat('runs_from admits the release: ', runs_from <= %d) from dedup_meta`, released.Schema)
+	union all select concat('runs_from admits the release: ', runs_from <= $1::bigint) from dedup_meta`
 
 func TestMigrationsKeepTheReleasedSchema(t *testing.T) {
 	t.Parallel()
+	for _, r := range released.All() {
+		t.Run(r.Version, func(t *testing.T) {
+			t.Parallel()
+			requireSchemaKept(t, r)
+		})
+	}
+}
+
+func requireSchemaKept(t *testing.T, r released.Release) {
+	t.Helper()
 	conn := connect(t, database(t)("dedup_owner"))
 	var contract []string
 	brokenBy := func(sql string) []string {
@@ -132,16 +142,16 @@ func TestMigrationsKeepTheReleasedSchema(t *testing.T) {
 		if contract == nil {
 			return nil
 		}
-		now := column(t, conn, schemaContract)
+		now := column(t, conn, schemaContract, r.Schema)
 		return slices.DeleteFunc(slices.Clone(contract), func(item string) bool { return slices.Contains(now, item) })
 	}
 	sources, err := migrations.Sources()
 	require.NoError(t, err)
 	for i, source := range sources {
 		require.False(t, i > 0 && source.Version == sources[i-1].Version, "%s: the number is taken", source.Name)
-		require.Empty(t, brokenBy(source.SQL), "%s breaks release %s; see current/README.md", source.Name, released.Commit)
-		if source.Version == released.Schema {
-			contract = column(t, conn, schemaContract)
+		require.Empty(t, brokenBy(source.SQL), "%s breaks release %s; see current/README.md", source.Name, r)
+		if source.Version == r.Schema {
+			contract = column(t, conn, schemaContract, r.Schema)
 		}
 	}
 
@@ -150,7 +160,7 @@ func TestMigrationsKeepTheReleasedSchema(t *testing.T) {
 		"drop function dedup_import_1",
 		"alter table dedup_gap rename column note to remark",
 		"alter table dedup_gap add column mandatory integer not null",
-		fmt.Sprintf("update dedup_meta set runs_from = %d", released.Schema+1),
+		fmt.Sprintf("update dedup_meta set runs_from = %d", r.Schema+1),
 	} {
 		require.NotEmpty(t, brokenBy("begin; "+sql), "not detected: %s", sql)
 		require.Empty(t, brokenBy("rollback"))

@@ -13,7 +13,7 @@ func TestMonthsThatTakeRowsLeaveRoomForUpdates(t *testing.T) {
 	t.Parallel()
 	url := database(t)("dedup_owner")
 	conn := connect(t, url)
-	require.NoError(t, migrations.UpTo(t.Context(), url, released.Schema))
+	require.NoError(t, migrations.UpTo(t.Context(), url, released.V010.Schema))
 	column(t, conn, "select dedup_month_1(at::timestamptz)::text from unnest('{2001-01-15,2999-01-15}'::date[]) at")
 
 	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))

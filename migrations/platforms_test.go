@@ -15,7 +15,7 @@ func TestOldAndNewMonthsHaveAReplicaIdentity(t *testing.T) {
 	conn := connect(t, url)
 	const without = `select relname::text from pg_class where relname ~ '^dedup_' and relkind in ('r', 'p')
 		and relreplident <> 'f' and pg_get_replica_identity_index(oid) is null`
-	require.NoError(t, migrations.UpTo(t.Context(), url, released.Schema))
+	require.NoError(t, migrations.UpTo(t.Context(), url, released.V010.Schema))
 	column(t, conn, "select dedup_month_1('2001-01-15')::text")
 	require.Subset(t, column(t, conn, without), []string{"dedup_ledger_2001_01", "dedup_sighting_2001_01"})
 	id := column(t, conn, "select dedup_server_1() || '/' || pg_relation_filepath('dedup_position')")

@@ -1,10 +1,11 @@
-// Package compat finds changes that would break users of the last release.
+// Package compat finds changes that would break users of a release.
 // docs/compatibility.md lists what it checks and what it cannot see.
 package compat
 
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -27,8 +28,8 @@ type result struct {
 
 type comparison func(ctx context.Context, old, now version) (result, error)
 
-// Check compares the module in dir with the last release and writes a report to
-// w. A breaking change is an error.
+// Check compares the module in dir with every release and writes a report to w.
+// A breaking change is an error.
 func Check(ctx context.Context, dir string, w io.Writer) error {
 	temp, err := os.MkdirTemp("", "dedup-compat-")
 	if err != nil {
@@ -36,16 +37,33 @@ func Check(ctx context.Context, dir string, w io.Writer) error {
 	}
 	defer func() { _ = os.RemoveAll(temp) }()
 
-	fmt.Fprintf(w, "building release %s and the working tree\n", released.Commit)
-	old := version{dir: temp, program: filepath.Join(temp, "released")}
-	now := version{dir: dir, program: filepath.Join(temp, "current")}
-	if err := released.Build(ctx, old.dir, old.program); err != nil {
+	releases := released.All()
+	sources := make([]string, len(releases))
+	for i, r := range releases { // first, so that missing history is reported at once
+		if sources[i], err = os.MkdirTemp(temp, r.Version); err != nil {
+			return err
+		}
+		if err := r.Unpack(ctx, sources[i]); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintln(w, "building the working tree")
+	now := version{dir: dir, program: filepath.Join(temp, "dedup")}
+	if err := released.Build(ctx, now.dir, now.program); err != nil {
 		return err
 	}
-	if _, err := run(ctx, dir, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", now.program, "./cmd/dedup"); err != nil {
-		return err
+	var failures []error
+	for i, r := range releases {
+		fmt.Fprintln(w, "release", r)
+		program, err := r.Program(ctx)
+		if err != nil {
+			return err
+		}
+		if err := report(ctx, version{dir: sources[i], program: program}, now, w); err != nil {
+			failures = append(failures, fmt.Errorf("release %s: %w", r, err))
+		}
 	}
-	return report(ctx, old, now, w)
+	return errors.Join(failures...)
 }
 
 func report(ctx context.Context, old, now version, w io.Writer) error {
@@ -57,6 +75,7 @@ func report(ctx context.Context, old, now version, w io.Writer) error {
 		{"Go packages", compareGoAPI},
 		{"commands and flags", keepsAll(commands)},
 		{"settings", keepsAll(settings)},
+		{"flow defaults", keepsAll(flowDefaults)},
 		{"OpenAPI", compareOpenAPI},
 		{"names", compareNames},
 		{"migrations", keepsAll(migrationHashes)},
@@ -68,14 +87,14 @@ func report(ctx context.Context, old, now version, w io.Writer) error {
 		if r.compared == 0 {
 			return fmt.Errorf("%s: found nothing to compare", area.name)
 		}
-		fmt.Fprintf(w, "%-18s %5d compared, %d broken\n", area.name, r.compared, len(r.breaks))
+		fmt.Fprintf(w, "  %-18s %5d compared, %d broken\n", area.name, r.compared, len(r.breaks))
 		for _, b := range slices.Sorted(slices.Values(r.breaks)) {
-			fmt.Fprintln(w, "  "+b)
+			fmt.Fprintln(w, "    "+b)
 		}
 		broken += len(r.breaks)
 	}
 	if broken > 0 {
-		return fmt.Errorf("breaking changes since release %s: %d; see docs/compatibility.md", released.Commit, broken)
+		return fmt.Errorf("breaking changes: %d; see docs/compatibility.md", broken)
 	}
 	return nil
 }

@@ -6,6 +6,8 @@ import (
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -37,6 +39,76 @@ func TestFlags(t *testing.T) {
 		{"-c,", "   ", "dedup -c for --config"},
 		{"FILE   settings", "PATH   other words\n      --new   added", ""},
 	})
+}
+
+func TestOnlyTuningDefaultsOfFlagsMayChange(t *testing.T) {
+	const help = `Flags:
+      --workers int        sends (default 100)
+      --max-attempts int   attempts (default 25)
+  -o, --output FORMAT      format (default "table")
+      --until TIME         end (default: now)
+`
+	const command = "dedup outbox relay"
+	diff := func(old, now string) result { return missing(flags(command, old), flags(command, now)) }
+	checkEdits(t, help, diff, []edit{
+		{"100", "200", ""},
+		{"now", "the current time", ""},
+		{"--workers", "--senders", "--workers"},
+		{"25", "26", "--max-attempts, default 25"},
+		{" (default 25)", "", "--max-attempts, default 25"},
+		{"table", "json", "--output, default table"},
+	})
+}
+
+func TestOnlyTuningDefaultsOfSettingsMayChange(t *testing.T) {
+	read := func(text string) []string {
+		items, err := parseSettings(text)
+		require.NoError(t, err)
+		return items
+	}
+	for key, onNewDefault := range map[string]string{
+		"processor.sessions": "", "processor.batch_records": "", "processor.chunk_records": "", "processor.batch_wait": "", "postgres.pool.max": "",
+		"processor.static_membership": "default", "topics.create.replication": "default", "months.keep": "default",
+		"http.batch_limit": "default", "kafka.group": "default", "postgres.require_sync_standby": "default",
+	} {
+		list := `[{"name": "DEDUP_OLD", "key": "` + key + `", "default": "4"}]`
+		checkEdits(t, list, func(old, now string) result { return missing(read(old), read(now)) }, []edit{
+			{`"4"`, `"8"`, onNewDefault},
+			{"DEDUP_OLD", "DEDUP_NEW", "DEDUP_OLD"},
+			{key, key + "_2", key},
+		})
+	}
+}
+
+func TestFlowDefaults(t *testing.T) {
+	const flow = `{"scope": "a:as2", "settings": [{"name": "window", "keys": "as2:*", "value": "7d"}, {"name": "sellers", "keys": "*", "value": ["vat"]}]}`
+	read := func(text string) []string {
+		items, err := parseFlow(text)
+		require.NoError(t, err)
+		return items
+	}
+	checkEdits(t, flow, func(old, now string) result { return missing(read(old), read(now)) }, []edit{
+		{"7d", "3d", "window of flow a:as2"},
+		{"sellers", "issuers", "sellers of flow a:as2"},
+		{`"vat"`, `"vat", "tax"`, ""},
+	})
+}
+
+func TestMigrations(t *testing.T) {
+	for _, name := range []string{"migrations/sql/00001_a.sql", "outbox/migrations/00001_a.sql", "inbox/migrations/00001_a.sql"} {
+		tree := func(text string) version {
+			dir := t.TempDir()
+			require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700))
+			require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+			return version{dir: dir}
+		}
+		diff := func(old, now string) result {
+			r, err := keepsAll(migrationHashes)(t.Context(), tree(old), tree(now))
+			require.NoError(t, err)
+			return r
+		}
+		checkEdits(t, "select 1;\n", diff, []edit{{"1", "2", name}, {"\n", "\r\n", ""}})
+	}
 }
 
 func TestOpenAPI(t *testing.T) {

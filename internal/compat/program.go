@@ -36,9 +36,22 @@ func commands(ctx context.Context, v version) ([]string, error) {
 	return items, nil
 }
 
-var flagLine = regexp.MustCompile(`(?m)^ {2}(?:(-\w), | {4})(--[\w-]+)( \S)?`)
+var flagLine = regexp.MustCompile(`(?m)^ {2}(?:(-\w), | {4})(--[\w-]+)( \S)?.*`)
 
-// flags lists the flags in a help text, with VALUE after those that take one.
+// flagDefault matches a literal default, not a description such as (default: now).
+var flagDefault = regexp.MustCompile(`\(default (".*"|\[.*\]|\d\S*|true)\)$`)
+
+// tunable reports whether the default of a setting or flag may change between releases:
+// sessions, batch sizes, waits and pools affect speed, but no result.
+func tunable(name string) bool {
+	return slices.Contains([]string{
+		"processor.sessions", "dedup outbox relay --workers", "dedup outbox relay --partner-workers",
+		"processor.batch_records", "processor.chunk_records", "kafka.fetch_max", "kafka.fetch_budget",
+		"processor.batch_wait", "dedup outbox relay --min-backoff", "dedup outbox relay --max-backoff",
+	}, name) || strings.HasPrefix(name, "postgres.pool.")
+}
+
+// flags lists the flags in a help text, with VALUE after those that take one, and their defaults.
 func flags(command, help string) (items []string) {
 	for _, m := range flagLine.FindAllStringSubmatch(help, -1) {
 		short, long, value := m[1], m[2], ""
@@ -46,6 +59,9 @@ func flags(command, help string) (items []string) {
 			value = " VALUE"
 		}
 		items = append(items, command+" "+long+value)
+		if d := flagDefault.FindStringSubmatch(m[0]); d != nil && !tunable(command+" "+long) {
+			items = append(items, command+" "+long+", default "+strings.Trim(d[1], `"`))
+		}
 		if short != "" {
 			items = append(items, command+" "+short+" for "+long)
 		}
@@ -59,13 +75,61 @@ func settings(ctx context.Context, v version) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseSettings(out)
+}
+
+func parseSettings(out string) ([]string, error) {
 	var all []struct{ Name, Key, Default string }
 	if err := json.Unmarshal([]byte(out), &all); err != nil {
 		return nil, fmt.Errorf("parsing the output of config env: %w", err)
 	}
 	var items []string
 	for _, s := range all {
-		items = append(items, fmt.Sprintf("%s (%s), default %q", s.Name, s.Key, s.Default))
+		item := fmt.Sprintf("%s (%s)", s.Name, s.Key)
+		if !tunable(s.Key) {
+			item += fmt.Sprintf(", default %q", s.Default)
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}
+
+// flowDefaults lists the built-in settings, such as windows, of each kind of flow.
+func flowDefaults(ctx context.Context, v version) ([]string, error) {
+	var items []string
+	for _, flow := range []string{"a:as2", "a:as4", "a:peppol", "a:other"} {
+		out, err := run(ctx, v.dir, v.program, "config", "flow", flow, "-o", "json")
+		if err != nil {
+			return nil, err
+		}
+		defaults, err := parseFlow(out)
+		if err != nil {
+			return nil, err
+		}
+		items = append(items, defaults...)
+	}
+	return items, nil
+}
+
+func parseFlow(out string) ([]string, error) {
+	var flow struct {
+		Scope    string
+		Settings []struct {
+			Name, Keys string
+			Value      any
+		}
+	}
+	if err := json.Unmarshal([]byte(out), &flow); err != nil {
+		return nil, fmt.Errorf("parsing the output of config flow: %w", err)
+	}
+	var items []string
+	for _, s := range flow.Settings {
+		item := fmt.Sprintf("%s of flow %s for keys %s", s.Name, flow.Scope, s.Keys)
+		// These two follow the key version, which a ledger keeps until it activates another.
+		if s.Name != "extractors" && s.Name != "sellers" {
+			item += fmt.Sprintf(", default %v", s.Value)
+		}
+		items = append(items, item)
 	}
 	return items, nil
 }

@@ -8,27 +8,29 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 )
 
-// migrationHashes lists the migrations with their content hashes.
+// migrationHashes lists the migrations of ledger, outbox and inbox with their content hashes.
 func migrationHashes(_ context.Context, v version) ([]string, error) {
-	dir := filepath.Join(v.dir, "migrations", "sql")
-	files, err := os.ReadDir(dir)
-	if err != nil {
-		return nil, err
-	}
 	var items []string
-	for _, f := range files {
-		text, err := os.ReadFile(filepath.Join(dir, f.Name()))
+	tree := os.DirFS(v.dir)
+	for _, dir := range []string{"migrations/sql", "outbox/migrations", "inbox/migrations"} {
+		files, err := fs.Glob(tree, dir+"/*.sql") // none if the release lacks that part
 		if err != nil {
 			return nil, err
 		}
-		items = append(items, fmt.Sprintf("%s (SHA-256 %x)", f.Name(), sha256.Sum256(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))))
+		for _, name := range files {
+			text, err := fs.ReadFile(tree, name)
+			if err != nil {
+				return nil, err
+			}
+			items = append(items, fmt.Sprintf("%s (SHA-256 %x)", name, sha256.Sum256(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")))))
+		}
 	}
 	return items, nil
 }

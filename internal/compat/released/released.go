@@ -1,40 +1,122 @@
-// Package released provides the source and the program of the last release to
-// the compatibility check and the upgrade tests. The source is a fixture rather
-// than read from Git, so both also work in a shallow clone or a source archive.
+// Package released builds the released versions from Git history, for the
+// compatibility check, the upgrade tests and the benchmarks. A test that calls
+// Program or Unpack needs git, and therefore the build tag tools or long.
+//
+//	for _, r := range released.All() {
+//		program, err := r.Program(ctx)
+//	}
 package released
 
 import (
 	"bytes"
 	"context"
-	_ "embed" // for source
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
 )
 
-const (
-	// Commit identifies the release.
-	Commit = "63788fa"
-	// Schema is the newest migration of the release.
-	Schema = 19
+// Release is a version whose interfaces and stored data all later versions support.
+type Release struct {
+	Version string
+	Commit  string // the full hash, which git fetch accepts
+	Schema  int64  // the ledger's newest migration
+}
+
+// The releases. Add a new one to All.
+var (
+	V010 = Release{Version: "0.1.0", Commit: "63788fa8e189b93fa5c1dea4dbb53e17b49d9742", Schema: 19}
+	V020 = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
 )
 
-// source is made by the command in docs/compatibility.md.
-//
-//go:embed testdata/63788fa.tar.gz
-var source []byte
+// All returns the releases, oldest first.
+func All() []Release { return []Release{V010, V020} }
 
-// Build unpacks the release's source into the empty directory dir and builds it.
-// program is the absolute path of the executable to write.
-func Build(ctx context.Context, dir, program string) error {
-	unpack := exec.CommandContext(ctx, "tar", "-xzf", "-", "--no-same-owner")
-	unpack.Stdin = bytes.NewReader(source)
-	// With -trimpath the build cache is reused although dir changes.
-	build := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/dedup") //nolint:gosec // the caller chooses only the output path
-	for _, cmd := range []*exec.Cmd{unpack, build} {
-		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("building release %s: %s: %w\n%s", Commit, cmd, err, out)
-		}
+// Last returns the newest release.
+func Last() Release {
+	all := All()
+	return all[len(all)-1]
+}
+
+func (r Release) String() string { return fmt.Sprintf("%s (%.7s)", r.Version, r.Commit) }
+
+// building keeps parallel tests from building the same program at once.
+var building sync.Mutex
+
+// Program returns the path of the release's dedup. The first call builds it in
+// bin/released of the checkout, where later runs find it.
+func (r Release) Program(ctx context.Context) (string, error) {
+	root, err := checkout(ctx)
+	if err != nil {
+		return "", err
 	}
-	return nil
+	path := filepath.Join(root, "bin", "released", r.Commit, "dedup")
+	building.Lock()
+	defer building.Unlock()
+	if _, err := os.Stat(path); err == nil {
+		return path, nil
+	}
+	if err := r.build(ctx, path); err != nil {
+		return "", fmt.Errorf("building release %s: %w", r, err)
+	}
+	return path, nil
+}
+
+// build renames the finished program to path, so that no other process runs half a file.
+func (r Release) build(ctx context.Context, path string) error {
+	source, err := os.MkdirTemp("", "dedup-released-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(source) }()
+	if err := r.Unpack(ctx, source); err != nil {
+		return err
+	}
+	partial := fmt.Sprintf("%s.%d", path, os.Getpid())
+	defer func() { _ = os.Remove(partial) }()
+	if err := Build(ctx, source, partial); err != nil {
+		return err
+	}
+	return os.Rename(partial, path)
+}
+
+// Build compiles the dedup of the source tree in dir to the absolute path program. Its
+// compiler flags are the Makefile's, so the build cache holds most libraries already.
+func Build(ctx context.Context, dir, program string) error {
+	_, err := run(ctx, dir, nil, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/dedup")
+	return err
+}
+
+// Unpack writes the release's source into the empty directory dir.
+func (r Release) Unpack(ctx context.Context, dir string) error {
+	root, err := checkout(ctx)
+	if err != nil {
+		return err
+	}
+	archive, err := run(ctx, root, nil, "git", "archive", "--format=tar", r.Commit)
+	if err != nil {
+		return fmt.Errorf("reading release %s needs git and the project's history; "+
+			"in a shallow clone, run `git fetch --unshallow`; instead of a source archive, use a clone: %w", r, err)
+	}
+	_, err = run(ctx, dir, archive, "tar", "-xf", "-", "--no-same-owner")
+	return err
+}
+
+// checkout returns the project's root directory, also from a nested module.
+func checkout(ctx context.Context) (string, error) {
+	out, err := run(ctx, "", nil, "go", "list", "-m", "-f", "{{.Dir}}", "dedupledger")
+	return strings.TrimSpace(string(out)), err
+}
+
+func run(ctx context.Context, dir string, stdin []byte, name string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // go, git or tar
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stdin, cmd.Stderr = dir, bytes.NewReader(stdin), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s %s: %w\n%s", name, args[0], err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return out, nil
 }

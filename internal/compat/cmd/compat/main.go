@@ -1,4 +1,4 @@
-// Command compat compares the module in the current directory with the last
+// Command compat compares the module in the current directory with every
 // release and exits with 1 if it finds a breaking change.
 package main
 

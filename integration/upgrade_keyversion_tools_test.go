@@ -1,3 +1,5 @@
+//go:build tools
+
 package integration
 
 import (
@@ -7,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/compat/released"
 )
 
 // invoiceWithoutVAT returns an invoice to which key version 1 gives the same key for every seller.
@@ -24,11 +28,11 @@ func sentOverAS2(id string, value []byte) message {
 	}}
 }
 
-// What the last release accepted stays a duplicate before and after the move to key
+// What release 0.1.0 accepted stays a duplicate before and after the move to key
 // version 2, which needs no restart.
 func TestUpgradeKeyVersion(t *testing.T) {
 	t.Parallel()
-	b := newReleasedBundle(t, setup{Partitions: 1})
+	b := newReleasedBundle(t, released.V010, setup{Partitions: 1})
 	expect := func(status string, messages ...message) {
 		t.Helper()
 		first := len(b.books())
@@ -43,7 +47,7 @@ func TestUpgradeKeyVersion(t *testing.T) {
 		order("acme:as2", "1", 5), invoiceWithoutVAT("1"), sentOverAS2("1", []byte(`<cXML payloadID="1"/>`)), sentOverAS2("2", cut),
 		keyed("acme:rest", "idoc:17", []byte("a")), keyed("acme:rest", "xml:PO/17", []byte("a")),
 	}
-	old := b.startReleased(t, 0)
+	old := b.startReleased(t, released.V010, 0)
 	expect("NEW", accepted...)
 	old.term(t)
 	b.upgrade(t)
@@ -80,4 +84,20 @@ func TestUpgradeKeyVersion(t *testing.T) {
 	f = changed.start(t, 0, patient)
 	expect("SEEN", accepted...)
 	f.term(t)
+}
+
+func TestActionsUseTheLedgersKeyVersion(t *testing.T) {
+	t.Parallel()
+	b := newReleasedBundle(t, released.V010, setup{Partitions: 1})
+	old := b.startReleased(t, released.V010, 0)
+	b.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:sftp', 2)`)
+	b.produce(t, invoiceWithoutVAT("1"))
+	b.awaitOutputs(t)
+	old.term(t)
+	b.asOwner(t, `update dedup_scope set gate = 1`)
+	o := operate(t, b, true)
+	o.f = o.start(t, 0)
+	r := o.resent(t, "redrive", b.books()[0].Place.String())
+	require.Equal(t, "NEW", r.Verdict)
+	require.Equal(t, ask[string](t, b, `select key from dedup_ledger where alias_of is null`), r.Key)
 }

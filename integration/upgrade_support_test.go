@@ -1,0 +1,101 @@
+//go:build tools || long
+
+package integration
+
+import (
+	"context"
+	"os/exec"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/compat/released"
+	"dedupledger/migrations"
+)
+
+// forEachRelease runs test once for each release, in parallel.
+func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
+	t.Helper()
+	for _, r := range released.All() {
+		t.Run(r.Version, func(t *testing.T) {
+			t.Parallel()
+			test(t, r)
+		})
+	}
+}
+
+// newReleasedBundle returns a bundle whose schema and topics a release
+// created. Write data with startReleased or releasedCommand, then call upgrade.
+func newReleasedBundle(t *testing.T, r released.Release, s setup) *bundle {
+	t.Helper()
+	s.Unprepared = true
+	b := newBundle(t, s)
+	b.releasedCommand(t, r, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
+	b.releasedCommand(t, r, nil, append([]string{"topics", "ensure"}, b.raw...)...)
+	require.EqualValues(t, r.Schema, b.schemaVersion(t))
+	return b
+}
+
+// releasedCommand runs a command of a release and requires exit code 0.
+func (b *bundle) releasedCommand(t *testing.T, r released.Release, env []string, args ...string) (output string) {
+	t.Helper()
+	program, err := r.Program(t.Context())
+	require.NoError(t, err)
+	ctx, cancel := context.WithTimeout(t.Context(), commandWithin)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, append(args, "-c", b.config)...)
+	cmd.Env = environment(append(b.asMaker(args), env...))
+	out, err := cmd.CombinedOutput()
+	require.NoError(t, err, "released dedup %v\n%s", args, out)
+	return string(out)
+}
+
+// startReleased starts a release's filter and API and waits until they are ready.
+func (b *bundle) startReleased(t *testing.T, r released.Release, slot int, env ...string) *filter {
+	t.Helper()
+	program, err := r.Program(t.Context())
+	require.NoError(t, err)
+	f := b.launchCommand(t, program, "run", append([]string{patient, "DEDUP_PROCESSOR_SLOT=" + strconv.Itoa(slot)}, env...)...)
+	f.awaitReady(t)
+	return f
+}
+
+// upgrade applies the current migrations and requires every value of every
+// existing ledger row to survive. Nothing may be registered while it runs.
+func (b *bundle) upgrade(t *testing.T) {
+	t.Helper()
+	const rows = `select coalesce(jsonb_agg(d), '[]') from dedup_ledger d`
+	before := ask[string](t, b, "select ("+rows+")::text")
+	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
+	require.Equal(t, migrations.Version(), b.schemaVersion(t))
+	require.True(t, ask[bool](t, b, "select ("+rows+") @> $1::text::jsonb", before), "a migration changed or removed a ledger row")
+}
+
+func (b *bundle) schemaVersion(t *testing.T) int64 {
+	t.Helper()
+	return ask[int64](t, b, "select max(version_id) from dedup_migration")
+}
+
+// requireOffsetsAccepted requires that the filter recognized the offset markers
+// of its predecessor and had nothing to recover from the output topics.
+func (f *filter) requireOffsetsAccepted(t *testing.T) {
+	t.Helper()
+	_, metrics, err := f.get(t.Context(), "/metrics")
+	require.NoError(t, err)
+	require.Contains(t, metrics, "dedup_foreign_offsets_total{")
+	require.NotRegexp(t, `(?m)^dedup_(foreign_offsets|learned_records)_total\S* [1-9]`, metrics)
+}
+
+// requireCached requires the first answer about a key to come from Redis, and
+// therefore from the entry that another process wrote.
+func (f *filter) requireCached(t *testing.T, key string, first answered) {
+	t.Helper()
+	f.awaitHot(t, "acme:as4", "warm-up-"+key)
+	again := f.check(t, "", "acme:as4", key, shaOne)
+	require.Equal(t, "SEEN 1", again.verdict())
+	require.Equal(t, "hot", again.body["answeredBy"])
+	for _, member := range []string{"id", "firstSeenAt", "expiresAt"} {
+		require.Equal(t, first.body[member], again.body[member], member)
+	}
+}
