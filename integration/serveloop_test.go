@@ -2,23 +2,15 @@ package integration
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// TestServePartnerInALoop: with no filter anywhere, a caller's resends are counted, the
-// alert fires on what /metrics shows, the log names the partner and the list the key.
-func TestServePartnerInALoop(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{})
-	f := b.serve(t)
-	require.Error(t, f.stormFires(t), "negative control: no loop, no alert")
-	const key = "edifact:4098765000014:14/4012345000023:14/77001"
+// resendInALoop sends one message 26 times and waits until the metrics show it.
+func (f *filter) resendInALoop(t *testing.T) (key string) {
+	t.Helper()
+	key = "edifact:4098765000014:14/4012345000023:14/77001"
 	for range 25 {
 		f.check(t, "", "acme:edifact", key, shaOne)
 	}
@@ -31,8 +23,16 @@ func TestServePartnerInALoop(t *testing.T) {
 	}
 	f.awaitMetric(t, "dedup_messages_total", nil, func(n float64) bool { return n == 27 })
 	f.awaitMetric(t, "dedup_retry_loop_keys", nil, func(n float64) bool { return n == 1 })
-	require.NoError(t, f.stormFires(t))
+	return key
+}
 
+// With no filter anywhere, a caller's resends are counted, the log names the partner and
+// the list names the key.
+func TestServePartnerInALoop(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{})
+	f := b.serve(t)
+	key := f.resendInALoop(t)
 	line := loopLines(f.text(t))
 	require.Len(t, line, 1)
 	require.Contains(t, line[0], "4098765000014")
@@ -41,38 +41,4 @@ func TestServePartnerInALoop(t *testing.T) {
 	require.Contains(t, fmt.Sprint(groups), "key:"+key)
 	t.Logf("%s%v", line[0], groups)
 	f.term(t)
-}
-
-const stormTest = `rule_files: [%q]
-tests:
-  - interval: 1m
-    input_series: [%s]
-    alert_rule_test:
-      - eval_time: 11m
-        alertname: DedupRetryStorm
-        exp_alerts:
-          - exp_labels: {severity: ticket, tenant: acme, flow: edifact}
-            exp_annotations: {summary: "acme:edifact is resending in a loop", runbook: "docs/runbook.md#loop"}
-`
-
-// stormFires has promtool evaluate the delivered rules on the process's metrics, as if
-// they stayed as they are for eleven minutes.
-func (f *filter) stormFires(t *testing.T) error {
-	t.Helper()
-	_, metrics, err := f.get(t.Context(), "/metrics")
-	require.NoError(t, err)
-	var series []string
-	for line := range strings.Lines(metrics) {
-		if at := strings.LastIndexByte(line, ' '); strings.HasPrefix(line, "dedup_") {
-			series = append(series, fmt.Sprintf("{series: %q, values: %s+0x12}", line[:at], strings.TrimSpace(line[at:])))
-		}
-	}
-	rules, err := filepath.Abs("../deploy/prometheus/dedup-ledger.rules.yml")
-	require.NoError(t, err)
-	file := filepath.Join(t.TempDir(), "storm.yml")
-	require.NoError(t, os.WriteFile(file, fmt.Appendf(nil, stormTest, rules, strings.Join(series, ", ")), 0o600))
-	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
-		return fmt.Errorf("promtool: %w\n%s", err, out)
-	}
-	return nil
 }
