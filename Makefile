@@ -34,7 +34,7 @@ GOLANGCI := github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 .PHONY: help
 help: ## list the targets
 	@sed -n 's/^\([a-z][a-z-]*\):.*## \(.*\)/\1	\2/p' $(MAKEFILE_LIST) | \
-		while IFS="$$(printf '\t')" read -r name text; do printf '  %-13s %s\n' "$$name" "$$text"; done
+		while IFS="$$(printf '\t')" read -r name text; do printf '  %-18s %s\n' "$$name" "$$text"; done
 
 .PHONY: demo
 demo: ## show the filter at work on built-in parts; ARGS=--exit ends by itself
@@ -94,13 +94,34 @@ test-matrix: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL, Redis and Valkey
 	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
 
-.PHONY: test-long
-test-long: services ## run test-slow, test with -race, controls, fuzz, schemathesis and docker-slice
-	@docker version >/dev/null 2>&1 || { echo 'make test-long needs a Docker engine; as root on Debian, .ci/run long starts one' >&2; exit 1; }
-	DEDUP_TEST_SERVICES=native $(MAKE) test-slow
-	DEDUP_TEST_SERVICES=native $(MAKE) test TESTFLAGS=-race
-	DEDUP_TEST_SERVICES=native $(MAKE) -j1 controls fuzz schemathesis
-	$(MAKE) docker-slice
+# Each part takes at most 20 minutes on two cores and can be run alone: make long-race
+LONG_PARTS := long-integration long-packages long-race long-controls long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
+all_but = $(filter-out dedupledger/$(1),$(shell $(GO) list ./...))
+NATIVE := DEDUP_TEST_SERVICES=native $(MAKE) --no-print-directory
+
+.PHONY: test-long $(LONG_PARTS)
+test-long: ## run all parts named long-…, even after one fails, and print their times
+	@failed=; for part in $(LONG_PARTS); do began=$$(date +%s); \
+		if $(MAKE) --no-print-directory $$part; then result=passed; else result=FAILED failed="$$failed $$part"; fi; \
+		echo "== $$part $$result in $$(($$(date +%s) - began)) s"; \
+	done; [ -z "$$failed" ] || { echo "failed:$$failed" >&2; exit 1; }
+long-integration: ## test-slow in ./integration
+	@$(NATIVE) test-slow PACKAGES=./integration
+long-packages: ## test-slow in all other packages
+	@$(NATIVE) test-slow PACKAGES='$(call all_but,integration)'
+long-race: ## make test with the race detector everywhere
+	@$(NATIVE) test TESTFLAGS='-race $(TESTFLAGS)'
+long-controls: ## all mutants
+	@$(NATIVE) controls
+long-fuzz-keys: ## the fuzz tests of key extraction
+	@$(NATIVE) fuzz PACKAGES=./topics/msgkey
+long-fuzz-rest: ## all other fuzz tests
+	@$(NATIVE) fuzz PACKAGES='$(call all_but,topics/msgkey)'
+long-schemathesis: ## generated API requests, with fuzzing
+	@$(NATIVE) schemathesis
+long-docker: ## docker-slice and compose-check
+	@docker version >/dev/null 2>&1 || { echo 'this part needs a Docker engine; as root on Debian, .ci/run long-docker starts one' >&2; exit 1; }
+	@$(MAKE) --no-print-directory -j1 docker-slice compose-check
 
 # Only the linters and the browser tests need npm packages.
 $(NPM): package-lock.json
@@ -221,8 +242,9 @@ schemathesis: services-if-needed $(VENV)/installed ## check dedup serve against 
 	$(SCHEMATHESIS) $(WITH_SERVICES) $(GO) test -tags tools -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
 
 .PHONY: fuzz
-fuzz: ## run each fuzz test for FUZZTIME (30s)
-	@grep -rlE '^func Fuzz' --include='*_test.go' . | sort | while read -r file; do \
+fuzz: ## run each fuzz test of PACKAGES for FUZZTIME (30s)
+	@$(GO) list -f '{{range .TestGoFiles}}{{$$.Dir}}/{{println .}}{{end}}{{range .XTestGoFiles}}{{$$.Dir}}/{{println .}}{{end}}' $(PACKAGES) | while read -r file; do \
+		[ -n "$$file" ] || continue; \
 		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' "$$file"); do \
 			echo "$$(dirname "$$file") $$name, $(FUZZTIME)"; \
 			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) "$$(dirname "$$file")" </dev/null || exit 1; \
