@@ -239,8 +239,8 @@ func TestCitedTestsExist(t *testing.T) {
 	})
 }
 
-// TestComplete: metrics.md has every metric and tables.md every table and
-// function; message-keys.md, api.md and read.md have every code.
+// TestComplete: metrics.md has every metric and tables.md every table and cause
+// of closing; message-keys.md, api.md and read.md have every code.
 func TestComplete(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -250,7 +250,8 @@ func TestComplete(t *testing.T) {
 		pattern *regexp.Regexp
 	}{
 		{"docs/metrics.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
-		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view|function|type) (dedup_[a-z0-9_]+)`)},
+		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view) (dedup_[a-z0-9_]+)`)},
+		{"docs/tables.md", ".sql", "migrations/current/", regexp.MustCompile(`closed_by = '([a-z._]+)'`)},
 		{"docs/read.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{"docs/message-keys.md", ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
 		{"docs/api.md", ".go", "client/codes.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
@@ -272,6 +273,18 @@ func TestComplete(t *testing.T) {
 			}
 		}
 		require.Greater(t, found, 5, c.page)
+	}
+}
+
+// TestFunctionsAreListed: the index of SQL functions links to each function's file.
+func TestFunctionsAreListed(t *testing.T) {
+	t.Parallel()
+	const page = "migrations/current/README.md"
+	index := readRoot(t, page)
+	for _, f := range treeFiles(t, ".sql") {
+		if path.Dir(f.path) == path.Dir(page) && !strings.Contains(index, "]("+path.Base(f.path)+")") {
+			t.Errorf("%s does not list %s", page, f.path)
+		}
 	}
 }
 
