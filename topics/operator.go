@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/topics/acl"
@@ -59,14 +60,15 @@ func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error 
 	if err != nil {
 		return err
 	}
-	t := p.state(name, roleRaw, 1, have)
-	const needed = "release, redrive and replay need this topic: "
+	fitted := *p
+	fitted.Create.Replication = r.operatorReplication(p.Create.Replication)
+	t := fitted.state(name, roleRaw, 1, have)
 	switch {
 	case have.hidden[name] && !p.CheckOnly:
 		err = &acl.MissingError{Principal: r.principal, Rights: acl.Ensure([]acl.Name{acl.Named(name)})}
 	case have.hidden[name]:
 	case !t.present && p.CheckOnly:
-		r.Operator = &Mismatch{Topic: name, Text: needed + "it does not exist", Repair: "dedup topics ensure"}
+		r.Operator = &Mismatch{Topic: name, Text: operatorNeeded + "it does not exist", Repair: "dedup topics ensure"}
 	case !t.present:
 		t.settings[cfgCleanup] = "compact"
 		delete(t.settings, cfgRetention)
@@ -84,13 +86,35 @@ func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error 
 			}
 		}
 	}
-	if missing, is := errors.AsType[*acl.MissingError](err); is {
-		r.Operator = &Mismatch{Topic: name, Text: needed + "creating it is not permitted", Repair: r.principal.Commands(missing.Rights)[0]}
-		return nil
+	return r.noteRefusal(name, err)
+}
+
+const operatorNeeded = "release, redrive and replay need this topic: "
+
+// operatorReplication follows the other topics in a cluster that is too small for the
+// configured value. Following the broker count would weaken the topic while a broker is down.
+func (r *Report) operatorReplication(configured int16) int16 {
+	if int(configured) <= r.brokers {
+		return configured
 	}
-	if refusedByPolicy(err) {
-		r.Operator = &Mismatch{Topic: name, Text: needed + err.Error(), Repair: "ask the cluster's administrator for this topic, compacted and with one partition"}
-		return nil
+	most := 1
+	for _, t := range r.Present {
+		most = max(most, t.Replication)
 	}
-	return err
+	return int16(min(most, int(configured))) //nolint:gosec // at most an int16
+}
+
+// noteRefusal turns the cluster's refusal to create the operator topic into a note.
+func (r *Report) noteRefusal(name string, err error) error {
+	switch missing, denied := errors.AsType[*acl.MissingError](err); {
+	case denied:
+		r.Operator = &Mismatch{Topic: name, Text: operatorNeeded + "creating it is not permitted", Repair: r.principal.Commands(missing.Rights)[0]}
+	case refusedByPolicy(err):
+		r.Operator = &Mismatch{Topic: name, Text: operatorNeeded + err.Error(), Repair: "ask the cluster's administrator for this topic, compacted and with one partition"}
+	case errors.Is(err, kerr.InvalidReplicationFactor):
+		r.Operator = &Mismatch{Topic: name, Text: operatorNeeded + err.Error(), Repair: "start the missing brokers or lower topics.create.replication, then run dedup topics ensure"}
+	default:
+		return err
+	}
+	return nil
 }
