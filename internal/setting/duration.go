@@ -40,10 +40,8 @@ func Duration(text string) (time.Duration, error) {
 	}
 	number, unit := splitNumber(text)
 	for _, u := range durationUnits {
-		if u.unit == unit {
-			if d, ok := scaled(number, u.scale); ok {
-				return d, nil
-			}
+		if d, ok := scaled(number, u.scale); u.unit == unit && (ok || number == "0") {
+			return d, nil
 		}
 	}
 	if meant := guessDuration(text); meant != "" {

@@ -16,7 +16,7 @@ import (
 func TestDuration(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]time.Duration{
-		"0": 0, "500ms": 500 * time.Millisecond, "30s": 30 * time.Second, "15m": 15 * time.Minute,
+		"0": 0, "0s": 0, "0d": 0, "500ms": 500 * time.Millisecond, "30s": 30 * time.Second, "15m": 15 * time.Minute,
 		"12h": 12 * time.Hour, "7d": 168 * time.Hour, "10y": 87600 * time.Hour, "007d": 168 * time.Hour,
 	} {
 		got, err := setting.Duration(text)
@@ -31,7 +31,7 @@ func TestDurationErrorSaysWhatWasMeant(t *testing.T) {
 	for text, want := range map[string]string{
 		"60 days": "not a duration; write 60d", "2 weeks": "not a duration; write 14d", "1h30m": "not a duration; write 90m",
 		"30S": "not a duration; write 30s", "5 min": "not a duration; write 5m", "1.5s": "not a duration; write 1500ms",
-		"": unknown, "30": unknown, "soon": unknown, "-1s": unknown, "0s": unknown,
+		"": unknown, "30": unknown, "soon": unknown, "-1s": unknown, "s": unknown,
 		"99999999999y": unknown, "9999999999999999999999s": unknown, "1\u0661d": unknown,
 	} {
 		_, err := setting.Duration(text)
@@ -45,6 +45,8 @@ func TestWithin(t *testing.T) {
 	require.EqualError(t, err, "not a duration; write 60d (1s to 400d)")
 	_, err = setting.DurationWithin("401d", time.Second, 400*setting.Day)
 	require.EqualError(t, err, "out of range; write 1s to 400d")
+	_, err = setting.DurationWithin("0s", time.Millisecond, 5*time.Second)
+	require.EqualError(t, err, "out of range; write 1ms to 5s")
 	_, err = setting.SizeWithin("2GiB", 1024, 1<<30)
 	require.EqualError(t, err, "out of range; write 1KiB to 1GiB")
 	_, err = setting.SizeWithin("2GB", 1024, 1<<30)
