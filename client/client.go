@@ -1,5 +1,8 @@
 // Package client calls the dedup-ledger HTTP API and defines its request and response
 // types. The server generates its OpenAPI document from the same types.
+//
+// Client has a method for every operation. Strings must be valid UTF-8: otherwise nothing is
+// sent, and the error is an *Error with status 400 that names the field.
 package client
 
 import (
@@ -35,7 +38,8 @@ type Options struct {
 	UserAgent string
 	// Transport replaces http.DefaultTransport, for example to use a client certificate.
 	Transport http.RoundTripper
-	// Tries limits how often a request is sent; the default is 5. Get and Post never retry.
+	// Tries limits how often a request is sent; the default is 5. Get, Post and
+	// operator actions never retry.
 	Tries int
 	// Timeout limits one try of a registration or withdrawal; the default is 10 seconds.
 	Timeout time.Duration
@@ -65,7 +69,7 @@ func New(server string, opts Options) (*Client, error) {
 // Get requests path and decodes the JSON response. An error response is returned as
 // *Error.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
-	return c.send(ctx, http.MethodGet, path, query, nil, into)
+	return c.send(ctx, &request{method: http.MethodGet, path: path, query: query}, into)
 }
 
 // Post sends body as JSON and handles the response like Get.
@@ -74,43 +78,75 @@ func (c *Client) Post(ctx context.Context, path string, body, into any) error {
 	if err != nil {
 		return fmt.Errorf("encoding the request: %w", err)
 	}
-	return c.send(ctx, http.MethodPost, path, nil, text, into)
-}
-
-func (c *Client) send(ctx context.Context, method, path string, query url.Values, body []byte, into any) error {
-	at := c.server.JoinPath(path)
-	at.RawQuery = query.Encode()
-	r, err := http.NewRequestWithContext(ctx, method, at.String(), bytes.NewReader(body))
-	if err != nil {
-		return fmt.Errorf("building the request to %s: %w", c.server, err)
-	}
-	r.Header.Set("Accept", "application/json")
-	r.Header.Set("User-Agent", cmp.Or(c.opts.UserAgent, "dedup-ledger-client"))
-	if body != nil {
-		r.Header.Set("Content-Type", "application/json")
-	}
-	if err := c.authorize(r); err != nil {
+	// The second check covers values that encode themselves, such as json.RawMessage.
+	if err := cmp.Or(checkUTF8("body", body), checkUTF8("body", string(text))); err != nil {
 		return err
 	}
-	response, err := c.http.Do(r)
+	return c.send(ctx, &request{method: http.MethodPost, path: path, contentType: "application/json", body: text}, into)
+}
+
+type request struct {
+	method, path string
+	query        url.Values
+	header       http.Header // replaces the defaults
+	contentType  string
+	body         []byte
+}
+
+// send decodes the JSON response to r.
+func (c *Client) send(ctx context.Context, r *request, into any) error {
+	text, _, err := c.exchange(ctx, r)
 	if err != nil {
-		return networkError{fmt.Errorf("calling the API: %w", err)}
-	}
-	defer func() { _ = response.Body.Close() }()
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
-	if err != nil {
-		return networkError{fmt.Errorf("reading the response from %s: %w", c.server, err)}
-	}
-	if len(text) > maxResponse {
-		return fmt.Errorf("the response from %s exceeds %d bytes", c.server, maxResponse)
-	}
-	if response.StatusCode >= http.StatusMultipleChoices {
-		return c.responseError(response, text)
+		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
 		return fmt.Errorf("reading the response from %s: %w", c.server, err)
 	}
 	return nil
+}
+
+// exchange returns the body and header of a successful response.
+func (c *Client) exchange(ctx context.Context, r *request) ([]byte, http.Header, error) {
+	out, err := c.build(ctx, r)
+	if err != nil {
+		return nil, nil, err
+	}
+	response, err := c.http.Do(out)
+	if err != nil {
+		return nil, nil, networkError{fmt.Errorf("calling the API: %w", err)}
+	}
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
+	switch {
+	case err != nil:
+		return nil, nil, networkError{fmt.Errorf("reading the response from %s: %w", c.server, err)}
+	case len(text) > maxResponse:
+		return nil, nil, fmt.Errorf("the response from %s exceeds %d bytes", c.server, maxResponse)
+	case response.StatusCode >= http.StatusMultipleChoices:
+		return nil, nil, c.responseError(response, text)
+	}
+	return text, response.Header, nil
+}
+
+func (c *Client) build(ctx context.Context, r *request) (*http.Request, error) {
+	at := c.server.JoinPath(r.path)
+	at.RawQuery = r.query.Encode()
+	out, err := http.NewRequestWithContext(ctx, r.method, at.String(), bytes.NewReader(r.body))
+	if err != nil {
+		return nil, fmt.Errorf("building the request to %s: %w", c.server, err)
+	}
+	out.Header.Set("Accept", "application/json")
+	out.Header.Set("User-Agent", cmp.Or(c.opts.UserAgent, "dedup-ledger-client"))
+	if r.contentType != "" {
+		out.Header.Set("Content-Type", r.contentType)
+	}
+	for name, values := range r.header {
+		out.Header[http.CanonicalHeaderKey(name)] = values
+	}
+	if err := c.authorize(out); err != nil {
+		return nil, err
+	}
+	return out, cmp.Or(checkUTF8("path", r.path), checkValues("query", r.query), checkValues("header", out.Header))
 }
 
 func (c *Client) responseError(response *http.Response, text []byte) error {

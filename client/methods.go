@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strconv"
 
 	"github.com/google/uuid"
 )
@@ -14,14 +15,21 @@ import (
 //
 // Set Attempt to an ID that survives redelivery. The default, a random ID, protects only
 // the retries within this call.
-func (c *Client) CheckAndRegister(ctx context.Context, req *CheckRequest) (*Verdict, error) {
-	var v Verdict
+func (c *Client) CheckAndRegister(ctx context.Context, req *CheckRequest) (v *Verdict, err error) {
 	body := withAttempt(*req)
-	err := c.retry(ctx, func() error {
+	err = c.retry(ctx, func() (err error) {
 		defer body.markRetry()
-		return c.postOnce(ctx, "/v1/check-and-register", body, &v)
+		v, err = c.CheckAndRegisterOnce(ctx, &body)
+		return err
 	})
-	if err != nil {
+	return v, err
+}
+
+// CheckAndRegisterOnce is one try of CheckAndRegister, for callers that retry themselves.
+// It adds no Attempt.
+func (c *Client) CheckAndRegisterOnce(ctx context.Context, req *CheckRequest) (*Verdict, error) {
+	var v Verdict
+	if err := c.postOnce(ctx, "/v1/check-and-register", req, &v); err != nil {
 		return nil, err
 	}
 	if err := v.Validate(); err != nil {
@@ -34,10 +42,13 @@ func (c *Client) CheckAndRegister(ctx context.Context, req *CheckRequest) (*Verd
 // item's problem like an error of CheckAndRegister.
 func (c *Client) CheckAndRegisterBatch(ctx context.Context, items []CheckRequest) ([]BatchResult, error) {
 	req := BatchRequest{Items: make([]CheckRequest, len(items))}
+	results := make([]BatchResult, len(items))
 	for i, item := range items {
 		req.Items[i] = withAttempt(item)
+		if invalid, is := errors.AsType[*Error](checkUTF8("body.items["+strconv.Itoa(i)+"]", item)); is {
+			results[i].Problem = &invalid.Problem
+		}
 	}
-	results := make([]BatchResult, len(items))
 	answered := false
 	err := c.retry(ctx, func() error {
 		if err := c.sendUndecided(ctx, req.Items, results); err != nil {
@@ -67,6 +78,9 @@ func (c *Client) sendUndecided(ctx context.Context, items []CheckRequest, result
 			req.Items, indexes = append(req.Items, items[i]), append(indexes, i)
 			items[i].markRetry()
 		}
+	}
+	if len(indexes) == 0 && len(items) > 0 {
+		return nil
 	}
 	var response BatchResponse
 	if err := c.postOnce(ctx, "/v1/check-and-register/batch", req, &response); err != nil {
@@ -111,12 +125,12 @@ func (c *Client) Withdraw(ctx context.Context, req *WithdrawRequest) (*Withdrawa
 // Search returns one page of accepted messages. query has the parameters of
 // GET /v1/registrations; set cursor to the page's Next to continue.
 func (c *Client) Search(ctx context.Context, query url.Values) (*RegistrationPage, error) {
-	var page RegistrationPage
-	if err := c.retry(ctx, func() error { return c.Get(ctx, "/v1/registrations", query, &page) }); err != nil {
+	page, err := get[RegistrationPage](ctx, c, "/v1/registrations", query)
+	if err != nil {
 		return nil, err
 	}
 	if page.Items == nil {
 		return nil, errors.New("the response is not a search result")
 	}
-	return &page, nil
+	return page, nil
 }

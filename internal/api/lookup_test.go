@@ -44,6 +44,7 @@ func TestLookup(t *testing.T) {
 		`{"scope":"acme:a","key":"k"}`:          {client.CodeUnknownMember, "body.key"},
 		`{"scope":"acme:a","keys":["k",1]}`:     {client.CodeJSONMalformed, "body.keys[1]"},
 		`{"scope":"acme:a","keys":["k"," "]}`:   {client.CodeKeyEmpty, "body.keys[1]"},
+		"{\"keys\":[\"M\xfcller/1\"]}":          {client.CodeJSONMalformed, "Unicode"},
 		`{"scope":"acme:a","keys":["\ud800"]}`:  {client.CodeJSONMalformed, "Unicode"},
 		`{"scope":"other:a","keys":["k"]}`:      {"flow.unknown", "body.scope"},
 		`{"scope":"acme:a","keys":[1,2,3,4,5]}`: {client.CodeTooLarge, "at most 4"},
