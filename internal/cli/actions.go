@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/url"
@@ -11,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/actions/state"
 	"dedupledger/internal/table"
 )
 
@@ -18,11 +20,11 @@ func newActions(p *program) *cobra.Command {
 	var actor, kind string
 	var span spanFlags
 	list := listing[client.Action]{
-		path: "/v1/actions", head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON", "OUTCOME"},
+		fetch: pagesOf((*client.Client).Actions), head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON", "OUTCOME"},
 		row: func(a *client.Action) []string {
-			return []string{a.ID, a.At.String(), a.Actor, a.Kind, cmp.Or(a.Place, strings.TrimSpace(a.Scope+" "+a.Key)), a.Reason, a.Outcome()}
+			return []string{a.ID, a.At.String(), a.Actor, a.Kind, subjectOf(a), a.Reason, a.Outcome()}
 		},
-		columns: "id at actor kind scope key place reason detail.outcome",
+		columns: "id at actor kind scope key place reason detail.outcome detail.id",
 	}
 	c := &cobra.Command{
 		Use:         "actions [flags]",
@@ -53,16 +55,27 @@ func newActions(p *program) *cobra.Command {
 	return c
 }
 
-type dismissals struct{ client.DismissResponse }
+// subjectOf names what an action changed. A replay's ID is needed to resume or cancel it.
+func subjectOf(a *client.Action) string {
+	var replay struct {
+		ID string `json:"id"`
+	}
+	if a.Kind == state.KindReplay && json.Unmarshal(a.Detail, &replay) == nil && replay.ID != "" {
+		return strings.TrimSpace(a.Place + " --id " + replay.ID)
+	}
+	return cmp.Or(a.Place, strings.TrimSpace(a.Scope+" "+a.Key))
+}
 
-func (d *dismissals) table(w io.Writer) error {
+type dismissals struct{ *client.DismissResponse }
+
+func (d dismissals) table(w io.Writer) error {
 	t := table.New(w)
 	for _, item := range d.Items {
-		state, detail := item.State, item.What
+		outcome, detail := item.State, item.What
 		if item.Problem != nil {
-			state, detail = item.Problem.Code, item.Problem.Detail
+			outcome, detail = item.Problem.Code, item.Problem.Detail
 		}
-		t.Row(item.Place, state, detail, item.Action)
+		t.Row(item.Place, outcome, detail, item.Action)
 	}
 	return t.Flush()
 }
@@ -87,17 +100,17 @@ func newDismiss(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var answer kept[dismissals]
-			if err := server.Post(c.Context(), "/v1/dismiss", client.DismissRequest{Places: args, Reason: reason, DryRun: dry}, &answer); err != nil {
+			answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: args, Reason: reason, DryRun: dry})
+			if err != nil {
 				return err
 			}
-			if err := p.printAnswer(answer.raw, answer.read.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.read.Items)...); err != nil {
+			if err := p.printAnswer(server.response(), dismissals{answer}.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.Items)...); err != nil {
 				return err
 			}
 			if dry {
 				c.PrintErrln("dry run: nothing was changed; the open items would be dismissed")
 			}
-			for _, item := range answer.read.Items {
+			for _, item := range answer.Items {
 				if item.Problem != nil {
 					return bareError("")
 				}

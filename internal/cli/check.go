@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"bytes"
+	"context"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -76,7 +76,7 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 	if f.peek {
 		err = peek(c.Context(), server, body, &answer)
 	} else {
-		err = server.Post(c.Context(), "/v1/check-and-register", body, &answer)
+		err = register(c.Context(), server, body, &answer)
 	}
 	if err != nil {
 		return err
@@ -141,13 +141,13 @@ type checkResult struct {
 	peeked bool
 }
 
-// UnmarshalJSON implements json.Unmarshaler.
-func (a *checkResult) UnmarshalJSON(text []byte) error {
-	if err := json.Unmarshal(text, &a.Verdict); err != nil {
+func register(ctx context.Context, server *apiClient, req *client.CheckRequest, answer *checkResult) error {
+	v, err := server.CheckAndRegisterOnce(ctx, req)
+	if err != nil {
 		return err
 	}
-	a.raw = bytes.Clone(text)
-	return a.Validate()
+	answer.Verdict, answer.raw = *v, server.response()
+	return nil
 }
 
 // verdict is NEW, SEEN or DRIFT.

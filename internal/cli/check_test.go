@@ -132,7 +132,9 @@ func TestCheckWithoutAVerdict(t *testing.T) {
 		require.Empty(t, o.stdout, bad)
 		require.Contains(t, o.stderr, bad.stderr, bad)
 	}
-	o := call{}.run(t, append(args, "--server", "http://127.0.0.1:1")...)
+	stopped := httptest.NewServer(s)
+	stopped.Close()
+	o := call{}.run(t, append(args, "--server", stopped.URL)...)
 	require.Equal(t, exitFailed, o.code)
 	require.Contains(t, o.stderr, "connection refused; start `dedup run`, or check --server or DEDUP_SERVER")
 }

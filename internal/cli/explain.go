@@ -117,7 +117,7 @@ func newExplain(p *program) *cobra.Command {
 				q.Set("place", args[0])
 			} else {
 				q.Set("scope", args[0])
-				q.Set("key", args[1])
+				q.Set("key", keyArgument(args[1]))
 			}
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
@@ -129,17 +129,18 @@ func newExplain(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var answer kept[explanation]
-			if err := server.Get(c.Context(), "/v1/explain", q, &answer); err != nil {
+			found, err := server.Explain(c.Context(), q)
+			if err != nil {
 				return err
 			}
-			if err := p.printAnswer(answer.raw, answer.read.text, "about at words scope key", answer.read.sentences()...); err != nil {
+			answer := &explanation{*found}
+			if err := p.printAnswer(server.response(), answer.text, "about at words scope key", answer.sentences()...); err != nil {
 				return err
 			}
-			if !answer.read.Complete {
+			if !answer.Complete {
 				p.note("There are more than 500 events; these are the first.")
 			}
-			return p.noteSkipped(answer.read.SkippedMonths)
+			return p.noteSkipped(answer.SkippedMonths)
 		},
 	}
 	span.add(c)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/url"
@@ -37,10 +38,23 @@ type page[T any] struct {
 	} `json:"searched,omitzero"`
 }
 
+// fetcher requests one page and returns its JSON.
+type fetcher func(context.Context, *apiClient, url.Values) (json.RawMessage, error)
+
+// pagesOf adapts a listing method of the client.
+func pagesOf[P any](method func(*client.Client, context.Context, url.Values) (*P, error)) fetcher {
+	return func(ctx context.Context, server *apiClient, q url.Values) (json.RawMessage, error) {
+		if _, err := method(server.Client, ctx, q); err != nil {
+			return nil, err
+		}
+		return server.response(), nil
+	}
+}
+
 // listing fetches and prints rows page by page. jsonl and csv are streamed, so an export
 // of any length holds one page in memory.
 type listing[T any] struct {
-	path    string
+	fetch   fetcher
 	limit   int      // 0: none
 	head    []string // of the table
 	row     func(*T) []string
@@ -62,13 +76,13 @@ func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) er
 	if l.limit < 0 {
 		return usage(c, fmt.Errorf("--limit %d: write a number of rows, or 0 for all", l.limit))
 	}
-	client, err := p.client(c)
+	server, err := p.client(c)
 	if err != nil {
 		return err
 	}
 	l.all.Items, l.out = []kept[T]{}, &rowWriter{p: p, columns: strings.Fields(l.columns)}
 	for i := 0; i < len(queries) && !l.more; i++ {
-		if err := l.follow(c.Context(), client, queries[i]); err != nil {
+		if err := l.follow(c.Context(), server, queries[i]); err != nil {
 			return err
 		}
 	}
@@ -81,12 +95,16 @@ func (l *listing[T]) run(c *cobra.Command, p *program, queries ...url.Values) er
 }
 
 // follow fetches pages until the last one or the limit.
-func (l *listing[T]) follow(ctx context.Context, client *client.Client, q url.Values) error {
+func (l *listing[T]) follow(ctx context.Context, server *apiClient, q url.Values) error {
 	for {
 		q.Set("limit", strconv.Itoa(max(1, l.room())))
-		var answer page[T]
-		if err := client.Get(ctx, l.path, q, &answer); err != nil {
+		raw, err := l.fetch(ctx, server, q)
+		if err != nil {
 			return err
+		}
+		var answer page[T]
+		if err := json.Unmarshal(raw, &answer); err != nil {
+			return fmt.Errorf("reading a page: %w", err)
 		}
 		if err := l.take(&answer); err != nil || answer.Next == nil || l.more {
 			return err

@@ -15,13 +15,13 @@ import (
 
 // peek predicts a request's verdict from the key's registrations. Its retryCount counts
 // the duplicates so far.
-func peek(ctx context.Context, server *client.Client, req *client.CheckRequest, answer *checkResult) (err error) {
-	var rows client.RegistrationPage
-	q := url.Values{"scope": {req.Scope}, "key": {req.Key}, "since": {"1970-01-01T00:00:00Z"}}
-	if err := server.Get(ctx, "/v1/registrations", q, &rows); err != nil {
+func peek(ctx context.Context, server *apiClient, req *client.CheckRequest, answer *checkResult) (err error) {
+	q := url.Values{"scope": {req.Scope}, "key": {keyArgument(req.Key)}, "since": {"1970-01-01T00:00:00Z"}}
+	rows, err := server.Search(ctx, q)
+	if err != nil {
 		return err
 	}
-	v := predictVerdict(req, &rows)
+	v := predictVerdict(req, rows)
 	answer.Verdict, answer.peeked = v, true
 	// A predicted NEW has no row, so the row's fields are omitted.
 	answer.raw, err = json.Marshal(struct {

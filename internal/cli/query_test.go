@@ -148,3 +148,28 @@ func TestExplainOmitsTheScopePlaceholder(t *testing.T) {
 	s.answer = `{"complete":true,"place":{"words":["expected tenant:flow"],"sighting":{"scope":"?:?"}}}`
 	require.Equal(t, "expected tenant:flow\n", c.run(t, "explain", "dead-letter/0/0").stdout)
 }
+
+func TestActionsShowTheReplayID(t *testing.T) {
+	t.Parallel()
+	s, c := startAPI(t)
+	s.answer = `{"items":[{"id":"17","kind":"replay","place":"raw-ingest.as2","detail":{"outcome":"started","id":"inc-7"}}],"next":null}`
+	require.Contains(t, c.run(t, "actions").stdout, "raw-ingest.as2 --id inc-7")
+	require.Contains(t, c.run(t, "actions", "-o", "csv").stdout, ",started,inc-7\n")
+}
+
+func TestLatin1Key(t *testing.T) {
+	t.Parallel()
+	s, c := startAPI(t)
+	o := c.run(t, "check", "--scope", "a:b", "--key", "M\xfcller", "--sha256", shaOfAbc)
+	require.Equal(t, exitFailed, o.code)
+	require.Contains(t, o.stderr, "body.key: is not valid UTF-8")
+	require.Nil(t, s.asked)
+
+	s.answer = `{"items":[],"complete":true}`
+	for _, args := range [][]string{{"explain", "a:b"}, {"search", "--exact"}} {
+		require.Equal(t, exitDone, c.run(t, append(args, "M\xfcller")...).code)
+		require.Equal(t, "hdr:M%FCller", s.asked.URL.Query().Get("key"), "a Kafka record can have this key")
+	}
+	require.Equal(t, exitDone, c.run(t, "search", "M\xfcll*").code)
+	require.Equal(t, "M%FCll*", s.asked.URL.Query().Get("q"))
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/url"
@@ -21,8 +22,8 @@ type redriveCommand struct {
 
 func newRedrive(p *program) *cobra.Command {
 	r := &redriveCommand{resendCommand: resendCommand{p: p}}
-	r.byPlace = func(places []string) any {
-		return client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry}
+	r.byPlace = func(places []string) resendCall {
+		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry})
 	}
 	c := &cobra.Command{
 		Use:   "redrive (PLACE... | --reason-code CODE) --reason WHY",
@@ -44,6 +45,12 @@ func newRedrive(p *program) *cobra.Command {
 	return c
 }
 
+func redriveCall(q *client.RedriveRequest) resendCall {
+	return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
+		return server.Redrive(ctx, q)
+	}
+}
+
 func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 	n, err := setting.ParseRate(r.rate)
 	if err != nil {
@@ -62,7 +69,7 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 	}
 	q := client.RedriveRequest{ReasonCode: r.code, Tenant: r.tenant, Since: times.Get("since"), Until: times.Get("until"), Reason: r.why(), DryRun: r.dry}
 	for {
-		if q.Cursor, err = r.post(c, q); err != nil || q.Cursor == "" {
+		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
 			return r.finish(c, err)
 		}
 		r.p.progress("%d dead letters so far", len(r.all.Items))

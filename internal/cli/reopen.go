@@ -24,8 +24,8 @@ func newReopen(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var r client.Reopening
-			if err := server.Post(c.Context(), "/v1/reopen", client.ReopenRequest{Scope: args[0], Key: args[1], Reason: f.why(), DryRun: f.dry}, &r); err != nil {
+			r, err := server.Reopen(c.Context(), &client.ReopenRequest{Scope: args[0], Key: args[1], Reason: f.why(), DryRun: f.dry})
+			if err != nil {
 				return err
 			}
 			return p.printAnswer(r, func(w io.Writer) error {

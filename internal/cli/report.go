@@ -14,7 +14,7 @@ func newReport(p *program) *cobra.Command {
 	var tenant, flow, by string
 	var span spanFlags
 	list := listing[client.PeriodCounts]{
-		path: "/v1/hours", head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: countsRow,
+		fetch: pagesOf((*client.Client).Hours), head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: countsRow,
 		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes",
 	}
 	c := &cobra.Command{

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -38,24 +39,27 @@ func (f *actionFlags) add(c *cobra.Command) {
 func (f *actionFlags) why() string { return cmp.Or(f.reason, "dry run") }
 
 // client checks the reason and returns the API client.
-func (f *actionFlags) client(c *cobra.Command, p *program) (*client.Client, error) {
+func (f *actionFlags) client(c *cobra.Command, p *program) (*apiClient, error) {
 	if err := checkReason(c, f.reason, f.dry); err != nil {
 		return nil, err
 	}
 	return p.client(c)
 }
 
+// resendCall is a release or redrive request, ready to send.
+type resendCall func(context.Context, *apiClient) (*client.ResendResponse, error)
+
 // resendCommand holds what release and redrive have in common.
 type resendCommand struct {
 	actionFlags
 	p       *program
-	byPlace func(places []string) any // builds a request
-	limit   *rate.Limiter             // optional
+	byPlace func(places []string) resendCall
+	limit   *rate.Limiter // optional
 	all     client.ResendResponse
 }
 
 // post sends one request and follows its queued records. It returns the cursor of the next page.
-func (r *resendCommand) post(c *cobra.Command, request any) (next string, err error) {
+func (r *resendCommand) post(c *cobra.Command, send resendCall) (next string, err error) {
 	server, err := r.client(c, r.p)
 	if err != nil {
 		return "", err
@@ -65,8 +69,8 @@ func (r *resendCommand) post(c *cobra.Command, request any) (next string, err er
 			return "", err
 		}
 	}
-	var page client.ResendResponse
-	if err := server.Post(c.Context(), "/v1/"+c.Name(), request, &page); err != nil {
+	page, err := send(c.Context(), server)
+	if err != nil {
 		return "", err
 	}
 	r.all.Items = append(r.all.Items, page.Items...)
@@ -85,8 +89,8 @@ func (r *resendCommand) post(c *cobra.Command, request any) (next string, err er
 			return "", fmt.Errorf("%d records are still queued; they are sent when `dedup run` of this version is running", len(queued))
 		}
 		r.p.progress("waiting for the filter to commit %d records", len(queued))
-		var again client.ResendResponse
-		if err := server.Post(c.Context(), "/v1/"+c.Name(), r.byPlace(slices.Sorted(maps.Keys(queued))), &again); err != nil {
+		again, err := r.byPlace(slices.Sorted(maps.Keys(queued)))(c.Context(), server)
+		if err != nil {
 			return "", err
 		}
 		for i := range items {
@@ -156,8 +160,10 @@ func (r *resendCommand) table(w io.Writer) error {
 func newRelease(p *program) *cobra.Command {
 	var sha256 string
 	r := &resendCommand{p: p}
-	r.byPlace = func(places []string) any {
-		return client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Reason: r.why(), DryRun: r.dry}
+	r.byPlace = func(places []string) resendCall {
+		return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
+			return server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Reason: r.why(), DryRun: r.dry})
+		}
 	}
 	c := &cobra.Command{
 		Use:   "release PLACE... --reason WHY",

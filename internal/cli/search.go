@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
@@ -137,11 +138,9 @@ func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 	case f.sha256 != "":
 		return []url.Values{{"payloadSha256": {strings.ToLower(f.sha256)}}}, nil
 	case key != "" && f.exact:
-		return []url.Values{{"key": {key}}}, nil
-	case key != "" && f.thorough:
-		return []url.Values{{"q": {key}, "thorough": {"true"}}}, nil
+		return []url.Values{{"key": {keyArgument(key)}}}, nil
 	case key != "":
-		return []url.Values{{"q": {key}}}, nil
+		return f.byText(key), nil
 	}
 	value, err := p.read(f.file)
 	if err != nil {
@@ -152,4 +151,25 @@ func (f *searchFlags) what(p *program, key string) ([]url.Values, error) {
 		queries = append(queries, url.Values{"key": {key}})
 	}
 	return queries, nil
+}
+
+// byText sends text in another encoding as a whole key, and as fields the way keys spell them.
+func (f *searchFlags) byText(text string) (queries []url.Values) {
+	if !utf8.ValidString(text) {
+		queries = append(queries, url.Values{"key": {keyArgument(text)}})
+		var encoded []byte
+		for _, c := range []byte(text) {
+			if c < utf8.RuneSelf {
+				encoded = append(encoded, c)
+			} else {
+				encoded = fmt.Appendf(encoded, "%%%02X", c)
+			}
+		}
+		text = string(encoded)
+	}
+	q := url.Values{"q": {text}}
+	if f.thorough {
+		q.Set("thorough", "true")
+	}
+	return append(queries, q)
 }

@@ -18,7 +18,7 @@ func registrationRow(r *client.Registration) []string {
 func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listing[client.Registration] {
 	listed := map[[4]string]bool{}
 	return &listing[client.Registration]{
-		path: "/v1/registrations", limit: limit, row: registrationRow,
+		fetch: pagesOf((*client.Client).Search), limit: limit, row: registrationRow,
 		head:    []string{"FIRST SEEN", "SCOPE", "KEY", "DUPLICATES", "DRIFTS", "UNTIL", "PLACE", "SHA256"},
 		columns: "firstSeenAt scope flow key retryCount driftCount lastSeenAt expiresAt closedBy place sourceService payloadSha256 id",
 		wanted: func(r *client.Registration) bool {
@@ -34,7 +34,7 @@ func listRegistrations(limit int, inFlow func(string) bool, overlap bool) *listi
 
 func listOpenItems(limit int, inFlow func(string) bool) *listing[client.Sighting] {
 	return &listing[client.Sighting]{
-		path: "/v1/sightings", limit: limit, head: []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE"},
+		fetch: pagesOf((*client.Client).Sightings), limit: limit, head: []string{"SEEN AT", "STATUS", "SCOPE", "KEY", "REASON", "PLACE"},
 		row: func(x *client.Sighting) []string {
 			return []string{x.SeenAt.String(), x.Status, x.Scope, x.Key, x.Reason, x.Place}
 		},

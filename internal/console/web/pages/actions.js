@@ -4,7 +4,7 @@ import { listing } from "../table.js";
 import { badge, button, card, code, empty, filters, heading, later, messageLink, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
-/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string}} */
+/** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string}} */
 const detail = (action) => Object(action.detail);
 
 /** @type {Column<Api["ActItem"]>[]} */
@@ -12,7 +12,7 @@ const columns = [
   { name: "ID", kind: "csv", value: (a) => a.id },
   { name: "Time", value: (a) => a.at, cell: (a) => time(a.at) },
   { name: "Actor", value: (a) => a.actor },
-  { name: "Action", value: (a) => a.kind, cell: (a) => h("strong", {}, a.kind) },
+  { name: "Action", value: (a) => a.kind, cell: (a) => [h("strong", {}, a.kind), a.kind === "replay" && h("small", {}, code(detail(a).id))] },
   { name: "Scope", kind: "csv", value: (a) => a.scope },
   { name: "Subject", kind: "wide", value: (a) => a.key, cell: (a) => [messageLink(a), h("small", {}, a.scope, a.scope && a.place && " · ", code(a.place))] },
   { name: "Record", kind: "csv", value: (a) => a.place },
