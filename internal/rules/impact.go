@@ -48,7 +48,7 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if !known {
 		return Found, ""
 	}
-	if before.Decide(k.Scheme+":").WithDate != now.WithDate && dated(k.Scheme) {
+	if before.Decide(k.Scheme+":").WithDate != now.WithDate && msgkey.SupportsDate(k.Scheme) {
 		return Lost, fmt.Sprintf("with_date is %v now", now.WithDate)
 	}
 	if option := changed(before.with, flow.with, k.Scheme); option != "" {
@@ -79,10 +79,6 @@ func position(chain []string, scheme string) int {
 		}
 		return x == scheme
 	})
-}
-
-func dated(scheme string) bool {
-	return slices.Contains([]string{msgkey.EDIFACT, msgkey.X12, msgkey.IDoc, msgkey.Tradacoms, msgkey.VDA, msgkey.HL7}, scheme)
 }
 
 // changed returns the name of a changed option of the scheme's extractor, or "".

@@ -5,34 +5,6 @@ import (
 	"strings"
 )
 
-// Names of extractors.
-const (
-	Header  = "header"  // the explicit key of the header dedup-key
-	Auto    = "auto"    // the extractor of the sniffed format
-	EDIFACT = "edifact" // UNB of an EDIFACT interchange
-	X12     = "x12"     // ISA of an X12 interchange
-	UBL     = "ubl"     // a UBL document
-	CII     = "cii"     // a CrossIndustryInvoice
-	SBDH    = "sbdh"    // a Standard Business Document Header
-	AS4     = "as4"     // the UserMessage of an ebMS 3.0 envelope, bare or in MIME
-	AS2     = "as2"     // Message-ID and AS2-From, headers
-	OFTP2   = "oftp2"   // SFID, or its fields, headers
-	SFTP    = "sftp"    // account and file name, headers, and the content
-	REST    = "rest"    // Idempotency-Key and X-Client-Id, headers
-	JSON    = "json"    // members of a JSON document
-	CE      = "ce"      // source and id of a CloudEvent
-	CXML    = "cxml"    // payloadID of a cXML document
-
-	FatturaPA = "fatturapa" // an Italian e-invoice
-	KSeF      = "ksef"      // a Polish e-invoice
-	IDoc      = "idoc"      // the control record of a flat or XML SAP IDoc
-	Tradacoms = "tradacoms" // STX of a TRADACOMS transmission
-	VDA       = "vda"       // the header record of a VDA transmission
-	HL7       = "hl7"       // MSH of an HL7 v2 message
-	XML       = "xml"       // configured paths in an XML document
-	Content   = "content"   // the payload hash
-)
-
 // Message is what extractors read of a record.
 type Message struct {
 	Value []byte // nil is Kafka's null
@@ -51,52 +23,10 @@ func (m *Message) headerBack(name string, back int) ([]byte, bool) {
 	return m.Header(name, back)
 }
 
-// extractor describes one source of keys.
-type extractor struct {
-	name         string
-	since        Version // zero: all versions
-	format, also Format  // the formats it reads; Unknown: it is called for any payload
-	utf16        Code    // its code for undecoded UTF-16
-	absent       Code    // its code for other formats
-	// read returns a key or a code, and whether it recognized its format. Only then can
-	// its code become the result of the chain.
-	read func(*Message, payload, *settings) (Found, Code, bool)
-}
-
-// table lists the extractors in the order in which auto tries them.
-func table() []extractor {
-	return []extractor{
-		{name: Header, read: fromHeader},
-		{name: Auto, read: fromSniffed},
-		{name: EDIFACT, format: FormatEDIFACT, utf16: EDIFACTEncoding, absent: EDIFACTNoUNB, read: fromEDIFACT},
-		{name: X12, format: FormatX12, utf16: X12Encoding, absent: X12NoISA, read: fromX12},
-		{name: UBL, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromUBL},
-		{name: CII, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromCII},
-		{name: SBDH, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromSBDH},
-		{name: AS4, read: fromAS4},
-		{name: AS2, read: fromAS2},
-		{name: OFTP2, read: fromOFTP2},
-		{name: SFTP, read: fromSFTP},
-		{name: REST, read: fromREST},
-		{name: JSON, format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON, read: fromJSON},
-		{name: CE, read: fromCE},
-		{name: CXML, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromCXML},
-		{name: FatturaPA, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fatturaPA.extract},
-		{name: KSeF, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: ksef.extract},
-		{name: IDoc, since: Version2, format: FormatXML, also: formatIDoc, utf16: XMLEncoding, absent: KeyNotFound, read: fromIDoc},
-		{name: Tradacoms, since: Version2, format: FormatTradacoms, utf16: PayloadEncoding, absent: KeyNotFound, read: fromTradacoms},
-		{name: VDA, since: Version2, format: formatVDA, utf16: PayloadEncoding, absent: KeyNotFound, read: fromVDA},
-		{name: HL7, since: Version2, format: FormatHL7, utf16: PayloadEncoding, absent: KeyNotFound, read: fromHL7},
-		{name: XML, since: Version2, format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed, read: fromXML},
-		{name: Content, since: Version2, read: fromContent},
-	}
-}
-
 // Names lists the extractors.
 func Names() []string {
-	t := table()
-	names := make([]string, 0, len(t))
-	for _, x := range t {
+	names := make([]string, 0, len(extractors))
+	for _, x := range extractors {
 		names = append(names, x.name)
 	}
 	return names
@@ -109,7 +39,7 @@ func Known(name string) bool {
 }
 
 func lookUp(name string) (extractor, bool) {
-	for _, x := range table() {
+	for _, x := range extractors {
 		if x.name == name {
 			return x, true
 		}

@@ -13,15 +13,25 @@ func Sender(key string) string {
 	case len(fields) < 2:
 		return scheme
 	}
-	switch scheme {
-	case EDIFACT, X12, SBDH, AS4, AS2, OFTP2, SFTP, REST, CE, IDoc, Tradacoms, HL7:
-		return scheme + ":" + fields[0]
-	case UBL, CII, sharedScheme, FatturaPA, KSeF, VDA:
-		return scheme + ":" + fields[0] + "/" + fields[1]
-	case CXML:
-		if len(fields) > 2 { // payloadID, sender, order
-			return scheme + ":" + fields[1]
+	if x, known := byScheme[scheme]; known {
+		if sender := x.sender(fields); len(sender) > 0 {
+			return scheme + ":" + strings.Join(sender, "/")
 		}
 	}
 	return scheme
+}
+
+// These select the sender among a key's two or more fields.
+
+func firstField(fields []string) []string { return fields[:1] }
+
+func firstTwoFields(fields []string) []string { return fields[:2] }
+
+func noSender([]string) []string { return nil }
+
+func cxmlSender(fields []string) []string {
+	if len(fields) > 2 { // payloadID, sender, order
+		return fields[1:2]
+	}
+	return nil
 }

@@ -16,32 +16,6 @@ const (
 	dateAndTest  = `(/[^/:]*)?(/[TD])?`
 )
 
-// keyShapes holds, by scheme, the pattern of the fields that its extractor produces.
-var keyShapes = map[string]*regexp.Regexp{
-	EDIFACT:      shape(fullField, fullField, fullField+`(/.*)?`),
-	X12:          shape(`[^/:]*:`+onePart, `[^/:]*:`+onePart, `\d{9}(/.*)?`),
-	UBL:          shape(invoiceShape+`|[A-Z]\w+`, partyField+`?`, `[^/:]*`, `(`+dateField+`)?(/\w+:`+onePart+`)*`),
-	CII:          shape(invoiceShape),
-	sharedScheme: shape(invoiceShape),
-	SBDH:         shape(onePart, onePart),
-	AS4:          shape(onePart, onePart),
-	AS2:          shape(onePart, onePart),
-	REST:         shape(onePart, onePart),
-	CE:           shape(onePart, onePart),
-	OFTP2:        shape(onePart, onePart, onePart, `\d{6}(\d\d)?`, `\d{6}(\d{4})?`),
-	SFTP:         shape(onePart, fullField+`(/[0-9a-f]{32})?`),
-	JSON:         shape(onePart + `(/` + onePart + `)*`),
-	CXML:         shape(onePart + `(/[^/]*/[^/:]*)?(/T)?`),
-	FatturaPA:    shape(fullField, onePart+`:`+onePart, fullField, fullField+`(/[^/]*)?`),
-	KSeF:         shape(fullField, fullField, fullField, fullField),
-	IDoc:         shape(fullField, anyField, anyField, `[^/:0][^/:]*`+dateAndTest),
-	Tradacoms:    shape(onePart, onePart, fullField, anyField+dateAndTest),
-	VDA:          shape(`\d\d1`, anyField, anyField, `\d{5}(/\d{6})?`),
-	HL7:          shape(anyField, anyField, anyField, onePart+dateAndTest),
-	XML:          shape(onePart + `(/` + onePart + `)+`),
-	Content:      shape(`sha256:[0-9a-f]{64}`),
-}
-
 func shape(fields ...string) *regexp.Regexp {
 	return regexp.MustCompile(`^(` + strings.Join(fields, "/") + `)$`)
 }
@@ -51,6 +25,6 @@ func shape(fields ...string) *regexp.Regexp {
 // cannot be checked and pass.
 func Extractable(key string) bool {
 	scheme, fields, _ := strings.Cut(key, ":")
-	pattern, known := keyShapes[scheme]
-	return known && (strings.Contains(fields, "~") || pattern.MatchString(fields))
+	x, known := byScheme[scheme]
+	return known && (strings.Contains(fields, "~") || x.shape.MatchString(fields))
 }

@@ -3,7 +3,7 @@ package msgkey
 // Sniffed lists the extractors that auto chooses from.
 func Sniffed() []string {
 	var names []string
-	for _, x := range table() {
+	for _, x := range extractors {
 		if x.format != Unknown {
 			names = append(names, x.name)
 		}
@@ -13,7 +13,7 @@ func Sniffed() []string {
 
 // sniffedExtractors returns auto's extractors in a version.
 func sniffedExtractors(v Version) (sniffed []extractor) {
-	for _, x := range table() {
+	for _, x := range extractors {
 		switch {
 		case x.since > v:
 		case x.format != Unknown:

@@ -48,9 +48,6 @@ func (s *settings) endsChain(code Code, p *payload) bool {
 	case XMLTooDeep, XMLRepeatedPath, JSONNotJSON, JSONDuplicateMember, AS4MultipleUserMessages, CENotJSON, CEBatchUnsupported:
 		return true
 	}
-	switch code.format() {
-	case EDIFACT, X12, UBL, CII, CXML, FatturaPA, KSeF, IDoc, Tradacoms, VDA, HL7:
-		return true
-	}
-	return false
+	x, known := byScheme[code.format()]
+	return known && x.onError == endChain
 }

@@ -1,0 +1,224 @@
+package msgkey
+
+import (
+	"regexp"
+)
+
+// Names of extractors.
+const (
+	Header  = "header"  // the explicit key of the header dedup-key
+	Auto    = "auto"    // the extractor of the sniffed format
+	EDIFACT = "edifact" // UNB of an EDIFACT interchange
+	X12     = "x12"     // ISA of an X12 interchange
+	UBL     = "ubl"     // a UBL document
+	CII     = "cii"     // a CrossIndustryInvoice
+	SBDH    = "sbdh"    // a Standard Business Document Header
+	AS4     = "as4"     // the UserMessage of an ebMS 3.0 envelope, bare or in MIME
+	AS2     = "as2"     // Message-ID and AS2-From, headers
+	OFTP2   = "oftp2"   // SFID, or its fields, headers
+	SFTP    = "sftp"    // account and file name, headers, and the content
+	REST    = "rest"    // Idempotency-Key and X-Client-Id, headers
+	JSON    = "json"    // members of a JSON document
+	CE      = "ce"      // source and id of a CloudEvent
+	CXML    = "cxml"    // payloadID of a cXML document
+
+	FatturaPA = "fatturapa" // an Italian e-invoice
+	KSeF      = "ksef"      // a Polish e-invoice
+	IDoc      = "idoc"      // the control record of a flat or XML SAP IDoc
+	Tradacoms = "tradacoms" // STX of a TRADACOMS transmission
+	VDA       = "vda"       // the header record of a VDA transmission
+	HL7       = "hl7"       // MSH of an HL7 v2 message
+	XML       = "xml"       // configured paths in an XML document
+	Content   = "content"   // the payload hash
+)
+
+// extractor describes one source of keys, and the keys that it produces.
+type extractor struct {
+	name         string  // also the scheme of its keys and the prefix of its codes
+	since        Version // zero: all versions
+	format, also Format  // the formats it reads; Unknown: it is called for any payload
+	utf16        Code    // its code for undecoded UTF-16
+	absent       Code    // its code for other formats
+	// read returns a key or a code, and whether it recognized its format. Only then can
+	// its code become the result of the chain.
+	read    func(*Message, payload, *settings) (Found, Code, bool)
+	onError errorPolicy
+
+	shape      *regexp.Regexp                 // matches a key after its scheme
+	fields     []string                       // names of the key's fixed fields
+	moreFields string                         // name of any further field
+	sender     func(fields []string) []string // selects the fields that name the sender
+	dated      bool                           // with_date adds a field
+}
+
+// errorPolicy says what a chain does after one of a format's own codes. endsChain lists
+// the exceptions. The zero value is invalid, so that a new format must choose.
+type errorPolicy int
+
+const (
+	tryNext  errorPolicy = iota + 1 // another extractor may still find a key
+	endChain                        // the file is broken, and must not pass under its transport ID
+)
+
+var invoiceFields = []string{"invoice or credit note", "seller (BT-31, BT-30, BT-29, BT-34)", "BT-1 invoice number", "BT-2 issue date"}
+
+// formats has one entry for each key scheme, in the order in which auto tries them.
+var formats = []extractor{
+	{
+		name: EDIFACT, read: fromEDIFACT, onError: endChain, sender: firstField, dated: true,
+		format: FormatEDIFACT, utf16: EDIFACTEncoding, absent: EDIFACTNoUNB,
+		shape:      shape(fullField, fullField, fullField+`(/.*)?`),
+		fields:     []string{"UNB S002 sender", "UNB S003 recipient", "UNB 0020 control reference"},
+		moreFields: "UNG group, or UNH 0062:0065 message",
+	},
+	{
+		name: X12, read: fromX12, onError: endChain, sender: firstField, dated: true,
+		format: FormatX12, utf16: X12Encoding, absent: X12NoISA,
+		shape:      shape(`[^/:]*:`+onePart, `[^/:]*:`+onePart, `\d{9}(/.*)?`),
+		fields:     []string{"ISA05:ISA06 sender", "ISA07:ISA08 receiver", "ISA13 control number"},
+		moreFields: "GS01:GS02:GS03:GS06 group, or ST01:ST02 transaction set",
+	},
+	{
+		name: UBL, read: fromUBL, onError: endChain, sender: firstTwoFields,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:      shape(invoiceShape+`|[A-Z]\w+`, partyField+`?`, `[^/:]*`, `(`+dateField+`)?(/\w+:`+onePart+`)*`),
+		fields:     invoiceFields,
+		moreFields: "self-billing buyer",
+	},
+	{
+		name: CII, read: fromCII, onError: endChain, sender: firstTwoFields,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:      shape(invoiceShape),
+		fields:     invoiceFields,
+		moreFields: "self-billing buyer",
+	},
+	{ // ubl and cii produce these keys
+		name: sharedScheme, onError: endChain, sender: firstTwoFields,
+		shape:      shape(invoiceShape),
+		fields:     invoiceFields,
+		moreFields: "self-billing buyer",
+	},
+	{
+		name: SBDH, read: fromSBDH, onError: tryNext, sender: firstField,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:  shape(onePart, onePart),
+		fields: []string{"Sender/Identifier", "DocumentIdentification/InstanceIdentifier"},
+	},
+	{
+		name: AS4, read: fromAS4, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, onePart),
+		fields: []string{"From/PartyId", "eb:MessageId"},
+	},
+	{
+		name: AS2, read: fromAS2, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, onePart),
+		fields: []string{"header " + HeaderAS2From, "header " + HeaderMessageID},
+	},
+	{
+		name: OFTP2, read: fromOFTP2, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, onePart, onePart, `\d{6}(\d\d)?`, `\d{6}(\d{4})?`),
+		fields: []string{"SFIDORIG", "SFIDDEST", "SFIDDSN", "SFIDDATE", "SFIDTIME"},
+	},
+	{
+		name: SFTP, read: fromSFTP, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, fullField+`(/[0-9a-f]{32})?`),
+		fields: []string{"header " + HeaderSFTPAccount, "file name, or the groups of file_pattern", "SHA-256 of the content, first half"},
+	},
+	{
+		name: REST, read: fromREST, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, onePart),
+		fields: []string{"header " + HeaderClientID, "header " + HeaderIdempotencyKey},
+	},
+	{
+		name: JSON, read: fromJSON, onError: tryNext, sender: noSender,
+		format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON,
+		shape:      shape(onePart + `(/` + onePart + `)*`),
+		moreFields: "value of the next JSON pointer",
+	},
+	{
+		name: CE, read: fromCE, onError: tryNext, sender: firstField,
+		shape:  shape(onePart, onePart),
+		fields: []string{"source", "id"},
+	},
+	{
+		name: CXML, read: fromCXML, onError: endChain, sender: cxmlSender,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:  shape(onePart + `(/[^/]*/[^/:]*)?(/T)?`),
+		fields: []string{"payloadID", "From/Credential: domain and Identity", "orderID"},
+	},
+	{
+		name: FatturaPA, since: Version2, read: fatturaPA.extract, onError: endChain, sender: firstTwoFields,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:      shape(fullField, onePart+`:`+onePart, fullField, fullField+`(/[^/]*)?`),
+		fields:     []string{"TipoDocumento", "seller's IdFiscaleIVA", "Numero", "Data"},
+		moreFields: "self-billing buyer",
+	},
+	{
+		name: KSeF, since: Version2, read: ksef.extract, onError: endChain, sender: firstTwoFields,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:  shape(fullField, fullField, fullField, fullField),
+		fields: []string{"RodzajFaktury", "issuer's NIP", "invoice number", "issue date"},
+	},
+	{
+		name: IDoc, since: Version2, read: fromIDoc, onError: endChain, sender: firstField, dated: true,
+		format: FormatXML, also: formatIDoc, utf16: XMLEncoding, absent: KeyNotFound,
+		shape:  shape(fullField, anyField, anyField, `[^/:0][^/:]*`+dateAndTest),
+		fields: []string{"SNDPOR:SNDPRN:MANDT", "RCVPRN", "MESTYP", "DOCNUM"},
+	},
+	{
+		name: Tradacoms, since: Version2, read: fromTradacoms, onError: endChain, sender: firstField, dated: true,
+		format: FormatTradacoms, utf16: PayloadEncoding, absent: KeyNotFound,
+		shape:  shape(onePart, onePart, fullField, anyField+dateAndTest),
+		fields: []string{"STX FROM", "STX UNTO", "STX SNRF reference", "STX APRF application"},
+	},
+	{
+		name: VDA, since: Version2, read: fromVDA, onError: endChain, sender: firstTwoFields, dated: true,
+		format: formatVDA, utf16: PayloadEncoding, absent: KeyNotFound,
+		shape:  shape(`\d\d1`, anyField, anyField, `\d{5}(/\d{6})?`),
+		fields: []string{"record type", "customer", "supplier", "transmission number"},
+	},
+	{
+		name: HL7, since: Version2, read: fromHL7, onError: endChain, sender: firstField, dated: true,
+		format: FormatHL7, utf16: PayloadEncoding, absent: KeyNotFound,
+		shape:  shape(anyField, anyField, anyField, onePart+dateAndTest),
+		fields: []string{"MSH-3:MSH-4 sender", "MSH-5:MSH-6 recipient", "MSH-9 type", "MSH-10 control ID"},
+	},
+	{
+		name: XML, since: Version2, read: fromXML, onError: tryNext, sender: noSender,
+		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
+		shape:      shape(onePart + `(/` + onePart + `)+`),
+		fields:     []string{"root element"},
+		moreFields: "value of the next XML path",
+	},
+	{
+		name: Content, since: Version2, read: fromContent, onError: tryNext, sender: noSender,
+		shape:  shape(`sha256:[0-9a-f]{64}`),
+		fields: []string{"payload hash"},
+	},
+}
+
+// byScheme indexes formats.
+var byScheme = func() map[string]*extractor {
+	index := make(map[string]*extractor, len(formats))
+	for i := range formats {
+		index[formats[i].name] = &formats[i]
+	}
+	return index
+}()
+
+// extractors are what a chain may name. Header and auto have no format of their own.
+var extractors = func() []extractor {
+	all := []extractor{{name: Header, read: fromHeader}, {name: Auto, read: fromSniffed}}
+	for _, x := range formats {
+		if x.read != nil {
+			all = append(all, x)
+		}
+	}
+	return all
+}()
+
+// SupportsDate reports whether Found.KeyWithDate adds a date to the keys of a scheme.
+func SupportsDate(scheme string) bool {
+	x, known := byScheme[scheme]
+	return known && x.dated
+}

@@ -1,0 +1,27 @@
+package msgkey
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEveryEntryIsComplete(t *testing.T) {
+	t.Parallel()
+	require.Len(t, byScheme, len(formats), "a name is used twice")
+	for _, x := range formats {
+		require.NotEmpty(t, x.name)
+		require.LessOrEqual(t, x.since, Latest, x.name)
+		require.Equal(t, x.name != sharedScheme, x.read != nil, "%s: read", x.name)
+		require.Equal(t, x.name != sharedScheme, Known(x.name), x.name)
+		require.Equal(t, x.since < Version2, knownScheme([]byte(x.name)), "%s: since", x.name)
+		require.NotZero(t, x.onError, "%s: onError", x.name)
+		require.NotNil(t, x.shape, "%s: shape", x.name)
+		require.NotNil(t, x.sender, "%s: sender", x.name)
+		require.True(t, len(x.fields) > 0 || x.moreFields != "", "%s: fields", x.name)
+		if x.format != Unknown {
+			require.NotEmpty(t, x.utf16, "%s: utf16", x.name)
+			require.NotEmpty(t, x.absent, "%s: absent", x.name)
+		}
+	}
+}
