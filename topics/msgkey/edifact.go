@@ -1,5 +1,10 @@
 package msgkey
 
+import (
+	"bytes"
+	"strings"
+)
+
 // fromEDIFACT is the extractor "edifact":
 // edifact:{S002}/{S003}/{0020}, and /T for a test. ISO 9735 (UNB, note): "The
 // combination of the values carried in data elements S002, S003 and 0020 shall
@@ -55,4 +60,299 @@ func (s *service) openUNB(data []byte) ([]byte, Code) {
 		return nil, EDIFACTNoUNB
 	}
 	return rest[1:], ""
+}
+
+// maxControlRef is the length of data element 0020, an..14 (ISO 9735).
+const maxControlRef = 14
+
+// Elements of UNB that are read, by position.
+const (
+	unbSyntax    = 1  // S001
+	unbSender    = 2  // S002
+	unbRecipient = 3  // S003
+	unbDate      = 4  // S004: date, then time
+	unbRef       = 5  // 0020
+	unbTest      = 11 // 0035
+)
+
+// unb is what is kept of a UNB segment. The key grows while the segment is
+// read, as its elements stand in the key's order.
+type unb struct {
+	key    []byte
+	date   []byte // encoded
+	field  int    // where the field in work begins in key
+	refLen int    // octets of 0020 before the encoding
+
+	syntax, sender, recipient, test bool // found and well formed
+}
+
+// read consumes the segment and its terminator. Then key[field:] is 0020. It
+// takes and gives values, so that the caller's buffers stay on its stack.
+func (u unb) read(s *service, data []byte) (unb, []byte, Code) {
+	var scratch [64]byte
+	for element, position := unbSyntax, 0; ; {
+		value, rest, end, ok := s.next(data, scratch[:0])
+		if !ok {
+			return u, nil, EDIFACTUNBUnterminated
+		}
+		u = u.take(element, position, bytes.Trim(value, " "), end)
+		switch data = rest; end {
+		case endComponent:
+			position++
+		case endElement:
+			element, position = element+1, 0
+		case endSegment:
+			return u, data, u.check()
+		}
+	}
+}
+
+// take adds one component.
+func (u unb) take(element, position int, value []byte, end ending) unb {
+	first := position == 0
+	switch element {
+	case unbSyntax:
+		u.syntax = u.syntax || first && syntaxID(value)
+	case unbSender:
+		u.sender = u.sender || first && len(value) > 0
+		u = u.append(value, ':', first, end)
+	case unbRecipient:
+		u.recipient = u.recipient || first && len(value) > 0
+		u = u.append(value, '/', first, end)
+	case unbDate:
+		if first {
+			u.date = appendPart(u.date, value)
+		}
+	case unbRef:
+		u.refLen += len(value)
+		u = u.append(value, '/', first, end)
+	case unbTest:
+		u.test = first && end != endComponent && string(value) == "1"
+	}
+	return u
+}
+
+// append writes a component as a part of the key. All components are kept, the
+// routing address included: the standard identifies by the whole composites.
+func (u unb) append(value []byte, separator byte, first bool, end ending) unb {
+	if first {
+		u.key = append(u.key, separator)
+		u.field = len(u.key)
+	} else {
+		u.key = append(u.key, ':')
+	}
+	u.key = appendPart(u.key, value)
+	if end != endComponent {
+		u.key = endField(u.key, u.field)
+	}
+	return u
+}
+
+func (u unb) check() Code {
+	switch {
+	case !u.syntax:
+		return EDIFACTBadSyntaxID
+	case !u.sender:
+		return EDIFACTMissingSender
+	case !u.recipient:
+		return EDIFACTMissingRecipient
+	case u.refLen == 0:
+		return EDIFACTMissingControlRef
+	case u.refLen > maxControlRef:
+		return EDIFACTControlRefTooLong
+	}
+	return ""
+}
+
+func (u unb) suffix() string {
+	if u.test {
+		return "/T"
+	}
+	return ""
+}
+
+// syntaxID matches data element 0001: UNOA to UNOZ, and IATA and IATB in
+// travel.
+func syntaxID(v []byte) bool {
+	return len(v) == 4 && isUpper(v[0]) && isUpper(v[1]) && isUpper(v[2]) &&
+		(isUpper(v[3]) || v[3] >= '0' && v[3] <= '9')
+}
+
+func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
+
+// appendMessages adds a field for every UNH: 0062, the message reference
+// number, and 0065, the message type. ISO 9735: 0062 with S009 is unique within
+// its group, so version 2 also adds a field for every UNG.
+func (s *service) appendMessages(key, data []byte, with *settings) []byte {
+	for {
+		data = s.skipBlanks(data)
+		end, ok := s.segmentEnd(data)
+		if !ok {
+			return key
+		}
+		switch tag, _ := s.tag(data); {
+		case string(tag[:]) == "UNG" && with.edifactGroups():
+			key = s.appendGroup(key, data[:end+1])
+		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
+			key = s.appendMessage(key, data[:end+1])
+		}
+		data = data[end+1:]
+	}
+}
+
+// appendMessage adds the first components of elements 1 and 2.
+func (s *service) appendMessage(key, segment []byte) []byte {
+	start := len(key) + 1
+	key = append(key, '/')
+	var scratch [64]byte
+	for element, position := 0, 0; element <= 2; {
+		value, rest, end, ok := s.next(segment, scratch[:0])
+		if !ok || element == 0 && string(value) != "UNH" {
+			break
+		}
+		if segment = rest; element > 0 && position == 0 {
+			key = append(appendPart(key, bytes.Trim(value, " ")), ':')
+		}
+		switch end {
+		case endComponent:
+			position++
+		case endElement:
+			element, position = element+1, 0
+		case endSegment:
+			element = 3
+		}
+	}
+	return endField(key, start)
+}
+
+func (s *settings) edifactGroups() bool {
+	return s.v2() && (s.EDIFACTMessages || s.X12Level == X12Groups)
+}
+
+// appendGroup adds the group's type (0038), sender (0040), recipient (0044) and
+// reference (0048).
+func (s *service) appendGroup(key, segment []byte) []byte {
+	var ung [6][2]string
+	s.split(segment, ung[:])
+	key = append(key, '/')
+	start := len(key)
+	for _, element := range [...]int{1, 2, 3, 5} {
+		key = append(appendPart(key, ung[element][0]), ':')
+	}
+	return endField(key, start)
+}
+
+// trailingBlanks may follow the last segment: white space, NUL and Ctrl-Z, the
+// end-of-file mark of old systems.
+const trailingBlanks = " \t\r\n\x00\x1A"
+
+// checkTrailer scans from after UNB to the end: one UNZ whose element 2 is
+// ref (0020, encoded), and nothing after it. A second interchange is refused:
+// a key from the first alone would drop the others when a retry bundles them
+// differently. Lenient, that is all that is refused.
+func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
+	lenient := with.Lenient
+	blanks := " \t\r\n"
+	if lenient {
+		blanks = trailingBlanks // as after a UNZ, which is a segment like any other
+	}
+	for {
+		data = s.skip(s.skipUserSegments(data), blanks)
+		tag, _ := s.tag(data)
+		if opensInterchange(tag) {
+			return EDIFACTMultipleInterchanges
+		}
+		end, ok := s.segmentEnd(data)
+		switch {
+		case !ok && lenient:
+			return ""
+		case !ok && with.v2() && s.isOpenUNZ(data, ref):
+			return ""
+		case !ok:
+			return EDIFACTNoUNZ
+		case string(tag[:]) == "UNZ" && !lenient:
+			return s.checkUNZ(data[:end+1], data[end+1:], ref)
+		}
+		data = data[end+1:]
+	}
+}
+
+// skipUserSegments passes complete segments whose first byte rules out a service segment.
+func (s *service) skipUserSegments(data []byte) []byte {
+	for len(data) > 0 && data[0] > ' ' && data[0] != 'U' {
+		end, ok := s.segmentEnd(data)
+		if !ok {
+			break
+		}
+		data = data[end+1:]
+	}
+	return data
+}
+
+// isOpenUNZ reports whether tail is a matching UNZ that lacks only its terminator.
+func (s *service) isOpenUNZ(tail, ref []byte) bool {
+	tail = bytes.TrimRight(tail, trailingBlanks)
+	return len(tail) <= maxValue && s.refersTo(append(bytes.Clone(tail), s.terminator), ref)
+}
+
+func opensInterchange(tag [3]byte) bool {
+	switch string(tag[:]) {
+	case "UNA", "UNB", "UIB":
+		return true
+	}
+	return false
+}
+
+func (s *service) checkUNZ(segment, behind, ref []byte) Code {
+	if !s.refersTo(segment, ref) {
+		return EDIFACTUNZMismatch
+	}
+	for len(behind) > 0 && (behind[0] == s.terminator || strings.IndexByte(trailingBlanks, behind[0]) >= 0) {
+		behind = behind[1:]
+	}
+	if len(behind) == 0 {
+		return ""
+	}
+	if tag, _ := s.tag(behind); opensInterchange(tag) {
+		return EDIFACTMultipleInterchanges
+	}
+	return EDIFACTNoUNZ
+}
+
+// refersTo compares UNZ element 2 with 0020 of UNB, both encoded. A segment
+// whose tag only begins with UNZ refers to nothing.
+func (s *service) refersTo(segment, ref []byte) bool {
+	var scratch, encoded [64]byte
+	got := encoded[:0]
+	for element := 0; element <= 2; { // element 0 is the tag
+		value, rest, end, ok := s.next(segment, scratch[:0])
+		if !ok || element == 0 && (string(value) != "UNZ" || end != endElement) {
+			return false
+		}
+		segment = rest
+		if element == 2 {
+			got = appendPart(got, bytes.Trim(value, " "))
+		}
+		switch end {
+		case endComponent:
+			if element == 2 {
+				got = append(got, ':')
+			}
+		case endElement:
+			element++
+		case endSegment:
+			element = 3
+		}
+	}
+	return bytes.Equal(endField(got, 0), ref)
+}
+
+// skipBlanks passes white space between segments.
+func (s *service) skipBlanks(data []byte) []byte { return s.skip(data, " \t\r\n") }
+
+func (s *service) skip(data []byte, blanks string) []byte {
+	for len(data) > 0 && data[0] <= ' ' && strings.IndexByte(blanks, data[0]) >= 0 && !s.active(data[0]) {
+		data = data[1:]
+	}
+	return data
 }

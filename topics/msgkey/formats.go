@@ -2,6 +2,7 @@ package msgkey
 
 import (
 	"regexp"
+	"strings"
 )
 
 // Names of extractors.
@@ -221,4 +222,114 @@ var extractors = func() []extractor {
 func SupportsDate(scheme string) bool {
 	x, known := byScheme[scheme]
 	return known && x.dated
+}
+
+// Building blocks of key shapes.
+const (
+	onePart      = `[^/:]+`
+	anyField     = `[^/]*`
+	fullField    = `[^/]+`
+	dateField    = `\d{4}-\d\d-\d\d`
+	partyField   = `((vat|tax):[^/:a-z.-]+|(reg|id|ep):[^/:]*:[^/:]+)`
+	invoiceShape = `(inv|cn)/` + partyField + `/` + onePart + `/` + dateField + `(/by(:` + partyField + `)?)?`
+	dateAndTest  = `(/[^/:]*)?(/[TD])?`
+)
+
+func shape(fields ...string) *regexp.Regexp {
+	return regexp.MustCompile(`^(` + strings.Join(fields, "/") + `)$`)
+}
+
+// Extractable reports whether an encoded key has the fields that its scheme's extractor
+// produces. Any other key matches only messages that name it explicitly. Hashed keys
+// cannot be checked and pass.
+func Extractable(key string) bool {
+	scheme, fields, _ := strings.Cut(key, ":")
+	x, known := byScheme[scheme]
+	return known && (strings.Contains(fields, "~") || x.shape.MatchString(fields))
+}
+
+// Sender returns a key's scheme and sender, such as edifact:4098765000014:14, or only
+// the scheme. It is safe to log because it has no message number.
+func Sender(key string) string {
+	scheme, rest, ok := strings.Cut(key, ":")
+	fields := strings.Split(rest, "/") // an encoded part has none
+	switch {
+	case !ok:
+		return ""
+	case len(fields) < 2:
+		return scheme
+	}
+	if x, known := byScheme[scheme]; known {
+		if sender := x.sender(fields); len(sender) > 0 {
+			return scheme + ":" + strings.Join(sender, "/")
+		}
+	}
+	return scheme
+}
+
+// These select the sender among a key's two or more fields.
+
+func firstField(fields []string) []string { return fields[:1] }
+
+func firstTwoFields(fields []string) []string { return fields[:2] }
+
+func noSender([]string) []string { return nil }
+
+func cxmlSender(fields []string) []string {
+	if len(fields) > 2 { // payloadID, sender, order
+		return fields[1:2]
+	}
+	return nil
+}
+
+// KeyField is one field of a key, with its name in the standard and its location.
+type KeyField struct {
+	Name, Value string
+	// Header is the name of the record header that holds it, in lower case, or "".
+	Header string
+	// Offset is the byte offset of the first non-empty part in the record value. It is
+	// Nowhere for a field that comes from a header, was decoded or computed, or is not tracked.
+	Offset int
+}
+
+// Nowhere is the offset of a field without a known position in the value.
+const Nowhere = -1
+
+// Fields returns the key's fields without their locations or the with_date suffix.
+func (f Found) Fields() []KeyField {
+	scheme, rest, ok := strings.Cut(f.full, ":")
+	switch {
+	case !ok:
+		return nil
+	case f.Extractor == Header:
+		return []KeyField{{"header " + HeaderName, f.full, HeaderName, Nowhere}}
+	}
+	names, more := []string(nil), "field"
+	if x, known := byScheme[scheme]; known {
+		names, more = x.fields, x.moreFields
+	}
+	if scheme == UBL && rest != "" && isUpper(rest[0]) {
+		names, more = []string{"document type", "issuer", "ID", "IssueDate"}, "qualifier"
+	}
+	values := strings.Split(rest, "/") // an encoded part has none
+	fields := make([]KeyField, len(values))
+	for i, value := range values {
+		name := more
+		switch {
+		case i == len(values)-1 && f.test():
+			name = "test indicator"
+		case i < len(names):
+			name = names[i]
+		}
+		fields[i] = KeyField{Name: name, Value: value, Offset: Nowhere}
+	}
+	return fields
+}
+
+// test reports whether the last field marks test traffic.
+func (f Found) test() bool {
+	if strings.HasPrefix(f.full, CXML+":") {
+		return strings.HasSuffix(f.full, "/T") && strings.Count(f.full, "/")%2 == 1 // of payloadID, or of it, sender and order
+	}
+	return f.suffix > 0
 }

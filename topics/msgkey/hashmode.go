@@ -98,3 +98,7 @@ func (m Mode) form(to io.Writer, msg *Message) bool {
 	w := bufio.NewWriterSize(to, 8<<10)
 	return m.write(w, msg, clean(msg.Value)) && w.Flush() == nil
 }
+
+// PayloadSHA256 is the raw payload hash: SHA-256 of the record value as it is.
+// A null value has the hash of the empty string.
+func PayloadSHA256(value []byte) [sha256.Size]byte { return sha256.Sum256(value) }

@@ -1,6 +1,10 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+	"unicode/utf8"
+)
 
 // fromX12 is the extractor "x12": x12:{05}:{06}/{07}:{08}/{13} of ISA, and /T
 // or /I when the usage indicator ISA15 is not P. X12.5 §5.1.2: qualifiers, ids
@@ -72,4 +76,287 @@ func unwrap(data []byte) []byte {
 		}
 	}
 	return out
+}
+
+// Octets of the fixed-width ISA segment, counted from 0.
+const (
+	isaElement    = 3 // first element separator
+	isaComponent  = 104
+	isaTerminator = 105
+	isaLength     = 106
+)
+
+// isa is what is read of an ISA segment. The slices point into the data.
+type isa struct {
+	element    byte
+	terminator []byte // one octet, or a whole UTF-8 character
+
+	senderQualifier, sender     []byte // ISA05, ISA06
+	receiverQualifier, receiver []byte // ISA07, ISA08
+	date                        []byte // ISA09
+	control                     []byte // ISA13
+	usage                       byte   // ISA15
+}
+
+// readISA reads the segment by position; body is what follows its terminator.
+func readISA(data []byte) (h isa, body []byte, code Code) {
+	if len(data) <= isaElement {
+		return isa{}, nil, X12ISATruncated
+	}
+	if c := data[isaElement]; alphanumeric(c) || c == ' ' || c == '\r' || c == '\n' {
+		return isa{}, nil, X12BadSeparators
+	}
+	data = unwrap(data)
+	if len(data) < isaLength {
+		return isa{}, nil, X12ISATruncated
+	}
+	if !isaFits(data) {
+		return isa{}, nil, X12ISALayout
+	}
+	h = isa{
+		element:           data[isaElement],
+		terminator:        terminatorAt(data),
+		senderQualifier:   trimmed(data[32:34]),
+		sender:            trimmed(data[35:50]),
+		receiverQualifier: trimmed(data[51:53]),
+		receiver:          trimmed(data[54:69]),
+		date:              trimmed(data[70:76]),
+		control:           data[90:99],
+		usage:             data[102],
+	}
+	return h, data[isaTerminator+len(h.terminator):], h.check(data[isaComponent])
+}
+
+func trimmed(field []byte) []byte { return bytes.Trim(field, " ") }
+
+// isaFits checks that the element separator stands at its 16 places and
+// nowhere else in the segment.
+func isaFits(data []byte) bool {
+	places := [...]int{3, 6, 17, 20, 31, 34, 50, 53, 69, 76, 81, 83, 89, 99, 101, 103}
+	for _, i := range places {
+		if data[i] != data[isaElement] {
+			return false
+		}
+	}
+	return bytes.Count(data[isaElement:isaComponent], data[isaElement:isaElement+1]) == len(places)
+}
+
+// terminatorAt takes the whole character where the octet begins one: U+2026
+// has been seen.
+func terminatorAt(data []byte) []byte {
+	_, size := utf8.DecodeRune(data[isaTerminator:])
+	return data[isaTerminator : isaTerminator+size]
+}
+
+func (h *isa) check(component byte) Code {
+	first := h.terminator[0]
+	switch {
+	case h.element == component, h.element == first, component == first, alphanumeric(first):
+		return X12BadSeparators
+	case len(h.sender) == 0:
+		return X12MissingSender
+	case len(h.receiver) == 0:
+		return X12MissingReceiver
+	}
+	for _, c := range h.control {
+		if c < '0' || c > '9' {
+			return X12BadControlNumber
+		}
+	}
+	return ""
+}
+
+// Bounds of an ISA that is not padded.
+const (
+	looseElements = 15 // in front of ISA16
+	looseLength   = 20 // octets of one
+	controlDigits = 9  // of ISA13
+)
+
+// readLooseISA takes an ISA whose elements are not of their fixed width: it
+// counts separators. ISA16 is one octet, and the terminator stands behind it.
+// ISA13 has 1 to 9 digits and is padded with zeros, as it would be in a strict
+// ISA. The codes are those of the strict reader.
+func readLooseISA(data []byte) (h isa, body []byte, code Code) {
+	if len(data) <= isaElement {
+		return readISA(data)
+	}
+	h, body, component, ok := splitISA(data)
+	if !ok { // wrapped at 80 columns
+		if h, body, component, ok = splitISA(unwrap(data)); !ok {
+			return readISA(data)
+		}
+	}
+	if c := h.element; alphanumeric(c) || c == ' ' || c == '\r' || c == '\n' {
+		return isa{}, nil, X12BadSeparators
+	}
+	if n := len(h.control); n == 0 || n > controlDigits {
+		return isa{}, nil, X12BadControlNumber
+	}
+	h.control = append(bytes.Repeat([]byte("0"), controlDigits-len(h.control)), h.control...)
+	return h, body, h.check(component)
+}
+
+func splitISA(data []byte) (h isa, body []byte, component byte, ok bool) {
+	if len(data) <= isaElement { // a file of "ISA" and line breaks, unwrapped
+		return isa{}, nil, 0, false
+	}
+	var e [looseElements + 1][]byte // by their number; e[0] is the tag
+	at := isaElement + 1
+	for i := 1; i <= looseElements; i++ {
+		n := bytes.IndexByte(data[min(at, len(data)):min(at+looseLength+1, len(data))], data[isaElement])
+		if n < 0 || bytes.ContainsAny(data[at:at+n], "\r\n") {
+			return isa{}, nil, 0, false
+		}
+		e[i] = trimmed(data[at : at+n])
+		at += n + 1
+	}
+	if at+1 >= len(data) || data[at] == '\r' || data[at] == '\n' || len(e[15]) > 1 {
+		return isa{}, nil, 0, false
+	}
+	_, size := utf8.DecodeRune(data[at+1:])
+	h = isa{
+		element: data[isaElement], terminator: data[at+1 : at+1+size],
+		senderQualifier: e[5], sender: e[6], receiverQualifier: e[7], receiver: e[8],
+		date: e[9], control: e[13], usage: ' ',
+	}
+	if len(e[15]) == 1 {
+		h.usage = e[15][0]
+	}
+	return h, data[at+1+size:], data[at], true
+}
+
+// appendLevels adds a field for every group, GS01, GS02, GS03 and GS06 (X12.6
+// §3.9.1 identifies a group by them), and at the lower level one for every
+// transaction set, ST01 and ST02.
+func (h *isa) appendLevels(key, data []byte, level X12Level) []byte {
+	for {
+		data = bytes.TrimLeft(data, " \t\r\n")
+		if len(data) == 0 {
+			return key
+		}
+		segment, behind := h.cut(data)
+		switch {
+		case h.is(segment, "GS"):
+			key = h.appendElements(key, segment, 1, 2, 3, 6)
+		case h.is(segment, "ST") && level == X12Transactions:
+			key = h.appendElements(key, segment, 1, 2)
+		}
+		data = behind
+	}
+}
+
+// appendElements adds a field of a segment's elements, by their numbers in
+// rising order.
+func (h *isa) appendElements(key, segment []byte, numbers ...int) []byte {
+	key = append(key, '/')
+	start := len(key)
+	for number := 0; len(numbers) > 0; number++ {
+		value, rest, more := bytes.Cut(segment, []byte{h.element})
+		if number == numbers[0] {
+			key = append(appendPart(key, trimmed(value)), ':')
+			numbers = numbers[1:]
+		}
+		if segment = rest; !more {
+			break
+		}
+	}
+	return endField(key, start)
+}
+
+// checkTrailer walks the segments behind ISA to the end: one IEA whose element
+// 2 is ISA13, and nothing behind it. Lenient, only a second interchange is
+// refused.
+func (h *isa) checkTrailer(data []byte, lenient bool) Code {
+	blanks := " \t\r\n" // indented files exist
+	if lenient {
+		blanks = trailingBlanks // as behind an IEA, which is a segment like any other
+	}
+	for {
+		data = bytes.TrimLeft(data, blanks)
+		switch {
+		case len(data) == 0 && lenient:
+			return ""
+		case len(data) == 0:
+			return X12NoIEA
+		}
+		if bytes.HasPrefix(data, []byte("ISA")) {
+			return X12MultipleInterchanges
+		}
+		segment, behind := h.cut(data)
+		if h.is(segment, "IEA") && !lenient {
+			return h.checkIEA(segment, behind)
+		}
+		data = behind
+	}
+}
+
+func (h *isa) checkIEA(segment, behind []byte) Code {
+	elements := segment[len("IEA*"):]
+	if behind == nil { // the last segment may lack its terminator
+		elements = bytes.TrimRight(elements, trailingBlanks)
+	}
+	_, control, _ := bytes.Cut(elements, []byte{h.element})
+	control, _, _ = bytes.Cut(control, []byte{h.element})
+	if !bytes.Equal(trimmed(control), h.control) {
+		return X12IEAMismatch
+	}
+	for len(behind) > 0 {
+		switch {
+		case bytes.HasPrefix(behind, h.terminator):
+			behind = behind[len(h.terminator):]
+		case strings.IndexByte(trailingBlanks, behind[0]) >= 0:
+			behind = behind[1:]
+		case bytes.HasPrefix(behind, []byte("ISA")):
+			return X12MultipleInterchanges
+		default:
+			return X12NoIEA
+		}
+	}
+	return ""
+}
+
+// is reports whether the segment has this id.
+func (h *isa) is(segment []byte, id string) bool {
+	return len(segment) > len(id) && string(segment[:len(id)]) == id && segment[len(id)] == h.element
+}
+
+// cut splits off the first segment. behind is nil if it has no terminator.
+func (h *isa) cut(data []byte) (segment, behind []byte) {
+	from := h.binaryEnd(data)
+	i := bytes.Index(data[from:], h.terminator)
+	if i < 0 {
+		return data, nil
+	}
+	i += from
+	return data[:i], data[i+len(h.terminator):]
+}
+
+// binaryEnd is where the raw octets of a BIN*n* or BDS*x*n* segment end, or 0.
+// They are skipped by length, else binary data could fake an IEA or ISA. A
+// length beyond the data leaves nothing: the file is truncated.
+func (h *isa) binaryEnd(data []byte) int {
+	var at int
+	switch {
+	case h.is(data, "BIN"):
+		at = len("BIN*")
+	case h.is(data, "BDS"):
+		at = len("BDS*")
+		i := bytes.IndexByte(data[at:], h.element)
+		if i < 0 || bytes.Contains(data[at:at+i], h.terminator) {
+			return 0
+		}
+		at += i + 1
+	default:
+		return 0
+	}
+	n, digits := 0, 0
+	for ; at+digits < len(data) && data[at+digits] >= '0' && data[at+digits] <= '9'; digits++ {
+		n = min(n*10+int(data[at+digits]-'0'), len(data))
+	}
+	at += digits
+	if digits == 0 || at >= len(data) || data[at] != h.element {
+		return 0
+	}
+	return min(at+1+n, len(data))
 }
