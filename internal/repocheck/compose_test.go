@@ -1,6 +1,7 @@
 package repocheck
 
 import (
+	"bytes"
 	"maps"
 	"os"
 	"os/exec"
