@@ -30,7 +30,7 @@ func TestOperatorTopicFitsTheCluster(t *testing.T) {
 		minISR                string
 	}{{1, 1, 1, "1"}, {2, 2, 2, "1"}, {3, 1, 3, "2"}} {
 		_, adm := newCluster(t, c.brokers)
-		plan := lackingOperator(t, adm, int16(c.others)) //nolint:gosec // at most 2
+		plan := lackingOperator(t, adm, int16(c.others))
 		for _, plan.DryRun = range []bool{true, false} {
 			report, err := topics.Ensure(t.Context(), adm, plan)
 			require.NoError(t, err, c)
