@@ -12,6 +12,40 @@ import (
 	"dedupledger/ledger"
 )
 
+// withDeadline holds, by the name of a statement, its variant that takes a deadline last.
+var withDeadline = map[string]function{
+	"dedup_call_plain_1": {
+		name: "dedup_call_plain_1_deadline",
+		sql: `select dedup_call_plain_1
+			from dedup_call_plain_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
+			where dedup_deadline_1($14)`,
+	},
+	"dedup_call_2": {
+		name: "dedup_call_2_deadline",
+		sql: `select ` + callAnswer + `
+			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+			where dedup_deadline_1($11)`,
+	},
+	"dedup_call_2_known": {
+		name: "dedup_call_2_known_deadline",
+		sql: `select ` + callAnswer + `
+			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
+			where dedup_deadline_1($11)`,
+	},
+	"dedup_call_2_sole": {
+		name: "dedup_call_2_sole_deadline",
+		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
+			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+			where dedup_deadline_1($13)`,
+	},
+	"dedup_call_2_known_sole": {
+		name: "dedup_call_2_known_sole_deadline",
+		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
+			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
+			where dedup_deadline_1($13)`,
+	},
+}
+
 // callBeforeDeadline is call for API requests. If one has no attempt ID, PostgreSQL rolls
 // back a statement that ends after ctx's deadline: nobody would receive its NEW, and the
 // retry would get SEEN. This needs an earlier call of Clock.
@@ -20,7 +54,7 @@ func (l *Ledger) callBeforeDeadline(ctx context.Context, requests []ledger.Reque
 	clock := l.lastClock.Load()
 	if limited && clock != nil && slices.ContainsFunc(requests, func(r ledger.Request) bool { return !r.Named }) {
 		p.int8(clock.Postgres.Add(deadline.Sub(clock.Local)).UnixMicro())
-		f.name, f.sql = f.name+"_deadline", fmt.Sprintf("%s where dedup_deadline_1($%d)", f.sql, len(p.values))
+		f = withDeadline[f.name]
 	}
 	err := l.call(ctx, f, p, read)
 	if err == nil {

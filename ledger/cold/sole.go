@@ -1,14 +1,28 @@
 package cold
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
 )
+
+const callAnswer = registerAnswer + ", " + knownAnswer
+
+// withSoleCheck holds, by the name of a statement, its variant with a first result column.
+var withSoleCheck = map[string]function{
+	"dedup_call_2": {
+		name: "dedup_call_2_sole",
+		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
+			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
+	},
+	"dedup_call_2_known": {
+		name: "dedup_call_2_known_sole",
+		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
+			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)`,
+	},
+}
 
 // soleCheck finds out, in a registration's statement, which keys of named attempts have only
 // one row. See ledger.CacheEntry.Sole.
@@ -17,7 +31,7 @@ type soleCheck struct {
 	reused  []int64
 }
 
-// extend adds a first result column to f, unless no request needs it.
+// extend returns the variant of f with the check, unless no request needs it.
 func (s *soleCheck) extend(f function, p *params, scopes []string, calls []ledger.Request, open []int) function {
 	s.digests = map[int]int64{}
 	digests := int8s(len(open))
@@ -32,9 +46,7 @@ func (s *soleCheck) extend(f function, p *params, scopes []string, calls []ledge
 	}
 	p.array(pgtype.TextArrayOID, textArray(scopes))
 	p.array(pgtype.Int8ArrayOID, digests)
-	f.name += "_sole"
-	f.sql = fmt.Sprintf("select dedup_reused_1($%d, $%d),%s", len(p.values)-1, len(p.values), strings.TrimPrefix(f.sql, "select"))
-	return f
+	return withSoleCheck[f.name]
 }
 
 func (s *soleCheck) read(r *row) {
