@@ -29,16 +29,19 @@ func plainRequest(c *Request) bool {
 		c.Attempt == "" && c.HashMode == HashRaw
 }
 
-// Answers reports whether a cache entry proves that a request is SEEN: the row is live,
-// came through the API, and has the same key and payload. now is any reading of
-// PostgreSQL's clock, extrapolated to local. It is pure.
+// Answers reports whether a cache entry proves that a request without a named attempt is SEEN.
 //
-// Kafka and import entries never answer, because they do not show that the API may use the
-// scope. API rows have one key, so none is an alias.
+// Deprecated: Use HotCaller, which also answers named attempts.
 func Answers(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
 	return MayUseCache(c) && isDuplicate(f, c, now, local)
 }
 
+// isDuplicate reports whether a cache entry proves that a request is SEEN: the row is live,
+// came through the API, and has the same key and payload. now is any reading of
+// PostgreSQL's clock, extrapolated to local.
+//
+// Kafka and import entries never answer, because they do not show that the API may use the
+// scope. API rows have one key, so none is an alias.
 func isDuplicate(f *CacheEntry, c *Request, now Clock, local time.Time) bool {
 	switch {
 	case f.Scope != c.Keys[0].Scope, f.Key != c.Keys[0].Key, f.Closed:
