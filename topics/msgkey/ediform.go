@@ -247,7 +247,7 @@ func (f *x12Writer) body(data []byte) bool {
 			return false
 		}
 		segment, behind := f.isa.cut(data)
-		switch { // as in iea.go, IEA may lack its terminator, and no other
+		switch { // as in x12.go, IEA may lack its terminator, and no other
 		case f.isa.is(segment, "IEA"): // a blank behind it may stand before a terminator
 			segment = bytes.TrimRight(segment, trailingBlanks)
 		case behind == nil:
