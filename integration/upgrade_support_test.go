@@ -33,7 +33,7 @@ func newReleasedBundle(t *testing.T, r released.Release, s setup) *bundle {
 	b := newBundle(t, s)
 	b.releasedCommand(t, r, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "migrate", "up")
 	b.releasedCommand(t, r, nil, append([]string{"topics", "ensure"}, b.raw...)...)
-	require.EqualValues(t, r.Schema, b.schemaVersion(t))
+	require.Equal(t, r.Schema, b.schemaVersion(t))
 	return b
 }
 
