@@ -33,6 +33,20 @@ const (
 // DefaultWindow is how long keys stay unique unless the agreement says otherwise.
 const DefaultWindow = 90 * 24 * time.Hour
 
+// Destination is one of a URL, a directory and a Kafka topic.
+type Destination struct {
+	URL string `json:"url,omitempty"`
+	// Dir is an absolute path. Suffix is as in [FileSender].
+	Dir    string `json:"dir,omitempty"`
+	Suffix string `json:"suffix,omitempty"`
+	// Topic and Scope are as in [KafkaSender].
+	Topic string `json:"topic,omitempty"`
+	Scope string `json:"scope,omitempty"`
+}
+
+// String returns the URL, directory or topic.
+func (d Destination) String() string { return cmp.Or(d.URL, d.Dir, d.Topic) }
+
 // Agreement is what was agreed with a partner. Only Partner is required.
 type Agreement struct {
 	// Partner has up to 100 characters of A-Z a-z 0-9 . _ : and -.
@@ -54,33 +68,82 @@ type Agreement struct {
 	ReceiptTimeout time.Duration
 	// Ordered holds each message until the partner's earlier ones have finished.
 	Ordered bool
+	// AS2From and AS2To are the AS2 names of sender and partner. With them, each message
+	// also gets a Message-ID, whichever envelope carries its key.
+	AS2From, AS2To string
+	// Destination is where the messages go. Without one, any relay with a sender of its own
+	// may take them.
+	Destination Destination
 }
 
-// SetAgreement creates or replaces an agreement. Stored messages keep their key, bytes
-// and ordering.
+// SetAgreement creates or replaces an agreement, and refuses one whose keys cannot fit.
+// Stored messages keep their key, bytes and ordering, but go to the new destination.
 func SetAgreement(ctx context.Context, db DB, a Agreement) error {
+	d := a.Destination
 	_, err := db.Exec(ctx, `
-		insert into dedup_outbox_agreement
-			(partner, envelope, key_format, counter_digits, counter_start, max_length, key_window, receipt_timeout, ordered)
-		values ($1, $2, $3, $4, $5, $6, $7, $8, $9)
+		insert into dedup_outbox_agreement as a (`+agreementColumns+`)
+		values ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16)
 		on conflict (partner) do update set envelope = $2, key_format = $3, counter_digits = $4, counter_start = $5,
-			max_length = $6, key_window = $7, receipt_timeout = $8, ordered = $9`,
+			max_length = $6, key_window = $7, receipt_timeout = $8, ordered = $9, as2_from = $10, as2_to = $11,
+			url = $12, dir = $13, suffix = $14, topic = $15, scope = $16,
+			paused_until = case when (a.url, a.dir, a.topic) = ($12, $13, $15) then a.paused_until end,
+			retry_after = case when (a.url, a.dir, a.topic) = ($12, $13, $15) then a.retry_after end`,
 		a.Partner, cmp.Or(a.Envelope, None), a.KeyFormat, cmp.Or(a.CounterDigits, 9), cmp.Or(a.CounterStart, 1),
-		cmp.Or(a.MaxLength, 100), cmp.Or(a.Window, DefaultWindow), a.ReceiptTimeout, a.Ordered)
+		cmp.Or(a.MaxLength, 100), cmp.Or(a.Window, DefaultWindow), a.ReceiptTimeout, a.Ordered,
+		a.AS2From, a.AS2To, d.URL, d.Dir, d.Suffix, d.Topic, d.Scope)
 	return classify(err)
+}
+
+const agreementColumns = `partner, envelope, key_format, counter_digits, counter_start, max_length, key_window,
+	receipt_timeout, ordered, as2_from, as2_to, url, dir, suffix, topic, scope`
+
+// fields are the scan targets of agreementColumns.
+func (a *Agreement) fields() []any {
+	d := &a.Destination
+	return []any{
+		&a.Partner, &a.Envelope, &a.KeyFormat, &a.CounterDigits, &a.CounterStart, &a.MaxLength, &a.Window,
+		&a.ReceiptTimeout, &a.Ordered, &a.AS2From, &a.AS2To, &d.URL, &d.Dir, &d.Suffix, &d.Topic, &d.Scope,
+	}
 }
 
 // GetAgreement returns a partner's agreement, or [ErrNoAgreement].
 func GetAgreement(ctx context.Context, db DB, partner string) (Agreement, error) {
-	rows, err := db.Query(ctx, `
-		select partner, envelope, key_format, counter_digits, counter_start, max_length, key_window, receipt_timeout, ordered
-		from dedup_outbox_agreement where partner = $1`, partner)
-	if err != nil {
-		return Agreement{}, classify(err)
-	}
-	a, err := pgx.CollectOneRow(rows, pgx.RowToStructByPos[Agreement])
+	var a Agreement
+	err := db.QueryRow(ctx, `select `+agreementColumns+` from dedup_outbox_agreement where partner = $1`, partner).Scan(a.fields()...)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return a, fmt.Errorf("%w with partner %q", ErrNoAgreement, partner)
 	}
 	return a, classify(err)
+}
+
+// PartnerState is an agreement and the state of its queue.
+type PartnerState struct {
+	Agreement
+	// Pending is true if a message waits to be sent.
+	Pending bool
+	// Failure is the code of the destination's last failure, until a send succeeds.
+	Failure string
+	// PausedUntil is nil unless the partner is paused.
+	PausedUntil *time.Time
+}
+
+// ListPartners returns all partners by name.
+func ListPartners(ctx context.Context, db DB) ([]PartnerState, error) {
+	rows, err := db.Query(ctx, `
+		select `+agreementColumns+`,
+			(select true from dedup_outbox where partner = a.partner and finished_at is null and seq is null and status = 'pending'
+			union all
+			select true from dedup_outbox where partner = a.partner and finished_at is null and seq is not null and status = 'pending'
+			limit 1) is not null,
+			case when failures > 0 or retry_after > now() then pause_code else '' end,
+			nullif(greatest(paused_until, retry_after, now()), now())
+		from dedup_outbox_agreement a order by partner collate "C"`)
+	if err != nil {
+		return nil, classify(err)
+	}
+	partners, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (p PartnerState, err error) {
+		err = row.Scan(append(p.fields(), &p.Pending, &p.Failure, &p.PausedUntil)...)
+		return p, err
+	})
+	return partners, classify(err)
 }

@@ -18,10 +18,28 @@ const (
 // lease is a claimed message.
 type lease struct {
 	Delivery
-	AttemptsUsed int // since the last Retry
-	Status       Status
-	Code         string
+	size         int // of the payload, which the claim leaves out if it is large
+	attemptsUsed int // since the last Retry
+	failures     int // of the destination, when the message was claimed
+	status       Status
+	code         string
 }
+
+func scanLease(row pgx.CollectableRow) (*lease, error) {
+	var l lease
+	var route *struct {
+		Destination
+		Failures int
+	}
+	err := row.Scan(&l.ID, &l.Partner, &l.Key, &l.Envelope, &l.Payload, &l.size, &l.Headers, &l.Attempt, &l.attemptsUsed, &l.status, &l.code, &route)
+	if route != nil {
+		l.Destination, l.failures = route.Destination, route.Failures
+	}
+	return &l, err
+}
+
+// large returns the bytes that count against the limits of dedup_outbox_pick.
+func (l *lease) large() int { return l.size - len(l.Payload) }
 
 // outcome is the result of an attempt.
 type outcome struct {
@@ -31,6 +49,8 @@ type outcome struct {
 	status  Status
 	code    string
 	wait    time.Duration
+	large   int    // see lease.large
+	pause   *pause // if the destination failed
 }
 
 // dispatcher is the state of one Run or Drain. It claims and records in batches, and only
@@ -40,18 +60,22 @@ type dispatcher struct {
 	done       chan outcome
 	running    int
 	busy       map[string]int // running, by partner
+	held       map[string]int // bytes of large payloads, by partner
 	unrecorded []outcome
+	surveyed   time.Time
+	warned     string
 	backlog    bool // the last step succeeded and occupied every worker
 }
 
 func newDispatcher(r *Relay) *dispatcher {
-	return &dispatcher{Relay: r, done: make(chan outcome, r.config.Workers), busy: map[string]int{}}
+	return &dispatcher{Relay: r, done: make(chan outcome, r.config.Workers), busy: map[string]int{}, held: map[string]int{}}
 }
 
 // step records finished attempts and starts new ones.
 func (d *dispatcher) step(ctx context.Context) (idle bool, err error) {
 	defer func() { d.backlog = err == nil && d.room() == 0 }()
-	if d.backlog && len(d.unrecorded) >= overlapFrom {
+	// A concurrent claim would not see a pause.
+	if d.backlog && len(d.unrecorded) >= overlapFrom && !slices.ContainsFunc(d.unrecorded, func(o outcome) bool { return o.pause != nil }) {
 		// With room left, claim again: the outcomes may have unblocked ordered partners.
 		if err := d.overlap(ctx); err != nil || d.room() == 0 {
 			return false, err
@@ -80,12 +104,13 @@ func (d *dispatcher) overlap(ctx context.Context) error {
 
 func (d *dispatcher) start(ctx context.Context, leases []*lease) {
 	for _, l := range leases {
-		if l.Status == Dead {
-			d.config.Logger.Warn("outbox message is out of attempts", "id", l.ID, "partner", l.Partner, "code", l.Code)
+		if l.status == Dead {
+			d.config.Logger.Warn("outbox message is out of attempts", "id", l.ID, "partner", l.Partner, "code", l.code)
 			continue
 		}
 		d.running++
-		d.busy[l.Partner]++
+		add(d.busy, l.Partner, 1)
+		add(d.held, l.Partner, l.large())
 		go func() { d.done <- d.attempt(ctx, l) }()
 	}
 }
@@ -97,15 +122,20 @@ func (d *dispatcher) exchange(ctx context.Context, outcomes []outcome, room int)
 	defer cancel()
 	var batch pgx.Batch
 	var locked []int64
+	for _, o := range outcomes {
+		if o.pause != nil {
+			d.queuePause(&batch, o)
+		}
+	}
 	if len(outcomes) > 0 {
 		batch.Queue(`select dedup_outbox_record($1, $2, $3, $4, $5)`, columns(outcomes)...).
 			QueryRow(func(row pgx.Row) error { return row.Scan(&locked) })
 	}
 	if c := &d.config; room > 0 {
-		batch.Queue(`select id, partner, key, envelope, payload, headers, attempts, attempts - attempts_before_retry, status, code
-			from dedup_outbox_claim($1, $2, $3, $4, $5, $6)`, c.Partners, jsonObject(d.busy), room, c.PartnerWorkers, c.Lease, c.MaxAttempts).
+		batch.Queue(`select * from dedup_outbox_lease($1, $2, $3, $4, $5, $6, $7, $8)`,
+			c.Partners, c.own(), jsonObject(d.busy), jsonObject(d.held), room, c.PartnerWorkers, c.Lease, c.MaxAttempts).
 			Query(func(rows pgx.Rows) (err error) {
-				leases, err = pgx.CollectRows(rows, pgx.RowToAddrOfStructByPos[lease])
+				leases, err = pgx.CollectRows(rows, scanLease)
 				return err
 			})
 	}
@@ -143,8 +173,14 @@ func (d *dispatcher) await(ctx context.Context, limit time.Duration) {
 func (d *dispatcher) collect(o outcome) {
 	d.unrecorded = append(d.unrecorded, o)
 	d.running--
-	if d.busy[o.partner]--; d.busy[o.partner] == 0 {
-		delete(d.busy, o.partner)
+	add(d.busy, o.partner, -1)
+	add(d.held, o.partner, -o.large)
+}
+
+// add keeps zeros out of counts, which are sent with each claim.
+func add(counts map[string]int, partner string, n int) {
+	if counts[partner] += n; counts[partner] == 0 {
+		delete(counts, partner)
 	}
 }
 

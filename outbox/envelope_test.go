@@ -87,7 +87,11 @@ func TestBadEnvelopes(t *testing.T) {
 	bad := map[string][]string{
 		msgkey.EDIFACT: {x12, "UNA", "UNA:+.? '", edifact + edifact, edifact + "\r\n" + edifact, replace(edifact, "0930+CONTROLNO", "0930")},
 		msgkey.X12:     {edifact, x12 + x12},
-		msgkey.AS4:     {"", edifact, replace(as4, "UserMessage", "SignalMessage"), replace(as4, "<eb:MessageId>CONTROLNO</eb:MessageId>", "")},
+		msgkey.AS4: {
+			"", edifact, replace(as4, "UserMessage", "SignalMessage"), replace(as4, "<eb:MessageId>CONTROLNO</eb:MessageId>", ""),
+			replace(as4, ">A<", "> <"), replace(as4, "eb:From", "eb:To"), replace(as4, "</eb:Messaging>", "<eb:UserMessage></eb:UserMessage></eb:Messaging>"),
+			as4[:len(as4)-13], "--b\r\n\r\n" + as4 + "\r\n--b\r\n\r\ncut",
+		},
 	}
 	for n := range len(edifact) {
 		bad[msgkey.EDIFACT] = append(bad[msgkey.EDIFACT], edifact[:n])

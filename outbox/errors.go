@@ -15,7 +15,9 @@ var (
 	ErrEnvelope         = errors.New("outbox: malformed envelope")
 	ErrCounterExhausted = errors.New("outbox: counter exhausted")
 	ErrInvalid          = errors.New("outbox: invalid input")
-	ErrNotMigrated      = errors.New("outbox: schema missing; run dedup outbox migrate or outbox.Migrate")
+	ErrNotMigrated      = errors.New("outbox: schema missing or outdated; run dedup outbox migrate or outbox.Migrate")
+	ErrBadReceipt       = errors.New("outbox: unreadable receipt")
+	ErrNotCancellable   = errors.New("outbox: cannot cancel")
 )
 
 var errorsByState = map[string]error{
@@ -28,6 +30,7 @@ var errorsByState = map[string]error{
 	"22021": ErrInvalid, // NUL or invalid UTF-8 in text
 	"22P05": ErrInvalid, // NUL in JSON
 	"23514": ErrInvalid, // a check constraint, whose name states the rule
+	"42703": ErrNotMigrated,
 	"42883": ErrNotMigrated,
 	"42P01": ErrNotMigrated,
 }
@@ -39,5 +42,14 @@ func classify(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && errorsByState[e.Code] != nil {
 		return fmt.Errorf("%w: %s", errorsByState[e.Code], e.Message)
 	}
+	if e, ok := errors.AsType[stateError](err); ok && errorsByState[e.SQLState()] != nil {
+		return fmt.Errorf("%w: %w", errorsByState[e.SQLState()], err)
+	}
 	return fmt.Errorf("outbox: %w", err)
+}
+
+// stateError is a server error of another driver, such as lib/pq.
+type stateError interface {
+	error
+	SQLState() string
 }

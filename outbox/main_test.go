@@ -16,7 +16,10 @@ import (
 	"dedupledger/outbox"
 )
 
-var bed testbed.Bed
+var (
+	bed   testbed.Bed
+	quiet = slog.New(slog.DiscardHandler)
+)
 
 func TestMain(m *testing.M) { os.Exit(bed.Main(m)) }
 
@@ -51,10 +54,28 @@ func (f fixture) put(partner, intention string) string {
 	return r.Key
 }
 
+// store puts a payload under a new intention and returns the key.
+func (f fixture) store(partner, payload string) string {
+	f.t.Helper()
+	r, err := f.try(outbox.Message{Partner: partner, Intention: testbed.Name(), Payload: []byte(payload)})
+	require.NoError(f.t, err)
+	return r.Key
+}
+
+// statuses counts the messages by status.
+func (f fixture) statuses() map[string]int {
+	return testbed.Value[map[string]int](f.t, f.pool, "select jsonb_object_agg(status, n) from (select status, count(*) n from dedup_outbox group by 1) s")
+}
+
 // relay backs off for so long that only elapse makes a failed message due.
 func (f fixture) relay(c outbox.RelayConfig, send outbox.SenderFunc) *outbox.Relay {
 	f.t.Helper()
-	c.MinBackoff, c.Lease, c.PollInterval, c.Logger = time.Hour, cmp.Or(c.Lease, time.Hour), 20*time.Millisecond, cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	return f.relayTo(c, send)
+}
+
+func (f fixture) relayTo(c outbox.RelayConfig, send outbox.Sender) *outbox.Relay {
+	f.t.Helper()
+	c.MinBackoff, c.Lease, c.PollInterval, c.Logger = time.Hour, cmp.Or(c.Lease, time.Hour), 20*time.Millisecond, cmp.Or(c.Logger, quiet)
 	relay, err := outbox.NewRelay(f.pool, send, c)
 	require.NoError(f.t, err)
 	return relay
@@ -74,6 +95,8 @@ func (f fixture) drain(answer error) (sent []*outbox.Delivery) {
 func (f fixture) elapse(days int) {
 	f.t.Helper()
 	testbed.Exec(f.t, f.pool, `update dedup_outbox set created_at = created_at - $1::interval, due_at = due_at - $1, finished_at = finished_at - $1`,
+		time.Duration(days)*24*time.Hour)
+	testbed.Exec(f.t, f.pool, `update dedup_outbox_agreement set paused_until = paused_until - $1::interval, retry_after = retry_after - $1`,
 		time.Duration(days)*24*time.Hour)
 }
 

@@ -20,6 +20,8 @@ const (
 	Acked    Status = "acked"    // positive receipt
 	Rejected Status = "rejected" // negative receipt
 	Dead     Status = "dead"     // failed permanently or too often; needs an operator
+	// Cancelled is a message that was withdrawn before its first attempt.
+	Cancelled Status = "cancelled"
 )
 
 // Row describes a stored message.
@@ -56,8 +58,8 @@ type Filter struct {
 
 // List returns one page of messages, oldest first.
 func List(ctx context.Context, db DB, f Filter) ([]Row, error) {
-	if !slices.Contains([]Status{"", Pending, Sent, Acked, Rejected, Dead}, f.Status) {
-		return nil, fmt.Errorf("%w: status %q is not pending, sent, acked, rejected or dead", ErrInvalid, f.Status)
+	if !slices.Contains([]Status{"", Pending, Sent, Acked, Rejected, Dead, Cancelled}, f.Status) {
+		return nil, fmt.Errorf("%w: status %q is not pending, sent, acked, rejected, dead or cancelled", ErrInvalid, f.Status)
 	}
 	if f.Limit < 0 {
 		return nil, fmt.Errorf("%w: the limit is negative", ErrInvalid)
@@ -73,15 +75,41 @@ func List(ctx context.Context, db DB, f Filter) ([]Row, error) {
 	return page, classify(err)
 }
 
-// Retry gives a dead or rejected message a new round of attempts with the same bytes. An
-// empty key selects all dead messages of the partner. It returns how many it changed.
+// Retry gives a dead, rejected or cancelled message a new round of attempts with the same
+// bytes. An empty key selects all dead messages of the partner. It returns their number.
+// It also ends the partner's pause, and the back-off of its pending messages.
 func Retry(ctx context.Context, db DB, partner, key string) (int64, error) {
 	tag, err := db.Exec(ctx, `
+		with resumed as (
+			update dedup_outbox_agreement set paused_until = null, retry_after = null
+			where partner = $1 and greatest(paused_until, retry_after) > now()),
+		hastened as (
+			update dedup_outbox set due_at = now()
+			where partner = $1 and $2 in ('', key) and finished_at is null and status = 'pending' and not leased and due_at > now())
 		update dedup_outbox
-		set status = 'pending', leased = false, attempts_before_retry = attempts, due_at = now(), finished_at = null
+		set status = 'pending', leased = false, attempts_before_retry = attempts, due_at = now(), finished_at = null, groups_accepted = null
 		where partner = $1 and not key_reused
-			and (key = $2 and status in ('dead', 'rejected') or $2 = '' and status = 'dead')`, partner, key)
+			and (key = $2 and status in ('dead', 'rejected', 'cancelled') or $2 = '' and status = 'dead')`, partner, key)
 	return tag.RowsAffected(), classify(err)
+}
+
+// Cancel withdraws a message, or returns [ErrNotCancellable] if there is none or an attempt
+// has begun. The intention and the key stay taken. Cancelling twice is no error.
+func Cancel(ctx context.Context, db DB, partner, key string) error {
+	var cancelled, exists bool
+	err := db.QueryRow(ctx, `
+		with cancelled as (
+			update dedup_outbox set status = 'cancelled', due_at = null, finished_at = coalesce(finished_at, now())
+			where partner = $1 and key = $2 and not key_reused and attempts = 0 returning 1)
+		select exists (select from cancelled), exists (select from dedup_outbox where partner = $1 and key = $2 and not key_reused)`,
+		partner, key).Scan(&cancelled, &exists)
+	switch {
+	case err != nil || cancelled:
+		return classify(err)
+	case exists:
+		return fmt.Errorf("%w: an attempt has begun, so the partner may have the message; to stop resending, record a negative receipt", ErrNotCancellable)
+	}
+	return fmt.Errorf("%w: partner %q has no message with the key %q", ErrNotCancellable, partner, key)
 }
 
 // purgeBatch walks the primary key, which spares every send an index on finished_at.

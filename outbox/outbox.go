@@ -7,9 +7,11 @@ package outbox
 
 import (
 	"context"
+	"database/sql"
 	"embed"
 	"encoding/json"
 	"fmt"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -27,7 +29,11 @@ var migrations embed.FS
 // Migrate creates or upgrades the outbox in the first schema of the search path. It is
 // safe to repeat and to run concurrently.
 func Migrate(ctx context.Context, pool *pgxpool.Pool) error {
-	return library.Migrate(ctx, pool, migrations, "dedup_outbox_migration")
+	if err := library.Migrate(ctx, pool, migrations, "dedup_outbox_migration"); err != nil {
+		return err
+	}
+	_, err := pool.Exec(ctx, `select dedup_outbox_pin_schema()`) // the schema may have been renamed
+	return classify(err)
 }
 
 // DB is a pool, connection or transaction.
@@ -62,11 +68,34 @@ type PutResult struct {
 // Put stores m, to be sent once tx commits. Repeating an intention returns its row, or
 // [ErrPayloadChanged] if the payload differs. After an error, roll tx back.
 func Put(ctx context.Context, tx pgx.Tx, m Message) (PutResult, error) {
+	return put(m, func(query string, args ...any) pgx.Row { return tx.QueryRow(ctx, query, args...) })
+}
+
+// SQLTx is an open database/sql transaction on PostgreSQL: a *sql.Tx, a *sqlx.Tx, or
+// tx.Statement.ConnPool inside GORM's Transaction.
+type SQLTx interface {
+	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
+}
+
+// PutSQL is [Put] for database/sql.
+func PutSQL(ctx context.Context, tx SQLTx, m Message) (PutResult, error) {
+	if _, ok := tx.(interface{ Commit() error }); !ok { // a *sql.DB would commit the message by itself
+		return PutResult{}, fmt.Errorf("%w: %T is not a transaction", ErrInvalid, tx)
+	}
+	return put(m, func(query string, args ...any) pgx.Row { return tx.QueryRowContext(ctx, query, args...) })
+}
+
+func put(m Message, queryRow func(query string, args ...any) pgx.Row) (PutResult, error) {
 	var r PutResult
 	if len(m.Payload) > MaxPayload {
 		return r, fmt.Errorf("%w: the payload exceeds 32 MiB", ErrInvalid)
 	}
-	err := tx.QueryRow(ctx, `select id, key, created from dedup_outbox_put($1, $2, $3, $4, $5)`,
+	for name, value := range m.Headers {
+		if !utf8.ValidString(name) || !utf8.ValidString(value) { // JSON would replace the bytes
+			return r, fmt.Errorf("%w: header %q is not valid UTF-8", ErrInvalid, name)
+		}
+	}
+	err := queryRow(`select id, key, created from dedup_outbox_put($1, $2, $3, $4, $5)`,
 		m.Partner, m.Intention, m.Payload, m.Type, jsonObject(m.Headers)).Scan(&r.ID, &r.Key, &r.Created)
 	return r, classify(err)
 }

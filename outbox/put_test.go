@@ -1,9 +1,11 @@
 package outbox_test
 
 import (
+	"database/sql"
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
@@ -52,7 +54,8 @@ func TestRollbackAndRepeatUseNoKey(t *testing.T) {
 
 func TestPartnersNeverShareATransportID(t *testing.T) {
 	t.Parallel()
-	f := setup(t, outbox.Agreement{Partner: "a", Envelope: outbox.AS2, KeyFormat: "{counter}@x"}, outbox.Agreement{Partner: "b", Envelope: outbox.AS2, KeyFormat: "{counter}@x"})
+	f := setup(t, outbox.Agreement{Partner: "a", Envelope: outbox.AS2, KeyFormat: "{counter}@x", AS2From: "X", AS2To: "A"},
+		outbox.Agreement{Partner: "b", Envelope: outbox.AS2, KeyFormat: "{counter}@x", AS2From: "X", AS2To: "B"})
 	require.NotEqual(t, f.put("a", "1"), f.put("b", "1"))
 }
 
@@ -81,9 +84,10 @@ func TestISA13WrapsOnlyOutsideTheWindow(t *testing.T) {
 
 func TestBadMessagesStoreNothing(t *testing.T) {
 	t.Parallel()
-	f := setup(t, outbox.Agreement{Partner: "a"}, outbox.Agreement{Partner: "short", MaxLength: 35},
-		outbox.Agreement{Partner: "unb", Envelope: outbox.EDIFACT, CounterDigits: 15},
-		outbox.Agreement{Partner: "isa", Envelope: outbox.X12, CounterDigits: 8},
+	f := setup(t, outbox.Agreement{Partner: "a"}, outbox.Agreement{Partner: "short", KeyFormat: "{type}{uuid}", MaxLength: 37},
+		outbox.Agreement{Partner: "unb", Envelope: outbox.EDIFACT, KeyFormat: "{type}{counter}"},
+		outbox.Agreement{Partner: "isa", Envelope: outbox.X12, KeyFormat: "{type}{counter}", CounterDigits: 8},
+		outbox.Agreement{Partner: "as2", Envelope: outbox.AS2, KeyFormat: "{uuid}@x"},
 		outbox.Agreement{Partner: "typed", KeyFormat: outbox.TypeDateCounter})
 	x := []byte("x")
 	for i, c := range []struct {
@@ -91,9 +95,13 @@ func TestBadMessagesStoreNothing(t *testing.T) {
 		m    outbox.Message
 	}{
 		{outbox.ErrNoAgreement, outbox.Message{Partner: "nobody", Intention: "1", Payload: x}},
-		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "short", Intention: "1", Payload: x}},
-		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "unb", Intention: "1", Payload: []byte(edifact)}},
-		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "isa", Intention: "1", Payload: []byte(x12)}},
+		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "short", Intention: "1", Type: "AB", Payload: x}},
+		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "unb", Intention: "1", Type: "ORDERS", Payload: []byte(edifact)}},
+		{outbox.ErrKeyDoesNotFit, outbox.Message{Partner: "isa", Intention: "1", Type: "A", Payload: []byte(x12)}},
+		{outbox.ErrEnvelope, outbox.Message{Partner: "as2", Intention: "1", Payload: x}},
+		{outbox.ErrEnvelope, outbox.Message{Partner: "as2", Intention: "1", Payload: x, Headers: map[string]string{"as2-from": `" "`}}},
+		{outbox.ErrInvalid, outbox.Message{Partner: "a", Intention: "1", Payload: x, Headers: map[string]string{"Name": "M\xfcller"}}},
+		{outbox.ErrInvalid, outbox.Message{Partner: "a", Intention: "M\xfcller/1", Payload: x}},
 		{outbox.ErrInvalid, outbox.Message{Partner: "typed", Intention: "1", Payload: x, Type: "A+B"}},
 		{outbox.ErrInvalid, outbox.Message{Partner: "a", Payload: x}},
 		{outbox.ErrInvalid, outbox.Message{Partner: "a", Intention: "\x00", Payload: x}},
@@ -113,12 +121,22 @@ func TestBadAgreements(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
 	for rule, a := range map[string]outbox.Agreement{
-		"partner_is":      {Partner: "a/b"},
-		"envelope_is":     {Partner: "a", Envelope: "ftp"},
-		"counter_or_uuid": {Partner: "a", KeyFormat: "{type}"},
-		"known_fields":    {Partner: "a", KeyFormat: "{time}{counter}"},
-		"at_domain":       {Partner: "a", Envelope: outbox.AS4},
-		"window_is":       {Partner: "a", Window: -time.Hour},
+		"partner_is":          {Partner: "a/b"},
+		"envelope_is":         {Partner: "a", Envelope: "ftp"},
+		"counter_or_uuid":     {Partner: "a", KeyFormat: "{type}"},
+		"known_fields":        {Partner: "a", KeyFormat: "{time}{counter}"},
+		"at_domain":           {Partner: "a", Envelope: outbox.AS4},
+		"window_is":           {Partner: "a", Window: -time.Hour},
+		"at least 36":         {Partner: "a", Envelope: outbox.EDIFACT, KeyFormat: outbox.UUID},
+		"at least 15":         {Partner: "a", Envelope: outbox.EDIFACT, CounterDigits: 15},
+		"takes 35":            {Partner: "a", MaxLength: 35},
+		"8 counter digits":    {Partner: "a", Envelope: outbox.X12, CounterDigits: 8},
+		"format A{counter}":   {Partner: "a", Envelope: outbox.X12, KeyFormat: "A{counter}", CounterDigits: 8},
+		"set_together":        {Partner: "a", AS2From: "A"},
+		"one_of_url":          {Partner: "a", Destination: outbox.Destination{Dir: "/a", Topic: "a"}},
+		"without_credentials": {Partner: "a", Destination: outbox.Destination{URL: "https://user:secret@a.example/"}},
+		"dir_is_absolute":     {Partner: "a", Destination: outbox.Destination{Dir: "a"}},
+		"suffix_is_plain":     {Partner: "a", Destination: outbox.Destination{Dir: "/a", Suffix: "/b"}},
 	} {
 		err := outbox.SetAgreement(t.Context(), f.pool, a)
 		require.ErrorIs(t, err, outbox.ErrInvalid)
@@ -159,6 +177,7 @@ func TestAgreementIsReplaced(t *testing.T) {
 	want := outbox.Agreement{
 		Partner: "a", Envelope: outbox.HTTP, KeyFormat: "A{counter}", CounterDigits: 3, CounterStart: 70,
 		MaxLength: 4, Window: 48 * time.Hour, ReceiptTimeout: time.Minute, Ordered: true,
+		Destination: outbox.Destination{Topic: "orders", Scope: "a:b"},
 	}
 	f := setup(t, outbox.Agreement{Partner: "a"}, want)
 	got, err := outbox.GetAgreement(t.Context(), f.pool, "a")
@@ -184,4 +203,69 @@ func TestSharedCounterWraps(t *testing.T) {
 		f.elapse(2)
 	}
 	require.Equal(t, "9", f.put("b", "1"))
+}
+
+func TestPutSQL(t *testing.T) {
+	t.Parallel()
+	f := setup(t, outbox.Agreement{Partner: "a", Envelope: outbox.EDIFACT})
+	db := stdlib.OpenDBFromPool(f.pool)
+	defer db.Close()
+	put := func(payload string, end func(*sql.Tx) error) (outbox.PutResult, error) {
+		tx, err := db.BeginTx(t.Context(), nil)
+		require.NoError(t, err)
+		defer func() { require.NoError(t, end(tx)) }()
+		return outbox.PutSQL(t.Context(), tx, outbox.Message{Partner: "a", Intention: "1", Payload: []byte(payload), Headers: map[string]string{"A": "ü"}})
+	}
+	for _, end := range []func(*sql.Tx) error{(*sql.Tx).Rollback, (*sql.Tx).Commit} {
+		r, err := put(edifact, end)
+		require.NoError(t, err)
+		require.Equal(t, outbox.PutResult{ID: r.ID, Key: "000000001", Created: true}, r)
+	}
+	_, err := put(edifact+" ", (*sql.Tx).Rollback)
+	require.ErrorIs(t, err, outbox.ErrPayloadChanged)
+	_, err = outbox.PutSQL(t.Context(), db, outbox.Message{Partner: "a", Intention: "2", Payload: []byte(edifact)})
+	require.ErrorContains(t, err, "not a transaction")
+	sent := f.drain(nil)
+	require.Len(t, sent, 1)
+	require.Equal(t, replace(edifact, "CONTROLNO", "000000001"), string(sent[0].Payload))
+	require.Equal(t, map[string]string{"A": "ü"}, sent[0].Headers)
+}
+
+func TestFunctionsUseTheirOwnSchema(t *testing.T) {
+	t.Parallel()
+	shop, other := setup(t, outbox.Agreement{Partner: "a", ReceiptTimeout: time.Hour}), setup(t, outbox.Agreement{Partner: "a"})
+	schema := testbed.Value[string](t, shop.pool, "select current_schema()")
+	key := testbed.Value[string](t, other.pool, "select key from "+schema+".dedup_outbox_put('a', '1', 'x')")
+	require.Len(t, shop.drain(nil), 1)
+	require.Equal(t, "applied", testbed.Value[string](t, other.pool, "select "+schema+".dedup_outbox_ack('a', $1)", key))
+	require.Zero(t, other.count())
+
+	// Migrate follows a renamed schema.
+	renamed := fixture{t, bed.Pool(t)}
+	name := testbed.Value[string](t, renamed.pool, "select current_schema()")
+	testbed.Exec(t, other.pool, "drop schema "+name+"; alter schema "+schema+" rename to "+name)
+	require.NoError(t, outbox.Migrate(t.Context(), renamed.pool))
+	renamed.put("a", "2")
+	require.Equal(t, 2, renamed.count())
+}
+
+func TestCancel(t *testing.T) {
+	t.Parallel()
+	f := setup(t, outbox.Agreement{Partner: "a", Ordered: true})
+	first, second := f.put("a", "1"), f.put("a", "2")
+	for range 2 {
+		require.NoError(t, outbox.Cancel(t.Context(), f.pool, "a", first))
+	}
+	require.Equal(t, first, f.put("a", "1"))
+	require.Equal(t, second, f.drain(&outbox.SendError{Code: "lost"})[0].Key)
+	f.expect(first, outbox.Cancelled)
+	for key, cause := range map[string]string{second: "attempt has begun", "other": "no message"} {
+		err := outbox.Cancel(t.Context(), f.pool, "a", key)
+		require.ErrorIs(t, err, outbox.ErrNotCancellable)
+		require.ErrorContains(t, err, cause)
+	}
+	_, err := outbox.Retry(t.Context(), f.pool, "a", first)
+	require.NoError(t, err)
+	f.drain(nil)
+	f.expect(first, outbox.Sent, "")
 }

@@ -5,13 +5,13 @@ import "context"
 // Receipt is a partner's answer, such as an MDN, CONTRL or TA1.
 type Receipt struct {
 	Partner string
-	// Key may have the angle brackets of a Message-ID.
+	// Key may be the Message-ID, with or without angle brackets.
 	Key string
 	// RejectCode makes the receipt negative.
 	RejectCode string
 }
 
-// AckResult says what became of a receipt. Only [AckApplied] changes a message.
+// AckResult says what became of a receipt. Only [AckApplied] finishes a message.
 type AckResult string
 
 // The results of [Ack].
@@ -21,6 +21,14 @@ const (
 	AckConflict  AckResult = "conflict"  // an earlier receipt said the opposite
 	AckUnknown   AckResult = "unknown"   // no message has this key
 	AckUnsent    AckResult = "unsent"    // no attempt has begun, so the receipt is for something else
+	// AckPartial accepts one functional group of a message that has more.
+	AckPartial AckResult = "partial"
+	// AckSuperseded accepts the transfer or a part of a message that another receipt has rejected.
+	AckSuperseded AckResult = "superseded"
+	// AckForeign names a message that went between other parties.
+	AckForeign AckResult = "foreign"
+	// AckAmbiguous names a control number that several messages have.
+	AckAmbiguous AckResult = "ambiguous"
 )
 
 // Ack records a receipt. It may arrive while the send is still in progress, or after the

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime/debug"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,12 +14,22 @@ import (
 	"dedupledger/internal/library"
 )
 
-const maxRetryAfter = 24 * time.Hour
+const (
+	maxRetryAfter = 24 * time.Hour
+	// maxPause is the longest time between two probes of a destination that fails.
+	maxPause = time.Minute
+)
 
 // RelayConfig configures a [Relay]. All fields are optional.
 type RelayConfig struct {
 	// Partners limits the relay to these partners, so each transport can have its own.
 	Partners []string
+	// Destination is where a custom sender delivers to. The relay takes the partners that have
+	// this URL, directory or topic, and those that have none. The built-in senders set it.
+	Destination Destination
+	// Routed says that the sender delivers to each [Delivery.Destination], as [Router] does.
+	// The relay then takes all partners that have a destination, and no other.
+	Routed bool
 	// Workers is the number of concurrent sends. The default is 100.
 	Workers int
 	// PartnerWorkers is the most that one partner may occupy. The default is a quarter.
@@ -28,9 +37,11 @@ type RelayConfig struct {
 	// Lease is how long an attempt excludes other relays. A send is cancelled after three
 	// quarters of it. The default is a minute.
 	Lease time.Duration
-	// MaxAttempts includes resends for a missing receipt. The default is 25.
+	// MaxAttempts includes resends for a missing receipt. The default is 100, which lasts
+	// about five days with the default back-off.
 	MaxAttempts int
-	// The wait after a failure doubles from MinBackoff (1 s) to MaxBackoff (1 h).
+	// The wait after a failure doubles from MinBackoff (1 s) to MaxBackoff (2 h). A pause of
+	// a partner doubles likewise, up to a minute.
 	MinBackoff, MaxBackoff time.Duration
 	// PollInterval is how often an idle relay looks for work. The default is 200 ms.
 	PollInterval time.Duration
@@ -47,6 +58,7 @@ type Relay struct {
 	sender  Sender
 	config  RelayConfig
 	metrics *metrics
+	loads   chan struct{} // limits the connections that read large payloads
 }
 
 // NewRelay checks the configuration and registers the metrics.
@@ -60,15 +72,17 @@ func NewRelay(pool *pgxpool.Pool, sender Sender, c RelayConfig) (*Relay, error) 
 	if len(c.Partners) == 0 {
 		c.Partners = nil
 	}
+	c.adopt(sender)
 	c.Workers = cmp.Or(c.Workers, 100)
 	c.PartnerWorkers = cmp.Or(c.PartnerWorkers, max(1, c.Workers/4))
 	c.Lease = cmp.Or(c.Lease, time.Minute)
-	c.MaxAttempts = cmp.Or(c.MaxAttempts, 25)
+	c.MaxAttempts = cmp.Or(c.MaxAttempts, 100)
 	c.MinBackoff = cmp.Or(c.MinBackoff, time.Second)
-	c.MaxBackoff = cmp.Or(c.MaxBackoff, time.Hour)
+	c.MaxBackoff = cmp.Or(c.MaxBackoff, 2*time.Hour)
 	c.PollInterval = cmp.Or(c.PollInterval, 200*time.Millisecond)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
 	r := &Relay{pool: pool, sender: sender, config: c, metrics: newMetrics(pool)}
+	r.loads = make(chan struct{}, max(1, pool.Config().MaxConns/2))
 	if c.Registerer != nil {
 		if err := c.Registerer.Register(r.metrics); err != nil {
 			return nil, fmt.Errorf("outbox: registering metrics: %w", err)
@@ -82,6 +96,7 @@ func NewRelay(pool *pgxpool.Pool, sender Sender, c RelayConfig) (*Relay, error) 
 func (r *Relay) Run(ctx context.Context) error {
 	d := newDispatcher(r)
 	for failures := 0; ctx.Err() == nil; {
+		d.survey(ctx)
 		wait := r.config.PollInterval
 		switch _, err := d.step(ctx); {
 		case errors.Is(err, ErrNotMigrated):
@@ -98,9 +113,11 @@ func (r *Relay) Run(ctx context.Context) error {
 	return d.finish(ctx)
 }
 
-// Drain sends until nothing is due. Messages may still await a back-off or a receipt.
+// Drain sends until nothing is due. Messages may still await a back-off, the end of a pause
+// or a receipt.
 func (r *Relay) Drain(ctx context.Context) error {
 	d := newDispatcher(r)
+	d.survey(ctx)
 	for ctx.Err() == nil {
 		if idle, err := d.step(ctx); err != nil || idle {
 			return errors.Join(err, d.finish(ctx))
@@ -110,39 +127,8 @@ func (r *Relay) Drain(ctx context.Context) error {
 	return errors.Join(ctx.Err(), d.finish(ctx))
 }
 
-// attempt sends one message and decides its next status.
-func (r *Relay) attempt(ctx context.Context, l *lease) outcome {
-	o := outcome{id: l.ID, partner: l.Partner, token: l.Attempt, status: Sent}
-	err := r.send(ctx, &l.Delivery)
-	if err == nil {
-		r.metrics.sent.Inc()
-		return o
-	}
-	r.metrics.failed.Inc()
-	failure, ok := errors.AsType[*SendError](err)
-	if !ok {
-		failure = &SendError{}
-	}
-	o.status, o.code = Pending, library.Code(failure.Code, "send.failed")
-	if errors.Is(err, context.DeadlineExceeded) {
-		o.code = "send.timeout"
-	}
-	if failure.Permanent || l.AttemptsUsed >= r.config.MaxAttempts {
-		o.status = Dead
-	}
-	o.wait = max(library.Backoff(l.AttemptsUsed, r.config.MinBackoff, r.config.MaxBackoff), min(failure.RetryAfter, maxRetryAfter))
-	r.config.Logger.Warn("outbox send failed", "id", o.id, "partner", o.partner, "attempt", o.token, "code", o.code, "status", o.status)
-	r.config.Logger.Debug("outbox send error", "id", o.id, "error", err)
-	return o
-}
-
-func (r *Relay) send(ctx context.Context, d *Delivery) (err error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), r.config.Lease/4*3)
-	defer cancel()
-	defer func() {
-		if v := recover(); v != nil {
-			err = &SendError{Code: "send.panic", Err: fmt.Errorf("%v\n%s", v, debug.Stack())}
-		}
-	}()
-	return r.sender.Send(ctx, d)
+// Ping checks that the relay can read its outbox.
+func (r *Relay) Ping(ctx context.Context) error {
+	_, err := r.pool.Exec(ctx, `select failures from dedup_outbox_agreement limit 1`)
+	return classify(err)
 }

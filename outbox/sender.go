@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Delivery is one attempt at a message. Only Attempt differs between attempts.
+// Delivery is one attempt at a message. Key, payload and headers are the same in each.
 type Delivery struct {
 	ID       int64
 	Partner  string
@@ -14,6 +14,10 @@ type Delivery struct {
 	Payload  []byte
 	Headers  map[string]string
 	Attempt  int
+	// Destination is the agreement's, if it has one.
+	Destination Destination
+	// Acked is for the sender to set if the partner answers with a positive receipt.
+	Acked bool
 }
 
 // Sender is a transport. Send returns nil only once the other side has the message
@@ -35,7 +39,13 @@ type SendError struct {
 	Code string
 	// Permanent makes the message dead at once.
 	Permanent bool
-	// RetryAfter is the shortest wait before the next attempt, up to a day.
+	// Rejected reports a negative receipt.
+	Rejected bool
+	// Pause blames the destination. The partner is paused and then probed with one message
+	// at a time, which uses up no attempts.
+	Pause bool
+	// RetryAfter is the shortest wait before the next attempt, up to a day. With Pause, it
+	// holds for all partners with the same URL.
 	RetryAfter time.Duration
 	// Err is logged at debug level only.
 	Err error

@@ -3,28 +3,46 @@ package outbox
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
+	"sync"
 	"time"
 )
 
+// maxIdleConnections is per host. Go's default of 2 closes most of a relay's connections after one use.
+const maxIdleConnections = 1000
+
+var defaultTransport = sync.OnceValue(func() http.RoundTripper {
+	t, ok := http.DefaultTransport.(*http.Transport)
+	if !ok {
+		return http.DefaultTransport
+	}
+	t = t.Clone()
+	t.MaxIdleConns, t.MaxIdleConnsPerHost = maxIdleConnections, maxIdleConnections
+	return t
+})
+
 // HTTPSender posts each message. Unless the envelope is [HTTP], it adds an
-// Idempotency-Key of "partner/key".
+// Idempotency-Key of "partner/key". A message with the header AS2-From is sent as
+// unsigned AS2, and the MDN in the response is its receipt.
 type HTTPSender struct {
 	URL string
 	// Header is added to each request, for credentials that should not be stored.
 	Header http.Header
-	// Transport defaults to [http.DefaultTransport].
+	// Transport defaults to a copy of [http.DefaultTransport] that keeps more connections.
 	Transport http.RoundTripper
 }
 
-// Send succeeds on a 2xx status. Network errors, 401, 403, 408, 409, 425, 429 and 5xx are
-// retried; any other status is permanent.
+// Send succeeds on a 2xx status without a negative MDN.
 func (s *HTTPSender) Send(ctx context.Context, d *Delivery) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.URL, bytes.NewReader(d.Payload))
 	if err != nil {
-		return &SendError{Code: "http.bad_url", Err: err}
+		return &SendError{Code: "http.bad_url", Pause: true, Err: err}
 	}
 	if s.Header != nil {
 		request.Header = s.Header.Clone()
@@ -33,29 +51,67 @@ func (s *HTTPSender) Send(ctx context.Context, d *Delivery) error {
 	for name, value := range d.Headers {
 		request.Header.Set(name, value)
 	}
+	isAS2 := completeAS2(request.Header, d)
 	// Following a 302 would turn the POST into a GET, whose 200 would lose the message.
 	client := http.Client{Transport: s.Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	if client.Transport == nil {
+		client.Transport = defaultTransport()
+	}
 	response, err := client.Do(request)
 	if err != nil {
-		return &SendError{Code: "http.no_response", Err: err}
+		return &SendError{Code: networkCode(err), Pause: true, Err: err}
 	}
-	defer func() { _ = response.Body.Close() }()
-	_, _ = io.CopyN(io.Discard, response.Body, 64<<10) // allows reuse of the connection
-	status := response.StatusCode
-	if status/100 == 2 {
-		return nil
+	defer func() {
+		_, _ = io.CopyN(io.Discard, response.Body, 64<<10) // allows reuse of the connection
+		_ = response.Body.Close()
+	}()
+	switch {
+	case response.StatusCode/100 != 2:
+		return statusFailure(response)
+	case isAS2:
+		return readMDN(response, request.Header.Get("Message-ID"), d)
 	}
-	return &SendError{Code: "http." + strconv.Itoa(status), Permanent: !retryable(status), RetryAfter: retryAfter(response.Header)}
+	return nil
 }
 
-func retryable(status int) bool {
-	switch status {
-	case http.StatusUnauthorized, http.StatusForbidden, // the credentials are at fault, not the message
-		http.StatusConflict, // an earlier request with this key is still running
-		http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests:
-		return true
+// statusFailure blames the destination or the message, after RFC 9110 section 15.
+func statusFailure(r *http.Response) error {
+	e := &SendError{Code: "http." + strconv.Itoa(r.StatusCode), RetryAfter: retryAfter(r.Header)}
+	switch r.StatusCode {
+	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusForbidden, http.StatusProxyAuthRequired, // the account
+		http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone, http.StatusRequestURITooLong, // the URL
+		http.StatusRequestTimeout, http.StatusMisdirectedRequest, http.StatusUpgradeRequired, // the connection
+		http.StatusTooManyRequests:
+		e.Pause = true
+	case http.StatusConflict, http.StatusLocked, http.StatusTooEarly: // such as an earlier request with this key that still runs
+	case http.StatusRequestEntityTooLarge: // temporary if it has a Retry-After
+		e.Permanent = r.Header.Get("Retry-After") == ""
+	default: // an unknown status counts as the x00 of its class
+		e.Permanent = r.StatusCode/100 == 4
+		e.Pause = !e.Permanent
 	}
-	return status >= http.StatusInternalServerError
+	return e
+}
+
+// networkCode names TLS failures, because error text is logged only at debug level.
+func networkCode(err error) string {
+	invalid, _ := errors.AsType[x509.CertificateInvalidError](err)
+	op, _ := errors.AsType[*net.OpError](err)
+	switch {
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return "http.tls_unknown_authority"
+	case errors.As(err, new(x509.HostnameError)):
+		return "http.tls_wrong_host"
+	case invalid.Reason == x509.Expired:
+		return "http.tls_expired"
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return "http.tls_bad_certificate"
+	case errors.Is(err, http.ErrSchemeMismatch), errors.As(err, new(tls.RecordHeaderError)):
+		return "http.tls_not_offered"
+	case op != nil && op.Op == "remote error": // an alert, such as for a missing client certificate
+		return "http.tls_refused"
+	}
+	return "http.no_response"
 }
 
 // retryAfter reads seconds or a date, which it compares with the server's own clock.

@@ -29,11 +29,19 @@ func TestHTTPSender(t *testing.T) {
 		want       error
 	}{
 		{202, "", nil},
-		{302, "", &outbox.SendError{Code: "http.302", Permanent: true}},
+		{302, "", &outbox.SendError{Code: "http.302", Pause: true}},
+		{400, "", &outbox.SendError{Code: "http.400", Permanent: true}},
+		{401, "", &outbox.SendError{Code: "http.401", Pause: true}},
+		{404, "", &outbox.SendError{Code: "http.404", Pause: true}},
+		{405, "", &outbox.SendError{Code: "http.405", Pause: true}},
+		{413, "", &outbox.SendError{Code: "http.413", Permanent: true}},
+		{413, "60", &outbox.SendError{Code: "http.413", RetryAfter: time.Minute}},
+		{421, "", &outbox.SendError{Code: "http.421", Pause: true}},
+		{499, "", &outbox.SendError{Code: "http.499", Permanent: true}},
 		{422, "", &outbox.SendError{Code: "http.422", Permanent: true}},
 		{409, "soon", &outbox.SendError{Code: "http.409"}},
-		{429, "120", &outbox.SendError{Code: "http.429", RetryAfter: 2 * time.Minute}},
-		{503, "Mon, 02 Nov 2026 10:00:00 GMT", &outbox.SendError{Code: "http.503", RetryAfter: time.Hour}},
+		{429, "120", &outbox.SendError{Code: "http.429", Pause: true, RetryAfter: 2 * time.Minute}},
+		{503, "Mon, 02 Nov 2026 10:00:00 GMT", &outbox.SendError{Code: "http.503", Pause: true, RetryAfter: time.Hour}},
 	} {
 		var got []string
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -56,7 +56,8 @@ func TestOutboxCommands(t *testing.T) {
 
 	run("list --status done", 2, "not pending")
 	run("agree globex --envelope ftp", 2, "envelope")
-	run("relay", 2, "exactly one")
+	run("relay", 2, "no agreement has a destination")
+	run("relay --topic a --dir "+dir, 2, "at most one")
 	run("relay --dir "+dir+"/missing", 2, "not a directory")
 	run("relay --workers -1 --dir "+dir, 2, "negative")
 	run("relay --partner globex --topic raw-ingest.edi", 2, "needs --scope")
@@ -70,11 +71,11 @@ func TestRelayCommandReportsDeadMessages(t *testing.T) {
 	_, env, run := outboxCLI(t)
 	partner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "Bearer t" {
-			w.WriteHeader(http.StatusUnauthorized)
+			w.WriteHeader(http.StatusBadRequest)
 		}
 	}))
 	defer partner.Close()
-	run("relay --once --max-attempts 1 --url "+partner.URL, 1, "1 of 1 attempts failed")
+	run("relay --once --url "+partner.URL, 1, "1 of 1 attempts failed")
 
 	address, credentials := freeAddress(t), filepath.Join(t.TempDir(), "authorization")
 	require.NoError(t, os.WriteFile(credentials, []byte("\ufeffBearer t\r\n"), 0o600))

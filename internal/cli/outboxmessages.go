@@ -43,45 +43,16 @@ func (o *outboxCommands) list() *cobra.Command {
 	}
 	c.Flags().StringVar(&f.Partner, "partner", "", "only this `PARTNER`")
 	c.Flags().StringVar(&f.Key, "key", "", "only this `KEY`")
-	c.Flags().StringVar((*string)(&f.Status), "status", "", "only this `STATUS`: pending, sent, acked, rejected or dead")
+	c.Flags().StringVar((*string)(&f.Status), "status", "", "only this `STATUS`: pending, sent, acked, rejected, dead or cancelled")
 	c.Flags().Int64Var(&f.After, "after", 0, "start after this `ID`")
 	c.Flags().IntVar(&f.Limit, "limit", defaultRows, "maximum number of `rows`")
-	return c
-}
-
-func (o *outboxCommands) ack() *cobra.Command {
-	var code string
-	c := &cobra.Command{
-		Use:     "ack PARTNER KEY",
-		Short:   "record a partner's receipt",
-		Example: "  dedup outbox ack globex 000004712\n  dedup outbox ack globex 000004713 --reject TA1.022",
-		Args:    arguments(cobra.ExactArgs(2)),
-		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
-			if c.Flags().Changed("reject") && code == "" {
-				return usage(c, errors.New("--reject needs a code"))
-			}
-			result, err := outbox.Ack(c.Context(), pool, outbox.Receipt{Partner: args[0], Key: args[1], RejectCode: code})
-			switch {
-			case err != nil:
-				return err
-			case result == outbox.AckUnknown:
-				return fmt.Errorf("partner %q has no message with the key %q", args[0], args[1])
-			case result == outbox.AckUnsent:
-				return errors.New("receipt ignored: the message has not been sent yet")
-			case result == outbox.AckConflict:
-				return errors.New("receipt ignored: an earlier receipt said the opposite")
-			}
-			return o.report("receipt", result)
-		}),
-	}
-	c.Flags().StringVar(&code, "reject", "", "record a negative receipt with this `CODE`")
 	return c
 }
 
 func (o *outboxCommands) retry() *cobra.Command {
 	return &cobra.Command{
 		Use:     "retry PARTNER [KEY]",
-		Short:   "resend one dead or rejected message, or all dead ones of a partner",
+		Short:   "end a partner's pause; resend its dead messages, or the one with KEY",
 		Example: "  dedup outbox retry globex",
 		Args:    arguments(cobra.RangeArgs(1, 2)),
 		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
@@ -97,6 +68,22 @@ func (o *outboxCommands) retry() *cobra.Command {
 				return fmt.Errorf("partner %q has no dead or rejected message with the key %q", args[0], key)
 			}
 			return o.report("retried", n)
+		}),
+	}
+}
+
+func (o *outboxCommands) cancel() *cobra.Command {
+	return &cobra.Command{
+		Use:     "cancel PARTNER KEY",
+		Short:   "withdraw a message before its first attempt",
+		Long:    "Its intention stays taken; 'dedup outbox retry PARTNER KEY' sends it after all. To give up on a message\nthat has been attempted, run 'dedup outbox ack PARTNER KEY --reject abandoned'.",
+		Example: "  dedup outbox cancel globex 000004712",
+		Args:    arguments(cobra.ExactArgs(2)),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
+			if err := outbox.Cancel(c.Context(), pool, args[0], args[1]); err != nil {
+				return err
+			}
+			return o.report("cancelled", args[1])
 		}),
 	}
 }

@@ -1,0 +1,70 @@
+package outbox
+
+import (
+	"io"
+	"net/http"
+	"net/textproto"
+	"strings"
+
+	"dedupledger/outbox/internal/receipts"
+)
+
+// maxMDN limits a synchronous MDN. One with a certificate chain has a few kilobytes.
+const maxMDN = 256 << 10
+
+// completeAS2 reports whether a request is an AS2 message, and then adds the headers of
+// RFC 4130 that it lacks. They ask for a synchronous MDN.
+func completeAS2(h http.Header, d *Delivery) bool {
+	if h.Get("AS2-From") == "" || h.Get("Message-ID") == "" {
+		return false
+	}
+	for name, value := range map[string]string{
+		"AS2-Version":                 "1.0",
+		"MIME-Version":                "1.0",
+		"Content-Type":                contentType(d.Envelope),
+		"Subject":                     d.Key,
+		"Disposition-Notification-To": h.Get("AS2-From"),
+	} {
+		if h.Get(name) == "" {
+			h.Set(name, value)
+		}
+	}
+	return true
+}
+
+func contentType(e Envelope) string {
+	switch e {
+	case EDIFACT:
+		return "application/EDIFACT"
+	case X12:
+		return "application/EDI-X12"
+	default:
+		return "application/octet-stream"
+	}
+}
+
+// readMDN takes the partner's verdict from a 2xx response. Without an MDN the message is
+// only sent: a gateway or a partner with asynchronous MDNs answers so.
+func readMDN(response *http.Response, messageID string, d *Delivery) error {
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxMDN+1))
+	header := textproto.MIMEHeader(response.Header)
+	switch {
+	case err != nil:
+		return &SendError{Code: "http.no_response", Pause: true, Err: err}
+	case !receipts.LooksLikeMDN(header, body):
+		return nil
+	case len(body) > maxMDN:
+		return &SendError{Code: "mdn.too_large"}
+	}
+	mdn, err := receipts.ReadMDN(header, body)
+	switch {
+	case err != nil:
+		return &SendError{Code: "mdn.malformed", Err: err}
+	case mdn.Reference != strings.Trim(messageID, "<> "):
+		return &SendError{Code: "mdn.foreign"}
+	case mdn.RejectCode != "":
+		return &SendError{Code: mdn.RejectCode, Rejected: true}
+	}
+	d.Acked = true
+	return nil
+}
