@@ -179,6 +179,15 @@ groups:
           summary: "The outbox of {{ $labels.job }} has dead messages"
           runbook: docs/runbook.md#outbox
 
+      # A message is also pending, briefly, while it is resent for a missing receipt.
+      - alert: DedupOutboxStalled
+        expr: max by (job) (dedup_outbox_oldest_pending_seconds) > 1800
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The outbox of {{ $labels.job }} has had an unsent message for over 30 minutes"
+          runbook: docs/runbook.md#outbox
+
       - alert: DedupOutboxUnreadable
         expr: max by (job) (dedup_outbox_up) == 0
         for: 10m

@@ -332,6 +332,21 @@ tests:
               summary: "The outbox of shop has dead messages"
               runbook: docs/runbook.md#outbox
 
+  - name: The outbox of shop has an old unsent message
+    interval: 1m
+    input_series:
+      - {series: 'dedup_outbox_oldest_pending_seconds{job="shop"}', values: '0+60x60'}
+      - {series: 'dedup_outbox_oldest_pending_seconds{job="resends"}', values: '0x40 14400 0x20'}
+    alert_rule_test:
+      - {alertname: DedupOutboxStalled, eval_time: 39m, exp_alerts: []}
+      - alertname: DedupOutboxStalled
+        eval_time: 42m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: shop}
+            exp_annotations:
+              summary: "The outbox of shop has had an unsent message for over 30 minutes"
+              runbook: docs/runbook.md#outbox
+
   - name: No relay of shop can read its outbox
     interval: 1m
     input_series:
