@@ -3,13 +3,17 @@ package library
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
+	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
+	"github.com/sethvargo/go-retry"
 )
 
 // Migrate applies the folder "migrations" of files and records the versions in table.
@@ -18,19 +22,53 @@ func Migrate(ctx context.Context, pool *pgxpool.Pool, files fs.FS, table string)
 	if err != nil {
 		return err
 	}
-	locker, err := lock.NewPostgresSessionLocker(lock.WithLockTimeout(1, 300))
-	if err != nil {
-		return err
-	}
 	db := stdlib.OpenDBFromPool(pool)
 	defer func() { _ = db.Close() }() // leaves the pool open
-	provider, err := goose.NewProvider(goose.DialectPostgres, db, folder,
-		goose.WithTableName(table), goose.WithSessionLocker(locker), goose.WithDisableGlobalRegistry(true))
+	provider, err := goose.NewProvider(goose.DialectPostgres, db, folder, goose.WithTableName(table), goose.WithDisableGlobalRegistry(true))
 	if err == nil {
-		_, err = provider.Up(ctx)
+		err = up(ctx, pool, provider)
 	}
 	if err != nil {
 		return fmt.Errorf("applying migrations: %w", err)
 	}
 	return nil
+}
+
+func up(ctx context.Context, pool *pgxpool.Pool, provider *goose.Provider) error {
+	if pending, err := provider.HasPending(ctx); err != nil || !pending {
+		return err
+	}
+	pooled, err := pool.Acquire(ctx)
+	if err != nil {
+		return err
+	}
+	conn := pooled.Hijack() // so that a pool of one connection still has one for goose
+	defer func() {
+		_, _ = conn.Exec(ctx, "rollback") // closing unlocks too, but later
+		_ = conn.Close(ctx)
+	}()
+	if err := lockMigrations(ctx, conn); err != nil {
+		return fmt.Errorf("waiting for another process to migrate: %w", err)
+	}
+	_, err = provider.Up(ctx)
+	return err
+}
+
+// lockMigrations takes goose's advisory lock in a transaction that stays open. Behind
+// PgBouncer in transaction mode, a session lock would stay on a server connection that the
+// unlock may never reach. It polls, because waiters could fill PgBouncer's pool.
+func lockMigrations(ctx context.Context, conn *pgx.Conn) error {
+	return retry.Do(ctx, retry.WithMaxDuration(5*time.Minute, retry.NewConstant(100*time.Millisecond)), func(ctx context.Context) error {
+		if _, err := conn.Exec(ctx, "begin isolation level read committed; set local idle_in_transaction_session_timeout = 0"); err != nil {
+			return err
+		}
+		locked, err := conn.Exec(ctx, fmt.Sprintf("select where pg_try_advisory_xact_lock(%d)", lock.DefaultLockID))
+		if err != nil || locked.RowsAffected() == 1 {
+			return err
+		}
+		if _, err := conn.Exec(ctx, "rollback"); err != nil {
+			return err
+		}
+		return retry.RetryableError(errors.New("the lock is taken"))
+	})
 }
