@@ -2,12 +2,14 @@ package inbox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/library"
@@ -36,23 +38,45 @@ func origin(r *kgo.Record) string { return fmt.Sprintf("%s/%d/%d", r.Topic, r.Pa
 
 // deadLetter copies a record to the dead-letter topic. The copy gets the current time, so
 // that it has the topic's full retention.
-func (r *Runner) deadLetter(ctx context.Context, cl *kgo.Client, record *kgo.Record, code string, attempts int) error {
-	letter := &kgo.Record{Topic: r.config.DeadLetterTopic, Key: record.Key, Value: record.Value}
+func (w *workers) deadLetter(ctx context.Context, record *kgo.Record, code string, attempts int) error {
+	letter := &kgo.Record{Topic: w.config.DeadLetterTopic, Key: record.Key, Value: record.Value}
 	letter.Headers = slices.Concat(record.Headers, []kgo.RecordHeader{
-		{Key: headerConsumer, Value: []byte(r.config.Consumer)},
+		{Key: headerConsumer, Value: []byte(w.config.Consumer)},
 		{Key: headerOrigin, Value: []byte(origin(record))},
 		{Key: headerTime, Value: strconv.AppendInt(nil, record.Timestamp.UnixMilli(), 10)},
 		{Key: headerCode, Value: []byte(code)},
 		{Key: headerAttempts, Value: []byte(strconv.Itoa(attempts))},
 	})
-	r.producing.Lock()
-	defer r.producing.Unlock()
-	if err := library.Produce(ctx, cl, letter); err != nil {
-		return fmt.Errorf("inbox: writing %s to %s: %w", origin(record), r.config.DeadLetterTopic, err)
+	if err := w.produce(ctx, letter); err != nil {
+		return fmt.Errorf("inbox: writing %s to %s: %w", origin(record), w.config.DeadLetterTopic, err)
 	}
-	r.metrics.count(resultDead)
-	r.config.Logger.Warn("inbox wrote a dead letter", "origin", origin(record), "code", code)
+	w.metrics.count(resultDead)
+	w.config.Logger.Warn("inbox wrote a dead letter", "origin", origin(record), "code", code)
 	return nil
+}
+
+// produce waits for a topic that is being recreated. That takes a new client: purging the
+// topic from this one would restart its sequence numbers, and if the error was only stale
+// metadata, the broker could then drop the letter as a duplicate.
+func (w *workers) produce(ctx context.Context, letter *kgo.Record) (err error) {
+	w.producing.Lock()
+	defer w.producing.Unlock()
+	for tries := 1; ; tries++ {
+		if w.producer == nil {
+			if w.producer, err = w.newIdleClient(); err != nil {
+				return err
+			}
+		}
+		err = library.Produce(ctx, w.producer, new(*letter))
+		if !errors.Is(err, kerr.UnknownTopicID) && !errors.Is(err, kerr.UnknownTopicOrPartition) {
+			return err
+		}
+		w.config.Logger.Error("inbox dead-letter topic was deleted; retrying", "topic", letter.Topic)
+		w.close()
+		if err := sleep(ctx, library.Backoff(tries, w.config.MinBackoff, w.config.MaxBackoff)); err != nil {
+			return err
+		}
+	}
 }
 
 // original restores the record that a dead letter was made from.

@@ -9,8 +9,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/jackc/pgx/v5/pgconn"
-
 	"dedupledger/internal/library"
 )
 
@@ -22,6 +20,9 @@ var (
 	ErrUnavailable = errors.New("inbox: cannot store the mark")
 	ErrNotMigrated = errors.New("inbox: table dedup_inbox is missing; call inbox.Migrate")
 	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
+
+	// ErrTransactionEnded means that the handler ran COMMIT or ROLLBACK. What it committed stays.
+	ErrTransactionEnded = errors.New("inbox: the handler ended the transaction")
 )
 
 // HandlerError gives a failure the code that its dead letter will carry.
@@ -62,13 +63,19 @@ func recovered(ctx context.Context, fn func(context.Context) error) (err error) 
 }
 
 func unavailable(err error) error {
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "42P01" {
+	switch sqlState(err) {
+	case "42P01":
 		return ErrNotMigrated
+	case "42P05", "26000": // a prepared statement exists already, or is missing
+		return fmt.Errorf("%w: %w; behind PgBouncer, add default_query_exec_mode=exec to the URL", ErrUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
 func classify(err error) (code string, permanent bool) {
+	if errors.Is(err, errConnectionLost) {
+		return "connection.lost", false
+	}
 	if e, ok := errors.AsType[*HandlerError](err); ok {
 		return library.Code(e.Code, "handler.failed"), e.Permanent
 	}

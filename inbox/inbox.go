@@ -1,13 +1,15 @@
 // Package inbox gives each message exactly one effect, however often it is delivered.
 //
 // [Inbox.Handle] commits a mark for the message and the handler's writes in one PostgreSQL
-// transaction. A [Runner] feeds it from Kafka. Receivers without a database get weaker
-// guarantees from [Marks].
+// transaction. [HandleSQL] does so for database/sql. A [Runner] feeds them from Kafka.
+// Receivers without a database get weaker guarantees from [Marks].
 package inbox
 
 import (
+	"cmp"
 	"context"
 	"embed"
+	"errors"
 	"fmt"
 
 	"github.com/google/uuid"
@@ -33,33 +35,47 @@ type Inbox struct{ pool *pgxpool.Pool }
 func New(pool *pgxpool.Pool) *Inbox { return &Inbox{pool: pool} }
 
 // Handle calls fn unless consumer has already handled id, and reports whether it did. The
-// mark commits with fn's writes to tx; an error or panic rolls both back. fn must not end
-// tx. A concurrent call for the same id waits for the outcome.
+// mark commits with fn's writes to tx; an error or panic rolls both back. If fn ends tx,
+// the error is [ErrTransactionEnded]. A concurrent call for the same id waits for the outcome.
 //
 // It is always safe to call Handle again after an error.
 func (in *Inbox) Handle(ctx context.Context, consumer, id string, fn func(ctx context.Context, tx pgx.Tx) error) (handled bool, err error) {
 	if err := checkNames(consumer, id); err != nil {
 		return false, err
 	}
-	tx, err := in.pool.Begin(ctx)
+	conn, err := in.pool.Acquire(ctx)
+	if err != nil {
+		return false, unavailable(err)
+	}
+	defer conn.Release()
+	tx, err := conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: "begin; " + setSavepoint, CommitQuery: releaseSavepoint + "; commit"})
 	if err != nil {
 		return false, unavailable(err)
 	}
 	defer func() { _ = tx.Rollback(ctx) }() // a failed rollback closes the connection
-	mark, err := tx.Exec(ctx, `insert into dedup_inbox (consumer, id) values ($1, $2) on conflict do nothing`, consumer, id)
+	mark, err := tx.Exec(ctx, insertMark, consumer, id)
 	if err != nil {
 		return false, unavailable(err)
 	}
 	if mark.RowsAffected() == 0 {
 		return false, nil
 	}
-	if err := recovered(ctx, func(ctx context.Context) error { return fn(ctx, tx) }); err != nil {
-		return false, err
+	err = finish(ctx, tx, recovered(ctx, func(ctx context.Context) error { return fn(ctx, tx) }))
+	return err == nil, err
+}
+
+// finish commits tx unless the handler failed.
+func finish(ctx context.Context, tx pgx.Tx, failure error) error {
+	switch conn := tx.Conn().PgConn(); {
+	case conn.IsBusy():
+		return cmp.Or[error](failure, &HandlerError{Code: codeCommitFailed, Err: errors.New("the handler left a query's rows open")})
+	case failure != nil:
+		_, err := tx.Exec(ctx, undoSavepoint)
+		return handlerFailed(ctx, failure, err)
+	case conn.TxStatus() == 'E': // the handler swallowed an SQL error
+		return commitFailed(ctx, pgx.ErrTxCommitRollback)
 	}
-	if err := tx.Commit(ctx); err != nil {
-		return false, &HandlerError{Code: "commit.failed", Err: err}
-	}
-	return true, nil
+	return commitFailed(ctx, tx.Commit(ctx))
 }
 
 // IdempotencyKey derives a UUID for an outbound call that is the same on every delivery

@@ -134,6 +134,45 @@ func TestPurge(t *testing.T) {
 	require.ElementsMatch(t, []string{"new", "in the log", "other"}, testbed.Value[[]string](t, pool, "select array_agg(id) from dedup_inbox"))
 }
 
+func TestPurgeWithoutKafka(t *testing.T) {
+	t.Parallel()
+	pool := setup(t)
+	testbed.Exec(t, pool, `insert into dedup_inbox values ('a', 'new', now()), ('a', 'old', now() - interval '2 hours'), ('b', 'other', now() - interval '2 hours')`)
+	for _, c := range []inbox.PurgeConfig{{Consumer: "a"}, {Age: time.Hour}, {Consumer: "a", Age: time.Hour, Topics: []string{"unchecked"}}} {
+		_, err := inbox.New(pool).Purge(t.Context(), c)
+		require.ErrorIs(t, err, inbox.ErrInvalid)
+	}
+	deleted, err := inbox.New(pool).Purge(t.Context(), inbox.PurgeConfig{Consumer: "a", Age: time.Hour})
+	require.NoError(t, err)
+	require.EqualValues(t, 1, deleted)
+	require.ElementsMatch(t, []string{"new", "other"}, testbed.Value[[]string](t, pool, "select array_agg(id) from dedup_inbox"))
+}
+
+func TestInboxOfTheLastReleaseKeepsItsMarks(t *testing.T) {
+	t.Parallel()
+	dump, err := os.ReadFile("testdata/inbox-0.2.0.sql")
+	require.NoError(t, err)
+	pool := bed.Pool(t)
+	testbed.Exec(t, pool, string(dump))
+	require.NoError(t, inbox.Migrate(t.Context(), pool))
+	for id, isNew := range map[string]bool{"message-1": false, "Müller/2": false, "message-3": true} {
+		handled, err := inbox.New(pool).Handle(t.Context(), "billing", id, func(context.Context, pgx.Tx) error { return nil })
+		require.NoError(t, err)
+		require.Equal(t, isNew, handled, id)
+	}
+}
+
+func TestMigrateWithOneConnection(t *testing.T) {
+	t.Parallel()
+	c := bed.Pool(t).Config()
+	c.MaxConns = 1
+	pool, err := pgxpool.NewWithConfig(t.Context(), c)
+	require.NoError(t, err)
+	defer pool.Close()
+	require.NoError(t, inbox.Migrate(t.Context(), pool))
+	require.Zero(t, testbed.Value[int](t, pool, "select count(*) from dedup_inbox"))
+}
+
 func TestMemoryMarks(t *testing.T) {
 	t.Parallel()
 	marks, err := inbox.NewMemoryMarks(2)

@@ -3,13 +3,19 @@ package inbox
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/time/rate"
 
 	"dedupledger/internal/library"
 )
+
+// maxLostConnections stops a record that itself breaks the connection, for example by
+// making its handler outlast idle_in_transaction_session_timeout.
+const maxLostConnections = 20
 
 // result is what became of a record, and a metric label.
 type result string
@@ -20,61 +26,111 @@ const (
 	resultDead      result = "dead"
 )
 
-// processBatch handles the records of each key in order, and different keys concurrently.
-func (r *Runner) processBatch(ctx context.Context, cl *kgo.Client, records []*kgo.Record) error {
-	byKey := map[string][]*kgo.Record{}
-	for _, record := range records {
-		byKey[string(record.Key)] = append(byKey[string(record.Key)], record)
+// workers handle the records of one Run or RetryDeadLetters.
+type workers struct {
+	*Runner
+	slots                *semaphore.Weighted
+	outage               outage
+	storeLog, handlerLog rate.Sometimes
+	// producing keeps dead letters in separate batches; together they could exceed the topic's limit.
+	producing sync.Mutex
+	producer  *kgo.Client
+}
+
+func (r *Runner) newWorkers(patience time.Duration) *workers {
+	return &workers{
+		Runner: r, slots: semaphore.NewWeighted(int64(r.config.Workers)),
+		outage:   outage{patience: patience, failing: map[string]struct{}{}},
+		storeLog: rate.Sometimes{Interval: 10 * time.Second}, handlerLog: rate.Sometimes{Interval: time.Minute},
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(r.config.Workers)
-	for _, sequence := range byKey {
-		group.Go(func() error {
-			for _, record := range sequence {
-				if _, err := r.process(ctx, cl, record); err != nil {
-					return err
-				}
-			}
-			return nil
-		})
+}
+
+func (w *workers) close() {
+	if w.producer != nil {
+		w.producer.Close()
+		w.producer = nil
 	}
-	return group.Wait()
+}
+
+// history is a record's failed attempts.
+type history struct {
+	tries            int
+	handler, lost    failures
+	endedTransaction bool
 }
 
 // process handles or dead-letters a record. After an error its offset must not be committed.
-func (r *Runner) process(ctx context.Context, cl *kgo.Client, record *kgo.Record) (result, error) {
+// The end of ctx prevents further attempts, and the end of work cancels the running one.
+func (w *workers) process(ctx, work context.Context, record *kgo.Record) (result, error) {
 	m := &Message{ID: header(record, headerID), Record: record}
-	for tries, failures := 1, 0; ctx.Err() == nil; tries++ {
-		handled, err := r.attempt(ctx, m)
+	h := history{handler: failures{limit: w.config.MaxAttempts}, lost: failures{limit: max(maxLostConnections, w.config.MaxAttempts)}}
+	for {
+		start, handled, err := w.attempt(ctx, work, m)
 		switch {
 		case err == nil && handled:
-			return r.metrics.count(resultHandled), nil
+			w.outage.succeed(start)
+			return w.metrics.count(resultHandled), nil
+		case err == nil && h.endedTransaction: // the handler committed the mark, and failed afterwards
+			return resultDead, w.deadLetter(work, record, codeTransactionEnded, h.handler.all)
 		case err == nil:
-			return r.metrics.count(resultDuplicate), nil
+			return w.metrics.count(resultDuplicate), nil
 		case ctx.Err() != nil || errors.Is(err, ErrNotMigrated):
 			return "", err
-		case errors.Is(err, ErrUnavailable): // not the message's fault, so it costs no attempt
-			r.metrics.storeFailures.Inc()
-			r.config.Logger.Error("inbox marks are unavailable; retrying", "error", err)
-		default:
-			failures++
-			r.metrics.handlerFailures.Inc()
-			code, permanent := classify(err)
-			r.config.Logger.Debug("inbox handler failed", "origin", origin(record), "error", err)
-			if permanent || failures >= r.config.MaxAttempts {
-				return resultDead, r.deadLetter(ctx, cl, record, code, failures)
-			}
 		}
-		_ = sleep(ctx, library.Backoff(tries, r.config.MinBackoff, r.config.MaxBackoff)) // the loop checks ctx
+		if code, attempts := w.charge(m, &h, start, err); attempts > 0 {
+			return resultDead, w.deadLetter(work, record, code, attempts)
+		}
+		if err := sleep(ctx, library.Backoff(h.tries, w.config.MinBackoff, w.config.MaxBackoff)); err != nil {
+			return "", err
+		}
 	}
-	return "", ctx.Err()
 }
 
-func (r *Runner) attempt(ctx context.Context, m *Message) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, r.config.Timeout)
+// charge adds a failure to h. If that makes a dead letter, it returns its code and attempts.
+func (w *workers) charge(m *Message, h *history, start attemptStart, err error) (code string, attempts int) {
+	h.tries++
+	h.endedTransaction = h.endedTransaction || errors.Is(err, ErrTransactionEnded)
+	w.config.Logger.Debug("inbox attempt failed", "origin", origin(m.Record), "error", err)
+	f := &h.handler
+	if errors.Is(err, ErrUnavailable) { // not the message's fault, so it costs no attempt
+		w.metrics.storeFailures.Inc()
+		w.storeLog.Do(func() { w.config.Logger.Error("inbox marks are unavailable; retrying", "error", err) })
+		if f = &h.lost; !errors.Is(err, errConnectionLost) {
+			return "", 0
+		}
+	} else {
+		w.metrics.handlerFailures.Inc()
+	}
+	code, permanent := classify(err)
+	switch {
+	case permanent:
+		return code, min(f.all+1, f.limit)
+	case w.outage.fail(m.ID, start, f):
+		return code, f.limit
+	case f.alone > 0:
+		h.tries = f.alone + 1 // an outage's long waits are over
+	case f.all >= f.limit:
+		w.handlerLog.Do(func() {
+			w.config.Logger.Error("inbox handler fails and no record succeeds; waiting", "origin", origin(m.Record), "code", code)
+		})
+	}
+	return "", 0
+}
+
+func (w *workers) attempt(ctx, work context.Context, m *Message) (start attemptStart, handled bool, err error) {
+	if err := w.slots.Acquire(ctx, 1); err != nil {
+		return start, false, err
+	}
+	defer w.slots.Release(1)
+	work, cancel := context.WithTimeout(work, w.config.Timeout)
 	defer cancel()
-	defer func(start time.Time) { r.metrics.seconds.Observe(time.Since(start).Seconds()) }(time.Now())
-	return r.handle(ctx, m)
+	start = w.outage.start()
+	handled, err = w.handle(work, m)
+	w.metrics.seconds.Observe(time.Since(start.at).Seconds())
+	if err != nil && (w.outage.widespread() || errors.Is(err, ErrUnavailable)) {
+		_ = sleep(ctx, w.config.MinBackoff) // keeps the slot, so that many keys do not flood a service that is down
+	}
+	return start, handled, err
 }
 
 func sleep(ctx context.Context, d time.Duration) error {

@@ -19,6 +19,7 @@ type PurgeConfig struct {
 	// Age must be at least the retention of every topic.
 	Age time.Duration
 	// Topics are all that can redeliver a message, including the dead-letter topic.
+	// Without Topics and Kafka, nothing checks Age.
 	Topics []string
 	Kafka  *kgo.Client
 	// Progress, if set, receives the running total.
@@ -29,14 +30,7 @@ type PurgeConfig struct {
 // segments, so records outlive the retention; marks younger than the first record of any
 // partition are therefore kept too.
 func (in *Inbox) Purge(ctx context.Context, c PurgeConfig) (deleted int64, err error) {
-	if c.Consumer == "" || c.Kafka == nil || len(c.Topics) == 0 {
-		return 0, fmt.Errorf("%w: a purge needs Consumer, Kafka and Topics", ErrInvalid)
-	}
-	admin := kadm.NewClient(c.Kafka)
-	if err := checkRetention(ctx, admin, c.Topics, c.Age); err != nil {
-		return 0, err
-	}
-	oldest, err := oldestRecord(ctx, admin, c.Topics)
+	oldest, err := c.check(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -56,6 +50,24 @@ func (in *Inbox) Purge(ctx context.Context, c PurgeConfig) (deleted int64, err e
 			return deleted, nil
 		}
 	}
+}
+
+// check returns the time of the oldest record, or nil without Kafka.
+func (c PurgeConfig) check(ctx context.Context) (*time.Time, error) {
+	switch {
+	case c.Consumer == "" || (c.Kafka == nil) != (len(c.Topics) == 0):
+		return nil, fmt.Errorf("%w: a purge needs Consumer, and either both Kafka and Topics or neither", ErrInvalid)
+	case c.Kafka == nil && c.Age <= 0:
+		return nil, fmt.Errorf("%w: a purge needs a positive Age", ErrInvalid)
+	case c.Kafka == nil:
+		return nil, nil
+	}
+	admin := kadm.NewClient(c.Kafka)
+	if err := checkRetention(ctx, admin, c.Topics, c.Age); err != nil {
+		return nil, err
+	}
+	oldest, err := oldestRecord(ctx, admin, c.Topics)
+	return &oldest, err
 }
 
 func checkRetention(ctx context.Context, admin *kadm.Client, topics []string, age time.Duration) error {

@@ -22,7 +22,9 @@ func (r *Runner) RetryDeadLetters(ctx context.Context) (Retried, error) {
 		return Retried{}, err
 	}
 	defer cl.Close()
-	pass := &retryPass{Runner: r, client: cl, group: r.config.Consumer + ".retry", ends: map[int32]int64{}, counts: map[result]int{}}
+	w := r.newWorkers(0) // these records have failed before, so failures in a row are no sign of an outage
+	defer w.close()
+	pass := &retryPass{workers: w, client: cl, group: r.config.Consumer + ".retry", ends: map[int32]int64{}, counts: map[result]int{}}
 	err = pass.assign(ctx)
 	for err == nil && len(pass.ends) > 0 {
 		err = pass.next(ctx)
@@ -34,7 +36,7 @@ func (r *Runner) RetryDeadLetters(ctx context.Context) (Retried, error) {
 }
 
 type retryPass struct {
-	*Runner
+	*workers
 	client *kgo.Client
 	group  string
 	ends   map[int32]int64 // of the partitions not yet read to their end
@@ -81,7 +83,7 @@ func (p *retryPass) next(ctx context.Context) error {
 			continue
 		}
 		if header(letter, headerConsumer) == p.config.Consumer {
-			outcome, err := p.process(ctx, p.client, original(letter))
+			outcome, err := p.process(ctx, ctx, original(letter))
 			if err != nil {
 				return err
 			}

@@ -11,13 +11,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 const (
 	pollRecords    = 200
-	commitTimeout  = 30 * time.Second
 	maxRecordBytes = 64 << 20 // leaves the limit to the dead-letter topic
 )
 
@@ -34,13 +32,19 @@ type RunnerConfig struct {
 	Topics   []string
 	// DeadLetterTopic must exist, and accept records 1 KiB larger than Topics do.
 	DeadLetterTopic string
-	// Kafka sets brokers, TLS and SASL. The runner sets the group, commits and isolation level.
+	// Kafka sets brokers, TLS and SASL. The runner sets the group, its callbacks, commits
+	// and the isolation level.
 	Kafka []kgo.Opt
 
 	// Workers is how many record keys are handled at once. The default is 4.
 	Workers int
-	// MaxAttempts is the number of failures that make a dead letter. The default is 5.
+	// MaxAttempts is the number of failures that make a dead letter while other records
+	// succeed. The default is 5.
 	MaxAttempts int
+	// Patience is how long a record is retried while no other succeeds. Each further record
+	// that fails meanwhile multiplies it by 4, up to a day. The default is 300 times
+	// MinBackoff, which is a minute.
+	Patience time.Duration
 	// The wait after a failure doubles from MinBackoff (200 ms) to MaxBackoff (10 s).
 	MinBackoff, MaxBackoff time.Duration
 	// Timeout cancels the context of an attempt. The default is 30 s.
@@ -56,8 +60,8 @@ type Runner struct {
 	config  RunnerConfig
 	handle  func(context.Context, *Message) (bool, error)
 	metrics *metrics
-	// producing keeps dead letters in separate batches; together they could exceed the topic's limit.
-	producing sync.Mutex
+	// topicIDs is the set of all topic IDs that Run has seen.
+	topicIDs sync.Map
 }
 
 // NewRunner returns a runner that calls fn through [Inbox.Handle].
@@ -82,13 +86,14 @@ func newRunner(c RunnerConfig, handle func(context.Context, *Message) (bool, err
 		return nil, fmt.Errorf("%w: a runner needs Topics, DeadLetterTopic and Kafka", ErrInvalid)
 	case slices.Contains(c.Topics, c.DeadLetterTopic):
 		return nil, fmt.Errorf("%w: DeadLetterTopic must not be one of Topics", ErrInvalid)
-	case min(c.Workers, c.MaxAttempts) < 0 || min(c.MinBackoff, c.MaxBackoff, c.Timeout) < 0:
+	case min(c.Workers, c.MaxAttempts) < 0 || min(c.MinBackoff, c.MaxBackoff, c.Timeout, c.Patience) < 0:
 		return nil, fmt.Errorf("%w: workers, attempts and durations must not be negative", ErrInvalid)
 	}
 	c.Workers = cmp.Or(c.Workers, 4)
 	c.MaxAttempts = cmp.Or(c.MaxAttempts, 5)
 	c.MinBackoff = cmp.Or(c.MinBackoff, 200*time.Millisecond)
 	c.MaxBackoff = cmp.Or(c.MaxBackoff, 10*time.Second)
+	c.Patience = cmp.Or(c.Patience, 300*c.MinBackoff)
 	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
 	c.Logger = cmp.Or(c.Logger, slog.Default()).With("consumer", c.Consumer)
 	m, err := newMetrics(c.Registerer, c.Consumer)
@@ -98,19 +103,20 @@ func newRunner(c RunnerConfig, handle func(context.Context, *Message) (bool, err
 	return &Runner{config: c, handle: handle, metrics: m}, nil
 }
 
-// Run consumes until ctx ends, and then returns nil. It commits an offset only after the
-// record's transaction or dead letter. It waits out a database outage, but fails if a
-// topic or the table is missing or Kafka refuses a dead letter.
+// Run consumes until ctx ends, gives running handlers ten seconds, commits what is finished
+// and returns nil. It waits out a database outage and follows a recreated topic. It fails
+// if a topic is missing at the start, the table is missing or Kafka refuses a dead letter.
 func (r *Runner) Run(ctx context.Context) error {
-	cl, err := r.newClient(kgo.ConsumerGroup(r.config.Consumer), kgo.ConsumeTopics(r.config.Topics...),
-		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll())
+	admin, err := r.newIdleClient()
 	if err != nil {
 		return err
 	}
-	defer cl.CloseAllowingRebalance()
-	err = r.checkTopics(ctx, cl)
+	defer admin.Close()
+	w := r.newWorkers(r.config.Patience)
+	defer w.close()
+	ids, err := r.checkTopics(ctx, admin)
 	for err == nil && ctx.Err() == nil {
-		err = r.poll(ctx, cl)
+		ids, err = w.consume(ctx, admin, ids)
 	}
 	select {
 	case <-ctx.Done():
@@ -120,6 +126,12 @@ func (r *Runner) Run(ctx context.Context) error {
 	}
 }
 
+// newIdleClient returns a client that consumes nothing. It names the group only because
+// the caller's options may need one.
+func (r *Runner) newIdleClient() (*kgo.Client, error) {
+	return r.newClient(kgo.ConsumerGroup(r.config.Consumer), kgo.ConsumeTopics(), kgo.DisableAutoCommit())
+}
+
 func (r *Runner) newClient(own ...kgo.Opt) (*kgo.Client, error) {
 	defaults := []kgo.Opt{kgo.ProducerBatchMaxBytes(maxRecordBytes)}
 	cl, err := kgo.NewClient(slices.Concat(defaults, r.config.Kafka, own, []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted())})...)
@@ -127,41 +139,4 @@ func (r *Runner) newClient(own ...kgo.Opt) (*kgo.Client, error) {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	return cl, nil
-}
-
-func (r *Runner) checkTopics(ctx context.Context, cl *kgo.Client) error {
-	topics, err := kadm.NewClient(cl).ListTopics(ctx, append([]string{r.config.DeadLetterTopic}, r.config.Topics...)...)
-	if err != nil {
-		return fmt.Errorf("inbox: listing topics: %w", err)
-	}
-	for _, t := range topics.Sorted() {
-		if t.Err != nil {
-			return fmt.Errorf("inbox: topic %s: %w", t.Topic, t.Err)
-		}
-	}
-	return nil
-}
-
-func (r *Runner) poll(ctx context.Context, cl *kgo.Client) error {
-	defer cl.AllowRebalance()
-	fetches := cl.PollRecords(ctx, pollRecords)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
-	fetches.EachError(func(topic string, partition int32, err error) {
-		r.config.Logger.Error("inbox fetch failed", "topic", topic, "partition", partition, "error", err)
-	})
-	records := fetches.Records()
-	if len(records) == 0 {
-		return sleep(ctx, r.config.MinBackoff)
-	}
-	if err := r.processBatch(ctx, cl, records); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)
-	defer cancel()
-	if err := cl.CommitRecords(ctx, records...); err != nil {
-		r.config.Logger.Warn("inbox offset commit failed; records may be redelivered", "error", err)
-	}
-	return nil
 }

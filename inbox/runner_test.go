@@ -72,6 +72,10 @@ func (s *stream) runner(pool *pgxpool.Pool, fn func(context.Context, pgx.Tx, *in
 
 func (s *stream) consume(r *inbox.Runner, offsets int64) {
 	defer testbed.Background(s.t, r.Run)()
+	s.awaitCommitted(offsets)
+}
+
+func (s *stream) awaitCommitted(offsets int64) {
 	testbed.Until(s.t, "the offsets are committed", func() bool { return s.committed() >= offsets })
 }
 

@@ -35,6 +35,18 @@ type Row struct {
 // UpsertIfNewer writes row unless the stored row's stamp is the same or newer, and reports
 // whether it wrote.
 func UpsertIfNewer(ctx context.Context, tx pgx.Tx, row Row) (bool, error) {
+	return row.upsert(func(statement string, args ...any) (int64, error) {
+		tag, err := tx.Exec(ctx, statement, args...)
+		return tag.RowsAffected(), err
+	})
+}
+
+// UpsertIfNewerSQL is [UpsertIfNewer] for database/sql.
+func UpsertIfNewerSQL(ctx context.Context, tx SQLTx, row Row) (bool, error) {
+	return row.upsert(func(statement string, args ...any) (int64, error) { return affected(ctx, tx, statement, args...) })
+}
+
+func (row Row) upsert(exec func(statement string, args ...any) (int64, error)) (bool, error) {
 	if len(row.Table) == 0 || len(row.Key) == 0 {
 		return false, fmt.Errorf("%w: the row needs a table and a key", ErrInvalid)
 	}
@@ -48,7 +60,7 @@ func UpsertIfNewer(ctx context.Context, tx pgx.Tx, row Row) (bool, error) {
 		}
 	}
 	key, rest := columns[:len(row.Key)], columns[len(row.Key):]
-	tag, err := tx.Exec(ctx, fmt.Sprintf(`
+	written, err := exec(fmt.Sprintf(`
 		insert into %s as stored (%s) values (%s) on conflict (%s) do update set (%s) = (excluded.%s)
 		where ((excluded.stamp_version, excluded.stamp_id collate "C") > (stored.stamp_version, stored.stamp_id)) is not false`,
 		row.Table.Sanitize(), strings.Join(columns, ", "), strings.Join(parameters, ", "),
@@ -56,5 +68,5 @@ func UpsertIfNewer(ctx context.Context, tx pgx.Tx, row Row) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("inbox: upserting into %s: %w", row.Table.Sanitize(), err)
 	}
-	return tag.RowsAffected() > 0, nil
+	return written > 0, nil
 }
