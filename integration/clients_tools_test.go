@@ -9,7 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/outbox"
 )
 
 // inRepository returns the absolute path of a file in the repository.
@@ -50,10 +53,32 @@ func TestTypeScriptPackage(t *testing.T) {
 	dir, source := t.TempDir(), inRepository(t, "clients/typescript")
 	archive := runIn(t, dir, nil, "npm", "pack", "--silent", source)
 	runIn(t, dir, nil, "npm", "install", "--offline", "--no-audit", "--prefix", ".", archive)
-	require.FileExists(t, filepath.Join(dir, "node_modules/dedup-ledger-client/dist/index.d.ts"))
-	require.NoError(t, os.Symlink(inRepository(t, "node_modules/pg"), filepath.Join(dir, "node_modules/pg")))
+	for _, file := range []string{"dist/index.d.ts", "README.md"} {
+		require.FileExists(t, filepath.Join(dir, "node_modules/dedup-ledger-client", file))
+	}
+	runIn(t, dir, nil, "cmp", inRepository(t, "LICENSE"), "node_modules/dedup-ledger-client/LICENSE")
+	for _, module := range []string{"node_modules/pg", "node_modules/kafkajs"} {
+		require.NoError(t, os.Symlink(inRepository(t, module), filepath.Join(dir, module)))
+	}
 	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(source, "test"))))
-	require.Contains(t, runIn(t, dir, serveClients(t), "node", "--test-reporter=tap", "package.test.mjs"), "# fail 0")
+	for name, environment := range map[string]func(*testing.T) []string{"package": serveClients, "database": outboxAndBrokers, "runner": outboxAndBrokers} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			require.Contains(t, runIn(t, dir, environment(t), "node", "--test-reporter=tap", name+".test.mjs"), "# fail 0")
+		})
+	}
+}
+
+// outboxAndBrokers returns the environment of a service with its own database.
+func outboxAndBrokers(t *testing.T) []string {
+	t.Helper()
+	b := newBundle(t, setup{Partitions: 1})
+	pool, err := pgxpool.New(t.Context(), b.db.OwnerURL)
+	require.NoError(t, err)
+	defer pool.Close()
+	require.NoError(t, outbox.Migrate(t.Context(), pool))
+	require.NoError(t, outbox.SetAgreement(t.Context(), pool, outbox.Agreement{Partner: "globex", Envelope: outbox.EDIFACT}))
+	return []string{"DATABASE_URL=" + b.db.OwnerURL, "BROKERS=" + strings.Join(b.brokers, ",")}
 }
 
 func TestGeneratedPythonClient(t *testing.T) {

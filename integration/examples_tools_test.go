@@ -47,9 +47,14 @@ func TestExamples(t *testing.T) {
 		t.Run(language, func(t *testing.T) {
 			t.Parallel()
 			name := language + "-" + b.id
-			consumeUntil(t, b, name, end, command, append([]string{"CONSUMER=" + name}, env...))
+			awaitCommit := startConsumer(t, b, name, command, append([]string{"CONSUMER=" + name, "PGAPPNAME=" + name}, env...))
+			awaitCommit(end)
 			require.Equal(t, []int{3, 3, 160_000}, ask[[]int](t, b,
 				"select array[count(*), count(distinct payload), max(length(payload))] from received_invoice where consumer = $1", name))
+			if language == "node" { // node-postgres ends the process when an idle connection drops, unless the pool has a listener
+				b.asOwner(t, "select pg_terminate_backend(pid, 60000) from pg_stat_activity where application_name = '"+name+"'")
+				awaitCommit(redeliverFirst(t, b, 3))
+			}
 		})
 	}
 }
@@ -84,27 +89,29 @@ func redeliverFirst(t *testing.T, b *bundle, n int) int64 {
 	return again.Offset
 }
 
-// consumeUntil runs a consumer until its group has committed the record at offset.
-func consumeUntil(t *testing.T, b *bundle, group string, offset int64, command, env []string) {
+// startConsumer returns a function that waits until the consumer has committed the record at offset.
+func startConsumer(t *testing.T, b *bundle, group string, command, env []string) (awaitCommit func(offset int64)) {
 	t.Helper()
 	path, err := exec.LookPath(command[0])
 	require.NoError(t, err)
 	child, err := devservices.StartChild(path, command[1:], env, filepath.Join(b.dir, group+".log"))
 	require.NoError(t, err)
-	defer func() {
+	t.Cleanup(func() {
 		require.NoError(t, child.Kill())
 		t.Log(child.Log())
-	}()
-	until(t, "the consumer's commit", func(ctx context.Context) (bool, error) {
-		select {
-		case <-child.Done():
-			t.Fatal("the consumer exited")
-		default:
-		}
-		offsets, err := b.admin.FetchOffsets(ctx, group)
-		committed, _ := offsets.Lookup(b.clean[0], 0)
-		return committed.At > offset, err
 	})
+	return func(offset int64) {
+		until(t, "the consumer's commit", func(ctx context.Context) (bool, error) {
+			select {
+			case <-child.Done():
+				t.Fatal("the consumer exited")
+			default:
+			}
+			offsets, err := b.admin.FetchOffsets(ctx, group)
+			committed, _ := offsets.Lookup(b.clean[0], 0)
+			return committed.At > offset, err
+		})
+	}
 }
 
 func jdbcURL(t *testing.T, postgresURL string) string {

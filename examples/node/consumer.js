@@ -1,25 +1,26 @@
 // Stores each message of a clean topic exactly once.
-import { env } from "node:process";
-import { Inbox } from "dedup-ledger-client";
+import process from "node:process";
+import { KafkaRunner } from "dedup-ledger-client";
 import kafkajs from "kafkajs";
 import lz4 from "lz4-napi";
 import pg from "pg";
 
-const { BROKERS, TOPIC, CONSUMER, DATABASE_URL } = env;
-if (!BROKERS || !TOPIC || !CONSUMER) throw new Error("set BROKERS, TOPIC and CONSUMER");
+const { BROKERS, TOPIC, FAILED_TOPIC, CONSUMER, DATABASE_URL } = process.env;
+if (!BROKERS || !TOPIC || !FAILED_TOPIC || !CONSUMER) throw new Error("set BROKERS, TOPIC, FAILED_TOPIC and CONSUMER");
 
 // The filter writes LZ4 by default, and kafkajs has only gzip built in.
 kafkajs.CompressionCodecs[kafkajs.CompressionTypes.LZ4] = () => ({ decompress: lz4.decompressFrame });
 
-const inbox = new Inbox(new pg.Pool({ connectionString: DATABASE_URL }));
-const consumer = new kafkajs.Kafka({ brokers: BROKERS.split(",") }).consumer({ groupId: CONSUMER, readUncommitted: false });
-await consumer.connect();
-await consumer.subscribe({ topics: [TOPIC], fromBeginning: true });
-await consumer.run({
-  // kafkajs commits the offset only after this returns.
-  async eachMessage({ message }) {
-    await inbox.handle(CONSUMER, message.headers?.["dedup-id"]?.toString(), (tx) =>
-      tx.query("insert into received_invoice values ($1, $2)", [CONSUMER, message.value]),
-    );
-  },
-});
+const pool = new pg.Pool({ connectionString: DATABASE_URL });
+// Without a listener, a dropped idle connection ends the process. The pool opens a new one.
+pool.on("error", (error) => console.error(`idle database connection lost: ${error.message}`));
+
+const kafka = new kafkajs.Kafka({ brokers: BROKERS.split(",") });
+const runner = new KafkaRunner({ pool, kafka, consumer: CONSUMER, topics: [TOPIC], deadLetterTopic: FAILED_TOPIC }, (tx, message) =>
+  tx.query("insert into received_invoice values ($1, $2)", [CONSUMER, message.value]),
+);
+
+const stop = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
+await runner.run(stop.signal);
+await pool.end();

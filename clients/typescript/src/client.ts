@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { DedupError, isProblem, isTemporary, retry, send, type ClientOptions } from "./http.js";
+import { checkText, DedupError, isProblem, isTemporary, retry, send, type ClientOptions } from "./http.js";
 import type { BatchResult, CheckOptions, CheckRequest, Entry, LookupResult, SearchPage, SearchQuery, Verdict } from "./types.js";
 
 /** Calls one dedup-ledger server. Retries reuse the attempt, so a lost NEW is answered NEW again. */
@@ -53,6 +53,7 @@ export class DedupClient {
 
   /** Returns one page of accepted messages. */
   async search(query: SearchQuery): Promise<SearchPage> {
+    checkText("query", query);
     const parameters = new URLSearchParams();
     for (const [name, value] of Object.entries(query)) {
       if (value !== undefined) parameters.set(name, value instanceof Date ? value.toISOString() : String(value));

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { malformedField } from "./text.js";
 import type { Problem } from "./types.js";
 
 export interface ClientOptions {
@@ -19,7 +20,7 @@ const searchTimeoutMs = 120_000;
 /** The call failed and its outcome may be unknown. Neither process nor drop the message. */
 export class DedupError extends Error {
   override name = "DedupError";
-  /** Set if the API itself refused the request. */
+  /** Set if the API refused the request, or the client did before sending it. */
   problem?: Problem;
   /** Set if the same request may succeed later. */
   retryAfterMs?: number;
@@ -39,6 +40,15 @@ export function isTemporary(status: number): boolean {
   return [408, 429, 502, 503].includes(status);
 }
 
+/** Refuses a lone surrogate, which the server would read as U+FFFD, so that two keys would be one. */
+export function checkText(location: "body" | "query", fields: object): void {
+  const field = malformedField(fields);
+  if (field === undefined) return;
+  const detail = `${location}.${field} contains a lone surrogate`;
+  const code = location === "body" ? "json.malformed" : "query.malformed";
+  throw new DedupError(`${code}: ${detail}`, { problem: { status: 400, code, title: "The request was not sent", detail } });
+}
+
 /** Repeats an idempotent request while it fails in a way that may pass. */
 export async function retry<T>(options: ClientOptions, request: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
@@ -55,6 +65,7 @@ export async function retry<T>(options: ClientOptions, request: () => Promise<T>
 
 /** Sends one POST, or a GET if there is no body. The caller must check the response's shape. */
 export async function send<T>(options: ClientOptions, path: string, body?: object): Promise<Partial<T>> {
+  if (body) checkText("body", body);
   const token = typeof options.token === "function" ? await options.token() : options.token;
   let response: Response;
   let json: object;

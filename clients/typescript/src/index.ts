@@ -1,4 +1,10 @@
 export { DedupClient } from "./client.js";
+export { HandlerError, unreadable } from "./deadletter.js";
 export { DedupError, type ClientOptions } from "./http.js";
-export { Inbox, type Connection } from "./inbox.js";
+export { idempotencyKey, Inbox, type PurgeOptions } from "./inbox.js";
+export type { Counts, Handler, Message, RunnerOptions } from "./options.js";
+export { OutboxError, put, type OutboxErrorCode, type OutboxMessage, type PutResult } from "./outbox.js";
+export { KafkaRunner } from "./runner.js";
+export { isNewer, upsertIfNewer, type Row, type Stamp } from "./stamp.js";
+export { TransactionEndedError, type Connection, type Pool, type Transaction } from "./transaction.js";
 export type * from "./types.js";
