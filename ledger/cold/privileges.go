@@ -16,6 +16,7 @@ func needs() (privileges, objects []string) {
 		{"select", "dedup_migration"},
 		{"select", "dedup_archive"},
 		{"select", "dedup_archive_file"},
+		{"select", "dedup_archive_owner"},
 		{"select insert update", "dedup_ledger"},
 		{"select insert update delete", "dedup_sighting"},
 		{"select insert update delete", "dedup_flush"},
