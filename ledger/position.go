@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"encoding/binary"
 	"time"
 
 	"github.com/google/uuid"
@@ -24,6 +25,26 @@ const OutputCount int32 = -1
 // OutputsTaken is set under the raw topic when an operator accepted that retention deleted
 // outputs. A missing output then proves nothing.
 const OutputsTaken int32 = -2
+
+// outputTopicID is the Outputs key of the first 63 bits of a topic's ID.
+const outputTopicID int32 = -3
+
+// Bind stores the ID of an output topic with its offsets. Offsets that belong to a deleted
+// topic of the same name become 0.
+func (o Outputs) Bind(topic string, id TopicID) {
+	if o[topic] == nil {
+		o[topic] = map[int32]int64{}
+	}
+	is := int64(binary.BigEndian.Uint64(id[:]) >> 1) //nolint:gosec // 63 bits
+	if was, known := o[topic][outputTopicID]; known && was != is {
+		for n := range o[topic] {
+			if n >= 0 {
+				o[topic][n] = 0
+			}
+		}
+	}
+	o[topic][outputTopicID] = is
+}
 
 // PositionRow is dedup_position of one raw partition.
 type PositionRow struct {
@@ -56,6 +77,7 @@ type RecoveredOutput struct {
 	SourceService string
 	FirstSeenAt   time.Time // of the row; zero for INVALID
 	ExpiresAt     time.Time
+	Timestamp     time.Time // of the output record
 }
 
 // RecoveryBatch holds recovered outputs in origin order and the position after them. D

@@ -207,12 +207,12 @@ func (s *session) saveOutputEnds(ctx context.Context, p *part, stored ledger.Out
 type storedEnds ledger.Outputs
 
 // all reports whether every partition of outs is stored, with the same partition
-// counts.
+// counts and topic IDs.
 func (t storedEnds) all(outs ledger.Outputs) bool {
 	for topic, ends := range outs {
 		for n, at := range ends {
 			stored, ok := t[topic][n]
-			if !ok || n == ledger.OutputCount && stored != at {
+			if !ok || n < 0 && stored != at {
 				return false
 			}
 		}
@@ -228,10 +228,21 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 		s.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(p.topic))
 		return nil
 	}
-	logStart, _, err := b.of(p)
+	logStart, logEnd, err := b.of(p)
 	if err != nil {
 		s.later(p, err)
 		return nil
+	}
+	probed := p.probed
+	switch p.probed = nil; {
+	case st.kind == openRecover:
+		outs = ledger.Outputs{} // read the outputs from offset 0
+	case logEnd.Offset == 0: // it has never had a record
+	case probed == nil:
+		s.startRecovery(p, recoveryRange{probe: true, verify: true})
+		return nil
+	case probed.filtered:
+		st, outs = start{kind: startVerify}, probed.starts
 	}
 	offset := logStart.Offset
 	if st.kind == openAt {
@@ -241,9 +252,6 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	if err != nil {
 		s.later(p, err)
 		return nil
-	}
-	if st.kind == openRecover {
-		outs = ledger.Outputs{} // read the outputs from their log start
 	}
 	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
 	if err != nil {
@@ -257,11 +265,16 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	s.at("row made")
 	s.log.Info("new position", "topic", p.topic, "partition", p.partition, "offset", at.Offset, "epoch", at.Epoch)
 	s.logFormer(ctx, key)
-	if st.kind == openRecover {
+	switch st.kind {
+	case openRecover:
 		s.startRecovery(p, recoveryRange{from: at, to: st.at, seq: st.seq, outs: outs})
-		return nil
+	case startVerify:
+		s.log.Warn("a partition without a position has outputs; ignoring the group's offset and resuming after the last",
+			"topic", p.topic, "partition", p.partition)
+		s.startRecovery(p, recoveryRange{from: at, verify: true, outs: outs})
+	default:
+		s.startAt(ctx, p, at, b, outs)
 	}
-	s.startAt(ctx, p, at, b, outs)
 	return nil
 }
 

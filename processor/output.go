@@ -211,12 +211,12 @@ func unroutable(err error) bool {
 }
 
 // follow applies a new layout to the topics already being filtered. If partition
-// counts changed or an output was deleted, their partitions go back to pending, so
+// counts changed or an output was replaced, their partitions go back to pending, so
 // that the row lists new output partitions before they are used.
 func (s *session) follow(was *topics.Layout, faults map[string]error) error {
 	for raw, route := range s.routes {
 		usable := faults[raw] == nil && s.layout.Complete(route)
-		same := usable && was != nil && sameCounts(was, s.layout, route)
+		same := usable && was != nil && sameTopics(was, s.layout, route)
 		if usable {
 			if err := s.prepare(raw); err != nil {
 				return err
@@ -238,15 +238,16 @@ func (s *session) follow(was *topics.Layout, faults map[string]error) error {
 	return nil
 }
 
-// sameCounts reports whether a route's partition counts are unchanged. It ignores
-// newly created topics.
-func sameCounts(was, is *topics.Layout, route *topics.Route) bool {
-	for _, topic := range append(was.Outputs(route), route.Raw) {
-		if was.Count(topic) != is.Count(topic) {
+// sameTopics reports whether a route's partition counts and output topic IDs are
+// unchanged. It ignores newly created topics.
+func sameTopics(was, is *topics.Layout, route *topics.Route) bool {
+	for _, topic := range was.Outputs(route) {
+		old, _ := was.ID(topic)
+		if now, _ := is.ID(topic); now != old || was.Count(topic) != is.Count(topic) {
 			return false
 		}
 	}
-	return true
+	return was.Count(route.Raw) == is.Count(route.Raw)
 }
 
 // warnCounts warns, once per change, if a raw topic and its clean topic differ in
@@ -359,7 +360,17 @@ func (o outputBounds) of(p *part) ledger.Outputs {
 		outs[w.topic][w.partition] = l.Offset
 	}
 	o.s.counts(p).addTo(outs)
+	o.s.bind(p, outs)
 	return outs
+}
+
+// bind ties output offsets to the topics that exist now.
+func (s *session) bind(p *part, outs ledger.Outputs) {
+	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
+		if id, ok := s.layout.ID(topic); ok {
+			outs.Bind(topic, id)
+		}
+	}
 }
 
 // partitionCounts maps a raw topic and its outputs to their partition counts.

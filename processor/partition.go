@@ -77,6 +77,8 @@ type part struct {
 
 	awaits []ledger.Origin // lost records of other partitions that the next batch repeats
 
+	probed *probe // whether a partition without a row has outputs; nil until that is known
+
 	stopRecovery func() // cancels the running recovery, or nil
 }
 
@@ -157,14 +159,15 @@ func (p *part) markCommitted(end ledger.Position, outs ledger.Outputs) {
 	p.raise(outs)
 }
 
-// raise advances the output end offsets and reports whether any changed.
+// raise advances the output end offsets and reports whether any changed. The topic ID and
+// partition count stay those that the offsets were first read with.
 func (p *part) raise(outs ledger.Outputs) (rose bool) {
 	for topic, ps := range outs {
 		if p.outs[topic] == nil {
 			p.outs[topic] = map[int32]int64{}
 		}
 		for n, off := range ps {
-			if was, ok := p.outs[topic][n]; !ok || was < off {
+			if was, ok := p.outs[topic][n]; !ok || n >= 0 && was < off {
 				p.outs[topic][n], rose = off, true
 			}
 		}

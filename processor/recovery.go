@@ -29,6 +29,7 @@ type recoveryRange struct {
 	to     ledger.Position // the group's offset; unset when verifying
 	seq    int64           // from the offset's marker
 	verify bool            // the group offset is untrusted: read all committed outputs
+	probe  bool            // there is no row yet: only find out whether outputs exist
 	outs   ledger.Outputs  // output end offsets that correspond to from
 	report func()          // if set, the loop calls it when records were recovered
 }
@@ -43,6 +44,7 @@ type recoveryResult struct {
 	decided ledger.Position
 	outs    ledger.Outputs
 
+	probed *probe // set, and nothing else, by a probe
 	report func() // set only if records were recovered
 }
 
@@ -51,6 +53,7 @@ type recoveredOutput struct {
 	recovered ledger.RecoveredOutput
 	origin    ledger.Position
 	at        int64 // its own offset in the output partition
+	clean     bool  // it is in the clean topic
 	legacy    bool  // it has neither a topic ID nor a dedup-id
 }
 
@@ -65,6 +68,8 @@ type recovery struct {
 	latest     int32
 	partitions []topicPartition
 	counts     partitionCounts
+	ids        map[string]ledger.TopicID // of the output topics
+	clean      string                    // the name of the clean topic
 
 	seq     int64
 	decided ledger.Position
@@ -84,9 +89,14 @@ type recovery struct {
 func (s *session) startRecovery(p *part, l recoveryRange) {
 	ctx, cancel := context.WithCancel(s.backgroundCtx)
 	p.phase, p.stopRecovery = recovering, cancel
+	l.outs = cloneOutputs(l.outs)
+	s.bind(p, l.outs)
 	w := &recovery{
 		s: s, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.counts(p), seq: p.seq, decided: p.decided, last: l.from,
-		taken: l.outs[p.topic][ledger.OutputsTaken] > 0,
+		taken: l.outs[p.topic][ledger.OutputsTaken] > 0, clean: s.routes[p.topic].Clean, ids: map[string]ledger.TopicID{},
+	}
+	for _, out := range w.partitions {
+		w.ids[out.topic], _ = s.layout.ID(out.topic)
 	}
 	s.background.Go(func() {
 		defer cancel()
@@ -140,8 +150,12 @@ func (w *recovery) inTurn(ctx context.Context, partitions chan struct{}) recover
 }
 
 func (w *recovery) run(ctx context.Context) recoveryResult {
-	w.at("lesson begins")
 	end := recoveryResult{topicPartition: w.p.topicPartition, token: w.p.token}
+	if w.l.probe {
+		end.probed, end.err = w.probe(ctx)
+		return end
+	}
+	w.at("lesson begins")
 	outs, err := w.read(ctx)
 	if err != nil {
 		end.err = err
@@ -160,14 +174,11 @@ func (w *recovery) read(ctx context.Context) (ledger.Outputs, error) {
 		return nil, err
 	}
 	w.at("epochs asked")
-	keep := func(rec *kgo.Record) (recoveredOutput, bool) { return w.keep(ctx, rec) }
-	r, err := w.s.proc.openReader(ctx, w.s.kafka.adm, w.l.outs, w.partitions, keep)
+	r, err := w.openOutputs(ctx, w.l.outs)
 	if err != nil {
 		return nil, err
 	}
-	defer r.close()
-	defer func() { w.raw.close(); w.legacy.raw.close() }()
-	said := time.Now()
+	defer w.close(r)
 	for {
 		t, ok, err := r.next(ctx)
 		if err = errors.Join(err, w.legacy.err); err != nil {
@@ -180,13 +191,27 @@ func (w *recovery) read(ctx context.Context) (ledger.Outputs, error) {
 		if err := w.take(ctx, t, r); err != nil {
 			return nil, err
 		}
-		if time.Since(said) > recoveryProgress {
-			said = time.Now()
-			w.s.log.Info("recovering ledger rows from the output topics", "topic", w.p.topic, "partition", w.p.partition,
-				"records", w.count, "at", w.last.Offset, "to", w.l.to.Offset)
-		}
 	}
 	return w.finish(ctx, r)
+}
+
+// openOutputs returns a reader of the partition's outputs that logs its progress.
+func (w *recovery) openOutputs(ctx context.Context, begin ledger.Outputs) (*outputReader, error) {
+	said, read := time.Now(), 0
+	return w.s.proc.openReader(ctx, w.s.kafka.adm, begin, w.partitions, func(rec *kgo.Record) (recoveredOutput, bool) {
+		if read++; time.Since(said) > recoveryProgress {
+			said = time.Now()
+			w.s.log.Info("recovering ledger rows from the output topics", "topic", w.p.topic, "partition", w.p.partition,
+				"read", read, "records", w.count, "at", w.last.Offset, "to", w.l.to.Offset)
+		}
+		return w.keep(ctx, rec)
+	})
+}
+
+func (w *recovery) close(r *outputReader) {
+	r.close()
+	w.raw.close()
+	w.legacy.raw.close()
 }
 
 func (w *recovery) askEpochs(ctx context.Context) error {
@@ -230,6 +255,9 @@ func (w *recovery) take(ctx context.Context, t recoveredOutput, r *outputReader)
 func (w *recovery) ends(r *outputReader) ledger.Outputs {
 	outs := r.ends()
 	w.counts.addTo(outs)
+	for topic, id := range w.ids {
+		outs.Bind(topic, id)
+	}
 	return outs
 }
 
@@ -295,11 +323,13 @@ func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, 
 		return recoveredOutput{}, false
 	}
 	legacy := o.ID == uuid.Nil && o.TopicID != w.p.id.Topic
-	if legacy && !w.ownsLegacy(ctx, rec, &o) {
+	if legacy && (w.l.probe || !w.ownsLegacy(ctx, rec, &o)) {
 		return recoveredOutput{}, false
 	}
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
-	return recoveredOutput{origin: at, legacy: legacy, recovered: w.recordOf(&o, at)}, true
+	t := recoveredOutput{origin: at, clean: rec.Topic == w.clean, legacy: legacy, recovered: w.recordOf(&o, at)}
+	t.recovered.Timestamp = rec.Timestamp
+	return t, true
 }
 
 func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.RecoveredOutput {
@@ -330,6 +360,9 @@ func (s *session) endRecovery(ctx context.Context, e recoveryResult) {
 	p.stopRecovery = nil
 	s.at("lesson brought")
 	switch {
+	case e.probed != nil && e.err == nil:
+		p.probed = e.probed
+		p.retry(0)
 	case errors.Is(e.err, errOutputsGone):
 		s.block(p, blockedOutputsGone, e.err.Error())
 	case errors.Is(e.err, ledger.ErrDenied):

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -29,7 +30,11 @@ var errReadTimeout = errors.New("timed out reading an output topic to its end; c
 func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (outputScan, error) {
 	var t outputScan
 	var ranges []kafkarange.Range
-	for topic, ends := range state.Outputs {
+	outs, err := s.boundOutputs(ctx, state)
+	if err != nil {
+		return t, err
+	}
+	for topic, ends := range outs {
 		for _, n := range slices.Sorted(maps.Keys(ends)) {
 			if n < 0 || topic == state.Topic {
 				continue
@@ -45,8 +50,25 @@ func (s *Stores) scanOutputs(ctx context.Context, state ledger.PartitionState) (
 			ranges = append(ranges, unread)
 		}
 	}
-	err := s.readOutputs(ctx, ranges, func(rec *kgo.Record) { t.add(state, rec) })
+	err = s.readOutputs(ctx, ranges, func(rec *kgo.Record) { t.add(state, rec) })
 	return t, err
+}
+
+// boundOutputs returns a copy of the stored output offsets that is valid for the topics
+// that exist now.
+func (s *Stores) boundOutputs(ctx context.Context, state ledger.PartitionState) (ledger.Outputs, error) {
+	layout, err := topics.FetchLayout(ctx, s.admin(), slices.Collect(maps.Keys(state.Outputs))...)
+	if err != nil {
+		return nil, fmt.Errorf("%s: describing its output topics: %w", partitionName(state), err)
+	}
+	outs := ledger.Outputs{}
+	for topic, ends := range state.Outputs {
+		outs[topic] = maps.Clone(ends)
+		if id, ok := layout.ID(topic); ok && topic != state.Topic {
+			outs.Bind(topic, id)
+		}
+	}
+	return outs, nil
 }
 
 // readOutputs uses read_committed, so it waits for open transactions.

@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"fmt"
-	"maps"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -119,9 +118,9 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 // if that is later. It sets OutputsTaken so that missing outputs are not recorded as a
 // gap.
 func (s *Stores) recoveryOffsets(ctx context.Context, state ledger.PartitionState) (ledger.Outputs, error) {
-	outs := ledger.Outputs{}
-	for topic, ends := range state.Outputs {
-		outs[topic] = maps.Clone(ends)
+	outs, err := s.boundOutputs(ctx, state)
+	if err != nil {
+		return nil, err
 	}
 	layout, err := topics.Check(ctx, s.admin(), s.Router, state.Topic)
 	if layout == nil {

@@ -217,6 +217,11 @@ func (p *snapshot) readLogs(ctx context.Context, adm *kadm.Client) error {
 // partition applies the filter's rule to one partition.
 func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id ledger.Partition) (Partition, error) {
 	p := Partition{Topic: topic, Number: id.Partition, Offset: -1, Row: snap.rows[id], Reported: snap.holds[id], Unsynced: snap.waited[id]}
+	for _, output := range snap.layout.Outputs(snap.routes[topic]) {
+		if now, ok := snap.layout.ID(output); ok && p.Row != nil && p.Row.Outputs[output] != nil {
+			p.Row.Outputs.Bind(output, now)
+		}
+	}
 	about := processor.Snapshot{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
 	if o, ok := snap.offsets.Lookup(topic, id.Partition); ok {
 		switch {

@@ -1,0 +1,79 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// The backup's offset in clean lies within the new topic of that name.
+func TestRestoreAfterCleanWasRecreated(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+	filter := func(messages []message) {
+		b.produce(t, messages...)
+		f := b.start(t, 0, oneSession)
+		b.awaitDrained(t)
+		f.term(t)
+	}
+	filter(distinctOrders("old", 200))
+	backup := b.copyData(t, pg)
+	b.recreate(t, b.clean[0])
+	filter(distinctOrders("new", 300))
+	b.putBack(t, pg, backup)
+	filter(distinctOrders("new", 300))
+	b.requireClean(t, 300)
+	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
+}
+
+// The backup has no position for the raw topic, and the group's offsets say nothing either.
+func TestRestoreToBeforeTheRawTopic(t *testing.T) {
+	t.Parallel()
+	for name, reset := range map[string]func(*testing.T, *bundle){
+		"to earliest": func(t *testing.T, b *bundle) { b.setOffsets(t, func(int64) int64 { return 0 }) },
+		"to latest":   func(t *testing.T, b *bundle) { b.setOffsets(t, func(was int64) int64 { return was + 50 }) },
+		"deleted":     func(t *testing.T, b *bundle) { b.deleteOffsets(t) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+			b.takeOutputs(t, b.duplicates, 0) // as in any hub that is older than its retention
+			backup := b.copyData(t, pg)
+			b.produce(t, orders("acme:edifact", 0, 100)...)
+			f := b.start(t, 0, oneSession)
+			b.awaitDrained(t)
+			f.term(t)
+			b.vacate(t)
+			b.produce(t, distinctOrders("waiting", 50)...)
+			b.putBack(t, pg, backup)
+			reset(t, b)
+
+			b.produce(t, in0(order("acme:edifact", "0", 5)))
+			b.start(t, 0, oneSession)
+			b.awaitDrained(t)
+			b.requireClean(t, 150)
+			require.Len(t, b.committedIn(t, b.duplicates), 101)
+			require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
+		})
+	}
+}
+
+// A new ledger, group and clean topic start afresh: duplicates alone do not show that the
+// records between them have outputs.
+func TestOldDuplicatesSkipNoRecord(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1})
+	b.produce(t, orders("acme:edifact", 0, 20)...)
+	f := b.start(t, 0, oneSession)
+	b.awaitDrained(t)
+	f.term(t)
+	b.vacate(t)
+	b.deleteOffsets(t)
+	b.db = newBundle(t, setup{Unprepared: true}).db
+	b.writeConfig(t, setup{})
+	b.migrate(t)
+	b.recreate(t, b.clean[0])
+	b.start(t, 0, oneSession)
+	b.awaitDrained(t)
+	b.requireClean(t, 20)
+}
