@@ -1,0 +1,102 @@
+package processor
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"dedupledger/ledger"
+)
+
+// outputPartitions returns the partitions that may receive a raw partition's
+// outputs: the same number if the counts match, otherwise all.
+func (s *session) outputPartitions(p *part) []topicPartition {
+	var ps []topicPartition
+	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
+		n := s.layout.Count(topic)
+		if n == s.layout.Count(p.topic) {
+			ps = append(ps, topicPartition{topic, p.partition})
+			continue
+		}
+		for i := range n {
+			ps = append(ps, topicPartition{topic, i})
+		}
+	}
+	return ps
+}
+
+// outputBounds holds the last stable offsets of the outputs. Future outputs are at
+// or after them.
+type outputBounds struct {
+	s    *session
+	ends kadm.ListedOffsets
+}
+
+func (s *session) outputEnds(ctx context.Context, parts []*part) (outputBounds, error) {
+	var all []topicPartition
+	for _, p := range parts {
+		all = append(all, s.outputPartitions(p)...)
+	}
+	ends, err := s.kafka.adm.ListCommittedOffsets(ctx, topicsOf(all)...)
+	if err != nil && !isPartial(err) {
+		return outputBounds{}, fmt.Errorf("listing output end offsets: %w", err)
+	}
+	return outputBounds{s, ends}, nil
+}
+
+// of returns the output end offsets for one raw partition. It omits unknown ones,
+// which recovery then reads from the log start.
+func (o outputBounds) of(p *part) ledger.Outputs {
+	outs := ledger.Outputs{}
+	for _, w := range o.s.outputPartitions(p) {
+		l, ok := o.ends.Lookup(w.topic, w.partition)
+		if !ok || l.Err != nil {
+			continue
+		}
+		if outs[w.topic] == nil {
+			outs[w.topic] = map[int32]int64{}
+		}
+		outs[w.topic][w.partition] = l.Offset
+	}
+	o.s.counts(p).addTo(outs)
+	o.s.bind(p, outs)
+	return outs
+}
+
+// bind ties output offsets to the topics that exist now.
+func (s *session) bind(p *part, outs ledger.Outputs) {
+	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
+		if id, ok := s.layout.ID(topic); ok {
+			outs.Bind(topic, id)
+		}
+	}
+}
+
+// partitionCounts maps a raw topic and its outputs to their partition counts.
+type partitionCounts map[string]int32
+
+func (s *session) counts(p *part) partitionCounts {
+	c := partitionCounts{p.topic: s.layout.Count(p.topic)}
+	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
+		c[topic] = s.layout.Count(topic)
+	}
+	return c
+}
+
+// addTo stores the counts with the end offsets, so that recovery can detect a
+// change of partitioning.
+func (c partitionCounts) addTo(outs ledger.Outputs) {
+	for topic, n := range c {
+		if outs[topic] == nil {
+			outs[topic] = map[int32]int64{}
+		}
+		outs[topic][ledger.OutputCount] = int64(n)
+	}
+}
+
+// grown reports whether a topic's partition count differs from a stored one.
+func (c partitionCounts) grown(then ledger.Outputs, topic string) bool {
+	n, known := then[topic][ledger.OutputCount]
+	return known && n != int64(c[topic])
+}
