@@ -75,4 +75,5 @@ type Reopening struct {
 	Key         string `json:"key"`
 	FirstSeenAt Time   `json:"firstSeenAt"`
 	ExpiresAt   Time   `json:"expiresAt" doc:"when the window would have ended"`
+	Warning     string `json:"warning,omitempty" doc:"set if the reopen has no receipt in Kafka yet, so that a restore of PostgreSQL would undo it"`
 }

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,4 +101,27 @@ func TestActionsUseTheLedgersKeyVersion(t *testing.T) {
 	r := o.resent(t, "redrive", b.books()[0].Place.String())
 	require.Equal(t, "NEW", r.Verdict)
 	require.Equal(t, ask[string](t, b, `select key from dedup_ledger where alias_of is null`), r.Key)
+}
+
+// The restored ledger is on version 1 again, which the process would follow.
+func TestRestoreKeepsTheKeyVersion(t *testing.T) {
+	t.Parallel()
+	pg, err := shared.services.StartPostgres(t.Context(), "shared_buffers=32MB")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, pg.Close()) })
+	b := newReleasedBundle(t, released.V010, setup{Partitions: 1, Postgres: pg})
+	b.startReleased(t, released.V010, 0).term(t)
+	o := operate(t, b, true)
+	o.f = o.start(t, 0)
+	backup := o.copyData(t, pg)
+	o.command(t, nil, "config", "activate")
+	o.f.awaitMetric(t, "dedup_config_info", []string{`fingerprint="` + ask[string](t, b, "select fingerprint from dedup_meta") + `"`},
+		func(v float64) bool { return v == 1 })
+	var invoices []message
+	for seller := range 50 {
+		invoices = append(invoices, invoiceWithoutVAT(fmt.Sprint(seller)))
+	}
+	require.Equal(t, slices.Repeat([]string{"NEW"}, 50), o.verdictsOf(t, invoices...))
+	o.putBack(t, pg, backup)
+	require.Equal(t, slices.Repeat([]string{"SEEN"}, 50), o.verdictsOf(t, invoices...))
 }

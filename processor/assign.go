@@ -99,6 +99,11 @@ func (s *session) startAll(ctx context.Context, ready []*part, offsets map[*part
 		return nil
 	}
 	ready, failed := s.fence(ctx, ready, offsets)
+	if len(ready) > 0 { // after the fencing tokens, which a later restore would lose
+		if err := s.prepareLedger(ctx); err != nil {
+			return err
+		}
+	}
 	for _, p := range ready {
 		if s.awaitsRecovery(p, all, time.Now()) && !mustRecover(offsets[p], p) {
 			p.retry(recoveryRecheck)

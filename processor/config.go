@@ -84,6 +84,9 @@ type Ledger struct {
 	Rights    Privileges
 	Memory    Cache
 	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
+	// Prepare, if set, is called whenever PostgreSQL may have been restored. No partition is
+	// recovered, filtered or marked in sync until it returns nil.
+	Prepare func(ctx context.Context) error
 }
 
 // Config configures a Processor. docs/configuration.md describes the durations and

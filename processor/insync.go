@@ -25,8 +25,10 @@ func (p *Processor) watchServer(ctx context.Context) {
 		asked, cancel := context.WithTimeout(ctx, timeoutServer)
 		server, err := p.cfg.Ledger.Positions.Server(asked)
 		cancel()
-		if err == nil {
-			p.server.Store(&server)
+		if err != nil {
+			p.serverChanges.Add(1)
+		} else if was := p.server.Swap(&server); was != nil && *was != server {
+			p.serverChanges.Add(1)
 		}
 		select {
 		case <-ctx.Done():
@@ -34,6 +36,27 @@ func (p *Processor) watchServer(ctx context.Context) {
 		case <-t.C:
 		}
 	}
+}
+
+// prepareLedger calls Ledger.Prepare.
+func (s *session) prepareLedger(ctx context.Context) error {
+	changes := s.proc.serverChanges.Load()
+	if prepare := s.cfg.Ledger.Prepare; prepare != nil {
+		if err := prepare(ctx); err != nil {
+			return err
+		}
+	}
+	s.preparedAt = changes
+	return nil
+}
+
+// checkServer prepares the ledger again if PostgreSQL was away. The fencing token does not
+// reveal a restore that lost only operator decisions.
+func (s *session) checkServer(ctx context.Context) error {
+	if s.preparedAt == s.proc.serverChanges.Load() {
+		return nil
+	}
+	return s.prepareLedger(ctx)
 }
 
 // markInSync marks started partitions as in sync with Kafka, once per server ID.
@@ -52,7 +75,12 @@ func (s *session) markInSync(ctx context.Context) {
 	if len(ps) == 0 || time.Now().Before(s.inSyncRetry) {
 		return
 	}
-	server, refused, err := s.cfg.Ledger.Positions.Vouch(ctx, as)
+	var server string
+	var refused []ledger.Partition
+	err := s.prepareLedger(ctx)
+	if err == nil {
+		server, refused, err = s.cfg.Ledger.Positions.Vouch(ctx, as)
+	}
 	if err != nil { // the next batch reports the same failure
 		s.inSyncRetry = time.Now().Add(serverEvery)
 		s.log.Debug("marking positions in sync failed", "partitions", len(ps), "error", err)

@@ -58,6 +58,7 @@ type session struct {
 	raised   time.Time       // when the outputs' ends were last read
 
 	inSyncRetry time.Time // earliest retry of markInSync
+	preparedAt  int64     // Processor.serverChanges when the ledger was last prepared
 	stalls      stalls
 }
 
@@ -202,6 +203,9 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	owned, cancel := s.kafka.during(work) // a revoke ends it
 	defer cancel()
 
+	if err := s.checkServer(owned); err != nil {
+		return s.notRegistered(stop, err)
+	}
 	s.decode(b)
 	cached := s.startLookup(owned, b)
 	defer cached()

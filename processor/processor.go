@@ -31,14 +31,15 @@ var ErrStalled = errors.New("processor: no progress although PostgreSQL is avail
 
 // Processor runs the sessions of one process.
 type Processor struct {
-	cfg     Config
-	m       *metrics
-	slot    atomic.Int64 // changes only while no session runs
-	counted atomic.Bool  // logIdle has run
-	states  []*sessionState
-	names   *names
-	budget  *fetchbudget.Budget    // shared by sessions and recoveries
-	server  atomic.Pointer[string] // latest PostgreSQL server ID; nil until known
+	cfg           Config
+	m             *metrics
+	slot          atomic.Int64 // changes only while no session runs
+	counted       atomic.Bool  // logIdle has run
+	states        []*sessionState
+	names         *names
+	budget        *fetchbudget.Budget    // shared by sessions and recoveries
+	serverChanges atomic.Int64           // counts changes of server, and failures to read it
+	server        atomic.Pointer[string] // latest PostgreSQL server ID; nil until known
 
 	recoveries chan struct{} // semaphore of size maxRecoveries
 	broadcast  broadcast     // fires when PostgreSQL is available again

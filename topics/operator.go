@@ -89,7 +89,7 @@ func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error 
 	return r.noteRefusal(name, err)
 }
 
-const operatorNeeded = "release, redrive and replay need this topic: "
+const operatorNeeded = "release, redrive and replay need this topic, and without it a restore undoes activations, reopens and erasures: "
 
 // operatorReplication follows the other topics in a cluster that is too small for the
 // configured value. Following the broker count would weaken the topic while a broker is down.

@@ -85,6 +85,7 @@ func (s *Service) copyReceipts(ctx context.Context, topic uuid.UUID, log state.R
 		for _, rec := range recs {
 			var r receipt
 			switch err := json.Unmarshal(rec.Value, &r); {
+			case rec.Value == nil: // a tombstone
 			case err != nil:
 				s.cfg.Log.Warn("skipping a record of the operator topic that is not a receipt", "topic", rec.Topic, "offset", rec.Offset)
 			case r.Ledger != s.cfg.Store.ID() && r.Group != s.cfg.Group:

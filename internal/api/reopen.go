@@ -56,6 +56,9 @@ func (s *server) reopen(ctx context.Context, in *actionBody) (*reopenOutput, err
 	if who.DryRun && done.Action == 0 {
 		out.Body.State = client.StateOpen
 	}
+	if !who.DryRun && s.cfg.Protect != nil {
+		out.Body.Warning = s.cfg.Protect(ctx)
+	}
 	return out, nil
 }
 

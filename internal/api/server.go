@@ -46,6 +46,8 @@ type Config struct {
 
 	Actions *actions.Service // nil without Kafka
 	Reopen  func(context.Context, *ledger.Reopening) (*ledger.Reopened, error)
+	// Protect, if set, gets a reopen its receipt in Kafka, or returns a warning.
+	Protect func(context.Context) string
 
 	DefaultTenant string        // for a bare flow from a multi-tenant client; optional
 	MaxBody       int64         // bytes; default 10 MiB

@@ -103,7 +103,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:   &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
 		Flows:   explain.Flows{Set: set, Input: input},
-		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Lookup: calls.Lookup,
+		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup,
 		Console:       a.consoleSources(),
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
 		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count, Trace: a.trace.Request,

@@ -15,6 +15,7 @@ import (
 	"dedupledger/internal/actions"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/decisions"
 	"dedupledger/internal/health"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/rollout"
@@ -56,6 +57,7 @@ type app struct {
 	Options
 
 	actions *actions.Service // nil without Kafka
+	journal *decisions.Journal
 
 	cleanup     cleanup
 	ready       *health.Readiness
@@ -164,6 +166,9 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	}
 	a.watchPostgres(ctx)
 	a.background(ctx, "gap monitor", (&monitor.Gaps{Count: a.cold.OpenGaps, Interval: gapsInterval, Registry: a.reg}).Run)
+	if err := a.openJournal(ctx); err != nil {
+		return nil, err
+	}
 	if err := a.awaitRules(ctx); err != nil {
 		return nil, err
 	}

@@ -76,12 +76,16 @@ func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.A
 }
 
 func (a *app) watcher() *rollout.Watcher {
-	return &rollout.Watcher{
+	w := &rollout.Watcher{
 		Store: a.cold, Rules: &a.keyRules, Interval: rulesInterval, Log: a.Log,
 		Retry: func(ctx context.Context, query func(context.Context) error) error {
 			return a.ready.Retry(ctx, a.Log, "postgres", query, postgresRetriable)
 		},
 	}
+	if a.component == componentFilter {
+		w.Restore = a.journal.Restore
+	}
+	return w
 }
 
 func (a *app) awaitRules(ctx context.Context) error {

@@ -51,6 +51,9 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.watchPostgres(ctx)
+	if err := a.openJournal(ctx); err != nil {
+		return err
+	}
 	if err := a.awaitRules(ctx); err != nil {
 		return err
 	}

@@ -22,7 +22,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"the new rules will not find: a resend of such a message is NEW. Processes with the old rules stop\n" +
 			"filtering within seconds. The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
 			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
-			"Needs postgres.url and the key rules.",
+			"Needs postgres.url and the key rules. With kafka.brokers it also writes the receipt that keeps the\n" +
+			"activation across a restore of PostgreSQL; otherwise a running filter does.",
 		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
@@ -41,6 +42,9 @@ func newConfigActivate(p *program) *cobra.Command {
 			done, err := app.Activate(c.Context(), o)
 			if err != nil {
 				return err
+			}
+			if done.Activated {
+				defer p.warnUnprotected(app.ProtectDecisions(c.Context(), o.Config, p.logger(o.Config)))
 			}
 			return p.print(done, done.Print)
 		},

@@ -28,6 +28,7 @@ func newReopen(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			defer p.warnUnprotected(r.Warning)
 			return p.printAnswer(r, func(w io.Writer) error {
 				outcome := "reopened: the next copy is NEW"
 				if r.State == client.StateOpen {
@@ -40,4 +41,11 @@ func newReopen(p *program) *cobra.Command {
 	}
 	f.add(c)
 	return c
+}
+
+// warnUnprotected prints the warning about a decision without a receipt, if there is one.
+func (p *program) warnUnprotected(warning string) {
+	if warning != "" {
+		p.note("%s", warning)
+	}
 }

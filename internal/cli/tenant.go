@@ -103,6 +103,9 @@ func newTenantErase(p *program) *cobra.Command {
 			if err != nil {
 				return nil, err
 			}
+			if !o.DryRun {
+				p.warnUnprotected(app.ProtectDecisions(c.Context(), cfg, p.logger(cfg)))
+			}
 			return &erasure{e, remainsOf(e, &cfg.Topics.Create)}, nil
 		}, "redis.addrs")
 		if err != nil {

@@ -22,6 +22,7 @@ type KeyRules struct {
 	set      *rules.Set
 	previous *KeyRules                     // the same configuration under the previous key version
 	followed *atomic.Pointer[ledger.Rules] // the last active rules that matched either
+	checks   *checks
 }
 
 // NewKeyRules extracts the key rules from a configuration.
@@ -32,6 +33,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	}
 	m, err := encodeRules(set.KeyRules(c.InputKeyRules()...))
 	m.set, m.previous, m.followed = set, &previous, new(atomic.Pointer[ledger.Rules])
+	m.checks = new(checks)
 	m.followed.Store(new(m.rules()))
 	return m, err
 }

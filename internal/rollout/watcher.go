@@ -2,7 +2,10 @@ package rollout
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"dedupledger/ledger"
@@ -22,6 +25,65 @@ type Watcher struct {
 	Log      *slog.Logger
 	// Retry repeats a query for Await while PostgreSQL is unavailable.
 	Retry func(ctx context.Context, query func(context.Context) error) error
+	// Restore, if set, repeats an activation that a restore of PostgreSQL has lost.
+	Restore func(ctx context.Context) error
+}
+
+// checks counts the calls of Check. Rules that a poll read before the latest call may be
+// those of a restored database, which the process must not go back to.
+type checks struct {
+	sync.Mutex
+	n atomic.Int64
+}
+
+// Check follows the active rules at once, and fails if they are not this process's.
+func (w *Watcher) Check(ctx context.Context) error {
+	active, err := w.active(ctx)
+	if err != nil {
+		return err
+	}
+	w.Rules.checks.Lock()
+	defer w.Rules.checks.Unlock()
+	w.Rules.checks.n.Add(1)
+	w.follow(&active)
+	if mismatch := w.Rules.Mismatch(&active); mismatch != "" {
+		return errors.New(mismatch)
+	}
+	return nil
+}
+
+func (w *Watcher) active(ctx context.Context) (ledger.Rules, error) {
+	active, err := w.Store.ActiveRules(ctx)
+	if err == nil && active.Fingerprint == "" {
+		// PostgreSQL was restored to before the first start. The keys that will
+		// be recovered from the outputs were made by this process's rules.
+		return w.Store.FirstRules(ctx, *w.Rules.followed.Load(), true)
+	}
+	return active, err
+}
+
+// poll reads the active rules and follows them. Before it accepts other rules than those
+// in use, it makes sure that they are not the result of a restore.
+func (w *Watcher) poll(ctx context.Context, read func(context.Context) (ledger.Rules, error)) (ledger.Rules, error) {
+	before := w.Rules.checks.n.Load()
+	active, err := read(ctx)
+	if err == nil && active.Fingerprint != w.Rules.InUse() && w.Restore != nil && w.Restore(ctx) == nil {
+		active, err = read(ctx)
+	}
+	w.Rules.checks.Lock()
+	defer w.Rules.checks.Unlock()
+	if err == nil && w.Rules.checks.n.Load() == before {
+		w.follow(&active)
+	}
+	return active, err
+}
+
+func (w *Watcher) follow(active *ledger.Rules) {
+	was := w.Rules.InUse()
+	w.Rules.follow(active, time.Now())
+	if is := w.Rules.InUse(); is != was {
+		w.Log.Info("following the ledger's key version", "key_version", int(w.Rules.set.Version()), "fingerprint", is)
+	}
 }
 
 // Await blocks until this process's rules are active; on an empty ledger it
@@ -32,7 +94,9 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 	for {
 		var active ledger.Rules
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
-			active, err = w.Store.FirstRules(ctx, *w.Rules.followed.Load(), false)
+			active, err = w.poll(ctx, func(ctx context.Context) (ledger.Rules, error) {
+				return w.Store.FirstRules(ctx, *w.Rules.followed.Load(), false)
+			})
 			return err
 		})
 		if err != nil || matches(&active) {
@@ -49,13 +113,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mismatch string)) {
 	compare := w.comparer(consequence, changed)
 	for w.sleep(ctx) {
-		active, err := w.Store.ActiveRules(ctx)
-		if err == nil && active.Fingerprint == "" {
-			// PostgreSQL was restored to before the first start. The keys that will
-			// be recovered from the outputs were made by this process's rules.
-			active, err = w.Store.FirstRules(ctx, *w.Rules.followed.Load(), true)
-		}
-		if err == nil {
+		if active, err := w.poll(ctx, w.active); err == nil {
 			compare(&active)
 		}
 	}
@@ -64,11 +122,6 @@ func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mi
 func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledger.Rules) (match bool) {
 	last := ""
 	return func(active *ledger.Rules) bool {
-		was := w.Rules.InUse()
-		w.Rules.follow(active, time.Now())
-		if is := w.Rules.InUse(); is != was {
-			w.Log.Info("following the ledger's key version", "key_version", int(w.Rules.set.Version()), "fingerprint", is)
-		}
 		mismatch := w.Rules.Mismatch(active)
 		if mismatch == last {
 			return mismatch == ""

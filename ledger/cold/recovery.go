@@ -15,7 +15,11 @@ var learn = newFunction("dedup_learn_3", "seq, d_epoch, d_offset", 33)
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
 func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
-	p, err := recoveryParams(batch, l.config.KeepPerKey)
+	kept := *batch
+	if kept.Learned, err = l.withoutErased(ctx, batch.Learned); err != nil {
+		return 0, ledger.Position{}, err
+	}
+	p, err := recoveryParams(&kept, l.config.KeepPerKey)
 	if err != nil {
 		return 0, ledger.Position{}, err
 	}

@@ -52,6 +52,7 @@ declare
     v_known    boolean;
     v_matched  text;
     v_alias_of text;
+    v_reopened timestamptz;
     v_k        integer := coalesce(cardinality(k_line), 0);
     v_a        integer := 1;
 begin
@@ -92,11 +93,15 @@ begin
                 where d.h = l_h[i] and d.key = l_key[i] and d.scope = l_scope[i]
                   and d.origin_offset = l_offset[i] and d.origin_epoch = l_epoch[i]
                   and d.origin_partition = p_partition and d.origin_topic = p_topic);
+            -- A reopened row comes back closed, so it takes no key from the copy that followed it.
+            select min(a.at) into v_reopened from dedup_action a
+            where a.scope = l_scope[i] and a.key = l_key[i] and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
+              and (a.detail->>'firstSeenAt')::timestamptz = l_first[i];
             -- Treat each alias like the primary key below. Another record loses only the
             -- conflicting key and keeps its others.
             while v_a <= v_k and k_line[v_a] <= i loop
                 if k_line[v_a] = i and not v_known then
-                    if l_expires[i] > v_now then
+                    if l_expires[i] > v_now and v_reopened is null then
                         update dedup_ledger d set closed_at = v_now, closed_by = 'learned'
                         where d.h = k_h[v_a] and d.key = k_key[v_a] and d.scope = l_scope[i]
                           and d.closed_at is null and d.expires_at > v_now;
@@ -105,16 +110,17 @@ begin
                         perform dedup_month_1(l_first[i]);
                     end if;
                     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, hash_mode, source_service, flow)
+                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, hash_mode, source_service, flow, closed_at, closed_by)
                     values (k_h[v_a], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                            1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2));
+                            1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2),
+                            v_reopened, case when v_reopened is not null then 'reopened' end);
                 end if;
                 v_a := v_a + 1;
             end loop;
             continue when v_known;
             -- The record is in clean, so it replaces a live row that another origin
             -- inserted after the loss, unless its own window has ended.
-            if l_expires[i] > v_now then
+            if l_expires[i] > v_now and v_reopened is null then
                 update dedup_ledger d set closed_at = v_now, closed_by = 'learned'
                 where d.h = l_h[i] and d.key = l_key[i] and d.scope = l_scope[i]
                   and d.closed_at is null and d.expires_at > v_now;
@@ -123,9 +129,10 @@ begin
                 perform dedup_month_1(l_first[i]);
             end if;
             insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                      origin_gate, origin_topic, scope, key, payload_sha256, hash_mode, source_service, flow)
+                                      origin_gate, origin_topic, scope, key, payload_sha256, hash_mode, source_service, flow, closed_at, closed_by)
             values (l_h[i], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                    1, p_topic, l_scope[i], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2));
+                    1, p_topic, l_scope[i], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2),
+                    v_reopened, case when v_reopened is not null then 'reopened' end);
         end if;
 
         -- Below D it was counted when it was decided.

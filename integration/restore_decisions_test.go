@@ -1,0 +1,187 @@
+package integration
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+	"dedupledger/internal/devservices"
+)
+
+func operateOnOwnPostgres(t *testing.T, s setup) (*operated, *devservices.Postgres) {
+	t.Helper()
+	s.Unprepared = true
+	b, pg := bundleOnOwnPostgres(t, s)
+	o := operate(t, b, true)
+	o.f = o.start(t, 0, oneSession)
+	return o, pg
+}
+
+// verdictsOf sends messages and returns their verdicts.
+func (b *bundle) verdictsOf(t *testing.T, messages ...message) (verdicts []string) {
+	t.Helper()
+	before := len(b.books())
+	b.produce(t, messages...)
+	b.awaitDrained(t)
+	outputs := map[place]string{}
+	for _, out := range b.observeOnly(t).Outputs {
+		outputs[out.Origin] = out.Status()
+	}
+	for _, s := range b.books()[before:] {
+		verdicts = append(verdicts, outputs[s.Place])
+	}
+	return verdicts
+}
+
+func (o *operated) erase(t *testing.T, tenant string) result {
+	t.Helper()
+	r := o.try(t, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "tenant", "erase", tenant, "--live", "--reason", "contract ended")
+	require.Zero(t, r.code, r.stderr)
+	return r
+}
+
+func (b *bundle) rowsOf(t *testing.T, tenant string) int64 {
+	t.Helper()
+	return b.sumOf(t, `select count(*) from (select scope from dedup_ledger union all select scope from dedup_sighting
+		union all select scope from dedup_hour) x where scope like $1 || ':%'`, tenant)
+}
+
+// forRestores runs a test with a filter that outlives the restore and with one that starts after it.
+func forRestores(t *testing.T, s setup, test func(t *testing.T, o *operated, backUp func() (restore func()))) {
+	t.Helper()
+	for name, restart := range map[string]bool{"under a running filter": false, "before a start": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o, pg := operateOnOwnPostgres(t, s)
+			test(t, o, func() func() {
+				backup := o.copyData(t, pg)
+				return func() {
+					if restart {
+						o.f.term(t)
+					}
+					o.putBack(t, pg, backup)
+					if restart {
+						o.f = o.start(t, 0, oneSession)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRestoreKeepsAnActivation(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 1, Flows: readsX12}, func(t *testing.T, o *operated, backUp func() func()) {
+		restore := backUp()
+		o.changeRules(t, readsX12, readsEDIFACT)
+		active := ask[string](t, o.bundle, `select fingerprint from dedup_meta`)
+		invoice := in0(order("acme:strict", "1", 5))
+		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+		restore()
+		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+		require.Equal(t, active, ask[string](t, o.bundle, `select fingerprint from dedup_meta`))
+		require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where kind = 'config.activate' and reason = 'test'`))
+	})
+}
+
+// The backup has one of the reopened rows. The others are recovered, in either order of
+// the partitions.
+func TestRestoreKeepsAReopen(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 2}, func(t *testing.T, o *operated, backUp func() func()) {
+		copyOf := func(partition int, key, text string) message {
+			return in(partition, keyed("acme:rest", key, []byte(text)))[0]
+		}
+		o.verdictsOf(t, copyOf(0, "saved", "old"))
+		restore := backUp()
+		o.verdictsOf(t, copyOf(0, "a", "old"), copyOf(1, "b", "old"), copyOf(0, "awaited", "old"))
+		for _, key := range []string{"a", "b", "awaited", "saved"} {
+			actDone[client.Reopening](t, o, "reopen", "acme:rest", key)
+		}
+		again := []message{copyOf(1, "a", "new"), copyOf(0, "b", "new")}
+		require.Equal(t, []string{"NEW", "NEW"}, o.verdictsOf(t, again...))
+		restore()
+		again = append(again, copyOf(0, "awaited", "old"), copyOf(1, "saved", "old"))
+		require.Equal(t, []string{"SEEN", "SEEN", "NEW", "NEW"}, o.verdictsOf(t, again...))
+		o.refused(t, "already reopened", "reopen", "acme:rest", "a")
+	})
+}
+
+func TestRestoreKeepsAnErasure(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 1}, func(t *testing.T, o *operated, backUp func() func()) {
+		traffic := func(name string) (all []message) {
+			for _, scope := range []string{"acme:edifact", "acme2:edifact"} {
+				all = append(all, in(0, order(scope, name, 5), order(scope, name, 6), cutOrder(scope, name))...)
+			}
+			return all
+		}
+		o.verdictsOf(t, append(traffic("1"), in0(keyed("acme:rest", "secret-key", []byte("x"))))...)
+		restore := backUp()
+		o.verdictsOf(t, traffic("2")...)
+		actDone[client.Reopening](t, o, "reopen", "acme:rest", "secret-key")
+		kept := o.rowsOf(t, "acme2")
+		require.NotContains(t, o.erase(t, "acme").stderr, "restore")
+		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, in0(keyed("acme:rest", "later", []byte("x")))), "a new contract")
+
+		restore()
+		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, in0(keyed("acme:rest", "later", []byte("x")))))
+		require.Equal(t, "hdr:later", ask[string](t, o.bundle, `select string_agg(distinct coalesce(key, '?'), ' ')
+			from (select scope, key from dedup_ledger union all select scope, key from dedup_sighting) x where scope like 'acme:%'`))
+		require.EqualValues(t, 2, o.sumOf(t, `select sum(count)::bigint from dedup_hour where scope like 'acme:%'`))
+		require.GreaterOrEqual(t, o.rowsOf(t, "acme2"), kept)
+
+		compacted := map[string][]byte{}
+		for _, r := range o.committed(t, o.topic) {
+			compacted[string(r.Key)] = r.Value
+		}
+		for key, value := range compacted {
+			require.NotContains(t, key+string(value), "secret-key")
+		}
+	})
+}
+
+// No filter runs between the erasure and the restore, so the command writes the receipt.
+// The same command on a copy of the database must not.
+func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
+	t.Parallel()
+	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1})
+	backup := o.copyData(t, pg)
+	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("beta:edifact", "1", 5))...)
+	o.f.term(t)
+	o.erase(t, "acme")
+
+	o.putBack(t, pg, backup) // for the command, a copy: no filter has seen it
+	require.Contains(t, o.erase(t, "beta").stderr, "restore")
+	require.Contains(t, o.try(t, nil, "doctor").stdout, "tenant.erase")
+	require.Len(t, o.committed(t, o.topic), 1)
+
+	o.putBack(t, pg, backup)
+	o.start(t, 0, oneSession)
+	o.awaitDrained(t)
+	require.Zero(t, o.rowsOf(t, "acme"))
+	require.NotZero(t, o.rowsOf(t, "beta"))
+}
+
+func TestDecisionsWithoutTheOperatorTopic(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), false)
+	o.f = o.start(t, 0, oneSession)
+	o.verdictsOf(t, in0(keyed("acme:rest", "a", []byte("x"))))
+	require.Contains(t, actDone[client.Reopening](t, o, "reopen", "acme:rest", "a").Warning, o.topic)
+
+	awaitReceipt := func() {
+		until(t, "the receipt", func(context.Context) (bool, error) {
+			all := o.committed(t, o.topic)
+			return len(all) > 0 && strings.Contains(string(all[0].Value), "hdr:a"), nil
+		})
+	}
+	o.grant(t)
+	o.ensureTopics(t)
+	awaitReceipt()
+	o.recreate(t, o.topic)
+	awaitReceipt()
+}

@@ -1,0 +1,51 @@
+package state
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/google/uuid"
+)
+
+// Kinds of decision besides KindReopen, as in dedup_action.
+const (
+	KindActivate = "config.activate"
+	KindErase    = "tenant.erase"
+)
+
+// Decision is the receipt of an operator's decision that changes verdicts.
+// dedup_decision_of_1 builds it.
+type Decision struct {
+	ID     uuid.UUID `json:"id"`
+	Kind   string    `json:"kind"`
+	At     time.Time `json:"at"`
+	Actor  string    `json:"actor"`
+	Reason string    `json:"reason,omitempty"`
+
+	Place string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure
+	Rules json.RawMessage `json:"rules,omitempty"`
+
+	// The row that a reopen closed.
+	Scope       string    `json:"scope,omitempty"`
+	Key         string    `json:"key,omitempty"`
+	FirstSeenAt time.Time `json:"firstSeenAt,omitzero"`
+	ExpiresAt   time.Time `json:"expiresAt,omitzero"`
+
+	Foreign bool `json:"foreign,omitempty"` // made in a ledger that the group used before this one
+}
+
+// Decisions are those in offsets [From, To) of the operator topic.
+type Decisions struct {
+	TopicID   uuid.UUID  `json:"topicId"`
+	From      int64      `json:"from"`
+	To        int64      `json:"to"`
+	WrittenTo string     `json:"writtenTo"`
+	Decisions []Decision `json:"decisions,omitempty"`
+}
+
+// UnwrittenDecision is a decision whose receipt is to be written, or deleted if it is nil.
+type UnwrittenDecision struct {
+	ID      uuid.UUID `json:"id"`
+	Kind    string    `json:"kind"`
+	Receipt *Decision `json:"receipt"`
+}

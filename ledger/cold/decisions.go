@@ -1,0 +1,100 @@
+package cold
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+)
+
+// ask runs a query of one row within the statement timeout.
+func (l *Ledger) ask(ctx context.Context, attempt string, dst any, sql string, args ...any) error {
+	ctx, cancel := context.WithTimeout(ctx, l.config.StatementTimeout)
+	defer cancel()
+	if err := l.pool.QueryRow(ctx, sql, args...).Scan(dst); err != nil {
+		return l.failed(ctx, attempt, err)
+	}
+	return nil
+}
+
+// DecisionOffset returns the offset of the operator topic before which all decisions are stored.
+func (s ActionStore) DecisionOffset(ctx context.Context, topic uuid.UUID) (offset int64, err error) {
+	err = s.ask(ctx, "reading the offset of decisions", &offset,
+		`select coalesce(max(decision_offset), 0) from dedup_journal where topic_id = $1::text::uuid`, topic.String())
+	return offset, err
+}
+
+// RepeatDecisions repeats the decisions that PostgreSQL lacks and returns their number,
+// or -1 if the stored offset is not d.From.
+func (s ActionStore) RepeatDecisions(ctx context.Context, d *state.Decisions) (n int, err error) {
+	err = s.run(ctx, "repeating decisions", `select coalesce(dedup_decisions_1($1::jsonb), -1)`, d, &n)
+	return n, err
+}
+
+// ContinueErasure does one step of a repeated erasure and returns the table, or "" if none is left.
+func (s ActionStore) ContinueErasure(ctx context.Context) (table string, err error) {
+	err = s.ask(ctx, "repeating an erasure", &table, `select coalesce(dedup_erase_1(), '')`)
+	return table, err
+}
+
+const unwrittenSQL = `
+select coalesce(jsonb_agg(d), '[]') from (
+    select id, kind, doc as receipt from dedup_decision
+    where written_to = '' or $1 <> '' and (written_to < $1 or written_to > $1) order by doc->>'at' limit 500) d`
+
+// UnwrittenDecisions returns the oldest decisions whose receipt is not in the given place,
+// or for "" in none.
+func (s ActionStore) UnwrittenDecisions(ctx context.Context, to string) (all []state.UnwrittenDecision, err error) {
+	err = s.ask(ctx, "reading decisions without a receipt", &all, unwrittenSQL, to)
+	return all, err
+}
+
+// An erasure may have withdrawn a receipt since it was read. That row stays unwritten.
+const markWrittenSQL = `
+update dedup_decision d set written_to = $1::jsonb->>'to'
+from jsonb_to_recordset($1::jsonb->'decisions') x(id uuid, receipt jsonb)
+where d.id = x.id and (d.doc is null) = (x.receipt is null)`
+
+// MarkWritten notes where receipts were written.
+func (s ActionStore) MarkWritten(ctx context.Context, to string, written []state.UnwrittenDecision) error {
+	return s.run(ctx, "marking receipts as written", markWrittenSQL, map[string]any{"to": to, "decisions": written})
+}
+
+// FilteredBy reports whether a filter of the group, or for "" of any, has verified a position
+// on this server. That is never so on a copy of the database.
+func (s ActionStore) FilteredBy(ctx context.Context, group string) (filtered bool, err error) {
+	err = s.ask(ctx, "reading positions", &filtered,
+		`select exists (select from dedup_position where known_by = (select dedup_server_1()) and $1 in ('', group_name))`, group)
+	return filtered, err
+}
+
+const erasuresSQL = `
+select coalesce(jsonb_object_agg(tenant, at), '{}') from (
+    select doc->>'place' tenant, max(doc->>'at') at from dedup_decision where kind = 'tenant.erase' group by 1) e`
+
+// withoutErased drops the outputs from before their tenant's erasure, which Kafka keeps
+// until its retention ends.
+func (l *Ledger) withoutErased(ctx context.Context, outputs []ledger.RecoveredOutput) ([]ledger.RecoveredOutput, error) {
+	if len(outputs) == 0 {
+		return nil, nil
+	}
+	var erased map[string]time.Time
+	if err := l.ask(ctx, "reading erasures", &erased, erasuresSQL); err != nil || len(erased) == 0 {
+		return outputs, err
+	}
+	return slices.DeleteFunc(slices.Clone(outputs), func(o ledger.RecoveredOutput) bool {
+		tenant, _, _ := strings.Cut(o.Account, ":")
+		// A duplicate of an erased row was judged before the erasure. A dead letter has no row.
+		judged := o.FirstSeenAt
+		if judged.IsZero() {
+			judged = o.Timestamp
+		}
+		at, ok := erased[tenant]
+		return ok && !judged.After(at)
+	}), nil
+}

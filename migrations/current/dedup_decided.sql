@@ -1,0 +1,19 @@
+-- Trigger function: gives each audit event of a decision that changes verdicts a row in
+-- dedup_decision, in the same transaction. It thus covers the commands of older releases
+-- too. Runs with the owner's privileges.
+create or replace function dedup_decided() returns trigger
+language plpgsql volatile security definer
+set search_path = pg_catalog, public, pg_temp
+as $$
+begin
+    insert into dedup_decision (id, kind, doc)
+    select (d->>'id')::uuid, new.kind, d from dedup_decision_of_1(new) d where d is not null
+    on conflict do nothing;
+    if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' then
+        -- These receipts name the tenant's keys, and its erasure makes them needless.
+        update dedup_decision d set doc = null, written_to = ''
+        where d.kind = 'reopen' and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;
+    end if;
+    return null;
+end
+$$;

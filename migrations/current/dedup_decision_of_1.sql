@@ -1,0 +1,22 @@
+-- Returns the receipt of an audit event (state.Decision in internal/actions/state), or
+-- null if the event changes no verdict. The ID depends on the event alone, so an event
+-- that is restored from its receipt gets the same one. An erasure keeps only the
+-- tenant's name, the time and the actor.
+create or replace function dedup_decision_of_1(p dedup_action) returns jsonb
+language sql stable
+set search_path = pg_catalog, public, pg_temp
+as $$
+    select jsonb_build_object(
+               'id', substr(encode(sha256(convert_to(concat_ws('/', p.kind, p.scope, p.key, p.place, extract(epoch from p.at)), 'UTF8')), 'hex'), 1, 32)::uuid,
+               'kind', p.kind, 'at', to_char(p.at at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'), 'actor', p.actor)
+        || case
+           when p.kind = 'reopen' and p.detail->>'outcome' = 'done' then
+               jsonb_build_object('reason', p.reason, 'scope', p.scope, 'key', p.key,
+                                  'firstSeenAt', p.detail->'firstSeenAt', 'expiresAt', p.detail->'expiresAt')
+           when p.kind = 'config.activate' then
+               (select jsonb_build_object('reason', p.reason, 'place', p.place, 'rules', m.rules)
+                from dedup_meta m where m.fingerprint = p.place)
+           when p.kind = 'tenant.erase' and p.detail->>'state' = 'done' then
+               jsonb_build_object('place', p.place)
+           end
+$$;
