@@ -67,7 +67,7 @@ dist: ## build release archives and checksums for PLATFORMS in bin/dist
 	@GO='$(GO)' deploy/dist.sh '$(VERSION)' $(PLATFORMS)
 
 .PHONY: compat
-compat: ## check that nothing of the last release is removed or changed
+compat: ## check that nothing of a release is removed or changed; needs Git history
 	@$(GO) run -buildvcs=false ./internal/compat/cmd/compat
 
 .PHONY: test-unit

@@ -4,8 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/jackc/pgx/v5"
 	"io/fs"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // State is one migration and whether it was applied.

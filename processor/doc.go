@@ -6,7 +6,7 @@
 // membership and transactional ID. Start reading at:
 //
 //	processor.go  session supervision and the watchdog
-//	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §5)
+//	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §4)
 //	session.go    the Kafka client and its transactions
 //	position.go   the rule for a partition's start offset (ARCHITECTURE §4)
 //	assign.go     applying that rule to assigned partitions

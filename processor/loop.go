@@ -196,7 +196,7 @@ func (s *session) resync(why string) {
 	}
 }
 
-// process takes a polled batch through the steps of ARCHITECTURE §5. If one fails, the
+// process takes a polled batch through the steps of ARCHITECTURE §4. If one fails, the
 // batch is dropped and its records are fetched again.
 func (s *session) process(stop, work context.Context, b *batch) error {
 	defer s.report(b)

@@ -310,7 +310,7 @@ func stamp(req *kmsg.TxnOffsetCommitRequest, marks map[topicPartition]mark) {
 }
 
 // isDataError reports whether a record, rather than the cluster, caused err
-// (ARCHITECTURE §5).
+// (ARCHITECTURE §4).
 func isDataError(err error) bool {
 	for _, e := range []error{
 		kerr.MessageTooLarge, kerr.RecordListTooLarge, kerr.InvalidTimestamp,

@@ -72,7 +72,7 @@ func differences(out *Output, s *Sent) (faults []error) {
 	if got, want := foreign(r.Headers), foreign(s.Headers); !slices.EqualFunc(got, want, sameHeader) {
 		faults = append(faults, fmt.Errorf("foreign headers %v, sent %v", got, want))
 	}
-	// A reference may have been refused with its own time (ARCHITECTURE §5).
+	// A reference may have been refused with its own time (ARCHITECTURE §4).
 	if Header(r, "dedup-payload") != "reference" && !r.Timestamp.Equal(s.Raw) {
 		faults = append(faults, fmt.Errorf("timestamp %s, sent %s", r.Timestamp, s.Raw))
 	}

@@ -46,7 +46,7 @@ func meanings() map[string]string {
 		"kafka.compression":           "Output compression: `none`, `gzip`, `snappy`, `lz4` or `zstd`",
 
 		"topics.raw":                          "Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic",
-		"topics.operator":                     "Compacted topic for the receipts of release, redrive and replay",
+		"topics.operator":                     "Compacted topic for the receipts of operator actions",
 		"topics.clean":                        "Clean topic name. `$1` or `${1}` inserts a group of `topics.raw`",
 		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](operations.md#topics-per-tenant))",
 		"topics.dead_letter":                  "Dead-letter topic name or template. `{tenant}` and `{flow}` are `unknown` if the scope is invalid",
