@@ -119,7 +119,7 @@ func TestRestoreKeepsTheKeyVersion(t *testing.T) {
 		func(v float64) bool { return v == 1 })
 	var invoices []message
 	for seller := range 50 {
-		invoices = append(invoices, invoiceWithoutVAT(fmt.Sprint(seller)))
+		invoices = append(invoices, invoiceWithoutVAT(fmt.Sprint(seller+1)))
 	}
 	require.Equal(t, slices.Repeat([]string{"NEW"}, 50), o.verdictsOf(t, invoices...))
 	o.putBack(t, pg, backup)
