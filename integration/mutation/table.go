@@ -644,12 +644,16 @@ const (
 		in:      cold, test: "TestVouch", says: `Should be|Not equal`,
 	},
 	{
-		name: "nobody looks which server PostgreSQL is",
-		file: "processor/insync.go",
-		changes: []change{{`			p.server.Store(&server)
-`, `			_ = server
-`}},
-		in: integration, test: "TestCallsWhilePostgresIsBehind", says: `waited too long`,
+		name:    "a restore undoes decisions",
+		file:    "internal/app/filter.go",
+		changes: []change{{` Prepare: a.restoreDecisions,`, ``}},
+		in:      integration, test: "TestRestoreKeepsAReopen", says: `Not equal`,
+	},
+	{
+		name:    "nobody looks which server PostgreSQL is",
+		file:    "processor/insync.go",
+		changes: []change{{`was := p.server.Swap(&server);`, `was := p.server.Load();`}},
+		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `waited too long`,
 	},
 	{
 		name:    "a fact answers a caller of a scope that records feed by another rule",
