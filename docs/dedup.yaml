@@ -48,7 +48,7 @@ kafka:
   compression: lz4                        # Output compression: none, gzip, snappy, lz4 or zstd
 topics:
   raw: '^raw-ingest\.(.+)$'               # Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic
-  operator: dedup-operator                # Compacted topic for the receipts of release, redrive and replay
+  operator: dedup-operator                # Compacted topic for the receipts of operator actions
   clean: 'clean.$1'                       # Clean topic name. $1 or ${1} inserts a group of topics.raw
   duplicates: duplicates                  # Duplicates topic name, or a template with $1, {tenant} and {flow}
   dead_letter: dead-letter                # Dead-letter topic name or template. {tenant} and {flow} are unknown if the scope is invalid
