@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { checkText, DedupError, isProblem, isTemporary, retry, send, type ClientOptions } from "./http.js";
+import { checkText, DedupError, isProblem, isTemporary, retry, send, textProblem, type ClientOptions } from "./http.js";
 import type { BatchResult, CheckOptions, CheckRequest, Entry, LookupResult, SearchPage, SearchQuery, Verdict } from "./types.js";
 
 /** Calls one dedup-ledger server. Retries reuse the attempt, so a lost NEW is answered NEW again. */
@@ -22,17 +22,24 @@ export class DedupClient {
   async checkAndRegisterBatch(items: CheckRequest[]): Promise<BatchResult[]> {
     const requests = items.map(withAttempt);
     const results: BatchResult[] = [];
-    let undecided = [...items.keys()];
+    requests.forEach((request, index) => {
+      const problem = textProblem("body", request);
+      if (problem) results[index] = { problem, attempt: request.attempt };
+    });
+    let undecided = [...items.keys()].filter((index) => !results[index]);
+    if (undecided.length === 0 && items.length > 0) return results;
+    let answered = false;
     try {
       await retry(this.#options, async () => {
         const received = await this.#sendBatch(undecided.map((index) => nextTry(requests[index])));
+        answered = true;
         undecided.forEach((index, i) => (results[index] = received[i]));
         undecided = undecided.filter((index) => isTemporary(results[index].problem?.status ?? 200));
         if (undecided.length > 0) throw new DedupError("some items are undecided", { retryAfterMs: 0 });
       });
     } catch (error) {
       // A failed retry must not hide the verdicts of the other items.
-      if (results.length === 0) throw error;
+      if (!answered) throw error;
     }
     return results;
   }

@@ -40,13 +40,17 @@ export function isTemporary(status: number): boolean {
   return [408, 429, 502, 503].includes(status);
 }
 
-/** Refuses a lone surrogate, which the server would read as U+FFFD, so that two keys would be one. */
-export function checkText(location: "body" | "query", fields: object): void {
+/** Finds a lone surrogate, which the server would read as U+FFFD, so that two keys would be one. */
+export function textProblem(location: "body" | "query", fields: object): Problem | undefined {
   const field = malformedField(fields);
-  if (field === undefined) return;
-  const detail = `${location}.${field} contains a lone surrogate`;
+  if (field === undefined) return undefined;
   const code = location === "body" ? "json.malformed" : "query.malformed";
-  throw new DedupError(`${code}: ${detail}`, { problem: { status: 400, code, title: "The request was not sent", detail } });
+  return { status: 400, code, title: "The request was not sent", detail: `${location}.${field} contains a lone surrogate` };
+}
+
+export function checkText(location: "body" | "query", fields: object): void {
+  const problem = textProblem(location, fields);
+  if (problem) throw new DedupError(`${problem.code}: ${problem.detail}`, { problem });
 }
 
 /** Repeats an idempotent request while it fails in a way that may pass. */

@@ -69,12 +69,14 @@ test("lone surrogates do not merge keys", async () => {
   for (const key of ["M\ud800ller/1", "M\udc00ller/1"]) {
     await assert.rejects(client.checkAndRegister("as4", key, hash), refused("body.key"));
     await assert.rejects(client.checkAndRegister("as4", "1", hash, 60, { attempt: key }), refused("body.attempt"));
-    await assert.rejects(client.checkAndRegisterBatch([item("e"), item(key)]), refused("items.1.key"));
+    const batch = await client.checkAndRegisterBatch([item(key), item(encodeURI(JSON.stringify(key)))]);
+    assert.deepEqual(batch.map((r) => r.verdict?.status ?? r.problem.code), ["json.malformed", "NEW"]);
+    assert.equal((await client.checkAndRegisterBatch([item(key)]))[0].problem.status, 400);
     await assert.rejects(client.lookup("as4", [key]), refused("keys.0"));
     await assert.rejects(client.withdraw("as4", key, "x"), refused("body.key"));
     await assert.rejects(client.search({ key }), refused("query.key"));
   }
-  for (const key of ["e", "M\ufffdller/1", "M\ud83d\ude00ller/1"]) assert.equal((await client.checkAndRegister("as4", key, hash)).status, "NEW");
+  for (const key of ["M\ufffdller/1", "M\ud83d\ude00ller/1"]) assert.equal((await client.checkAndRegister("as4", key, hash)).status, "NEW");
 });
 
 test("the inbox commits mark and effect together", async () => {
