@@ -27,7 +27,8 @@ func (v Verdict) String() string {
 	}
 }
 
-// ReasonNotComparable marks a SEEN whose hash has another mode than the row's.
+// ReasonNotComparable marks a DRIFT whose bytes differ and whose hash has another mode than
+// the row's. The payloads may be equivalent, but only a review can tell.
 const ReasonNotComparable = "hash.not_comparable"
 
 // ReasonAlias marks a duplicate matched by an alias, if no other reason applies.
@@ -53,7 +54,7 @@ func Judge(r *Registration, e *Entry) (v Verdict, reason string) {
 		return Seen, ""
 	}
 	if e.HashMode != r.HashMode {
-		return Seen, ReasonNotComparable
+		return Drift, ReasonNotComparable
 	}
 	if r.HashMode == HashRaw {
 		return Drift, ""

@@ -46,10 +46,10 @@ func TestDecide(t *testing.T) {
 			ledger.Drift, "",
 		},
 		{
-			"hashes of two modes are not compared",
+			"other bytes under hashes of two modes",
 			ledger.Registration{Origin: other, Keys: key, PayloadSHA256: b, HashMode: "edi"},
 			ledger.Result{Entry: ledger.Entry{Origin: first, PayloadSHA256: a, HashMode: ledger.HashRaw}},
-			ledger.Seen, ledger.ReasonNotComparable,
+			ledger.Drift, ledger.ReasonNotComparable,
 		},
 		{"no key", ledger.Registration{Origin: first, Reason: "key.not_found"}, ledger.Result{}, ledger.Invalid, "key.not_found"},
 		{"refused by the ledger", ledger.Registration{Origin: first, Keys: key}, ledger.Result{Refused: "scope.fed_by_api"}, ledger.Invalid, "scope.fed_by_api"},

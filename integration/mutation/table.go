@@ -141,10 +141,10 @@ var controls = []control{
 		in: integration, test: "TestTwoSetsOfRules", says: `/readyz does not say|not 2 partitions`,
 	},
 	{
-		name: "hashes of two modes compared",
+		name: "a correction under another hash mode taken as SEEN",
 		file: "ledger/verdict.go",
 		changes: []change{{
-			`	if e.HashMode != r.HashMode {`, `	if e.HashMode == "" && e.HashMode != r.HashMode {`,
+			`return Drift, ReasonNotComparable`, `return Seen, ReasonNotComparable`,
 		}},
 		in: rulesOf, test: "TestHash", says: `expected: |Not equal`,
 	},

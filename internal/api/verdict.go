@@ -35,7 +35,7 @@ func (s *server) verdictOf(q *request, result *ledger.RequestResult) *client.Ver
 	if e.PayloadSHA256 != q.call.PayloadSHA256 {
 		v.FirstSHA256 = hex.EncodeToString(e.PayloadSHA256[:])
 		// A retried attempt keeps its status, but not a claim that the payload is the same.
-		v.PayloadHashDrift = v.PayloadHashDrift || result.SameAttempt && e.HashMode == q.call.HashMode
+		v.PayloadHashDrift = v.PayloadHashDrift || result.SameAttempt
 	}
 	if space := q.call.Keys[0].Scope; space != v.Scope {
 		v.LedgerScope = space

@@ -121,7 +121,7 @@ func TestPeek(t *testing.T) {
 	for row, want := range map[string]int{
 		open + `"payloadSha256":"` + shaOfAbc + `"`: exitSeen,
 		open + `"hashMode":"raw"`:                   exitDrift,
-		open + `"hashMode":"edi"`:                   exitSeen,
+		open + `"hashMode":"edi"`:                   exitDrift,
 		open + `"closedBy":"withdrawn"`:             exitDone,
 		open + `"forwarded":"never"`:                exitDone,
 		`"expiresAt":"2001-01-01T00:00:00.000Z"`:    exitDone,

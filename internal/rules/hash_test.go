@@ -44,10 +44,10 @@ func TestHash(t *testing.T) {
 		require.Equal(t, c.verdict, v, c.flow)
 		require.Equal(t, c.reason, reason)
 	}
-	// A rule that was changed: hashes of two modes are not compared.
+	// A rule that was changed: hashes of two modes cannot show the payloads equal.
 	first, second := registered("raw", order), registered("edi", wrapped)
 	v, reason := ledger.Judge(second, &ledger.Entry{Origin: first.Origin, PayloadSHA256: first.PayloadSHA256, HashMode: first.HashMode})
-	require.Equal(t, ledger.Seen, v)
+	require.Equal(t, ledger.Drift, v)
 	require.Equal(t, ledger.ReasonNotComparable, reason)
 }
 

@@ -44,6 +44,26 @@ func TestNewDriftPayloadPassesTheCap(t *testing.T) {
 	require.Equal(t, "1101", b.one(`select string_agg(origin_offset::text, ' ') from dedup_sighting where key = 'shared' and state = 'open'`))
 }
 
+func TestIdenticalDriftsOpenOneItem(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	open := `select string_agg(origin_offset::text, ' ' order by origin_offset) from dedup_sighting where state = 'open'`
+	s := b.session(1, 0)
+	s.run(rec{offset: 0, key: "k", aliases: []string{"a"}, payload: "x"}, rec{offset: 1, key: "k", payload: "y"}, rec{offset: 2, key: "k", payload: "y"})
+	s.run(rec{offset: 3, key: "other", aliases: []string{"a"}, payload: "y"}, rec{offset: 4, key: "k", payload: "z"})
+	require.Equal(t, "1 4", b.one(open))
+
+	b.exec(`update dedup_sighting set state = 'dismissed' where origin_offset = 1`)
+	require.Equal(t, []string{"DRIFT"}, s.run(rec{offset: 5, key: "k", payload: "y"}))
+	require.Equal(t, "4", b.one(open))
+
+	// A record in a gap has no copy that could be released.
+	b.exec(`insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)
+		select now(), origin_topic, 0, origin_epoch, 4, origin_epoch, 5, 'epoch' from dedup_sighting where origin_offset = 4`)
+	s.run(rec{offset: 6, key: "k", payload: "z"})
+	require.Equal(t, "4 6", b.one(open))
+}
+
 func TestReopenClosesAliases(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

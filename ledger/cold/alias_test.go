@@ -69,7 +69,7 @@ var aliasCases = []struct {
 			as(1, "y", "p2", "a1"),
 			{offset: 2, key: "p2", aliases: []string{"a1"}, payload: "y", mode: "edifact", canon: "d"},
 		},
-		[]string{"NEW", "SEEN hash.not_comparable p1 by a1", "DRIFT hash.edifact p1 by a1"},
+		[]string{"NEW", "DRIFT hash.not_comparable p1 by a1", "DRIFT hash.edifact p1 by a1"},
 		"a1>p1 p1",
 	},
 }

@@ -203,7 +203,7 @@ func TestSightings(t *testing.T) {
 		r := rec{offset: i + 1, key: "k", payload: "a"}
 		switch i % 3 {
 		case 1:
-			r.payload = "b"
+			r.payload = fmt.Sprint("b", i)
 		case 2:
 			r.key, r.reason, r.scope = "", "key.not_found", "t1:as4"
 		}

@@ -241,6 +241,6 @@ func TestWhatWasNewIsSeenAfterLearning(t *testing.T) {
 		require.Equal(t, []string{"NEW", "DRIFT", "DRIFT"}, again.run(records...))
 		require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 2", b.hours())
 		require.Equal(t, "2/2 0/0", b.counters("k"))
-		require.Equal(t, "2", b.one(`select count(*) from dedup_sighting where status = 'DRIFT' and state = 'open'`))
+		require.Equal(t, "2 1", b.one(`select count(*) || ' ' || count(*) filter (where state = 'open') from dedup_sighting where status = 'DRIFT'`))
 	}
 }

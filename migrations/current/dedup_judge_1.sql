@@ -25,14 +25,14 @@ begin
             when m.head is null then 'INVALID'
             when (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt)
                  is not distinct from (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt) then 'NEW'
-            when l.payload = r.payload or l.mode <> r.mode then 'SEEN'
-            when l.mode = 'raw' or l.canonical is distinct from r.canonical then 'DRIFT'
+            when l.payload = r.payload then 'SEEN'
+            when l.mode <> r.mode or l.mode = 'raw' or l.canonical is distinct from r.canonical then 'DRIFT'
             else 'SEEN' end;
         v_reason := case
             when v_status = 'INVALID' then l.reason
             when v_status = 'NEW' then null
+            when v_status = 'DRIFT' and l.mode <> r.mode then 'hash.not_comparable'
             when v_status = 'DRIFT' and l.mode <> 'raw' then 'hash.' || l.mode
-            when l.mode <> r.mode and l.payload <> r.payload then 'hash.not_comparable'
             when m.matched is not null then 'alias' end;
         v_verdicts := v_verdicts || row(
             m.line, m.head, m.hit, p_redelivered[m.line] is not true and v_status in ('SEEN', 'DRIFT'), m.matched,

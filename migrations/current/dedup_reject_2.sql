@@ -90,8 +90,8 @@ begin
         else
             -- A duplicate without a stored event: assume the hour of the row's latest one.
             v_at := v_now;
-            select case when d.payload_sha256 = p_payload or d.hash_mode <> p_mode then 'SEEN'
-                        when p_mode = 'raw' or d.canonical_sha256 is distinct from p_canonical then 'DRIFT'
+            select case when d.payload_sha256 = p_payload then 'SEEN'
+                        when d.hash_mode <> p_mode or p_mode = 'raw' or d.canonical_sha256 is distinct from p_canonical then 'DRIFT'
                         else 'SEEN' end as status, coalesce(p.last_seen_at, d.last_seen_at) as last_seen_at,
                    coalesce(p.key, d.key) as row_key, coalesce(p.h, d.h) as row_h, d.first_seen_at
             into v_seen

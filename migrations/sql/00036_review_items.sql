@@ -1,0 +1,231 @@
+-- +goose Up
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
+create or replace function dedup_judge_1(
+    p_gate smallint, p_at timestamptz, p_lines dedup_line_1[], p_redelivered boolean[], p_stored dedup_row_1[], p_matches dedup_match_1[]
+) returns dedup_verdict_1[]
+language plpgsql volatile
+as $$
+declare
+    m          dedup_match_1;
+    l          dedup_line_1;
+    r          dedup_row_1;
+    v_head     dedup_line_1;
+    v_status   text;
+    v_reason   text;
+    v_verdicts dedup_verdict_1[] := '{}';
+begin
+    foreach m in array p_matches loop
+        l := p_lines[m.line];
+        r := p_stored[m.hit];
+        if m.hit = 0 and m.head is not null then -- the row that the head is about to insert
+            v_head := p_lines[m.head];
+            r := row(m.head, null, p_at, null, 0, 0, p_gate, v_head.topic, v_head.partition, v_head.epoch, v_head."offset",
+                     v_head.client, v_head.attempt, v_head.payload, v_head.canonical, v_head.mode, v_head.key, null)::dedup_row_1;
+        end if;
+        v_status := case
+            when m.head is null then 'INVALID'
+            when (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt)
+                 is not distinct from (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt) then 'NEW'
+            when l.payload = r.payload then 'SEEN'
+            when l.mode <> r.mode or l.mode = 'raw' or l.canonical is distinct from r.canonical then 'DRIFT'
+            else 'SEEN' end;
+        v_reason := case
+            when v_status = 'INVALID' then l.reason
+            when v_status = 'NEW' then null
+            when v_status = 'DRIFT' and l.mode <> r.mode then 'hash.not_comparable'
+            when v_status = 'DRIFT' and l.mode <> 'raw' then 'hash.' || l.mode
+            when m.matched is not null then 'alias' end;
+        v_verdicts := v_verdicts || row(
+            m.line, m.head, m.hit, p_redelivered[m.line] is not true and v_status in ('SEEN', 'DRIFT'), m.matched,
+            p_redelivered[m.line] is not true, v_status, v_reason, r.first_seen_at, nullif(r.key, l.key))::dedup_verdict_1;
+    end loop;
+    return v_verdicts;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Marks a registered record INVALID after an output topic rejected it. Closes all
+-- its rows, or corrects its duplicate event, and moves its hourly count. The record
+-- is identified by its origin, so a second call changes nothing.
+--
+--   p_topic, p_partition, p_epoch, p_offset  the raw record
+--   p_claim                         the session's fencing token
+--   p_account, p_bytes              tenant:flow; payload size
+--   p_scope, p_key, p_h             ledger scope, key and digest; null without a key
+--   p_payload, p_canonical, p_mode  its hashes as registered
+--   p_source, p_reason              sending service; reason code
+--   k_h, k_key                      its aliases
+--
+-- Raises DL001, and DL002 also if the record is not below the decided offset.
+create or replace function dedup_reject_2(
+    p_topic uuid, p_partition integer, p_claim uuid, p_epoch integer, p_offset bigint,
+    p_account text, p_scope text, p_key text, p_h bigint, p_bytes bigint,
+    p_payload bytea, p_canonical bytea, p_mode text, p_source text, p_reason text,
+    k_h bigint[], k_key text[]
+) returns void
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+set enable_bitmapscan = off
+as $$
+declare
+    v_now  timestamptz;
+    v_at   timestamptz;
+    v_was  text;
+    v_row  record;
+    v_seen record;
+    v_hour timestamptz;
+begin
+    if current_setting('transaction_isolation') <> 'read committed' then
+        raise exception 'dedup_reject_2 works under read committed only, not %', current_setting('transaction_isolation')
+            using errcode = 'DL001';
+    end if;
+    -- It closes a row, so it takes the scope lock as every writer does.
+    perform 1 from dedup_scope s where s.scope = p_scope for no key update;
+    v_now := clock_timestamp();
+    -- Only a record that was decided can be refused by an output.
+    perform 1 from dedup_position p
+    where p.topic_id = p_topic and p.partition = p_partition and p.claim = p_claim and p.timeline = dedup_timeline_1()
+      and (p_epoch, p_offset) < (p.d_epoch, p.d_offset)
+    for no key update;
+    if not found then
+        raise exception 'claim, timeline or D is not what the session left' using errcode = 'DL002';
+    end if;
+
+    select d.ctid as place, d.first_seen_at, d.closed_by, min(d.first_seen_at) over () as counted_at into v_row from dedup_ledger d
+    where d.h = p_h and d.key = p_key and d.scope = p_scope
+      and d.origin_offset = p_offset and d.origin_epoch = p_epoch
+      and d.origin_partition = p_partition and d.origin_topic = p_topic
+    order by d.first_seen_at desc limit 1;
+    if found then
+        if v_row.closed_by = 'output.rejected' then
+            return;
+        end if;
+        update dedup_ledger d set closed_at = coalesce(d.closed_at, v_now), closed_by = 'output.rejected'
+        where d.ctid = v_row.place and d.first_seen_at = v_row.first_seen_at;
+        -- Close the rows of its aliases too.
+        for i in 1 .. coalesce(cardinality(k_h), 0) loop
+            update dedup_ledger d set closed_at = coalesce(d.closed_at, v_now), closed_by = 'output.rejected'
+            where d.h = k_h[i] and d.key = k_key[i] and d.scope = p_scope and d.first_seen_at = v_row.first_seen_at
+              and d.origin_offset = p_offset and d.origin_epoch = p_epoch
+              and d.origin_partition = p_partition and d.origin_topic = p_topic;
+        end loop;
+        v_was := 'NEW';
+        v_at := v_row.counted_at; -- the hour where it was counted
+    end if;
+
+    if v_was is null then
+        select d.ctid as place, d.seen_at, d.status, d.row_first_seen_at, coalesce(d.row_key, d.key) as row_key into v_seen from dedup_sighting d
+        where d.scope = coalesce(p_scope, p_account) and d.key is not distinct from p_key
+          and d.origin_offset = p_offset and d.origin_epoch = p_epoch
+          and d.origin_partition = p_partition and d.origin_topic = p_topic
+        limit 1;
+        if found then
+            if v_seen.status = 'INVALID' then
+                return;
+            end if;
+            update dedup_sighting d set status = 'INVALID', state = 'open', reason = p_reason
+            where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at;
+            v_was := v_seen.status;
+            v_hour := date_trunc('hour', v_seen.seen_at, 'UTC');
+            update dedup_ledger d
+            set retry_count = greatest(0, d.retry_count - 1), drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
+            where d.h = case when v_seen.row_key = p_key then p_h else dedup_digest_1(p_scope, v_seen.row_key) end
+              and d.scope = p_scope and d.key = v_seen.row_key and d.first_seen_at = v_seen.row_first_seen_at;
+        else
+            -- A duplicate without a stored event: assume the hour of the row's latest one.
+            v_at := v_now;
+            select case when d.payload_sha256 = p_payload then 'SEEN'
+                        when d.hash_mode <> p_mode or p_mode = 'raw' or d.canonical_sha256 is distinct from p_canonical then 'DRIFT'
+                        else 'SEEN' end as status, coalesce(p.last_seen_at, d.last_seen_at) as last_seen_at,
+                   coalesce(p.key, d.key) as row_key, coalesce(p.h, d.h) as row_h, d.first_seen_at
+            into v_seen
+            from (select p_h as h, p_key as key, 0 as nth
+                  union all select unnest(k_h), unnest(k_key), generate_subscripts(k_h, 1)) x
+            join dedup_ledger d on d.h = x.h and d.key = x.key and d.scope = p_scope and d.closed_at is null and d.expires_at > v_now
+            left join dedup_ledger p on p.h = dedup_digest_1(p_scope, d.alias_of) and p.key = d.alias_of and p.scope = p_scope
+                and p.first_seen_at = d.first_seen_at
+            order by x.nth, d.first_seen_at desc limit 1;
+            if found then
+                v_was := v_seen.status;
+                v_at := v_seen.last_seen_at;
+                update dedup_ledger d
+                set retry_count = greatest(0, d.retry_count - 1), drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
+                where d.h = v_seen.row_h and d.scope = p_scope and d.key = v_seen.row_key and d.first_seen_at = v_seen.first_seen_at;
+            end if;
+        end if;
+    end if;
+
+    if v_at is not null then
+        v_hour := date_trunc('hour', v_at, 'UTC');
+        if to_regclass('public.dedup_sighting' || to_char(v_at at time zone 'UTC', '_YYYY_MM')) is null then
+            perform dedup_month_1(v_at);
+        end if;
+        insert into dedup_sighting (seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
+                                    scope, key, status, state, reason, payload_sha256, source_service, flow)
+        values (v_at, null, p_offset, p_partition, p_epoch, 1, p_topic,
+                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', p_reason, p_payload, p_source, split_part(p_account, ':', 2));
+    end if;
+    if v_was is not null then
+        perform dedup_account_1(p_account, v_hour, 'INVALID', 1, p_bytes);
+        perform dedup_account_1(p_account, v_hour, v_was, -1, -p_bytes);
+    end if;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Trigger for DRIFT events that are about to open a review item. It opens none if the row
+-- has an item for the same payload, whatever became of that. As a trigger it also covers
+-- recovery and the functions of earlier releases. All writers hold the scope lock.
+--
+-- An item that cannot be released does not stand in for a Kafka record: one from the API,
+-- or one whose record lies in a gap.
+create or replace function dedup_review_once() returns trigger
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set plan_cache_mode = force_generic_plan
+set enable_seqscan = off
+as $$
+declare
+    v_key constant text := coalesce(new.row_key, new.key);
+begin
+    if exists (
+        select from (select s.* from dedup_sighting s where s.scope = new.scope and s.key = v_key and s.row_key is null
+                     union all
+                     select s.* from dedup_sighting s where s.scope = new.scope and s.row_key = v_key
+                     offset 0) e
+        where e.row_first_seen_at = new.row_first_seen_at and e.payload_sha256 = new.payload_sha256 and e.status = 'DRIFT' and e.state is not null
+          and (e.origin_gate = 1 or new.origin_gate <> 1)
+          and not exists (select from dedup_gap g
+                          where g.topic_id = e.origin_topic and g.partition = e.origin_partition
+                            and (g.from_epoch, g.from_offset) <= (e.origin_epoch, e.origin_offset)
+                            and (e.origin_epoch, e.origin_offset) < (g.to_epoch, g.to_offset)))
+    then
+        new.state := null;
+    end if;
+    return new;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+revoke all on function dedup_review_once() from public;
+
+-- plan: locks dedup_sighting SHARE ROW EXCLUSIVE
+-- +goose StatementBegin
+do $$
+begin
+    perform pg_advisory_xact_lock(hashtext('dedup_months'));
+    create trigger dedup_review_once before insert or update of row_first_seen_at on dedup_sighting
+    for each row when (new.status = 'DRIFT' and new.state = 'open') execute function dedup_review_once();
+end
+$$;
+-- +goose StatementEnd
