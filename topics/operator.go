@@ -15,15 +15,41 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// HeaderInputKey keeps the producer's dedup-key, in canonical form, on a dead letter that
-// has its payload. A redrive needs it once the raw record has expired.
-const HeaderInputKey = "dedup-input-key"
+// A dead letter that has its payload keeps the producer's dedup-key, dedup-scope and
+// dedup-attempt under these names. A redrive needs them once the raw record has expired.
+const (
+	HeaderInputKey     = "dedup-input-key" // in canonical form
+	HeaderInputScope   = "dedup-input-scope"
+	HeaderInputAttempt = "dedup-input-attempt"
+)
 
-func (w *headerWriter) inputKey(in *kgo.Record) {
-	if sent, ok := Last(in.Headers, HeaderKey); ok {
-		key, _ := msgkey.Explicit(sent) // "" if it is invalid
-		w.optional(HeaderInputKey, key)
+// keptAs returns the name under which a dead letter keeps one of ownHeaders.
+func keptAs(name string) string { return ourPrefix + "input-" + name[len(ourPrefix):] }
+
+// input keeps the headers that the filter reads and does not forward.
+func (w *headerWriter) input(in *kgo.Record) {
+	for _, name := range ownHeaders() {
+		switch sent, ok := Last(in.Headers, name); {
+		case !ok || !Ours(name):
+		case name == HeaderKey:
+			key, _ := msgkey.Explicit(sent) // "" if it is invalid
+			w.optional(HeaderInputKey, key)
+		default:
+			w.headers = append(w.headers, kgo.RecordHeader{Key: keptAs(name), Value: sent})
+		}
 	}
+}
+
+// InputHeaders returns the headers of a dead letter's raw record, except for dedup-*
+// headers that the filter does not read.
+func InputHeaders(dead *kgo.Record) []kgo.RecordHeader {
+	headers := appendForeign(nil, dead.Headers)
+	for _, name := range ownHeaders() {
+		if sent, ok := Last(dead.Headers, keptAs(name)); ok && Ours(name) {
+			headers = append(headers, kgo.RecordHeader{Key: name, Value: sent})
+		}
+	}
+	return headers
 }
 
 // Released builds the clean record for a record of duplicates. The caller sets its topic
@@ -43,10 +69,18 @@ func Released(held *kgo.Record, payload []byte, id uuid.UUID) *kgo.Record {
 // newID, its dedup-id is the UUIDv5 of that ID in the namespace of the original dedup-id.
 // The caller sets its topic and partition.
 func Replayed(in *kgo.Record, f *Decision, replayID string, newID bool) *kgo.Record {
-	out := (&Builder{arena: new(Arena)}).Clean(in, f)
+	return replayed((&Builder{arena: new(Arena)}).Clean(in, f), f.Origin.ID(), replayID, newID)
+}
+
+// ReplayedRelease is like Replayed for a duplicate that was released with the dedup-id id.
+func ReplayedRelease(in *kgo.Record, f *Decision, id uuid.UUID, replayID string, newID bool) *kgo.Record {
+	return replayed(Released((&Builder{arena: new(Arena)}).Clean(in, f), in.Value, id), id, replayID, newID)
+}
+
+func replayed(out *kgo.Record, id uuid.UUID, replayID string, newID bool) *kgo.Record {
 	if newID {
 		n := slices.IndexFunc(out.Headers, func(h kgo.RecordHeader) bool { return h.Key == HeaderID })
-		out.Headers[n].Value = []byte(uuid.NewSHA1(f.Origin.ID(), []byte(replayID)).String())
+		out.Headers[n].Value = []byte(uuid.NewSHA1(id, []byte(replayID)).String())
 	}
 	out.Headers = append(out.Headers, kgo.RecordHeader{Key: HeaderReplayID, Value: []byte(replayID)})
 	return out

@@ -188,7 +188,7 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 		return b.Reference(in, f, time.Time{})
 	}
 	w := b.deadHeaders(in, f)
-	w.inputKey(in)
+	w.input(in)
 	return b.record(in, b.dead(f), w.headers)
 }
 
@@ -225,7 +225,7 @@ func (b *Builder) dead(f *Decision) target {
 }
 
 func (b *Builder) deadHeaders(in *kgo.Record, f *Decision) headerWriter {
-	w := b.newHeaderWriter(in, f, 9, widest(in))
+	w := b.newHeaderWriter(in, f, 10, widest(in))
 	w.optional(HeaderKey, f.Key)
 	w.optional(HeaderScope, f.Scope)
 	w.text(HeaderStatus, ledger.Invalid.String())
