@@ -16,6 +16,7 @@ const CodeActionUnavailable = "action.unavailable"
 type ReleaseRequest struct {
 	Places       []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of records in duplicates, or of their raw records"`
 	ExpectSHA256 string   `json:"expectSha256,omitempty" nullable:"true" pattern:"^[0-9a-fA-F]{64}$" doc:"release only a copy with this payload hash"`
+	Again        bool     `json:"again,omitempty" nullable:"true" doc:"release it even if this payload was released for its key before; once per reason"`
 	Reason       string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"corrected invoice"`
 	DryRun       bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 }
@@ -46,7 +47,7 @@ type ResendResult struct {
 	Verdict string   `json:"verdict,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"of a redriven record"`
 	Problem *Problem `json:"problem,omitempty"`
 
-	Repeated bool `json:"repeated,omitempty" doc:"an earlier request had queued or sent the record, so this one changed nothing"`
+	Repeated bool `json:"repeated,omitempty" doc:"an earlier request had queued or sent the record, or released a copy with the same payload, so this one changed nothing"`
 }
 
 // ResendResponse has one result per record, in request order.

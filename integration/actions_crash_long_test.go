@@ -39,6 +39,7 @@ func TestActionsBesideTheLastRelease(t *testing.T) {
 	o.due("replay r", o.feed(t, orders...)...)
 	drift := o.feed(t, order("acme:edifact", "0", 6))[0]
 	o.due("release", drift)
+	o.due("replay r", drift)
 	o.due("redrive", dead)
 
 	o.f = o.start(t, 0)

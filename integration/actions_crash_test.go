@@ -36,6 +36,7 @@ func TestActionsSurviveKillAndRestore(t *testing.T) {
 	o.due("replay r", accepted...)
 	drift := o.feed(t, order("acme:edifact", "0", 6))[0]
 	o.due("release", drift)
+	o.due("replay r", drift)
 	release, redrive := []string{"release", drift.String()}, []string{"redrive", dead.String()}
 	replay := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-31", "--id", "r"}
 

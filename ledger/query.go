@@ -95,6 +95,7 @@ type Found struct {
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""
 	Forwarded     Forwarded
+	NameReused    bool // Topic does not identify the record: address it by topic ID
 }
 
 // Live reports whether the row's window is open at a time.

@@ -36,7 +36,7 @@ type Sighting struct {
 	Key            string // "" where an INVALID had none
 	Flow           string
 	Verdict        Verdict
-	State          string // of the review: open, released, dismissed, redriven; "" for a SEEN
+	State          string // of the review: open, released, dismissed, redriven; "" for a SEEN or a DRIFT with a known payload
 	Action         int64  // ID of the audit event that closed it, or 0
 	Reason         string // reason code, or ""
 	PayloadSHA256  [32]byte
@@ -46,6 +46,7 @@ type Sighting struct {
 	RowKey         string    // primary key of the row it was compared with; "" for an INVALID
 	RowFirstSeenAt time.Time // of that row; zero for an INVALID
 	Matched        string    // as Result.Matched
+	NameReused     bool      // as Found.NameReused
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.

@@ -19,6 +19,7 @@ type FoundGap struct {
 	FoundAt        time.Time
 	AcknowledgedAt time.Time // zero if unacknowledged
 	Action         int64     // ID of the acknowledging audit event, or 0
+	NameReused     bool      // as Found.NameReused
 }
 
 // Open reports whether the gap awaits review. Gaps made by an operator do not.

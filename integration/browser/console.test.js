@@ -168,6 +168,10 @@ test("drop a file, open the diff, release", async () => {
   await second.locator("dialog").getByRole("button", { name: "Release" }).click();
   await second.getByText("Already requested, and not sent again: 1 item.").waitFor();
   await second.close();
+  await click("Release again");
+  await page.getByLabel("even if this payload was released before").check();
+  assert.match(await click("Dry run"), /--again.*1 item passed/s);
+  await click("Close");
 });
 
 test("markup in keys and payloads stays text", async () => {

@@ -40,7 +40,7 @@ func act(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
 	c.expect(id, at)
 	place := func(n int) []string { return []string{fmt.Sprintf("%s/0/%d", c.s.raw[0], at[n].Offset)} }
 	replay := []string{
-		"replay", "--topic", c.s.raw[0], "--offsets", fmt.Sprintf("0:%d-%d", at[0].Offset, at[replayed].Offset),
+		"replay", "--topic", c.s.raw[0], "--offsets", fmt.Sprintf("0:%d-%d", at[0].Offset, at[replayed-1].Offset),
 		"--tenant", "ops", "--id", id, "--rate", "20/s", "--reason", id,
 	}
 	short, cancel := context.WithTimeout(ctx, between(rng, 500*time.Millisecond, 2*time.Second))

@@ -36,7 +36,10 @@ type Store interface {
 	Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (bool, error)
 	Enqueue(ctx context.Context, rs []state.Resend) error
 	FailResend(ctx context.Context, id uuid.UUID, code, why string) error
-	CloseReviews(ctx context.Context) error
+	CloseReviews(ctx context.Context, again ...uuid.UUID) error
+	RawTopics(ctx context.Context, at state.Address) ([]state.RawTopic, error)
+	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
+	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)
 	DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error
 	StopReplay(ctx context.Context, id, outcome, why, actor, reason string) error

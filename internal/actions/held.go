@@ -1,6 +1,7 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -54,23 +55,29 @@ func heldIn(kind string) topics.Kind {
 	return topics.KindDeadLetter
 }
 
-// prepare fills in r, whose kind is set, and builds the record to send.
-func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
-	r.ID, r.SHA256 = h.id(), hex.EncodeToString(h.out.PayloadSHA256[:])
-	r.Held, r.Raw = state.Address{Topic: h.Topic, Partition: h.Partition, Offset: h.Offset}, state.Address(h.out.Origin)
+// identify fills in which record r sends.
+func (s *Service) identify(h *held, r *state.Resend) {
+	r.ID, r.SHA256 = h.resendID(r), hex.EncodeToString(h.out.PayloadSHA256[:])
+	r.Held, r.Raw = state.Address(addressOf(h.Record.Record)), state.Address(h.out.Origin)
+	r.RawTopicID = cmp.Or(uuid.UUID(h.out.TopicID), r.RawTopicID)
 	if h.out.Scope != (topics.Scope{}) {
 		r.Scope, r.Key = s.cfg.LedgerScope(h.out.Scope, h.out.Key), h.out.Key
 	}
-	if h.Kind != heldIn(r.Kind) {
+	if h.Kind == topics.KindDuplicates {
+		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
+	}
+}
+
+// prepare fills in r, whose kind is set, and builds the record to send.
+func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
+	if s.identify(h, r); h.Kind != heldIn(r.Kind) {
 		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates, redrive takes dead letters, and replay takes what was NEW", h.Kind)
 	}
-	raw, err := s.rawOf(ctx, h)
+	raw, err := s.rawOf(ctx, h, r)
 	if err != nil {
 		return nil, err
 	}
-	if raw != nil {
-		r.Raw.Topic = raw.Topic // the header may have had the topic ID
-	} else if h.out.Reference || sha256.Sum256(h.Value) != h.out.PayloadSHA256 {
+	if raw == nil && (h.out.Reference || sha256.Sum256(h.Value) != h.out.PayloadSHA256) {
 		return nil, refuse(client.CodePayloadExpired, "the held copy has no payload and the raw record %s has expired; ask the partner to resend, for a duplicate after dedup reopen", h.out.Origin)
 	}
 	route, err := s.cfg.Router.Route(r.Raw.Topic)
@@ -79,7 +86,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	}
 	if r.Kind == state.KindRedrive {
 		r.To.Topic = route.Raw
-		return s.redriven(h, raw, r)
+		return s.redriven(ctx, h, raw, r)
 	}
 	r.To.Topic = route.Clean
 	if raw == nil {
@@ -88,24 +95,32 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	return topics.Released(h.Record.Record, raw.Value, r.ID), nil
 }
 
-// rawOf returns the raw record of a held copy, or nil if it is gone.
-func (s *Service) rawOf(ctx context.Context, h *held) (*kgo.Record, error) {
+// rawOf returns the raw record of a held copy, or nil if it is gone. It also names the raw
+// topic in r, because the header may have had the topic ID.
+func (s *Service) rawOf(ctx context.Context, h *held, r *state.Resend) (*kgo.Record, error) {
 	raw, err := s.records.Read(ctx, h.out.Origin)
-	if err != nil && !errors.As(err, new(*records.AbsentError)) {
+	switch {
+	case err != nil && !errors.As(err, new(*records.AbsentError)):
 		return nil, err
-	}
-	// A recreated topic has another record at that address.
-	if raw == nil || raw.Kind != topics.KindRaw || sha256.Sum256(raw.Value) != h.out.PayloadSHA256 || h.Key != nil && !slices.Equal(h.Key, raw.Key) {
+	case raw != nil && raw.IsSourceOf(h.Record, &h.out) && (h.Key == nil || slices.Equal(h.Key, raw.Key)):
+		r.Raw.Topic = raw.Topic
+		return raw.Record, nil
+	case s.cfg.Router.IsRaw(r.Raw.Topic):
 		return nil, nil //nolint:nilnil // the held copy may suffice
 	}
-	return raw.Record, nil
+	t, err := s.rawTopic(ctx, h.out.Origin)
+	if t != nil {
+		r.Raw.Topic = t.Name
+	}
+	return nil, err
 }
 
 // redriven builds the copy of a dead letter that goes back to its raw topic. It gets the
 // current time, or retention could delete it before the filter reads it.
-func (s *Service) redriven(h *held, raw *kgo.Record, r *state.Resend) (rec *kgo.Record, err error) {
-	if raw == nil {
-		if raw, err = s.rebuildRaw(h); err != nil {
+func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *state.Resend) (rec *kgo.Record, err error) {
+	rebuilt := raw == nil
+	if rebuilt {
+		if raw, err = s.rebuildRaw(h, r.Raw.Topic); err != nil {
 			return nil, err
 		}
 	}
@@ -116,21 +131,32 @@ func (s *Service) redriven(h *held, raw *kgo.Record, r *state.Resend) (rec *kgo.
 		return nil, refuse(client.CodeActionConflict, "the record is still INVALID under the current rules: %s", reg.Reason)
 	}
 	r.Scope, r.Key = reg.Keys[0].Scope, reg.Keys[0].Key
-	return rec, nil
+	if !rebuilt || !reg.Both || reg.Attempt != "" {
+		return rec, nil
+	}
+	// Releases up to 0.2.0 did not keep dedup-attempt. Without it the record would be a
+	// duplicate of its own API registration.
+	held, err := s.cfg.Store.HeldByAPI(ctx, reg.Keys[0])
+	if held {
+		return nil, refuse(client.CodeActionConflict, "the API has registered the key %s, and the dead letter names no attempt; to send it to clean, reopen the key first", r.Key)
+	}
+	return rec, err
 }
 
 // rebuildRaw restores the producer's dedup-* headers, which the filter replaced.
-func (s *Service) rebuildRaw(h *held) (*kgo.Record, error) {
+func (s *Service) rebuildRaw(h *held, topic string) (*kgo.Record, error) {
+	rec := &kgo.Record{Topic: topic, Key: h.Key, Value: h.Value, Headers: topics.InputHeaders(h.Record.Record)}
+	_, hasKey := topics.Last(rec.Headers, topics.HeaderKey)
+	_, hasScope := topics.Last(rec.Headers, topics.HeaderScope)
 	reason := h.out.Reason
-	if reason == topics.CodeTenantMismatch || strings.HasPrefix(reason, "header.") && reason != "header.missing_key" {
+	if reason == topics.CodeTenantMismatch && !hasScope || strings.HasPrefix(reason, "header.") && reason != "header.missing_key" {
 		return nil, refuse(client.CodePayloadExpired, "the raw record %s has expired, and the dead letter lacks the header that caused %s", h.out.Origin, reason)
 	}
-	rec := &kgo.Record{Topic: h.out.Origin.Topic, Key: h.Key, Value: h.Value}
-	rec.Headers = slices.DeleteFunc(slices.Clone(h.Headers), func(x kgo.RecordHeader) bool { return topics.Ours(x.Key) && x.Key != topics.HeaderScope })
-	switch key, sent := topics.Last(h.Headers, topics.HeaderInputKey); {
-	case sent:
-		setHeader(rec, topics.HeaderKey, string(key))
-	case h.out.TopicID != ledger.TopicID{} || h.out.Key == "":
+	if !hasScope && h.out.Scope != (topics.Scope{}) { // releases up to 0.2.0 did not keep it
+		setHeader(rec, topics.HeaderScope, h.out.Scope.String())
+	}
+	switch {
+	case hasKey || h.out.TopicID != ledger.TopicID{} || h.out.Key == "":
 	// Release 0.1.0 wrote neither a topic ID nor the producer's key.
 	case strings.HasPrefix(h.out.Key, "hdr:"):
 		setHeader(rec, topics.HeaderKey, h.out.Key)

@@ -36,8 +36,20 @@ func TestRedriveKeyWithoutTheRawRecord(t *testing.T) {
 			setHeader(h.Record.Record, topics.HeaderInputKey, c.input)
 		}
 		var r state.Resend
-		_, err := s.redriven(h, nil, &r)
+		_, err := s.redriven(t.Context(), h, nil, &r)
 		require.Equal(t, c.want == "", isRefused(err), name)
 		require.Equal(t, c.want, r.Key, name)
 	}
+}
+
+func TestRebuiltRawKeepsTheProducersScope(t *testing.T) {
+	t.Parallel()
+	h := &held{&records.Record{Record: &kgo.Record{}}, topics.Output{Scope: topics.Scope{Tenant: "acme", Flow: "x"}, Reason: topics.CodeTenantMismatch}}
+	_, err := new(Service).rebuildRaw(h, "raw")
+	require.True(t, isRefused(err), "the output's scope would pass as the topic's tenant")
+
+	setHeader(h.Record.Record, topics.HeaderInputScope, "beta:x")
+	raw, err := new(Service).rebuildRaw(h, "raw")
+	require.NoError(t, err)
+	require.Equal(t, []kgo.RecordHeader{{Key: topics.HeaderScope, Value: []byte("beta:x")}}, raw.Headers)
 }

@@ -2,10 +2,12 @@ package actions
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
@@ -20,10 +22,24 @@ const searchTimeout = 45 * time.Second
 // wanted is a raw record whose held copy is searched for.
 type wanted struct {
 	item   *Item
-	raw    topics.RecordAddress
+	raw    topics.RecordAddress // by topic name
+	topic  ledger.TopicID
+	reused bool      // another topic has had that name
 	at     time.Time // zero if the record has expired
-	sha256 [32]byte
+	sha256 string    // "" if it is unknown
 	found  bool
+}
+
+// matches reports whether out is the output of the record. Outputs of release 0.1.0 have no
+// topic ID, so only the hash tells them from those of another topic of that name.
+func (w *wanted) matches(out *topics.Output) bool {
+	if out.Origin.Offset != w.raw.Offset || out.Origin.Partition != w.raw.Partition || !out.MayBeFrom(w.raw.Topic, w.topic) {
+		return false
+	}
+	if w.sha256 == "" {
+		return out.TopicID == w.topic || !w.reused
+	}
+	return w.sha256 == hex.EncodeToString(out.PayloadSHA256[:])
 }
 
 // locate replaces the raw addresses among items with those of their held copies.
@@ -60,10 +76,8 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 
 // describe reads the raw record, if it still exists, to narrow the search.
 func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
-	rec, err := s.records.Read(ctx, w.raw)
-	if absent, is := errors.AsType[*records.AbsentError](err); is && absent.Why == records.Gone && s.cfg.Router.IsRaw(w.raw.Topic) {
-		return nil
-	} else if err != nil {
+	rec, err := s.readRaw(ctx, w)
+	if rec == nil {
 		return err
 	}
 	if w.found = rec.Kind != topics.KindRaw; w.found {
@@ -73,12 +87,40 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	if !q.maySee(reg.Account) {
 		return ErrHidden
 	}
-	w.item.Scope, w.raw.Topic, w.at, w.sha256 = reg.Account, rec.Topic, rec.Timestamp, reg.PayloadSHA256
+	w.item.Scope, w.raw.Topic, w.topic = reg.Account, rec.Topic, rec.TopicID
+	w.at, w.sha256 = rec.Timestamp, hex.EncodeToString(reg.PayloadSHA256[:])
 	verdicts, err := s.cfg.Store.Verdicts(ctx, []ledger.Registration{reg}, time.Unix(0, 0))
 	if err == nil && verdicts[0].Verdict == ledger.New {
 		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; dedup replay sends it again", w.raw)
 	}
 	return err
+}
+
+// readRaw returns the record that the ledger knows at w's address, or nil if retention or the
+// deletion of its topic has removed it.
+func (s *Service) readRaw(ctx context.Context, w *wanted) (*records.Record, error) {
+	known, err := s.rawTopic(ctx, w.raw)
+	if err != nil {
+		return nil, err
+	}
+	rec, err := s.records.Read(ctx, w.raw)
+	absent, isAbsent := errors.AsType[*records.AbsentError](err)
+	if known == nil || err != nil && !isAbsent {
+		if isAbsent && absent.Why == records.Gone && s.cfg.Router.IsRaw(w.raw.Topic) {
+			return nil, nil //nolint:nilnil // the held copy may suffice
+		}
+		return rec, err
+	}
+	w.raw.Topic, w.topic, w.reused, w.sha256 = known.Name, ledger.TopicID(known.ID), known.Reused, known.SHA256
+	if rec != nil && rec.TopicID == w.topic {
+		return rec, nil
+	}
+	// The name may belong to a topic that the filter has not seen yet.
+	rec, err = s.records.Read(ctx, topics.RecordAddress{Topic: known.ID.String(), Partition: w.raw.Partition, Offset: w.raw.Offset})
+	if gone, is := errors.AsType[*records.AbsentError](err); is && (gone.Why == records.Gone || gone.Why == records.NoTopic) {
+		return nil, nil //nolint:nilnil // the held copy may suffice
+	}
+	return rec, err
 }
 
 // search scans a raw topic's outputs of one kind. A copy normally has the partition and
@@ -97,7 +139,11 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 	if err != nil {
 		return err
 	}
-	id, _ := l.ID(raw)
+	for _, w := range all {
+		if w.topic == (ledger.TopicID{}) {
+			w.topic, _ = l.ID(raw)
+		}
+	}
 	outputs := slices.DeleteFunc(l.Outputs(route), func(name string) bool { return s.cfg.Router.Kind(name) != kind })
 	earliest := slices.MinFunc(all, func(a, b *wanted) int { return a.at.Compare(b.at) }).at
 	for pass, since := range []time.Time{earliest, {}} {
@@ -111,7 +157,7 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 					return !slices.ContainsFunc(all, func(w *wanted) bool { return w.raw.Partition == r.Partition })
 				})
 			}
-			if err := s.scan(ctx, ranges, scanBatch, func(recs []*kgo.Record) error { return match(recs, id, all) }); err != nil {
+			if err := s.scan(ctx, ranges, scanBatch, func(recs []*kgo.Record) error { return match(recs, all) }); err != nil {
 				return err
 			}
 		}
@@ -120,16 +166,15 @@ func (s *Service) search(ctx context.Context, raw string, kind topics.Kind, all 
 }
 
 // match returns errStop once all records are found.
-func match(recs []*kgo.Record, id ledger.TopicID, all []*wanted) error {
+func match(recs []*kgo.Record, all []*wanted) error {
 	for _, rec := range recs {
 		out, err := topics.ReadOutput(rec)
 		if err != nil {
 			continue
 		}
 		for _, w := range all {
-			if !w.found && out.Origin.Offset == w.raw.Offset && out.Origin.Partition == w.raw.Partition &&
-				out.MayBeFrom(w.raw.Topic, id) && (w.at.IsZero() || out.PayloadSHA256 == w.sha256) {
-				w.found, w.item.at = true, addressOf(rec)
+			if !w.found && w.matches(&out) {
+				w.found, w.item.at, w.item.RawTopicID = true, addressOf(rec), uuid.UUID(w.topic)
 			}
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
 
@@ -64,7 +65,9 @@ func (s *Service) startReplay(ctx context.Context, q *ReplayRequest) (*state.Rep
 		ID: id, Fingerprint: q.Fingerprint, Selection: q.Selection, Actor: q.Actor, Reason: q.Reason, StartedAt: time.Now().UTC(),
 	}}
 	if len(snap.Replays) > 0 {
-		r, err = sameReplay(snap, &r.Replay)
+		if r, err = sameReplay(snap, &r.Replay); err == nil {
+			err = s.sameTopic(ctx, &r.Replay)
+		}
 	} else {
 		err = s.planReplay(ctx, &r.Replay, sel)
 	}
@@ -91,6 +94,22 @@ func sameReplay(snap *state.Snapshot, want *state.Replay) (*state.ReplayStatus, 
 		return nil, refuse(client.CodeActionConflict, "replay %s was started with other arguments: %s; repeat those or choose another ID", r.ID, first)
 	}
 	return r, nil
+}
+
+// sameTopic refuses to take a replay of an earlier topic for one of today's.
+func (s *Service) sameTopic(ctx context.Context, r *state.Replay) error {
+	l, err := topics.FetchLayout(ctx, s.adm, r.Selection.Topic)
+	if err != nil {
+		return err
+	}
+	if id, exists := l.ID(r.Selection.Topic); exists && uuid.UUID(id) != r.TopicID {
+		return recreated(r)
+	}
+	return nil
+}
+
+func recreated(r *state.Replay) error {
+	return refuse(client.CodePayloadExpired, "topic %s was recreated after replay %s started; choose another ID to replay the new topic", r.Selection.Topic, r.ID)
 }
 
 // planReplay sets the ranges. Producers choose timestamps, so a time range reaches to the

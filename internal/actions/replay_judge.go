@@ -20,15 +20,16 @@ const (
 	namedUnjudged  = 5
 )
 
-// judge picks the records that were NEW and keeps the replay's progress.
+// judge picks the records that were NEW or were released, and keeps the replay's progress.
 type judge struct {
 	*Service
-	replay  *state.Replay
-	sel     *selection
-	decoder Decoder
-	build   func(*kgo.Record, *topics.Decision) *kgo.Record // nil in a dry run
-	emit    func(step) error
-	batch   int
+	replay   *state.Replay
+	sel      *selection
+	decoder  Decoder
+	released releases
+	to       route // without a target in a dry run
+	emit     func(step) error
+	batch    int
 
 	outs    []*kgo.Record
 	emitted time.Time
@@ -47,7 +48,10 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, scanned []state.Ra
 			at = &j.replay.Ranges[slices.IndexFunc(scanned, func(r state.Range) bool { return r.Partition == rec.Partition })]
 		}
 		at.Next = rec.Offset + 1
-		if j.add(rec, &regs[i], &verdicts[i]); len(j.outs) == j.batch {
+		if err := j.add(ctx, rec, &regs[i], &verdicts[i]); err != nil {
+			return err
+		}
+		if len(j.outs) >= j.batch {
 			if err := j.flush(); err != nil {
 				return err
 			}
@@ -111,30 +115,58 @@ func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.
 	}
 }
 
-// add counts a selected record, and builds its output if it was NEW.
-func (j *judge) add(rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) {
+// add counts a selected record, and builds its outputs if it was NEW or was released.
+func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) error {
+	var released []*state.Resend
 	if v.Verdict == ledger.New {
 		reg.Account = v.Account
+	} else if released = j.released.of(addressOf(rec), reg); len(released) > 0 {
+		if v.Key = released[0].Key; reg.Account == ledger.UnreadableScope {
+			reg.Account = released[0].Scope
+		}
 	}
 	hasKey := j.sel.key == "" || v.Key == j.sel.key || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == j.sel.key })
 	if !hasKey || !j.sel.scope(reg.Account) {
-		return
+		return nil
 	}
-	switch counts := &j.replay.Counts; v.Verdict {
-	case ledger.New:
-		if counts.New++; j.build != nil {
-			j.outs = append(j.outs, j.build(rec, decision(reg, v)))
+	counts := &j.replay.Counts
+	switch {
+	case v.Verdict == ledger.New:
+		if counts.New++; j.to.target != nil {
+			j.send(rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
 		}
-	case ledger.Seen:
+	case v.Verdict == ledger.Seen:
 		counts.Seen++
-	case ledger.Drift:
+	case v.Verdict == ledger.Drift:
 		counts.Drift++
-	case ledger.Invalid:
+	case v.Verdict == ledger.Invalid:
 		counts.Invalid++
-	default:
-		if counts.Unjudged++; counts.Unjudged <= namedUnjudged {
-			j.replay.Notes = append(j.replay.Notes, fmt.Sprintf("the ledger has no verdict for %s", addressOf(rec)))
+	case len(released) == 0:
+		j.unjudged("the ledger has no verdict for %s", rec)
+	}
+	for _, r := range released {
+		switch d, err := j.releaseDecision(ctx, reg, r); {
+		case err != nil:
+			return err
+		case d == nil:
+			j.unjudged("%s was released, but the ledger no longer has its window", rec)
+		default:
+			if counts.Released++; j.to.target != nil {
+				j.send(rec, topics.ReplayedRelease(rec, d, r.ID, j.replay.ID, j.replay.Selection.NewID))
+			}
 		}
+	}
+	return nil
+}
+
+func (j *judge) send(raw, out *kgo.Record) {
+	j.to.address(out, raw.Partition, j.to.rawCount)
+	j.outs = append(j.outs, out)
+}
+
+func (j *judge) unjudged(note string, rec *kgo.Record) {
+	if j.replay.Counts.Unjudged++; j.replay.Counts.Unjudged <= namedUnjudged {
+		j.replay.Notes = append(j.replay.Notes, fmt.Sprintf(note, addressOf(rec)))
 	}
 }
 

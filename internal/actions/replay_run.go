@@ -14,7 +14,6 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/ledger"
-	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
 
@@ -68,7 +67,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 	if err != nil {
 		return err
 	}
-	p, snap, err := s.takeOver(ctx, "replay-"+started.ID, to.maxBytes, state.Query{Replay: started.ID})
+	p, snap, err := s.takeOver(ctx, "replay-"+started.ID, to.maxBytes, state.Query{Replay: started.ID, From: started.Selection.Topic})
 	if err != nil {
 		return err
 	}
@@ -86,7 +85,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		defer close(steps)
-		return s.read(ctx, r.Replay, to, func(st step) error {
+		return s.read(ctx, r.Replay, releasesIn(snap), to, func(st step) error {
 			select {
 			case steps <- st:
 				return nil
@@ -97,7 +96,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 	})
 	g.Go(func() error {
 		for st := range steps {
-			if err := limit.WaitN(ctx, len(st.recs)); err != nil {
+			if err := limit.WaitN(ctx, min(len(st.recs), batch)); err != nil {
 				return err
 			}
 			if err := p.commitStep(ctx, &st, progress); err != nil {
@@ -142,7 +141,11 @@ func (s *Service) CountReplay(ctx context.Context, r *state.ReplayStatus, progre
 		return nil, err
 	}
 	defer release()
-	err = s.read(ctx, r.Replay, nil, func(st step) error {
+	snap, err := s.cfg.Store.Snapshot(ctx, state.Query{From: r.Selection.Topic})
+	if err != nil {
+		return nil, err
+	}
+	err = s.read(ctx, r.Replay, releasesIn(snap), nil, func(st step) error {
 		v = View(&state.ReplayStatus{Replay: st.after, State: client.ReplayDryRun})
 		progress(v)
 		return nil
@@ -150,9 +153,9 @@ func (s *Service) CountReplay(ctx context.Context, r *state.ReplayStatus, progre
 	return v, err
 }
 
-// read turns the rest of the range into steps of at most batch records. Without a target
+// read turns the rest of the range into steps of about batch records. Without a target
 // it only counts.
-func (s *Service) read(ctx context.Context, r state.Replay, to *target, emit func(step) error, batch int) error {
+func (s *Service) read(ctx context.Context, r state.Replay, released releases, to *target, emit func(step) error, batch int) error {
 	sel, err := parseSelection(&r.Selection, s.cfg.Router)
 	if err != nil {
 		return err
@@ -164,21 +167,16 @@ func (s *Service) read(ctx context.Context, r state.Replay, to *target, emit fun
 	}
 	id, _ := l.ID(topic)
 	if uuid.UUID(id) != r.TopicID {
-		return refuse(client.CodePayloadExpired, "topic %s was recreated after replay %s started", topic, r.ID)
+		return recreated(&r)
 	}
 	logs, err := s.committed(ctx, topic, time.Time{})
 	if err != nil {
 		return err
 	}
 	skipDeleted(&r, logs)
-	j := &judge{Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), emit: emit, batch: batch, emitted: time.Now()}
-	j.build = func(rec *kgo.Record, d *topics.Decision) *kgo.Record {
-		out := topics.Replayed(rec, d, r.ID, r.Selection.NewID)
-		to.address(out, rec.Partition, l.Count(topic))
-		return out
-	}
-	if to == nil {
-		j.build = nil
+	j := &judge{
+		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released,
+		to: route{to, l.Count(topic)}, emit: emit, batch: batch, emitted: time.Now(),
 	}
 	scanned := slices.Clone(r.Ranges)
 	if err := s.scan(ctx, scanned, scanBatch, func(recs []*kgo.Record) error { return j.take(ctx, recs, scanned) }); err != nil {

@@ -27,6 +27,7 @@ type Request struct {
 	Tenants ledger.Tenants
 	Places  []string
 	SHA256  string        // the payload hash that each record must have, if set
+	Again   bool          // release a payload that was released before
 	Wait    time.Duration // for the commits
 }
 
@@ -38,7 +39,8 @@ func (q *Request) maySee(scope string) bool {
 type Item struct {
 	state.ResendStatus
 	Err      error
-	Repeated bool // an earlier request had queued or sent the record
+	Repeated bool // an earlier request had queued or sent the record, or a copy with its payload
+	asked    state.Resend
 	at       topics.RecordAddress
 }
 
@@ -55,16 +57,16 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	if err := s.refresh(ctx, items, state.Queued, state.Sent); err != nil {
 		return nil, err
 	}
-	for i := range items {
-		items[i].Repeated = items[i].State != ""
-	}
+	fresh := unsent(items)
 	if q.DryRun {
 		return items, nil
 	}
-	var fresh []state.Resend
+	var repeated []uuid.UUID
 	for i := range items {
-		if it := &items[i]; it.Err == nil && it.State == "" {
-			fresh, it.State = append(fresh, it.Resend), state.Queued
+		if it := &items[i]; it.Repeated {
+			repeated = append(repeated, it.ID)
+		} else if it.Err == nil {
+			it.State = state.Queued
 		}
 	}
 	if len(fresh) > 0 {
@@ -82,7 +84,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 			return nil, err
 		}
 	}
-	return items, s.cfg.Store.CloseReviews(ctx)
+	return items, s.cfg.Store.CloseReviews(ctx, repeated...)
 }
 
 func (s *Service) plan(ctx context.Context, q *Request) []Item {
@@ -91,7 +93,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 	items := make([]Item, len(q.Places))
 	for i, place := range q.Places {
 		it := &items[i]
-		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place}
+		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again}
 		var err error
 		if strings.HasPrefix(place, "api:") {
 			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; reopen its key instead")
@@ -105,6 +107,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		if it.Err == nil {
 			it.Err = s.check(ctx, q, it)
 		}
+		it.asked = it.Resend
 		// Outages and malformed places reveal nothing about a record.
 		revealing := it.Err == nil || isRefused(it.Err) || errors.As(it.Err, new(*records.AbsentError))
 		if revealing && it.at.Topic != "" && !q.maySee(it.Scope) {
@@ -124,6 +127,9 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		return ErrHidden
 	}
 	_, err = s.prepare(ctx, h, &it.Resend)
+	if h.Kind != heldIn(q.Kind) {
+		it.ID = uuid.Nil // no stored resend answers for it
+	}
 	if q.SHA256 != "" && !strings.EqualFold(q.SHA256, it.SHA256) {
 		it.ID = uuid.Nil
 		return refuse(client.CodeActionConflict, "the payload's SHA-256 is %s, not the expected one", it.SHA256)
@@ -131,11 +137,11 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 	return err
 }
 
-// refresh updates the items whose stored state is one of states.
+// refresh updates the items whose stand-in has one of states.
 func (s *Service) refresh(ctx context.Context, items []Item, states ...string) error {
 	var q state.Query
 	for i := range items {
-		q.Resends = append(q.Resends, items[i].ID)
+		related(&q, &items[i].asked)
 	}
 	snap, err := s.cfg.Store.Snapshot(ctx, q)
 	if err != nil {
@@ -143,19 +149,37 @@ func (s *Service) refresh(ctx context.Context, items []Item, states ...string) e
 	}
 	for i := range items {
 		it := &items[i]
-		n := slices.IndexFunc(snap.Resends, func(r state.ResendStatus) bool {
-			return r.ID == it.ID && r.Kind == it.Kind && slices.Contains(states, r.State)
-		})
-		switch {
-		case n < 0:
-		case snap.Resends[n].State != state.Failed:
-			it.ResendStatus, it.Err = snap.Resends[n], nil
+		switch stored := standIn(snap.Resends, &it.asked); {
+		case stored == nil || !slices.Contains(states, stored.State):
+		case stored.State != state.Failed:
+			it.ResendStatus, it.Err, it.Repeated = *stored, nil, it.Repeated || stored.ID != it.asked.ID
 		case it.Err == nil:
-			it.ResendStatus = snap.Resends[n]
+			it.ResendStatus = *stored
 			it.Err = &RefusedError{Code: it.Code, Detail: it.Error}
 		}
 	}
 	return nil
+}
+
+// unsent returns the resends that the items still need, and marks the items that an earlier
+// request or item covers. Those follow that resend from now on.
+func unsent(items []Item) (fresh []state.Resend) {
+	for i := range items {
+		it := &items[i]
+		if it.Repeated = it.State != ""; it.Repeated {
+			it.asked = it.Resend
+		}
+		if it.Err != nil || it.Repeated {
+			continue
+		}
+		if n := slices.IndexFunc(fresh, func(r state.Resend) bool { return covers(&state.ResendStatus{Resend: r}, &it.asked) }); n >= 0 {
+			it.asked, it.Repeated = fresh[n], true
+			it.ResendStatus = state.ResendStatus{Resend: fresh[n], State: state.Queued}
+		} else {
+			fresh = append(fresh, it.asked)
+		}
+	}
+	return fresh
 }
 
 // DeadLetters returns a page of the raw addresses of open dead letters, oldest first.

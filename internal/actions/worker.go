@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
@@ -76,13 +77,13 @@ func (s *Service) catchUp(ctx context.Context) error {
 func (s *Service) sendQueued(ctx context.Context, queued []state.ResendStatus) error {
 	var q state.Query
 	for i := range queued {
-		q.Resends = append(q.Resends, queued[i].ID)
+		related(&q, &queued[i].Resend)
 	}
 	p, snap, err := s.takeOver(ctx, workerName, s.maxBatch(), q)
 	if err != nil {
 		return s.fail(ctx, err, queued...)
 	}
-	err = p.resend(records.KeepBatches(ctx), snap.Resends)
+	err = p.resend(records.KeepBatches(ctx), snap.Resends, q.Resends)
 	p.cl.Close()
 	switch {
 	case err == nil:
@@ -120,18 +121,25 @@ func (s *Service) fail(ctx context.Context, cause error, queued ...state.ResendS
 	return nil
 }
 
-// resend commits the records that are still queued.
-func (p *sender) resend(ctx context.Context, all []state.ResendStatus) error {
+// resend commits those records of ids that are still queued.
+func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uuid.UUID) error {
 	var recs []*kgo.Record
 	var receipts []receipt
 	size, routes := 0, map[[2]string]route{}
 	for i := range all {
-		if all[i].State != state.Queued || size > resendBytes {
+		if all[i].State != state.Queued || !slices.Contains(ids, all[i].ID) || size > resendBytes {
 			continue
 		}
-		rec, err := p.load(ctx, &all[i].Resend, routes)
+		r := &all[i].Resend
+		rec, err := p.load(ctx, r, routes)
+		// Requests can race or follow a restore, so only the fenced sender knows what was released.
+		if n := slices.IndexFunc(all, func(s state.ResendStatus) bool { return s.State == state.Sent && covers(&s, r) }); n >= 0 {
+			err = refuse(client.CodeActionConflict, "this payload was already released to %s", topics.RecordAddress(all[n].To))
+		} else if slices.ContainsFunc(receipts, func(x receipt) bool { return covers(&state.ResendStatus{Resend: *x.Resend}, r) }) {
+			continue // the next round knows whether this transaction committed
+		}
 		if err == nil {
-			recs, receipts, size = append(recs, rec), append(receipts, receipt{Resend: &all[i].Resend}), size+len(rec.Value)
+			recs, receipts, size = append(recs, rec), append(receipts, receipt{Resend: r}), size+len(rec.Value)
 		} else if err := p.fail(ctx, err, all[i]); err != nil {
 			return err
 		}
@@ -159,7 +167,7 @@ func (s *Service) load(ctx context.Context, r *state.Resend, routes map[[2]strin
 	if err != nil {
 		return nil, err
 	}
-	if h.id() != r.ID {
+	if h.resendID(r) != r.ID {
 		return nil, refuse(client.CodePayloadExpired, "%s holds another record now", topics.RecordAddress(r.Held))
 	}
 	rec, err := s.prepare(ctx, h, r)

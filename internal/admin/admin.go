@@ -162,7 +162,6 @@ func (s *Stores) describeOrphans(ctx context.Context, state ledger.PartitionStat
 	if err != nil {
 		return nil, err
 	}
-	names[state.Partition.Topic] = state.Topic
 	place := func(o ledger.Origin) string {
 		name := names[o.Topic]
 		if name == "" {

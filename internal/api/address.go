@@ -38,6 +38,18 @@ func parsePlace(text, at string) (ledger.RecordAddress, *Problem) {
 	return ledger.RecordAddress{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset, Text: text}, nil
 }
 
+// resolve returns the topic that an address means: its ID, if the name has been reused.
+func (s *server) resolve(ctx context.Context, p topics.RecordAddress) (string, *Problem) {
+	if s.cfg.Actions == nil || p.Topic == "" {
+		return p.Topic, nil
+	}
+	topic, err := s.cfg.Actions.Resolve(ctx, p)
+	if err != nil {
+		return "", s.actionProblem(ctx, err)
+	}
+	return topic, nil
+}
+
 // readProblem maps a Kafka read error to a response.
 func (s *server) readProblem(ctx context.Context, c *auth.Client, err error) *Problem {
 	var absent *records.AbsentError

@@ -28,9 +28,9 @@ func originOf(o *ledger.Origin, topic string) client.Origin {
 const apiPlacePrefix = "api:"
 
 // placeOf returns the address that explain and dismiss accept.
-func placeOf(o *ledger.Origin, topic string) string {
+func placeOf(o *ledger.Origin, topic string, nameReused bool) string {
 	switch {
-	case o.Gate == ledger.IngressKafka && topic == "":
+	case o.Gate == ledger.IngressKafka && (topic == "" || nameReused):
 		return topics.RecordAddress{Topic: o.Topic.String(), Partition: o.Partition, Offset: o.Offset}.String()
 	case o.Gate == ledger.IngressKafka:
 		return topics.RecordAddress{Topic: topic, Partition: o.Partition, Offset: o.Offset}.String()
@@ -54,7 +54,7 @@ func (s *server) registrationOf(f *ledger.Found) client.Registration {
 		PayloadSHA256: hex.EncodeToString(f.PayloadSHA256[:]), HashMode: f.HashMode,
 		FirstSeenAt: client.Time(f.FirstSeenAt), LastSeenAt: client.Time(f.LastSeenAt), ExpiresAt: client.Time(f.ExpiresAt),
 		ClosedAt: optional(f.ClosedAt), ClosedBy: f.ClosedBy, RetryCount: f.RetryCount, DriftCount: f.DriftCount,
-		SourceService: f.SourceService, Origin: originOf(&f.Origin, f.Topic), Place: placeOf(&f.Origin, f.Topic),
+		SourceService: f.SourceService, Origin: originOf(&f.Origin, f.Topic), Place: placeOf(&f.Origin, f.Topic, f.NameReused),
 		Forwarded: string(f.Forwarded),
 	}
 	if f.HashMode != ledger.HashRaw {
@@ -68,7 +68,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		SeenAt: client.Time(x.SeenAt), Scope: x.Scope, Key: x.Key, Flow: x.Flow, Status: x.Verdict.String(), State: x.State,
 		Action: idText(x.Action), Reason: x.Reason, PayloadSHA256: hex.EncodeToString(x.PayloadSHA256[:]),
 		SourceService: x.SourceService, RowKey: x.RowKey, RowFirstSeenAt: optional(x.RowFirstSeenAt), Matched: x.Matched,
-		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic),
+		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
 	}
 }
 

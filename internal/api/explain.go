@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 type explainInput struct {
@@ -80,6 +81,9 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 		return nil, problem
 	}
 	place, problem := parsePlace(in.Place, "query.place")
+	if problem == nil {
+		place.Topic, problem = s.resolve(ctx, topics.RecordAddress{Topic: place.Topic, Partition: place.Partition, Offset: place.Offset})
+	}
 	if problem != nil {
 		return nil, problem
 	}

@@ -10,7 +10,6 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
 type gapsInput struct {
@@ -55,7 +54,8 @@ func gapOf(g *ledger.FoundGap) client.Gap {
 		Kind: string(g.Kind), State: "known", Note: g.Note, FoundAt: client.Time(g.FoundAt), Action: idText(g.Action),
 	}
 	if g.Topic != "" {
-		item.Place = topics.RecordAddress{Topic: g.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}.String()
+		start := ledger.Origin{Gate: ledger.IngressKafka, Topic: g.Partition.Topic, Partition: g.Partition.Partition, Offset: g.From.Offset}
+		item.Place = placeOf(&start, g.Topic, g.NameReused)
 	}
 	switch {
 	case g.Open():

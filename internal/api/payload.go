@@ -60,6 +60,10 @@ func (s *server) download(ctx context.Context, text string) (*payloadOutput, *Pr
 	if err != nil {
 		return nil, invalidValue(client.CodeQueryMalformed, "query.place", "must be topic/partition/offset", text)
 	}
+	var problem *Problem
+	if p.Topic, problem = s.resolve(ctx, p); problem != nil {
+		return nil, problem
+	}
 	b, err := s.inspector.Payload(ctx, c, p)
 	if err != nil {
 		return nil, s.inspectProblem(ctx, err)

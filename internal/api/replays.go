@@ -44,7 +44,7 @@ func (s *server) replayRoutes() {
 		OperationID: "replay", Method: http.MethodGet, Path: "/v1/replays/{id}", Summary: "Get a replay's progress",
 	}, auth.RoleRead, s.replay, http.StatusNotFound, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
-		OperationID: "startReplay", Method: http.MethodPost, Path: "/v1/replays", Summary: "Send what was NEW in a range of a raw topic again",
+		OperationID: "startReplay", Method: http.MethodPost, Path: "/v1/replays", Summary: "Send what was NEW or released in a range of a raw topic again",
 		Description: "A running filter executes the replay. Repeating the request resumes a cancelled or failed one.",
 	}, auth.RoleOperate, s.startReplay, bodyFailures(http.StatusNotFound, http.StatusConflict, http.StatusGone)...)
 	documentBody[client.ReplayRequest](s, "/v1/replays")

@@ -72,7 +72,8 @@ func (o *object) optional(member string, limit int) string {
 
 func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256"), Places: o.places()}
+	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again"), Places: o.places()}
+	q.Again = o.boolean("again")
 	hash, given := o.text("expectSha256")
 	if p := o.problem(); p != nil {
 		return nil, p

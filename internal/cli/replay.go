@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +38,7 @@ func newReplay(p *program) *cobra.Command {
 	r := &replayCommand{p: p}
 	c := &cobra.Command{
 		Use:   "replay --topic RAW (--since TIME | --offsets RANGE) --reason WHY",
-		Short: "send what was NEW in a range of a raw topic again",
+		Short: "send what was NEW or released in a range of a raw topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
 			"resumes after a crash or Ctrl-C. The exit code is 1 unless every record was judged and the replay\n" +
 			"is done. Needs the filter's configuration and Kafka ACLs.",
@@ -168,7 +169,10 @@ func printReplay(w io.Writer, v *client.Replay, repeated bool) error {
 		strings.TrimSpace(fmt.Sprintf("replay %s: %s %s", v.ID, strings.ReplaceAll(v.State, "_", " "), v.Error)),
 		fmt.Sprintf("NEW %d (%s)  SEEN %d  DRIFT %d  INVALID %d  not judged %d", n.New, sent, n.Seen, n.Drift, n.Invalid, n.Unjudged),
 	}, v.Notes...)
-	if !v.NewID && n.New > 0 {
+	if n.Released > 0 {
+		lines = slices.Insert(lines, 2, fmt.Sprintf("released duplicates %d (%s)", n.Released, sent))
+	}
+	if !v.NewID && n.New+n.Released > 0 {
 		lines = append(lines, "consumers that deduplicate by dedup-id skip the records they already have, unless you use --new-id")
 	}
 	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))

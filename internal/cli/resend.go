@@ -159,10 +159,11 @@ func (r *resendCommand) table(w io.Writer) error {
 
 func newRelease(p *program) *cobra.Command {
 	var sha256 string
+	var again bool
 	r := &resendCommand{p: p}
 	r.byPlace = func(places []string) resendCall {
 		return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
-			return server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Reason: r.why(), DryRun: r.dry})
+			return server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Again: again, Reason: r.why(), DryRun: r.dry})
 		}
 	}
 	c := &cobra.Command{
@@ -177,6 +178,7 @@ func newRelease(p *program) *cobra.Command {
 		RunE:        r.places,
 	}
 	c.Flags().StringVar(&sha256, "sha256", "", "fail unless the payload has this `HASH`")
+	c.Flags().BoolVar(&again, "again", false, "send it even if this payload was released for its key before; once per reason")
 	r.add(c)
 	return c
 }

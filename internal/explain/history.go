@@ -87,7 +87,7 @@ func Next(events []ledger.Event, now time.Time) string {
 	if last.Forwarded == ledger.ForwardedNever {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
-	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic) + ", until the window ends at " + formatTime(last.ExpiresAt) +
+	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(last.ExpiresAt) +
 		": SEEN with the same payload, DRIFT with another."
 }
 
@@ -95,7 +95,7 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if row.ClosedBy == ledger.ClosedDoubled {
 		return describeDoubled(row)
 	}
-	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic) + " registered it at " + formatTime(row.FirstSeenAt)
+	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic, row.NameReused) + " registered it at " + formatTime(row.FirstSeenAt)
 	if row.AliasOf != "" {
 		text += " as an alias of " + row.AliasOf
 	}
@@ -136,17 +136,17 @@ func whyNew(row *ledger.Found, before []ledger.Event) string {
 }
 
 func describeDoubled(row *ledger.Found) string {
-	return "NEW a second time: Redis did not know the key, and the flow has durability: fast, so " + origin(&row.Origin, row.Topic) +
+	return "NEW a second time: Redis did not know the key, and the flow has durability: fast, so " + origin(&row.Origin, row.Topic, row.NameReused) +
 		" got NEW at " + formatTime(row.FirstSeenAt) + ". The other registration's window applies."
 }
 
 func describeClosed(row *ledger.Found) string {
-	return "Closed by " + row.ClosedBy + " at " + formatTime(row.ClosedAt) + ": the window of " + origin(&row.Origin, row.Topic) +
+	return "Closed by " + row.ClosedBy + " at " + formatTime(row.ClosedAt) + ": the window of " + origin(&row.Origin, row.Topic, row.NameReused) +
 		" ended early, and the first copy after that is NEW."
 }
 
 func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
-	from := origin(&x.Origin, x.Topic)
+	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
 		return "INVALID " + x.Reason + ": " + from + " was not accepted" + review(x) + "."
 	}
@@ -155,7 +155,7 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	if row == nil {
 		text += "the message registered under " + x.RowKey + " at " + formatTime(x.RowFirstSeenAt) + "; its payload is " + shortHash(&x.PayloadSHA256)
 	} else {
-		text += origin(&row.Origin, row.Topic) + " of " + formatTime(row.FirstSeenAt) + ", " + payloads(x, row)
+		text += origin(&row.Origin, row.Topic, row.NameReused) + " of " + formatTime(row.FirstSeenAt) + ", " + payloads(x, row)
 	}
 	if x.Matched != "" {
 		text += "; found by the key " + x.Matched
@@ -176,6 +176,9 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 	switch same := bytes.Equal(x.PayloadSHA256[:], row.PayloadSHA256[:]); {
 	case same:
 		return "same payload " + shortHash(&x.PayloadSHA256)
+	case x.Reason == ledger.ReasonNotComparable:
+		return "same key, payload " + shortHash(&x.PayloadSHA256) + " has other bytes than " + shortHash(&row.PayloadSHA256) +
+			" of the first, whose hash (" + row.HashMode + ") has another mode and cannot show them equivalent"
 	case x.Verdict == ledger.Drift:
 		return "same key, payload " + shortHash(&x.PayloadSHA256) + " differs from " + shortHash(&row.PayloadSHA256) + " of the first"
 	}
@@ -203,10 +206,10 @@ func describeAction(a *ledger.AuditEvent) string {
 	return text + ": " + a.Reason
 }
 
-func origin(o *ledger.Origin, topic string) string {
+func origin(o *ledger.Origin, topic string, nameReused bool) string {
 	switch o.Gate {
 	case ledger.IngressKafka:
-		if topic == "" {
+		if topic == "" || nameReused {
 			topic = o.Topic.String()
 		}
 		return fmt.Sprintf("%s/%d/%d (epoch %d)", topic, o.Partition, o.Offset, o.Epoch)

@@ -74,8 +74,18 @@ func (in *Inspector) RawPlace(ctx context.Context, tenants ledger.Tenants, p led
 	if err != nil {
 		return p, err
 	}
-	p.Topic, p.Partition, p.Offset = out.Origin.Topic, out.Origin.Partition, out.Origin.Offset
-	return p, nil
+	raw := rawPlace(&out)
+	raw.Text = p.Text
+	return raw, nil
+}
+
+// rawPlace returns the address of an output's raw record, by topic ID if the output has one.
+func rawPlace(out *topics.Output) ledger.RecordAddress {
+	p := ledger.RecordAddress{Topic: out.Origin.Topic, Partition: out.Origin.Partition, Offset: out.Origin.Offset}
+	if out.TopicID != (ledger.TopicID{}) {
+		p.Topic = out.TopicID.String()
+	}
+	return p
 }
 
 // readOutput parses an output record's headers and checks access to its tenant.

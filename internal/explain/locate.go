@@ -2,12 +2,10 @@ package explain
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"time"
 
 	"github.com/google/uuid"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/internal/records"
@@ -91,7 +89,7 @@ func (in *Inspector) findByCopy(ctx context.Context, q *inspection, rec *records
 	q.Copy = &client.OutputRecord{Place: q.target.Text, Status: string(status), Payload: string(why)}
 	raw, err := in.read(ctx, out.Origin)
 	switch {
-	case err == nil && isSourceOf(raw, &out):
+	case err == nil && raw.IsSourceOf(rec, &out):
 		return in.findByRaw(ctx, q, raw)
 	case err == nil:
 		q.Unread = "another record is at " + out.Origin.String() + ": the topic was recreated"
@@ -101,11 +99,6 @@ func (in *Inspector) findByCopy(ctx context.Context, q *inspection, rec *records
 		}
 	}
 	return in.findByHeaders(ctx, q, rec)
-}
-
-// isSourceOf reports whether out was produced from raw. A recreated topic reuses offsets.
-func isSourceOf(raw *records.Record, out *topics.Output) bool {
-	return raw.Kind == topics.KindRaw && sha256.Sum256(raw.Value) == out.PayloadSHA256
 }
 
 func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *records.Record) error {
@@ -118,28 +111,19 @@ func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *reco
 		}
 		keys = []ledger.Key{{Scope: scope, Key: out.Key}}
 	}
-	place := ledger.RecordAddress{Topic: out.Origin.Topic, Partition: out.Origin.Partition, Offset: out.Origin.Offset}
+	place := rawPlace(out)
 	q.Origin = ledger.Origin{Gate: ledger.IngressKafka, Partition: place.Partition, Offset: place.Offset}
 	if id, err := uuid.Parse(place.Topic); err == nil {
 		q.Origin.Topic = ledger.TopicID(id)
 	}
-	q.Topic = place.Topic
+	q.Topic = out.Origin.Topic
 	if out.Verdict == ledger.Invalid && out.Key == "" && !out.Reference {
 		again := *rec.Record
-		again.Topic, again.Partition, again.Offset, again.Headers = place.Topic, place.Partition, place.Offset, foreignHeaders(rec.Headers)
+		again.Topic, again.Partition, again.Offset, again.Headers = q.Topic, place.Partition, place.Offset, topics.InputHeaders(rec.Record)
 		reg := in.Evaluator.Registration(&again, q.Origin)
 		q.reg, q.raw = &reg, &records.Record{Record: &again, Kind: topics.KindRaw}
 	}
 	return in.findRecorded(ctx, q, place, keys)
-}
-
-func foreignHeaders(all []kgo.RecordHeader) (foreign []kgo.RecordHeader) {
-	for _, h := range all {
-		if !topics.Ours(h.Key) {
-			foreign = append(foreign, h)
-		}
-	}
-	return foreign
 }
 
 // findRecorded queries the ledger. If the topic was recreated, the origin or payload hash

@@ -37,7 +37,7 @@ func (in *Inspector) Payload(ctx context.Context, tenants ledger.Tenants, p topi
 	}
 	raw, err := in.read(ctx, out.Origin)
 	switch {
-	case err == nil && isSourceOf(raw, &out):
+	case err == nil && raw.IsSourceOf(rec, &out):
 		b.Value, b.From = raw.Value, placeOfRecord(raw)
 		return b, nil
 	case err == nil: // the topic was recreated

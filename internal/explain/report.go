@@ -35,7 +35,7 @@ type Evaluation struct {
 	Reason       string
 	Key          string
 	Tried        []client.Extraction
-	ByCopy       bool // evaluated from the output record, which lacks the sender's dedup- headers
+	ByCopy       bool // evaluated from the output record, which may lack the sender's dedup- headers
 	Against      bool // a row was available for comparison
 	RowGone      bool // the original's row was removed, so payloads were not compared
 }
@@ -108,7 +108,7 @@ func (p *Report) verdict(now time.Time, windows Windows) string {
 	case p.Row != nil:
 		return describeNew(p.Row, p.before(), now, windows)
 	}
-	text := "The ledger has no entry for " + origin(&p.Origin, p.Topic) +
+	text := "The ledger has no entry for " + origin(&p.Origin, p.Topic, false) +
 		": it is not decided yet, it was only counted (sightings.keep_per_key), or it lies in a gap"
 	if !p.Searched.Since.IsZero() {
 		text += "; the search covered " + formatTime(p.Searched.Since) + " to " + formatTime(p.Searched.Until)

@@ -2,6 +2,7 @@ package records
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math"
@@ -39,6 +40,13 @@ type Record struct {
 // Origin returns a raw record's ledger origin.
 func (r *Record) Origin() ledger.Origin {
 	return ledger.Origin{Gate: ledger.IngressKafka, Topic: r.TopicID, Partition: r.Partition, Epoch: r.LeaderEpoch, Offset: r.Offset}
+}
+
+// IsSourceOf reports whether the filter made output, whose headers are out, from r. A
+// recreated topic reuses addresses. A mirror has another ID, but keeps the timestamps.
+func (r *Record) IsSourceOf(output *Record, out *topics.Output) bool {
+	sameTopic := out.TopicID == r.TopicID || out.TopicID == ledger.TopicID{} || r.Timestamp.Equal(output.Timestamp)
+	return r.Kind == topics.KindRaw && sameTopic && sha256.Sum256(r.Value) == out.PayloadSHA256
 }
 
 // maxConcurrentReads bounds the batches held in memory.

@@ -41,6 +41,8 @@ select coalesce(
      and s.origin_offset = t.o and s.state is not null limit 1),
     (select 'NEW' from dedup_ledger d where d.h = t.h
      and d.origin_topic = p.topic_id and d.origin_partition = p.partition and d.origin_offset = t.o limit 1),
+    (select s.status from dedup_sighting s where s.scope = r.doc->>'scope' and s.key = r.doc->>'key'
+     and s.origin_topic = p.topic_id and s.origin_partition = p.partition and s.origin_offset = t.o limit 1),
     'SEEN')
 from dedup_position p, (select (r.doc#>>'{to,offset}')::bigint o, dedup_digest_1(r.doc->>'scope', r.doc->>'key') h) t
 where r.state = 'sent' and p.topic_id = (r.doc->>'toTopicId')::uuid and p.partition = (r.doc#>>'{to,partition}')::integer and p.w_offset > t.o`
@@ -52,7 +54,11 @@ select jsonb_build_object(
         select jsonb_agg(r.doc || jsonb_build_object('state', r.state, 'action', r.action, 'verdict', (` + redrivenVerdictSQL + `)) order by r.queued_at)
         from dedup_resend r
         where r.id = any(array(select jsonb_array_elements_text($1::jsonb->'resends')::uuid)
-            || array(select q.id from dedup_resend q where ($1::jsonb->>'pending')::boolean and q.state = 'queued' order by q.queued_at limit 100))),
+            || array(select q.id from dedup_resend q where ($1::jsonb->>'pending')::boolean and q.state = 'queued' order by q.queued_at limit 100)
+            || array(select q.id from dedup_resend q where q.doc->>'kind' = 'release'
+                     and q.doc->>'sha256' = any(array(select jsonb_array_elements_text($1::jsonb->'hashes'))))
+            || array(select q.id from dedup_resend q where $1::jsonb->>'from' is not null
+                     and q.state = 'sent' and q.doc->>'kind' = 'release' and q.doc#>>'{raw,topic}' = $1::jsonb->>'from'))),
     'replays', array(
         select r.doc || jsonb_build_object('state', r.state, 'error', r.error, 'rate', r.rate, 'background', r.background,
             'leased', exists (select from dedup_lease l where l.name = 'replay-' || r.id and l.expires_at > clock_timestamp()))
@@ -104,33 +110,6 @@ func (s ActionStore) FailResend(ctx context.Context, id uuid.UUID, code, why str
 func (s ActionStore) Apply(ctx context.Context, r *state.Receipts) (applied bool, err error) {
 	err = s.run(ctx, "storing receipts", `select dedup_receipts_1($1::jsonb)`, r, &applied)
 	return applied, err
-}
-
-// After a restore, a receipt can be back before recovery has rebuilt the record's event.
-// The event exists once the decided offset has passed the record.
-const closeReviewsSQL = `
-with due as (
-    select r.id, r.action, r.doc, p.topic_id, p.partition, (r.doc#>>'{raw,offset}')::bigint o
-    from dedup_resend r
-    join dedup_position p on p.topic = r.doc#>>'{raw,topic}' and p.partition = (r.doc#>>'{raw,partition}')::integer
-    where r.state = 'sent' and not r.reviewed and p.d_offset > (r.doc#>>'{raw,offset}')::bigint
-    limit 5000 for no key update of r skip locked
-), closed as (
-    update dedup_sighting s set state = case due.doc->>'kind' when 'release' then 'released' else 'redriven' end, action = due.action
-    from due
-    where s.origin_topic = due.topic_id and s.origin_partition = due.partition and s.origin_offset = due.o
-      and s.state is not null and s.payload_sha256 = decode(due.doc->>'sha256', 'hex')
-)
-update dedup_resend r set reviewed = true from due where r.id = due.id`
-
-// CloseReviews takes the records that were sent off the review list.
-func (s ActionStore) CloseReviews(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout) // safe to cancel: it is repeated
-	defer cancel()
-	if _, err := s.pool.Exec(ctx, closeReviewsSQL); err != nil {
-		return s.failed(ctx, "closing review items", err)
-	}
-	return nil
 }
 
 const startReplaySQL = `

@@ -17,7 +17,8 @@ import (
 const openDeadLetters = `s.state = 'open' and s.status = 'INVALID' and s.reason = $1 and s.seen_at >= $2 and s.seen_at < coalesce($3, now())`
 
 const deadLettersSQL = `
-select case when p.retired_at is null then p.topic else p.topic_id::text end, coalesce($3, now()), s.seen_at, s.origin_topic, s.origin_partition, s.origin_offset
+select case when s.origin_offset >= ` + query.NamedFrom + ` then p.topic else p.topic_id::text end,
+       coalesce($3, now()), s.seen_at, s.origin_topic, s.origin_partition, s.origin_offset
 from dedup_sighting s join dedup_position p on p.topic_id = s.origin_topic and p.partition = s.origin_partition
 where ` + openDeadLetters + ` and ($4::text[] is null or s.scope = any($4))
   and (s.seen_at, s.origin_topic, s.origin_partition, s.origin_offset) > ($2, $5::text::uuid, $6, $7)

@@ -46,10 +46,25 @@ type Resend struct {
 	Scope  string    `json:"scope"` // ledger scope
 	Key    string    `json:"key"`
 
+	// Release 0.2.0 wrote none of these.
+	RawTopicID  uuid.UUID `json:"rawTopicId,omitzero"`
+	Original    string    `json:"original,omitempty"`   // identifies the accepted message of which a released record is a copy
+	FirstSeenAt time.Time `json:"firstSeenAt,omitzero"` // the window of that message
+	ExpiresAt   time.Time `json:"expiresAt,omitzero"`
+	Again       bool      `json:"again,omitempty"` // release it even if its payload was released before
+
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`
 	ToTopicID uuid.UUID `json:"toTopicId"`
 	SentAt    time.Time `json:"sentAt"`
+}
+
+// RawTopic is a raw topic in which the filter has decided an address.
+type RawTopic struct {
+	ID     uuid.UUID `json:"id"`
+	Name   string    `json:"name"`
+	Reused bool      `json:"reused"` // Name does not identify the record
+	SHA256 string    `json:"sha256"` // of the record, if it has a review item
 }
 
 // ResendStatus is a row of dedup_resend.
@@ -111,6 +126,8 @@ type Receipts struct {
 type Query struct {
 	Journal uuid.UUID   `json:"journal"` // ID of the operator topic
 	Resends []uuid.UUID `json:"resends,omitempty"`
+	Hashes  []string    `json:"hashes,omitempty"` // the releases of payloads with these hashes
+	From    string      `json:"from,omitempty"`   // the sent releases of this raw topic
 	Replay  string      `json:"replay"`
 	Pending bool        `json:"pending"` // the oldest queued resends, and running replays
 	Replays bool        `json:"replays"` // running replays, then the newest

@@ -2,7 +2,7 @@ import { describe, post } from "./api.js";
 import { confirm, flags } from "./dialog.js";
 import { h } from "./dom.js";
 import { counted } from "./format.js";
-import { badge, button, code, loading, notice, time } from "./ui.js";
+import { badge, button, code, field, loading, notice, time } from "./ui.js";
 
 /** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
@@ -21,8 +21,10 @@ export function operate(name, places, expectSha256) {
   confirm({
     ...operations[name],
     title: `${operations[name].verb} ${counted(places.length, "item")}`,
-    command: () => [name, ...places, ...flags({ sha256: expectSha256 })],
-    async send(attempt) {
+    fields: name === "release" && field("Send it even if this payload was released before", { type: "checkbox", name: "again" }),
+    command: ({ again }) => [name, ...places, ...flags({ sha256: expectSha256 }), ...(again ? ["--again"] : [])],
+    async send({ common, ...rest }) {
+      const attempt = { ...rest, common: { ...common, ...(rest.values.again && { again: true }) } };
       /** @type {Outcome[]} */
       const all = [];
       for (let i = 0; i < places.length && attempt.report(loading(`${i} of ${places.length} done…`)); i += BATCH) {
@@ -100,11 +102,11 @@ export function reopen(scope, key) {
 
 /** The operations that apply to a held record. @param {Api["Identity"]} me @param {Api["SightingItem"]} sighting @param {boolean} [small] */
 export function operationButtons(me, { place, state, status, origin, payloadSha256 }, small) {
-  if (!me.roles.includes("operate") || (state && state !== "open")) return null;
+  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released")) return null;
   const name = status === "INVALID" ? "redrive" : "release";
   const send = () => operate(name, [place], name === "release" ? payloadSha256 : undefined);
   return [
-    state && button("Dismiss", () => operate("dismiss", [place]), small ? "small" : ""),
-    origin.gate === "kafka" && button(operations[name].verb, send, small ? "small" : "primary"),
+    state === "open" && button("Dismiss", () => operate("dismiss", [place]), small ? "small" : ""),
+    origin.gate === "kafka" && button(operations[name].verb + (state === "released" ? " again" : ""), send, small ? "small" : state === "released" ? "" : "primary"),
   ];
 }

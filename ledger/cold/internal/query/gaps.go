@@ -14,7 +14,8 @@ import (
 // The table is small and is read newest first.
 const gapsSQL = `
 select d.id, d.topic_id, coalesce((select p.topic from dedup_position p where p.topic_id = d.topic_id order by p.partition = d.partition desc limit 1), ''),
-       d.partition, d.from_epoch, d.from_offset, d.to_epoch, d.to_offset, d.kind, coalesce(d.note, ''), d.found_at, d.acknowledged_at, coalesce(d.action, 0)
+       d.partition, d.from_epoch, d.from_offset, d.to_epoch, d.to_offset, d.kind, coalesce(d.note, ''), d.found_at, d.acknowledged_at, coalesce(d.action, 0),
+       exists (select from dedup_position p where p.topic_id = d.topic_id and p.partition = d.partition and d.from_offset < ` + NamedFrom + `)
 from dedup_gap d
 where d.found_at >= $1 and d.found_at < $2 and (not $3 or d.acknowledged_at is null and d.kind not in ('skip', 'retired'))
   and ($4::bigint is null or d.id < $4)
@@ -24,7 +25,7 @@ func readGap(r pgx.CollectableRow) (g ledger.FoundGap, err error) {
 	var topic uuid.UUID
 	var known *time.Time
 	err = r.Scan(&g.ID, &topic, &g.Topic, &g.Partition.Partition, &g.From.Epoch, &g.From.Offset, &g.To.Epoch, &g.To.Offset,
-		&g.Kind, &g.Note, &g.FoundAt, &known, &g.Action)
+		&g.Kind, &g.Note, &g.FoundAt, &known, &g.Action, &g.NameReused)
 	if err != nil {
 		return g, fmt.Errorf("reading a gap: %w", err)
 	}

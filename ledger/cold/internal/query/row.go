@@ -79,14 +79,28 @@ type sources struct {
 	names map[ledger.TopicID]string
 	w     map[ledger.Partition]ledger.Position
 	gaps  map[ledger.Partition][]ledger.Range
+	named map[ledger.Partition]int64 // see NamedFrom
 }
 
-const sourcesSQL = `select p.topic_id, p.partition, p.topic, p.w_epoch, p.w_offset from dedup_position p where p.topic_id = any($1::text[]::uuid[]) order by p.updated_at`
+// NamedFrom is the offset from which the topic's name identifies a record of the position p.
+// Below it, another topic of that name has had the same address. The name of a retired or
+// replaced topic identifies nothing.
+const NamedFrom = `(
+    select case when p.retired_at is not null or bool_or(o.retired_at is null and o.updated_at > p.updated_at) then 9223372036854775807
+                else coalesce(max(o.d_offset), 0) end
+    from dedup_position o where o.partition = p.partition and o.topic = p.topic and o.topic_id <> p.topic_id)`
+
+func (s sources) nameReused(o *ledger.Origin) bool {
+	return o.Offset < s.named[ledger.Partition{Topic: o.Topic, Partition: o.Partition}]
+}
+
+const sourcesSQL = `select p.topic_id, p.partition, p.topic, p.w_epoch, p.w_offset, ` + NamedFrom + `
+from dedup_position p where p.topic_id = any($1::text[]::uuid[]) order by p.updated_at`
 
 const gapsOfSQL = `select g.topic_id, g.partition, g.from_epoch, g.from_offset, g.to_epoch, g.to_offset from dedup_gap g where g.topic_id = any($1::text[]::uuid[])`
 
 func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sources, err error) {
-	s = sources{map[ledger.TopicID]string{}, map[ledger.Partition]ledger.Position{}, map[ledger.Partition][]ledger.Range{}}
+	s = sources{map[ledger.TopicID]string{}, map[ledger.Partition]ledger.Position{}, map[ledger.Partition][]ledger.Range{}, map[ledger.Partition]int64{}}
 	var topics []string
 	for _, o := range origins {
 		if o.Gate == ledger.IngressKafka && !slices.Contains(topics, o.Topic.String()) {
@@ -101,9 +115,10 @@ func sourcesOf(ctx context.Context, q snapshot, origins []ledger.Origin) (s sour
 		var of ledger.Partition
 		var name string
 		var w ledger.Position
-		if err = r.Scan(&id, &of.Partition, &name, &w.Epoch, &w.Offset); err == nil {
+		var named int64
+		if err = r.Scan(&id, &of.Partition, &name, &w.Epoch, &w.Offset, &named); err == nil {
 			of.Topic = ledger.TopicID(id)
-			s.names[of.Topic], s.w[of] = name, w
+			s.names[of.Topic], s.w[of], s.named[of] = name, w, named
 		}
 		return none, err
 	}, sourcesSQL, topics)
@@ -160,7 +175,7 @@ func finish(ctx context.Context, q snapshot, rows []found) ([]ledger.Found, erro
 	all := make([]ledger.Found, len(rows))
 	for i := range rows {
 		all[i] = rows[i].Found
-		all[i].Topic = s.names[all[i].Origin.Topic]
+		all[i].Topic, all[i].NameReused = s.names[all[i].Origin.Topic], s.nameReused(&all[i].Origin)
 		all[i].Forwarded = s.forwarded(&all[i].Origin, all[i].ClosedBy)
 	}
 	return all, nil

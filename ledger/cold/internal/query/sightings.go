@@ -147,7 +147,7 @@ func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting
 	all := make([]ledger.Sighting, len(rows))
 	for i := range rows {
 		all[i] = rows[i].Sighting
-		all[i].Topic = s.names[all[i].Origin.Topic]
+		all[i].Topic, all[i].NameReused = s.names[all[i].Origin.Topic], s.nameReused(&all[i].Origin)
 	}
 	return all, nil
 }
