@@ -30,19 +30,26 @@ type operated struct {
 // operate configures an unprepared bundle. Without ready, the operator topic and its ACLs are missing.
 func operate(t *testing.T, b *bundle, ready bool) *operated {
 	t.Helper()
-	o := &operated{bundle: b, topic: "operator." + b.id, redriven: map[place]want{}}
-	o.asked.Due, o.asked.Reopened = map[invariants.Copy]bool{}, map[place]bool{}
 	b.migrate(t)
 	if !ready {
 		b.ensureTopics(t)
 	}
-	o.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
-	t.Cleanup(func() { _, _ = b.admin.DeleteTopics(context.WithoutCancel(t.Context()), o.topic) })
-	b.allow(t, devservices.UserMaker, acl.Ensure([]acl.Name{acl.Named(o.topic)})...)
+	o := withOperatorTopic(t, b)
 	if ready {
 		o.grant(t)
 		b.ensureTopics(t)
 	}
+	return o
+}
+
+// withOperatorTopic names the bundle's own operator topic, without creating it.
+func withOperatorTopic(t *testing.T, b *bundle) *operated {
+	t.Helper()
+	o := &operated{bundle: b, topic: "operator." + b.id, redriven: map[place]want{}}
+	o.asked.Due, o.asked.Reopened = map[invariants.Copy]bool{}, map[place]bool{}
+	o.edit(t, "topics:\n", "topics:\n  operator: "+o.topic+"\n")
+	t.Cleanup(func() { _, _ = b.admin.DeleteTopics(context.WithoutCancel(t.Context()), o.topic) })
+	b.allow(t, devservices.UserMaker, acl.Ensure([]acl.Name{acl.Named(o.topic)})...)
 	return o
 }
 

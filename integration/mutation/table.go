@@ -149,6 +149,12 @@ var controls = []control{
 		in: rulesOf, test: "TestHash", says: `expected: |Not equal`,
 	},
 	{
+		name:    "each identical copy released",
+		file:    "internal/actions/worker.go",
+		changes: []change{{`s.State == state.Sent && covers(&s, r)`, `s.State == state.Failed && covers(&s, r)`}},
+		in:      integration, test: "TestRetriedCorrectionIsReviewedAndReleasedOnce", says: `actual +: "a x b b"`,
+	},
+	{
 		name: "mode: observe taken as enforce",
 		file: "processor/decide.go",
 		changes: []change{{

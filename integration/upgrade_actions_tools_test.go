@@ -1,0 +1,58 @@
+//go:build tools
+
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+	"dedupledger/internal/compat/released"
+)
+
+// Release 0.2.0 opened an item for each identical copy, and its receipts have no topic ID.
+func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
+	t.Parallel()
+	o := withOperatorTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true}))
+	o.grant(t)
+	o.releasedCommand(t, released.V020, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
+	o.releasedCommand(t, released.V020, nil, "topics", "ensure", o.raw[0])
+	o.f = o.startReleased(t, released.V020, 0)
+	o.asOwner(t, `insert into dedup_scope (scope, gate) values ('acme:api', 2)`)
+	dead := o.feed(t, versions("acme:api", "k", "dead")...)[0]
+	o.asOwner(t, `update dedup_scope set gate = 1`)
+	at := o.feed(t, versions("acme:x", "k", "a", "b", "b", "b", "c", "c", "d")...)
+	first := o.resent(t, "release", at[1].String())
+	require.Len(t, o.openItems(t), 6)
+	forgetReceipts := func() { o.asOwner(t, `delete from dedup_resend; delete from dedup_journal`) }
+
+	o.upgrade(t)
+	later := o.feed(t, versions("acme:x", "k", "b", "e", "e")...)
+	require.Len(t, o.openItems(t), 7, "the running release opens one item per payload")
+	second := o.resent(t, "release", later[1].String())
+	o.f.term(t)
+	o.f = o.start(t, 0)
+
+	require.Equal(t, first.DedupID, o.resent(t, "release", at[2].String()).DedupID)
+	require.Equal(t, second.DedupID, o.resent(t, "release", later[2].String()).DedupID)
+	third := o.resent(t, "release", at[5].String())
+	require.Equal(t, "DRIFT", o.f.asked(t, "/v1/explain", "place", at[6].String())["place"].(map[string]any)["status"])
+	actDone[client.DismissResponse](t, o, "dismiss", at[6].String())
+	o.expireRaw(t, dead.Offset+1)
+	require.Equal(t, "NEW", o.resent(t, "redrive", "--reason-code", "scope.fed_by_api").Verdict)
+	require.Empty(t, o.openItems(t))
+
+	forgetReceipts()
+	require.Equal(t, first.DedupID, o.resent(t, "release", later[0].String()).DedupID)
+	require.EqualValues(t, 3, actDone[client.Replay](t, o, "replay", "--topic", o.raw[0], "--offsets", "0:1-10").Counts.Released)
+	const clean = "a b e c dead a b c e"
+	require.Equal(t, clean, o.cleanValues(t))
+
+	// After a rollback the release reads the new receipts.
+	o.f.term(t)
+	forgetReceipts()
+	o.f = o.startReleased(t, released.V020, 0)
+	require.Equal(t, third.To, o.resent(t, "release", at[5].String()).To)
+	require.Equal(t, clean, o.cleanValues(t))
+}
