@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -165,6 +166,10 @@ func TestCorrectionIsReviewedWhenHashesAreNotComparable(t *testing.T) {
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:edifact", hash: edi}`})
 	o := operate(t, b, true)
 	o.f = o.start(t, 0)
+	judged := func(n int) string {
+		out := o.outputOf(t, n)
+		return out.Status() + " " + header(out.Record, "dedup-reason")
+	}
 	o.feed(t, order("acme:edifact", "kept", 5))
 	backup := o.copyData(t, pg)
 	o.feed(t, order("acme:edifact", "recovered", 5))
@@ -172,14 +177,16 @@ func TestCorrectionIsReviewedWhenHashesAreNotComparable(t *testing.T) {
 	o.putBack(t, pg, backup)
 	o.f = o.start(t, 0)
 	corrected := o.feed(t, order("acme:edifact", "recovered", 6))[0]
-	require.Equal(t, "DRIFT", o.outputOf(t, 2).Status())
+	wrapped := order("acme:edifact", "recovered", 5)
+	wrapped.Value = bytes.ReplaceAll(wrapped.Value, []byte("\n"), []byte("\r\n"))
+	o.feed(t, wrapped)
+	require.Equal(t, "DRIFT hash.edi/1", judged(2))
+	require.Equal(t, "SEEN ", judged(3), "recovery restores the canonical hash")
 
 	o.f.term(t)
 	o.edit(t, "hash: edi", "hash: raw")
 	o.f = o.start(t, 0)
 	at := o.feed(t, order("acme:edifact", "kept", 5), order("acme:edifact", "kept", 6))
-	require.Equal(t, "SEEN", o.outputOf(t, 3).Status())
-	out := o.outputOf(t, 4)
-	require.Equal(t, "DRIFT hash.not_comparable", out.Status()+" "+header(out.Record, "dedup-reason"))
+	require.Equal(t, []string{"SEEN ", "DRIFT hash.not_comparable"}, []string{judged(4), judged(5)})
 	require.ElementsMatch(t, []string{corrected.String(), at[1].String()}, o.openItems(t))
 }

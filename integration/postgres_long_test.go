@@ -104,7 +104,7 @@ func TestIsolationOfTheDatabase(t *testing.T) {
 			b.check(t)
 			b.requireRefusal(t, "dedup_register_4", level)
 			b.requireRefusal(t, "dedup_reject_2", level)
-			b.requireRefusal(t, "dedup_learn_3", level)
+			b.requireRefusal(t, "dedup_learn_4", level)
 			f.term(t)
 			g.term(t)
 			b.checkStopped(t)

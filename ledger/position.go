@@ -78,6 +78,10 @@ type RecoveredOutput struct {
 	FirstSeenAt   time.Time // of the row; zero for INVALID
 	ExpiresAt     time.Time
 	Timestamp     time.Time // of the output record
+
+	// Of a NEW, as in Registration. An empty mode means HashRaw.
+	HashMode        string
+	CanonicalSHA256 [32]byte
 }
 
 // RecoveryBatch holds recovered outputs in origin order and the position after them. D

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_3", "seq, d_epoch, d_offset", 33)
+var learn = newFunction("dedup_learn_4", "seq, d_epoch, d_offset", 35)
 
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
@@ -61,6 +61,21 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	addRecovered(p, batch.Learned)
 	addGaps(p, batch.Gaps)
 	return p, nil
+}
+
+func addCanonical(p *params, recovered []ledger.RecoveredOutput) {
+	mode, canonical := texts(len(recovered)), byteas(len(recovered))
+	for i := range recovered {
+		if o := &recovered[i]; o.HashMode == "" || o.HashMode == ledger.HashRaw {
+			mode.null()
+			canonical.null()
+		} else {
+			mode.text(o.HashMode)
+			canonical.raw(o.CanonicalSHA256[:])
+		}
+	}
+	p.array(pgtype.TextArrayOID, mode)
+	p.array(pgtype.ByteaArrayOID, canonical)
 }
 
 func addGaps(p *params, gaps []ledger.Range) {
@@ -137,6 +152,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 	p.array(pgtype.TimestamptzArrayOID, first)
 	p.array(pgtype.TimestamptzArrayOID, expires)
 	p.array(pgtype.TextArrayOID, matched)
+	addCanonical(p, recovered)
 	p.array(pgtype.Int4ArrayOID, line)
 	p.array(pgtype.Int8ArrayOID, aliasDigest)
 	p.array(pgtype.TextArrayOID, alias)

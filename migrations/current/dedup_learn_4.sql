@@ -18,19 +18,20 @@
 --   l_bytes, l_payload       payload size and SHA-256
 --   l_first, l_expires       the row's window; null for INVALID
 --   l_matched                the matching key, unless it is the primary key of both
+--   l_mode, l_canonical      hash mode and canonical hash of a NEW, from its payload; or null
 --
 --   k_line, k_h, k_key       aliases of NEW outputs, in line order
 --   g_*                      raw ranges without an output, recorded as gaps
 --
 -- Returns the position's seq, d_epoch and d_offset. Raises DL001 and DL002.
-create or replace function dedup_learn_3(
+create or replace function dedup_learn_4(
     p_topic uuid, p_partition integer, p_claim uuid, p_seq bigint,
     p_known_seq bigint, p_known_d_epoch integer, p_known_d_offset bigint,
     p_to_epoch integer, p_to_offset bigint, p_outputs text, p_keep integer, p_scopes text[],
     l_status text[], l_epoch integer[], l_offset bigint[], l_account text[],
     l_scope text[], l_h bigint[], l_key text[], l_reason text[], l_bytes bigint[],
     l_payload bytea[], l_source text[], l_first timestamptz[], l_expires timestamptz[],
-    l_matched text[], k_line integer[], k_h bigint[], k_key text[],
+    l_matched text[], l_mode text[], l_canonical bytea[], k_line integer[], k_h bigint[], k_key text[],
     g_from_epoch integer[], g_from_offset bigint[], g_to_epoch integer[], g_to_offset bigint[],
     out seq bigint, out d_epoch integer, out d_offset bigint
 )
@@ -57,7 +58,7 @@ declare
     v_a        integer := 1;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_learn_3 works under read committed only, not %', current_setting('transaction_isolation')
+        raise exception 'dedup_learn_4 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
 
@@ -110,9 +111,9 @@ begin
                         perform dedup_month_1(l_first[i]);
                     end if;
                     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, hash_mode, source_service, flow, closed_at, closed_by)
+                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by)
                     values (k_h[v_a], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                            1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2),
+                            1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
                             v_reopened, case when v_reopened is not null then 'reopened' end);
                 end if;
                 v_a := v_a + 1;
@@ -129,9 +130,9 @@ begin
                 perform dedup_month_1(l_first[i]);
             end if;
             insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                      origin_gate, origin_topic, scope, key, payload_sha256, hash_mode, source_service, flow, closed_at, closed_by)
+                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by)
             values (l_h[i], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                    1, p_topic, l_scope[i], l_key[i], l_payload[i], 'raw', l_source[i], split_part(v_account, ':', 2),
+                    1, p_topic, l_scope[i], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
                     v_reopened, case when v_reopened is not null then 'reopened' end);
         end if;
 
