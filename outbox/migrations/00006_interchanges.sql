@@ -61,18 +61,14 @@ begin
   return used;
 end $$;
 
-create function dedup_outbox_check_unb(unb text[]) returns void language plpgsql immutable as $$
-begin
-  if cardinality(unb) < 6 or dedup_outbox_unwrap(unb[1]) <> 'UNB' then
-    raise 'segment UNB is missing or has fewer than 5 elements' using errcode = 'DO004';
-  elsif translate(split_part(unb[2], ':', 1), E'?\r\n', '') !~ '^ *[A-Z]{3}[A-Z0-9] *$' then
-    raise 'UNB has no syntax identifier such as UNOC' using errcode = 'DO004';
-  elsif btrim(split_part(unb[3], ':', 1), E'? \r\n') = '' then
-    raise 'UNB has no sender' using errcode = 'DO004';
-  elsif btrim(split_part(unb[4], ':', 1), E'? \r\n') = '' then
-    raise 'UNB has no recipient' using errcode = 'DO004';
-  end if;
-end $$;
+-- Returns what is wrong with the elements of a UNB, or null.
+create function dedup_outbox_unb_problem(unb text[]) returns text language sql immutable
+return case
+  when cardinality(unb) < 6 or dedup_outbox_unwrap(unb[1]) <> 'UNB' then 'segment UNB is missing or has fewer than 5 elements'
+  when translate(unb[2], E'?\r\n', '') !~ '^ *[A-Z]{3}[A-Z0-9] *(?::|$)' then 'UNB has no syntax identifier such as UNOC'
+  when unb[3] !~ '^[? \r\n]*[^:? \r\n]' then 'UNB has no sender'
+  when unb[4] !~ '^[? \r\n]*[^:? \r\n]' then 'UNB has no recipient'
+end;
 
 create or replace function dedup_outbox_stamp_edifact(p bytea, key bytea) returns bytea language plpgsql immutable as $$
 declare
@@ -80,6 +76,8 @@ declare
   used bytea := ':+''?';
   t text;
   unb text[];
+  problem text;
+  body text; -- without the first character and the last segment
   unz text[];
   last int; -- where the last segment starts in t
   head int;
@@ -98,12 +96,18 @@ begin
     t := regexp_replace(t, '\?([\r\n]*)[:+''?]', '.\1.', 'g');
   end if;
   unb := string_to_array(split_part(t, '''', 1), '+');
-  perform dedup_outbox_check_unb(unb);
+  problem := dedup_outbox_unb_problem(unb);
+  if problem is not null then
+    raise '%', problem using errcode = 'DO004';
+  end if;
 
-  last := octet_length(rtrim(t, E' \t\r\n\x1a'''));
-  last := last - octet_length(split_part(left(t, last), '''', -1));
-  -- The second pattern finds a UNB after a cut in mid-segment, which equal keys would hide from the filter.
-  if dedup_outbox_unwrap(left(t, last)) ~ '''[ \t]*(UN[ABZ]|UIB)|.UNB\+UNO[A-Z]:' then
+  body := rtrim(t, E' \t\r\n\x1a''');
+  last := octet_length(body) - octet_length(split_part(body, '''', -1));
+  body := dedup_outbox_unwrap(substr(t, 2, greatest(0, last - 1)));
+  -- The searches spare most payloads the pattern. Its second half finds a UNB after a cut in
+  -- mid-segment, which equal keys would hide from the filter.
+  if strpos(body, 'UNA') + strpos(body, 'UNB') + strpos(body, 'UNZ') + strpos(body, 'UIB') > 0
+    and body ~ '''[ \t]*(?:UN[ABZ]|UIB)|.UNB\+UNO[A-Z]:' then
     raise 'the payload has several interchanges, or text after UNZ; put each interchange separately' using errcode = 'DO004';
   end if;
   t := substr(t, last + 1);
