@@ -41,6 +41,10 @@ type Config struct {
 	// RequireSyncStandby refuses to open a ledger whose commits wait for no standby.
 	RequireSyncStandby bool
 
+	// Servers is shared by all connections of a process, so that none returns to a
+	// primary that another has seen replaced. nil gives each Open or Connect its own.
+	Servers *Servers
+
 	ApplicationName string // "dedup"
 	KeepPerKey      int    // duplicates kept one by one, later ones are only counted; 100
 	Logger          *slog.Logger
@@ -58,6 +62,9 @@ func (c Config) withDefaults() Config {
 	set(&c.KeepPerKey, 100)
 	if c.ApplicationName == "" {
 		c.ApplicationName = "dedup"
+	}
+	if c.Servers == nil {
+		c.Servers = &Servers{}
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

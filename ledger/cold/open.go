@@ -80,7 +80,7 @@ func Connect(ctx context.Context, c Config) (*pgx.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.renew(ctx, config.ConnConfig); err != nil {
+	if err := c.beforeConnect(ctx, config.ConnConfig); err != nil {
 		return nil, err
 	}
 	conn, err := pgx.ConnectConfig(ctx, config.ConnConfig)
@@ -118,9 +118,17 @@ func (l *Ledger) Close() {
 	l.pool.Close()
 }
 
-// Ping checks that PostgreSQL responds.
+// Ping checks that PostgreSQL responds, and not on an older timeline. It also ends silent
+// connections that block others, so a running process calls it every second.
 func (l *Ledger) Ping(ctx context.Context) error {
-	if err := l.pool.Ping(ctx); err != nil {
+	err := l.pool.AcquireFunc(ctx, func(conn *pgxpool.Conn) error {
+		if err := l.config.Servers.recheck(ctx, conn.Conn().PgConn()); err != nil {
+			return err
+		}
+		l.endSilentBlockers(ctx, conn)
+		return nil
+	})
+	if err != nil {
 		return classify("pinging PostgreSQL", err)
 	}
 	return nil
@@ -172,7 +180,7 @@ func poolConfig(c Config) (*pgxpool.Config, error) {
 		conn.DefaultQueryExecMode = pgx.QueryExecModeExec
 	}
 	maps.Copy(conn.RuntimeParams, runtimeParams(c))
-	config.BeforeConnect = c.renew
+	config.BeforeConnect, config.PrepareConn = c.beforeConnect, notDropped
 	return config, nil
 }
 

@@ -34,7 +34,7 @@ func (s *Slots) requireOwnProcess(ctx context.Context, t *slotLock) error {
 		}
 	}()
 	for range probeBeside {
-		c, err := s.connect(setup)
+		c, err := s.connect(ctx) // each host has its own timeout
 		if err != nil {
 			return s.failed("opening a connection to detect a pooler", err)
 		}

@@ -71,6 +71,8 @@ func (s *Slots) acquire(ctx context.Context, t, before *slotLock, but int) error
 	if err := s.requireOwnProcess(ctx, t); err != nil {
 		return err
 	}
+	ctx, cancel := context.WithTimeout(ctx, zombieTimeout+s.config.StatementTimeout) // the connection may go silent
+	defer cancel()
 	first := noSlot
 	if before != nil && before.slot != but {
 		first = before.slot
