@@ -2,12 +2,11 @@ package doctor
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
+
+	"dedupledger/topics/consumergroup"
 )
 
 const areaGroup = "group"
@@ -23,16 +22,9 @@ type Member struct{ Client, Instance, Host string }
 
 // AskGroup describes the group.
 func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error) {
-	all, err := adm.DescribeGroups(ctx, name)
+	d, err := consumergroup.Describe(ctx, adm, name)
 	if err != nil {
-		return Group{}, fmt.Errorf("describing group %s: %w", name, err)
-	}
-	d, ok := all[name]
-	if errors.Is(d.Err, kerr.GroupIDNotFound) {
-		return Group{Name: name, State: "Dead"}, nil
-	}
-	if !ok || d.Err != nil {
-		return Group{}, fmt.Errorf("describing group %s: %w", name, d.Err)
+		return Group{}, err
 	}
 	g := Group{Name: name, State: d.State}
 	for _, m := range d.Members {
@@ -45,21 +37,18 @@ func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error)
 	return g, nil
 }
 
-// filterClientPrefix prefixes the client ID of every filter session.
-const filterClientPrefix = "dedup-ledger-"
-
 // startFilter is the repair of an empty group.
 const startFilter = "dedup run"
 
 // Judge reports foreign members, a rebalance or an empty group.
 func (g *Group) Judge() (fs Findings) {
 	for _, m := range g.Members {
-		if !strings.HasPrefix(m.Client, filterClientPrefix) {
+		if !consumergroup.IsFilter(m.Client) {
 			fs.add(Fail, areaGroup, "give that client a group of its own", "%s has a member that is not a filter: client %q at %s. Its partitions are not being filtered", g.Name, m.Client, strings.TrimPrefix(m.Host, "/"))
 		}
 	}
 	switch g.State {
-	case "PreparingRebalance", "CompletingRebalance":
+	case "PreparingRebalance", "CompletingRebalance", "Assigning", "Reconciling":
 		fs.add(Warn, areaGroup, "run dedup doctor again in a moment", "%s is rebalancing (%s), %s", g.Name, g.State, counted(len(g.Members), "member"))
 	case "Empty", "Dead":
 		fs.add(Warn, areaGroup, startFilter, "%s has no member: no filter is running, so lag is growing", g.Name)
