@@ -26,9 +26,10 @@ func (s *session) postpone(err error) {
 	}
 }
 
-// wake makes postponed partitions due at once if another session has reached
-// PostgreSQL.
+// wake ends the session's PostgreSQL outage if it is over, and makes postponed partitions
+// due at once if any session's has ended.
 func (s *session) wake() {
+	s.endOutage(false)
 	select {
 	case <-s.answered:
 	default:
@@ -45,6 +46,9 @@ func (s *session) wake() {
 // afterFailure notes a failure and waits before the next try.
 func (s *session) afterFailure(ctx context.Context, doing string, err error) {
 	s.noteFailure(doing, err)
+	if errors.Is(err, ledger.ErrUnavailable) {
+		s.state.set(func() { s.state.writeFailed = time.Now() })
+	}
 	s.backOff(ctx)
 }
 
@@ -70,7 +74,13 @@ func (s *session) noteFailure(doing string, err error) {
 }
 
 func (s *session) ledgerAnswered() {
-	if after := s.state.ledgerAnswered(); after > 0 {
+	s.state.ledgerAnswered()
+	registered := s.batch.registered.After(s.state.lastFailedWrite())
+	s.endOutage(registered || len(s.parts) == 0)
+}
+
+func (s *session) endOutage(proven bool) {
+	if after, ended := s.state.endOutage(proven); ended {
 		s.log.Info("PostgreSQL accepts the filter's requests again", "after", after.Round(time.Millisecond).String())
 		s.proc.broadcast.notify()
 	}

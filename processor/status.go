@@ -40,6 +40,8 @@ type sessionState struct {
 	downLogged   time.Time // when a missing privilege was last logged
 	downWhy      string
 	refusing     bool      // the cause is a missing privilege
+	writeFailed  time.Time // last failure of the outage, other than a partition's start
+	answeredAt   time.Time // first answer since the last failure
 	failing      time.Time // when transactions began to fail
 	failingWhy   string
 	deniedLogged time.Time // when a missing ACL was last logged
@@ -101,16 +103,36 @@ func (st *sessionState) levelOf(err error) slog.Level {
 	return slog.LevelDebug
 }
 
-// ledgerAnswered ends a PostgreSQL outage and returns its duration, or 0 if there
-// was none.
-func (st *sessionState) ledgerAnswered() (after time.Duration) {
+// quietFor is how long a session must go without failure before an outage ends that no
+// registration has ended, because nothing was left to register.
+const quietFor = 5 * time.Second
+
+// ledgerAnswered records a successful request. It does not show that a failed write would
+// now succeed: on a full disk, fencing tokens are written and new rows are not.
+func (st *sessionState) ledgerAnswered() {
 	st.set(func() {
-		if !st.downSince.IsZero() {
-			after = time.Since(st.downSince)
+		if !st.downSince.IsZero() && st.answeredAt.IsZero() {
+			st.answeredAt = time.Now()
 		}
-		st.downSince, st.downLogged, st.downWhy, st.refusing = time.Time{}, time.Time{}, "", false
 	})
-	return after
+}
+
+// endOutage ends a PostgreSQL outage that is over and returns its duration.
+// proven means that the session no longer waits for any write.
+func (st *sessionState) endOutage(proven bool) (after time.Duration, ended bool) {
+	st.set(func() {
+		if ended = !st.answeredAt.IsZero() && (proven || st.writeFailed.IsZero() || time.Since(st.answeredAt) >= quietFor); ended {
+			after = time.Since(st.downSince)
+			st.downSince, st.downLogged, st.answeredAt, st.writeFailed = time.Time{}, time.Time{}, time.Time{}, time.Time{}
+			st.downWhy, st.refusing = "", false
+		}
+	})
+	return after, ended
+}
+
+func (st *sessionState) lastFailedWrite() (at time.Time) {
+	st.set(func() { at = st.writeFailed })
+	return at
 }
 
 // ledgerUnavailable records a PostgreSQL failure.
@@ -119,7 +141,7 @@ func (st *sessionState) ledgerUnavailable(err error) {
 		if st.downSince.IsZero() {
 			st.downSince = time.Now()
 		}
-		st.downWhy, st.refusing = err.Error(), false
+		st.downWhy, st.refusing, st.answeredAt = err.Error(), false, time.Time{}
 	})
 }
 

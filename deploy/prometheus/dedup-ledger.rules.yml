@@ -46,7 +46,10 @@ groups:
           runbook: docs/runbook.md#stalled
 
       - alert: DedupLedgerBlocked
-        expr: max(dedup_ledger_blocked_seconds) > 30 or max(dedup_unreachable_seconds{dependency="postgres"}) > 30
+        expr: |
+          max(dedup_ledger_blocked_seconds) > 30
+            or max(dedup_unreachable_seconds{dependency="postgres"}) > 30
+            or max(dedup_api_failing_seconds) > 30
         labels: {severity: page}
         annotations:
           summary: "PostgreSQL has been unavailable for {{ $value | humanizeDuration }}: the filter waits, nothing is dropped"

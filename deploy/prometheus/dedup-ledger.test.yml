@@ -95,6 +95,21 @@ tests:
               summary: "PostgreSQL has been unavailable for 45s: the filter waits, nothing is dropped"
               runbook: docs/runbook.md#postgres-down
 
+  - name: PostgreSQL answers the API's pings but cannot write
+    interval: 1m
+    input_series:
+      - {series: 'dedup_unreachable_seconds{dependency="postgres"}', values: '0 0 0'}
+      - {series: 'dedup_api_failing_seconds', values: '0 5 45'}
+    alert_rule_test:
+      - {alertname: DedupLedgerBlocked, eval_time: 1m, exp_alerts: []}
+      - alertname: DedupLedgerBlocked
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "PostgreSQL has been unavailable for 45s: the filter waits, nothing is dropped"
+              runbook: docs/runbook.md#postgres-down
+
   - name: partitions are blocked, then repaired
     interval: 1m
     input_series:

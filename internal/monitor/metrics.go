@@ -36,6 +36,7 @@ type TierMetrics struct {
 	reg   prometheus.Registerer
 	calls *prometheus.CounterVec
 	took  *prometheus.HistogramVec
+	api   failures // of the API's registrations in PostgreSQL
 }
 
 // NewTierMetrics registers the metrics of both tiers.
@@ -59,7 +60,9 @@ func NewTierMetrics(reg prometheus.Registerer, circuitOpen func() bool) *TierMet
 			return 1
 		}
 		return 0
-	}))
+	}), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "dedup_api_failing_seconds", Help: "How long every API registration has failed in PostgreSQL; 0 after a success or a minute without any.",
+	}, func() float64 { return m.api.span(time.Now()).Seconds() }))
 	return m
 }
 
@@ -78,6 +81,9 @@ func (m *TierMetrics) Observe(gate ledger.Ingress) Observer {
 	return func(tier string, d time.Duration, err error) {
 		m.took.WithLabelValues(tier, gateLabel(gate)).Observe(d.Seconds())
 		m.calls.WithLabelValues(tier, outcome(err)).Inc()
+		if tier == ledger.TierCold && gate == ledger.IngressAPI {
+			m.api.record(time.Now(), outcome(err) != "ok")
+		}
 	}
 }
 

@@ -1,0 +1,38 @@
+package processor
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+)
+
+func TestFencingWritesDoNotEndAnOutage(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*session){
+		"a registration":   func(s *session) { s.noteRegistered(&s.batch) },
+		"nothing to write": func(s *session) { <-time.After(quietFor); s.wake() },
+		"no partition":     func(s *session) { clear(s.parts); s.ledgerAnswered() },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := New(Config{Sessions: 1, Registry: prometheus.NewRegistry()})
+			s := &session{
+				proc: p, cfg: &p.cfg, m: p.m, state: p.states[0], log: p.cfg.Log, kafka: &client{},
+				parts: map[topicPartition]*part{{"raw", 0}: {}},
+			}
+			began := time.Now()
+			for range 20 {
+				s.afterFailure(t.Context(), "registering", ledger.ErrUnavailable)
+				s.ledgerAnswered()
+				s.wake()
+				require.Equal(t, time.Since(began), p.Status().Blocked)
+			}
+			end(s)
+			require.Zero(t, p.Status().Blocked, name)
+		})
+	}
+}
