@@ -14,6 +14,8 @@ import (
 type lagCollector struct {
 	oldest, lag *prometheus.Desc
 
+	group groupWatch
+
 	mu    sync.Mutex
 	parts map[topicPartition]age
 }
@@ -26,7 +28,7 @@ type age struct {
 func newLagCollector(reg prometheus.Registerer) *lagCollector {
 	labels := []string{"topic", "partition"}
 	a := &lagCollector{
-		oldest: prometheus.NewDesc("dedup_oldest_unprocessed_seconds", "Age of the oldest record that was fetched but not committed; 0 when caught up.", labels, nil),
+		oldest: prometheus.NewDesc("dedup_oldest_unprocessed_seconds", "Age of the oldest fetched, uncommitted record, or how long records have waited in a partition that no filter fetches; 0 when caught up.", labels, nil),
 		lag:    prometheus.NewDesc("dedup_lag_records", "Offsets between the last commit and the last stable offset; a transaction marker counts as one.", labels, nil),
 		parts:  map[topicPartition]age{},
 	}
@@ -44,15 +46,18 @@ func (a *lagCollector) Describe(ch chan<- *prometheus.Desc) {
 func (a *lagCollector) Collect(ch chan<- prometheus.Metric) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	now := time.Now()
+	ages := a.group.stalledFor(time.Now())
 	for w, g := range a.parts {
-		seconds := 0.0
+		var fetched time.Duration
 		if !g.since.IsZero() {
-			seconds = max(0, now.Sub(g.since).Seconds())
+			fetched = time.Since(g.since)
 		}
-		partition := strconv.Itoa(int(w.partition))
-		ch <- prometheus.MustNewConstMetric(a.oldest, prometheus.GaugeValue, seconds, w.topic, partition)
-		ch <- prometheus.MustNewConstMetric(a.lag, prometheus.GaugeValue, float64(g.lag), w.topic, partition)
+		ages[w] = max(ages[w], fetched)
+		// Only the owner exports the lag, which is summed over processes.
+		ch <- prometheus.MustNewConstMetric(a.lag, prometheus.GaugeValue, float64(g.lag), w.topic, strconv.Itoa(int(w.partition)))
+	}
+	for w, d := range ages {
+		ch <- prometheus.MustNewConstMetric(a.oldest, prometheus.GaugeValue, d.Seconds(), w.topic, strconv.Itoa(int(w.partition)))
 	}
 }
 

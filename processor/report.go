@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/consumergroup"
 )
 
 // BatchReport describes a batch that has just ended.
@@ -77,6 +78,7 @@ func traceOf(value []byte) string {
 // logIdle logs once, after all local sessions have joined, if the group has more
 // sessions than raw partitions. A failed check does not stop the filter.
 func (s *session) logIdle(ctx context.Context) {
+	s.watchGroup()
 	if s.index != 0 || !s.proc.allJoined() || s.proc.counted.Swap(true) {
 		return
 	}
@@ -92,12 +94,9 @@ func (s *session) logIdle(ctx context.Context) {
 
 // sums counts the group's members and the raw partitions.
 func (s *session) sums(ctx context.Context) (members, partitions int, err error) {
-	groups, err := s.kafka.adm.DescribeGroups(ctx, s.cfg.Group)
-	if err == nil {
-		err = groups.Error()
-	}
+	g, err := consumergroup.Describe(ctx, s.kafka.adm, s.cfg.Group)
 	if err != nil {
-		return 0, 0, fmt.Errorf("describing the group: %w", err)
+		return 0, 0, err
 	}
 	all, err := s.kafka.adm.ListTopics(ctx)
 	if err != nil {
@@ -108,7 +107,7 @@ func (s *session) sums(ctx context.Context) (members, partitions int, err error)
 			partitions += len(t.Partitions)
 		}
 	}
-	return len(groups[s.cfg.Group].Members), partitions, nil
+	return len(g.Members), partitions, nil
 }
 
 func (p *Processor) allJoined() bool {

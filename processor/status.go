@@ -19,6 +19,7 @@ type Status struct {
 	Waiting    []string           // pending or recovering
 	Stuck      []BlockedPartition // those in Waiting that await an overdue transaction
 	Held       []BlockedPartition // blocked partitions
+	Strangers  []string           // raw partitions that members other than filters have, described
 	Blocked    time.Duration      // how long PostgreSQL has been unavailable or denying access, or 0
 	BlockedWhy string
 	Denied     bool          // Blocked is caused by a missing privilege
@@ -180,7 +181,7 @@ func (st *sessionState) stalled(now time.Time) time.Duration {
 
 // Status returns the combined state of all sessions.
 func (p *Processor) Status() Status {
-	out := Status{Slot: int(p.slot.Load())}
+	out := Status{Slot: int(p.slot.Load()), Strangers: p.m.lagCollector.group.strangers()}
 	now := time.Now()
 	for _, st := range p.states {
 		st.addTo(&out, now)

@@ -69,6 +69,7 @@ func (fs *findings) addFilter(b *report) {
 	if len(b.Pending) > 0 {
 		fs.add(client.LevelWarn, "Partitions", "Starting or recovering: "+strings.Join(b.Pending, ", "))
 	}
+	fs.add(client.LevelFail, "Consumer group", strings.Join(b.Strangers, "; "))
 	fs.add(client.LevelFail, "Missing ACLs", b.Rights)
 	fs.add(client.LevelFail, "Open transactions", strings.Join(b.Pinned, "; "))
 }

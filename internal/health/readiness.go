@@ -95,6 +95,7 @@ type report struct {
 	Pending    []string          `json:"waiting,omitempty"`
 	Stuck      []blockedReport   `json:"stuck,omitempty"`
 	Held       []blockedReport   `json:"held,omitempty"`
+	Strangers  []string          `json:"strangers,omitempty"`
 	LastCommit string            `json:"lastCommit,omitempty"`
 	Failing    string            `json:"notCommitting,omitempty"`
 	Rights     string            `json:"missingRights,omitempty"`
@@ -119,7 +120,7 @@ func (r *Readiness) report() (report, bool) {
 	kafka, refused := r.kafka()
 	out := report{
 		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
-		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting,
+		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting, Strangers: st.Strangers,
 	}
 	if st.Blocked > 0 {
 		what := "no answer"
@@ -143,7 +144,7 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := !refused && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0
+	ready := !refused && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0 && len(st.Strangers) == 0
 	if !ready {
 		out.Status = "not ready"
 	}
