@@ -30,7 +30,7 @@ func TestTraces(t *testing.T) {
 	until(t, "two requests and a committed batch", func(context.Context) (bool, error) {
 		for _, s := range c.Spans() {
 			require.NotContains(t, s.String(), "private")
-			if s.GetStatus() == nil {
+			if s.GetStatus().GetCode() == 0 { // no error
 				byName[s.GetName()] = s
 			}
 		}

@@ -1,19 +1,15 @@
 package tracing
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
-	"net/url"
-	"os"
-	"strings"
 	"time"
 
-	"github.com/sethvargo/go-retry"
+	"github.com/go-logr/logr/funcr"
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 )
 
@@ -21,107 +17,61 @@ const (
 	tracesPath     = "/v1/traces"
 	requestTimeout = 10 * time.Second
 	firstRetry     = 200 * time.Millisecond
-	maxRetries     = 3
-	maxResponse    = 64 << 10
+	slowestRetry   = 5 * time.Second
+	retryFor       = 30 * time.Second
 )
 
-// exporter sends spans by OTLP/HTTP. OpenTelemetry's own exporter links gRPC and
-// text/template even for HTTP, which the image's size limit does not allow.
-// The SDK never calls ExportSpans concurrently.
+// exporter adds logging of outages to OpenTelemetry's OTLP/HTTP exporter. The SDK never
+// calls ExportSpans concurrently.
 type exporter struct {
-	url     string
-	header  http.Header
-	client  *http.Client
-	log     *slog.Logger
-	dropped int // spans since the last successful export
+	sdk.SpanExporter
+	url    string
+	client *http.Client
+	log    *slog.Logger
+	failed int // spans since the last successful export
 }
 
-func newExporter(endpoint string, log *slog.Logger) (*exporter, error) {
-	header, err := parseHeaders(os.Getenv("OTEL_EXPORTER_OTLP_HEADERS"))
+func newExporter(ctx context.Context, url string, log *slog.Logger) (*exporter, error) {
+	client := &http.Client{
+		Timeout: requestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment},
+		// A redirect would take the API key along, or turn a login page into a success.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	otlp, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(url), otlptracehttp.WithHTTPClient(client),
+		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: true, InitialInterval: firstRetry, MaxInterval: slowestRetry, MaxElapsedTime: retryFor}))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("preparing the trace exporter: %w", err)
 	}
-	header.Set("Content-Type", "application/x-protobuf")
-	return &exporter{
-		url: strings.TrimSuffix(strings.TrimRight(endpoint, "/"), tracesPath) + tracesPath, header: header, log: log,
-		client: &http.Client{
-			Timeout: requestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment},
-			// A redirect would take the API key along, or turn a login page into a success.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}, nil
-}
-
-// parseHeaders keeps the text out of its error, because it holds credentials.
-func parseHeaders(text string) (http.Header, error) {
-	header := http.Header{}
-	for pair := range strings.SplitSeq(text, ",") {
-		if strings.TrimSpace(pair) == "" {
-			continue
-		}
-		name, escaped, found := strings.Cut(pair, "=")
-		name = strings.TrimSpace(name)
-		value, err := url.PathUnescape(escaped)
-		if !found || err != nil || name == "" || strings.ContainsAny(name, " :") {
-			return nil, errors.New("OTEL_EXPORTER_OTLP_HEADERS: write name=value,name=value with percent-encoded values")
-		}
-		header.Add(name, strings.TrimSpace(value))
-	}
-	return header, nil
+	return &exporter{SpanExporter: otlp, url: url, client: client, log: log}, nil
 }
 
 // ExportSpans logs the start and the end of an outage. It returns no error, which the
-// SDK would print outside the log.
+// SDK would log for every export.
 func (e *exporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
-	if len(spans) == 0 {
-		return nil
-	}
-	body := encode(spans)
-	err := retry.Do(ctx, retry.WithMaxRetries(maxRetries, retry.NewExponential(firstRetry)),
-		func(ctx context.Context) error { return e.post(ctx, body) })
-	e.note(len(spans), err)
-	return nil
-}
-
-func (e *exporter) note(spans int, err error) {
-	switch {
+	switch err := e.SpanExporter.ExportSpans(ctx, spans); {
 	case err != nil:
-		if e.dropped == 0 {
-			e.log.Warn("cannot export traces; verdicts are unaffected. Check that otel.endpoint is an OTLP/HTTP receiver, usually on port 4318",
-				"endpoint", e.url, "error", err)
+		if e.failed == 0 {
+			e.log.Warn("cannot export traces, or some were rejected; verdicts are unaffected. otel.endpoint must be an OTLP/HTTP receiver, usually on port 4318",
+				"endpoint", e.url, "error", fmt.Sprintf("%.500s", err)) // it quotes the response
 		}
-		e.dropped += spans
-	case e.dropped > 0:
-		e.log.Info("exporting traces again", "failed_spans", e.dropped)
-		e.dropped = 0
+		e.failed += len(spans)
+	case e.failed > 0:
+		e.log.Info("exporting traces again", "failed_spans", e.failed)
+		e.failed = 0
 	}
-}
-
-func (e *exporter) post(ctx context.Context, body []byte) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	req.Header = e.header
-	resp, err := e.client.Do(req)
-	if err != nil {
-		return retry.RetryableError(err)
-	}
-	defer func() { _ = resp.Body.Close() }()
-	_, _ = io.CopyN(io.Discard, resp.Body, maxResponse) // lets the connection be reused
-	if resp.StatusCode < http.StatusMultipleChoices {
-		return nil
-	}
-	err = fmt.Errorf("the receiver answered with status %d", resp.StatusCode)
-	switch resp.StatusCode {
-	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return retry.RetryableError(err)
-	default:
-		return err
-	}
-}
-
-func (e *exporter) Shutdown(context.Context) error {
-	e.client.CloseIdleConnections()
 	return nil
+}
+
+func (e *exporter) Shutdown(ctx context.Context) error {
+	defer e.client.CloseIdleConnections()
+	return e.SpanExporter.Shutdown(ctx)
+}
+
+// routeLibraryLog sends OpenTelemetry's process-wide messages to log instead of stderr.
+// It drops their arguments, which quote malformed headers with their credentials.
+func routeLibraryLog(log *slog.Logger) {
+	const message = "OpenTelemetry reports a problem; check the OTEL_ variables"
+	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn(message, "error", err) }))
+	otel.SetLogger(funcr.New(func(_, text string) { log.Warn(message, "error", text) },
+		funcr.Options{RenderArgsHook: func([]any) []any { return nil }}))
 }

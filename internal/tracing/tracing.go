@@ -6,9 +6,10 @@ package tracing
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
+	"strings"
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -36,17 +37,16 @@ func Start(ctx context.Context, cfg *config.Config, version string, log *slog.Lo
 	if cfg.OTel.Endpoint == "" {
 		return Hooks{}, func(context.Context) {}, nil
 	}
-	service, err := resource.New(ctx,
-		resource.WithAttributes(attribute.String("service.name", serviceName), attribute.String("service.version", version)),
-		resource.WithHost(), resource.WithTelemetrySDK(), resource.WithFromEnv())
-	if err != nil {
-		return Hooks{}, nil, fmt.Errorf("reading OTEL_RESOURCE_ATTRIBUTES: %w", err)
+	if strings.EqualFold(strings.TrimSpace(os.Getenv("OTEL_SDK_DISABLED")), "true") {
+		log.Info("OTEL_SDK_DISABLED is set: no traces are exported")
+		return Hooks{}, func(context.Context) {}, nil
 	}
-	e, err := newExporter(cfg.OTel.Endpoint, log)
+	routeLibraryLog(log)
+	e, err := newExporter(ctx, strings.TrimSuffix(strings.TrimRight(cfg.OTel.Endpoint, "/"), tracesPath)+tracesPath, log)
 	if err != nil {
 		return Hooks{}, nil, err
 	}
-	provider := sdk.NewTracerProvider(sdk.WithResource(service), sdk.WithBatcher(e, sdk.WithMaxExportBatchSize(spansPerExport)),
+	provider := sdk.NewTracerProvider(sdk.WithResource(describe(ctx, version)), sdk.WithBatcher(e, sdk.WithMaxExportBatchSize(spansPerExport)),
 		sdk.WithSampler(sdk.ParentBased(linkSampler{sdk.TraceIDRatioBased(cfg.OTel.SampleRatio)})))
 	log.Info("exporting traces", "endpoint", e.url, "sample_ratio", cfg.OTel.SampleRatio)
 	if cfg.OTel.SampleRatio == 0 {
@@ -58,6 +58,20 @@ func Start(ctx context.Context, cfg *config.Config, version string, log *slog.Lo
 			log.Warn("the last spans were not exported", "error", err)
 		}
 	}, nil
+}
+
+// describe returns the process's attributes as valid UTF-8; protobuf would refuse every
+// export otherwise.
+func describe(ctx context.Context, version string) *resource.Resource {
+	// On an error the usable attributes remain. The SDK reads the variable again and logs it.
+	found, _ := resource.New(ctx,
+		resource.WithAttributes(attribute.String("service.name", serviceName), attribute.String("service.version", version)),
+		resource.WithHost(), resource.WithTelemetrySDK(), resource.WithFromEnv())
+	all := found.Attributes()
+	for i, a := range all {
+		all[i] = a.Key.String(strings.ToValidUTF8(a.Value.AsString(), "\uFFFD"))
+	}
+	return resource.NewSchemaless(all...)
 }
 
 // linkSampler samples every span that has a link, so that a sampled record always shows
