@@ -6,8 +6,8 @@ import (
 	"dedupledger/internal/setting"
 )
 
-// maxPassword bounds what is read of a password file, in bytes.
-const maxPassword = 4096
+// maxPassword leaves room for a token, which Microsoft Entra uses as the password.
+const maxPassword = maxToken
 
 // Password is a secret in the configuration, or the path of a file that holds
 // it.

@@ -4,20 +4,14 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/pem"
 	"fmt"
 	"net"
-	"net/url"
 	"time"
 )
 
-const (
-	// maxPEM limits a PEM file to about four times the bundle of all public CAs.
-	maxPEM = 1 << 20
-	// HandshakeTimeout limits a handshake with an unresponsive server.
-	HandshakeTimeout = 10 * time.Second
-)
+// HandshakeTimeout limits a handshake with an unresponsive server.
+const HandshakeTimeout = 10 * time.Second
 
 // TLS holds the settings for outgoing connections. The PEM files are read for each
 // connection.
@@ -78,42 +72,14 @@ func (t TLS) Check() error {
 	return t.CheckPair()
 }
 
-func readRoots(file string) (*x509.CertPool, error) {
-	const what = "CA file"
-	text, err := readFile(what, file, maxPEM)
-	if err != nil {
-		return nil, err
-	}
-	roots, found := x509.NewCertPool(), false
-	// AppendCertsFromPEM skips bad blocks and would accept a half-written bundle.
-	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		cert, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, &FileError{what, file, err}
-		}
-		roots.AddCert(cert)
-		found = true
-	}
-	if !found {
-		return nil, &FileError{what, file, errNoCerts}
-	}
-	return roots, nil
-}
-
 func readPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := readFile("certificate file", certFile, maxPEM)
+	cert, _, err := readPEM("certificate file", certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
 	key, err := readFile("key file", keyFile, maxPEM)
 	if err != nil {
 		return tls.Certificate{}, err
-	}
-	if block, _ := pem.Decode(cert); block == nil {
-		return tls.Certificate{}, &FileError{"certificate file", certFile, errNoCerts}
 	}
 	if block, _ := pem.Decode(key); block == nil || !bytes.HasSuffix([]byte(block.Type), []byte("PRIVATE KEY")) {
 		return tls.Certificate{}, &FileError{"key file", keyFile, errNoKey}
@@ -179,9 +145,9 @@ func (e *HandshakeError) Temporary() bool { return true }
 // PostgresTLS extracts the TLS file names from a PostgreSQL URL, for validation. The
 // driver parses the URL itself.
 func PostgresTLS(text string) (TLS, error) {
-	u, err := url.Parse(text)
+	u, err := ParsePostgresURL(text)
 	if err != nil {
-		return TLS{}, fmt.Errorf("no URL") // not the parser's error: it repeats the URL, and with it a password
+		return TLS{}, err
 	}
 	q := u.Query()
 	t := TLS{

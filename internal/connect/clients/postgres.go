@@ -1,14 +1,13 @@
 package clients
 
 import (
-	"net/url"
-
 	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
 )
 
 // PostgresAddr returns the server's address for messages, without credentials.
 func PostgresAddr(p config.Postgres) string {
-	if u, err := url.Parse(p.URL.Reveal()); err == nil && u.Host != "" {
+	if u, err := connect.ParsePostgresURL(p.URL.Reveal()); err == nil && u.Host != "" {
 		return u.Host
 	}
 	return "postgres.url"
