@@ -17,6 +17,9 @@ import (
 // roleTimeout bounds the request for a role. Outside AWS it often gets no reply.
 const roleTimeout = 10 * time.Second
 
+// retryInterval spaces the attempts to refresh credentials that are still valid.
+const retryInterval = 30 * time.Second
+
 // New returns credentials from the environment variables, the shared files, or a web
 // identity, container or instance role, in that order. They are fetched on first use and
 // renewed before they expire.
@@ -24,15 +27,39 @@ func New() *credentials.Credentials { return credentials.New(&chain{}) }
 
 // chain replaces the library's, which discards errors: a mistyped profile would select
 // the instance role, and missing credentials would send unsigned requests.
-type chain struct{ current credentials.Provider }
+type chain struct {
+	current credentials.Provider
+	last    credentials.Value
+	retryAt time.Time // after a failed refresh
+}
 
-func (c *chain) IsExpired() bool { return c.current == nil || c.current.IsExpired() }
+func (c *chain) IsExpired() bool {
+	if c.current != nil {
+		return c.current.IsExpired()
+	}
+	return !time.Now().Before(c.retryAt) || !c.lastIsValid()
+}
+
+func (c *chain) lastIsValid() bool { return time.Now().Before(c.last.Expiration) }
 
 func (c *chain) Retrieve() (credentials.Value, error) {
 	return c.RetrieveWithCredContext(&credentials.CredContext{})
 }
 
+// RetrieveWithCredContext survives a failed refresh: roles are renewed well before they expire.
 func (c *chain) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	v, err := c.find(cc)
+	switch {
+	case err == nil:
+		c.last = v
+	case c.lastIsValid():
+		c.retryAt = time.Now().Add(retryInterval)
+		return c.last, nil
+	}
+	return v, err
+}
+
+func (c *chain) find(cc *credentials.CredContext) (credentials.Value, error) {
 	c.current = nil
 	v, err := c.try(&credentials.EnvAWS{}, cc)
 	if err == nil {
