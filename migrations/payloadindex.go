@@ -74,11 +74,15 @@ func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error
 	index = pgx.Identifier{index}.Sanitize()
 	var steps []string
 	if !built {
+		var timeout string // RESET would lose it behind a proxy; see AdaptToProxy
+		if err := conn.QueryRowContext(ctx, "select quote_literal(current_setting('lock_timeout'))").Scan(&timeout); err != nil {
+			return err
+		}
 		steps = []string{
 			"set lock_timeout = 0", // these waits block no registration
 			"drop index concurrently if exists " + index,
 			"create index concurrently " + index + " on " + pgx.Identifier{table}.Sanitize() + " (substr(payload_sha256, 1, 7))",
-			"reset lock_timeout",
+			"set lock_timeout = " + timeout,
 		}
 	}
 	for _, step := range append(steps, "alter index dedup_ledger_payload_head attach partition "+index) {

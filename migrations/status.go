@@ -21,6 +21,9 @@ func Status(ctx context.Context, url string) ([]State, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := AdaptToProxy(config); err != nil {
+		return nil, err
+	}
 	conn, err := pgx.ConnectConfig(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("reading the migration status: %w", Brief(err))

@@ -107,6 +107,9 @@ func open(url string, lockTimeout time.Duration) (*sql.DB, error) {
 	config.RuntimeParams["search_path"] = "public"
 	config.RuntimeParams["default_transaction_isolation"] = "read committed"
 	config.RuntimeParams["application_name"] = "dedup-migrate"
+	if err := AdaptToProxy(config); err != nil {
+		return nil, err
+	}
 	return stdlib.OpenDB(*config), nil
 }
 

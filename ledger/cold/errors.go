@@ -65,6 +65,9 @@ func Refused(err error) (why string, said error) {
 	if refused.Code == codeNoDatabase {
 		return "PostgreSQL has no such database; correct its name in postgres.url, or make it (create database ... owner dedup_owner)", refused
 	}
+	if refused.Code == codeFeatureNotSupported && refused.Severity == "FATAL" {
+		return "the server refuses the session settings as startup parameters; for RDS Proxy add startup_parameters=off to the URL", refused
+	}
 	return LoginRefused(err), refused
 }
 

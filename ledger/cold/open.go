@@ -184,20 +184,19 @@ func poolConfig(c Config) (*pgxpool.Config, error) {
 	return config, nil
 }
 
-// renew reads what may have been rotated since the last connection.
+// renew reads what may have been rotated since the last connection, and completes conn.
 func (c Config) renew(_ context.Context, conn *pgx.ConnConfig) error {
 	now, err := pgx.ParseConfig(c.URL)
 	if err != nil {
 		return c.unreadable(err)
 	}
 	conn.TLSConfig, conn.Fallbacks = now.TLSConfig, now.Fallbacks
-	if c.Password == nil {
-		return nil
+	if c.Password != nil {
+		if conn.Password, err = c.Password(); err != nil {
+			return fmt.Errorf("getting the password: %w", err)
+		}
 	}
-	if conn.Password, err = c.Password(); err != nil {
-		return fmt.Errorf("reading postgres.password_file: %w", err)
-	}
-	return nil
+	return migrations.AdaptToProxy(conn)
 }
 
 // unreadable explains an unusable URL without the parser's message, which may contain the password.
