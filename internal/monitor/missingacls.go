@@ -17,10 +17,12 @@ type MissingACLs struct {
 	Check    func(context.Context) error // returns an *acl.MissingError if any are missing
 	Report   func(why string)            // receives "" if none are
 	Interval time.Duration
+	Rest     time.Duration // least time between checks while nothing is missing
 	Log      *slog.Logger
 
 	count  prometheus.Gauge
 	logged string
+	next   time.Time // no check before
 }
 
 // Init registers the metric and records the result of the startup check.
@@ -32,7 +34,11 @@ func (m *MissingACLs) Init(reg prometheus.Registerer, result error) {
 
 // Run polls until ctx ends. Call Init first.
 func (m *MissingACLs) Run(ctx context.Context) {
-	poll(ctx, m.Interval, func() { m.record(m.Check(ctx)) })
+	poll(ctx, m.Interval, func() {
+		if !time.Now().Before(m.next) {
+			m.record(m.Check(ctx))
+		}
+	})
 }
 
 func (m *MissingACLs) record(result error) {
@@ -42,6 +48,9 @@ func (m *MissingACLs) record(result error) {
 	} else if result != nil {
 		m.Log.Debug("cannot check Kafka ACLs", "error", result)
 		return
+	}
+	if n == 0 {
+		m.next = time.Now().Add(m.Rest)
 	}
 	m.count.Set(float64(n))
 	m.Report(why)
