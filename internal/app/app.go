@@ -123,6 +123,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		}
 		return err
 	}
+	defer a.delayShutdown(ctx)()
 	defer a.logStop(ctx)()
 	defer a.logLeaving()()
 	if err := a.filter(ctx, newProcessor); err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/config"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/rollout"
 )
@@ -23,6 +24,7 @@ const (
 	retryLoopInterval    = 30 * time.Second
 	outageLogInterval    = time.Minute
 	dailySumsInterval    = time.Minute
+	mskACLInterval       = 15 * time.Minute
 	monthsInterval       = time.Hour
 )
 
@@ -66,6 +68,9 @@ func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.A
 	a.kafkaOutage.Register(a.reg)
 	a.probe(ctx, "Kafka probe", func(ctx context.Context) error { return monitor.PingKafka(ctx, cl) }, a.kafkaOutage.Report)
 	acls := &monitor.MissingACLs{Check: checker.Check, Report: a.ready.SetMissingACLs, Interval: aclInterval, Log: a.Log}
+	if a.Config.Kafka.SASL.Mechanism == config.MSKIAM {
+		acls.Rest = mskACLInterval // CloudTrail logs a denial for each operation on each topic that the role lacks
+	}
 	acls.Init(a.reg, firstCheck)
 	a.background(ctx, "ACL monitor", acls.Run)
 	open := &monitor.OpenTransactions{

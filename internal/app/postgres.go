@@ -30,8 +30,8 @@ func (a *app) openCold(ctx context.Context, name string) error {
 func coldConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	c := cfg.Postgres
 	return cold.Config{
-		SearchURL: c.SearchURL.Reveal(), SearchPassword: passwordOf(c.Search().Password), SearchTimeout: cfg.HTTP.SearchTimeout,
-		URL: c.URL.Reveal(), Password: passwordOf(c.Password), Files: func() error { return checkPostgresFiles(c) },
+		SearchURL: c.SearchURL.Reveal(), SearchPassword: c.Search().PasswordSource(), SearchTimeout: cfg.HTTP.SearchTimeout,
+		URL: c.URL.Reveal(), Password: c.PasswordSource(), Files: func() error { return checkPostgresFiles(c) },
 		MaxConns: int32(c.Pool.Max), Lifetime: c.Pool.Lifetime, ConnectTimeout: c.Pool.ConnectTimeout, //nolint:gosec // bounded by the configuration
 		TCPUserTimeout: c.Pool.TCPUserTimeout, LockTimeout: c.LockTimeout, StatementTimeout: c.StatementTimeout,
 		NoStatementCache: !c.StatementCache, KeepPerKey: cfg.Sightings.KeepPerKey, RequireSyncStandby: c.RequireSyncStandby,
@@ -55,7 +55,7 @@ func openLedger(ctx context.Context, cfg *config.Config, name string, log *slog.
 func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {
 	p := cfg.Postgres
 	return cold.Config{
-		URL: p.URL.Reveal(), Password: passwordOf(p.Password), Files: func() error { return checkPostgresFiles(p) }, MaxConns: commandConns,
+		URL: p.URL.Reveal(), Password: p.PasswordSource(), Files: func() error { return checkPostgresFiles(p) }, MaxConns: commandConns,
 		ConnectTimeout: p.Pool.ConnectTimeout, TCPUserTimeout: p.Pool.TCPUserTimeout, LockTimeout: p.LockTimeout,
 		StatementTimeout: p.StatementTimeout, NoStatementCache: !p.StatementCache, ApplicationName: name, Logger: log,
 	}
@@ -64,6 +64,9 @@ func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Confi
 // ExplainPostgres adds the cause and fix to a PostgreSQL connection error.
 func ExplainPostgres(p config.Postgres, err error) error {
 	if why, said := cold.Refused(err); why != "" {
+		if p.AWSIAM && cold.LoginRefused(err) != "" {
+			why = "PostgreSQL refuses the IAM token; grant the user rds_iam, allow the AWS role rds-db:connect, and name the RDS endpoint itself in postgres.url"
+		}
 		return &connect.Refusal{Sentence: why, Err: said}
 	}
 	if errors.Is(err, ledger.ErrSchema) {
@@ -88,14 +91,6 @@ func checkPostgresFiles(p config.Postgres) error {
 		return err
 	}
 	return files.Check()
-}
-
-// passwordOf returns nil unless a password file is configured.
-func passwordOf(p connect.Password) func() (string, error) {
-	if p.File == "" {
-		return nil
-	}
-	return p.Reveal
 }
 
 func postgresRetriable(err error) bool {

@@ -24,7 +24,9 @@ func Serve(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	a.Log.Info("serving", "fingerprint", a.keyRules.InUse())
+	wait := a.delayShutdown(ctx)
 	<-ctx.Done()
+	wait()
 	a.Log.Info("stopping: finishing in-flight requests")
 	return nil
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"time"
 
@@ -42,7 +41,7 @@ func (p *program) loadPostgres() (*config.Config, setting.Secret, error) {
 	}
 	url, err := cfg.Postgres.ConnString()
 	if err != nil {
-		return nil, setting.Secret{}, fmt.Errorf("postgres.password_file: %w", err)
+		return nil, setting.Secret{}, err
 	}
 	return cfg, url, nil
 }

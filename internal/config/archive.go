@@ -46,6 +46,8 @@ func (c *Config) ForArchiving() *Config {
 	owner := *c
 	if !c.Archive.PostgresURL.Empty() {
 		owner.Postgres.URL, owner.Postgres.Password = c.Archive.PostgresURL, connect.Password{}
+		ownLogin := hasPassword(c.Archive.PostgresURL) || strings.Contains(c.Archive.PostgresURL.Reveal(), "passfile=")
+		owner.Postgres.AWSIAM = c.Postgres.AWSIAM && !ownLogin
 	}
 	return &owner
 }

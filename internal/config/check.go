@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -97,11 +96,10 @@ func (l *loader) checkPasswords() {
 	if !c.Redis.Password.Inline.Empty() && c.Redis.Password.File != "" {
 		l.report("redis.password_file", "redis.password", "", "conflicts with redis.password; set only one")
 	}
-	if u, err := url.Parse(c.Postgres.URL.Reveal()); err == nil && c.Postgres.Password.File != "" {
-		if _, inURL := u.User.Password(); inURL {
-			l.report("postgres.password_file", "postgres.url", "", "conflicts with the password in postgres.url; set only one")
-		}
+	if c.Postgres.Password.File != "" && hasPassword(c.Postgres.URL) {
+		l.report("postgres.password_file", "postgres.url", "", "conflicts with the password in postgres.url; set only one")
 	}
+	l.checkAWSIAM()
 	l.checkPasswordFile("kafka.brokers", "kafka.sasl.password_file", c.Kafka.SASL.Password)
 	l.checkPasswordFile("redis.addrs", "redis.password_file", c.Redis.Password)
 	l.checkSentinel()

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"net/url"
 	"slices"
 
 	"dedupledger/internal/connect"
@@ -52,7 +51,7 @@ func (l *loader) checkTLS(store, path string, t connect.TLS) {
 // checkPostgresTLS validates the URL's TLS parameters, because the driver's errors do not
 // name the wrong one. The values it reports are not secret.
 func (l *loader) checkPostgresTLS(path string, text setting.Secret) {
-	u, err := url.Parse(text.Reveal())
+	u, err := connect.ParsePostgresURL(text.Reveal())
 	if err != nil || !l.ok(path) {
 		return
 	}
@@ -61,6 +60,9 @@ func (l *loader) checkPostgresTLS(path string, text setting.Secret) {
 	if mode := q.Get("sslmode"); mode != "" && !slices.Contains([]string{"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}, mode) {
 		wrong("sslmode=" + mode + ": write disable, allow, prefer, require, verify-ca or verify-full")
 		return
+	}
+	if mode := q.Get("startup_parameters"); mode != "" && mode != "on" && mode != "off" {
+		wrong("startup_parameters=" + mode + ": write on or off")
 	}
 	t, err := connect.PostgresTLS(text.Reveal())
 	if err != nil {

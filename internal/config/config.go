@@ -57,6 +57,7 @@ type HTTP struct {
 	BatchLimit     int   // items of a batch
 	CallTimeout    time.Duration
 	SearchTimeout  time.Duration
+	ShutdownDelay  time.Duration // the API keeps serving this long after SIGTERM
 }
 
 // Kafka configures the connection and the consumer group.
@@ -160,6 +161,7 @@ type Circuit struct {
 type Postgres struct {
 	URL              setting.Secret   // postgres://user@host/db?...; it may hold a password
 	Password         connect.Password // its File only; Inline is never set
+	AWSIAM           bool             // log in with RDS IAM tokens
 	SearchURL        setting.Secret   // of a replica, for searches; empty = URL
 	Pool             Pool
 	StatementCache   bool // false behind PgBouncer in transaction mode

@@ -4,6 +4,7 @@ import (
 	"net/url"
 	"slices"
 
+	"dedupledger/internal/connect"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
@@ -88,7 +89,7 @@ func Explain(path string, environ []string) (*Effective, []Warning, error) {
 
 // withoutSecret strips the passwords from a URL, and hides any other value entirely.
 func withoutSecret(text string) (shown string, hidden bool) {
-	u, err := url.Parse(text)
+	u, err := connect.ParsePostgresURL(text)
 	if err != nil || u.Scheme == "" || u.Host == "" {
 		return "", text != ""
 	}

@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
 )
@@ -52,6 +53,7 @@ func (c *Config) httpKeys() []key {
 		integer("http.batch_limit", &h.BatchLimit, "1000", 1, maxBatch),
 		duration("http.call_timeout", &h.CallTimeout, "1800ms", 100*time.Millisecond, 10*time.Minute),
 		duration("http.search_timeout", &h.SearchTimeout, "5s", 100*time.Millisecond, 10*time.Minute),
+		optionalDuration("http.shutdown_delay", &h.ShutdownDelay, time.Millisecond, 10*time.Minute),
 	}
 }
 
@@ -137,7 +139,7 @@ func (c *Config) redisKeys() []key {
 		text("redis.tls.cert_file", &r.TLS.CertFile, "", anything),
 		text("redis.tls.key_file", &r.TLS.KeyFile, "", anything),
 		text("redis.prefix", &r.Prefix, "dedup:", redisPrefix),
-		ttlCap("redis.ttl_cap", &r.TTLCap),
+		optionalDuration("redis.ttl_cap", &r.TTLCap, time.Second, rules.MaxWindow),
 		duration("redis.timeout", &r.Timeout, "50ms", time.Millisecond, 10*time.Second),
 		integer("redis.circuit.errors", &r.Circuit.Errors, "5", 1, 1000),
 		duration("redis.circuit.open", &r.Circuit.Open, "2s", 10*time.Millisecond, 10*time.Minute),
@@ -150,6 +152,7 @@ func (c *Config) postgresKeys() []key {
 	return []key{
 		secret("postgres.url", &p.URL, postgresURL),
 		text("postgres.password_file", &p.Password.File, "", anything),
+		flag(keyAWSIAM, &p.AWSIAM, "false"),
 		secret("postgres.search_url", &p.SearchURL, postgresURL),
 		integer("postgres.pool.max", &p.Pool.Max, "12", 1, 1000),
 		duration("postgres.pool.lifetime", &p.Pool.Lifetime, "30m", time.Second, setting.Day),

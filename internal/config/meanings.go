@@ -19,6 +19,7 @@ func meanings() map[string]string {
 		"http.max_body":           "Maximum request body size",
 		"http.batch_limit":        "Maximum items per batch, up to 1000",
 		"http.call_timeout":       "How long a registration or withdrawal waits for PostgreSQL before returning 503. Keep it below the clients' timeout",
+		"http.shutdown_delay":     "How long the API keeps serving after SIGTERM while `/readyz` fails, so that load balancers move on first",
 		"http.search_timeout":     "Time limit for one search, or for reading one Kafka record",
 
 		"kafka.brokers":               "Bootstrap brokers, each `host:port`",
@@ -94,6 +95,7 @@ func meanings() map[string]string {
 
 		"postgres.url":                   "Connection URL: `postgres://dedup_app@db:5432/dedup`. With standbys add `?target_session_attrs=read-write`. For TLS use `sslmode`, `sslrootcert`, `sslcert` and `sslkey`; the default mode `prefer` verifies no certificate",
 		"postgres.password_file":         "File containing the password, instead of one in the URL",
+		"postgres.aws_iam":               "Log in with [RDS IAM tokens](stores.md#amazon-rds) instead of a password",
 		"postgres.search_url":            "URL of a replica for searches. Defaults to `postgres.url`; its password defaults to `postgres.password_file`",
 		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. `processor.slot: auto` uses one more connection",
 		"postgres.pool.lifetime":         "Maximum age of a connection",

@@ -6,13 +6,12 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
 	"time"
 
-	"dedupledger/internal/rules"
+	"dedupledger/internal/connect"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
@@ -97,21 +96,21 @@ func postgresURL(s string) error {
 	if s == "" {
 		return nil
 	}
-	u, err := url.Parse(s)
+	u, err := connect.ParsePostgresURL(s)
 	if err != nil || u.Scheme != "postgres" && u.Scheme != "postgresql" || strings.Trim(u.Path, "/") == "" {
 		return errors.New("write postgres://user@host:5432/database")
 	}
 	return nil
 }
 
-// ttlCap is a duration that may also be 0, for none.
-func ttlCap(path string, into *time.Duration) key {
+// optionalDuration defaults to 0, for none.
+func optionalDuration(path string, into *time.Duration, minimum, maximum time.Duration) key {
 	return scalar(path, "0", func(s string) error {
-		if s == "0" {
+		if s == "0" || s == "0s" {
 			*into = 0
 			return nil
 		}
-		d, err := setting.DurationWithin(s, time.Second, rules.MaxWindow)
+		d, err := setting.DurationWithin(s, minimum, maximum)
 		if err != nil {
 			return fmt.Errorf("%w, or 0 for none", err)
 		}

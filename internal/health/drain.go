@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 
 	"dedupledger/internal/api"
 )
@@ -17,6 +18,7 @@ type Drain struct {
 	why      string       // if set, requests are rejected
 	stopped  bool
 	inFlight int
+	closing  atomic.Bool
 	idle     chan struct{} // closed once stopped with no request in flight
 }
 
@@ -36,6 +38,10 @@ func (f *Drain) Reject(why string) {
 	defer f.mu.Unlock()
 	f.why = why
 }
+
+// CloseConnections ends each connection after its next response, so that clients reconnect
+// to another process. Closing an idle one instead could cross a request on its way.
+func (f *Drain) CloseConnections() { f.closing.Store(true) }
 
 // Stop rejects new requests and waits for those in flight, until ctx ends.
 func (f *Drain) Stop(ctx context.Context) error {
@@ -57,8 +63,10 @@ func (f *Drain) Stop(ctx context.Context) error {
 // ServeHTTP implements http.Handler.
 func (f *Drain) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h, why := f.enter()
+	if h == nil || f.closing.Load() {
+		w.Header().Set("Connection", "close") // the next request may reach another process
+	}
 	if h == nil {
-		w.Header().Set("Connection", "close") // a retry may reach another process
 		h = api.Starting(why)
 	} else {
 		defer f.leave()

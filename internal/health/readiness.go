@@ -17,6 +17,7 @@ type Readiness struct {
 	mu               sync.Mutex
 	starting         map[string]string // reasons by dependency
 	missingACLs      string            // missing Kafka ACLs
+	stopping         bool
 	filter           Filter
 	redis            func() string
 	kafka            func() (why string, refused bool)
@@ -38,6 +39,13 @@ func (r *Readiness) SetWaiting(what, why string) {
 		return
 	}
 	r.starting[what] = why
+}
+
+// SetStopping makes the process not ready for good.
+func (r *Readiness) SetStopping() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.stopping = true
 }
 
 // SetMissingACLs records the missing Kafka ACLs; "" clears them.
@@ -155,6 +163,9 @@ func (r *Readiness) report() (report, bool) {
 func (r *Readiness) body() (body any, ready bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.stopping {
+		return apiReport{Status: "stopping"}, false
+	}
 	if r.api != nil {
 		return r.reportAPI()
 	}
