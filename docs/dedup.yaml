@@ -20,6 +20,7 @@ http:
   batch_limit: 1000                       # Maximum items per batch, up to 1000
   call_timeout: 1800ms                    # How long a registration or withdrawal waits for PostgreSQL before returning 503. Keep it below the clients' timeout
   search_timeout: 5s                      # Time limit for one search, or for reading one Kafka record
+  shutdown_delay: 0                       # How long the API keeps serving after SIGTERM while /readyz fails, so that load balancers move on first
 kafka:
   brokers: []                             # must be set: Bootstrap brokers, each host:port
   group: dedup-ledger                     # Consumer group and transactional ID prefix. A raw partition belongs to the group that filtered it first
@@ -99,6 +100,7 @@ redis:
 postgres:
   url: ""                                 # must be set: Connection URL: postgres://dedup_app@db:5432/dedup. With standbys add ?target_session_attrs=read-write. For TLS use sslmode, sslrootcert, sslcert and sslkey; the default mode prefer verifies no certificate
   password_file: ""                       # File containing the password, instead of one in the URL
+  aws_iam: false                          # Log in with RDS IAM tokens instead of a password
   search_url: ""                          # URL of a replica for searches. Defaults to postgres.url; its password defaults to postgres.password_file
   pool:
     max: 12                               # Pool size, at least processor.sessions + 2. processor.slot: auto uses one more connection
