@@ -66,6 +66,11 @@ PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 dist: ## build release archives and checksums for PLATFORMS in bin/dist
 	@GO='$(GO)' deploy/dist.sh '$(VERSION)' $(PLATFORMS)
 
+.PHONY: chart
+chart: ## generate the Helm chart's schema, and deploy/kubernetes from the chart; needs helm
+	$(GO) test -vet=off ./internal/repocheck -run HelmSchema -rewrite
+	deploy/helm/manifests.sh
+
 .PHONY: compat
 compat: ## check that nothing of a release is removed or changed; needs Git history
 	@$(GO) run -buildvcs=false ./internal/compat/cmd/compat
@@ -85,7 +90,8 @@ test-tools: services example-dependencies $(VENV)/installed $(NPM) ## run the te
 	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
-test-slow: services ## run the tests with the build tag long
+test-slow: ## run the tests with the build tag long
+	@internal/devservices/install.sh --long
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
 
 # make test-matrix ARGS=3.9.1 runs one row.

@@ -1,10 +1,10 @@
-# Creates future month partitions and indexes past ones, as the schema owner. Does not
-# read the ConfigMap. Runs daily so that a failed run is retried.
+# Generated from deploy/helm by `make chart`.
 apiVersion: batch/v1
 kind: CronJob
 metadata:
   name: dedup-months
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
   schedule: "17 1 * * *"
   timeZone: Etc/UTC
@@ -15,39 +15,47 @@ spec:
       activeDeadlineSeconds: 72000
       template:
         metadata:
-          labels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: months}
+          labels:
+            app.kubernetes.io/component: months
+            app.kubernetes.io/name: dedup-ledger
         spec:
-          restartPolicy: OnFailure
+          serviceAccountName: dedup-owner
           automountServiceAccountToken: false
-          enableServiceLinks: false
+          enableServiceLinks: false # injected variables would look like misspelt settings
           securityContext:
+            fsGroup: 65532
+            runAsGroup: 65532
             runAsNonRoot: true
             runAsUser: 65532
-            runAsGroup: 65532
-            fsGroup: 65532
-            seccompProfile: {type: RuntimeDefault}
+            seccompProfile:
+              type: RuntimeDefault
+          restartPolicy: OnFailure
+          volumes:
+            - name: config
+              configMap: {name: dedup-owner}
+            - name: secrets # reread for each connection, so rotation needs no restart
+              projected:
+                sources:
+                  - secret: {name: "dedup-postgres", items: [{key: "owner-password", path: postgres-password}]}
+                defaultMode: 0440
           containers:
             - name: months
-              image: dedup-ledger:0.2.0
+              image: "dedup-ledger:0.3.0"
+              imagePullPolicy: IfNotPresent
               args: [months, ensure]
               env:
-                - {name: DEDUP_POSTGRES_URL, value: "postgres://dedup_owner@postgres:5432/dedup"}
-                # instead: {name: DEDUP_POSTGRES_URL, value: "postgres://dedup_owner@postgres:5432/dedup?sslmode=verify-full&sslrootcert=/etc/dedup/secrets/postgres-ca.crt"}
-                - {name: DEDUP_POSTGRES_PASSWORD_FILE, value: /etc/dedup/secrets/postgres-password}
-                - {name: DEDUP_MONTHS_PREFIX_INDEX, value: closed} # all: the current month too
+                - {name: DEDUP_CONFIG, value: /etc/dedup/config/dedup.yaml}
+                - {name: GOMEMLIMIT, value: 115MiB}
               resources:
-                requests: {cpu: 50m, memory: 64Mi}
-                limits: {memory: 128Mi}
+                limits:
+                  memory: 128Mi
+                requests:
+                  cpu: 50m
+                  memory: 64Mi
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true
                 capabilities: {drop: [ALL]}
               volumeMounts:
+                - {name: config, mountPath: /etc/dedup/config, readOnly: true}
                 - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
-          volumes:
-            - name: secrets
-              projected:
-                defaultMode: 0440
-                sources:
-                  - secret: {name: dedup-postgres, items: [{key: owner-password, path: postgres-password}]}
-                  - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]} # only with TLS

@@ -1,11 +1,11 @@
-# Ingress: scrapes from the monitoring namespace (node probes are always allowed).
-# Egress: DNS, Kafka, Redis and PostgreSQL. Match the ports to your configuration, and
-# restrict `to` if you know the addresses.
+# Generated from deploy/helm by `make chart`.
+# Allows scrapes in, and connections out to DNS and the ports in the configuration.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: dedup
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: dedup-ledger}
@@ -13,7 +13,8 @@ spec:
   ingress:
     - from:
         - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: monitoring}
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
       ports:
         - {port: ops, protocol: TCP}
   egress:
@@ -21,6 +22,6 @@ spec:
         - {port: 53, protocol: UDP}
         - {port: 53, protocol: TCP}
     - ports:
-        - {port: 9092, protocol: TCP}
-        - {port: 6379, protocol: TCP}
         - {port: 5432, protocol: TCP}
+        - {port: 6379, protocol: TCP}
+        - {port: 9092, protocol: TCP}

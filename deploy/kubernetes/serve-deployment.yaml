@@ -1,10 +1,11 @@
-# The stateless API, scaled separately from the filter. Tokens come from the Secret
-# dedup-tokens (docs/serve.md), which is reloaded when it changes.
+# Generated from deploy/helm by `make chart`.
+# The API and the console, scaled separately from the filter.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: dedup-serve
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
   replicas: 2
   strategy:
@@ -13,35 +14,66 @@ spec:
     matchLabels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: serve}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: serve}
+      labels:
+        app.kubernetes.io/component: serve
+        app.kubernetes.io/name: dedup-ledger
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "9090"
         prometheus.io/path: /metrics
+        prometheus.io/port: "9090"
+        prometheus.io/scrape: "true"
     spec:
-      terminationGracePeriodSeconds: 30 # lets running requests finish
+      serviceAccountName: dedup
       automountServiceAccountToken: false
       enableServiceLinks: false # injected variables would look like misspelt settings
       securityContext:
+        fsGroup: 65532
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: serve}
+      volumes:
+        - name: config
+          configMap: {name: dedup}
+        - name: secrets # reread for each connection, so rotation needs no restart
+          projected:
+            sources:
+              - secret: {name: "dedup-postgres", items: [{key: "app-password", path: postgres-password}]}
+              - secret: {name: "dedup-redis", items: [{key: "password", path: redis-password}]}
+              - secret: {name: "dedup-tokens", items: [{key: "tokens.yaml", path: tokens.yaml}]}
+            defaultMode: 0440
+      # http.shutdown_delay, 10 s to finish requests, and a margin.
+      terminationGracePeriodSeconds: 30
       containers:
         - name: serve
-          image: dedup-ledger:0.2.0
-          args: [serve, --config, /etc/dedup/config/dedup.yaml]
+          image: "dedup-ledger:0.3.0"
+          imagePullPolicy: IfNotPresent
+          args: [serve]
           env:
-            - {name: GOMEMLIMIT, value: 200MiB} # collect garbage before reaching the memory limit
+            - {name: DEDUP_CONFIG, value: /etc/dedup/config/dedup.yaml}
+            - {name: GOMEMLIMIT, value: 230MiB}
             - {name: DEDUP_HTTP_LISTEN, value: ":8080"}
-            - {name: DEDUP_HTTP_TOKENS_FILE, value: /etc/dedup/tokens/tokens.yaml}
+            - {name: DEDUP_HTTP_SHUTDOWN_DELAY, value: "10s"}
+            - {name: DEDUP_HTTP_TOKENS_FILE, value: "/etc/dedup/secrets/tokens.yaml"}
+          resources:
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 250m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/dedup/config, readOnly: true}
+            - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
           ports:
             - {name: http, containerPort: 8080}
             - {name: ops, containerPort: 9090}
@@ -51,37 +83,8 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Unready while starting, with inactive key rules, or if no store responds.
           readinessProbe:
             httpGet: {path: /readyz, port: ops}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
-          resources:
-            requests: {cpu: 250m, memory: 128Mi}
-            limits: {memory: 256Mi}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
-          volumeMounts:
-            - {name: config, mountPath: /etc/dedup/config, readOnly: true}
-            - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
-            - {name: tokens, mountPath: /etc/dedup/tokens, readOnly: true}
-      volumes:
-        - name: config
-          configMap: {name: dedup}
-        - name: tokens
-          secret: {secretName: dedup-tokens, defaultMode: 0440, items: [{key: tokens.yaml, path: tokens.yaml}]}
-        - name: secrets # reread per connection, so rotation needs no restart
-          projected:
-            defaultMode: 0440
-            sources:
-              - secret: {name: dedup-postgres, items: [{key: app-password, path: postgres-password}]}
-              - secret: {name: dedup-redis, items: [{key: password, path: redis-password}]}
-              # Optional: needed only for TLS or a login.
-              # The API only reads records by address, so its Kafka user needs only
-              # Read.
-              - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]}
-              - secret: {name: dedup-redis, optional: true, items: [{key: ca.crt, path: redis-ca.crt}]}
-              - secret: {name: dedup-kafka, optional: true, items: [{key: ca.crt, path: kafka-ca.crt}, {key: password, path: kafka-password}]}

@@ -1,11 +1,11 @@
-# In addition to networkpolicy.yaml, allow API calls from labelled namespaces:
-#
-#   kubectl label namespace as4-gateway dedup-ledger/calls=true
+# Generated from deploy/helm by `make chart`.
+# Allows API calls in.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: dedup-serve
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: serve}
@@ -13,6 +13,7 @@ spec:
   ingress:
     - from:
         - namespaceSelector:
-            matchLabels: {dedup-ledger/calls: "true"}
+            matchLabels:
+              dedup-ledger/calls: "true"
       ports:
         - {port: http, protocol: TCP}

@@ -1,11 +1,12 @@
-# The API at http://dedup-serve:8080. Terminate TLS in front of it or in the pods
-# (http.tls, docs/serve.md).
+# Generated from deploy/helm by `make chart`.
 apiVersion: v1
 kind: Service
 metadata:
   name: dedup-serve
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
+  type: ClusterIP
   selector: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: serve}
   ports:
     - {name: http, port: 8080, targetPort: http}

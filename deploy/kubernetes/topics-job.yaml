@@ -1,33 +1,53 @@
-# Creates the named raw topics and their outputs. Never alters existing topics. Omit
-# this Job if another tool manages them.
+# Generated from deploy/helm by `make chart`.
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: dedup-topics
-  labels: {app.kubernetes.io/name: dedup-ledger}
+  labels:
+    app.kubernetes.io/name: dedup-ledger
 spec:
   backoffLimit: 10
   activeDeadlineSeconds: 3600
   template:
     metadata:
-      labels: {app.kubernetes.io/name: dedup-ledger, app.kubernetes.io/component: topics}
+      labels:
+        app.kubernetes.io/component: topics
+        app.kubernetes.io/name: dedup-ledger
     spec:
-      restartPolicy: OnFailure
+      serviceAccountName: dedup
       automountServiceAccountToken: false
-      enableServiceLinks: false
+      enableServiceLinks: false # injected variables would look like misspelt settings
       securityContext:
+        fsGroup: 65532
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile: {type: RuntimeDefault}
+        seccompProfile:
+          type: RuntimeDefault
+      restartPolicy: OnFailure
+      volumes:
+        - name: config
+          configMap: {name: dedup}
+        - name: secrets # reread for each connection, so rotation needs no restart
+          projected:
+            sources:
+              - secret: {name: "dedup-postgres", items: [{key: "app-password", path: postgres-password}]}
+              - secret: {name: "dedup-redis", items: [{key: "password", path: redis-password}]}
+            defaultMode: 0440
       containers:
         - name: topics
-          image: dedup-ledger:0.2.0
-          args: [topics, ensure, raw-ingest.as2, --config, /etc/dedup/config/dedup.yaml]
+          image: "dedup-ledger:0.3.0"
+          imagePullPolicy: IfNotPresent
+          args: [topics, ensure, "raw-ingest.as2"]
+          env:
+            - {name: DEDUP_CONFIG, value: /etc/dedup/config/dedup.yaml}
+            - {name: GOMEMLIMIT, value: 115MiB}
           resources:
-            requests: {cpu: 50m, memory: 64Mi}
-            limits: {memory: 128Mi}
+            limits:
+              memory: 128Mi
+            requests:
+              cpu: 50m
+              memory: 64Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -35,16 +55,3 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/dedup/config, readOnly: true}
             - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
-      volumes:
-        - name: config
-          configMap: {name: dedup}
-        - name: secrets # every file in the configuration must exist
-          projected:
-            defaultMode: 0440
-            sources:
-              - secret: {name: dedup-postgres, items: [{key: app-password, path: postgres-password}]}
-              - secret: {name: dedup-redis, items: [{key: password, path: redis-password}]}
-              # Optional: needed only for TLS or a login.
-              - secret: {name: dedup-postgres, optional: true, items: [{key: ca.crt, path: postgres-ca.crt}]}
-              - secret: {name: dedup-redis, optional: true, items: [{key: ca.crt, path: redis-ca.crt}]}
-              - secret: {name: dedup-kafka, optional: true, items: [{key: ca.crt, path: kafka-ca.crt}, {key: password, path: kafka-password}]}

@@ -10,10 +10,11 @@ import (
 // These types have only the fields that the manifests use, so a misspelt field
 // fails to decode. A real API server validates the rest.
 
-func decodeStrict(text string, into any) error {
+func decodeStrict[T any](text string, into *[]T) error {
 	d := yaml.NewDecoder(strings.NewReader(text))
 	d.KnownFields(true)
-	return d.Decode(into)
+	*into = append(*into, *new(T))
+	return d.Decode(&(*into)[len(*into)-1])
 }
 
 type header struct {
@@ -23,7 +24,7 @@ type header struct {
 }
 
 type metadata struct {
-	Name                string
+	Name, Namespace     string
 	Labels, Annotations map[string]string
 }
 
@@ -32,6 +33,7 @@ type object[Spec any] struct {
 	Spec   Spec
 }
 
+// configMap is a ConfigMap or a Secret.
 type configMap struct {
 	header `yaml:",inline"`
 	Data   map[string]string
@@ -98,6 +100,9 @@ type networkPolicy = object[struct {
 		From []struct {
 			NamespaceSelector selector `yaml:"namespaceSelector"`
 		}
+		To []struct {
+			IPBlock struct{ CIDR string } `yaml:"ipBlock"`
+		}
 		Ports []struct{ Port, Protocol string }
 	}
 }]
@@ -108,6 +113,7 @@ type podTemplate struct {
 }
 
 type podSpec struct {
+	ServiceAccountName            string `yaml:"serviceAccountName"`
 	RestartPolicy                 string `yaml:"restartPolicy"`
 	TerminationGracePeriodSeconds int    `yaml:"terminationGracePeriodSeconds"`
 	AutomountServiceAccountToken  *bool  `yaml:"automountServiceAccountToken"`
@@ -125,15 +131,17 @@ type podSpec struct {
 		WhenUnsatisfiable string   `yaml:"whenUnsatisfiable"`
 		LabelSelector     selector `yaml:"labelSelector"`
 	} `yaml:"topologySpreadConstraints"`
-	Containers []container
-	Volumes    []volume
+	InitContainers []container `yaml:"initContainers"`
+	Containers     []container
+	Volumes        []volume
 }
 
 type container struct {
-	Name, Image string
-	Args        []string
-	Env         []struct{ Name, Value string }
-	Ports       []struct {
+	Name, Image     string
+	ImagePullPolicy string `yaml:"imagePullPolicy"`
+	Args            []string
+	Env             []struct{ Name, Value string }
+	Ports           []struct {
 		Name          string
 		ContainerPort int `yaml:"containerPort"`
 	}
@@ -163,17 +171,14 @@ type volume struct {
 	Name      string
 	ConfigMap struct{ Name string } `yaml:"configMap"`
 	Secret    struct {
-		SecretName  string `yaml:"secretName"`
-		DefaultMode int    `yaml:"defaultMode"`
-		Items       []item
+		SecretName string `yaml:"secretName"`
 	}
 	Projected struct {
 		DefaultMode int `yaml:"defaultMode"`
 		Sources     []struct {
 			Secret struct {
-				Name     string
-				Optional bool
-				Items    []item
+				Name  string
+				Items []item
 			}
 		}
 	}

@@ -1,9 +1,10 @@
 #!/bin/sh
 # Installs native Kafka, Redis and PostgreSQL, and the tools of `make test-tools`.
 #
-#   install.sh [--servers] [FOLDER]
+#   install.sh [--servers | --long] [FOLDER]
 #
-# --servers leaves the tools out. FOLDER receives Kafka's jars; the default is
+# --servers leaves the tools out, and --long adds those of `make test-slow`.
+# FOLDER receives Kafka's jars; the default is
 # .services/kafka in the repository. DEDUP_TEST_KAFKA_VERSION selects another
 # release of Kafka, whose default folder is .services/kafka-VERSION.
 #
@@ -11,9 +12,12 @@
 # of them with the install command, and exit 1. The jars need no root.
 set -eu
 
-tools=yes
+tools=yes long=
 if [ "${1:-}" = --servers ]; then
 	tools=
+	shift
+elif [ "${1:-}" = --long ]; then
+	long=yes
 	shift
 fi
 here=$(cd "$(dirname "$0")" && pwd)
@@ -126,16 +130,25 @@ POM
 	echo "install.sh: $(find "$folder/$1" -name '*.jar' | wc -l | tr -d ' ') jars in $folder/$1"
 }
 
-# The archive's tests need MinIO and DuckDB, which Debian does not package.
+services=${DEDUP_SERVICES:-$root/.services}
+from_conda() { # SUBFOLDER PROGRAM PACKAGE
+	! have "$2" && [ ! -x "$services/$1/bin/$2" ] || return 0
+	conda=$(command -v micromamba || command -v conda) || {
+		echo "The tests need $2: put it on PATH, or install micromamba or conda." >&2
+		exit 1
+	}
+	"$conda" create -q -y -p "$services/$1" --override-channels -c conda-forge "$3"
+}
+
+if [ -n "$long" ]; then
+	from_conda kubernetes kube-apiserver kubernetes-server=1.34
+	from_conda etcd etcd etcd
+fi
+
+# Debian does not package Helm, MinIO or DuckDB.
 if [ -n "$tools" ]; then
-	services=${DEDUP_SERVICES:-$root/.services}
-	if ! have minio && [ ! -x "$services/minio/bin/minio" ]; then
-		conda=$(command -v micromamba || command -v conda) || {
-			echo "The tests need MinIO: put minio on PATH, or install micromamba or conda." >&2
-			exit 1
-		}
-		"$conda" create -q -y -p "$services/minio" --override-channels -c conda-forge minio-server=2025.01.20.14.49.07
-	fi
+	from_conda helm helm kubernetes-helm=4.2
+	from_conda minio minio minio-server=2025.01.20.14.49.07
 	if [ ! -d "$services/duckdb/duckdb" ]; then
 		python3 -m venv "$services/pip"
 		"$services/pip/bin/pip" install -q --target "$services/duckdb" duckdb==2.0.1

@@ -1,0 +1,95 @@
+{{/*
+A role is "app" (filter, API, topics job) or "owner" (migration, months and archive jobs).
+Each has its own configuration, Secrets and service account.
+*/}}
+
+{{/* The mounted Secret keys of a role, with the setting that names each. Takes (list $ ROLE). */}}
+{{- define "dedup.files" -}}
+{{- $ := index . 0 -}}
+{{- $s := $.Values.secrets -}}
+{{- $all := list (list $s.postgresCA "postgres-ca.crt" "") -}}
+{{- if eq (index . 1) "owner" -}}
+  {{- $all = concat $all (list
+    (list (empty $.Values.postgresOwnerURL | ternary $s.postgresPassword $s.postgresOwnerPassword) "postgres-password" "postgres.password_file")
+    (list $s.archiveAccessKey "s3-access-key" "archive.s3.access_key_file")
+    (list $s.archiveSecretKey "s3-secret-key" "archive.s3.secret_key_file")) -}}
+{{- else -}}
+  {{- $all = concat $all (list
+    (list $s.postgresPassword "postgres-password" "postgres.password_file")
+    (list $s.redisPassword "redis-password" "redis.password_file")
+    (list $s.redisCA "redis-ca.crt" "redis.tls.ca_file")
+    (list $s.kafkaPassword "kafka-password" "kafka.sasl.password_file")
+    (list $s.kafkaCA "kafka-ca.crt" "kafka.tls.ca_file")
+    (list $s.kafkaCert "kafka-client.crt" "kafka.tls.cert_file")
+    (list $s.kafkaKey "kafka-client.key" "kafka.tls.key_file")
+    (list $s.searchAccessKey "s3-access-key" "archive.s3.access_key_file")
+    (list $s.searchSecretKey "s3-secret-key" "archive.s3.secret_key_file")) -}}
+{{- end -}}
+{{- $files := list -}}
+{{- range $all -}}
+  {{- if (first .).name -}}
+    {{- $files = append $files (dict "secret" (first .).name "key" (first .).key "path" (index . 1) "setting" (index . 2)) -}}
+  {{- end -}}
+{{- end -}}
+{{- toJson $files -}}
+{{- end }}
+
+{{/* Sets a dotted path. Takes (list DICT PATH VALUE). */}}
+{{- define "dedup.set" -}}
+{{- $at := index . 0 -}}
+{{- $names := splitList "." (index . 1) -}}
+{{- range initial $names -}}
+  {{- $_ := set $at . (get $at . | default dict) -}}
+  {{- $at = get $at . -}}
+{{- end -}}
+{{- $_ := set $at (last $names) (index . 2) -}}
+{{- end }}
+
+{{/* A role's dedup.yaml. Takes (list $ ROLE). */}}
+{{- define "dedup.config" -}}
+{{- $ := index . 0 -}}
+{{- $c := deepCopy $.Values.config -}}
+{{- if eq (index . 1) "owner" -}}
+  {{- $c = omit $c "kafka" "redis" "http" -}}
+  {{- with $.Values.postgresOwnerURL }}{{ $_ := set (unset $c.postgres "password_file") "url" . }}{{ end -}}
+{{- else -}}
+  {{- include "dedup.set" (list $c "http.listen" "") -}}
+  {{- include "dedup.set" (list $c "http.ops_listen" ":9090") -}}
+  {{- include "dedup.set" (list $c "processor.slot" "$ordinal") -}}
+  {{- include "dedup.set" (list $c "processor.shutdown_grace" (printf "%ds" (int $.Values.filter.shutdownGraceSeconds))) -}}
+{{- end -}}
+{{- range include "dedup.files" . | fromJsonArray -}}
+  {{- if .setting }}{{ include "dedup.set" (list $c .setting (print "/etc/dedup/secrets/" .path)) }}{{ end -}}
+  {{- with regexFind `^\w+\.tls\.` .setting }}{{ include "dedup.set" (list $c (print . "enabled") true) }}{{ end -}}
+{{- end -}}
+{{- if $.Values.secrets.postgresCA.name -}}
+  {{- range $key, $url := pick $c.postgres "url" "search_url" -}}
+    {{- if $url -}}
+      {{- $_ := set $c.postgres $key (print $url (contains "?" $url | ternary "&" "?")
+        (contains "sslmode=" $url | ternary "" "sslmode=verify-full&") "sslrootcert=/etc/dedup/secrets/postgres-ca.crt") -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- toYaml $c -}}
+{{- end }}
+
+{{/* The kind of object for a role's configuration. Takes (list $ ROLE). */}}
+{{- define "dedup.configKind" -}}
+{{ include "dedup.config" . | regexMatch `://[^/\s]*:[^/\s]*@|password[=:]` | ternary "Secret" "ConfigMap" }}
+{{- end }}
+
+{{/* A role's configuration and service account. Takes root, role, suffix and optionally hook. */}}
+{{- define "dedup.role" -}}
+{{- $text := print (include "dedup.config" (list .root .role)) "\n" -}}
+{{- $kind := include "dedup.configKind" (list .root .role) -}}
+{{- $account := .root.Values.serviceAccount -}}
+apiVersion: v1
+kind: {{ $kind }}
+{{ include "dedup.metadata" . }}
+data:
+  dedup.yaml: {{ if eq $kind "Secret" }}{{ b64enc $text }}{{ else }}| {{- trim $text | nindent 4 }}{{ end }}
+---
+apiVersion: v1
+kind: ServiceAccount
+{{ include "dedup.metadata" (merge (dict "annotations" (eq .role "owner" | ternary $account.ownerAnnotations $account.annotations)) .) }}
+{{- end }}

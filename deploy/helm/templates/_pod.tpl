@@ -1,0 +1,131 @@
+{{/*
+What all pod templates share. Takes root, component, role, and suffix (of the role's objects).
+The caller adds its containers to the spec.
+*/}}
+{{- define "dedup.pod" -}}
+{{- $ := .root -}}
+{{- $pods := $.Values.pods -}}
+{{- $name := print (include "dedup.name" $) (.suffix | default "") -}}
+{{- $server := has .component (list "filter" "serve") -}}
+{{- $labels := include "dedup.labels" (list $ .component) -}}
+{{- $annotations := deepCopy $pods.annotations -}}
+{{- if and $server (not $.Values.monitoring.serviceMonitor) -}}
+  {{- $_ := merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" "9090" "prometheus.io/path" "/metrics") -}}
+{{- end -}}
+{{- if and $server (not $.Values.plain) -}}
+  {{- $_ := set $annotations "checksum/config" (include "dedup.config" (list $ .role) | sha256sum) -}}
+{{- end -}}
+metadata:
+  labels: {{- merge (fromYaml $labels) $pods.labels | toYaml | nindent 4 }}
+  {{- with $annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  serviceAccountName: {{ $name }}
+  automountServiceAccountToken: false
+  enableServiceLinks: false # injected variables would look like misspelt settings
+  {{- range $key, $value := pick $pods "securityContext" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+  {{- if $value }}{{ dict $key $value | toYaml | nindent 2 }}{{ end }}
+  {{- end }}
+  {{- with $.Values.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - name: {{ quote . }}
+    {{- end }}
+  {{- end }}
+  {{- if $server }}
+  topologySpreadConstraints:
+    - maxSkew: 1
+      topologyKey: kubernetes.io/hostname
+      whenUnsatisfiable: ScheduleAnyway
+      labelSelector:
+        matchLabels: {{ $labels }}
+  {{- else }}
+  restartPolicy: OnFailure
+  {{- end }}
+  volumes:
+    - name: config
+      {{- if eq (include "dedup.configKind" (list $ .role)) "Secret" }}
+      secret: {secretName: {{ $name }}}
+      {{- else }}
+      configMap: {name: {{ $name }}}
+      {{- end }}
+    {{- with include "dedup.mounted" . | fromJsonArray }}
+    - name: secrets # reread for each connection, so rotation needs no restart
+      projected:
+        sources:
+          {{- range . }}
+          - secret: {name: {{ quote .secret }}, items: [{key: {{ quote .key }}, path: {{ .path }}}]}
+          {{- end }}
+        {{- if $pods.securityContext.fsGroup }}
+        defaultMode: 0440
+        {{- end }}
+    {{- end }}
+    {{- with $pods.volumes }}{{ toYaml . | nindent 4 }}{{ end }}
+{{- end }}
+
+{{/* The Secret keys in a pod. Only the API gets the tokens, and only the archive job the owner's S3 keys. */}}
+{{- define "dedup.mounted" -}}
+{{- $files := list -}}
+{{- range include "dedup.files" (list .root .role) | fromJsonArray -}}
+  {{- if or (not (hasPrefix "s3-" .path)) (eq $.role "app") (eq $.component "archive") }}{{ $files = append $files . }}{{ end -}}
+{{- end -}}
+{{- $tokens := .root.Values.secrets.tokens -}}
+{{- if and (eq .component "serve") $tokens.name -}}
+  {{- $files = append $files (dict "secret" $tokens.name "key" $tokens.key "path" "tokens.yaml") -}}
+{{- end -}}
+{{- toJson $files -}}
+{{- end }}
+
+{{/* One item of a list of containers. Takes (list POD NAME ARGUMENTS); POD also has resources and optionally env. */}}
+{{- define "dedup.container" -}}
+{{- $pod := index . 0 -}}
+{{- $v := $pod.root.Values -}}
+- name: {{ index . 1 }}
+  image: {{ printf "%s:%s" $v.image.repository ($v.image.tag | default $pod.root.Chart.AppVersion) | quote }}
+  imagePullPolicy: {{ $v.image.pullPolicy }}
+  args: [{{ index . 2 }}]
+  env:
+    - {name: DEDUP_CONFIG, value: /etc/dedup/config/dedup.yaml}
+    {{- with include "dedup.goMemLimit" $pod.resources }}
+    - {name: GOMEMLIMIT, value: {{ . }}}
+    {{- end }}
+    {{- range $name, $value := $pod.env }}
+    - {name: {{ $name }}, value: {{ quote $value }}}
+    {{- end }}
+    {{- with $v.pods.env }}{{ toYaml . | nindent 4 }}{{ end }}
+  resources: {{- toYaml $pod.resources | nindent 4 }}
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities: {drop: [ALL]}
+  volumeMounts:
+    - {name: config, mountPath: /etc/dedup/config, readOnly: true}
+    {{- if include "dedup.mounted" $pod | fromJsonArray }}
+    - {name: secrets, mountPath: /etc/dedup/secrets, readOnly: true}
+    {{- end }}
+    {{- with $v.pods.volumeMounts }}{{ toYaml . | nindent 4 }}{{ end }}
+{{- end }}
+
+{{/* 90% of a memory limit in M, Mi, G or Gi, so that Go collects garbage before it is reached. */}}
+{{- define "dedup.goMemLimit" -}}
+{{- $limit := dig "limits" "memory" "" (. | default dict) | toString -}}
+{{- $number := regexFind `^[0-9.]+` $limit -}}
+{{- with get (dict "M" 0.953 "Mi" 1 "G" 953 "Gi" 1024) (trimPrefix $number $limit) -}}
+{{ mulf $number . 0.9 | int }}MiB
+{{- end -}}
+{{- end }}
+
+{{- define "dedup.probes" -}}
+# Liveness ignores the stores, so an outage restarts no pod.
+livenessProbe:
+  httpGet: {path: /healthz, port: ops}
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: {path: /readyz, port: ops}
+  periodSeconds: 5
+  timeoutSeconds: 5
+  failureThreshold: 2
+{{- end }}

@@ -1,0 +1,27 @@
+{{/* Combinations of values that values.schema.json cannot explain. Renders nothing. */}}
+{{- $v := .Values -}}
+{{- if not (and (dig "kafka" "brokers" "" $v.config) (dig "redis" "addrs" "" $v.config) (dig "postgres" "url" "" $v.config)) -}}
+  {{- fail "set config.kafka.brokers, config.redis.addrs and config.postgres.url" -}}
+{{- end -}}
+{{- range $path, $instead := dict
+  "http.listen" "the API listens on 8080"
+  "http.ops_listen" "health and metrics are on 9090"
+  "http.shutdown_delay" "use api.shutdownDelaySeconds"
+  "http.tokens_file" "use secrets.tokens"
+  "processor.enabled" "use filter.replicas"
+  "processor.slot" "it is the pod's ordinal"
+  "processor.shutdown_grace" "use filter.shutdownGraceSeconds" -}}
+  {{- $names := splitList "." $path -}}
+  {{- if hasKey (get $v.config (first $names) | default dict) (last $names) -}}
+    {{- fail (printf "config.%s is set by the chart: %s" $path $instead) -}}
+  {{- end -}}
+{{- end -}}
+{{- if and $v.secrets.postgresOwnerPassword.name (not $v.postgresOwnerURL) -}}
+  {{- fail "secrets.postgresOwnerPassword needs postgresOwnerURL" -}}
+{{- end -}}
+{{- if and $v.ingress.enabled (not (and $v.api.enabled $v.ingress.host $v.secrets.tokens.name)) -}}
+  {{- fail "ingress.enabled needs api.enabled, ingress.host and secrets.tokens" -}}
+{{- end -}}
+{{- if and $v.archive.enabled (not (or (dig "archive" "s3" "bucket" "" $v.config) (dig "archive" "dir" "" $v.config))) -}}
+  {{- fail "archive.enabled needs config.archive.s3.bucket, or config.archive.dir on a volume in pods.volumes" -}}
+{{- end -}}

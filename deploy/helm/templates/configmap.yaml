@@ -1,0 +1,3 @@
+{{ include "dedup.role" (dict "root" . "role" "app") }}
+---
+{{ include "dedup.role" (dict "root" . "role" "owner" "suffix" "-owner") }}

@@ -1,0 +1,1 @@
+{{ include "dedup.setupJob" (dict "root" . "component" "migrate" "role" "owner" "weight" 1 "args" "migrate, up") }}

@@ -1,0 +1,23 @@
+{{- if .Values.api.enabled -}}
+{{- $env := dict "DEDUP_HTTP_LISTEN" ":8080" "DEDUP_HTTP_SHUTDOWN_DELAY" (printf "%ds" (int .Values.api.shutdownDelaySeconds)) -}}
+{{- if .Values.secrets.tokens.name }}{{ $_ := set $env "DEDUP_HTTP_TOKENS_FILE" "/etc/dedup/secrets/tokens.yaml" }}{{ end -}}
+{{- $pod := dict "root" . "component" "serve" "role" "app" "resources" .Values.api.resources "env" $env -}}
+# The API and the console, scaled separately from the filter.
+apiVersion: apps/v1
+kind: Deployment
+{{ include "dedup.metadata" (dict "root" . "suffix" "-serve") }}
+spec:
+  replicas: {{ .Values.api.replicas }}
+  strategy:
+    rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
+  selector:
+    matchLabels: {{ include "dedup.labels" (list . "serve") }}
+  template: {{- include "dedup.pod" $pod | nindent 4 }}
+      # http.shutdown_delay, 10 s to finish requests, and a margin.
+      terminationGracePeriodSeconds: {{ add .Values.api.shutdownDelaySeconds 20 }}
+      containers: {{- include "dedup.container" (list $pod "serve" "serve") | nindent 8 }}
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: ops, containerPort: 9090}
+          {{- include "dedup.probes" . | nindent 10 }}
+{{- end }}

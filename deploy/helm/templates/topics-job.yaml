@@ -1,0 +1,4 @@
+{{- with .Values.topics -}}
+{{- $args := print "topics, ensure, " (toJson . | trimAll "[]") -}}
+{{ include "dedup.setupJob" (dict "root" $ "component" "topics" "role" "app" "weight" 2 "args" $args) }}
+{{- end }}

@@ -1,0 +1,134 @@
+# The content of dedup.yaml (docs/configuration.md). A change restarts the pods. If it
+# holds a password, it is stored in a Secret instead of a ConfigMap.
+config:
+  kafka:
+    brokers: [] # required: [kafka:9092]
+  redis:
+    addrs: [] # required: [redis:6379]
+  postgres:
+    url: "" # required: postgres://dedup_app@postgres/dedup
+
+# The login of the schema's owner, which only the migration, months and archive jobs get.
+# Empty uses config.postgres.url, whose role must then own the database.
+postgresOwnerURL: ""
+
+# Raw topics that a job creates with their outputs. It uses the filter's login and never
+# alters a topic. [] omits the job.
+topics: [raw-ingest.as2]
+
+# Keys of existing Secrets. Each one with a name is mounted and entered in the
+# configuration. A changed Secret needs no restart.
+secrets:
+  postgresPassword: {name: "", key: password}
+  postgresOwnerPassword: {name: "", key: password}
+  postgresCA: {name: "", key: ca.crt} # sslmode then defaults to verify-full
+  redisPassword: {name: "", key: password}
+  redisCA: {name: "", key: ca.crt} # turns TLS on
+  kafkaPassword: {name: "", key: password} # with config.kafka.sasl
+  kafkaCA: {name: "", key: ca.crt} # turns TLS on
+  kafkaCert: {name: "", key: tls.crt}
+  kafkaKey: {name: "", key: tls.key}
+  tokens: {name: "", key: tokens.yaml} # without it, only kubectl port-forward reaches the API
+  archiveAccessKey: {name: "", key: access-key} # for the archive job
+  archiveSecretKey: {name: "", key: secret-key}
+  searchAccessKey: {name: "", key: access-key} # a read-only S3 key for the API
+  searchSecretKey: {name: "", key: secret-key}
+
+image:
+  repository: dedup-ledger
+  tag: "" # the chart's appVersion
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names
+
+# GOMEMLIMIT is 90% of each memory limit.
+filter:
+  replicas: 2
+  shutdownGraceSeconds: 25 # to finish the current batch
+  resources:
+    requests: {cpu: 500m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+# The API and the console.
+api:
+  enabled: true
+  replicas: 2
+  shutdownDelaySeconds: 10 # must exceed the time until load balancers drop a stopping pod
+  resources:
+    requests: {cpu: 250m, memory: 128Mi}
+    limits: {memory: 256Mi}
+  service: {type: ClusterIP, annotations: {}}
+
+# Needs secrets.tokens.
+ingress:
+  enabled: false
+  host: ""
+  className: ""
+  tlsSecret: ""
+  annotations: {}
+
+# The migration, topics and months jobs.
+jobs:
+  monthsSchedule: "17 1 * * *" # UTC; daily, so that a failed run is retried
+  resources:
+    requests: {cpu: 50m, memory: 64Mi}
+    limits: {memory: 128Mi}
+
+# Needs config.archive (docs/archive.md).
+archive:
+  enabled: false
+  schedule: "47 3 * * *"
+  verify: true # reads every file after each run, and fails if one is in Glacier
+  resources:
+    requests: {cpu: "1", memory: 256Mi}
+    limits: {memory: 512Mi}
+
+# The first two need the Prometheus Operator, and the dashboard Grafana's sidecar.
+monitoring:
+  serviceMonitor: false
+  rules: false
+  dashboard: false
+  labels: {} # that the Operator selects by
+
+# Evict one ready pod of the filter, and one of the API, at a time.
+disruptionBudgets: true
+
+# Outgoing connections are limited to DNS and the ports in the configuration.
+networkPolicy:
+  enabled: false
+  metricsFrom:
+    - namespaceSelector:
+        matchLabels: {kubernetes.io/metadata.name: monitoring}
+  apiFrom: # must include the ingress controller
+    - namespaceSelector:
+        matchLabels: {dedup-ledger/calls: "true"}
+  extraEgress: [] # for a proxy, an advertised port, or a Service with another target port
+
+# For cloud identities. The accounts are NAME and NAME-topics, and for the owner's jobs
+# NAME-owner and NAME-migrate.
+serviceAccount:
+  annotations: {}
+  ownerAnnotations: {}
+
+# For all pods.
+pods:
+  labels: {}
+  annotations: {}
+  env: [] # a DEDUP_ variable overrides the setting in the owner's jobs too
+  volumes: []
+  volumeMounts: []
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  priorityClassName: ""
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    seccompProfile: {type: RuntimeDefault}
+
+# NAME, the prefix of all objects. Empty uses the release's name.
+fullnameOverride: ""
+
+# Renders for kubectl apply: no hooks, no checksum and no labels of a release.
+plain: false

@@ -1,0 +1,139 @@
+//go:build tools
+
+package kubernetes
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+)
+
+const threeAddresses = "--set=config.kafka.brokers={kafka:9092},config.redis.addrs={redis:6379},config.postgres.url=postgres://me@db/dedup"
+
+func template(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	return helm(t, append([]string{"template", "dedup", chart, "--kube-version=1.34.0"}, args...)...)
+}
+
+func render(t *testing.T, args ...string) *manifests {
+	t.Helper()
+	return decodeText(t, output(t, template(t, args...)))
+}
+
+func TestManifestsAreCurrent(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	output(t, exec.CommandContext(t.Context(), filepath.Join(chart, "manifests.sh"), folder))
+	require.Equal(t, files(t, folder), files(t, "."), "run make chart")
+}
+
+func TestChartLints(t *testing.T) {
+	t.Parallel()
+	for _, values := range []string{threeAddresses, everything} {
+		output(t, helm(t, "lint", "--strict", "--kube-version=1.34.0", chart, values))
+	}
+}
+
+func TestChartVariants(t *testing.T) {
+	t.Parallel()
+	const policy = "--set=networkPolicy.enabled=true,"
+	for name, args := range map[string][]string{
+		"three addresses": {threeAddresses},
+		"everything":      {everything},
+		"plain":           {everything, "--set=plain=true"},
+		"filter alone":    {threeAddresses, policy + "api.enabled=false,monitoring.serviceMonitor=true", "--set-json=topics=[]"},
+		"Amazon S3":       {threeAddresses, policy + "archive.enabled=true,archive.verify=false,config.archive.s3.bucket=audit"},
+		"MSK":             {threeAddresses, policy + "config.kafka.sasl.mechanism=AWS_MSK_IAM,config.kafka.tls.enabled=true"},
+		"RDS":             {threeAddresses, policy + "config.postgres.aws_iam=true,secrets.postgresCA.name=rds"},
+		"longer stops":    {threeAddresses, "--set=filter.shutdownGraceSeconds=90,api.shutdownDelaySeconds=60,api.resources.limits.memory=200Mi"},
+	} {
+		require.Empty(t, render(t, args...).faults(t), name)
+	}
+}
+
+func TestSecretsReachTheirPods(t *testing.T) {
+	t.Parallel()
+	m := render(t, everything)
+	for name, want := range map[string]string{
+		"dedup": "app reader", "dedup-serve": "app reader", "dedup-topics": "app reader",
+		"dedup-migrate": "owner", "dedup-months": "owner", "dedup-archive": "owner writer",
+	} {
+		p := m.pod(name)
+		cfg, err := p.load(t)
+		require.NoError(t, err)
+		password, _ := cfg.Postgres.Password.Reveal()
+		key, _ := cfg.Archive.S3.SecretKey.Reveal()
+		require.Equal(t, want, strings.NewReplacer("/password", "", "/secret-key", "").Replace(strings.TrimSpace(password+" "+key)), name)
+		require.Contains(t, cfg.Postgres.URL.Reveal(), "sslmode=verify-full&sslrootcert=")
+		require.Equal(t, !p.isOwner(), cfg.Kafka.TLS.Enabled && cfg.Kafka.TLS.KeyFile != "" && cfg.Redis.TLS.Enabled, name)
+		require.Equal(t, name == "dedup-serve", cfg.HTTP.TokensFile != "", name)
+	}
+	var steps []string
+	for _, c := range m.pod("dedup-archive").containers() {
+		steps = append(steps, strings.Join(c.Args, " "))
+	}
+	require.Equal(t, []string{"archive run", "archive verify"}, steps)
+}
+
+func TestPasswordsStayOutOfConfigMaps(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{"config.postgres.url=postgres://me:hunter2@db/d", "postgresOwnerURL=postgres://db/d?password=hunter2", "config.redis.password=hunter2"} {
+		text := output(t, template(t, threeAddresses, "--set="+value))
+		require.NotContains(t, text, "hunter2")
+		require.Empty(t, decodeText(t, text).faults(t))
+	}
+}
+
+// The package holds the rules and the dashboard, which are links in the chart's folder.
+func TestPackagedChartHasRulesAndDashboard(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	output(t, helm(t, "package", chart, "--version=1.0.0", "--destination="+folder))
+	text := output(t, helm(t, "template", "dedup", filepath.Join(folder, "dedup-ledger-1.0.0.tgz"), "--kube-version=1.34.0", everything))
+	for d, found := yaml.NewDecoder(strings.NewReader(text)), 0; found < 2; {
+		var o struct {
+			Kind string
+			Spec any
+			Data map[string]string
+		}
+		require.NoError(t, d.Decode(&o))
+		if dashboard := o.Data["dedup-ledger.json"]; dashboard != "" {
+			want, err := os.ReadFile("../grafana/dashboard.json")
+			require.NoError(t, err)
+			require.JSONEq(t, string(want), dashboard)
+			found++
+		}
+		if o.Kind == "PrometheusRule" {
+			want, err := os.ReadFile("../prometheus/dedup-ledger.rules.yml")
+			require.NoError(t, err)
+			got, err := yaml.Marshal(o.Spec)
+			require.NoError(t, err)
+			require.YAMLEq(t, string(want), string(got))
+			found++
+		}
+	}
+}
+
+func TestChartRefuses(t *testing.T) {
+	t.Parallel()
+	for value, says := range map[string]string{
+		"filter.replica=3":                     "replica",
+		"api.replicas=two":                     "/api/replicas",
+		"config.kafka.sasl.mechanisms=PLAIN":   "mechanisms",
+		"config.redis.addrs=redis:6379":        "/config/redis/addrs",
+		"config.postgres.url=":                 "set config.kafka.brokers",
+		"config.processor.shutdown_grace=60s":  "use filter.shutdownGraceSeconds",
+		"ingress.enabled=true,ingress.host=a":  "secrets.tokens",
+		"archive.enabled=true":                 "config.archive.s3.bucket",
+		"secrets.postgresOwnerPassword.name=a": "needs postgresOwnerURL",
+	} {
+		out, err := template(t, threeAddresses, "--set="+value).CombinedOutput()
+		require.Error(t, err, value)
+		require.Contains(t, string(out), says)
+	}
+}
