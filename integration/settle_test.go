@@ -88,7 +88,7 @@ func TestSkipAHeldPartition(t *testing.T) {
 
 	said := b.act(t, 0, "dry run: nothing was changed", env, "skip", raw+"/0", "--to", "2", "--dry-run")
 	require.Contains(t, said, "resumes at 2 instead of 0: 2 offsets get no output")
-	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", raw, raw))
+	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", old, old))
 	require.Empty(t, b.acts(t))
 	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
 	b.act(t, 1, "--to 9 is past the log end offset 2", env, "skip", raw+"/0", "--to", "9")
@@ -185,7 +185,7 @@ func TestRetire(t *testing.T) {
 	b.act(t, 1, "no position of topic id", env, "topics", "retire", raw+"@"+uuid.NewString())
 	b.act(t, 1, "was "+raw+", not other", env, "topics", "retire", "other@"+old)
 	said := b.act(t, 0, "2 offsets from 0 on were decided and have no output", env, "topics", "retire", raw+"@"+old)
-	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", raw, raw))
+	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", old, old))
 	b.act(t, 0, "already done", env, "topics", "retire", raw+"@"+old)
 	require.Equal(t, "maria retire "+raw+"@"+old+" "+reason, b.acts(t))
 	require.Equal(t, "retired 0/0-2", ask[string](t, b, `select string_agg(kind || ' ' || partition || '/' || from_offset || '-' || to_offset, ', ') from dedup_gap`))
