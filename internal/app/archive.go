@@ -29,6 +29,7 @@ func archiveStore(c *config.Archive) (store.Store, error) {
 	}
 	s := &c.S3
 	bucket := &store.S3Config{Endpoint: s.Endpoint, Bucket: s.Bucket, Prefix: s.Prefix, Region: s.Region, StorageClass: s.StorageClass, ObjectLock: s.ObjectLock}
+	bucket.Encryption, bucket.KMSKeyID = s.Encryption, s.KMSKeyID
 	if s.AccessKey.File != "" {
 		bucket.Keys = func() (string, string, error) {
 			access, accessErr := s.AccessKey.Reveal()

@@ -1,8 +1,9 @@
 // Package archive moves old months from PostgreSQL to Parquet files, and searches,
 // verifies, restores and erases them. docs/archive.md describes the format.
 //
-// The store's manifests are authoritative. The tables dedup_archive and dedup_archive_file,
-// the catalog, copy them for searches and pin their hashes.
+// The store's manifests and custody records are authoritative. The tables dedup_archive and
+// dedup_archive_file, the catalog, copy them for searches and pin their hashes. A command
+// that writes calls open, which checks, and then claim.
 package archive
 
 import (
@@ -79,6 +80,12 @@ func (a *Archive) exec(ctx context.Context, sql string, args ...any) error {
 	return err
 }
 
+// now is PostgreSQL's time, which also stamps the rows.
+func (a *Archive) now(ctx context.Context) (t time.Time, err error) {
+	err = a.Conn.QueryRow(ctx, "select clock_timestamp()").Scan(&t)
+	return t.UTC(), err
+}
+
 // transaction commits what do runs on a.Conn, unless it fails.
 func (a *Archive) transaction(ctx context.Context, level pgx.TxIsoLevel, do func() error) error {
 	return pgx.BeginTxFunc(ctx, a.Conn, pgx.TxOptions{IsoLevel: level}, func(pgx.Tx) error { return do() })
@@ -86,6 +93,17 @@ func (a *Archive) transaction(ctx context.Context, level pgx.TxIsoLevel, do func
 
 func (a *Archive) audit(ctx context.Context, kind, place, reason string, detail any) error {
 	return a.exec(ctx, "insert into dedup_action (actor, kind, place, reason, detail) values ($1, $2, $3, $4, $5)", a.Actor, kind, place, reason, detail)
+}
+
+// audited records an event before and after do. The details are read at both times.
+func (a *Archive) audited(ctx context.Context, kind, place, reason string, details any, do func() error) error {
+	if err := a.audit(ctx, kind, place, reason, map[string]any{"state": "begun", "outcome": "started", "details": details}); err != nil {
+		return err
+	}
+	if err := do(); err != nil {
+		return fmt.Errorf("the command is incomplete; run it again: %w", err)
+	}
+	return a.audit(ctx, kind, place, reason, map[string]any{"state": "done", "details": details})
 }
 
 // step reports the start of a step. advance is safe for concurrent use.

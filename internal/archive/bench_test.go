@@ -21,7 +21,7 @@ import (
 var (
 	benchRows    = flag.Int("rows", 1_000_000, "ledger rows in each benchmark")
 	benchTenants = flag.Int("tenants", 10, "tenants that share them")
-	benchMonths  = flag.Int("months", 84, "months that BenchmarkLookUp spreads them over")
+	benchMonths  = flag.Int("months", 84, "archived months in BenchmarkLookUp and BenchmarkRequests")
 	benchSelect  = flag.Bool("select", true, "also time the export's query alone")
 )
 
@@ -64,7 +64,7 @@ func (f *fixture) logBytes(rows float64) {
 			parts["(index)"] += file.Bytes
 			continue
 		}
-		data, err := file.fetch(f.t.Context(), f.Store, m.Month)
+		data, _, err := file.fetch(f.t.Context(), f.Store, m.Month)
 		require.NoError(f.t, err)
 		p, err := openParquet(bytes.NewReader(data), file.Bytes)
 		require.NoError(f.t, err)

@@ -3,6 +3,9 @@ package archive
 import (
 	"bytes"
 	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
 
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/encoding/thrift"
@@ -49,7 +52,7 @@ func (e *encoder) writeFile(tuples []byte) (_ []byte, err error) {
 	if err := e.writer.Close(); err != nil {
 		return nil, err
 	}
-	return trimFooter(out.Bytes(), e.writer.File().Metadata())
+	return trimFooter(out.Bytes(), new(*e.writer.File().Metadata()))
 }
 
 func (e *encoder) writeGroup(tuples []byte) (rest []byte, err error) {
@@ -98,7 +101,43 @@ func trimFooter(data []byte, m *format.FileMetaData) ([]byte, error) {
 			group.Columns[i] = format.ColumnChunk{MetaData: c}
 		}
 	}
+	if err := addFilterSums(data, m); err != nil {
+		return nil, err
+	}
 	footer, err := thrift.Marshal(new(thrift.CompactProtocol), m)
 	data = binary.LittleEndian.AppendUint32(append(data, footer...), uint32(len(footer))) //nolint:gosec // a few kilobytes
 	return append(data, "PAR1"...), err
+}
+
+// filterSumsKey, followed by a column, names the checksum of its bloom filters in the footer.
+const filterSumsKey = "dedup.bloom.crc32."
+
+// addFilterSums covers what Parquet leaves without a checksum. Files with one row group go
+// without: a search that finds nothing in them checks their hash.
+func addFilterSums(data []byte, m *format.FileMetaData) error {
+	if len(m.RowGroups) == 1 {
+		return nil
+	}
+	m.KeyValueMetadata = nil // the writer reuses its slice
+	for leaf := range m.RowGroups[0].Columns {
+		if c := &m.RowGroups[0].Columns[leaf].MetaData; c.BloomFilterOffset > 0 {
+			sum, err := filterSums(bytes.NewReader(data), m, leaf)
+			if err != nil {
+				return err
+			}
+			m.KeyValueMetadata = append(m.KeyValueMetadata, format.KeyValue{Key: filterSumsKey + c.PathInSchema[0], Value: sum})
+		}
+	}
+	return nil
+}
+
+func filterSums(r io.ReaderAt, m *format.FileMetaData, leaf int) (string, error) {
+	sum := crc32.NewIEEE()
+	for _, group := range m.RowGroups {
+		c := &group.Columns[leaf].MetaData
+		if _, err := io.Copy(sum, io.NewSectionReader(r, c.BloomFilterOffset, int64(c.BloomFilterLength))); err != nil {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("%08x", sum.Sum32()), nil
 }

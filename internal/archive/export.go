@@ -24,17 +24,29 @@ const (
 )
 
 // source selects rows to export.
-type source struct{ kind, table, where string }
+type source struct {
+	kind, table, where string
+	rows               string // a subquery that stands in for table, or empty
+}
+
+// notErased leaves out the audit events that a tenant's erasure came after. They stay in
+// PostgreSQL, but name its keys.
+const notErased = `not exists (select from (
+    select tenant, erased_at from dedup_tenant where not kept_archive union all
+    select place, at from dedup_action where kind = 'tenant.erase' and detail @> '{"state": "done", "keptArchive": false}'
+) erased where erased.tenant = split_part(scope, ':', 1) and erased.erased_at >= at)`
+
+const adviceOnDamage = "delete that file and run again to rewrite it"
 
 func monthSources(m Month) []source {
 	return []source{
-		{kindLedger, m.table(kindLedger), "true"},
-		{kindSighting, m.table(kindSighting), "true"},
-		{kindAction, "dedup_action", m.contains("at")},
+		{kind: kindLedger, table: m.table(kindLedger), where: "true"},
+		{kind: kindSighting, table: m.table(kindSighting), where: "true"},
+		{kind: kindAction, table: "dedup_action", where: m.contains("at") + " and " + notErased},
 	}
 }
 
-func (s source) from() string { return " from " + s.table + " where " + s.where }
+func (s source) from() string { return " from " + cmp.Or(s.rows, s.table) + " where " + s.where }
 
 // scopeAndKey sorts like "scope, key", but more than twice as fast: PostgreSQL caches only
 // the first sort key, and unpacks both rows whenever a comparison needs another.
@@ -59,6 +71,7 @@ type exporter struct {
 	to       store.Store
 	manifest *manifest
 	indexed  bool
+	lasting  bool // no file may expire before its retention ends
 	codecs   map[string]*codec
 	uploads  *errgroup.Group
 	memory   *semaphore.Weighted
@@ -73,7 +86,7 @@ type exporter struct {
 func (a *Archive) newExporter(to store.Store, m Month, indexed bool) *exporter {
 	return &exporter{
 		Archive: a, to: to, indexed: indexed, codecs: map[string]*codec{}, memory: semaphore.NewWeighted(pendingBytes),
-		manifest: &manifest{Month: m, Rows: map[string]int64{}, Columns: map[string][]column{}},
+		manifest: &manifest{Month: m, RetainUntil: RetainUntil(m, a.Retention), Rows: map[string]int64{}, Columns: map[string][]column{}},
 	}
 }
 
@@ -116,7 +129,7 @@ func (e *exporter) stream(ctx, uploading context.Context, s source) (err error) 
 	scope := slices.IndexFunc(columns, func(c column) bool { return c.Name == "scope" })
 	var terms []int
 	for i, c := range columns {
-		if e.indexed && s.kind != kindAction && (c.Name == "key" || c.Name == "row_key" || c.Name == "payload_sha256") {
+		if e.indexed && isTerm(s.kind, c.Name) {
 			terms = append(terms, i)
 		}
 	}
@@ -152,10 +165,7 @@ func (e *exporter) closeFile(ctx context.Context, kind string, advance func(int6
 	if err := e.memory.Acquire(ctx, weight); err != nil {
 		return err
 	}
-	f, tuples := &file{Kind: kind, Tenant: string(e.tenant), Rows: e.rows}, bytes.Clone(e.tuples)
-	if CheckTenant(f.Tenant) != nil {
-		f.Tenant = noTenant
-	}
+	f, tuples := &file{Kind: kind, Tenant: folderOf(string(e.tenant)), Rows: e.rows}, bytes.Clone(e.tuples)
 	e.manifest.Files = append(e.manifest.Files, f)
 	e.tuples, e.rows = e.tuples[:0], 0
 	e.uploads.Go(func() error {
@@ -194,7 +204,7 @@ func (e *exporter) upload(ctx context.Context, f *file, data []byte) error {
 	if _, err := e.to.State(ctx, f.name(m)); !errors.Is(err, store.ErrMissing) {
 		return err
 	}
-	err := e.to.Put(ctx, f.name(m), data, store.PutOptions{Data: f.Kind != kindIndex, RetainUntil: m.end().Add(e.Retention)})
+	err := e.to.Put(ctx, f.name(m), data, store.PutOptions{Data: f.Kind != kindIndex, RetainUntil: e.manifest.RetainUntil})
 	if errors.Is(err, store.ErrExists) {
 		return nil
 	}
@@ -202,7 +212,7 @@ func (e *exporter) upload(ctx context.Context, f *file, data []byte) error {
 }
 
 // compare reads every file back. Decoding must give exactly the bytes that PostgreSQL
-// sent, and as many rows as it counted.
+// sent, and as many rows as it counted. A file that an earlier run stored may lack its Object Lock.
 func (e *exporter) compare(ctx context.Context) error {
 	m, written := e.manifest, map[string]int64{}
 	for _, f := range m.Files {
@@ -215,9 +225,15 @@ func (e *exporter) compare(ctx context.Context) error {
 	}
 	return e.each(ctx, string(m.Month)+": reading files back", len(m.Files), func(ctx context.Context, i int) error {
 		f, sum := m.Files[i], sha256.New()
-		data, err := f.fetch(ctx, e.to, m.Month)
+		data, h, err := f.fetch(ctx, e.to, m.Month)
 		if errors.Is(err, errChanged) {
-			return fmt.Errorf("%w; delete that file and run again to rewrite it", err)
+			return fmt.Errorf("%w; %s", err, adviceOnDamage)
+		}
+		if err == nil && e.lasting {
+			err = checkExpiry(f.name(m.Month), h, m.RetainUntil)
+		}
+		if err == nil {
+			_, err = retain(ctx, e.to, f.name(m.Month), h, m.Lock, m.RetainUntil)
 		}
 		if err != nil || f.Kind == kindIndex {
 			return err

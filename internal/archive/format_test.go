@@ -20,6 +20,7 @@ func TestStoredArchiveStaysReadable(t *testing.T) {
 	m, err := f.readManifest(t.Context(), 1, "")
 	require.NoError(t, err)
 	f.sql("update dedup_meta set ledger_id = $1", m.Ledger)
+	f.adopt()
 	f.fill(april, 12).run(RunOptions{})
 	require.Empty(t, f.problems())
 	requireLookUp(t, f.searcher(), "hdr:6", 2, "")

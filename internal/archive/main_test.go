@@ -48,6 +48,7 @@ func TestMain(m *testing.M) {
 const (
 	march   Month = "2019-03"
 	april   Month = "2019-04"
+	may     Month = "2019-05"
 	century       = 100 * 365 * 24 * time.Hour
 	topicID       = "11111111-2222-3333-4444-555555555555"
 )
@@ -72,9 +73,15 @@ func connect(t testing.TB, url string) *pgx.Conn {
 
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	f := &fixture{t: t, name: fmt.Sprintf("%s_%d", template.Name, databases.Add(1)), dir: t.TempDir()}
+	return newFixtureFrom(t, template.Name, t.TempDir())
+}
+
+// newFixtureFrom copies a database that nobody is connected to.
+func newFixtureFrom(t testing.TB, source, dir string) *fixture {
+	t.Helper()
+	f := &fixture{t: t, name: fmt.Sprintf("%s_%d", template.Name, databases.Add(1)), dir: dir}
 	admin := connect(t, strings.Replace(template.AdminURL, template.Name, "postgres", 1))
-	_, err := admin.Exec(t.Context(), "create database "+f.name+" owner dedup_owner template "+template.Name)
+	_, err := admin.Exec(t.Context(), "create database "+f.name+" owner dedup_owner template "+source)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		_, err := admin.Exec(context.WithoutCancel(t.Context()), "drop database "+f.name+" with (force)")
@@ -83,6 +90,44 @@ func newFixture(t testing.TB) *fixture {
 	f.db = connect(t, f.url(template.OwnerURL))
 	f.Archive = &Archive{Conn: connect(t, f.url(template.OwnerURL)), Store: store.NewDir(f.dir), KeepOnline: 14, Retention: century, Actor: "test", AllowEphemeral: true}
 	return f
+}
+
+// copy returns a copy of the database, with the same archive.
+func (f *fixture) copy() *fixture {
+	f.t.Helper()
+	require.NoError(f.t, errors.Join(f.Conn.Close(f.t.Context()), f.db.Close(f.t.Context())))
+	c := newFixtureFrom(f.t, f.name, f.dir)
+	f.Conn, f.db = connect(f.t, f.url(template.OwnerURL)), connect(f.t, f.url(template.OwnerURL))
+	c.Store, c.Retention = f.Store, f.Retention
+	return c
+}
+
+func (f *fixture) adopt() *Adoption {
+	f.t.Helper()
+	r, err := f.Adopt(f.t.Context(), &Change{Reason: "test"})
+	require.NoError(f.t, err)
+	return r
+}
+
+func (f *fixture) erase(keepArchive bool) (*Erasure, error) {
+	return f.EraseTenant(f.t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme"}, KeepArchive: keepArchive})
+}
+
+func (f *fixture) hold(release bool) *Hold {
+	f.t.Helper()
+	h, err := f.HoldTenant(f.t.Context(), &TenantOptions{Tenant: "acme"}, release)
+	require.NoError(f.t, err)
+	return h
+}
+
+// audits lists the states of the audit events of a kind.
+func (f *fixture) audits(kind string) string {
+	return f.value("select array_agg(detail->>'state' order by id) from dedup_action where kind = '" + kind + "'")
+}
+
+func (f *fixture) remove(pattern string) {
+	f.t.Helper()
+	require.NoError(f.t, os.RemoveAll(f.path(pattern)))
 }
 
 func (f *fixture) url(role string) string { return strings.Replace(role, template.Name, f.name, 1) }

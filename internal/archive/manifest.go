@@ -37,9 +37,8 @@ const (
 const noTenant = "@none"
 
 var (
-	errChanged   = errors.New("the content does not match its SHA-256")
-	sha256Hex    = regexp.MustCompile(`^[0-9a-f]{64}$`)
-	manifestPath = regexp.MustCompile(`^` + ManifestPrefix + `\d{8}\.json$`)
+	errChanged = errors.New("the content does not match its SHA-256")
+	sha256Hex  = regexp.MustCompile(`^[0-9a-f]{64}$`)
 )
 
 // manifest records the export of a month or the erasure of a tenant.
@@ -57,7 +56,16 @@ type manifest struct {
 	Columns map[string][]column `json:"columns,omitempty"`
 	Files   []*file             `json:"files,omitempty"`
 
-	sha256 string
+	RetainUntil time.Time `json:"retainUntil,omitzero"`
+	Lock        string    `json:"lock,omitempty"`     // Object Lock mode
+	Detached    bool      `json:"detached,omitempty"` // its rows leave PostgreSQL although the month stays
+
+	sha256    string
+	hold      store.Hold
+	state     string    // in the catalog
+	keepUntil time.Time // the longest retention that applies
+	byCatalog bool      // a damaged record left only the catalog to say which files count
+	all       []*file   // including those that no longer count
 }
 
 // file is named by its content, so a repeated export finds its earlier uploads.
@@ -69,7 +77,8 @@ type file struct {
 	SHA256 string `json:"sha256"`
 	First  int    `json:"first,omitempty"` // an index covers the files from this position to its own
 
-	tuples [sha256.Size]byte // hash of the rows as PostgreSQL sent them; known only during an export
+	ordinal int               // position in the manifest
+	tuples  [sha256.Size]byte // hash of the rows as PostgreSQL sent them; known only during an export
 }
 
 func (f *file) name(m Month) string {
@@ -80,12 +89,20 @@ func (f *file) name(m Month) string {
 }
 
 // fetch reads the whole file and checks its hash.
-func (f *file) fetch(ctx context.Context, s store.Store, m Month) ([]byte, error) {
-	data, err := s.Get(ctx, f.name(m), 0, 0)
+func (f *file) fetch(ctx context.Context, s store.Store, m Month) ([]byte, store.Hold, error) {
+	data, h, err := s.Read(ctx, f.name(m))
 	if err == nil && hashOf(data) != f.SHA256 {
-		return nil, fmt.Errorf("%s: %w", f.name(m), errChanged)
+		return nil, h, fmt.Errorf("%s: %w", f.name(m), errChanged)
 	}
-	return data, err
+	return data, h, err
+}
+
+// folderOf returns the tenant under which a scope's prefix is stored.
+func folderOf(tenant string) string {
+	if CheckTenant(tenant) != nil {
+		return noTenant
+	}
+	return tenant
 }
 
 func hashOf(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
@@ -102,21 +119,37 @@ func manifestName(sequence int) string { return fmt.Sprintf("%s%08d.json", Manif
 
 // readManifest requires the hash want, unless it is empty.
 func (a *Archive) readManifest(ctx context.Context, sequence int, want string) (*manifest, error) {
+	return readManifest(ctx, a.Store, sequence, want)
+}
+
+func readManifest(ctx context.Context, s store.Store, sequence int, want string) (*manifest, error) {
 	name := manifestName(sequence)
-	data, err := a.Store.Get(ctx, name, 0, 0)
+	data, h, err := s.Read(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	m := &manifest{sha256: hashOf(data)}
-	switch err := json.Unmarshal(data, m); {
-	case want != "" && m.sha256 != want:
-		return nil, fmt.Errorf("%s: %w", name, errChanged)
-	case m.Format > formatVersion:
-		return nil, fmt.Errorf("%s has format %d, and this program reads format %d: upgrade it", name, m.Format, formatVersion)
-	case err != nil || m.Sequence != sequence || !m.valid():
-		return nil, fmt.Errorf("%s is malformed or has been renamed", name)
+	m := &manifest{sha256: hashOf(data), hold: h}
+	err = json.Unmarshal(data, m)
+	if err := checkRecord(name, m.sha256, want, m.Format, err == nil && m.Sequence == sequence && m.valid()); err != nil {
+		return nil, err
+	}
+	for i, f := range m.Files {
+		f.ordinal = i
 	}
 	return m, nil
+}
+
+// checkRecord judges a manifest or custody record that has been read.
+func checkRecord(name, hash, want string, format int, valid bool) error {
+	switch {
+	case want != "" && hash != want:
+		return fmt.Errorf("%s: %w", name, errChanged)
+	case format > formatVersion:
+		return fmt.Errorf("%s has format %d, and this program reads format %d: upgrade it", name, format, formatVersion)
+	case !valid:
+		return fmt.Errorf("%s is malformed or has been renamed", name)
+	}
+	return nil
 }
 
 // valid checks the values that become parts of paths and table names.
@@ -135,49 +168,62 @@ func (m *manifest) valid() bool {
 
 func monthKinds() []string { return []string{kindLedger, kindSighting, kindAction} }
 
-// chain holds all manifests in order, without their file lists.
+// chain holds manifests, oldest first.
 type chain []*manifest
 
-// readChain checks each manifest against its successor and the catalog. The first known
-// of them are in the catalog.
-func (a *Archive) readChain(ctx context.Context) (c chain, known int, err error) {
-	hashes, stored, err := a.manifestCounts(ctx)
-	if err != nil {
-		return nil, 0, err
+// hash returns a manifest's hash from a whole chain, or "" if it lacks the manifest.
+func (c chain) hash(sequence int) string {
+	if sequence < 1 || sequence > len(c) {
+		return ""
 	}
-	known = len(hashes)
-	hashes = append(hashes, make([]string, max(0, stored-known))...)
-	advance, previous := a.step("reading manifests", int64(len(hashes))), ""
-	for i, want := range hashes {
-		m, err := a.readManifest(ctx, i+1, want)
-		if err != nil {
-			return nil, 0, err
+	return c[sequence-1].sha256
+}
+
+func (m *manifest) sameEntry(other *manifest) bool {
+	return m.Month == other.Month && m.Part == other.Part && m.state == other.state
+}
+
+// readChain returns all stored manifests without their files, in the states that follow from
+// their order and from the months that the catalog knows as dropped. It checks each manifest
+// against its predecessor and the catalog.
+func (v *inventory) readChain(ctx context.Context) (c chain, err error) {
+	total := max(v.manifests, len(v.chain))
+	advance := v.step("reading manifests", int64(total))
+	for n := 1; n <= total; n++ {
+		m := &manifest{Sequence: n, Previous: c.hash(n - 1)}
+		if lost := v.custody.Amended[n].Manifest; lost != nil {
+			m.sha256, m.Month, m.Part = lost.SHA256, lost.Month, lost.Part
+		} else if m, err = v.readManifest(ctx, n, v.chain.hash(n)); err != nil {
+			return nil, err
 		}
-		if m.Previous != previous {
-			return nil, 0, fmt.Errorf("the chain is broken: %s does not hold its predecessor's hash", manifestName(m.Sequence))
+		if m.Previous != c.hash(n-1) {
+			return nil, fmt.Errorf("the chain is broken: %s does not hold its predecessor's hash", manifestName(n))
 		}
-		m.Files, previous = nil, m.sha256
+		if m.Files, m.state = nil, m.firstState(); m.Month != "" && n <= len(v.chain) && v.chain[n-1].state == stateArchived {
+			m.state = stateArchived
+		}
+		if err := v.supersede(c, m); err != nil {
+			return nil, err
+		}
 		c = append(c, m)
 		advance(1)
 	}
-	return c, known, nil
+	return c, nil
 }
 
-// current returns the exports of a month (or of all, if empty) that no later one replaces.
-func (c chain) current(month Month) chain {
-	return slices.DeleteFunc(slices.Clone(c), func(m *manifest) bool {
-		return m.Erased != "" || month != "" && m.Month != month ||
-			slices.ContainsFunc(c[m.Sequence:], func(later *manifest) bool { return later.Month == m.Month && later.Part == m.Part })
-	})
-}
-
-// filesOf lists an export's files, except those of tenants erased since.
-func (a *Archive) filesOf(ctx context.Context, c chain, m *manifest) ([]*file, error) {
-	full, err := a.readManifest(ctx, m.Sequence, m.sha256)
-	if err != nil {
-		return nil, err
+// supersede marks the export in c that m replaces. A dropped month is never replaced.
+func (v *inventory) supersede(c chain, m *manifest) error {
+	if m.Month == "" {
+		return nil
 	}
-	return slices.DeleteFunc(full.Files, func(f *file) bool {
-		return f.Kind != kindIndex && slices.ContainsFunc(c[m.Sequence:], func(later *manifest) bool { return later.Erased == f.Tenant })
-	}), nil
+	for _, earlier := range c.current(m.Month) {
+		if earlier.Part != m.Part {
+			continue
+		}
+		if earlier.state == stateArchived && v.chain.hash(m.Sequence) == "" {
+			return fmt.Errorf("%s is unknown to PostgreSQL and would replace the only copy of %s: remove that file", manifestName(m.Sequence), m.Month)
+		}
+		earlier.state = stateReplaced
+	}
+	return nil
 }

@@ -60,3 +60,9 @@ where seconds >= 0 order by 1`
 func DueMonths(ctx context.Context, db DB, keep int) ([]Due, error) {
 	return collect(ctx, db, pgx.RowToStructByPos[Due], dueSQL, keep)
 }
+
+// onlineMonths lists the months in PostgreSQL, including partitions that were detached by hand.
+func (a *Archive) onlineMonths(ctx context.Context) ([]Month, error) {
+	return collect(ctx, a.Conn, pgx.RowTo[Month], `select replace(right(relname, 7), '_', '-') from pg_class
+		where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_ledger_\d{4}_\d\d$' order by 1`)
+}

@@ -94,7 +94,10 @@ func (v *view) At(ctx context.Context, q *ledger.AtQuery) (*ledger.At, error) {
 	if err != nil || len(at.Rows)+len(at.Sightings) > 0 {
 		return at, err
 	}
-	s := &search{tenants: q.Tenants, span: at.Searched}
+	s := &search{tenants: q.Tenants}
+	if len(q.Keys) == 0 {
+		s.span = q.Span // not at.Searched: the default range would hide every archived month
+	}
 	if !v.reads() || len(q.Keys) == 0 {
 		return at, v.skipAll(ctx, s)
 	}

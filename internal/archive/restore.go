@@ -42,19 +42,12 @@ func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Res
 			return nil, err
 		}
 	}
-	c, _, err := a.readChain(ctx)
+	parts, err := a.partsToRestore(ctx, month)
 	if err != nil {
 		return nil, err
 	}
-	parts := c.current(month)
-	if month == "" || len(parts) == 0 {
-		return nil, notArchived(month)
-	}
 	r := &Restored{Month: month, Tables: map[string]int64{}}
 	for _, m := range parts {
-		if m.Files, err = a.filesOf(ctx, c, m); err != nil {
-			return nil, err
-		}
 		if err := a.thaw(ctx, m, r); err != nil {
 			return nil, err
 		}
@@ -71,6 +64,35 @@ func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Res
 		}
 		return a.audit(ctx, "month.restore", string(month), "", r)
 	})
+}
+
+// partsToRestore needs only the month's own manifests, unless the catalog lacks the month.
+func (a *Archive) partsToRestore(ctx context.Context, month Month) (parts chain, err error) {
+	v, err := a.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if len(v.chain.current(month)) == 0 && v.manifests > len(v.chain) {
+		if v.chain, err = v.readStored(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for _, m := range v.chain.current(month) {
+		full, err := v.contents(ctx, m)
+		switch {
+		case err != nil:
+			return nil, err
+		case v.lost(m.Sequence):
+			return nil, fmt.Errorf("%s was given up, so %s can only be searched", manifestName(m.Sequence), month)
+		case v.custody.Amended[m.Sequence].Expired && len(full.Files) == 0:
+			return nil, fmt.Errorf("%s has expired: see `dedup archive list`", month)
+		}
+		parts = append(parts, full)
+	}
+	if month == "" || len(parts) == 0 {
+		return nil, notArchived(month)
+	}
+	return parts, nil
 }
 
 func (a *Archive) thaw(ctx context.Context, m *manifest, r *Restored) error {
@@ -103,21 +125,26 @@ func (a *Archive) restoreTable(ctx context.Context, kind string, parts chain, r 
 	if err := a.exec(ctx, fmt.Sprintf(createRestoredSQL, table, expiryComment+r.Expires.Format(time.RFC3339))); err != nil {
 		return err
 	}
-	if kind == kindAction { // actions are never dropped, so each part repeats them
-		parts = parts[len(parts)-1:]
-	}
 	for _, m := range parts {
-		rows, err := a.load(ctx, table, kind, m)
+		files := slices.DeleteFunc(slices.Clone(m.Files), func(f *file) bool { return f.Kind != kind })
+		rows, err := a.load(ctx, table, kind, m, files, func(_ *file, err error) error { return err })
 		if err != nil {
 			return fmt.Errorf("loading %s: %w", table, err)
 		}
 		r.Tables[table] += rows
 	}
-	return nil
+	if kind != kindAction || len(parts) == 1 {
+		return nil
+	}
+	// Audit events stay online, so several parts can hold one.
+	tag, err := a.Conn.Exec(ctx, fmt.Sprintf("delete from %[1]s a using %[1]s b where a.ctid > b.ctid and a.id = b.id and a.at = b.at", table))
+	r.Tables[table] -= tag.RowsAffected()
+	return err
 }
 
-// load gives the table the columns that the export had, and copies its rows in.
-func (a *Archive) load(ctx context.Context, table, kind string, m *manifest) (rows int64, err error) {
+// load gives the table the columns that the export had, and copies files in. It skips a file
+// whose error onError discards.
+func (a *Archive) load(ctx context.Context, table, kind string, m *manifest, files []*file, onError func(*file, error) error) (rows int64, err error) {
 	codec, err := newCodec(kind, m.Columns[kind]) // admits only known type names
 	if err != nil {
 		return 0, err
@@ -133,12 +160,14 @@ func (a *Archive) load(ctx context.Context, table, kind string, m *manifest) (ro
 	if err := a.exec(ctx, "alter table "+table+strings.Join(additions, ",")); err != nil {
 		return 0, err
 	}
-	files := slices.DeleteFunc(slices.Clone(m.Files), func(f *file) bool { return f.Kind != kind })
-	advance := a.step("loading "+table, int64(len(files)))
+	advance := a.step(fmt.Sprintf("%s: loading %s files", m.Month, kind), int64(len(files)))
 	for _, f := range files {
-		data, err := f.fetch(ctx, a.Store, m.Month)
-		if err != nil {
-			return 0, err
+		data, _, err := f.fetch(ctx, a.Store, m.Month)
+		if advance(1); err != nil {
+			if err := onError(f, err); err != nil {
+				return 0, err
+			}
+			continue
 		}
 		tuples := bytes.NewBufferString(copyHeader)
 		if err := codec.decode(data, tuples); err != nil {
@@ -150,7 +179,6 @@ func (a *Archive) load(ctx context.Context, table, kind string, m *manifest) (ro
 			return 0, err
 		}
 		rows += tag.RowsAffected()
-		advance(1)
 	}
 	return rows, nil
 }

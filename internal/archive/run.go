@@ -5,12 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/jackc/pgx/v5"
+	"time"
 )
-
-// hourMonths is how long the hourly counts are kept.
-const hourMonths = 84
 
 // RunOptions select what Run does.
 type RunOptions struct {
@@ -37,7 +33,7 @@ type Outcome struct {
 // Run archives the due months, oldest first. A month that must be kept does not stop the
 // others; the error gives the reasons.
 func (a *Archive) Run(ctx context.Context, o RunOptions) ([]Outcome, error) {
-	months, err := a.prepareRun(ctx, o)
+	v, months, err := a.prepareRun(ctx, o)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +41,7 @@ func (a *Archive) Run(ctx context.Context, o RunOptions) ([]Outcome, error) {
 	var failures []error
 	for _, due := range months {
 		outcome := Outcome{Month: due.Month}
-		if err := a.runMonth(ctx, o, &outcome); err != nil {
+		if err := v.runMonth(ctx, o, &outcome); err != nil {
 			if a.Conn.IsClosed() { // a commit may have gone through
 				return outcomes, errors.Join(append(failures, fmt.Errorf("%s was interrupted; run again: %w", due.Month, err))...)
 			}
@@ -60,21 +56,30 @@ func (a *Archive) Run(ctx context.Context, o RunOptions) ([]Outcome, error) {
 	return outcomes, errors.Join(failures...)
 }
 
-func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (months []Due, err error) {
+func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (v *inventory, months []Due, err error) {
 	if err := a.lockAsOwner(ctx); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if err := a.CheckPersistent(); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if o.DryRun {
-		_, err = a.Check(ctx)
-	} else {
-		err = a.catchUp(ctx)
+	if v, err = a.open(ctx); err == nil && !o.DryRun {
+		err = v.claim(ctx, true)
 	}
-	if err != nil {
-		return nil, err
+	if err == nil {
+		months, err = a.monthsToRun(ctx, o)
 	}
+	switch {
+	case err != nil || len(months) == 0:
+	case o.KeepOnline:
+		err = v.checkChain(ctx, v.chain, false, !o.DryRun)
+	default:
+		err = v.preflight(ctx, o.DryRun)
+	}
+	return v, months, err
+}
+
+func (a *Archive) monthsToRun(ctx context.Context, o RunOptions) (months []Due, err error) {
 	keep := a.KeepOnline
 	if o.KeepOnline && o.Month != "" {
 		keep = 0
@@ -85,8 +90,12 @@ func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (months []Due, e
 	if months = slices.DeleteFunc(months, func(d Due) bool { return d.Month != o.Month }); len(months) > 0 {
 		return months, nil
 	}
+	online, err := a.onlineMonths(ctx)
+	if err != nil {
+		return nil, err
+	}
 	exports, err := a.List(ctx, o.Month)
-	if err == nil && (len(exports) == 0 || exports[len(exports)-1].State != ResultArchived) {
+	if err == nil && (len(exports) == 0 || slices.Contains(online, o.Month)) {
 		err = a.whyNotDue(ctx, o.Month)
 	}
 	return nil, err
@@ -124,73 +133,49 @@ func (a *Archive) whyNotDue(ctx context.Context, month Month) error {
 	return fmt.Errorf("%s is within months.keep (%d); add --keep-online to export it without dropping it", month, a.KeepOnline)
 }
 
-func (a *Archive) runMonth(ctx context.Context, o RunOptions, out *Outcome) (err error) {
+func (v *inventory) runMonth(ctx context.Context, o RunOptions, out *Outcome) (err error) {
 	sources := monthSources(out.Month)
+	if err := v.checkErasures(ctx, out.Month, ""); err != nil {
+		return err
+	}
 	if !o.KeepOnline {
-		if err := a.checkUnused(ctx, out.Month); err != nil {
+		if err := errors.Join(v.checkRules(out.Month), v.checkUnused(ctx, out.Month)); err != nil {
 			return err
 		}
 	}
 	if o.DryRun {
 		out.Result = ResultDue
-		out.Rows, err = a.count(ctx, sources[0])
+		out.Rows, err = v.count(ctx, sources[0])
 		return err
 	}
 	if !o.KeepOnline {
-		if err := a.watch(ctx, out.Month); err != nil {
+		if err := v.watch(ctx, out.Month); err != nil {
 			return err
 		}
 	}
-	e := a.newExporter(a.Store, out.Month, true)
-	if err := e.write(ctx, sources); err != nil {
-		return err
-	}
-	if err := e.compare(ctx); err != nil {
-		return err
-	}
-	out.Result, out.Rows = ResultExported, e.manifest.Rows[kindLedger]
-	if err := a.publishExport(ctx, e.manifest); err != nil || o.KeepOnline {
-		return err
-	}
-	out.Result = ResultArchived
-	return a.drop(ctx, e.manifest)
-}
-
-// publishExport writes the manifest, unless an earlier run wrote the same one.
-//
-// An export replaces the previous one of a month that is still online. It becomes a
-// further part if the month was dropped and created again, or if it has fewer rows:
-// PostgreSQL may have been restored from a backup, and the archive must not forget rows.
-func (a *Archive) publishExport(ctx context.Context, m *manifest) error {
-	a.step(string(m.Month)+": writing the manifest", 0)
-	earlier, err := a.List(ctx, m.Month)
+	m, err := v.exportMonth(ctx, out.Month, exportOptions{sources: sources, lasting: !o.KeepOnline})
 	if err != nil {
 		return err
 	}
-	m.Part = 1
-	for _, x := range earlier {
-		if m.Part = x.Part + 1; x.State != ResultExported {
-			continue
-		}
-		hashes, err := collect(ctx, a.Conn, pgx.RowTo[string], "select sha256 from dedup_archive_file where sequence = $1 order by ordinal", x.Manifest)
-		if err != nil {
-			return err
-		}
-		if slices.EqualFunc(hashes, m.Files, func(hash string, f *file) bool { return hash == f.SHA256 }) {
-			m.Sequence = x.Manifest
-			_, _, err := a.readChain(ctx) // that manifest must still be intact
-			return err
-		}
-		if m.Rows[kindLedger] >= x.Rows && m.Rows[kindSighting] >= x.Sightings {
-			m.Part = x.Part
-		}
+	if out.Result, out.Rows = ResultExported, m.Rows[kindLedger]; o.KeepOnline {
+		return nil
 	}
-	return a.publish(ctx, m)
+	out.Result = ResultArchived
+	return v.drop(ctx, m)
 }
 
-// purge removes old hourly counts and expired restored tables.
+// Counts stay as long as their month's rows, online or archived, and while their tenant is held.
+const purgeSQL = `delete from dedup_hour where hour < $1 and to_char(hour at time zone 'UTC', 'YYYY-MM') <> all($2)
+and not exists (select from dedup_archive where month = to_char(hour at time zone 'UTC', 'YYYY-MM') and retain_until > now())
+and split_part(scope, ':', 1) not in (select tenant from dedup_tenant where held)`
+
+// purge removes the hourly counts past archive.keep and expired restored tables.
 func (a *Archive) purge(ctx context.Context) error {
-	if err := a.exec(ctx, "delete from dedup_hour where hour < date_trunc('month', now(), 'UTC') - make_interval(months => $1)", hourMonths); err != nil {
+	online, err := a.onlineMonths(ctx)
+	if err == nil {
+		err = a.exec(ctx, purgeSQL, a.firstRetained(time.Now()).start(), online)
+	}
+	if err != nil {
 		return fmt.Errorf("purging the hourly counts: %w", err)
 	}
 	return a.dropExpiredRestores(ctx)

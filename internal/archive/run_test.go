@@ -17,7 +17,7 @@ func TestRunArchivesDueMonthsAndPurges(t *testing.T) {
 	f := newFixture(t).fill(march, 200)
 	f.sql(`select dedup_month_1('2019-04-15'), dedup_month_1(now() - interval '13 months');
 		update dedup_ledger set h = -1, last_seen_at = 'infinity', retry_count = 9223372036854775807 where key = 'hdr:3';
-		insert into dedup_hour (hour, count, bytes, scope, status) select now() - n * interval '1 month', n, 1, 'acme:as2', 'NEW' from unnest('{83,85}'::int[]) n`)
+		insert into dedup_hour (hour, count, bytes, scope, status) select now() - n * interval '1 month', n, 1, 'acme:as2', 'NEW' from unnest('{83,85,1300}'::int[]) n`)
 	require.Equal(t, []Outcome{{march, ResultDue, 200}, {april, ResultDue, 0}}, f.run(RunOptions{DryRun: true}))
 	require.NoDirExists(t, filepath.Join(f.dir, ManifestPrefix))
 
@@ -33,7 +33,7 @@ func TestRunArchivesDueMonthsAndPurges(t *testing.T) {
 	require.Empty(t, f.run(RunOptions{Month: march}))
 	require.Empty(t, f.run(RunOptions{}))
 	require.True(t, f.online(recent))
-	require.Equal(t, "83", f.value("select sum(count) from dedup_hour"))
+	require.Equal(t, "168", f.value("select sum(count) from dedup_hour"))
 	require.Equal(t, "{2019-03,2019-04}", f.value("select array_agg(place order by id) from dedup_action where kind = 'month.archive'"))
 
 	f.sql("comment on table dedup_restored_2019_03 is 'expires 2020-01-01T00:00:00Z'")
@@ -166,12 +166,16 @@ func TestMonthThatReturnsBecomesAnotherPart(t *testing.T) {
 	f := newFixture(t).fill(march, 12)
 	f.run(RunOptions{})
 	f.fill(march, 15).run(RunOptions{})
-	require.EqualValues(t, 27, f.restore().Tables["dedup_restored_2019_03"])
+	require.EqualValues(t, 15, f.restore().Tables["dedup_restored_2019_03"])
 
 	f.sql("truncate dedup_archive, dedup_archive_file") // as in an old backup
-	f.fill(march, 3).run(RunOptions{})
-	require.EqualValues(t, 30, f.restore().Tables["dedup_restored_2019_03"])
-	requireLookUp(t, f.searcher(), "hdr:3", 3, "")
+	f.fill(march, 3).refuses("dedup archive adopt")
+	f.adopt()
+	f.run(RunOptions{})
+	require.EqualValues(t, 15, f.restore().Tables["dedup_restored_2019_03"])
+	requireLookUp(t, f.searcher(), "hdr:3", 1, "")
+	requireLookUp(t, f.searcher(), "hdr:15", 1, "")
+	require.Empty(t, f.problems())
 }
 
 func TestVerifyDetectsTampering(t *testing.T) {

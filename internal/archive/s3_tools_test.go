@@ -62,14 +62,22 @@ func (b *bucket) direct() *store.S3 { return b.use(func(*store.S3Config) {}) }
 
 // intercept puts a proxy before the server. It forwards a request unless handle answers it.
 func (b *bucket) intercept(handle func(http.ResponseWriter, *http.Request) (answered bool)) {
+	b.interceptAll(func(w http.ResponseWriter, r *http.Request) bool {
+		return strings.HasSuffix(r.URL.Path, ".parquet") && handle(w, r)
+	})
+}
+
+// interceptAll is intercept for all requests, not only those for Parquet files.
+func (b *bucket) interceptAll(handle func(http.ResponseWriter, *http.Request) (answered bool)) (endpoint string) {
 	forward := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: b.admin.EndpointURL().Host})
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasSuffix(r.URL.Path, ".parquet") || !handle(w, r) {
+		if !handle(w, r) {
 			forward.ServeHTTP(w, r)
 		}
 	}))
 	b.t.Cleanup(proxy.Close)
 	b.use(func(c *store.S3Config) { c.Endpoint = proxy.URL })
+	return proxy.URL
 }
 
 func s3Error(w http.ResponseWriter, status int, code, message string) bool {
@@ -90,10 +98,14 @@ func TestS3(t *testing.T) {
 	server, err := tools(t).StartS3(t.Context())
 	require.NoError(t, err)
 	admin := adminOf(t, server.Addr())
-	for name, test := range map[string]func(*testing.T, *bucket){"failures": s3Failures, "listing": s3Listing, "lock": s3ObjectLock, "glacier": s3Glacier} {
+	for name, test := range map[string]func(*testing.T, *bucket){
+		"failures": s3Failures, "listing": s3Listing, "lock": s3ObjectLock, "glacier": s3Glacier, "tiering": s3IntelligentTiering,
+		"early-expiry": s3EarlyExpiry, "lock-later": s3LockLater, "lock-hold": s3LegalHold, "lock-expire": s3Expire,
+		"encryption": s3Encryption, "unversioned": s3WithoutVersions, "overwrites": s3IgnoresConditions, "transitions": s3Transitions, "small": s3SmallFiles,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			require.NoError(t, admin.MakeBucket(t.Context(), name, minio.MakeBucketOptions{ObjectLocking: name == "lock"}))
+			require.NoError(t, admin.MakeBucket(t.Context(), name, minio.MakeBucketOptions{ObjectLocking: strings.HasPrefix(name, "lock")}))
 			b := &bucket{newFixture(t).fill(march, 12), store.S3Config{
 				Endpoint: server.URL(), Bucket: name, Prefix: "/dedup/", StorageClass: "STANDARD", Keys: keys(devservices.S3SecretKey),
 			}, admin}
@@ -107,7 +119,6 @@ func s3Failures(t *testing.T, b *bucket) {
 	for message, change := range map[string]func(*store.S3Config){
 		"check the S3 credentials":  func(c *store.S3Config) { c.Keys = keys("wrong") },
 		"correct archive.s3.bucket": func(c *store.S3Config) { c.Bucket = "missing" },
-		"storage_class STANDARD_IA": func(c *store.S3Config) { c.StorageClass = "STANDARD_IA" },
 		"ObjectLockConfiguration":   func(c *store.S3Config) { c.ObjectLock = "compliance" },
 	} {
 		b.use(change)
@@ -130,7 +141,7 @@ func s3Failures(t *testing.T, b *bucket) {
 		panic(http.ErrAbortHandler) //nolint:forbidigo // net/http's way to cut a connection
 	})
 	b.refuses("s3://failures/dedup/tenant=")
-	names, err := b.direct().List(t.Context(), "")
+	names, err := store.List(t.Context(), b.direct(), DataPrefix)
 	require.NoError(t, err)
 	require.Empty(t, names, "a cut upload leaves nothing")
 
@@ -144,7 +155,7 @@ func s3Listing(t *testing.T, b *bucket) {
 	require.NoError(t, parallel(t.Context(), transfers, objects, func(ctx context.Context, i int) error {
 		return b.Store.Put(ctx, fmt.Sprint("tenant=acme/", i), []byte("x"), store.PutOptions{})
 	}))
-	names, err := b.Store.List(t.Context(), "tenant=acme/")
+	names, err := store.List(t.Context(), b.Store, "tenant=acme/")
 	require.NoError(t, err)
 	require.Len(t, names, objects)
 	versions, err := b.Store.Versions(t.Context(), "tenant=acme/")
@@ -158,10 +169,13 @@ func s3Listing(t *testing.T, b *bucket) {
 func s3ObjectLock(t *testing.T, b *bucket) {
 	b.fill(april, 12).run(RunOptions{Month: april})
 	s := b.use(func(c *store.S3Config) { c.ObjectLock = "compliance" })
-	b.archivesWhole()
+	b.run(RunOptions{})
+	require.Contains(t, b.problems(), "10 files of 2019-04 are not protected")
+	b.direct()
+	require.Empty(t, b.problems(), "April was never promised a lock")
 	e, err := b.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: "acme"}})
 	require.NoError(t, err)
-	require.Equal(t, []any{3, 3, march.end().Add(century)}, []any{e.ArchiveFiles, e.LockedFiles, e.LockedUntil})
+	require.Equal(t, []any{3, 3, time.Date(2120, 1, 1, 0, 0, 0, 0, time.UTC)}, []any{e.ArchiveFiles, e.LockedFiles, e.LockedUntil})
 	left, err := s.Versions(t.Context(), "tenant=acme/")
 	require.NoError(t, err)
 	require.Len(t, left, 3, "April has no version left")
@@ -176,7 +190,7 @@ func s3ObjectLock(t *testing.T, b *bucket) {
 	require.NoError(t, b.admin.SetBucketLifecycle(t.Context(), "lock", rules))
 	policy, err := s.Policy(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, store.Policy{ObjectLock: true, Rules: []store.Rule{{ID: "dedup/tenant=", Prefix: DataPrefix, Expires: 24 * time.Hour}}}, policy)
+	require.Equal(t, store.Policy{ObjectLock: true, Versioned: true, Rules: []store.Rule{{ID: "dedup/tenant=", Prefix: DataPrefix, Expires: 24 * time.Hour}}}, policy)
 }
 
 // glacier answers as the S3 API reference says of GetObject, HeadObject and RestoreObject

@@ -32,11 +32,12 @@ type Searcher struct {
 	timeout time.Duration
 	log     *slog.Logger
 	readers *semaphore.Weighted // bounds memory across requests
+	unknown unknownMonths
 }
 
 // NewSearcher accepts a nil store, and then reports archived months as unavailable.
 func NewSearcher(l Ledger, s store.Store, timeout time.Duration, log *slog.Logger) *Searcher {
-	return &Searcher{l, s, timeout, log, semaphore.NewWeighted(2 * transfers)}
+	return &Searcher{ledger: l, store: s, timeout: timeout, log: log, readers: semaphore.NewWeighted(2 * transfers)}
 }
 
 // Querier serves one request. It reads archived months if include is set. skipped lists
@@ -83,7 +84,10 @@ func (v *view) skipAll(ctx context.Context, q *search) error {
 	for _, m := range months {
 		v.reasons[m] = reason
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return v.skipUnknown(ctx, q)
 }
 
 func (v *view) skipUnreadable(ctx context.Context, e *entry, cause error) {
@@ -107,6 +111,9 @@ func (v *view) find(ctx context.Context, q *search) (events []ledger.Event, next
 	ctx, cancel := context.WithTimeout(ctx, v.searcher.timeout)
 	defer cancel()
 	files, err := v.plan(ctx, q)
+	if err == nil {
+		err = v.skipUnknown(ctx, q)
+	}
 	if err == nil {
 		events, next, err = v.readPage(ctx, q, files)
 	}

@@ -80,9 +80,13 @@ func (s *Searcher) readFile(ctx context.Context, q *search, e *entry) (hits []hi
 		return nil, err
 	}
 	scan := &fileScan{search: q, entry: e, record: record{kind: e.Kind, leaves: leavesOf(f.Schema())}}
+	if err := r.checkFilters(f, q, scan.record.leaves); err != nil {
+		return nil, err
+	}
+	filtered := false
 	for i, group := range f.RowGroups() {
 		if len(scan.hits) > q.limit || scan.row+group.NumRows() <= e.Row || !q.mayHold(group, &scan.record) {
-			scan.row += group.NumRows()
+			scan.row, filtered = scan.row+group.NumRows(), true
 			continue
 		}
 		if err := r.loadGroup(f, i); err != nil {
@@ -92,7 +96,25 @@ func (s *Searcher) readFile(ctx context.Context, q *search, e *entry) (hits []hi
 			return nil, err
 		}
 	}
-	return scan.hits, nil
+	// The index named this file. That is rarely wrong, so suspect the bloom filter.
+	if filtered && len(scan.hits) == 0 && len(q.terms) > 0 {
+		_, _, err = e.fetch(ctx, s.store, e.Month)
+	}
+	return scan.hits, err
+}
+
+// checkFilters compares the bloom filters that q will use with their checksums. In a file with
+// several row groups, a match in one would otherwise hide a damaged filter in another.
+func (r *rangeReader) checkFilters(f *parquet.File, q *search, leaves map[string]int) error {
+	want, ok := f.Lookup(filterSumsKey + q.column)
+	if !ok || len(q.terms) == 0 {
+		return nil
+	}
+	got, err := filterSums(r, f.Metadata(), leaves[q.column])
+	if err == nil && got != want {
+		err = errors.New("a bloom filter is damaged")
+	}
+	return err
 }
 
 // mayHold consults a row group's key range and bloom filter.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -34,17 +33,27 @@ type Erasure struct {
 	KeptArchive bool      `json:"keptArchive"`
 	LockedFiles int       `json:"lockedFiles"` // kept by Object Lock; not in ArchiveFiles
 	LockedUntil time.Time `json:"lockedUntil,omitzero"`
-	LegalHold   bool      `json:"legalHold"`
+	LegalHold   bool      `json:"legalHold"` // set by `dedup tenant hold` or on a file; prevents the erasure
+	// RetainedRows are the ledger rows, online or archived, that are erased within archive.keep.
+	RetainedRows int64 `json:"retainedRows"`
+	// ArchivedRows are the online ledger rows that KeepArchive archived first.
+	ArchivedRows int64 `json:"archivedRows"`
 }
 
 // EraseTenant removes a tenant's data. Repeat it after an interruption, or when Object
 // Lock has expired.
 func (a *Archive) EraseTenant(ctx context.Context, o *EraseOptions) (*Erasure, error) {
-	e, files, err := a.planErasure(ctx, o)
-	if err != nil || o.DryRun {
-		return e, err
+	p, err := a.planErasure(ctx, o)
+	if err != nil {
+		return nil, err
 	}
-	if e.LiveKeys > 0 && !o.Live {
+	e := p.result
+	switch {
+	case o.DryRun:
+		return e, nil
+	case e.LegalHold:
+		return nil, fmt.Errorf("%s is under a legal hold, so nothing was erased: release it with `dedup tenant hold %[1]s --release`, or wherever it was set", o.Tenant)
+	case e.LiveKeys > 0 && !o.Live:
 		return nil, fmt.Errorf("%s has live keys (%d), whose resends would be NEW again: stop its traffic, then add --live", o.Tenant, e.LiveKeys)
 	}
 	e.State = "begun"
@@ -55,93 +64,89 @@ func (a *Archive) EraseTenant(ctx context.Context, o *EraseOptions) (*Erasure, e
 	if err := a.audit(ctx, "tenant.erase", o.Tenant, o.Reason, started); err != nil {
 		return nil, err
 	}
-	err = a.eraseRows(ctx, o)
-	if err == nil && !o.KeepArchive && a.Store != nil {
-		err = a.eraseFiles(ctx, o.Tenant, files)
-	}
-	if err != nil {
+	if err := a.erase(ctx, o, p); err != nil {
 		return nil, fmt.Errorf("the erasure is incomplete; run it again: %w", err)
 	}
 	e.State = "done"
 	return e, a.audit(ctx, "tenant.erase", o.Tenant, o.Reason, e)
 }
 
-func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*Erasure, []store.Version, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
-		return nil, nil, err
-	}
-	d, err := a.countTenant(ctx, &o.TenantOptions)
-	if err != nil {
-		return nil, nil, err
-	}
-	e := &Erasure{TenantData: *d, KeptArchive: o.KeepArchive}
-	e.LiveKeys, err = a.count(ctx, source{table: "dedup_ledger", where: o.where() + " and closed_at is null and expires_at > now()"})
-	if err != nil || o.KeepArchive {
-		return e, nil, err
-	}
-	if a.Store == nil {
-		listed, err := a.inCatalog(ctx, o.Tenant)
-		if listed {
-			err = fmt.Errorf("the tenant has archived files, but %w", ErrNoStore)
+// erase notes the erasure in the archive after the rows are gone: a backup that still has
+// any of them then lacks that record, which stops its runs.
+func (a *Archive) erase(ctx context.Context, o *EraseOptions, p *erasurePlan) (err error) {
+	v, condition := p.inventory, o.where()
+	if v != nil {
+		if err := v.claim(ctx, false); err != nil {
+			return err
 		}
-		return e, nil, err
 	}
-	files, err := a.erasableFiles(ctx, e)
-	return e, files, err
-}
-
-func (a *Archive) inCatalog(ctx context.Context, tenant string) (listed bool, err error) {
-	err = a.Conn.QueryRow(ctx, "select exists (select from dedup_archive_file where tenant = $1)", tenant).Scan(&listed)
-	return listed, err
-}
-
-// erasableFiles lists the unlocked object versions in the tenant's folder and counts the rest.
-func (a *Archive) erasableFiles(ctx context.Context, e *Erasure) (free []store.Version, err error) {
-	if _, err := a.Check(ctx); err != nil {
-		return nil, err
+	if o.KeepArchive {
+		if condition, err = a.archiveTenant(ctx, o, p); err != nil {
+			return err
+		}
 	}
-	versions, err := a.Store.Versions(ctx, DataPrefix+e.Tenant+"/")
-	if err != nil {
-		return nil, err
-	}
-	// On a case-insensitive file system, acme and ACME share a folder.
-	others, err := collect(ctx, a.Conn, pgx.RowTo[string], "select sha256 from dedup_archive_file where lower(tenant) = lower($1) and tenant <> $1", e.Tenant)
-	if err != nil {
-		return nil, err
-	}
-	versions = slices.DeleteFunc(versions, func(v store.Version) bool {
-		return slices.ContainsFunc(others, func(hash string) bool { return strings.Contains(v.Name, hash) })
-	})
-	holds := make([]store.Hold, len(versions))
-	err = a.each(ctx, "checking archive files", len(versions), func(ctx context.Context, i int) (err error) {
-		holds[i], err = a.Store.Hold(ctx, versions[i])
+	if err := a.eraseRows(ctx, o, condition); err != nil {
 		return err
-	})
-	for i, h := range holds {
-		if !h.Legal && h.Until.IsZero() {
-			free = append(free, versions[i])
+	}
+	err = a.exec(ctx, `insert into dedup_tenant (tenant, erased_at, kept_archive) values ($1, clock_timestamp(), $2)
+		on conflict (tenant) do update set erased_at = excluded.erased_at, kept_archive = $2, erasing = false`, o.Tenant, o.KeepArchive)
+	if err != nil || v == nil {
+		return err
+	}
+	if err := v.writeCustody(ctx, nil); err != nil || o.KeepArchive {
+		return err
+	}
+	return v.eraseFiles(ctx, o.Tenant, p.files)
+}
+
+// The rows that are unchanged since before the export are certainly in it.
+const noteRowsSQL = `drop table if exists pg_temp.dedup_unchanged;
+create table pg_temp.dedup_unchanged (relation oid, place tid, version xid, primary key (relation, place))`
+
+// archiveTenant exports the tenant's online rows as detached parts. condition selects the
+// rows that may then be erased.
+func (a *Archive) archiveTenant(ctx context.Context, o *EraseOptions, p *erasurePlan) (condition string, err error) {
+	if err := a.exec(ctx, noteRowsSQL); err != nil {
+		return "", err
+	}
+	for _, month := range p.months {
+		sources := monthSources(month)
+		for i := range sources {
+			sources[i].where += " and " + o.where()
 		}
-		if e.LegalHold = e.LegalHold || h.Legal; h.Until.After(e.LockedUntil) {
-			e.LockedUntil = h.Until
+		if err := a.noteVersions(ctx, sources[:2]); err != nil {
+			return "", err
+		}
+		m, err := p.inventory.exportMonth(ctx, month, exportOptions{sources: sources, selection: selectOnline, lasting: true})
+		if err != nil {
+			return "", fmt.Errorf("archiving %s: %w", month, err)
+		}
+		if m != nil {
+			p.result.ArchivedRows += m.Rows[kindLedger]
 		}
 	}
-	e.ArchiveFiles, e.LockedFiles = len(free), len(versions)-len(free)
-	return free, err
+	return o.where() + " and exists (select from pg_temp.dedup_unchanged u where u.relation = d.tableoid and u.place = d.ctid and u.version = d.xmin)", nil
+}
+
+func (a *Archive) noteVersions(ctx context.Context, sources []source) error {
+	for _, s := range sources {
+		if err := a.exec(ctx, "insert into pg_temp.dedup_unchanged select tableoid, ctid, xmin"+s.from()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // eraseFiles publishes the erasure first, so that Verify never misses the files.
-func (a *Archive) eraseFiles(ctx context.Context, tenant string, files []store.Version) error {
-	if err := a.catchUp(ctx); err != nil {
-		return err
-	}
-	listed, err := a.inCatalog(ctx, tenant)
+func (v *inventory) eraseFiles(ctx context.Context, tenant string, files []store.Version) error {
+	listed, err := v.inCatalog(ctx, tenant)
 	if listed {
-		err = a.publish(ctx, &manifest{Erased: tenant})
+		err = v.publish(ctx, &manifest{Erased: tenant})
 	}
 	if err != nil {
 		return err
 	}
-	return a.each(ctx, "deleting archive files", len(files), func(ctx context.Context, i int) error { return a.Store.Delete(ctx, files[i]) })
+	return v.each(ctx, "deleting archive files", len(files), func(ctx context.Context, i int) error { return v.Store.Delete(ctx, files[i]) })
 }
 
 // The pattern also finds partitions that were detached by hand. dedup_day comes last,
@@ -150,13 +155,18 @@ const tenantTablesSQL = `select name from (select relname::text from pg_class
 where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|hour|day)$'
 union all ` + restoredSQL + `) t(name) order by name = 'dedup_day', name`
 
-func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions) error {
+// eraseRows deletes the rows d of the months that meet condition, and all the tenant's rows elsewhere.
+func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition string) error {
 	tables, err := collect(ctx, a.Conn, pgx.RowTo[string], tenantTablesSQL)
 	if err != nil {
 		return err
 	}
 	for _, table := range tables {
-		if err := a.eraseTable(ctx, o, table); err != nil {
+		where := o.where()
+		if strings.HasPrefix(table, "dedup_ledger_") || strings.HasPrefix(table, "dedup_sighting_") {
+			where = condition
+		}
+		if err := a.eraseTable(ctx, o, table, where); err != nil {
 			return fmt.Errorf("%s: %w", table, err)
 		}
 	}
@@ -167,14 +177,14 @@ func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions) error {
 	return err
 }
 
-func (a *Archive) eraseTable(ctx context.Context, o *EraseOptions, table string) error {
+func (a *Archive) eraseTable(ctx context.Context, o *EraseOptions, table, where string) error {
 	var pages int64
 	if err := a.Conn.QueryRow(ctx, "select pg_relation_size($1::text::regclass) / current_setting('block_size')::int", table).Scan(&pages); err != nil || pages == 0 {
 		return err
 	}
 	advance := a.step("erasing from "+table, pages)
 	for page := int64(0); page < pages; page += erasePages {
-		sql := fmt.Sprintf("delete from %s where ctid >= '(%d,0)' and ctid < '(%d,0)' and %s", table, page, page+erasePages, o.where())
+		sql := fmt.Sprintf("delete from %s d where ctid >= '(%d,0)' and ctid < '(%d,0)' and %s", table, page, page+erasePages, where)
 		err := a.transaction(ctx, pgx.ReadCommitted, func() error {
 			if err := a.exec(ctx, "select from dedup_scope where "+o.where()+" order by scope for no key update"); err != nil {
 				return err

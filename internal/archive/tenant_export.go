@@ -23,7 +23,7 @@ func (o *TenantOptions) where() string {
 
 func (o *TenantOptions) sources() (all []source) {
 	for _, kind := range append(monthKinds(), kindHour) {
-		all = append(all, source{kind, "dedup_" + kind, o.where()})
+		all = append(all, source{kind: kind, table: "dedup_" + kind, where: o.where()})
 	}
 	return all
 }
@@ -71,6 +71,9 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 	if err != nil {
 		return nil, err
 	}
+	if err := a.checkCatalogComplete(ctx); err != nil {
+		return nil, err
+	}
 	archived, err := collect(ctx, a.Conn, scanEntry, entriesSQL+"f.tenant = $1 and f.kind <> 'action'"+entriesOrder, o.Tenant)
 	switch d.ArchiveFiles = len(archived); {
 	case err != nil || o.DryRun:
@@ -89,13 +92,29 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 	return d, a.audit(ctx, "tenant.export", o.Tenant, o.Reason, d)
 }
 
+// checkCatalogComplete refuses to answer from a catalog that lacks stored manifests.
+func (a *Archive) checkCatalogComplete(ctx context.Context) error {
+	if a.Store == nil {
+		return nil
+	}
+	v, err := a.survey(ctx)
+	if err == nil && v.manifests > len(v.chain) {
+		err = v.checkRecords(ctx)
+	}
+	return err
+}
+
 // writeTenant writes SHA256SUMS last, as the sign of a complete export.
 func (a *Archive) writeTenant(ctx context.Context, to store.Store, o *TenantOptions, archived []*entry, d *TenantData) error {
 	var sums strings.Builder
+	v := &inventory{Archive: a}
+	if err := v.readCatalog(ctx); err != nil {
+		return err
+	}
 	advance := a.step("copying archive files", int64(len(archived)))
 	for _, f := range archived {
-		data, err := f.fetch(ctx, a.Store, f.Month)
-		if advance(1); a.expired(f.Month, err) {
+		data, _, err := f.fetch(ctx, a.Store, f.Month)
+		if advance(1); expired(a.keepUntil(v.chain[f.Sequence-1]), err) {
 			d.ArchiveFiles--
 			continue
 		}

@@ -79,7 +79,7 @@ func TestEraseTenant(t *testing.T) {
 	require.Len(t, evicted, 4, "the rows outlive a failed eviction")
 	require.Empty(t, stored("="))
 	s := f.searcher()
-	requireLookUp(t, s, "hdr:6", 1, "")
+	requireLookUp(t, s, "hdr:6", 2, "")
 
 	o.KeepArchive = false
 	_, err = f.EraseTenant(t.Context(), o)

@@ -25,40 +25,92 @@ type VerifiedMonth struct {
 	Intact  int   `json:"intact"`
 	Damaged int   `json:"damaged"` // changed, swapped or missing
 	Frozen  int   `json:"frozen"`
-	Expired int   `json:"expired"` // missing, and past archive.keep
+	Expired int   `json:"expired"` // past its retention, and missing or removed by Expire
+
+	Unlocked  int `json:"unlocked"`  // intact, but not protected until the retention ends
+	Forgotten int `json:"forgotten"` // given up with Forget
 }
 
-// Verify checks the manifest chain and the files of a month, or of all months if it is
-// empty. It writes nothing.
-func (a *Archive) Verify(ctx context.Context, month Month) (*Verification, error) {
-	c, known, err := a.readChain(ctx)
+const adviceRepair = "run `dedup archive repair`"
+
+// Verify checks the manifest chain, the catalog and the files of a month, or of all months
+// if it is empty. The chain must contain each of the heads. Verify writes nothing.
+func (a *Archive) Verify(ctx context.Context, month Month, heads ...string) (*Verification, error) {
+	v, err := a.survey(ctx)
 	if err != nil {
 		return nil, err
 	}
-	exports := c.current(month)
-	if month != "" && len(exports) == 0 {
+	c, err := v.readChain(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := &Verification{Head: c.hash(len(c)), Months: []VerifiedMonth{}, Erased: []string{}, Problems: []string{}}
+	if err := v.verifyChain(ctx, c, heads, r); err != nil {
+		return nil, err
+	}
+	if month != "" && len(c.current(month)) == 0 {
 		return nil, notArchived(month)
 	}
-	v := &Verification{Months: []VerifiedMonth{}, Erased: []string{}, Problems: []string{}}
-	for _, m := range c {
-		if v.Head = m.sha256; m.Erased != "" {
-			v.Erased = append(v.Erased, m.Erased)
-		}
-		if m.Sequence > known {
-			v.Problems = append(v.Problems, manifestName(m.Sequence)+" is unknown to PostgreSQL; after a crash or a database restore, `dedup archive run` records it")
+	// Unknown manifests neither replace nor erase anything.
+	for i, entry := range v.chain {
+		if c[i].RetainUntil = entry.RetainUntil; c[i].state == stateReplaced && entry.state != "" {
+			c[i].state = entry.state
 		}
 	}
-	for _, m := range exports {
-		files, err := a.filesOf(ctx, c, m)
-		if err != nil {
-			return nil, err
-		}
-		if err := a.verifyFiles(ctx, m.Month, files, v); err != nil {
+	v.chain = c[:len(v.chain)]
+	for _, m := range v.chain.current(month) {
+		if err := v.verifyExport(ctx, m, r); err != nil {
 			return nil, err
 		}
 	}
-	slices.Sort(v.Problems)
-	return v, nil
+	slices.Sort(r.Problems)
+	return r, nil
+}
+
+func (r *Verification) problem(format string, args ...any) {
+	r.Problems = append(r.Problems, fmt.Sprintf(format, args...))
+}
+
+func (v *inventory) verifyChain(ctx context.Context, c chain, heads []string, r *Verification) error {
+	online, err := v.onlineMonths(ctx)
+	if err != nil {
+		return err
+	}
+	for _, head := range heads {
+		if !slices.ContainsFunc(c, func(m *manifest) bool { return m.sha256 == head }) {
+			r.problem("no manifest has the saved head %s: the chain was rewritten or cut short", head)
+		}
+	}
+	if v.custodyErr != nil {
+		r.problem("%v", v.custodyErr)
+	}
+	if err := v.checkRecords(ctx); errors.Is(err, ErrNotOwner) {
+		r.problem("%v", err)
+	} else if err != nil {
+		return err
+	}
+	for i, m := range c {
+		if m.Erased != "" {
+			r.Erased = append(r.Erased, m.Erased)
+		}
+		if m.state == stateExported && !slices.Contains(online, m.Month) {
+			m.state = stateArchived
+		}
+		name := manifestName(m.Sequence)
+		switch {
+		case v.chain.hash(m.Sequence) == "":
+			r.problem("%s is unknown to PostgreSQL and was not verified; if a run was interrupted, the next one records it", name)
+		case len(c) == len(v.chain) && !m.sameEntry(v.chain[i]):
+			r.problem("the catalog's entry for %s is wrong: %s", name, adviceRepair)
+		}
+		if !v.lost(m.Sequence) && !m.hold.Covers(v.promisedLock(m, true)) {
+			r.problem("%s lacks its Object Lock: %s", name, adviceRepair)
+		}
+		if err := checkExpiry(name, m.hold, time.Time{}); err != nil {
+			r.problem("%v", err)
+		}
+	}
+	return nil
 }
 
 func notArchived(m Month) error {
@@ -66,35 +118,73 @@ func notArchived(m Month) error {
 }
 
 // expired reports whether err is about a file that a lifecycle rule may have deleted.
-func (a *Archive) expired(m Month, err error) bool {
-	return errors.Is(err, store.ErrMissing) && time.Since(m.end()) > a.Retention
+func expired(keepUntil time.Time, err error) bool {
+	return errors.Is(err, store.ErrMissing) && time.Now().After(keepUntil)
 }
 
-func (a *Archive) verifyFiles(ctx context.Context, m Month, files []*file, v *Verification) error {
+func (v *inventory) verifyExport(ctx context.Context, m *manifest, r *Verification) error {
+	m, err := v.contents(ctx, m)
+	if err != nil {
+		return err
+	}
+	if same, err := v.catalogMatches(ctx, m); err != nil {
+		return err
+	} else if !same {
+		r.problem("the catalog does not list the files of %s, so searches can miss rows: %s", manifestName(m.Sequence), adviceRepair)
+	}
+	x := v.custody.Amended[m.Sequence]
+	result := VerifiedMonth{Month: m.Month, Forgotten: len(x.Lost)}
+	if x.Expired {
+		result.Expired = len(m.all) - len(m.Files) - len(x.Lost)
+	}
 	var mu sync.Mutex
-	result := VerifiedMonth{Month: m}
-	err := a.each(ctx, string(m)+": verifying files", len(files), func(ctx context.Context, i int) error {
-		_, err := files[i].fetch(ctx, a.Store, m)
+	var unprotected error
+	err = v.each(ctx, string(m.Month)+": verifying files", len(m.Files), func(ctx context.Context, i int) error {
+		f := m.Files[i]
+		_, h, err := f.fetch(ctx, v.Store, m.Month)
 		mu.Lock()
 		defer mu.Unlock()
-		switch {
-		case err == nil:
-			result.Intact++
-		case errors.Is(err, store.ErrFrozen):
-			result.Frozen++
-		case a.expired(m, err):
-			result.Expired++
-		case errors.Is(err, store.ErrMissing), errors.Is(err, errChanged):
-			result.Damaged++
-			v.Problems = append(v.Problems, err.Error())
-		default:
-			return err
+		if err != nil {
+			return r.count(&result, m, f, err)
+		}
+		result.Intact++
+		if err := v.checkProtected(m, f, h); err != nil {
+			result.Unlocked, unprotected = result.Unlocked+1, err
 		}
 		return nil
 	})
 	if result.Frozen > 0 {
-		v.Problems = append(v.Problems, fmt.Sprintf("%s is in Glacier and was not verified: thaw it with `dedup archive restore --month %[1]s`", m))
+		r.problem("%s is in Glacier and was not verified: thaw it with `dedup archive restore --month %[1]s`", m.Month)
 	}
-	v.Months = append(v.Months, result)
+	if unprotected != nil {
+		r.problem("%d files of %s are not protected; for example, %v", result.Unlocked, m.Month, unprotected)
+	}
+	r.Months = append(r.Months, result)
 	return err
+}
+
+// count notes a file that could not be read, and returns any error that says nothing about it.
+func (r *Verification) count(result *VerifiedMonth, m *manifest, f *file, err error) error {
+	switch {
+	case errors.Is(err, store.ErrFrozen):
+		result.Frozen++
+	case expired(m.keepUntil, err):
+		result.Expired++
+	case !gone(err):
+		return err
+	case f.Kind == kindIndex:
+		result.Damaged++
+		r.problem("%v; %s", err, adviceRepair)
+	default:
+		result.Damaged++
+		r.problem("%v", err)
+	}
+	return nil
+}
+
+func (v *inventory) checkProtected(m *manifest, f *file, h store.Hold) error {
+	if mode, until := v.promisedLock(m, false); !h.Covers(mode, until) {
+		return fmt.Errorf("%s shows no Object Lock until %s: allow s3:GetObjectRetention, or %s", f.name(m.Month), until.Format(time.DateOnly), adviceRepair)
+	}
+	return checkExpiry(f.name(m.Month), h, m.keepUntil)
 }

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -20,7 +22,7 @@ import (
 
 func newArchive(p *program) *cobra.Command {
 	c := &cobra.Command{
-		Use:         "archive run|list|verify|restore",
+		Use:         "archive run|list|verify|restore|expire|repair|adopt|forget",
 		Short:       "move old months to S3 or a directory",
 		Long:        "Manages the Parquet archive of months past months.keep. Needs postgres.url and the archive settings.",
 		Example:     "  dedup archive list -c /etc/dedup.yaml",
@@ -31,6 +33,7 @@ func newArchive(p *program) *cobra.Command {
 		DisableFlagsInUseLine: true,
 	}
 	c.AddCommand(newArchiveRun(p), newArchiveList(p), newArchiveVerify(p), newArchiveRestore(p))
+	c.AddCommand(newArchiveExpire(p), newArchiveRepair(p), newArchiveAdopt(p), newArchiveForget(p))
 	return c
 }
 
@@ -124,9 +127,9 @@ func newArchiveList(p *program) *cobra.Command {
 			return err
 		}
 		return p.print(exports, func(w io.Writer) error {
-			t := table.New(w, "month", "part", "state", "rows", "sightings", "actions", "files", "bytes", "exported")
+			t := table.New(w, "month", "part", "state", "rows", "sightings", "actions", "files", "bytes", "exported", "retained until")
 			for _, e := range exports {
-				t.Row(e.Month, e.Part, e.State, e.Rows, e.Sightings, e.Actions, e.Files, e.Bytes, e.CreatedAt.UTC().Format(time.DateOnly))
+				t.Row(e.Month, e.Part, e.State, e.Rows, e.Sightings, e.Actions, e.Files, e.Bytes, e.CreatedAt.UTC().Format(time.DateOnly), e.RetainUntil.Format(time.DateOnly))
 			}
 			return t.Flush()
 		})
@@ -134,22 +137,31 @@ func newArchiveList(p *program) *cobra.Command {
 }
 
 func newArchiveVerify(p *program) *cobra.Command {
-	return withMonth(&cobra.Command{
-		Use:     "verify",
-		Short:   "detect changed, missing or swapped files",
-		Long:    "Checks the chain of manifests and the hash of every file. Exits with 1 if a file is damaged or in Glacier.",
+	c := &cobra.Command{
+		Use:   "verify",
+		Short: "detect changed, missing or swapped files",
+		Long: "Checks the chain of manifests, the catalog, and each file's hash and Object Lock. Exits with 1 on a\n" +
+			"problem, or if a file is in Glacier.",
 		Example: "  dedup archive verify --month 2019-03",
-	}, func(c *cobra.Command, month archive.Month) error {
+	}
+	heads := c.Flags().StringArray("head", nil, "a head `HASH` saved from an earlier run, which the chain must still contain")
+	return withMonth(c, func(c *cobra.Command, month archive.Month) error {
+		for i, head := range *heads {
+			(*heads)[i] = strings.ToLower(strings.TrimSpace(head))
+			if hash, err := hex.DecodeString((*heads)[i]); err != nil || len(hash) != sha256.Size {
+				return usage(c, fmt.Errorf("--head %q: write the 64 hex digits that `dedup archive verify` printed", head))
+			}
+		}
 		v, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.Verification, error) {
-			return a.Verify(c.Context(), month)
+			return a.Verify(c.Context(), month, *heads...)
 		})
 		if err != nil {
 			return err
 		}
 		err = p.print(v, func(w io.Writer) error {
-			t := table.New(w, "month", "intact", "damaged", "frozen", "expired")
+			t := table.New(w, "month", "intact", "damaged", "frozen", "expired", "unlocked", "forgotten")
 			for _, m := range v.Months {
-				t.Row(m.Month, m.Intact, m.Damaged, m.Frozen, m.Expired)
+				t.Row(m.Month, m.Intact, m.Damaged, m.Frozen, m.Expired, m.Unlocked, m.Forgotten)
 			}
 			fmt.Fprintf(t, "\nhead\t%s\nerased tenants\t%s\n", cmp.Or(v.Head, "none"), cmp.Or(strings.Join(v.Erased, " "), "none"))
 			return t.Flush()

@@ -17,9 +17,9 @@ import (
 
 func newTenant(p *program) *cobra.Command {
 	c := &cobra.Command{
-		Use:         "tenant export|erase",
-		Short:       "export or erase a tenant's data",
-		Long:        "Exports or erases what PostgreSQL, Redis and the archive hold about one tenant.",
+		Use:         "tenant export|erase|hold",
+		Short:       "export, erase or hold a tenant's data",
+		Long:        "Exports, erases or protects what PostgreSQL, Redis and the archive store about one tenant.",
 		Example:     "  dedup tenant erase acme --dry-run",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
 		Args:        noArguments,
@@ -27,7 +27,7 @@ func newTenant(p *program) *cobra.Command {
 
 		DisableFlagsInUseLine: true,
 	}
-	c.AddCommand(newTenantExport(p), newTenantErase(p))
+	c.AddCommand(newTenantExport(p), newTenantErase(p), newTenantHold(p))
 	return c
 }
 
@@ -50,10 +50,7 @@ func withTenant(c *cobra.Command, o *archive.TenantOptions, run func() error) *c
 }
 
 func tenantTable(w io.Writer, d *archive.TenantData, result string) table.Table {
-	if d.DryRun {
-		result = "would be " + result
-	}
-	t := table.New(w, d.Tenant, result)
+	t := table.New(w, d.Tenant, wouldBe(d.DryRun, result))
 	t.Row("ledger rows", d.Rows)
 	t.Row("sightings", d.Sightings)
 	t.Row("hourly counts", d.HourlyCounts)
@@ -95,7 +92,7 @@ func newTenantErase(p *program) *cobra.Command {
 			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner and Redis.",
 		Example: "  dedup tenant erase acme --dry-run\n  dedup tenant erase acme --keep-archive --reason 'contract ended'",
 	}
-	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "leave the archived files; online rows are not archived first")
+	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "archive the online rows first, and leave the archived files")
 	c.Flags().BoolVar(&o.Live, "live", false, "also erase keys within their window, whose resends will be NEW")
 	return withTenant(c, &o.TenantOptions, func() error {
 		e, err := onArchive(c, p, func(cfg *config.Config, a *archive.Archive) (*erasure, error) {
@@ -113,6 +110,8 @@ func newTenantErase(p *program) *cobra.Command {
 		}
 		switch {
 		case !o.DryRun:
+		case e.LegalHold:
+			defer p.note("The tenant is under a legal hold, so the erasure would be refused.")
 		case e.LiveKeys > 0 && !o.Live:
 			defer p.note("The tenant has live keys, so the erasure needs --live.")
 		case e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles == 0:
@@ -138,7 +137,7 @@ func remainsOf(e *archive.Erasure, topics *config.Create) []string {
 	case e.KeptArchive:
 		all = append(all, "all archive files")
 	case e.LegalHold:
-		all = append(all, fmt.Sprintf("%d archive files under Object Lock, including a legal hold; repeat this command when it is lifted", e.LockedFiles))
+		all = append(all, "everything, until the legal hold is released")
 	case e.LockedFiles > 0:
 		all = append(all, fmt.Sprintf("%d archive files under Object Lock; repeat this command after %s", e.LockedFiles, e.LockedUntil.Format(time.DateOnly)))
 	}
@@ -148,6 +147,11 @@ func remainsOf(e *archive.Erasure, topics *config.Create) []string {
 func (e *erasure) write(w io.Writer) error {
 	t := tenantTable(w, &e.TenantData, "erased")
 	t.Row("live keys, also in Redis", e.LiveKeys)
+	if !e.KeptArchive {
+		t.Row("ledger rows within archive.keep, online or archived", e.RetainedRows)
+	} else if !e.DryRun {
+		t.Row("ledger rows archived first", e.ArchivedRows)
+	}
 	for _, text := range e.Remains {
 		t.Row("remains", text)
 	}

@@ -28,6 +28,7 @@ type Archive struct {
 type S3 struct {
 	Endpoint, Bucket, Prefix, Region string
 	StorageClass, ObjectLock         string
+	Encryption, KMSKeyID             string
 	AccessKey, SecretKey             connect.Password
 }
 
@@ -63,6 +64,8 @@ func (a *Archive) keys() []key {
 		text("archive.s3.region", &a.S3.Region, "", anything),
 		text("archive.s3.storage_class", &a.S3.StorageClass, "STANDARD_IA", storageClass),
 		choice("archive.s3.object_lock", &a.S3.ObjectLock, "none", "none", "governance", "compliance"),
+		choice("archive.s3.encryption", &a.S3.Encryption, "none", "none", "AES256", "aws:kms"),
+		text("archive.s3.kms_key_id", &a.S3.KMSKeyID, "", anything),
 		text("archive.s3.access_key_file", &a.S3.AccessKey.File, "", anything),
 		text("archive.s3.secret_key_file", &a.S3.SecretKey.File, "", anything),
 		duration("archive.keep", &a.Keep, "10y", setting.Day, 100*setting.Year),
@@ -103,6 +106,10 @@ func (l *loader) checkArchive() {
 		l.report("archive.dir", bucket, a.Dir, "conflicts with archive.s3.bucket; set only one")
 	case a.S3.Bucket == "" && a.S3.ObjectLock != "none":
 		l.report("archive.s3.object_lock", bucket, a.S3.ObjectLock, "needs archive.s3.bucket")
+	case a.S3.Bucket == "" && a.S3.Encryption != "none" && l.ok("archive.s3.encryption"):
+		l.report("archive.s3.encryption", bucket, a.S3.Encryption, "needs archive.s3.bucket")
+	case a.S3.KMSKeyID != "" && a.S3.Encryption != "aws:kms":
+		l.report("archive.s3.kms_key_id", "archive.s3.encryption", a.S3.KMSKeyID, "needs archive.s3.encryption: aws:kms")
 	case (a.S3.AccessKey.File == "") != (a.S3.SecretKey.File == ""):
 		l.report(access, secret, "", "must be set together with "+secret)
 	}

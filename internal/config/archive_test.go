@@ -18,6 +18,8 @@ func TestArchiveSettingsAreChecked(t *testing.T) {
 		"S3_BUCKET=s3://audit/dedup":      "only the bucket's name",
 		"S3_ENDPOINT=127.0.0.1:9000":      "write a URL",
 		"S3_STORAGE_CLASS=GLACIER":        "lifecycle rule",
+		"DIR=a S3_ENCRYPTION=AES256":      "needs archive.s3.bucket",
+		"S3_BUCKET=b S3_KMS_KEY_ID=k":     "needs archive.s3.encryption",
 		"S3_SECRET_KEY_FILE=secret":       "must be set together",
 	} {
 		environ := []string{"DEDUP_POSTGRES_URL=postgres://127.0.0.1/dedup"}

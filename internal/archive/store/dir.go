@@ -8,7 +8,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
+	"strings"
+	"time"
 )
 
 // Dir is a Store in a directory. The directory must exist: creating it would hide a
@@ -89,6 +90,12 @@ func (d *Dir) Get(ctx context.Context, name string, offset, length int64) ([]byt
 	return data, nil
 }
 
+// Read implements Store.
+func (d *Dir) Read(ctx context.Context, name string) ([]byte, Hold, error) {
+	data, err := d.Get(ctx, name, 0, 0)
+	return data, Hold{}, err
+}
+
 // State implements Store.
 func (d *Dir) State(ctx context.Context, name string) (State, error) {
 	_, err := os.Stat(d.path(name))
@@ -101,33 +108,41 @@ func (d *Dir) State(ctx context.Context, name string) (State, error) {
 // Thaw does nothing: files are never frozen.
 func (d *Dir) Thaw(context.Context, string, int) error { return nil }
 
-// List implements Store.
-func (d *Dir) List(ctx context.Context, folder string) (names []string, err error) {
+// Walk implements Store.
+func (d *Dir) Walk(ctx context.Context, prefix string, visit func(string, int64)) error {
 	if err := d.check(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	err = fs.WalkDir(os.DirFS(d.root), path.Clean(folder), func(name string, e fs.DirEntry, err error) error {
-		switch {
-		case errors.Is(err, fs.ErrNotExist):
-			return nil
-		case err == nil && !e.IsDir():
-			names = append(names, name)
+	return fs.WalkDir(os.DirFS(d.root), path.Dir(prefix), func(name string, e fs.DirEntry, err error) error {
+		if e != nil && e.IsDir() && name != path.Dir(prefix) && !strings.HasPrefix(name, prefix) {
+			return fs.SkipDir // such as lost+found, which may be unreadable
+		}
+		if err == nil && !e.IsDir() && strings.HasPrefix(name, prefix) {
+			var info fs.FileInfo
+			if info, err = os.Stat(d.path(name)); err == nil {
+				visit(name, info.Size())
+			}
+		}
+		if err == nil || errors.Is(err, fs.ErrNotExist) {
+			return ctx.Err()
 		}
 		return err
 	})
-	slices.Sort(names)
-	return names, err
 }
 
 // Versions implements Store.
 func (d *Dir) Versions(ctx context.Context, folder string) ([]Version, error) {
-	names, err := d.List(ctx, folder)
-	versions := make([]Version, len(names))
-	for i, name := range names {
-		versions[i].Name = name
-	}
-	return versions, err
+	return unversioned(ctx, d, folder)
 }
+
+// LockMode is empty: directories have no Object Lock.
+func (d *Dir) LockMode() string { return "" }
+
+// Retain returns ErrNoLock.
+func (d *Dir) Retain(context.Context, string, string, time.Time) error { return ErrNoLock }
+
+// SetLegalHold returns ErrNoLock.
+func (d *Dir) SetLegalHold(context.Context, Version, bool) error { return ErrNoLock }
 
 // Hold returns no hold: directories have no Object Lock.
 func (d *Dir) Hold(context.Context, Version) (Hold, error) { return Hold{}, nil }

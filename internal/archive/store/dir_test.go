@@ -16,7 +16,7 @@ func TestFullDiskLeavesNoPartialFile(t *testing.T) {
 		return n, syscall.ENOSPC
 	}
 	require.ErrorIs(t, d.Put(t.Context(), "a/b", []byte("data"), PutOptions{}), syscall.ENOSPC)
-	names, err := d.List(t.Context(), "a/")
+	names, err := List(t.Context(), d, "a/")
 	require.NoError(t, err)
 	require.Empty(t, names)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
 // S3Config locates a bucket.
@@ -19,6 +20,7 @@ type S3Config struct {
 	Endpoint, Bucket, Prefix, Region string
 	StorageClass                     string
 	ObjectLock                       string // governance or compliance; anything else sets no retention
+	Encryption, KMSKeyID             string // AES256 or aws:kms; anything else sends no header
 	// Keys returns the current key pair. If nil, the standard credential chain is used.
 	Keys func() (access, secret string, err error)
 }
@@ -34,6 +36,8 @@ const (
 	attempts = 4
 	// transferTimeout ends a stalled transfer. Objects have a few megabytes.
 	transferTimeout = 5 * time.Minute
+	// smallObject is the least size that AWS bills in the cheaper storage classes.
+	smallObject = 128 << 10
 )
 
 // NewS3 does not connect.
@@ -42,10 +46,18 @@ func NewS3(c *S3Config) (*S3, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive.s3.endpoint: %w", err)
 	}
-	client, err := minio.New(u.Host, &minio.Options{Creds: credentialsOf(c), Secure: u.Scheme == "https", Region: c.Region, MaxRetries: attempts})
+	transport, err := minio.DefaultTransport(u.Scheme == "https")
+	if err != nil {
+		return nil, err
+	}
+	client, err := minio.New(u.Host, &minio.Options{
+		Creds: credentialsOf(c), Secure: u.Scheme == "https", Region: c.Region, MaxRetries: attempts, Transport: copyingTransport{transport},
+	})
 	if err != nil {
 		return nil, fmt.Errorf("archive.s3.endpoint: %w", err)
 	}
+	// The library prefers AWS's dual-stack names, which bypass VPC endpoints.
+	client.SetS3EnableDualstack(strings.Contains(u.Host, ".dualstack."))
 	return &S3{*c, client, strings.TrimPrefix(strings.Trim(c.Prefix, "/")+"/", "/")}, nil
 }
 
@@ -85,35 +97,71 @@ func (s *S3) Put(ctx context.Context, name string, data []byte, o PutOptions) er
 	options := minio.PutObjectOptions{DisableMultipart: true, SendContentMd5: true}
 	options.SetMatchETagExcept("*")
 	if o.Data {
-		options.StorageClass = s.config.StorageClass
+		if options.StorageClass = s.config.StorageClass; len(data) < smallObject {
+			options.StorageClass = "STANDARD"
+		}
 	}
-	if mode := minio.RetentionMode(strings.ToUpper(s.config.ObjectLock)); mode.IsValid() && time.Until(o.RetainUntil) > transferTimeout {
-		options.Mode, options.RetainUntilDate = mode, o.RetainUntil.UTC()
+	if s.LockMode() != "" && lockable(o.RetainUntil) {
+		options.Mode, options.RetainUntilDate = minio.RetentionMode(s.LockMode()), o.RetainUntil.UTC()
+	}
+	switch s.config.Encryption {
+	case "AES256":
+		options.ServerSideEncryption = encrypt.NewSSE()
+	case "aws:kms":
+		options.ServerSideEncryption, _ = encrypt.NewSSEKMS(s.config.KMSKeyID, nil) // fails only on a context
 	}
 	_, err := s.client.PutObject(ctx, s.config.Bucket, s.prefix+name, bytes.NewReader(data), int64(len(data)), options)
+	if code(err) == "AccessDenied" {
+		return fmt.Errorf("%w (a bucket policy may also demand archive.s3.encryption or archive.s3.kms_key_id)", s.explain(name, err))
+	}
 	return s.explain(name, err)
+}
+
+// ErrOverwrites means that the server ignores If-None-Match.
+var ErrOverwrites = errors.New("the server ignores conditional puts, so two writers could overwrite each other's manifests")
+
+// ProbeConditionalPut writes a small object twice. The server must refuse at least the second.
+func (s *S3) ProbeConditionalPut(ctx context.Context) error {
+	for range 2 {
+		if err := s.Put(ctx, "probe", []byte("dedup tests conditional puts with this object.\n"), PutOptions{}); errors.Is(err, ErrExists) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%s: %w", s, ErrOverwrites)
 }
 
 // Get implements Store.
 func (s *S3) Get(ctx context.Context, name string, offset, length int64) ([]byte, error) {
+	data, _, err := s.get(ctx, name, offset, length)
+	return data, err
+}
+
+// Read implements Store.
+func (s *S3) Read(ctx context.Context, name string) ([]byte, Hold, error) {
+	return s.get(ctx, name, 0, 0)
+}
+
+func (s *S3) get(ctx context.Context, name string, offset, length int64) ([]byte, Hold, error) {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	var options minio.GetObjectOptions
 	if length > 0 {
 		if err := options.SetRange(offset, offset+length-1); err != nil {
-			return nil, s.explain(name, err)
+			return nil, Hold{}, s.explain(name, err)
 		}
 	}
-	body, _, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.config.Bucket, s.prefix+name, options)
+	body, info, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.config.Bucket, s.prefix+name, options)
 	if err != nil {
-		return nil, s.explain(name, err)
+		return nil, Hold{}, s.explain(name, err)
 	}
 	defer func() { _ = body.Close() }()
 	data, err := io.ReadAll(body)
 	if err == nil && length > 0 && int64(len(data)) != length {
 		err = fmt.Errorf("received %d bytes of a range of %d", len(data), length)
 	}
-	return data, s.explain(name, err)
+	return data, holdOf(&info), s.explain(name, err)
 }
 
 // State implements Store.
@@ -124,7 +172,7 @@ func (s *S3) State(ctx context.Context, name string) (State, error) {
 		return Readable, s.explain(name, err)
 	case info.Restore != nil && info.Restore.OngoingRestore:
 		return Thawing, nil
-	case info.Restore == nil && freezes(cmp.Or(info.StorageClass, info.Metadata.Get("X-Amz-Storage-Class"))):
+	case inArchiveTier(&info), info.Restore == nil && freezes(cmp.Or(info.StorageClass, info.Metadata.Get("X-Amz-Storage-Class"))):
 		return Frozen, nil
 	}
 	return Readable, nil
@@ -132,57 +180,52 @@ func (s *S3) State(ctx context.Context, name string) (State, error) {
 
 func freezes(class string) bool { return class == "GLACIER" || class == "DEEP_ARCHIVE" }
 
-// Thaw requests a temporary readable copy at the Standard retrieval tier.
+// inArchiveTier reports whether Intelligent-Tiering has archived the object.
+func inArchiveTier(info *minio.ObjectInfo) bool {
+	return info.Headers.Get("X-Amz-Archive-Status") != ""
+}
+
+// Thaw requests a readable copy at the Standard retrieval tier.
 func (s *S3) Thaw(ctx context.Context, name string, days int) error {
+	info, err := s.client.StatObject(ctx, s.config.Bucket, s.prefix+name, minio.StatObjectOptions{})
+	if err != nil {
+		return s.explain(name, err)
+	}
 	var request minio.RestoreRequest
-	request.SetDays(days)
+	if !inArchiveTier(&info) { // Intelligent-Tiering moves the object itself and refuses Days
+		request.SetDays(days)
+	}
 	request.SetGlacierJobParameters(minio.GlacierJobParameters{Tier: minio.TierStandard})
-	err := s.client.RestoreObject(ctx, s.config.Bucket, s.prefix+name, "", request)
+	err = s.client.RestoreObject(ctx, s.config.Bucket, s.prefix+name, "", request)
 	if code(err) == "RestoreAlreadyInProgress" {
 		return nil
 	}
 	return s.explain(name, err)
 }
 
-// List implements Store.
-func (s *S3) List(ctx context.Context, folder string) ([]string, error) {
-	versions, err := s.list(ctx, folder, false)
-	names := make([]string, len(versions))
-	for i, v := range versions {
-		names[i] = v.Name
+// Walk implements Store.
+func (s *S3) Walk(ctx context.Context, prefix string, visit func(string, int64)) error {
+	return s.explain(prefix, s.list(ctx, prefix, false, func(o *minio.ObjectInfo) { visit(o.Key, o.Size) }))
+}
+
+// Versions falls back to the plain listing on servers without versions, such as R2.
+func (s *S3) Versions(ctx context.Context, folder string) (all []Version, err error) {
+	err = s.list(ctx, folder, true, func(o *minio.ObjectInfo) { all = append(all, Version{o.Key, o.VersionID, o.IsDeleteMarker}) })
+	if code(err) == "NotImplemented" {
+		return unversioned(ctx, s, folder)
 	}
-	return names, err
+	return all, s.explain(folder, err)
 }
 
-// Versions implements Store.
-func (s *S3) Versions(ctx context.Context, folder string) ([]Version, error) {
-	return s.list(ctx, folder, true)
-}
-
-func (s *S3) list(ctx context.Context, folder string, versions bool) (all []Version, err error) {
+func (s *S3) list(ctx context.Context, folder string, versions bool, visit func(*minio.ObjectInfo)) error {
 	for o := range s.client.ListObjectsIter(ctx, s.config.Bucket, minio.ListObjectsOptions{Prefix: s.prefix + folder, Recursive: true, WithVersions: versions}) {
 		if o.Err != nil {
-			return nil, s.explain(folder, o.Err)
+			return o.Err
 		}
-		all = append(all, Version{strings.TrimPrefix(o.Key, s.prefix), o.VersionID, o.IsDeleteMarker})
+		o.Key = strings.TrimPrefix(o.Key, s.prefix)
+		visit(&o)
 	}
-	return all, ctx.Err() // the iterator ends silently when ctx does
-}
-
-// Hold implements Store.
-func (s *S3) Hold(ctx context.Context, v Version) (h Hold, err error) {
-	if v.Marker {
-		return h, nil
-	}
-	info, err := s.client.StatObject(ctx, s.config.Bucket, s.prefix+v.Name, minio.StatObjectOptions{VersionID: v.ID})
-	if err != nil {
-		return h, s.explain(v.Name, err)
-	}
-	h.Legal = info.Metadata.Get("X-Amz-Object-Lock-Legal-Hold") == "ON"
-	if until, err := time.Parse(time.RFC3339, info.Metadata.Get("X-Amz-Object-Lock-Retain-Until-Date")); err == nil && until.After(time.Now()) {
-		h.Until = until
-	}
-	return h, nil
+	return ctx.Err() // the iterator ends silently when ctx does
 }
 
 // Delete implements Store.

@@ -1,0 +1,84 @@
+//go:build tools
+
+package integration
+
+import (
+	"fmt"
+	"os/exec"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/compat/released"
+)
+
+// addOldMonth gives three tenants the key hdr:MONTH.
+func (b *bundle) addOldMonth(t *testing.T, month string) {
+	t.Helper()
+	b.asOwner(t, fmt.Sprintf(`select dedup_month_1('%[1]s-15');
+		insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
+		select dedup_digest_1(scope, 'hdr:%[1]s'), '%[1]s-15Z', '%[1]s-15Z', '%[1]s-16Z', 3, scope, 'hdr:%[1]s', sha256('%[1]s'), 'raw', 'rest'
+		from unnest('{acme:rest,beta:rest,gone:rest}'::text[]) scope`, month))
+}
+
+func TestArchiveOfTheReleaseIsContinued(t *testing.T) {
+	t.Parallel()
+	r := released.V020
+	b := newReleasedBundle(t, r, setup{Partitions: 1})
+	env := b.archiveSettings(t)
+	old := func(args ...string) string {
+		b.awaitArchiverGone(t)
+		return b.releasedCommand(t, r, env, args...)
+	}
+	current := func(args ...string) string {
+		b.awaitArchiverGone(t)
+		return b.command(t, env, args...)
+	}
+	b.addOldMonth(t, "2019-03")
+	old("archive", "run")
+	old("tenant", "erase", "gone", "--reason", "contract ended")
+	b.addOldMonth(t, "2019-04")
+	old("archive", "run", "--keep-online")
+	head := regexp.MustCompile(`[0-9a-f]{64}`).FindString(old("archive", "verify"))
+	b.upgrade(t)
+
+	t.Log("the current program verifies and continues it")
+	current("archive", "verify", "--head", head)
+	require.Regexp(t, "2019-04 +archived +3", current("archive", "run"))
+
+	t.Log("the release goes on beside it, and respects a hold")
+	current("tenant", "hold", "acme", "--reason", "case 4711")
+	b.addOldMonth(t, "2019-05")
+	old("archive", "run")
+	old("archive", "verify")
+	old("archive", "restore", "--month", "2019-04")
+	program, err := r.Program(t.Context())
+	require.NoError(t, err)
+	b.awaitArchiverGone(t)
+	erase := exec.CommandContext(t.Context(), program, "tenant", "erase", "acme", "--reason", "mistake", "-c", b.config)
+	erase.Env = environment(env)
+	out, err := erase.CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(out), "acme is on hold")
+
+	b.addOldMonth(t, "2019-06")
+	require.Regexp(t, "archived first +1", current("tenant", "erase", "beta", "--keep-archive", "--reason", "contract ended"))
+	old("archive", "run")
+	require.Contains(t, current("archive", "expire", "--reason", "yearly"), "No month expired")
+	current("tenant", "hold", "acme", "--release", "--reason", "case closed")
+
+	t.Log("the catalog is lost and adopted")
+	b.asOwner(t, "delete from dedup_archive_file; delete from dedup_archive")
+	require.Regexp(t, "adopted +7 manifests", current("archive", "adopt", "--reason", "restored"))
+	require.Regexp(t, "0 +0 +0", current("archive", "repair"))
+	require.Regexp(t, "files +0", current("archive", "forget", "--dry-run"))
+	current("archive", "verify", "--head", head)
+	api := b.serve(t, append(env, "DEDUP_HTTP_SEARCH_TIMEOUT=1m")...)
+	for _, month := range []string{"2019-03", "2019-04", "2019-05", "2019-06"} {
+		found := b.command(t, api.server(), "search", "hdr:"+month, "--archive", "-o", "jsonl")
+		for tenant, rows := range map[string]int{"acme": 1, "beta": 1, "gone": map[bool]int{true: 1}[month > "2019-03"]} {
+			require.Len(t, regexp.MustCompile(`(?m)^.*"`+tenant+`:rest"`).FindAllString(found, -1), rows, "%s in %s", tenant, month)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// Change holds the options of Adopt, Forget, Repair and Expire.
+type Change struct {
+	Month  Month // empty for all; Adopt takes none
+	Reason string
+	DryRun bool
+	Force  bool // lets Forget give up an only copy
+}
+
+// Adoption is the result of Adopt.
+type Adoption struct {
+	DryRun    bool              `json:"dryRun"`
+	Head      string            `json:"head"`
+	Manifests []AdoptedManifest `json:"manifests"` // that PostgreSQL lacked
+	// Detached are the ledger rows of online months that only the archive has. They are searchable again.
+	Detached int64           `json:"detachedRows"`
+	Undone   []UndoneErasure `json:"undoneErasures"` // unknown in a dry run
+}
+
+// AdoptedManifest is an export or an erasure.
+type AdoptedManifest struct {
+	Manifest  int       `json:"manifest"`
+	CreatedAt time.Time `json:"createdAt"`
+	Month     Month     `json:"month,omitempty"`
+	Rows      int64     `json:"rows"`
+	Erased    string    `json:"erased,omitempty"`
+}
+
+// Adopt makes this database the archive's only writer, and enters everything that the
+// archive holds in its catalog. The previous writer can no longer write.
+func (a *Archive) Adopt(ctx context.Context, o *Change) (*Adoption, error) {
+	if err := a.lockAsOwner(ctx); err != nil {
+		return nil, err
+	}
+	v, err := a.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if v.manifests+v.records == 0 {
+		return nil, fmt.Errorf("%s holds no archive: check the archive settings", a.Store)
+	}
+	c, err := v.readStored(ctx)
+	if err == nil {
+		err = a.CheckPersistent()
+	}
+	if err != nil {
+		return nil, err
+	}
+	r := &Adoption{DryRun: o.DryRun, Head: c.hash(len(c)), Manifests: []AdoptedManifest{}, Undone: []UndoneErasure{}}
+	tenants := slices.Clone(v.custody.Tenants)
+	for _, m := range c {
+		if v.chain.hash(m.Sequence) == "" {
+			r.Manifests = append(r.Manifests, AdoptedManifest{m.Sequence, m.CreatedAt, m.Month, m.Rows[kindLedger], m.Erased})
+			if m.Erased != "" {
+				tenants = append(tenants, tenantState{Tenant: m.Erased, ErasedAt: &m.CreatedAt})
+			}
+		}
+	}
+	if o.DryRun {
+		return r, nil
+	}
+	return r, a.audited(ctx, "catalog.adopt", "", o.Reason, r, func() error { return v.adopt(ctx, c, tenants, r) })
+}
+
+// readStored switches to the store's newest custody record and returns its chain.
+func (v *inventory) readStored(ctx context.Context) (c chain, err error) {
+	want := ""
+	if v.records <= v.owner.Custody {
+		v.records, want = v.owner.Custody, v.owner.CustodySHA256
+	}
+	if v.custody, err = v.readCustody(ctx, v.records, want); err != nil {
+		return nil, err
+	}
+	v.custodyErr = nil
+	if v.countLost(); v.checkCount() != nil {
+		return nil, v.checkCount()
+	}
+	return v.readChain(ctx)
+}
+
+// A hold in either place stays. An erasure that PostgreSQL does not know may have been undone.
+const adoptTenantSQL = `insert into dedup_tenant as t (tenant, held, erased_at, kept_archive, erasing) values ($1, $2, $3, $4, $3::timestamptz is not null)
+on conflict (tenant) do update set held = t.held or $2, erased_at = greatest(t.erased_at, $3),
+    erasing = t.erasing or coalesce($3 > coalesce(t.erased_at, '-infinity'), false),
+    kept_archive = case when $3 > coalesce(t.erased_at, '-infinity') then $4 else t.kept_archive end`
+
+func (v *inventory) adopt(ctx context.Context, c chain, tenants []tenantState, r *Adoption) error {
+	err := v.transaction(ctx, pgx.ReadCommitted, func() error {
+		for _, t := range tenants {
+			if err := v.exec(ctx, adoptTenantSQL, t.Tenant, t.Held, t.ErasedAt, t.KeptArchive); err != nil {
+				return err
+			}
+		}
+		if _, err := v.rebuildCatalog(ctx, v.chain, c); err != nil {
+			return err
+		}
+		if err := v.exec(ctx, "update dedup_archive_owner set addresses = '{}', pending = '{}'"); err != nil {
+			return err
+		}
+		return v.exec(ctx, claimSQL, v.addresses(), true)
+	})
+	if err != nil {
+		return err
+	}
+	if err := v.writeCustody(ctx, nil); err != nil {
+		return err
+	}
+	if r.Undone, err = v.settleErasures(ctx); err != nil {
+		return err
+	}
+	r.Detached, err = v.detachMissingRows(ctx)
+	return err
+}
+
+// settleErasures returns the erasures to repeat, and stops watching for the others.
+func (a *Archive) settleErasures(ctx context.Context) ([]UndoneErasure, error) {
+	a.step("looking for erased tenants", 0)
+	undone, err := a.undoneErasures(ctx, "dedup_ledger", "dedup_sighting")
+	if err != nil {
+		return nil, err
+	}
+	names := []string{}
+	for _, u := range undone {
+		names = append(names, u.Tenant)
+	}
+	return undone, a.exec(ctx, "update dedup_tenant set erasing = false where erasing and tenant <> all($1)", names)
+}
+
+// detachMissingRows makes the rows searchable that a restore took from months which are still
+// online. Searches read a month's export only once the month is dropped.
+func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, err error) {
+	for _, month := range v.chain.parts("", stateExported).months() {
+		sources := monthSources(month)
+		sources[2].where = "false" // searches read no archived audit events
+		m, err := v.exportMonth(ctx, month, exportOptions{sources: sources, selection: selectMissing})
+		if err != nil {
+			return rows, fmt.Errorf("%s: %w", month, err)
+		}
+		if m != nil {
+			rows += m.Rows[kindLedger]
+		}
+	}
+	return rows, nil
+}
