@@ -129,11 +129,13 @@ archive:
     bucket: ""                            # Bucket for the archive
     prefix: dedup                         # Folder in the bucket; one per ledger
     region: ""                            # Bucket region. Empty asks the server
-    storage_class: STANDARD_IA            # Storage class of the Parquet files. Must be readable at once
+    storage_class: STANDARD_IA            # Storage class of Parquet files of 128 KB or more. Must be readable at once
     object_lock: none                     # Object Lock mode of new objects: none, governance or compliance
+    encryption: none                      # Encryption header, for buckets that demand one: none, AES256 or aws:kms
+    kms_key_id: ""                        # KMS key for aws:kms
     access_key_file: ""                   # File containing the access key. Empty uses the AWS credential chain
     secret_key_file: ""                   # File containing the secret key
-  keep: 10y                               # Retention for Object Lock. dedup doctor compares the lifecycle rules with it; the program expires nothing
+  keep: 10y                               # Retention of archived months and hourly counts. Whole years count from the end of the calendar year
   postgres_url: ""                        # URL of the schema's owner, with its own password or passfile. Defaults to postgres.url
 metrics:
   scopes: 200                             # Maximum tenant/flow pairs in dedup_scope_messages_total. Pairs that a process meets later count as other. 0 disables the metric

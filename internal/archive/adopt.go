@@ -125,7 +125,7 @@ func (v *inventory) adopt(ctx context.Context, c chain, tenants []tenantState, r
 // settleErasures returns the erasures to repeat, and stops watching for the others.
 func (a *Archive) settleErasures(ctx context.Context) ([]UndoneErasure, error) {
 	a.step("looking for erased tenants", 0)
-	undone, err := a.undoneErasures(ctx, "dedup_ledger", "dedup_sighting")
+	undone, err := a.undoneErasures(ctx, func(kind string) string { return "dedup_" + kind })
 	if err != nil {
 		return nil, err
 	}

@@ -177,17 +177,17 @@ func (u UndoneErasure) String() string {
 	return fmt.Sprintf("%s was erased on %s, and a restore brought rows back: repeat `%s`", u.Tenant, u.At.UTC().Format(time.DateOnly), command)
 }
 
-func (a *Archive) undoneErasures(ctx context.Context, rows, sightings string) ([]UndoneErasure, error) {
+func (a *Archive) undoneErasures(ctx context.Context, table func(kind string) string) ([]UndoneErasure, error) {
 	if n, err := a.count(ctx, source{table: "dedup_tenant", where: "erasing"}); err != nil || n == 0 {
 		return []UndoneErasure{}, err
 	}
-	return collect(ctx, a.Conn, pgx.RowToStructByPos[UndoneErasure], fmt.Sprintf(returnedSQL, rows, sightings))
+	return collect(ctx, a.Conn, pgx.RowToStructByPos[UndoneErasure], fmt.Sprintf(returnedSQL, table(kindLedger), table(kindSighting)))
 }
 
 // checkErasures refuses to archive an erased tenant again. With keeping, only that tenant
 // matters, and it may repeat an erasure that kept the archive.
 func (a *Archive) checkErasures(ctx context.Context, m Month, keeping string) error {
-	undone, err := a.undoneErasures(ctx, m.table(kindLedger), m.table(kindSighting))
+	undone, err := a.undoneErasures(ctx, m.table)
 	var reasons []string
 	for _, u := range undone {
 		if keeping == "" || u.Tenant == keeping && !u.KeptArchive {
