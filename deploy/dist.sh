@@ -27,6 +27,7 @@ for platform; do
 		-ldflags "-s -w -X main.version=$version" -o "$work/$name/dedup" ./cmd/dedup
 	cp -R LICENSE ./*.md docs deploy "$work/$name"
 	find "$work/$name" -name '*.go' -delete
+	rm -r "$work/$name/deploy/kubernetes/testdata"
 	tar -xf "$work/linked.tar" -C "$work/$name"
 	COPYFILE_DISABLE=1 tar -czf "$work/dist/$name.tar.gz" --exclude dist.sh -C "$work" "$name"
 done
