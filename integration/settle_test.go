@@ -88,7 +88,7 @@ func TestSkipAHeldPartition(t *testing.T) {
 
 	said := b.act(t, 0, "dry run: nothing was changed", env, "skip", raw+"/0", "--to", "2", "--dry-run")
 	require.Contains(t, said, "resumes at 2 instead of 0: 2 offsets get no output")
-	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", old, old))
+	require.Contains(t, said, fmt.Sprintf("of %s/0/0: the next copy is NEW; in duplicates: %s/1/0", raw, raw))
 	require.Empty(t, b.acts(t))
 	require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
 	b.act(t, 1, "--to 9 is past the log end offset 2", env, "skip", raw+"/0", "--to", "9")
