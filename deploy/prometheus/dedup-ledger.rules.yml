@@ -199,6 +199,17 @@ groups:
           summary: "No relay of {{ $labels.job }} can read its outbox"
           runbook: docs/runbook.md#outbox
 
+      # While everything fails, the runner waits and writes no dead letters.
+      - alert: DedupInboxStalled
+        expr: |
+          sum by (consumer) (increase(dedup_inbox_failures_total[5m])) > 0
+            unless sum by (consumer) (increase(dedup_inbox_messages_total{result="handled"}[5m])) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Every handler of {{ $labels.consumer }} fails"
+          runbook: docs/runbook.md#inbox
+
       # increase() alone would miss dead letters written before the first scrape.
       - alert: DedupInboxDeadLetters
         expr: |

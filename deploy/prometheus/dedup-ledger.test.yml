@@ -376,6 +376,23 @@ tests:
               summary: "No relay of shop can read its outbox"
               runbook: docs/runbook.md#outbox
 
+  - name: every handler of shop fails, but only some of billing
+    interval: 1m
+    input_series:
+      - {series: 'dedup_inbox_failures_total{consumer="shop"}', values: '0+2x30'}
+      - {series: 'dedup_inbox_messages_total{consumer="shop",result="handled"}', values: '7x30'}
+      - {series: 'dedup_inbox_failures_total{consumer="billing"}', values: '0+2x30'}
+      - {series: 'dedup_inbox_messages_total{consumer="billing",result="handled"}', values: '0+5x30'}
+    alert_rule_test:
+      - {alertname: DedupInboxStalled, eval_time: 10m, exp_alerts: []}
+      - alertname: DedupInboxStalled
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: ticket, consumer: shop}
+            exp_annotations:
+              summary: "Every handler of shop fails"
+              runbook: docs/runbook.md#inbox
+
   - name: shop wrote dead letters
     interval: 1m
     input_series:
