@@ -193,7 +193,7 @@ func (c Config) renew(_ context.Context, conn *pgx.ConnConfig) error {
 	conn.TLSConfig, conn.Fallbacks = now.TLSConfig, now.Fallbacks
 	if c.Password != nil {
 		if conn.Password, err = c.Password(); err != nil {
-			return fmt.Errorf("getting the password: %w", err)
+			return fmt.Errorf("getting the password from postgres.password_file or postgres.aws_iam: %w", err)
 		}
 	}
 	return migrations.AdaptToProxy(conn)
