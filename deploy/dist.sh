@@ -16,7 +16,7 @@ mkdir "$work/dist"
 tar -cf "$work/linked.tar" examples/README.md examples/*.edi examples/*.sql examples/go/*/*.go \
 	examples/java/*.java examples/java/pom.xml examples/python/*.py examples/python/requirements.txt \
 	examples/node/*.js examples/node/package.json examples/node/tsconfig.json \
-	inbox/migrations inbox/example_test.go outbox/example_test.go \
+	clients/typescript/README.md inbox/migrations inbox/example_test.go outbox/example_test.go \
 	Dockerfile docker-compose.yml migrations/current integration/testdata/generated_client.py
 
 for platform; do
