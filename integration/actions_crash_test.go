@@ -66,7 +66,7 @@ func TestActionsSurviveKillAndRestore(t *testing.T) {
 	require.Equal(t, 1, code, log)
 	require.EqualValues(t, 30, actTwice[client.Replay](t, o, replay...).Counts.New)
 
-	// The restore loses both reopens. Recovery finds the copy that followed the first.
+	// Both reopens survive the restore. Recovery finds the copy that followed the first.
 	reopen := func(i int) {
 		actDone[client.Reopening](t, o, "reopen", "acme:edifact", orders[i].Want.Key)
 		o.asked.Reopened[accepted[i]] = true
@@ -83,8 +83,7 @@ func TestActionsSurviveKillAndRestore(t *testing.T) {
 	require.Equal(t, released.To, o.resent(t, release...).To)
 	o.feed(t, order("acme:strict", "1", 5), orders[0])
 	o.awaitSQL(t, `select count(*) = 0 from dedup_sighting where state = 'open'`)
-	require.Equal(t, "redrive release replay", ask[string](t, b, `select string_agg(kind, ' ' order by kind) from dedup_action where detail->>'outcome' = 'done'`))
-	reopen(2)
+	require.Equal(t, "redrive release reopen reopen replay", ask[string](t, b, `select string_agg(kind, ' ' order by kind) from dedup_action where detail->>'outcome' = 'done'`))
 	before := len(o.committed(t, o.clean[0]))
 	o.feed(t, orders[1], orders[2])
 	clean := o.committed(t, o.clean[0])[before:]
