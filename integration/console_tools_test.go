@@ -73,5 +73,5 @@ func TestConsole(t *testing.T) {
 		values = append(values, string(r.Value))
 	}
 	accepted := append([]string{string(first.Value), "note"}, slices.Repeat([]string{"bulk"}, len(bulk))...)
-	require.Equal(t, append(accepted, string(corrected.Value), string(first.Value)), values, "the NEW records, the release and the replay")
+	require.Equal(t, append(accepted, string(corrected.Value), string(first.Value), string(corrected.Value)), values, "the NEW records, the release and the replay of both")
 }

@@ -10,7 +10,7 @@ const POLL_MS = 2000;
 /** The list of replays, updated while it is on the page. @param {boolean} mayCancel */
 export function replays(mayCancel) {
   const slot = h("div", {}, loading());
-  const none = empty("flows", "No replays", "A replay sends the NEW records of a range to clean again.");
+  const none = empty("flows", "No replays", "A replay sends the NEW and released records of a range to clean again.");
   let shown = "";
   async function update() {
     try {
@@ -35,7 +35,7 @@ function columns(mayCancel) {
     { name: "Replay", kind: "wide", value: (r) => r.id, cell: (r) => [h("strong", {}, r.id), h("small", {}, code(selection(r)))] },
     { name: "Started", kind: "wide", value: (r) => r.startedAt, cell: (r) => [time(r.startedAt), h("small", {}, `${r.actor}: ${r.reason}`)] },
     { name: "Progress", kind: "wide", value: (r) => `${r.done} of ${r.total}`, cell: progress },
-    { name: "Sent", kind: "number", value: (r) => r.counts.new },
+    { name: "Sent", kind: "number", value: (r) => r.counts.new + (r.counts.released ?? 0) },
     { name: "State", value: (r) => r.state, cell: (r) => badge(r.state) },
     { name: "", kind: "buttons", cell: (r) => mayCancel && active.includes(r.state) && button("Cancel", () => cancel(r.id), "small") },
   ];
@@ -83,7 +83,7 @@ export function startReplay() {
   confirm({
     title: "New replay",
     verb: "Start replay",
-    effect: "Sends the records that were NEW in a range again, once per replay ID. Give either times or offsets.",
+    effect: "Sends the records that were NEW or released in a range again, once per replay ID. Give either times or offsets.",
     fields: [
       field("Raw topic", { name: "topic", required: true }),
       field("Offsets", { name: "offsets", placeholder: "PARTITION:FIRST-LAST" }),
@@ -104,7 +104,7 @@ export function startReplay() {
     },
     async send({ values, common }) {
       const r = await post("/v1/replays", { ...requestOf(values), ...common });
-      const result = r.state === "dry_run" ? `Dry run: ${counted(r.counts.new, "record")} would be sent.` : `Replay ${r.id} is ${r.state}.`;
+      const result = r.state === "dry_run" ? `Dry run: ${counted(r.counts.new + (r.counts.released ?? 0), "record")} would be sent.` : `Replay ${r.id} is ${r.state}.`;
       return [notice("info", result), warnings(r).map((text) => notice("warn", text))];
     },
   });
