@@ -43,3 +43,11 @@ func TestSlotWithSlowConnections(t *testing.T) {
 	b.produce(t, orders("acme:edifact", 0, 3)...)
 	b.check(t)
 }
+
+func TestMigrateBehindASilentHost(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Unprepared: true})
+	hosts, _ := behindSilentHost(t, b.db.OwnerURL)
+	b.command(t, []string{hosts}, "migrate", "up")
+	require.Zero(t, ask[int](t, b, "select count(*) from dedup_ledger"))
+}

@@ -50,6 +50,11 @@ func TestStrangerInTheGroup(t *testing.T) {
 				requireFindings(t, said, `has a member that is not a filter: client "stray"`)
 				require.NotContains(t, said, "no filter is running")
 			})
+			t.Run("skip", func(t *testing.T) {
+				r := b.try(t, nil, "skip", fmt.Sprintf("%s/%d", b.raw[0], partition), "--to", "2", "--reason", "test", "--dry-run")
+				require.Equal(t, 1, r.code, r.stdout)
+				require.Contains(t, r.stderr, "members")
+			})
 			t.Run("readiness", func(t *testing.T) {
 				f.awaitReason(t, fmt.Sprintf("%s/%d is assigned to client stray", b.raw[0], partition))
 			})

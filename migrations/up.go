@@ -1,6 +1,7 @@
 package migrations
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -119,6 +120,7 @@ func parse(url string) (*pgx.ConnConfig, error) {
 	if err != nil {
 		return nil, errors.New("the PostgreSQL URL is invalid: expected postgres://user@host:port/database")
 	}
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, connectTimeout)
 	config.DialFunc = AskTLS(config.DialFunc)
 	return config, nil
 }
@@ -144,3 +146,6 @@ func newProvider(db *sql.DB) (*goose.Provider, error) {
 	}
 	return provider, nil
 }
+
+// connectTimeout limits the wait for each host, unless the URL has connect_timeout.
+const connectTimeout = 10 * time.Second

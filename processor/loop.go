@@ -153,6 +153,7 @@ func (s *session) takeEvents(work context.Context) error {
 			if len(events) > 0 {
 				s.m.partitions(s.index, s.parts)
 			}
+			s.watchGroup()
 			s.logIdle(work)
 			return nil
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/topics"
+	"dedupledger/topics/consumergroup"
 )
 
 // errProducer means that the client can no longer produce, so the session must be
@@ -189,11 +190,11 @@ func (c *client) abandoned(ctx context.Context, group string) ([]kadm.DescribedT
 	if err != nil {
 		return nil, fmt.Errorf("describing transactions: %w", err)
 	}
-	groups, err := c.adm.DescribeGroups(ctx, group)
-	if err := errors.Join(err, groups.Error()); err != nil {
-		return nil, fmt.Errorf("describing the group: %w", err)
+	g, err := consumergroup.Describe(ctx, c.adm, group)
+	if err != nil {
+		return nil, err
 	}
-	return withoutMember(open.Sorted(), groups[group].Members, ours), nil
+	return withoutMember(open.Sorted(), g.Members, ours), nil
 }
 
 // sessionIDs matches the results of TransactionalID for one group, and no other group's.

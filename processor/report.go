@@ -78,7 +78,6 @@ func traceOf(value []byte) string {
 // logIdle logs once, after all local sessions have joined, if the group has more
 // sessions than raw partitions. A failed check does not stop the filter.
 func (s *session) logIdle(ctx context.Context) {
-	s.watchGroup()
 	if s.index != 0 || !s.proc.allJoined() || s.proc.counted.Swap(true) {
 		return
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"dedupledger/topics/consumergroup"
 )
 
 // Slots assigns each process of a group a number, guarded by a lock. While
@@ -182,11 +184,11 @@ func (c *client) orReplaced(ctx context.Context, group, instance string, static 
 // otherMember reports whether another member has our instance ID.
 func (c *client) otherMember(ctx context.Context, group, instance string) bool {
 	ours, _ := c.gts.Client().GroupMetadata()
-	groups, err := c.adm.DescribeGroups(ctx, group)
+	g, err := consumergroup.Describe(ctx, c.adm, group)
 	if err != nil || ours == "" {
 		return false
 	}
-	for _, m := range groups[group].Members {
+	for _, m := range g.Members {
 		if m.InstanceID != nil && *m.InstanceID == instance {
 			return m.MemberID != ours
 		}

@@ -11,6 +11,7 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/consumergroup"
 )
 
 func (s *Stores) topicNames(ctx context.Context) (map[ledger.TopicID]string, error) {
@@ -45,17 +46,10 @@ func (s *Stores) topicID(ctx context.Context, name string) (ledger.TopicID, erro
 
 // members counts a group's members. A killed one counts until its session times out.
 func (s *Stores) members(ctx context.Context, group string) (int, error) {
-	all, err := s.admin().DescribeGroups(ctx, group)
-	if err == nil {
-		err = all[group].Err
-	}
-	if errors.Is(err, kerr.GroupIDNotFound) {
-		return 0, nil
-	}
+	g, err := consumergroup.Describe(ctx, s.admin(), group)
 	if err != nil {
-		return 0, fmt.Errorf("describing group %s: %w", group, err)
+		return 0, err
 	}
-	g := all[group]
 	if n := len(g.Members); n > 0 || g.State == "Empty" || g.State == "Dead" {
 		return n, nil
 	}

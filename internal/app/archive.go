@@ -42,6 +42,10 @@ func archiveStore(c *config.Archive) (store.Store, error) {
 
 // WithArchive connects to the archive and PostgreSQL for the duration of do.
 func WithArchive(ctx context.Context, cfg *config.Config, log *slog.Logger, do func(*archive.Archive) error) error {
+	return withArchive(ctx, cfg, nil, log, do)
+}
+
+func withArchive(ctx context.Context, cfg *config.Config, servers *cold.Servers, log *slog.Logger, do func(*archive.Archive) error) error {
 	s, err := archiveStore(&cfg.Archive)
 	if err != nil {
 		return err
@@ -49,6 +53,7 @@ func WithArchive(ctx context.Context, cfg *config.Config, log *slog.Logger, do f
 	cfg = cfg.ForArchiving()
 	c := commandConfig(cfg, "dedup archive", log)
 	c.NoStatementCache = false // the connection is direct
+	c.Servers = servers
 	conn, err := cold.Connect(ctx, c)
 	if err != nil {
 		return ExplainPostgres(cfg.Postgres, err)
@@ -65,9 +70,9 @@ func WithArchive(ctx context.Context, cfg *config.Config, log *slog.Logger, do f
 	})
 }
 
-// RunArchive archives all due months once.
-func RunArchive(ctx context.Context, cfg *config.Config, log *slog.Logger) (outcomes []archive.Outcome, err error) {
-	err = WithArchive(ctx, cfg, log, func(a *archive.Archive) error {
+// runArchive archives all due months once.
+func (a *app) runArchive(ctx context.Context, log *slog.Logger) (outcomes []archive.Outcome, err error) {
+	err = withArchive(ctx, a.Config, a.cold.Servers(), log, func(a *archive.Archive) error {
 		a.Progress = func(step string, done, total int64) {
 			if done == 0 {
 				log.Info("archiving", "step", step, "total", total)
@@ -105,7 +110,7 @@ func (a *app) archiveSearcher() (*archive.Searcher, error) {
 func (a *app) watchArchive(ctx context.Context) {
 	job := &archive.Job{Ledger: a.cold, KeepOnline: a.Config.Months.Keep, Interval: archiveInterval, Registry: a.reg, Log: a.Log.With("component", "archive")}
 	if a.Config.Archive.Enabled {
-		job.Archive = func(ctx context.Context) ([]archive.Outcome, error) { return RunArchive(ctx, a.Config, job.Log) }
+		job.Archive = func(ctx context.Context) ([]archive.Outcome, error) { return a.runArchive(ctx, job.Log) }
 	}
 	job.Register()
 	if a.Config.Archive.Configured() {

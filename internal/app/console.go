@@ -14,7 +14,7 @@ func (a *app) consoleSources() api.Console {
 	c.Lag = func() []client.TopicLag { return health.Lag(a.reg) }
 	if len(a.Config.Kafka.Brokers) > 0 {
 		c.Doctor = doctor.Shared(func(ctx context.Context) (doctor.Findings, error) {
-			return runDoctor(ctx, doctor.Options{Config: a.Config, Say: func(string, ...any) {}})
+			return runDoctor(ctx, doctor.Options{Config: a.Config, Say: func(string, ...any) {}}, a.cold.Servers())
 		})
 	}
 	return c

@@ -16,13 +16,14 @@ import (
 // Doctor runs `dedup doctor` against the configured services.
 func Doctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
 	hot.RouteLibraryLog(slog.New(slog.DiscardHandler))
-	return runDoctor(ctx, o)
+	return runDoctor(ctx, o, &cold.Servers{})
 }
 
 // runDoctor leaves go-redis's global logger alone, so a running server can call it.
-func runDoctor(ctx context.Context, o doctor.Options) (doctor.Findings, error) {
+func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (doctor.Findings, error) {
 	log := slog.New(slog.DiscardHandler) // problems are reported as findings
 	c := coldConfig(o.Config, "dedup doctor", log)
+	c.Servers = servers
 	c.RequireSyncStandby = false // the settings check reports it
 	return doctor.Run(ctx, o, doctor.Tiers{
 		Connect: func(ctx context.Context) (*pgx.Conn, error) {
