@@ -45,11 +45,16 @@ func (s *session) wake() {
 
 // afterFailure notes a failure and waits before the next try.
 func (s *session) afterFailure(ctx context.Context, doing string, err error) {
+	s.noteFailedWrite(doing, err)
+	s.backOff(ctx)
+}
+
+// noteFailedWrite notes a failure whose outage the next fencing write must not end.
+func (s *session) noteFailedWrite(doing string, err error) {
 	s.noteFailure(doing, err)
 	if errors.Is(err, ledger.ErrUnavailable) {
 		s.state.set(func() { s.state.writeFailed = time.Now() })
 	}
-	s.backOff(ctx)
 }
 
 func (s *session) noteFailure(doing string, err error) {

@@ -370,8 +370,8 @@ func (s *session) endRecovery(ctx context.Context, e recoveryResult) {
 		p.retry(0)
 	case errors.Is(e.err, errOutputsGone):
 		s.block(p, blockedOutputsGone, e.err.Error())
-	case errors.Is(e.err, ledger.ErrDenied):
-		s.noteFailure("learning", e.err)
+	case errors.Is(e.err, ledger.ErrDenied), errors.Is(e.err, ledger.ErrUnavailable):
+		s.noteFailedWrite("learning", e.err)
 		p.retry(time.Second)
 	case e.err != nil:
 		s.log.Warn("recovery failed; resolving the start offset again", "topic", p.topic, "partition", p.partition, "error", e.err)

@@ -61,6 +61,9 @@ func (l *Ledger) FirstRules(ctx context.Context, r ledger.Rules, lost bool) (led
 	return l.ActiveRules(ctx)
 }
 
+// If a command goes silent in its transaction, the timeout frees the locks that filters need.
+const beginCommandSQL = `begin isolation level read committed read write; set local idle_in_transaction_session_timeout = '30s'`
+
 const activateRulesSQL = `
 update dedup_meta set fingerprint = $2, rules = $3::jsonb, rules_at = clock_timestamp()
 where coalesce(fingerprint, '') = $1`
@@ -74,7 +77,7 @@ func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string,
 	}
 	// Never cancel: the outcome of a cancelled commit is unknown.
 	ctx = context.WithoutCancel(ctx)
-	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{IsoLevel: pgx.ReadCommitted, AccessMode: pgx.ReadWrite}, func(tx pgx.Tx) error {
+	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{BeginQuery: beginCommandSQL}, func(tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, activateRulesSQL, was, r.Fingerprint, string(r.Text))
 		if err != nil {
 			return err
