@@ -224,6 +224,15 @@ MINUTES ?= 30
 chaos: services-if-needed ## inject faults into real services for MINUTES (30) from SEED, and check every record
 	@$(GO) run ./integration/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED)) $(ARGS)
 
+# make sequences RELEASE=0.2.0 SEED=160 COUNT=1; RUN='backup; restore' runs a printed sequence.
+.PHONY: sequences
+sequences: COUNT = 200
+sequences: PARALLEL ?= 8
+sequences: export DEDUP_TEST_DATA ?= $(RAM_DISK)
+sequences: servers ## check COUNT (200) sequences of operations from SEED against a model of the rules
+	@$(WITH_SERVICES) $(GO) run ./integration/chaos/sequences -count $(COUNT) -parallel $(PARALLEL) \
+		$(if $(SEED),-seed $(SEED)) $(if $(RELEASE),-release $(RELEASE)) $(if $(RUN),-run '$(RUN)') $(ARGS)
+
 # Real Redis and PostgreSQL, a stand-in for Kafka: CRASH_VISITS and CRASH_SEED
 # are read by the test.
 VISITS ?= 10000

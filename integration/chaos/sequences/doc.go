@@ -1,0 +1,25 @@
+// Command sequences runs seeded sequences of ordinary operations with the built program
+// on real services, and compares every output with a model of the documented rules.
+//
+//	make sequences SEED=1 COUNT=200
+//	make sequences RELEASE=0.2.0 RUN='backup; send acme/keyed1 0; restore; start'
+//
+// The flag -h lists the options and operations. The exit code is 1 if a sequence failed.
+// A failing sequence is printed shortened, in the form that RUN takes.
+//
+// # Sequences
+//
+// Each sequence has its own topics, consumer group and Redis prefix, and one filter with
+// one session. Each worker has a PostgreSQL server. An operation starts or stops the filter
+// if it needs to, and does nothing where it makes no sense, so any step can be left out.
+// If a partition blocks, the run follows the runbook. At the end it resends every message.
+//
+// # Oracle
+//
+// Every raw record has one output, with the verdict that model.go gives. Releases, redrives
+// and replays send what model_actions.go gives, and each held payload has one review item.
+// A gap, a blocked partition or a failed command excuses only the records that it concerns.
+// So does a documented limit, which the model cites. The summary counts all of these.
+//
+// To add an operation, give it a row in operations.go and tell the model what it changes.
+package main

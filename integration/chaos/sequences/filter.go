@@ -1,0 +1,163 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"path"
+	"strconv"
+	"time"
+
+	"dedupledger/internal/devservices"
+)
+
+func (r *run) start() (err error) {
+	if r.filter == nil {
+		r.inSync = false
+		r.filter, err = devservices.StartChildIn(environment("GOMAXPROCS=2"), r.program, []string{"run", "-c", r.configFile()}, r.logFile())
+	}
+	return err
+}
+
+func (r *run) stop(ctx context.Context) error {
+	if r.filter == nil {
+		return nil
+	}
+	err := r.filter.Stop(ctx)
+	if r.filter = nil; err != nil {
+		return fmt.Errorf("stopping the filter: %w", err)
+	}
+	return r.observe(ctx)
+}
+
+// get returns the body of a response, or nothing if the filter does not answer.
+func (r *run) get(ctx context.Context, route string) []byte {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.listen+route, nil)
+	if err != nil {
+		return nil
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil
+	}
+	defer response.Body.Close()
+	body, _ := io.ReadAll(response.Body) // callers ask again
+	return body
+}
+
+// readiness is the body of /readyz.
+type readiness struct {
+	Status   string
+	Starting map[string]string
+	Running  []string
+	Held     []struct{ Partition, Reason, Why string }
+}
+
+// probeTenant sends the records that show a partition at work.
+const probeTenant = "probe"
+
+// settle starts the filter and waits until it is ready and every record has its output or an excuse.
+func (r *run) settle(ctx context.Context) error {
+	if !r.inSync || r.filter == nil {
+		r.model.starting()
+	}
+	if err := r.await(ctx); err != nil {
+		return err
+	}
+	t := r.kafka.topics[raw]
+	if r.doubtful {
+		r.doubtful = false
+		for n := range int(t.partitions) {
+			if err := r.produce(ctx, message{probeTenant, keyed, len(r.model.records)}, 0, n); err != nil {
+				return err
+			}
+		}
+		if err := r.await(ctx); err != nil {
+			return err
+		}
+	}
+	r.inSync = true
+	r.model.started(t.id, t.partitions)
+	if len(r.sent) > 0 {
+		return violated("sent unasked", "%s was sent as %s %s", r.sent[0].of, r.sent[0].status, r.sent[0].replayID)
+	}
+	return nil
+}
+
+// rulesPatience is how long a filter may report other key rules before the operator activates
+// them again. It normally repeats a lost activation by itself.
+const rulesPatience = 6 * time.Second
+
+func (r *run) await(ctx context.Context) error {
+	var body []byte
+	rulesMatched := time.Now()
+	err := until(ctx, func() (bool, error) {
+		if err := r.start(); err != nil {
+			return false, err
+		}
+		select {
+		case <-r.filter.Done():
+			return false, violated("filter ended", "exit code %d\n%s", r.filter.ExitCode(), r.filter.Log())
+		default:
+		}
+		var state readiness
+		if answer := r.get(ctx, "/readyz"); json.Unmarshal(answer, &state) == nil {
+			body = answer
+		}
+		if err := r.observe(ctx); err != nil {
+			return false, err
+		}
+		if state.Starting["rules"] == "" {
+			rulesMatched = time.Now()
+		} else if time.Since(rulesMatched) > rulesPatience {
+			r.model.counts["reported: key rules are not active"]++
+			rulesMatched = time.Now()
+			_, err := r.mustSucceed(ctx, []string{"config", "activate"})
+			return false, err
+		}
+		if len(state.Held) > 0 {
+			return false, r.unblock(ctx, state)
+		}
+		if state.Status != "ready" || len(state.Running) < int(r.kafka.topics[raw].partitions) {
+			return false, nil
+		}
+		err := r.observeGaps(ctx)
+		return len(r.model.awaited())+len(r.model.unexplained) == 0, err
+	})
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return violated("no output", "waited in vain for %v; /readyz says %s", r.model.awaited(), body)
+	}
+	return err
+}
+
+// unblock follows docs/runbook.md, "A partition is blocked". It stops the filter, because a
+// start is quicker than the next check of a blocked partition. Every batch of a run is committed.
+func (r *run) unblock(ctx context.Context, state readiness) error {
+	if err := r.stop(ctx); err != nil {
+		return err
+	}
+	for _, held := range state.Held {
+		r.note("%s is blocked: %s", held.Partition, held.Why)
+		r.model.counts["blocked: "+held.Reason]++
+		switch held.Reason {
+		case "predecessor":
+			return r.retire(ctx, step{})
+		case "outputs_gone":
+			n, err := strconv.Atoi(path.Base(held.Partition))
+			if err != nil {
+				return err
+			}
+			r.model.outputsGone(partition{r.kafka.topics[raw].id, int32(n)})
+			r.doubtful = true
+			if _, err := r.mustSucceed(ctx, []string{"repair", held.Partition, "--accept-gap"}, "--assume=committed"); err != nil {
+				return err
+			}
+		default:
+			return violated("blocked", "no operation explains %s: %s", held.Reason, held.Why)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"syscall"
+	"time"
+
+	"dedupledger/integration/program"
+	"dedupledger/internal/compat/released"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
+)
+
+type options struct {
+	seed                   uint64
+	count, steps, parallel int
+	run, release, program  string
+	campaign               campaign
+}
+
+func main() {
+	o := parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := o.conduct(ctx)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "sequences:", err)
+		os.Exit(1)
+	}
+}
+
+func parse() *options {
+	o := &options{campaign: campaign{out: os.Stdout}}
+	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "the first seed")
+	flag.IntVar(&o.count, "count", 200, "sequences to draw, from consecutive seeds")
+	flag.IntVar(&o.steps, "steps", 20, "operations per sequence")
+	flag.IntVar(&o.parallel, "parallel", 6, "sequences that run at once")
+	flag.StringVar(&o.run, "run", "", "run this `sequence` instead of drawing any")
+	flag.StringVar(&o.release, "release", "", "test this released `version`, from 0.2.0 on, instead of the working tree")
+	flag.StringVar(&o.program, "program", "", "test this `file` instead of the working tree")
+	flag.StringVar(&o.campaign.logs, "logs", "", "write each sequence's outputs, commands and filter log to this `directory`")
+	flag.DurationVar(&o.campaign.shorten, "shorten", 3*time.Minute, "time to spend on shortening each failed sequence")
+	flag.Usage = func() {
+		flag.PrintDefaults()
+		fmt.Fprintf(os.Stderr, "\nOperations, separated by semicolons. TENANT is one of %v and FLOW one of %v.\n", tenants, flows)
+		for _, op := range operations() {
+			fmt.Fprintln(os.Stderr, " ", op)
+		}
+	}
+	flag.Parse()
+	return o
+}
+
+func (o *options) jobs() (jobs []*job, err error) {
+	if min(o.count, o.steps, o.parallel) < 1 {
+		return nil, errors.New("-count, -steps and -parallel must be at least 1")
+	}
+	if o.run != "" {
+		q, err := parseSequence(o.run)
+		return []*job{{name: "sequence", sequence: q}}, err
+	}
+	for seed := o.seed; len(jobs) < o.count; seed++ {
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: draw(seed, o.steps)})
+	}
+	return jobs, nil
+}
+
+func (o *options) programPath(ctx context.Context) (string, error) {
+	switch {
+	case o.program != "":
+		return o.program, nil
+	case o.release == "":
+		return program.Path()
+	}
+	all := released.All()
+	i := slices.IndexFunc(all, func(r released.Release) bool { return r.Version == o.release })
+	if i < 0 || all[i].Schema < released.V020.Schema {
+		return "", fmt.Errorf("-release %s: name a release from 0.2.0 on; the last is %s", o.release, released.Last().Version)
+	}
+	return all[i].Program(ctx)
+}
+
+func (o *options) conduct(ctx context.Context) (err error) {
+	jobs, err := o.jobs()
+	if err != nil {
+		return err
+	}
+	if o.campaign.logs != "" {
+		if err := os.MkdirAll(o.campaign.logs, 0o755); err != nil {
+			return err
+		}
+	}
+	path, err := o.programPath(ctx)
+	if err != nil {
+		return err
+	}
+	services, err := devservices.Start(ctx, devservices.Options{Connect: docker.Connect})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, services.Close()) }()
+	if err := o.campaign.hire(ctx, services, path, o.parallel); err != nil {
+		return err
+	}
+	return o.campaign.conduct(ctx, jobs)
+}

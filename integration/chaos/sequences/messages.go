@@ -1,0 +1,74 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
+)
+
+// The flows, each with its own reaction to an activation.
+const (
+	keyed   = "keyed"   // the key is a header and never changes
+	strict  = "strict"  // INVALID under the first rules, valid under the second
+	dated   = "dated"   // has another key under the second rules, and a canonical hash
+	invoice = "invoice" // has another key under key version 2
+)
+
+var (
+	tenants = []string{"acme", "beta"}
+	flows   = []string{keyed, strict, dated, invoice}
+)
+
+// ruleSets are the two configurations between which `activate rules` switches.
+var ruleSets = [2]string{
+	`[{match: "*:strict", extractors: [x12]}, {match: "*:dated", hash: edi}]`,
+	`[{match: "*:strict", extractors: [edifact]}, {match: "*:dated", hash: edi, with_date: true}]`,
+}
+
+// message is what a partner sends, resends and corrects. It is written acme/keyed1.
+type message struct {
+	tenant, flow string
+	number       int
+}
+
+func (m message) String() string { return fmt.Sprintf("%s/%s%d", m.tenant, m.flow, m.number) }
+
+func (m message) scope() string { return m.tenant + ":" + m.flow }
+
+func parseMessage(text string) (message, bool) {
+	tenant, name, _ := strings.Cut(text, "/")
+	flow := strings.TrimRight(name, "0123456789")
+	number, err := strconv.Atoi(name[len(flow):])
+	return message{tenant, flow, number}, err == nil && slices.Contains(tenants, tenant) && slices.Contains(flows, flow)
+}
+
+// tagHeader numbers the records of a sequence. The filter forwards it like any producer header.
+const tagHeader = "sequence-record"
+
+// invoiceText has a placeholder as VAT number, which key version 1 uses and version 2 skips.
+const invoiceText = `<Invoice xmlns="%[1]sInvoice-2" xmlns:a="%[1]sCommonAggregateComponents-2" xmlns:b="%[1]sCommonBasicComponents-2">` +
+	`<b:ID>%[2]d</b:ID><b:IssueDate>2026-11-02</b:IssueDate><b:Note>%[3]d</b:Note><a:AccountingSupplierParty><a:Party>` +
+	`<b:EndpointID>4098765000014</b:EndpointID><a:PartyTaxScheme><b:CompanyID>N/A</b:CompanyID>` +
+	`<a:TaxScheme><b:ID>VAT</b:ID></a:TaxScheme></a:PartyTaxScheme></a:Party></a:AccountingSupplierParty></Invoice>`
+
+// payload returns the original for revision 0, and otherwise a correction.
+func (m message) payload(revision int) []byte {
+	if m.flow == invoice {
+		return fmt.Appendf(nil, invoiceText, "urn:oasis:names:specification:ubl:schema:xsd:", m.number, revision)
+	}
+	return invariants.Order(m.scope(), strconv.Itoa(m.number), revision+1).Value
+}
+
+func (m message) record(revision, tag int) *kgo.Record {
+	r := &kgo.Record{Key: []byte(m.scope()), Value: m.payload(revision)}
+	r.Headers = append(r.Headers, kgo.RecordHeader{Key: tagHeader, Value: []byte(strconv.Itoa(tag))})
+	if m.flow == keyed {
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: "dedup-key", Value: fmt.Appendf(nil, "order-%d", m.number)})
+	}
+	return r
+}

@@ -1,0 +1,248 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// The model holds what the documentation promises. It imports nothing of the product.
+
+const (
+	statusNew      = "NEW"
+	statusSeen     = "SEEN"
+	statusDrift    = "DRIFT"
+	statusInvalid  = "INVALID"
+	statusReleased = "RELEASED"
+)
+
+// violation is a difference between the model and the product.
+type violation struct{ kind, detail string }
+
+func (v *violation) Error() string { return v.kind + ": " + v.detail }
+
+func violated(kind, format string, args ...any) error {
+	return &violation{kind, fmt.Sprintf(format, args...)}
+}
+
+// partition names a partition by its topic's ID.
+type partition struct {
+	topic  string
+	number int32
+}
+
+type address struct {
+	partition
+	offset int64
+}
+
+// output is a committed record of clean, duplicates or dead-letter.
+type output struct {
+	of          *record
+	role        string // of its topic
+	at          address
+	status      string
+	key         string
+	id, firstID string
+	replayID    string
+}
+
+// record is a raw record.
+type record struct {
+	tag      int
+	message  message
+	revision int
+	at       address
+	out      *output // the filter's
+	releases []*output
+	redriven bool
+
+	rawGone, outGone bool
+	skipped          bool // a reset moved the group's offset past it before it was read
+	saved            bool // the backup knows its verdict
+	lost             bool // a restore removed its verdict, and no filter has recovered it yet
+	excused          bool // a report or a documented limit says that the ledger may not know it
+	erased           bool
+}
+
+func (r *record) String() string {
+	return fmt.Sprintf("record %d (%s, revision %d, at %d/%d)", r.tag, r.message, r.revision, r.at.number, r.at.offset)
+}
+
+// key stands for a message key. The variant changes where the rules give another key.
+type key struct {
+	message message
+	variant int
+}
+
+// entry is what the ledger knows of a key.
+type entry struct {
+	live     *record
+	accepted []*record
+	// unsure means that the live record is excused. The next verdict shows what the ledger has.
+	unsure bool
+}
+
+type model struct {
+	rules       int  // index in ruleSets
+	version1    bool // the ledger makes keys of version 1
+	records     []*record
+	entries     map[key]*entry
+	unexplained []*output       // see judge
+	deleted     map[string]bool // topic IDs
+	// positions are the raw partitions that have a row in the ledger, and in the backup.
+	positions, savedPositions map[partition]bool
+	counts                    map[string]int // for the summary
+}
+
+func newModel() *model {
+	return &model{entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{}}
+}
+
+func (m *model) where(match func(*record) bool) (found []*record) {
+	for _, r := range m.records {
+		if match(r) {
+			found = append(found, r)
+		}
+	}
+	return found
+}
+
+// last returns the latest record that matches, or nil.
+func (m *model) last(match func(*record) bool) *record {
+	for _, r := range slices.Backward(m.records) {
+		if match(r) {
+			return r
+		}
+	}
+	return nil
+}
+
+// awaited returns the records that must still get an output.
+func (m *model) awaited() []*record {
+	return m.where(func(r *record) bool { return r.out == nil && !r.excused })
+}
+
+func (m *model) entry(msg message, variant int) *entry {
+	k := key{msg, variant}
+	if m.entries[k] == nil {
+		m.entries[k] = &entry{}
+	}
+	return m.entries[k]
+}
+
+// entriesFor returns the entries by which a record may be judged, or none if it is INVALID.
+func (m *model) entriesFor(r *record) []*entry {
+	switch msg := r.message; {
+	case msg.flow == strict && m.rules == 0:
+		return nil
+	case msg.flow == dated: // docs/operations.md: a resend whose key changes is NEW once more
+		return []*entry{m.entry(msg, m.rules)}
+	case msg.flow == invoice && !m.version1:
+		// docs/key-versions.md: a version 1 key counts while it is live with the same payload.
+		old, current := m.entry(msg, 0), m.entry(msg, 1)
+		if old.unsure {
+			return []*entry{current, old}
+		} else if old.live != nil && old.live.revision == r.revision {
+			return []*entry{old}
+		}
+		return []*entry{current}
+	default:
+		return []*entry{m.entry(msg, 0)}
+	}
+}
+
+// verdict is that of ARCHITECTURE.md §4, for a key that first holds.
+func verdict(first, r *record) string {
+	switch {
+	case first == nil:
+		return statusNew
+	case first.revision == r.revision:
+		return statusSeen
+	default:
+		return statusDrift
+	}
+}
+
+// take applies the output if the entry explains it.
+func (e *entry) take(o *output) bool {
+	first := e.live
+	if e.unsure {
+		first = nil
+		if i := slices.IndexFunc(e.accepted, func(r *record) bool { return r.out.id == o.firstID }); i >= 0 {
+			first = e.accepted[i]
+		}
+	}
+	if o.status != verdict(first, o.of) || first != nil && first.out.id != o.firstID {
+		return false
+	}
+	if first == nil {
+		first, e.accepted = o.of, append(e.accepted, o.of)
+	}
+	e.live, e.unsure = first, false
+	return true
+}
+
+// judge checks the filter's outputs. Partitions are filtered in any order, so it takes
+// whichever of their next outputs the rules explain. A duplicate can be committed before
+// its original on another partition, and then waits for it.
+func (m *model) judge(outputs []*output) error {
+	m.unexplained = append(m.unexplained, outputs...)
+	for {
+		var errs []error
+		taken := slices.IndexFunc(m.unexplained, func(o *output) bool {
+			if slices.ContainsFunc(m.unexplained, func(x *output) bool {
+				return x.of.at.partition == o.of.at.partition && x.of.at.offset < o.of.at.offset
+			}) {
+				return false
+			}
+			err := m.take(o)
+			if err != nil && (o.role != duplicates || !m.awaitsCopy(o.of.message)) {
+				errs = append(errs, err)
+			}
+			return err == nil
+		})
+		if taken < 0 {
+			return cmp.Or(errs...)
+		}
+		m.unexplained = slices.Delete(m.unexplained, taken, taken+1)
+	}
+}
+
+func (m *model) awaitsCopy(msg message) bool {
+	return slices.ContainsFunc(m.awaited(), func(r *record) bool {
+		return r.message == msg && !slices.ContainsFunc(m.unexplained, func(o *output) bool { return o.of == r })
+	})
+}
+
+func (m *model) take(o *output) error {
+	r := o.of
+	if r.out != nil && (!r.excused || !r.outGone) {
+		return violated("second output", "%s was %s and is now %s", r, r.out.status, o.status)
+	}
+	if want := map[string]string{statusNew: clean, statusSeen: duplicates, statusDrift: duplicates, statusInvalid: deadLetter}[o.status]; o.role != want {
+		return violated("wrong topic", "%s is %s in %s", r, o.status, o.role)
+	}
+	entries := m.entriesFor(r)
+	explained := entries == nil && o.status == statusInvalid
+	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {
+		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
+			o.id = r.out.id // earlier duplicates name it
+		}
+		r.out, r.outGone, r.saved, r.lost, r.erased = o, false, false, false, false
+		m.counts["verdict "+o.status]++
+		return nil
+	}
+	if entries == nil {
+		return violated("wrong verdict", "%s is %s, want INVALID", r, o.status)
+	}
+	first := entries[0].live
+	switch want := verdict(first, r); {
+	case o.status == statusNew:
+		return violated("doubled", "%s is NEW, want %s after %s", r, want, first)
+	case want == statusNew:
+		return violated("withheld", "%s is %s, want NEW", r, o.status)
+	default:
+		return violated("wrong verdict", "%s is %s of %s, want %s of %s, which is %s", r, o.status, o.firstID, want, first.out.id, first)
+	}
+}

@@ -1,0 +1,136 @@
+package main
+
+import "slices"
+
+// The rules of docs/actions.md.
+
+// reopen ends the window of the key that the output names.
+func (m *model) reopen(o *output) {
+	for k, e := range m.entries {
+		if k.message == o.of.message && slices.ContainsFunc(e.accepted, func(r *record) bool { return r.out.key == o.key }) {
+			e.live, e.unsure = nil, false
+		}
+	}
+}
+
+func (m *model) erase(tenant string) {
+	for k, e := range m.entries {
+		if k.message.tenant == tenant {
+			e.live, e.unsure = nil, false
+		}
+	}
+	for _, r := range m.where(func(r *record) bool { return r.message.tenant == tenant && r.out != nil }) {
+		r.erased = true
+	}
+}
+
+func (r *record) is(status string) bool { return r.out != nil && r.out.status == status }
+
+func (r *record) held() bool { return r.is(statusSeen) || r.is(statusDrift) }
+
+// identical reports whether two held copies have the same key, window and payload.
+func identical(a, b *record) bool {
+	return a.held() && b.held() && a.out.firstID == b.out.firstID && a.revision == b.revision
+}
+
+// released reports whether the copy or an identical one was released.
+func (m *model) released(r *record) bool {
+	return m.last(func(x *record) bool { return len(x.releases) > 0 && (x == r || identical(x, r)) }) != nil
+}
+
+// release checks what a release of r sent: that copy, once per key, window and payload.
+func (m *model) release(r *record, succeeded bool, sent []*output) error {
+	for _, o := range sent {
+		switch {
+		case o.of != r || o.status != statusReleased || o.role != clean:
+			return violated("wrong release", "releasing %s sent %s as %s to %s", r, o.of, o.status, o.role)
+		case m.released(r):
+			return violated("released twice", "the payload of %s had been released before", r)
+		case m.last(func(x *record) bool { return x.out != nil && x.out.id == o.id }) != nil:
+			return violated("wrong release", "%s was released with the dedup-id of an accepted record", r)
+		}
+		r.releases = append(r.releases, o)
+		m.counts["released"]++
+	}
+	if succeeded && !m.released(r) {
+		return violated("not released", "the release of %s succeeded and sent nothing", r)
+	}
+	return nil
+}
+
+// needsReview reports whether the record, or an identical copy, must be on the review list.
+func (m *model) needsReview(r *record) bool {
+	if r.is(statusInvalid) {
+		return !r.redriven && !r.excused && !r.erased
+	}
+	return r.is(statusDrift) && !m.released(r) && !r.excused && !r.erased
+}
+
+// redrive checks the copies that a redrive of all the tenant's dead letters appended to raw.
+func (m *model) redrive(tenant string, succeeded bool, appended []*record) error {
+	for _, c := range appended {
+		r := m.last(func(r *record) bool { return r.tag == c.tag })
+		switch {
+		case r == nil || r.message.tenant != tenant || m.entriesFor(r) == nil:
+			return violated("wrong redrive", "a redrive for %s sent %v", tenant, r)
+		case !r.is(statusInvalid):
+			return violated("redriven twice", "%s is no open dead letter", r)
+		}
+		r.redriven, c.message, c.revision = true, r.message, r.revision
+		m.records = append(m.records, c)
+		m.counts["redriven"]++
+	}
+	left := m.last(func(r *record) bool { return r.message.tenant == tenant && r.is(statusInvalid) && m.needsReview(r) })
+	if succeeded && left != nil {
+		return violated("not redriven", "the redrive succeeded without %s", left)
+	} else if left != nil && m.entriesFor(left) != nil {
+		m.counts["excused: its redrive failed"]++
+	}
+	return nil
+}
+
+// replay checks a replay of a whole raw topic: what was NEW or released, in order, with its dedup-id.
+func (m *model) replay(topic string, succeeded bool, sent []*output) error {
+	next := map[partition]int64{}
+	for _, o := range sent {
+		r := o.of
+		same := func(x *output) bool { return x.id == o.id && x.status == o.status }
+		switch {
+		case r.at.topic != topic || o.role != clean || r.out == nil || !same(r.out) && !slices.ContainsFunc(r.releases, same):
+			return violated("wrong replay", "%s was never in clean as %s with that dedup-id", r, o.status)
+		case r.at.offset < next[r.at.partition] && o.at.number == r.at.number:
+			return violated("wrong replay", "%s was sent twice or out of order", r)
+		case o.at.number == r.at.number:
+			next[r.at.partition] = r.at.offset + 1
+		}
+		m.counts["replayed"]++
+	}
+	left := m.last(func(r *record) bool {
+		return r.at.topic == topic && !r.rawGone && !r.erased && (r.is(statusNew) || len(r.releases) > 0) &&
+			!slices.ContainsFunc(sent, func(o *output) bool { return o.of == r })
+	})
+	if succeeded && left != nil {
+		return violated("not replayed", "the replay succeeded without %s", left)
+	} else if left != nil {
+		m.counts["excused: its replay failed"]++
+	}
+	return nil
+}
+
+// review checks the open review items: one per dead letter, and one per held payload.
+func (m *model) review(listed []*record) error {
+	for i, r := range listed {
+		if j := slices.IndexFunc(listed[:i], func(x *record) bool { return x == r || identical(x, r) }); j >= 0 {
+			return violated("listed twice", "%s and %s are both open", listed[j], r)
+		}
+		if r.erased {
+			return violated("not erased", "%s is on the review list", r)
+		}
+	}
+	for _, r := range m.where(m.needsReview) {
+		if !slices.ContainsFunc(listed, func(x *record) bool { return x == r || identical(x, r) }) {
+			return violated("not listed", "%s is %s and has no open review item", r, r.out.status)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package main
+
+import "maps"
+
+// What backups, restores and deletions do to the model, and what excuses a record.
+
+// excuse lets the ledger forget the records that match.
+func (m *model) excuse(why string, match func(*record) bool) {
+	for _, r := range m.where(match) {
+		if !r.excused {
+			m.counts["excused: "+why]++
+		}
+		r.excused = true
+		for _, e := range m.entries {
+			e.unsure = e.unsure || e.live == r
+		}
+	}
+}
+
+func (m *model) backUp() {
+	m.savedPositions = maps.Clone(m.positions)
+	for _, r := range m.records {
+		r.saved = r.out != nil && !r.lost
+	}
+}
+
+func (m *model) restore() {
+	m.positions = maps.Clone(m.savedPositions)
+	for _, r := range m.records {
+		r.lost = r.out != nil && !r.saved
+	}
+}
+
+// expire notes that retention has deleted all records of a topic.
+func (m *model) expire(topic string) {
+	for _, r := range m.records {
+		r.rawGone = r.rawGone || r.at.topic == topic
+		r.outGone = r.outGone || r.out != nil && r.out.at.topic == topic
+	}
+}
+
+func (m *model) deleteTopic(topic string) {
+	m.expire(topic)
+	m.deleted[topic] = true
+	m.excuse("its topic was deleted before it was read", func(r *record) bool { return r.out == nil && r.at.topic == topic })
+}
+
+// reset notes that another tool has set the group's offsets.
+func (m *model) reset(toEnd bool) {
+	for _, r := range m.awaited() {
+		r.skipped = toEnd
+	}
+}
+
+// starting applies the documented limits of the recovery that a filter is about to do.
+func (m *model) starting() {
+	// docs/runbook.md, "Restoring PostgreSQL from a backup": keys from topics deleted since
+	// the backup are not recovered.
+	m.excuse("its topic was deleted after the backup", func(r *record) bool {
+		return r.lost && (m.deleted[r.at.topic] || m.deleted[r.out.at.topic])
+	})
+	// ARCHITECTURE.md, "Where a partition starts": one that was never filtered starts at the
+	// group's offset or the log start.
+	m.excuse("it lies before the start of a new partition", func(r *record) bool {
+		return r.out == nil && (r.rawGone || r.skipped) && !m.positions[r.at.partition] &&
+			m.last(func(x *record) bool { return x.at.partition == r.at.partition && x.out != nil && !x.outGone }) == nil
+	})
+}
+
+// started notes that the filter runs all partitions of the raw topic.
+func (m *model) started(topic string, partitions int32) {
+	for n := range partitions {
+		m.positions[partition{topic, n}] = true
+	}
+	for _, r := range m.records {
+		r.lost = false
+	}
+}
+
+// outputsGone notes that the product has blocked a partition for its deleted outputs.
+func (m *model) outputsGone(p partition) {
+	m.excuse("its partition blocked with outputs_gone", func(r *record) bool { return r.at.partition == p && r.lost && r.outGone })
+}
+
+// gap notes a range that the product reports as having no outputs.
+func (m *model) gap(kind string, from address, to int64) error {
+	inside := func(r *record) bool {
+		return r.at.partition == from.partition && from.offset <= r.at.offset && r.at.offset < to
+	}
+	if r := m.last(func(r *record) bool { return inside(r) && r.out != nil && !r.outGone }); r != nil {
+		return violated("false gap", "%s has its output, but lies in a gap of kind %s", r, kind)
+	}
+	m.excuse("gap "+kind, inside)
+	return nil
+}

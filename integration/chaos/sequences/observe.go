@@ -1,0 +1,127 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/integration/invariants"
+)
+
+// observe gives the model the filter's new outputs, and keeps those of actions in r.sent.
+func (r *run) observe(ctx context.Context) error {
+	var filtered []*output
+	err := r.kafka.read(ctx, func(role string, rec *kgo.Record) error {
+		o, err := r.outputOf(role, rec)
+		if err != nil {
+			return err
+		}
+		r.note("%s: %s %s", o.of, o.status, o.replayID)
+		if o.status == statusReleased || o.replayID != "" {
+			r.sent = append(r.sent, o)
+		} else {
+			filtered = append(filtered, o)
+		}
+		return nil
+	}, clean, duplicates, deadLetter)
+	if err != nil {
+		return err
+	}
+	return r.model.judge(filtered)
+}
+
+func tagOf(rec *kgo.Record) int {
+	tag, _ := strconv.Atoi(invariants.Header(rec, tagHeader)) // no record has the tag 0
+	return tag
+}
+
+func (r *run) outputOf(role string, rec *kgo.Record) (*output, error) {
+	header := func(name string) string { return invariants.Header(rec, "dedup-"+name) }
+	of := r.model.last(func(x *record) bool {
+		return x.tag == tagOf(rec) && strings.HasSuffix(header("origin"), fmt.Sprintf("/%d/%d", x.at.number, x.at.offset))
+	})
+	if of == nil {
+		return nil, violated("unknown output", "%s has record %d from %s", role, tagOf(rec), header("origin"))
+	}
+	if string(rec.Key) != of.message.scope() || header("payload") == "" && !bytes.Equal(rec.Value, of.message.payload(of.revision)) {
+		return nil, violated("altered", "%s has another key or value in %s", of, role)
+	}
+	return &output{
+		of: of, role: role, at: r.kafka.addressOf(role, rec),
+		status: header("status"), key: header("key"), id: header("id"), firstID: header("first-id"), replayID: header("replay-id"),
+	}, nil
+}
+
+// gap is a row of dedup_gap.
+type gap struct {
+	Kind, Topic string
+	Partition   int32
+	From, To    int64
+}
+
+func (r *run) observeGaps(ctx context.Context) error {
+	if err := r.connect(ctx); err != nil {
+		return err
+	}
+	rows, _ := r.db.Query(ctx, `select kind, topic_id::text, partition, from_offset, to_offset from dedup_gap`) // CollectRows returns the error
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[gap])
+	if err != nil {
+		return fmt.Errorf("reading the gaps: %w", err)
+	}
+	for _, g := range all {
+		if r.gaps[g] {
+			continue
+		}
+		r.gaps[g] = true
+		r.note("gap %v", g)
+		if err := r.model.gap(g.Kind, address{partition{g.Topic, g.Partition}, g.From}, g.To); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *run) connect(ctx context.Context) (err error) {
+	if r.db == nil {
+		r.db, err = pgx.Connect(ctx, r.database.AdminURL)
+	}
+	return err
+}
+
+func (r *run) disconnect(ctx context.Context) {
+	if r.db != nil {
+		_ = r.db.Close(ctx)
+		r.db = nil
+	}
+}
+
+// openItems checks the review list, and returns the address that it prints for each record.
+func (r *run) openItems(ctx context.Context) (map[*record]string, error) {
+	api, err := client.New("http://"+r.listen, client.Options{Timeout: stepLimit})
+	if err != nil {
+		return nil, err
+	}
+	page, err := api.Sightings(ctx, url.Values{"state": {"open"}, "limit": {"500"}})
+	if err != nil {
+		return nil, fmt.Errorf("listing the review items: %w", err)
+	}
+	var listed []*record
+	places := map[*record]string{}
+	for _, item := range page.Items {
+		of := r.model.last(func(x *record) bool {
+			return x.at.topic == item.Origin.TopicID && x.at.number == *item.Origin.Partition && fmt.Sprint(x.at.offset) == item.Origin.Offset
+		})
+		if of == nil || of.message.scope() != item.Scope {
+			return nil, violated("unknown item", "the review list has %s at %s", item.Scope, item.Place)
+		}
+		listed, places[of] = append(listed, of), item.Place
+	}
+	return places, r.model.review(listed)
+}

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// operation is a kind of step.
+type operation struct {
+	name   string
+	weight int // of drawing it
+	// message and partition say whether it takes these arguments, in this order.
+	message, partition bool
+	// variants are the values of its last argument; "" may be left out. A repeated one is drawn more often.
+	variants []string
+	do       func(*run, context.Context, step) error
+}
+
+func operations() []operation {
+	delivery := []string{"", "", "", "", "", "unread"} // unread: while the filter is stopped
+	topics := []string{raw, raw, clean, clean, duplicates, deadLetter}
+	return []operation{
+		{name: "version1", do: (*run).useVersion1},
+		{name: "send", weight: 7, message: true, partition: true, variants: delivery, do: (*run).send},
+		{name: "resend", weight: 3, message: true, partition: true, variants: delivery, do: (*run).send},
+		{name: "correct", weight: 4, message: true, partition: true, variants: delivery, do: (*run).send},
+		{name: "traffic", weight: 5, do: (*run).traffic},
+		{name: "release", weight: 6, message: true, variants: []string{"listed", raw, duplicates}, do: (*run).release},
+		{name: "reopen", weight: 4, message: true, do: (*run).reopen},
+		{name: "redrive", weight: 4, variants: tenants, do: (*run).redrive},
+		{name: "replay", weight: 3, variants: []string{"", "", "again"}, do: (*run).replay},
+		{name: "activate", weight: 4, variants: []string{"rules", "version"}, do: (*run).activate},
+		{name: "erase", weight: 2, variants: tenants, do: (*run).erase},
+		{name: "backup", weight: 1, variants: []string{"", "", "busy"}, do: (*run).backUp},
+		{name: "restore", weight: 3, variants: []string{"", "", "running"}, do: (*run).restore},
+		{name: "promote", weight: 2, variants: []string{"", "lagging"}, do: (*run).promote},
+		{name: "recreate", weight: 4, variants: topics, do: (*run).recreate},
+		{name: "retire", weight: 1, do: (*run).retire},
+		{name: "extend", weight: 2, variants: []string{"all", raw, clean}, do: (*run).extend},
+		{name: "expire", weight: 4, variants: topics, do: (*run).expire},
+		{name: "reset", weight: 4, variants: []string{"earliest", "latest", "delete"}, do: (*run).reset},
+		{name: "start", weight: 1, do: func(r *run, ctx context.Context, _ step) error { return r.settle(ctx) }},
+	}
+}
+
+func operationNamed(name string) (operation, bool) {
+	all := operations()
+	i := slices.IndexFunc(all, func(o operation) bool { return o.name == name })
+	if i < 0 {
+		return operation{}, false
+	}
+	return all[i], true
+}
+
+// String returns the syntax.
+func (o operation) String() string {
+	text := o.name
+	if o.message {
+		text += " TENANT/FLOWn"
+	}
+	if o.partition {
+		text += " PARTITION"
+	}
+	switch variants := slices.Compact(slices.Clone(o.variants)); {
+	case len(variants) == 0:
+	case variants[0] == "":
+		text += " [" + strings.Join(variants[1:], "|") + "]"
+	default:
+		text += " " + strings.Join(variants, "|")
+	}
+	return text
+}
+
+// step is an operation with its arguments.
+type step struct {
+	operation operation
+	message   message
+	partition int // taken modulo the partition count
+	variant   string
+}
+
+func (s step) String() string {
+	words := []string{s.operation.name}
+	if s.operation.message {
+		words = append(words, s.message.String())
+	}
+	if s.operation.partition {
+		words = append(words, strconv.Itoa(s.partition))
+	}
+	return strings.TrimSpace(strings.Join(append(words, s.variant), " "))
+}
+
+type sequence []step
+
+func (q sequence) String() string {
+	steps := make([]string, len(q))
+	for i, s := range q {
+		steps[i] = s.String()
+	}
+	return strings.Join(steps, "; ")
+}
+
+func parseSequence(text string) (q sequence, err error) {
+	for part := range strings.SplitSeq(text, ";") {
+		words := strings.Fields(part)
+		if len(words) == 0 {
+			continue
+		}
+		o, known := operationNamed(words[0])
+		if !known {
+			return nil, fmt.Errorf("%q is no operation; -h lists them", words[0])
+		}
+		s, valid := o.parse(words[1:])
+		if !valid {
+			return nil, fmt.Errorf("%q: write %s", strings.TrimSpace(part), o)
+		}
+		q = append(q, s)
+	}
+	return q, nil
+}
+
+func (o operation) parse(words []string) (s step, valid bool) {
+	next := func() (word string) {
+		if len(words) > 0 {
+			word, words = words[0], words[1:]
+		}
+		return word
+	}
+	s.operation, valid = o, true
+	if o.message {
+		s.message, valid = parseMessage(next())
+	}
+	if o.partition {
+		n, err := strconv.ParseUint(next(), 10, 8)
+		s.partition, valid = int(n), valid && err == nil
+	}
+	if o.variants != nil {
+		s.variant = next()
+		valid = valid && slices.Contains(o.variants, s.variant)
+	}
+	return s, valid && len(words) == 0
+}

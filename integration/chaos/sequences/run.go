@@ -1,0 +1,188 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/devservices"
+)
+
+// run is one execution of a sequence.
+type run struct {
+	*worker
+	id    string // in the names of its topics, group and Redis keys
+	dir   string
+	trace io.Writer
+	model *model
+	kafka *cluster
+	db    *pgx.Conn // nil until needed
+
+	filter *devservices.Child // nil while stopped
+	// inSync means that the filter has finished its recovery. doubtful means that /readyz
+	// cannot show this, so a record must pass through each partition.
+	inSync, doubtful bool
+	gaps             map[gap]bool
+	sent             []*output // by the action in progress
+
+	backup                   string
+	timeline, backupTimeline int
+	deletedRaw               []string // IDs of deleted raw topics
+	replayed                 string   // ID of the last complete replay
+	commands                 int
+}
+
+// result is the outcome of a run. err is a *violation, or a failure of the run itself.
+type result struct {
+	err    error
+	steps  int // how many were begun
+	counts map[string]int
+}
+
+// stepLimit outlasts the product's longest wait, the minute for another partition's recovery.
+const stepLimit = 2 * time.Minute
+
+// execute runs a sequence and describes each step to trace.
+func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
+	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}}
+	end.counts = r.model.counts
+	defer func() { end.err = errors.Join(end.err, r.close(context.WithoutCancel(ctx))) }()
+	limited := func(name string, do func(context.Context) error) {
+		ctx, cancel := context.WithTimeout(ctx, stepLimit)
+		defer cancel()
+		began := time.Now()
+		fmt.Fprintln(trace, name)
+		if err := do(ctx); err != nil {
+			end.err = fmt.Errorf("%s: %w", name, err)
+		}
+		r.note("%.1f s", time.Since(began).Seconds())
+	}
+	for limited("set-up", r.open); end.err == nil && end.steps < len(q); end.steps++ {
+		s := q[end.steps]
+		limited(s.String(), func(ctx context.Context) error { return s.operation.do(r, ctx, s) })
+	}
+	if end.err == nil {
+		limited("final resends", r.finish)
+	}
+	return end
+}
+
+func (r *run) note(format string, args ...any) { fmt.Fprintf(r.trace, "    "+format+"\n", args...) }
+
+func (r *run) open(ctx context.Context) (err error) {
+	if r.dir, err = os.MkdirTemp("", r.id); err != nil {
+		return err
+	}
+	if r.kafka, err = openCluster(ctx, r.services.KafkaBrokers, r.id); err != nil {
+		return err
+	}
+	return errors.Join(r.configure(), r.postgres.RestoreData(ctx, r.migrated))
+}
+
+func (r *run) close(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	if r.filter != nil {
+		err = r.filter.Kill()
+	}
+	if r.kafka != nil {
+		err = errors.Join(err, r.kafka.close(ctx))
+	}
+	r.disconnect(ctx)
+	log, _ := os.ReadFile(r.logFile()) // absent if no filter started
+	fmt.Fprintf(r.trace, "the filter's log:\n%s", log)
+	return errors.Join(err, os.RemoveAll(r.dir), os.RemoveAll(r.backup))
+}
+
+func (r *run) configFile() string { return filepath.Join(r.dir, "dedup.yaml") }
+
+func (r *run) logFile() string { return filepath.Join(r.dir, "filter.log") }
+
+// Redis entries expire by themselves soon after the run.
+const configuration = `log: {level: info, format: text}
+http: {listen: %[2]q}
+kafka: {brokers: ["%[3]s"], group: %[1]s}
+topics: {raw: '^%[1]s\.raw$', clean: %[1]s.clean, duplicates: %[1]s.duplicates, dead_letter: %[1]s.dead-letter, operator: %[1]s.operator, max_record_bytes: 64KiB}
+processor: {sessions: 1, slot: 0, static_membership: false, batch_wait: 1ms}
+redis: {addrs: [%[4]q], prefix: "%[1]s:", ttl_cap: 15m, timeout: 2s}
+postgres: {url: %[5]q, pool: {max: 4}}
+flows: %[6]s
+`
+
+func (r *run) configure() error {
+	text := fmt.Appendf(nil, configuration, r.id, r.listen, strings.Join(r.services.KafkaBrokers, `", "`),
+		r.services.RedisAddr, r.database.AppURL, ruleSets[r.model.rules])
+	return os.WriteFile(r.configFile(), text, 0o600)
+}
+
+// reply is what a command printed, and whether it exited with 0.
+type reply struct {
+	succeeded bool
+	text      string
+}
+
+// command runs an operator's command with a reason of its own. Exit code 1 is no error.
+func (r *run) command(ctx context.Context, args ...string) (reply, error) {
+	r.commands++
+	cmd := exec.CommandContext(ctx, r.program, append(args, "--reason", fmt.Sprint("command ", r.commands))...)
+	cmd.Env = environment("DEDUP_CONFIG="+r.configFile(), "DEDUP_SERVER=http://"+r.listen, "DEDUP_ACTOR=sequences")
+	if args[0] == "tenant" {
+		cmd.Env = append(cmd.Env, "DEDUP_POSTGRES_URL="+r.database.OwnerURL)
+	}
+	said, err := cmd.CombinedOutput()
+	r.note("dedup %s: %s\n      %s", strings.Join(args, " "), cmd.ProcessState, bytes.ReplaceAll(bytes.TrimSpace(said), []byte("\n"), []byte("\n      ")))
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == 1 {
+		r.model.counts["failed command: "+args[0]]++
+		return reply{false, string(said)}, nil
+	} else if err != nil {
+		return reply{}, fmt.Errorf("dedup %s: %w\n%s", args[0], err, said)
+	}
+	return reply{true, string(said)}, nil
+}
+
+// mustSucceed runs a command, and then again with each fallback added until it succeeds.
+func (r *run) mustSucceed(ctx context.Context, args []string, fallbacks ...string) (reply, error) {
+	said, err := r.command(ctx, args...)
+	switch {
+	case err != nil || said.succeeded:
+		return said, err
+	case len(fallbacks) == 0:
+		return said, violated("refused", "dedup %s: %s", strings.Join(args, " "), said.text)
+	}
+	return r.mustSucceed(ctx, append(args, fallbacks[0]), fallbacks[1:]...)
+}
+
+// finish resends each payload of each message, which shows what the ledger knows.
+func (r *run) finish(ctx context.Context) error {
+	if err := r.settle(ctx); err != nil {
+		return err
+	}
+	type payload struct {
+		message
+		revision int
+	}
+	resent := map[payload]bool{}
+	for _, old := range r.model.records {
+		if p := (payload{old.message, old.revision}); !resent[p] {
+			resent[p] = true
+			if err := r.produce(ctx, old.message, old.revision, int(old.at.number)+1); err != nil {
+				return err
+			}
+		}
+	}
+	if err := r.traffic(ctx, step{}); err != nil {
+		return err
+	}
+	_, err := r.openItems(ctx)
+	return err
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/program"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
+)
+
+func written(t *testing.T, name, text string) *job {
+	t.Helper()
+	q, err := parseSequence(text)
+	require.NoError(t, err)
+	return &job{name: name, sequence: q}
+}
+
+func TestShortSequences(t *testing.T) {
+	t.Parallel()
+	path, err := program.Path()
+	require.NoError(t, err)
+	services, err := devservices.Start(t.Context(), devservices.Options{Connect: docker.Connect})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, services.Close()) })
+	c := campaign{out: t.Output()}
+	require.NoError(t, c.hire(t.Context(), services, path, 3))
+
+	// A failed command is an excuse, so this one shows that each action takes effect.
+	actions := written(t, "actions", "send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+
+		"release acme/strict1 listed; restore; replay; reopen acme/strict1")
+	jobs := []*job{
+		actions,
+	}
+	for seed := range uint64(3) {
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: draw(seed, 10)})
+	}
+	require.NoError(t, c.conduct(t.Context(), jobs))
+	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2, "failed command: reopen": 0} {
+		require.Equal(t, want, actions.counts[name], name)
+	}
+}
+
+func TestPrintedSequencesParse(t *testing.T) {
+	t.Parallel()
+	drawn := map[string]bool{}
+	for seed := range uint64(200) {
+		q := draw(seed, 20)
+		require.Equal(t, q.String(), draw(seed, 20).String())
+		require.Equal(t, q.String(), written(t, "", q.String()).sequence.String())
+		for _, s := range q {
+			drawn[s.operation.name] = true
+		}
+	}
+	require.Len(t, drawn, len(operations()))
+	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice"} {
+		_, err := parseSequence(text)
+		require.ErrorContains(t, err, text)
+	}
+}
+
+func TestShortenKeepsOnlyTheCause(t *testing.T) {
+	t.Parallel()
+	long := written(t, "", "start; retire; backup; start; start; replay; start; retire; restore; start; replay").sequence
+	for width := 1; width <= 4; width++ {
+		short := shorten(t.Context(), long, width, func(q sequence) bool {
+			has := func(name string) bool { return slices.ContainsFunc(q, func(s step) bool { return s.String() == name }) }
+			return has("backup") && has("restore")
+		})
+		require.Equal(t, "backup; restore", short.String())
+	}
+}

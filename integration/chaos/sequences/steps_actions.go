@@ -1,0 +1,168 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// act runs a command and returns whether it succeeded, and what it sent to clean.
+func (r *run) act(ctx context.Context, args ...string) (succeeded bool, sent []*output, err error) {
+	said, err := r.command(ctx, args...)
+	if err == nil {
+		err = r.observe(ctx)
+	}
+	sent, r.sent = r.sent, nil
+	return said.succeeded, sent, err
+}
+
+// release releases the message's latest held copy that has an address of the chosen kind.
+func (r *run) release(ctx context.Context, s step) error {
+	if err := r.settle(ctx); err != nil {
+		return err
+	}
+	places, err := r.openItems(ctx)
+	if err != nil {
+		return err
+	}
+	if t := r.kafka.topics[s.variant]; t != nil {
+		clear(places)
+		for _, x := range r.model.where((*record).held) {
+			for _, at := range []address{x.at, x.out.at} {
+				if at.topic == t.id {
+					places[x] = fmt.Sprintf("%s/%d/%d", t.name, at.number, at.offset)
+				}
+			}
+		}
+	}
+	held := r.model.last(func(x *record) bool { return x.message == s.message && x.held() && places[x] != "" })
+	if held == nil {
+		return nil
+	}
+	succeeded, sent, err := r.act(ctx, "release", places[held])
+	if err != nil {
+		return err
+	}
+	return r.model.release(held, succeeded, sent)
+}
+
+// reopen reopens the key that the message's latest output names.
+func (r *run) reopen(ctx context.Context, s step) error {
+	if err := r.settle(ctx); err != nil {
+		return err
+	}
+	latest := r.model.last(func(x *record) bool { return x.message == s.message && (x.held() || x.is(statusNew)) })
+	if latest == nil {
+		return nil
+	}
+	said, err := r.command(ctx, "reopen", s.message.scope(), latest.out.key)
+	if err != nil || !said.succeeded {
+		return err
+	}
+	r.model.reopen(latest.out)
+	return r.protect(ctx, said)
+}
+
+// protect lets a filter write the receipt of a decision whose command warned that it has
+// none (docs/runbook.md, "Decisions"). After that, no restore may undo it.
+func (r *run) protect(ctx context.Context, said reply) error {
+	if !strings.Contains(said.text, "no receipt") {
+		return nil
+	}
+	r.model.counts["warned: decision without a receipt"]++
+	r.doubtful = true
+	return r.settle(ctx)
+}
+
+func (r *run) redrive(ctx context.Context, s step) error {
+	if err := r.settle(ctx); err != nil {
+		return err
+	}
+	said, err := r.command(ctx, "redrive", "--reason-code", "key.not_found", "--tenant", s.variant)
+	if err != nil {
+		return err
+	}
+	var appended []*record
+	err = r.kafka.read(ctx, func(_ string, rec *kgo.Record) error {
+		appended = append(appended, &record{tag: tagOf(rec), at: r.kafka.addressOf(raw, rec)})
+		return nil
+	}, raw)
+	if err != nil {
+		return err
+	}
+	if err := r.model.redrive(s.variant, said.succeeded, appended); err != nil {
+		return err
+	}
+	return r.settle(ctx)
+}
+
+// replay replays the whole raw topic. "again" repeats the last complete replay, which sends nothing.
+func (r *run) replay(ctx context.Context, s step) error {
+	if err := r.settle(ctx); err != nil {
+		return err
+	}
+	t, id := r.kafka.topics[raw], fmt.Sprint("replay-", r.commands)
+	again := s.variant == "again" && r.replayed != ""
+	if again {
+		id = r.replayed
+	}
+	succeeded, sent, err := r.act(ctx, "replay", "--topic", t.name, "--since", "2020-01-01", "--id", id)
+	switch {
+	case err != nil:
+		return err
+	case again && len(sent) > 0:
+		return violated("replayed twice", "%s sent %s again", id, sent[0].of)
+	case again:
+		return nil
+	case succeeded:
+		r.replayed = id
+	}
+	return r.model.replay(t.id, succeeded, sent)
+}
+
+// activate switches to the other rules, or keeps them. Both move the ledger to key version 2.
+func (r *run) activate(ctx context.Context, s step) error {
+	if s.variant == "rules" {
+		if err := r.stop(ctx); err != nil {
+			return err
+		}
+		r.model.rules = 1 - r.model.rules
+		if err := r.configure(); err != nil {
+			return err
+		}
+	}
+	said, err := r.mustSucceed(ctx, []string{"config", "activate"})
+	if err != nil {
+		return err
+	}
+	if r.model.version1 && r.filter != nil {
+		_, rest, _ := strings.Cut(said.text, "fingerprint ")
+		fingerprint, _, _ := strings.Cut(rest, ",")
+		err := until(ctx, func() (bool, error) {
+			return bytes.Contains(r.get(ctx, "/metrics"), []byte(`dedup_config_info{fingerprint="`+fingerprint)), nil
+		})
+		if err != nil {
+			return fmt.Errorf("waiting for the filter to use fingerprint %s: %w", fingerprint, err)
+		}
+	}
+	r.model.version1 = false
+	return r.protect(ctx, said)
+}
+
+// erase lets the filter drain first, as docs/archive.md says.
+func (r *run) erase(ctx context.Context, s step) error {
+	if len(r.model.awaited()) > 0 {
+		if err := r.settle(ctx); err != nil {
+			return err
+		}
+	}
+	said, err := r.mustSucceed(ctx, []string{"tenant", "erase", s.variant, "--live"})
+	if err != nil {
+		return err
+	}
+	r.model.erase(s.variant)
+	return r.protect(ctx, said)
+}
