@@ -239,13 +239,15 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 		return nil
 	}
 	probed := p.probed
+	mayHaveOutputs := st.kind != openRecover && logEnd.Offset > 0
+	mayHaveExpired := st.kind == openRecover && logStart.Offset > 0
 	switch p.probed = nil; {
-	case st.kind == openRecover:
-		outs = ledger.Outputs{} // read the outputs from offset 0
-	case logEnd.Offset == 0: // it has never had a record
-	case probed == nil:
+	case probed == nil && (mayHaveOutputs || mayHaveExpired):
 		s.startRecovery(p, recoveryRange{probe: true, verify: true})
 		return nil
+	case st.kind == openRecover:
+		outs = ledger.Outputs{} // read the outputs from offset 0
+	case probed == nil: // it has never had a record
 	case probed.filtered:
 		st, outs = start{kind: startVerify}, probed.starts
 	}
@@ -257,6 +259,9 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	if err != nil {
 		s.later(p, err)
 		return nil
+	}
+	if probed != nil && probed.filtered && probed.first != nil && probed.first.Offset < at.Offset {
+		at = *probed.first // the outputs outlive raw, and their keys are still live
 	}
 	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
 	if err != nil {

@@ -157,6 +157,9 @@ func (w *recovery) run(ctx context.Context) recoveryResult {
 	}
 	w.at("lesson begins")
 	outs, err := w.read(ctx)
+	if errors.Is(err, errOutputsElsewhere) {
+		outs, err = w.readAllPartitions(ctx)
+	}
 	if err != nil {
 		end.err = err
 		return end

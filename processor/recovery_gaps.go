@@ -2,6 +2,7 @@ package processor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 
@@ -84,6 +85,9 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 	if err != nil {
 		return err
 	}
+	if _, countsKnown := w.l.outs[w.p.topic][ledger.OutputCount]; there && !countsKnown {
+		return errOutputsElsewhere
+	}
 	if there {
 		w.gaps = append(w.gaps, ledger.Range{From: from, To: to})
 		w.s.m.gap(w.p.topic, to.Offset-from.Offset)
@@ -91,6 +95,22 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 			"from_offset", from.Offset, "to_offset", to.Offset)
 	}
 	return nil
+}
+
+// errOutputsElsewhere means that a new row's missing outputs may have been sent by key, while
+// the partition counts differed.
+var errOutputsElsewhere = errors.New("outputs may be in other partitions")
+
+// readAllPartitions goes on from the last output, in all partitions of the output topics.
+func (w *recovery) readAllPartitions(ctx context.Context) (ledger.Outputs, error) {
+	starts, err := w.outputStarts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	w.counts.addTo(starts)
+	w.l.from, w.l.outs, w.raw, w.legacy = w.last, starts, nil, legacyCheck{}
+	w.partitions = recoveryPartitions(w.p.topicPartition, w.counts, starts)
+	return w.read(ctx)
 }
 
 func (w *recovery) hasRecords(ctx context.Context, from, to int64) (there bool, err error) {

@@ -2,7 +2,9 @@ package processor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"dedupledger/ledger"
 )
@@ -11,7 +13,8 @@ import (
 // to before the topic's creation loses the row, and a reset then erases the group's marker.
 type probe struct {
 	filtered bool
-	starts   ledger.Outputs // log start offsets of the outputs
+	starts   ledger.Outputs   // log start offsets of the outputs
+	first    *ledger.Position // the earliest raw record from which on the outputs are complete, if any
 }
 
 // probe reads the outputs until one in clean names the partition's topic ID. Duplicates
@@ -21,14 +24,17 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 	if err := w.askEpochs(ctx); err != nil {
 		return nil, err
 	}
-	listed, err := w.s.kafka.adm.ListStartOffsets(ctx, topicsOf(w.partitions)...)
+	starts, err := w.outputStarts(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("listing output starts: %w", err)
+		return nil, err
 	}
-	found := &probe{starts: cloneOutputs(w.l.outs)}
-	for _, out := range w.partitions {
-		found.starts[out.topic][out.partition] = listed[out.topic][out.partition].Offset
+	found := &probe{starts: starts}
+	for topic, id := range w.ids {
+		starts.Bind(topic, id)
 	}
+	cleanIsWhole := !slices.ContainsFunc(w.partitions, func(out topicPartition) bool {
+		return out.topic == w.clean && starts[out.topic][out.partition] > 0
+	})
 	r, err := w.openOutputs(ctx, found.starts)
 	if err != nil {
 		return nil, err
@@ -37,6 +43,9 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 	next, skipped := w.logStart, false
 	for {
 		t, ok, err := r.next(ctx)
+		if ok && found.first == nil && (t.clean || cleanIsWhole) {
+			found.first = &t.origin
+		}
 		switch {
 		case err != nil:
 			return nil, err
@@ -56,4 +65,22 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 		}
 		next, found.filtered = max(next, t.origin.Offset+1), !skipped
 	}
+}
+
+// outputStarts returns the log start offsets of all partitions of the output topics. Without
+// a row, nothing says that the outputs always went to the raw partition's number: they go by
+// key while the partition counts differ.
+func (w *recovery) outputStarts(ctx context.Context) (ledger.Outputs, error) {
+	listed, err := w.s.kafka.adm.ListStartOffsets(ctx, topicsOf(w.partitions)...)
+	if err := errors.Join(err, listed.Error()); err != nil {
+		return nil, fmt.Errorf("listing output starts: %w", err)
+	}
+	starts := ledger.Outputs{}
+	for topic, partitions := range listed {
+		starts[topic] = map[int32]int64{}
+		for n, start := range partitions {
+			starts[topic][n] = start.Offset
+		}
+	}
+	return starts, nil
 }

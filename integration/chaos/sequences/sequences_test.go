@@ -34,6 +34,9 @@ func TestShortSequences(t *testing.T) {
 		"release acme/strict1 listed; restore; replay; reopen acme/strict1")
 	jobs := []*job{
 		actions,
+		// The backup is older than the raw partition's position.
+		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
+		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
 	}
 	for seed := range uint64(3) {
 		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: draw(seed, 10)})
