@@ -118,7 +118,10 @@ func TestReceiptFilesAsTheyAreSaved(t *testing.T) {
 	for f, forms := range map[fixture][]string{
 		x: {ack, replace(ack, "~", "~\r\n"), replace(ack, "~", "\r\n"), replace(ack, "~", "…", "*", "|"), replace(ack, " ", ""), wrap(ack, 80), wrap(ack, 35), ack[:len(ack)-1]},
 		e: {control, control[9:], wrap(control, 20), replace(control, "'", "'\n"), replace(control, "'", "\n", "+", "*")},
-		m: {report, replace(report, "\r", ""), signed(report), "HTTP/1.1 200 OK\r\nContent-Type: " + signedType + "\r\n\r\n" + signed(report)},
+		m: {
+			report, replace(report, "\r", ""), replace(report, "\n", ""), strings.Replace(report, "\r", "", 3),
+			signed(report), "HTTP/1.1 200 OK\r\nContent-Type: " + signedType + "\r\n\r\n" + signed(report),
+		},
 	} {
 		f.ackFile(forms[0], outbox.AckApplied)
 		for _, form := range forms {

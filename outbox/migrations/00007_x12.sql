@@ -187,13 +187,13 @@ begin
 
     span[1] := s.start + span[1];
     start := case when wrapped then dedup_outbox_advance(p, start, span[1] - done) else start + span[1] - done end;
-    parts := parts || substr(p, copied + 1, start - copied) || number;
+    parts := array_append(parts, substr(p, copied + 1, start - copied) || number); -- appends in place
     start := case when wrapped then dedup_outbox_advance(p, start, span[2]) else start + span[2] end;
     copied := start;
     done := span[1] + span[2];
     number := case when tag = 'GS' then number end;
   end loop;
-  stamped := case when cardinality(parts) = 2 then parts[1] || parts[2] else (select string_agg(part, '') from unnest(parts) part) end
+  stamped := case when cardinality(parts) = 1 then parts[1] else (select string_agg(part, '') from unnest(parts) part) end
     || substr(p, copied + 1);
 end $$;
 

@@ -22,6 +22,8 @@ var (
 	// disposition matches "mode; type/modifier: description" (RFC 4130 section 7.4.3).
 	disposition = regexp.MustCompile(`(?i)^[^;]*;\s*(processed|failed|denied|deleted)\s*(?:/\s*([^:]*?)\s*(?::(.*))?)?$`)
 	comment     = regexp.MustCompile(`\([^()]*\)`)
+	// lineEnds makes them uniform, as the MIME reader requires. That spoils only the signature.
+	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 )
 
 // LooksLikeMDN reports whether an HTTP response is meant as an MDN, readable or not.
@@ -33,7 +35,7 @@ func LooksLikeMDN(header textproto.MIMEHeader, body []byte) bool {
 
 // ReadMDN reads an MDN, also inside multipart/signed. It does not verify the signature.
 func ReadMDN(header textproto.MIMEHeader, body []byte) (Receipt, error) {
-	fields, err := findReport(header, body, 0)
+	fields, err := findReport(header, []byte(lineEnds.Replace(string(body))), 0)
 	if err != nil {
 		return Receipt{}, err
 	}
@@ -42,6 +44,7 @@ func ReadMDN(header textproto.MIMEHeader, body []byte) (Receipt, error) {
 
 // readMDNFile accepts an MDN with or without its HTTP status line and headers.
 func readMDNFile(data string) ([]Receipt, error) {
+	data = lineEnds.Replace(data)
 	if strings.HasPrefix(data, "HTTP/") || strings.HasPrefix(data, "POST ") {
 		_, data, _ = strings.Cut(data, "\n")
 	}
@@ -60,7 +63,7 @@ func readMDNFile(data string) ([]Receipt, error) {
 }
 
 func splitHeader(entity []byte) (textproto.MIMEHeader, []byte, error) {
-	in := bufio.NewReader(io.MultiReader(bytes.NewReader(bytes.TrimLeft(entity, blanks)), strings.NewReader("\r\n\r\n")))
+	in := bufio.NewReader(io.MultiReader(bytes.NewReader(bytes.TrimLeft(entity, blanks)), strings.NewReader("\n\n")))
 	header, err := textproto.NewReader(in).ReadMIMEHeader()
 	if err != nil {
 		return nil, nil, errors.New("the MDN has a malformed header field")
