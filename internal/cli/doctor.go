@@ -21,7 +21,8 @@ func newDoctor(p *program) *cobra.Command {
 			"lag, month partitions and cache mismatches. Prints ok, warn or FAIL for each check, with a fix.\n" +
 			"Exits with 1 if a check fails.\n\n" +
 			"It changes nothing: its test transactions in Kafka and PostgreSQL are aborted, and its test keys\n" +
-			"in Redis removed. You can run it while the filter runs, with the filter's credentials.",
+			"in Redis removed. Only a small test object stays in the archive's bucket. You can run it while the\n" +
+			"filter runs, with the filter's credentials.",
 		Example: "  dedup doctor -c /etc/dedup.yaml\n" +
 			"  dedup doctor --acls -c /etc/dedup.yaml       # print commands for the missing ACLs\n" +
 			"  dedup doctor --drained -c /etc/dedup.yaml    # exit 0 if every raw partition is fully processed",
