@@ -70,6 +70,7 @@ func TestArchiveOfTheReleaseIsContinued(t *testing.T) {
 
 	t.Log("the catalog is lost and adopted")
 	b.asOwner(t, "delete from dedup_archive_file; delete from dedup_archive")
+	require.Contains(t, b.try(t, env, "archive", "list").stderr, "the list is incomplete")
 	require.Regexp(t, "adopted +7 manifests", current("archive", "adopt", "--reason", "restored"))
 	require.Regexp(t, "0 +0 +0", current("archive", "repair"))
 	require.Regexp(t, "files +0", current("archive", "forget", "--dry-run"))

@@ -71,7 +71,7 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 	if err != nil {
 		return nil, err
 	}
-	if err := a.checkCatalogComplete(ctx); err != nil {
+	if err := a.CheckCatalog(ctx); err != nil {
 		return nil, err
 	}
 	archived, err := collect(ctx, a.Conn, scanEntry, entriesSQL+"f.tenant = $1 and f.kind <> 'action'"+entriesOrder, o.Tenant)
@@ -92,8 +92,8 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 	return d, a.audit(ctx, "tenant.export", o.Tenant, o.Reason, d)
 }
 
-// checkCatalogComplete refuses to answer from a catalog that lacks stored manifests.
-func (a *Archive) checkCatalogComplete(ctx context.Context) error {
+// CheckCatalog refuses to answer from a catalog that lacks stored manifests.
+func (a *Archive) CheckCatalog(ctx context.Context) error {
 	if a.Store == nil {
 		return nil
 	}

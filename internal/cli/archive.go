@@ -120,19 +120,25 @@ func newArchiveList(p *program) *cobra.Command {
 		Long:    "Lists the months in the archive. The state is exported while a month is also in PostgreSQL.",
 		Example: "  dedup archive list -o json",
 	}, func(c *cobra.Command, month archive.Month) error {
+		var incomplete error
 		exports, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) ([]archive.Export, error) {
+			if err := a.CheckCatalog(c.Context()); errors.Is(err, archive.ErrNotOwner) {
+				incomplete = fmt.Errorf("the list is incomplete: %w", err)
+			} else if err != nil {
+				p.note("The list was not compared with the archive: %v", err)
+			}
 			return a.List(c.Context(), month)
 		})
 		if err != nil {
 			return err
 		}
-		return p.print(exports, func(w io.Writer) error {
+		return errors.Join(incomplete, p.print(exports, func(w io.Writer) error {
 			t := table.New(w, "month", "part", "state", "rows", "sightings", "actions", "files", "bytes", "exported", "retained until")
 			for _, e := range exports {
 				t.Row(e.Month, e.Part, e.State, e.Rows, e.Sightings, e.Actions, e.Files, e.Bytes, e.CreatedAt.UTC().Format(time.DateOnly), e.RetainUntil.Format(time.DateOnly))
 			}
 			return t.Flush()
-		})
+		}))
 	})
 }
 
