@@ -41,7 +41,7 @@ func TestDoctorFindsAnOldSnapshot(t *testing.T) {
 
 	const warning = "holds a snapshot"
 	require.NotContains(t, b.try(t, nil, "doctor").stdout, warning)
-	_, err = connect(b.db.OwnerURL).Exec(t.Context(), 
+	_, err = connect(b.db.OwnerURL).Exec(t.Context(),
 		"do 'begin for i in 1..20000 loop perform pg_current_xact_id(); commit; end loop; end'")
 	require.NoError(t, err)
 	found := b.try(t, nil, "doctor").stdout

@@ -3,7 +3,6 @@ package migrations
 import (
 	"context"
 	"fmt"
-
 	"io/fs"
 
 	"github.com/jackc/pgx/v5"

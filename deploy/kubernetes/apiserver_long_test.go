@@ -33,7 +33,8 @@ type cluster struct {
 
 func until(t *testing.T, what string, is func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(5 * time.Minute); !is(); time.Sleep(50 * time.Millisecond) {
+	poll := time.Tick(50 * time.Millisecond)
+	for deadline := time.Now().Add(5 * time.Minute); !is(); <-poll {
 		require.True(t, time.Now().Before(deadline), "waiting until %s", what)
 	}
 }

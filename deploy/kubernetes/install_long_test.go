@@ -76,10 +76,10 @@ func installEverything(t *testing.T, r *release) {
 	require.Len(t, second, 2)
 	require.NotContains(t, second, first[0], "a new configuration restarts every pod")
 
-	for _, value := range []string{"filter.replica=3", "config.log.levle=info"} {
+	for _, value := range []string{"filter.replica=3", "config.log.levels=info"} {
 		out, err := r.helm(t, r.namespace, "upgrade", "dedup", chart, "--reuse-values", "--set="+value).CombinedOutput()
 		require.Error(t, err)
-		require.Regexp(t, `'(replica|levle)' not allowed`, string(out))
+		require.Regexp(t, `'(replica|levels)' not allowed`, string(out))
 	}
 	require.Equal(t, second, checksums())
 

@@ -42,19 +42,19 @@ func TestFailedRefreshKeepsValidCredentials(t *testing.T) {
 		require.Equal(t, "key1", get())
 
 		role.down = true
-		time.Sleep(50 * time.Minute)
+		<-time.After(50 * time.Minute)
 		require.Equal(t, "key1", get())
 		require.Equal(t, "key1", get())
 		require.Equal(t, 2, role.requests, "a failed refresh is not repeated for each caller")
 
 		role.down = false
-		time.Sleep(time.Minute)
+		<-time.After(time.Minute)
 		require.Equal(t, "key3", get())
 
 		role.down = true
-		time.Sleep(time.Hour - time.Second)
+		<-time.After(time.Hour - time.Second)
 		require.Equal(t, "key3", get())
-		time.Sleep(time.Second)
+		<-time.After(time.Second)
 		require.Contains(t, get(), "unexpected EOF")
 	})
 }
