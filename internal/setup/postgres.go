@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"dedupledger/internal/connect"
 )
 
 var (
@@ -64,7 +66,7 @@ func parseURL(text string) (*url.URL, bool) {
 	if scheme != "" && scheme != "postgres" && scheme != "postgresql" {
 		return nil, false
 	}
-	u, err := url.Parse(cmp.Or(scheme, "postgres") + "://" + rest)
+	u, err := connect.ParsePostgresURL(cmp.Or(scheme, "postgres") + "://" + rest)
 	// An unescaped password can end up in the path or the fragment.
 	return u, err == nil && u.Fragment == "" && !strings.Contains(u.Path, "@")
 }

@@ -46,6 +46,8 @@ func TestPostgresAddresses(t *testing.T) {
 	for text, want := range map[string]string{
 		"me@db/dedup\n":                                          "postgres://me@db/dedup",
 		"postgresql+psycopg://me:p@w@db:1/dedup":                 "postgresql://me:p%40w@db:1/dedup",
+		"postgres://a:5432,b/dedup":                              "postgres://a:5432,b/dedup",
+		"postgres://[::1]:1,[::1]:2/dedup":                       "postgres://[::1]:1,[::1]:2/dedup",
 		"postgres://a:1,b:2/dedup?sslrootcert=system":            "postgres://a:1,b:2/dedup?sslrootcert=system",
 		"jdbc:postgresql://db/dedup?user=me&password=p&ssl=true": "postgresql://me:p@db/dedup?sslmode=verify-full",
 		`host=db dbname = dedup user=me password='a \'+/'`:       "postgres://me:a%20%27+%2F@db:5432/dedup",
