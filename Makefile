@@ -21,6 +21,8 @@ WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(G
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
 test test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
+# No test may ask a cloud's metadata service for credentials.
+test test-unit test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
 PYTHON := .services/python
