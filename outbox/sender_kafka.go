@@ -3,17 +3,21 @@ package outbox
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// KafkaSender produces each message as one record. With the envelopes [None] and [HTTP]
-// it adds the header dedup-key, as "partner/key".
+// KafkaSender produces each message as one record. It adds the header dedup-id for the
+// inbox, unless the message has one. With the envelopes [None] and [HTTP] it also adds
+// dedup-key, as "partner/key".
 type KafkaSender struct {
 	// Client must keep franz-go's defaults of idempotent writes and acks=all.
 	Client *kgo.Client
@@ -47,5 +51,14 @@ func (s *KafkaSender) record(d *Delivery) *kgo.Record {
 	if d.Envelope == None || d.Envelope == HTTP {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: "dedup-key", Value: []byte(d.Partner + "/" + d.Key)})
 	}
+	if _, ok := d.Headers["dedup-id"]; !ok {
+		r.Headers = append(r.Headers, kgo.RecordHeader{Key: "dedup-id", Value: []byte(recordID(d))})
+	}
 	return r
+}
+
+// recordID is the same in every attempt, and must stay so across upgrades. The row's ID tells
+// apart the uses of one key, and the payload tells apart outboxes that share a topic.
+func recordID(d *Delivery) string {
+	return uuid.NewSHA1(uuid.NameSpaceOID, fmt.Appendf(nil, "%d/%s/%s/%x", d.ID, d.Partner, d.Key, sha256.Sum256(d.Payload))).String()
 }

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -83,5 +84,39 @@ func TestKafkaSender(t *testing.T) {
 	records := bed.Records(t, sender.Topic)
 	require.Len(t, records, 1)
 	require.Equal(t, "a:b body", fmt.Sprintf("%s %s", records[0].Key, records[0].Value))
-	require.Equal(t, []kgo.RecordHeader{{Key: "Content-Type", Value: []byte("text/plain")}, {Key: "dedup-key", Value: []byte("a:b/K1")}}, records[0].Headers)
+	require.Equal(t, []kgo.RecordHeader{
+		{Key: "Content-Type", Value: []byte("text/plain")},
+		{Key: "dedup-key", Value: []byte("a:b/K1")},
+		{Key: "dedup-id", Value: []byte("884859d3-78cd-5212-87c6-c73b74def247")},
+	}, records[0].Headers)
+}
+
+func TestKafkaRecordsHaveOneIDPerMessage(t *testing.T) {
+	t.Parallel()
+	sender := outbox.KafkaSender{Client: bed.Kafka(t), Topic: bed.Topic(t, nil)}
+	for _, change := range []func(*outbox.Delivery){
+		func(*outbox.Delivery) {},
+		func(d *outbox.Delivery) { d.Attempt++ },
+		func(d *outbox.Delivery) { d.Headers = map[string]string{"dedup-id": "own"} },
+		func(d *outbox.Delivery) { d.ID++ },
+		func(d *outbox.Delivery) { d.Key = "K2" },
+		func(d *outbox.Delivery) { d.Payload = []byte("from another outbox") },
+	} {
+		d := delivery()
+		d.Envelope = outbox.EDIFACT
+		change(d)
+		require.NoError(t, sender.Send(t.Context(), d))
+	}
+	var ids []string
+	for _, r := range bed.Records(t, sender.Topic) {
+		for _, h := range r.Headers {
+			if h.Key == "dedup-id" {
+				ids = append(ids, string(h.Value))
+			}
+		}
+	}
+	require.Len(t, ids, 6)
+	require.Equal(t, []string{ids[0], "own"}, ids[1:3])
+	slices.Sort(ids)
+	require.Len(t, slices.Compact(ids), 5)
 }
