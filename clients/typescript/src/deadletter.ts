@@ -19,6 +19,11 @@ export class HandlerError extends Error {
   }
 }
 
+/** Thrown by a handler whose service is down. The runner retries without limit, even while other records succeed. */
+export class UnavailableError extends Error {
+  override name = "UnavailableError";
+}
+
 /** Marks a parse error, so that the runner dead-letters the message at once. */
 export function unreadable(cause: unknown): HandlerError {
   return new HandlerError("message.unreadable", { permanent: true, cause });

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { classify, origin, toDeadLetter, type Delivery } from "./deadletter.js";
+import { classify, origin, toDeadLetter, UnavailableError, type Delivery } from "./deadletter.js";
 import { toName } from "./inbox.js";
 import { header, type Logger, type Producer } from "./kafka.js";
 import { Failures, Outage, type AttemptStart } from "./outage.js";
@@ -67,7 +67,8 @@ export class Worker<C extends Connection> {
     if (typeof outcome !== "boolean") {
       this.#log.debug("inbox attempt failed", { origin: origin(delivery), error: String(outcome.error) });
       this.#charge(id, history, start, outcome);
-      if (this.#outage.widespread || outcome.step === "mark") await sleep(minBackoffMs); // many keys must not flood a service that is down
+      const unavailable = outcome.step === "mark" || outcome.error instanceof UnavailableError;
+      if (this.#outage.widespread || unavailable) await sleep(minBackoffMs); // many keys must not flood a service that is down
     } else if (!outcome && history.endedTransaction) {
       history.letter = { code: "transaction.ended", attempts: history.handler.all }; // the handler committed the mark, and failed afterwards
     } else {
@@ -84,6 +85,10 @@ export class Worker<C extends Connection> {
       return;
     }
     history.endedTransaction ||= failure.ended ?? false;
+    if (failure.error instanceof UnavailableError) {
+      this.#logOutage("inbox handler's service is unavailable; retrying", {});
+      return;
+    }
     const failures = failure.connectionLost ? history.lost : history.handler;
     const { code, permanent } = classify(failure);
     if (permanent) history.letter = { code, attempts: Math.min(failures.all + 1, failures.limit) };

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
 import { describe, test } from "node:test";
-import { HandlerError, unreadable } from "dedup-ledger-client";
+import { HandlerError, UnavailableError, unreadable } from "dedup-ledger-client";
 import { kafka, newStream, pool, until } from "./stream.mjs";
 
 const secret = new Error("secret from the payload");
@@ -74,6 +74,15 @@ describe("KafkaRunner", { concurrency: 4 }, () => {
     await s.consume(s.runner((tx, m) => (losses[m.id]-- > 0 ? tx.query("select pg_terminate_backend(pg_backend_pid())") : s.apply(tx, m))), 2);
     assert.deepEqual(await s.effects(), ["sometimes"]);
     assert.deepEqual(codes(await s.letters()), ["connection.lost 20"]);
+  });
+
+  test("an unavailable service uses no attempts", async (t) => {
+    const s = await newStream(t, { maxAttempts: 1, patienceMs: 1 });
+    let refusals = 5;
+    await s.produce([["a", "calls"], ["b", "local"]]);
+    await s.consume(s.runner((tx, m) => (m.id === "calls" && refusals-- > 0 ? Promise.reject(new UnavailableError()) : s.apply(tx, m))), 2);
+    assert.deepEqual((await s.effects()).toSorted(), ["calls", "local"]);
+    assert.deepEqual(await s.letters(), []);
   });
 
   test("a handler that timed out cannot commit", async (t) => {
