@@ -3,6 +3,7 @@ package outbox
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -40,6 +41,9 @@ func classify(err error) error {
 		return nil
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && errorsByState[e.Code] != nil {
+		if e.TableName == "dedup_outbox_agreement" && e.ConstraintName != "" {
+			return fmt.Errorf("%w: the agreement breaks the rule %q", errorsByState[e.Code], strings.ReplaceAll(e.ConstraintName, "_", " "))
+		}
 		return fmt.Errorf("%w: %s", errorsByState[e.Code], e.Message)
 	}
 	if e, ok := errors.AsType[stateError](err); ok && errorsByState[e.SQLState()] != nil {

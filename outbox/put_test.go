@@ -121,22 +121,22 @@ func TestBadAgreements(t *testing.T) {
 	t.Parallel()
 	f := setup(t)
 	for rule, a := range map[string]outbox.Agreement{
-		"partner_is":          {Partner: "a/b"},
-		"envelope_is":         {Partner: "a", Envelope: "ftp"},
-		"counter_or_uuid":     {Partner: "a", KeyFormat: "{type}"},
-		"known_fields":        {Partner: "a", KeyFormat: "{time}{counter}"},
-		"at_domain":           {Partner: "a", Envelope: outbox.AS4},
-		"window_is":           {Partner: "a", Window: -time.Hour},
+		"partner is":          {Partner: "a/b"},
+		"envelope is":         {Partner: "a", Envelope: "ftp"},
+		"counter or uuid":     {Partner: "a", KeyFormat: "{type}"},
+		"known fields":        {Partner: "a", KeyFormat: "{time}{counter}"},
+		"at domain":           {Partner: "a", Envelope: outbox.AS4},
+		"window is":           {Partner: "a", Window: -time.Hour},
 		"at least 36":         {Partner: "a", Envelope: outbox.EDIFACT, KeyFormat: outbox.UUID},
 		"at least 15":         {Partner: "a", Envelope: outbox.EDIFACT, CounterDigits: 15},
 		"takes 35":            {Partner: "a", MaxLength: 35},
 		"8 counter digits":    {Partner: "a", Envelope: outbox.X12, CounterDigits: 8},
 		"format A{counter}":   {Partner: "a", Envelope: outbox.X12, KeyFormat: "A{counter}", CounterDigits: 8},
-		"set_together":        {Partner: "a", AS2From: "A"},
-		"one_of_url":          {Partner: "a", Destination: outbox.Destination{Dir: "/a", Topic: "a"}},
-		"without_credentials": {Partner: "a", Destination: outbox.Destination{URL: "https://user:secret@a.example/"}},
-		"dir_is_absolute":     {Partner: "a", Destination: outbox.Destination{Dir: "a"}},
-		"suffix_is_plain":     {Partner: "a", Destination: outbox.Destination{Dir: "/a", Suffix: "/b"}},
+		"set together":        {Partner: "a", AS2From: "A"},
+		"one of url":          {Partner: "a", Destination: outbox.Destination{Dir: "/a", Topic: "a"}},
+		"without credentials": {Partner: "a", Destination: outbox.Destination{URL: "https://user:secret@a.example/"}},
+		"dir is absolute":     {Partner: "a", Destination: outbox.Destination{Dir: "a"}},
+		"suffix is plain":     {Partner: "a", Destination: outbox.Destination{Dir: "/a", Suffix: "/b"}},
 	} {
 		err := outbox.SetAgreement(t.Context(), f.pool, a)
 		require.ErrorIs(t, err, outbox.ErrInvalid)

@@ -30,7 +30,10 @@ func TestAgreeKeepsOmittedFlags(t *testing.T) {
 	run("agree globex --key-format {uuid}", 2, "at least 36 characters")
 	run("agree globex --envelope x12", 2, "exactly 9 digits")
 	run("agree globex --topic raw-ingest.edi", 2, "needs --scope")
-	run("agree globex --topic a --dir /a", 2, "one_of_url_dir_and_topic")
+	run("agree globex --topic a --dir /a", 2, `breaks the rule "destination is one of url dir and topic"`)
+	for _, flag := range []string{"--counter-digits 0", "--counter-start 0", "--max-length 0", "--window 0s"} {
+		run("agree globex "+flag, 2, "must be above 0")
+	}
 	run("agree globex --ordered=false --receipt-timeout 0s --topic orders", 0, "^$")
 	run("agreements globex -o json", 0, `(?s)"envelope": "edifact".*"ordered": false.*"destination": \{\s+"topic": "orders"\s+\}`)
 	run("agree globex --url=", 0, "^$")
@@ -69,7 +72,7 @@ func TestRelayCommandFollowsAgreements(t *testing.T) {
 	run("agree second", 0, "^$")
 	run("relay --once --dir "+other, 0, "(?s)several partners.*sent 1")
 	require.NoError(t, os.WriteFile(filepath.Join(secrets, "web"), []byte("Bearer t\n"), 0o600))
-	run("retry web", 0, "retried 0")
+	run("retry web", 0, "(?s)pause.*ended.*retried 0|retried 0.*pause.*ended")
 	run("relay --once --authorization-dir "+secrets, 0, "sent 1")
 }
 

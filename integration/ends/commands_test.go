@@ -47,7 +47,7 @@ func TestOutboxCommands(t *testing.T) {
 	dedup(t, env[:1], 0, "outbox", "relay", "--once", "--suffix", ".edi", "--dir", dir) // without Kafka settings
 	require.FileExists(t, filepath.Join(dir, "globex+007.edi"))
 	run("ack globex 007 -o json", 0, `"receipt": "applied"`)
-	run("retry globex 007", 1, "no dead or rejected")
+	run("retry globex 007", 1, "no dead, rejected or cancelled")
 	testbed.Exec(t, pool, "update dedup_outbox set finished_at = now() - interval '100 days'")
 	run("purge --older-than 180d", 0, "deleted 0")
 	run("purge", 0, "deleted 1")
@@ -62,6 +62,8 @@ func TestOutboxCommands(t *testing.T) {
 	run("relay --workers -1 --dir "+dir, 2, "negative")
 	run("relay --partner globex --topic raw-ingest.edi", 2, "needs --scope")
 	run("relay --scope acme --topic raw-ingest.edi", 2, "needs --scope")
+	run("list --partner golbex --status dead", 1, "no agreement.*golbex")
+	run("list --partner globex -o json", 0, `^\[\]`)
 	run("retry golbex", 1, "no agreement.*golbex")
 	run("relay --partner golbex --dir "+dir, 1, "no agreement.*golbex")
 }

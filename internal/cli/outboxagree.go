@@ -29,6 +29,9 @@ func (o *outboxCommands) agree() *cobra.Command {
 			"  dedup outbox agree initech --envelope edifact --as2-from ACME --as2-to INITECH --url https://as2.initech.example/",
 		Args: arguments(cobra.ExactArgs(1)),
 		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
+			if err := refuseZeros(c, a); err != nil {
+				return usage(c, err)
+			}
 			a.Partner = args[0]
 			return pgx.BeginFunc(c.Context(), pool, func(tx pgx.Tx) error { return o.changeAgreement(c, tx, a) })
 		}),
@@ -47,6 +50,18 @@ func (o *outboxCommands) agree() *cobra.Command {
 	f.StringVar(&a.AS2To, "as2-to", "", "the partner's AS2 `NAME`")
 	destinationFlags(c, &a.Destination)
 	return c
+}
+
+// refuseZeros finds a flag whose zero [outbox.SetAgreement] would replace with the default.
+func refuseZeros(c *cobra.Command, a outbox.Agreement) error {
+	for flag, zero := range map[string]bool{
+		"counter-digits": a.CounterDigits == 0, "counter-start": a.CounterStart == 0, "max-length": a.MaxLength == 0, "window": a.Window == 0,
+	} {
+		if zero && c.Flags().Changed(flag) {
+			return fmt.Errorf("--%s must be above 0", flag)
+		}
+	}
+	return nil
 }
 
 func destinationFlags(c *cobra.Command, d *outbox.Destination) {

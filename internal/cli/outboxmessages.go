@@ -29,6 +29,11 @@ func (o *outboxCommands) list() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(rows) == 0 && f.Partner != "" { // a misspelt name must not look like an empty queue
+				if _, err := outbox.GetAgreement(c.Context(), pool, f.Partner); err != nil {
+					return err
+				}
+			}
 			if len(rows) == f.Limit {
 				defer o.note("There may be more: add --after %d.", rows[len(rows)-1].ID)
 			}
@@ -65,7 +70,10 @@ func (o *outboxCommands) retry() *cobra.Command {
 				return err
 			}
 			if n == 0 && key != "" {
-				return fmt.Errorf("partner %q has no dead or rejected message with the key %q", args[0], key)
+				return fmt.Errorf("partner %q has no dead, rejected or cancelled message with the key %q", args[0], key)
+			}
+			if n == 0 {
+				o.progress("partner %s has no dead messages; its pause and back-off, if any, have ended", args[0])
 			}
 			return o.report("retried", n)
 		}),
