@@ -59,6 +59,8 @@ type record struct {
 
 	rawGone, outGone bool
 	skipped          bool // a reset moved the group's offset past it before it was read
+	unmarked         bool // a reset erased the marker of its commit
+	forgotten        bool // nothing shows any more that its partition was filtered
 	saved            bool // the backup knows its verdict
 	lost             bool // a restore removed its verdict, and no filter has recovered it yet
 	excused          bool // a report or a documented limit says that the ledger may not know it
@@ -217,7 +219,7 @@ func (m *model) awaitsCopy(msg message) bool {
 
 func (m *model) take(o *output) error {
 	r := o.of
-	if r.out != nil && (!r.excused || !r.outGone) {
+	if r.out != nil && !r.forgotten && (!r.excused || !r.outGone) {
 		return violated("second output", "%s was %s and is now %s", r, r.out.status, o.status)
 	}
 	if want := map[string]string{statusNew: clean, statusSeen: duplicates, statusDrift: duplicates, statusInvalid: deadLetter}[o.status]; o.role != want {
@@ -229,7 +231,8 @@ func (m *model) take(o *output) error {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it
 		}
-		r.out, r.outGone, r.saved, r.lost, r.erased = o, false, false, false, false
+		r.out = o
+		r.outGone, r.saved, r.lost, r.erased, r.unmarked, r.forgotten = false, false, false, false, false, false
 		m.counts["verdict "+o.status]++
 		return nil
 	}

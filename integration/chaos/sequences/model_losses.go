@@ -1,6 +1,9 @@
 package main
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // What backups, restores and deletions do to the model, and what excuses a record.
 
@@ -47,8 +50,8 @@ func (m *model) deleteTopic(topic string) {
 
 // reset notes that another tool has set the group's offsets.
 func (m *model) reset(toEnd bool) {
-	for _, r := range m.awaited() {
-		r.skipped = toEnd
+	for _, r := range m.records {
+		r.skipped, r.unmarked = toEnd && r.out == nil, r.out != nil
 	}
 }
 
@@ -59,12 +62,23 @@ func (m *model) starting() {
 	m.excuse("its topic was deleted after the backup", func(r *record) bool {
 		return r.lost && (m.deleted[r.at.topic] || m.deleted[r.out.at.topic])
 	})
-	// ARCHITECTURE.md, "Where a partition starts": one that was never filtered starts at the
-	// group's offset or the log start.
+	// ARCHITECTURE.md, "Where a partition starts": without a row, a marker or outputs, a partition
+	// starts at the group's offset or the log start. That can skip records, or filter them again.
+	for _, r := range m.records {
+		r.forgotten = r.forgotten || r.out != nil && m.looksNew(r.at.partition)
+	}
+	m.excuse("its partition lost its position, offset and outputs", func(r *record) bool { return r.forgotten && r.lost })
 	m.excuse("it lies before the start of a new partition", func(r *record) bool {
-		return r.out == nil && (r.rawGone || r.skipped) && !m.positions[r.at.partition] &&
-			m.last(func(x *record) bool { return x.at.partition == r.at.partition && x.out != nil && !x.outGone }) == nil
+		return r.out == nil && (r.rawGone || r.skipped) && m.looksNew(r.at.partition)
 	})
+}
+
+// looksNew reports whether nothing is left to show how far a partition was filtered.
+func (m *model) looksNew(p partition) bool {
+	filtered := m.where(func(r *record) bool { return r.at.partition == p && r.out != nil })
+	return !m.positions[p] && !m.deleted[p.topic] &&
+		!slices.ContainsFunc(filtered, func(r *record) bool { return !r.unmarked || r.is(statusNew) && !r.outGone }) &&
+		(filtered == nil || slices.ContainsFunc(filtered, func(r *record) bool { return r.outGone }))
 }
 
 // started notes that the filter runs all partitions of the raw topic.

@@ -49,8 +49,9 @@ type result struct {
 	counts map[string]int
 }
 
-// stepLimit outlasts the product's longest wait, the minute for another partition's recovery.
-const stepLimit = 2 * time.Minute
+// stepLimit outlasts the product's longest wait: a minute for each partition of a deleted
+// raw topic whose records Redis knows and PostgreSQL has lost.
+const stepLimit = (maxPartitions + 2) * time.Minute
 
 // execute runs a sequence and describes each step to trace.
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {

@@ -77,6 +77,7 @@ func (r *run) protect(ctx context.Context, said reply) error {
 	return r.settle(ctx)
 }
 
+// redrive redrives a tenant's dead letters. If the rules still reject them, it changes the rules and tries again.
 func (r *run) redrive(ctx context.Context, s step) error {
 	if err := r.settle(ctx); err != nil {
 		return err
@@ -95,6 +96,12 @@ func (r *run) redrive(ctx context.Context, s step) error {
 	}
 	if err := r.model.redrive(s.variant, said.succeeded, appended); err != nil {
 		return err
+	}
+	if !said.succeeded && r.model.rules == 0 {
+		if err := r.activate(ctx, step{variant: "rules"}); err != nil {
+			return err
+		}
+		return r.redrive(ctx, s)
 	}
 	return r.settle(ctx)
 }
