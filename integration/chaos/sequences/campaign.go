@@ -68,7 +68,9 @@ func (c *campaign) conduct(ctx context.Context, jobs []*job) error {
 				return ctx.Err()
 			}
 			var trace bytes.Buffer
-			j.result = c.execute(ctx, j.sequence, &trace)
+			if j.result = c.execute(ctx, j.sequence, &trace); ctx.Err() != nil {
+				return ctx.Err() // interrupted, which is no verdict on the sequence
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			for name, n := range j.counts {

@@ -146,7 +146,7 @@ func (r *run) unblock(ctx context.Context, state readiness) error {
 		case "predecessor":
 			return r.retire(ctx, step{})
 		case "outputs_gone":
-			n, err := strconv.Atoi(path.Base(held.Partition))
+			n, err := strconv.ParseInt(path.Base(held.Partition), 10, 32)
 			if err != nil {
 				return err
 			}
