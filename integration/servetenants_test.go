@@ -49,7 +49,7 @@ func (h *hub) request(t *testing.T, token, request string) string {
 // fill gives acme every verdict through both gates, and an act.
 func (h *hub) fill(t *testing.T) {
 	t.Helper()
-	for i, sha := range []string{shaOne, shaTwo, shaTwo} {
+	for i, sha := range []string{shaOne, shaTwo, strings.Repeat("3", 64)} {
 		body := fmt.Sprintf(`{"scope":"acme:as4","key":"k","payloadSha256":%q,"attempt":"a%d"}`, sha, i)
 		require.Regexp(t, "^200 ", h.request(t, "all", "POST "+checkPath+" "+body))
 	}
