@@ -144,6 +144,23 @@ func TestRestoreKeepsAnErasure(t *testing.T) {
 	})
 }
 
+func TestActionsSendNothingOfAnErasedTenant(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o.f = o.start(t, 0, oneSession)
+	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), order("acme:edifact", "1", 7), order("beta:edifact", "1", 5))...)
+	o.resent(t, "release", o.raw[0]+"/0/1")
+	o.erase(t, "acme")
+
+	o.refused(t, "was erased", "release", o.raw[0]+"/0/2")
+	r := o.act(t, "replay", "--topic", o.raw[0], "--offsets", "0:0-3", "--id", "R1")
+	require.Zero(t, r.code, r.stderr)
+	require.Contains(t, r.stdout+r.stderr, "erasure of acme")
+	sent := o.committed(t, o.clean[0])
+	require.Len(t, sent, 4)
+	require.Equal(t, "beta:edifact", string(sent[3].Key))
+}
+
 // No filter runs between the erasure and the restore, so the command writes the receipt.
 // The same command on a copy of the database must not.
 func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {

@@ -73,6 +73,11 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if s.identify(h, r); h.Kind != heldIn(r.Kind) {
 		return nil, refuse(client.CodeActionConflict, "the record is in %s: release takes duplicates, redrive takes dead letters, and replay takes what was NEW", h.Kind)
 	}
+	if erased, err := s.cfg.Store.Erasures(ctx); err != nil {
+		return nil, err
+	} else if erased.Cover(h.out.Scope.String(), h.out.FirstSeenAt, h.Timestamp) {
+		return nil, refuse(client.CodeActionConflict, "the tenant %s was erased after this record arrived", h.out.Scope.Tenant)
+	}
 	raw, err := s.rawOf(ctx, h, r)
 	if err != nil {
 		return nil, err

@@ -27,6 +27,7 @@ type judge struct {
 	sel      *selection
 	decoder  Decoder
 	released releases
+	erased   state.Erasures
 	to       route // without a target in a dry run
 	emit     func(step) error
 	batch    int
@@ -127,6 +128,12 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 	}
 	hasKey := j.sel.key == "" || v.Key == j.sel.key || slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return k.Key == j.sel.key })
 	if !hasKey || !j.sel.scope(reg.Account) {
+		return nil
+	}
+	if v.Verdict != ledger.New && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
+		if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
+			j.replay.Notes = append(j.replay.Notes, note)
+		}
 		return nil
 	}
 	counts := &j.replay.Counts

@@ -174,8 +174,12 @@ func (s *Service) read(ctx context.Context, r state.Replay, released releases, t
 		return err
 	}
 	skipDeleted(&r, logs)
+	erased, err := s.cfg.Store.Erasures(ctx)
+	if err != nil {
+		return err
+	}
 	j := &judge{
-		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released,
+		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released, erased: erased,
 		to: route{to, l.Count(topic)}, emit: emit, batch: batch, emitted: time.Now(),
 	}
 	scanned := slices.Clone(r.Ranges)

@@ -109,6 +109,8 @@ func newTenantErase(p *program) *cobra.Command {
 			return err
 		}
 		switch {
+		case !o.DryRun && e.Rows+e.Sightings+e.HourlyCounts == 0 && e.ArchiveFiles+e.LockedFiles == 0:
+			defer p.note("Nothing was found to erase. Unless you have erased this tenant before, check its name.")
 		case !o.DryRun:
 		case e.LegalHold:
 			defer p.note("The tenant is under a legal hold, so the erasure would be refused.")

@@ -16,7 +16,7 @@ import (
 
 // errNotFiltered keeps a command on a copy of the database from writing a receipt, which
 // the filters would then apply to the original.
-var errNotFiltered = errors.New("no filter has run on this PostgreSQL server since it started; the next one writes the receipt")
+var errNotFiltered = errors.New("no filter has run on this database since PostgreSQL started. If it is a copy, nothing needs doing; otherwise the next filter writes the receipt")
 
 // protectWait is how long Protect waits for Kafka, and then for a filter.
 const protectWait = 3 * time.Second

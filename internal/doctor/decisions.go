@@ -21,7 +21,7 @@ func (p *checker) checkDecisions(ctx context.Context) {
 	if err := p.conn.QueryRow(ctx, unwrittenSQL).Scan(&n, &kinds); err != nil {
 		p.failed("receipts", "", err)
 	} else if n > 0 {
-		p.found.add(Warn, "receipts", "dedup topics ensure, then start a filter that may read and write "+p.router.Operator(),
+		p.found.add(Warn, "receipts", "unless this database is a copy: dedup topics ensure, then start a filter that may read and write "+p.router.Operator(),
 			"no receipt in Kafka for %s (%s), which a restore of PostgreSQL would undo", counted(n, "decision"), kinds)
 	}
 }

@@ -3,8 +3,6 @@ package cold
 import (
 	"context"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/google/uuid"
 
@@ -77,24 +75,23 @@ const erasuresSQL = `
 select coalesce(jsonb_object_agg(tenant, at), '{}') from (
     select doc->>'place' tenant, max(doc->>'at') at from dedup_decision where kind = 'tenant.erase' group by 1) e`
 
+// Erasures returns the erased tenants.
+func (s ActionStore) Erasures(ctx context.Context) (erased state.Erasures, err error) {
+	err = s.ask(ctx, "reading erasures", &erased, erasuresSQL)
+	return erased, err
+}
+
 // withoutErased drops the outputs from before their tenant's erasure, which Kafka keeps
 // until its retention ends.
 func (l *Ledger) withoutErased(ctx context.Context, outputs []ledger.RecoveredOutput) ([]ledger.RecoveredOutput, error) {
 	if len(outputs) == 0 {
 		return nil, nil
 	}
-	var erased map[string]time.Time
-	if err := l.ask(ctx, "reading erasures", &erased, erasuresSQL); err != nil || len(erased) == 0 {
+	erased, err := ActionStore{l}.Erasures(ctx)
+	if err != nil || len(erased) == 0 {
 		return outputs, err
 	}
 	return slices.DeleteFunc(slices.Clone(outputs), func(o ledger.RecoveredOutput) bool {
-		tenant, _, _ := strings.Cut(o.Account, ":")
-		// A duplicate of an erased row was judged before the erasure. A dead letter has no row.
-		judged := o.FirstSeenAt
-		if judged.IsZero() {
-			judged = o.Timestamp
-		}
-		at, ok := erased[tenant]
-		return ok && !judged.After(at)
+		return erased.Cover(o.Account, o.FirstSeenAt, o.Timestamp)
 	}), nil
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"dedupledger/ledger"
+
 	"github.com/google/uuid"
 )
 
@@ -48,4 +50,18 @@ type UnwrittenDecision struct {
 	ID      uuid.UUID `json:"id"`
 	Kind    string    `json:"kind"`
 	Receipt *Decision `json:"receipt"`
+}
+
+// Erasures maps each erased tenant to the time of its last erasure.
+type Erasures map[string]time.Time
+
+// Cover reports whether a record is from before its tenant's erasure. firstSeen is that of
+// its row: a duplicate of an erased row was judged before the erasure. If it is zero, as for
+// a dead letter, the record's timestamp counts.
+func (e Erasures) Cover(scope string, firstSeen, timestamp time.Time) bool {
+	if firstSeen.IsZero() {
+		firstSeen = timestamp
+	}
+	at, erased := e[ledger.Tenant(scope)]
+	return erased && !firstSeen.After(at)
 }
