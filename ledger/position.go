@@ -35,7 +35,7 @@ func (o Outputs) Bind(topic string, id TopicID) {
 	if o[topic] == nil {
 		o[topic] = map[int32]int64{}
 	}
-	is := int64(binary.BigEndian.Uint64(id[:]) >> 1) //nolint:gosec // 63 bits
+	is := int64(binary.BigEndian.Uint64(id[:]) >> 1)
 	if was, known := o[topic][outputTopicID]; known && was != is {
 		for n := range o[topic] {
 			if n >= 0 {

@@ -154,10 +154,10 @@ func (s *Stores) orphans(ctx context.Context, state ledger.PartitionState, gap l
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", partitionName(state), err)
 	}
-	return s.describeOrphans(ctx, state, rows)
+	return s.describeOrphans(ctx, rows)
 }
 
-func (s *Stores) describeOrphans(ctx context.Context, state ledger.PartitionState, rows []ledger.Orphan) ([]Orphan, error) {
+func (s *Stores) describeOrphans(ctx context.Context, rows []ledger.Orphan) ([]Orphan, error) {
 	names, err := s.topicNames(ctx)
 	if err != nil {
 		return nil, err

@@ -105,7 +105,7 @@ func (s *Stores) retire(ctx context.Context, p *plan, c *outcome, logs outputLog
 		return nil
 	}
 	p.report(state, "retired: %d offsets from %d on were decided and have no output; a gap is recorded", offsets, gaps[0].From.Offset)
-	p.acts[len(p.acts)-1].Orphans, err = s.describeOrphans(ctx, state, rows)
+	p.acts[len(p.acts)-1].Orphans, err = s.describeOrphans(ctx, rows)
 	return err
 }
 
