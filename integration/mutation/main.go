@@ -175,8 +175,11 @@ func (c *control) runTest(ctx context.Context, root, overlay string, timeout tim
 	if c.in == crash {
 		tags += ",faultpoints"
 	}
-	cmd := exec.CommandContext(ctx, "go", "test", "-tags", tags, "-vet=off", "-count=1", "-parallel=6",
-		"-timeout", timeout.String(), "-run", strings.Join(parts, "/"), c.in)
+	args := []string{"test", "-tags", tags, "-vet=off", "-count=1", "-parallel=6", "-timeout", timeout.String(), "-run", strings.Join(parts, "/")}
+	if c.in == integration {
+		args = append(args, "-overlay=") // only the program that the test builds is broken, so the test compiles once
+	}
+	cmd := exec.CommandContext(ctx, "go", append(args, c.in)...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+overlay),
