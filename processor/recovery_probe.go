@@ -50,8 +50,8 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 		case err != nil:
 			return nil, err
 		case !ok:
-			if skipped {
-				w.s.log.Warn("a partition without a position has duplicates or dead letters but no output in clean; filtering it as a new one",
+			if skipped || !found.filtered && !cleanIsWhole {
+				w.s.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
 					"topic", w.p.topic, "partition", w.p.partition)
 			}
 			return found, nil
