@@ -5,6 +5,7 @@ package integration
 import (
 	"bytes"
 	"context"
+	"io"
 	"os"
 	"testing"
 	"time"
@@ -50,7 +51,10 @@ func read(t *testing.T, file string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
-	require.NoError(t, yaml.NewDecoder(bytes.NewReader(text)).Decode(into))
+	for documents := yaml.NewDecoder(bytes.NewReader(text)); err == nil; {
+		err = documents.Decode(into)
+	}
+	require.ErrorIs(t, err, io.EOF)
 }
 
 // terms sends SIGTERM and says how long the filter took to end.
