@@ -8,7 +8,7 @@ config:
   postgres:
     url: "" # required: postgres://dedup_app@postgres/dedup
 
-# The login of the schema's owner, which only the migration, months and archive jobs get.
+# The login of the schema's owner, which only the migration, months, archive and admin jobs get.
 # Empty uses config.postgres.url, whose role must then own the database.
 postgresOwnerURL: ""
 
@@ -29,7 +29,7 @@ secrets:
   kafkaCert: {name: "", key: tls.crt}
   kafkaKey: {name: "", key: tls.key}
   tokens: {name: "", key: tokens.yaml} # without it, only kubectl port-forward reaches the API
-  archiveAccessKey: {name: "", key: access-key} # for the archive job
+  archiveAccessKey: {name: "", key: access-key} # for the archive and admin jobs
   archiveSecretKey: {name: "", key: secret-key}
   searchAccessKey: {name: "", key: access-key} # a read-only S3 key for the API
   searchSecretKey: {name: "", key: secret-key}
@@ -78,7 +78,7 @@ archive:
   enabled: false
   schedule: "47 3 * * *"
   verify: true # reads every file after each run, and fails if one is in Glacier
-  resources:
+  resources: # also of admin jobs
     requests: {cpu: "1", memory: 256Mi}
     limits: {memory: 512Mi}
 

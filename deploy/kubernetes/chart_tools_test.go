@@ -11,6 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/setting"
 )
 
 const threeAddresses = "--set=config.kafka.brokers={kafka:9092},config.redis.addrs={redis:6379},config.postgres.url=postgres://me@db/dedup"
@@ -61,7 +64,7 @@ func TestSecretsReachTheirPods(t *testing.T) {
 	m := render(t, everything)
 	for name, want := range map[string]string{
 		"dedup": "app reader", "dedup-serve": "app reader", "dedup-topics": "app reader",
-		"dedup-migrate": "owner", "dedup-months": "owner", "dedup-archive": "owner writer",
+		"dedup-migrate": "owner", "dedup-months": "owner", "dedup-archive": "owner writer", "dedup-admin": "owner writer",
 	} {
 		p := m.pod(name)
 		cfg, err := p.load(t)
@@ -70,7 +73,7 @@ func TestSecretsReachTheirPods(t *testing.T) {
 		key, _ := cfg.Archive.S3.SecretKey.Reveal()
 		require.Equal(t, want, strings.NewReplacer("/password", "", "/secret-key", "").Replace(strings.TrimSpace(password+" "+key)), name)
 		require.Contains(t, cfg.Postgres.URL.Reveal(), "sslmode=verify-full&sslrootcert=")
-		require.Equal(t, !p.isOwner(), cfg.Kafka.TLS.Enabled && cfg.Kafka.TLS.KeyFile != "" && cfg.Redis.TLS.Enabled, name)
+		require.Equal(t, !p.isOwner() || name == "dedup-admin", cfg.Kafka.TLS.Enabled && cfg.Kafka.TLS.KeyFile != "" && cfg.Redis.TLS.Enabled, name)
 		require.Equal(t, name == "dedup-serve", cfg.HTTP.TokensFile != "", name)
 	}
 	var steps []string
@@ -87,6 +90,61 @@ func TestPasswordsStayOutOfConfigMaps(t *testing.T) {
 		require.NotContains(t, text, "hunter2")
 		require.Empty(t, decodeText(t, text).faults(t))
 	}
+}
+
+// The program refuses most of these URLs, but only after Helm has stored them.
+func TestUnescapedPasswordsStayOutOfConfigMaps(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{
+		"config.postgres.url=postgres://me:31337/ss@db/d",
+		"config.postgres.search_url=postgres://me:/31337@db/d",
+		`config.archive.postgres_url=postgres://me:31337"` + strings.Repeat(" word", 30) + "@db/d",
+		"postgresOwnerURL=host=db password = 31337",
+		"postgresOwnerURL=me:31337@db/d",
+	} {
+		require.NotContains(t, output(t, template(t, threeAddresses, "--set=networkPolicy.enabled=true,"+value)), "31337", value)
+	}
+	require.NotContains(t, output(t, template(t, everything)), "kind: Secret")
+}
+
+// An erasure also deletes from Redis and writes a receipt to Kafka.
+func TestAdminJobHasWhatAnErasureNeeds(t *testing.T) {
+	t.Parallel()
+	p := render(t, everything).pod("dedup-admin")
+	cfg, err := p.load(t)
+	require.NoError(t, err)
+	require.Contains(t, cfg.Postgres.URL.Reveal(), "dedup_owner@")
+	password, _ := cfg.Redis.Password.Reveal()
+	require.Equal(t, "redis/password", password)
+	require.Equal(t, []string{"kafka:9093"}, cfg.Kafka.Brokers)
+	require.Equal(t, "dedup-owner", p.Spec.ServiceAccountName)
+	require.Equal(t, "Never", p.Spec.RestartPolicy)
+}
+
+func TestLabelsAndAnnotationsAreStrings(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{"pods.labels", "pods.annotations", "pods.nodeSelector", "monitoring.labels", "ingress.annotations"} {
+		text := output(t, template(t, everything, "--set-json="+path+`={"flag":true,"number":20000000}`))
+		require.Contains(t, text, `flag: "true"`, path)
+		require.Contains(t, text, `number: "20000000"`, path)
+		require.NotContains(t, text, "flag: true", path)
+	}
+}
+
+func TestChartRefusesDurationsWithoutUnit(t *testing.T) {
+	t.Parallel()
+	values := []string{"config.redis.ttl_cap=45"}
+	for _, k := range config.Keys() {
+		if d, err := setting.Duration(k.Default.Text); err == nil && d > 0 && k.Path != "processor.shutdown_grace" {
+			values = append(values, "config."+k.Path+"=45")
+		}
+	}
+	out, err := template(t, threeAddresses, "--set="+strings.Join(values, ",")).CombinedOutput()
+	require.Error(t, err)
+	for _, value := range values {
+		require.Contains(t, string(out), value)
+	}
+	output(t, template(t, threeAddresses, "--set=config.redis.ttl_cap=0,config.months.keep=20,config.kafka.session_timeout=45s,config.redis.addrs={[::1]:6379}"))
 }
 
 // The package holds the rules and the dashboard, which are links in the chart's folder.
@@ -129,6 +187,11 @@ func TestChartRefuses(t *testing.T) {
 		"config.postgres.url=":                 "set config.kafka.brokers",
 		"config.processor.shutdown_grace=60s":  "use filter.shutdownGraceSeconds",
 		"ingress.enabled=true,ingress.host=a":  "secrets.tokens",
+		"ingress.host=https://a":               "without scheme",
+		"config.kafka.brokers={kafka-1}":       "config.kafka.brokers: write each address as host:port",
+		"config.redis.addrs={a:1,redis}":       "config.redis.addrs: write each address as host:port",
+		"config.flows[0].window=30":            "config.flows.0.window=30",
+		"secrets.kafkaPassword.name=a":         "needs config.kafka.sasl.mechanism",
 		"archive.enabled=true":                 "config.archive.s3.bucket",
 		"secrets.postgresOwnerPassword.name=a": "needs postgresOwnerURL",
 	} {

@@ -124,6 +124,7 @@ func (m *manifests) schedules(say sayer) {
 	for i := range m.cronJobs {
 		name, cron := m.cronJobs[i].Metadata.Name, &m.cronJobs[i].Spec
 		say(!regexp.MustCompile(`^\d+ \d+ \* \* \*$`).MatchString(cron.Schedule), "%s: schedule %q is not daily", name, cron.Schedule)
+		say(cron.Suspend != (name == "dedup-admin"), "%s: suspend is %t", name, cron.Suspend)
 		say(cron.ConcurrencyPolicy != "Forbid", "%s does not keep to one run at a time", name)
 	}
 }

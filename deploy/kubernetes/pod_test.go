@@ -32,7 +32,7 @@ func (p *pod) containers() []container {
 }
 
 func (p *pod) isOwner() bool {
-	return slices.Contains([]string{"dedup-migrate", "dedup-months", "dedup-archive"}, p.name)
+	return slices.Contains([]string{"dedup-migrate", "dedup-months", "dedup-archive", "dedup-admin"}, p.name)
 }
 
 // mount writes the pod's volumes into a new folder, as the kubelet would, and returns the
@@ -105,7 +105,7 @@ func (p *pod) load(t *testing.T) (*config.Config, error) {
 		return name + "/" + key
 	})
 	required := config.Required()
-	if p.isOwner() {
+	if p.isOwner() && p.name != "dedup-admin" {
 		required = []string{"postgres.url"}
 	}
 	file, _ := strings.CutPrefix(environ[0], "DEDUP_CONFIG=")

@@ -69,6 +69,7 @@ type jobSpec struct {
 type job = object[jobSpec]
 
 type cronJob = object[struct {
+	Suspend           bool
 	Schedule          string
 	TimeZone          string                 `yaml:"timeZone"`
 	ConcurrencyPolicy string                 `yaml:"concurrencyPolicy"`

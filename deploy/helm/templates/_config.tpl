@@ -1,6 +1,6 @@
 {{/*
-A role is "app" (filter, API, topics job) or "owner" (migration, months and archive jobs).
-Each has its own configuration, Secrets and service account.
+A role is "app" (filter, API, topics job), "owner" (migration, months and archive jobs) or
+"admin" (the owner with Kafka and Redis). Each has its own configuration and Secrets.
 */}}
 
 {{/* The mounted Secret keys of a role, with the setting that names each. Takes (list $ ROLE). */}}
@@ -8,7 +8,7 @@ Each has its own configuration, Secrets and service account.
 {{- $ := index . 0 -}}
 {{- $s := $.Values.secrets -}}
 {{- $all := list (list $s.postgresCA "postgres-ca.crt" "") -}}
-{{- if eq (index . 1) "owner" -}}
+{{- if ne (index . 1) "app" -}}
   {{- $all = concat $all (list
     (list (empty $.Values.postgresOwnerURL | ternary $s.postgresPassword $s.postgresOwnerPassword) "postgres-password" "postgres.password_file")
     (list $s.archiveAccessKey "s3-access-key" "archive.s3.access_key_file")
@@ -16,14 +16,17 @@ Each has its own configuration, Secrets and service account.
 {{- else -}}
   {{- $all = concat $all (list
     (list $s.postgresPassword "postgres-password" "postgres.password_file")
+    (list $s.searchAccessKey "s3-access-key" "archive.s3.access_key_file")
+    (list $s.searchSecretKey "s3-secret-key" "archive.s3.secret_key_file")) -}}
+{{- end -}}
+{{- if ne (index . 1) "owner" -}}
+  {{- $all = concat $all (list
     (list $s.redisPassword "redis-password" "redis.password_file")
     (list $s.redisCA "redis-ca.crt" "redis.tls.ca_file")
     (list $s.kafkaPassword "kafka-password" "kafka.sasl.password_file")
     (list $s.kafkaCA "kafka-ca.crt" "kafka.tls.ca_file")
     (list $s.kafkaCert "kafka-client.crt" "kafka.tls.cert_file")
-    (list $s.kafkaKey "kafka-client.key" "kafka.tls.key_file")
-    (list $s.searchAccessKey "s3-access-key" "archive.s3.access_key_file")
-    (list $s.searchSecretKey "s3-secret-key" "archive.s3.secret_key_file")) -}}
+    (list $s.kafkaKey "kafka-client.key" "kafka.tls.key_file")) -}}
 {{- end -}}
 {{- $files := list -}}
 {{- range $all -}}
@@ -49,8 +52,9 @@ Each has its own configuration, Secrets and service account.
 {{- define "dedup.config" -}}
 {{- $ := index . 0 -}}
 {{- $c := deepCopy $.Values.config -}}
-{{- if eq (index . 1) "owner" -}}
-  {{- $c = omit $c "kafka" "redis" "http" -}}
+{{- if eq (index . 1) "owner" }}{{ $c = omit $c "kafka" "redis" }}{{ end -}}
+{{- if ne (index . 1) "app" -}}
+  {{- $c = omit $c "http" -}}
   {{- with $.Values.postgresOwnerURL }}{{ $_ := set (unset $c.postgres "password_file") "url" . }}{{ end -}}
 {{- else -}}
   {{- include "dedup.set" (list $c "http.listen" "") -}}
@@ -73,21 +77,31 @@ Each has its own configuration, Secrets and service account.
 {{- toYaml $c -}}
 {{- end }}
 
-{{/* The kind of object for a role's configuration. Takes (list $ ROLE). */}}
+{{/*
+The kind of object for a role's configuration. Takes (list $ ROLE). A password may hold any
+character, so every value like USER:...@ counts. JSON, unlike YAML, never folds a long value.
+*/}}
 {{- define "dedup.configKind" -}}
-{{ include "dedup.config" . | regexMatch `://[^/\s]*:[^/\s]*@|password[=:]` | ternary "Secret" "ConfigMap" }}
+{{- $text := `([^"\\]|\\.)*` -}}
+{{- $password := printf `(://%s:|:[^/"])%s@|(?i:password|secret)(\s*[=:]|":)` $text $text -}}
+{{ include "dedup.config" . | fromYaml | toJson | regexMatch $password | ternary "Secret" "ConfigMap" }}
 {{- end }}
 
-{{/* A role's configuration and service account. Takes root, role, suffix and optionally hook. */}}
-{{- define "dedup.role" -}}
+{{/* A role's configuration. Takes root, role, suffix and optionally hook. */}}
+{{- define "dedup.configObject" -}}
 {{- $text := print (include "dedup.config" (list .root .role)) "\n" -}}
 {{- $kind := include "dedup.configKind" (list .root .role) -}}
-{{- $account := .root.Values.serviceAccount -}}
 apiVersion: v1
 kind: {{ $kind }}
 {{ include "dedup.metadata" . }}
 data:
   dedup.yaml: {{ if eq $kind "Secret" }}{{ b64enc $text }}{{ else }}| {{- trim $text | nindent 4 }}{{ end }}
+{{- end }}
+
+{{/* A role's configuration and service account. Takes the same. */}}
+{{- define "dedup.role" -}}
+{{- $account := .root.Values.serviceAccount -}}
+{{ include "dedup.configObject" . }}
 ---
 apiVersion: v1
 kind: ServiceAccount

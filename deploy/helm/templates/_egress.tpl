@@ -9,7 +9,7 @@
 {{- range compact (list $c.postgres.url $c.postgres.search_url .Values.postgresOwnerURL (dig "archive" "postgres_url" "" $c)
   (dig "sasl" "token_url" "" $c.kafka) (dig "otel" "endpoint" "" $c) $s3.endpoint) -}}
   {{- $default := get (dict "http:" "80" "https:" "443") (regexFind `^\w+:` .) | default "5432" -}}
-  {{- range regexReplaceAll `^\w+://([^/]*@)?([^/?]*).*` . "${2}" | splitList "," -}}
+  {{- range regexReplaceAll `^\w+://([^?]*@)?([^/?]*).*` . "${2}" | splitList "," -}}
     {{- $ports = append $ports (regexFind `:\d+$` . | trimPrefix ":" | default $default) -}}
   {{- end -}}
   {{- with regexFind `[?&]port=[\d,]+` . }}{{ $ports = concat $ports (regexFindAll `\d+` . -1) }}{{ end -}}

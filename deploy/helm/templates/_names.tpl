@@ -29,8 +29,17 @@ metadata:
   {{- if not .root.Values.plain }}
   namespace: {{ quote .root.Release.Namespace }}
   {{- end }}
-  labels: {{- merge $labels (.labels | default dict) | toYaml | nindent 4 }}
+  labels: {{- merge $labels (.labels | default dict) | include "dedup.strings" | nindent 4 }}
   {{- with $annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "dedup.strings" . | nindent 4 }}
   {{- end }}
+{{- end }}
+
+{{/* A map as YAML. Kubernetes refuses a label or annotation that is a number or a boolean. */}}
+{{- define "dedup.strings" -}}
+{{- $all := dict -}}
+{{- range $key, $value := . -}}
+  {{- if not (kindIs "invalid" $value) }}{{ $_ := set $all $key (kindIs "string" $value | ternary $value (toJson $value)) }}{{ end -}}
+{{- end -}}
+{{- toYaml $all -}}
 {{- end }}

@@ -1,6 +1,6 @@
 {{/*
-What all pod templates share. Takes root, component, role, and suffix (of the role's objects).
-The caller adds its containers to the spec.
+What all pod templates share. Takes root, component, role, suffix (of the role's objects) and
+optionally account (another suffix for the service account). The caller adds its containers to the spec.
 */}}
 {{- define "dedup.pod" -}}
 {{- $ := .root -}}
@@ -16,16 +16,19 @@ The caller adds its containers to the spec.
   {{- $_ := set $annotations "checksum/config" (include "dedup.config" (list $ .role) | sha256sum) -}}
 {{- end -}}
 metadata:
-  labels: {{- merge (fromYaml $labels) $pods.labels | toYaml | nindent 4 }}
+  labels: {{- merge (fromYaml $labels) $pods.labels | include "dedup.strings" | nindent 4 }}
   {{- with $annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
+  annotations: {{- include "dedup.strings" . | nindent 4 }}
   {{- end }}
 spec:
-  serviceAccountName: {{ $name }}
+  serviceAccountName: {{ include "dedup.name" $ }}{{ .account | default .suffix }}
   automountServiceAccountToken: false
   enableServiceLinks: false # injected variables would look like misspelt settings
-  {{- range $key, $value := pick $pods "securityContext" "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+  {{- range $key, $value := pick $pods "securityContext" "tolerations" "affinity" "priorityClassName" }}
   {{- if $value }}{{ dict $key $value | toYaml | nindent 2 }}{{ end }}
+  {{- end }}
+  {{- with $pods.nodeSelector }}
+  nodeSelector: {{- include "dedup.strings" . | nindent 4 }}
   {{- end }}
   {{- with $.Values.image.pullSecrets }}
   imagePullSecrets:
@@ -41,7 +44,7 @@ spec:
       labelSelector:
         matchLabels: {{ $labels }}
   {{- else }}
-  restartPolicy: OnFailure
+  restartPolicy: {{ eq .role "admin" | ternary "Never" "OnFailure" }}
   {{- end }}
   volumes:
     - name: config
@@ -64,11 +67,11 @@ spec:
     {{- with $pods.volumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 
-{{/* The Secret keys in a pod. Only the API gets the tokens, and only the archive job the owner's S3 keys. */}}
+{{/* The Secret keys in a pod. Only the API gets the tokens, and only the archive and admin jobs the owner's S3 keys. */}}
 {{- define "dedup.mounted" -}}
 {{- $files := list -}}
 {{- range include "dedup.files" (list .root .role) | fromJsonArray -}}
-  {{- if or (not (hasPrefix "s3-" .path)) (eq $.role "app") (eq $.component "archive") }}{{ $files = append $files . }}{{ end -}}
+  {{- if or (not (hasPrefix "s3-" .path)) (ne $.role "owner") (eq $.component "archive") }}{{ $files = append $files . }}{{ end -}}
 {{- end -}}
 {{- $tokens := .root.Values.secrets.tokens -}}
 {{- if and (eq .component "serve") $tokens.name -}}

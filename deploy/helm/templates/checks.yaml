@@ -3,6 +3,16 @@
 {{- if not (and (dig "kafka" "brokers" "" $v.config) (dig "redis" "addrs" "" $v.config) (dig "postgres" "url" "" $v.config)) -}}
   {{- fail "set config.kafka.brokers, config.redis.addrs and config.postgres.url" -}}
 {{- end -}}
+{{- range $path, $addresses := dict "kafka.brokers" $v.config.kafka.brokers "redis.addrs" $v.config.redis.addrs -}}
+  {{- range $addresses -}}
+    {{- if not (regexMatch `^(\[[^\]\s]+\]|[^\s:/@]+):\d{1,5}$` (toString .)) -}}
+      {{- fail (printf "config.%s: write each address as host:port" $path) -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- with include "dedup.unitless" (list "config" $v.config) -}}
+  {{- fail (printf "a duration needs a unit (ms, s, m, h, d or y):%s" .) -}}
+{{- end -}}
 {{- range $path, $instead := dict
   "http.listen" "the API listens on 8080"
   "http.ops_listen" "health and metrics are on 9090"
@@ -18,6 +28,12 @@
 {{- end -}}
 {{- if and $v.secrets.postgresOwnerPassword.name (not $v.postgresOwnerURL) -}}
   {{- fail "secrets.postgresOwnerPassword needs postgresOwnerURL" -}}
+{{- end -}}
+{{- if and $v.secrets.kafkaPassword.name (not (dig "kafka" "sasl" "mechanism" "" $v.config)) -}}
+  {{- fail "secrets.kafkaPassword needs config.kafka.sasl.mechanism" -}}
+{{- end -}}
+{{- if regexMatch `[:/]` ($v.ingress.host | default "") -}}
+  {{- fail "ingress.host: write a host name without scheme, port or path, such as dedup.example.com" -}}
 {{- end -}}
 {{- if and $v.ingress.enabled (not (and $v.api.enabled $v.ingress.host $v.secrets.tokens.name)) -}}
   {{- fail "ingress.enabled needs api.enabled, ingress.host and secrets.tokens" -}}
