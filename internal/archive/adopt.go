@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -24,7 +25,7 @@ type Adoption struct {
 	Manifests []AdoptedManifest `json:"manifests"` // that PostgreSQL lacked
 	// Detached are the ledger rows of online months that only the archive has. They are searchable again.
 	Detached int64           `json:"detachedRows"`
-	Undone   []UndoneErasure `json:"undoneErasures"` // unknown in a dry run
+	Undone   []UndoneErasure `json:"undoneErasures"`
 }
 
 // AdoptedManifest is an export or an erasure.
@@ -67,7 +68,8 @@ func (a *Archive) Adopt(ctx context.Context, o *Change) (*Adoption, error) {
 		}
 	}
 	if o.DryRun {
-		return r, nil
+		r.Undone, err = a.previewErasures(ctx, tenants)
+		return r, err
 	}
 	return r, a.audited(ctx, "catalog.adopt", "", o.Reason, r, func() error { return v.adopt(ctx, c, tenants, r) })
 }
@@ -94,12 +96,31 @@ on conflict (tenant) do update set held = t.held or $2, erased_at = greatest(t.e
     erasing = t.erasing or coalesce($3 > coalesce(t.erased_at, '-infinity'), false),
     kept_archive = case when $3 > coalesce(t.erased_at, '-infinity') then $4 else t.kept_archive end`
 
+func (a *Archive) adoptTenants(ctx context.Context, tenants []tenantState) error {
+	for _, t := range tenants {
+		if err := a.exec(ctx, adoptTenantSQL, t.Tenant, t.Held, t.ErasedAt, t.KeptArchive); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// previewErasures takes the steps of a real adoption and rolls them back, so that both agree.
+func (a *Archive) previewErasures(ctx context.Context, tenants []tenantState) (undone []UndoneErasure, err error) {
+	tx, err := a.Conn.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err = a.adoptTenants(ctx, tenants); err == nil {
+		undone, err = a.settleErasures(ctx)
+	}
+	return undone, errors.Join(err, tx.Rollback(ctx))
+}
+
 func (v *inventory) adopt(ctx context.Context, c chain, tenants []tenantState, r *Adoption) error {
 	err := v.transaction(ctx, pgx.ReadCommitted, func() error {
-		for _, t := range tenants {
-			if err := v.exec(ctx, adoptTenantSQL, t.Tenant, t.Held, t.ErasedAt, t.KeptArchive); err != nil {
-				return err
-			}
+		if err := v.adoptTenants(ctx, tenants); err != nil {
+			return err
 		}
 		if _, err := v.rebuildCatalog(ctx, v.chain, c); err != nil {
 			return err

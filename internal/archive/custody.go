@@ -61,11 +61,15 @@ func custodyName(sequence int) string { return fmt.Sprintf("%s%08d.json", custod
 
 // readCustody requires the hash want, unless it is empty. Record 0 is empty.
 func (a *Archive) readCustody(ctx context.Context, sequence int, want string) (*custody, error) {
+	return readCustody(ctx, a.Store, sequence, want)
+}
+
+func readCustody(ctx context.Context, s store.Store, sequence int, want string) (*custody, error) {
 	if sequence == 0 {
 		return &custody{}, nil
 	}
 	name := custodyName(sequence)
-	data, err := a.Store.Get(ctx, name, 0, 0)
+	data, err := s.Get(ctx, name, 0, 0)
 	if err != nil {
 		return nil, err
 	}

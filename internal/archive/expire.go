@@ -85,6 +85,9 @@ func (v *inventory) expireMonth(ctx context.Context, month Month, o *Change) (*E
 	if o.DryRun {
 		return e, nil
 	}
+	if err := v.exec(ctx, fmt.Sprintf("drop table if exists %[1]s, %[1]s_sighting, %[1]s_action", month.table("restored"))); err != nil {
+		return nil, err
+	}
 	if len(doomed) > 0 || slices.ContainsFunc(parts, func(m *manifest) bool {
 		x := v.custody.Amended[m.Sequence]
 		return !x.Expired || !slices.Equal(x.Kept, kept)

@@ -16,6 +16,14 @@ var ErrNotOwner = errors.New("if this is the production database, check `dedup a
 
 const adviceOnLoss = "restore it from a backup, or give it up with `dedup archive forget`"
 
+// adviseOnLoss adds the next step to an error about a missing or damaged object.
+func adviseOnLoss(err error) error {
+	if gone(err) {
+		return fmt.Errorf("%w; %s", err, adviceOnLoss)
+	}
+	return err
+}
+
 // identity describes the connected database.
 type identity struct{ Ledger, Database string }
 
@@ -65,10 +73,8 @@ func (v *inventory) check(ctx context.Context) error {
 	ledger := v.custody.Ledger
 	if v.manifests > 0 && !v.lost(v.manifests) {
 		newest, err := v.readManifest(ctx, v.manifests, v.chain.hash(v.manifests))
-		if gone(err) {
-			return fmt.Errorf("%w; %s", err, adviceOnLoss)
-		} else if err != nil {
-			return err
+		if err != nil {
+			return adviseOnLoss(err)
 		}
 		if ledger == "" {
 			ledger = newest.Ledger
@@ -109,10 +115,21 @@ func (v *inventory) checkRecords(ctx context.Context) error {
 			return err
 		}
 		if !slices.Contains(v.owner.Pending, hashOf(data)) {
-			return fmt.Errorf("this database did not write %s. If another one did, remove that file. After a restore: %w", name, ErrNotOwner)
+			return v.foreignRecord(ctx, name)
 		}
 	}
 	return nil
+}
+
+// foreignRecord never advises deleting the record, which may hold another database's holds and erasures.
+func (v *inventory) foreignRecord(ctx context.Context, name string) error {
+	cause := "this one was restored, or another database has adopted the archive"
+	if v.custody.Database == v.self.Database && v.records > v.owner.Custody {
+		if newest, err := v.readCustody(ctx, v.records, ""); err == nil && newest.Database != v.self.Database {
+			cause = "another database has adopted the archive"
+		}
+	}
+	return fmt.Errorf("this database did not write %s: %s. Delete nothing. Run the command on the database that adopted it, or, %w", name, cause, ErrNotOwner)
 }
 
 // unknown names the stored records that PostgreSQL lacks.

@@ -39,8 +39,8 @@ func TestDamagedArchiveStopsTheNextDrop(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, &Loss{Files: 1, Rows: 4, OnlyCopy: []Month{april}}, loss)
 	f.archivesWhole()
-	requireLookUp(t, f.searcher(), "hdr:6", 2, "")
-	requireLookUp(t, f.searcher(), "hdr:7", 3, "")
+	requireLookUp(t, f.searcher(), "hdr:6", 2, "2019-04 unavailable")
+	requireLookUp(t, f.searcher(), "hdr:7", 3, "2019-04 unavailable")
 	_, err = f.Forget(t.Context(), &Change{Force: true})
 	require.ErrorContains(t, err, "nothing is missing")
 }
@@ -68,7 +68,7 @@ func TestDamagedRecordsCanBeGivenUp(t *testing.T) {
 	fresh := newFixtureFrom(t, template.Name, f.dir)
 	fresh.adopt()
 	require.Empty(t, fresh.problems())
-	requireLookUp(t, fresh.searcher(), "hdr:7", 2, "")
+	requireLookUp(t, fresh.searcher(), "hdr:7", 2, "2019-04 unavailable")
 }
 
 func TestCopiedDatabaseMayNotWrite(t *testing.T) {
@@ -100,6 +100,20 @@ func TestCopiedDatabaseMayNotWrite(t *testing.T) {
 	_, err = staging.Forget(t.Context(), &Change{Force: true})
 	require.NoError(t, err)
 	staging.archivesWhole()
+}
+
+func TestPreviousWriterLearnsOfTheAdoption(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(april, 12)
+	f.run(RunOptions{})
+	other := f.fill(march, 12).copy()
+	other.adopt()
+	other.hold(false)
+	f.refuses(": another database has adopted the archive")
+	require.NotContains(t, f.runError(RunOptions{}).Error(), "remove")
+	f.adopt()
+	_, err := f.erase(false)
+	require.ErrorContains(t, err, "--release --reason", "the hold outlives taking the archive back")
 }
 
 func TestForeignManifestIsNeverAdoptedByARun(t *testing.T) {
@@ -181,7 +195,11 @@ func TestErasedTenantIsNotArchivedAgain(t *testing.T) {
 		_, err := f.erase(keep)
 		require.NoError(t, err)
 
+		plan, err := restored.Adopt(t.Context(), &Change{DryRun: true})
+		require.NoError(t, err)
+		require.Empty(t, restored.rows("dedup_tenant"))
 		adoption := restored.adopt()
+		require.Equal(t, adoption.Undone, plan.Undone)
 		restored.refuses(command)
 		require.ErrorContains(t, restored.runError(RunOptions{KeepOnline: true}), command)
 		require.Len(t, adoption.Undone, 1)

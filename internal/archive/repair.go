@@ -38,7 +38,7 @@ func (a *Archive) Repair(ctx context.Context, o *Change) (*Repairs, error) {
 	}
 	c, err := v.readChain(ctx)
 	if err != nil {
-		return nil, err
+		return nil, adviseOnLoss(err)
 	}
 	if o.Month != "" && len(c.current(o.Month)) == 0 {
 		return nil, notArchived(o.Month)
@@ -54,7 +54,10 @@ func (a *Archive) Repair(ctx context.Context, o *Change) (*Repairs, error) {
 		}
 		failures := []error{v.checkChain(ctx, v.chain, false, true)}
 		for _, m := range v.chain.current(o.Month) {
-			failures = append(failures, v.repairExport(ctx, m, r))
+			failures = append(failures, adviseOnLoss(v.repairExport(ctx, m, r)))
+		}
+		if o.Month == "" {
+			failures = append(failures, v.checkFiles(ctx))
 		}
 		return errors.Join(failures...)
 	})

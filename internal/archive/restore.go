@@ -42,7 +42,11 @@ func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Res
 			return nil, err
 		}
 	}
-	parts, err := a.partsToRestore(ctx, month)
+	v, err := a.survey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	parts, err := v.partsToRestore(ctx, month)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +60,7 @@ func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Res
 		return r, nil
 	}
 	r.Expires = time.Now().UTC().AddDate(0, 0, restoreDays).Truncate(time.Second)
-	return r, a.transaction(ctx, pgx.ReadCommitted, func() error {
+	err = a.transaction(ctx, pgx.ReadCommitted, func() error {
 		for _, kind := range monthKinds() {
 			if err := a.restoreTable(ctx, kind, parts, r); err != nil {
 				return err
@@ -64,14 +68,19 @@ func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Res
 		}
 		return a.audit(ctx, "month.restore", string(month), "", r)
 	})
-}
-
-// partsToRestore needs only the month's own manifests, unless the catalog lacks the month.
-func (a *Archive) partsToRestore(ctx context.Context, month Month) (parts chain, err error) {
-	v, err := a.survey(ctx)
 	if err != nil {
 		return nil, err
 	}
+	for _, m := range parts {
+		if len(v.custody.forgotten(m)) > 0 {
+			return r, fmt.Errorf("the tables were loaded, but %w of %s", ErrForgotten, month)
+		}
+	}
+	return r, nil
+}
+
+// partsToRestore needs only the month's own manifests, unless the catalog lacks the month.
+func (v *inventory) partsToRestore(ctx context.Context, month Month) (parts chain, err error) {
 	if len(v.chain.current(month)) == 0 && v.manifests > len(v.chain) {
 		if v.chain, err = v.readStored(ctx); err != nil {
 			return nil, err

@@ -147,6 +147,7 @@ func TestExpireEndsRetention(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, months, "a longer archive.keep extends the retention")
 
+	f.restore()
 	f.Retention = setting.Year
 	f.remove("tenant=acme-eu/month=2019-03") // by a lifecycle rule
 	s := f.searcher()
@@ -154,10 +155,12 @@ func TestExpireEndsRetention(t *testing.T) {
 	f.hold(false)
 	months, err = f.Expire(t.Context(), &Change{DryRun: true})
 	require.NoError(t, err)
+	require.NotEmpty(t, f.value(restoredSQL+" limit 1"))
 	require.Len(t, months, 1)
 	requireLookUp(t, s, "hdr:8", 2, "")
 	_, err = f.Expire(t.Context(), &Change{})
 	require.ErrorContains(t, err, "files of [acme]")
+	require.Empty(t, f.value(restoredSQL+" limit 1"))
 	for key, rows := range map[string]int{"hdr:6": 2, "hdr:7": 1, "hdr:8": 1} {
 		requireLookUp(t, s, key, rows, "")
 	}

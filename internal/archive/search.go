@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -33,6 +34,7 @@ type Searcher struct {
 	log     *slog.Logger
 	readers *semaphore.Weighted // bounds memory across requests
 	unknown unknownMonths
+	losses  atomic.Pointer[knownLosses]
 }
 
 // NewSearcher accepts a nil store, and then reports archived months as unavailable.

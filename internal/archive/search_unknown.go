@@ -48,16 +48,27 @@ func (v *view) skipUnknown(ctx context.Context, q *search) error {
 	if v.include {
 		reason = client.SkippedUnavailable
 	}
+	var lost map[Month][]string
+	if v.include {
+		if lost, err = v.searcher.forgottenTenants(ctx); err != nil {
+			return err
+		}
+	}
 	visible := func(tenant string) bool {
+		if tenant == anyTenant {
+			return true
+		}
 		if q.scope != "" && q.scope != ledger.UnreadableScope && tenant != ledger.Tenant(q.scope) {
 			return false
 		}
 		return q.tenants.AllTenants() || tenant != noTenant && q.tenants.MayTenant(tenant)
 	}
 	first, last := q.months()
-	for month, tenants := range months {
-		if first <= month && month <= last && slices.ContainsFunc(tenants, visible) {
-			v.reasons[month] = reason
+	for _, unseen := range []map[Month][]string{months, lost} {
+		for month, tenants := range unseen {
+			if first <= month && month <= last && slices.ContainsFunc(tenants, visible) {
+				v.reasons[month] = reason
+			}
 		}
 	}
 	return nil

@@ -52,7 +52,7 @@ func (a *Archive) EraseTenant(ctx context.Context, o *EraseOptions) (*Erasure, e
 	case o.DryRun:
 		return e, nil
 	case e.LegalHold:
-		return nil, fmt.Errorf("%s is under a legal hold, so nothing was erased: release it with `dedup tenant hold %[1]s --release`, or wherever it was set", o.Tenant)
+		return nil, fmt.Errorf("%s is under a legal hold, so nothing was erased: release it with `dedup tenant hold %[1]s --release --reason WHY`, or wherever it was set", o.Tenant)
 	case e.LiveKeys > 0 && !o.Live:
 		return nil, fmt.Errorf("%s has live keys (%d), whose resends would be NEW again: stop its traffic, then add --live", o.Tenant, e.LiveKeys)
 	}

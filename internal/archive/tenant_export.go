@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -74,22 +75,33 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 	if err := a.CheckCatalog(ctx); err != nil {
 		return nil, err
 	}
+	lost, err := a.forgottenMonths(ctx, o.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	var incomplete error
+	sumsName := "SHA256SUMS"
+	if len(lost) > 0 {
+		incomplete, sumsName = fmt.Errorf("the export has all that is left, but %w of %v", ErrForgotten, lost), sumsName+".incomplete"
+	}
 	archived, err := collect(ctx, a.Conn, scanEntry, entriesSQL+"f.tenant = $1 and f.kind <> 'action'"+entriesOrder, o.Tenant)
 	switch d.ArchiveFiles = len(archived); {
-	case err != nil || o.DryRun:
-		return d, err
+	case err != nil:
+		return nil, err
+	case o.DryRun:
+		return d, incomplete
 	case len(archived) > 0 && a.Store == nil:
 		return nil, ErrNoStore
-	case *d == TenantData{Tenant: o.Tenant}:
+	case *d == TenantData{Tenant: o.Tenant} && incomplete == nil:
 		return nil, fmt.Errorf("nothing is stored about the tenant %s; names are case-sensitive", o.Tenant)
 	}
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
 	}
-	if err := a.writeTenant(ctx, store.NewDir(dir), o, archived, d); err != nil {
+	if err := a.writeTenant(ctx, store.NewDir(dir), o, archived, d, sumsName); err != nil {
 		return nil, fmt.Errorf("the export in %s is incomplete: %w", dir, err)
 	}
-	return d, a.audit(ctx, "tenant.export", o.Tenant, o.Reason, d)
+	return d, cmp.Or(a.audit(ctx, "tenant.export", o.Tenant, o.Reason, d), incomplete)
 }
 
 // CheckCatalog refuses to answer from a catalog that lacks stored manifests.
@@ -104,8 +116,8 @@ func (a *Archive) CheckCatalog(ctx context.Context) error {
 	return err
 }
 
-// writeTenant writes SHA256SUMS last, as the sign of a complete export.
-func (a *Archive) writeTenant(ctx context.Context, to store.Store, o *TenantOptions, archived []*entry, d *TenantData) error {
+// writeTenant writes the checksum list last, as the sign of a complete export.
+func (a *Archive) writeTenant(ctx context.Context, to store.Store, o *TenantOptions, archived []*entry, d *TenantData, sumsName string) error {
 	var sums strings.Builder
 	v := &inventory{Archive: a}
 	if err := v.readCatalog(ctx); err != nil {
@@ -137,5 +149,5 @@ func (a *Archive) writeTenant(ctx context.Context, to store.Store, o *TenantOpti
 	for _, f := range e.manifest.Files {
 		fmt.Fprintf(&sums, "%s  %s\n", f.SHA256, f.name(e.manifest.Month))
 	}
-	return to.Put(ctx, "SHA256SUMS", []byte(sums.String()), store.PutOptions{})
+	return to.Put(ctx, sumsName, []byte(sums.String()), store.PutOptions{})
 }

@@ -36,9 +36,15 @@ func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePla
 		return nil, err
 	}
 	if p.inventory != nil {
-		if p.files, err = a.erasableFiles(ctx, p.result); err != nil {
-			return nil, err
-		}
+		p.files, err = a.erasableFiles(ctx, p.result)
+	} else if a.Store == nil && !o.KeepArchive {
+		err = a.checkNothingForgotten(ctx)
+	}
+	if err == nil && !o.DryRun {
+		err = a.checkErasable(ctx, o, p.result)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if !o.KeepArchive {
 		return p, nil
@@ -49,6 +55,31 @@ func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePla
 		return p, nil
 	}
 	return p, a.planArchiving(ctx, o, p)
+}
+
+// Release 0.2.0 noted an erasure only as an audit event.
+const erasableSQL = `select exists (select from dedup_tenant where tenant = $1) or exists (select from dedup_archive_file where tenant = $1)
+    or exists (select from dedup_scope where split_part(scope, ':', 1) = $1) or exists (select from dedup_action where kind = 'tenant.erase' and place = $1),
+coalesce((select min(tenant) from (select split_part(scope, ':', 1) from dedup_scope union all select tenant from dedup_archive_file) t(tenant)
+    where lower(tenant) = lower($1)), '')`
+
+// checkErasable catches a mistyped name. Live permits a tenant that a restore has removed,
+// because the filter would bring its keys back from Kafka.
+func (a *Archive) checkErasable(ctx context.Context, o *EraseOptions, e *Erasure) error {
+	if e.Rows+e.Sightings+e.HourlyCounts+e.Actions > 0 || e.ArchiveFiles+e.LockedFiles > 0 {
+		return nil
+	}
+	var known bool
+	var similar string
+	switch err := a.Conn.QueryRow(ctx, erasableSQL, o.Tenant).Scan(&known, &similar); {
+	case err != nil || known:
+		return err
+	case similar != "":
+		return fmt.Errorf("nothing is stored about the tenant %s; names are case-sensitive, and there is a tenant %s", o.Tenant, similar)
+	case !o.Live:
+		return fmt.Errorf("nothing is stored about the tenant %s: check the name. If a restore removed its rows and Kafka still has them, add --live", o.Tenant)
+	}
+	return nil
 }
 
 // openIfUsable returns nil if there is no archive, or only an empty directory that will vanish.
@@ -116,6 +147,16 @@ func (a *Archive) planArchiving(ctx context.Context, o *EraseOptions, p *erasure
 		}
 	}
 	return nil
+}
+
+// checkNothingForgotten is for a command without a store. Forget deletes no file, and only
+// the store can tell whose files it took from the catalog.
+func (a *Archive) checkNothingForgotten(ctx context.Context) error {
+	n, err := a.count(ctx, source{table: "dedup_action", where: "kind = 'catalog.forget'"})
+	if n > 0 {
+		return fmt.Errorf("files given up with `dedup archive forget` may still hold the tenant's rows, but %w. If the archive is gone, use an empty directory", ErrNoStore)
+	}
+	return err
 }
 
 func (a *Archive) inCatalog(ctx context.Context, tenant string) (listed bool, err error) {

@@ -50,6 +50,21 @@ func TestExportTenant(t *testing.T) {
 	}
 }
 
+func TestEraseRefusesAnUnknownTenant(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	erase := func(tenant string, live bool) error {
+		_, err := f.EraseTenant(t.Context(), &EraseOptions{TenantOptions: TenantOptions{Tenant: tenant}, Live: live})
+		return err
+	}
+	require.ErrorContains(t, erase("Acme", false), "there is a tenant acme")
+	require.ErrorContains(t, erase("Acme", true), "there is a tenant acme")
+	require.ErrorContains(t, erase("beta", false), "nothing is stored")
+	require.Empty(t, f.audits("tenant.erase")+f.rows("dedup_tenant"))
+	require.NoError(t, erase("beta", true), "a restore may have removed it")
+	require.NoError(t, erase("beta", false), "an erasure can be repeated")
+}
+
 func TestEraseTenant(t *testing.T) {
 	t.Parallel()
 	f := withTenant(t)

@@ -42,7 +42,7 @@ func (a *Archive) Verify(ctx context.Context, month Month, heads ...string) (*Ve
 	}
 	c, err := v.readChain(ctx)
 	if err != nil {
-		return nil, err
+		return nil, adviseOnLoss(err)
 	}
 	r := &Verification{Head: c.hash(len(c)), Months: []VerifiedMonth{}, Erased: []string{}, Problems: []string{}}
 	if err := v.verifyChain(ctx, c, heads, r); err != nil {
@@ -82,7 +82,7 @@ func (v *inventory) verifyChain(ctx context.Context, c chain, heads []string, r 
 		}
 	}
 	if v.custodyErr != nil {
-		r.problem("%v", v.custodyErr)
+		r.problem("%v", adviseOnLoss(v.custodyErr))
 	}
 	if err := v.checkRecords(ctx); errors.Is(err, ErrNotOwner) {
 		r.problem("%v", err)
@@ -177,7 +177,7 @@ func (r *Verification) count(result *VerifiedMonth, m *manifest, f *file, err er
 		r.problem("%v; %s", err, adviceRepair)
 	default:
 		result.Damaged++
-		r.problem("%v", err)
+		r.problem("%v", adviseOnLoss(err))
 	}
 	return nil
 }

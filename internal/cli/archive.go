@@ -195,16 +195,16 @@ func newArchiveRestore(p *program) *cobra.Command {
 		r, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.Restored, error) {
 			return a.Restore(c.Context(), month, *thawOnly)
 		})
-		if err != nil {
+		if err != nil && !errors.Is(err, archive.ErrForgotten) {
 			return err
 		}
-		err = p.print(r, func(w io.Writer) error {
+		err = errors.Join(err, p.print(r, func(w io.Writer) error {
 			t := table.New(w, fmt.Sprintf("%s: %d of %d files are readable", month, int64(r.Files)-r.Thawing, r.Files))
 			for _, name := range slices.Sorted(maps.Keys(r.Tables)) {
 				t.Row(name, fmt.Sprint(r.Tables[name], " rows"), "until "+r.Expires.Format(time.DateOnly))
 			}
 			return t.Flush()
-		})
+		}))
 		if err == nil && r.Thawing > 0 {
 			return bareError("Glacier is thawing the rest, which takes hours. Repeat this command later.")
 		}

@@ -64,6 +64,10 @@ func newArchiveAdopt(p *program) *cobra.Command {
 			return t.Flush()
 		})}
 		for _, u := range r.Undone {
+			if o.DryRun {
+				p.note("The tenant %s after adopting.", u)
+				continue
+			}
 			failures = append(failures, fmt.Errorf("the archive is adopted, but the tenant %s", u))
 		}
 		return errors.Join(failures...)
@@ -115,6 +119,7 @@ func newArchiveRepair(p *program) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		defer p.note("The contents of the Parquet files were not checked; `dedup archive verify` does that.")
 		return p.print(r, func(w io.Writer) error {
 			t := table.New(w, "catalog entries", "indexes", "locks")
 			t.Row(r.Catalog, r.Indexes, r.Locks)

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -72,14 +73,14 @@ func newTenantExport(p *program) *cobra.Command {
 		d, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*archive.TenantData, error) {
 			return a.ExportTenant(c.Context(), &o, dir)
 		})
-		if err != nil {
+		if err != nil && !errors.Is(err, archive.ErrForgotten) {
 			return err
 		}
-		return p.print(d, func(w io.Writer) error {
+		return errors.Join(err, p.print(d, func(w io.Writer) error {
 			t := tenantTable(w, d, "exported to "+dir)
 			t.Row("audit events", d.Actions)
 			return t.Flush()
-		})
+		}))
 	})
 }
 
