@@ -37,10 +37,10 @@ type RelayConfig struct {
 	// Lease is how long an attempt excludes other relays. A send is cancelled after three
 	// quarters of it. The default is a minute.
 	Lease time.Duration
-	// MaxAttempts includes resends for a missing receipt. The default is 100, which lasts
+	// MaxAttempts includes resends for a missing receipt. The default is 25, which lasts
 	// about five days with the default back-off.
 	MaxAttempts int
-	// The wait after a failure doubles from MinBackoff (1 s) to MaxBackoff (2 h). A pause of
+	// The wait after a failure doubles from MinBackoff (1 s) to MaxBackoff (24 h). A pause of
 	// a partner doubles likewise, up to a minute.
 	MinBackoff, MaxBackoff time.Duration
 	// PollInterval is how often an idle relay looks for work. The default is 200 ms.
@@ -76,9 +76,9 @@ func NewRelay(pool *pgxpool.Pool, sender Sender, c RelayConfig) (*Relay, error) 
 	c.Workers = cmp.Or(c.Workers, 100)
 	c.PartnerWorkers = cmp.Or(c.PartnerWorkers, max(1, c.Workers/4))
 	c.Lease = cmp.Or(c.Lease, time.Minute)
-	c.MaxAttempts = cmp.Or(c.MaxAttempts, 100)
+	c.MaxAttempts = cmp.Or(c.MaxAttempts, 25)
 	c.MinBackoff = cmp.Or(c.MinBackoff, time.Second)
-	c.MaxBackoff = cmp.Or(c.MaxBackoff, 2*time.Hour)
+	c.MaxBackoff = cmp.Or(c.MaxBackoff, 24*time.Hour)
 	c.PollInterval = cmp.Or(c.PollInterval, 200*time.Millisecond)
 	c.Logger = cmp.Or(c.Logger, slog.Default())
 	r := &Relay{pool: pool, sender: sender, config: c, metrics: newMetrics(pool)}

@@ -54,10 +54,10 @@ func (o *outboxCommands) relay() *cobra.Command {
 	f.StringSliceVar(&r.config.Partners, "partner", nil, "only this `PARTNER`; repeatable (default all)")
 	f.IntVar(&r.config.Workers, "workers", 0, "concurrent sends (default 100)")
 	f.IntVar(&r.config.PartnerWorkers, "partner-workers", 0, "concurrent sends to one partner (default a quarter of --workers)")
-	f.IntVar(&r.config.MaxAttempts, "max-attempts", 0, "attempts before a message is dead; probes of a paused partner do not count (default 100)")
+	f.IntVar(&r.config.MaxAttempts, "max-attempts", 0, "attempts before a message is dead; probes of a paused partner do not count (default 25)")
 	f.Func("lease", "another relay takes over a send after this `DURATION` (default 1m)", durationInto(&r.config.Lease))
 	f.Func("min-backoff", "`DURATION` of the wait after the first failure (default 1s)", durationInto(&r.config.MinBackoff))
-	f.Func("max-backoff", "`DURATION` of the longest wait (default 2h)", durationInto(&r.config.MaxBackoff))
+	f.Func("max-backoff", "`DURATION` of the longest wait (default 24h)", durationInto(&r.config.MaxBackoff))
 	f.StringVar(&r.listen, "listen", "", "serve /metrics, /healthz and /readyz at this `host:port`")
 	f.BoolVar(&r.once, "once", false, "exit when nothing is due; the exit code is 1 if a send failed, or a partner is paused or has no destination")
 	return c
