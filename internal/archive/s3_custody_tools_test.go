@@ -33,8 +33,12 @@ func (b *bucket) versions(prefix string) []store.Version {
 }
 
 func s3EarlyExpiry(t *testing.T, b *bucket) {
-	for prefix, days := range map[string]int{"": 30, "dedup/tenant=": 30, "dedup/manifests/": 50_000} {
-		b.expireAfter(prefix, days)
+	// The last rule lets a manifest be stored, which the earlier ones would then be refused for.
+	for _, rule := range []struct {
+		prefix string
+		days   int
+	}{{"", 30}, {"dedup/tenant=", 30}, {"dedup/manifests/", 50_000}} {
+		b.expireAfter(rule.prefix, rule.days)
 		b.direct()
 		b.refuses(`lifecycle rule "cleanup"`)
 		// Without the right to read the rules, the objects tell.

@@ -32,7 +32,11 @@ export async function newStream(t, settings = {}) {
   const small = [{ name: "max.message.bytes", value: "2000" }];
   await admin.createTopics({ waitForLeaders: false, topics: [{ topic, numPartitions: 2 }, { topic: deadLetterTopic, numPartitions: 1, configEntries: small }] });
   created.push(topic, deadLetterTopic);
-  for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => admin.fetchTopicOffsets(name).catch(() => false));
+  // A client asks for the metadata of all its topics, so one that is not there yet would fail other tests.
+  const waiting = kafka.admin();
+  await waiting.connect();
+  for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => waiting.fetchTopicOffsets(name).catch(() => false));
+  await waiting.disconnect();
   const options = {
     pool, kafka, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
     consumerConfig: { maxWaitTimeInMs: 20, heartbeatInterval: 100 }, ...settings,
