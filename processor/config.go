@@ -59,6 +59,12 @@ type Privileges interface {
 	Denied(ctx context.Context) error
 }
 
+// Preparer makes a ledger fit for use after PostgreSQL may have been restored.
+type Preparer interface {
+	// Prepare must return nil before a partition is recovered, filtered or marked in sync.
+	Prepare(ctx context.Context) error
+}
+
 // Cache receives cache entries after the commit. It never blocks or fails.
 type Cache interface {
 	Confirm(entries []ledger.CacheEntry, now ledger.Clock)
@@ -84,9 +90,7 @@ type Ledger struct {
 	Rights    Privileges
 	Memory    Cache
 	Previous  PayloadFinder // needed if the Keyer sets Keyed.Previous
-	// Prepare, if set, is called whenever PostgreSQL may have been restored. No partition is
-	// recovered, filtered or marked in sync until it returns nil.
-	Prepare func(ctx context.Context) error
+	Preparer  Preparer      // may be nil
 }
 
 // Config configures a Processor. docs/configuration.md describes the durations and

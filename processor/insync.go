@@ -38,11 +38,11 @@ func (p *Processor) watchServer(ctx context.Context) {
 	}
 }
 
-// prepareLedger calls Ledger.Prepare.
+// prepareLedger calls the ledger's Preparer, if it has one.
 func (s *session) prepareLedger(ctx context.Context) error {
 	changes := s.proc.serverChanges.Load()
-	if prepare := s.cfg.Ledger.Prepare; prepare != nil {
-		if err := prepare(ctx); err != nil {
+	if p := s.cfg.Ledger.Preparer; p != nil {
+		if err := p.Prepare(ctx); err != nil {
 			return err
 		}
 	}

@@ -652,7 +652,7 @@ const (
 	{
 		name:    "a restore undoes decisions",
 		file:    "internal/app/filter.go",
-		changes: []change{{` Prepare: a.restoreDecisions,`, ``}},
+		changes: []change{{` Preparer: a,`, ``}},
 		in:      integration, test: "TestRestoreKeepsAReopen", says: `Not equal`,
 	},
 	{

@@ -37,7 +37,8 @@ type Store interface {
 	Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (bool, error)
 	Enqueue(ctx context.Context, rs []state.Resend) error
 	FailResend(ctx context.Context, id uuid.UUID, code, why string) error
-	CloseReviews(ctx context.Context, again ...uuid.UUID) error
+	CloseReviews(ctx context.Context) error
+	CloseReviewsAgain(ctx context.Context, again ...uuid.UUID) error
 	RawTopics(ctx context.Context, at state.Address) ([]state.RawTopic, error)
 	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)

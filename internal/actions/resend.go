@@ -84,7 +84,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 			return nil, err
 		}
 	}
-	return items, s.cfg.Store.CloseReviews(ctx, repeated...)
+	return items, s.cfg.Store.CloseReviewsAgain(ctx, repeated...)
 }
 
 func (s *Service) plan(ctx context.Context, q *Request) []Item {

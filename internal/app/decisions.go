@@ -42,8 +42,8 @@ func (a *app) openJournal(ctx context.Context) (err error) {
 	return nil
 }
 
-// restoreDecisions repeats lost decisions and switches to the key rules that are active then.
-func (a *app) restoreDecisions(ctx context.Context) error {
+// Prepare repeats lost decisions and switches to the key rules that are active then.
+func (a *app) Prepare(ctx context.Context) error {
 	if err := a.journal.Restore(ctx); err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer r
 		Counters: a.verdicts, Router: router, Input: input, Keyer: keyer, OnBatch: a.trace.Batch,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers,
-			Previous: a.cold, Prepare: a.restoreDecisions,
+			Previous: a.cold, Preparer: a,
 		},
 		Log: a.Log, OutageLogged: a.outageLogged, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
 	}

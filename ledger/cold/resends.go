@@ -106,9 +106,12 @@ with due as (
 )
 update dedup_resend r set reviewed = true from due where r.id = due.id and not r.reviewed`
 
-// CloseReviews takes the records that were sent off the review list. It does so once more for
+// CloseReviews takes the records that were sent off the review list.
+func (s ActionStore) CloseReviews(ctx context.Context) error { return s.CloseReviewsAgain(ctx) }
+
+// CloseReviewsAgain is CloseReviews, and does so once more for
 // the resends named, whose copies may have opened items since.
-func (s ActionStore) CloseReviews(ctx context.Context, again ...uuid.UUID) error {
+func (s ActionStore) CloseReviewsAgain(ctx context.Context, again ...uuid.UUID) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout) // safe to cancel: it is repeated
 	defer cancel()
 	if _, err := s.pool.Exec(ctx, closeReviewsSQL, uuid.UUIDs(again).Strings()); err != nil {
