@@ -38,7 +38,7 @@ type RelayConfig struct {
 	// quarters of it. The default is a minute.
 	Lease time.Duration
 	// MaxAttempts includes resends for a missing receipt. The default is 25, which lasts
-	// about five days with the default back-off.
+	// about six days with the default back-off.
 	MaxAttempts int
 	// The wait after a failure doubles from MinBackoff (1 s) to MaxBackoff (24 h). A pause of
 	// a partner doubles likewise, up to a minute.
