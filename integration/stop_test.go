@@ -5,8 +5,8 @@ package integration
 import (
 	"bytes"
 	"context"
-	"io"
 	"os"
+	"reflect"
 	"testing"
 	"time"
 
@@ -47,14 +47,14 @@ func kubernetes(t *testing.T) (g given) {
 	return g
 }
 
+// read decodes the first manifest of a file that has any of the wanted fields.
 func read(t *testing.T, file string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
-	for documents := yaml.NewDecoder(bytes.NewReader(text)); err == nil; {
-		err = documents.Decode(into)
+	for documents := yaml.NewDecoder(bytes.NewReader(text)); reflect.ValueOf(into).Elem().IsZero(); {
+		require.NoError(t, documents.Decode(into))
 	}
-	require.ErrorIs(t, err, io.EOF)
 }
 
 // terms sends SIGTERM and says how long the filter took to end.
