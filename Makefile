@@ -102,7 +102,7 @@ test-matrix: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL, Redis and Valkey
 	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
 
-# Each part takes at most 20 minutes on two cores and can be run alone: make long-race
+# Keep each part under 20 minutes on two cores. It can be run alone: make long-race
 LONG_PARTS := long-integration long-packages long-race long-controls long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
 all_but = $(filter-out dedupledger/$(1),$(shell $(GO) list ./...))
 NATIVE := DEDUP_TEST_SERVICES=native $(MAKE) --no-print-directory

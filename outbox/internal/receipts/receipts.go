@@ -21,7 +21,7 @@ const (
 	MDN    = "MDN"
 )
 
-// Levels say how much a receipt vouches for. A higher one may reject what a lower one accepted.
+// Levels say how much a receipt confirms. A higher one may reject what a lower one accepted.
 const (
 	levelTransfer = iota + 1
 	levelInterchange
