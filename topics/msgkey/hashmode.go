@@ -16,6 +16,7 @@ const (
 	HashMIMEParts   = "mime-parts"   // the decoded parts, in order
 	HashMIMEPayload = "mime-payload" // those but the SOAP part, unpacked
 	HashJCS         = "jcs"          // JSON as RFC 8785 writes it
+	HashBody        = "body"         // the documents without their envelopes, each in its canonical form
 )
 
 // Mode is a canonical form that ignores differences a resend may introduce. The raw
@@ -25,9 +26,12 @@ type Mode struct {
 	version int
 	// write returns the form of a payload; false if it cannot be read.
 	write func(w *bufio.Writer, m *Message, p payload) bool
+
+	ignored ignored
+	variant string // the stored name of a mode that ignores paths
 }
 
-func modes() [6]Mode {
+func modes() [7]Mode {
 	return [...]Mode{
 		{name: HashRaw},
 		{name: HashEDI, version: 1, write: ediForm},
@@ -35,6 +39,7 @@ func modes() [6]Mode {
 		{name: HashMIMEParts, version: 1, write: partsForm},
 		{name: HashMIMEPayload, version: 1, write: payloadForm},
 		{name: HashJCS, version: 1, write: jsonForm},
+		{name: HashBody, version: 1, write: bodyForm},
 	}
 }
 
@@ -76,6 +81,9 @@ func NewMode(name string) (Mode, error) {
 func (m Mode) String() string {
 	if m.write == nil {
 		return HashRaw
+	}
+	if m.variant != "" {
+		return m.variant
 	}
 	return fmt.Sprintf("%s/%d", m.name, m.version)
 }

@@ -114,7 +114,7 @@ func TestCanonicalXMLIsThatOfLibxml2(t *testing.T) {
 // TestModes: names, what is stored, and what is refused by name.
 func TestModes(t *testing.T) {
 	t.Parallel()
-	stored := map[string]string{"raw": "raw", "edi": "edi/1", "c14n": "c14n/1", "mime-parts": "mime-parts/1", "mime-payload": "mime-payload/1", "jcs": "jcs/1"}
+	stored := map[string]string{"raw": "raw", "edi": "edi/1", "c14n": "c14n/1", "mime-parts": "mime-parts/1", "mime-payload": "mime-payload/1", "jcs": "jcs/1", "body": "body/1"}
 	require.Len(t, msgkey.ModeNames(), len(stored))
 	for _, name := range msgkey.ModeNames() {
 		m, err := msgkey.NewMode(name)
