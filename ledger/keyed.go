@@ -1,5 +1,15 @@
 package ledger
 
+// OnDrift is a flow's treatment of a known key with a different payload.
+type OnDrift uint8
+
+// The values of on_drift.
+const (
+	DriftReview OnDrift = iota // to duplicates, with a review item
+	DriftDrop                  // to duplicates, without one
+	DriftPass                  // each new payload to clean once, as a correction
+)
+
 // Keyed is the result of applying a flow's key rules to a record.
 type Keyed struct {
 	Key  Key
@@ -18,6 +28,8 @@ type Keyed struct {
 	Both bool
 	// NoPayload omits the value in the duplicates topic (payload: none).
 	NoPayload bool
+	// OnDrift says what becomes of the record if its key is known with another payload.
+	OnDrift OnDrift
 
 	// Previous is the result under the previous key version, if it has other keys that
 	// may still be live.

@@ -39,6 +39,7 @@ func (c *checker) compile() compiled {
 	c.span("ttl_max", c.rule.TTLMax)
 	c.oneOf("mode", c.rule.Mode, ModeEnforce, ModeObserve)
 	c.oneOf("payload", c.rule.Payload, PayloadFull, PayloadNone)
+	c.oneOf("on_drift", c.rule.OnDrift, OnDriftReview, OnDriftDrop, OnDriftPass)
 	c.hash()
 	c.options()
 	c.oneOf("entry", c.rule.Entry, EntryAuto, EntryKafka, EntryAPI, EntryBoth)
@@ -96,7 +97,7 @@ func (c *checker) afterExtraction() {
 	} {
 		if s.set {
 			c.report(s.at, s.name, "", "is decided before the key is known; "+
-				"a rule with key can set only window, namespace, with_date, mode, payload, ttl_max")
+				"a rule with key can set only window, namespace, with_date, mode, payload, ttl_max, on_drift")
 		}
 	}
 }

@@ -8,7 +8,7 @@
 // those characters (message-keys: the encoding writes them as %XX).
 //
 // Set.Flow resolves the settings needed to extract a key from the scope alone. Flow.Decide
-// resolves those that depend on the key (window, namespace, with_date, mode, payload).
+// resolves those that depend on the key (window, namespace, with_date, mode, payload, on_drift).
 // Both run for every record, so they cache scopes, use no regular expressions and take
 // time bounded by the key length.
 package rules

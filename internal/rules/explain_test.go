@@ -38,7 +38,7 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, []string{"b2b dedup.yaml:2"}, lines["namespace"])
 	require.Equal(t, []string{"true dedup.yaml:1", "false built in"}, lines["with_date"])
 	require.Equal(t, []string{"1d dedup.yaml:1", "7d built in", "30d built in", "60d built in", "60d built in", "90d built in", "90d built in", "30d built in"}, lines["window"])
-	require.Len(t, lines, 20, "every setting")
+	require.Len(t, lines, len(ruleKeys())-2, "every setting")
 
 	require.Equal(t, []string{"1d dedup.yaml:1"}, diffs(t, s, "acme:as2", "edifact:40/1")["window"])
 	require.Equal(t, []string{"60d built in"}, diffs(t, s, "acme:as2", "edifact:41/1")["window"])

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
@@ -29,9 +30,9 @@ type Flow struct {
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.
-type chosen struct{ window, ttlMax, namespace, withDate, mode, payload int }
+type chosen struct{ window, ttlMax, namespace, withDate, mode, payload, onDrift int }
 
-func noneChosen() chosen { return chosen{unset, unset, unset, unset, unset, unset} }
+func noneChosen() chosen { return chosen{unset, unset, unset, unset, unset, unset, unset} }
 
 // take chooses rule i for each setting that it sets and no earlier rule does.
 func (c *chosen) take(i int, r *Rule) {
@@ -41,11 +42,12 @@ func (c *chosen) take(i int, r *Rule) {
 	first(&c.withDate, i, r.WithDate.Set)
 	first(&c.mode, i, r.Mode.Set)
 	first(&c.payload, i, r.Payload.Set)
+	first(&c.onDrift, i, r.OnDrift.Set)
 }
 
 // before reports whether every setting is decided by a rule before i.
 func (c *chosen) before(i int) bool {
-	return max(c.window, c.ttlMax, c.namespace, c.withDate, c.mode, c.payload) < i
+	return max(c.window, c.ttlMax, c.namespace, c.withDate, c.mode, c.payload, c.onDrift) < i
 }
 
 // Decision holds the settings that depend on the key.
@@ -56,6 +58,7 @@ type Decision struct {
 	WithDate  bool          // the interchange date is part of the key
 	Observe   bool          // nothing is dropped: repeats go to clean, marked
 	NoPayload bool          // repeats go to duplicates without their value
+	OnDrift   ledger.OnDrift
 	// LedgerScope is the key space: tenant:namespace, or the scope itself.
 	LedgerScope string
 	// WindowRule is the rule that set the window, for explanations and labels.
@@ -93,6 +96,7 @@ func (f *Flow) Decide(key string) Decision {
 		WithDate:    s.rules[c.withDate].WithDate.Value,
 		Observe:     s.rules[c.mode].Mode.Value == ModeObserve,
 		NoPayload:   s.rules[c.payload].Payload.Value == PayloadNone,
+		OnDrift:     onDrift(s.rules[c.onDrift].OnDrift.Value),
 		LedgerScope: f.space,
 		WindowRule:  &s.rules[c.window].Rule,
 	}
@@ -100,6 +104,17 @@ func (f *Flow) Decide(key string) Decision {
 		d.LedgerScope = LedgerScope(f.scope, d.Namespace)
 	}
 	return d
+}
+
+func onDrift(value string) ledger.OnDrift {
+	switch value {
+	case OnDriftDrop:
+		return ledger.DriftDrop
+	case OnDriftPass:
+		return ledger.DriftPass
+	default:
+		return ledger.DriftReview
+	}
 }
 
 // LedgerScope is where a key of scope (tenant:flow) is unique: tenant:namespace,

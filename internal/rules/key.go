@@ -48,7 +48,7 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	d := flow.Decide(found.Key)
 	keyed := ledger.Keyed{
 		Key:      ledger.Key{Scope: d.LedgerScope, Key: found.Key, Window: d.Window},
-		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, Both: flow.Entry == EntryBoth,
+		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, OnDrift: d.OnDrift, Both: flow.Entry == EntryBoth,
 	}
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()

@@ -32,7 +32,7 @@ func Read(path string, at setting.Place, entries []setting.Entry) (Rule, setting
 func ruleKeys() []string {
 	return []string{
 		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "window", "ttl_max",
-		"lenient", "with_date", "durability", "payload",
+		"lenient", "with_date", "durability", "payload", "on_drift",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
 	}
 }
@@ -55,6 +55,7 @@ func (r *Rule) readers() map[string]reader {
 		"with_date":  into(&r.WithDate, setting.Written.AsBool),
 		"durability": into(&r.Durability, setting.Written.AsText),
 		"payload":    into(&r.Payload, setting.Written.AsText),
+		"on_drift":   into(&r.OnDrift, setting.Written.AsText),
 
 		"sellers":       into(&r.Sellers, setting.Written.AsList),
 		"scheme":        into(&r.Scheme, setting.Written.AsText),

@@ -36,6 +36,13 @@ const (
 	PayloadNone = "none"
 )
 
+// The values of on_drift.
+const (
+	OnDriftReview = "review"
+	OnDriftDrop   = "drop"
+	OnDriftPass   = "pass"
+)
+
 // Setting is an optional value of a rule and its source.
 type Setting[T any] struct {
 	Value T
@@ -64,6 +71,7 @@ type Rule struct {
 	WithDate   Setting[bool]          // put the interchange date into the key
 	Durability Setting[string]        // strict
 	Payload    Setting[string]        // full
+	OnDrift    Setting[string]        // review
 
 	// Extractor options; see msgkey.Options.
 	Sellers      Setting[[]string] // kinds of seller identifiers, in order
@@ -140,6 +148,7 @@ func defaults(v msgkey.Version) Rule {
 		WithDate:   builtin(false),
 		Durability: builtin(DurabilityStrict),
 		Payload:    builtin(PayloadFull),
+		OnDrift:    builtin(OnDriftReview),
 
 		Sellers:      builtin(sellers(v)),
 		Scheme:       builtin(SchemeFormat),
