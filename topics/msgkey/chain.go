@@ -68,7 +68,7 @@ func NewChain(names ...string) (Chain, error) { return Options{}.NewChain(names.
 // NewChain makes a chain of extractors by their names. The error is an
 // *UnknownError or an *OptionError.
 func (o Options) NewChain(names ...string) (Chain, error) {
-	if o.Version < 0 || o.Version > Latest {
+	if o.Version < 0 || o.Version > Version3 {
 		return Chain{}, &OptionError{"Version", fmt.Sprint(o.Version), "no such version"}
 	}
 	if o.Version == 0 {
@@ -93,6 +93,9 @@ func (o Options) NewChain(names ...string) (Chain, error) {
 		if name == XML && with.paths == nil {
 			return Chain{}, &OptionError{"XMLPaths", "", "the extractor xml needs at least one, as /Order/Number"}
 		}
+		if name == Headers && len(with.keyHeaders) == 0 {
+			return Chain{}, &OptionError{"KeyHeaders", "", "the extractor headers needs at least one, as event-id"}
+		}
 		if x.since > o.Version {
 			x = extractor{name: name, read: fromNothing}
 		}
@@ -110,7 +113,7 @@ func (c Chain) Extract(m *Message) (Found, Code) {
 	reason := KeyNotFound
 	for i := range c.steps {
 		x := &c.steps[i]
-		if !cleaned && x.name != Header {
+		if !cleaned && x.name != Header && x.name != RecordKey && x.name != Headers {
 			p, cleaned = c.with.prepare(m.Value), true
 		}
 		f, code, found := x.extract(m, p, c.with)

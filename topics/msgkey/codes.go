@@ -208,6 +208,16 @@ const (
 	HL7MultipleMessages Code = "hl7.multiple_messages"
 )
 
+// Codes of the record key and of configured headers.
+const (
+	RecordKeyMissing Code = "record_key.missing"
+	RecordKeyEmpty   Code = "record_key.empty"
+	RecordKeyTooLong Code = "record_key.too_long" // more than MaxExplicit bytes
+	HeadersMissing   Code = "headers.missing"
+	HeadersEmpty     Code = "headers.empty"
+	HeadersTooLong   Code = "headers.too_long" // more than MaxExplicit bytes in one
+)
+
 // Codes lists every code that this package can give, in the order of the
 // documentation.
 func Codes() []Code {
@@ -239,5 +249,6 @@ func Codes() []Code {
 		IDocMissingNumber, IDocMissingSender, IDocTruncated, IDocMultipleDocuments,
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
 		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
+		RecordKeyMissing, RecordKeyEmpty, RecordKeyTooLong, HeadersMissing, HeadersEmpty, HeadersTooLong,
 	}
 }

@@ -19,8 +19,12 @@ func TestDocumentNamesEveryCode(t *testing.T) {
 	for _, c := range msgkey.Codes() {
 		require.Contains(t, string(page), "`"+string(c)+"`")
 	}
-	names := slices.Concat(msgkey.Names(), msgkey.ModeNames(), msgkey.HeaderNames())
-	for _, name := range names {
+	for _, name := range slices.Concat(msgkey.Names(), msgkey.HeaderNames()) {
+		require.Contains(t, string(page), "`"+name+"`")
+	}
+	page, err = os.ReadFile("../../docs/payload-hash.md")
+	require.NoError(t, err)
+	for _, name := range msgkey.ModeNames() {
 		require.Contains(t, string(page), "`"+name+"`")
 	}
 }

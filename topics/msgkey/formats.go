@@ -31,6 +31,9 @@ const (
 	HL7       = "hl7"       // MSH of an HL7 v2 message
 	XML       = "xml"       // configured paths in an XML document
 	Content   = "content"   // the payload hash
+
+	RecordKey = "record_key" // the Kafka record key
+	Headers   = "headers"    // configured record headers
 )
 
 // extractor describes one source of keys, and the keys that it produces.
@@ -195,6 +198,16 @@ var formats = []extractor{
 		name: Content, since: Version2, read: fromContent, onError: tryNext, sender: noSender,
 		shape:  shape(`sha256:[0-9a-f]{64}`),
 		fields: []string{"payload hash"},
+	},
+	{
+		name: RecordKey, since: Version3, read: fromRecordKey, onError: tryNext, sender: noSender,
+		shape:  shape(onePart),
+		fields: []string{"record key"},
+	},
+	{
+		name: Headers, since: Version3, read: fromHeaders, onError: tryNext, sender: noSender,
+		shape:      shape(onePart + `(/` + onePart + `)*`),
+		moreFields: "value of the next key header",
 	},
 }
 

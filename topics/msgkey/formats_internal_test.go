@@ -11,7 +11,7 @@ func TestEveryEntryIsComplete(t *testing.T) {
 	require.Len(t, byScheme, len(formats), "a name is used twice")
 	for _, x := range formats {
 		require.NotEmpty(t, x.name)
-		require.LessOrEqual(t, x.since, Latest, x.name)
+		require.LessOrEqual(t, x.since, Version3, x.name)
 		require.Equal(t, x.name != sharedScheme, x.read != nil, "%s: read", x.name)
 		require.Equal(t, x.name != sharedScheme, Known(x.name), x.name)
 		require.Equal(t, x.since < Version2, knownScheme([]byte(x.name)), "%s: since", x.name)

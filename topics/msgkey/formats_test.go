@@ -34,6 +34,9 @@ func keysByScheme(t *testing.T) map[string][]msgkey.Found {
 		add(latest, msgkey.Auto, &msgkey.Message{Value: []byte(c.value)})
 	}
 	add(latest, msgkey.Content, &msgkey.Message{Value: []byte("any")})
+	record := message(nil, map[string]string{msgkey.HeaderRecordKey: "k", "id": "1"})
+	add(msgkey.Options{}, msgkey.RecordKey, record)
+	add(msgkey.Options{KeyHeaders: []string{"id"}}, msgkey.Headers, record)
 	return keys
 }
 

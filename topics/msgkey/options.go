@@ -46,6 +46,13 @@ type Options struct {
 	// XMLPaths are the paths of the extractor "xml", such as /Order/Head/@id, in key order.
 	XMLPaths []string
 
+	// InvoiceDate is how much of an XML invoice's issue date is in its key. Empty means
+	// InvoiceDay.
+	InvoiceDate InvoiceDate
+	// KeyHeaders are the record headers of the extractor "headers", in key order. Their
+	// case does not matter.
+	KeyHeaders []string
+
 	// Version selects the extraction rules; new code should set Latest. Zero means the
 	// oldest version that has all of the chain's extractors. An extractor that is newer
 	// than an explicit version finds no key.
@@ -81,6 +88,16 @@ const (
 	X12Transactions X12Level = "transaction" // and ST01 and ST02 of every transaction set
 )
 
+// InvoiceDate is how much of an invoice's issue date identifies it.
+type InvoiceDate string
+
+// The choices.
+const (
+	InvoiceDay    InvoiceDate = "day"
+	InvoiceYear   InvoiceDate = "year" // as France and Italy compare invoices
+	InvoiceNoDate InvoiceDate = "none" // as KSeF does
+)
+
 // OptionError refuses an option.
 type OptionError struct {
 	Option string // as the field is named in Options
@@ -98,6 +115,7 @@ type settings struct {
 	filePattern *regexp.Regexp
 	pointers    []pointer
 	paths       *pathQuery
+	keyHeaders  []string // in lower case
 }
 
 func (o Options) compile() (*settings, error) {
@@ -117,6 +135,14 @@ func (o Options) compile() (*settings, error) {
 	case X12Interchange, X12Groups, X12Transactions:
 	default:
 		return nil, &OptionError{"X12Level", string(o.X12Level), "no such level; write group or transaction, or leave it out"}
+	}
+	switch o.InvoiceDate {
+	case "", InvoiceDay, InvoiceYear, InvoiceNoDate:
+	default:
+		return nil, &OptionError{"InvoiceDate", string(o.InvoiceDate), "write day, year or none"}
+	}
+	if err := s.compileKeyHeaders(); err != nil {
+		return nil, err
 	}
 	if err := s.compilePattern(); err != nil {
 		return nil, err

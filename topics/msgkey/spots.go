@@ -64,6 +64,8 @@ func spotsOf(extractor string, m *Message, p payload, with *settings) spots {
 		return inHeaders(HeaderSFTPAccount, HeaderSFTPFilename) // and the content, which is all of the value
 	case REST:
 		return inHeaders(HeaderClientID, HeaderIdempotencyKey)
+	case Headers:
+		return inHeaders(with.keyHeaders...)
 	case Header:
 		return inHeaders(HeaderName)
 	}

@@ -10,6 +10,7 @@ type Version int
 const (
 	Version1 Version = 1
 	Version2 Version = 2
+	Version3 Version = 3
 	Latest           = Version2
 )
 
@@ -22,6 +23,8 @@ func (v Version) Sellers() []Seller {
 }
 
 func (s *settings) v2() bool { return s.Version >= Version2 }
+
+func (s *settings) v3() bool { return s.Version >= Version3 }
 
 // prepare cleans a value and detects its format.
 func (s *settings) prepare(value []byte) payload {

@@ -123,7 +123,7 @@ func unreadCases() []keyCase {
 
 func chain2(t testing.TB, names ...string) msgkey.Chain {
 	t.Helper()
-	c, err := msgkey.Options{Version: msgkey.Version2, JSONPointers: []string{"/id"}, XMLPaths: []string{"/PO/@from", "/PO/No"}}.NewChain(names...)
+	c, err := msgkey.Options{Version: msgkey.Version2, KeyHeaders: []string{"id"}, JSONPointers: []string{"/id"}, XMLPaths: []string{"/PO/@from", "/PO/No"}}.NewChain(names...)
 	require.NoError(t, err)
 	return c
 }
