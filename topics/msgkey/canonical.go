@@ -16,7 +16,7 @@ func (v Version) canonical(value []byte) bool {
 	}
 	// Version 1 stored a sender's own "idoc:4711" under hdr. It must stay there, so later
 	// schemes count only with the shape that their extractor produces.
-	if !knownScheme(scheme) && (v < Version2 || byScheme[string(scheme)] == nil || !Extractable(string(value))) {
+	if x := byScheme[string(scheme)]; !knownScheme(scheme) && (x == nil || v < x.since || !Extractable(string(value))) {
 		return false
 	}
 	head, sum, hashed := bytes.Cut(text, []byte("~"))
