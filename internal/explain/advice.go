@@ -5,9 +5,22 @@ import "dedupledger/topics/msgkey"
 // Advice says what to do about a payload that no extractor can open, or returns "".
 func Advice(code string) string {
 	const orElse = " before producing it, send a dedup-key header, or add the content extractor to the flow."
+	const orKey = " before producing it, or send a dedup-key header."
+	const damaged = " is truncated or damaged. Ask the sender for a new copy."
 	return map[msgkey.Code]string{
-		msgkey.PayloadGzip: "The payload is compressed with gzip. Unpack it" + orElse,
-		msgkey.PayloadZip:  "The payload is a zip archive. Unpack it into one record per file" + orElse,
-		msgkey.PayloadAvro: "The payload is Avro, or other binary data in a Schema Registry frame. Convert it to JSON" + orElse,
+		msgkey.PayloadGzip:         "The payload is compressed with gzip. Unpack it" + orElse,
+		msgkey.ContainerTooLarge:   "The container unpacks to more than 32 MiB. Split its content" + orKey,
+		msgkey.ContainerTooDeep:    "More than 4 containers are nested. Unpack them" + orKey,
+		msgkey.ContainerTooComplex: "The container has more parts than the filter reads. Take the document out" + orKey,
+		msgkey.GzipBroken:          "The gzip file" + damaged,
+		msgkey.PDFBroken:           "The PDF" + damaged,
+		msgkey.P7MBroken:           "The signed file" + damaged,
+		msgkey.PDFEncrypted:        "The PDF is encrypted. Decrypt it" + orKey,
+		msgkey.P7MEncrypted:        "The payload is encrypted (CMS). Decrypt it" + orKey,
+		msgkey.PDFNoInvoice:        "The PDF has no Factur-X or ZUGFeRD attachment. Send a transport ID or a dedup-key header, or add the content extractor to the flow.",
+		msgkey.PDFMultipleInvoices: "The PDF has several different invoices attached. Split it" + orKey,
+		msgkey.P7MDetached:         "The payload is a signature without the signed file. Produce the file itself.",
+		msgkey.PayloadZip:          "The payload is a zip archive. Unpack it into one record per file" + orElse,
+		msgkey.PayloadAvro:         "The payload is Avro, or other binary data in a Schema Registry frame. Convert it to JSON" + orElse,
 	}[msgkey.Code(code)]
 }

@@ -12,6 +12,9 @@ type Message struct {
 	// is 1, and so on. It gets lower-case names and must ignore case. A null value counts
 	// as present and blank. Header may be nil.
 	Header func(name string, back int) (value []byte, found bool)
+	// Unpacked says that Value is the content of a container, such as gzip. The mode body
+	// then hashes content of any format, since the raw hash is that of the container.
+	Unpacked bool
 }
 
 func (m *Message) header(name string) ([]byte, bool) { return m.headerBack(name, 0) }

@@ -175,6 +175,22 @@ const (
 	PayloadEncoding Code = "payload.encoding"
 )
 
+// Codes of containers that give no document. From version 3, the filter opens gzip, PDF
+// and .p7m before the extractors run.
+const (
+	ContainerTooLarge   Code = "container.too_large"
+	ContainerTooDeep    Code = "container.too_deep"
+	ContainerTooComplex Code = "container.too_complex" // beyond a limit on the work of reading it
+	GzipBroken          Code = "gzip.broken"
+	PDFBroken           Code = "pdf.broken"
+	PDFEncrypted        Code = "pdf.encrypted"
+	PDFNoInvoice        Code = "pdf.no_invoice"
+	PDFMultipleInvoices Code = "pdf.multiple_invoices"
+	P7MBroken           Code = "p7m.broken"
+	P7MEncrypted        Code = "p7m.encrypted"
+	P7MDetached         Code = "p7m.detached" // a signature without the signed file
+)
+
 // Codes of XML that is read by paths.
 const (
 	XMLUnknownRoot        Code = "xml.unknown_root"
@@ -245,6 +261,8 @@ func Codes() []Code {
 		CEMissingSpecversion, CEMissingID, CEMissingSource, CENotJSON, CEUnsupportedFormat, CEBatchUnsupported,
 		CXMLUnknownRoot, CXMLMissingPayloadID,
 		PayloadGzip, PayloadZip, PayloadAvro, PayloadEncoding,
+		ContainerTooLarge, ContainerTooDeep, ContainerTooComplex, GzipBroken,
+		PDFBroken, PDFEncrypted, PDFNoInvoice, PDFMultipleInvoices, P7MBroken, P7MEncrypted, P7MDetached,
 		XMLUnknownRoot, XMLPathNotFound, XMLRepeatedPath, FatturaPAMissingField, KSeFMissingField,
 		IDocMissingNumber, IDocMissingSender, IDocTruncated, IDocMultipleDocuments,
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
