@@ -27,7 +27,7 @@ func (c *checker) report(at setting.Place, name, value, why string) {
 
 // compile checks a rule as a whole and compiles its globs.
 func (c *checker) compile() compiled {
-	out := compiled{Rule: *c.rule, match: c.matchGlob(), keyed: c.rule.Key.Set}
+	out := compiled{Rule: c.rule.withImplied(), match: c.matchGlob(), keyed: c.rule.Key.Set}
 	if out.keyed {
 		out.key = c.glob("key", c.rule.Key, keyOctets)
 		c.afterExtraction()
@@ -74,30 +74,10 @@ func (c *checker) glob(name string, s Setting[string], octets string) glob {
 
 // afterExtraction rejects, in a rule with key, the settings needed to extract the key.
 func (c *checker) afterExtraction() {
-	r := c.rule
-	for _, s := range []struct {
-		name string
-		set  bool
-		at   setting.Place
-	}{
-		{"extractors", r.Extractors.Set, r.Extractors.At},
-		{"aliases", r.Aliases.Set, r.Aliases.At},
-		{"entry", r.Entry.Set, r.Entry.At},
-		{"hash", r.Hash.Set, r.Hash.At},
-		{"lenient", r.Lenient.Set, r.Lenient.At},
-		{"durability", r.Durability.Set, r.Durability.At},
-		{"sellers", r.Sellers.Set, r.Sellers.At},
-		{"scheme", r.Scheme.Set, r.Scheme.At},
-		{"cxml_order", r.CXMLOrder.Set, r.CXMLOrder.At},
-		{"message_level", r.MessageLevel.Set, r.MessageLevel.At},
-		{"json_pointers", r.JSONPointers.Set, r.JSONPointers.At},
-		{"file_pattern", r.FilePattern.Set, r.FilePattern.At},
-		{"oftp1", r.OFTP1.Set, r.OFTP1.At},
-		{"xml_paths", r.XMLPaths.Set, r.XMLPaths.At},
-	} {
-		if s.set {
-			c.report(s.at, s.name, "", "is decided before the key is known; "+
-				"a rule with key can set only window, namespace, with_date, mode, payload, ttl_max, on_drift")
+	allowed := []string{"window", "namespace", "with_date", "mode", "payload", "ttl_max", "on_drift"}
+	for _, t := range c.rule.Texts() {
+		if t.Name != "match" && t.Name != "key" && !slices.Contains(allowed, t.Name) {
+			c.report(t.At, t.Name, "", "is decided before the key is known; a rule with key can set only "+strings.Join(allowed, ", "))
 		}
 	}
 }
@@ -121,6 +101,8 @@ func (c *checker) extractors(list string, e Setting[[]string]) {
 			why = "needs json_pointers in the same rule, as [/order/id]"
 		case name == msgkey.XML && len(c.rule.XMLPaths.Value) == 0:
 			why = "needs xml_paths in the same rule, as [/Order/Number]"
+		case name == msgkey.Headers && len(c.rule.KeyHeaders.Value) == 0:
+			why = "needs key_headers in the same rule, as [event-id]"
 		case slices.Contains(e.Value[:i], name):
 			why = "named twice"
 		}
@@ -153,17 +135,6 @@ func (c *checker) span(name string, w Setting[time.Duration]) {
 func (c *checker) oneOf(name string, s Setting[string], allowed ...string) {
 	if s.Set && !slices.Contains(allowed, s.Value) {
 		c.report(s.At, name, strconv.Quote(s.Value), "write "+strings.Join(allowed, " or "))
-	}
-}
-
-// hash rejects unknown modes.
-func (c *checker) hash() {
-	h := c.rule.Hash
-	if !h.Set {
-		return
-	}
-	if _, err := msgkey.NewMode(h.Value); err != nil {
-		c.report(h.At, "hash", strconv.Quote(h.Value), "no such mode; write "+strings.Join(msgkey.ModeNames(), ", "))
 	}
 }
 

@@ -38,13 +38,14 @@ func (r *Rule) all() []optionalText {
 		stringSetting("match", r.Match), stringSetting("key", r.Key),
 		stringSetting("mode", r.Mode), stringSetting("entry", r.Entry),
 		listSetting("extractors", r.Extractors), listSetting("aliases", r.Aliases),
-		stringSetting("namespace", r.Namespace), stringSetting("hash", r.Hash),
+		stringSetting("namespace", r.Namespace), stringSetting("hash", r.Hash), listSetting("hash_ignore", r.HashIgnore),
 		durationSetting("window", r.Window), durationSetting("ttl_max", r.TTLMax),
 		boolSetting("lenient", r.Lenient), boolSetting("with_date", r.WithDate),
 		stringSetting("durability", r.Durability), stringSetting("payload", r.Payload), stringSetting("on_drift", r.OnDrift),
 		listSetting("sellers", r.Sellers), stringSetting("scheme", r.Scheme), boolSetting("cxml_order", r.CXMLOrder),
 		stringSetting("message_level", r.MessageLevel), listSetting("json_pointers", r.JSONPointers),
 		stringSetting("file_pattern", r.FilePattern), boolSetting("oftp1", r.OFTP1), listSetting("xml_paths", r.XMLPaths),
+		listSetting("key_headers", r.KeyHeaders), stringSetting("invoice_date", r.InvoiceDate),
 	}
 }
 

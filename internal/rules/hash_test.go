@@ -55,6 +55,6 @@ func TestUnknownModes(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"mask", "md5", "edi/1", ""} {
 		_, err := New([]Rule{rule(t, 3, "match=*:* hash="+mode)}, true)
-		require.EqualError(t, err, `dedup.yaml:4: flows[3].hash: "`+mode+`": no such mode; write raw, edi, c14n, mime-parts, mime-payload, jcs`)
+		require.EqualError(t, err, `dedup.yaml:4: flows[3].hash: "`+mode+`": no such mode; write raw, edi, c14n, mime-parts, mime-payload, jcs, body`)
 	}
 }

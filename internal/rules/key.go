@@ -41,7 +41,7 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 		return ledger.Keyed{Code: ledger.CodeFedByAPI, HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
 	m := msgkey.Message{Value: value, Header: header}
-	found, code := flow.chain.Extract(&m)
+	found, code := flow.extract(&m)
 	if code != "" {
 		return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}

@@ -22,6 +22,7 @@ func keySettings() []string {
 	return []string{
 		"extractors", "aliases", "namespace", "lenient", "with_date",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
+		"key_headers", "invoice_date",
 	}
 }
 
@@ -65,8 +66,8 @@ func (r *Rule) made() KeyRule {
 		if !slices.Contains(keySettings(), t.Name) {
 			continue
 		}
-		if t.Name == "xml_paths" && t.At == builtinPlace() {
-			continue // fingerprints from before this setting must stay valid
+		if slices.Contains([]string{"xml_paths", "key_headers", "invoice_date"}, t.Name) && t.At == builtinPlace() {
+			continue // fingerprints from before these settings must stay valid
 		}
 		if m.Set[t.Name] = []string{t.Value}; t.Shape == setting.List {
 			m.Set[t.Name] = append([]string{}, t.Items...)
@@ -196,7 +197,7 @@ func (m KeyRules) Rules() (*Set, error) {
 		var entries []setting.Entry
 		add := func(name string, items ...string) {
 			w := setting.Written{At: at, Shape: setting.Scalar}
-			if slices.Contains([]string{"extractors", "aliases", "sellers", "json_pointers", "xml_paths"}, name) {
+			if slices.Contains([]string{"extractors", "aliases", "sellers", "json_pointers", "xml_paths", "key_headers"}, name) {
 				w.Shape, w.Items = setting.List, items
 			} else {
 				w.Text = strings.Join(items, "")

@@ -20,7 +20,7 @@ const (
 
 // options holds the index of the deciding rule for each extractor option
 // (docs/message-keys.md). Only rules without key set them.
-type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1, paths int }
+type options struct{ lenient, sellers, scheme, cxmlOrder, level, pointers, pattern, oftp1, paths, headers, date int }
 
 func (o *options) take(i int, r *Rule) {
 	first(&o.lenient, i, r.Lenient.Set)
@@ -32,10 +32,12 @@ func (o *options) take(i int, r *Rule) {
 	first(&o.pattern, i, r.FilePattern.Set)
 	first(&o.oftp1, i, r.OFTP1.Set)
 	first(&o.paths, i, r.XMLPaths.Set)
+	first(&o.headers, i, r.KeyHeaders.Set)
+	first(&o.date, i, r.InvoiceDate.Set)
 }
 
 func noOptions() options {
-	return options{unset, unset, unset, unset, unset, unset, unset, unset, unset}
+	return options{unset, unset, unset, unset, unset, unset, unset, unset, unset, unset, unset}
 }
 
 // of builds the extractor options from the deciding rules.
@@ -44,6 +46,7 @@ func (o *options) of(rules []compiled) msgkey.Options {
 	r.Lenient, r.Sellers, r.Scheme, r.CXMLOrder = rules[o.lenient].Lenient, rules[o.sellers].Sellers, rules[o.scheme].Scheme, rules[o.cxmlOrder].CXMLOrder
 	r.MessageLevel, r.JSONPointers, r.FilePattern = rules[o.level].MessageLevel, rules[o.pointers].JSONPointers, rules[o.pattern].FilePattern
 	r.OFTP1, r.XMLPaths = rules[o.oftp1].OFTP1, rules[o.paths].XMLPaths
+	r.KeyHeaders, r.InvoiceDate = rules[o.headers].KeyHeaders, rules[o.date].InvoiceDate
 	return r.options()
 }
 
@@ -53,6 +56,7 @@ func (r *Rule) options() msgkey.Options {
 		Lenient: r.Lenient.Value, SharedInvoices: r.Scheme.Value == SchemeInvoice, CXMLOrder: r.CXMLOrder.Value,
 		EDIFACTMessages: r.MessageLevel.Value == LevelMessage, JSONPointers: r.JSONPointers.Value,
 		FilePattern: r.FilePattern.Value, OFTP1Dates: r.OFTP1.Value, XMLPaths: r.XMLPaths.Value,
+		KeyHeaders: r.KeyHeaders.Value, InvoiceDate: msgkey.InvoiceDate(r.InvoiceDate.Value),
 	}
 	for _, s := range r.Sellers.Value {
 		o.Sellers = append(o.Sellers, msgkey.Seller(s))
@@ -71,6 +75,7 @@ func (c *checker) options() {
 	r := c.rule
 	c.oneOf("message_level", r.MessageLevel, LevelInterchange, LevelGroup, LevelMessage)
 	c.oneOf("scheme", r.Scheme, SchemeFormat, SchemeInvoice)
+	c.oneOf("invoice_date", r.InvoiceDate, string(msgkey.InvoiceDay), string(msgkey.InvoiceYear), string(msgkey.InvoiceNoDate))
 	if r.Sellers.Set && len(r.Sellers.Value) == 0 {
 		c.report(r.Sellers.At, "sellers", "[]", "needs at least one of "+strings.Join(sellers(msgkey.Latest), ", "))
 	}
@@ -82,6 +87,7 @@ func (c *checker) options() {
 		{"sellers", r.Sellers.At, msgkey.Options{Sellers: (&Rule{Sellers: r.Sellers}).options().Sellers}},
 		{"json_pointers", r.JSONPointers.At, msgkey.Options{JSONPointers: r.JSONPointers.Value}},
 		{"xml_paths", r.XMLPaths.At, msgkey.Options{XMLPaths: r.XMLPaths.Value}},
+		{"key_headers", r.KeyHeaders.At, msgkey.Options{KeyHeaders: r.KeyHeaders.Value}},
 		{"file_pattern", r.FilePattern.At, msgkey.Options{FilePattern: r.FilePattern.Value}},
 	} {
 		_, err := s.o.NewChain(msgkey.Header)

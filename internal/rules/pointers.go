@@ -18,17 +18,18 @@ import (
 //	  - {match: "*:*", extractors: [json], json_pointers: [/order/id]}
 //
 // The check is conservative: it may reject a list that a rule in between makes harmless.
-// The same holds for xml_paths and xml.
+// The same holds for xml_paths and xml, and for key_headers and headers.
 func emptied(rules []compiled) setting.Problems {
-	return append(
-		requiredList{"json_pointers", "pointers", msgkey.JSON, pointersOf}.emptied(rules),
-		requiredList{"xml_paths", "paths", msgkey.XML, pathsOf}.emptied(rules)...)
+	return slices.Concat(
+		requiredList{"json_pointers", "pointers", "/order/id", msgkey.JSON, pointersOf}.emptied(rules),
+		requiredList{"xml_paths", "paths", "/Order/Number", msgkey.XML, pathsOf}.emptied(rules),
+		requiredList{"key_headers", "header names", "event-id", msgkey.Headers, headersOf}.emptied(rules))
 }
 
 // requiredList is a list setting that an extractor cannot work without.
 type requiredList struct {
-	name, items, extractor string
-	of                     func(*Rule) Setting[[]string]
+	name, items, example, extractor string
+	of                              func(*Rule) Setting[[]string]
 }
 
 func (l requiredList) emptied(rules []compiled) (problems setting.Problems) {
@@ -47,8 +48,8 @@ func (l requiredList) emptied(rules []compiled) (problems setting.Problems) {
 			}
 			problems = append(problems, setting.Problem{
 				At: l.of(&r.Rule).At, Path: r.Path + "." + l.name, Value: "[]",
-				Why: fmt.Sprintf("leaves %s in %s of %s (%s) without %s; write at least one, as [/order/id], or give this rule %s without %s",
-					l.extractor, list.name, later.Path, list.of(later).At, l.items, list.name, l.extractor),
+				Why: fmt.Sprintf("leaves %s in %s of %s (%s) without %s; write at least one, as [%s], or give this rule %s without %s",
+					l.extractor, list.name, later.Path, list.of(later).At, l.items, l.example, list.name, l.extractor),
 			})
 			break
 		}
@@ -58,6 +59,7 @@ func (l requiredList) emptied(rules []compiled) (problems setting.Problems) {
 
 func pointersOf(r *Rule) Setting[[]string]   { return r.JSONPointers }
 func pathsOf(r *Rule) Setting[[]string]      { return r.XMLPaths }
+func headersOf(r *Rule) Setting[[]string]    { return r.KeyHeaders }
 func extractorsOf(r *Rule) Setting[[]string] { return r.Extractors }
 func aliasesOf(r *Rule) Setting[[]string]    { return r.Aliases }
 

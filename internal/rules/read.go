@@ -31,9 +31,10 @@ func Read(path string, at setting.Place, entries []setting.Entry) (Rule, setting
 
 func ruleKeys() []string {
 	return []string{
-		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "window", "ttl_max",
+		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "hash_ignore", "window", "ttl_max",
 		"lenient", "with_date", "durability", "payload", "on_drift",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
+		"key_headers", "invoice_date",
 	}
 }
 
@@ -41,21 +42,22 @@ type reader func(setting.Written) error
 
 func (r *Rule) readers() map[string]reader {
 	return map[string]reader{
-		"match":      into(&r.Match, setting.Written.AsText),
-		"key":        into(&r.Key, setting.Written.AsText),
-		"mode":       into(&r.Mode, setting.Written.AsText),
-		"entry":      into(&r.Entry, setting.Written.AsText),
-		"extractors": into(&r.Extractors, setting.Written.AsList),
-		"aliases":    into(&r.Aliases, setting.Written.AsList),
-		"namespace":  into(&r.Namespace, setting.Written.AsText),
-		"hash":       into(&r.Hash, setting.Written.AsText),
-		"window":     into(&r.Window, asWindow),
-		"ttl_max":    into(&r.TTLMax, asWindow),
-		"lenient":    into(&r.Lenient, setting.Written.AsBool),
-		"with_date":  into(&r.WithDate, setting.Written.AsBool),
-		"durability": into(&r.Durability, setting.Written.AsText),
-		"payload":    into(&r.Payload, setting.Written.AsText),
-		"on_drift":   into(&r.OnDrift, setting.Written.AsText),
+		"match":       into(&r.Match, setting.Written.AsText),
+		"key":         into(&r.Key, setting.Written.AsText),
+		"mode":        into(&r.Mode, setting.Written.AsText),
+		"entry":       into(&r.Entry, setting.Written.AsText),
+		"extractors":  into(&r.Extractors, setting.Written.AsList),
+		"aliases":     into(&r.Aliases, setting.Written.AsList),
+		"namespace":   into(&r.Namespace, setting.Written.AsText),
+		"hash":        into(&r.Hash, setting.Written.AsText),
+		"hash_ignore": into(&r.HashIgnore, setting.Written.AsList),
+		"window":      into(&r.Window, asWindow),
+		"ttl_max":     into(&r.TTLMax, asWindow),
+		"lenient":     into(&r.Lenient, setting.Written.AsBool),
+		"with_date":   into(&r.WithDate, setting.Written.AsBool),
+		"durability":  into(&r.Durability, setting.Written.AsText),
+		"payload":     into(&r.Payload, setting.Written.AsText),
+		"on_drift":    into(&r.OnDrift, setting.Written.AsText),
 
 		"sellers":       into(&r.Sellers, setting.Written.AsList),
 		"scheme":        into(&r.Scheme, setting.Written.AsText),
@@ -65,6 +67,8 @@ func (r *Rule) readers() map[string]reader {
 		"xml_paths":     into(&r.XMLPaths, setting.Written.AsList),
 		"file_pattern":  into(&r.FilePattern, setting.Written.AsText),
 		"oftp1":         into(&r.OFTP1, setting.Written.AsBool),
+		"key_headers":   into(&r.KeyHeaders, setting.Written.AsList),
+		"invoice_date":  into(&r.InvoiceDate, setting.Written.AsText),
 	}
 }
 

@@ -64,7 +64,8 @@ type Rule struct {
 	Extractors Setting[[]string]      // chain, first key wins
 	Aliases    Setting[[]string]      // extractors of further keys, at most ledger.MaxAliases; none
 	Namespace  Setting[string]        // key space of several flows of a tenant
-	Hash       Setting[string]        // raw
+	Hash       Setting[string]        // body; raw before key version 3
+	HashIgnore Setting[[]string]      // JSON pointers or XML paths that the hash leaves out
 	Window     Setting[time.Duration] // whole seconds, MinWindow to MaxWindow
 	TTLMax     Setting[time.Duration] // MaxWindow
 	Lenient    Setting[bool]          // false
@@ -82,6 +83,8 @@ type Rule struct {
 	XMLPaths     Setting[[]string] // local names from the root
 	FilePattern  Setting[string]   // RE2 with capture groups
 	OFTP1        Setting[bool]     // false
+	KeyHeaders   Setting[[]string] // header names
+	InvoiceDate  Setting[string]   // day
 }
 
 // Builtin returns the rules that follow the user's unless builtin_rules is false.
@@ -141,7 +144,8 @@ func defaults(v msgkey.Version) Rule {
 		Extractors: builtin([]string{msgkey.Header, msgkey.Auto}),
 		Aliases:    builtin([]string(nil)),
 		Namespace:  builtin(""),
-		Hash:       builtin("raw"),
+		Hash:       builtin(defaultHash(v)),
+		HashIgnore: builtin([]string(nil)),
 		Window:     builtin(DefaultWindow),
 		TTLMax:     builtin(MaxWindow),
 		Lenient:    builtin(false),
@@ -158,7 +162,16 @@ func defaults(v msgkey.Version) Rule {
 		XMLPaths:     builtin([]string(nil)),
 		FilePattern:  builtin(""),
 		OFTP1:        builtin(false),
+		KeyHeaders:   builtin([]string(nil)),
+		InvoiceDate:  builtin(string(msgkey.InvoiceDay)),
 	}
+}
+
+func defaultHash(v msgkey.Version) string {
+	if v < msgkey.Version3 {
+		return msgkey.HashRaw
+	}
+	return msgkey.HashBody
 }
 
 func builtinPlace() setting.Place { return setting.Place{Name: "built in"} }

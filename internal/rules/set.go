@@ -137,7 +137,7 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 // resolve reads all rules for a scope; nil means that it is unknown.
 func (s *Set) resolve(scope string) *Flow {
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), chosen: noneChosen()}
-	chain, aliases, hash, known, with := unset, unset, unset, false, noOptions()
+	chain, aliases, known, with, hash := unset, unset, false, noOptions(), hashRules{unset, unset}
 	entry, durability := unset, unset
 	for i := range s.rules {
 		r := &s.rules[i]
@@ -151,7 +151,7 @@ func (s *Set) resolve(scope string) *Flow {
 		known = known || i < len(s.rules)-1
 		first(&chain, i, r.Extractors.Set)
 		first(&aliases, i, r.Aliases.Set)
-		first(&hash, i, r.Hash.Set)
+		hash.take(i, &r.Rule)
 		first(&entry, i, r.Entry.Set)
 		first(&durability, i, r.Durability.Set)
 		with.take(i, &r.Rule)
@@ -166,7 +166,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.with.Version = s.version
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases = shared.key, shared.aliases
-	f.hash, _ = msgkey.NewMode(s.rules[hash].Hash.Value) // checked when the rules were compiled
+	f.hash = hash.of(s.rules)
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	return f
 }
