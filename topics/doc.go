@@ -19,6 +19,30 @@ const (
 	CodeLedgerRejected = "ledger.rejected"
 )
 
+// Reason codes of values in the wire format of a Schema Registry.
+const (
+	CodeAvroNoRegistry    = "avro.no_registry"
+	CodeAvroUnknownSchema = "avro.unknown_schema"
+	CodeAvroBadSchema     = "avro.bad_schema"
+	CodeAvroTruncated     = "avro.truncated"
+	CodeAvroMalformed     = "avro.malformed"
+	CodeAvroTooDeep       = "avro.too_deep"
+	CodeAvroTooLarge      = "avro.too_large"
+	CodeProtobuf          = "protobuf.unsupported"
+)
+
+// CodeRegistryUnavailable stands for the error of a Schema Registry where a function can
+// return none. No record ever gets it as its verdict's reason.
+const CodeRegistryUnavailable = "registry.unavailable"
+
+// ValueCodes lists the reason codes of values that name a schema.
+func ValueCodes() []string {
+	return []string{
+		CodeAvroNoRegistry, CodeAvroUnknownSchema, CodeAvroBadSchema, CodeAvroTruncated, CodeAvroMalformed,
+		CodeAvroTooDeep, CodeAvroTooLarge, CodeProtobuf,
+	}
+}
+
 // Limits, in characters or bytes as the tables and Kafka count them.
 const (
 	maxKey              = 200

@@ -16,6 +16,7 @@ import (
 const (
 	ScopeFromKey    = "key"    // the record key
 	ScopeFromHeader = "header" // the header dedup-scope, or what it is renamed to
+	ScopeFromTopic  = "topic"  // the topic's name; see Router.WithFixedScopes
 )
 
 // Input says where raw records carry their scope and how producers name the
@@ -53,9 +54,13 @@ func NewInput(scopeFrom []string, names map[string]string) (Input, error) {
 }
 
 func checkScopeFrom(from []string) (errs []error) {
-	allowed := fmt.Sprintf("write [%s], [%s], or both in order of precedence", ScopeFromKey, ScopeFromHeader)
+	allowed := fmt.Sprintf("write [%s], [%s], or both in order of precedence; or [%s]", ScopeFromKey, ScopeFromHeader, ScopeFromTopic)
 	for i, f := range from {
-		if f != ScopeFromKey && f != ScopeFromHeader || slices.Contains(from[:i], f) {
+		switch {
+		case f == ScopeFromTopic && len(from) > 1:
+			errs = append(errs, &NameError{"topics.scope_from", f, `must stand alone, or a record key could be taken for a scope. ` +
+				`To fix the scope of only some topics, list them: topics.scopes: {orders: "default:orders"}`})
+		case f != ScopeFromKey && f != ScopeFromHeader && f != ScopeFromTopic || slices.Contains(from[:i], f):
 			errs = append(errs, &NameError{"topics.scope_from", f, allowed})
 		}
 	}
@@ -111,16 +116,31 @@ func (in Input) Nth(headers []kgo.RecordHeader, name string, back int) (value []
 	return Nth(headers, in.Name(name), back)
 }
 
+// Lookup answers msgkey.Message.Header for a record: like [Input.Nth], except that
+// msgkey.HeaderRecordKey is always the record key and never a header of that name.
+func (in Input) Lookup(rec *kgo.Record, name string, back int) (value []byte, ok bool) {
+	if !strings.EqualFold(name, msgkey.HeaderRecordKey) {
+		return in.Nth(rec.Headers, name, back)
+	}
+	if back > 0 {
+		return nil, false
+	}
+	return rec.Key, rec.Key != nil
+}
+
 // Scope returns the unparsed scope from the first non-empty source in scope_from,
-// or nil. A malformed value still wins: a mistyped key must not fall through to a
-// header meant for something else.
+// or nil. It does not apply to a [Route] with a fixed scope. A malformed value still
+// wins: a mistyped key must not fall through to a header meant for something else.
 func (in Input) Scope(rec *kgo.Record) []byte {
 	if len(in.scopeFrom) == 0 {
 		return rec.Key
 	}
 	for _, from := range in.scopeFrom {
-		text := rec.Key
-		if from == ScopeFromHeader {
+		var text []byte
+		switch from {
+		case ScopeFromKey:
+			text = rec.Key
+		case ScopeFromHeader:
 			text, _ = in.Header(rec.Headers, HeaderScope)
 		}
 		if len(text) > 0 {

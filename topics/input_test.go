@@ -83,7 +83,7 @@ func TestInputRefuses(t *testing.T) {
 		field string
 		says  string
 	}{
-		"no place":         {[]string{"topic"}, nil, "topics.scope_from", "[key]"},
+		"no place":         {[]string{"value"}, nil, "topics.scope_from", "[key]"},
 		"twice":            {[]string{"key", "key"}, nil, "topics.scope_from", "[key]"},
 		"no header of us":  {nil, map[string]string{"message": "X"}, "topics.header_names", "one of dedup-key, dedup-scope, source-service"},
 		"an output header": {nil, map[string]string{"dedup-id": "X"}, "topics.header_names", "does not read this header"},

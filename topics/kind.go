@@ -51,5 +51,5 @@ func (r *Router) Kind(topic string) Kind {
 			return k.kind
 		}
 	}
-	return KindNone
+	return r.listedKind(topic)
 }

@@ -11,6 +11,7 @@ import (
 type Route struct {
 	Raw, Clean             string
 	Tenant                 string // that every record must have; "" for any
+	Scope                  Scope  // of every record; zero if the records name theirs
 	duplicates, deadLetter template
 	writes                 *regexp.Regexp // duplicates and dead-letters of any scope
 }
@@ -19,22 +20,16 @@ type Route struct {
 // call it once per topic. It repeats New's loop check as a safeguard and checks
 // name lengths, which depend on the raw name. Errors wrap ErrRoute.
 func (r *Router) Route(raw string) (*Route, error) {
-	match := r.raw.re.FindStringSubmatchIndex(raw)
-	if match == nil {
-		return nil, fmt.Errorf("topic %q does not match topics.raw %q: %w", raw, r.names.Raw, ErrRoute)
-	}
-	expand := func(text string) string { return string(r.raw.re.ExpandString(nil, text, raw, match)) }
-	group := func(name string) string { return expand("${" + name + "}") }
-	t := &Route{
-		Raw: raw, Clean: expand(r.names.Clean),
-		duplicates: r.duplicates.fill(group), deadLetter: r.deadLetter.fill(group),
+	t, err := r.name(raw)
+	if err != nil {
+		return nil, err
 	}
 	if err := r.checkClean(t); err != nil {
 		return nil, err
 	}
-	var err error
-	if t.Tenant, err = r.tenantOf(raw); err != nil {
-		return nil, err
+	if scope, fixed := r.FixedScope(raw); fixed {
+		t.Scope, t.Tenant = scope, scope.Tenant
+		t.duplicates, t.deadLetter = t.duplicates.of(scope), t.deadLetter.of(scope)
 	}
 	var alternatives string
 	for _, out := range []*template{&t.duplicates, &t.deadLetter} {
@@ -54,6 +49,29 @@ func (r *Router) Route(raw string) (*Route, error) {
 		return nil, fmt.Errorf("topics.clean %q yields %q for topic %q, which is a duplicates or dead-letter topic: %w", r.names.Clean, t.Clean, raw, ErrRoute)
 	}
 	return t, nil
+}
+
+// name fills a raw topic into the templates.
+func (r *Router) name(raw string) (*Route, error) {
+	if _, listed := r.fixed.listed[raw]; listed && !r.raw.re.MatchString(raw) {
+		return r.listedRoute(raw), nil
+	}
+	match := r.raw.re.FindStringSubmatchIndex(raw)
+	if match == nil {
+		return nil, fmt.Errorf("topic %q does not match topics.raw %q: %w", raw, r.names.Raw, ErrRoute)
+	}
+	expand := func(text string) string { return string(r.raw.re.ExpandString(nil, text, raw, match)) }
+	group := func(name string) string { return expand("${" + name + "}") }
+	t := &Route{
+		Raw: raw, Clean: expand(r.names.Clean),
+		duplicates: r.duplicates.fill(group), deadLetter: r.deadLetter.fill(group),
+	}
+	if _, listed := r.fixed.listed[raw]; listed {
+		return t, nil
+	}
+	var err error
+	t.Tenant, err = r.tenantOf(raw)
+	return t, err
 }
 
 // tenantOf extracts the tenant from a raw topic's name.
@@ -96,6 +114,9 @@ func (r *Router) checkFilled(t *Route, out *template) (string, error) {
 	}
 	if name := out.name(Scope{}); !validName(name) {
 		return refuse(fmt.Sprintf("yields %.300q, which is not a valid topic name,", name))
+	}
+	if name := out.name(Scope{}); r.IsRaw(name) && !out.perScope() {
+		return refuse(fmt.Sprintf("can make %q, which would be filtered again,", name))
 	}
 	expression, err := out.expression(nil)
 	if err != nil {

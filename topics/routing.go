@@ -56,6 +56,7 @@ type Router struct {
 	deadLetter template
 	tenant     *regexp.Regexp // nil: any
 	kinds      kinds
+	fixed      fixedScopes
 }
 
 // New compiles and validates the names. No output or operator topic may match the
@@ -110,10 +111,10 @@ func appendError(errs []error, err error) []error {
 	return errs
 }
 
-// Pattern is the raw pattern, for the consumer's subscription.
-func (r *Router) Pattern() string { return r.names.Raw }
+// Pattern matches all raw topics, for the consumer's subscription.
+func (r *Router) Pattern() string { return r.fixed.pattern(r.names.Raw) }
 
-// RawNames returns the ACL resource that covers all raw topics: the pattern's
+// RawNames returns the ACL resource that covers the topics of the raw pattern: its
 // literal prefix, or "*" if it has none.
 func (r *Router) RawNames() acl.Name {
 	re, err := regexp.Compile(strings.TrimPrefix(r.names.Raw, "^"))
@@ -130,7 +131,10 @@ func (r *Router) RawNames() acl.Name {
 func (r *Router) Operator() string { return r.names.Operator }
 
 // IsRaw reports whether the topic is to be filtered.
-func (r *Router) IsRaw(topic string) bool { return r.raw.re.MatchString(topic) }
+func (r *Router) IsRaw(topic string) bool {
+	_, listed := r.fixed.listed[topic]
+	return listed || r.raw.re.MatchString(topic)
+}
 
 // PerTenant reports whether an output name depends on the record's tenant. If so,
 // not all outputs are known in advance.

@@ -205,6 +205,11 @@ func (t *template) name(s Scope) string {
 	return b.String()
 }
 
+// of returns the template of a scope's one name.
+func (t *template) of(s Scope) template {
+	return template{field: t.field, text: t.text, pieces: []piece{{pieceText, t.name(s)}}}
+}
+
 // makes reports whether a filled template can produce name.
 func (t *template) makes(name string) bool {
 	expression, err := t.expression(nil)

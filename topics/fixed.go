@@ -1,0 +1,137 @@
+package topics
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// DefaultTenant is the tenant of a topic whose name is its scope, unless
+// topics.tenant_from_topic yields another.
+const DefaultTenant = "default"
+
+// fixedScopes says which raw topics have one scope for all their records.
+type fixedScopes struct {
+	all    bool              // every topic of the raw pattern
+	listed map[string]Scope  // further raw topics
+	cleans map[string]string // their clean topics -> the raw topic
+}
+
+// WithFixedScopes returns a Router on which some topics have a fixed scope, so that their
+// producers need not name one. With all, each topic of the raw pattern has the scope
+// [TopicScope]. listed maps further raw topics to tenant:flow; in their output names, the
+// topic's name stands for every group. The error joins a NameError for each problem.
+func (r *Router) WithFixedScopes(all bool, listed map[string]string) (*Router, error) {
+	with := *r
+	with.fixed = fixedScopes{all: all, listed: map[string]Scope{}, cleans: map[string]string{}}
+	var errs []error
+	refuse := func(topic, why string) {
+		errs = append(errs, &NameError{"topics.scopes", topic + ": " + listed[topic], why})
+	}
+	for _, topic := range slices.Sorted(maps.Keys(listed)) {
+		scope, err := ParseScope(listed[topic])
+		switch kind := r.Kind(topic); {
+		case !validName(topic):
+			refuse(topic, "the key "+allowedName)
+		case err != nil:
+			refuse(topic, fmt.Sprintf("the value must be tenant:flow, as in %q", TopicScope(topic)))
+		case kind > KindRaw || topic == r.names.Operator:
+			refuse(topic, "can be an output topic, so the filter would read its own output; rename the outputs, as with topics.clean")
+		default:
+			with.fixed.listed[topic] = scope
+		}
+	}
+	for _, topic := range with.Listed() {
+		if route, err := with.Route(topic); err != nil {
+			refuse(topic, err.Error())
+		} else {
+			with.fixed.cleans[route.Clean] = topic
+		}
+	}
+	if len(errs) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return &with, nil
+}
+
+// Listed returns the raw topics that topics.scopes names, sorted.
+func (r *Router) Listed() []string { return slices.Sorted(maps.Keys(r.fixed.listed)) }
+
+// FixedScope returns the scope of all records of a raw topic, if it has one.
+func (r *Router) FixedScope(raw string) (Scope, bool) {
+	if scope, ok := r.fixed.listed[raw]; ok || !r.fixed.all || !r.IsRaw(raw) {
+		return scope, ok
+	}
+	scope := TopicScope(raw)
+	if tenant, _ := r.tenantOf(raw); tenant != "" { // Route reports the error
+		scope.Tenant = tenant
+	}
+	return scope, true
+}
+
+// TopicScope returns default:TOPIC. A name above 40 characters is shortened.
+func TopicScope(topic string) Scope {
+	return Scope{Tenant: DefaultTenant, Flow: shorten(topic, maxScopePart)}
+}
+
+// CleanName returns clean.TOPIC, shortened if Kafka would refuse its length.
+func CleanName(topic string) string { return shorten("clean."+topic, maxTopicName) }
+
+// shorten replaces the end of a long name with a digest, which keeps names apart.
+// Ledger scopes depend on the result, so it must never change.
+func shorten(name string, limit int) string {
+	if len(name) <= limit {
+		return name
+	}
+	sum := sha256.Sum256([]byte(name))
+	digest := "-" + hex.EncodeToString(sum[:6])
+	return name[:limit-len(digest)] + digest
+}
+
+var groupReference = regexp.MustCompile(`\$(\{[^}]*\}|\w+)`)
+
+// listedRoute names the outputs of a topic of topics.scopes.
+func (r *Router) listedRoute(raw string) *Route {
+	group := func(string) string { return shorten(raw, maxTopicName/2) } // leaves room for {tenant} and {flow}
+	return &Route{
+		Raw: raw, Clean: shorten(groupReference.ReplaceAllLiteralString(r.names.Clean, raw), maxTopicName),
+		duplicates: r.duplicates.fill(group), deadLetter: r.deadLetter.fill(group),
+	}
+}
+
+// listedKind classifies the outputs of the listed topics, which the groups of the raw
+// pattern may be unable to produce.
+func (r *Router) listedKind(topic string) Kind {
+	if r.fixed.cleans[topic] != "" {
+		return KindClean
+	}
+	for raw, scope := range r.fixed.listed {
+		switch route := r.listedRoute(raw); topic {
+		case route.Duplicates(scope):
+			return KindDuplicates
+		case route.DeadLetter(scope):
+			return KindDeadLetter
+		}
+	}
+	return KindNone
+}
+
+// pattern extends the raw pattern to the listed topics.
+func (f *fixedScopes) pattern(raw string) string {
+	if len(f.listed) == 0 {
+		return raw
+	}
+	names := slices.Sorted(maps.Keys(f.listed))
+	for i := range names {
+		names[i] = regexp.QuoteMeta(names[i])
+	}
+	return "(?:" + raw + ")|^(?:" + strings.Join(names, "|") + ")$"
+}
+
+// Fixed reports whether all records of the raw topic have the route's Scope.
+func (t *Route) Fixed() bool { return t.Scope != Scope{} }
