@@ -124,6 +124,7 @@ type Config struct {
 	Input    topics.Input
 	Ledger   Ledger
 	Keyer    Keyer
+	Values   ValueDecoder    // nil without a Schema Registry
 	Slots    Slots           // assigns the process number; nil uses Slot
 	Leaving  <-chan struct{} // close it to leave the group at shutdown; may be nil
 	Log      *slog.Logger

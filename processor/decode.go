@@ -1,13 +1,17 @@
 package processor
 
 import (
+	"context"
 	"crypto/sha256"
+	"errors"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // Reason codes of INVALID records, in addition to those of package msgkey.
@@ -17,39 +21,60 @@ const (
 )
 
 // decode builds the registrations of a batch. INVALID records pass through the same
-// later steps as valid ones.
-func (s *session) decode(b *batch) {
+// later steps as valid ones. If a schema is not available, it blocks the partitions that
+// need it and returns errAwaitsSchema.
+func (s *session) decode(ctx context.Context, b *batch) (err error) {
 	began := time.Now()
-	for i := range b.items {
-		it := &b.items[i]
-		s.decodeRecord(b, it, it.rec, it.reg.Origin)
-		b.aliases = b.aliases || len(it.reg.Keys) > 1
+	for _, run := range runs(b.items) {
+		failed := s.decodeRun(ctx, b, run)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if e, ok := errors.AsType[*schemaError](failed); ok {
+			s.awaitSchema(run[0].part, e)
+			err = errAwaitsSchema
+		}
 	}
 	b.decoded = time.Now()
 	s.m.stage("decode", b.decoded.Sub(began))
+	return err
 }
 
-func (s *session) decodeRecord(b *batch, it *item, rec *kgo.Record, o ledger.Origin) {
-	d := decoder{s.cfg.Input, s.cfg.Keyer, s.cfg.MaxRecord}
-	scope, err := s.scope(s.cfg.Input.Scope(rec))
-	keyed := d.decode(it.reg, rec, o, s.tenantOf(rec.Topic), scope, err)
-	it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
-	if it.reg.Reason == "" {
-		it.reg.Keys = b.key(keyed.Key, keyed.Aliases)
+// decodeRun decodes adjacent records of one partition.
+func (s *session) decodeRun(ctx context.Context, b *batch, run []item) error {
+	d := &s.decoder
+	d.input, d.keyer, d.values, d.maxRecord = s.cfg.Input, s.cfg.Keyer, s.cfg.Values, s.cfg.MaxRecord
+	route := s.routes[run[0].rec.Topic]
+	for i := range run {
+		it := &run[i]
+		keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
+		if err != nil {
+			return err
+		}
+		it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
+		if it.reg.Reason == "" {
+			it.reg.Keys = b.key(keyed.Key, keyed.Aliases)
+		}
+		b.aliases = b.aliases || len(it.reg.Keys) > 1
 	}
+	return nil
 }
 
-// decoder holds the settings that decoding needs.
+// decoder turns records into registrations. It is not safe for concurrent use.
 type decoder struct {
 	input     topics.Input
 	keyer     Keyer
+	values    ValueDecoder // may be nil
 	maxRecord int64
+
+	scopes map[string]scoped // parsed scopes by their text
+	fixed  scoped            // the last fixed scope
+	json   []byte            // the last decoded value
 }
 
 // decode fills in r except for its keys, which it returns. It sets a reason code
-// if the record is INVALID. tenant is the tenant that the raw topic requires, or
-// "" for any. scopeErr is the error from parsing the scope.
-func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origin, tenant string, scope scoped, scopeErr error) (keyed ledger.Keyed) {
+// if the record is INVALID or a tombstone. An error is a *schemaError.
+func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.Record, o ledger.Origin, route *topics.Route) (keyed ledger.Keyed, err error) {
 	*r = ledger.Registration{
 		Origin:        o,
 		Account:       ledger.UnreadableScope,
@@ -58,6 +83,8 @@ func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origi
 		HashMode:      ledger.HashRaw,
 		SourceService: d.input.SourceService(rec.Headers),
 	}
+	scope, scopeErr := d.scope(rec, route)
+	tenant := route.Tenant
 	forged := scopeErr == nil && tenant != "" && scope.Tenant != tenant
 	switch {
 	case forged:
@@ -75,14 +102,57 @@ func (d *decoder) decode(r *ledger.Registration, rec *kgo.Record, o ledger.Origi
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
 		keyed.Observe = d.keyer.Observes(topics.Scope{Tenant: tenant, Flow: scope.Flow})
+	case rec.Value == nil && route.Fixed():
+		r.Reason = ledger.ReasonTombstone
 	default:
-		keyed = d.keyer.Key(scope.Scope, rec.Value, func(name string, back int) ([]byte, bool) {
-			return d.input.Nth(rec.Headers, name, back)
-		})
+		keyed, err = d.key(ctx, rec, scope.Scope, route.Fixed())
 		applyKeyed(r, &keyed, d.input, rec)
 	}
-	return keyed
+	return keyed, err
 }
+
+// key applies the flow's rules to a record. A value that cannot be decoded is taken as it
+// is, because the key may come from the record key or a header.
+func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (ledger.Keyed, error) {
+	value, code, err := d.value(ctx, rec, scope, fixed)
+	if err != nil {
+		return ledger.Keyed{HashMode: ledger.HashRaw}, err
+	}
+	keyed := d.keyer.Key(scope, value, func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) })
+	if code != "" && blamesValue(keyed.Code) {
+		keyed.Code = code
+	}
+	return keyed, nil
+}
+
+// blamesValue reports whether a reason code may be due to a value that was not decoded.
+func blamesValue(code string) bool {
+	return code == topics.CodeKeyNotFound || strings.HasPrefix(code, msgkey.JSON+".") || strings.HasPrefix(code, msgkey.CE+".")
+}
+
+// value returns what the extractors read. If that is a value that names a schema, code says
+// why it was not decoded.
+func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (value []byte, code string, err error) {
+	switch {
+	case !namesSchema(rec.Value), !fixed && (d.values == nil || !d.values.Decodes(scope)):
+		return rec.Value, "", nil
+	case d.values == nil:
+		return rec.Value, topics.CodeAvroNoRegistry, nil
+	}
+	json, code, err := d.values.AppendJSON(ctx, d.json[:0], rec.Value)
+	switch {
+	case err != nil:
+		return nil, "", &schemaError{err, rec.Value}
+	case code != "":
+		return rec.Value, code, nil
+	case cap(json) <= maxJSONKept:
+		d.json = json
+	}
+	return json, "", nil
+}
+
+// maxJSONKept bounds the buffer that a decoder keeps between records.
+const maxJSONKept = 1 << 20
 
 // applyKeyed copies the result of key extraction into r, except for the keys.
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
@@ -90,14 +160,6 @@ func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input,
 	if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
 		r.Both, r.Attempt = true, attemptOf(input, rec.Headers)
 	}
-}
-
-// tenantOf is the tenant that records of a raw topic must have; "" for any.
-func (s *session) tenantOf(raw string) string {
-	if route := s.routes[raw]; route != nil {
-		return route.Tenant
-	}
-	return ""
 }
 
 // scoped is a scope with its text.
@@ -109,10 +171,17 @@ type scoped struct {
 // maxScopesKept bounds the scope cache, because producers choose the scopes.
 const maxScopesKept = 4096
 
-// scope parses a scope. Results are cached, because a batch has few distinct
+// scope returns a record's scope. Results are cached, because a batch has few distinct
 // scopes.
-func (s *session) scope(key []byte) (scoped, error) {
-	if known, ok := s.scopes[string(key)]; ok { // does not allocate
+func (d *decoder) scope(rec *kgo.Record, route *topics.Route) (scoped, error) {
+	if route.Fixed() {
+		if d.fixed.Scope != route.Scope {
+			d.fixed = scoped{route.Scope, route.Scope.String()}
+		}
+		return d.fixed, nil
+	}
+	key := d.input.Scope(rec)
+	if known, ok := d.scopes[string(key)]; ok { // does not allocate
 		return known, nil
 	}
 	text := string(key)
@@ -120,11 +189,11 @@ func (s *session) scope(key []byte) (scoped, error) {
 	if err != nil {
 		return scoped{}, err
 	}
-	if s.scopes == nil || len(s.scopes) >= maxScopesKept {
-		s.scopes = make(map[string]scoped)
+	if d.scopes == nil || len(d.scopes) >= maxScopesKept {
+		d.scopes = make(map[string]scoped)
 	}
-	s.scopes[text] = scoped{scope, text}
-	return s.scopes[text], nil
+	d.scopes[text] = scoped{scope, text}
+	return d.scopes[text], nil
 }
 
 // recordSize returns the uncompressed size of key, value and headers.
@@ -134,46 +203,4 @@ func recordSize(rec *kgo.Record) int64 {
 		n += len(rec.Headers[i].Key) + len(rec.Headers[i].Value)
 	}
 	return int64(n)
-}
-
-// Evaluator decodes and judges a record as the filter would under the current
-// rules, without registering it. It backs `dedup explain`.
-type Evaluator struct {
-	Router    *topics.Router
-	Input     topics.Input
-	Keyer     Keyer
-	MaxRecord int64
-}
-
-// Registration builds the registration for a raw record. Its Account is
-// ledger.UnreadableScope if the scope cannot be parsed.
-func (a *Evaluator) Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration {
-	return a.Decoder(rec.Topic)(rec, o)
-}
-
-// Decoder returns Registration for many records of one raw topic.
-func (a *Evaluator) Decoder(topic string) func(*kgo.Record, ledger.Origin) ledger.Registration {
-	tenant := ""
-	if route, err := a.Router.Route(topic); err == nil {
-		tenant = route.Tenant
-	}
-	return func(rec *kgo.Record, o ledger.Origin) ledger.Registration { return a.registration(rec, o, tenant) }
-}
-
-func (a *Evaluator) registration(rec *kgo.Record, o ledger.Origin, tenant string) ledger.Registration {
-	d := decoder{input: a.Input, keyer: a.Keyer, maxRecord: a.MaxRecord}
-	var r ledger.Registration
-	text := string(a.Input.Scope(rec))
-	scope, err := topics.ParseScope(text)
-	keyed := d.decode(&r, rec, o, tenant, scoped{scope, text}, err)
-	if r.Reason == "" {
-		r.Keys = new(batch).key(keyed.Key, keyed.Aliases)
-	}
-	return r
-}
-
-// Decide returns the verdict and reason code, given the row that matched one of
-// the keys.
-func (a *Evaluator) Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
-	return decide(r, res)
 }

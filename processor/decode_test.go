@@ -33,7 +33,7 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 				routes: map[string]*topics.Route{rawTopic: {Raw: rawTopic, Tenant: c.tenant}},
 			}
 			var r ledger.Registration
-			s.decodeRecord(&batch{}, &item{reg: &r}, &kgo.Record{
+			decodeOne(t, s, &item{reg: &r}, &kgo.Record{
 				Topic: rawTopic, Key: []byte(c.key), Value: make([]byte, c.value),
 				Headers: []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte("1")}},
 			}, ledger.Origin{})
@@ -47,6 +47,15 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 			require.Equal(t, c.account, r.Keys[0].Scope)
 		})
 	}
+}
+
+// decodeOne decodes a record as the session would in a batch.
+func decodeOne(t *testing.T, s *session, it *item, rec *kgo.Record, o ledger.Origin) {
+	t.Helper()
+	it.rec, it.reg.Origin = rec, o
+	run := []item{*it}
+	require.NoError(t, s.decodeRun(t.Context(), new(batch), run))
+	*it = run[0]
 }
 
 // TestAgainIsTheFiltersJudgement: whoever asks why is told what the session itself
@@ -75,7 +84,7 @@ func TestAgainIsTheFiltersJudgement(t *testing.T) {
 		rec.Topic = raw
 		o := ledger.Origin{Gate: ledger.IngressKafka, Offset: 7}
 		var want ledger.Registration
-		s.decodeRecord(new(batch), &item{reg: &want}, rec, o)
+		decodeOne(t, s, &item{reg: &want}, rec, o)
 		got := again.Registration(rec, o)
 		require.Equal(t, want, got, name)
 		for _, entry := range []ledger.Entry{{Origin: o}, {PayloadSHA256: want.PayloadSHA256, HashMode: ledger.HashRaw}, {HashMode: ledger.HashRaw}} {

@@ -39,9 +39,10 @@ type session struct {
 	build  map[string]*topics.Builder // by raw topic
 	ids    map[string]ledger.TopicID  // the topic IDs that this client consumes
 	parts  map[topicPartition]*part
-	batch  batch             // in flight
-	arena  topics.Arena      // holds the outputs of batch
-	scopes map[string]scoped // cache of parsed scopes
+	batch  batch        // in flight
+	arena  topics.Arena // holds the outputs of batch
+
+	decoder decoder
 
 	joined bool // the first assignment has arrived
 
@@ -91,6 +92,7 @@ func (s *session) turn(stop, work context.Context) error {
 	}
 	s.wake()
 	s.resumeUnlocked(work)
+	s.resumeDecodable(work)
 	if err := s.resolveStarts(work); err != nil {
 		s.postpone(err)
 		if err := fatalOnly(err); err != nil {
@@ -207,7 +209,9 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	if err := s.checkServer(owned); err != nil {
 		return s.notRegistered(stop, err)
 	}
-	s.decode(b)
+	if err := s.decode(owned, b); err != nil {
+		return s.notRegistered(stop, err)
+	}
 	cached := s.startLookup(owned, b)
 	defer cached()
 	if err := s.checkAliases(owned, b, cached); err != nil {
@@ -245,7 +249,7 @@ func (s *session) notRegistered(stop context.Context, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return nil // revoked meanwhile: its new owner reads it
 	}
-	if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) {
+	if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) || errors.Is(err, errAwaitsSchema) {
 		return nil
 	}
 	s.afterFailure(stop, "registering a batch", err)

@@ -104,7 +104,7 @@ func invalidCodes() []string {
 	for _, c := range msgkey.Codes() {
 		codes = append(codes, string(c))
 	}
-	return codes
+	return append(codes, topics.ValueCodes()...)
 }
 
 // rawTopic creates a topic's series at 0 when its first partition is assigned.

@@ -143,7 +143,7 @@ func TestObservedInTheTopicOfAnotherTenant(t *testing.T) {
 			routes: map[string]*topics.Route{rawTopic: {Raw: rawTopic, Tenant: "acme"}},
 		}
 		it := item{reg: &ledger.Registration{}}
-		s.decodeRecord(&batch{}, &it, &kgo.Record{Topic: rawTopic, Key: []byte("beta:" + flow)}, ledger.Origin{})
+		decodeOne(t, s, &it, &kgo.Record{Topic: rawTopic, Key: []byte("beta:" + flow)}, ledger.Origin{})
 		require.Equal(t, topics.CodeTenantMismatch, it.reg.Reason)
 		it.verdict, it.reason = decide(it.reg, &ledger.Result{})
 		require.Equal(t, want, it.observed())

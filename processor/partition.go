@@ -48,6 +48,8 @@ type part struct {
 	lacks acl.List
 	// lockedScope is the ledger scope that a pending partition waits for, or "".
 	lockedScope string
+	// undecoded is the start of the value whose schema a blocked partition waits for.
+	undecoded []byte
 
 	token ledger.FencingToken
 	// inSyncOn is the PostgreSQL server ID on which the row was marked in sync under
