@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 
@@ -15,23 +14,19 @@ import (
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
-	"dedupledger/processor"
 	"dedupledger/topics/fetchbudget"
 )
 
 // newActions needs a set that is on the ledger's key version.
 func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {
-	router, err1 := cfg.Router()
-	input, err2 := cfg.Input()
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, fmt.Errorf("compiling the configuration: %w", err)
+	evaluator, err := NewEvaluator(cfg, set)
+	if err != nil {
+		return nil, err
 	}
-	keyer := rules.NewKeyer(set)
-	evaluator := &processor.Evaluator{Router: router, Input: input, Keyer: keyer, MaxRecord: cfg.Topics.MaxRecordBytes}
 	return actions.New(actions.Config{
 		Store: cold.ActionStore{Ledger: l}, Kafka: append(clients.KafkaOptions(cfg.Kafka), opts...), Principal: clients.Principal(cfg.Kafka),
-		Group: cfg.Kafka.Group, Router: router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
-		Budget: budget, Decoder: evaluator.Decoder, LedgerScope: keyer.LedgerScope, Log: log.With("component", "actions"),
+		Group: cfg.Kafka.Group, Router: evaluator.Router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
+		Budget: budget, Decoder: evaluator.Decoder, LedgerScope: evaluator.Keyer.LedgerScope, Log: log.With("component", "actions"),
 	})
 }
 

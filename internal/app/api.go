@@ -15,7 +15,6 @@ import (
 	"dedupledger/internal/register"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
-	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -69,7 +68,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	}
 	gate := ledger.IngressAPI
 	tiers := ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Queue: apiQueue, Facts: apiCacheEntries, Paced: true,
+		Cold: a.cold, Hot: a.cache(), Witnesses: a.cold, Queue: apiQueue, Facts: apiCacheEntries, Paced: true,
 		Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, tiers)
@@ -80,20 +79,13 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	}
 	c := a.Config.HTTP
 	calls, undelivered := register.Start(ctx, &register.Options{
-		Config: a.Config, Store: a.cold, Cache: a.hot, Tiers: tiers, Observe: a.metrics.Observe(gate),
+		Config: a.Config, Store: a.cold, Cache: a.cache(), Tiers: tiers, Observe: a.metrics.Observe(gate),
 		Registry: a.reg, Log: a.Log, OnStop: a.cleanup.onStop,
 	})
 	clock := &register.ClockSync{Read: a.cold.Clock, Set: calls.SetClock, Interval: clockInterval}
 	clock.Sync(ctx)
 	a.background(ctx, "clock sync", clock.Run)
-	input, err := a.Config.Input()
-	if err != nil {
-		return fmt.Errorf("compiling the input settings: %w", err)
-	}
-	router, err := a.Config.Router()
-	if err != nil {
-		return fmt.Errorf("compiling the topic names: %w", err)
-	}
+	router, input := a.evaluator.Router, a.evaluator.Input
 	archived, err := a.archiveSearcher()
 	if err != nil {
 		return err
@@ -101,7 +93,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	handler := api.New(api.Config{
 		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
-		Judge:   &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: a.Config.Topics.MaxRecordBytes},
+		Judge:   a.evaluator,
 		Flows:   explain.Flows{Set: set, Input: input},
 		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup,
 		Console:       a.consoleSources(),

@@ -19,7 +19,6 @@ import (
 	"dedupledger/internal/health"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/rollout"
-	"dedupledger/internal/rules"
 	"dedupledger/internal/tracing"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -63,7 +62,7 @@ type app struct {
 	ready       *health.Readiness
 	reg         *prometheus.Registry
 	cold        *cold.Ledger
-	hot         *hot.Hot
+	hot         *hot.Hot // nil without Redis
 	tiers       *ledger.Tiers
 	slot        config.Slot
 	number      atomic.Int64    // the current slot
@@ -73,6 +72,7 @@ type app struct {
 	kafkaOutage *monitor.Outage
 	pgOutage    *monitor.Outage
 	keyRules    rollout.KeyRules
+	evaluator   *processor.Evaluator
 	metrics     *monitor.TierMetrics
 	trace       tracing.Hooks
 	verdicts    *processor.Counters
@@ -154,14 +154,6 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err != nil {
 		return nil, err
 	}
-	router, err := a.Config.Router()
-	if err != nil {
-		return nil, fmt.Errorf("compiling the topic names: %w", err)
-	}
-	input, err := a.Config.Input()
-	if err != nil {
-		return nil, fmt.Errorf("compiling the input settings: %w", err)
-	}
 	if err := a.openCold(ctx, a.initialConnectionName()); err != nil {
 		return nil, err
 	}
@@ -187,56 +179,25 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return nil, err
 	}
-	if err := a.awaitKafka(ctx, router); err != nil {
+	if err := a.awaitKafka(ctx, a.evaluator.Router); err != nil {
 		return nil, err
 	}
 	rollout.WarnShortWindow(a.Log, a.Config, set)
 	rollout.RegisterWindows(a.reg, set)
 	rollout.WarnObserving(a.Log, a.reg, set)
 	return func(reg prometheus.Registerer, leaving <-chan struct{}) *processor.Processor {
-		c := a.processorConfig(router, input, rules.NewKeyer(set))
+		c := a.processorConfig()
 		c.Registry, c.Leaving = reg, leaving
 		return processor.New(c)
 	}, nil
-}
-
-func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config {
-	c := cfg.Redis
-	return hot.Config{
-		Addrs: c.Addrs, MasterName: c.MasterName, Username: c.Username,
-		Cluster: c.Cluster, SentinelUsername: c.Sentinel.Username, SentinelPassword: c.Sentinel.Password.Reveal,
-		Password: c.Password.Reveal, Dial: clients.RedisDialer(c),
-		Explain: func(err error) string { return clients.ExplainRedis(c, err) },
-		Prefix:  c.Prefix, LedgerID: ledgerID, TTLCap: c.TTLCap, Timeout: c.Timeout, FastQueue: cfg.FastQueue(),
-		Circuit: hot.Circuit{Errors: c.Circuit.Errors, Open: c.Circuit.Open}, Log: log, Compact: true,
-	}
-}
-
-// openHot does not connect, so the filter starts while Redis is down.
-func (a *app) openHot() error {
-	h, err := hot.Open(hotConfig(a.Config, a.cold.ID().String(), a.Log))
-	if err != nil {
-		return fmt.Errorf("preparing redis: %w", err)
-	}
-	a.hot = h
-	a.cleanup.onStop("redis", func(context.Context) error { return h.Close() })
-	a.metrics = monitor.NewTierMetrics(a.reg, h.CircuitOpen)
-	return nil
 }
 
 // openTiers makes the two-tier ledger of the filter.
 func (a *app) openTiers() {
 	gate := ledger.IngressKafka
 	a.tiers = ledger.NewTiers(ledger.TiersConfig{
-		Cold: a.cold, Hot: a.hot, Witnesses: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
+		Cold: a.cold, Hot: a.cache(), Witnesses: a.cold, Log: a.Log.With("component", "hot"), Observe: a.metrics.Observe(gate),
 	})
 	a.metrics.RegisterMismatches(gate, a.tiers)
 	a.cleanup.onStop("cache writes", a.tiers.Close)
-}
-
-func (a *app) redisStatus() string {
-	if why := a.hot.Trouble(); why != "" {
-		return why + ", verdicts unaffected"
-	}
-	return "ok"
 }

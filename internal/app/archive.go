@@ -9,6 +9,7 @@ import (
 	"dedupledger/internal/archive"
 	"dedupledger/internal/archive/store"
 	"dedupledger/internal/config"
+	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/migrations"
@@ -86,6 +87,11 @@ func (a *app) runArchive(ctx context.Context, log *slog.Logger) (outcomes []arch
 
 // EraseTenant runs `dedup tenant erase`.
 func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o *archive.EraseOptions, log *slog.Logger) (*archive.Erasure, error) {
+	if len(cfg.Redis.Addrs) == 0 {
+		log.Warn("redis.addrs is not set, so no cache entry is erased; if the running processes use Redis, set it here too")
+		o.Evict = func(context.Context, []ledger.Key) error { return nil }
+		return a.EraseTenant(ctx, o)
+	}
 	id, err := a.LedgerID(ctx)
 	if err != nil {
 		return nil, err

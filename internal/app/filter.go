@@ -9,11 +9,9 @@ import (
 
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/monitor"
-	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/processor"
-	"dedupledger/topics"
 )
 
 // registrar sends registrations through both tiers and rejections to PostgreSQL only.
@@ -85,8 +83,8 @@ func (a *app) activity() string {
 	return "filtering"
 }
 
-func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer rules.Keyer) processor.Config {
-	c := a.Config
+func (a *app) processorConfig() processor.Config {
+	c, e := a.Config, a.evaluator
 	return processor.Config{
 		Principal: clients.Principal(a.Config.Kafka),
 		Brokers:   c.Kafka.Brokers, Group: c.Kafka.Group, Slot: a.slot.Number, Slots: a.slots, Sessions: c.Processor.Sessions,
@@ -94,7 +92,7 @@ func (a *app) processorConfig(router *topics.Router, input topics.Input, keyer r
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
 		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
-		Counters: a.verdicts, Router: router, Input: input, Keyer: keyer, OnBatch: a.trace.Batch,
+		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Values: e.Values, OnBatch: a.trace.Batch,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers,
 			Previous: a.cold, Preparer: a,

@@ -52,6 +52,9 @@ func (a *app) probe(ctx context.Context, name string, ping func(context.Context)
 }
 
 func (a *app) watchRedis(ctx context.Context) {
+	if a.hot == nil {
+		return
+	}
 	stats := func(ctx context.Context) (monitor.RedisStats, error) {
 		s, err := a.hot.Stats(ctx)
 		if err != nil {

@@ -10,8 +10,11 @@ import (
 	"dedupledger/ledger/hot"
 )
 
-// CheckRedis tries the address and the login before a ledger exists.
+// CheckRedis tries the address and the login before a ledger exists. Redis is optional.
 func CheckRedis(ctx context.Context, cfg *config.Config) error {
+	if len(cfg.Redis.Addrs) == 0 {
+		return nil
+	}
 	log := slog.New(slog.DiscardHandler)
 	hot.RouteLibraryLog(log)
 	c := hotConfig(cfg, uuid.Nil.String(), log)

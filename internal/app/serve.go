@@ -69,11 +69,11 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return err
 	}
-	a.ready.APIStarted(a.hot.Trouble)
+	a.ready.APIStarted(a.redisTrouble)
 	return nil
 }
 
-// compile builds the flow rules and their fingerprint.
+// compile builds the flow rules, their fingerprint and the evaluator of records.
 func (a *app) compile() (*rules.Set, error) {
 	set, err := a.Config.Rules()
 	if err != nil {
@@ -83,5 +83,6 @@ func (a *app) compile() (*rules.Set, error) {
 		return nil, err
 	}
 	a.keyRules.RegisterMetric(a.reg)
-	return set, nil
+	a.evaluator, err = NewEvaluator(a.Config, set)
+	return set, err
 }

@@ -105,7 +105,7 @@ func newTenantErase(p *program) *cobra.Command {
 				p.warnUnprotected(app.ProtectDecisions(c.Context(), cfg, p.logger(cfg)))
 			}
 			return &erasure{e, remainsOf(e, &cfg.Topics.Create)}, nil
-		}, "redis.addrs")
+		}, config.UsesRedis)
 		if err != nil {
 			return err
 		}

@@ -23,6 +23,7 @@ func (l *loader) check() {
 	l.checkConnections()
 	l.checkPasswords()
 	l.checkAccess()
+	l.checkRedis()
 	l.checkTopics()
 	l.checkCopies()
 	l.checkArchive()
@@ -108,7 +109,9 @@ func (l *loader) checkPasswords() {
 
 // opens reports whether the command connects to the service behind this setting. Other
 // services' files need not exist, for example in a migration job.
-func (l *loader) opens(store string) bool { return slices.Contains(l.required, store) }
+func (l *loader) opens(store string) bool {
+	return slices.Contains(l.required, store) || store == "redis.addrs" && slices.Contains(l.required, UsesRedis)
+}
 
 func (l *loader) checkPasswordFile(store, path string, p connect.Password) {
 	if p.File == "" || !l.opens(store) {

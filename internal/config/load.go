@@ -15,11 +15,11 @@ type Warning struct {
 
 func (w Warning) String() string { return w.At.String() + ": " + w.Text }
 
-// Required are the keys without a default.
-func Required() []string { return []string{"kafka.brokers", "redis.addrs", "postgres.url"} }
+// Required are the keys that must be set, and UsesRedis.
+func Required() []string { return []string{"kafka.brokers", UsesRedis, "postgres.url"} }
 
 // RequiredByAPI are the keys that the API needs without the filter.
-func RequiredByAPI() []string { return []string{"redis.addrs", "postgres.url", "http.listen"} }
+func RequiredByAPI() []string { return []string{UsesRedis, "postgres.url", "http.listen"} }
 
 // ForRun stands for Required in Load, or for RequiredByAPI if processor.enabled is false.
 const ForRun = "dedup run"

@@ -137,7 +137,7 @@ func TestRequired(t *testing.T) {
 	t.Parallel()
 	_, _, err := config.Load("", nil)
 	require.EqualError(t, err, "kafka.brokers: must be set, here or in DEDUP_KAFKA_BROKERS\n"+
-		"redis.addrs: must be set, here or in DEDUP_REDIS_ADDRS\npostgres.url: must be set, here or in DEDUP_POSTGRES_URL")
+		"postgres.url: must be set, here or in DEDUP_POSTGRES_URL")
 	_, _, err = config.Load("", []string{"DEDUP_POSTGRES_URL=postgres://u@h/d"}, "postgres.url")
 	require.NoError(t, err)
 	path := write(t, "# nothing yet\nkafka: {brokers: []}\n")

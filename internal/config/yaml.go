@@ -14,7 +14,7 @@ import (
 	"dedupledger/internal/setting"
 )
 
-const defaultsHead = `# dedup.yaml: every key with its default. Must be set: kafka.brokers, redis.addrs, postgres.url.
+const defaultsHead = `# dedup.yaml: every key with its default. Must be set: kafka.brokers, postgres.url.
 # Environment variables override this file: postgres.url is DEDUP_POSTGRES_URL, lists are a,b and maps k=v,k=v.
 # Durations: 500ms 30s 15m 12h 7d 10y. Sizes: 64KiB 10MiB.
 # Omitted keys keep their defaults. An unknown key is an error.

@@ -79,6 +79,10 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 }
 
 func (p *checker) checkRedis(ctx context.Context) {
+	if len(p.Config.Redis.Addrs) == 0 {
+		p.add(withoutRedis())
+		return
+	}
 	id := p.ledger.String()
 	h, err := p.tiers.OpenRedis(id)
 	if err != nil {

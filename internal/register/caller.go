@@ -39,7 +39,7 @@ type Cache interface {
 type Options struct {
 	Config   *config.Config
 	Store    Store
-	Cache    Cache
+	Cache    Cache // nil without Redis
 	Tiers    *ledger.Tiers
 	Observe  func(tier string, took time.Duration, err error)
 	Registry prometheus.Registerer
