@@ -24,6 +24,7 @@ func (l *loader) check() {
 	l.checkPasswords()
 	l.checkAccess()
 	l.checkRedis()
+	l.config.SchemaRegistry.check(l)
 	l.checkTopics()
 	l.checkCopies()
 	l.checkArchive()

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,8 @@ type Config struct {
 	Archive    Archive
 	Metrics    Metrics
 	OTel       OTel
+
+	SchemaRegistry SchemaRegistry
 
 	BuiltinRules bool         // the built-in rules follow Flows
 	Flows        []rules.Rule // the user's own
@@ -100,7 +103,8 @@ func (k Kafka) Principal() string {
 // Topics are the names and limits of topics.
 type Topics struct {
 	Names          topics.Names
-	ScopeFrom      []string          // key, header: the first non-empty one is used
+	ScopeFrom      []string          // key, header: the first non-empty one is used; or topic
+	Scopes         map[string]string // further raw topics -> their fixed tenant:flow
 	HeaderNames    map[string]string // standard input header name -> the sender's name
 	MaxRecordBytes int64             // of the value, uncompressed
 	Create         Create
@@ -244,5 +248,9 @@ func (c *Config) Input() (topics.Input, error) {
 
 // Router compiles the topic names.
 func (c *Config) Router() (*topics.Router, error) {
-	return topics.New(c.Topics.Names)
+	r, err := topics.New(c.Topics.Names)
+	if err != nil {
+		return nil, err
+	}
+	return r.WithFixedScopes(slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic), c.Topics.Scopes)
 }

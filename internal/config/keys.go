@@ -22,7 +22,7 @@ const (
 func (c *Config) keys() []key {
 	var all []key
 	for _, section := range [][]key{
-		c.logKeys(), c.httpKeys(), c.kafkaKeys(), c.topicKeys(), c.processorKeys(), c.redisKeys(), c.postgresKeys(),
+		c.logKeys(), c.httpKeys(), c.kafkaKeys(), c.topicKeys(), c.SchemaRegistry.keys(), c.processorKeys(), c.redisKeys(), c.postgresKeys(),
 		c.ledgerKeys(), c.Archive.keys(), c.restKeys(),
 	} {
 		all = append(all, section...)
@@ -95,6 +95,7 @@ func (c *Config) topicKeys() []key {
 		text("topics.duplicates", &t.Names.Duplicates, "duplicates", anything),
 		text("topics.dead_letter", &t.Names.DeadLetter, "dead-letter", anything),
 		nonEmptyList("topics.scope_from", &t.ScopeFrom, "key"),
+		pairs("topics.scopes", &t.Scopes),
 		pairs("topics.header_names", &t.HeaderNames),
 		text("topics.tenant_from_topic", &t.Names.TenantFromTopic, "", anything),
 		size("topics.max_record_bytes", &t.MaxRecordBytes, "32MiB", kib, gib),

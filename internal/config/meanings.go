@@ -51,7 +51,8 @@ func meanings() map[string]string {
 		"topics.clean":                        "Clean topic name. `$1` or `${1}` inserts a group of `topics.raw`",
 		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](operations.md#topics-per-tenant))",
 		"topics.dead_letter":                  "Dead-letter topic name or template. `{tenant}` and `{flow}` are `unknown` if the scope is invalid",
-		"topics.scope_from":                   "Where to read `tenant:flow`: `key` (record key), `header` (`dedup-scope`) or both in order. The first non-empty source is used, even if invalid",
+		"topics.scope_from":                   "Where to read `tenant:flow`: `key` (record key), `header` (`dedup-scope`) or both in order. The first non-empty source is used, even if invalid. With `[topic]`, a topic's scope is `default:TOPIC`",
+		"topics.scopes":                       "Topics to filter besides `topics.raw`, each with its fixed scope: `{orders: \"shop:orders\"}`. The topic's name stands for `$1`",
 		"topics.header_names":                 "Renames input headers: `{message-id: X-AS2-Message-ID}`. Applies to `dedup-key`, `dedup-scope`, `source-service`, `dedup-attempt` and the [key headers](message-keys.md#keys-from-headers). Only the new name is read, ignoring case, and it is forwarded unchanged. Part of the [key rules](#rules)",
 		"topics.tenant_from_topic":            "Expression with one group, anchored at the start, that extracts the tenant from a raw topic name: `'^raw-ingest\\.([^.]+)\\.'`. Other tenants' records are INVALID `scope.tenant_mismatch`",
 		"topics.max_record_bytes":             "Maximum uncompressed size of key, value and headers. Larger records are INVALID `record.too_large`. The outputs' `max.message.bytes` must exceed it by 64 KiB",
@@ -61,6 +62,14 @@ func meanings() map[string]string {
 		"topics.create.clean_retention":       "Retention of new clean topics, at least the raw retention",
 		"topics.create.duplicates_retention":  "Retention of new duplicates topics, at least the raw retention",
 		"topics.create.dead_letter_retention": "Retention of new dead-letter topics, at least the raw retention",
+
+		"schema_registry.url":           "Schema Registry for Avro values, `http://` or `https://`",
+		"schema_registry.username":      "User or API key for basic authentication",
+		"schema_registry.password":      "Its password or secret",
+		"schema_registry.password_file": "File containing the password, instead of `schema_registry.password`",
+		"schema_registry.tls.ca_file":   "CA of the registry's certificate. Empty uses the system's CAs",
+		"schema_registry.tls.cert_file": "Client certificate and chain for mutual TLS",
+		"schema_registry.tls.key_file":  "Private key of the client certificate",
 
 		"processor.enabled":           "`false` makes `dedup run` act as `dedup serve`: API and console, without the filter",
 		"processor.sessions":          "Kafka client sessions per process, up to 64. Sessions in the group beyond the number of raw partitions stay idle",
@@ -72,7 +81,7 @@ func meanings() map[string]string {
 		"processor.stall_exit":        "Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process",
 		"processor.shutdown_grace":    "Time to finish the current batch after SIGTERM",
 
-		"redis.addrs":          "A server, one or more addresses of a Cluster, or the Sentinels if `redis.master_name` is set",
+		"redis.addrs":          "A server, one or more addresses of a Cluster, or the Sentinels if `redis.master_name` is set. Empty runs without Redis",
 		"redis.master_name":    "Sentinel master name",
 		"redis.username":       "ACL user. Empty means `default`",
 		"redis.password":       "Redis password",
