@@ -26,7 +26,7 @@ const (
 	timeout = 2 * time.Minute
 	// Size limits, in bytes.
 	maxResponse = 64 << 20
-	maxToken    = 4096
+	maxToken    = 64 << 10 // a JWT lists its user's groups
 )
 
 // Options configure a Client. All fields are optional.

@@ -32,7 +32,7 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 		x.route = hc.Operation().Path
 		c, problem := s.authenticate(r)
 		if problem == nil {
-			x.client = c
+			x.client = *c.For(role)
 			problem = s.authorize(&x.client, role, hc)
 		}
 		if problem != nil {
@@ -66,7 +66,10 @@ func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 	case errors.Is(err, auth.ErrAuthUnset):
 		return c, newProblem(client.CodeAuthMissing, "http.tokens_file is not set, so the server accepts only direct requests over loopback.")
 	case errors.Is(err, auth.ErrAuthInvalid):
+		s.log.DebugContext(r.Context(), "Credentials were refused", "request_id", requestInfoOf(r.Context()).id, "error", err)
 		return c, newProblem(client.CodeAuthInvalid, "")
+	case errors.Is(err, auth.ErrProvider): // logged once, by the provider
+		return c, newProblem(client.CodeStarting, "The server cannot reach the identity provider to check this token.")
 	default:
 		s.log.ErrorContext(r.Context(), "Authentication is unavailable", "request_id", requestInfoOf(r.Context()).id, "error", err)
 		return c, newProblem(client.CodeStarting, "The server cannot authenticate clients yet.")

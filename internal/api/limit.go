@@ -1,6 +1,7 @@
 package api
 
 import (
+	"maps"
 	"math"
 	"strconv"
 	"sync"
@@ -12,7 +13,11 @@ import (
 	"dedupledger/internal/api/auth"
 )
 
-// limits holds this process's rate limiters. The tokens file bounds their number.
+// maxLimiters is where idle limiters are dropped. The tokens file does not bound the users of
+// an identity provider.
+const maxLimiters = 2000
+
+// limits holds this process's rate limiters.
 type limits struct {
 	now func() time.Time
 
@@ -42,6 +47,9 @@ func (l *limits) limiter(c *auth.Client) *rate.Limiter {
 	case limiter == nil:
 		if l.of == nil {
 			l.of = map[string]*rate.Limiter{}
+		}
+		if len(l.of) >= maxLimiters {
+			maps.DeleteFunc(l.of, func(_ string, x *rate.Limiter) bool { return x.TokensAt(l.now()) >= float64(x.Burst()) })
 		}
 		limiter = rate.NewLimiter(rate.Limit(c.Rate), burst)
 		l.of[c.Name] = limiter

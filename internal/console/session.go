@@ -3,6 +3,7 @@ package console
 import (
 	"encoding/base64"
 	"net/http"
+	"net/url"
 	"strings"
 )
 
@@ -21,7 +22,7 @@ const (
 // server holds no state, so any replica can answer and revoking a token ends its sessions.
 func withSession(api http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get(consoleHeader) == "" {
+		if r.Header.Get(consoleHeader) == "" && !evidenceLink(r) {
 			api.ServeHTTP(w, r)
 			return
 		}
@@ -49,7 +50,24 @@ func sessionCookie(r *http.Request) *http.Cookie {
 	if r.Method == http.MethodDelete {
 		c.MaxAge = -1
 	} else {
-		c.Value = base64.RawURLEncoding.EncodeToString([]byte(r.Header.Get("Authorization")))
+		c.Value = encodeCredentials(r.Header.Get("Authorization"))
 	}
 	return c
+}
+
+func encodeCredentials(authorization string) string {
+	return base64.RawURLEncoding.EncodeToString([]byte(authorization))
+}
+
+// evidenceLink reports whether the user opens a print view, where no script can set
+// consoleHeader. Browsers send Sec-Fetch-Site only to HTTPS and loopback.
+func evidenceLink(r *http.Request) bool {
+	if r.Method != http.MethodGet || r.URL.Path != "/v1/evidence" {
+		return false
+	}
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
+		return site == "same-origin" || site == "none"
+	}
+	from, err := url.Parse(r.Referer())
+	return err == nil && from.Host == r.Host
 }

@@ -20,6 +20,8 @@ const maxPerson = 200
 // Authenticator identifies API callers.
 type Authenticator struct {
 	File *File // nil accepts loopback only
+	// Provider, if set, verifies bearer tokens that are not in File. It needs File.
+	Provider *Provider
 	// UserHeader, if set, names the user in requests from Proxies.
 	UserHeader string
 	Proxies    []netip.Prefix
@@ -35,7 +37,7 @@ func (d *Authenticator) Authenticate(r *http.Request) (Client, error) {
 		user = person(users[0])
 	}
 	c, err := d.client(r, from, user)
-	if err == nil {
+	if err == nil && user != "" {
 		c.Person = user
 	}
 	return c, err
@@ -52,7 +54,15 @@ func (d *Authenticator) client(r *http.Request, from netip.Addr, user string) (C
 	tokenSet := d.File.Now()
 	header := r.Header.Get("Authorization")
 	if secret, ok := bearer(header); ok {
-		return found(tokenSet.Find(secret, now()))
+		c, err := tokenSet.Find(secret, now())
+		if d.Provider == nil || !errors.Is(err, ErrUnknown) {
+			return found(c, err)
+		}
+		id, err := d.Provider.identify(r.Context(), secret, tokenSet)
+		if err != nil {
+			return Client{}, err
+		}
+		return tokenSet.clientOf(id, now()), nil
 	}
 	// Other credentials, such as Basic, were meant for the proxy.
 	if c, err := tokenSet.findUser(user, now()); !errors.Is(err, ErrUnknown) {

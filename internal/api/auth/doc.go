@@ -3,4 +3,7 @@
 // The tokens file holds only token hashes and certificate common names. It is reloaded when it
 // changes; an invalid file is logged and the previous tokens stay active. Without a file, only
 // loopback requests are accepted, as the client "local".
+//
+// An OpenID Connect provider can identify further users, by a signed bearer token or by a
+// browser's sign-in. The tokens file then maps their groups and claims to tenants and roles.
 package auth

@@ -17,12 +17,16 @@ import (
 type entry struct {
 	at      setting.Place
 	client  Client
-	sum     [32]byte // token hash, unless cert or user is set
+	sum     [32]byte // token hash, unless cert, user or claim is set
 	cert    string   // common name of a client certificate
 	user    string   // value of a trusted proxy's user header
+	claim   claim    // selects users of the identity provider
+	globs   []string // of client.Tenants
 	expires time.Time
 	set     []string // members present in the file
 }
+
+func (e *entry) expired(now time.Time) bool { return !e.expires.IsZero() && !now.Before(e.expires) }
 
 var (
 	// clientName has no slash: an origin is written as client/attempt.
@@ -54,6 +58,8 @@ func members() []member {
 		{name: "sha256", read: (*entry).readSum, redact: true},
 		{name: "cert", read: (*entry).readCert},
 		{name: "user", read: (*entry).readUser},
+		{name: "group", read: (*entry).readGroup},
+		{name: "claim", read: (*entry).readClaim},
 		{name: "tenants", read: (*entry).readTenants},
 		{name: "roles", read: (*entry).readRoles},
 		{name: "rate", read: (*entry).readRate},
@@ -112,6 +118,25 @@ func (e *entry) readUser(w setting.Written) (err error) {
 	return nil
 }
 
+func (e *entry) readGroup(w setting.Written) error {
+	group, err := w.AsText()
+	if err == nil && group == "" {
+		err = errors.New("must be a value of the identity provider's claim groups")
+	}
+	e.claim = claim{"groups", group}
+	return err
+}
+
+func (e *entry) readClaim(w setting.Written) error {
+	text, err := w.AsText()
+	name, value, _ := strings.Cut(text, "=")
+	e.claim = claim{strings.TrimSpace(name), strings.TrimSpace(value)}
+	if err != nil || e.claim.name == "" || e.claim.value == "" {
+		return errors.New("must be a claim and its value, such as realm_access.roles=auditor")
+	}
+	return nil
+}
+
 func (e *entry) readTenants(w setting.Written) error {
 	globs, err := w.AsList()
 	if err != nil {
@@ -120,6 +145,7 @@ func (e *entry) readTenants(w setting.Written) error {
 	if len(globs) == 0 {
 		return errors.New(`an empty list; use [acme, beta-*], or ["*"] for all tenants`)
 	}
+	e.globs = globs
 	e.client.Tenants, err = rules.NewTenants(globs...)
 	return err
 }
@@ -193,13 +219,18 @@ func (e *entry) readExpires(w setting.Written) error {
 // missing reports the first missing or conflicting member.
 func (e *entry) missing() (path, why string) {
 	has := func(name string) bool { return slices.Contains(e.set, name) }
+	oidc := has("group") || has("claim")
 	switch {
-	case !has("name"):
+	case has("group") && has("claim"):
+		return "claim", "cannot be combined with group; use two entries"
+	case oidc && (has("name") || has("sha256") || has("cert") || has("user")):
+		return "", "an entry with group or claim takes no name, sha256, cert or user: the identity provider names its users"
+	case !oidc && !has("name"):
 		return "name", "must be set: the client name stored with each registration"
 	case has("user") && (has("sha256") || has("cert")):
 		return "user", "cannot be combined with sha256 or cert; use two entries with the same name"
-	case !has("sha256") && !has("cert") && !has("user"):
-		return "", "needs sha256 of a bearer token (dedup token new makes one), cert of a client certificate, or user from a trusted proxy"
+	case !oidc && !has("sha256") && !has("cert") && !has("user"):
+		return "", "needs sha256 of a bearer token (dedup token new makes one), cert of a client certificate, user from a trusted proxy, or group or claim from the identity provider"
 	case has("sha256") && has("cert"):
 		return "cert", "cannot be combined with sha256; use two entries with the same name"
 	case !has("tenants"):

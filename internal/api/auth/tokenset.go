@@ -69,7 +69,7 @@ func (b *TokenSet) Find(secret string, now time.Time) (*Client, error) {
 	for i := range b.entries {
 		e := &b.entries[i]
 		same := subtle.ConstantTimeCompare(sum[:], e.sum[:])
-		if e.cert != "" || e.user != "" {
+		if e.cert != "" || e.user != "" || e.claim.name != "" {
 			same = 0
 		}
 		found = subtle.ConstantTimeSelect(same, i, found)
@@ -94,7 +94,7 @@ func (b *TokenSet) client(i int, now time.Time) (*Client, error) {
 	if i < 0 {
 		return nil, ErrUnknown
 	}
-	if e := &b.entries[i]; e.expires.IsZero() || now.Before(e.expires) {
+	if e := &b.entries[i]; !e.expired(now) {
 		return &e.client, nil
 	}
 	return nil, ErrExpired
@@ -106,13 +106,14 @@ func (b *TokenSet) Clients() int {
 	for i := range b.entries {
 		names[b.entries[i].client.Name] = true
 	}
+	delete(names, "") // of groups and claims
 	return len(names)
 }
 
 // warnExpired logs a warning for each expired entry.
 func (b *TokenSet) warnExpired(log *slog.Logger, now time.Time) {
 	for i := range b.entries {
-		if e := &b.entries[i]; !e.expires.IsZero() && !now.Before(e.expires) {
+		if e := &b.entries[i]; e.expired(now) {
 			log.Warn("a token has expired", "client", e.client.Name, "at", e.at.String(), "expired", e.expires)
 		}
 	}
