@@ -49,6 +49,14 @@ func (a *app) openAuth(ctx context.Context) (*auth.Authenticator, error) {
 	}
 	d.File = file
 	a.background(ctx, "tokens", file.Watch)
+	if a.Config.OIDC.Issuer == "" {
+		return d, nil
+	}
+	if d.Provider, err = auth.NewProvider(a.Config.OIDC, a.Log.With("component", "api")); err != nil {
+		return nil, err
+	}
+	a.background(ctx, "identity provider", d.Provider.Watch)
+	a.signIn = d.SignIn()
 	return d, nil
 }
 

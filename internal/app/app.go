@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions"
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/decisions"
@@ -79,6 +80,7 @@ type app struct {
 	component   string        // filter, api
 	drain       *health.Drain // nil: there is no API
 	consoleURL  string
+	signIn      *auth.SignIn // nil: browsers sign in with tokens only
 }
 
 func newApp(o Options, component string) *app {

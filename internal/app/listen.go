@@ -67,7 +67,7 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 	}
 	switch {
 	case a.drain != nil:
-		mux.Handle("/", console.New(a.drain, a.Config.HTTP.TokensFile == ""))
+		mux.Handle("/", console.WithSignIn(console.New(a.drain, a.Config.HTTP.TokensFile == ""), a.signIn, a.Log.With("component", "api")))
 	case a.Config.HTTP.OpsListen != "":
 		mux.Handle("/", ops)
 	}

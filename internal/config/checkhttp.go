@@ -12,6 +12,7 @@ func (l *loader) checkHTTP() {
 	l.checkHTTPTLS()
 	l.checkUserHeader()
 	l.checkTokens()
+	l.checkOIDC(&l.config.OIDC)
 }
 
 func (l *loader) checkHTTPTLS() {

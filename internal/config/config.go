@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/api/auth"
 	"dedupledger/internal/connect"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
@@ -18,6 +19,7 @@ import (
 type Config struct {
 	Log        Log
 	HTTP       HTTP
+	OIDC       auth.OIDC // http.oidc
 	Kafka      Kafka
 	Topics     Topics
 	Processor  Processor

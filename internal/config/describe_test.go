@@ -100,6 +100,9 @@ func TestSecretsAreKnown(t *testing.T) {
 	t.Parallel()
 	for _, k := range config.Keys() {
 		may := strings.HasSuffix(k.Path, "password") || strings.HasSuffix(k.Path, "url") || k.Path == "otel.endpoint"
+		if name, is := strings.CutPrefix(k.Path, "http.oidc."); is { // console_url refuses a login
+			may = name == "client_secret" || name == "session_key"
+		}
 		require.Equal(t, may, k.Secret, k.Path)
 	}
 }

@@ -22,7 +22,7 @@ const (
 func (c *Config) keys() []key {
 	var all []key
 	for _, section := range [][]key{
-		c.logKeys(), c.httpKeys(), c.kafkaKeys(), c.topicKeys(), c.SchemaRegistry.keys(), c.processorKeys(), c.redisKeys(), c.postgresKeys(),
+		c.logKeys(), c.httpKeys(), oidcKeys(&c.OIDC), c.kafkaKeys(), c.topicKeys(), c.SchemaRegistry.keys(), c.processorKeys(), c.redisKeys(), c.postgresKeys(),
 		c.ledgerKeys(), c.Archive.keys(), c.restKeys(),
 	} {
 		all = append(all, section...)
