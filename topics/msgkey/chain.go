@@ -172,6 +172,9 @@ func (x *extractor) extract(m *Message, p payload, with *settings) (Found, Code,
 	f, code, found := x.read(m, p, with)
 	if code == "" && f.Extractor == "" {
 		f.Extractor = x.name
+		if with.v3() && len(f.full)+len("/")+len(f.date) > MaxKey {
+			f.Key, f.version = Version3.Shorten(f.full), Version3
+		}
 	}
 	return f, code, found
 }

@@ -29,6 +29,9 @@ const (
 	ciiCommunication
 	ciiURIID
 	ciiName
+	ciiContext
+	ciiTest
+	ciiTestIndicator
 )
 
 var ciiSteps = []step{
@@ -58,8 +61,17 @@ var ciiSteps = []step{
 
 var ciiSteps2 = slices.Concat(ciiSteps, []step{{from: ciiSeller, space: ciiAggregate, local: "Name", to: ciiName, text: true}})
 
+var ciiSteps3 = slices.Concat(ciiSteps2, []step{
+	{from: ciiRoot, space: ciiRootSpace, local: "ExchangedDocumentContext", to: ciiContext},
+	{from: ciiContext, space: ciiAggregate, local: "TestIndicator", to: ciiTest},
+	{from: ciiTest, space: ciiUnqualified, local: "Indicator", to: ciiTestIndicator, text: true},
+})
+
 func (s *settings) ciiSteps() []step {
-	if s.v2() {
+	switch {
+	case s.v3():
+		return ciiSteps3
+	case s.v2():
 		return ciiSteps2
 	}
 	return ciiSteps
@@ -73,16 +85,16 @@ func fromCII(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe("CrossIndustryInvoice", sbdhRoot) {
 		return Found{}, CIIUnknownRoot, false
 	}
-	c := cii{invoice: invoice{v2: with.v2()}}
+	c := cii{invoice: invoice{with: with}}
 	if code, found := c.read(p.data, with.ciiSteps()); code != "" {
 		return Found{}, code, found
 	}
 	if c.selfBilled { // rare enough for a second pass
-		buyer := cii{invoice: invoice{v2: true}}
+		buyer := cii{invoice: invoice{with: with}}
 		if code, found := buyer.read(p.data, ciiBuyerSteps); code != "" {
 			return Found{}, code, found
 		}
-		c.buyer = buyer.party(with)
+		c.buyer = buyer.party()
 	}
 	f, code := c.key(CII, invoiceCodes{CIIMissingID, CIIMissingIssueDate, CIIBadIssueDate, CIIMissingSeller}, with)
 	return f, code, true
@@ -159,6 +171,8 @@ func (c *cii) close(at place, value []byte) {
 		}
 	case ciiName:
 		first(&c.name, value)
+	case ciiTestIndicator:
+		c.test = string(value) == "true" || string(value) == "1"
 	case ciiURIID:
 		c.offer(SellerEndpoint, c.scheme, value)
 	default: // on the way to one of these

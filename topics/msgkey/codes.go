@@ -198,6 +198,8 @@ const (
 	XMLRepeatedPath       Code = "xml.repeated_path"
 	FatturaPAMissingField Code = "fatturapa.missing_field"
 	KSeFMissingField      Code = "ksef.missing_field"
+
+	FatturaPAMultipleInvoices Code = "fatturapa.multiple_invoices" // a lot
 )
 
 // Codes of SAP IDocs.
@@ -215,6 +217,7 @@ const (
 	TradacomsMultipleTransmissions Code = "tradacoms.multiple_transmissions"
 	VDANoTrailer                   Code = "vda.no_trailer"
 	VDAMultipleTransmissions       Code = "vda.multiple_transmissions"
+	VDAMissingNumber               Code = "vda.missing_number"
 )
 
 // Codes of HL7 v2 messages.
@@ -223,6 +226,9 @@ const (
 	HL7Truncated        Code = "hl7.truncated"
 	HL7MultipleMessages Code = "hl7.multiple_messages"
 )
+
+// DocumentMissingNumber means that a message of an interchange has no usable document number.
+const DocumentMissingNumber Code = "document.missing_number"
 
 // Codes of the record key and of configured headers.
 const (
@@ -268,5 +274,6 @@ func Codes() []Code {
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
 		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
 		RecordKeyMissing, RecordKeyEmpty, RecordKeyTooLong, HeadersMissing, HeadersEmpty, HeadersTooLong,
+		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber,
 	}
 }

@@ -39,6 +39,9 @@ func fromCXML(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if code, found := w.read(&c); code != "" {
 		return Found{}, code, found
 	}
+	if with.number(c.payloadID) == "" {
+		return Found{}, CXMLMissingPayloadID, true
+	}
 	fields := []Field{{c.payloadID}}
 	if with.CXMLOrder {
 		fields = append(fields, Field{c.domain, c.identity}, Field{c.orderID})

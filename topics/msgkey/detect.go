@@ -3,6 +3,7 @@ package msgkey
 import (
 	"bytes"
 	"encoding/json"
+	"iter"
 )
 
 const (
@@ -40,23 +41,25 @@ func detect(value []byte) payload {
 	return detectText(p.data)
 }
 
-func isFramedJSON(value []byte) bool {
-	doc := skipBlanks(value[registryFrame:])
-	return value[1] == 0 && hasPrefix(doc, `{"`) || (hasPrefix(doc, "{") || hasPrefix(doc, "[")) && json.Valid(doc)
+func isFramedJSON(value []byte) bool { return startsJSON(value[registryFrame:], value[1] == 0) }
+
+// startsJSON recognizes JSON after a frame. If the frame is certain, it may be truncated.
+func startsJSON(doc []byte, certain bool) bool {
+	doc = skipBlanks(doc)
+	return certain && hasPrefix(doc, `{"`) || (hasPrefix(doc, "{") || hasPrefix(doc, "[")) && json.Valid(doc)
 }
 
 func hasFrame(value []byte) bool { return len(value) > registryFrame && hasPrefix(value, "\x00\x00") }
 
 // isFramedBinary reports whether p looks like MIME, XML or JSON only because of its schema ID.
 func isFramedBinary(value []byte, p *payload) bool {
-	return hasFrame(value) && len(value)-len(p.data) < registryFrame &&
-		(p.format == FormatMIME || p.format == FormatXML && p.root == nil || p.format == FormatJSON && !json.Valid(p.data))
+	return hasFrame(value) && len(value)-len(p.data) < registryFrame && p.isAccidental()
 }
 
 func detectText(data []byte) payload {
-	switch unframed := bytes.TrimPrefix(data, []byte(mllpStart)); {
+	switch unframed, mllp := bytes.CutPrefix(data, []byte(mllpStart)); {
 	case hasPrefix(unframed, "MSH|"), hasPrefix(unframed, "FHS|^"), hasPrefix(unframed, "BHS|^"):
-		return payload{data: unframed, format: FormatHL7}
+		return payload{data: unframed, format: FormatHL7, mllp: mllp}
 	case hasPrefix(data, idocControl):
 		return payload{data: data, format: formatIDoc}
 	case isVDA(data):
@@ -67,13 +70,7 @@ func detectText(data []byte) payload {
 
 // skipMailboxLines finds an interchange after the lines that some networks prepend.
 func skipMailboxLines(data []byte) payload {
-	rest := data
-	for range maxMailboxLines {
-		end := bytes.IndexAny(head(rest, maxMailboxBytes), "\r\n")
-		if end < 0 || hasPrefix(rest, "--") { // a MIME part is not the whole payload
-			break
-		}
-		rest = skipBlanks(rest[end:])
+	for rest := range afterMailboxLines(data) {
 		switch {
 		case hasPrefix(rest, "UNB+"), startsWithUNA(rest):
 			return payload{data: rest, format: FormatEDIFACT}
@@ -82,6 +79,22 @@ func skipMailboxLines(data []byte) payload {
 		}
 	}
 	return payload{data: data}
+}
+
+// afterMailboxLines yields what follows each line that may be a mailbox line.
+func afterMailboxLines(data []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		rest := data
+		for range maxMailboxLines {
+			end := bytes.IndexAny(head(rest, maxMailboxBytes), "\r\n")
+			if end < 0 || hasPrefix(rest, "--") { // a MIME part is not the whole payload
+				return
+			}
+			if rest = skipBlanks(rest[end:]); !yield(rest) {
+				return
+			}
+		}
+	}
 }
 
 func startsWithUNA(data []byte) bool {
@@ -137,6 +150,7 @@ type payload struct {
 	format Format
 	root   []byte // local name of XML's root element, if it can be told at a glance
 	utf16  bool   // is UTF-16: its format is known, its key is not read
+	mllp   bool   // HL7 after the start of an MLLP frame
 }
 
 // Sniff detects the format of a value. EDIFACT covers its interactive form (UIB).

@@ -22,6 +22,11 @@ func edifact(data []byte, with *settings) (Found, Code) {
 	if data, code = s.openUNB(data); code != "" {
 		return Found{}, code
 	}
+	if with.v3() && len(data) > maxValue {
+		if _, ok := s.segmentEnd(data[:maxValue]); !ok {
+			return Found{}, EDIFACTUNBUnterminated
+		}
+	}
 	var key [256]byte
 	var date [32]byte
 	u := unb{key: append(key[:0], "edifact"...), date: date[:0]}
@@ -35,7 +40,7 @@ func edifact(data []byte, with *settings) (Found, Code) {
 	if with.EDIFACTMessages || with.edifactGroups() {
 		u.key = s.appendMessages(u.key, data, with)
 	}
-	return newInterchange(u.key, u.suffix(), u.date), ""
+	return newInterchange(u.key, u.suffix(with), u.date), ""
 }
 
 // openUNB consumes the tag and the element separator after it.
@@ -83,7 +88,8 @@ type unb struct {
 	field  int    // where the field in work begins in key
 	refLen int    // octets of 0020 before the encoding
 
-	syntax, sender, recipient, test bool // found and well formed
+	syntax, sender, recipient bool // found and well formed
+	test                      byte // 0035, if it is one character
 }
 
 // read consumes the segment and its terminator. Then key[field:] is 0020. It
@@ -127,7 +133,9 @@ func (u unb) take(element, position int, value []byte, end ending) unb {
 		u.refLen += len(value)
 		u = u.append(value, '/', first, end)
 	case unbTest:
-		u.test = first && end != endComponent && string(value) == "1"
+		if first && end != endComponent && len(value) == 1 {
+			u.test = value[0]
+		}
 	}
 	return u
 }
@@ -164,9 +172,14 @@ func (u unb) check() Code {
 	return ""
 }
 
-func (u unb) suffix() string {
-	if u.test {
+// suffix marks a test. Version 3 also knows the other codes of 0035, such as 2 for a test
+// of the syntax.
+func (u unb) suffix(with *settings) string {
+	switch {
+	case u.test == '1':
 		return "/T"
+	case u.test > '1' && u.test <= '9' && with.v3():
+		return "/T" + string(rune(u.test))
 	}
 	return ""
 }

@@ -28,7 +28,11 @@ func Encode(scheme string, fields ...Field) string { return limit(encode(scheme,
 // encode gives the key before the 200-character rule.
 func encode(scheme string, fields ...Field) string {
 	var stack [256]byte
-	b := append(stack[:0], scheme...)
+	b := stack[:0]
+	if n := encodedLength(fields); n > maxValue { // append would allocate five times as much
+		b = make([]byte, 0, len(scheme)+n)
+	}
+	b = append(b, scheme...)
 	for i, f := range fields {
 		b = append(b, fieldSeparator(i))
 		start := len(b)
@@ -41,6 +45,17 @@ func encode(scheme string, fields ...Field) string {
 		b = endField(b, start)
 	}
 	return string(b)
+}
+
+// encodedLength is the most characters that the fields and their separators need.
+func encodedLength(fields []Field) (n int) {
+	for _, f := range fields {
+		n++
+		for _, part := range f {
+			n += len("%XX")*len(part) + 1
+		}
+	}
+	return n
 }
 
 func fieldSeparator(i int) byte {
@@ -86,7 +101,17 @@ func limit(full string) string {
 	if len(full) <= MaxKey {
 		return full
 	}
-	sum := sha256.Sum256([]byte(full))
 	cut := strings.IndexByte(full, ':') + 1 + hashedPrefix
-	return full[:cut] + "~" + hex.EncodeToString(sum[:])
+	return full[:cut] + "~" + hexSum(full)
+}
+
+// hexSum hashes in pieces, to spare a copy of a key that has megabytes.
+func hexSum(text string) string {
+	hash, piece := sha256.New(), make([]byte, min(len(text), 4096))
+	for len(text) > 0 {
+		n := copy(piece, text)
+		hash.Write(piece[:n])
+		text = text[n:]
+	}
+	return hex.EncodeToString(hash.Sum(nil))
 }

@@ -34,6 +34,7 @@ const (
 
 	RecordKey = "record_key" // the Kafka record key
 	Headers   = "headers"    // configured record headers
+	Document  = "document"   // the business documents in an EDIFACT or X12 interchange
 )
 
 // extractor describes one source of keys, and the keys that it produces.
@@ -52,6 +53,7 @@ type extractor struct {
 	fields     []string                       // names of the key's fixed fields
 	moreFields string                         // name of any further field
 	sender     func(fields []string) []string // selects the fields that name the sender
+	number     int                            // the field that people search for, counted from 1; see Version.Shorten
 	dated      bool                           // with_date adds a field
 }
 
@@ -69,78 +71,78 @@ var invoiceFields = []string{"invoice or credit note", "seller (BT-31, BT-30, BT
 // formats has one entry for each key scheme, in the order in which auto tries them.
 var formats = []extractor{
 	{
-		name: EDIFACT, read: fromEDIFACT, onError: endChain, sender: firstField, dated: true,
+		name: EDIFACT, read: fromEDIFACT, onError: endChain, sender: firstField, dated: true, number: 3,
 		format: FormatEDIFACT, utf16: EDIFACTEncoding, absent: EDIFACTNoUNB,
 		shape:      shape(fullField, fullField, fullField+`(/.*)?`),
 		fields:     []string{"UNB S002 sender", "UNB S003 recipient", "UNB 0020 control reference"},
 		moreFields: "UNG group, or UNH 0062:0065 message",
 	},
 	{
-		name: X12, read: fromX12, onError: endChain, sender: firstField, dated: true,
+		name: X12, read: fromX12, onError: endChain, sender: firstField, dated: true, number: 3,
 		format: FormatX12, utf16: X12Encoding, absent: X12NoISA,
 		shape:      shape(`[^/:]*:`+onePart, `[^/:]*:`+onePart, `\d{9}(/.*)?`),
 		fields:     []string{"ISA05:ISA06 sender", "ISA07:ISA08 receiver", "ISA13 control number"},
 		moreFields: "GS01:GS02:GS03:GS06 group, or ST01:ST02 transaction set",
 	},
 	{
-		name: UBL, read: fromUBL, onError: endChain, sender: firstTwoFields,
+		name: UBL, read: fromUBL, onError: endChain, sender: firstTwoFields, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
-		shape:      shape(invoiceShape+`|[A-Z]\w+`, partyField+`?`, `[^/:]*`, `(`+dateField+`)?(/\w+:`+onePart+`)*`),
+		shape:      shape(invoiceShape+`|[A-Z]\w+`, partyField+`?`, `[^/:]*`, dateField+`(/\w+:`+onePart+`)*`),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: CII, read: fromCII, onError: endChain, sender: firstTwoFields,
+		name: CII, read: fromCII, onError: endChain, sender: firstTwoFields, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:      shape(invoiceShape),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{ // ubl and cii produce these keys
-		name: sharedScheme, onError: endChain, sender: firstTwoFields,
+		name: sharedScheme, onError: endChain, sender: firstTwoFields, number: 3,
 		shape:      shape(invoiceShape),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: SBDH, read: fromSBDH, onError: tryNext, sender: firstField,
+		name: SBDH, read: fromSBDH, onError: tryNext, sender: firstField, number: 2,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:  shape(onePart, onePart),
 		fields: []string{"Sender/Identifier", "DocumentIdentification/InstanceIdentifier"},
 	},
 	{
-		name: AS4, read: fromAS4, onError: tryNext, sender: firstField,
+		name: AS4, read: fromAS4, onError: tryNext, sender: firstField, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"From/PartyId", "eb:MessageId"},
 	},
 	{
-		name: AS2, read: fromAS2, onError: tryNext, sender: firstField,
+		name: AS2, read: fromAS2, onError: tryNext, sender: firstField, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"header " + HeaderAS2From, "header " + HeaderMessageID},
 	},
 	{
-		name: OFTP2, read: fromOFTP2, onError: tryNext, sender: firstField,
+		name: OFTP2, read: fromOFTP2, onError: tryNext, sender: firstField, number: 3,
 		shape:  shape(onePart, onePart, onePart, `\d{6}(\d\d)?`, `\d{6}(\d{4})?`),
 		fields: []string{"SFIDORIG", "SFIDDEST", "SFIDDSN", "SFIDDATE", "SFIDTIME"},
 	},
 	{
-		name: SFTP, read: fromSFTP, onError: tryNext, sender: firstField,
+		name: SFTP, read: fromSFTP, onError: tryNext, sender: firstField, number: 2,
 		shape:  shape(onePart, fullField+`(/[0-9a-f]{32})?`),
 		fields: []string{"header " + HeaderSFTPAccount, "file name, or the groups of file_pattern", "SHA-256 of the content, first half"},
 	},
 	{
-		name: REST, read: fromREST, onError: tryNext, sender: firstField,
+		name: REST, read: fromREST, onError: tryNext, sender: firstField, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"header " + HeaderClientID, "header " + HeaderIdempotencyKey},
 	},
 	{
-		name: JSON, read: fromJSON, onError: tryNext, sender: noSender,
+		name: JSON, read: fromJSON, onError: tryNext, sender: noSender, number: lastField,
 		format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON,
 		shape:      shape(onePart + `(/` + onePart + `)*`),
 		moreFields: "value of the next JSON pointer",
 	},
 	{
-		name: CE, read: fromCE, onError: tryNext, sender: firstField,
+		name: CE, read: fromCE, onError: tryNext, sender: firstField, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"source", "id"},
 	},
@@ -151,44 +153,44 @@ var formats = []extractor{
 		fields: []string{"payloadID", "From/Credential: domain and Identity", "orderID"},
 	},
 	{
-		name: FatturaPA, since: Version2, read: fatturaPA.extract, onError: endChain, sender: firstTwoFields,
+		name: FatturaPA, since: Version2, read: fatturaPA.extract, onError: endChain, sender: firstTwoFields, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
-		shape:      shape(fullField, onePart+`:`+onePart, fullField, fullField+`(/[^/]*)?`),
+		shape:      shape(fullField, onePart+`:`+onePart, fullField, anyField+`(/[^/]*)?`),
 		fields:     []string{"TipoDocumento", "seller's IdFiscaleIVA", "Numero", "Data"},
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: KSeF, since: Version2, read: ksef.extract, onError: endChain, sender: firstTwoFields,
+		name: KSeF, since: Version2, read: ksef.extract, onError: endChain, sender: firstTwoFields, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
-		shape:  shape(fullField, fullField, fullField, fullField),
+		shape:  shape(fullField, fullField, fullField, anyField),
 		fields: []string{"RodzajFaktury", "issuer's NIP", "invoice number", "issue date"},
 	},
 	{
-		name: IDoc, since: Version2, read: fromIDoc, onError: endChain, sender: firstField, dated: true,
+		name: IDoc, since: Version2, read: fromIDoc, onError: endChain, sender: firstField, dated: true, number: 4,
 		format: FormatXML, also: formatIDoc, utf16: XMLEncoding, absent: KeyNotFound,
 		shape:  shape(fullField, anyField, anyField, `[^/:0][^/:]*`+dateAndTest),
 		fields: []string{"SNDPOR:SNDPRN:MANDT", "RCVPRN", "MESTYP", "DOCNUM"},
 	},
 	{
-		name: Tradacoms, since: Version2, read: fromTradacoms, onError: endChain, sender: firstField, dated: true,
+		name: Tradacoms, since: Version2, read: fromTradacoms, onError: endChain, sender: firstField, dated: true, number: 3,
 		format: FormatTradacoms, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(onePart, onePart, fullField, anyField+dateAndTest),
 		fields: []string{"STX FROM", "STX UNTO", "STX SNRF reference", "STX APRF application"},
 	},
 	{
-		name: VDA, since: Version2, read: fromVDA, onError: endChain, sender: firstTwoFields, dated: true,
+		name: VDA, since: Version2, read: fromVDA, onError: endChain, sender: firstTwoFields, dated: true, number: 4,
 		format: formatVDA, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(`\d\d1`, anyField, anyField, `\d{5}(/\d{6})?`),
 		fields: []string{"record type", "customer", "supplier", "transmission number"},
 	},
 	{
-		name: HL7, since: Version2, read: fromHL7, onError: endChain, sender: firstField, dated: true,
+		name: HL7, since: Version2, read: fromHL7, onError: endChain, sender: firstField, dated: true, number: 4,
 		format: FormatHL7, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(anyField, anyField, anyField, onePart+dateAndTest),
 		fields: []string{"MSH-3:MSH-4 sender", "MSH-5:MSH-6 recipient", "MSH-9 type", "MSH-10 control ID"},
 	},
 	{
-		name: XML, since: Version2, read: fromXML, onError: tryNext, sender: noSender,
+		name: XML, since: Version2, read: fromXML, onError: tryNext, sender: noSender, number: lastField,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:      shape(onePart + `(/` + onePart + `)+`),
 		fields:     []string{"root element"},
@@ -205,9 +207,14 @@ var formats = []extractor{
 		fields: []string{"record key"},
 	},
 	{
-		name: Headers, since: Version3, read: fromHeaders, onError: tryNext, sender: noSender,
+		name: Headers, since: Version3, read: fromHeaders, onError: tryNext, sender: noSender, number: lastField,
 		shape:      shape(onePart + `(/` + onePart + `)*`),
 		moreFields: "value of the next key header",
+	},
+	{
+		name: Document, since: Version3, read: fromDocument, onError: tryNext, sender: firstField, number: 4,
+		shape:  shape(fullField, fullField, `(`+documentSet+`\d+/[^/]*/[0-9a-f]{32}|[^/]*/[^/]+/(\d{4})?/`+onePart+`)(/`+onePart+`)?`),
+		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"},
 	},
 }
 
@@ -242,10 +249,10 @@ const (
 	onePart      = `[^/:]+`
 	anyField     = `[^/]*`
 	fullField    = `[^/]+`
-	dateField    = `\d{4}-\d\d-\d\d`
-	partyField   = `((vat|tax):[^/:a-z.-]+|(reg|id|ep):[^/:]*:[^/:]+)`
-	invoiceShape = `(inv|cn)/` + partyField + `/` + onePart + `/` + dateField + `(/by(:` + partyField + `)?)?`
-	dateAndTest  = `(/[^/:]*)?(/[TD])?`
+	dateField    = `(\d{4}(-\d\d-\d\d)?)?` // see InvoiceDate
+	partyField   = `((vat|tax):[^/:a-z.-]+|(reg|id|ep):[^/:]*:[^/:]+(:[^/:]+)?)`
+	invoiceShape = `(inv|cn|dn|\d{2,3})/` + partyField + `/` + onePart + `/` + dateField + `(/by(:` + partyField + `)?)?(/T)?`
+	dateAndTest  = `(/[^/:]*)?(/[TDNV])?`
 )
 
 func shape(fields ...string) *regexp.Regexp {
@@ -325,6 +332,9 @@ func (f Found) Fields() []KeyField {
 		names, more = []string{"document type", "issuer", "ID", "IssueDate"}, "qualifier"
 	}
 	values := strings.Split(rest, "/") // an encoded part has none
+	if scheme == Document && len(values) > 2 && strings.HasPrefix(values[2], documentSet) {
+		names = []string{"sender", "recipient", "number of documents", "document numbers", "hash of the documents' keys"}
+	}
 	fields := make([]KeyField, len(values))
 	for i, value := range values {
 		name := more

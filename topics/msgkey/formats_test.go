@@ -37,6 +37,12 @@ func keysByScheme(t *testing.T) map[string][]msgkey.Found {
 	record := message(nil, map[string]string{msgkey.HeaderRecordKey: "k", "id": "1"})
 	add(msgkey.Options{}, msgkey.RecordKey, record)
 	add(msgkey.Options{KeyHeaders: []string{"id"}}, msgkey.Headers, record)
+	for _, c := range version3Cases() {
+		add(msgkey.Options{Version: msgkey.Version3}, msgkey.Auto, &msgkey.Message{Value: []byte(c.value)})
+	}
+	for _, c := range documentKeyCases() {
+		add(msgkey.Options{}, msgkey.Document, &msgkey.Message{Value: []byte(c.value)})
+	}
 	return keys
 }
 

@@ -9,6 +9,8 @@ type Found struct {
 	date   string // encoded interchange date; only if dated
 	suffix int    // length of the test indicator's field at the end of full
 	dated  bool
+
+	version Version // of the 200-character rule; only if the key is near that length
 }
 
 // newKey makes the Found of a key's fields.
@@ -38,7 +40,7 @@ func (f Found) KeyWithDate() string {
 		return f.Key
 	}
 	n := len(f.full) - f.suffix
-	return limit(f.full[:n] + "/" + f.date + f.full[n:])
+	return f.version.Shorten(f.full[:n] + "/" + f.date + f.full[n:])
 }
 
 // FullKey is the key before the 200-character rule, for a log at debug level:

@@ -38,11 +38,14 @@ func fromIDoc(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if code != "" {
 		return Found{}, code, true
 	}
+	if with.v3() && len(trimBlanks(p.data[len(control):])) == 0 { // no data record
+		return Found{}, IDocTruncated, true
+	}
 	values := make([]string, len(idocFields))
 	for i, f := range idocFields {
 		values[i] = column(control, f.from, f.to)
 	}
-	f, code := idocKey(values)
+	f, code := idocKey(values, with)
 	return f, code, true
 }
 
@@ -62,8 +65,27 @@ func idocControlRecord(data []byte) ([]byte, Code) {
 	return data[:idocControlLength], ""
 }
 
+// normalizeIDoc clears the placeholders among the values of idocFields, and gives the date
+// its spelling in flat files.
+func normalizeIDoc(v []string) {
+	const port, partner, number, test, date = 0, 1, 5, 6, 7
+	if isPlaceholder(SellerID, []byte(v[port])) && isPlaceholder(SellerID, []byte(v[partner])) {
+		v[port], v[partner] = "", ""
+	}
+	if isPlaceholderNumber(v[number]) {
+		v[number] = ""
+	}
+	if v[test] == "/" { // SAP's mark for a field without data
+		v[test] = ""
+	}
+	v[date] = strings.ReplaceAll(v[date], "-", "")
+}
+
 // idocKey takes the values of idocFields.
-func idocKey(v []string) (Found, Code) {
+func idocKey(v []string, with *settings) (Found, Code) {
+	if with.v3() {
+		normalizeIDoc(v)
+	}
 	sender, recipient, kind, number, test, date := v[:3], v[3], v[4], strings.TrimLeft(v[5], "0"), v[6], v[7]
 	switch {
 	case number == "":

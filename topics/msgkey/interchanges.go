@@ -8,7 +8,7 @@ const maxListed = 1000
 // Interchanges lists up to 1000 control numbers (encoded 0020, or ISA13) of a bundle,
 // to help split it. The list ends at the first unreadable header.
 func Interchanges(value []byte) []string {
-	p := detect(value)
+	p := detect3(value)
 	switch {
 	case p.utf16:
 		return nil

@@ -11,6 +11,7 @@ import (
 const (
 	kindInvoice    = "inv"
 	kindCreditNote = "cn"
+	kindDebitNote  = "dn"
 )
 
 // sharedScheme is the scheme of invoices whose syntax shall not matter.
@@ -29,8 +30,10 @@ type invoice struct {
 	date    string              // BT-2 as YYYY-MM-DD, "" if it is no date
 	dated   bool                // there is a BT-2
 	sellers [sellerKinds]string // encoded fields, by Seller.index
+	local   [sellerKinds]bool   // the identifier has no scheme, so other parties may have it too
 
-	v2         bool
+	with       *settings
+	test       bool
 	typed      bool   // BT-3 was read
 	selfBilled bool   // the buyer chose the number
 	buyer      string // encoded; only if selfBilled
@@ -52,15 +55,22 @@ func (v *invoice) offer(kind Seller, scheme, value []byte) {
 		value = vatNumber(value)
 	}
 	at := &v.sellers[kind.index()]
-	if *at != "" || len(value) == 0 || v.v2 && isPlaceholder(kind, value) {
+	local := v.with.globalFirst && (kind == SellerID || kind == SellerRegistration) && isLocalScheme(scheme)
+	if *at != "" && (local || !v.local[kind.index()]) || len(value) == 0 || v.with.v2() && isPlaceholder(kind, value) {
 		return
 	}
+	v.local[kind.index()] = local
 	var stack [128]byte
 	b := append(append(stack[:0], kind...), ':')
 	if !taxNumber {
 		b = append(appendPart(b, scheme), ':')
 	}
 	*at = string(appendPart(b, value))
+}
+
+// isLocalScheme reports whether a scheme is absent or "mutually defined".
+func isLocalScheme(scheme []byte) bool {
+	return len(scheme) == 0 || string(scheme) == "ZZ" || string(scheme) == "ZZZ"
 }
 
 func (k Seller) index() int {
@@ -92,15 +102,27 @@ func vatNumber(value []byte) []byte {
 	}, value)
 }
 
-// party returns the first of the configured identifiers that is present.
-func (v *invoice) party(with *settings) string {
-	for _, k := range with.Sellers {
-		if id := v.sellers[k.index()]; id != "" {
-			return id
+// identifier returns the index of the first configured identifier that is present, global
+// ones before local ones, or -1.
+func (v *invoice) identifier() int {
+	for _, local := range [...]bool{false, true} {
+		for _, k := range v.with.Sellers {
+			if i := k.index(); v.sellers[i] != "" && v.local[i] == local {
+				return i
+			}
 		}
 	}
-	switch {
-	case !slices.Contains(with.Sellers, SellerID):
+	return -1
+}
+
+// party returns the field that identifies the party. The name completes a local identifier.
+func (v *invoice) party() string {
+	switch i := v.identifier(); {
+	case i >= 0 && v.local[i] && !isPlaceholder(SellerID, []byte(v.name)):
+		return string(appendPart([]byte(v.sellers[i]+":"), v.name))
+	case i >= 0:
+		return v.sellers[i]
+	case !slices.Contains(v.with.Sellers, SellerID):
 	case !isPlaceholder(SellerID, []byte(v.account)):
 		return encode(string(SellerID), Field{"account", v.account})
 	case !isPlaceholder(SellerID, []byte(v.name)):
@@ -111,13 +133,13 @@ func (v *invoice) party(with *settings) string {
 
 // key joins kind, seller, BT-1, BT-2 and, for self-billing, the buyer.
 func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found, Code) {
-	seller := v.party(with)
+	seller, needsDate := v.party(), with.InvoiceDate != InvoiceNoDate
 	switch {
-	case v.number == "":
+	case with.number(v.number) == "":
 		return Found{}, codes.missingID
-	case !v.dated:
+	case !v.dated && needsDate:
 		return Found{}, codes.missingDate
-	case v.date == "":
+	case v.date == "" && needsDate:
 		return Found{}, codes.badDate
 	case seller == "":
 		return Found{}, codes.missingSeller
@@ -128,12 +150,17 @@ func (v *invoice) key(scheme string, codes invoiceCodes, with *settings) (Found,
 	var stack [256]byte
 	b := append(append(append(stack[:0], scheme...), ':'), v.kind...)
 	b = append(append(append(b, '/'), seller...), '/')
-	b = append(append(appendPart(b, v.number), '/'), v.date...)
+	b = append(append(appendPart(b, v.number), '/'), with.InvoiceDate.of(v.date)...)
 	if v.selfBilled {
 		b = append(append(b, "/by:"...), v.buyer...)
 		b = endField(b, 0)
 	}
-	return newFound(string(b)), ""
+	if !v.test {
+		return newFound(string(b)), ""
+	}
+	f := newFound(string(append(b, "/T"...)))
+	f.suffix = len("/T")
+	return f, ""
 }
 
 // isoDate takes YYYY-MM-DD with or without a time zone (XML Schema's date) and
@@ -184,14 +211,31 @@ func (v *invoice) setType(code []byte) {
 	case "81", "83", "261", "262", "296", "308", "381", "396", "420", "458", "532":
 		v.kind = kindCreditNote
 	case "502", "503":
-		if v.v2 {
+		if v.with.v2() {
 			v.kind = kindCreditNote
 		}
 	}
+	if v.kind == kindInvoice && v.with.v3() {
+		v.kind = seriesOf(code)
+	}
 	switch string(code) {
 	case "261", "389", "471", "473", "500", "501", "502", "527":
-		v.selfBilled = v.v2
+		v.selfBilled = v.with.v2()
 	}
+}
+
+// seriesOf returns the kind of a type that is no credit note. Debit notes, pro forma and
+// prepayment invoices, and documents that are no invoice are numbered on their own.
+func seriesOf(code []byte) string {
+	switch string(code) {
+	case "80", "84", "383", "527":
+		return kindDebitNote
+	case "500": // self-billed
+		return "386"
+	case "71", "102", "130", "202", "203", "204", "211", "218", "219", "325", "382", "386", "456", "457", "553", "751", "817", "870", "935":
+		return string(code)
+	}
+	return kindInvoice
 }
 
 // withElement returns a copy of steps in which another element leads to a place.

@@ -12,7 +12,8 @@ import (
 type Options struct {
 	// Lenient skips the check of the trailer in EDIFACT (UNZ), X12 (IEA) and
 	// AS4 (the closing delimiter of MIME), and takes an X12 ISA that is not padded, ISA13 of 1 to 9 digits
-	// included. A truncated file may then take the key of the complete one.
+	// included. A truncated file may then take the key of the complete one. From version 3
+	// it also takes HL7 without the end of its frame or batch, and FatturaPA lots.
 	Lenient bool
 
 	// Sellers is which identifiers of a UBL or CII seller are read, in order;
@@ -98,6 +99,18 @@ const (
 	InvoiceNoDate InvoiceDate = "none" // as KSeF does
 )
 
+// of returns what counts of a date that starts with its year.
+func (d InvoiceDate) of(date string) string {
+	switch d {
+	case InvoiceYear:
+		return date[:min(len(date), len("2006"))]
+	case InvoiceNoDate:
+		return ""
+	default:
+		return date
+	}
+}
+
 // OptionError refuses an option.
 type OptionError struct {
 	Option string // as the field is named in Options
@@ -116,6 +129,9 @@ type settings struct {
 	pointers    []pointer
 	paths       *pathQuery
 	keyHeaders  []string // in lower case
+	// globalFirst ranks a party's identifiers without a scheme last. A configured order is
+	// followed as it is, because it may rely on them to tell branches apart.
+	globalFirst bool
 }
 
 func (o Options) compile() (*settings, error) {
@@ -123,6 +139,7 @@ func (o Options) compile() (*settings, error) {
 	if len(s.Sellers) == 0 {
 		s.Sellers = o.Version.Sellers()
 	}
+	s.globalFirst = s.v3() && slices.Equal(s.Sellers, o.Version.Sellers())
 	for i, k := range s.Sellers {
 		if !slices.Contains(Latest.Sellers(), k) {
 			return nil, &OptionError{"Sellers", string(k), "no such identifier; write " + sellerNames()}

@@ -5,6 +5,8 @@ import (
 	"unicode"
 )
 
+const nilUUID = "00000000-0000-0000-0000-000000000000"
+
 // isPlaceholder recognizes what senders write in a mandatory field when they have no
 // identifier. Unrelated sellers share such values.
 func isPlaceholder(kind Seller, value []byte) bool {
@@ -23,9 +25,40 @@ func isPlaceholder(kind Seller, value []byte) bool {
 		}
 		return unicode.ToUpper(r)
 	}, value)
-	switch string(bytes.Trim(word, "X")) {
+	return isPlaceholderWord(bytes.Trim(word, "X"))
+}
+
+// isPlaceholderNumber recognizes what senders write for want of a message's number. Zero
+// is a number, because a counter may start there.
+func isPlaceholderNumber(number string) bool {
+	var stack [len("NOTAPPLICABLE")]byte
+	word := stack[:0]
+	for i := range len(number) {
+		switch c := number[i]; {
+		case c >= 0x80, isDigit(c):
+			return number == nilUUID
+		case !alphanumeric(c):
+		case len(word) == len(stack):
+			return false
+		default:
+			word = append(word, c&^('a'-'A'))
+		}
+	}
+	return isPlaceholderWord(word) || string(word) == "UNDEFINED"
+}
+
+func isPlaceholderWord(word []byte) bool {
+	switch string(word) {
 	case "", "NA", "NONE", "NULL", "NIL", "UNKNOWN", "NOTAPPLICABLE", "NOTPROVIDED", "TBD":
 		return true
 	}
 	return false
+}
+
+// number returns a message's number, or from version 3 "" for a placeholder.
+func (s *settings) number(value string) string {
+	if s.v3() && isPlaceholderNumber(value) {
+		return ""
+	}
+	return value
 }

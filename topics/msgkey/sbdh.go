@@ -34,7 +34,7 @@ var sbdhSteps = []step{
 
 // fromSBDH is the extractor "sbdh": sbdh:{sender}/{InstanceIdentifier} of a
 // Standard Business Document Header.
-func fromSBDH(_ *Message, p payload, _ *settings) (Found, Code, bool) {
+func fromSBDH(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe(sbdhRoot) {
 		return Found{}, SBDHUnknownRoot, false
 	}
@@ -42,6 +42,9 @@ func fromSBDH(_ *Message, p payload, _ *settings) (Found, Code, bool) {
 	var s sbdh
 	if code, found := w.read(&s); code != "" {
 		return Found{}, code, found
+	}
+	if with.number(s.id) == "" {
+		return Found{}, SBDHMissingInstanceID, true
 	}
 	return newKey(SBDH, Field{s.sender}, Field{s.id}), "", true
 }

@@ -106,16 +106,16 @@ func fromUBLInvoice(p *payload, with *settings) (Found, Code, bool) {
 	if !p.mayBe("Invoice", "CreditNote", sbdhRoot) && (!with.v2() || !hasPrefix(p.root, "SelfBilled")) {
 		return Found{}, UBLUnknownRoot, false
 	}
-	u := ubl{invoice: invoice{v2: with.v2()}}
+	u := ubl{invoice: invoice{with: with}}
 	if code, found := newWalker(p.data, with.ublSteps(), UBLUnknownRoot).read(&u); code != "" {
 		return Found{}, code, found
 	}
 	if u.selfBilled { // rare enough for a second pass
-		buyer := ubl{invoice: invoice{v2: true}}
+		buyer := ubl{invoice: invoice{with: with}}
 		if code, found := newWalker(p.data, ublBuyerSteps, UBLUnknownRoot).read(&buyer); code != "" {
 			return Found{}, code, found
 		}
-		u.buyer = buyer.party(with)
+		u.buyer = buyer.party()
 	}
 	f, code := u.key(UBL, invoiceCodes{UBLMissingID, UBLMissingIssueDate, UBLBadIssueDate, UBLMissingSeller}, with)
 	return f, code, true

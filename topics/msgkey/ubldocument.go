@@ -112,16 +112,22 @@ func fromUBLDocument(p *payload, with *settings) (Found, Code, bool) {
 		return Found{}, UBLUnknownRoot, false
 	}
 	d := &ublDocument{}
-	d.v2 = true
+	d.with = with
 	if code, found := newWalker(p.data, ublDocumentSteps, UBLUnknownRoot).read(d); code != "" {
 		return Found{}, code, found
 	}
-	issuer, number := d.party(with), cmp.Or(d.number, d.uuid)
+	issuer, number := d.party(), cmp.Or(with.number(d.number), with.number(d.uuid))
 	switch {
 	case d.dated && d.date == "":
 		return Found{}, UBLBadIssueDate, true
 	case number == "" && !d.dated:
 		return Found{}, UBLMissingID, true
+	}
+	if d.kind == "DebitNote" || d.kind == "FreightInvoice" {
+		d.date = with.InvoiceDate.of(d.date)
+	}
+	if with.v3() {
+		d.normalize()
 	}
 	key := []byte(encode(UBL, Field{d.kind}) + "/" + issuer + "/")
 	key = append(append(appendPart(key, number), '/'), d.date...)
@@ -136,6 +142,20 @@ func fromUBLDocument(p *payload, with *settings) (Found, Code, bool) {
 		key = hex.AppendEncode(append(key, "/sha256:"...), sum[:contentHex/2])
 	}
 	return newFound(string(key)), "", true
+}
+
+// normalize gives equal dates and booleans among the qualifiers one spelling.
+func (d *ublDocument) normalize() {
+	revised, at := &d.qualifiers[ublRevisionDate-ublVersion], &d.qualifiers[ublRevisionTime-ublVersion]
+	if day, ok := isoDate(*revised); ok {
+		*revised = day
+	}
+	if utc, ok := strings.CutSuffix(*at, "+00:00"); ok {
+		*at = utc + "Z"
+	}
+	if status := &d.qualifiers[ublStatus-ublVersion]; d.kind == "OrderResponseSimple" { // AcceptedIndicator
+		*status = cmp.Or(map[string]string{"1": "true", "0": "false"}[*status], *status)
+	}
 }
 
 func (d *ublDocument) take(w *walker, at place, ended bool) Code {

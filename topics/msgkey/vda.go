@@ -1,6 +1,9 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+	"unicode/utf8"
+)
 
 // Byte offsets in a VDA header record, after the record type and its version.
 const (
@@ -28,35 +31,64 @@ func isVDA(data []byte) bool {
 // fromVDA extracts vda:{record type}/{customer}/{supplier}/{transmission number}.
 func fromVDA(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	data := p.data
-	if code := checkVDATrailer(data, with.Lenient); code != "" {
+	if code := checkVDATrailer(data, with); code != "" {
 		return Found{}, code, true
+	}
+	if with.v3() && column(data, vdaNewNumber, vdaDate) == "00000" { // numbers start at 00001
+		return Found{}, VDAMissingNumber, true
 	}
 	key := encode(VDA, Field{column(data, 0, 3)}, Field{column(data, vdaCustomer, vdaSupplier)},
 		Field{column(data, vdaSupplier, vdaOldNumber)}, Field{column(data, vdaNewNumber, vdaDate)})
 	return newInterchange([]byte(key), "", data[vdaDate:vdaDateEnd]), "", true
 }
 
-// checkVDATrailer requires one header and a final trailer: 519 for 511, and so on.
-// Records are lines, or blocks of 128 bytes if the header has no line end.
-func checkVDATrailer(data []byte, lenient bool) Code {
-	firstEnd := bytes.IndexAny(head(data, vdaRecord+1), "\r\n")
-	last := bytes.TrimRight(data, trailingBlanks)
-	for {
-		end := vdaRecord
-		if firstEnd >= 0 {
-			end = bytes.IndexByte(last, data[firstEnd])
-		}
-		if end < 0 || end >= len(last) {
-			break
-		}
-		if last = bytes.TrimLeft(last[end:], "\r\n"); isVDA(last) {
-			return VDAMultipleTransmissions
-		}
+// checkVDATrailer requires one header and a final trailer: 519 for 511, and so on. The
+// trailer may be found in any layout that the version knows.
+func checkVDATrailer(data []byte, with *settings) Code {
+	layouts := []vdaLayout{vdaAsHeader(data)}
+	if with.v3() {
+		layouts = append(layouts, vdaLinesOrCharacters(data))
 	}
-	if !lenient && !hasPrefix(last, string(data[:2])+"9") {
+	closed := with.Lenient
+	for _, recordEnd := range layouts {
+		last := bytes.TrimRight(data, trailingBlanks)
+		for end := recordEnd(last); end >= 0 && end < len(last); end = recordEnd(last) {
+			if last = bytes.TrimLeft(last[end:], "\r\n"); isVDA(last) {
+				return VDAMultipleTransmissions
+			}
+		}
+		closed = closed || hasPrefix(last, string(data[:2])+"9")
+	}
+	if !closed {
 		return VDANoTrailer
 	}
 	return ""
+}
+
+// vdaLayout returns the length of the first record, or -1 if it is the last.
+type vdaLayout func(records []byte) int
+
+// vdaAsHeader expects the header's line end after each record, or else blocks of 128 bytes.
+func vdaAsHeader(data []byte) vdaLayout {
+	if end := bytes.IndexAny(head(data, vdaRecord+1), "\r\n"); end >= 0 {
+		return func(records []byte) int { return bytes.IndexByte(records, data[end]) }
+	}
+	return func([]byte) int { return vdaRecord }
+}
+
+// vdaLinesOrCharacters expects lines of any length and ending, or else blocks of 128 UTF-8
+// characters.
+func vdaLinesOrCharacters(data []byte) vdaLayout {
+	if bytes.ContainsAny(bytes.TrimRight(data, trailingBlanks), "\r\n") {
+		return func(records []byte) int { return bytes.IndexAny(records, "\r\n") }
+	}
+	return func(records []byte) (end int) {
+		for range vdaRecord {
+			_, size := utf8.DecodeRune(records[end:])
+			end += size
+		}
+		return end
+	}
 }
 
 // column returns a fixed-width field without its padding.

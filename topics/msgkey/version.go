@@ -28,7 +28,10 @@ func (s *settings) v3() bool { return s.Version >= Version3 }
 
 // prepare cleans a value and detects its format.
 func (s *settings) prepare(value []byte) payload {
-	if s.v2() {
+	switch {
+	case s.v3():
+		return detect3(value)
+	case s.v2():
 		return detect(value)
 	}
 	return clean(value)
@@ -42,7 +45,7 @@ func (s *settings) endsChain(code Code, p *payload) bool {
 		return false
 	}
 	switch code { //nolint:exhaustive // the other codes are decided by their format
-	case EDIFACTInteractive, EDIFACTEncoding, X12Encoding, IDocMissingNumber:
+	case EDIFACTInteractive, EDIFACTEncoding, X12Encoding, IDocMissingNumber, VDAMissingNumber:
 		return false // valid, but without a readable key
 	case XMLNotWellFormed:
 		return p.root != nil || bytes.HasPrefix(p.data, []byte("<?xml")) // not any text that starts with <

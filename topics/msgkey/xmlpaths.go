@@ -78,10 +78,12 @@ type pathValues struct {
 	targets []source
 	root    string
 	values  []Field
+	// repeated is the code for a second occurrence, or "" to allow it.
+	repeated Code
 }
 
-func (q *pathQuery) read(data []byte) (*pathValues, Code) {
-	v := &pathValues{targets: q.targets, values: make([]Field, len(q.targets))}
+func (q *pathQuery) read(data []byte, repeated Code) (*pathValues, Code) {
+	v := &pathValues{targets: q.targets, values: make([]Field, len(q.targets)), repeated: repeated}
 	w := newWalker(data, q.steps, XMLUnknownRoot)
 	w.external = true
 	code, _ := w.read(v)
@@ -95,6 +97,8 @@ func (v *pathValues) take(w *walker, at place, ended bool) Code {
 	for i, t := range v.targets {
 		switch {
 		case t.at != at || ended != (t.attribute == ""):
+		case len(v.values[i]) > 0 && v.repeated != "":
+			return v.repeated
 		case len(v.values[i]) == maxOccurrences:
 			return XMLTooDeep
 		case ended:
@@ -114,7 +118,7 @@ func fromXML(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if with.paths == nil {
 		return Found{}, KeyNotFound, false // auto, without paths
 	}
-	v, code := with.paths.read(p.data)
+	v, code := with.paths.read(p.data, "")
 	if code != "" {
 		return Found{}, code, code != XMLUnknownRoot
 	}

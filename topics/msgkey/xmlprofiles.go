@@ -10,56 +10,91 @@ import (
 type xmlProfile struct {
 	roots  []string // none: any
 	marker string   // text near the start that tells the format from others with that root
-	query  *pathQuery
-	key    func(values []Field) (Found, Code) // in the order of the paths
+
+	query, query3 *pathQuery                                         // of version 2 and from version 3
+	key           func(values []Field, with *settings) (Found, Code) // in the order of the paths
+	// repeated is version 3's code for a path that occurs twice.
+	repeated Code
 }
 
 const (
 	fatturaDocument = "/*/FatturaElettronicaBody/DatiGenerali/DatiGeneraliDocumento/"
 	fatturaSeller   = "/*/FatturaElettronicaHeader/CedentePrestatore/"
+	fatturaName     = fatturaSeller + "DatiAnagrafici/Anagrafica/"
 	fatturaBuyer    = "/*/FatturaElettronicaHeader/CessionarioCommittente/DatiAnagrafici/"
 )
 
 // The profiles are read-only.
 var (
 	fatturaPA = xmlProfile{
-		roots: []string{"FatturaElettronica", "FatturaElettronicaSemplificata"}, marker: "FatturaElettronica", key: fatturaKey,
-		query: newPathQuery(
-			fatturaDocument+"TipoDocumento", fatturaDocument+"Numero", fatturaDocument+"Data",
-			fatturaSeller+"DatiAnagrafici/IdFiscaleIVA/IdPaese", fatturaSeller+"DatiAnagrafici/IdFiscaleIVA/IdCodice",
-			fatturaSeller+"IdFiscaleIVA/IdPaese", fatturaSeller+"IdFiscaleIVA/IdCodice", // simplified invoices
-			fatturaBuyer+"IdFiscaleIVA/IdPaese", fatturaBuyer+"IdFiscaleIVA/IdCodice", fatturaBuyer+"CodiceFiscale",
-			"/*/FatturaElettronicaHeader/SoggettoEmittente",
-		),
+		roots: []string{"FatturaElettronica", "FatturaElettronicaSemplificata"}, marker: "FatturaElettronica",
+		query: fatturaQuery(), query3: fatturaQuery(fatturaName+"Denominazione", fatturaName+"Nome", fatturaName+"Cognome"),
+		key: fatturaKey, repeated: FatturaPAMultipleInvoices,
 	}
 	ksef = xmlProfile{
-		roots: []string{"Faktura"}, marker: ".gov.pl/", key: ksefKey,
-		query: newPathQuery(
-			"/Faktura/Fa/RodzajFaktury", "/Faktura/Podmiot1/DaneIdentyfikacyjne/NIP", "/Faktura/Fa/P_2", "/Faktura/Fa/P_1",
-			"/Faktura/FakturaRR/RodzajFaktury", "/Faktura/Podmiot2/DaneIdentyfikacyjne/NIP", "/Faktura/FakturaRR/P_4C", "/Faktura/FakturaRR/P_4B",
-		),
+		roots: []string{"Faktura"}, marker: ".gov.pl/",
+		query: ksefQuery(), query3: ksefQuery("/Faktura/Podmiot1/DaneIdentyfikacyjne/Nazwa", "/Faktura/Podmiot2/DaneIdentyfikacyjne/Nazwa"),
+		key: ksefKey, repeated: XMLRepeatedPath,
 	}
-	idocXML = xmlProfile{marker: idocControl, key: idocXMLKey, query: newPathQuery(idocPaths()...)}
+	idocXML = xmlProfile{
+		marker: idocControl, query: newPathQuery(idocPaths()...), query3: idocQuery3(),
+		key: idocXMLKey, repeated: IDocMultipleDocuments,
+	}
 )
 
-func (x *xmlProfile) extract(_ *Message, p payload, _ *settings) (Found, Code, bool) {
+func fatturaQuery(names ...string) *pathQuery {
+	return newPathQuery(append([]string{
+		fatturaDocument + "TipoDocumento", fatturaDocument + "Numero", fatturaDocument + "Data",
+		fatturaSeller + "DatiAnagrafici/IdFiscaleIVA/IdPaese", fatturaSeller + "DatiAnagrafici/IdFiscaleIVA/IdCodice",
+		fatturaSeller + "IdFiscaleIVA/IdPaese", fatturaSeller + "IdFiscaleIVA/IdCodice", // simplified invoices
+		fatturaBuyer + "IdFiscaleIVA/IdPaese", fatturaBuyer + "IdFiscaleIVA/IdCodice", fatturaBuyer + "CodiceFiscale",
+		"/*/FatturaElettronicaHeader/SoggettoEmittente",
+	}, names...)...)
+}
+
+func ksefQuery(names ...string) *pathQuery {
+	return newPathQuery(append([]string{
+		"/Faktura/Fa/RodzajFaktury", "/Faktura/Podmiot1/DaneIdentyfikacyjne/NIP", "/Faktura/Fa/P_2", "/Faktura/Fa/P_1",
+		"/Faktura/FakturaRR/RodzajFaktury", "/Faktura/Podmiot2/DaneIdentyfikacyjne/NIP", "/Faktura/FakturaRR/P_4C", "/Faktura/FakturaRR/P_4B",
+	}, names...)...)
+}
+
+func (x *xmlProfile) extract(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if x.roots != nil && !slices.Contains(x.roots, string(p.root)) || !bytes.Contains(head(p.data, maxValue), []byte(x.marker)) {
 		return Found{}, XMLUnknownRoot, false
 	}
 	var f Found
-	v, code := x.query.read(p.data)
+	v, code := x.read(p.data, with)
 	if code == "" {
-		f, code = x.key(v.values)
+		f, code = x.key(v.values, with)
 	}
 	return f, code, code != XMLUnknownRoot
 }
 
+func (x *xmlProfile) read(data []byte, with *settings) (*pathValues, Code) {
+	switch {
+	case !with.v3():
+		return x.query.read(data, "")
+	case with.Lenient && x.repeated == FatturaPAMultipleInvoices:
+		return x.query3.read(data, "")
+	}
+	return x.query3.read(data, x.repeated)
+}
+
 // fatturaKey builds fatturapa:{type}/{seller}/{number}/{date}, and adds the buyer if it
 // numbered the invoice. A lot has one part per invoice in type, number and date.
-func fatturaKey(v []Field) (Found, Code) {
+func fatturaKey(v []Field, with *settings) (Found, Code) {
 	kinds, numbers, dates, seller, buyer, issuer := v[0], v[1], v[2], slices.Concat(v[3:7]...), slices.Concat(v[7:10]...), v[10]
+	if with.v3() && len(seller) == 2 {
+		seller, buyer = Field{strings.ToUpper(seller[0]), seller[1]}, taxNumbers(buyer)
+		if id := taxNumbers(seller[1:]); !isPlaceholder(SellerVAT, []byte(id[0])) {
+			seller[1] = id[0]
+		} else { // foreign and private sellers share numbers such as 99999999999
+			seller = byName(slices.Concat(v[11:14]...))
+		}
+	}
 	fields := []Field{kinds, seller, numbers, dates}
-	if slices.ContainsFunc(fields, Field.missing) || len(seller) != 2 {
+	if len(seller) != 2 || !with.identifyInvoice(fields) {
 		return Found{}, FatturaPAMissingField
 	}
 	if kind := kinds[0]; slices.Contains(issuer, "CC") || kind >= "TD16" && kind <= "TD23" || kind == "TD28" || kind == "TD29" {
@@ -70,14 +105,54 @@ func fatturaKey(v []Field) (Found, Code) {
 
 // ksefKey builds ksef:{type}/{issuer's NIP}/{number}/{date}. The buyer issues a
 // farmer's invoice (FA_RR).
-func ksefKey(v []Field) (Found, Code) {
+func ksefKey(v []Field, with *settings) (Found, Code) {
+	fields, name := v[:4], 8
 	if len(v[0]) == 0 {
-		v = v[4:]
+		fields, name = v[4:8], 9
 	}
-	if v = v[:4]; slices.ContainsFunc(v, Field.missing) {
+	if with.v3() && !fields[1].missing() {
+		if fields[1] = taxNumbers(fields[1]); isPlaceholder(SellerVAT, []byte(fields[1][0])) {
+			fields[1] = byName(v[name])
+		}
+	}
+	if !with.identifyInvoice(fields) {
 		return Found{}, KSeFMissingField
 	}
-	return newKey(KSeF, v...), ""
+	return newKey(KSeF, fields...), ""
+}
+
+// identifyInvoice normalizes type, seller, number and date in place, and reports whether
+// all are present.
+func (s *settings) identifyInvoice(fields []Field) bool {
+	numbers, dates := fields[2], fields[3]
+	for i := range numbers {
+		numbers[i] = s.number(numbers[i])
+	}
+	if slices.ContainsFunc(fields[:3], Field.missing) || dates.missing() && s.InvoiceDate != InvoiceNoDate {
+		return false
+	}
+	for i := range dates {
+		if day, ok := isoDate(dates[i]); ok && s.v3() {
+			dates[i] = day
+		}
+		dates[i] = s.InvoiceDate.of(dates[i])
+	}
+	return true
+}
+
+func taxNumbers(written Field) (numbers Field) {
+	for _, number := range written {
+		numbers = append(numbers, string(vatNumber([]byte(number))))
+	}
+	return numbers
+}
+
+// byName identifies a party whose number is a placeholder. It is nil without a name.
+func byName(parts Field) Field {
+	if name := strings.Join(parts, " "); !isPlaceholder(SellerID, []byte(name)) {
+		return Field{"name", name}
+	}
+	return nil
 }
 
 // idocPaths returns the paths of idocFields, and then one that counts control records.
@@ -90,7 +165,22 @@ func idocPaths() []string {
 	return append(paths, control+"@SEGMENT")
 }
 
-func idocXMLKey(v []Field) (Found, Code) {
+// idocQuery3 also finds the control record EDI_DC40_U, and an IDoc in a SOAP body.
+func idocQuery3() *pathQuery {
+	q := newPathQuery(idocPaths()...)
+	root, control := q.steps[0], q.steps[2]
+	control.local += "_U"
+	soap := q.steps[len(q.steps)-1].to + 1
+	q.steps = slices.Concat([]step{
+		{from: document, space: anySpace, local: "Envelope", to: soap},
+		{from: soap, space: anySpace, local: "Body", to: soap + 1},
+		{from: soap + 1, local: "*", to: root.to},
+		control,
+	}, q.steps)
+	return q
+}
+
+func idocXMLKey(v []Field, with *settings) (Found, Code) {
 	switch records := len(v[len(idocFields)]); {
 	case records == 0:
 		return Found{}, XMLUnknownRoot
@@ -101,5 +191,5 @@ func idocXMLKey(v []Field) (Found, Code) {
 	for i := range values {
 		values[i] = strings.Join(v[i], " ")
 	}
-	return idocKey(values)
+	return idocKey(values, with)
 }

@@ -115,7 +115,7 @@ func invoiceSpots(extractor string, data []byte, with *settings) spots {
 		kind = func() string { return yes(c.typed) }
 		further = func() string { return string(c.id) }
 	}
-	v.v2 = with.v2()
+	v.with = with
 	t.kept = func() []string {
 		s := v.sellers
 		return []string{kind(), v.number, v.date, s[0], s[1], s[2], s[3], s[4], further()}
@@ -123,14 +123,15 @@ func invoiceSpots(extractor string, data []byte, with *settings) spots {
 	read := t.read(w).fields
 	seller := spot{}
 	sellers := read[3:]
-	for _, k := range with.Sellers {
-		at := sellers[k.index()]
-		if k == SellerID && at.in == nil && extractor == CII {
-			at = sellers[sellerKinds]
-		}
-		if seller.in == nil {
-			seller = at
-		}
+	global := v.sellers[SellerID.index()]
+	if c, is := t.format.(*cii); is {
+		c.offer(SellerID, c.idScheme, c.id)
+	}
+	switch i := v.identifier(); {
+	case i == SellerID.index() && v.sellers[i] != global:
+		seller = sellers[sellerKinds]
+	case i >= 0:
+		seller = sellers[i]
 	}
 	return spots{fields: []spot{read[0], seller, read[1], read[2]}}
 }

@@ -26,11 +26,11 @@ func TestMoreVectors(t *testing.T) {
 		told[v.Code] = true
 	}
 	told[msgkey.XMLUnknownRoot] = true // never a chain's result; TestVersion2 checks it
-	for _, c := range version2Cases() {
+	for _, c := range slices.Concat(version2Cases(), version3Cases(), documentKeyCases()) {
 		told[msgkey.Code(c.want)] = true
 	}
 	for _, c := range msgkey.Codes() {
-		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(headBorne(), scheme) {
+		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(append(headBorne(), msgkey.RecordKey, msgkey.Headers), scheme) {
 			require.True(t, told[c], "no vector ends with %s", c)
 		}
 	}

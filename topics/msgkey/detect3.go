@@ -1,0 +1,106 @@
+package msgkey
+
+import (
+	"bytes"
+	"encoding/json"
+)
+
+// wideFrame is the length of Apicurio's prefix: a zero byte and an ID of eight bytes.
+const wideFrame = 9
+
+// detect3 extends detect for version 3. It recognizes more frames and separators, and
+// does not take a table's first heading for an EDI tag.
+func detect3(value []byte) payload {
+	wide := len(value) > wideFrame && hasPrefix(value, "\x00\x00\x00\x00\x00") && !isFramedJSON(value)
+	if wide && startsJSON(value[wideFrame:], true) {
+		return clean(value[wideFrame:])
+	}
+	p := detect(value)
+	switch {
+	case wide && len(value)-len(p.data) < wideFrame && p.isAccidental():
+		return payload{data: value}
+	case p.utf16:
+		return p
+	case p.isHeading():
+		if p = skipMailboxLines(p.data); p.isHeading() {
+			return payload{data: value}
+		}
+		return p
+	case p.format != Unknown && p.format != FormatMIME:
+		return p
+	}
+	if unframed, mllp := bytes.CutPrefix(p.data, []byte(mllpStart)); hasHL7Separators(unframed) {
+		return payload{data: unframed, format: FormatHL7, mllp: mllp}
+	}
+	if p.format == Unknown {
+		for rest := range afterMailboxLines(p.data) {
+			if hasPrefix(rest, "STX=ANA") {
+				return payload{data: rest, format: FormatTradacoms}
+			}
+		}
+	}
+	return p
+}
+
+// isHeading reports whether the payload only starts like its format, as ISA,Name does. It
+// is false for a truncated header, which must be refused and not passed to another extractor.
+func (p *payload) isHeading() bool {
+	switch p.format {
+	case FormatEDIFACT:
+		return !opensEDIFACT(p.data)
+	case FormatX12:
+		return !opensX12(p.data)
+	case FormatHL7:
+		return len(p.data) > len("MSH|") && (alphanumeric(p.data[4]) || p.data[4] == '"')
+	case formatIDoc:
+		after := p.data[len(idocControl):]
+		return len(after) > 0 && after[0] != ' ' && !hasPrefix(after, "_U")
+	default:
+		return false
+	}
+}
+
+func opensEDIFACT(data []byte) bool {
+	if !hasPrefix(data, "UNA") {
+		after := bytes.TrimLeft(data[len("UNB"):], "\r\n")
+		return len(after) == 0 || after[0] == '+' || after[0] == levelBElement || hasPrefix(after[1:], "UNO")
+	}
+	advice := head(data[len("UNA"):], unaLength-len("UNA"))
+	return startsWithUNA(data) || !bytes.ContainsFunc(advice, isAlphanumeric) || bytes.Contains(head(data, 2*unaLength), []byte("UNB+"))
+}
+
+func opensX12(data []byte) bool {
+	const secondQualifier = 18 // where ISA03 begins
+	start := head(bytes.TrimRight(data, trailingBlanks), secondQualifier)
+	if len(start) <= len("ISA*") {
+		return true
+	}
+	qualifier, _, closed := bytes.Cut(start[len("ISA*"):], start[isaElement:isaElement+1])
+	if digits(trimmed(qualifier)) && (len(qualifier) == 2 || !closed) && !bytes.ContainsAny(start, "\r\n") {
+		return true
+	}
+	_, _, code := readLooseISA(head(data, maxMailboxBytes))
+	return code == "" || code == X12BadControlNumber && hasPrefix(data, "ISA*")
+}
+
+func isAlphanumeric(r rune) bool { return r < 0x80 && alphanumeric(byte(r)) } //nolint:gosec // G115: r is ASCII
+
+// hasHL7Separators recognizes a header segment by its five or six distinct separators, as
+// in MSH^~|\&^.
+func hasHL7Separators(data []byte) bool {
+	if len(data) < len("MSH|^~\\&") || !hasPrefix(data, "MSH") && !hasPrefix(data, "FHS") && !hasPrefix(data, "BHS") {
+		return false
+	}
+	separators := data[len("MSH"):len("MSH|^~\\&")]
+	for i, c := range separators {
+		if c <= ' ' || c > '~' || alphanumeric(c) || bytes.IndexByte(separators[:i], c) >= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// isAccidental reports whether a payload has no more of its format than the first byte.
+func (p *payload) isAccidental() bool {
+	return p.format == FormatMIME || p.format == FormatXML && p.root == nil || p.format == FormatJSON && !json.Valid(p.data)
+}

@@ -1,0 +1,105 @@
+package msgkey
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	maxDocumentHeader = 1024 // bytes of a segment that identifies a document
+	documentSet       = "set:"
+)
+
+// businessDocument is what identifies one EDIFACT message or X12 transaction set,
+// whatever its envelope.
+type businessDocument struct {
+	kind, subtype             string // as INVOIC and 380
+	number, version, revision string
+	year, function            string
+}
+
+// documents collects the encoded fields of an interchange's documents.
+type documents []string
+
+// add reports whether the document has a usable number.
+func (all *documents) add(d *businessDocument) bool {
+	if isPlaceholderNumber(d.number) || strings.Trim(d.number, "0") == "" {
+		return false
+	}
+	fields := encode("", Field{d.kind, d.subtype}, Field{d.number, d.version, d.revision}, Field{d.year}, Field{d.function})
+	*all = append(*all, fields[len(":"):])
+	return true
+}
+
+// fromDocument extracts document:{sender}/{recipient}/{type}/{number}/{year}/{function} and
+// the test indicator. If one message has no number there is no key, because two
+// interchanges could differ in that message alone.
+func fromDocument(_ *Message, p payload, with *settings) (Found, Code, bool) {
+	var read func([]byte, bool) (documents, bool)
+	var interchange Found
+	var code Code
+	envelope := settings{Options: Options{Version: with.Version, Lenient: with.Lenient}}
+	switch {
+	case p.format == Empty:
+		return Found{}, EmptyPayload, true
+	case p.format == FormatEDIFACT && !p.utf16:
+		interchange, code = edifact(p.data, &envelope)
+		read = edifactDocuments
+	case p.format == FormatX12 && !p.utf16:
+		interchange, code = x12(p.data, &envelope)
+		read = x12Documents
+	default:
+		return Found{}, KeyNotFound, false
+	}
+	if code != "" {
+		return Found{}, code, true
+	}
+	all, numbered := read(p.data, with.Lenient)
+	if !numbered || len(all) == 0 {
+		return Found{}, DocumentMissingNumber, true
+	}
+	fields, test := interchange.full[:len(interchange.full)-interchange.suffix], interchange.full[len(interchange.full)-interchange.suffix:]
+	parties := Document + fields[strings.IndexByte(fields, ':'):strings.LastIndexByte(fields, '/')+1]
+	f := newFound(parties + all.fields(MaxKey-len(parties)-len(test)) + test)
+	f.suffix = len(test)
+	return f, "", true
+}
+
+// fields returns the fields of the only document, or set:{count}/{numbers}/{hash} for
+// several in any order. The numbers are there for searches, as many as fit into room.
+func (all documents) fields(room int) string {
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) == 1 {
+		return all[0]
+	}
+	text := documentSet + strconv.Itoa(len(all))
+	room -= len("/") + contentHex
+	hash, separator := sha256.New(), "/"
+	for _, d := range all {
+		_, _ = io.WriteString(hash, d+"\n") // a hash returns no error
+		_, number, _ := strings.Cut(d, "/")
+		number = number[:strings.IndexAny(number, ":/")]
+		if len(text)+len(separator)+len(number) <= room {
+			text, separator = text+separator+number, ":"
+		}
+	}
+	if separator == "/" {
+		text += "/"
+	}
+	return text + "/" + hex.EncodeToString(hash.Sum(nil)[:contentHex/2])
+}
+
+// yearOf returns the year of a date that starts with CCYYMMDD, or with YYMMDD if short.
+func yearOf(date string, short bool) string {
+	if short {
+		date = "20" + date
+	}
+	if len(date) < len("CCYYMMDD") || !datePattern(date[:4], "dddd") {
+		return ""
+	}
+	return date[:4]
+}

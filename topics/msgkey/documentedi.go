@@ -1,0 +1,174 @@
+package msgkey
+
+import (
+	"bytes"
+	"cmp"
+	"strings"
+)
+
+// edifactDocuments reads UNH, BGM and DTM of each message of a checked interchange.
+func edifactDocuments(data []byte, _ bool) (all documents, numbered bool) {
+	s, data, _ := readUNA(data)
+	data, _ = s.openUNB(data)
+	for {
+		data = s.skipBlanks(s.skipUserSegments(data))
+		end, ok := s.segmentEnd(data)
+		if !ok {
+			return all, true
+		}
+		if tag, _ := s.tag(data); string(tag[:]) != "UNH" {
+			data = data[end+1:]
+			continue
+		}
+		var d businessDocument
+		d.kind = s.valueAt(data[:end+1], 2, 0)
+		if data = s.readHeading(data[end+1:], &d); !all.add(&d) {
+			return nil, false
+		}
+	}
+}
+
+// readHeading reads the segments after UNH, up to the first group that has dates of its
+// own, and returns the rest.
+func (s *service) readHeading(data []byte, d *businessDocument) []byte {
+	var issued, own string // years
+	for begun := false; ; {
+		data = s.skipBlanks(data)
+		end, ok := s.segmentEnd(data)
+		tag, _ := s.tag(data)
+		if !ok || endsHeading(tag) {
+			d.year = cmp.Or(issued, own)
+			return data
+		}
+		switch segment := data[:end+1]; {
+		case string(tag[:]) == "BGM" && !begun:
+			begun = true
+			s.readBGM(segment, d)
+		case string(tag[:]) == "DTM" && issued == "":
+			switch qualifier := s.valueAt(segment, 1, 0); {
+			case qualifier == "137":
+				issued = s.dtmYear(segment)
+			case qualifier == "3" && d.kind == "INVOIC", qualifier == "4" && d.kind == "ORDERS":
+				own = s.dtmYear(segment)
+			}
+		}
+		data = data[end+1:]
+	}
+}
+
+func endsHeading(tag [3]byte) bool {
+	switch string(tag[:]) {
+	case "RFF", "NAD", "DOC", "LIN", "UNS", "UNT", "UNH":
+		return true
+	}
+	return false
+}
+
+func (s *service) readBGM(segment []byte, d *businessDocument) {
+	if d.subtype = s.valueAt(segment, 1, 0); d.subtype == "" {
+		d.subtype = s.valueAt(segment, 1, 3) // the name, in place of a code
+	}
+	d.number, d.version, d.revision = s.valueAt(segment, 2, 0), s.valueAt(segment, 2, 1), s.valueAt(segment, 2, 2)
+	switch d.function = s.valueAt(segment, 3, 0); d.function {
+	case "", "7", "31", "35": // duplicate, copy and retransmission repeat the original
+		d.function = "9"
+	}
+}
+
+// dtmYear reads the year by the format code (UNTDID 2379), or without one by the length.
+func (s *service) dtmYear(segment []byte) string {
+	date := s.valueAt(segment, 1, 1)
+	switch s.valueAt(segment, 1, 2) {
+	case "102", "203", "204", "205", "303", "304":
+		return yearOf(date, false)
+	case "101", "201", "202", "301", "302":
+		return yearOf(date, true)
+	case "":
+		return yearOf(date, len(date) == len("YYMMDD") || len(date) == len("YYMMDDHHMM"))
+	}
+	return ""
+}
+
+// valueAt returns one component of a segment, whose tag is element 0.
+func (s *service) valueAt(segment []byte, element, position int) string {
+	var scratch [64]byte
+	segment = head(segment, maxDocumentHeader)
+	for e, p := 0, 0; e <= element; {
+		value, rest, end, ok := s.next(segment, scratch[:0])
+		switch {
+		case !ok:
+			return ""
+		case e == element && p == position:
+			return string(trimmed(value))
+		case end == endComponent:
+			p++
+		default:
+			e, p = e+1, 0
+		}
+		segment = rest
+	}
+	return ""
+}
+
+// x12Heading gives the positions in the segment that follows ST. Zero is none.
+type x12Heading struct{ subtype, number, version, date, function int }
+
+var x12Headings = map[string]x12Heading{
+	"BEG": {function: 1, subtype: 2, number: 3, version: 4, date: 5},
+	"BIG": {date: 1, number: 2, subtype: 7, function: 8},
+	"BSN": {function: 1, number: 2, date: 3},
+}
+
+// x12Documents reads ST and the next segment of each transaction set of a checked interchange.
+func x12Documents(data []byte, lenient bool) (all documents, numbered bool) {
+	read := readISA
+	if lenient {
+		read = readLooseISA
+	}
+	h, data, _ := read(data)
+	next := func() (segment []byte) {
+		segment, data = h.cut(bytes.TrimLeft(data, outerBlanks))
+		return segment
+	}
+	for len(data) > 0 {
+		if st := next(); h.is(st, "ST") {
+			if d := h.document(st, next()); !all.add(&d) {
+				return nil, false
+			}
+		}
+	}
+	return all, true
+}
+
+func (h *isa) document(st, heading []byte) businessDocument {
+	if len(st) > maxDocumentHeader || len(heading) > maxDocumentHeader {
+		return businessDocument{}
+	}
+	at := x12Headings[h.field(heading, 0)]
+	value := func(position int) string {
+		if position == 0 {
+			return ""
+		}
+		return h.field(heading, position)
+	}
+	date := value(at.date)
+	d := businessDocument{
+		kind: h.field(st, 1), subtype: value(at.subtype), number: value(at.number), version: value(at.version),
+		year: yearOf(date, len(date) == len("YYMMDD")), function: value(at.function),
+	}
+	if d.function == "" || d.function == "07" { // a duplicate repeats the original
+		d.function = "00"
+	}
+	return d
+}
+
+// field returns one element of a segment, whose ID is element 0.
+func (h *isa) field(segment []byte, position int) string {
+	for value := range bytes.SplitSeq(segment, []byte{h.element}) {
+		if position == 0 {
+			return strings.Trim(string(value), outerBlanks)
+		}
+		position--
+	}
+	return ""
+}
