@@ -88,20 +88,20 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 		return refuse(state, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
 	case g.ours:
 		if !t.AcceptGap {
-			need = fmt.Sprintf("records %d..%d are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
-				state.W.Offset, g.at.Offset-1, state.HeldWhy)
+			need = fmt.Sprintf("%s are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
+				recordRange(state.W.Offset, g.at.Offset), state.HeldWhy)
 		}
 		p.report(state, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
 	case t.Assume == AssumeCommitted:
 		c.To = &state.D
 		p.report(state, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", state.D.Offset, state.D.Offset)
 	case t.Assume == AssumeAborted && start.Offset > state.W.Offset && !t.AcceptGap:
-		need = fmt.Sprintf("records %d..%d were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", state.W.Offset, start.Offset-1)
+		need = fmt.Sprintf("%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(state.W.Offset, start.Offset))
 	case t.Assume == AssumeAborted:
 		p.report(state, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", state.W.Offset)
 	default:
-		need = fmt.Sprintf("cannot tell whether records %d..%d have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed)",
-			state.W.Offset, state.D.Offset-1, state.HeldWhy)
+		need = fmt.Sprintf("cannot tell whether %s have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed)",
+			recordRange(state.W.Offset, state.D.Offset), state.HeldWhy)
 	}
 	switch {
 	case need == "":
@@ -112,6 +112,14 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 		return refuse(state, "%s", need)
 	}
 	return nil
+}
+
+// recordRange names the offsets before end. After a restore the ledger may know no end.
+func recordRange(start, end int64) string {
+	if end <= start {
+		return fmt.Sprintf("the records from %d on", start)
+	}
+	return fmt.Sprintf("records %d..%d", start, end-1)
 }
 
 // recoveryOffsets returns the output offsets to recover from: the stored ones, or the log start
