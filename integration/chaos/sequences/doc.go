@@ -18,6 +18,7 @@
 //
 // Every raw record has one output, with the verdict that model.go gives. Releases, redrives
 // and replays send what model_actions.go gives, and each held payload has one review item.
+// Old rows are listed once, online or archived, until they are erased (model_custody.go).
 // A gap, a blocked partition or a failed command excuses only the records that it concerns.
 // So does a documented limit, which the model cites. The summary counts all of these.
 //

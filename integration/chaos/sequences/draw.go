@@ -18,7 +18,7 @@ func draw(seed uint64, steps int) sequence {
 	always := map[string]bool{"traffic": true, "activate": uses(strict) || uses(invoice), "redrive": uses(strict)}
 	var urn []operation
 	for _, o := range operations() {
-		if o.partition || always[o.name] || d.rng.IntN(2) == 0 {
+		if !o.custody && (o.partition || always[o.name] || d.rng.IntN(2) == 0) {
 			urn = append(urn, slices.Repeat([]operation{o}, o.weight)...)
 		}
 	}
@@ -38,6 +38,36 @@ func draw(seed uint64, steps int) sequence {
 		}
 	}
 	return d.steps
+}
+
+// withCustody puts operations on the archive between the steps of every third seed. Release
+// 0.2.0 lacks some of them, so they are drawn apart and leave the other steps as they are.
+func withCustody(seed uint64, q sequence) sequence {
+	if seed%3 != 0 {
+		return q
+	}
+	rng := rand.New(rand.NewPCG(seed, 1))
+	var urn []operation
+	for _, o := range operations() {
+		if o.custody || o.name == "erase" {
+			urn = append(urn, slices.Repeat([]operation{o}, o.weight)...)
+		}
+	}
+	history, _ := operationNamed("history")
+	var mixed sequence
+	for i, s := range q {
+		mixed = append(mixed, s)
+		if i == 0 {
+			mixed = append(mixed, step{operation: history, variant: tenants[0]}, step{operation: history, variant: tenants[1]})
+		} else if rng.IntN(5) < 3 {
+			added := step{operation: pick(rng, urn)}
+			if added.operation.variants != nil {
+				added.variant = pick(rng, added.operation.variants)
+			}
+			mixed = append(mixed, added)
+		}
+	}
+	return mixed
 }
 
 type drawing struct {

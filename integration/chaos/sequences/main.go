@@ -66,7 +66,11 @@ func (o *options) jobs() (jobs []*job, err error) {
 		return []*job{{name: "sequence", sequence: q}}, err
 	}
 	for seed := o.seed; len(jobs) < o.count; seed++ {
-		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: draw(seed, o.steps)})
+		q := draw(seed, o.steps)
+		if o.release == "" {
+			q = withCustody(seed, q)
+		}
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: q})
 	}
 	return jobs, nil
 }

@@ -94,11 +94,15 @@ type model struct {
 	deleted     map[string]bool // topic IDs
 	// positions are the raw partitions that have a row in the ledger, and in the backup.
 	positions, savedPositions map[partition]bool
+	custody                   custody
 	counts                    map[string]int // for the summary
 }
 
 func newModel() *model {
-	return &model{entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{}}
+	return &model{
+		entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{},
+		custody: custody{held: map[string]bool{}, keptArchive: map[string]bool{}},
+	}
 }
 
 func (m *model) where(match func(*record) bool) (found []*record) {

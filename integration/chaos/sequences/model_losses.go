@@ -22,6 +22,7 @@ func (m *model) excuse(why string, match func(*record) bool) {
 
 func (m *model) backUp() {
 	m.savedPositions = maps.Clone(m.positions)
+	m.custody.backUp()
 	for _, r := range m.records {
 		r.saved = r.out != nil && !r.lost
 	}
@@ -29,6 +30,7 @@ func (m *model) backUp() {
 
 func (m *model) restore() {
 	m.positions = maps.Clone(m.savedPositions)
+	m.custody.restore()
 	for _, r := range m.records {
 		r.lost = r.out != nil && !r.saved
 	}

@@ -16,6 +16,7 @@ type operation struct {
 	message, partition bool
 	// variants are the values of its last argument; "" may be left out. A repeated one is drawn more often.
 	variants []string
+	custody  bool // needs an archive
 	do       func(*run, context.Context, step) error
 }
 
@@ -33,7 +34,7 @@ func operations() []operation {
 		{name: "redrive", weight: 4, variants: tenants, do: (*run).redrive},
 		{name: "replay", weight: 3, variants: []string{"", "", "again"}, do: (*run).replay},
 		{name: "activate", weight: 4, variants: []string{"rules", "version"}, do: (*run).activate},
-		{name: "erase", weight: 2, variants: tenants, do: (*run).erase},
+		{name: "erase", weight: 2, variants: tenantsWith(keepArchive), do: (*run).erase},
 		{name: "backup", weight: 1, variants: []string{"", "", "busy"}, do: (*run).backUp},
 		{name: "restore", weight: 3, variants: []string{"", "", "running"}, do: (*run).restore},
 		{name: "promote", weight: 2, variants: []string{"", "lagging"}, do: (*run).promote},
@@ -43,7 +44,23 @@ func operations() []operation {
 		{name: "expire", weight: 4, variants: topics, do: (*run).expire},
 		{name: "reset", weight: 4, variants: []string{"earliest", "latest", "delete"}, do: (*run).reset},
 		{name: "start", weight: 1, do: func(r *run, ctx context.Context, _ step) error { return r.settle(ctx) }},
+		{name: "history", weight: 3, custody: true, variants: tenants, do: (*run).history},
+		{name: "archive", weight: 4, custody: true, variants: []string{"", "", "keep-online"}, do: (*run).archive},
+		{name: "hold", weight: 3, custody: true, variants: tenantsWith("release"), do: (*run).hold},
+		{name: "adopt", weight: 1, custody: true, do: (*run).adopt},
+		{name: "search", weight: 2, custody: true, do: func(r *run, ctx context.Context, _ step) error {
+			_, err := r.search(ctx)
+			return err
+		}},
 	}
+}
+
+// tenantsWith returns each tenant alone and with a flag, as in acme+release.
+func tenantsWith(flag string) (variants []string) {
+	for _, tenant := range tenants {
+		variants = append(variants, tenant, tenant+"+"+flag)
+	}
+	return variants
 }
 
 func operationNamed(name string) (operation, bool) {
@@ -91,6 +108,10 @@ func (s step) String() string {
 		words = append(words, strconv.Itoa(s.partition))
 	}
 	return strings.TrimSpace(strings.Join(append(words, s.variant), " "))
+}
+
+func (s step) needsArchive() bool {
+	return s.operation.custody || strings.HasSuffix(s.variant, keepArchive)
 }
 
 type sequence []step

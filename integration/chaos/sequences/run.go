@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,9 @@ type run struct {
 	deletedRaw               []string // IDs of deleted raw topics
 	replayed                 string   // ID of the last complete replay
 	commands                 int
+
+	archiving bool // an archive is configured
+	restored  bool // since the archive was last adopted
 }
 
 // result is the outcome of a run. err is a *violation, or a failure of the run itself.
@@ -56,6 +60,7 @@ const stepLimit = (maxPartitions + 2) * time.Minute
 // execute runs a sequence and describes each step to trace.
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
 	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}}
+	r.archiving = slices.ContainsFunc(q, step.needsArchive)
 	end.counts = r.model.counts
 	defer func() { end.err = errors.Join(end.err, r.close(context.WithoutCancel(ctx))) }()
 	limited := func(name string, do func(context.Context) error) {
@@ -123,7 +128,11 @@ flows: %[6]s
 func (r *run) configure() error {
 	text := fmt.Appendf(nil, configuration, r.id, r.listen, strings.Join(r.services.KafkaBrokers, `", "`),
 		r.services.RedisAddr, r.database.AppURL, ruleSets[r.model.rules])
-	return os.WriteFile(r.configFile(), text, 0o600)
+	archive, err := r.archiveSettings()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(r.configFile(), append(text, archive...), 0o600)
 }
 
 // reply is what a command printed, and whether it exited with 0.
@@ -135,7 +144,10 @@ type reply struct {
 // command runs an operator's command with a reason of its own. Exit code 1 is no error.
 func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 	r.commands++
-	cmd := exec.CommandContext(ctx, r.program, append(args, "--reason", fmt.Sprint("command ", r.commands))...)
+	cmd := exec.CommandContext(ctx, r.program, args...)
+	if args[0] != "archive" || args[1] == "adopt" { // the others are not audited
+		cmd.Args = append(cmd.Args, "--reason", fmt.Sprint("command ", r.commands))
+	}
 	cmd.Env = environment("DEDUP_CONFIG="+r.configFile(), "DEDUP_SERVER=http://"+r.listen, "DEDUP_ACTOR=sequences")
 	if args[0] == "tenant" {
 		cmd.Env = append(cmd.Env, "DEDUP_POSTGRES_URL="+r.database.OwnerURL)
@@ -167,6 +179,11 @@ func (r *run) mustSucceed(ctx context.Context, args []string, fallbacks ...strin
 func (r *run) finish(ctx context.Context) error {
 	if err := r.settle(ctx); err != nil {
 		return err
+	}
+	if r.archiving {
+		if err := r.finishCustody(ctx); err != nil {
+			return err
+		}
 	}
 	type payload struct {
 		message

@@ -32,8 +32,9 @@ func TestShortSequences(t *testing.T) {
 	// A failed command is an excuse, so this one shows that each action takes effect.
 	actions := written(t, "actions", "send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+
 		"release acme/strict1 listed; restore; replay; reopen acme/strict1")
+	custody := written(t, "custody", "history acme; history beta; backup; archive; hold acme; erase beta; restore; erase acme")
 	jobs := []*job{
-		actions,
+		actions, custody,
 		// The backup is older than the raw partition's position.
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
 		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
@@ -45,14 +46,17 @@ func TestShortSequences(t *testing.T) {
 	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2, "failed command: reopen": 0} {
 		require.Equal(t, want, actions.counts[name], name)
 	}
+	for _, name := range []string{"archive runs", "adopted", "erasures refused under hold"} {
+		require.Equal(t, 1, custody.counts[name], name)
+	}
 }
 
 func TestPrintedSequencesParse(t *testing.T) {
 	t.Parallel()
 	drawn := map[string]bool{}
 	for seed := range uint64(200) {
-		q := draw(seed, 20)
-		require.Equal(t, q.String(), draw(seed, 20).String())
+		q := withCustody(seed, draw(seed, 20))
+		require.Equal(t, q.String(), withCustody(seed, draw(seed, 20)).String())
 		require.Equal(t, q.String(), written(t, "", q.String()).sequence.String())
 		for _, s := range q {
 			drawn[s.operation.name] = true

@@ -158,18 +158,3 @@ func (r *run) activate(ctx context.Context, s step) error {
 	r.model.version1 = false
 	return r.protect(ctx, said)
 }
-
-// erase lets the filter drain first, as docs/archive.md says.
-func (r *run) erase(ctx context.Context, s step) error {
-	if len(r.model.awaited()) > 0 {
-		if err := r.settle(ctx); err != nil {
-			return err
-		}
-	}
-	said, err := r.mustSucceed(ctx, []string{"tenant", "erase", s.variant, "--live"})
-	if err != nil {
-		return err
-	}
-	r.model.erase(s.variant)
-	return r.protect(ctx, said)
-}

@@ -66,7 +66,7 @@ func (r *run) restore(ctx context.Context, s step) error {
 	}
 	r.disconnect(ctx)
 	r.model.restore()
-	r.timeline, r.gaps = r.backupTimeline, map[gap]bool{}
+	r.timeline, r.gaps, r.restored = r.backupTimeline, map[gap]bool{}, true
 	if err := r.postgres.RestoreData(ctx, r.backup); err != nil {
 		return err
 	}

@@ -59,7 +59,11 @@ func (w *worker) copyData(ctx context.Context) (string, error) {
 }
 
 func (w *worker) exec(ctx context.Context, sql string, args ...any) error {
-	db, err := pgx.Connect(ctx, w.database.AdminURL)
+	return execAt(ctx, w.database.AdminURL, sql, args...)
+}
+
+func execAt(ctx context.Context, url, sql string, args ...any) error {
+	db, err := pgx.Connect(ctx, url)
 	if err != nil {
 		return err
 	}
