@@ -28,6 +28,7 @@ func New(api http.Handler, tokenless bool) http.Handler {
 
 // Pages serves the folder web of files and passes other requests to next.
 func Pages(files fs.FS, next http.Handler) http.Handler {
+	next = withNotFoundPage(files, next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, ok := fileOf(r.URL.Path)
 		if !ok || r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -51,7 +52,7 @@ func Pages(files fs.FS, next http.Handler) http.Handler {
 
 func fileOf(path string) (name string, ok bool) {
 	switch path {
-	case "/", "/search", "/m", "/review", "/actions", "/flows", "/health":
+	case "/", "/search", "/m", "/review", "/partners", "/actions", "/flows", "/health":
 		return "index.html", true
 	}
 	return strings.CutPrefix(path, "/console/")
