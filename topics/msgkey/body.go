@@ -1,15 +1,86 @@
 package msgkey
 
-import "bufio"
+import (
+	"bufio"
+	"crypto/sha256"
+	"slices"
+)
 
-// bodyForm writes the business content of a payload.
-func bodyForm(w *bufio.Writer, m *Message, p payload) bool {
-	switch p.format {
-	case FormatXML:
-		return xmlForm(w, m, p)
-	case FormatEDIFACT, FormatX12:
-		return ediForm(w, m, p)
-	default:
-		return jsonForm(w, m, p)
+// smallForm is the size up to which the form of EDI needs no allocation.
+const smallForm = 2 << 10
+
+// bodySum hashes the business content of a message.
+func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
+	b := bodyHasher{mode: &m, budget: maxBodyUnpacked}
+	p := bodyPayload(msg.Value)
+	var contentType []byte
+	if p.format == FormatMIME || p.format == Unknown {
+		contentType, _ = msg.header(HeaderContentType)
 	}
+	if sum, ok := b.sum(contentType, p); ok || !msg.Unpacked {
+		return sum, ok
+	}
+	return opaqueSum(msg.Value), true
+}
+
+// bodyPayload detects formats as key version 3 does. The version is part of the form.
+func bodyPayload(value []byte) payload {
+	return (&settings{Options: Options{Version: Version3}}).prepare(value)
+}
+
+// bodyHasher holds the limits that the nested parts of one message share.
+type bodyHasher struct {
+	mode   *Mode
+	budget int // bytes that may still be unpacked
+	depth  int // of MIME in MIME
+}
+
+// sum reports false for a payload that it cannot read, or that is only an envelope.
+func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool) {
+	switch {
+	case p.utf16:
+		return [sha256.Size]byte{}, false
+	case p.format == FormatXML:
+		return sumOf(len(p.data), func(w *bufio.Writer) bool { return writeXML(w, p.data, b.mode.ignored, true) })
+	case p.format == FormatJSON:
+		return sumOf(len(p.data), func(w *bufio.Writer) bool { return writeJSON(w, p.data, b.mode.ignored, false) })
+	case p.format == FormatMIME, p.format == Unknown:
+		return b.mimeSum(contentType, p)
+	default:
+		return segmentsSum(p)
+	}
+}
+
+// segmentsSum hashes a format that consists of segments or records.
+func segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
+	var small [smallForm]byte
+	form := slices.Grow(small[:0], len(p.data)+len(p.format)+8)
+	form = append(append(form, p.format...), 0)
+	switch p.format {
+	case FormatEDIFACT:
+		form, ok = edifactBody(form, p.data)
+	case FormatTradacoms:
+		form, ok = tradacomsBody(form, p.data)
+	case FormatX12:
+		form, ok = x12Body(form, p.data)
+	case FormatHL7:
+		form, ok = hl7Body(form, p.data)
+	case formatIDoc:
+		form, ok = idocBody(form, p.data)
+	case formatVDA:
+		form, ok = vdaBody(form, p.data)
+	default:
+	}
+	if !ok {
+		return sum, false
+	}
+	return sha256.Sum256(form), true
+}
+
+// opaqueSum hashes content that has no form. The prefix keeps it apart from all forms.
+func opaqueSum(content []byte) [sha256.Size]byte {
+	h := sha256.New()
+	_, _ = h.Write([]byte("bytes\x00"))
+	_, _ = h.Write(content)
+	return [sha256.Size]byte(h.Sum(nil))
 }

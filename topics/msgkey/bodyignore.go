@@ -1,7 +1,6 @@
 package msgkey
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -17,9 +16,9 @@ const (
 // /sentAt, or XML paths such as /Order/Head/@created. * stands for any name or index. The
 // paths replace earlier ones. The error is an *OptionError.
 func (m Mode) Ignoring(paths []string) (Mode, error) {
-	m.ignored, m.variant = nil, ""
+	m.ignored = nil
 	if len(paths) == 0 {
-		return m, nil
+		return m.named(), nil
 	}
 	if m.name != HashBody && m.name != HashJCS && m.name != HashC14N {
 		return Mode{}, &OptionError{"HashIgnore", paths[0], "only the hash modes body, jcs and c14n can leave out paths"}
@@ -43,10 +42,7 @@ func (m Mode) Ignoring(paths []string) (Mode, error) {
 		}
 		m.ignored = append(m.ignored, p)
 	}
-	// The column of the mode has 40 characters, so a digest stands for the list.
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q", paths))
-	m.variant = fmt.Sprintf("%s/%d-%x", m.name, m.version, sum[:8])
-	return m, nil
+	return m.named(), nil
 }
 
 // ignored holds the paths that a form leaves out.
@@ -58,12 +54,12 @@ type pathSet uint64
 func (g ignored) all() pathSet { return 1<<len(g) - 1 }
 
 // step follows the paths of a parent to its child. depth is 0 for the first name of a
-// path. skip reports that a path ends at the child.
-func (g ignored) step(parent pathSet, depth int, name []byte) (child pathSet, skip bool) {
+// path, and wild lets * match. skip reports that a path ends at the child.
+func (g ignored) step(parent pathSet, depth int, name []byte, wild bool) (child pathSet, skip bool) {
 	for ; parent != 0; parent &= parent - 1 {
 		i := bits.TrailingZeros64(uint64(parent))
 		switch p := g[i]; {
-		case p[depth] != anyName && p[depth] != string(name):
+		case p[depth] != string(name) && (!wild || p[depth] != anyName):
 		case len(p) == depth+1:
 			skip = true
 		default:

@@ -2,9 +2,9 @@ package msgkey
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"strings"
 )
 
@@ -24,23 +24,28 @@ const (
 type Mode struct {
 	name    string
 	version int
-	// write returns the form of a payload; false if it cannot be read.
-	write func(w *bufio.Writer, m *Message, p payload) bool
-
 	ignored ignored
-	variant string // the stored name of a mode that ignores paths
+	stored  string // what String returns, made once
+	// write writes the form of a payload; false if it cannot be read. Raw has no form, and
+	// body hashes its own.
+	write func(Mode, *bufio.Writer, *Message) bool
 }
 
 func modes() [7]Mode {
 	return [...]Mode{
 		{name: HashRaw},
-		{name: HashEDI, version: 1, write: ediForm},
-		{name: HashC14N, version: 1, write: xmlForm},
-		{name: HashMIMEParts, version: 1, write: partsForm},
-		{name: HashMIMEPayload, version: 1, write: payloadForm},
-		{name: HashJCS, version: 1, write: jsonForm},
-		{name: HashBody, version: 1, write: bodyForm},
+		{name: HashEDI, version: 1, write: cleaned(ediForm)},
+		{name: HashC14N, version: 1, write: Mode.xmlForm},
+		{name: HashMIMEParts, version: 1, write: cleaned(partsForm)},
+		{name: HashMIMEPayload, version: 1, write: cleaned(payloadForm)},
+		{name: HashJCS, version: 1, write: Mode.jsonForm},
+		{name: HashBody, version: 1},
 	}
+}
+
+// cleaned adapts a form that has no options.
+func cleaned(form func(*bufio.Writer, *Message, payload) bool) func(Mode, *bufio.Writer, *Message) bool {
+	return func(_ Mode, w *bufio.Writer, m *Message) bool { return form(w, m, clean(m.Value)) }
 }
 
 // ModeNames lists the modes.
@@ -69,42 +74,62 @@ func (e *UnknownModeError) Error() string {
 func NewMode(name string) (Mode, error) {
 	for _, m := range modes() {
 		if m.name == name {
-			return m, nil
+			return m.named(), nil
 		}
 	}
 	return Mode{}, &UnknownModeError{Name: name}
 }
 
+// For returns the mode in the form that a key version uses. From version 3, jcs is jcs/2:
+// earlier releases stored jcs/1 hashes of rounded numbers, which another amount can equal.
+func (m Mode) For(v Version) Mode {
+	if m.name != HashJCS {
+		return m
+	}
+	if m.version = 1; v >= Version3 {
+		m.version = 2
+	}
+	return m.named()
+}
+
+// named sets the stored name. Its column has 40 characters, so a digest stands for the paths.
+func (m Mode) named() Mode {
+	if m.version == 0 {
+		return m
+	}
+	m.stored = fmt.Sprintf("%s/%d", m.name, m.version)
+	if len(m.ignored) > 0 {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q", m.ignored))
+		m.stored += fmt.Sprintf("-%x", sum[:8])
+	}
+	return m
+}
+
 // String is the mode as it is stored beside its hash, with its version: edi/1.
 // The form of a version never changes, since hashes of two forms must never be
-// compared. Raw has no version.
-func (m Mode) String() string {
-	if m.write == nil {
-		return HashRaw
-	}
-	if m.variant != "" {
-		return m.variant
-	}
-	return fmt.Sprintf("%s/%d", m.name, m.version)
-}
+// compared. Raw has no version. Ignored paths add a digest: body/1-0123456789abcdef.
+func (m Mode) String() string { return cmp.Or(m.stored, HashRaw) }
 
 // Canonical returns the SHA-256 of the canonical form. ok is false in raw mode and for
 // payloads that the mode cannot parse; those records have only a raw hash.
 func (m Mode) Canonical(msg *Message) (sum [sha256.Size]byte, ok bool) {
-	if m.write == nil {
+	switch {
+	case m.name == HashBody:
+		return m.bodySum(msg)
+	case m.write == nil:
 		return sum, false
 	}
-	h := sha256.New()
-	if !m.form(h, msg) {
-		return sum, false
-	}
-	return [sha256.Size]byte(h.Sum(nil)), true
+	return sumOf(len(msg.Value), func(w *bufio.Writer) bool { return m.write(m, w, msg) })
 }
 
-// form writes what is hashed, in pieces: it may be as large as the payload.
-func (m Mode) form(to io.Writer, msg *Message) bool {
-	w := bufio.NewWriterSize(to, 8<<10)
-	return m.write(w, msg, clean(msg.Value)) && w.Flush() == nil
+// sumOf hashes a form in pieces: it may be larger than its payload of size bytes.
+func sumOf(size int, form func(*bufio.Writer) bool) (sum [sha256.Size]byte, ok bool) {
+	h := sha256.New()
+	w := bufio.NewWriterSize(h, min(size+64, 8<<10))
+	if !form(w) || w.Flush() != nil {
+		return sum, false
+	}
+	return [sha256.Size]byte(h.Sum(w.AvailableBuffer())), true
 }
 
 // PayloadSHA256 is the raw payload hash: SHA-256 of the record value as it is.

@@ -12,16 +12,32 @@ import (
 // --exc-c14n prints but for comments. It streams: memory does not grow with the
 // document. An external DOCTYPE is passed over, as in cXML; an internal subset,
 // and what is not well-formed, is not read.
-func xmlForm(b *bufio.Writer, _ *Message, p payload) bool {
-	if p.format != FormatXML || p.utf16 {
-		return false
-	}
-	w := newWalker(p.data, []step{{from: document, local: "*", to: firstOwn}}, XMLNotWellFormed)
-	w.external, w.form = true, &canonicalXML{Writer: b}
+func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
+	p := clean(msg.Value)
+	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, m.ignored, false)
+}
+
+// writeXML writes the form without the ignored paths and, if asked, without envelopes.
+func writeXML(b *bufio.Writer, data []byte, skip ignored, envelopes bool) bool {
+	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: skip, envelopes: envelopes}}
+	return c.read(data) && c.content
+}
+
+// The form repeats a namespace name on each element that uses it, so a long name and many
+// short elements would take quadratic time.
+const (
+	namespaceFactor    = 64 // bytes of names for each byte of the document
+	namespaceAllowance = 1 << 20
+)
+
+func (c *canonicalXML) read(data []byte) bool {
+	w := newWalker(data, []step{{from: document, local: "*", to: firstOwn}}, XMLNotWellFormed)
+	w.external, w.form = true, c
+	c.budget = namespaceFactor*int64(len(data)) + namespaceAllowance
 	for {
 		at, _, code := w.next()
 		if code != "" || at == nowhere {
-			return code == ""
+			return code == "" && c.budget >= 0
 		}
 	}
 }
@@ -29,7 +45,9 @@ func xmlForm(b *bufio.Writer, _ *Message, p payload) bool {
 // canonicalXML is told what a walker reads, and writes it.
 type canonicalXML struct {
 	*bufio.Writer
+	xmlSelection
 
+	budget   int64     // bytes of namespace names that may still be handled
 	rendered []binding // namespace declarations written and in scope, innermost last
 	levels   []int     // how many were, before each open element
 	used     [][]byte  // prefixes of the element in work
@@ -45,7 +63,15 @@ type canonicalAttribute struct {
 // start writes a start tag: namespaces that are visibly used here and not
 // rendered yet, by prefix; then attributes, by namespace and name.
 func (c *canonicalXML) start(w *walker, name []byte, colon int) {
-	c.levels = append(c.levels, len(c.rendered))
+	if !c.enter(w, name, colon) {
+		c.blanks = nil
+		return
+	}
+	c.flushBlanks(w)
+	c.content, c.levels = true, append(c.levels, len(c.rendered))
+	if c.budget < 0 {
+		return
+	}
 	_ = c.WriteByte('<')
 	c.plain(w, name)
 	c.collect(w, name[:max(colon, 0)])
@@ -68,13 +94,14 @@ func (c *canonicalXML) collect(w *walker, prefix []byte) {
 	c.used, c.attrs = append(c.used[:0], prefix), c.attrs[:0]
 	for i := range w.attrs {
 		a := &w.attrs[i]
-		if a.declares() {
+		if a.declares() || !c.keeps(a) {
 			continue
 		}
 		item := canonicalAttribute{local: a.name[a.colon+1:], attribute: a}
 		if a.colon >= 0 {
 			c.used = append(c.used, a.name[:a.colon])
 			item.space = spaceOf(w, a.name[:a.colon])
+			c.budget -= int64(len(item.space))
 		}
 		c.attrs = append(c.attrs, item)
 	}
@@ -103,6 +130,7 @@ func (c *canonicalXML) namespace(w *walker, prefix []byte) {
 		return
 	}
 	space := spaceOf(w, prefix)
+	c.budget -= int64(len(space))
 	var above []byte
 	for _, b := range slices.Backward(c.rendered) {
 		if bytes.Equal(b.prefix, prefix) {
@@ -120,14 +148,23 @@ func (c *canonicalXML) namespace(w *walker, prefix []byte) {
 		c.plain(w, prefix)
 	}
 	_, _ = c.WriteString(`="`)
-	for _, octet := range space {
-		c.octet(octet, true)
+	for len(space) > 0 {
+		n := unescapedBytes.span(space)
+		if _, _ = c.Write(space[:n]); n < len(space) {
+			c.octet(space[n], true)
+			n++
+		}
+		space = space[n:]
 	}
 	_ = c.WriteByte('"')
 }
 
 // end writes an end tag, of an empty element too.
 func (c *canonicalXML) end(w *walker, name []byte) {
+	if !c.leave() {
+		return
+	}
+	c.flushBlanks(w)
 	_, _ = c.WriteString("</")
 	c.plain(w, name)
 	_ = c.WriteByte('>')
@@ -137,8 +174,12 @@ func (c *canonicalXML) end(w *walker, name []byte) {
 }
 
 // instruction writes a processing instruction; outside of the root element on a
-// line of its own.
+// line of its own. There it belongs to the envelope.
 func (c *canonicalXML) instruction(w *walker, target, text []byte) {
+	if r := c.inner().role; r == asSkipped || r >= asWrapper && c.envelopes {
+		return
+	}
+	c.flushBlanks(w)
 	if c.ended {
 		_ = c.WriteByte('\n')
 	}
@@ -156,12 +197,32 @@ func (c *canonicalXML) instruction(w *walker, target, text []byte) {
 
 // text writes character data as it was written, with its references.
 func (c *canonicalXML) text(w *walker, raw []byte) {
-	c.characters(w, raw, true, false)
+	switch r := c.inner().role; {
+	case len(raw) == 0, r == asSkipped, r >= asWrapper && isBlank(raw):
+	case (len(c.ignored) > 0 || r > asContent) && isBlank(raw):
+		c.flushBlanks(w)
+		c.blanks = raw
+	default:
+		c.flushBlanks(w)
+		c.content = true
+		c.characters(w, raw, true, false)
+	}
+}
+
+func (c *canonicalXML) flushBlanks(w *walker) {
+	if c.blanks != nil {
+		c.characters(w, c.blanks, false, false)
+		c.blanks = nil
+	}
 }
 
 // cdata writes a CDATA section as the text that it stands for.
 func (c *canonicalXML) cdata(w *walker, raw []byte) {
-	c.characters(w, raw, false, false)
+	if c.inner().role != asSkipped && len(raw) > 0 {
+		c.flushBlanks(w)
+		c.content = true
+		c.characters(w, raw, false, false)
+	}
 }
 
 // value writes an attribute's value: literal white space is a space (XML 1.0
@@ -170,11 +231,20 @@ func (c *canonicalXML) value(w *walker, raw []byte) {
 	c.characters(w, raw, true, true)
 }
 
+// unescapedBytes are written as they are, in text and in attributes.
+var unescapedBytes = classOf(func(c byte) bool {
+	return c >= ' ' && c < utf8.RuneSelf && c != '&' && c != '<' && c != '>' && c != '"'
+})
+
 // characters ends lines as XML does (§2.11): CR LF and CR are LF, but for those
 // by reference.
 func (c *canonicalXML) characters(w *walker, raw []byte, references, attribute bool) {
 	for i := 0; i < len(raw); i++ {
 		switch b := raw[i]; {
+		case unescapedBytes[b]:
+			n := unescapedBytes.span(raw[i:])
+			_, _ = c.Write(raw[i : i+n])
+			i += n - 1
 		case b == '&' && references:
 			r, size := reference(raw[i:])
 			c.rune(r, attribute)

@@ -1,0 +1,185 @@
+package msgkey
+
+import (
+	"bytes"
+	"slices"
+)
+
+// translation maps the bytes of an interchange to those of its form, which has the
+// separators of ediForm. formEscape marks the bytes that need more than a lookup.
+type translation [256]byte
+
+// asData is a table, never changed.
+var asData = func() (t translation) {
+	for c := range 256 {
+		t[c] = byte(c)
+	}
+	for c := formTerminator; c <= formComponent; c++ {
+		t[c] = formEscape
+	}
+	return t
+}()
+
+// run appends the translation of data up to its first marked byte.
+func (t *translation) run(form, data []byte) (longer, rest []byte) {
+	form = slices.Grow(form, len(data))
+	room := form[len(form):][:len(data)]
+	for i, c := range data {
+		if c = t[c]; c == formEscape {
+			return form[:len(form)+i], data[i:]
+		}
+		room[i] = c
+	}
+	return form[:len(form)+len(data)], nil
+}
+
+// all appends the translation of data. Marked bytes are data.
+func (t *translation) all(form, data []byte) []byte {
+	for {
+		if form, data = t.run(form, data); len(data) == 0 {
+			return form
+		}
+		form, data = appendData(form, data[0]), data[1:]
+	}
+}
+
+// appendData escapes a byte so that a separator in a form is never data.
+func appendData(form []byte, c byte) []byte {
+	if asData[c] == formEscape {
+		return append(form, formEscape, c+'@')
+	}
+	return append(form, c)
+}
+
+// interchange rewrites the segments of EDIFACT or TRADACOMS one at a time.
+type interchange struct {
+	service
+
+	table      translation
+	tradacoms  bool
+	comma      bool // is the decimal mark
+	repetition byte
+	segments   int
+	content    bool // a segment is no envelope
+}
+
+func edifactBody(form, data []byte) ([]byte, bool) {
+	s, rest, code := readUNA(data)
+	if code != "" {
+		return nil, false
+	}
+	if _, code = s.openUNB(rest); code != "" {
+		return nil, false
+	}
+	x := interchange{service: s, repetition: '*'}
+	if s.advised {
+		x.comma, x.repetition = data[5] == ',', data[7]
+	}
+	return x.rewrite(form, rest)
+}
+
+func tradacomsBody(form, data []byte) ([]byte, bool) {
+	x := interchange{service: levelA(), tradacoms: true}
+	return x.rewrite(form, data)
+}
+
+func (x *interchange) compile() {
+	x.table = asData
+	x.table['\r'], x.table['\n'], x.table[x.terminator] = formEscape, formEscape, formEscape
+	if x.releases {
+		x.table[x.release] = formEscape
+	}
+	x.table[x.element], x.table[x.component] = formElement, formComponent
+}
+
+func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
+	x.compile()
+	start, ok := len(form), true
+	for ok {
+		if form, data = x.table.run(form, data); len(data) == 0 {
+			return x.finish(form, start)
+		}
+		c := data[0]
+		switch data = data[1:]; {
+		case c == x.terminator:
+			form, ok = x.endSegment(form, start)
+			start, data = len(form), x.skipBlanks(data)
+		case x.dropped(c):
+		case x.releases && c == x.release:
+			if data = x.skip(data, "\r\n"); len(data) == 0 {
+				return nil, false
+			}
+			form, data = appendData(form, data[0]), data[1:]
+		default:
+			form = appendData(form, c)
+		}
+	}
+	return nil, false
+}
+
+// finish accepts a last segment without its terminator only if it is the trailer.
+func (x *interchange) finish(form []byte, start int) ([]byte, bool) {
+	last := bytes.TrimRight(form[start:], trailingBlanks)
+	if len(last) > 0 && (!hasPrefix(last, "UNZ\x1D") && !hasPrefix(last, "END=") || !fits(last, 2)) {
+		return nil, false
+	}
+	return form[:start], x.content
+}
+
+// endSegment closes the segment at form[start:]. It gives up on a second interchange,
+// whose service characters may be others, and on binary data (UNO).
+func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
+	segment := form[start:]
+	kept := segment
+	switch x.segments++; {
+	case x.tradacoms:
+		kept = tradacomsContent(segment)
+	case len(segment) < 3 || segment[0] != 'U':
+	case x.segments == 1:
+		x.readSyntax(elementOf(segment, unbSyntax))
+		kept = edifactContent(segment)
+	case opensInterchange([3]byte(segment)), hasPrefix(segment, "UNO"):
+		return nil, false
+	default:
+		kept = edifactContent(segment)
+	}
+	if len(kept) == len(segment) && len(kept) > 0 {
+		x.content = true
+		if x.comma {
+			swapDecimalMarks(segment)
+		}
+	}
+	return closeSegment(form, start, kept), true
+}
+
+// closeSegment ends a segment that was shortened in place.
+func closeSegment(form []byte, start int, kept []byte) []byte {
+	if len(kept) == 0 {
+		return form[:start]
+	}
+	return append(form[:start+len(kept)], formTerminator)
+}
+
+// readSyntax enables repetitions, which came with version 4 (ISO 9735-1).
+func (x *interchange) readSyntax(s001 []byte) {
+	version := s001[bytes.IndexByte(s001, formComponent)+1:]
+	if hasPrefix(version, "4") && x.repetition != ' ' && !alphanumeric(x.repetition) && !x.active(x.repetition) {
+		x.table[x.repetition] = formRepetition
+	}
+}
+
+// swapDecimalMarks writes the numbers of an interchange that declares a comma as if it
+// declared a point. Both marks change places, so that 1.500 and 1,500 stay different.
+func swapDecimalMarks(segment []byte) {
+	start := 0
+	for end := 0; end <= len(segment); end++ {
+		if end < len(segment) && (segment[end] < formElement || segment[end] > formComponent) {
+			continue
+		}
+		value := segment[start:end]
+		if mark := bytes.IndexAny(value, ".,"); mark >= 0 && isNumber(value, mark) {
+			value[mark] ^= '.' ^ ','
+		}
+		start = end + 1
+	}
+}

@@ -1,0 +1,154 @@
+package msgkey
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+)
+
+// role is what an open element means to a form.
+type role uint8
+
+const (
+	asContent     role = iota
+	asCXML             // the root of cXML
+	asCXMLHeader       // its Header
+	asIDocControl      // the control record of an IDoc
+	asSkipped          // left out with all that it holds
+	asWrapper          // an envelope: only its tags are left out
+	asSOAPHeader       // a wrapper too
+)
+
+// xmlSelection decides which elements and attributes a form leaves out.
+type xmlSelection struct {
+	ignored   ignored
+	envelopes bool // are left out
+	open      []selected
+	blanks    []byte // text that waits for the next element: it goes if that does
+	content   bool   // something was written
+}
+
+type selected struct {
+	role  role
+	paths pathSet
+	depth int // in the document, whose root has 1; 0 for a wrapper
+}
+
+// inner is the innermost open element. The document itself counts as a wrapper.
+func (s *xmlSelection) inner() selected {
+	if len(s.open) == 0 {
+		return selected{role: asWrapper}
+	}
+	return s.open[len(s.open)-1]
+}
+
+// enter opens an element and reports whether its tags are written.
+func (s *xmlSelection) enter(w *walker, name []byte, colon int) bool {
+	parent := s.inner()
+	e := selected{role: asSkipped}
+	if parent.role != asSkipped {
+		e = s.child(w, parent, name, colon)
+	}
+	s.open = append(s.open, e)
+	return e.role < asSkipped
+}
+
+// leave closes an element and reports whether its tags are written.
+func (s *xmlSelection) leave() bool {
+	e := s.inner()
+	s.open = s.open[:len(s.open)-1]
+	return e.role < asSkipped
+}
+
+func (s *xmlSelection) child(w *walker, parent selected, name []byte, colon int) selected {
+	e := selected{depth: parent.depth + 1}
+	if s.envelopes && parent.role >= asWrapper {
+		e.role = outerRole(parent.role, string(head(spaceOf(w, name[:max(colon, 0)]), len(wsSecurity)+1)), string(name[colon+1:]))
+	} else if s.envelopes {
+		e.role = innerRole(parent.role, name[colon+1:])
+	}
+	if e.role >= asSkipped {
+		return selected{role: e.role}
+	}
+	if parent.depth == 0 {
+		parent.paths = s.ignored.all()
+	}
+	var skip bool
+	// The root stays: /id is meant for JSON, and must not empty a document <id>.
+	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 {
+		e.role = asSkipped
+	}
+	return e
+}
+
+// follow matches a name with and without its prefix. mark is "@" for an attribute.
+func (s *xmlSelection) follow(parent selected, name []byte, colon int, mark string) (pathSet, bool) {
+	if parent.paths == 0 {
+		return 0, false
+	}
+	var room [64]byte
+	local, skip := s.ignored.step(parent.paths, parent.depth, append(append(room[:0], mark...), name[colon+1:]...), mark == "")
+	full, skipFull := s.ignored.step(parent.paths, parent.depth, append(append(room[:0], mark...), name...), false)
+	return local | full, skip || skipFull
+}
+
+// keeps reports whether an attribute of the innermost element is written.
+func (s *xmlSelection) keeps(a *attribute) bool {
+	e := s.inner()
+	if e.role == asCXML && (string(a.name) == "payloadID" || string(a.name) == "timestamp") {
+		return false
+	}
+	_, skip := s.follow(e, a.name, a.colon, "@")
+	return !skip
+}
+
+// Namespaces of the SOAP headers that describe a transmission.
+const (
+	wsSecurity       = "http://docs.oasis-open.org/wss/2004/01/oasis-200401-wss-wssecurity-secext-1.0.xsd"
+	wsAddressing     = "http://www.w3.org/2005/08/addressing"
+	wsAddressing2004 = "http://schemas.xmlsoap.org/ws/2004/08/addressing"
+)
+
+// outerRole is the role of an element that only wrappers enclose.
+func outerRole(parent role, space, local string) role {
+	soap := space == soap11 || space == soap12
+	switch {
+	case space == sbdhSpace && local == sbdhRoot, soap && (local == "Envelope" || local == "Body"):
+		return asWrapper
+	case soap && local == "Header":
+		return asSOAPHeader
+	case space == sbdhSpace && local == "StandardBusinessDocumentHeader":
+		return asSkipped
+	case parent == asSOAPHeader && (space == ebms || space == wsSecurity || space == wsAddressing || space == wsAddressing2004):
+		return asSkipped
+	case space == "" && local == "cXML":
+		return asCXML
+	}
+	return asContent
+}
+
+// innerRole is the role of an element within a document.
+func innerRole(parent role, local []byte) role {
+	switch name := string(local); {
+	case parent == asCXML && name == "Header":
+		return asCXMLHeader
+	case parent == asCXMLHeader && (name == "Sender" || name == "Path"): // the last hop and the route
+		return asSkipped
+	case name == idocControl || name == idocControl+"_U":
+		return asIDocControl
+	case parent == asIDocControl:
+		switch name {
+		case "DOCNUM", "STATUS", "CREDAT", "CRETIM", "REFINT", "REFGRP", "REFMES", "ARCKEY", "SERIAL":
+			return asSkipped
+		}
+	}
+	return asContent
+}
+
+// isBareEnvelope reports a well-formed envelope without a document, as AS4 sends one.
+func isBareEnvelope(data []byte) bool {
+	c := canonicalXML{Writer: bufio.NewWriterSize(io.Discard, 512), xmlSelection: xmlSelection{envelopes: true}}
+	return c.read(data) && !c.content
+}
+
+func isBlank(text []byte) bool { return len(bytes.TrimLeft(text, outerBlanks)) == 0 }
