@@ -6,19 +6,30 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// KeysIn returns every key an extractor finds in value, in each key version, with and without a date.
+// KeysIn returns every key an extractor finds in value, in each key version and with each
+// choice of date.
 func KeysIn(value []byte) (keys []string) {
 	for _, name := range msgkey.Names() {
-		for v := msgkey.Version1; v <= msgkey.Latest && name != msgkey.Content; v++ { // the hash is searched anyway
-			chain, err := msgkey.Options{Version: v, Lenient: true}.NewChain(name)
-			if err != nil {
-				continue // it needs a flow's settings
-			}
-			if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
-				keys = append(keys, found.Key, found.KeyWithDate())
-			}
+		for v := msgkey.Version1; v <= msgkey.Version3 && name != msgkey.Content; v++ { // the hash is searched anyway
+			keys = append(keys, keysOf(value, name, v)...)
 		}
 	}
 	slices.Sort(keys)
 	return slices.Compact(keys)
+}
+
+func keysOf(value []byte, extractor string, v msgkey.Version) (keys []string) {
+	for _, date := range []msgkey.InvoiceDate{msgkey.InvoiceDay, msgkey.InvoiceYear, msgkey.InvoiceNoDate} {
+		chain, err := msgkey.Options{Version: v, Lenient: true, InvoiceDate: date}.NewChain(extractor)
+		if err != nil {
+			return nil // it needs a flow's settings
+		}
+		if found, code := chain.Extract(&msgkey.Message{Value: value}); code == "" {
+			keys = append(keys, found.Key, found.KeyWithDate())
+		}
+		if v < msgkey.Version3 { // no ledger has invoice_date before
+			break
+		}
+	}
+	return keys
 }

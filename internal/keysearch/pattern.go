@@ -43,12 +43,12 @@ func Parse(text string) (*Pattern, error) {
 	p := &Pattern{KeyPattern: ledger.KeyPattern{Keys: []string{key}}, text: text}
 	scheme, rest, anchored := strings.Cut(text, ":")
 	scheme += ":"
-	anchored = anchored && msgkey.Canonical([]byte(scheme+"x"))
+	anchored = anchored && isScheme(scheme, rest)
 	var err error
 	switch {
-	case len(text)-wildcards > msgkey.MaxKey: // only its hashed form can be stored
 	case anchored && wildcards == 0:
-		p.Keys = append(p.Keys, slices.DeleteFunc(wholeKeys(scheme, rest), func(k string) bool { return k == key })...)
+		p.Keys = append(p.Keys, slices.DeleteFunc(storedKeys(scheme, rest), func(k string) bool { return k == key })...)
+	case len(text)-wildcards > msgkey.MaxKey: // only its hashed form can be stored
 	case anchored:
 		p.Prefixes, p.Contains = prefixes(scheme, rest), longestLiteral(text)
 		p.Regexp, err = regexp.Compile("^" + scheme + expression(rest) + "$")
@@ -56,6 +56,16 @@ func Parse(text string) (*Pattern, error) {
 		err = p.matchFields(text)
 	}
 	return p, err
+}
+
+// isScheme reports whether a text starts like a key. A scheme of a later key version needs
+// a wildcard or a whole key after it, because idoc:4711 may be a sender's own key.
+func isScheme(scheme, rest string) bool {
+	name := strings.TrimSuffix(scheme, ":")
+	if msgkey.Canonical([]byte(scheme + "x")) {
+		return true
+	}
+	return msgkey.Known(name) && name != msgkey.Header && name != msgkey.Auto && strings.ContainsAny(rest, "*/")
 }
 
 func (p *Pattern) matchFields(text string) (err error) {

@@ -67,6 +67,30 @@ func prefixes(scheme, text string) (disjoint []string) {
 	return disjoint
 }
 
+// storedKeys returns the forms in which the key versions store a typed key.
+func storedKeys(scheme, text string) (keys []string) {
+	spelled := []string{scheme + asTyped(text)}
+	if len(text) <= msgkey.MaxKey {
+		spelled = wholeKeys(scheme, text)
+	}
+	for _, full := range spelled {
+		for v := msgkey.Version1; v <= msgkey.Version3; v++ {
+			keys = append(keys, v.Shorten(full))
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// asTyped encodes text, and takes its separators for separators.
+func asTyped(text string) string {
+	var b strings.Builder
+	for _, c := range []byte(text) {
+		b.WriteString(spellings(c)[0])
+	}
+	return b.String()
+}
+
 // wholeKeys spells text from its end, where document numbers are. Beyond maxSpellings,
 // separators count as typed.
 func wholeKeys(scheme, text string) []string {

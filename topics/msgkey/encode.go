@@ -28,11 +28,11 @@ func Encode(scheme string, fields ...Field) string { return limit(encode(scheme,
 // encode gives the key before the 200-character rule.
 func encode(scheme string, fields ...Field) string {
 	var stack [256]byte
-	b := stack[:0]
-	if n := encodedLength(fields); n > maxValue { // append would allocate five times as much
-		b = make([]byte, 0, len(scheme)+n)
-	}
-	b = append(b, scheme...)
+	return string(appendKey(stack[:0], scheme, fields...))
+}
+
+func appendKey(b []byte, scheme string, fields ...Field) []byte {
+	b = append(reserve(b, encodedLength(fields)), scheme...)
 	for i, f := range fields {
 		b = append(b, fieldSeparator(i))
 		start := len(b)
@@ -44,7 +44,16 @@ func encode(scheme string, fields ...Field) string {
 		}
 		b = endField(b, start)
 	}
-	return string(b)
+	return b
+}
+
+// reserve makes room for n more bytes and a short tail, once a buffer is large. append
+// alone would grow it in small steps and allocate five times its size.
+func reserve(b []byte, n int) []byte {
+	if len(b)+n <= maxValue || len(b)+n <= cap(b) {
+		return b
+	}
+	return append(make([]byte, 0, max(len(b)+n+MaxKey, 2*len(b))), b...)
 }
 
 // encodedLength is the most characters that the fields and their separators need.
@@ -76,6 +85,7 @@ func endField(b []byte, start int) []byte {
 
 // appendPart writes the octets of one part.
 func appendPart[T ~string | ~[]byte](dst []byte, part T) []byte {
+	dst = reserve(dst, len("%XX")*len(part))
 	for i := range len(part) {
 		c := part[i]
 		if plain(c) {

@@ -36,9 +36,9 @@ func fromHL7(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	}
 	component := msh[2][:1]
 	kind := strings.SplitN(msh[9], component, 3)
-	key := encode(HL7, msh[3:5], msh[5:7], kind[:min(len(kind), 2)], msh[10:11])
+	key := appendKey(make([]byte, 0, MaxKey), HL7, msh[3:5], msh[5:7], kind[:min(len(kind), 2)], msh[10:11])
 	mode, _, _ := strings.Cut(msh[11], component)
-	return newInterchange([]byte(key), hl7Test(mode, with), appendPart(nil, head([]byte(msh[7]), len("20060102")))), "", true
+	return newInterchange(key, hl7Test(mode, with), appendPart(nil, head([]byte(msh[7]), len("20060102")))), "", true
 }
 
 // hl7Test returns the field for a processing ID (table 0103).

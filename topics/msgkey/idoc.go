@@ -95,6 +95,6 @@ func idocKey(v []string, with *settings) (Found, Code) {
 	case test != "":
 		test = "/T"
 	}
-	key := encode(IDoc, sender, Field{recipient}, Field{kind}, Field{number})
-	return newInterchange([]byte(key), test, appendPart(nil, date)), ""
+	key := appendKey(make([]byte, 0, MaxKey), IDoc, sender, Field{recipient}, Field{kind}, Field{number})
+	return newInterchange(key, test, appendPart(nil, date)), ""
 }

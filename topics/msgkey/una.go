@@ -113,7 +113,7 @@ func (s *service) next(data, dst []byte) (value, rest []byte, end ending, ok boo
 		case b == s.terminator:
 			return dst, data[i+1:], endSegment, true
 		}
-		dst = append(dst, b)
+		dst = append(reserve(dst, 1), b)
 	}
 	return nil, nil, endSegment, false
 }
