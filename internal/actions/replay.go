@@ -204,16 +204,11 @@ func (s *Service) Replays(ctx context.Context) ([]client.Replay, error) {
 
 // Replay returns the state of one replay.
 func (s *Service) Replay(ctx context.Context, id string) (*client.Replay, error) {
-	if replayID.MatchString(id) {
-		snap, err := s.cfg.Store.Snapshot(ctx, state.Query{Replay: id})
-		if err != nil {
-			return nil, err
-		}
-		if len(snap.Replays) > 0 {
-			return View(&snap.Replays[0]), nil
-		}
+	r, err := s.storedReplay(ctx, id)
+	if err != nil {
+		return nil, err
 	}
-	return nil, refuse(client.CodeNotFound, "there is no replay %.100q", id)
+	return View(r), nil
 }
 
 // CancelReplay stops a replay after its current transaction.
