@@ -1,0 +1,168 @@
+package avro
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/sr"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect"
+	"dedupledger/topics"
+)
+
+// Limits of fetching one schema with its references.
+const (
+	requestTimeout = 10 * time.Second
+	maxReferences  = 256
+	maxSchemaText  = 8 << 20
+)
+
+// Registry is the client of a Schema Registry.
+type Registry config.SchemaRegistry
+
+func (r *Registry) url() string { return r.URL.Reveal() } // validated to hold no password
+
+// errUnusable marks a schema that the registry has, but that cannot be used.
+var errUnusable = errors.New("the schema cannot be used")
+
+// Check makes one request, to find a wrong address, certificate or login.
+func (r *Registry) Check(ctx context.Context) error { return r.fetch(ctx, 1).err }
+
+// fetch asks for a schema. Only the registry's own word that an ID is unknown becomes a
+// reason code; a proxy's 404 is a failure like any other.
+func (r *Registry) fetch(ctx context.Context, id int) *schema {
+	client, err := r.client()
+	if err != nil {
+		return &schema{err: r.explain(err)}
+	}
+	found, err := client.SchemaByID(ctx, id)
+	switch {
+	case notFound(err, sr.ErrSchemaNotFound):
+		return &schema{code: topics.CodeAvroUnknownSchema}
+	case err != nil:
+		return &schema{err: r.explain(err)}
+	case found.Schema == "":
+		return &schema{err: r.explain(errors.New("its answer has no schema"))}
+	case found.Type == sr.TypeProtobuf:
+		return &schema{code: topics.CodeProtobuf}
+	case found.Type == sr.TypeJSON:
+		return &schema{}
+	}
+	p := parser{client: client, met: map[sr.SchemaReference]bool{}}
+	parsed, err := p.parse(ctx, &found)
+	if err != nil && !errors.Is(err, errUnusable) {
+		return &schema{err: r.explain(err)}
+	}
+	if err == nil {
+		if root, err := compile(parsed); err == nil {
+			return &schema{root: root, size: p.size}
+		}
+	}
+	return &schema{code: topics.CodeAvroBadSchema}
+}
+
+// parser parses a schema after those that it refers to.
+type parser struct {
+	client *sr.Client
+	types  avro.SchemaCache
+	met    map[sr.SchemaReference]bool
+	size   int
+}
+
+func (p *parser) parse(ctx context.Context, s *sr.Schema) (*avro.Schema, error) {
+	if p.size += len(s.Schema); p.size > maxSchemaText || len(p.met) > maxReferences {
+		return nil, errUnusable
+	}
+	for _, ref := range s.References {
+		if ref.Name = ""; p.met[ref] {
+			continue
+		}
+		p.met[ref] = true
+		// Records outlive the soft deletion of their schema's versions.
+		other, err := p.client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), ref.Subject, ref.Version)
+		if notFound(err, sr.ErrSubjectNotFound) || notFound(err, sr.ErrVersionNotFound) {
+			return nil, errUnusable
+		}
+		if err == nil {
+			_, err = p.parse(ctx, &other.Schema)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	parsed, err := p.types.Parse(s.Schema, avro.WithLaxNames(nil))
+	if err != nil {
+		return nil, errors.Join(errUnusable, err)
+	}
+	return parsed, nil
+}
+
+func notFound(err error, what *sr.Error) bool {
+	answer, ok := errors.AsType[*sr.ResponseError](err)
+	return ok && answer.StatusCode == http.StatusNotFound && answer.ErrorCode == what.Code
+}
+
+// client rereads the password and the TLS files. Schemas are fetched too rarely to keep connections.
+func (r *Registry) client() (*sr.Client, error) {
+	password, err := r.Password.Reveal()
+	if err != nil {
+		return nil, err
+	}
+	trust, err := r.TLS.Config("")
+	if err != nil {
+		return nil, err
+	}
+	opts := []sr.ClientOpt{sr.URLs(r.url()), sr.UserAgent("dedup-ledger"), sr.HTTPClient(&http.Client{
+		Timeout:   requestTimeout,
+		Transport: boundedBodies{&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: trust, DisableKeepAlives: true}},
+		// A redirect could carry the password to another host.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	})}
+	if r.Username != "" {
+		opts = append(opts, sr.BasicAuth(r.Username, password))
+	}
+	return sr.NewClient(opts...)
+}
+
+// boundedBodies limits the responses, which package sr reads whole.
+type boundedBodies struct{ next http.RoundTripper }
+
+func (b boundedBodies) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := b.next.RoundTrip(req)
+	if err == nil {
+		resp.Body = http.MaxBytesReader(nil, resp.Body, 2*maxSchemaText)
+	}
+	return resp, err
+}
+
+// explain names the cause and the fix. The text has no response body and no local port, so
+// that it stays the same during an outage.
+func (r *Registry) explain(err error) error {
+	name := "the Schema Registry at " + r.url()
+	if answer, ok := errors.AsType[*sr.ResponseError](err); ok {
+		if answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden {
+			return fmt.Errorf("%s refuses the login (HTTP %d): check schema_registry.username, its password and its right to read schemas", name, answer.StatusCode)
+		}
+		return fmt.Errorf("%s answers HTTP %d: check it and schema_registry.url", name, answer.StatusCode)
+	}
+	explained := connect.Service{
+		Name: "the Schema Registry", TLS: r.TLS, Switch: "https:// in schema_registry.url",
+		CA: "schema_registry.tls.ca_file", Cert: "schema_registry.tls.cert_file",
+	}.Explain(err)
+	if refusal, ok := errors.AsType[*connect.Refusal](explained); ok {
+		return fmt.Errorf("%s cannot be used: %s", name, refusal.Sentence)
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		err = op.Err
+	} else if request, ok := errors.AsType[*url.Error](err); ok {
+		err = request.Err
+	}
+	return fmt.Errorf("%s is unreachable: start it or check schema_registry.url: %w", name, err)
+}
