@@ -25,7 +25,9 @@ func (r *Report) compare(p *Plan, states []*topicState) {
 		}
 	}
 	c := comparison{plan: p}
+	c.listed(raws)
 	for _, t := range states {
+		c.cleanup(t)
 		c.topic(t)
 		c.election(t)
 		c.retentionBytes(t)
@@ -33,6 +35,7 @@ func (r *Report) compare(p *Plan, states []*topicState) {
 			continue
 		}
 		c.output(t)
+		c.shared(t)
 		for _, name := range t.raw {
 			if t.role == roleClean {
 				c.partitions(raws[name], t)
@@ -52,8 +55,50 @@ type comparison struct {
 	notes []Mismatch
 }
 
+// add records a mismatch. On a raw topic with a fixed scope it is a note, because that
+// topic's settings are its owner's choice.
 func (c *comparison) add(t *topicState, repair, format string, args ...any) {
+	if t.fixed && t.role == roleRaw {
+		c.note(t, repair, format, args...)
+		return
+	}
 	c.found = append(c.found, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
+}
+
+func (c *comparison) note(t *topicState, repair, format string, args ...any) {
+	c.notes = append(c.notes, Mismatch{Topic: t.name, Text: fmt.Sprintf(format, args...), Repair: repair})
+}
+
+// listed notes the topics of topics.scopes that are not there.
+func (c *comparison) listed(raws map[string]*topicState) {
+	for _, name := range c.plan.Router.Listed() {
+		if raws[name] == nil {
+			c.note(&topicState{name: name}, "correct topics.scopes, or create the topic and run dedup topics ensure", "is in topics.scopes but does not exist, or ACLs hide it")
+		}
+	}
+}
+
+// shared reports a clean topic that two raw topics get by accident, as orders and
+// raw-ingest.orders do.
+func (c *comparison) shared(t *topicState) {
+	r := c.plan.Router
+	if t.role == roleClean && len(t.raw) > 1 && r.fixed.cleans[t.name] != "" && strings.Contains(r.names.Clean, "$") {
+		c.add(t, "rename one of them, or filter them in separate installations", "is the clean topic of %s: its consumers would get the records of each", strings.Join(t.raw, " and "))
+	}
+}
+
+// cleanup reports compaction. With a fixed scope the record key is the producer's, so
+// compaction may be intended.
+func (c *comparison) cleanup(t *topicState) {
+	switch v, ok := t.settings[cfgCleanup]; {
+	case !ok || v == "delete" || t.fixed && t.role == roleRaw:
+	case t.fixed:
+		c.note(t, c.set(t, cfgCleanup, "delete"),
+			"%s=%s: after a restore of PostgreSQL, the keys of compacted records cannot be recovered, and their resends pass", cfgCleanup, v)
+	default:
+		c.add(t, c.set(t, cfgCleanup, "delete"),
+			"%s=%s: compaction keeps one record per key, and the key is tenant:flow, so messages would be lost", cfgCleanup, v)
+	}
 }
 
 // set returns the command that changes a topic setting.
@@ -67,10 +112,6 @@ func (c *comparison) set(t *topicState, key, value string) string {
 
 // topic runs the checks common to raw and output topics.
 func (c *comparison) topic(t *topicState) {
-	if v, ok := t.settings[cfgCleanup]; ok && v != "delete" {
-		c.add(t, c.set(t, cfgCleanup, "delete"),
-			"%s=%s: compaction keeps one record per key, and the key is tenant:flow, so messages would be lost", cfgCleanup, v)
-	}
 	isr, ok := t.number(cfgMinISR)
 	switch {
 	case !ok:
@@ -101,7 +142,7 @@ func (c *comparison) retentionBytes(t *topicState) {
 		Topic: t.name, Repair: c.set(t, cfgKeepBytes, "-1"),
 		Text: fmt.Sprintf("%s %d: a larger partition loses its oldest records before %s, even unread ones", cfgKeepBytes, v, cfgRetention),
 	}
-	if v < segment {
+	if v < segment && (!t.fixed || t.role != roleRaw) {
 		c.found = append(c.found, m)
 	} else {
 		c.notes = append(c.notes, m)
@@ -190,7 +231,7 @@ func (c *comparison) limits(out *topicState, raws map[string]*topicState) {
 	var keep, ahead int64 = -1, -1
 	for _, name := range out.raw {
 		raw := raws[name]
-		if v, ok := raw.retention(); ok && v > keep {
+		if v, ok := raw.retention(); ok && v > keep && (!raw.fixed || v < forever) { // outputs cannot be asked to stay for ever
 			keep, longest = v, raw
 		}
 		// A raw topic with LogAppendTime has no future timestamps.

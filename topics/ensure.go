@@ -61,6 +61,9 @@ func (p *Plan) ensure(ctx context.Context, adm *kadm.Client) (Report, error) {
 	if err := p.checkReplication(states, meta.Brokers); err != nil {
 		return report, err
 	}
+	if err := outlastSources(ctx, adm, states); err != nil {
+		return report, err
+	}
 	if err := report.create(ctx, adm, states); err != nil {
 		return report, err
 	}

@@ -1,12 +1,15 @@
 package topics
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 )
 
 // Overhead is the room that output topics need above max_record_bytes for the key,
@@ -72,6 +75,7 @@ type topicState struct {
 	name        string
 	role        role
 	raw         []string // of an output: the raw topics that write to it
+	fixed       bool     // a raw topic with a fixed scope, or its clean topic
 	present     bool
 	partitions  int32
 	replication int
@@ -99,12 +103,13 @@ func (p *Plan) wanted(routes []*Route, have *Layout) []*topicState {
 	}
 	for _, route := range routes {
 		in := p.state(route.Raw, roleRaw, p.Create.Partitions, have)
-		inputs = append(inputs, in)
+		in.fixed, inputs = route.Fixed(), append(inputs, in)
 		shared := max(p.Create.Partitions, in.partitions)
 		for _, name := range p.outputs(route, have) {
 			switch {
 			case name == route.Clean:
 				output(name, roleClean, route.Raw, in.partitions)
+				byName[name].fixed = in.fixed && len(byName[name].raw) == 1
 			case route.duplicates.makes(name):
 				output(name, roleDuplicates, route.Raw, shared)
 			default:
@@ -180,4 +185,22 @@ func (p *Plan) raws(existing []string) ([]string, error) {
 	}
 	slices.Sort(all)
 	return slices.Compact(all), nil
+}
+
+// outlastSources raises the retention of the outputs to be created to that of the existing
+// topics with a fixed scope, whose settings their owners chose.
+func outlastSources(ctx context.Context, adm *kadm.Client, states []*topicState) error {
+	sources := slices.DeleteFunc(slices.Clone(states), func(t *topicState) bool { return t.role != roleRaw || !t.fixed })
+	if err := describe(ctx, adm, sources); err != nil {
+		return err
+	}
+	for _, source := range sources {
+		keep, ok := source.retention()
+		for _, out := range states {
+			if have, _ := out.retention(); ok && have < keep && keep < forever && !out.present && slices.Contains(out.raw, source.name) {
+				out.settings[cfgRetention] = source.settings[cfgRetention]
+			}
+		}
+	}
+	return nil
 }

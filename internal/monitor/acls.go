@@ -82,6 +82,9 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.List, error) {
 			r.raw[name] = true
 		}
 	}
+	if err := r.findListed(ctx); err != nil {
+		return nil, fmt.Errorf("checking ACLs: %w", err)
+	}
 	need, names := r.needed()
 	layout, err := topics.FetchLayout(ctx, r.adm, names...)
 	if err != nil {
@@ -93,6 +96,18 @@ func (r *ACLChecker) onTopics(ctx context.Context) (acl.List, error) {
 		}
 	}
 	return append(layout.Lacks(need), r.onScopes(all, names)...), nil
+}
+
+// findListed asks for the topics of topics.scopes by name, since a listing omits hidden ones.
+func (r *ACLChecker) findListed(ctx context.Context) error {
+	unseen := slices.DeleteFunc(r.router.Listed(), func(name string) bool { return r.raw[name] })
+	layout, err := topics.FetchLayout(ctx, r.adm, unseen...)
+	for _, name := range unseen {
+		if err == nil && layout.Hidden(name) {
+			r.raw[name] = true
+		}
+	}
+	return err
 }
 
 // onScopes checks the visible per-tenant and per-flow outputs. A hidden one is
