@@ -136,6 +136,9 @@ type Config struct {
 	// otherwise logs once a minute. It must not block.
 	OutageLogged func(service string) bool
 
+	// Fix, if set, says what to do when nearly all records of a topic have a reason code.
+	Fix func(code string) string
+
 	// OnBatch, if set, is called by each session after each batch. It must not block.
 	OnBatch func(BatchReport)
 

@@ -4,14 +4,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Reason codes of INVALID records, in addition to those of package msgkey.
@@ -25,6 +23,7 @@ const (
 // need it and returns errAwaitsSchema.
 func (s *session) decode(ctx context.Context, b *batch) (err error) {
 	began := time.Now()
+	s.decoder.patience = schemaWait
 	for _, run := range runs(b.items) {
 		failed := s.decodeRun(ctx, b, run)
 		if ctx.Err() != nil {
@@ -32,7 +31,7 @@ func (s *session) decode(ctx context.Context, b *batch) (err error) {
 		}
 		if e, ok := errors.AsType[*schemaError](failed); ok {
 			s.awaitSchema(run[0].part, e)
-			err = errAwaitsSchema
+			err, s.decoder.patience = errAwaitsSchema, time.Nanosecond // a batch waits in vain only once
 		}
 	}
 	b.decoded = time.Now()
@@ -66,10 +65,12 @@ type decoder struct {
 	keyer     Keyer
 	values    ValueDecoder // may be nil
 	maxRecord int64
+	patience  time.Duration // limits the wait for a schema; 0 leaves that to the context
 
 	scopes map[string]scoped // parsed scopes by their text
 	fixed  scoped            // the last fixed scope
 	json   []byte            // the last decoded value
+	ended  context.Context   //nolint:containedctx // see impatient
 }
 
 // decode fills in r except for its keys, which it returns. It sets a reason code
@@ -110,49 +111,6 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 	}
 	return keyed, err
 }
-
-// key applies the flow's rules to a record. A value that cannot be decoded is taken as it
-// is, because the key may come from the record key or a header.
-func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (ledger.Keyed, error) {
-	value, code, err := d.value(ctx, rec, scope, fixed)
-	if err != nil {
-		return ledger.Keyed{HashMode: ledger.HashRaw}, err
-	}
-	keyed := d.keyer.Key(scope, value, func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) })
-	if code != "" && blamesValue(keyed.Code) {
-		keyed.Code = code
-	}
-	return keyed, nil
-}
-
-// blamesValue reports whether a reason code may be due to a value that was not decoded.
-func blamesValue(code string) bool {
-	return code == topics.CodeKeyNotFound || strings.HasPrefix(code, msgkey.JSON+".") || strings.HasPrefix(code, msgkey.CE+".")
-}
-
-// value returns what the extractors read. If that is a value that names a schema, code says
-// why it was not decoded.
-func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (value []byte, code string, err error) {
-	switch {
-	case !namesSchema(rec.Value), !fixed && (d.values == nil || !d.values.Decodes(scope)):
-		return rec.Value, "", nil
-	case d.values == nil:
-		return rec.Value, topics.CodeAvroNoRegistry, nil
-	}
-	json, code, err := d.values.AppendJSON(ctx, d.json[:0], rec.Value)
-	switch {
-	case err != nil:
-		return nil, "", &schemaError{err, rec.Value}
-	case code != "":
-		return rec.Value, code, nil
-	case cap(json) <= maxJSONKept:
-		d.json = json
-	}
-	return json, "", nil
-}
-
-// maxJSONKept bounds the buffer that a decoder keeps between records.
-const maxJSONKept = 1 << 20
 
 // applyKeyed copies the result of key extraction into r, except for the keys.
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {

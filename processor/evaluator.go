@@ -73,6 +73,12 @@ func (a *Evaluator) Decoder(topic string) func(*kgo.Record, ledger.Origin) ledge
 	}
 }
 
+// Value is [TopicEvaluator.Value] for one record. It is nil if the registry did not answer.
+func (a *Evaluator) Value(rec *kgo.Record) []byte {
+	value, _ := a.Topic(rec.Topic).Value(context.Background(), rec)
+	return value
+}
+
 // Decide returns the verdict and reason code, given the row that matched one of
 // the keys.
 func (a *Evaluator) Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {

@@ -349,6 +349,7 @@ func (s *session) confirm(b *batch, outs []*kgo.Record) {
 	}
 	s.narrow.committed(b)
 	s.m.committed(s.index, b, outs)
+	s.noteInvalid(b)
 	s.m.lagCollector.done(b)
 	s.state.committed()
 	s.log.Debug("batch committed", "records", len(b.items), "partitions", len(ends),

@@ -38,6 +38,8 @@ type metrics struct {
 	mu           sync.Mutex
 	blocked      map[int]map[[2]string]int
 	lagCollector *lagCollector
+
+	invalidTopics *invalidTopics
 }
 
 func newMetrics(p *Processor) *metrics {
@@ -69,6 +71,7 @@ func newMetrics(p *Processor) *metrics {
 	f.one(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "How long PostgreSQL has been unavailable to the filter; 0 when available.",
 	}, func() float64 { return p.Status().Blocked.Seconds() }))
+	m.invalidTopics = f.one(newInvalidTopics(p.cfg.Fix)).(*invalidTopics)
 	if m.messages == nil {
 		m.messages = NewCounters(p.cfg.Registry, 0)
 	}

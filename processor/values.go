@@ -2,11 +2,17 @@ package processor
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // ValueDecoder turns values that name a schema of a Schema Registry into JSON, from which
@@ -23,6 +29,83 @@ type ValueDecoder interface {
 // namesSchema reports whether a value starts like the registry's wire format: a zero
 // byte and a schema ID of four bytes.
 func namesSchema(value []byte) bool { return len(value) >= 5 && value[0] == 0 }
+
+// hashDecoded is the hash mode of a decoded value whose flow has no canonical form for it.
+// Unlike the raw hash, it leaves the schema ID out.
+const hashDecoded = "avro/1"
+
+const (
+	maxJSONKept = 1 << 20     // bounds the buffer that a decoder keeps between records
+	schemaWait  = time.Second // how long a schema may delay a whole batch
+)
+
+// key applies the flow's rules to a record. A value that cannot be decoded is taken as it
+// is, because the key may come from the record key or a header.
+func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (ledger.Keyed, error) {
+	value, code, err := d.value(ctx, rec, scope, fixed)
+	if err != nil {
+		return ledger.Keyed{HashMode: ledger.HashRaw}, err
+	}
+	keyed := d.keyer.Key(scope, value, func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) })
+	decoded := namesSchema(rec.Value) && !namesSchema(value)
+	switch {
+	case code != "" && blamesValue(keyed.Code):
+		keyed.Code = code
+	case decoded && keyed.Code == "" && keyed.HashMode == ledger.HashRaw:
+		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(value)
+	}
+	return keyed, nil
+}
+
+// blamesValue reports whether a reason code may be due to a value that was not decoded.
+func blamesValue(code string) bool {
+	family, _, _ := strings.Cut(code, ".")
+	return code == topics.CodeKeyNotFound || code == string(msgkey.PayloadAvro) || family == msgkey.JSON || family == msgkey.CE
+}
+
+// value returns what the extractors read. If that is a value that names a schema, code says
+// why it was not decoded.
+func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (value []byte, code string, err error) {
+	switch {
+	case !namesSchema(rec.Value), !fixed && (d.values == nil || !d.values.Decodes(scope)):
+		return rec.Value, "", nil
+	case d.values == nil:
+		return rec.Value, topics.CodeAvroNoRegistry, nil
+	}
+	json, code, err := d.appendJSON(ctx, rec.Value)
+	switch {
+	case err != nil:
+		return nil, "", &schemaError{err, rec.Value}
+	case code != "":
+		return rec.Value, code, nil
+	case cap(json) <= maxJSONKept:
+		d.json = json
+	}
+	return json, "", nil
+}
+
+// appendJSON first asks without waiting, which spares each record with a known schema a timer.
+func (d *decoder) appendJSON(ctx context.Context, value []byte) (json []byte, code string, err error) {
+	if json, code, err = d.values.AppendJSON(d.impatient(ctx), d.json[:0], value); err == nil {
+		return json, code, nil
+	}
+	if d.patience > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, d.patience)
+		defer cancel()
+	}
+	return d.values.AppendJSON(ctx, d.json[:0], value)
+}
+
+// impatient returns a context that has ended.
+func (d *decoder) impatient(ctx context.Context) context.Context {
+	if d.ended == nil {
+		ended, cancel := context.WithCancel(ctx)
+		cancel()
+		d.ended = ended
+	}
+	return d.ended
+}
 
 // blockedRegistry is the reason of a partition that waits for a schema.
 const blockedRegistry = "schema_registry"
@@ -54,9 +137,7 @@ func (s *session) resumeDecodable(ctx context.Context) {
 		if p.undecoded == nil {
 			continue
 		}
-		now, cancel := context.WithCancel(ctx)
-		cancel()
-		_, _, err := s.cfg.Values.AppendJSON(now, nil, p.undecoded)
+		_, _, err := s.cfg.Values.AppendJSON(s.decoder.impatient(ctx), nil, p.undecoded)
 		switch {
 		case err == nil:
 			s.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)

@@ -127,6 +127,14 @@ groups:
           summary: "{{ $labels.tenant }}: {{ $value }} open {{ $labels.kind }} records need review"
           runbook: docs/runbook.md#review
 
+      - alert: DedupMostlyInvalid
+        expr: max by (topic, code, fix) (dedup_mostly_invalid) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.topic }}: nearly all records are INVALID, most often {{ $labels.code }}. {{ $labels.fix }}"
+          runbook: docs/runbook.md#review
+
       - alert: DedupRetryStorm
         expr: |
           (dedup:repeat_ratio:15m > 0.5

@@ -254,6 +254,22 @@ tests:
               runbook: docs/runbook.md#review
       - {alertname: DedupOpenItems, eval_time: 8m, exp_alerts: []} # decided
 
+  - name: nothing passes on a topic, until its rule is corrected
+    interval: 1m
+    input_series:
+      - {series: 'dedup_mostly_invalid{topic="orders",code="flow.unknown",fix="Add a rule.",instance="a"}', values: '1x7 stale'}
+      - {series: 'dedup_mostly_invalid{topic="orders",code="flow.unknown",fix="Add a rule.",instance="b"}', values: '1x7 stale'}
+    alert_rule_test:
+      - {alertname: DedupMostlyInvalid, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupMostlyInvalid
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: page, topic: orders, code: flow.unknown, fix: Add a rule.}
+            exp_annotations:
+              summary: "orders: nearly all records are INVALID, most often flow.unknown. Add a rule."
+              runbook: docs/runbook.md#review
+      - {alertname: DedupMostlyInvalid, eval_time: 9m, exp_alerts: []}
+
   - name: a partner sends everything twice and more
     interval: 1m
     input_series:

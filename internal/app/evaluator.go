@@ -3,10 +3,14 @@ package app
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"dedupledger/internal/avro"
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/processor"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // NewEvaluator returns the filter's own code for keys and verdicts under a configuration.
@@ -18,5 +22,20 @@ func NewEvaluator(cfg *config.Config, set *rules.Set) (*processor.Evaluator, err
 	if err := errors.Join(err1, err2); err != nil {
 		return nil, fmt.Errorf("compiling the topic settings: %w", err)
 	}
-	return &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, nil
+	e := &processor.Evaluator{Router: router, Input: input, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}
+	if !cfg.SchemaRegistry.URL.Empty() {
+		e.Values = avroValues{avro.NewDecoder((*avro.Registry)(&cfg.SchemaRegistry)), set}
+	}
+	return e, nil
+}
+
+type avroValues struct {
+	*avro.Decoder
+	set *rules.Set
+}
+
+// Decodes selects the flows that read JSON fields. Elsewhere a leading zero byte may be EDI in UTF-16.
+func (v avroValues) Decodes(s topics.Scope) bool {
+	flow, known := v.set.Flow(s.String())
+	return known && slices.Contains(flow.Extractors, msgkey.JSON)
 }

@@ -136,6 +136,8 @@ func (p *Partition) repairs(reason string) string {
 		return "dedup topics ensure " + p.Topic
 	case "rights":
 		return "dedup doctor --acls"
+	case "schema_registry":
+		return "make the Schema Registry answer; the partition then resumes by itself"
 	case "dead_letter":
 		return "raise max.message.bytes of the dead-letter topic, or take compact out of its cleanup.policy: dedup topics check"
 	}

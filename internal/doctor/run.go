@@ -73,7 +73,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			_ = p.conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		}
 	}()
-	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.checkRegistration, p.checkRules, p.checkRedis, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDecisions, p.checkArchive, p.checkDeep}
+	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.checkRegistration, p.checkRules, p.checkRedis, p.checkRegistry, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDecisions, p.checkArchive, p.checkDeep}
 	if o.Drained {
 		areas = []func(context.Context){p.connect, p.checkDrained}
 	}
@@ -175,6 +175,7 @@ func (p *checker) checkTopics(ctx context.Context) {
 		p.failed("rules", "dedup config check", err)
 		return
 	}
+	p.add(p.judgeChangelogs(set))
 	if shortest, _ := set.Windows(); shortest.Set {
 		p.add(JudgeWindows(Window{Length: shortest.Value, At: shortest.At.String()},
 			RawRetentions(&report, p.router.IsRaw), c.Topics.Create.RawRetention))

@@ -171,6 +171,11 @@ func (p *checker) checkLedger(ctx context.Context) {
 	} else {
 		p.add(m.Judge(p.Config.Months.Ahead))
 	}
+	if fs, err := MostlyInvalid(ctx, p.conn, p.router); err != nil {
+		p.failed(areaRecords, "", err)
+	} else {
+		p.add(fs)
+	}
 	name := p.topicName(ctx)
 	if g, err := AskGaps(ctx, p.conn); err != nil {
 		p.failed("gaps", "", err)
