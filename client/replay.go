@@ -41,7 +41,7 @@ type ReplayCounts struct {
 	Drift    int64 `json:"drift"`
 	Invalid  int64 `json:"invalid"`
 	Unjudged int64 `json:"unjudged" doc:"not sent, because the ledger has no verdict for them"`
-	Released int64 `json:"released" required:"false" doc:"released duplicates, which are sent too; also counted in seen or drift"`
+	Released int64 `json:"released" required:"false" doc:"released duplicates and corrections, which are sent too; also counted in seen or drift"`
 }
 
 // Replay is the state of a replay.

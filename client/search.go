@@ -42,6 +42,7 @@ type Registration struct {
 	CanonicalSHA256 string    `json:"canonicalSha256,omitempty"`
 	HashMode        string    `json:"hashMode"`
 	FirstSeenAt     Time      `json:"firstSeenAt"`
+	RecordTime      *Time     `json:"recordTime,omitempty" doc:"timestamp of the Kafka record; absent if unknown. The other times are those of processing"`
 	LastSeenAt      Time      `json:"lastSeenAt"`
 	ExpiresAt       Time      `json:"expiresAt" doc:"end of the window"`
 	ClosedAt        *Time     `json:"closedAt,omitempty" doc:"when the window was closed early"`
@@ -61,6 +62,9 @@ type RegistrationPage struct {
 	Items    []Registration `json:"items" nullable:"false"`
 	Next     *string        `json:"next" nullable:"true" doc:"cursor of the next page, or null"`
 	Searched SearchRange    `json:"searched"`
+
+	Copies     []Sighting `json:"copies,omitempty" nullable:"false" doc:"on the first page: the duplicates and dead letters that have the key or payload, newest first"`
+	CopiesNext string     `json:"copiesNext,omitempty" doc:"cursor for the further copies: pass it to /v1/sightings with the same criteria"`
 }
 
 // Sighting records a duplicate or an invalid message.
@@ -68,11 +72,13 @@ type Sighting struct {
 	_ struct{} `additionalProperties:"true"`
 
 	SeenAt         Time   `json:"seenAt"`
+	RecordTime     *Time  `json:"recordTime,omitempty" doc:"timestamp of the Kafka record; absent if unknown. seenAt is the time of processing"`
 	Scope          string `json:"scope"`
 	Key            string `json:"key,omitempty" doc:"absent for an INVALID without a key"`
 	Flow           string `json:"flow"`
 	Status         string `json:"status" enum:"SEEN,DRIFT,INVALID"`
-	State          string `json:"state,omitempty" enum:"open,released,dismissed,redriven" doc:"review state; absent for SEEN"`
+	State          string `json:"state,omitempty" enum:"open,released,dismissed,redriven" doc:"review state; absent without a review item"`
+	Outcome        string `json:"outcome,omitempty" enum:"duplicate,review,dismissed,released,correction,lost,dropped,dead_letter,redriven" doc:"what became of it. correction: sent to clean by on_drift: pass. lost: a correction whose record lies in a gap"`
 	Action         string `json:"action,omitempty" doc:"ID of the audit event that closed the review"`
 	Reason         string `json:"reason,omitempty" doc:"reason code"`
 	PayloadSHA256  string `json:"payloadSha256"`

@@ -58,11 +58,13 @@ type Registration struct {
 	Reason          string // reason code of an INVALID
 	Bytes           int64  // size of the record's value
 	PayloadSHA256   [32]byte
-	CanonicalSHA256 [32]byte // of HashMode; unset where HashMode is HashRaw
-	HashMode        string   // HashRaw, or the mode of CanonicalSHA256
-	SourceService   string   // at most 40 characters of valid UTF-8 without NUL, or ""
-	Attempt         string   // "client/attempt" of the API registration this record takes over, or ""
-	Both            bool     // entry: both; the record may use either ingress
+	CanonicalSHA256 [32]byte  // of HashMode; unset where HashMode is HashRaw
+	HashMode        string    // HashRaw, or the mode of CanonicalSHA256
+	SourceService   string    // at most 40 characters of valid UTF-8 without NUL, or ""
+	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
+	Both            bool      // entry: both; the record may use either ingress
+	OnDrift         OnDrift   // an API request is never passed
+	RecordTime      time.Time // timestamp of the Kafka record, or zero. It is stored and decides nothing
 }
 
 // Entry is the ledger row that a registration found or created.
@@ -119,6 +121,8 @@ type Result struct {
 	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
 	// Entry is then empty and the record is INVALID.
 	Refused string
+	// Drift is ReasonCorrection, ReasonRepeated or ReasonDropped if one applies, otherwise "".
+	Drift string
 }
 
 // Answer is the outcome of a Chunk. Results and Seqs are parallel to Registrations and

@@ -78,8 +78,9 @@ type RecoveredOutput struct {
 	FirstSeenAt   time.Time // of the row; zero for INVALID
 	ExpiresAt     time.Time
 	Timestamp     time.Time // of the output record
+	RecordTime    time.Time // of the raw record; zero if unknown
 
-	// Of a NEW, as in Registration. An empty mode means HashRaw.
+	// Of a NEW or DRIFT, as in Registration. An empty mode means HashRaw.
 	HashMode        string
 	CanonicalSHA256 [32]byte
 }

@@ -95,7 +95,8 @@ type Found struct {
 	Flow          string // of the record; the ledger scope may be that of a namespace
 	Topic         string // last known name of the origin's topic, or ""
 	Forwarded     Forwarded
-	NameReused    bool // Topic does not identify the record: address it by topic ID
+	NameReused    bool      // Topic does not identify the record: address it by topic ID
+	RecordTime    time.Time // timestamp of the Kafka record; zero if unknown
 }
 
 // Live reports whether the row's window is open at a time.

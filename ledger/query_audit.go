@@ -47,6 +47,9 @@ type Sighting struct {
 	RowFirstSeenAt time.Time // of that row; zero for an INVALID
 	Matched        string    // as Result.Matched
 	NameReused     bool      // as Found.NameReused
+	RecordTime     time.Time // as Found.RecordTime
+	Forwarded      Forwarded // of a correction
+	Released       bool      // an operator released it, with or without a review item
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
@@ -57,6 +60,10 @@ type SightingsQuery struct {
 	Verdict Verdict
 	State   string // "open" uses an index
 	Reason  string
+	// At most one of these selects the copies of a message, as in RegistrationsQuery.
+	Key, Prefix   string
+	Pattern       *KeyPattern
+	PayloadSHA256 *[32]byte
 	Span
 	Page
 }

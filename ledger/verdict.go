@@ -34,9 +34,22 @@ const ReasonNotComparable = "hash.not_comparable"
 // ReasonAlias marks a duplicate matched by an alias, if no other reason applies.
 const ReasonAlias = "alias"
 
+// Reason codes of a DRIFT that opens no review item. They replace any other reason.
+const (
+	ReasonCorrection = "correction"     // it goes to clean (on_drift: pass)
+	ReasonRepeated   = "drift.repeated" // an equal payload is a correction, has a review item or was released
+	ReasonDropped    = "drift.dropped"  // on_drift: drop
+)
+
+// IsCorrection reports whether a verdict and its reason send a changed payload to clean.
+func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason == ReasonCorrection }
+
 // JudgeResult returns the verdict for a registration's result.
 func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	v, reason = Judge(r, &res.Entry)
+	if v == Drift && res.Drift != "" {
+		return v, res.Drift
+	}
 	if reason == "" && v != New && res.Matched != "" {
 		reason = ReasonAlias
 	}

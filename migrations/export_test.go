@@ -38,5 +38,5 @@ func ReplacePayloadIndex(ctx context.Context, url string) error {
 		return err
 	}
 	defer db.Close()
-	return replacePayloadIndex(ctx, db, slog.New(slog.DiscardHandler))
+	return buildIndexes(ctx, db, slog.New(slog.DiscardHandler))
 }

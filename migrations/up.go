@@ -89,8 +89,8 @@ func up(ctx context.Context, db *sql.DB, o Options) error {
 	if _, err := db.ExecContext(ctx, after); err != nil {
 		return fmt.Errorf("granting privileges and creating month partitions: %w", err)
 	}
-	if err := replacePayloadIndex(ctx, db, o.Logger); err != nil {
-		return fmt.Errorf("replacing the payload index (the schema is usable; run `dedup migrate up` again to finish): %w", err)
+	if err := buildIndexes(ctx, db, o.Logger); err != nil {
+		return fmt.Errorf("building indexes (the schema is usable; run `dedup migrate up` again to finish): %w", err)
 	}
 	return nil
 }

@@ -28,7 +28,12 @@ type item struct {
 
 // observed reports whether the record goes to clean only because its flow is in
 // observe mode.
-func (it *item) observed() bool { return it.observe && observes(it.verdict, it.reason) }
+func (it *item) observed() bool {
+	return it.observe && observes(it.verdict, it.reason) && !it.correction()
+}
+
+// correction reports whether the record goes to clean as a new payload of a known key.
+func (it *item) correction() bool { return ledger.IsCorrection(it.verdict, it.reason) }
 
 // end returns the position after the record.
 func (it *item) end() ledger.Position { return it.reg.Origin.Next() }

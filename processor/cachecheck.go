@@ -57,14 +57,19 @@ func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cach
 	for _, it := range lost {
 		it.res.Inserted = it.verdict == ledger.New // count the mismatch, although this is a redelivery
 	}
-	// A recovery may have finished between the registration and the check of the positions.
+	return s.registerAgain(ctx, b)
+}
+
+// registerAgain follows a check of the positions, because a recovery may have finished
+// between the registration and that check.
+func (s *session) registerAgain(ctx context.Context, b *batch) error {
 	first := slices.Clone(b.results)
 	if err := s.register(ctx, b); err != nil {
 		return err
 	}
 	s.decide(b.items)
 	for i := range b.results {
-		if b.results[i].Entry.Origin == first[i].Entry.Origin && b.results[i].Refused == first[i].Refused {
+		if res := &b.results[i]; res.Entry.Origin == first[i].Entry.Origin && res.Refused == first[i].Refused && res.Drift == first[i].Drift {
 			b.results[i] = first[i] // only the first result says whether the row was inserted
 		}
 	}
@@ -74,15 +79,20 @@ func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cach
 // startLookup reads the batch's keys from the cache in the background. The returned
 // function waits for the hits. A failed lookup has none.
 func (s *session) startLookup(ctx context.Context, b *batch) func() []cacheHit {
-	cache, ok := s.cfg.Ledger.Memory.(ledger.CacheLookup)
-	if !ok {
-		return func() []cacheHit { return nil }
-	}
 	keys, owners := make([]ledger.Key, 0, len(b.keys)), make([]*item, 0, len(b.keys))
 	for i := range b.items {
 		for _, key := range b.items[i].reg.Keys {
 			keys, owners = append(keys, key), append(owners, &b.items[i])
 		}
+	}
+	return s.lookUpKeys(ctx, keys, owners)
+}
+
+// lookUpKeys is startLookup for the given keys, each with its item.
+func (s *session) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
+	cache, ok := s.cfg.Ledger.Memory.(ledger.CacheLookup)
+	if !ok || len(keys) == 0 {
+		return func() []cacheHit { return nil }
 	}
 	done := make(chan []ledger.CachedOrigin, 1)
 	go func() {

@@ -14,6 +14,9 @@ func (s *session) decide(items []item) {
 // decide computes the verdict from a registration and the row that the ledger
 // returned. It is pure.
 func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
+	if r.IsTombstone() {
+		return ledger.New, r.Reason
+	}
 	if len(r.Keys) == 0 {
 		return ledger.Invalid, r.Reason
 	}

@@ -331,8 +331,8 @@ func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, 
 	}
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
 	t := recoveredOutput{origin: at, clean: rec.Topic == w.clean, legacy: legacy, recovered: w.recordOf(&o, at)}
-	t.recovered.Timestamp = rec.Timestamp
-	if o.Verdict == ledger.New && !w.l.probe {
+	t.recovered.Timestamp, t.recovered.RecordTime = rec.Timestamp, o.RawTime(rec)
+	if (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && !o.Reference && !w.l.probe {
 		// No header has the canonical hash. Without it, every equivalent resend would be reviewed.
 		keyed := w.s.cfg.Keyer.Key(o.Scope, rec.Value, func(name string, back int) ([]byte, bool) { return w.s.cfg.Input.Nth(rec.Headers, name, back) })
 		t.recovered.HashMode, t.recovered.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256

@@ -25,6 +25,9 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	if err := s.usePreviousKeys(ctx, b); err != nil {
 		return err
 	}
+	for i := range b.items {
+		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
+	}
 	size := min(s.cfg.ChunkRecords, ledger.MaxKafkaChunk)
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {

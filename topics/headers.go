@@ -32,6 +32,7 @@ const (
 	HeaderPayload     = "dedup-payload"       // PayloadReference, PayloadOmitted: the value is not the payload
 	HeaderBytes       = "dedup-payload-bytes" // with HeaderPayload: the raw value's size in decimal
 	HeaderReplayID    = "dedup-replay-id"
+	HeaderTimestamp   = "dedup-timestamp" // the raw record's, in Unix milliseconds, if the output has another
 )
 
 // Values of HeaderPayload.

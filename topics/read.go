@@ -71,9 +71,12 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 	if o.Reference = r.last(HeaderPayload) != ""; o.Reference {
 		o.Bytes = r.size()
 	}
-	if o.Verdict == ledger.Invalid {
+	switch {
+	case o.Verdict == ledger.Invalid:
 		r.readInvalid(&o)
-	} else {
+	case o.Verdict == ledger.New && o.Reason == ledger.ReasonTombstone:
+		o.Scope, o.ID = r.scope(), r.id(true)
+	default:
 		r.readJudged(&o)
 	}
 	if r.err != nil {

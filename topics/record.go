@@ -88,12 +88,12 @@ func (b *Builder) target(known map[string]target, of func(Scope) string, scope s
 	return t
 }
 
-// Output builds a record's output: clean for NEW or Observed, duplicates for SEEN
-// and DRIFT, dead-letter for INVALID. A per-scope topic may be missing, so check
-// Layout.Count before producing.
+// Output builds a record's output: clean for NEW, a correction or Observed,
+// duplicates for SEEN and any other DRIFT, dead-letter for INVALID. A per-scope topic may
+// be missing, so check Layout.Count before producing.
 func (b *Builder) Output(in *kgo.Record, f *Decision) *kgo.Record {
 	switch {
-	case f.Verdict == ledger.New || f.Observed:
+	case f.Verdict == ledger.New || f.Observed || ledger.IsCorrection(f.Verdict, f.Reason):
 		return b.Clean(in, f)
 	case f.Verdict == ledger.Seen || f.Verdict == ledger.Drift:
 		return b.Duplicate(in, f)
@@ -103,9 +103,9 @@ func (b *Builder) Output(in *kgo.Record, f *Decision) *kgo.Record {
 }
 
 // Clean copies the key, value, timestamp and producer headers and appends the
-// filter's headers. An observed duplicate gets its own ID, because consumers treat
-// it as a separate message. An observed INVALID record has no times and may have
-// no key.
+// filter's headers. A correction or observed duplicate gets its own ID, because
+// consumers treat it as a separate message. A tombstone or observed INVALID record has
+// no times and may have no key.
 func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	ours := 8
 	if f.Reason != "" {
@@ -125,7 +125,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.uuid(HeaderID, id)
 	w.text(HeaderStatus, f.Verdict.String())
 	w.address(HeaderOrigin, own, f.Origin)
-	if f.Verdict != ledger.Invalid {
+	if f.Verdict != ledger.Invalid && f.Reason != ledger.ReasonTombstone {
 		w.window(&f.Entry, &b.cleanWindow)
 	}
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
@@ -193,7 +193,8 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 }
 
 // Reference builds a dead letter without the value. HeaderOrigin points to the raw
-// record. A non-zero at replaces the timestamp, in case dead-letter rejected that.
+// record. A non-zero at replaces the timestamp, in case dead-letter rejected that;
+// HeaderTimestamp then keeps it.
 // A reference must always fit, so a key or producer headers beyond 32 KiB in total
 // are dropped too.
 func (b *Builder) Reference(in *kgo.Record, f *Decision, at time.Time) *kgo.Record {
@@ -214,6 +215,9 @@ func (b *Builder) Reference(in *kgo.Record, f *Decision, at time.Time) *kgo.Reco
 	}
 	w := b.deadHeaders(&bare, f)
 	w.without(PayloadReference, len(in.Value))
+	if !at.IsZero() {
+		w.number(HeaderTimestamp, max(RecordTime(in).UnixMilli(), -1))
+	}
 	out := b.record(&bare, b.dead(f), w.headers)
 	// Use the partition that the full record would have had.
 	out.Partition = Partition(in.Key, in.Partition, b.rawCount, b.dead(f).count)

@@ -265,6 +265,9 @@ func TestReference(t *testing.T) {
 	ref := b.Reference(in, facts(ledger.Invalid, topics.CodeOutputRejected), now)
 	require.Nil(t, ref.Value)
 	require.Equal(t, now, ref.Timestamp, "the refused one may be what was refused")
+	read, err := topics.ReadOutput(ref)
+	require.NoError(t, err)
+	require.Equal(t, in.Timestamp.UnixMilli(), read.RawTime(ref).UnixMilli())
 	require.Equal(t, full.Partition, ref.Partition)
 	require.Equal(t, in.Headers[0], ref.Headers[0])
 	require.Equal(t, "UNB+...", string(in.Value), "the input is not written to")
@@ -280,7 +283,7 @@ func TestReference(t *testing.T) {
 	full = b.DeadLetter(in, facts(ledger.Invalid, topics.CodeOutputRejected))
 	ref = b.Reference(in, facts(ledger.Invalid, topics.CodeOutputRejected), now)
 	require.Nil(t, ref.Key)
-	require.Len(t, ref.Headers, 9, "ours alone")
+	require.Len(t, ref.Headers, 10, "ours alone")
 	require.Equal(t, full.Partition, ref.Partition)
 }
 

@@ -34,7 +34,7 @@ func (f *Fault) Unwrap() error { return f.Err }
 func (o *Observation) Judge() error {
 	var faults []error
 	for _, law := range []func(*Observation) []error{
-		LawOne, LawTwo, NothingLost, Verdicts, Repeats, OrderKept, Untouched, OurHeaders, HoursClose, PositionsClose, ActionsOnce,
+		LawOne, LawTwo, CorrectionsOnce, NothingLost, Verdicts, Repeats, OrderKept, Untouched, OurHeaders, HoursClose, PositionsClose, ActionsOnce,
 	} {
 		faults = append(faults, law(o)...)
 	}
@@ -69,12 +69,12 @@ func LawOne(o *Observation) (faults []error) {
 type scopedKey struct{ scope, key string }
 
 // accepted are the clean records by ledger scope and key, aliases too, in order of their
-// acceptance. Copies by command do not count.
+// acceptance. Corrections and copies by command do not count.
 func (o *Observation) accepted() map[scopedKey][]*Output {
 	byKey := map[scopedKey][]*Output{}
 	for _, out := range o.Outputs {
 		s := o.Sent[out.Origin]
-		if s == nil || out.Kind != Clean || Header(out.Record, "dedup-replay-id") != "" || s.Want.Observe && out.Status() != "NEW" {
+		if s == nil || out.Kind != Clean || out.correction() || Header(out.Record, "dedup-replay-id") != "" || s.Want.Observe && out.Status() != "NEW" {
 			continue // what is only observed counts where it would be in clean anyway
 		}
 		for _, k := range s.keys() {
@@ -181,7 +181,7 @@ func verdictOf(o *Observation, out *Output, s *Sent) error {
 		if out.Record.Topic != o.CleanOf[out.Origin.Topic] {
 			return fmt.Errorf("wanted topic %s", o.CleanOf[out.Origin.Topic])
 		}
-		if s.Want.Observe && status != "NEW" {
+		if s.Want.Observe && status != "NEW" || s.Want.Pass && out.correction() {
 			return observedVerdict(status, reason, s)
 		}
 		if status != "NEW" || s.Want.Code != "" {
@@ -205,7 +205,7 @@ func verdictOf(o *Observation, out *Output, s *Sent) error {
 	return nil
 }
 
-// observedVerdict is of a record that is in clean for its flow is only observed.
+// observedVerdict is of a record that is in clean without being NEW.
 func observedVerdict(status, reason string, s *Sent) error {
 	switch {
 	case (status == "SEEN" || status == "DRIFT") && s.Want.Code == "":
@@ -228,7 +228,7 @@ func Repeats(o *Observation) (faults []error) {
 	accepted := o.accepted()
 	for _, out := range o.Outputs {
 		s := o.Sent[out.Origin]
-		if s != nil && s.Want.Observe && out.Kind == Clean && (out.Status() == "SEEN" || out.Status() == "DRIFT") {
+		if s != nil && (s.Want.Observe || out.correction()) && out.Kind == Clean && (out.Status() == "SEEN" || out.Status() == "DRIFT") {
 			if err := observedRepeatOf(out, s, accepted[scopedKey{s.LedgerScope(), s.Want.Key}], o); err != nil {
 				faults = append(faults, fmt.Errorf("repeat %s of %s: %w", out, out.Origin, err))
 			}

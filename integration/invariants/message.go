@@ -68,6 +68,7 @@ type Want struct {
 	Window  time.Duration // of the key; 0: DefaultWindow
 	Code    string        // INVALID with this code; "": valid
 	Observe bool          // its flow only observes: nothing goes elsewhere than to clean
+	Pass    bool          // its flow has on_drift: pass
 }
 
 // Sent is a committed raw record.

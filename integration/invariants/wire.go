@@ -101,7 +101,7 @@ var allowed = map[Kind]string{
 		" dedup-reason dedup-matched dedup-aliases dedup-replay-id ",
 	Duplicates: " dedup-topic-id dedup-key dedup-scope dedup-status dedup-origin dedup-first-seen-at dedup-expires-at dedup-first-origin dedup-first-id" +
 		" dedup-first-payload-sha256 dedup-payload-sha256 dedup-retry-count dedup-reason dedup-matched dedup-aliases dedup-payload dedup-payload-bytes ",
-	DeadLetter: " dedup-input-key dedup-input-scope dedup-input-attempt dedup-topic-id dedup-key dedup-scope dedup-status dedup-origin dedup-payload-sha256 dedup-reason dedup-payload dedup-payload-bytes ",
+	DeadLetter: " dedup-input-key dedup-input-scope dedup-input-attempt dedup-topic-id dedup-key dedup-scope dedup-status dedup-origin dedup-payload-sha256 dedup-reason dedup-payload dedup-payload-bytes dedup-timestamp ",
 }
 
 // required are those that are never missing.

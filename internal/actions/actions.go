@@ -41,6 +41,7 @@ type Store interface {
 	CloseReviewsAgain(ctx context.Context, again ...uuid.UUID) error
 	RawTopics(ctx context.Context, at state.Address) ([]state.RawTopic, error)
 	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
+	Passed(ctx context.Context, k ledger.Key, first time.Time, r *ledger.Registration) (bool, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)
 	DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error

@@ -97,6 +97,9 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if raw == nil {
 		raw = h.Record.Record
 	}
+	if err := s.refusePassed(ctx, h, raw, r); err != nil {
+		return nil, err
+	}
 	return topics.Released(h.Record.Record, raw.Value, r.ID), nil
 }
 

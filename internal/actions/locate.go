@@ -93,6 +93,9 @@ func (s *Service) describe(ctx context.Context, q *Request, w *wanted) error {
 	if err == nil && verdicts[0].Verdict == ledger.New {
 		return refuse(client.CodeActionConflict, "%s was NEW and went to clean; dedup replay sends it again", w.raw)
 	}
+	if err == nil && verdicts[0].Correction {
+		return refuse(client.CodeActionConflict, "%s went to clean as a correction; dedup replay sends it again", w.raw)
+	}
 	return err
 }
 

@@ -1,12 +1,17 @@
 package actions
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
@@ -30,6 +35,20 @@ func (h *held) resendID(r *state.Resend) uuid.UUID {
 		return uuid.NewSHA1(h.id(), []byte("again:"+r.Reason))
 	}
 	return h.id()
+}
+
+// refusePassed refuses to release a payload that on_drift: pass has sent to clean. payload
+// is the raw record or the held copy.
+func (s *Service) refusePassed(ctx context.Context, h *held, payload *kgo.Record, r *state.Resend) error {
+	if r.Again || h.out.Verdict != ledger.Drift {
+		return nil
+	}
+	reg := s.cfg.Decoder(r.Raw.Topic)(payload, ledger.Origin{})
+	passed, err := s.cfg.Store.Passed(ctx, ledger.Key{Scope: r.Scope, Key: cmp.Or(h.out.Matched, r.Key)}, r.FirstSeenAt, &reg)
+	if passed {
+		return refuse(client.CodeActionConflict, "this payload went to clean as a correction; release --again sends it once more")
+	}
+	return err
 }
 
 // covers reports whether other already releases what r would: the same payload as a copy of

@@ -20,7 +20,7 @@ const (
 	namedUnjudged  = 5
 )
 
-// judge picks the records that were NEW or were released, and keeps the replay's progress.
+// judge picks the records that were NEW, corrections or released, and keeps the replay's progress.
 type judge struct {
 	*Service
 	replay   *state.Replay
@@ -116,10 +116,11 @@ func (j *judge) verdicts(ctx context.Context, recs []*kgo.Record, regs []ledger.
 	}
 }
 
-// add counts a selected record, and builds its outputs if it was NEW or was released.
+// add counts a selected record, and builds its outputs if it went to clean.
 func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registration, v *state.Verdict) error {
 	var released []*state.Resend
-	if v.Verdict == ledger.New {
+	passed := v.Verdict == ledger.New || v.Correction
+	if passed {
 		reg.Account = v.Account
 	} else if released = j.released.of(addressOf(rec), reg); len(released) > 0 {
 		if v.Key = released[0].Key; reg.Account == ledger.UnreadableScope {
@@ -130,7 +131,7 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 	if !hasKey || !j.sel.scope(reg.Account) {
 		return nil
 	}
-	if v.Verdict != ledger.New && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
+	if !passed && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
 		if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
 			j.replay.Notes = append(j.replay.Notes, note)
 		}
@@ -140,6 +141,11 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 	switch {
 	case v.Verdict == ledger.New:
 		if counts.New++; j.to.target != nil {
+			j.send(rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
+		}
+	case v.Correction:
+		counts.Drift++
+		if counts.Released++; j.to.target != nil {
 			j.send(rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
 		}
 	case v.Verdict == ledger.Seen:
@@ -182,6 +188,9 @@ func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
 		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
 		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt},
+	}
+	if v.Correction {
+		d.Verdict, d.Reason = ledger.Drift, ledger.ReasonCorrection
 	}
 	if len(reg.Keys) > 0 && reg.Keys[0].Key == v.Key {
 		d.Aliases = reg.Keys[1:]

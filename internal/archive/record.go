@@ -54,7 +54,7 @@ func (r *record) origin() ledger.Origin {
 func (r *record) found() *ledger.Found {
 	f := &ledger.Found{
 		LastSeenAt: r.time("last_seen_at"), ClosedAt: r.time("closed_at"), ClosedBy: r.text("closed_by"),
-		AliasOf: r.text("alias_of"), SourceService: r.text("source_service"), Flow: r.text("flow"),
+		AliasOf: r.text("alias_of"), SourceService: r.text("source_service"), Flow: r.text("flow"), RecordTime: r.time("record_time"),
 	}
 	f.Scope, f.Key, f.HashMode, f.Origin = r.text("scope"), r.text("key"), r.text("hash_mode"), r.origin()
 	f.FirstSeenAt, f.ExpiresAt = r.time("first_seen_at"), r.time("expires_at")
@@ -68,7 +68,7 @@ func (r *record) sighting() *ledger.Sighting {
 	s := &ledger.Sighting{
 		SeenAt: r.time("seen_at"), Scope: r.text("scope"), Key: r.text("key"), Flow: r.text("flow"), State: r.text("state"),
 		Action: r.value("action").Int64(), Reason: r.text("reason"), SourceService: r.text("source_service"), Origin: r.origin(),
-		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"),
+		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
 	}
 	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
 		if r.is("status", v.String()) {

@@ -341,18 +341,18 @@ func TestAliasControls(t *testing.T) {
 		run                func(b *bundle) string
 	}{
 		"keys registered although one is another's": {
-			"dedup_insert_rows_1", "where v_new[l.line]", "where v_new[l.nth]",
+			"dedup_insert_rows_2", "where v_new[l.line]", "where v_new[l.nth]",
 			"a1>p2 p1 p2", func(b *bundle) string {
 				b.session(1, 0).run(as(0, "x", "p1"), as(1, "x", "p1", "a1"), as(2, "x", "p2", "a1"))
 				return b.one(liveRows)
 			},
 		},
 		"rows of aliases left open": {
-			"dedup_reject_2", "for i in 1 .. coalesce(cardinality(k_h), 0) loop", "for i in 1 .. 0 loop",
+			"dedup_reject_3", "for i in 1 .. coalesce(cardinality(k_h), 0) loop", "for i in 1 .. 0 loop",
 			"2 closed, 0 live; NEW NEW", (*bundle).rejectAliased,
 		},
 		"aliases not learned": {
-			"dedup_learn_4", "if k_line[v_a] = i and not v_known then", "if false then",
+			"dedup_learn_5", "if k_line[v_a] = i and not v_known then", "if false then",
 			"a1>p1 p1; 2/1; SEEN alias", (*bundle).learnAliased,
 		},
 	} {

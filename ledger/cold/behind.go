@@ -20,8 +20,8 @@ var callIfKnown = func() function {
 		marks = append(marks, fmt.Sprintf("$%d", i))
 	}
 	return function{
-		name: "dedup_call_2_known",
-		sql:  "select " + registerAnswer + ", " + knownAnswer + " from dedup_call_2(" + strings.Join(marks, ", ") + ")",
+		name: "dedup_call_3_known",
+		sql:  "select " + registerAnswer + ", " + knownAnswer + " from dedup_call_3(" + strings.Join(marks, ", ") + ")",
 	}
 }()
 

@@ -289,8 +289,8 @@ func TestIsolation(t *testing.T) {
 	conn, err := pgx.Connect(t.Context(), b.url("dedup_app"))
 	require.NoError(t, err)
 	defer func() { _ = conn.Close(context.WithoutCancel(t.Context())) }()
-	nulls := strings.TrimSuffix(strings.Repeat("null,", 9), ",")
-	_, err = conn.Exec(t.Context(), `select dedup_register_4(`+nulls+`)`)
+	nulls := strings.TrimSuffix(strings.Repeat("null,", 10), ",")
+	_, err = conn.Exec(t.Context(), `select dedup_register_5(`+nulls+`)`)
 	var refused *pgconn.PgError
 	require.ErrorAs(t, err, &refused)
 	require.Equal(t, "DL001", refused.Code)

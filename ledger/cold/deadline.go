@@ -20,28 +20,28 @@ var withDeadline = map[string]function{
 			from dedup_call_plain_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13)
 			where dedup_deadline_1($14)`,
 	},
-	"dedup_call_2": {
-		name: "dedup_call_2_deadline",
+	"dedup_call_3": {
+		name: "dedup_call_3_deadline",
 		sql: `select ` + callAnswer + `
-			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+			from dedup_call_3($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
 			where dedup_deadline_1($11)`,
 	},
-	"dedup_call_2_known": {
-		name: "dedup_call_2_known_deadline",
+	"dedup_call_3_known": {
+		name: "dedup_call_3_known_deadline",
 		sql: `select ` + callAnswer + `
-			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
+			from dedup_call_3(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
 			where dedup_deadline_1($11)`,
 	},
-	"dedup_call_2_sole": {
-		name: "dedup_call_2_sole_deadline",
+	"dedup_call_3_sole": {
+		name: "dedup_call_3_sole_deadline",
 		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
+			from dedup_call_3($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)
 			where dedup_deadline_1($13)`,
 	},
-	"dedup_call_2_known_sole": {
-		name: "dedup_call_2_known_sole_deadline",
+	"dedup_call_3_known_sole": {
+		name: "dedup_call_3_known_sole_deadline",
 		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
+			from dedup_call_3(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)
 			where dedup_deadline_1($13)`,
 	},
 }

@@ -99,11 +99,19 @@ func checkAliases(keys []ledger.Key) error {
 // keyed reports whether registration i needs a row.
 func (k *chunk) keyed(i int) bool { return len(k.Registrations[i].Keys) > 0 && k.refused[i] == "" }
 
+// reason is why registration i has no key or, if it has one, the code of a new DRIFT payload.
 func (k *chunk) reason(i int) string {
-	if k.refused[i] != "" {
+	switch r := &k.Registrations[i]; {
+	case k.refused[i] != "":
 		return k.refused[i]
+	case len(r.Keys) == 0:
+		return r.Reason
+	case r.OnDrift == ledger.DriftPass:
+		return ledger.ReasonCorrection
+	case r.OnDrift == ledger.DriftDrop:
+		return ledger.ReasonDropped
 	}
-	return k.Registrations[i].Reason
+	return ""
 }
 
 func (k *chunk) layScopes() {

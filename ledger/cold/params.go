@@ -11,9 +11,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// params are the arguments of dedup_register_4.
+// params are the arguments that dedup_register_5 and dedup_call_3 share.
 func (k *chunk) params(keep int) (*params, error) {
-	p := &params{values: make([][]byte, 0, registerArgs), oids: make([]uint32, 0, registerArgs)}
+	p := &params{values: make([][]byte, 0, registerArgs+1), oids: make([]uint32, 0, registerArgs+1)}
 	p.int2(int16(k.Gate))
 	p.int4(int32(keep)) //nolint:gosec // a small setting
 	p.array(pgtype.TextArrayOID, textArray(k.scopes))
@@ -216,6 +216,29 @@ func (k *chunk) addTakeovers(p *params) {
 		attempts.optional(k.Registrations[i].Attempt)
 	}
 	p.sparse(pgtype.TextArrayOID, attempts, k.takesOver() && !k.calls)
+}
+
+// addTimes adds the timestamp of each record.
+func (k *chunk) addTimes(p *params) {
+	all := times(len(k.Registrations))
+	for i := range k.Registrations {
+		if t := storable(k.Registrations[i].RecordTime); t.IsZero() {
+			all.int64(math.MinInt64) // -infinity
+		} else {
+			all.time(t)
+		}
+	}
+	p.array(pgtype.TimestamptzArrayOID, all)
+}
+
+// storable returns a record's timestamp, or zero if it has none or JSON could not show it.
+// A producer chooses it, so it must never make a statement fail.
+func storable(t time.Time) time.Time {
+	const year10000 = 253402300800
+	if s := t.Unix(); s < 0 || s >= year10000 {
+		return time.Time{}
+	}
+	return t
 }
 
 // seconds clamps a window, so that an oversized one is rejected instead of overflowing.

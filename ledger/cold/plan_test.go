@@ -14,9 +14,9 @@ import (
 
 // One registration, spelled in SQL, so that it can stand in a transaction whose
 // statistics are then read.
-const registerOne = `select dedup_register_4(1::smallint, 100, array[$1], null, array[$4::integer],
+const registerOne = `select dedup_register_5(1::smallint, 100, array[$1], null, array[$4::integer],
 	array[($2::uuid, 0, $3::uuid, 0, 0, 0, 0, 1, 0, 0, 0, 0, '{}')::dedup_advance_1], array[($1, 1, 0)::dedup_total_1],
-	array[(1, 1, 1, 1, 0, 0, 0, $4, 0, 0, $2, $1, $1, 'k', sha256('a'), 'raw', null, null, null, null, null, null)::dedup_line_1], null)`
+	array[(1, 1, 1, 1, 0, 0, 0, $4, 0, 0, $2, $1, $1, 'k', sha256('a'), 'raw', null, null, null, null, null, null)::dedup_line_1], null, null)`
 
 // A lookup probes the months that the windows of its scopes reach, but not the empty
 // months ahead: counted by what PostgreSQL did, not by what it planned.

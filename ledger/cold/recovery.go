@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_4", "seq, d_epoch, d_offset", 35)
+var learn = newFunction("dedup_learn_5", "seq, d_epoch, d_offset", 36)
 
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
@@ -109,6 +109,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 	status, epoch, offset, account := texts(n), int4s(n), int8s(n), texts(n)
 	scope, digest, key, reason, size := texts(n), int8s(n), texts(n), texts(n), int8s(n)
 	payload, source, first, expires, matched := byteas(n), texts(n), times(n), times(n), texts(n)
+	recordTime := times(n)
 	line, aliasDigest, alias := int4s(n), int8s(n), keys(n)
 	for i := range recovered {
 		o := &recovered[i]
@@ -132,6 +133,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 		first.time(o.FirstSeenAt)
 		expires.time(o.ExpiresAt)
 		matched.optional(o.Matched)
+		recordTime.time(storable(o.RecordTime))
 		for _, key := range o.Aliases {
 			line.int32(int32(i + 1))
 			aliasDigest.int64(ledger.Key{Scope: o.Key.Scope, Key: key}.Digest())
@@ -153,6 +155,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 	p.array(pgtype.TimestamptzArrayOID, expires)
 	p.array(pgtype.TextArrayOID, matched)
 	addCanonical(p, recovered)
+	p.array(pgtype.TimestamptzArrayOID, recordTime)
 	p.array(pgtype.Int4ArrayOID, line)
 	p.array(pgtype.Int8ArrayOID, aliasDigest)
 	p.array(pgtype.TextArrayOID, alias)

@@ -10,16 +10,17 @@ import (
 	"dedupledger/ledger"
 )
 
-// registerArgs is the number of parameters of dedup_register_4.
+// registerArgs is the number of parameters that dedup_register_5 and dedup_call_3 share.
 const registerArgs = 9
 
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
 // 1 KB per field until the whole array is sent, which is 10 MB for a chunk of duplicates.
 const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
-	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched)) from unnest(verdicts) v where v.head is not null) as matches,
+	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) then v.reason end))
+	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newFunction("dedup_register_4", registerAnswer, registerArgs)
+var register = newFunction("dedup_register_5", registerAnswer, registerArgs+1)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -38,6 +39,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		if err != nil {
 			return nil, err
 		}
+		k.addTimes(p)
 		var a answer
 		err = l.callWithin(ctx, c.LockWait, register, p, a.read)
 		k.release()
@@ -56,7 +58,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// answer is the result of dedup_register_4.
+// answer is the result of dedup_register_5.
 type answer struct {
 	now           time.Time
 	seqs          []int64
@@ -84,10 +86,11 @@ type match struct {
 	hit     int32 // 1-based into rows; 0: the head inserted the row
 	counted bool
 	matched string
+	drift   string // see ledger.Result
 }
 
 func (m *match) read(f *fields) {
-	*m = match{line: f.int32(), head: f.int32(), hit: f.int32(), counted: f.bool(), matched: f.text()}
+	*m = match{line: f.int32(), head: f.int32(), hit: f.int32(), counted: f.bool(), matched: f.text(), drift: f.text()}
 }
 
 // readStored reads a dedup_row_1, which lacks the scope.
@@ -129,7 +132,7 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 		case repeat < len(a.matches) && a.matches[repeat].line == line:
 			row := a.row(k, i, repeat, rows, out.Results)
 			n := numbered{&k.Registrations[i], &out.Results[i]}
-			n.res.Matched = a.matches[repeat].matched
+			n.res.Matched, n.res.Drift = a.matches[repeat].matched, a.matches[repeat].drift
 			switch {
 			case fresh.add(n, row, a.matches[repeat].counted):
 			case n.res.Repeat > 0:

@@ -55,6 +55,8 @@ type rec struct {
 	reason  string
 	mode    string
 	canon   string
+	onDrift ledger.OnDrift
+	time    time.Time
 }
 
 func (s *session) registration(r rec) ledger.Registration {
@@ -70,7 +72,7 @@ func (s *session) registration(r rec) ledger.Registration {
 		},
 		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
-		SourceService: "gateway",
+		SourceService: "gateway", OnDrift: r.onDrift, RecordTime: r.time,
 	}
 	if r.mode != "" {
 		reg.HashMode, reg.CanonicalSHA256 = r.mode, sha256.Sum256([]byte(r.canon))

@@ -2,6 +2,7 @@ package cold
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -9,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var reject = newFunction("dedup_reject_2", "1", 17)
+var reject = newFunction("dedup_reject_3", "1", 18)
 
 // Reject makes a registered record INVALID because an output topic refused it: it closes
 // the record's rows, corrects the hourly counts and opens a review item. It is idempotent.
@@ -56,5 +57,10 @@ func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledge
 	}
 	p.array(pgtype.Int8ArrayOID, digest)
 	p.array(pgtype.TextArrayOID, key)
+	var at []byte
+	if t := storable(r.RecordTime); !t.IsZero() {
+		at = binary.BigEndian.AppendUint64(nil, uint64(t.UnixMicro()-epoch2000)) //nolint:gosec // two's complement is the wire format
+	}
+	p.add(pgtype.TimestamptzOID, at)
 	return l.call(ctx, reject, p, func(*row) {})
 }

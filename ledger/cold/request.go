@@ -13,7 +13,7 @@ import (
 
 const knownAnswer = "retries"
 
-var callFunction = newFunction("dedup_call_2", registerAnswer+", "+knownAnswer, registerArgs+1)
+var callFunction = newFunction("dedup_call_3", registerAnswer+", "+knownAnswer, registerArgs+1)
 
 // Call registers API requests, usually in one statement. Retried attempts, refused scopes
 // and a miss on the single-key path each add another. Errors are as for Register; requests

@@ -46,6 +46,26 @@ func (s ActionStore) HeldByAPI(ctx context.Context, k ledger.Key) (held bool, er
 	return held, err
 }
 
+// The scope lock waits for a registration that has not seen the queued release.
+const (
+	lockScopeSQL = `select from dedup_scope s where s.scope = $1 for share`
+	passedSQL    = `
+select exists (
+    select from dedup_ledger d, dedup_equal_drifts_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, $5, $6, $7) e
+    where d.scope = $1 and d.key = $2 and d.h = $3 and d.first_seen_at = $4 and e.reason = 'correction')`
+)
+
+// Passed reports whether the payload of r is a correction of the row that had key k from
+// the time first.
+func (s ActionStore) Passed(ctx context.Context, k ledger.Key, first time.Time, r *ledger.Registration) (passed bool, err error) {
+	if err := s.read(ctx, "waiting for registrations", lockScopeSQL, []any{k.Scope}); err != nil {
+		return false, err
+	}
+	args := []any{k.Scope, k.Key, k.Digest(), first, r.PayloadSHA256[:], r.HashMode, r.CanonicalSHA256[:]}
+	err = s.read(ctx, "looking up corrections", passedSQL, args, &passed)
+	return passed, err
+}
+
 // The record's event names its row. Without an event it is the key's last row before the release.
 const releaseWindowSQL = `
 select d.first_seen_at, d.expires_at

@@ -12,15 +12,15 @@ const callAnswer = registerAnswer + ", " + knownAnswer
 
 // withSoleCheck holds, by the name of a statement, its variant with a first result column.
 var withSoleCheck = map[string]function{
-	"dedup_call_2": {
-		name: "dedup_call_2_sole",
+	"dedup_call_3": {
+		name: "dedup_call_3_sole",
 		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_2($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
+			from dedup_call_3($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
 	},
-	"dedup_call_2_known": {
-		name: "dedup_call_2_known_sole",
+	"dedup_call_3_known": {
+		name: "dedup_call_3_known_sole",
 		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_2(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)`,
+			from dedup_call_3(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)`,
 	},
 }
 

@@ -33,6 +33,20 @@ select x.i, 'NEW'` + rowColumns + `from q, x, lateral (
     select d.* from dedup_ledger d
     where d.h = x.h and d.first_seen_at between q.since and now() and` + sameOrigin + `and (d.closed_by is null or d.closed_by = 'reopened') limit 1) d`
 
+	// By payload hash, as below. Without its row, a correction has no window and no verdict.
+	correctionSQL = `, events as materialized (
+    select d.* from q, (select payload, min(o) first, max(o) last from x group by 1) y, lateral (
+        select d.* from dedup_sighting d
+        where d.payload_sha256 = y.payload and substr(d.payload_sha256, 1, 7) = substr(y.payload, 1, 7)
+          and d.reason = 'correction' and d.origin_topic = q.topic and d.origin_offset between y.first and y.last offset 0) d)
+select x.i, case when r.expires_at is not null then 'correction' else '' end,
+       split_part(d.scope, ':', 1) || ':' || d.flow, d.key, d.row_first_seen_at, coalesce(r.expires_at, now())
+from q, x, events d left join lateral (
+    select r.expires_at from dedup_ledger r
+    where r.h = dedup_digest_1(d.scope, coalesce(d.row_key, d.key)) and r.first_seen_at = d.row_first_seen_at
+      and r.scope = d.scope and r.key = coalesce(d.row_key, d.key) limit 1) r on true
+where` + sameOrigin
+
 	eventSQL = `
 select x.i, e.status` + noRow + `from q, x, lateral (
     select d.status from dedup_sighting d where d.scope = x.scope and d.key = x.key and` + sameOrigin + `
@@ -75,7 +89,7 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 		if _, err := tx.Exec(ctx, `set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off; set local plan_cache_mode = force_custom_plan`); err != nil {
 			return err
 		}
-		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, eventSQL, ownRowByPayloadSQL, otherRowSQL} {
+		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByPayloadSQL, otherRowSQL} {
 			if err := v.lookUp(ctx, tx, sql); err != nil {
 				return err
 			}
@@ -131,12 +145,12 @@ func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error
 	if err != nil {
 		return err
 	}
-	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid}
+	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid, "correction": ledger.Drift}
 	var line int
 	var status string
 	var f state.Verdict
 	_, err = pgx.ForEachRow(rows, []any{&line, &status, &f.Account, &f.Key, &f.FirstSeenAt, &f.ExpiresAt}, func() error {
-		f.Verdict, f.Uncommitted = verdicts[status], status == "uncommitted"
+		f.Verdict, f.Uncommitted, f.Correction = verdicts[status], status == "uncommitted", status == "correction"
 		v.found[open[line-1]], v.closed[open[line-1]] = f, true
 		return nil
 	})

@@ -1,4 +1,5 @@
 -- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
+-- A Kafka tombstone gets none, so it is counted as NEW.
 create or replace function dedup_judge_1(
     p_gate smallint, p_at timestamptz, p_lines dedup_line_1[], p_redelivered boolean[], p_stored dedup_row_1[], p_matches dedup_match_1[]
 ) returns dedup_verdict_1[]
@@ -15,6 +16,7 @@ declare
 begin
     foreach m in array p_matches loop
         l := p_lines[m.line];
+        continue when m.head is null and l.reason = 'tombstone';
         r := p_stored[m.hit];
         if m.hit = 0 and m.head is not null then -- the row that the head is about to insert
             v_head := p_lines[m.head];

@@ -1,6 +1,7 @@
--- Trigger for DRIFT events that are about to open a review item. It opens none if the row
--- has an item for the same payload, whatever became of that. As a trigger it also covers
--- recovery and the functions of earlier releases. All writers hold the scope lock.
+-- Trigger for DRIFT events that are about to open a review item. It opens none if the reason
+-- says so, or if the row has an item for the same payload, whatever became of that. As a
+-- trigger it also covers recovery and the functions of earlier releases. All writers hold
+-- the scope lock.
 --
 -- An item that cannot be released does not stand in for a Kafka record: one from the API,
 -- or one whose record lies in a gap.
@@ -13,7 +14,9 @@ as $$
 declare
     v_key constant text := coalesce(new.row_key, new.key);
 begin
-    if exists (
+    if not dedup_reviewed_1(new.reason) then
+        new.state := null;
+    elsif exists (
         select from (select s.* from dedup_sighting s where s.scope = new.scope and s.key = v_key and s.row_key is null
                      union all
                      select s.* from dedup_sighting s where s.scope = new.scope and s.row_key = v_key

@@ -144,7 +144,8 @@ type Snapshot struct {
 type Verdict struct {
 	Verdict     ledger.Verdict
 	Uncommitted bool // the filter's committed offset has not passed the record
-	// The record's row, if it was NEW.
+	Correction  bool // a DRIFT that went to clean
+	// The record's row, if it was NEW or a correction.
 	Account, Key           string
 	FirstSeenAt, ExpiresAt time.Time
 }

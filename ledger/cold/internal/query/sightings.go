@@ -13,7 +13,7 @@ import (
 const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(d.state, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
-       d.row_first_seen_at, coalesce(d.matched, ''), ` + originColumns + `, ` + tie
+       d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
 type seen struct {
@@ -25,18 +25,16 @@ func readSeen(r pgx.CollectableRow) (s seen, err error) {
 	var o originRead
 	var status string
 	var payload []byte
-	var first *time.Time
+	var first, stamped *time.Time
 	err = r.Scan(append(append([]any{
 		&s.SeenAt, &s.Scope, &s.Key, &s.Flow, &status, &s.State, &s.Action, &s.Reason, &payload,
-		&s.SourceService, &s.RowKey, &first, &s.Matched,
+		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped,
 	}, o.into()...), &s.tie)...)
 	if err != nil {
 		return s, fmt.Errorf("reading a sighting: %w", err)
 	}
 	s.SeenAt, s.Verdict, s.Origin = s.SeenAt.UTC(), verdictOf(status), o.origin()
-	if first != nil {
-		s.RowFirstSeenAt = first.UTC()
-	}
+	s.RowFirstSeenAt, s.RecordTime = orZero(first), orZero(stamped)
 	copy(s.PayloadSHA256[:], payload)
 	return s, nil
 }
@@ -148,6 +146,9 @@ func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting
 	for i := range rows {
 		all[i] = rows[i].Sighting
 		all[i].Topic, all[i].NameReused = s.names[all[i].Origin.Topic], s.nameReused(&all[i].Origin)
+		if ledger.IsCorrection(all[i].Verdict, all[i].Reason) {
+			all[i].Forwarded = s.forwarded(&all[i].Origin, "")
+		}
 	}
 	return all, nil
 }

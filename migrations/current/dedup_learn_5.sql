@@ -18,20 +18,21 @@
 --   l_bytes, l_payload       payload size and SHA-256
 --   l_first, l_expires       the row's window; null for INVALID
 --   l_matched                the matching key, unless it is the primary key of both
---   l_mode, l_canonical      hash mode and canonical hash of a NEW, from its payload; or null
+--   l_mode, l_canonical      hash mode and canonical hash of a NEW or DRIFT, from its payload; or null
+--   l_time                   the raw record's timestamp, or null
 --
 --   k_line, k_h, k_key       aliases of NEW outputs, in line order
 --   g_*                      raw ranges without an output, recorded as gaps
 --
 -- Returns the position's seq, d_epoch and d_offset. Raises DL001 and DL002.
-create or replace function dedup_learn_4(
+create or replace function dedup_learn_5(
     p_topic uuid, p_partition integer, p_claim uuid, p_seq bigint,
     p_known_seq bigint, p_known_d_epoch integer, p_known_d_offset bigint,
     p_to_epoch integer, p_to_offset bigint, p_outputs text, p_keep integer, p_scopes text[],
     l_status text[], l_epoch integer[], l_offset bigint[], l_account text[],
     l_scope text[], l_h bigint[], l_key text[], l_reason text[], l_bytes bigint[],
     l_payload bytea[], l_source text[], l_first timestamptz[], l_expires timestamptz[],
-    l_matched text[], l_mode text[], l_canonical bytea[], k_line integer[], k_h bigint[], k_key text[],
+    l_matched text[], l_mode text[], l_canonical bytea[], l_time timestamptz[], k_line integer[], k_h bigint[], k_key text[],
     g_from_epoch integer[], g_from_offset bigint[], g_to_epoch integer[], g_to_offset bigint[],
     out seq bigint, out d_epoch integer, out d_offset bigint
 )
@@ -40,6 +41,9 @@ set search_path = pg_catalog, public, pg_temp
 set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 set enable_bitmapscan = off
+set enable_mergejoin = off
+set enable_hashjoin = off
+set jit = off
 as $$
 declare
     v_now      timestamptz;
@@ -51,6 +55,8 @@ declare
     v_kept     bigint;
     v_row_key  text;
     v_known    boolean;
+    v_counted  boolean;
+    v_passed   boolean;
     v_matched  text;
     v_alias_of text;
     v_reopened timestamptz;
@@ -58,7 +64,7 @@ declare
     v_a        integer := 1;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_learn_4 works under read committed only, not %', current_setting('transaction_isolation')
+        raise exception 'dedup_learn_5 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
 
@@ -88,7 +94,7 @@ begin
     for i in 1 .. coalesce(cardinality(l_status), 0) loop
         v_account := coalesce(l_account[i], '?:?');
 
-        if l_status[i] = 'NEW' then
+        if l_status[i] = 'NEW' and l_key[i] is not null then -- a Kafka tombstone has no key
             v_known := exists (
                 select from dedup_ledger d
                 where d.h = l_h[i] and d.key = l_key[i] and d.scope = l_scope[i]
@@ -111,10 +117,14 @@ begin
                         perform dedup_month_1(l_first[i]);
                     end if;
                     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by)
+                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time)
                     values (k_h[v_a], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
                             1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
-                            v_reopened, case when v_reopened is not null then 'reopened' end);
+                            v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i]);
+                    -- A DRIFT of another partition that was recovered first knew only this alias.
+                    update dedup_sighting s set row_key = nullif(l_key[i], s.key)
+                    where s.scope || ' ' || coalesce(s.row_key, s.key) = l_scope[i] || ' ' || k_key[v_a] and s.status like 'DRIFT'
+                      and s.row_first_seen_at = l_first[i];
                 end if;
                 v_a := v_a + 1;
             end loop;
@@ -130,17 +140,20 @@ begin
                 perform dedup_month_1(l_first[i]);
             end if;
             insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by)
+                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time)
             values (l_h[i], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
                     1, p_topic, l_scope[i], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
-                    v_reopened, case when v_reopened is not null then 'reopened' end);
+                    v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i]);
         end if;
 
-        -- Below D it was counted when it was decided.
-        continue when (l_epoch[i], l_offset[i]) < (v_position.d_epoch, v_position.d_offset);
-        perform dedup_account_1(v_account, date_trunc('hour', case when l_status[i] = 'NEW' then l_first[i] else v_now end, 'UTC'),
-                                l_status[i], 1, l_bytes[i]);
-        continue when l_status[i] = 'NEW';
+        -- Below D it was counted when it was decided. It may have become a correction later.
+        v_counted := (l_epoch[i], l_offset[i]) < (v_position.d_epoch, v_position.d_offset);
+        v_passed := l_status[i] = 'DRIFT' and l_reason[i] is not distinct from 'correction';
+        if not v_counted then
+            perform dedup_account_1(v_account, date_trunc('hour', coalesce(case when l_status[i] = 'NEW' then l_first[i] end, v_now), 'UTC'),
+                                    l_status[i], 1, l_bytes[i]);
+        end if;
+        continue when l_status[i] = 'NEW' or v_counted and not v_passed;
 
         v_kept := 0;
         v_row_key := null;
@@ -159,23 +172,40 @@ begin
                   and d.first_seen_at = l_first[i]
                 order by d.closed_at is null desc limit 1;
             end if;
-            if found then
+            if not found then
+                v_kept := 0;
+                v_row_key := case when l_status[i] = 'DRIFT' then v_matched end;
+            elsif not v_counted then
                 update dedup_ledger d set retry_count = d.retry_count + 1, last_seen_at = v_now,
                        drift_count = d.drift_count + case when l_status[i] = 'DRIFT' then 1 else 0 end
                 where d.ctid = v_place and d.first_seen_at = v_first;
-            else
-                v_kept := 0;
             end if;
         end if;
-        if v_kept <= p_keep or l_status[i] = 'DRIFT' and (
+        if v_passed then
+            -- The record is in clean, so it replaces an uncommitted correction that was
+            -- registered after the loss.
+            update dedup_sighting s set reason = 'drift.repeated'
+            from dedup_equal_drifts_1(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
+                 join dedup_position p on p.topic_id = e.topic and p.partition = e.partition
+            where s.ctid = e.place and s.seen_at = e.seen_at and e.reason = 'correction' and (e.epoch, e."offset") >= (p.w_epoch, p.w_offset);
+        end if;
+        if v_passed and v_counted then
+            update dedup_sighting s set reason = l_reason[i], state = null
+            from dedup_equal_drifts_1(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
+            where s.ctid = e.place and s.seen_at = e.seen_at
+              and (e.topic, e.partition, e.epoch, e."offset") = (p_topic, p_partition, l_epoch[i], l_offset[i]);
+            continue when found;
+        end if;
+        if v_kept <= p_keep or v_passed or l_status[i] = 'DRIFT' and dedup_reviewed_1(l_reason[i]) and (
             select k.room > 0 and l_payload[i] <> all(k.hashes) from dedup_drifts_1(l_scope[i], v_row_key, v_first) k)
         then
             insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                        scope, key, status, state, reason, payload_sha256, source_service, flow)
+                                        scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode)
             values (v_now, case when v_kept > 0 then v_first else l_first[i] end, nullif(v_row_key, l_key[i]), l_matched[i],
                     l_offset[i], p_partition, l_epoch[i], 1, p_topic,
                     coalesce(l_scope[i], v_account), l_key[i], l_status[i],
-                    case when l_status[i] <> 'SEEN' then 'open' end, l_reason[i], l_payload[i], l_source[i], split_part(v_account, ':', 2));
+                    case when l_status[i] <> 'SEEN' then 'open' end, l_reason[i], l_payload[i], l_source[i], split_part(v_account, ':', 2),
+                    l_time[i], l_canonical[i], case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end);
         end if;
     end loop;
     insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)

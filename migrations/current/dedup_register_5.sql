@@ -6,8 +6,11 @@
 --   p_keep          duplicate events to keep per row
 --   p_advances      the raw partitions, sorted by topic ID and partition
 --   p_totals        the records and bytes per tenant:flow
---   p_lines         the records, then their aliases
+--   p_lines         the records, then their aliases. The reason of a line with a key is
+--                   its flow's on_drift; see dedup_on_drift_1.
 --   p_takeovers     see dedup_takeover_2; null if there are none
+--   p_times         per record: its timestamp, or -infinity if unknown; null if all are.
+--                   Null elements would make each subscript scan the array.
 --
 --   at              the registration time
 --   seqs            new sequence number per partition
@@ -18,9 +21,9 @@
 --   orphans         lines that closed a row whose record lies in a gap
 --   verdicts        in line order. A line without one was inserted and is NEW.
 --   stored          the rows that the verdicts refer to
-create or replace function dedup_register_4(
+create or replace function dedup_register_5(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
-    p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[],
+    p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], p_times timestamptz[],
     out at timestamptz, out seqs bigint[], out refused_scopes integer[], out refused_lines integer[],
     out orphans integer[], out verdicts dedup_verdict_1[], out stored dedup_row_1[]
 )
@@ -61,6 +64,13 @@ begin
 
     if v_redelivered is not null then
         select * into refused_lines, v_expired from dedup_redelivery_1(at, p_lines, v_redelivered);
+        -- A rejected correction has no row that says so, only its event.
+        refused_lines := refused_lines || array(
+            select l.line from unnest(p_lines) l
+            where l.nth = l.line and v_redelivered[l.nth] and l.reason = 'correction' and exists (
+                select from dedup_sighting s
+                where (s.origin_topic, s.origin_partition, s.origin_offset, s.origin_epoch) = (l.topic, l.partition, l."offset", l.epoch)
+                  and s.state is not null and s.reason = 'output.rejected' offset 0));
         if cardinality(refused_lines) > 0 then
             return;
         end if;
@@ -84,14 +94,18 @@ begin
         v_matches := dedup_match_keys_1(p_lines, stored);
     end if;
     verdicts := dedup_judge_1(p_gate, at, p_lines, v_redelivered, stored, v_matches);
+    if cardinality(verdicts) > 0 then
+        verdicts := dedup_on_drift_1(p_gate, p_lines, verdicts);
+    end if;
     if v_redelivered is not null then
         select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
-        verdicts := dedup_demote_1(at, p_lines, verdicts);
+        verdicts := dedup_demote_2(at, p_lines, p_times, verdicts);
+        perform dedup_update_drifts_1(at, p_lines, p_times, verdicts);
     end if;
 
-    perform dedup_insert_rows_1(p_gate, at, p_lines, verdicts);
+    perform dedup_insert_rows_2(p_gate, at, p_lines, p_times, verdicts);
     if cardinality(verdicts) > 0 then
-        perform dedup_store_duplicates_1(p_gate, p_keep, at, p_lines, stored, verdicts);
+        perform dedup_store_duplicates_2(p_gate, p_keep, at, p_lines, p_times, stored, verdicts);
     end if;
     if v_moved is not null then
         perform dedup_uncount_1(p_lines, v_moved);

@@ -1,10 +1,10 @@
--- Registers a batch of API requests. It wraps dedup_register_4, which documents the shared
+-- Registers a batch of API requests. It wraps dedup_register_5, which documents the shared
 -- parameters and results. A request's origin is (client, attempt).
 --
 --   l_named  per line: the client chose the attempt ID, so it may retry with it
 --   retries  the original answers to retried attempts. If there are any, nothing is
 --            registered, and the caller sends the other lines again.
-create or replace function dedup_call_2(
+create or replace function dedup_call_3(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
     p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], l_named boolean[],
     out at timestamptz, out seqs bigint[], out refused_scopes integer[], out refused_lines integer[],
@@ -33,6 +33,6 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_4(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers);
+    from dedup_register_5(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null);
 end
 $$;

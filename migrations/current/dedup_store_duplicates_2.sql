@@ -1,7 +1,9 @@
 -- Adds duplicates to the counters of stored rows, and inserts the events of duplicates and
--- INVALID records. A row keeps p_keep events, and after that one per new DRIFT payload.
-create or replace function dedup_store_duplicates_1(
-    p_gate smallint, p_keep integer, p_at timestamptz, p_lines dedup_line_1[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[]
+-- INVALID records. A row keeps p_keep events, and after that one per DRIFT payload that
+-- needs review or is a correction.
+create or replace function dedup_store_duplicates_2(
+    p_gate smallint, p_keep integer, p_at timestamptz, p_lines dedup_line_1[], p_times timestamptz[],
+    p_stored dedup_row_1[], p_verdicts dedup_verdict_1[]
 ) returns void
 language plpgsql volatile
 as $$
@@ -12,7 +14,8 @@ declare
     v_full   record;
     v_review integer[];
 begin
-    select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT') into v_from, v_to, v_drifts from unnest(p_verdicts) v where v.adds;
+    select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT' and dedup_reviewed_1(v.reason))
+    into v_from, v_to, v_drifts from unnest(p_verdicts) v where v.adds;
 
     -- By ctid: nobody updates these rows without the scope lock. The range prunes months.
     update dedup_ledger d
@@ -31,7 +34,8 @@ begin
                 select x.line
                 from (select min(v.line) as line, row_number() over (order by min(v.line)) <= min(k.room) as fits
                       from dedup_drifts_1(p_lines[v_full.head].scope, v_full.key, v_full.row_first) k, unnest(p_verdicts) v
-                      where k.room > 0 and v.head = v_full.head and v.fresh and v.status = 'DRIFT' and p_lines[v.line].payload <> all(k.hashes)
+                      where k.room > 0 and v.head = v_full.head and v.fresh and v.status = 'DRIFT' and dedup_reviewed_1(v.reason)
+                        and p_lines[v.line].payload <> all(k.hashes)
                       group by p_lines[v.line].payload) x
                 where x.fits);
         end loop;
@@ -40,13 +44,15 @@ begin
     -- The ordinal includes the events that this chunk moved to the row.
     insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, status, state, reason,
                                 origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
-                                scope, key, payload_sha256, source_service, flow)
+                                scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode)
     select p_at, v.row_first, v.row_key, v.matched, v.status, case when v.status <> 'SEEN' then 'open' end, v.reason,
            p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
-           coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2)
+           coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'),
+           case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end
     from (select x.*, row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
           from unnest(p_verdicts) x where x.adds or x.status = 'INVALID') v,
          lateral (select (p_lines[v.line]).*) l
-    where v.fresh and (v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) <= p_keep or v.status = 'INVALID' or v.line = any(v_review));
+    where v.fresh and (v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) <= p_keep or v.status = 'INVALID'
+                       or v.reason = 'correction' or v.line = any(v_review));
 end
 $$;

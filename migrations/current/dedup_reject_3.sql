@@ -9,13 +9,14 @@
 --   p_payload, p_canonical, p_mode  its hashes as registered
 --   p_source, p_reason              sending service; reason code
 --   k_h, k_key                      its aliases
+--   p_time                          its timestamp, or null
 --
 -- Raises DL001, and DL002 also if the record is not below the decided offset.
-create or replace function dedup_reject_2(
+create or replace function dedup_reject_3(
     p_topic uuid, p_partition integer, p_claim uuid, p_epoch integer, p_offset bigint,
     p_account text, p_scope text, p_key text, p_h bigint, p_bytes bigint,
     p_payload bytea, p_canonical bytea, p_mode text, p_source text, p_reason text,
-    k_h bigint[], k_key text[]
+    k_h bigint[], k_key text[], p_time timestamptz
 ) returns void
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
@@ -32,7 +33,7 @@ declare
     v_hour timestamptz;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_reject_2 works under read committed only, not %', current_setting('transaction_isolation')
+        raise exception 'dedup_reject_3 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
     -- It closes a row, so it takes the scope lock as every writer does.
@@ -87,6 +88,10 @@ begin
             set retry_count = greatest(0, d.retry_count - 1), drift_count = greatest(0, d.drift_count - (v_was = 'DRIFT')::integer)
             where d.h = case when v_seen.row_key = p_key then p_h else dedup_digest_1(p_scope, v_seen.row_key) end
               and d.scope = p_scope and d.key = v_seen.row_key and d.first_seen_at = v_seen.row_first_seen_at;
+        elsif p_key is null then
+            -- A Kafka tombstone has neither row nor event: assume the current hour.
+            v_was := 'NEW';
+            v_at := v_now;
         else
             -- A duplicate without a stored event: assume the hour of the row's latest one.
             v_at := v_now;
@@ -117,9 +122,9 @@ begin
             perform dedup_month_1(v_at);
         end if;
         insert into dedup_sighting (seen_at, row_first_seen_at, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                    scope, key, status, state, reason, payload_sha256, source_service, flow)
+                                    scope, key, status, state, reason, payload_sha256, source_service, flow, record_time)
         values (v_at, null, p_offset, p_partition, p_epoch, 1, p_topic,
-                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', p_reason, p_payload, p_source, split_part(p_account, ':', 2));
+                coalesce(p_scope, p_account), p_key, 'INVALID', 'open', p_reason, p_payload, p_source, split_part(p_account, ':', 2), p_time);
     end if;
     if v_was is not null then
         perform dedup_account_1(p_account, v_hour, 'INVALID', 1, p_bytes);

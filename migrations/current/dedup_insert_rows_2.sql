@@ -1,6 +1,8 @@
 -- Inserts a row for each key of the records that matched nothing. Their duplicates in the
 -- same chunk are already in the counters.
-create or replace function dedup_insert_rows_1(p_gate smallint, p_at timestamptz, p_lines dedup_line_1[], p_verdicts dedup_verdict_1[]) returns void
+create or replace function dedup_insert_rows_2(
+    p_gate smallint, p_at timestamptz, p_lines dedup_line_1[], p_times timestamptz[], p_verdicts dedup_verdict_1[]
+) returns void
 language plpgsql volatile
 as $$
 declare
@@ -18,10 +20,10 @@ begin
     end loop;
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, retry_count, drift_count,
                               origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
-                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow)
+                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, record_time)
     select l.h, p_at, p_at, p_at + make_interval(secs => l.seconds), v_retry[l.nth], v_drift[l.nth],
            p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
-           l.scope, l.key, l.alias_of, l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2)
-    from unnest(p_lines) l where v_new[l.line];
+           l.scope, l.key, l.alias_of, l.payload, l.canonical, l.mode, l.source, split_part(l.account, ':', 2), nullif(p_times[l.line], '-infinity')
+    from unnest(p_lines) l where v_new[l.line] and l.head is not null;
 end
 $$;

@@ -1,0 +1,41 @@
+package client
+
+// Values of Sighting.Outcome.
+const (
+	OutcomeDuplicate  = "duplicate"
+	OutcomeReview     = "review"
+	OutcomeDismissed  = "dismissed"
+	OutcomeReleased   = "released"
+	OutcomeCorrection = "correction"
+	OutcomeLost       = "lost"
+	OutcomeDropped    = "dropped"
+	OutcomeDeadLetter = "dead_letter"
+	OutcomeRedriven   = "redriven"
+)
+
+// Describe says in plain words what became of the copy. It returns "" for a server that
+// sends no outcome, and a code that it does not know unchanged.
+func (s *Sighting) Describe() string {
+	switch s.Outcome {
+	case OutcomeDuplicate:
+		return "held as a duplicate"
+	case OutcomeReview:
+		return "changed, awaits review"
+	case OutcomeDismissed:
+		return "dismissed in review"
+	case OutcomeReleased:
+		return "released by an operator"
+	case OutcomeCorrection:
+		return "passed on as a correction"
+	case OutcomeLost:
+		return "a correction that was never delivered"
+	case OutcomeDropped:
+		return "changed, held without review"
+	case OutcomeDeadLetter:
+		return "rejected as invalid"
+	case OutcomeRedriven:
+		return "rejected, then filtered again"
+	default:
+		return s.Outcome
+	}
+}

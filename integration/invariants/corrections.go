@@ -1,0 +1,46 @@
+package invariants
+
+import "fmt"
+
+func (o *Output) correction() bool {
+	return o.Kind == Clean && o.Status() == "DRIFT" && Header(o.Record, "dedup-reason") == "correction"
+}
+
+// CorrectionsOnce checks: under on_drift: pass, each changed payload of a key's window is
+// in clean exactly once.
+func CorrectionsOnce(o *Observation) (faults []error) {
+	type payload struct{ scope, value string }
+	type change struct {
+		payload
+		key, window string
+	}
+	// Another copy may have been the correction, or may have opened a review item.
+	excused := map[payload]bool{}
+	for p, s := range o.Sent {
+		if o.Gone[p] || s.Want.Code != "" || !s.Want.Pass {
+			excused[payload{s.LedgerScope(), string(s.Value)}] = true
+		}
+	}
+	passed, due := map[change]*Output{}, map[change]Place{}
+	for _, out := range o.Outputs {
+		s := o.Sent[out.Origin]
+		if s == nil || out.Status() != "DRIFT" {
+			continue
+		}
+		c := change{payload{s.LedgerScope(), string(s.Value)}, s.Want.Key, Header(out.Record, "dedup-first-seen-at")}
+		switch before := passed[c]; {
+		case out.correction() && before != nil:
+			faults = append(faults, &Fault{Of: out.Origin, Err: fmt.Errorf("law 2: %s and %s are the same correction of %s %s", before, out, c.scope, c.key)})
+		case out.correction():
+			passed[c] = out
+		case s.Want.Pass && !excused[c.payload]:
+			due[c] = out.Origin
+		}
+	}
+	for c, p := range due {
+		if passed[c] == nil {
+			faults = append(faults, &Fault{Of: p, Err: fmt.Errorf("law 3: %s changes %s %s, and no copy of it is in clean", p, c.scope, c.key)})
+		}
+	}
+	return faults
+}

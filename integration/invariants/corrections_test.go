@@ -1,0 +1,30 @@
+package invariants
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestCorrectionsOnce(t *testing.T) {
+	t.Parallel()
+	judge := func(kinds ...Kind) error {
+		o := NewObservation()
+		for i, kind := range kinds {
+			at, reason := Place{Offset: int64(i)}, "drift.repeated"
+			if kind == Clean {
+				reason = "correction"
+			}
+			o.Sent[at] = &Sent{Message: Message{Key: "a:b", Value: []byte("changed"), Want: Want{Key: "k", Pass: true}}}
+			o.Outputs = append(o.Outputs, &Output{Kind: kind, Origin: at, Record: &kgo.Record{Headers: []kgo.RecordHeader{
+				{Key: "dedup-status", Value: []byte("DRIFT")}, {Key: "dedup-reason", Value: []byte(reason)},
+			}}})
+		}
+		return errors.Join(CorrectionsOnce(o)...)
+	}
+	require.NoError(t, judge(Duplicates, Clean, Duplicates))
+	require.ErrorContains(t, judge(Clean, Clean), "law 2")
+	require.ErrorContains(t, judge(Duplicates), "law 3")
+}

@@ -1,0 +1,202 @@
+package cold_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+const (
+	correction = "DRIFT correction"
+	repeated   = "DRIFT drift.repeated"
+	dropped    = "DRIFT drift.dropped"
+	reviewed   = "DRIFT hash.body"
+)
+
+// copiesOf returns records of the key k from an offset on. Payloads that start with the same
+// letter, such as b1 and b2, differ only in their envelope.
+func copiesOf(on ledger.OnDrift, offset int64, payloads string) (all []rec) {
+	for payload := range strings.FieldsSeq(payloads) {
+		all = append(all, rec{offset: offset, key: "k", payload: payload, mode: "body", canon: payload[:1], onDrift: on})
+		offset++
+	}
+	return all
+}
+
+func (s *session) pass(offset int64, payloads string) []string {
+	s.b.Helper()
+	return s.run(copiesOf(ledger.DriftPass, offset, payloads)...)
+}
+
+// events lists partition/offset of the events that meet a condition.
+func (b *bundle) events(where string) string {
+	b.Helper()
+	return b.one(`select string_agg(origin_partition || '/' || origin_offset, ' ' order by origin_partition, origin_offset) from dedup_sighting where ` + where)
+}
+
+func (s *session) recovered(v ledger.Verdict, r rec, reason string, first time.Time) ledger.RecoveredOutput {
+	o, reg := s.learned(v, r, first), s.registration(r)
+	o.Reason, o.HashMode, o.CanonicalSHA256, o.RecordTime = reason, reg.HashMode, reg.CanonicalSHA256, r.time
+	return o
+}
+
+func TestEachPayloadPassesOnce(t *testing.T) {
+	t.Parallel()
+	for _, keep := range []int{1, 100} {
+		b := setup(t)
+		b.l = b.open(cold.Config{KeepPerKey: keep})
+		s, other := b.session(1, 0), b.session(1, 1)
+		for range 2 { // the second round is a redelivery
+			require.Equal(t, []string{"NEW", "SEEN", correction, repeated, repeated, correction}, s.pass(0, "a1 a2 b1 b1 b2 c1"))
+			require.Equal(t, []string{repeated, "SEEN", correction, repeated}, other.pass(0, "b3 a1 d1 c1"))
+			require.Equal(t, []string{repeated}, s.pass(6, "d2"))
+			s, other = s.take(), other.take()
+		}
+		require.Equal(t, "0/2 0/5 1/2", b.events("reason = 'correction'"))
+		require.Equal(t, "null", b.events("state is not null"))
+		require.Equal(t, "t1:as2 DRIFT 8, t1:as2 NEW 1, t1:as2 SEEN 2", b.hours())
+	}
+}
+
+func TestRestampedDriftOpensOneItem(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.l = b.open(cold.Config{KeepPerKey: 4})
+	s := b.session(1, 0)
+	for range 2 {
+		require.Equal(t, []string{"NEW", reviewed, reviewed, repeated}, s.run(copiesOf(ledger.DriftReview, 0, "a1 b1 b1 b2")...))
+		require.Equal(t, []string{repeated, reviewed, repeated, repeated}, s.run(copiesOf(ledger.DriftReview, 4, "b3 c1 c2 b4")...))
+		require.Equal(t, "0/1 0/5", b.events("state = 'open'"))
+		s = s.take()
+	}
+}
+
+func TestChangedOnDrift(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	require.Equal(t, []string{"NEW", dropped, dropped, dropped}, s.run(copiesOf(ledger.DriftDrop, 0, "a1 b1 c1 e1")...))
+	require.Equal(t, "null", b.events("state is not null"))
+	require.Equal(t, []string{reviewed}, s.run(copiesOf(ledger.DriftReview, 4, "b1")...))
+	b.exec(`insert into dedup_resend (id, state, doc) select gen_random_uuid(), 'queued', jsonb_build_object(
+		'kind', 'release', 'scope', scope, 'key', key, 'sha256', encode(sha256('e1'), 'hex'), 'firstSeenAt', first_seen_at) from dedup_ledger`)
+	require.Equal(t, []string{repeated, correction, correction, repeated}, s.pass(5, "b1 c2 d1 e2"), "an item or a release stands")
+
+	s = s.take()
+	require.Equal(t, []string{reviewed}, s.pass(4, "b1"), "a redelivery keeps its item")
+	require.Equal(t, []string{correction, correction, repeated}, s.run(append(copiesOf(ledger.DriftReview, 6, "c2 d1"), copiesOf(ledger.DriftReview, 9, "d1")...)...))
+
+	raw := []rec{{offset: 10, key: "k", payload: "d1", onDrift: ledger.DriftPass}, {offset: 11, key: "k", payload: "a2", onDrift: ledger.DriftPass}}
+	require.Equal(t, []string{repeated, "DRIFT hash.not_comparable"}, s.run(raw...), "the hash mode changed")
+	require.Equal(t, "0/4 0/11", b.events("state = 'open'"))
+}
+
+func TestUndeliveredCorrectionIsReplaced(t *testing.T) {
+	t.Parallel()
+	for _, keep := range []int{1, 100} {
+		b := setup(t)
+		b.l = b.open(cold.Config{KeepPerKey: keep})
+		s, other := b.session(1, 0), b.session(1, 1)
+		require.Equal(t, []string{"NEW", correction, repeated, repeated, correction}, s.pass(0, "a1 b1 b2 b3 c1"))
+		rejected := s.registration(copiesOf(ledger.DriftPass, 1, "b1")[0])
+		require.NoError(t, b.l.Reject(t.Context(), s.claim, &rejected, "output.rejected"))
+		for range 2 {
+			s = s.take()
+			require.Equal(t, []string{"NEW", "INVALID output.rejected", correction, repeated}, s.pass(0, "a1 b1 b2 b3"))
+		}
+		s.gap(ledger.GapSkip, 4, 5)
+		require.Equal(t, []string{repeated, correction, repeated}, other.pass(0, "b1 c1 c2"))
+		require.Equal(t, "0/1", b.events("state = 'open'"))
+	}
+}
+
+func TestCorrectionOutlivesItsWindow(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, other := b.session(1, 0), b.session(1, 1)
+	require.Equal(t, []string{"NEW", correction}, s.pass(0, "a1 b1"))
+	b.exec(`update dedup_ledger set closed_at = now(), closed_by = 'reopened'`)
+	require.Equal(t, []string{"NEW"}, other.pass(0, "c1"))
+	require.Equal(t, []string{correction}, s.take().pass(1, "b1"), "it was not committed, and now corrects the new row")
+	require.Equal(t, []string{repeated, correction}, other.pass(1, "b2 a1"))
+	require.Equal(t, "null", b.events("state is not null"))
+}
+
+func TestRecoveredCorrections(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.l = b.open(cold.Config{KeepPerKey: 1})
+	s, other := b.session(1, 0), b.session(1, 1)
+	first := s.register(copiesOf(ledger.DriftPass, 0, "a1")...).Now
+	require.Equal(t, []string{correction}, other.pass(0, "b2"), "after PostgreSQL lost b1")
+	lost := copiesOf(ledger.DriftPass, 1, "b1 b3 c1 d1 e1")
+	for range 2 {
+		s.seq, s.d = s.learn(6, 0,
+			s.recovered(ledger.Drift, lost[0], ledger.ReasonCorrection, first), s.recovered(ledger.Drift, lost[1], ledger.ReasonRepeated, first),
+			s.recovered(ledger.Drift, lost[2], ledger.ReasonCorrection, first), s.recovered(ledger.Drift, lost[3], ledger.ReasonDropped, first),
+			s.recovered(ledger.Drift, lost[4], "hash.body", first))
+	}
+	require.Equal(t, []string{repeated, repeated, correction, repeated}, other.take().pass(0, "b2 c2 d2 e2"))
+	require.Equal(t, "0/1 0/3 1/2", b.events("reason = 'correction'"))
+	require.Equal(t, "0/5", b.events("state = 'open'"))
+}
+
+func TestCorrectionByAliasIsRecoveredBeforeItsRow(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, other, first := b.session(1, 0), b.session(1, 1), ago(time.Minute)
+	all := copiesOf(ledger.DriftPass, 0, "a1 b1 b2")
+	for i := range all {
+		all[i].key, all[i].aliases = all[i].payload, []string{"invoice"}
+	}
+	passed := other.recovered(ledger.Drift, all[1], ledger.ReasonCorrection, first)
+	passed.Matched = "invoice"
+	other.learn(2, 0, passed)
+	s.seq, s.d = s.learn(1, 0, s.recovered(ledger.New, all[0], "", first))
+	require.Equal(t, []string{repeated}, s.run(all[2]))
+}
+
+func TestRequestsAreDroppedButNeverPassed(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for i, want := range []struct {
+		on     ledger.OnDrift
+		reason string
+	}{{}, {ledger.DriftDrop, ledger.ReasonDropped}, {ledger.DriftPass, ""}} {
+		name := string(rune('a' + i))
+		r := ledger.Request{Named: true, Registration: ledger.Registration{
+			Origin: ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: name}, Account: "t1:api", OnDrift: want.on,
+			Keys: []ledger.Key{{Scope: "t1:api", Key: "k", Window: time.Hour}}, PayloadSHA256: [32]byte{name[0]}, HashMode: ledger.HashRaw,
+		}}
+		for range 2 {
+			a, err := b.l.Call(t.Context(), []ledger.Request{r})
+			require.NoError(t, err)
+			require.Equal(t, want.reason, a.Called[0].Reason)
+		}
+	}
+	require.Equal(t, "c", b.one(`select origin_attempt from dedup_sighting where state = 'open'`))
+}
+
+func TestKafkaTombstoneIsOnlyCounted(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	for range 2 {
+		s = s.take()
+		a := s.register(rec{offset: 0, reason: ledger.ReasonTombstone}, rec{offset: 1, key: "k"}, rec{offset: 2, key: "k"})
+		require.Zero(t, a.Results[0])
+	}
+	s.seq, s.d = s.learn(4, 0, s.learned(ledger.New, rec{offset: 3, reason: ledger.ReasonTombstone}, time.Time{}))
+	require.Equal(t, "t1:as2 NEW 3, t1:as2 SEEN 1", b.hours())
+	require.Equal(t, "1/0", b.one(`select string_agg(retry_count || '/' || drift_count, ' ') from dedup_ledger`))
+	reg := s.registration(rec{offset: 0, reason: ledger.ReasonTombstone})
+	for range 2 {
+		require.NoError(t, b.l.Reject(t.Context(), s.claim, &reg, "output.rejected"))
+	}
+	require.Equal(t, "t1:as2 INVALID 1, t1:as2 NEW 2, t1:as2 SEEN 1", b.hours())
+}

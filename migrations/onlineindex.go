@@ -1,0 +1,101 @@
+package migrations
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// onlineIndexes are created ON ONLY their table, so that no migration scans it under a lock.
+const onlineIndexes = `array['dedup_ledger_payload_head', 'dedup_sighting_drift', 'dedup_sighting_canonical', 'dedup_sighting_payload_head']::regclass[]`
+
+// Each month that lacks its part of an online index, with that part's name and definition.
+// Release 0.2.0 may have left a part of the first index under that name.
+const unindexedMonthsSQL = `
+select c.relname as month, i.relname as parent, substring(pg_get_indexdef(i.oid) from ' USING .*') as definition,
+       c.relname || case when i.relname = 'dedup_ledger_payload_head' then '_substr' else replace(i.relname, 'dedup_sighting', '') end || '_idx' as part
+from pg_class i join pg_index o on o.indexrelid = i.oid join pg_inherits m on m.inhparent = o.indrelid join pg_class c on c.oid = m.inhrelid
+where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
+  and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)`
+
+// The newest of them, whether an earlier run finished building it, and their number.
+const nextPartSQL = `
+select u.*, exists (select from pg_index where indexrelid = to_regclass(quote_ident(u.part)) and indisvalid), count(*) over ()
+from (` + unindexedMonthsSQL + `) u order by right(u.month, 7) desc, u.parent limit 1`
+
+// buildIndexes builds the online indexes month by month without blocking writes, and then
+// drops the hash index that one of them replaces. An interrupted run is resumed by the next.
+func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger) error {
+	conn, err := db.Conn(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		_, _ = conn.ExecContext(ctx, "select pg_advisory_unlock_all()")
+		_ = conn.Close()
+	}()
+	if needed, err := lockIndexBuild(ctx, conn); err != nil || !needed {
+		return err
+	}
+	for err == nil {
+		err = indexNextMonth(ctx, conn, log)
+	}
+	if errors.Is(err, sql.ErrNoRows) {
+		_, err = conn.ExecContext(ctx, "drop index if exists dedup_ledger_payload")
+	}
+	return err
+}
+
+// lockIndexBuild polls, because a waiting statement holds a snapshot that the other
+// run's concurrent build would wait for.
+func lockIndexBuild(ctx context.Context, conn *sql.Conn) (needed bool, err error) {
+	const try = `select to_regclass('dedup_ledger_payload') is not null or exists (` + unindexedMonthsSQL + `),
+		pg_try_advisory_lock(hashtext('dedup_payload_index'))`
+	for {
+		var locked bool
+		if err := conn.QueryRowContext(ctx, try).Scan(&needed, &locked); err != nil || locked || !needed {
+			return needed, err
+		}
+		select {
+		case <-ctx.Done():
+			return false, context.Cause(ctx)
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
+}
+
+// indexNextMonth returns sql.ErrNoRows if no month is left.
+func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error {
+	var table, parent, definition, index string
+	var built bool
+	var left int
+	if err := conn.QueryRowContext(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &left); err != nil {
+		return err
+	}
+	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent, "left", left)
+	index = pgx.Identifier{index}.Sanitize()
+	var steps []string
+	if !built {
+		var timeout string // RESET would lose it behind a proxy; see AdaptToProxy
+		if err := conn.QueryRowContext(ctx, "select quote_literal(current_setting('lock_timeout'))").Scan(&timeout); err != nil {
+			return err
+		}
+		steps = []string{
+			"set lock_timeout = 0", // these waits block no registration
+			"drop index concurrently if exists " + index,
+			"create index concurrently " + index + " on " + pgx.Identifier{table}.Sanitize() + definition,
+			"set lock_timeout = " + timeout,
+		}
+	}
+	for _, step := range append(steps, "alter index "+pgx.Identifier{parent}.Sanitize()+" attach partition "+index) {
+		if _, err := conn.ExecContext(ctx, step); err != nil {
+			return fmt.Errorf("%s: %w", table, err)
+		}
+	}
+	return nil
+}
