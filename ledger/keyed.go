@@ -31,7 +31,7 @@ type Keyed struct {
 	// OnDrift says what becomes of the record if its key is known with another payload.
 	OnDrift OnDrift
 
-	// Previous is the result under the previous key version, if it has other keys that
-	// may still be live.
+	// Previous is the result under earlier key rules, if it has other keys that may still
+	// be live. It may have a Previous of its own.
 	Previous *Keyed
 }

@@ -272,6 +272,7 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 		return nil
 	}
 	p.seq, p.decided, p.saved = 0, at, at
+	s.preparedAt = unprepared // an activation since the last check had no row to fence
 	s.at("row made")
 	s.log.Info("new position", "topic", p.topic, "partition", p.partition, "offset", at.Offset, "epoch", at.Epoch)
 	s.logFormer(ctx, key)

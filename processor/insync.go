@@ -38,6 +38,9 @@ func (p *Processor) watchServer(ctx context.Context) {
 	}
 }
 
+// unprepared is a value of session.preparedAt that makes checkServer prepare the ledger.
+const unprepared = -1
+
 // prepareLedger calls the ledger's Preparer, if it has one.
 func (s *session) prepareLedger(ctx context.Context) error {
 	changes := s.proc.serverChanges.Load()

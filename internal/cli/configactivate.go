@@ -19,8 +19,9 @@ func newConfigActivate(p *program) *cobra.Command {
 			"different fingerprint is not ready and does not filter, because it could give a known message a\n" +
 			"second key.\n\n" +
 			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
-			"the new rules will not find: a resend of such a message is NEW. Processes with the old rules stop\n" +
-			"filtering within seconds. The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
+			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
+			"resend with the same payload stays SEEN. Filters with the old rules stop at once.\n" +
+			"The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
 			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
 			"Needs postgres.url and the key rules. With kafka.brokers it also writes the receipt that keeps the\n" +
 			"activation across a restore of PostgreSQL; otherwise a running filter does.",
@@ -50,6 +51,7 @@ func newConfigActivate(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
+	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules in one window")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c
 }

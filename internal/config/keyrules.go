@@ -18,8 +18,8 @@ func (c *Config) InputKeyRules() []rules.KeyRule {
 		names = append(names, strings.ToLower(name+"="+c.Topics.HeaderNames[name])) // header names ignore case
 	}
 	all := []rules.KeyRule{
-		{Path: "topics.scope_from", At: c.from("topics.scope_from"), Set: map[string][]string{"scope_from": c.Topics.ScopeFrom}},
-		{Path: "topics.header_names", At: c.from("topics.header_names"), Set: map[string][]string{"header_names": names}},
+		{Path: "topics.scope_from", At: c.from("topics.scope_from"), Set: map[string][]string{rules.ScopeFrom: c.Topics.ScopeFrom}},
+		{Path: "topics.header_names", At: c.from("topics.header_names"), Set: map[string][]string{rules.HeaderNames: names}},
 	}
 	// The later settings appear only when set, so that earlier fingerprints stay valid.
 	var scopes []string

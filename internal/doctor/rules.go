@@ -17,7 +17,8 @@ type Rules struct {
 	Active    string // "" where none is
 	Refused   string // why a process with this configuration does not filter, or ""
 	Empty     bool   // the ledger has no keys yet
-	Outdated  bool   // the ledger uses the previous key version
+	Outdated  bool   // the ledger uses an older key version
+	Version   int    // the ledger's key version
 	Processes map[string]int
 	Observing []string // rules that are not enforced, in words
 }
@@ -33,6 +34,9 @@ from pg_stat_activity where datname = current_database() and application_name ~ 
 func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select not exists (select from dedup_position) and not exists (select from dedup_scope)").Scan(&r.Empty); err != nil {
 		return fmt.Errorf("checking whether the ledger is empty: %w", err)
+	}
+	if err := q.QueryRow(ctx, "select coalesce((rules->0->'set'->'key_version'->>0)::integer, 1) from dedup_meta").Scan(&r.Version); err != nil {
+		return fmt.Errorf("reading the key version: %w", err)
 	}
 	rows, err := q.Query(ctx, askProcesses)
 	if err != nil {
@@ -66,7 +70,7 @@ func (r *Rules) Judge() (fs Findings) {
 	}
 	if r.Outdated {
 		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/key-versions.md)",
-			"the ledger uses key version 1, which reads fewer formats and lets some duplicates and truncated files pass")
+			"the ledger uses key version %d, which opens no PDF, .p7m or gzip, compares raw bytes by default and gives some distinct documents one key", r.Version)
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {
 		if r.Active != "" && fingerprint != r.Active {

@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/rules"
 	"dedupledger/internal/table"
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // ActivateOptions are the inputs of `dedup config activate`.
@@ -20,6 +21,8 @@ type ActivateOptions struct {
 	Actor  string
 	Reason string
 	DryRun bool
+	// Force accepts that duplicates can pass.
+	Force bool
 	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
@@ -34,8 +37,15 @@ type Activation struct {
 	Lost        int64       `json:"lost"`     // live keys that the new rules cannot match
 	Unsure      int64       `json:"unsure"`   // live keys whose resend may get a different key
 	Groups      []LostGroup `json:"groups,omitempty"`
-	// PreviousUntil is when the filter stops looking up keys of version 1.
+	// PreviousUntil is when the filter stops looking up the keys of the replaced rules.
 	PreviousUntil time.Time `json:"previousKeysUntil,omitzero"`
+	// Replaced counts the sets of rules that it looks up.
+	Replaced int `json:"replacedRules,omitempty"`
+	// Warnings name duplicates that this activation in particular can let through.
+	Warnings []string `json:"warnings,omitempty"`
+	// KeyVersion and WasKeyVersion are set if the ledger moves to another key version.
+	KeyVersion    int `json:"keyVersion,omitempty"`
+	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
 	dryRun        bool
 }
 
@@ -54,7 +64,8 @@ type Activator interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
 	LatestExpiry(ctx context.Context) (time.Time, error)
-	ActivateRules(ctx context.Context, a ledger.Action, was string, r ledger.Rules) error
+	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
+	ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error
 }
 
 // Activate counts the live keys that ours would miss and, unless this is a dry
@@ -68,37 +79,55 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if active.Fingerprint == ours.Fingerprint {
 		return out, nil // already active
 	}
-	var was *rules.Set
-	if active.Text != nil {
-		if out.Differences, err = ours.differences(&active); err != nil {
-			return nil, err
-		}
-		theirs, err := rules.ParseKeyRules(active.Text)
-		if err == nil {
-			was, _ = theirs.Rules() // nil if written by an incompatible version
-		}
+	c, err := newChange(ours, &active, o.Force)
+	if err != nil {
+		return nil, err
+	}
+	if c.set != nil {
+		out.Differences, _ = ours.differences(&active) // newChange has read them
+	}
+	if err := c.checkReleases(ctx, l); err != nil {
+		return nil, err
 	}
 	keys, err := l.LiveKeys(ctx, func(month time.Time) { o.Say("reading the live keys of %s", month.Format("2006-01")) })
 	if err != nil {
 		return nil, fmt.Errorf("counting live keys: %w", err)
 	}
-	out.count(set, was, keys)
-	if out.PreviousUntil, err = previousUntil(ctx, l, &active); err != nil {
-		return nil, err
-	}
-	if o.DryRun {
-		return out, nil
-	}
-	stored, err := encodeRules(ours.definition.WithPreviousUntil(out.PreviousUntil))
+	out.count(set, c.set, keys)
+	expiry, err := l.LatestExpiry(ctx)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("reading the longest window: %w", err)
 	}
-	act := ledger.Action{Actor: o.Actor, Kind: "config.activate", Place: ours.Fingerprint, Reason: o.Reason, Detail: out}
-	if err := l.ActivateRules(ctx, act, active.Fingerprint, stored.rules()); err != nil {
+	if _, err := out.plan(c, time.Now(), expiry); err != nil || o.DryRun {
+		return out, err
+	}
+	err = l.ReplaceRules(ctx, active, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
+		stored, err := out.plan(c, now, expiry)
+		return ledger.Action{Actor: o.Actor, Kind: "config.activate", Place: ours.Fingerprint, Reason: o.Reason, Detail: out}, stored, err
+	})
+	if err != nil {
 		return nil, fmt.Errorf("activating the rules: %w", err)
 	}
 	out.Activated = true
 	return out, nil
+}
+
+// plan returns the rules to store, and notes which replaced rules the filter will look up.
+func (a *Activation) plan(c *change, now, expiry time.Time) (ledger.Rules, error) {
+	definition, err := c.stored(now, expiry)
+	if err != nil {
+		return ledger.Rules{}, err
+	}
+	history := definition.History(now)
+	if a.Replaced = distinct(history, a.Fingerprint); a.Replaced > 0 {
+		a.PreviousUntil = history[0].Until
+	}
+	if was, _ := c.was.Version(); c.was != nil && was < msgkey.Latest {
+		a.KeyVersion, a.WasKeyVersion = int(msgkey.Latest), int(was)
+	}
+	a.Warnings = slices.Concat(c.risks, c.limits())
+	stored, err := encodeRules(definition)
+	return stored.rules(), err
 }
 
 func (a *Activation) count(set, was *rules.Set, keys []ledger.LiveKeys) {
@@ -149,16 +178,28 @@ func (a *Activation) Print(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "  and %d more lines; -o json has all\n", more)
 	}
 	if len(a.Groups) > 0 {
-		_, _ = fmt.Fprintln(t, "A resend whose key is not found is NEW. Counts are estimates by scope, flow and scheme, since no payloads are stored.\n"+
+		_, _ = fmt.Fprintln(t, "Counts are estimates by scope, flow and scheme, since no payloads are stored.\n"+
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
-	if !a.PreviousUntil.IsZero() {
-		_, _ = fmt.Fprintf(t, "Key version 2 replaces version 1. Until %s, a record whose version 1 key is live with the same payload is SEEN.\n", a.PreviousUntil.Format(time.RFC3339))
-	}
+	a.printLookup(t)
 	if a.dryRun {
 		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")
 	} else {
 		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, and processes with these rules start")
 	}
 	return t.Flush()
+}
+
+func (a *Activation) printLookup(w io.Writer) {
+	if a.KeyVersion != 0 {
+		_, _ = fmt.Fprintf(w, "Key version %d replaces version %d.\n", a.KeyVersion, a.WasKeyVersion)
+	}
+	if a.Replaced > 0 {
+		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d of at most %d sets kept).\n"+
+			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n",
+			a.PreviousUntil.Format(time.RFC3339), a.Replaced, maxReplaced)
+	}
+	for _, warning := range a.Warnings {
+		_, _ = fmt.Fprintf(w, "warning: %s\n", warning)
+	}
 }

@@ -49,6 +49,5 @@ func (r *ImportGuard) Check(ctx context.Context) error {
 		return errors.New("not importing: " + why)
 	}
 	r.checked = time.Now()
-	r.Rules.follow(&active, r.checked)
-	return nil
+	return r.Rules.Follow(&active, r.checked)
 }

@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // KeyRules are the settings that determine a message's keys.
@@ -20,22 +21,25 @@ type KeyRules struct {
 	text        []byte // as stored in the ledger
 
 	set      *rules.Set
-	previous *KeyRules                     // the same configuration under the previous key version
-	followed *atomic.Pointer[ledger.Rules] // the last active rules that matched either
+	older    []KeyRules // the same configuration from key version 1 on
+	followed *atomic.Pointer[following]
 	checks   *checks
 }
 
 // NewKeyRules extracts the key rules from a configuration.
 func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
-	previous, err := encodeRules(set.Previous().KeyRules(c.InputKeyRules()...))
-	if err != nil {
-		return KeyRules{}, err
+	var all []KeyRules
+	for v := msgkey.Version1; v <= msgkey.Latest; v++ {
+		m, err := encodeRules(set.At(v).KeyRules(c.InputKeyRules()...))
+		if err != nil {
+			return KeyRules{}, err
+		}
+		all = append(all, m)
 	}
-	m, err := encodeRules(set.KeyRules(c.InputKeyRules()...))
-	m.set, m.previous, m.followed = set, &previous, new(atomic.Pointer[ledger.Rules])
-	m.checks = new(checks)
-	m.followed.Store(new(m.rules()))
-	return m, err
+	m := all[len(all)-1]
+	m.set, m.older, m.followed, m.checks = set, all[:len(all)-1], new(atomic.Pointer[following]), new(checks)
+	m.followed.Store(&following{Rules: m.rules()})
+	return m, nil
 }
 
 func encodeRules(definition rules.KeyRules) (KeyRules, error) {
@@ -52,13 +56,13 @@ func (m *KeyRules) rules() ledger.Rules {
 	return ledger.Rules{Fingerprint: m.Fingerprint, Text: m.text}
 }
 
-// Mismatch explains how m differs from the active rules, or returns "". The previous key
+// Mismatch explains how m differs from the active rules, or returns "". An older key
 // version is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
-	switch active.Fingerprint {
-	case m.Fingerprint, m.previous.Fingerprint:
+	switch {
+	case m.matches(active):
 		return ""
-	case "":
+	case active.Fingerprint == "":
 		return "this ledger has keys but no recorded key rules: it was written by a version before 0.2; " + howToActivate
 	}
 	what := "the configured key rules are not the active ones"
@@ -68,6 +72,9 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 		differ = []string{err.Error()}
 	case len(differ) == 0:
 		differ = []string{"the active rules come from a version that derives keys differently"}
+	}
+	if why := m.versionTooOld(active); why != "" {
+		differ = append(differ, why)
 	}
 	return fmt.Sprintf("%s: fingerprint %s here, %s active since %s. %s. %s", what, m.Fingerprint, active.Fingerprint,
 		active.Since.Format(time.RFC3339), strings.Join(differ, "; "), m.advice(active))
@@ -92,8 +99,9 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if theirs.IsVersion1() {
-		return m.previous.definition.Differences(theirs), nil
+	version, err := theirs.Version()
+	if err != nil {
+		return nil, err
 	}
-	return m.definition.Differences(theirs), nil
+	return m.definition.At(version).Differences(theirs), nil
 }

@@ -100,11 +100,11 @@ func TestAdviceDoesNotUndoAnActivation(t *testing.T) {
 	after.Since = before.Since.Add(time.Hour)
 	require.Contains(t, changed.Mismatch(&before), "config activate", "a new process waits for the activation")
 
-	old.follow(&before, before.Since)
-	old.follow(&after, after.Since)
+	require.NoError(t, old.Follow(&before, before.Since))
+	require.NoError(t, old.Follow(&after, after.Since))
 	require.NotContains(t, old.Mismatch(&after), "config activate")
 	require.Contains(t, old.Mismatch(&after), "restart")
 
-	changed.follow(&after, after.Since)
+	require.NoError(t, changed.Follow(&after, after.Since))
 	require.Contains(t, changed.Mismatch(&before), "config activate", "a restore lost the activation")
 }

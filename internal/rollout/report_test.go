@@ -24,7 +24,7 @@ func TestShowWindows(t *testing.T) {
 	RegisterWindows(reg, few)
 	require.Equal(t, map[string]float64{
 		"acme:* edifact:40*": 86400, "*:* as2:*": 7 * 86400, "*:* as4:*": 30 * 86400, "*:* edifact:*": 60 * 86400, "*:* x12:*": 60 * 86400,
-		"*:* {ubl,cii,inv}:*": 90 * 86400, "*:* {fatturapa,ksef}:*": 90 * 86400, "*:* ": 30 * 86400,
+		"*:* {ubl,cii,inv}:*": 90 * 86400, "*:* document:*": 90 * 86400, "*:* {fatturapa,ksef}:*": 90 * 86400, "*:* ": 30 * 86400,
 	}, gathered(t, reg))
 	reg = prometheus.NewRegistry()
 	RegisterWindows(reg, many)

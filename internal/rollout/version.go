@@ -1,55 +1,74 @@
 package rollout
 
 import (
-	"context"
+	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
-// moveMargin covers clock differences, and keys that processes register before they
-// notice an activation.
-const moveMargin = time.Hour
+// following is the last active rules that matched a process's own.
+type following struct {
+	ledger.Rules
+	until time.Time // when the first of its replaced rules ends; zero if it has none
+}
 
 // InUse returns the fingerprint of the key version that this process follows.
 func (m *KeyRules) InUse() string { return m.followed.Load().Fingerprint }
 
-// Outdated reports whether the active rules are these under the previous key version.
+// Outdated reports whether the active rules are these under an older key version.
 func (m *KeyRules) Outdated(active *ledger.Rules) bool {
-	return active.Fingerprint == m.previous.Fingerprint
+	return slices.ContainsFunc(m.older, func(o KeyRules) bool { return o.Fingerprint == active.Fingerprint })
 }
 
-// follow switches the rule set to the ledger's key version, if the rules match.
-func (m *KeyRules) follow(active *ledger.Rules, now time.Time) {
-	stage := rules.OnPrevious
-	switch active.Fingerprint {
-	case m.previous.Fingerprint:
-	case m.Fingerprint:
-		stage = rules.Moving // always safe, but slower
-		if stored, err := rules.ParseKeyRules(active.Text); err == nil && now.After(stored.PreviousUntil()) {
-			stage = rules.OnLatest
-		}
-	default:
-		return
-	}
-	m.set.Use(stage)
-	m.followed.Store(new(*active))
+func (m *KeyRules) matches(active *ledger.Rules) bool {
+	return active.Fingerprint == m.Fingerprint || m.Outdated(active)
 }
 
-// previousUntil returns how long the filter must look up version 1 keys once the active
-// rules are replaced, or zero.
-func previousUntil(ctx context.Context, l Activator, active *ledger.Rules) (time.Time, error) {
-	if active.Empty {
-		return time.Time{}, nil
+// Follow gives the rule set the ledger's key version and replaced rules, if the active
+// rules are these.
+func (m *KeyRules) Follow(active *ledger.Rules, now time.Time) error {
+	if !m.matches(active) {
+		return nil
 	}
-	if stored, err := rules.ParseKeyRules(active.Text); err == nil && !stored.IsVersion1() {
-		return stored.PreviousUntil(), nil
+	next := &following{Rules: *active}
+	if was := m.followed.Load(); bytes.Equal(was.Text, active.Text) && (was.until.IsZero() || now.Before(was.until)) {
+		next.until = was.until
+		m.followed.Store(next)
+		return nil
 	}
-	until, err := l.LatestExpiry(ctx)
+	stored, err := rules.ParseKeyRules(active.Text)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("reading the longest window: %w", err)
+		return err
 	}
-	return until.Add(moveMargin).Truncate(time.Second), nil
+	if err := m.set.Follow(stored, now); err != nil {
+		return err
+	}
+	for _, r := range stored.History(now) {
+		if next.until.IsZero() || r.Until.Before(next.until) {
+			next.until = r.Until
+		}
+	}
+	m.followed.Store(next)
+	return nil
+}
+
+// versionTooOld explains that the configuration cannot work on the ledger's key version,
+// or returns "".
+func (m *KeyRules) versionTooOld(active *ledger.Rules) string {
+	theirs, err := rules.ParseKeyRules(active.Text)
+	if err != nil {
+		return ""
+	}
+	version, err := theirs.Version()
+	needs := m.set.NeedsVersion3()
+	if err != nil || version >= msgkey.Version3 || len(needs) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the ledger uses key version %d, but %s needs version 3, to which an activation moves it", version, strings.Join(needs, " and "))
 }

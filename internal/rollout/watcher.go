@@ -45,7 +45,9 @@ func (w *Watcher) Check(ctx context.Context) error {
 	w.Rules.checks.Lock()
 	defer w.Rules.checks.Unlock()
 	w.Rules.checks.n.Add(1)
-	w.follow(&active)
+	if err := w.follow(&active); err != nil {
+		return err
+	}
 	if mismatch := w.Rules.Mismatch(&active); mismatch != "" {
 		return errors.New(mismatch)
 	}
@@ -57,7 +59,7 @@ func (w *Watcher) active(ctx context.Context) (ledger.Rules, error) {
 	if err == nil && active.Fingerprint == "" {
 		// PostgreSQL was restored to before the first start. The keys that will
 		// be recovered from the outputs were made by this process's rules.
-		return w.Store.FirstRules(ctx, *w.Rules.followed.Load(), true)
+		return w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, true)
 	}
 	return active, err
 }
@@ -67,23 +69,34 @@ func (w *Watcher) active(ctx context.Context) (ledger.Rules, error) {
 func (w *Watcher) poll(ctx context.Context, read func(context.Context) (ledger.Rules, error)) (ledger.Rules, error) {
 	before := w.Rules.checks.n.Load()
 	active, err := read(ctx)
-	if err == nil && active.Fingerprint != w.Rules.InUse() && w.Restore != nil && w.Restore(ctx) == nil {
+	was := w.Rules.followed.Load()
+	changed := active.Fingerprint != was.Fingerprint || active.Since.Before(was.Since) // the same rules may have been active before
+	if err == nil && changed && w.Restore != nil && w.Restore(ctx) == nil {
 		active, err = read(ctx)
 	}
 	w.Rules.checks.Lock()
 	defer w.Rules.checks.Unlock()
 	if err == nil && w.Rules.checks.n.Load() == before {
-		w.follow(&active)
+		err = w.follow(&active)
 	}
 	return active, err
 }
 
-func (w *Watcher) follow(active *ledger.Rules) {
+func (w *Watcher) follow(active *ledger.Rules) error {
 	was := w.Rules.InUse()
-	w.Rules.follow(active, time.Now())
-	if is := w.Rules.InUse(); is != was {
-		w.Log.Info("following the ledger's key version", "key_version", int(w.Rules.set.Version()), "fingerprint", is)
+	if err := w.Rules.Follow(active, time.Now()); err != nil {
+		return err
 	}
+	is, version := w.Rules.InUse(), int(w.Rules.set.Version())
+	switch {
+	case is == was:
+	case w.Rules.Outdated(active):
+		w.Log.Warn("following the ledger's key version, which opens no PDF, .p7m or gzip and compares raw bytes by default; "+
+			"`dedup config activate` moves it to the latest", "key_version", version, "fingerprint", is)
+	default:
+		w.Log.Info("following the ledger's key version", "key_version", version, "fingerprint", is)
+	}
+	return nil
 }
 
 // Await blocks until this process's rules are active; on an empty ledger it
@@ -95,7 +108,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 		var active ledger.Rules
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
 			active, err = w.poll(ctx, func(ctx context.Context) (ledger.Rules, error) {
-				return w.Store.FirstRules(ctx, *w.Rules.followed.Load(), false)
+				return w.Store.FirstRules(ctx, w.Rules.followed.Load().Rules, false)
 			})
 			return err
 		})

@@ -66,10 +66,17 @@ func (c *checker) matchGlob() glob {
 
 func (c *checker) glob(name string, s Setting[string], octets string) glob {
 	g, err := compileGlob(s.Value, octets)
-	if err != nil {
-		c.report(s.At, name, strconv.Quote(s.Value), err.Error())
+	if err == nil {
+		return g
 	}
-	return g
+	why := err.Error()
+	fixed := encoded(s.Value)
+	scheme, _, _ := strings.Cut(fixed, ":")
+	if _, still := compileGlob(fixed, octets); still == nil && octets == keyOctets && !strings.Contains(scheme, "%") {
+		why += "; write " + fixed
+	}
+	c.report(s.At, name, strconv.Quote(s.Value), why)
+	return nil
 }
 
 // afterExtraction rejects, in a rule with key, the settings needed to extract the key.

@@ -20,7 +20,7 @@ import (
 // then has the key of the complete one.
 func TestLenient(t *testing.T) {
 	t.Parallel()
-	k := NewKeyer(newSet(t, true, "match=acme:loose lenient=true", "match=acme:loose-not lenient=false", "match=acme:loose* lenient=true"))
+	k := NewKeyer(newSet(t, true, "match=acme:loose lenient=true", "match=acme:loose-not lenient=false", "match=acme:loose* lenient=true hash=raw"))
 	cut, _, _ := strings.Cut(aliasedOrder, "UNZ")
 	for flow, want := range map[string]ledger.Keyed{
 		"loose":     {Key: ledger.Key{Scope: "acme:loose", Key: "edifact:A/B/77001", Window: 60 * 24 * 3600e9}, HashMode: "raw"},

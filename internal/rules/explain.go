@@ -79,7 +79,7 @@ type Choice struct {
 }
 
 // Explain returns each setting of a tenant:flow with the rule that sets it, or false if no
-// rule matches. Given a canonical key (without the with_date suffix), each setting has one
+// rule matches. Given a full key (without the with_date suffix), each setting has one
 // choice. Otherwise it has one per key-specific rule, plus the fallback.
 func (s *Set) Explain(scope, key string) ([]Explained, bool) {
 	s = s.inUse()
@@ -101,7 +101,7 @@ func (s *Set) choices(nth int, scope, key string) (found []Choice) {
 		r := &s.rules[i]
 		t := r.all()[nth]
 		last := i == len(s.rules)-1
-		if !t.set || !last && !r.match.match(scope) || r.keyed && key != "" && !r.key.match(key) {
+		if !t.set || !last && !r.match.match(scope) || r.keyed && key != "" && !s.selects(r, t.Name, key) {
 			continue
 		}
 		found = append(found, Choice{t.Text, &r.Rule})
@@ -110,4 +110,13 @@ func (s *Set) choices(nth int, scope, key string) (found []Choice) {
 		}
 	}
 	return found
+}
+
+// selects reports whether a rule's key glob matches a full key, for one of its settings.
+func (s *Set) selects(r *compiled, name, key string) bool {
+	stored := s.version.Shorten(key)
+	if s.seesStoredKey(name) {
+		return r.key.match(stored)
+	}
+	return r.key.match(key) || r.namesHashedKeys() && r.key.match(stored)
 }

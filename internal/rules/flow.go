@@ -23,6 +23,7 @@ type Flow struct {
 	hash    msgkey.Mode    // compares payloads whose bytes differ
 	scope   string
 	keyed   bitset // rules with key that match the scope
+	hashed  bitset // those of them that name hashed keys
 
 	// The deciding rules among those without key, and the resulting ledger scope.
 	chosen chosen
@@ -68,27 +69,21 @@ type Decision struct {
 // Observes reports whether records without a key are in observe mode.
 func (f *Flow) Observes() bool { return f.set.rules[f.chosen.mode].Mode.Value == ModeObserve }
 
-// Decide finds, for each setting, the first rule that applies to key and sets
-// it. key is the canonical key before with_date is appended.
+// Decide finds, for each setting, the first rule that applies to key and sets it. key is
+// the full key, before with_date is appended. A caller that has only the stored form of a
+// long key gets the same ledger scope, but may get other settings.
 func (f *Flow) Decide(key string) Decision {
-	c := f.chosen
 	s := f.set
-	for at := s.keys.find(key); at >= 0; at = s.keys.entries[at].parent {
-		s.keys.entries[at].each(f.keyed, func(rule int) bool {
-			if c.before(rule) {
-				return false
-			}
-			if r := &s.rules[rule]; r.key.match(key) {
-				c.take(rule, &r.Rule)
-			}
-			return true
-		})
-	}
-	s.grams.each(key, f.keyed, func(rule int) {
-		if r := &s.rules[rule]; !c.before(rule) && r.key.match(key) {
-			c.take(rule, &r.Rule)
+	c := f.choose(f.chosen, key, f.keyed)
+	if len(key) > msgkey.MaxKey {
+		stored := s.version.Shorten(key)
+		c = f.choose(c, stored, f.hashed)
+		byStored := f.choose(f.chosen, stored, f.keyed)
+		c.namespace = byStored.namespace
+		if s.seesStoredKey("with_date") {
+			c.withDate = byStored.withDate
 		}
-	})
+	}
 	d := Decision{
 		Window:      s.rules[c.window].Window.Value,
 		TTLMax:      s.rules[c.ttlMax].TTLMax.Value,
@@ -105,6 +100,38 @@ func (f *Flow) Decide(key string) Decision {
 	}
 	return d
 }
+
+// choose lets those of the rules among that match key take precedence over c.
+func (f *Flow) choose(c chosen, key string, among bitset) chosen {
+	s := f.set
+	for at := s.keys.find(key); at >= 0; at = s.keys.entries[at].parent {
+		s.keys.entries[at].each(among, func(rule int) bool {
+			if c.before(rule) {
+				return false
+			}
+			if r := &s.rules[rule]; r.key.match(key) {
+				c.take(rule, &r.Rule)
+			}
+			return true
+		})
+	}
+	s.grams.each(key, among, func(rule int) {
+		if r := &s.rules[rule]; !c.before(rule) && r.key.match(key) {
+			c.take(rule, &r.Rule)
+		}
+	})
+	return c
+}
+
+// seesStoredKey reports whether globs choose a setting by the stored form of a long key.
+// Recovery and the API have no other form to find the namespace by, and the keys of
+// versions 1 and 2 must not change.
+func (s *Set) seesStoredKey(name string) bool {
+	return name == "namespace" || name == "with_date" && s.version < msgkey.Version3
+}
+
+// namesHashedKeys reports whether the rule's glob is written for the stored form of long keys.
+func (r *Rule) namesHashedKeys() bool { return strings.Contains(r.Key.Value, "~") }
 
 func onDrift(value string) ledger.OnDrift {
 	switch value {

@@ -13,7 +13,8 @@ const maxAlternatives = 64
 const (
 	alphanumeric = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 	scopeOctets  = alphanumeric + "._-:"
-	keyOctets    = alphanumeric + "-._@+=,%:/~"
+	plainOctets  = alphanumeric + "-._@+=," // those that a key does not escape
+	keyOctets    = plainOctets + "%:/~"
 )
 
 // glob is a compiled pattern: it matches where one of its alternatives does.

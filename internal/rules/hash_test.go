@@ -18,7 +18,7 @@ func TestHash(t *testing.T) {
 	const order = "UNB+UNOC:3+4098765000014:14+4012345000023:14+261102:0930+77001'UNH+1+ORDERS:D:96A:UN'QTY+21:5'UNT+3+1'UNZ+1+77001'"
 	wrapped := strings.ReplaceAll(order, "'", "'\r\n")
 	changed := strings.Replace(order, "21:5", "21:6", 1)
-	k := NewKeyer(newSet(t, true, "match=acme:edi hash=edi", "match=acme:xml hash=c14n"))
+	k := NewKeyer(newSet(t, true, "match=acme:edi hash=edi", "match=acme:xml hash=c14n", "match=acme:raw hash=raw"))
 	registered := func(flow, text string) *ledger.Registration {
 		keyed := k.Key(topics.Scope{Tenant: "acme", Flow: flow}, []byte(text), nil)
 		require.Empty(t, keyed.Code)

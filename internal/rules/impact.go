@@ -24,7 +24,7 @@ const (
 // may not. was is nil if the previous rules are unknown.
 func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was != nil && was.version < s.version {
-		s = s.previous // the filter keeps looking up these keys
+		s = s.At(was.version) // most keys are the same in the new version
 	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	scope := tenant + ":" + k.Flow

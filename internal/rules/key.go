@@ -2,6 +2,7 @@ package rules
 
 import (
 	"slices"
+	"strings"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -21,13 +22,7 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
-	keyed := k.set.inUse().key(s, value, header)
-	if Stage(k.set.stage.Load()) == Moving {
-		if old := k.set.previous.key(s, value, header); differs(&old, &keyed) {
-			keyed.Previous = new(old)
-		}
-	}
-	return keyed
+	return k.set.inUse().key(s, value, header)
 }
 
 func (s *Set) key(of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
@@ -45,13 +40,17 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	if code != "" {
 		return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
-	d := flow.Decide(found.Key)
+	d := flow.Decide(found.FullKey())
 	keyed := ledger.Keyed{
 		Key:      ledger.Key{Scope: d.LedgerScope, Key: found.Key, Window: d.Window},
 		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, OnDrift: d.OnDrift, Both: flow.Entry == EntryBoth,
 	}
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()
+		// Recovery and the API know only this key, and the date may have made it a hashed one.
+		if s.version >= msgkey.Version3 && strings.Contains(keyed.Key.Key, "~") {
+			keyed.Key.Scope = flow.Decide(keyed.Key.Key).LedgerScope
+		}
 	}
 	keyed.Aliases = flow.aliasKeys(&m, keyed.Key.Key, d.WithDate)
 	// A payload that the mode cannot parse keeps only its raw hash.

@@ -39,8 +39,10 @@ type KeyRule struct {
 	Key   string `json:"key,omitempty"`
 	// Set has the settings by name, a list as its items.
 	Set map[string][]string `json:"set"`
-	// PreviousUntil is set only in the key version's entry.
-	PreviousUntil time.Time `json:"previousUntil,omitzero"`
+	// Replaced is set only in the key version's entry. Release 0.2.0 wrote PreviousUntil
+	// instead: the end of the same rules under version 1.
+	Replaced      []Replaced `json:"replaced,omitempty"`
+	PreviousUntil time.Time  `json:"previousUntil,omitzero"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.
@@ -185,40 +187,42 @@ func (m *KeyRule) String() string {
 	return m.label() + ": " + strings.Join(set, "; ")
 }
 
-// Rules compiles a Set that extracts the same keys. It returns setting.Problems for rules
-// that only another version understands.
+// Rules compiles a Set that extracts the same keys. It fails for rules that only a newer
+// release understands.
 func (m KeyRules) Rules() (*Set, error) {
-	var all []Rule
+	version, err := m.Version()
+	if err != nil {
+		return nil, err
+	}
+	all, err := m.read()
+	if err != nil {
+		return nil, err
+	}
+	return compileSet(all, false, version)
+}
+
+func (m KeyRules) read() (all []Rule, err error) {
+	shapes := map[string]setting.Shape{}
+	for _, t := range new(Rule).all() {
+		shapes[t.Name] = t.Shape
+	}
 	for _, made := range m {
 		if made.Match == "" {
 			continue // an input setting, not a rule
 		}
 		at := setting.Place{Name: made.At}
-		var entries []setting.Entry
-		add := func(name string, items ...string) {
-			w := setting.Written{At: at, Shape: setting.Scalar}
-			if slices.Contains([]string{"extractors", "aliases", "sellers", "json_pointers", "xml_paths", "key_headers"}, name) {
-				w.Shape, w.Items = setting.List, items
-			} else {
-				w.Text = strings.Join(items, "")
-			}
-			entries = append(entries, setting.Entry{Name: name, Value: w})
-		}
-		add("match", made.Match)
+		texts := []Text{{Name: "match", Shape: setting.Scalar, Value: made.Match, At: at}}
 		if made.Key != "" {
-			add("key", made.Key)
+			texts = append(texts, Text{Name: "key", Shape: setting.Scalar, Value: made.Key, At: at})
 		}
-		for _, name := range slices.Sorted(maps.Keys(made.Set)) {
-			add(name, made.Set[name]...)
+		for name, items := range made.Set {
+			texts = append(texts, Text{Name: name, Shape: shapes[name], Value: strings.Join(items, ""), Items: items, At: at})
 		}
-		r, problems := Read(made.Path, at, entries)
+		r, problems := Read(made.Path, at, entriesOf(texts))
 		if len(problems) > 0 {
 			return nil, problems
 		}
 		all = append(all, r)
 	}
-	if m.IsVersion1() {
-		return compileSet(all, false, msgkey.Version1)
-	}
-	return New(all, false)
+	return all, nil
 }

@@ -29,6 +29,14 @@ func Read(path string, at setting.Place, entries []setting.Entry) (Rule, setting
 	return r, problems
 }
 
+func entriesOf(texts []Text) []setting.Entry {
+	entries := make([]setting.Entry, len(texts))
+	for i, t := range texts {
+		entries[i] = setting.Entry{Name: t.Name, Value: setting.Written{At: t.At, Shape: t.Shape, Text: t.Value, Items: t.Items}}
+	}
+	return entries
+}
+
 func ruleKeys() []string {
 	return []string{
 		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "hash_ignore", "window", "ttl_max",

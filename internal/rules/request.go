@@ -35,7 +35,7 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 	if !known {
 		return Asked{}, FlowUnknown
 	}
-	canonical, refused := flow.set.version.Explicit([]byte(key))
+	full, refused := flow.set.version.FullExplicit([]byte(key))
 	switch refused {
 	case "":
 	case msgkey.HeaderKeyTooLong:
@@ -43,9 +43,9 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 	default:
 		return Asked{}, KeyEmpty
 	}
-	d := flow.Decide(canonical)
+	d := flow.Decide(full)
 	asked = Asked{
-		Key:    ledger.Key{Scope: d.LedgerScope, Key: canonical, Window: d.Window},
+		Key:    ledger.Key{Scope: d.LedgerScope, Key: flow.set.version.Shorten(full), Window: d.Window},
 		TTLMax: d.TTLMax, Entry: flow.Entry, Durability: flow.Durability,
 	}
 	asked.Shared = asked.Entry != EntryBoth && k.set.shared.has(asked.Key.Scope)

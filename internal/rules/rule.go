@@ -91,10 +91,11 @@ type Rule struct {
 func Builtin() []Rule { return builtinOf(msgkey.Latest) }
 
 func builtinOf(v msgkey.Version) []Rule {
-	windows := []struct {
+	type keyWindow struct {
 		key    string
 		window time.Duration
-	}{
+	}
+	windows := []keyWindow{
 		{"as2:*", 7 * setting.Day},
 		{"as4:*", 30 * setting.Day},
 		{"edifact:*", 60 * setting.Day},
@@ -114,6 +115,9 @@ func builtinOf(v msgkey.Version) []Rule {
 		chains[0].extractors = []string{msgkey.Header, msgkey.Auto, msgkey.AS2}
 		chains[1].extractors = []string{msgkey.Header, msgkey.Auto, msgkey.AS4}
 		chains[2].extractors = []string{msgkey.Header, msgkey.Auto}
+	}
+	if v >= msgkey.Version3 { // most documents are invoices
+		windows = append(windows, keyWindow{"document:*", 90 * setting.Day})
 	}
 	rules := make([]Rule, 0, len(windows)+len(chains)+1)
 	for _, w := range windows {

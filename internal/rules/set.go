@@ -2,6 +2,7 @@ package rules
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -21,9 +22,12 @@ type Set struct {
 	flows  cache[*Flow]
 	chains cache[*chains] // by deciding rules, which most scopes share
 
-	version  msgkey.Version
-	previous *Set         // nil in a set of version 1
-	stage    atomic.Int32 // a Stage
+	version msgkey.Version
+
+	// These are set only by New.
+	own      []Rule
+	versions []*Set // from version 1 up to this set
+	followed atomic.Pointer[followed]
 
 	shared  namespaces // that a flow with entry: both may feed
 	claimed namespaces // that a flow with durability: fast may feed
@@ -38,21 +42,26 @@ type compiled struct {
 // New validates and compiles the user's rules, followed by Builtin if builtinRules is set.
 // The error is setting.Problems.
 func New(own []Rule, builtinRules bool) (*Set, error) {
-	s, err := compileSet(own, builtinRules, msgkey.Latest)
-	if err != nil {
-		return nil, err
-	}
-	s.previous, err = compileSet(own, builtinRules, msgkey.Version1)
-	return s, err
-}
-
-func compileSet(own []Rule, builtinRules bool, v msgkey.Version) (*Set, error) {
 	if len(own) > maxRules {
 		return nil, setting.Problems{{
 			At: own[maxRules].At, Path: "flows",
 			Why: fmt.Sprintf("%d rules; at most %d. Combine partners in one rule with {a,b}", len(own), maxRules),
 		}}
 	}
+	var versions []*Set
+	for v := msgkey.Version1; v <= msgkey.Latest; v++ {
+		s, err := compileSet(own, builtinRules, v)
+		if err != nil {
+			return nil, err
+		}
+		versions = append(versions, s)
+	}
+	latest := versions[len(versions)-1]
+	latest.own, latest.versions = own, versions
+	return latest, nil
+}
+
+func compileSet(own []Rule, builtinRules bool, v msgkey.Version) (*Set, error) {
 	all := own
 	if builtinRules {
 		all = append(slices.Clip(all), builtinOf(v)...)
@@ -136,7 +145,7 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 
 // resolve reads all rules for a scope; nil means that it is unknown.
 func (s *Set) resolve(scope string) *Flow {
-	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), chosen: noneChosen()}
+	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
 	chain, aliases, known, with, hash := unset, unset, false, noOptions(), hashRules{unset, unset}
 	entry, durability := unset, unset
 	for i := range s.rules {
@@ -146,6 +155,9 @@ func (s *Set) resolve(scope string) *Flow {
 		}
 		if r.keyed {
 			f.keyed.add(i)
+			if r.namesHashedKeys() {
+				f.hashed.add(i)
+			}
 			continue
 		}
 		known = known || i < len(s.rules)-1
@@ -189,7 +201,7 @@ func (f *Flow) compileChains() *chains {
 }
 
 // unset is greater than every rule index.
-const unset = maxRules * 2
+const unset = math.MaxInt
 
 // first keeps the lowest index of a rule that sets the value.
 func first(chosen *int, rule int, set bool) {

@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,8 +10,10 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Unreachable returns a warning for each configured rule that can never apply.
+// Unreachable returns a warning for each configured rule, glob or extractor that can never
+// apply.
 func (s *Set) Unreachable() (warnings setting.Problems) {
+	shapes := newKeyShapes()
 	for i := range s.rules {
 		r := &s.rules[i]
 		if r.At == builtinPlace() {
@@ -27,8 +28,12 @@ func (s *Set) Unreachable() (warnings setting.Problems) {
 			warn("match", r.Match, impossibleScope(a.prefix+a.rest))
 		}
 		for _, a := range r.key {
-			warn("key", r.Key, impossibleKey(a.prefix+a.rest))
+			warn("key", r.Key, shapes.impossible(a.prefix+a.rest))
+			if r.Namespace.Value != "" && r.WithDate.Value && !strings.HasSuffix(a.rest, "*") {
+				warn("key", r.Key, "does not match the key with its date, by which recovery and the API choose the namespace; end it with *")
+			}
 		}
+		warnings = append(warnings, r.deadExtractors()...)
 		if j := slices.IndexFunc(s.rules[:i], r.shadowedBy); j >= 0 {
 			warn("match", r.Match, fmt.Sprintf("has no effect: %s comes first and sets the same settings; put this rule before it", s.rules[j].Path))
 		}
@@ -45,28 +50,24 @@ func impossibleScope(pattern string) string {
 	return ""
 }
 
-var escapePattern = regexp.MustCompile(`%[0-9a-fA-F]{2}`)
-
-func impossibleKey(pattern string) string {
-	if upper := escapePattern.ReplaceAllStringFunc(pattern, strings.ToUpper); upper != pattern {
-		return "can never match: escapes are in upper case; write " + upper
+// deadExtractors warns of the extractors of a rule that can never give a key.
+func (r *Rule) deadExtractors() (warnings setting.Problems) {
+	warn := func(list string, of Setting[[]string], i int, why string) {
+		warnings = append(warnings, setting.Problem{At: of.At, Path: fmt.Sprintf("%s.%s[%d]", r.Path, list, i), Value: strconv.Quote(of.Value[i]), Why: why})
 	}
-	schemes := slices.DeleteFunc(msgkey.Names(), func(name string) bool { return name == msgkey.Header || name == msgkey.Auto })
-	schemes = append(schemes, "hdr", SchemeInvoice)
-	possible := func(p string) bool {
-		return slices.ContainsFunc(schemes, func(scheme string) bool { return patternsOverlap(p, scheme+":?*") })
+	chain := r.Extractors.Value
+	for i, name := range chain {
+		switch {
+		case slices.Contains(chain[:i], msgkey.Content):
+			warn("extractors", r.Extractors, i, "is never reached: content gives every payload a key; put content last")
+		case slices.Contains(chain[:i], msgkey.Auto) && slices.Contains(msgkey.Sniffed(), name):
+			warn("extractors", r.Extractors, i, "has no effect: auto has tried it already; put it before auto, or remove it")
+		}
 	}
-	if possible(pattern) {
-		return ""
+	if i := slices.IndexFunc(r.Aliases.Value, func(name string) bool { return len(chain) > 0 && name == chain[0] }); i >= 0 {
+		warn("aliases", r.Aliases, i, "has no effect: it is the first extractor, so its key is the primary key")
 	}
-	scheme, rest, _ := strings.Cut(pattern, ":")
-	if rest == "" {
-		rest = "*"
-	}
-	if meant := strings.ToLower(scheme) + ":" + rest; possible(meant) {
-		return "can never match; write " + meant
-	}
-	return "can never match: a key starts with a scheme and a colon; the schemes are " + strings.Join(schemes, ", ")
+	return warnings
 }
 
 // shadowedBy reports whether an earlier rule decides everything that r sets.

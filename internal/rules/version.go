@@ -1,43 +1,44 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
-	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
-// Stage says which key version a ledger uses.
-type Stage int32
+// At returns the same rules compiled for a key version up to msgkey.Latest. Only a set
+// from New has them.
+func (s *Set) At(v msgkey.Version) *Set { return s.versions[v-msgkey.Version1] }
 
-// The stages. A Set starts at OnLatest.
-const (
-	OnLatest   Stage = iota
-	OnPrevious       // the ledger has not been moved to the latest version
-	Moving           // it has, and keys of the previous version may still be live
-)
-
-// Use switches the set to a ledger's stage.
-func (s *Set) Use(stage Stage) { s.stage.Store(int32(stage)) }
-
-// Previous returns the same rules compiled for the previous key version.
-func (s *Set) Previous() *Set { return s.previous }
+// Previous returns the same rules compiled for key version 1.
+func (s *Set) Previous() *Set { return s.At(msgkey.Version1) }
 
 // Version returns the key version in use.
 func (s *Set) Version() msgkey.Version { return s.inUse().version }
 
 func (s *Set) inUse() *Set {
-	if Stage(s.stage.Load()) == OnPrevious {
-		return s.previous
+	if f := s.followed.Load(); f != nil {
+		return f.set
 	}
 	return s
 }
 
-// differs reports whether old has keys and they are not those of current.
-func differs(old, current *ledger.Keyed) bool {
-	return old.Code == "" && (old.Key != current.Key || !slices.Equal(old.Aliases, current.Aliases))
+// NeedsVersion3 names the configured settings that older key versions cannot apply.
+func (s *Set) NeedsVersion3() (needs []string) {
+	for i := range s.own {
+		r := &s.own[i]
+		for _, name := range slices.Concat(r.Extractors.Value, r.Aliases.Value) {
+			if slices.Contains([]string{msgkey.Document, msgkey.RecordKey, msgkey.Headers}, name) {
+				needs = append(needs, "the extractor "+name)
+			}
+		}
+		if r.InvoiceDate.Set {
+			needs = append(needs, "invoice_date")
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(needs)))
 }
 
 // versionSetting names the first entry of KeyRules. Version 1 has no such entry.
@@ -47,20 +48,33 @@ func versionRule(v msgkey.Version) KeyRule {
 	return KeyRule{Path: versionSetting, At: builtinPlace().Name, Set: map[string][]string{versionSetting: {strconv.Itoa(int(v))}}}
 }
 
-// IsVersion1 reports whether the rules make keys of version 1.
-func (m KeyRules) IsVersion1() bool { return len(m) == 0 || m[0].Path != versionSetting }
+func (m KeyRules) versioned() bool { return len(m) > 0 && m[0].Path == versionSetting }
 
-// PreviousUntil returns when the last key of the previous version expires, or zero.
-func (m KeyRules) PreviousUntil() time.Time {
-	if m.IsVersion1() {
-		return time.Time{}
+// Version returns the key version of the rules. It fails for one that this release lacks.
+func (m KeyRules) Version() (msgkey.Version, error) {
+	if !m.versioned() {
+		return msgkey.Version1, nil
 	}
-	return m[0].PreviousUntil
+	for v := msgkey.Version2; v <= msgkey.Latest; v++ {
+		if known := versionRule(v); known.same(&m[0]) {
+			return v, nil
+		}
+	}
+	return 0, fmt.Errorf("key version %s needs a newer release", shown(m[0].Set[versionSetting], true))
 }
 
-// WithPreviousUntil returns a copy that records that time. Its fingerprint is the same.
-func (m KeyRules) WithPreviousUntil(t time.Time) KeyRules {
-	m = slices.Clone(m)
-	m[0].PreviousUntil = t
-	return m
+// At returns the rules that the same configuration has under another key version.
+func (m KeyRules) At(v msgkey.Version) KeyRules {
+	isBuiltin := func(r KeyRule) bool { return r.At == builtinPlace().Name }
+	own := slices.DeleteFunc(slices.Clone(m), isBuiltin)
+	// Without builtin_rules, the defaults are the only built-in entry with a glob.
+	builtinRules := slices.ContainsFunc(m, func(r KeyRule) bool { return isBuiltin(r) && r.Match != "" && r.Match != "*:*" })
+	none, _ := compileSet(nil, builtinRules, v) // the built-in rules are valid
+	return none.KeyRules(own...)
 }
+
+// OnPrevious is the key version before version 2.
+const OnPrevious = msgkey.Version1
+
+// Use switches the set to a key version.
+func (s *Set) Use(v msgkey.Version) { s.followed.Store(&followed{set: s.At(v)}) }

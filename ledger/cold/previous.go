@@ -54,16 +54,22 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 		primaries, topics, partitions, epochs, offsets) // CollectRows returns the error
 	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	if err != nil {
-		return nil, l.failed(ctx, "looking up keys of the previous version", err)
+		return nil, l.failed(ctx, "looking up keys of replaced rules", err)
 	}
 	return found, nil
 }
 
 // LatestExpiry returns a time by which all current rows have expired.
-func (l *Ledger) LatestExpiry(ctx context.Context) (at time.Time, err error) {
-	const query = `select clock_timestamp() + make_interval(secs => coalesce(max(max_window), 0)) from dedup_scope`
-	if err := l.pool.QueryRow(ctx, query).Scan(&at); err != nil {
-		return at, l.failed(ctx, "reading the scopes' windows", err)
+func (l *Ledger) LatestExpiry(ctx context.Context) (time.Time, error) {
+	_, expiry, err := latestExpiry(ctx, l.pool)
+	if err != nil {
+		return expiry, l.failed(ctx, "reading the scopes' windows", err)
 	}
-	return at.UTC(), nil
+	return expiry, nil
+}
+
+func latestExpiry(ctx context.Context, from Querier) (now, expiry time.Time, err error) {
+	var seconds int64
+	err = from.QueryRow(ctx, `select clock_timestamp(), coalesce(max(max_window), 0) from dedup_scope`).Scan(&now, &seconds)
+	return now.UTC(), now.UTC().Add(time.Duration(seconds) * time.Second), err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
 )
@@ -64,37 +65,88 @@ func (l *Ledger) FirstRules(ctx context.Context, r ledger.Rules, lost bool) (led
 // If a command goes silent in its transaction, the timeout frees the locks that filters need.
 const beginCommandSQL = `begin isolation level read committed read write; set local idle_in_transaction_session_timeout = '30s'`
 
-const activateRulesSQL = `
-update dedup_meta set fingerprint = $2, rules = $3::jsonb, rules_at = clock_timestamp()
-where coalesce(fingerprint, '') = $1`
+// The table lock waits for registrations in progress, and also covers rows that are being
+// inserted. Filters wait behind it, so it must not wait long itself. A blocked partition
+// stays blocked under its new token.
+const fenceFiltersSQL = `
+set local lock_timeout = '5s';
+lock table dedup_position in exclusive mode;
+with token as materialized (select gen_random_uuid() as claim)
+update dedup_position p set claim = t.claim, held_claim = case when p.held_claim = p.claim then t.claim end from token t`
 
-// ActivateRules activates r and audits the change. If the active fingerprint is no longer
-// was, it writes nothing and returns ledger.ErrRulesChanged.
+// The time tells apart two activations of one fingerprint, which differ in their history.
+const activateRulesSQL = `
+update dedup_meta set fingerprint = $3, rules = $4::jsonb, rules_at = clock_timestamp()
+where coalesce(fingerprint, '') = $1 and ($2::timestamptz is null or coalesce(rules_at, 'epoch') = $2)`
+
+// ActivateRules is ReplaceRules with fixed rules. was is the active fingerprint.
 func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string, r ledger.Rules) error {
+	return l.ReplaceRules(ctx, ledger.Rules{Fingerprint: was}, func(_, _ time.Time) (ledger.Action, ledger.Rules, error) { return a, r, nil })
+}
+
+// ReplaceRules activates the rules that build returns and audits the change. If was is no
+// longer active, it writes nothing and returns ledger.ErrRulesChanged.
+//
+// It replaces every fencing token, and a session checks the rules after it has written a
+// new one. So the old rules make no row after now, and their rows have expired by expiry.
+// Otherwise:
+//
+//	a filter with the new rules finds no old key for a message
+//	a filter that has not noticed the change registers a copy under the old key
+//	the first registers its copy under the new key: both are NEW
+func (l *Ledger) ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error {
+	// Never cancel: the outcome of a cancelled commit is unknown.
+	ctx = context.WithoutCancel(ctx)
+	var refused error
+	err := pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{BeginQuery: beginCommandSQL}, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, fenceFiltersSQL, pgx.QueryExecModeSimpleProtocol); err != nil {
+			return err
+		}
+		now, expiry, err := latestExpiry(ctx, tx)
+		if err != nil {
+			return err
+		}
+		var a ledger.Action
+		var r ledger.Rules
+		if a, r, refused = build(now, expiry); refused != nil {
+			return refused
+		}
+		return storeRules(ctx, tx, &a, &was, &r)
+	})
+	if err == nil || refused != nil || errors.Is(err, ledger.ErrRulesChanged) {
+		return err
+	}
+	return l.failed(ctx, "activating rules", err)
+}
+
+func storeRules(ctx context.Context, tx pgx.Tx, a *ledger.Action, was, r *ledger.Rules) error {
 	detail, err := json.Marshal(a.Detail)
 	if err != nil {
 		return fmt.Errorf("encoding an audit event: %w", err)
 	}
-	// Never cancel: the outcome of a cancelled commit is unknown.
-	ctx = context.WithoutCancel(ctx)
-	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{BeginQuery: beginCommandSQL}, func(tx pgx.Tx) error {
-		tag, err := tx.Exec(ctx, activateRulesSQL, was, r.Fingerprint, string(r.Text))
-		if err != nil {
-			return err
-		}
-		if tag.RowsAffected() != 1 {
-			return ledger.ErrRulesChanged
-		}
-		_, err = tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
-		return err
-	})
-	if errors.Is(err, ledger.ErrRulesChanged) {
-		return err
-	}
+	since := pgtype.Timestamptz{Time: was.Since, Valid: !was.Since.IsZero()}
+	tag, err := tx.Exec(ctx, activateRulesSQL, was.Fingerprint, since, r.Fingerprint, string(r.Text))
 	if err != nil {
-		return l.failed(ctx, "activating rules", err)
+		return err
 	}
-	return nil
+	if tag.RowsAffected() != 1 {
+		return ledger.ErrRulesChanged
+	}
+	_, err = tx.Exec(ctx, actionSQL, a.Actor, a.Kind, a.Place, a.Reason, string(detail))
+	return err
+}
+
+const filtersWithSQL = `
+select count(distinct application_name) from pg_stat_activity
+where datname = current_database() and substring(application_name from '^dedup slot [0-9]+ rules ([0-9a-f]+)$') = any($1::text[])`
+
+// FiltersWith counts the running filters whose connections are named after one of the
+// fingerprints.
+func (l *Ledger) FiltersWith(ctx context.Context, fingerprints []string) (n int, err error) {
+	if err := l.pool.QueryRow(ctx, filtersWithSQL, fingerprints).Scan(&n); err != nil {
+		return 0, l.failed(ctx, "listing the filters", err)
+	}
+	return n, nil
 }
 
 // The months that can hold live rows, oldest first.

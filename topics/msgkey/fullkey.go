@@ -1,9 +1,5 @@
 package msgkey
 
-// Shorten returns the stored form of a full key: the key itself, or its hashed form if it
-// is longer than MaxKey.
-func Shorten(full string) string { return limit(full) }
-
 // FullExplicit is Explicit before Shorten.
 func (v Version) FullExplicit(value []byte) (string, Code) { return v.explicit(value) }
 

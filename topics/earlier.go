@@ -1,0 +1,16 @@
+package topics
+
+import "dedupledger/ledger"
+
+// EarlierRules are key rules that an activation has replaced, and whose keys may be live.
+type EarlierRules struct {
+	Input Input
+	Keyer interface {
+		Key(s Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+		Observes(s Scope) bool
+		LedgerScope(s Scope, key string) string
+	}
+	// Differ reports whether they can give the records of a tenant:flow other keys than
+	// the current rules.
+	Differ func(scope string) bool
+}
