@@ -1,6 +1,15 @@
 package rules
 
-import "dedupledger/topics/msgkey"
+import (
+	"dedupledger/internal/container"
+	"dedupledger/topics/msgkey"
+)
 
-// extract finds the primary key of m.
-func (f *Flow) extract(m *msgkey.Message) (msgkey.Found, msgkey.Code) { return f.chain.Extract(m) }
+// extract finds the primary key of m. If m is a container and the key version opens it,
+// m holds its content afterwards.
+func (f *Flow) extract(m *msgkey.Message) (msgkey.Found, msgkey.Code) {
+	if f.with.Version < container.Since {
+		return f.chain.Extract(m)
+	}
+	return container.Extract(f.chain, f.Extractors, m)
+}

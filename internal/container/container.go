@@ -1,0 +1,117 @@
+// Package container takes the document out of gzip, .p7m and Factur-X PDF files.
+//
+// All limits count bytes or objects, never time: a redelivered record must get the same
+// verdict on any machine. No signature is verified and nothing is decrypted.
+package container
+
+import (
+	"bytes"
+	"io"
+
+	"dedupledger/topics/msgkey"
+)
+
+const (
+	maxUnpacked = 32 << 20 // bytes, of all containers of a record
+	maxNesting  = 4
+)
+
+// Opened is what the containers of a value hold.
+type Opened struct {
+	// Content is the innermost content that was reached, or nil. With a Code it is no document.
+	Content []byte
+	Code    msgkey.Code
+	// Refused means that another copy may give a document. A transport key must not stand in
+	// then, or both copies would pass.
+	Refused bool
+}
+
+// Open unpacks a value. It reports false for one that is no container.
+func Open(value []byte) (Opened, bool) {
+	open := openerOf(value)
+	if open == nil {
+		return Opened{}, false
+	}
+	b := budget{unpacked: maxUnpacked, packed: 2*len(value) + 1<<20}
+	var reached []byte
+	for range maxNesting {
+		o := open(value, &b)
+		if o.Code != "" {
+			o.Content = reached
+			return o, true
+		}
+		if open = openerOf(o.Content); open == nil {
+			return o, true
+		}
+		value, reached = o.Content, o.Content
+	}
+	return refused(msgkey.ContainerTooDeep), true
+}
+
+func refused(code msgkey.Code) Opened { return Opened{Code: code, Refused: true} }
+
+// opener opens one container.
+type opener func(value []byte, b *budget) Opened
+
+// openerOf runs for every record, so it looks only at the first bytes.
+func openerOf(value []byte) opener {
+	if hasPrefix(value, gzipStart) {
+		return openGzip
+	}
+	if cmsType(value) != nil {
+		return openP7M
+	}
+	switch text := withoutLead(value); {
+	case hasPrefix(text, "%PDF-"):
+		return openPDF
+	case isEncodedP7M(text):
+		return openEncodedP7M
+	}
+	return nil
+}
+
+const (
+	blanks  = " \t\r\n\f\x00"
+	maxLead = 64
+)
+
+// withoutLead drops a byte order mark and a few blanks.
+func withoutLead(value []byte) []byte {
+	value = bytes.TrimPrefix(value, []byte("\xEF\xBB\xBF"))
+	for n := 0; n < maxLead && len(value) > 0 && (value[0] == ' ' || value[0] == '\t' || value[0] == '\r' || value[0] == '\n'); n++ {
+		value = value[1:]
+	}
+	return value
+}
+
+func hasPrefix(data []byte, prefix string) bool {
+	return len(data) >= len(prefix) && string(data[:len(prefix)]) == prefix
+}
+
+// budget is what the containers of one record may still cost.
+type budget struct {
+	unpacked int
+	// packed bounds the input of decompression by the record's size. Deflate can be slow
+	// without any output, and a small outer gzip could hold much of that.
+	packed int
+}
+
+// charge accounts for compressed input.
+func (b *budget) charge(packed int) msgkey.Code {
+	if b.packed -= packed; b.packed < 0 {
+		return msgkey.ContainerTooComplex
+	}
+	return ""
+}
+
+// unpack appends what r gives. broken is the code for an error of r.
+func (b *budget) unpack(to *bytes.Buffer, r io.Reader, broken msgkey.Code) msgkey.Code {
+	n, err := to.ReadFrom(io.LimitReader(r, int64(b.unpacked)+1))
+	switch b.unpacked -= int(n); {
+	case b.unpacked < 0:
+		return msgkey.ContainerTooLarge
+	case err != nil:
+		return broken
+	}
+	return ""
+}

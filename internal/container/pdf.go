@@ -1,0 +1,133 @@
+package container
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/ledongthuc/pdf"
+
+	"dedupledger/topics/msgkey"
+)
+
+const (
+	maxTreeDepth = 32
+	endLook      = 1024 // how far from its end a PDF may have %%EOF
+)
+
+// invoiceRank orders the names that Factur-X, ZUGFeRD and Order-X give their attachment.
+// It is negative for any other.
+func invoiceRank(name string) int {
+	return slices.Index([]string{"factur-x.xml", "zugferd-invoice.xml", "xrechnung.xml", "order-x.xml"}, strings.ToLower(name))
+}
+
+func openPDF(value []byte, b *budget) Opened {
+	data := withoutLead(value)
+	if !isComplete(data) {
+		return refused(msgkey.PDFBroken)
+	}
+	f := pdfFile{data: data, budget: b, lexed: maxLexed}
+	invoice, code := f.invoice()
+	if code == "" {
+		return Opened{Content: invoice}
+	}
+	// Viewers repair much that is not read here. Without an attachment nothing is missed.
+	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && mayHaveAttachment(data)}
+}
+
+// isComplete reports that data ends with a revision, and not within the next one.
+func isComplete(data []byte) bool {
+	data = bytes.TrimRight(data, blanks)
+	end := data[max(0, len(data)-endLook):]
+	i := bytes.LastIndex(end, []byte("%%EOF"))
+	if i < 0 {
+		return false
+	}
+	rest := bytes.TrimLeft(end[i+len("%%EOF"):], blanks)
+	return len(rest) == 0 || (rest[0] < '0' || rest[0] > '9') && !bytes.Contains(rest, []byte("obj"))
+}
+
+// mayHaveAttachment looks for the dictionary of an embedded file's stream, which is never
+// compressed or encrypted.
+func mayHaveAttachment(data []byte) bool {
+	return slices.ContainsFunc([]string{"/EmbeddedFile", "#2Fxml", "#2fxml"}, func(mark string) bool { return bytes.Contains(data, []byte(mark)) })
+}
+
+// invoice returns the attached XML. The library reports most errors by a panic.
+func (f *pdfFile) invoice() (xml []byte, code msgkey.Code) {
+	defer func() {
+		if recover() != nil {
+			xml, code = nil, msgkey.PDFBroken
+		}
+		if f.lexed < 0 {
+			xml, code = nil, msgkey.ContainerTooComplex
+		}
+	}()
+	catalog, code := f.catalog()
+	if code != "" {
+		return nil, code
+	}
+	var found invoices
+	found.addTree(catalog.Key("Names").Key("EmbeddedFiles"), 0)
+	if len(found.streams) == 0 {
+		associated := catalog.Key("AF")
+		for i := range associated.Len() {
+			found.add(associated.Index(i), "")
+		}
+	}
+	return f.only(found.streams)
+}
+
+// only returns the one content that all streams have.
+func (f *pdfFile) only(streams []pdf.Value) (xml []byte, code msgkey.Code) {
+	if len(streams) == 0 {
+		return nil, msgkey.PDFNoInvoice
+	}
+	for i, s := range streams {
+		content, code := f.content(s)
+		switch {
+		case code != "":
+			return nil, code
+		case len(content) == 0:
+			return nil, msgkey.PDFBroken
+		case i > 0 && !bytes.Equal(content, xml):
+			return nil, msgkey.PDFMultipleInvoices
+		}
+		xml = content
+	}
+	return xml, ""
+}
+
+// invoices collects the attachments of the best rank.
+type invoices struct {
+	rank    int
+	streams []pdf.Value
+}
+
+// addTree visits a name tree. The limit on what the library reads ends a cycle.
+func (v *invoices) addTree(node pdf.Value, depth int) {
+	names, kids := node.Key("Names"), node.Key("Kids")
+	for i := 0; i+1 < names.Len(); i += 2 {
+		v.add(names.Index(i+1), names.Index(i).Text())
+	}
+	for i := 0; i < kids.Len() && depth < maxTreeDepth; i++ {
+		v.addTree(kids.Index(i), depth+1)
+	}
+}
+
+// add takes a file specification and its name in the tree.
+func (v *invoices) add(spec pdf.Value, listed string) {
+	rank := max(invoiceRank(spec.Key("UF").Text()), invoiceRank(spec.Key("F").Text()), invoiceRank(listed))
+	if rank < 0 || len(v.streams) > 0 && rank > v.rank {
+		return
+	}
+	if rank < v.rank {
+		v.streams = nil
+	}
+	files := spec.Key("EF")
+	stream := files.Key("F")
+	if stream.IsNull() {
+		stream = files.Key("UF")
+	}
+	v.rank, v.streams = rank, append(v.streams, stream)
+}

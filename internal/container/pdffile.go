@@ -1,0 +1,196 @@
+package container
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/ledongthuc/pdf"
+
+	"dedupledger/topics/msgkey"
+)
+
+const (
+	maxLexed   = 4 << 20  // bytes that the library may read, besides tables and streams
+	lexerSlack = 64 << 10 // for reading a dictionary again
+	maxColumns = 64       // of a predictor, which only tables of objects use
+	pdfHeader  = "%PDF-1.7\n"
+)
+
+// pdfFile gives the library a PDF that it can read within limits.
+//
+// The library allocates what a cross-reference table declares, and can recurse or loop
+// without end in object streams. Neither is a panic that recover could stop. So it never
+// sees them: it gets the file with unpacked objects and a plain table of ours appended.
+// Then all that it does takes reads, and those are counted.
+type pdfFile struct {
+	data    []byte
+	budget  *budget
+	lexed   int // bytes that the library may still read
+	objects []location
+	entries int // of all tables
+	scanned int // bytes of all tables
+}
+
+// catalog returns the root of the document.
+func (f *pdfFile) catalog() (pdf.Value, msgkey.Code) {
+	trailer, code := f.readTables()
+	if code != "" {
+		return pdf.Value{}, code
+	}
+	body := append(append(make([]byte, 0, len(f.data)+len(f.data)/4+lexerSlack), pdfHeader...), f.data...)
+	if body, code = f.unpackObjects(body); code != "" {
+		return pdf.Value{}, code
+	}
+	last := max(len(f.objects), 1)
+	f.objects = append(f.objects, make([]location, last+1-len(f.objects))...)
+	body, f.objects[last] = appendObject(body, last, trailer)
+	root := f.open(body, f.objects, []int{last}).Index(0).Key("Root")
+	if root.Kind() != pdf.Dict {
+		return pdf.Value{}, msgkey.PDFBroken
+	}
+	return root, ""
+}
+
+func appendObject(body []byte, number int, text []byte) ([]byte, location) {
+	at := location{kind: plain, at: len(body) + 1}
+	return append(append(fmt.Appendf(body, "\n%d 0 obj\n", number), text...), "\nendobj\n"...), at
+}
+
+// parse reads one object that refers to no other. It is null if that fails.
+func (f *pdfFile) parse(text []byte) pdf.Value {
+	body, at := appendObject([]byte(pdfHeader), 1, text)
+	return f.open(body, []location{1: at}, []int{1}).Index(0)
+}
+
+// open appends a table of the plain objects to body, and returns an array of the wanted ones.
+func (f *pdfFile) open(body []byte, objects []location, wanted []int) pdf.Value {
+	start := len(body) + 1
+	body = append(body, "\nxref\n"...)
+	for number, o := range objects {
+		if o.kind == plain {
+			body = fmt.Appendf(body, "%d 1 %d %d n\n", number, o.at, o.generation)
+		}
+	}
+	body = fmt.Appendf(body, "trailer\n<</Size %d/Wanted[", len(objects))
+	for _, number := range wanted {
+		body = fmt.Appendf(body, "%d %d R ", number, objects[number].generation)
+	}
+	body = fmt.Appendf(body, "]>>%100s\nstartxref\n%d\n%%%%EOF", "", start) // the library reads the last 100 bytes
+	defer f.allow(len(body) - start)()
+	r, err := pdf.NewReader(counted{bytes.NewReader(body), &f.lexed}, int64(len(body)))
+	if err != nil {
+		return pdf.Value{}
+	}
+	return r.Trailer().Key("Wanted")
+}
+
+// allow lets the library read n bytes that do not count, until restore is called.
+func (f *pdfFile) allow(n int) (restore func()) {
+	before := f.lexed
+	if before >= 0 {
+		f.lexed = n + lexerSlack
+	}
+	return func() {
+		if f.lexed >= 0 {
+			f.lexed = before
+		}
+	}
+}
+
+var errLimit = errors.New("read too much")
+
+type counted struct {
+	io.ReaderAt
+	left *int
+}
+
+func (c counted) ReadAt(p []byte, at int64) (int, error) {
+	n, err := c.ReaderAt.ReadAt(p, at)
+	if *c.left -= n; *c.left < 0 {
+		return 0, errLimit
+	}
+	return n, err
+}
+
+// content unpacks a stream.
+func (f *pdfFile) content(stream pdf.Value) ([]byte, msgkey.Code) {
+	length, filter := stream.Key("Length").Int64(), stream.Key("Filter")
+	if stream.Kind() != pdf.Stream || length < 0 || length > int64(len(f.data)) || !isBounded(filter, stream.Key("DecodeParms")) {
+		return nil, msgkey.PDFBroken
+	}
+	if !filter.IsNull() {
+		if code := f.budget.charge(int(length)); code != "" {
+			return nil, code
+		}
+	}
+	defer f.allow(int(length))()
+	var content bytes.Buffer
+	code := f.budget.unpack(&content, stream.Reader(), msgkey.PDFBroken)
+	return content.Bytes(), code
+}
+
+// isBounded refuses filters whose work or memory the limits would not see.
+func isBounded(filter, parameters pdf.Value) bool {
+	if filter.Len() > 2 || filter.Len() == 2 && filter.Index(0).Name() != "ASCII85Decode" {
+		return false
+	}
+	for _, p := range [...]pdf.Value{parameters, parameters.Index(0), parameters.Index(1)} {
+		if columns := p.Key("Columns").Int64(); columns < 0 || columns > maxColumns || columns == 0 && !p.Key("Predictor").IsNull() {
+			return false
+		}
+	}
+	return true
+}
+
+// unpackObjects appends the objects of all object streams to body as plain ones.
+func (f *pdfFile) unpackObjects(body []byte) ([]byte, msgkey.Code) {
+	var numbers []int
+	listed := map[int]bool{}
+	for _, o := range f.objects {
+		if o.kind == packed && !listed[o.at] && o.at < len(f.objects) && f.objects[o.at].kind == plain {
+			numbers, listed[o.at] = append(numbers, o.at), true
+		}
+	}
+	if len(numbers) == 0 {
+		return body, ""
+	}
+	// The library has read the table when the objects overwrite it.
+	streams := f.open(body, f.objects, numbers)
+	for i, number := range numbers {
+		stream := streams.Index(i)
+		content, code := f.content(stream)
+		if code == "" {
+			body, code = f.appendPacked(body, number, content, stream.Key("First").Int64())
+		}
+		if code != "" {
+			return nil, code
+		}
+	}
+	return body, ""
+}
+
+// appendPacked appends the current objects of one object stream. It starts with the number
+// and offset of each, and offsets count from first.
+func (f *pdfFile) appendPacked(body []byte, stream int, content []byte, first int64) ([]byte, msgkey.Code) {
+	if first < 0 || first > int64(len(content)) {
+		return nil, msgkey.PDFBroken
+	}
+	index, objects := words{rest: content[:first]}, content[first:]
+	number, from := index.number(), index.number()
+	for number >= 0 {
+		next, to := index.number(), index.number()
+		if next < 0 {
+			to = len(objects)
+		}
+		if from < 0 || to < from || to > len(objects) {
+			return nil, msgkey.PDFBroken
+		}
+		if number < len(f.objects) && f.objects[number] == (location{kind: packed, at: stream}) {
+			body, f.objects[number] = appendObject(body, number, objects[from:to])
+		}
+		number, from = next, to
+	}
+	return body, ""
+}
