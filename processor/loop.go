@@ -224,6 +224,9 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	if err := s.checkCache(owned, b, cached); err != nil {
 		return s.notRegistered(stop, err)
 	}
+	if err := s.checkCorrections(owned, b); err != nil {
+		return s.notRegistered(stop, err)
+	}
 	if err := s.screen(owned, b); err != nil {
 		return s.notRegistered(stop, err)
 	}
@@ -357,7 +360,7 @@ func (s *session) confirm(b *batch, outs []*kgo.Record) {
 	b.confirmed = true
 	s.logTraces(b)
 	s.at("position moved")
-	s.cfg.Ledger.Memory.Confirm(ledger.CacheEntriesOf(b.regs, b.results), b.clock)
+	s.cfg.Ledger.Memory.Confirm(b.cacheEntries(), b.clock)
 	s.m.stage("confirm", time.Since(b.committed))
 	s.at("batch confirmed")
 }

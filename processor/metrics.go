@@ -171,10 +171,13 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 		if it.verdict == ledger.Invalid {
 			m.invalid.WithLabelValues(it.reason).Inc()
 		}
-		if it.observed() {
+		switch {
+		case it.observed():
 			observed[it.verdict]++
 			bytes[ledger.New] += len(outs[i].Value)
-		} else {
+		case it.correction():
+			bytes[ledger.New] += len(outs[i].Value)
+		default:
 			bytes[it.verdict] += len(outs[i].Value)
 		}
 		bytes[0] += len(it.rec.Value)

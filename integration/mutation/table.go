@@ -551,7 +551,7 @@ const (
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/sql/00029_register_steps.sql",
+		file: "migrations/sql/00040_on_drift.sql",
 		changes: []change{{
 			`where v_new[l.line]`, `where v_new[l.nth]`,
 		}},

@@ -216,7 +216,7 @@ func (s *server) newRequest(c *auth.Client, it item, scope topics.Scope, resolve
 	call.Registration = ledger.Registration{
 		Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: c.Name, Attempt: attempt},
 		Account: scope.String(), Keys: []ledger.Key{key},
-		PayloadSHA256: it.sha256, HashMode: ledger.HashRaw, SourceService: it.source,
+		PayloadSHA256: it.sha256, HashMode: ledger.HashRaw, SourceService: it.source, OnDrift: resolved.OnDrift,
 	}
 	return request{call: call, scope: scope, fresh: it.fresh}
 }

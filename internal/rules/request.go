@@ -25,6 +25,7 @@ type Asked struct {
 	Shared bool
 	// Claimed means that a flow of this ledger scope is fast, so keys are reserved in Redis.
 	Claimed bool
+	OnDrift ledger.OnDrift
 }
 
 // Ask resolves a client-supplied key. A canonical key is used unchanged, including any
@@ -46,7 +47,7 @@ func (k Keyer) Ask(s topics.Scope, key string) (asked Asked, code string) {
 	d := flow.Decide(full)
 	asked = Asked{
 		Key:    ledger.Key{Scope: d.LedgerScope, Key: flow.set.version.Shorten(full), Window: d.Window},
-		TTLMax: d.TTLMax, Entry: flow.Entry, Durability: flow.Durability,
+		TTLMax: d.TTLMax, Entry: flow.Entry, Durability: flow.Durability, OnDrift: d.OnDrift,
 	}
 	asked.Shared = asked.Entry != EntryBoth && k.set.shared.has(asked.Key.Scope)
 	if asked.Entry != EntryAPI || asked.Shared { // possible when two rules combine
