@@ -352,7 +352,7 @@ func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.Recover
 	if o.Scope != (topics.Scope{}) {
 		l.Account = o.Scope.String()
 		if o.Key != "" {
-			l.Key = ledger.Key{Scope: w.s.cfg.Keyer.LedgerScope(o.Scope, o.Key), Key: o.Key}
+			l.Key = ledger.Key{Scope: w.s.ledgerScopeOf(o), Key: o.Key}
 			l.Aliases, l.Matched = o.Aliases, o.Matched
 		}
 	}

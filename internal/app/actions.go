@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -77,8 +78,8 @@ func rulesOfLedger(ctx context.Context, cfg *config.Config, l *cold.Ledger) (*ru
 		return nil, err
 	}
 	active, err := l.ActiveRules(ctx)
-	if err == nil && ours.Outdated(&active) {
-		set.Use(rules.OnPrevious)
+	if err == nil {
+		err = ours.Follow(&active, time.Now())
 	}
 	return set, err
 }

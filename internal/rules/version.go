@@ -12,9 +12,6 @@ import (
 // from New has them.
 func (s *Set) At(v msgkey.Version) *Set { return s.versions[v-msgkey.Version1] }
 
-// Previous returns the same rules compiled for key version 1.
-func (s *Set) Previous() *Set { return s.At(msgkey.Version1) }
-
 // Version returns the key version in use.
 func (s *Set) Version() msgkey.Version { return s.inUse().version }
 
@@ -72,9 +69,3 @@ func (m KeyRules) At(v msgkey.Version) KeyRules {
 	none, _ := compileSet(nil, builtinRules, v) // the built-in rules are valid
 	return none.KeyRules(own...)
 }
-
-// OnPrevious is the key version before version 2.
-const OnPrevious = msgkey.Version1
-
-// Use switches the set to a key version.
-func (s *Set) Use(v msgkey.Version) { s.followed.Store(&followed{set: s.At(v)}) }

@@ -11,7 +11,7 @@ const (
 	Version1 Version = 1
 	Version2 Version = 2
 	Version3 Version = 3
-	Latest           = Version2
+	Latest           = Version3
 )
 
 // Sellers returns the version's default order of seller identifiers.

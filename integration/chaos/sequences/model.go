@@ -137,24 +137,30 @@ func (m *model) entry(msg message, variant int) *entry {
 	return m.entries[k]
 }
 
-// entriesFor returns the entries by which a record may be judged, or none if it is INVALID.
-func (m *model) entriesFor(r *record) []*entry {
+// hasKey reports whether the active rules find a key for the record.
+func (m *model) hasKey(r *record) bool { return r.message.flow != strict || m.rules == 1 }
+
+// entriesFor returns the entries by which a record may be judged, and whether it may be INVALID.
+// docs/rule-changes.md: a key of replaced rules counts while it is live with the same payload.
+func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
+	var old *entry
 	switch msg := r.message; {
-	case msg.flow == strict && m.rules == 0:
-		return nil
-	case msg.flow == dated: // docs/operations.md: a resend whose key changes is NEW once more
-		return []*entry{m.entry(msg, m.rules)}
+	case !m.hasKey(r):
+		old, invalid = m.entry(msg, 0), true
+	case msg.flow == dated:
+		old, entries = m.entry(msg, 1-m.rules), []*entry{m.entry(msg, m.rules)}
 	case msg.flow == invoice && !m.version1:
-		// docs/key-versions.md: a version 1 key counts while it is live with the same payload.
-		old, current := m.entry(msg, 0), m.entry(msg, 1)
-		if old.unsure {
-			return []*entry{current, old}
-		} else if old.live != nil && old.live.revision == r.revision {
-			return []*entry{old}
-		}
-		return []*entry{current}
+		old, entries = m.entry(msg, 0), []*entry{m.entry(msg, 1)}
 	default:
-		return []*entry{m.entry(msg, 0)}
+		return []*entry{m.entry(msg, 0)}, false
+	}
+	switch {
+	case old.unsure:
+		return append(entries, old), invalid
+	case old.live != nil && old.live.revision == r.revision:
+		return []*entry{old}, false
+	default:
+		return entries, invalid
 	}
 }
 
@@ -229,8 +235,8 @@ func (m *model) take(o *output) error {
 	if want := map[string]string{statusNew: clean, statusSeen: duplicates, statusDrift: duplicates, statusInvalid: deadLetter}[o.status]; o.role != want {
 		return violated("wrong topic", "%s is %s in %s", r, o.status, o.role)
 	}
-	entries := m.entriesFor(r)
-	explained := entries == nil && o.status == statusInvalid
+	entries, invalid := m.entriesFor(r)
+	explained := invalid && o.status == statusInvalid
 	if explained || slices.ContainsFunc(entries, func(e *entry) bool { return e.take(o) }) {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it

@@ -71,7 +71,7 @@ func (m *model) redrive(tenant string, succeeded bool, appended []*record) error
 	for _, c := range appended {
 		r := m.last(func(r *record) bool { return r.tag == c.tag })
 		switch {
-		case r == nil || r.message.tenant != tenant || m.entriesFor(r) == nil:
+		case r == nil || r.message.tenant != tenant || !m.hasKey(r):
 			return violated("wrong redrive", "a redrive for %s sent %v", tenant, r)
 		case !r.is(statusInvalid):
 			return violated("redriven twice", "%s is no open dead letter", r)
@@ -83,7 +83,7 @@ func (m *model) redrive(tenant string, succeeded bool, appended []*record) error
 	left := m.last(func(r *record) bool { return r.message.tenant == tenant && r.is(statusInvalid) && m.needsReview(r) })
 	if succeeded && left != nil {
 		return violated("not redriven", "the redrive succeeded without %s", left)
-	} else if left != nil && m.entriesFor(left) != nil {
+	} else if left != nil && m.hasKey(left) {
 		m.counts["excused: its redrive failed"]++
 	}
 	return nil

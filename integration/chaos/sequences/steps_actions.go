@@ -130,7 +130,7 @@ func (r *run) replay(ctx context.Context, s step) error {
 	return r.model.replay(t.id, succeeded, sent)
 }
 
-// activate switches to the other rules, or keeps them. Both move the ledger to key version 2.
+// activate switches to the other rules, or keeps them. Both move the ledger to the latest key version.
 func (r *run) activate(ctx context.Context, s step) error {
 	if s.variant == "rules" {
 		if err := r.stop(ctx); err != nil {

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"dedupledger/internal/config"
+	"dedupledger/topics/msgkey"
 )
 
 // useVersion1 gives an unused ledger the key rules that release 0.1.0 would have stored.
@@ -22,7 +23,7 @@ func (r *run) useVersion1(ctx context.Context, _ step) error {
 	if err != nil {
 		return err
 	}
-	rules := set.Previous().KeyRules(cfg.InputKeyRules()...)
+	rules := set.At(msgkey.Version1).KeyRules(cfg.InputKeyRules()...)
 	text, err := json.Marshal(rules)
 	if err != nil {
 		return err
