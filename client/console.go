@@ -51,18 +51,68 @@ type Finding struct {
 type Findings struct {
 	_ struct{} `additionalProperties:"true"`
 
-	At    Time       `json:"at" doc:"when the checks ran"`
-	Items []Finding  `json:"items" nullable:"false"`
-	Lag   []TopicLag `json:"lag,omitempty" nullable:"false" doc:"status only: the raw topics that this process filters"`
+	At    Time         `json:"at" doc:"when the checks ran"`
+	Items []Finding    `json:"items" nullable:"false"`
+	Lag   []TopicLag   `json:"lag,omitempty" nullable:"false" doc:"status only: every raw topic, as Kafka reports it"`
+	Group *FilterGroup `json:"group,omitempty" doc:"status only: the filter's consumer group, if Kafka describes it"`
 }
 
-// TopicLag is the backlog in one process's partitions of a raw topic.
+// TopicLag is the backlog of a raw topic.
 type TopicLag struct {
 	_ struct{} `additionalProperties:"true"`
 
 	Topic         string  `json:"topic"`
-	Offsets       int64   `json:"offsets" doc:"sum of dedup_lag_records"`
-	OldestSeconds float64 `json:"oldestSeconds" doc:"maximum of dedup_oldest_unprocessed_seconds"`
+	Offsets       int64   `json:"offsets" doc:"from the first waiting record to the last stable offset, summed over partitions; a transaction marker counts as one"`
+	OldestSeconds float64 `json:"oldestSeconds" doc:"age of the oldest waiting record, by its timestamp; 0 if none waits or it was not read"`
+	Oldest        string  `json:"oldest,omitempty" doc:"topic/partition/offset of that record"`
+	OldestAt      *Time   `json:"oldestAt,omitempty" doc:"its timestamp"`
+}
+
+// FilterGroup is the filter's consumer group.
+type FilterGroup struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Name    string        `json:"name"`
+	State   string        `json:"state" example:"Stable"`
+	Members []GroupMember `json:"members" nullable:"false"`
+}
+
+// GroupMember is a session of a filter, or another client that has joined its group.
+type GroupMember struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Client     string `json:"client"`
+	Host       string `json:"host"`
+	Filter     bool   `json:"filter" doc:"false for another kind of consumer"`
+	Partitions int    `json:"partitions"`
+}
+
+// Names is the response of GET /v1/names.
+type Names struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Scopes []string `json:"scopes" nullable:"false" doc:"the caller's first 5000 of tenant:flow that have had a message"`
+	Topics []string `json:"topics" nullable:"false" doc:"raw topics; empty without access to all tenants"`
+}
+
+// ArchivedMonth is one export of a month to the archive.
+type ArchivedMonth struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Month       string `json:"month" example:"2025-08"`
+	Part        int    `json:"part"`
+	State       string `json:"state" enum:"exported,archived,expired" doc:"exported: still in PostgreSQL too"`
+	Rows        int64  `json:"rows"`
+	Bytes       string `json:"bytes" doc:"64-bit integer"`
+	CreatedAt   Time   `json:"createdAt"`
+	RetainUntil Time   `json:"retainUntil"`
+}
+
+// ArchivedMonths is the response of GET /v1/archive.
+type ArchivedMonths struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Items []ArchivedMonth `json:"items" nullable:"false" doc:"oldest first"`
 }
 
 // FileKeys is the response of POST /v1/file-keys.

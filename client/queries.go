@@ -72,7 +72,7 @@ func (c *Client) ExplainFlow(ctx context.Context, query url.Values) (*Flow, erro
 	return get[Flow](ctx, c, "/v1/flows", query)
 }
 
-// Status returns the state of the process that answers.
+// Status returns the state of the installation and of the process that answers.
 func (c *Client) Status(ctx context.Context) (*Findings, error) {
 	return get[Findings](ctx, c, "/v1/status", nil)
 }

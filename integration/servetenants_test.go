@@ -66,7 +66,7 @@ func (h *hub) probes() []string {
 		"POST " + checkPath + " " + checkBody("k", ""), "POST " + checkPath + `/batch {"items":[` + checkBody("k", "") + `]}`,
 		"POST /v1/key?scope=acme:as4 m", "POST /v1/key?scope=acm:as4 m", "GET /v1/flows?scope=acme:as4", "GET /v1/flows?scope=acm:as4",
 		"POST /v1/flows/try?scope=acme:as4 m", "POST /v1/flows/try?scope=acm:as4 m", "POST /v1/file-keys m", "GET /v1/whoami",
-		"GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
+		"GET /v1/names", "GET /v1/archive", "GET /v1/status", "POST /v1/doctor", "GET /v1/diff?place=" + h.raw[0] + "/0/1&original=" + h.raw[0] + "/0/0",
 		"GET /v1/history?scope=acme:as4&key=k", "GET /v1/explain?scope=acme:as4&key=k", "GET /v1/registrations?scope=acme:as4&key=k",
 		"GET /v1/sightings?scope=acme:as4", "GET /v1/actions/1", "GET /v1/gaps", "GET /v1/explain?place=api:all/a0",
 		"GET /v1/explain?place=api:all/a1", `POST /v1/dismiss {"places":["api:all/a1","api:all/a2"],"reason":"r"}`,
@@ -77,6 +77,7 @@ func (h *hub) probes() []string {
 	for _, list := range []string{
 		"registrations?key=k", "registrations?keyPrefix=edifact:", "registrations?payloadSha256=" + shaOne, "sightings?limit=1",
 		"sightings?state=open", "sightings?groupBy=key&minRepeats=1", "hours?by=month", "totals?by=month", "actions?limit=1",
+		"review?limit=1", "review/counts?groups=true", "partners?by=month", "partners/messages?limit=1",
 	} {
 		for _, tenant := range []string{"", "&tenant=acme", "&tenant=*", "&tenant=acme*", "&tenant={acme,acm}"} {
 			all = append(all, "GET /v1/"+list+tenant)
@@ -86,7 +87,8 @@ func (h *hub) probes() []string {
 		all = append(all, "GET /v1/explain?place="+place, "GET /v1/sightings/payload?place="+place, `POST /v1/dismiss {"places":["`+place+`"],"reason":"r"}`)
 	}
 	return append(all, "GET /v1/explain?place="+h.clean[0]+"/0/0", "GET /v1/sightings/payload?place="+h.clean[0]+"/0/0",
-		`POST /v1/lookup {"scope":"acme:as4","keys":["k"]}`, `POST /v1/withdraw {"scope":"acme:as4","key":"k","attempt":"a0"}`)
+		`POST /v1/lookup {"scope":"acme:as4","keys":["k"]}`, `POST /v1/withdraw {"scope":"acme:as4","key":"k","attempt":"a0"}`,
+		`POST /v1/review/dismiss {"until":"2999-01-01T00:00:00Z","reason":"r"}`)
 }
 
 // actionProbes maps probes to what a token of all tenants gets. They are dry runs, because
@@ -102,6 +104,7 @@ func (h *hub) actionProbes() map[string]string {
 		`POST /v1/replays {"topic":"` + h.raw[0] + `","offsets":["0:0-3"]` + dry: `^200 .*"new":1,"seen":1,"drift":1,"invalid":1`,
 
 		"GET /v1/replays": "^200 ", "GET /v1/replays/1": "^404 ", `POST /v1/replays/1/cancel {"reason":"r"}`: "^404 ",
+		`POST /v1/replays/1/resume {"reason":"r"}`: "^404 ",
 	}
 }
 
@@ -143,10 +146,13 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 		if strings.HasPrefix(probe, "POST /v1/lookup") {
 			want = `^200 .*"found":true`
 		}
+		if strings.HasPrefix(probe, "POST /v1/review/dismiss") { // earlier probes have dismissed them all
+			want = `^200 .*"more":false`
+		}
 		if probe == "GET /v1/whoami" || probe == "POST /v1/file-keys m" { // they read no ledger
 			want = "^200 "
 		}
-		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" { // they are of no tenant
+		if probe == "GET /v1/status" || probe == "POST /v1/doctor" || probe == "GET /v1/gaps" || probe == "GET /v1/archive" { // they are of no tenant
 			want = "^200 "
 			require.Regexp(t, "^403 ", before["one "+probe])
 		}

@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"net/http"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -16,10 +15,17 @@ import (
 type Console struct {
 	// Totals returns sums per period, with an empty scope, and sums per scope.
 	Totals func(context.Context, *ledger.HoursQuery) (*ledger.Hours, error)
-	Status func() []client.Finding
-	Lag    func() []client.TopicLag                        // optional
+	Status func(context.Context) *client.Findings
 	Doctor func(context.Context) (*client.Findings, error) // nil without Kafka
+
+	Archived      func(context.Context) ([]client.ArchivedMonth, error)
+	Reviews       Reviews
+	LoopThreshold int64
 }
+
+type namesOutput struct{ Body client.Names }
+
+type archivedOutput struct{ Body client.ArchivedMonths }
 
 type identityOutput struct{ Body client.Identity }
 
@@ -29,12 +35,21 @@ func (s *server) consoleRoutes() {
 	s.totalsRoute()
 	s.diffRoute()
 	s.fileKeysRoute()
+	s.reviewRoutes()
+	s.partnerRoutes()
+	handle(s, &huma.Operation{
+		OperationID: "names", Method: http.MethodGet, Path: "/v1/names", Summary: "List known scopes and raw topics, for suggestions",
+	}, auth.RoleRead, s.names, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	handle(s, &huma.Operation{
+		OperationID: "archivedMonths", Method: http.MethodGet, Path: "/v1/archive", Summary: "List the archived months",
+		Description: "Requires access to all tenants.",
+	}, auth.RoleRead, s.archived, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 	handle(s, &huma.Operation{
 		OperationID: "whoami", Method: http.MethodGet, Path: "/v1/whoami", Summary: "Show the caller's name, roles and tenant",
 	}, auth.RoleRead, whoami, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
-		OperationID: "status", Method: http.MethodGet, Path: "/v1/status", Summary: "Show the state of this process",
-		Description: "Queries no service. Requires access to all tenants.",
+		OperationID: "status", Method: http.MethodGet, Path: "/v1/status", Summary: "Show the state of the installation and of this process",
+		Description: "Group members, lag and the oldest waiting record come from Kafka, also while PostgreSQL is down. A result is reused for two seconds. Requires access to all tenants.",
 	}, auth.RoleRead, s.status, http.StatusUnprocessableEntity)
 	handle(s, &huma.Operation{
 		OperationID: "doctor", Method: http.MethodPost, Path: "/v1/doctor", Summary: "Run the checks of dedup doctor",
@@ -66,11 +81,26 @@ func (s *server) status(ctx context.Context, _ *struct{}) (*findingsOutput, erro
 	if !clientOf(ctx).AllTenants() {
 		return nil, newProblem(client.CodeScopeForbidden, healthForbidden)
 	}
-	found := &client.Findings{At: client.Time(time.Now()), Items: s.cfg.Console.Status()}
-	if s.cfg.Console.Lag != nil {
-		found.Lag = s.cfg.Console.Lag()
+	return &findingsOutput{s.cfg.Console.Status(ctx)}, nil
+}
+
+func (s *server) names(ctx context.Context, _ *struct{}) (*namesOutput, error) {
+	n, err := s.cfg.Console.Reviews.Names(ctx, clientOf(ctx))
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
 	}
-	return &findingsOutput{found}, nil
+	return &namesOutput{client.Names{Scopes: n.Scopes, Topics: n.Topics}}, nil
+}
+
+func (s *server) archived(ctx context.Context, _ *struct{}) (*archivedOutput, error) {
+	if !clientOf(ctx).AllTenants() {
+		return nil, newProblem(client.CodeScopeForbidden, "A month's totals require access to all tenants.")
+	}
+	months, err := s.cfg.Console.Archived(ctx)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return &archivedOutput{client.ArchivedMonths{Items: months}}, nil
 }
 
 func (s *server) doctor(ctx context.Context, _ *struct{}) (*findingsOutput, error) {

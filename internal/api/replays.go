@@ -26,7 +26,7 @@ type replayInput struct {
 	ID string `path:"id" maxLength:"64" example:"INC-88"`
 }
 
-type cancelInput struct {
+type replayActionInput struct {
 	ID      string `path:"id" maxLength:"64" example:"INC-88"`
 	RawBody []byte `contentType:"application/json"`
 }
@@ -52,6 +52,11 @@ func (s *server) replayRoutes() {
 		OperationID: "cancelReplay", Method: http.MethodPost, Path: "/v1/replays/{id}/cancel", Summary: "Stop a replay after its current transaction",
 	}, auth.RoleOperate, s.cancelReplay, bodyFailures(http.StatusNotFound)...)
 	documentBody[client.CancelRequest](s, "/v1/replays/{id}/cancel")
+	handle(s, &huma.Operation{
+		OperationID: "resumeReplay", Method: http.MethodPost, Path: "/v1/replays/{id}/resume", Summary: "Continue a replay where it stopped",
+		Description: "A running filter executes it. A finished replay sends nothing.",
+	}, auth.RoleOperate, s.resumeReplay, bodyFailures(http.StatusNotFound, http.StatusConflict, http.StatusGone)...)
+	documentBody[client.ResumeRequest](s, "/v1/replays/{id}/resume")
 }
 
 func (s *server) replays(ctx context.Context, _ *struct{}) (out *replaysOutput, err error) {
@@ -84,7 +89,7 @@ func (s *server) replay(ctx context.Context, in *replayInput) (*replayOutput, er
 	return s.withReplay(ctx, func() (*client.Replay, error) { return s.cfg.Actions.Replay(ctx, in.ID) })
 }
 
-func (s *server) cancelReplay(ctx context.Context, in *cancelInput) (*replayOutput, error) {
+func (s *server) cancelReplay(ctx context.Context, in *replayActionInput) (*replayOutput, error) {
 	o := readObject(in.RawBody, "body")
 	o.allowOnly("reason")
 	who := actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}
@@ -94,12 +99,29 @@ func (s *server) cancelReplay(ctx context.Context, in *cancelInput) (*replayOutp
 	return s.withReplay(ctx, func() (*client.Replay, error) { return s.cfg.Actions.CancelReplay(ctx, in.ID, who) })
 }
 
+func (s *server) resumeReplay(ctx context.Context, in *replayActionInput) (*replayOutput, error) {
+	o := readObject(in.RawBody, "body")
+	o.allowOnly("reason", "rate")
+	q := &actions.ReplayRequest{Operator: actions.Operator{Actor: actor(clientOf(ctx)), Reason: o.reason()}, ID: in.ID, Rate: o.rate(), Background: true}
+	if p := o.problem(); p != nil {
+		return nil, p
+	}
+	if _, err := s.withReplay(ctx, func() (*client.Replay, error) { return nil, s.cfg.Actions.Resume(ctx, q) }); err != nil {
+		return nil, err
+	}
+	return s.runReplay(ctx, q)
+}
+
 func (s *server) startReplay(ctx context.Context, in *actionBody) (*replayOutput, error) {
 	o := readObject(in.RawBody, "body")
 	q := o.replay(clientOf(ctx))
 	if p := o.problem(); p != nil {
 		return nil, p
 	}
+	return s.runReplay(ctx, q)
+}
+
+func (s *server) runReplay(ctx context.Context, q *actions.ReplayRequest) (*replayOutput, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, replayPlanTimeout, &actions.RefusedError{
 		Code: client.CodeQueryTooWide, Detail: "The range could not be read within a minute. Narrow it, or use dedup replay.",
 	})
@@ -137,10 +159,14 @@ func (o *object) replay(c *auth.Client) *actions.ReplayRequest {
 			o.addError(client.CodeQueryMalformed, "offsets", "must be at most 1000 strings such as 3:100-250", nil)
 		}
 	}
+	q.Rate, q.Fingerprint = o.rate(), actions.Fingerprint(&q.Selection)
+	return q
+}
+
+func (o *object) rate() int {
 	rate, _ := o.integer("rate")
 	if rate < 0 {
 		o.addError(client.CodeQueryMalformed, "rate", "must not be negative", rate)
 	}
-	q.Rate, q.Fingerprint = int(min(rate, maxReplayRate)), actions.Fingerprint(&q.Selection)
-	return q
+	return int(min(rate, maxReplayRate))
 }

@@ -39,6 +39,14 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/status":                    {"", "", client.CodeScopeForbidden},
 		"POST /v1/doctor":                   {"", "", client.CodeScopeForbidden},
 		"POST /v1/flows/try":                {"?scope=beta:as4", "UNB", client.CodeScopeForbidden},
+		"GET /v1/review":                    {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/review/counts":             {"?tenant=beta", "", client.CodeScopeForbidden},
+		"POST /v1/review/dismiss":           {"", `{"tenant":"beta","until":"2026-11-29T14:02:11Z","reason":"x"}`, client.CodeScopeForbidden},
+		"GET /v1/partners":                  {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/partners/messages":         {"?tenant=beta", "", client.CodeScopeForbidden},
+		"GET /v1/names":                     {"", "", "own data"},
+		"GET /v1/archive":                   {"", "", client.CodeScopeForbidden},
+		"POST /v1/replays/{id}/resume":      {"", `{"reason":"x"}`, client.CodeScopeForbidden},
 		"GET /v1/gaps":                      {"", "", client.CodeScopeForbidden},
 		"GET /v1/actions":                   {"?tenant=beta", "", client.CodeScopeForbidden},
 		"GET /v1/actions/{id}":              {"", "", client.CodeNotFound},
@@ -77,7 +85,8 @@ func TestTenantsAreApart(t *testing.T) {
 		c.Records, c.Record = kafka, &fakeRecorder{}
 		c.Reopen = func(context.Context, *ledger.Reopening) (*ledger.Reopened, error) { return nil, ledger.ErrNotFound }
 		c.Auth.(fakeAuth)["acme"] = auth.Client{Name: "acme", Tenants: bound(t, "acme"), Roles: auth.Roles()}
-		c.Console = Console{Totals: c.Ask.Hours, Status: func() []client.Finding { return nil }}
+		c.Console = Console{Totals: c.Ask.Hours, Reviews: &fakeReviews{}, Status: func(context.Context) *client.Findings { return &client.Findings{} }}
+		c.Console.Archived = func(context.Context) ([]client.ArchivedMonth, error) { return nil, nil }
 		c.Auth.(fakeAuth)["idle"] = auth.Client{Name: "idle", Tenants: bound(t, "*")}
 	})
 	asked := foreign(t)
@@ -120,7 +129,7 @@ func TestTenantsAreApart(t *testing.T) {
 	for endpoint, c := range asked {
 		method, path, _ := strings.Cut(endpoint, " ")
 		who := "two"
-		if path == "/v1/status" || path == "/v1/doctor" || path == "/v1/gaps" || strings.HasPrefix(path, "/v1/replays") {
+		if path == "/v1/status" || path == "/v1/doctor" || path == "/v1/gaps" || path == "/v1/archive" || strings.HasPrefix(path, "/v1/replays") {
 			who = "all" // these are of no tenant
 		}
 		require.NotEqual(t, http.StatusForbidden, b.send(t, method, path+c.query, who, c.body).status, endpoint)

@@ -2,20 +2,72 @@ package app
 
 import (
 	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
 	"dedupledger/internal/api"
+	"dedupledger/internal/archive"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/internal/health"
+	"dedupledger/internal/records"
+	"dedupledger/ledger/cold"
 )
 
 func (a *app) consoleSources() api.Console {
-	c := api.Console{Totals: a.cold.Totals, Status: func() []client.Finding { return a.ready.Findings(a.reg) }}
-	c.Lag = func() []client.TopicLag { return health.Lag(a.reg) }
-	if len(a.Config.Kafka.Brokers) > 0 {
-		c.Doctor = doctor.Shared(func(ctx context.Context) (doctor.Findings, error) {
-			return runDoctor(ctx, doctor.Options{Config: a.Config, Say: func(string, ...any) {}}, a.cold.Servers())
-		})
+	in := &health.Installation{Positions: a.cold.PartitionStates, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
+	c := api.Console{
+		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
+		Status: func(ctx context.Context) *client.Findings {
+			return health.Merge(in.Status(ctx), a.ready.Findings(a.reg), a.pgOutage.Reason())
+		},
 	}
+	if len(a.Config.Kafka.Brokers) == 0 {
+		return c
+	}
+	if err := a.connectStatus(in); err != nil {
+		a.Log.Warn("the status cannot include Kafka", "error", err)
+	}
+	c.Doctor = doctor.Shared(func(ctx context.Context) (doctor.Findings, error) {
+		return runDoctor(ctx, doctor.Options{Config: a.Config, Say: func(string, ...any) {}}, a.cold.Servers())
+	})
 	return c
+}
+
+// connectStatus gives the status its own clients, which connect on first use.
+func (a *app) connectStatus(in *health.Installation) error {
+	router, err := a.Config.Router()
+	if err != nil {
+		return fmt.Errorf("compiling the topic names: %w", err)
+	}
+	opts := append(clients.KafkaOptions(a.Config.Kafka), kgo.ClientID("dedup-ledger-status"), kgo.RequestRetries(1))
+	cl, err := kgo.NewClient(append(opts, a.ClientOptions...)...)
+	if err != nil {
+		return fmt.Errorf("preparing the Kafka client: %w", err)
+	}
+	a.cleanup.onStop("status", func(context.Context) error { cl.Close(); return nil })
+	if reader, is := a.records(router).(*records.Reader); is {
+		in.Kafka, in.First, in.IsRaw = kadm.NewClient(cl), reader.First, router.IsRaw
+	}
+	return nil
+}
+
+func (a *app) archivedMonths(ctx context.Context) ([]client.ArchivedMonth, error) {
+	months := []client.ArchivedMonth{}
+	err := a.cold.ReadOnly(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		exports, err := (&archive.Archive{Conn: tx.Conn(), Retention: a.Config.Archive.Keep}).List(ctx, "")
+		for _, e := range exports {
+			months = append(months, client.ArchivedMonth{
+				Month: string(e.Month), Part: e.Part, State: e.State, Rows: e.Rows, Bytes: strconv.FormatInt(e.Bytes, 10),
+				CreatedAt: client.Time(e.CreatedAt), RetainUntil: client.Time(e.RetainUntil),
+			})
+		}
+		return err
+	})
+	return months, err
 }

@@ -26,6 +26,31 @@ func (fs *findings) add(level, area, text string) {
 	}
 }
 
+func (fs *findings) fix(level, area, text, repair string) {
+	*fs = append(*fs, client.Finding{Level: level, Area: area, Text: text, Repair: repair})
+}
+
+func blockedText(partition, why string) string { return partition + " is blocked: " + why }
+
+// Merge adds a process's own findings to those of the installation. postgres is why pings
+// fail, which an idle filter does not notice by itself.
+func Merge(installation client.Findings, own []client.Finding, postgres string) *client.Findings {
+	all := slices.Clone(installation.Items)
+	for _, f := range own {
+		if f.Area == "PostgreSQL" && f.Level == client.LevelOK && postgres != "" {
+			f.Level, f.Text = client.LevelFail, postgres
+		}
+		told := func(other client.Finding) bool {
+			return other == f || other.Area == f.Area && f.Level == client.LevelOK
+		}
+		if !slices.ContainsFunc(installation.Items, told) {
+			all = append(slices.DeleteFunc(all, func(other client.Finding) bool { return other.Area == f.Area && other.Level == client.LevelOK }), f)
+		}
+	}
+	installation.Items = all
+	return &installation
+}
+
 // service adds a /readyz member, which is "ok" or describes a problem.
 func (fs *findings) service(area, state, level string) {
 	if state == "ok" {
@@ -61,15 +86,14 @@ func (fs *findings) addFilter(b *report) {
 	if b.Failing != "" {
 		fs.add(client.LevelFail, "Filter", "No commit "+b.Failing)
 	} else if b.Sessions > 0 {
-		fs.add(client.LevelOK, "Filter", fmt.Sprintf("Running partitions: %d", len(b.Running)))
+		fs.add(client.LevelOK, "Filter", fmt.Sprintf("Partitions running in this process: %d", len(b.Running)))
 	}
 	for _, p := range slices.Concat(b.Held, b.Stuck) {
-		fs.add(client.LevelFail, "Partitions", p.Partition+" is blocked: "+p.Why)
+		fs.add(client.LevelFail, "Partitions", blockedText(p.Partition, p.Why))
 	}
 	if len(b.Pending) > 0 {
 		fs.add(client.LevelWarn, "Partitions", "Starting or recovering: "+strings.Join(b.Pending, ", "))
 	}
-	fs.add(client.LevelFail, "Consumer group", strings.Join(b.Strangers, "; "))
 	fs.add(client.LevelFail, "Missing ACLs", b.Rights)
 	fs.add(client.LevelFail, "Open transactions", strings.Join(b.Pinned, "; "))
 }
@@ -84,8 +108,6 @@ func (fs *findings) addMetrics(metrics prometheus.Gatherer) {
 		switch name := family.GetName(); {
 		case name == "dedup_config_info":
 			fs.add(client.LevelOK, "Key rules", "Fingerprint "+family.GetMetric()[0].GetLabel()[0].GetValue())
-		case name == "dedup_oldest_unprocessed_seconds":
-			fs.add(warnIf(most > lagSeconds), "Lag", fmt.Sprintf("Oldest unprocessed record: %.0f s", most))
 		case name == "dedup_months_ahead_days":
 			fs.add(warnIf(most < monthsDays), "Months", fmt.Sprintf("Ledger partitions cover the next %.0f days", most))
 		case name == "dedup_observe_rules" && most > 0:

@@ -19,7 +19,7 @@ func (recoveringFilter) Status() processor.Status {
 func TestFindings(t *testing.T) {
 	t.Parallel()
 	reg := prometheus.NewRegistry()
-	for name, value := range map[string]float64{"dedup_observe_rules": 1, "dedup_oldest_unprocessed_seconds": 90, "dedup_months_ahead_days": 90, "dedup_foreign_offsets_total": 0} {
+	for name, value := range map[string]float64{"dedup_observe_rules": 1, "dedup_months_ahead_days": 90, "dedup_foreign_offsets_total": 0} {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name}, func() float64 { return value }))
 	}
 	r := ForFilter()
@@ -30,20 +30,25 @@ func TestFindings(t *testing.T) {
 	}
 	require.Equal(t, map[string][]string{
 		client.LevelOK:   {"PostgreSQL", "Filter", "Months"},
-		client.LevelWarn: {"Redis", "Partitions", "Observe mode", "Lag"},
+		client.LevelWarn: {"Redis", "Partitions", "Observe mode"},
 		client.LevelFail: {"Kafka"},
 	}, areas)
 }
 
-func TestLag(t *testing.T) {
+func TestMerge(t *testing.T) {
 	t.Parallel()
-	reg := prometheus.NewRegistry()
-	for _, name := range []string{"dedup_lag_records", "dedup_oldest_unprocessed_seconds"} {
-		gauge := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: name}, []string{"topic", "partition"})
-		gauge.WithLabelValues("a", "0").Set(4)
-		gauge.WithLabelValues("a", "1").Set(3)
-		gauge.WithLabelValues("b", "0").Set(0)
-		reg.MustRegister(gauge)
+	ok := func(area string) client.Finding {
+		return client.Finding{Level: client.LevelOK, Area: area, Text: "Connected"}
 	}
-	require.Equal(t, []client.TopicLag{{Topic: "a", Offsets: 7, OldestSeconds: 4}, {Topic: "b"}}, Lag(reg))
+	fail := func(area, text string) client.Finding {
+		return client.Finding{Level: client.LevelFail, Area: area, Text: text}
+	}
+	merged := func(installation client.Finding, own ...client.Finding) []client.Finding {
+		return Merge(client.Findings{Items: []client.Finding{installation}}, own, "unreachable").Items
+	}
+	require.Equal(t, []client.Finding{ok("Kafka"), fail("PostgreSQL", "unreachable")}, merged(ok("Kafka"), ok("Kafka"), ok("PostgreSQL")))
+	require.Equal(t, []client.Finding{fail("Kafka", "refused")}, merged(ok("Kafka"), fail("Kafka", "refused")))
+	require.Equal(t, []client.Finding{fail("Kafka", "silent")}, merged(fail("Kafka", "silent"), ok("Kafka")))
+	blocked := fail("Partitions", blockedText("raw/0", "why"))
+	require.Equal(t, []client.Finding{blocked}, merged(blocked, blocked))
 }

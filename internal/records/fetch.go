@@ -104,8 +104,16 @@ func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseT
 	return f, nil
 }
 
-// fetch requests one byte, so Kafka returns only the batch that contains the offset.
 func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) ([]*kgo.Record, error) {
+	got, err := r.fetchBatch(ctx, client, p, f)
+	if err != nil {
+		return nil, err
+	}
+	return r.pick(client, p, f, got)
+}
+
+// fetchBatch requests one byte, so Kafka returns only the batch that contains the offset.
+func (r *Reader) fetchBatch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*kmsg.FetchResponseTopicPartition, error) {
 	part := kmsg.NewFetchRequestTopicPartition()
 	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, 1
 	topic := kmsg.NewFetchRequestTopic()
@@ -133,7 +141,7 @@ func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordA
 	case err != nil:
 		return nil, fmt.Errorf("fetching the record: %w", err)
 	}
-	return r.pick(client, p, f, got)
+	return got, nil
 }
 
 const committed = 1 // read_committed in the Kafka protocol

@@ -1,0 +1,125 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+)
+
+// Reviews is the ledger's side of the review queue and the partner report.
+type Reviews interface {
+	Items(context.Context, *review.ItemsQuery) (*ledger.Sightings, error)
+	Counts(ctx context.Context, f *review.Filter, groups bool) (*review.Counts, error)
+	Dismiss(context.Context, *review.Dismissal) (*review.Dismissed, error)
+	Partners(context.Context, *review.PartnersQuery) (*review.Partners, error)
+	Names(context.Context, ledger.Tenants) (*review.Names, error)
+}
+
+// PartnerInput selects the messages of tenants, a flow and a partner.
+type PartnerInput struct {
+	TenantInput
+	Flow    string `query:"flow" maxLength:"40"`
+	Partner string `query:"partner" maxLength:"200" example:"4098765000014:14" doc:"a key's sender field, or flow/NAME"`
+	SpanInput
+}
+
+// ReviewInput selects review items.
+type ReviewInput struct {
+	PartnerInput
+	Status string `query:"status" enum:"DRIFT,INVALID"`
+	Reason string `query:"reason" maxLength:"64" doc:"a reason code, or changed for a DRIFT without one"`
+}
+
+type reviewInput struct {
+	ReviewInput
+	Order string `query:"order" enum:"oldest,newest" default:"oldest" doc:"which come first"`
+	PageInput
+}
+
+type reviewCountsInput struct {
+	ReviewInput
+	Groups bool `query:"groups" doc:"also count by partner and by reason, with advice"`
+}
+
+type reviewOutput struct{ Body client.ReviewPage }
+
+type reviewCountsOutput struct{ Body client.ReviewCounts }
+
+func (s *server) reviewRoutes() {
+	handle(s, &huma.Operation{
+		OperationID: "review", Method: http.MethodGet, Path: "/v1/review", Summary: "List open drifts and dead letters with partner and document",
+	}, auth.RoleRead, s.review, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	handle(s, &huma.Operation{
+		OperationID: "reviewCounts", Method: http.MethodGet, Path: "/v1/review/counts", Summary: "Count open items, by partner and by reason",
+	}, auth.RoleRead, s.reviewCounts, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	s.dismissMatchingRoute()
+}
+
+func (in *PartnerInput) filter(c *auth.Client) (f review.Filter, problem *Problem) {
+	f = review.Filter{Flow: in.Flow, Partner: in.Partner}
+	if f.Tenants, problem = in.tenants(c); problem == nil {
+		f.Span, problem = in.span()
+	}
+	return f, problem
+}
+
+func (in *ReviewInput) filter(c *auth.Client) (review.Filter, *Problem) {
+	f, problem := in.PartnerInput.filter(c)
+	f.Verdict, f.Reason = verdictNamed(in.Status), in.Reason
+	return f, problem
+}
+
+func (s *server) review(ctx context.Context, in *reviewInput) (*reviewOutput, error) {
+	f, problem := in.filter(clientOf(ctx))
+	if problem != nil {
+		return nil, problem
+	}
+	return s.reviewPage(ctx, &review.ItemsQuery{Filter: f, Page: in.page(), Newest: in.Order == "newest"})
+}
+
+func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*reviewOutput, error) {
+	a, err := s.cfg.Console.Reviews.Items(ctx, q)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
+	for i := range a.Items {
+		x := &a.Items[i]
+		summary := "Identical resend"
+		if x.Verdict != ledger.Seen {
+			summary = review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
+		}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.Partner(x.Key, x.Flow), Document: review.Document(x.Key), Summary: summary}
+	}
+	return &reviewOutput{page}, nil
+}
+
+func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*reviewCountsOutput, error) {
+	f, problem := in.filter(clientOf(ctx))
+	if problem != nil {
+		return nil, problem
+	}
+	c, err := s.cfg.Console.Reviews.Counts(ctx, &f, in.Groups)
+	if err != nil {
+		return nil, s.queryProblem(ctx, err)
+	}
+	return &reviewCountsOutput{client.ReviewCounts{
+		Drifts: c.Drifts, DeadLetters: c.DeadLetters, Gaps: c.Gaps, Capped: c.Capped, Until: client.Time(c.Until),
+		PartnerCount: c.PartnerCount, Partners: groupsOf(c.Partners), Reasons: groupsOf(c.Reasons),
+	}}, nil
+}
+
+func groupsOf(groups []review.Group) (all []client.ReviewGroup) {
+	for _, g := range groups {
+		a := review.Advise(g.Reason)
+		all = append(all, client.ReviewGroup{Tenant: g.Tenant, Partner: g.Partner, Reason: g.Reason, Count: g.Count, Summary: a.Summary, Advice: a.Action})
+	}
+	return all
+}

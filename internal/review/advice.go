@@ -1,0 +1,60 @@
+package review
+
+import (
+	"regexp"
+
+	"dedupledger/ledger"
+)
+
+// Advice says in a line what a reason code means, and what an operator can do.
+type Advice struct{ Summary, Action string }
+
+const (
+	askPartner = "Ask the partner to correct and resend it, then dismiss these."
+	changeRule = "Check a file with dedup key. If it is valid, change the flow's rule and redrive these."
+)
+
+// advices are tried in order. Codes share their endings across formats.
+var advices = []struct {
+	codes *regexp.Regexp
+	Advice
+}{
+	{codes(Changed), Advice{"Same key, different payload", "Release a correction, and dismiss a resend that only looks different. If a partner reformats its resends, set a hash mode. If it reuses numbers, set with_date or a shorter window."}},
+	{codes(ledger.ReasonAlias), Advice{"Another document under a known transport ID", "Release it if it is a new document. If the partner reuses its transport IDs, remove the alias from the flow."}},
+	{codes(ledger.ReasonNotComparable), Advice{"Different bytes, and the original has another hash mode", "Compare the two. These end once the windows from before the change of hash mode have ended."}},
+	{codes(`correction|drift\..*`), Advice{"Same key, different payload", "The flow's on_drift has decided it."}},
+	{codes(`scope\.malformed`), Advice{"The record key is not tenant:flow", "Correct the producer's record key and send the messages again, or configure a default scope and redrive these."}},
+	{codes(`scope\.tenant_mismatch`), Advice{"The tenant is not the raw topic's", "Send the messages to their tenant's topic, then dismiss these."}},
+	{codes(`scope\.fed_by_api`), Advice{"The flow accepts only API registrations", "Set entry: both for the flow, then redrive these."}},
+	{codes(`flow\.unknown`), Advice{"No rule matches the flow", "Add a rule for the flow, then redrive these."}},
+	{codes(`record\.too_large`), Advice{"Larger than topics.max_record_bytes", "Raise the limit and the topics' max.message.bytes, then redrive these."}},
+	{codes(`output\.rejected`), Advice{"The output topic refused its size or timestamp", "Run dedup topics check, correct the topic's settings, then redrive these."}},
+	{codes(`ledger\.rejected`), Advice{"PostgreSQL refused one of its values", "The filter's log has the cause. Correct it, then redrive these."}},
+	{codes(`key\.not_found|.*\.(unknown_root|missing_key|no_isa)`), Advice{"No extractor of the flow reads this format", "Send a dedup-key header, or add an extractor to the flow and redrive these."}},
+	{codes(`empty_payload`), Advice{"The payload is empty", "Find out why the gateway sends empty records, then dismiss these."}},
+	{codes(`.*\.not_supported`), Advice{"The ledger's key version cannot read this format", "Activate the latest key version, then redrive these."}},
+	{codes(`payload\.(gzip|zip|avro)`), Advice{"The payload is packed or binary", "Unpack it before producing it, send a dedup-key header, or add the content extractor and redrive these."}},
+	{codes(`container\..*`), Advice{"The container is too large or too deeply nested to open", "Unpack it before producing it, then dismiss these."}},
+	{codes(`.*\.(encrypted|detached)`), Advice{"The content is encrypted or not included", "Decrypt it before producing it, or send a dedup-key header. Then dismiss these."}},
+	{codes(`pdf\.no_invoice`), Advice{"The PDF has no embedded invoice", "Send a dedup-key header, or add the content extractor to the flow and redrive these."}},
+	{codes(`.*\.(.*truncated|no_end|no_trailer|unb_unterminated|no_unz|no_iea)`), Advice{"The file ends before its trailer", "Ask the partner to resend the complete file, which will be NEW. Then dismiss these."}},
+	{codes(`.*\.(multiple_message_id|repeated_path|duplicate_member)`), Advice{"A field of the key has several values", askPartner}},
+	{codes(`.*\.(multiple_.*|batch_unsupported)`), Advice{"Several messages in one record", "Split it into one record per message and send those, then dismiss these."}},
+	{codes(`.*\.(missing|empty).*`), Advice{"A field of the key is absent or blank", askPartner}},
+	{codes(`.*\.(path_not_found|pointer_not_found|not_scalar)`), Advice{"A configured path has no usable value", changeRule}},
+	{codes(`.*too_long`), Advice{"A field of the key is too long", askPartner}},
+	{codes(`.*_mismatch`), Advice{"Header and trailer have different control numbers", "Ask the partner to correct it. If it always misnumbers trailers, set lenient: true and redrive these."}},
+	{codes(`.*\.encoding`), Advice{"The bytes are invalid in their encoding", askPartner}},
+}
+
+func codes(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(` + pattern + `)$`) }
+
+// Advise has an answer for every reason, also for one that a later release adds.
+func Advise(reason string) Advice {
+	for _, a := range advices {
+		if a.codes.MatchString(reason) {
+			return a.Advice
+		}
+	}
+	return Advice{"The file is malformed or cannot be read", "Run dedup key on the file to see the cause. " + askPartner}
+}

@@ -1,0 +1,94 @@
+package review
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// PartnersQuery ranks partners. Its span is widened to whole periods.
+type PartnersQuery struct {
+	Filter
+	ledger.Page
+	By        ledger.By
+	Sort      string // resends, drifts, deadLetters or loops; otherwise all messages
+	Threshold int64  // duplicates of one key that make a loop
+}
+
+// Tally counts a partner's held messages.
+type Tally struct{ Resends, Drifts, DeadLetters, Loops int64 }
+
+// Period is the tally of an hour, day or month.
+type Period struct {
+	At time.Time
+	Tally
+}
+
+// Loop is a key with many duplicates within a span.
+type Loop struct {
+	Scope, Key string
+	Duplicates int64
+	Last       time.Time
+}
+
+// PartnerStats is what one sender of a tenant has had held.
+type PartnerStats struct {
+	Tenant, Partner string
+	Tally
+	Estimated bool
+	Periods   []Period // oldest first
+	Looping   []Loop
+}
+
+// Partners is a page of partners.
+type Partners struct {
+	Items    []*PartnerStats
+	Total    int
+	Next     string
+	Searched ledger.Span
+}
+
+// Add counts t in the period that starts at the given time.
+func (p *PartnerStats) Add(at time.Time, t Tally) {
+	i, found := slices.BinarySearchFunc(p.Periods, at, func(x Period, at time.Time) int { return x.At.Compare(at) })
+	if !found {
+		p.Periods = slices.Insert(p.Periods, i, Period{At: at})
+	}
+	for _, sum := range []*Tally{&p.Tally, &p.Periods[i].Tally} {
+		sum.Resends, sum.Drifts, sum.DeadLetters = sum.Resends+t.Resends, sum.Drifts+t.Drifts, sum.DeadLetters+t.DeadLetters
+	}
+	p.Periods[i].Loops += t.Loops // a loop can span periods, so AddLoop counts the total
+}
+
+// AddLoop counts a loop, and keeps the largest for listing.
+func (p *PartnerStats) AddLoop(l Loop) {
+	p.Loops++
+	p.Looping = append(p.Looping, l)
+	slices.SortFunc(p.Looping, func(a, b Loop) int {
+		return cmp.Or(cmp.Compare(b.Duplicates, a.Duplicates), cmp.Compare(a.Key, b.Key))
+	})
+	p.Looping = p.Looping[:min(len(p.Looping), MaxLooping)]
+}
+
+// Rank sorts partners, the worst first.
+func Rank(all []*PartnerStats, by string) {
+	held := func(p *PartnerStats) int64 { return p.Resends + p.Drifts + p.DeadLetters }
+	chosen := func(p *PartnerStats) int64 {
+		switch by {
+		case "resends":
+			return p.Resends
+		case "drifts":
+			return p.Drifts
+		case "deadLetters":
+			return p.DeadLetters
+		case "loops":
+			return p.Loops
+		}
+		return 0
+	}
+	slices.SortFunc(all, func(a, b *PartnerStats) int {
+		return cmp.Or(cmp.Compare(chosen(b), chosen(a)), cmp.Compare(held(b), held(a)), cmp.Compare(a.Tenant, b.Tenant), cmp.Compare(a.Partner, b.Partner))
+	})
+}

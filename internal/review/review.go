@@ -1,0 +1,71 @@
+// Package review describes held messages to an operator: who sent them, which document they
+// are, why they were held and what to do. It also holds the queries about them.
+package review
+
+import (
+	"errors"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// Changed stands for the reason of a DRIFT that has no code.
+const Changed = "changed"
+
+// Limits of the queries.
+const (
+	MaxCounted   = 200_000
+	MaxGroups    = 50
+	MaxDismissed = 1000 // per statement
+	MaxLooping   = 20   // keys listed per partner
+	MaxPeriods   = 2000
+)
+
+// ErrTooManyPeriods refuses a span of more than MaxPeriods.
+var ErrTooManyPeriods = errors.New("the range has more than 2000 periods; use longer ones or a shorter range")
+
+// Filter selects events. Zero fields match all.
+type Filter struct {
+	Tenants               ledger.Tenants
+	Flow, Partner, Reason string
+	Verdict               ledger.Verdict
+	ledger.Span
+}
+
+// ItemsQuery lists open items, oldest first.
+type ItemsQuery struct {
+	Filter
+	ledger.Page
+	Newest bool // first
+	Closed bool // also closed items and identical resends; the span defaults to 30 days
+}
+
+// Group counts the open items of a reason, or of a partner with its most frequent reason.
+type Group struct {
+	Tenant, Partner, Reason string
+	Count                   int64
+}
+
+// Counts are the open items that match a filter.
+type Counts struct {
+	Drifts, DeadLetters, Gaps int64
+	Capped                    bool // at MaxCounted
+	Until                     time.Time
+	PartnerCount              int64
+	Partners, Reasons         []Group // the largest first
+}
+
+// Dismissal closes the oldest open items that match.
+type Dismissal struct {
+	Filter     Filter // Until is required
+	Actor, Why string
+}
+
+// Dismissed is the result of a Dismissal.
+type Dismissed struct {
+	Count int64
+	More  bool
+}
+
+// Names are a caller's scopes and the raw topics.
+type Names struct{ Scopes, Topics []string }

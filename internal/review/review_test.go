@@ -1,0 +1,50 @@
+package review_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/review"
+	"dedupledger/topics/msgkey"
+)
+
+func TestPartnerAndDocument(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[string][2]string{
+		"edifact:4098765000014:14/4012345000023:14/77001/T": {"4098765000014:14", "77001"},
+		"ubl:inv/vat:DE811569869/RE-2026-0042/2026-11-02":   {"vat:DE811569869", "RE-2026-0042"},
+		"cii:cn/vat:DE811569869/F%2F17/2026-11-02":          {"vat:DE811569869", "F%2F17"},
+		"idoc:SAPP01:ALPHA:100/HUB/ORDERS/17":               {"SAPP01:ALPHA:100", "17"},
+		"cxml:1@acme.example/NetworkId:AN01/PO-7731":        {"NetworkId:AN01", "PO-7731"},
+		"cxml:1@acme.example/T":                             {"flow/in", "1@acme.example/T"},
+		"hl7:/HUB/ORU:R01/M17":                              {"flow/in", "M17"},
+		"json:4098765000014/PO-7731":                        {"flow/in", "4098765000014/PO-7731"},
+		"as2:cut~0123":                                      {"flow/in", "cut~0123"},
+		"hdr:ORD-7":                                         {"flow/in", "ORD-7"},
+		"":                                                  {"flow/in", ""},
+	} {
+		require.Equal(t, want, [2]string{review.Partner(key, "in"), review.Document(key)}, key)
+	}
+}
+
+// A new format must get a layout, or its partners would all be counted as one.
+func TestEverySchemeWithASenderHasALayout(t *testing.T) {
+	t.Parallel()
+	for _, scheme := range append(msgkey.Names(), "inv") {
+		key := scheme + ":a/b/c/d"
+		_, logged, _ := strings.Cut(msgkey.Sender(key), ":")
+		require.Equal(t, logged[strings.LastIndex(logged, "/")+1:], review.Sender(key), scheme)
+	}
+}
+
+func TestAdvice(t *testing.T) {
+	t.Parallel()
+	for code, want := range map[string]string{
+		review.Changed: "hash mode", "edifact.no_unz": "complete file", "x12.isa_truncated": "complete file", "flow.unknown": "Add a rule",
+		"scope.tenant_mismatch": "tenant's topic", "x12.iea_mismatch": "lenient", "hl7.multiple_messages": "Split", "later.code": "dedup key",
+	} {
+		require.Contains(t, review.Advise(code).Action, want, code)
+	}
+}

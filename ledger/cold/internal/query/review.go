@@ -1,0 +1,132 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+)
+
+// partnerSQL is review.Partner for the event d.
+var partnerSQL = fmt.Sprintf(`coalesce(nullif(case
+    when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
+    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), '%s' || d.flow)`,
+	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), review.FlowPartner)
+
+const reasonSQL = `coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end)`
+
+// MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
+var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ($3::text[] is null or split_part(d.scope, ':', 1) = any($3))
+  and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
+  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + partnerSQL + ` = $7)`
+
+// Compiling an aggregate takes longer than running it, and its groups should fit in memory.
+const groupingSQL = `select set_config('jit', 'off', true), set_config('work_mem', '32MB', true)`
+
+// filtered runs do in a snapshot, after checking the filter.
+func (r *Reader) filtered(ctx context.Context, attempt string, f *review.Filter, do func(context.Context, snapshot) error) error {
+	if err := Authorize(f.Tenants, "", f.Flow, f.Partner, f.Reason); err != nil {
+		return err
+	}
+	return r.read(ctx, r.Timeout, attempt, func(ctx context.Context, s snapshot) error {
+		if _, err := s.tx.Exec(ctx, groupingSQL); err != nil {
+			return err
+		}
+		return do(ctx, s)
+	})
+}
+
+func filterArgs(ctx context.Context, s snapshot, f *review.Filter, since, until time.Time) ([]any, error) {
+	names, err := tenantNames(ctx, s, f.Tenants)
+	var status *string
+	if f.Verdict != 0 {
+		status = OrNull(f.Verdict.String())
+	}
+	return []any{since, until, names, OrNull(f.Flow), status, OrNull(f.Reason), OrNull(f.Partner)}, err
+}
+
+// FilterArgs returns the parameters of MatchesFilter.
+func (r *Reader) FilterArgs(ctx context.Context, f *review.Filter) (args []any, err error) {
+	err = r.filtered(ctx, "listing tenants", f, func(ctx context.Context, s snapshot) error {
+		args, err = filterArgs(ctx, s, f, f.Since, f.Until)
+		return err
+	})
+	return args, err
+}
+
+// Cursor: $8 time, $9 scope, $10 tie.
+func itemsSQL(q *review.ItemsQuery) string {
+	state, beyond, order := "d.state = 'open'", ">", "asc"
+	if q.Closed {
+		state = "true"
+	}
+	if q.Newest {
+		beyond, order = "<", "desc"
+	}
+	return sightingColumns + `
+from dedup_sighting d where ` + state + ` and ` + MatchesFilter + `
+  and ($8::timestamptz is null or d.seen_at ` + beyond + `= $8 and (d.seen_at, d.scope, ` + tie + `) ` + beyond + ` ($8, $9, $10))
+order by d.seen_at ` + order + `, d.scope ` + order + `, ` + tie + ` ` + order + ` limit $11`
+}
+
+// ReviewItems lists the events that match a filter.
+func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
+	g, err := newPager(q.Page, 2, "review", q.Flow, q.Partner, q.Reason, q.Verdict, q.Newest, q.Closed)
+	if err != nil {
+		return nil, err
+	}
+	var back time.Duration
+	if q.Closed {
+		back = ledger.DefaultSince
+	}
+	answer := &ledger.Sightings{}
+	return answer, r.filtered(ctx, "listing review items", &q.Filter, func(ctx context.Context, s snapshot) error {
+		g.span(q.Span, s.now, back)
+		args, err := filterArgs(ctx, s, &q.Filter, micro(g.Since), micro(g.Till))
+		if err != nil {
+			return err
+		}
+		var at any
+		if g.begun {
+			at = micro(g.At)
+		}
+		rows, err := collect(ctx, s, readSeen, itemsSQL(q), append(args, at, g.key(0), g.key(1), g.limit+1)...)
+		if err != nil {
+			return err
+		}
+		if len(rows) > g.limit {
+			rows = rows[:g.limit]
+			last := &rows[g.limit-1]
+			answer.Next = g.next(last.SeenAt, last.Scope, last.tie)
+		}
+		answer.Items, err = finishSeen(ctx, s, rows)
+		return err
+	})
+}
+
+const (
+	maxScopeNames = 5000
+	scopeNamesSQL = CountedScopes + `
+select s.scope from s where s.scope <> '` + ledger.UnreadableScope + `' and ($1::text[] is null or split_part(s.scope, ':', 1) = any($1)) limit $2`
+	topicNamesSQL = `select distinct topic from dedup_position where retired_at is null order by 1`
+)
+
+// Names lists the caller's scopes. Raw topics mix tenants, so they require access to all.
+func (r *Reader) Names(ctx context.Context, tenants ledger.Tenants) (*review.Names, error) {
+	n := &review.Names{Topics: []string{}}
+	return n, r.filtered(ctx, "listing names", &review.Filter{Tenants: tenants}, func(ctx context.Context, s snapshot) error {
+		names, err := tenantNames(ctx, s, tenants)
+		if err != nil {
+			return err
+		}
+		if n.Scopes, err = collect(ctx, s, pgx.RowTo[string], scopeNamesSQL, names, maxScopeNames); err == nil && names == nil {
+			n.Topics, err = collect(ctx, s, pgx.RowTo[string], topicNamesSQL)
+		}
+		return err
+	})
+}

@@ -1,0 +1,81 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
+)
+
+// ReviewStore serves the review queue and the partner report.
+type ReviewStore struct{ Ledger *Ledger }
+
+// Items lists the events that match a filter.
+func (s ReviewStore) Items(ctx context.Context, q *review.ItemsQuery) (*ledger.Sightings, error) {
+	return s.Ledger.search.ReviewItems(ctx, q)
+}
+
+// Counts counts the open items that match, and with groups also by partner and reason.
+func (s ReviewStore) Counts(ctx context.Context, f *review.Filter, groups bool) (*review.Counts, error) {
+	return s.Ledger.search.ReviewCounts(ctx, f, groups)
+}
+
+// Partners ranks the senders of duplicates and dead letters.
+func (s ReviewStore) Partners(ctx context.Context, q *review.PartnersQuery) (*review.Partners, error) {
+	return s.Ledger.search.Partners(ctx, q)
+}
+
+// Names lists the caller's scopes and the raw topics.
+func (s ReviewStore) Names(ctx context.Context, tenants ledger.Tenants) (*review.Names, error) {
+	return s.Ledger.search.Names(ctx, tenants)
+}
+
+// The origin of the event d, as dedup_dismiss_1 audits it.
+const auditedOriginSQL = `case when d.origin_gate = 1 then format('kafka:%s/%s/%s/%s', d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset)
+    else format('api:%s/%s', d.origin_client, d.origin_attempt) end`
+
+// One statement, so that no lock waits on the client. Each item gets its own audit event, which
+// its key's history shows. $8: limit; $9, $10: actor and reason.
+var dismissMatchingSQL = `
+with x as materialized (
+    select d.seen_at, d.scope, d.key, d.status, d.origin_topic, d.origin_partition, d.origin_offset, ` + auditedOriginSQL + ` as origin
+    from dedup_sighting d where d.state = 'open' and ` + query.MatchesFilter + ` order by d.seen_at limit $8 for no key update),
+named as materialized (select p.topic_id, p.partition, p.topic, ` + query.NamedFrom + ` as from_offset from dedup_position p),
+a as (
+    insert into dedup_action (actor, kind, scope, key, place, reason, detail)
+    select $9, 'dismiss', x.scope, x.key,
+           case when x.origin like 'api:%' then x.origin
+                else concat_ws('/', case when x.origin_offset >= n.from_offset then n.topic::text else x.origin_topic::text end, x.origin_partition, x.origin_offset) end,
+           $10, jsonb_build_object('what', case x.status when 'INVALID' then 'dead_letter' else 'drift' end, 'origin', x.origin)
+    from x left join named n on n.topic_id = x.origin_topic and n.partition = x.origin_partition
+    returning id, scope, key, detail->>'origin' as origin),
+closed as (
+    update dedup_sighting d set state = 'dismissed', action = a.id from a
+    where d.state = 'open' and ` + query.MatchesFilter + ` and d.seen_at between (select min(seen_at) from x) and (select max(seen_at) from x)
+      and d.scope = a.scope and coalesce(d.key, '') = coalesce(a.key, '') and ` + auditedOriginSQL + ` = a.origin collate "C"
+    returning 1)
+select (select count(*) from closed), (select count(*) from x) = $8`
+
+// Dismiss closes up to review.MaxDismissed of the open items that match.
+func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.Dismissed, error) {
+	if d.Actor == "" || d.Why == "" || d.Filter.Until.IsZero() || query.CheckText(d.Actor, d.Why) != nil {
+		return nil, fmt.Errorf("%w: an actor, a reason and an end time are required", ledger.ErrQuery)
+	}
+	l := s.Ledger
+	args, err := l.primary.FilterArgs(ctx, &d.Filter)
+	if err != nil {
+		return nil, err
+	}
+	done := &review.Dismissed{}
+	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
+		return conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More)
+	})
+	if err != nil {
+		return nil, l.failed(ctx, "dismissing by filter", err)
+	}
+	return done, nil
+}
