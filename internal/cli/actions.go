@@ -3,8 +3,6 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
-	"io"
 	"net/url"
 	"strings"
 	"time"
@@ -13,7 +11,6 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/table"
 )
 
 func newActions(p *program) *cobra.Command {
@@ -64,62 +61,4 @@ func subjectOf(a *client.Action) string {
 		return strings.TrimSpace(a.Place + " --id " + replay.ID)
 	}
 	return cmp.Or(a.Place, strings.TrimSpace(a.Scope+" "+a.Key))
-}
-
-type dismissals struct{ *client.DismissResponse }
-
-func (d dismissals) table(w io.Writer) error {
-	t := table.New(w)
-	for _, item := range d.Items {
-		outcome, detail := item.State, item.What
-		if item.Problem != nil {
-			outcome, detail = item.Problem.Code, item.Problem.Detail
-		}
-		t.Row(item.Place, outcome, detail, item.Action)
-	}
-	return t.Flush()
-}
-
-func newDismiss(p *program) *cobra.Command {
-	var reason string
-	var dry bool
-	c := &cobra.Command{
-		Use:   "dismiss PLACE... --reason WHY",
-		Short: "close an open drift, dead letter or gap; nothing is sent",
-		Long: "Marks open items as reviewed. PLACE is the topic/partition/offset of a raw or output record, or\n" +
-			"api:client/attempt for an API request. If an item cannot be closed, the others still are and the\n" +
-			"exit code is 1. Needs `dedup run` or `dedup serve`.",
-		Example:     "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'",
-		Annotations: map[string]string{heading: underAct, opens: opensServer},
-		Args:        arguments(cobra.MinimumNArgs(1)),
-		RunE: func(c *cobra.Command, args []string) error {
-			if reason == "" {
-				return usage(c, errors.New("--reason is required"))
-			}
-			server, err := p.client(c)
-			if err != nil {
-				return err
-			}
-			answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: args, Reason: reason, DryRun: dry})
-			if err != nil {
-				return err
-			}
-			if err := p.printAnswer(server.response(), dismissals{answer}.table, "place state what action scope key problem.code problem.detail", rowsOf(answer.Items)...); err != nil {
-				return err
-			}
-			if dry {
-				c.PrintErrln("dry run: nothing was changed; the open items would be dismissed")
-			}
-			for _, item := range answer.Items {
-				if item.Problem != nil {
-					return bareError("")
-				}
-			}
-			return nil
-		},
-	}
-	c.Flags().SortFlags = false
-	c.Flags().StringVar(&reason, "reason", "", "`WHY` the items are closed, for the audit log")
-	c.Flags().BoolVar(&dry, "dry-run", false, "show what would be closed, change nothing")
-	return c
 }

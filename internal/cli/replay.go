@@ -30,6 +30,8 @@ type replayCommand struct {
 	span   spanFlags
 	rate   string
 	cancel bool
+	list   bool
+	resume bool // --id without a selection
 
 	repeated bool // an earlier run finished this replay
 }
@@ -37,11 +39,11 @@ type replayCommand struct {
 func newReplay(p *program) *cobra.Command {
 	r := &replayCommand{p: p}
 	c := &cobra.Command{
-		Use:   "replay --topic RAW (--since TIME | --offsets RANGE) --reason WHY",
+		Use:   "replay (--topic RAW (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
 		Short: "send what was NEW or released in a range of a raw topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
-			"resumes after a crash or Ctrl-C. The exit code is 1 unless every record was judged and the replay\n" +
-			"is done. Needs the filter's configuration and Kafka ACLs.",
+			"or --id alone resumes after a crash, Ctrl-C or --cancel. The exit code is 1 unless every record was\n" +
+			"judged and the replay is done. Needs the filter's configuration and Kafka ACLs.",
 		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
 			"  dedup replay --topic raw-ingest.as2 --offsets 3:100-250 --id INC-91 --reason 'clean was deleted'",
 		Annotations: map[string]string{heading: underAct, opens: opensAll},
@@ -61,17 +63,25 @@ func newReplay(p *program) *cobra.Command {
 	f.StringVar(&r.q.ID, "id", "", "`ID` of the replay (default: derived from the arguments)")
 	f.StringVar(&r.rate, "rate", "", "maximum `RATE` of records sent, such as 500/s (default: unlimited)")
 	f.BoolVar(&r.cancel, "cancel", false, "stop the replay named by --id, wherever it runs")
+	f.BoolVar(&r.list, "list", false, "list the running replays, then the newest")
 	r.add(c)
+	suggestNames(c, p)
 	return c
 }
 
 func (r *replayCommand) parse(c *cobra.Command) (err error) {
 	s := &r.q.Selection
+	selects := slices.ContainsFunc([]string{"topic", "since", "until", "offsets", "tenant", "flow", "key", "to-topic", "new-id"}, c.Flags().Changed)
+	r.resume = r.q.ID != "" && !selects && !r.cancel
 	switch {
+	case r.list && (selects || r.cancel || r.q.ID != ""):
+		return usage(c, errors.New("--list takes no selection, --id or --cancel"))
+	case r.list:
+		return nil
 	case r.cancel && r.q.ID == "":
 		return usage(c, errors.New("--cancel needs --id"))
-	case !r.cancel && s.Topic == "":
-		return usage(c, errors.New("--topic is missing: name a raw topic"))
+	case !r.cancel && !r.resume && s.Topic == "":
+		return usage(c, errors.New("--topic is missing: name a raw topic, or resume a replay with --id alone"))
 	case r.rate != "":
 		if r.q.Rate, err = setting.ParseRate(r.rate); err != nil {
 			return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
@@ -104,6 +114,9 @@ func (r *replayCommand) run(c *cobra.Command) error {
 		return err
 	}
 	defer end()
+	if r.list {
+		return app.ExplainSettle(cfg, r.printList(c.Context(), service))
+	}
 	v, err := r.execute(c.Context(), service)
 	if refused, is := errors.AsType[*actions.RefusedError](err); is && refused.Code == client.CodeQueryMalformed {
 		return usage(c, err)
@@ -119,7 +132,7 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	}
 	switch {
 	case v.State != client.ReplayDone && v.State != client.ReplayDryRun:
-		return fmt.Errorf("replay %s is incomplete; the same command resumes it", v.ID)
+		return fmt.Errorf("replay %s is incomplete; the same command resumes it, as does --id alone", v.ID)
 	case v.Counts.Unjudged > 0:
 		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
 	case v.Counts == client.ReplayCounts{}:
@@ -131,6 +144,11 @@ func (r *replayCommand) run(c *cobra.Command) error {
 func (r *replayCommand) execute(ctx context.Context, s *actions.Service) (*client.Replay, error) {
 	if r.cancel {
 		return s.CancelReplay(ctx, r.q.ID, r.q.Operator)
+	}
+	if r.resume {
+		if err := s.Resume(ctx, &r.q); err != nil {
+			return nil, err
+		}
 	}
 	started, err := s.StartReplay(ctx, &r.q)
 	if err != nil {

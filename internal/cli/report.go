@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,7 +11,7 @@ import (
 )
 
 func newReport(p *program) *cobra.Command {
-	var tenant, flow, by string
+	var tenant, flow, by, partner, sort string
 	var span spanFlags
 	list := listing[client.PeriodCounts]{
 		fetch: pagesOf((*client.Client).Hours), head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: countsRow,
@@ -21,19 +21,26 @@ func newReport(p *program) *cobra.Command {
 		Use:   "report [flags]",
 		Short: "count messages per tenant, flow, period and verdict",
 		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
-			"IN = NEW + SEEN + DRIFT + INVALID. Needs `dedup run` or `dedup serve`.",
-		Example:     "  dedup report --tenant acme --since 30d --by day -o csv",
+			"IN = NEW + SEEN + DRIFT + INVALID. --by partner ranks the senders of resends, drifts, dead letters\n" +
+			"and loops instead, the worst first. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup report --tenant acme --since 30d --by day -o csv\n  dedup report --by partner --since 7d --limit 10",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			q := url.Values{"by": {by}}
-			for name, text := range map[string]string{"tenant": tenant, "flow": flow} {
-				if text != "" {
-					q.Set(name, text)
-				}
-			}
+			q := nonEmptyValues(map[string]string{"tenant": tenant, "flow": flow, "partner": partner, "sort": sort})
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
+			}
+			if by != "partner" {
+				q.Set("by", by)
+			}
+			switch {
+			case partner != "":
+				return reportPartner(c, p, q)
+			case by == "partner":
+				return reportPartners(c, p, q, list.limit)
+			case sort != "":
+				return usage(c, errors.New("--sort needs --by partner"))
 			}
 			err := list.run(c, p, q)
 			if s := &list.all.Searched; err == nil && s.Since != "" {
@@ -45,7 +52,10 @@ func newReport(p *program) *cobra.Command {
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&tenant, "tenant", "", "a `TENANT`, or a glob such as acme-*")
 	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
-	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC")
+	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC; or partner")
+	c.Flags().StringVar(&partner, "partner", "", "show this `PARTNER` over time, with its loops")
+	c.Flags().StringVar(&sort, "sort", "", "rank partners by `COUNT`: resends, drifts, deadLetters or loops (default: all messages)")
+	suggestNames(c, p)
 	span.add(c)
 	limitFlag(c, &list.limit, 0)
 	return c

@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/internal/table"
+)
+
+type dismissCommand struct {
+	actionFlags
+	p      *program
+	filter reviewFlags
+}
+
+func newDismiss(p *program) *cobra.Command {
+	d := &dismissCommand{p: p}
+	c := &cobra.Command{
+		Use:   "dismiss (PLACE... | FILTER...) --reason WHY",
+		Short: "close an open drift, dead letter or gap; nothing is sent",
+		Long: "Marks open items as reviewed. PLACE is the topic/partition/offset of a raw or output record, or\n" +
+			"api:client/attempt for an API request. If an item cannot be closed, the others still are and the\n" +
+			"exit code is 1. Filter flags select all open drifts and dead letters that match; --dry-run counts\n" +
+			"them by partner and reason. Needs `dedup run` or `dedup serve`.",
+		Example: "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'\n" +
+			"  dedup dismiss --partner 4098765000014:14 --kind drift --dry-run",
+		Annotations: map[string]string{heading: underAct, opens: opensServer},
+		Args:        arguments(cobra.ArbitraryArgs),
+		RunE:        d.run,
+	}
+	d.filter.add(c, p)
+	d.add(c)
+	return c
+}
+
+func (d *dismissCommand) run(c *cobra.Command, places []string) error {
+	q, err := d.filter.query(c)
+	switch {
+	case err != nil:
+		return err
+	case len(places) == 0 && len(q) == 0:
+		return usage(c, errors.New("requires at least 1 arg(s), or a filter such as --partner or --reason-code"))
+	case len(places) > 0 && len(q) > 0:
+		return usage(c, errors.New("give either places or a filter"))
+	case d.reason == "" && !d.dry:
+		return usage(c, errors.New("--reason is required"))
+	}
+	server, err := d.p.client(c)
+	if err != nil {
+		return err
+	}
+	if len(places) == 0 {
+		return d.matching(c, server, q)
+	}
+	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry})
+	if err != nil {
+		return err
+	}
+	text := func(w io.Writer) error { return printDismissals(w, answer.Items) }
+	if err := d.p.printAnswer(server.response(), text, "place state what action scope key problem.code problem.detail", rowsOf(answer.Items)...); err != nil {
+		return err
+	}
+	if d.dry {
+		c.PrintErrln("dry run: nothing was changed; the open items would be dismissed")
+	}
+	if slices.ContainsFunc(answer.Items, func(item client.DismissResult) bool { return item.Problem != nil }) {
+		return bareError("")
+	}
+	return nil
+}
+
+func printDismissals(w io.Writer, items []client.DismissResult) error {
+	t := table.New(w)
+	for _, item := range items {
+		outcome, detail := item.State, item.What
+		if item.Problem != nil {
+			outcome, detail = item.Problem.Code, item.Problem.Detail
+		}
+		t.Row(item.Place, outcome, detail, item.Action)
+	}
+	return t.Flush()
+}
+
+// matching dismisses what its count covered, so it ends even while new items arrive.
+func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Values) error {
+	q.Set("groups", "true")
+	counts, err := server.ReviewCounts(c.Context(), q)
+	if err != nil {
+		return err
+	}
+	if d.dry {
+		return d.preview(c, server, counts)
+	}
+	req := &client.DismissMatchingRequest{
+		Tenant: q.Get("tenant"), Flow: q.Get("flow"), Partner: q.Get("partner"), Status: q.Get("status"), ReasonCode: q.Get("reason"),
+		Since: q.Get("since"), Until: counts.Until.String(), Reason: d.reason,
+	}
+	total := client.DismissMatchingResponse{More: true}
+	for total.More {
+		done, err := server.DismissMatching(c.Context(), req)
+		if err != nil {
+			return fmt.Errorf("stopped after %d items; the same command dismisses the rest: %w", total.Dismissed, err)
+		}
+		if total.Dismissed, total.More = total.Dismissed+done.Dismissed, done.More; total.More {
+			d.p.progress("dismissed %d of %s", total.Dismissed, describeCounts(counts))
+		}
+	}
+	if total.Dismissed == 0 {
+		c.PrintErrln("no open item matches; dedup review --by partner lists the partners that have some")
+	}
+	return d.p.printAnswer(total, func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "dismissed %d\n", total.Dismissed)
+		return err
+	}, "dismissed", total)
+}
+
+func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *client.ReviewCounts) error {
+	err := d.p.printAnswer(server.response(), func(w io.Writer) error {
+		err := printGroups(w, counts.Reasons)
+		fmt.Fprintln(w)
+		return errors.Join(err, printGroups(w, counts.Partners))
+	}, groupColumns, rowsOf(slices.Concat(counts.Reasons, counts.Partners))...)
+	c.PrintErrf("dry run: nothing was changed; %s of %d partners would be dismissed. Add --until %s to leave later ones open\n",
+		describeCounts(counts), counts.PartnerCount, counts.Until)
+	return err
+}

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"dedupledger/client"
+	"dedupledger/internal/actions"
+	"dedupledger/internal/table"
+)
+
+func (r *replayCommand) printList(ctx context.Context, s *actions.Service) error {
+	all, err := s.Replays(ctx)
+	if err != nil {
+		return err
+	}
+	return r.p.print(client.ReplayList{Items: all}, func(w io.Writer) error {
+		t := table.New(w, "ID", "STARTED", "STATE", "TOPIC", "READ", "SENT", "ACTOR", "REASON")
+		for i := range all {
+			v := &all[i]
+			safeRow(t, v.ID, v.StartedAt, v.State, v.Topic, fmt.Sprintf("%d of %d", v.Done, v.Total), v.Counts.New+v.Counts.Released, v.Actor, v.Reason)
+		}
+		return t.Flush()
+	})
+}

@@ -1,0 +1,163 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/internal/table"
+)
+
+// reviewFlags select open items, for `dedup review` and `dedup dismiss`.
+type reviewFlags struct {
+	tenant, flow, partner, kind, code string
+	span                              spanFlags
+}
+
+func (f *reviewFlags) add(c *cobra.Command, p *program) {
+	c.Flags().SortFlags = false
+	c.Flags().StringVar(&f.tenant, "tenant", "", "only this `TENANT` or glob")
+	c.Flags().StringVar(&f.flow, "flow", "", "only this `FLOW`")
+	c.Flags().StringVar(&f.partner, "partner", "", "only this `PARTNER`, as dedup review prints it")
+	c.Flags().StringVar(&f.kind, "kind", "", "only this `KIND`: drift or invalid")
+	c.Flags().StringVar(&f.code, "reason-code", "", "only this reason `CODE`")
+	f.span.add(c)
+	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
+	suggestNames(c, p)
+}
+
+func (f *reviewFlags) query(c *cobra.Command) (url.Values, error) {
+	if f.kind != "" && f.kind != "drift" && f.kind != "invalid" {
+		return nil, usage(c, fmt.Errorf("--kind %q: must be drift or invalid", f.kind))
+	}
+	// An unset shell variable must not widen a dismissal.
+	for _, name := range []string{"tenant", "flow", "partner", "kind", "reason-code", "since", "until"} {
+		if flag := c.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+			return nil, usage(c, fmt.Errorf("--%s is empty", name))
+		}
+	}
+	q := nonEmptyValues(map[string]string{"tenant": f.tenant, "flow": f.flow, "partner": f.partner, "status": strings.ToUpper(f.kind), "reason": f.code})
+	return q, f.span.into(c, q, time.Now())
+}
+
+func nonEmptyValues(params map[string]string) url.Values {
+	q := url.Values{}
+	for name, text := range params {
+		if text != "" {
+			q.Set(name, text)
+		}
+	}
+	return q
+}
+
+type reviewCommand struct {
+	reviewFlags
+	p           *program
+	by          string
+	newest, all bool
+	limit       int
+}
+
+func newReview(p *program) *cobra.Command {
+	r := &reviewCommand{p: p}
+	c := &cobra.Command{
+		Use:   "review [flags]",
+		Short: "list or group the open drifts and dead letters",
+		Long: "Lists the items that await a decision, oldest first, with partner and document number. --by counts\n" +
+			"them instead, with advice. Needs `dedup run` or `dedup serve`.",
+		Example:     "  dedup review --by reason\n  dedup review --partner 4098765000014:14 --kind drift",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.NoArgs),
+		RunE:        func(c *cobra.Command, _ []string) error { return r.run(c) },
+	}
+	r.add(c, p)
+	c.Flags().StringVar(&r.by, "by", "", "count by `GROUP`: partner or reason")
+	c.Flags().BoolVar(&r.newest, "newest", false, "list the newest first")
+	c.Flags().BoolVar(&r.all, "closed", false, "also list closed items and identical resends, newest first (default: of the last 30 days)")
+	limitFlag(c, &r.limit, defaultRows)
+	return c
+}
+
+func (r *reviewCommand) run(c *cobra.Command) error {
+	q, err := r.query(c)
+	switch {
+	case err != nil:
+		return err
+	case r.all && r.by+r.code != "":
+		return usage(c, errors.New("--closed cannot be combined with --by or --reason-code"))
+	case r.by == "partner" || r.by == "reason":
+		return r.groups(c, q)
+	case r.by != "":
+		return usage(c, fmt.Errorf("--by %q: must be partner or reason", r.by))
+	}
+	list := listing[client.ReviewItem]{
+		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY"},
+		row: func(x *client.ReviewItem) []string {
+			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + x.State), x.Place, x.Summary}
+		},
+		columns: "seenAt recordTime scope partner document key status state reason place payloadSha256 summary",
+	}
+	if r.all {
+		list.fetch = pagesOf((*client.Client).PartnerMessages)
+	} else if r.newest {
+		q.Set("order", "newest")
+	}
+	return list.run(c, r.p, q)
+}
+
+func (r *reviewCommand) groups(c *cobra.Command, q url.Values) error {
+	server, err := r.p.client(c)
+	if err != nil {
+		return err
+	}
+	q.Set("groups", "true")
+	counts, err := server.ReviewCounts(c.Context(), q)
+	if err != nil {
+		return err
+	}
+	groups := counts.Reasons
+	if r.by == "partner" {
+		groups = counts.Partners
+	}
+	err = r.p.printAnswer(server.response(), func(w io.Writer) error { return printGroups(w, groups) }, groupColumns, rowsOf(groups)...)
+	r.p.note("Open: %s.", describeCounts(counts))
+	if r.by == "partner" && counts.PartnerCount > int64(len(groups)) {
+		r.p.note("These are the %d largest of %d partners.", len(groups), counts.PartnerCount)
+	}
+	return err
+}
+
+const groupColumns = "count tenant partner reason summary advice"
+
+func printGroups(w io.Writer, groups []client.ReviewGroup) error {
+	t := table.New(w)
+	for i, g := range groups {
+		switch {
+		case i > 0:
+		case g.Partner == "":
+			t.Row("OPEN", "REASON", "ADVICE")
+		default:
+			t.Row("OPEN", "TENANT", "PARTNER", "MAIN REASON", "ADVICE")
+		}
+		if advice := g.Summary + ". " + g.Advice; g.Partner == "" {
+			safeRow(t, g.Count, g.Reason, advice)
+		} else {
+			safeRow(t, g.Count, g.Tenant, g.Partner, g.Reason, advice)
+		}
+	}
+	return t.Flush()
+}
+
+func describeCounts(c *client.ReviewCounts) string {
+	text := fmt.Sprintf("%d drifts and %d dead letters", c.Drifts, c.DeadLetters)
+	if c.Capped {
+		return "at least " + text
+	}
+	return text
+}
