@@ -52,7 +52,7 @@ func (s Settings) Redis(text string) error {
 		}
 		// Generated passwords often contain a slash, which url.Parse would take for the path.
 		if at := strings.LastIndex(rest, "@"); at >= 0 {
-			s.redisLogin(rest[:at])
+			s.login("redis", rest[:at])
 			rest = rest[at+1:]
 		}
 		host, database, _ := strings.Cut(rest, "/")
@@ -69,13 +69,35 @@ func (s Settings) Redis(text string) error {
 	return nil
 }
 
-// redisLogin reads USER:PASSWORD, or a lone password as redis-cli does.
-func (s Settings) redisLogin(login string) {
+// SchemaRegistry adds a host or a URL, which may have a login.
+func (s Settings) SchemaRegistry(text string) error {
+	scheme, rest := cutScheme(strings.TrimSpace(text))
+	if at := strings.LastIndex(rest, "@"); at >= 0 {
+		s.login("schema_registry", rest[:at])
+		rest = rest[at+1:]
+	}
+	switch scheme {
+	case "http", "https":
+	case "":
+		addr, err := hostPort(rest, "8081")
+		if err != nil {
+			return errors.New("write host, host:port or a URL such as https://registry:8081")
+		}
+		scheme, rest = "http", addr
+	default:
+		return errors.New("the URL must begin with http:// or https://")
+	}
+	s["schema_registry.url"] = scheme + "://" + strings.TrimSuffix(rest, "/")
+	return nil
+}
+
+// login reads USER:PASSWORD, or a lone password as redis-cli does.
+func (s Settings) login(section, login string) {
 	user, password, found := strings.Cut(login, ":")
 	if !found {
 		user, password = "", login
 	}
-	for path, value := range map[string]string{"redis.username": user, "redis.password": password} {
+	for path, value := range map[string]string{section + ".username": user, section + ".password": password} {
 		if decoded, err := url.PathUnescape(value); err == nil {
 			value = decoded
 		}

@@ -1,5 +1,5 @@
-// Package setup turns the arguments of `dedup init` into a configuration file. Its errors
-// never quote an address, which may hold a password.
+// Package setup turns the arguments of `dedup init` and `dedup try` into a configuration. Its
+// errors never quote an address, which may hold a password.
 package setup
 
 import (
@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v3"
 
 	"dedupledger/internal/config"
 )
@@ -66,13 +68,28 @@ func (s Settings) Environ() []string {
 	return environ
 }
 
-// Write creates a file that only its owner can read. It never replaces one.
-func (s Settings) Write(path string) error {
+// Write creates a file with the settings and rules. Only its owner can read it. It never
+// replaces a file.
+func (s Settings) Write(path string, flows ...Rule) error {
+	text := []byte(config.Minimal(s.Environ()))
+	if len(flows) > 0 {
+		root := &yaml.Node{Kind: yaml.MappingNode}
+		addRules(root, flows)
+		section, err := encode(root)
+		if err != nil {
+			return err
+		}
+		text = append(text, section...)
+	}
+	return create(path, text)
+}
+
+func create(path string, text []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(config.Minimal(s.Environ()))
+	_, err = f.Write(text)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))
 	}

@@ -1,0 +1,141 @@
+package setup
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/setting"
+	"dedupledger/internal/setting/yamlfile"
+)
+
+// Extend writes the addition into a valid configuration file, and returns the name of a copy of
+// the old one. Comments stay; blank lines and alignment do not.
+func (a *Addition) Extend(path string, environ []string) (backup string, err error) {
+	if path, err = filepath.EvalSymlinks(path); err != nil {
+		return "", err
+	}
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	text, err := a.apply(old)
+	if err != nil {
+		return "", err
+	}
+	staged := path + ".new"
+	if err := create(staged, text); err != nil {
+		return "", err
+	}
+	if _, _, err = config.Load(staged, environ); err == nil {
+		backup, err = replace(path, staged, old)
+	}
+	if err != nil {
+		return "", errors.Join(err, os.Remove(staged))
+	}
+	return backup, nil
+}
+
+// replace keeps the file's mode and owner, because the filter may run as another user.
+func replace(path, staged string, old []byte) (backup string, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	if err := errors.Join(os.Chmod(staged, info.Mode().Perm()), sameOwner(staged, info)); err != nil {
+		return "", err
+	}
+	for n := 1; backup == "" || errors.Is(err, os.ErrExist); n++ {
+		backup = fmt.Sprintf("%s.%d.bak", path, n)
+		err = create(backup, old)
+	}
+	if err != nil {
+		return "", err
+	}
+	return backup, os.Rename(staged, path)
+}
+
+func (a *Addition) apply(text []byte) ([]byte, error) {
+	var document yaml.Node
+	if err := yaml.Unmarshal(text, &document); err != nil {
+		return nil, err
+	}
+	if len(document.Content) == 0 { // nothing but comments
+		document = yaml.Node{Kind: yaml.DocumentNode, Content: []*yaml.Node{{}}}
+	}
+	root := as(document.Content[0], yaml.MappingNode)
+	for _, path := range slices.Sorted(maps.Keys(a.Settings)) {
+		*descend(root, strings.Split(path, ".")...) = *scalar(a.Settings[path])
+	}
+	for _, topic := range slices.Sorted(maps.Keys(a.Scopes)) {
+		*descend(root, "topics", "scopes", topic) = *scalar(a.Scopes[topic])
+	}
+	addRules(root, a.Rules)
+	return encode(&document)
+}
+
+// descend returns the node at a path of names, which it creates if necessary.
+func descend(n *yaml.Node, path ...string) *yaml.Node {
+	if len(path) == 0 {
+		return n
+	}
+	n = as(n, yaml.MappingNode)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		if yamlfile.Resolved(n.Content[i]).Value == path[0] {
+			return descend(n.Content[i+1], path[1:]...)
+		}
+	}
+	value := &yaml.Node{}
+	n.Content = append(n.Content, scalar(path[0]), value)
+	return descend(value, path[1:]...)
+}
+
+// as prepares a node for new children. Null becomes an empty collection, and an alias a copy.
+func as(n *yaml.Node, kind yaml.Kind) *yaml.Node {
+	if target := yamlfile.Resolved(n); n.Kind != kind || len(n.Content) == 0 {
+		*n = yaml.Node{Kind: kind, Content: slices.Clone(target.Content), HeadComment: n.HeadComment, FootComment: n.FootComment}
+	}
+	return n
+}
+
+// addRules puts rules first, where they take precedence.
+func addRules(root *yaml.Node, added []Rule) {
+	if len(added) == 0 {
+		return
+	}
+	flows := as(descend(root, "flows"), yaml.SequenceNode)
+	for i := range added {
+		rule := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
+		for _, e := range added[i].entries() {
+			value := scalar(e.Value.Text)
+			if e.Value.Shape == setting.List {
+				value = &yaml.Node{Kind: yaml.SequenceNode}
+				for _, item := range e.Value.Items {
+					value.Content = append(value.Content, scalar(item))
+				}
+			}
+			rule.Content = append(rule.Content, scalar(e.Name), value)
+		}
+		flows.Content = slices.Insert(flows.Content, i, rule)
+	}
+}
+
+func scalar(text string) *yaml.Node {
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}
+}
+
+func encode(n *yaml.Node) ([]byte, error) {
+	var b bytes.Buffer
+	e := yaml.NewEncoder(&b)
+	e.SetIndent(2)
+	err := errors.Join(e.Encode(n), e.Close())
+	return b.Bytes(), err
+}

@@ -1,0 +1,109 @@
+package setup
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/config"
+	"dedupledger/topics"
+)
+
+func services() []string {
+	return []string{"DEDUP_KAFKA_BROKERS=a:1", "DEDUP_POSTGRES_URL=postgres://a/b"}
+}
+
+func load(t *testing.T, file string) *config.Config {
+	t.Helper()
+	cfg, _, err := config.Load(file, services())
+	require.NoError(t, err)
+	return cfg
+}
+
+func requireFiltered(t *testing.T, cfg *config.Config, topic string, r Rule) {
+	t.Helper()
+	router, err := cfg.Router()
+	require.NoError(t, err)
+	route, err := router.Route(topic)
+	require.NoError(t, err)
+	require.Equal(t, topics.TopicScope(topic), route.Scope)
+	require.Equal(t, topics.CleanName(topic), route.Clean)
+	r.Match = route.Scope.String()
+	require.True(t, r.in(cfg))
+}
+
+func TestANewFileFiltersOnlyItsTopics(t *testing.T) {
+	t.Parallel()
+	rule := Rule{Key: Key{"json", []string{"/a: #b", "/{c}"}}, Window: 36 * time.Hour}
+	names := []string{"shop.orders", "123", strings.Repeat("x", 60)}
+	s := Settings{}
+	s.OnlyTopics(names, nil)
+	cfg, _, err := config.Load("", append(services(), s.Environ()...))
+	require.NoError(t, err)
+	var a Addition
+	for _, name := range names {
+		require.NoError(t, a.Add(cfg, name, rule, false))
+	}
+	file := filepath.Join(t.TempDir(), "dedup.yaml")
+	require.NoError(t, s.Write(file, a.Rules...))
+
+	cfg = load(t, file)
+	require.Equal(t, []string{"topic"}, cfg.Topics.ScopeFrom)
+	for _, name := range names {
+		requireFiltered(t, cfg, name, rule)
+	}
+	router, err := cfg.Router()
+	require.NoError(t, err)
+	require.False(t, router.IsRaw("shop-orders") || router.IsRaw("raw-ingest.edi"))
+}
+
+func TestATopicIsAddedToAnyFile(t *testing.T) {
+	t.Parallel()
+	rule := Rule{Key: Key{"headers", []string{"null"}}}
+	for _, old := range []string{
+		"",
+		"topics:\nflows:\n",
+		"topics: {scopes: {}}\nflows: []\n",
+		"\ufeff# the hub\r\ntopics:\r\n    clean: clean.$1 # as ever\r\nflows:\r\n- &w {match: '*:*', extractors: [edifact]}\r\n- *w\r\n",
+		`{"topics": {"scopes": {"first": "a:b"}, "clean": "clean.$1"}, "flows": [{"match": "a:b", "window": "9d"}]}`,
+	} {
+		dir := t.TempDir()
+		file, link := filepath.Join(dir, "real.yaml"), filepath.Join(dir, "dedup.yaml")
+		require.NoError(t, os.WriteFile(file, []byte(old), 0o600))
+		require.NoError(t, os.Chmod(file, 0o640))
+		require.NoError(t, os.Symlink(file, link))
+		before := load(t, link)
+		a := Addition{Settings: Settings{"schema_registry.url": "http://a:1"}}
+		require.NoError(t, a.Add(load(t, link), "007", rule, true))
+		backup, err := a.Extend(link, services())
+		require.NoError(t, err, old)
+
+		after := load(t, file)
+		requireFiltered(t, after, "007", rule)
+		require.Equal(t, "http://a:1", after.SchemaRegistry.URL.Reveal())
+		require.Equal(t, before.Topics.Names, after.Topics.Names)
+		require.Len(t, after.Flows, len(before.Flows)+1)
+		require.Len(t, after.Topics.Scopes, len(before.Topics.Scopes)+1)
+		saved, err := os.ReadFile(backup)
+		require.NoError(t, err)
+		require.Equal(t, old, string(saved))
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		require.Equal(t, strings.Count(old, "#"), strings.Count(string(text), "#"), "comments stay")
+		info, err := os.Stat(file)
+		require.NoError(t, err)
+		require.Equal(t, fs.FileMode(0o640), info.Mode())
+
+		var again Addition
+		require.NoError(t, again.Add(after, "007", rule, true))
+		require.True(t, again.Empty())
+		require.ErrorContains(t, again.Add(after, "007", Rule{Key: Key{Extractor: "content"}}, true), "--against")
+		require.ErrorContains(t, again.Add(after, "raw-ingest.as2", rule, true), "--against")
+		require.ErrorContains(t, again.Add(after, "duplicates", rule, true), "own output")
+	}
+}
