@@ -1,0 +1,123 @@
+package try
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
+
+	"dedupledger/ledger"
+)
+
+// Decoder is the filter's code for the keys of one topic; see processor.TopicEvaluator.
+type Decoder interface {
+	Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
+	Value(ctx context.Context, rec *kgo.Record) ([]byte, error)
+}
+
+// Rules is the filter's code under one configuration; see processor.Evaluator.
+type Rules struct {
+	NewDecoder func() Decoder // called once for each goroutine
+	Decide     func(*ledger.Registration, *ledger.Result) (ledger.Verdict, string)
+}
+
+// maxDecoders bounds the memory that large payloads take while they are parsed.
+const maxDecoders = 4
+
+// judge applies one configuration to the records.
+type judge struct {
+	rules    Rules
+	decoders []Decoder
+	batch    []ledger.Registration
+	result   ledger.Result // kept here, because it would escape to the heap for each record
+	memory   *memory
+	tally    tally
+}
+
+// verdict is the result for one record.
+type verdict struct {
+	ledger.Verdict
+	reason, key string
+	pastWindow  time.Duration // the window, if this duplicate came after it
+}
+
+func newJudge(r Rules) *judge {
+	j := &judge{rules: r, memory: newMemory()}
+	for range min(maxDecoders, runtime.GOMAXPROCS(0)) {
+		j.decoders = append(j.decoders, r.NewDecoder())
+	}
+	return j
+}
+
+// decode extracts a batch's keys and hashes in parallel, which is most of the work.
+func (j *judge) decode(ctx context.Context, batch []*kgo.Record) error {
+	j.batch = slices.Grow(j.batch[:0], len(batch))[:len(batch)]
+	var g errgroup.Group
+	for n, d := range j.decoders {
+		g.Go(func() (err error) {
+			for i := n * len(batch) / len(j.decoders); i < (n+1)*len(batch)/len(j.decoders) && err == nil; i++ {
+				origin := ledger.Origin{Gate: ledger.IngressKafka, Partition: batch[i].Partition, Offset: batch[i].Offset}
+				j.batch[i], err = d.Registration(ctx, batch[i], origin)
+			}
+			return err
+		})
+	}
+	return g.Wait()
+}
+
+// grows reports whether the ith record of the batch may need more memory.
+func (j *judge) grows(i int) bool {
+	r := &j.batch[i]
+	found, _ := j.memory.find(r.Keys)
+	return len(r.Keys) > 0 && (found == nil || r.OnDrift == ledger.DriftPass)
+}
+
+// judge registers and counts the ith record of the batch.
+func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
+	r := &j.batch[i]
+	found, nth := j.memory.find(r.Keys)
+	j.result = ledger.Result{}
+	switch {
+	case found != nil:
+		j.result.Entry = j.memory.entry(found, r)
+		if nth > 0 || found.primary != j.memory.digest(&r.Keys[0]).short() {
+			j.result.Matched = r.Keys[nth].Key
+		}
+		j.result.Drift = j.onDrift(found, r)
+	case len(r.Keys) > 0:
+		j.memory.insert(r, rec.Timestamp.UnixMilli())
+		j.result.Entry.Origin, j.result.Inserted = r.Origin, true
+	}
+	v.Verdict, v.reason = j.rules.Decide(r, &j.result)
+	if len(r.Keys) > 0 {
+		v.key = r.Keys[nth].Key
+	}
+	if found != nil {
+		v.pastWindow = j.tally.duplicate(found, &r.Keys[nth], rec, v.Verdict)
+	}
+	j.tally.count(&v, rec)
+	return v
+}
+
+// onDrift returns what dedup_on_drift_1 does for a changed payload, except that it keeps no
+// review items.
+func (j *judge) onDrift(found *row, r *ledger.Registration) string {
+	if r.OnDrift == ledger.DriftReview {
+		return ""
+	}
+	switch v, reason := ledger.Judge(r, &j.result.Entry); {
+	case v != ledger.Drift:
+		return ""
+	case r.OnDrift == ledger.DriftDrop:
+		return ledger.ReasonDropped
+	case reason == ledger.ReasonNotComparable:
+		return ""
+	case j.memory.correct(found, r):
+		return ledger.ReasonCorrection
+	default:
+		return ledger.ReasonRepeated
+	}
+}

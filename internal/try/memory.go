@@ -1,0 +1,115 @@
+package try
+
+import (
+	"encoding/binary"
+	"hash/maphash"
+	"slices"
+
+	"dedupledger/ledger"
+)
+
+// digest stands for a key in its ledger scope. With 128 bits, keys do not collide in practice.
+type digest [2]uint64
+
+func (d digest) short() uint32 { return uint32(d[0] >> 32) }
+
+// row is what a ledger row holds, without pointers and with the first 8 bytes of each hash.
+// A hash is compared only with those of its own key, so that is enough.
+type row struct {
+	payload, canonical uint64
+	first, last        int64  // the extreme timestamps of the copies, in milliseconds
+	duplicates, drift  uint32 // as in ledger.Entry
+	mode               uint32 // index in memory.modes
+	primary            uint32 // the primary key's short digest, which tells it from the aliases
+}
+
+// pageRows is the size of a page. One growing slice would need twice the memory while it is copied.
+const pageRows = 1 << 14
+
+// memory is a ledger in which no key expires. It matches keys as dedup_match_aliases_1 does.
+type memory struct {
+	seeds [2]maphash.Seed
+	keys  map[digest]uint32 // primary keys and aliases, with the number of their row; and corrections
+	pages [][]row
+	rows  uint32
+	modes []string
+}
+
+func newMemory() *memory {
+	return &memory{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, keys: map[digest]uint32{}}
+}
+
+func (m *memory) digest(k *ledger.Key) digest {
+	text := [2]string{k.Scope, k.Key}
+	return digest{maphash.Comparable(m.seeds[0], text), maphash.Comparable(m.seeds[1], text)}
+}
+
+// find returns the row of the first known key and that key's index, or nil.
+func (m *memory) find(keys []ledger.Key) (*row, int) {
+	for i := range keys {
+		if n, known := m.keys[m.digest(&keys[i])]; known {
+			return &m.pages[n/pageRows][n%pageRows], i
+		}
+	}
+	return nil, 0
+}
+
+// insert gives all keys of a NEW record one row.
+func (m *memory) insert(r *ledger.Registration, at int64) {
+	if m.rows%pageRows == 0 {
+		m.pages = append(m.pages, make([]row, pageRows))
+	}
+	mode := slices.Index(m.modes, r.HashMode)
+	if mode < 0 {
+		mode, m.modes = len(m.modes), append(m.modes, r.HashMode)
+	}
+	made := &m.pages[m.rows/pageRows][m.rows%pageRows]
+	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at}
+	made.mode = uint32(mode) //nolint:gosec // at most one mode per rule
+	for i := range slices.Backward(r.Keys) {
+		d := m.digest(&r.Keys[i])
+		m.keys[d], made.primary = m.rows, d.short()
+	}
+	m.rows++
+}
+
+// correct notes a changed payload of a row, and reports whether it is the first of its kind.
+func (m *memory) correct(of *row, r *ledger.Registration) bool {
+	type correction struct {
+		of   *row
+		hash [32]byte
+	}
+	c := correction{of, r.CanonicalSHA256}
+	if r.HashMode == ledger.HashRaw {
+		c.hash = r.PayloadSHA256
+	}
+	d := digest{maphash.Comparable(m.seeds[0], c), maphash.Comparable(m.seeds[1], c)}
+	_, known := m.keys[d]
+	m.keys[d] = 0
+	return !known
+}
+
+// entry returns a row as the ledger would return it for r. Each hash is r's own if it begins
+// like the row's, and another one otherwise.
+func (m *memory) entry(found *row, r *ledger.Registration) ledger.Entry {
+	e := ledger.Entry{HashMode: m.modes[found.mode], PayloadSHA256: r.PayloadSHA256, CanonicalSHA256: r.CanonicalSHA256}
+	binary.BigEndian.PutUint64(e.PayloadSHA256[:], found.payload)
+	binary.BigEndian.PutUint64(e.CanonicalSHA256[:], found.canonical)
+	return e
+}
+
+func short(sum *[32]byte) uint64 { return binary.BigEndian.Uint64(sum[:]) }
+
+// delay notes a duplicate's timestamp and returns its distance from the original, in
+// milliseconds. Partitions are not read in time order, so the duplicate may be the older one.
+func (r *row) delay(at int64) (ms int64, known bool) {
+	if at < 0 || r.first < 0 { // Kafka's "no timestamp"
+		return 0, false
+	}
+	if at < r.first {
+		r.first = at
+		return r.last - at, true
+	}
+	r.last = max(r.last, at)
+	return at - r.first, true
+}

@@ -1,0 +1,66 @@
+package try
+
+import "time"
+
+// Report is the result of Run, and the JSON of `dedup try`.
+type Report struct {
+	Topic   string    `json:"topic"`
+	Records int64     `json:"records"`
+	Oldest  time.Time `json:"oldest,omitzero"` // of the record timestamps
+	Newest  time.Time `json:"newest,omitzero"`
+
+	// Complete is false if the run ended early, and Stopped says why.
+	Complete   bool        `json:"complete"`
+	Stopped    string      `json:"stopped,omitempty"`
+	Limited    bool        `json:"limited"` // --limit left out a part of the range
+	Partitions []Partition `json:"partitions"`
+
+	Outcome
+	Against *Comparison `json:"against,omitempty"`
+
+	Sampled     int          `json:"sampled,omitempty"` // records behind Suggestions
+	Suggestions []Suggestion `json:"suggestions,omitempty"`
+	Warnings    []string     `json:"warnings"`
+}
+
+// Partition says that the offsets [From, To) were judged, of the range [From, End).
+type Partition struct {
+	Partition int32 `json:"partition"`
+	From      int64 `json:"from"`
+	To        int64 `json:"to"`
+	End       int64 `json:"end"`
+}
+
+// Outcome is what one configuration makes of the records.
+type Outcome struct {
+	Verdicts Verdicts   `json:"verdicts"`
+	Reasons  []Reason   `json:"reasons"`
+	Repeated []Repeated `json:"mostRepeated"`
+	Delays   *Delays    `json:"delays,omitempty"`
+}
+
+// Verdicts counts the records. Tombstones are NEW, as in the filter.
+type Verdicts struct {
+	New     int64 `json:"NEW"`
+	Seen    int64 `json:"SEEN"`
+	Drift   int64 `json:"DRIFT"`
+	Invalid int64 `json:"INVALID"`
+}
+
+// Reason counts the records with one reason code.
+type Reason struct {
+	Code    string `json:"code"`
+	Verdict string `json:"verdict"`
+	Records int64  `json:"records"`
+	Example string `json:"example"` // a record address
+	Advice  string `json:"advice"`
+}
+
+// Repeated is one of the keys with the most duplicates.
+type Repeated struct {
+	Scope      string `json:"scope"`
+	Key        string `json:"key"`
+	Duplicates int64  `json:"duplicates"` // SEEN and DRIFT
+	Drift      int64  `json:"drift"`
+	Example    string `json:"example"` // the address of a duplicate
+}

@@ -1,0 +1,110 @@
+package try
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/ledger"
+)
+
+// trial is the state of one run.
+type trial struct {
+	o       *Options
+	judges  []*judge // for Rules, then for Against
+	sample  *sample
+	changes changes
+
+	records        int64
+	oldest, newest time.Time
+	limited        bool            // Limit ended the run
+	unjudged       map[int32]int64 // by partition: the first record that was polled but not judged
+}
+
+func newTrial(o *Options) *trial {
+	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample(), unjudged: map[int32]int64{}}
+	if o.Against != nil {
+		t.judges = append(t.judges, newJudge(*o.Against))
+	}
+	return t
+}
+
+// add judges records in order. After an error, t.records says how far it got.
+func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
+	for _, j := range t.judges {
+		if err := j.decode(ctx, batch); err != nil {
+			return err
+		}
+	}
+	for i, rec := range batch {
+		if err := t.room(i); err != nil {
+			return err
+		}
+		if err := t.examine(ctx, rec); err != nil {
+			return err
+		}
+		current := t.judges[0].judge(i, rec)
+		if t.o.Against != nil {
+			t.changes.add(rec, current, t.judges[1].judge(i, rec))
+		}
+		t.count(rec)
+	}
+	return nil
+}
+
+// room fails if the ith record of the batch has a new key and the memory is full.
+func (t *trial) room(i int) error {
+	keys := 0
+	for _, j := range t.judges {
+		keys += len(j.memory.keys)
+	}
+	limit := cmp.Or(t.o.MaxKeys, MaxKeys)
+	if keys < limit || !slices.ContainsFunc(t.judges, func(j *judge) bool { return j.grows(i) }) {
+		return nil
+	}
+	return fmt.Errorf("%w (%d); choose a smaller range with --since or --limit", ErrTooManyKeys, limit)
+}
+
+func (t *trial) examine(ctx context.Context, rec *kgo.Record) error {
+	if t.sample.full() || rec.Value == nil {
+		return nil
+	}
+	document, err := t.judges[0].decoders[0].Value(ctx, rec)
+	if err == nil {
+		t.sample.add(rec, document)
+	}
+	return err
+}
+
+func (t *trial) count(rec *kgo.Record) {
+	t.records++
+	if rec.Timestamp.UnixMilli() < 0 {
+		return
+	}
+	if t.oldest.IsZero() || rec.Timestamp.Before(t.oldest) {
+		t.oldest = rec.Timestamp
+	}
+	if rec.Timestamp.After(t.newest) {
+		t.newest = rec.Timestamp
+	}
+}
+
+func (t *trial) report(stopped error) *Report {
+	r := &Report{
+		Topic: t.o.Topic, Records: t.records, Oldest: t.oldest.UTC(), Newest: t.newest.UTC(), Complete: stopped == nil,
+		Outcome: t.judges[0].tally.report(), Warnings: []string{},
+	}
+	if stopped != nil {
+		r.Stopped = stopped.Error()
+	}
+	if t.o.Against != nil {
+		r.Against = t.changes.report(t.judges[1].tally.report())
+	} else if t.o.Suggest || 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records {
+		r.Sampled, r.Suggestions = t.sample.records, t.sample.suggestions()
+	}
+	return r
+}
