@@ -18,50 +18,60 @@ import (
 	"dedupledger/internal/setup"
 )
 
-// initCommand is one run of `dedup init`. initsteps.go has its work on the services.
+// initCommand is one run of `dedup init`. initsteps.go has its work on the services, and
+// initkey.go what --key adds.
 type initCommand struct {
 	*program
-	kafka, redis, postgres, owner string
-	assignments                   []string
+	topicFlags
+	redis, postgres, owner string
 
 	path    string
 	option  string // what later commands need to find path
 	cfg     *config.Config
 	unsaved setup.Settings // nil if the file exists
+
+	keyed    []string       // the topics of --key
+	addition setup.Addition // what they add to the configuration
 }
 
 func newInit(p *program) *cobra.Command {
 	i := &initCommand{program: p}
 	c := &cobra.Command{
-		Use:   "init [RAW...]",
+		Use:   "init [TOPIC...]",
 		Short: "set up the configuration, schema and topics, then run doctor",
-		Long: "Connects to the three services, migrates the database, creates the named raw topics and their\n" +
+		Long: "Connects to the services, migrates the database, creates the named raw topics and their\n" +
 			"outputs, writes the configuration (--config, default dedup.yaml) and summarises the checks of\n" +
 			"`dedup doctor`. If no raw topic is named or exists, it creates " + firstRawTopic + ". Topics get three\n" +
 			"replicas, or one per broker in a smaller cluster.\n\n" +
+			"With --key it filters topics whose producers name no tenant:flow. If the file exists, it adds the\n" +
+			"topics to it and keeps a copy of the old file.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
-			"it. Repeating the command is safe: it never changes an existing file or topic.",
+			"it. Repeating the command is safe: it never changes an existing setting or topic.",
 		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
+			"  dedup init orders --key /id --kafka localhost --postgres postgres://me@localhost/dedup\n" +
 			"  dedup init raw-ingest.sftp    # add a raw topic to the setup in dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		RunE: func(c *cobra.Command, raw []string) error {
-			if err := i.configure(); err != nil {
+			if err := i.configure(raw); err != nil {
 				return usage(c, err)
 			}
 			return i.run(c.Context(), raw)
 		},
 	}
+	i.add(c)
 	f := c.Flags()
-	f.StringVar(&i.kafka, "kafka", "", "`BROKERS` as host[:port],...; SSL:// or SASL_SSL:// turns TLS on")
-	f.StringVar(&i.redis, "redis", "", "`ADDRESS` as host[:port],... or a redis:// or rediss:// URL")
+	f.StringVar(&i.redis, "redis", "", "`ADDRESS` as host[:port],... or a redis:// or rediss:// URL; optional")
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
 	f.StringVar(&i.owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
-	f.StringArrayVar(&i.assignments, "set", nil, "any other setting as `KEY=VALUE`, such as kafka.tls.ca_file=ca.crt; repeatable")
 	return c
 }
 
 // configure validates the arguments before any service is contacted.
-func (i *initCommand) configure() error {
+func (i *initCommand) configure(names []string) error {
+	rule, err := i.parseKey(names)
+	if err != nil {
+		return err
+	}
 	environment := setup.FromEnvironment(i.lookup)
 	flags, err := i.parseFlags(environment)
 	if err != nil {
@@ -77,51 +87,55 @@ func (i *initCommand) configure() error {
 	if i.file() != "" || len(environment) > 0 {
 		i.option = " -c " + i.path
 	}
-	i.environ = slices.Concat(i.environ, flags.Environ())
-	if _, err := os.Lstat(i.path); errors.Is(err, fs.ErrNotExist) {
-		maps.Copy(environment, flags)
-		i.unsaved = environment
-		return i.loadNew(flags)
+	if _, err = os.Lstat(i.path); errors.Is(err, fs.ErrNotExist) {
+		err = i.loadNew(flags, environment)
+	} else {
+		err = i.loadExisting(flags)
 	}
+	if err != nil {
+		return err
+	}
+	return i.addTopics(rule)
+}
+
+func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, error) {
+	s, err := i.settings(environment)
+	if err != nil {
+		return nil, err
+	}
+	return s, parseGiven(
+		givenFlag{"redis", i.redis, s.Redis},
+		givenFlag{"postgres", i.postgres, func(text string) (err error) { s["postgres.url"], err = setup.PostgresURL(text); return err }},
+		givenFlag{"postgres-owner", i.owner, func(text string) (err error) { i.owner, err = setup.PostgresURL(text); return err }})
+}
+
+// loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.
+func (i *initCommand) loadExisting(flags setup.Settings) error {
 	if err := i.loadFrom(i.path, flags); err != nil {
 		return err
 	}
-	if paths := config.Overridden(i.path, flags.Environ()); len(paths) > 0 {
+	paths := config.Overridden(i.path, flags.Environ())
+	const registry = "schema_registry."
+	if len(i.keyed) > 0 && len(config.Overridden(i.path, setup.Settings{registry + "url": ""}.Environ())) == 0 {
+		i.addition.Settings = maps.Clone(flags)
+		maps.DeleteFunc(i.addition.Settings, func(path, _ string) bool { return !strings.HasPrefix(path, registry) })
+		paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasPrefix(path, registry) })
+	}
+	if len(paths) > 0 {
 		return fmt.Errorf("%s exists and has another value for %s; edit or remove it, or name a new file with --config", i.path, strings.Join(paths, ", "))
 	}
 	return nil
 }
 
-func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, error) {
-	s := setup.Settings{}
-	for _, a := range i.assignments {
-		if err := s.Set(a); err != nil {
-			return nil, fmt.Errorf("--set: %w", err)
-		}
+func (i *initCommand) loadNew(flags, environment setup.Settings) error {
+	if len(i.keyed) > 0 {
+		flags.OnlyTopics(i.keyed, environment)
 	}
-	for _, f := range []struct {
-		name, text string
-		parse      func(string) error
-	}{
-		{"kafka", i.kafka, func(text string) error { return s.Kafka(text, environment) }},
-		{"redis", i.redis, s.Redis},
-		{"postgres", i.postgres, func(text string) (err error) { s["postgres.url"], err = setup.PostgresURL(text); return err }},
-		{"postgres-owner", i.owner, func(text string) (err error) { i.owner, err = setup.PostgresURL(text); return err }},
-	} {
-		if f.text == "" {
-			continue
-		}
-		if err := f.parse(f.text); err != nil {
-			return nil, fmt.Errorf("--%s: %w", f.name, err)
-		}
-	}
-	return s, nil
-}
-
-func (i *initCommand) loadNew(flags setup.Settings) error {
+	maps.Copy(environment, flags)
+	i.unsaved = environment
 	var absent []string
 	for _, path := range config.Required() {
-		if service, _, _ := strings.Cut(path, "."); i.unsaved[path] == "" {
+		if service, _, _ := strings.Cut(path, "."); i.unsaved[path] == "" && path != config.UsesRedis {
 			absent = append(absent, "--"+service)
 		}
 	}
@@ -134,18 +148,14 @@ func (i *initCommand) loadNew(flags setup.Settings) error {
 	return i.loadFrom("", flags)
 }
 
-// loadFrom blames the command line for problems with flags, which are loaded as variables.
 func (i *initCommand) loadFrom(file string, flags setup.Settings) error {
+	i.environ = slices.Concat(i.environ, flags.Environ())
 	cfg, warnings, err := config.Load(file, i.environ)
 	for _, w := range warnings {
 		i.note("warning: %s", w)
 	}
 	problems, _ := errors.AsType[setting.Problems](err)
-	for n := range problems {
-		if _, given := flags[problems[n].Path]; given {
-			problems[n].At = setting.Place{Name: "dedup init"}
-		}
-	}
+	blameFlags(problems, flags, "dedup init")
 	i.cfg = cfg
 	return err
 }

@@ -24,6 +24,9 @@ func TestInitRefusesBadArguments(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
 	for args, want := range map[string]string{
 		"--redis cache":                          "does not exist yet, so give --kafka, --postgres",
+		"orders --key id":                        "did you mean /id?",
+		"--key /id":                              "--key needs a topic",
+		"orders --window 1d":                     "--window needs --key",
 		"--kafka http://a":                       "--kafka: write host:port",
 		"--kafka a:99999":                        "--kafka: write host or host:port",
 		"--kafka SASL_SSL://a":                   "--kafka: give the login with --set",

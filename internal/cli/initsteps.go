@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -14,10 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/avro"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/internal/setting"
+	"dedupledger/internal/setup"
 	"dedupledger/migrations"
 	"dedupledger/topics"
 )
@@ -42,7 +45,7 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 			plan, err = i.planTopics(ctx, kafka, raw)
 			return clients.ExplainKafka(i.cfg.Kafka, err)
 		}),
-		i.probe(ctx, "Redis", func(ctx context.Context) error { return app.CheckRedis(ctx, i.cfg) }),
+		i.probeOptional(ctx),
 		i.probe(ctx, "PostgreSQL", func(ctx context.Context) (err error) { pending, err = i.needsMigration(ctx); return err }),
 	); err != nil {
 		return fmt.Errorf("%w\nNothing was changed", err)
@@ -66,7 +69,22 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 	for _, n := range report.Notes {
 		i.note("warning: %s: %s\n  repair: %s", n.Topic, n.Text, n.Repair)
 	}
+	if err := i.save(); err != nil {
+		return err
+	}
+	i.describeTopics(ctx, kadm.NewClient(kafka), &report)
 	return i.finish(ctx)
+}
+
+// probeOptional checks the services that are configured, of those that need not be.
+func (i *initCommand) probeOptional(ctx context.Context) (err error) {
+	if len(i.cfg.Redis.Addrs) > 0 {
+		err = i.probe(ctx, "Redis", func(ctx context.Context) error { return app.CheckRedis(ctx, i.cfg) })
+	}
+	if r := &i.cfg.SchemaRegistry; !r.URL.Empty() {
+		err = errors.Join(err, i.probe(ctx, "the Schema Registry", (*avro.Registry)(r).Check))
+	}
+	return err
 }
 
 func (i *initCommand) probe(ctx context.Context, service string, check func(context.Context) error) error {
@@ -103,6 +121,12 @@ func (i *initCommand) planTopics(ctx context.Context, kafka *kgo.Client, raw []s
 			return topics.Plan{}, fmt.Errorf("no topic matches topics.raw (%s); name the first one: dedup init RAW", router.Pattern())
 		}
 		raw = []string{firstRawTopic}
+	}
+	for _, name := range raw {
+		if !router.IsRaw(name) && setup.CheckTopic(name) == nil {
+			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
+				"To filter it as it is, give --key; `dedup try %[1]s` suggests one", name, router.Pattern())
+		}
 	}
 	plan := planOf(i.cfg, router, raw)
 	trial := plan
@@ -160,24 +184,46 @@ func (i *initCommand) migrate(ctx context.Context) error {
 	}
 }
 
-// finish saves the configuration and runs the doctor.
-func (i *initCommand) finish(ctx context.Context) error {
-	if i.unsaved == nil {
-		i.progress("kept %s", i.path)
-	} else {
-		if err := i.unsaved.Write(i.path); err != nil {
+func (i *initCommand) save() error {
+	switch {
+	case i.unsaved != nil:
+		if err := i.unsaved.Write(i.path, i.addition.Rules...); err != nil {
 			return fmt.Errorf("writing the configuration: %w", err)
 		}
 		i.progress("wrote %s, readable only by you", i.path)
+	case i.addition.Empty():
+		i.progress("kept %s", i.path)
+	default:
+		backup, err := i.addition.Extend(i.path, i.environ)
+		if err != nil {
+			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.keyed, ", "), i.path, err)
+		}
+		i.progress("added %s to %s; the old file is %s", strings.Join(i.keyed, ", "), i.path, backup)
 	}
+	return nil
+}
+
+// finish runs the doctor and names the next step.
+func (i *initCommand) finish(ctx context.Context) error {
 	found, err := app.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.progress})
 	if err != nil {
 		return err
+	}
+	// An added topic changes the key rules. Activating them would stop the running filters,
+	// so the operator chooses the moment.
+	extended := i.unsaved == nil && len(i.addition.Rules) > 0
+	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
+	if inactive >= 0 {
+		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.path+" have changed and are not active yet"
 	}
 	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option) }
 	if err := i.printFindings(found, brief); err != nil {
 		return err
 	}
-	i.progress("start the filter with: dedup run%s", i.option)
+	if inactive >= 0 {
+		i.note("activate the new rules, which stops running filters, and start them again:\n  dedup config activate%s\n  dedup run%[1]s", i.option)
+	} else {
+		i.progress("start the filter with: dedup run%s", i.option)
+	}
 	return nil
 }

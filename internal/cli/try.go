@@ -1,0 +1,180 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/doctor"
+	"dedupledger/internal/setting"
+	"dedupledger/internal/setup"
+	"dedupledger/internal/try"
+)
+
+// tryCommand is one run of `dedup try`.
+type tryCommand struct {
+	*program
+	topicFlags
+	since, against string
+	limit          int64
+
+	cfg *config.Config
+}
+
+// tryGC keeps the process below 512 MB resident when it holds try.MaxKeys.
+func tryGC() gcPolicy { return gcPolicy{percent: 400, minLimit: 256 << 20, headroom: 1.2} }
+
+func newTry(p *program) *cobra.Command {
+	t := &tryCommand{program: p}
+	c := &cobra.Command{
+		Use:   "try TOPIC",
+		Short: "count the duplicates in a topic, without writing anything",
+		Long: "Reads the committed records of a topic up to its present end, and counts the verdicts of a filter\n" +
+			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --key it\n" +
+			"uses the configured or built-in rules, and suggests fields that look like IDs.\n\n" +
+			fmt.Sprintf("After %d keys, or on Ctrl-C, it reports what it has read and exits with 1.", try.MaxKeys),
+		Example: "  dedup try orders --key /id --kafka localhost\n" +
+			"  dedup try orders --since 2h --kafka localhost       # suggest a key\n" +
+			"  dedup try orders -c current.yaml --against new.yaml # preview a change of rules",
+		Annotations: map[string]string{heading: underRun, opens: opensAll},
+		Args:        arguments(cobra.ExactArgs(1)),
+		RunE: func(c *cobra.Command, args []string) error {
+			o, err := t.configure(args[0])
+			if err != nil {
+				return usage(c, err)
+			}
+			go paceCollector(c.Context(), tryGC())
+			return t.run(c.Context(), o)
+		},
+	}
+	t.add(c)
+	f := c.Flags()
+	f.StringVar(&t.since, "since", "", sinceUsage+" (default: the oldest record)")
+	f.Int64Var(&t.limit, "limit", 0, "stop after `N` records (default: no limit)")
+	f.StringVar(&t.against, "against", "", "list the verdicts that the rules in this configuration `FILE` would change")
+	return c
+}
+
+// configure validates the arguments before Kafka is contacted.
+func (t *tryCommand) configure(topic string) (*try.Options, error) {
+	rule, err := t.rule()
+	if err = errors.Join(setup.CheckTopic(topic), err); err != nil {
+		return nil, err
+	}
+	var since time.Time
+	if err := parseGiven(givenFlag{"since", t.since, func(text string) (err error) { since, err = parseTimeOrAge(text, time.Now()); return err }}); err != nil {
+		return nil, err
+	}
+	switch {
+	case t.limit < 0:
+		return nil, fmt.Errorf("--limit %d: write a number of records", t.limit)
+	case t.against != "" && (len(t.keys) > 0 || t.window != ""):
+		return nil, errors.New("--against compares the rules of two files: omit --key and --window")
+	}
+	if err := t.loadWithFlags(); err != nil {
+		return nil, err
+	}
+	if err := setup.ForTry(t.cfg, topic, rule, t.file() != ""); err != nil {
+		return nil, err
+	}
+	o, err := tryOptions(t.cfg, topic)
+	if err != nil {
+		return nil, err
+	}
+	o.Since, o.Limit, o.Suggest = since, t.limit, len(t.keys) == 0
+	o.Against, err = t.otherRules(topic)
+	return o, err
+}
+
+func (t *tryCommand) loadWithFlags() error {
+	flags, err := t.settings(setup.FromEnvironment(t.lookup))
+	if err != nil {
+		return err
+	}
+	t.environ = slices.Concat(t.environ, flags.Environ())
+	if t.against != "" && t.skipsLocalFile() { // the defaults are nobody's current rules
+		t.progress("using ./%s", localFile)
+		t.configFile = localFile
+	}
+	t.cfg, err = t.load("kafka.brokers")
+	problems, _ := errors.AsType[setting.Problems](err)
+	if len(problems) == 1 && problems.Incomplete() {
+		return errors.New("give the brokers with --kafka, or a configuration with --config")
+	}
+	blameFlags(problems, flags, "dedup try")
+	return err
+}
+
+// otherRules loads --against. Its connection to Kafka is not used, so it needs none.
+func (t *tryCommand) otherRules(topic string) (*try.Rules, error) {
+	if t.against == "" {
+		return nil, nil
+	}
+	cfg, _, err := config.Load(t.against, t.environ, "topics.raw")
+	if err != nil {
+		return nil, err
+	}
+	if cfg.SchemaRegistry.URL.Empty() {
+		cfg.SchemaRegistry = t.cfg.SchemaRegistry
+	}
+	if err := setup.ForTry(cfg, topic, setup.Rule{}, true); err != nil {
+		return nil, err
+	}
+	o, err := tryOptions(cfg, topic)
+	if err != nil {
+		return nil, err
+	}
+	return &o.Rules, nil
+}
+
+func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
+	bar := newStepBar(t.program)
+	o.Progress = func(done, total int64) { bar.show("reading "+o.Topic, done, total) }
+	t.progress("connecting to Kafka")
+	report, err := try.Run(ctx, o)
+	bar.clear()
+	if report == nil {
+		return clients.ExplainKafka(t.cfg.Kafka, err)
+	}
+	report.Warnings = append(report.Warnings, t.changelogWarnings(ctx, o)...)
+	if err := t.print(report, report.Print); err != nil {
+		return err
+	}
+	for _, w := range report.Warnings {
+		t.note("warning: %s", w)
+	}
+	if err != nil {
+		return fmt.Errorf("stopped after %d records: %w", report.Records, err)
+	}
+	return nil
+}
+
+// changelogWarnings reads the topic's settings only if compaction would matter, because that
+// needs a further ACL.
+func (t *tryCommand) changelogWarnings(ctx context.Context, o *try.Options) (warnings []string) {
+	router, err1 := t.cfg.Router()
+	set, err2 := t.cfg.Rules()
+	if errors.Join(err1, err2, ctx.Err()) != nil {
+		return nil
+	}
+	scope, fixed := router.FixedScope(o.Topic)
+	flow, _ := set.Flow(scope.String())
+	ifCompacted := doctor.JudgeChangelog(o.Topic, "compact", flow)
+	if !fixed || len(ifCompacted) == 0 {
+		return nil
+	}
+	policy, err := o.CleanupPolicy(ctx)
+	if err != nil {
+		return []string{fmt.Sprintf("could not check whether %s is compacted, where the record key would be a poor key: %s", o.Topic, err)}
+	}
+	for _, f := range doctor.JudgeChangelog(o.Topic, policy, flow) {
+		warnings = append(warnings, f.Text+"; "+f.Repair)
+	}
+	return warnings
+}
