@@ -37,6 +37,7 @@ const (
 // newCommands lists the top-level commands in the order of the help.
 func newCommands(p *program) []*cobra.Command {
 	return []*cobra.Command{
+		newTry(p),
 		newInit(p),
 		newRun(p),
 		newServe(p),
