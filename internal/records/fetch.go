@@ -114,8 +114,12 @@ func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordA
 
 // fetchBatch requests one byte, so Kafka returns only the batch that contains the offset.
 func (r *Reader) fetchBatch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*kmsg.FetchResponseTopicPartition, error) {
+	return r.fetchUpTo(ctx, client, p, f, 1)
+}
+
+func (r *Reader) fetchUpTo(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo, bytes int32) (*kmsg.FetchResponseTopicPartition, error) {
 	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, 1
+	part.Partition, part.FetchOffset, part.PartitionMaxBytes = p.Partition, p.Offset, bytes
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic, topic.TopicID = f.topic, f.id
 	topic.Partitions = append(topic.Partitions, part)
