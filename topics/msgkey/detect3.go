@@ -61,16 +61,25 @@ func (p *payload) isHeading() bool {
 }
 
 func opensEDIFACT(data []byte) bool {
-	if !hasPrefix(data, "UNA") {
-		after := bytes.TrimLeft(data[len("UNB"):], "\r\n")
-		return len(after) == 0 || after[0] == '+' || after[0] == levelBElement || hasPrefix(after[1:], "UNO")
+	if hasPrefix(data, "UNB+") || startsWithUNA(data) {
+		return true
 	}
-	advice := head(data[len("UNA"):], unaLength-len("UNA"))
-	return startsWithUNA(data) || !bytes.ContainsFunc(advice, isAlphanumeric) || bytes.Contains(head(data, 2*unaLength), []byte("UNB+"))
+	start := head(data, 3*unaLength)
+	if _, level, found := bytes.Cut(start, []byte("UNO")); found && len(level) > 0 && isUpper(level[0]) {
+		return true // a syntax identifier, after damaged or undeclared separators
+	}
+	if hasPrefix(data, "UNA") {
+		return !bytes.ContainsFunc(head(data[len("UNA"):], unaLength-len("UNA")), isAlphanumeric) || bytes.Contains(start, []byte("UNB+"))
+	}
+	after := bytes.TrimLeft(data[len("UNB"):], "\r\n")
+	return len(after) == 0 || after[0] == '+' || after[0] == levelBElement
 }
 
 func opensX12(data []byte) bool {
 	const secondQualifier = 18 // where ISA03 begins
+	if hasPrefix(data, "ISA*") {
+		return true // no table has this separator
+	}
 	start := head(bytes.TrimRight(data, trailingBlanks), secondQualifier)
 	if len(start) <= len("ISA*") {
 		return true
@@ -80,7 +89,7 @@ func opensX12(data []byte) bool {
 		return true
 	}
 	_, _, code := readLooseISA(head(data, maxMailboxBytes))
-	return code == "" || code == X12BadControlNumber && hasPrefix(data, "ISA*")
+	return code == ""
 }
 
 func isAlphanumeric(r rune) bool { return r < 0x80 && alphanumeric(byte(r)) } //nolint:gosec // G115: r is ASCII

@@ -165,6 +165,14 @@ func TestTablesReachContent(t *testing.T) {
 	}
 }
 
+func TestDamagedHeadersAreNoTables(t *testing.T) {
+	t.Parallel()
+	chain := chain3(t, msgkey.Options{}, msgkey.Auto, msgkey.Content)
+	require.Equal(t, "x12.isa_layout", resultOf(chain, edited(invoice, "ISA*00", "ISA*ABC")))
+	require.Equal(t, "edifact.no_unb", resultOf(chain, edited(orders, "+", "|")))
+	require.Equal(t, "edifact.bad_una", resultOf(chain, "UNA:+.?'"+orders))
+}
+
 // A truncated file must neither get the key of the whole one nor reach a later extractor.
 func TestTruncatedFilesEndTheChain(t *testing.T) {
 	t.Parallel()
@@ -177,6 +185,7 @@ func TestTruncatedFilesEndTheChain(t *testing.T) {
 		{orders, 3, 2},
 		{"UNA:+.? '" + orders, 3, 2},
 		{invoice, 3, 2},
+		{edited(invoice, "*", "|"), 3, 2},
 		{twelve, 4, 1},
 		{"\v" + hl7Message + "\x1c\r", 5, 1},
 		{"FHS|^~\\&\rBHS|^~\\&\r" + hl7Message + "BTS|1\rFTS|1\r", 5, 3},
