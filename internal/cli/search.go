@@ -96,7 +96,7 @@ func (f *searchFlags) advice(queries int) string {
 	case f.file != "" && queries == 1:
 		return "The file contains no key. " + byHash
 	}
-	return "Only keys are searched. EDIFACT and X12 keys hold the control number, not the invoice number."
+	return "Only keys are searched. EDIFACT and X12 keys hold the control number. Invoice numbers need aliases: [document]."
 }
 
 func (f *searchFlags) check(key string) error {
