@@ -13,6 +13,7 @@ func TestNodemoLeavesOutTheFakeServices(t *testing.T) {
 	dependencies := func(tags string) string {
 		cmd := exec.CommandContext(t.Context(), "go", "list", "-buildvcs=false", "-deps", "-export", "-tags="+tags, "./cmd/dedup")
 		cmd.Dir = root
+		cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0") // as in make build; -race turns it on
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, string(out))
 		return string(out)
