@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/config"
 	"dedupledger/internal/explain"
 	"dedupledger/topics/msgkey"
 )
@@ -23,6 +24,7 @@ const headerPointers = explain.PointersHeader
 // keyFlags holds the flags of `dedup key`.
 type keyFlags struct {
 	format, scope string
+	hash          string
 	headers       []string
 	lenient       bool
 }
@@ -39,9 +41,12 @@ func newKey(p *program) *cobra.Command {
 			"Without --scope no rules are read, so the key has no with_date suffix. With --scope it applies that\n" +
 			"flow's rules and shows every extractor tried, each key field with its header or byte offset (from\n" +
 			"0), aliases, hashes and the source of each setting.\n\n" +
+			"--hash body adds that payload hash, or raw if the mode cannot read the file. gzip, .p7m and\n" +
+			"Factur-X PDFs are opened. A file above topics.max_record_bytes is refused.\n\n" +
 			"--format json and xml read their paths from --header x-dedup-pointers='/order/id /seller'.",
 		Example: "  dedup key invoice.edi\n" +
 			"  dedup key --format as2 --header Message-ID='<1@x>' --header AS2-From=ACME message.bin\n" +
+			"  dedup key --hash body invoice.pdf resend.xml\n" +
 			"  dedup key -o jsonl inbox/*.edi\n" +
 			"  dedup key --scope acme:as4 --header content-type='multipart/related' message.mime -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underAsk, opens: opensNone, formats: outputTable + " " + outputJSON + " " + outputLines},
@@ -50,6 +55,8 @@ func newKey(p *program) *cobra.Command {
 			switch {
 			case f.scope != "" && (f.lenient || c.Flags().Changed("format")):
 				return usage(c, errors.New("--scope uses the flow's extractors and options: omit --format and --lenient"))
+			case f.scope != "" && f.hash != "":
+				return usage(c, errors.New("--scope shows the flow's own hash: omit --hash"))
 			case p.output == outputJSON && len(args) > 1:
 				return usage(c, fmt.Errorf("--output json takes one file, got %d: use -o jsonl", len(args)))
 			}
@@ -61,7 +68,11 @@ func newKey(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return p.keysOf(args, extract)
+			report, err := withHash(extract, f.hash, header)
+			if err != nil {
+				return usage(c, fmt.Errorf("--hash: %w", err))
+			}
+			return p.keysOf(args, report)
 		},
 	}
 	c.Flags().SortFlags = false
@@ -69,6 +80,7 @@ func newKey(p *program) *cobra.Command {
 		"; auto uses a dedup-key header, or else detects the payload format")
 	c.Flags().StringArrayVar(&f.headers, "header", nil, "record header `K=V`; repeatable, the last value of a name wins")
 	c.Flags().BoolVar(&f.lenient, "lenient", false, "skip trailer validation, like a rule with lenient: true")
+	c.Flags().StringVar(&f.hash, "hash", "", "also print the payload hash of this `MODE`: "+strings.Join(msgkey.ModeNames(), ", "))
 	c.Flags().StringVar(&f.scope, "scope", "", "apply and explain the rules of this `TENANT:FLOW`")
 	return c
 }
@@ -89,11 +101,16 @@ func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (f
 }
 
 // keysOf prints each file's key and stops at the first unreadable file.
-func (p *program) keysOf(files []string, extract func([]byte) *client.KeyReport) error {
-	failed := false
+func (p *program) keysOf(files []string, extract func([]byte) keyResult) error {
+	failed, limit := false, p.maxRecordBytes()
 	for _, name := range files {
-		value, err := p.read(name)
-		if err != nil {
+		value, err := p.readUpTo(name, limit)
+		switch {
+		case errors.Is(err, errTooLarge):
+			p.note("%s: record.too_large: the file is larger than topics.max_record_bytes, %d bytes", name, limit)
+			failed = true
+			continue
+		case err != nil:
 			return err
 		}
 		result := extract(value)
@@ -116,6 +133,16 @@ func (p *program) keysOf(files []string, extract func([]byte) *client.KeyReport)
 		return errSaid
 	}
 	return nil
+}
+
+// maxRecordBytes is the filter's limit. The command also works without a valid configuration.
+func (p *program) maxRecordBytes() int64 {
+	cfg, _, err := config.Load(p.file(), p.environ, "topics.max_record_bytes")
+	if err != nil {
+		p.progress("the configuration is invalid, so topics.max_record_bytes has its default")
+		cfg = config.Default()
+	}
+	return int64(cfg.Topics.MaxRecordBytes)
 }
 
 // errSaid exits with code 1 when the errors have already been printed.
@@ -174,6 +201,16 @@ func lookUp(headers []string) (headerFunc, error) {
 
 // read takes a whole file, or stdin for "-".
 func (p *program) read(name string) ([]byte, error) {
+	value, err := p.readUpTo(name, maxMessage)
+	if errors.Is(err, errTooLarge) {
+		return nil, fmt.Errorf("%w: the limit is 1GiB", err)
+	}
+	return value, err
+}
+
+var errTooLarge = errors.New("the message is too large")
+
+func (p *program) readUpTo(name string, limit int64) ([]byte, error) {
 	in := p.stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -183,12 +220,12 @@ func (p *program) read(name string) ([]byte, error) {
 		defer func() { _ = f.Close() }()
 		in = f
 	}
-	value, err := io.ReadAll(io.LimitReader(in, maxMessage+1))
+	value, err := io.ReadAll(io.LimitReader(in, limit+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading the message: %w", err)
 	}
-	if len(value) > maxMessage {
-		return nil, errors.New("the message is larger than 1GiB")
+	if int64(len(value)) > limit {
+		return nil, errTooLarge
 	}
 	return value, nil
 }

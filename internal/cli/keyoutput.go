@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -44,7 +45,7 @@ func fieldText(f *client.KeyField) string {
 }
 
 // printKeyed prints one result, with the file name if there are several files.
-func (p *program) printKeyed(k *client.KeyReport, several bool) error {
+func (p *program) printKeyed(k keyResult, several bool) error {
 	if p.output == outputLines {
 		line := json.NewEncoder(p.stdout)
 		line.SetEscapeHTML(false)
@@ -56,7 +57,7 @@ func (p *program) printKeyed(k *client.KeyReport, several bool) error {
 	return p.print(k, func(w io.Writer) error { return printKey(w, k, several) })
 }
 
-func printKey(w io.Writer, k *client.KeyReport, several bool) error {
+func printKey(w io.Writer, k keyResult, several bool) error {
 	name := ""
 	if several {
 		name = k.File + "\t"
@@ -64,7 +65,9 @@ func printKey(w io.Writer, k *client.KeyReport, several bool) error {
 	var err error
 	switch {
 	case k.Flow != nil:
-		return printKeyFlow(w, k, several)
+		return printKeyFlow(w, k.KeyReport, several)
+	case k.HashMode != "":
+		_, err = fmt.Fprintf(w, "%s%s\t%s\t%s\n", name, cmp.Or(k.Key, "-"), k.HashMode, cmp.Or(k.CanonicalSHA256, k.SHA256))
 	case k.Key != "":
 		_, err = fmt.Fprintf(w, "%s%s\n", name, k.Key)
 	case len(k.ControlNumbers) > 0:

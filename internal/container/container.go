@@ -26,11 +26,11 @@ type Opened struct {
 	Refused bool
 }
 
-// Open unpacks a value. It reports false for one that is no container.
-func Open(value []byte) (Opened, bool) {
+// Open unpacks a value. The result is zero for one that is no container.
+func Open(value []byte) Opened {
 	open := openerOf(value)
 	if open == nil {
-		return Opened{}, false
+		return Opened{}
 	}
 	b := budget{unpacked: maxUnpacked, packed: 2*len(value) + 1<<20}
 	var reached []byte
@@ -38,14 +38,14 @@ func Open(value []byte) (Opened, bool) {
 		o := open(value, &b)
 		if o.Code != "" {
 			o.Content = reached
-			return o, true
+			return o
 		}
 		if open = openerOf(o.Content); open == nil {
-			return o, true
+			return o
 		}
 		value, reached = o.Content, o.Content
 	}
-	return refused(msgkey.ContainerTooDeep), true
+	return refused(msgkey.ContainerTooDeep)
 }
 
 func refused(code msgkey.Code) Opened { return Opened{Code: code, Refused: true} }

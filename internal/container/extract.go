@@ -9,25 +9,23 @@ import (
 // Since is the first key version that opens containers.
 const Since = msgkey.Version3
 
-// Extract is chain.Extract for a message that may be a container. names are the chain's
-// extractors. It replaces m.Value by the content, so that aliases and hashes see that too.
-func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Found, msgkey.Code) {
-	o, is := Open(m.Value)
-	if !is {
-		return chain.Extract(m)
-	}
-	original := *m
+// Unpack replaces the value of m by its content, if it is a container that has any. Then
+// aliases and hashes see the document too.
+func Unpack(m *msgkey.Message) Opened {
+	o := Open(m.Value)
 	if o.Content != nil {
-		m.Value, m.Unpacked = o.Content, true
+		m.Value, m.Container = o.Content, m.Value
 	}
+	return o
+}
+
+// Extract unpacks m and runs the chain, whose extractors are names.
+func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Found, msgkey.Code) {
+	o := Unpack(m)
+	found, code := chain.Extract(m)
 	if o.Code == "" {
-		// These two hash the value. They keep the keys that they made before version 3.
-		if found, code := chain.Extract(m); found.Extractor != msgkey.SFTP && found.Extractor != msgkey.Content {
-			return found, code
-		}
-		return chain.Extract(&original)
+		return found, code
 	}
-	found, code := chain.Extract(&original)
 	reader := slices.IndexFunc(names, readsDocuments)
 	switch {
 	case reader < 0, code == "" && (!o.Refused || slices.Contains(names[:reader], found.Extractor)):
@@ -38,6 +36,18 @@ func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Foun
 	return found, code // a transport header is wrong
 }
 
+// Attempts unpacks m and runs every extractor of the chain, for diagnostics.
+func Attempts(chain msgkey.Chain, m *msgkey.Message) []msgkey.Attempt {
+	o := Unpack(m)
+	attempts := chain.Attempts(m)
+	for i := range attempts {
+		if a := &attempts[i]; o.Code != "" && a.Code != "" && readsDocuments(a.Extractor) {
+			a.Code = o.Code
+		}
+	}
+	return attempts
+}
+
 func readsDocuments(extractor string) bool {
-	return extractor == msgkey.Auto || slices.Contains(msgkey.Sniffed(), extractor)
+	return extractor == msgkey.Auto || extractor == msgkey.Document || slices.Contains(msgkey.Sniffed(), extractor)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/container"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
@@ -42,12 +43,18 @@ func Extract(v msgkey.Version, format string, lenient bool, header Headers) (fun
 	}
 	return func(value []byte) *client.KeyReport {
 		m := &msgkey.Message{Value: value, Header: header}
-		if format == msgkey.Auto {
-			found, code := chain.Extract(m)
-			return newKey(found, code, value)
+		var result msgkey.Attempt
+		switch {
+		case format == msgkey.Auto && v >= container.Since:
+			result.Found, result.Code = container.Extract(chain, names, m)
+		case format == msgkey.Auto:
+			result.Found, result.Code = chain.Extract(m)
+		case v >= container.Since:
+			result = container.Attempts(chain, m)[0]
+		default:
+			result = chain.Attempts(m)[0]
 		}
-		only := chain.Attempts(m)[0]
-		return newKey(only.Found, only.Code, value)
+		return newKey(result.Found, result.Code, value)
 	}, nil
 }
 
@@ -55,9 +62,16 @@ func newKey(found msgkey.Found, code msgkey.Code, value []byte) *client.KeyRepor
 	sum := msgkey.PayloadSHA256(value)
 	k := &client.KeyReport{Key: found.Key, Code: string(code), Extractor: found.Extractor, SHA256: hex.EncodeToString(sum[:]), Size: len(value)}
 	if isSeveral(code) {
-		k.ControlNumbers = msgkey.Interchanges(value)
+		k.ControlNumbers = interchanges(value)
 	}
 	return k
+}
+
+// interchanges lists the control numbers in a file, which may be packed.
+func interchanges(value []byte) []string {
+	m := msgkey.Message{Value: value}
+	container.Unpack(&m)
+	return msgkey.Interchanges(m.Value)
 }
 
 // isSeveral reports whether code means a file with several interchanges.
@@ -102,7 +116,7 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.Key
 	k.Key, k.Flow = t.Keyed.Key.Key, flow // includes the with_date suffix
 	// Report control numbers even if a later extractor supplied the key.
 	if slices.ContainsFunc(t.Chain, func(a msgkey.Attempt) bool { return isSeveral(a.Code) }) {
-		k.ControlNumbers = msgkey.Interchanges(value)
+		k.ControlNumbers = interchanges(value)
 	}
 	return k
 }

@@ -3,12 +3,16 @@ package keysearch
 import (
 	"slices"
 
+	"dedupledger/internal/container"
 	"dedupledger/topics/msgkey"
 )
 
 // KeysIn returns every key an extractor finds in value, in each key version and with each
 // choice of date.
 func KeysIn(value []byte) (keys []string) {
+	if content := container.Open(value).Content; content != nil {
+		value = content
+	}
 	for _, name := range msgkey.Names() {
 		for v := msgkey.Version1; v <= msgkey.Version3 && name != msgkey.Content; v++ { // the hash is searched anyway
 			keys = append(keys, keysOf(value, name, v)...)

@@ -77,7 +77,7 @@ func (k Keyer) Try(s topics.Scope, value []byte, header func(name string, back i
 		return t
 	}
 	m := msgkey.Message{Value: value, Header: header}
-	t.Chain = flow.chain.Attempts(&m)
+	t.Chain = flow.attempts(&m)
 	for i := range flow.aliases {
 		t.Aliases = append(t.Aliases, flow.aliases[i].Attempts(&m)...)
 	}

@@ -13,3 +13,11 @@ func (f *Flow) extract(m *msgkey.Message) (msgkey.Found, msgkey.Code) {
 	}
 	return container.Extract(f.chain, f.Extractors, m)
 }
+
+// attempts is extract with every extractor, for diagnostics.
+func (f *Flow) attempts(m *msgkey.Message) []msgkey.Attempt {
+	if f.with.Version < container.Since {
+		return f.chain.Attempts(m)
+	}
+	return container.Attempts(f.chain, m)
+}

@@ -178,7 +178,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.with.Version = s.version
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases = shared.key, shared.aliases
-	f.hash = hash.of(s.rules)
+	f.hash = hash.of(s.rules).For(s.version)
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	return f
 }

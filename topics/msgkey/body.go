@@ -17,7 +17,7 @@ func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
 	if p.format == FormatMIME || p.format == Unknown {
 		contentType, _ = msg.header(HeaderContentType)
 	}
-	if sum, ok := b.sum(contentType, p); ok || !msg.Unpacked {
+	if sum, ok := b.sum(contentType, p); ok || msg.Container == nil {
 		return sum, ok
 	}
 	return opaqueSum(msg.Value), true

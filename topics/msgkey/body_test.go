@@ -182,7 +182,7 @@ func TestBodyOfUnpackedContent(t *testing.T) {
 	t.Parallel()
 	mode, sums := ignoring(t, "body"), map[[32]byte]bool{}
 	for _, content := range []string{"a;1", "a;2", "a;1"} {
-		sum, ok := mode.Canonical(&msgkey.Message{Value: []byte(content), Unpacked: true})
+		sum, ok := mode.Canonical(&msgkey.Message{Value: []byte(content), Container: []byte(gzipped("", content))})
 		require.True(t, ok)
 		sums[sum] = true
 	}

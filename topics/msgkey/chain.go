@@ -12,9 +12,17 @@ type Message struct {
 	// is 1, and so on. It gets lower-case names and must ignore case. A null value counts
 	// as present and blank. Header may be nil.
 	Header func(name string, back int) (value []byte, found bool)
-	// Unpacked says that Value is the content of a container, such as gzip. The mode body
-	// then hashes content of any format, since the raw hash is that of the container.
-	Unpacked bool
+	// Container is the record's value if Value was taken out of it, as out of gzip. Keys
+	// that hash the payload hash this. The mode body then reads content of any format.
+	Container []byte
+}
+
+// raw is the record's value.
+func (m *Message) raw() []byte {
+	if m.Container != nil {
+		return m.Container
+	}
+	return m.Value
 }
 
 func (m *Message) header(name string) ([]byte, bool) { return m.headerBack(name, 0) }

@@ -82,16 +82,16 @@ var ciiBuyerSteps = withElement(ciiSteps2, ciiSeller, "BuyerTradeParty")
 // fromCII is the extractor "cii": cii:{inv|cn}/{seller}/{BT-1}/{BT-2} of a
 // CrossIndustryInvoice, bare or in an SBDH envelope.
 func fromCII(_ *Message, p payload, with *settings) (Found, Code, bool) {
-	if !p.mayBe("CrossIndustryInvoice", sbdhRoot) {
+	if !p.mayBe("CrossIndustryInvoice", sbdhRoot) && (!with.v3() || !p.mayBe(zugferd1Root)) {
 		return Found{}, CIIUnknownRoot, false
 	}
 	c := cii{invoice: invoice{with: with}}
-	if code, found := c.read(p.data, with.ciiSteps()); code != "" {
+	if code, found := c.read(p.data, ciiDialect(p.root, with.ciiSteps())); code != "" {
 		return Found{}, code, found
 	}
 	if c.selfBilled { // rare enough for a second pass
 		buyer := cii{invoice: invoice{with: with}}
-		if code, found := buyer.read(p.data, ciiBuyerSteps); code != "" {
+		if code, found := buyer.read(p.data, ciiDialect(p.root, ciiBuyerSteps)); code != "" {
 			return Found{}, code, found
 		}
 		c.buyer = buyer.party()

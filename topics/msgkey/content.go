@@ -8,6 +8,6 @@ func fromContent(m *Message, p payload, _ *settings) (Found, Code, bool) {
 	if p.format == Empty {
 		return Found{}, EmptyPayload, true
 	}
-	sum := PayloadSHA256(m.Value)
+	sum := PayloadSHA256(m.raw())
 	return newKey(Content, Field{"sha256", hex.EncodeToString(sum[:])}), "", true
 }

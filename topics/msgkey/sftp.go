@@ -31,7 +31,7 @@ func fromSFTP(m *Message, _ payload, with *settings) (Found, Code, bool) {
 	if groups := with.groups(name); len(groups) > 0 {
 		return newKey("sftp", Field{string(account)}, groups), "", true
 	}
-	sum := PayloadSHA256(m.Value)
+	sum := PayloadSHA256(m.raw())
 	content := hex.EncodeToString(sum[:contentHex/2])
 	return newKey("sftp", Field{string(account)}, Field{string(name)}, Field{content}), "", true
 }

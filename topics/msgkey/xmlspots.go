@@ -110,7 +110,7 @@ func invoiceSpots(extractor string, data []byte, with *settings) spots {
 		t.from = []source{{ublRoot, "*"}, {at: ublID}, {at: ublIssueDate}, {at: ublTaxCompany}, {at: ublLegalCompany}, {at: ublIdentificationID}, {at: ublEndpoint}, {at: ublTaxCompany}, {at: ublRoot}}
 	} else {
 		c := &cii{}
-		v, t.format, w = &c.invoice, c, newWalker(data, ciiSteps, CIIUnknownRoot)
+		v, t.format, w = &c.invoice, c, newWalker(data, ciiDialect(rootName(data), ciiSteps), CIIUnknownRoot)
 		t.from = []source{{at: ciiTypeCode}, {at: ciiID}, {at: ciiIssueDate}, {at: ciiTaxID}, {at: ciiLegalID}, {at: ciiGlobalID}, {at: ciiURIID}, {at: ciiTaxID}, {at: ciiSellerID}}
 		kind = func() string { return yes(c.typed) }
 		further = func() string { return string(c.id) }
