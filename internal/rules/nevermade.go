@@ -1,0 +1,112 @@
+package rules
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"dedupledger/topics/msgkey"
+)
+
+// Fields that settings add to a key.
+var (
+	interchangeDate = regexp.MustCompile(`^(\d{6}|\d{8})?$`)
+	invoiceDates    = map[msgkey.InvoiceDate]*regexp.Regexp{
+		msgkey.InvoiceDay: regexp.MustCompile(`^\d{4}-`), msgkey.InvoiceYear: regexp.MustCompile(`^\d{4}(:|$)`), msgkey.InvoiceNoDate: regexp.MustCompile(`^$`),
+	}
+)
+
+// NeverMade says why the flow's extractors cannot make a well-formed key, or returns "".
+// A sender can still give such a key explicitly.
+func (f *Flow) NeverMade(key string) string {
+	scheme, rest, _ := strings.Cut(key, ":")
+	fields := strings.Split(rest, "/")
+	switch {
+	case f.Entry == EntryAPI:
+		return "" // callers choose the keys
+	case scheme == "hdr":
+		return unless(f.runs(msgkey.Header) || f.Entry == EntryBoth, "the flow has no extractor header")
+	}
+	extractor := scheme
+	if scheme == "inv" {
+		extractor = msgkey.UBL
+	}
+	switch {
+	case !f.runs(extractor) && (scheme != "inv" || !f.runs(msgkey.CII)):
+		return "the flow has no extractor " + extractor
+	case strings.Contains(rest, "~"):
+		return "" // a hashed key hides its fields
+	}
+	switch scheme {
+	case msgkey.EDIFACT, msgkey.X12:
+		return f.wrongInterchange(key, scheme, fields[min(3, len(fields)):])
+	case msgkey.HL7, msgkey.IDoc, msgkey.Tradacoms, msgkey.VDA:
+		return f.wrongDate(key, fields[min(4, len(fields)):])
+	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
+		return f.wrongInvoice(scheme, fields)
+	case msgkey.JSON:
+		return unless(len(fields) == len(f.with.JSONPointers), "the flow's json_pointers make another number of fields")
+	case msgkey.XML:
+		return unless(len(fields) == 1+len(f.with.XMLPaths), "the flow's xml_paths make another number of fields")
+	case msgkey.Headers:
+		return unless(len(fields) == len(f.with.KeyHeaders), "the flow's key_headers make another number of fields")
+	case msgkey.CXML:
+		return unless(len(fields) >= 3 == f.with.CXMLOrder, "the flow's cxml_order makes other fields")
+	case msgkey.SFTP:
+		return unless(len(fields) > 2 || f.with.FilePattern != "", "the flow has no file_pattern, so its keys end with the content's hash")
+	}
+	return ""
+}
+
+func unless(fits bool, why string) string {
+	if fits {
+		return ""
+	}
+	return why
+}
+
+// runs reports whether an extractor makes the flow's keys or aliases.
+func (f *Flow) runs(extractor string) bool {
+	return slices.ContainsFunc(slices.Concat(f.Extractors, f.Aliases), func(name string) bool {
+		return name == extractor || name == msgkey.Auto && (extractor == msgkey.AS4 || slices.Contains(msgkey.Sniffed(), extractor))
+	})
+}
+
+// wrongInterchange takes the fields after the control number.
+func (f *Flow) wrongInterchange(key, scheme string, more []string) string {
+	has := slices.ContainsFunc(more, func(field string) bool { return strings.Contains(field, ":") })
+	needs := scheme == msgkey.EDIFACT && f.with.EDIFACTMessages || scheme == msgkey.X12 && f.with.X12Level != msgkey.X12Interchange
+	if has != needs && (needs || f.with.X12Level == msgkey.X12Interchange) { // EDIFACT's groups are optional
+		return "the flow's message_level makes other fields"
+	}
+	return f.wrongDate(key, more)
+}
+
+// wrongDate takes the fields that may hold the date. Globs see the key without it.
+func (f *Flow) wrongDate(key string, more []string) string {
+	i := slices.IndexFunc(more, interchangeDate.MatchString)
+	if i < 0 {
+		return unless(!f.Decide(key).WithDate, "the flow has with_date, so its keys include the interchange date")
+	}
+	head := strings.TrimSuffix(key, "/"+strings.Join(more, "/"))
+	undated := strings.Join(slices.Concat([]string{head}, more[:i], more[i+1:]), "/")
+	return unless(f.Decide(undated).WithDate, "the flow lacks with_date, so its keys have no interchange date")
+}
+
+// wrongInvoice takes the fields kind, seller, number and date.
+func (f *Flow) wrongInvoice(scheme string, fields []string) string {
+	if len(fields) < 4 || scheme == msgkey.UBL && fields[0] != "" && fields[0][0] >= 'A' && fields[0][0] <= 'Z' {
+		return "" // another UBL document
+	}
+	if date := invoiceDates[f.with.InvoiceDate]; date != nil && !date.MatchString(fields[3]) {
+		return "the flow has invoice_date: " + string(f.with.InvoiceDate)
+	}
+	seller, _, _ := strings.Cut(fields[1], ":")
+	switch {
+	case scheme == msgkey.FatturaPA || scheme == msgkey.KSeF:
+		return ""
+	case f.with.SharedInvoices != (scheme == "inv"):
+		return "the flow's scheme setting writes invoices under another scheme"
+	}
+	return unless(len(f.with.Sellers) == 0 || slices.Contains(f.with.Sellers, msgkey.Seller(seller)), "the flow's sellers do not list "+seller)
+}
