@@ -1,5 +1,9 @@
 package client
 
+// DiffAuto, as the parameter original of GET /v1/diff, selects the original that the record
+// duplicates.
+const DiffAuto = "auto"
+
 // Diff is the response of GET /v1/diff.
 type Diff struct {
 	_ struct{} `additionalProperties:"true"`
@@ -8,6 +12,9 @@ type Diff struct {
 	Copy     DiffPayload  `json:"copy"`
 	Rows     []DiffRow    `json:"rows" nullable:"false"`
 	Notes    []string     `json:"notes,omitempty" nullable:"false" doc:"what the rows leave out, and why"`
+
+	Summary    string `json:"summary,omitempty" doc:"the change in one line; absent without an original"`
+	Incomplete bool   `json:"incomplete,omitempty" doc:"the original is missing, or a payload is binary, too large or cut short"`
 }
 
 // DiffPayload describes one side of a Diff.
@@ -16,6 +23,7 @@ type DiffPayload struct {
 
 	SHA256 string `json:"sha256"`
 	Size   int    `json:"size" doc:"bytes"`
+	From   string `json:"from,omitempty" doc:"the record from which the bytes were read"`
 }
 
 // DiffRow is a pair of lines, or a run of omitted equal lines.

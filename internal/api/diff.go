@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/hex"
 	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -9,12 +10,14 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/diff"
+	"dedupledger/internal/explain"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 type diffInput struct {
 	Place    string `query:"place" required:"true" minLength:"1" maxLength:"600" example:"duplicates/3/1290" doc:"topic/partition/offset of a raw or output record"`
-	Original string `query:"original" maxLength:"600" example:"raw-ingest.as2/3/7741" doc:"the record to compare it with"`
+	Original string `query:"original" maxLength:"600" example:"raw-ingest.as2/3/7741" doc:"the record to compare it with, or auto for the original that it duplicates"`
 }
 
 type diffOutput struct {
@@ -26,34 +29,52 @@ func (s *server) diffRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "diff", Method: http.MethodGet, Path: "/v1/diff",
 		Summary:     "Show a payload as lines, or compare two",
-		Description: "EDI is split into segments; XML and JSON are indented. Each payload read is recorded as an audit event of kind payload.",
-	}, auth.RolePayload, s.diff, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity)
+		Description: "EDI is split into segments; XML and JSON are indented. An expired raw record is read from the output topics and verified by its hash. Each payload read is recorded as an audit event of kind payload.",
+	}, auth.RolePayload, s.diff, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
 func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
-	if _, err := topics.ParseRecordAddress(in.Original); in.Original != "" && err != nil {
-		return nil, invalidValue(client.CodeQueryMalformed, "query.original", "must be topic/partition/offset", in.Original)
+	if _, err := topics.ParseRecordAddress(in.Original); in.Original != "" && in.Original != client.DiffAuto && err != nil {
+		return nil, invalidValue(client.CodeQueryMalformed, "query.original", "must be topic/partition/offset or auto", in.Original)
 	}
-	resent, err := s.payload(ctx, &payloadInput{Place: in.Place})
-	if err != nil {
-		return nil, err
+	resent, _, problem := s.readPayload(ctx, in.Place, ledger.Key{})
+	if problem != nil {
+		return nil, problem
 	}
-	d := client.Diff{Copy: client.DiffPayload{SHA256: resent.SHA256, Size: len(resent.Body)}}
-	var original *payloadOutput
+	d := client.Diff{Copy: diffPayload(resent)}
+	var original *explain.Payload
 	if in.Original != "" {
-		original, err = s.payload(ctx, &payloadInput{Place: in.Original})
+		original, problem = s.original(ctx, in.Original, resent)
 	}
+	var result diff.Result
 	if original != nil {
-		d.Original = &client.DiffPayload{SHA256: original.SHA256, Size: len(original.Body)}
-		d.Rows, d.Notes = diff.Compare(original.Body, resent.Body)
+		result = diff.Compare(original.Value, resent.Value)
+		d.Original, d.Summary = new(diffPayload(original)), result.Summary()
 	} else {
-		d.Rows, d.Notes = diff.Show(resent.Body)
+		result = diff.Show(resent.Value)
 	}
-	if err != nil { // windows outlast retention, so the copy alone is still worth showing
-		d.Notes = append(d.Notes, "The original is not available. "+s.asProblem(ctx, err).Detail)
-	}
-	if d.Rows == nil {
-		d.Rows = []client.DiffRow{}
+	d.Rows, d.Notes, d.Incomplete = append([]client.DiffRow{}, result.Rows...), result.Notes, result.Incomplete
+	if problem != nil { // windows outlast retention, so the copy alone is still worth showing
+		d.Notes, d.Incomplete = append(d.Notes, "The original is not available. "+problem.Detail), true
 	}
 	return &diffOutput{Cache: "no-store", Body: d}, nil
+}
+
+func (s *server) original(ctx context.Context, place string, resent *explain.Payload) (*explain.Payload, *Problem) {
+	if place != client.DiffAuto {
+		b, _, problem := s.readPayload(ctx, place, resent.Key)
+		return b, problem
+	}
+	b, err := s.inspector.Original(ctx, clientOf(ctx), resent)
+	if err != nil {
+		return nil, s.inspectProblem(ctx, err)
+	}
+	if _, problem := s.auditPayload(ctx, b.From.String(), b); problem != nil {
+		return nil, problem
+	}
+	return b, nil
+}
+
+func diffPayload(b *explain.Payload) client.DiffPayload {
+	return client.DiffPayload{SHA256: hex.EncodeToString(b.SHA256[:]), Size: len(b.Value), From: b.From.String()}
 }

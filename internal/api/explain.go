@@ -33,20 +33,31 @@ func (s *server) explainRoute() {
 			"If the raw record has expired, it uses the ledger and the output record; since and until then bound the scan (default: the last 30 days). " +
 			"Duplicates beyond sightings.keep_per_key are not listed.",
 	}, auth.RoleRead, s.explain, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	s.evidenceRoute()
+}
+
+func (in *explainInput) check() *Problem {
+	switch {
+	case in.Place != "" && (in.Scope != "" || in.Key != ""):
+		return invalidField(client.CodeQueryMalformed, "query.place", "cannot be combined with scope or key")
+	case in.Place != "":
+		return nil
+	case in.Scope == "" || in.Key == "":
+		return invalidField(client.CodeQueryMalformed, "query.place", "is required unless scope and key are given")
+	case in.Since != "" || in.Until != "":
+		return invalidField(client.CodeQueryMalformed, "query.since", "requires place")
+	}
+	return nil
 }
 
 func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput, error) {
-	c := clientOf(ctx)
-	switch {
-	case in.Place != "" && (in.Scope != "" || in.Key != ""):
-		return nil, invalidField(client.CodeQueryMalformed, "query.place", "cannot be combined with scope or key")
-	case in.Place != "":
-		return s.explainPlace(ctx, in)
-	case in.Scope == "" || in.Key == "":
-		return nil, invalidField(client.CodeQueryMalformed, "query.place", "is required unless scope and key are given")
-	case in.Since != "" || in.Until != "":
-		return nil, invalidField(client.CodeQueryMalformed, "query.since", "requires place")
+	if problem := in.check(); problem != nil {
+		return nil, problem
 	}
+	if in.Place != "" {
+		return s.explainPlace(ctx, in)
+	}
+	c := clientOf(ctx)
 	key, problem := s.ledgerKey(c, in.Scope, in.Key)
 	if problem != nil {
 		return nil, problem
@@ -75,7 +86,8 @@ func (s *server) describeEvents(out *client.Explanation, a *ledger.History) {
 	}
 }
 
-func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOutput, error) {
+// inspect looks up the record at in.Place.
+func (s *server) inspect(ctx context.Context, in *explainInput, ask requestQuerier) (*explain.Report, *Problem) {
 	span, problem := in.span()
 	if problem != nil {
 		return nil, problem
@@ -87,11 +99,20 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 	if problem != nil {
 		return nil, problem
 	}
-	ask, inspector := s.querier(in.ArchiveInput), *s.inspector
+	inspector := *s.inspector
 	inspector.Ledger = ask
 	report, err := inspector.Inspect(ctx, clientOf(ctx), place, span)
 	if err != nil {
 		return nil, ask.qualify(s.inspectProblem(ctx, err))
+	}
+	return report, nil
+}
+
+func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOutput, error) {
+	ask := s.querier(in.ArchiveInput)
+	report, problem := s.inspect(ctx, in, ask)
+	if problem != nil {
+		return nil, problem
 	}
 	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
 	out.Body.SkippedMonths = ask.skipped()

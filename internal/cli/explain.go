@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/url"
@@ -104,9 +105,11 @@ func newExplain(p *program) *cobra.Command {
 			"With PLACE, explains one record. PLACE is the topic/partition/offset of a raw or output record, or\n" +
 			"api:client/attempt for an API request. The server evaluates the record under the current rules and\n" +
 			"reports any difference from the recorded verdict. If the raw record has expired, it searches the\n" +
-			"ledger between --since and --until.",
-		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:edifact 'edifact:4098765000014:14/4012345000023:14/77001'",
-		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+			"ledger between --since and --until.\n\n" +
+			"-o html writes evidence for auditors: one printable file with the parties, copies, differences and\n" +
+			"decisions. Differences need the role payload. It exits with 1 if the file says that it is incomplete.",
+		Example:     "  dedup explain duplicates/3/1290\n  dedup explain acme:edifact 'edifact:4098765000014:14/4012345000023:14/77001'\n  dedup explain duplicates/3/1290 -o html > evidence.html",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer, formats: "table json jsonl csv html"},
 		Args:        arguments(cobra.RangeArgs(1, 2)),
 		RunE: func(c *cobra.Command, args []string) error {
 			q := url.Values{}
@@ -129,6 +132,9 @@ func newExplain(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if p.output == outputHTML {
+				return p.printEvidence(c.Context(), server, q)
+			}
 			found, err := server.Explain(c.Context(), q)
 			if err != nil {
 				return err
@@ -146,4 +152,20 @@ func newExplain(p *program) *cobra.Command {
 	span.add(c)
 	archiveFlag(c, &archive)
 	return c
+}
+
+const outputHTML = "html"
+
+func (p *program) printEvidence(ctx context.Context, server *apiClient, q url.Values) error {
+	page, err := server.Evidence(ctx, q)
+	if err != nil {
+		return err
+	}
+	if _, err := p.stdout.Write(page.HTML); err != nil {
+		return fmt.Errorf("writing the output: %w", err)
+	}
+	if !page.Complete {
+		return bareError("The evidence is incomplete; its last section says why. Differences need the role payload, and archived months need --archive.")
+	}
+	return nil
 }

@@ -18,28 +18,43 @@ const (
 	contextLines = 10 // equal lines on each side of a change
 )
 
-// Show returns the rows of one payload, and notes on what they leave out.
-func Show(payload []byte) (rows []client.DiffRow, notes []string) {
-	text, why := lines(payload)
+// Result is a payload as rows, or two side by side.
+type Result struct {
+	Rows  []client.DiffRow
+	Notes []string // what the rows leave out
+	// Incomplete means that the rows may lack content or changes.
+	Incomplete bool
+}
+
+// Show returns the rows of one payload.
+func Show(payload []byte) Result {
+	d := unpack(payload)
+	text, why := d.lines()
 	if why != "" {
-		return nil, []string{"The payload " + why + ". Download it to read it."}
+		return refusal("The payload " + why + ". Download it to read it.")
 	}
+	var rows []client.DiffRow
 	for i := range min(len(text), maxRows+1) {
 		rows = append(rows, client.DiffRow{Copy: line(text, i)})
 	}
-	return truncate(rows)
+	r := truncate(rows)
+	if d.packed {
+		r.Notes = append(r.Notes, "This is the document inside the payload's container.")
+	}
+	return r
 }
 
-// Compare returns two payloads side by side, and notes on what the rows leave out.
-func Compare(original, resent []byte) (rows []client.DiffRow, notes []string) {
+// Compare returns two payloads side by side.
+func Compare(original, resent []byte) Result {
 	const advice = ". Download both payloads to compare them."
-	a, why := lines(original)
+	first, second := unpack(original), unpack(resent)
+	a, why := first.lines()
 	if why != "" {
-		return nil, []string{"The original " + why + advice}
+		return refusal("The original " + why + advice)
 	}
-	b, why := lines(resent)
+	b, why := second.lines()
 	if why != "" {
-		return nil, []string{"The copy " + why + advice}
+		return refusal("The copy " + why + advice)
 	}
 	t := table{a: a, b: b}
 	changes := lcs.DiffLines(a, b)
@@ -48,21 +63,32 @@ func Compare(original, resent []byte) (rows []client.DiffRow, notes []string) {
 		t.addChanged(change.End, change.ReplEnd)
 	}
 	t.addEqual(len(a))
-	rows, notes = truncate(t.rows)
+	r := truncate(t.rows)
+	if first.packed || second.packed {
+		r.Notes = append(r.Notes, "Only the documents inside are compared, not PDF pages, signatures or compression.")
+	}
 	switch {
 	case bytes.Equal(original, resent):
-		notes = append(notes, "The payloads are identical.")
+		r.Notes = append(r.Notes, "The payloads are identical.")
+	case bytes.Equal(first.content, second.content):
+		r.Notes = append(r.Notes, "The payloads differ only in their containers.")
+	case len(changes) == 0 && (first.packed || second.packed):
+		r.Notes = append(r.Notes, "The documents differ only in white space, line endings or character encoding.")
 	case len(changes) == 0:
-		notes = append(notes, "The payloads differ only in white space, line endings or character encoding.")
+		r.Notes = append(r.Notes, "The payloads differ only in white space, line endings or character encoding.")
 	}
-	return rows, notes
+	return r
 }
 
-func truncate(all []client.DiffRow) (rows []client.DiffRow, notes []string) {
+func refusal(note string) Result { return Result{Notes: []string{note}, Incomplete: true} }
+
+func truncate(all []client.DiffRow) Result {
 	if len(all) <= maxRows {
-		return all, nil
+		return Result{Rows: all}
 	}
-	return all[:maxRows], []string{fmt.Sprintf("Only the first %d rows are shown. Download the payload to see the rest.", maxRows)}
+	r := refusal(fmt.Sprintf("Only the first %d rows are shown. Download the payload to see the rest.", maxRows))
+	r.Rows = all[:maxRows]
+	return r
 }
 
 func line(text []string, i int) *client.DiffLine {

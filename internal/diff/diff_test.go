@@ -2,6 +2,8 @@ package diff
 
 import (
 	"bytes"
+	"compress/gzip"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -39,8 +41,9 @@ func TestLines(t *testing.T) {
 func TestCompareMarksTheChange(t *testing.T) {
 	t.Parallel()
 	head := "UNB+A'" + strings.Repeat("LIN'", 99)
-	rows, notes := Compare([]byte(head+"QTY+47:5'"), []byte(head+"QTY+47:6'"))
-	require.Empty(t, notes)
+	r := Compare([]byte(head+"QTY+47:5'"), []byte(head+"QTY+47:6'"))
+	rows := r.Rows
+	require.Empty(t, r.Notes)
 	require.Equal(t, 80, rows[contextLines].Omitted)
 	require.Equal(t, client.DiffRow{
 		Changed:  true,
@@ -52,16 +55,18 @@ func TestCompareMarksTheChange(t *testing.T) {
 func TestCompareSaysWhatItLeavesOut(t *testing.T) {
 	t.Parallel()
 	for want, payload := range map[string][]byte{
-		"The copy is binary":       {0x1f, 0x8b, 8, 0},
-		"(30.0 MiB; the limit is":  bytes.Repeat([]byte("a"), 30<<20),
-		"Only the first 2000 rows": bytes.Repeat([]byte("<a>"), 5000),
-		"only in white space":      []byte("a\r\n"),
-		"identical":                []byte("a"),
+		"The copy is binary":          {0, 1, 2},
+		"without a readable document": {0x1f, 0x8b, 8, 0},
+		"(30.0 MiB; the limit is":     bytes.Repeat([]byte("a"), 30<<20),
+		"Only the first 2000 rows":    bytes.Repeat([]byte("<a>"), 5000),
+		"only in white space":         []byte("a\r\n"),
+		"identical":                   []byte("a"),
 	} {
-		rows, notes := Compare([]byte("a"), payload)
-		require.Len(t, notes, 1)
-		require.Contains(t, notes[0], want)
-		require.LessOrEqual(t, len(rows), maxRows)
+		r := Compare([]byte("a"), payload)
+		require.Len(t, r.Notes, 1)
+		require.Contains(t, r.Notes[0], want)
+		require.LessOrEqual(t, len(r.Rows), maxRows)
+		require.Equal(t, payload[0] != 'a' || len(payload) > maxBytes, r.Incomplete, want)
 	}
 }
 
@@ -81,7 +86,7 @@ func TestCompareHidesNoChange(t *testing.T) {
 				b = append(b, text)
 			}
 		}
-		rows, _ := Compare([]byte(strings.Join(a, "\n")), []byte(strings.Join(b, "\n")))
+		rows := Compare([]byte(strings.Join(a, "\n")), []byte(strings.Join(b, "\n"))).Rows
 		take := func(rest []string, l *client.DiffLine) []string {
 			if l == nil {
 				return rest
@@ -98,4 +103,37 @@ func TestCompareHidesNoChange(t *testing.T) {
 		require.Empty(t, a)
 		require.Empty(t, b)
 	}
+}
+
+func TestSummary(t *testing.T) {
+	t.Parallel()
+	long := strings.Repeat("x", 80) + "+"
+	for pair, want := range map[[2]string]string{
+		{"UNB+A'QTY+21:5'", "UNB+A'QTY+21:6'"}: "QTY+21:5' → QTY+21:6'",
+		{`{"a":1,"b":2}`, `{"a":3,"b":4}`}:     `"a": 1, → "a": 3, (and 1 more line)`,
+		{"a", "a\nb\nc\nd"}:                    "added b (and 2 more lines)",
+		{"a\nb", "a"}:                          "removed b",
+		{long + "5", long + "6"}:               "…" + long[56:] + "5 → …" + long[56:] + "6",
+		{"a", "a"}:                             "The payloads are identical",
+		{"a", "\x00"}:                          "The copy is binary",
+	} {
+		require.Equal(t, want, Compare([]byte(pair[0]), []byte(pair[1])).Summary())
+	}
+}
+
+func TestCompareOpensContainers(t *testing.T) {
+	t.Parallel()
+	packed := func(text string) []byte {
+		var out bytes.Buffer
+		w := gzip.NewWriter(&out)
+		_, err := w.Write([]byte(text))
+		require.NoError(t, errors.Join(err, w.Close()))
+		return out.Bytes()
+	}
+	r := Compare(packed("UNB+A'QTY+5'"), packed("UNB+A'QTY+6'"))
+	require.Equal(t, "QTY+5' → QTY+6'", r.Summary())
+	require.Contains(t, r.Notes[0], "not PDF pages")
+	require.Contains(t, Compare([]byte("a"), packed("a")).Summary(), "only in their containers")
+	require.Contains(t, Compare(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
+	require.Equal(t, []string{"a"}, Show(packed("a")).Rows[0].Copy.Parts)
 }

@@ -15,9 +15,9 @@ const (
 	noRelease = -1
 )
 
-// format splits EDI into segments and indents XML and JSON. It changes only white
+// Format splits EDI into segments and indents XML and JSON. It changes only white
 // space. Anything else, or malformed, keeps its own lines.
-func format(text string) []string {
+func Format(text string) []string {
 	body := strings.TrimLeft(text, space)
 	head := []rune(body[:min(len(body), 256)])
 	switch {

@@ -10,29 +10,71 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"dedupledger/internal/container"
+	"dedupledger/topics/msgkey"
 )
 
 // maxLine wraps longer lines, such as embedded attachments, in characters.
 const maxLine = 500
 
-// lines formats a payload, or says why it cannot be shown.
+// lines formats a document, or says why it cannot be shown.
 func lines(payload []byte) (all []string, why string) {
-	if len(payload) > maxBytes {
-		return nil, fmt.Sprintf("is too large to show (%.1f MiB; the limit is %d MiB)", float64(len(payload))/(1<<20), maxBytes>>20)
+	text, why := readable(payload)
+	if why != "" {
+		return nil, why
 	}
-	text, ok := decode(payload)
-	if !ok {
-		return nil, "is binary"
-	}
-	for _, l := range format(text) {
+	for _, l := range Format(text) {
 		if l == "" {
 			all = append(all, "")
 		}
 		for piece := range slices.Chunk([]rune(l), maxLine) {
-			all = append(all, visible(piece))
+			all = append(all, Visible(string(piece)))
 		}
 	}
 	return all, ""
+}
+
+// Text returns a payload as the comparison reads it, or false if it is binary or too large.
+func Text(payload []byte) (string, bool) {
+	text, why := readable(unpack(payload).content)
+	return text, why == ""
+}
+
+// document is a payload without its containers.
+type document struct {
+	content []byte
+	packed  bool
+	broken  msgkey.Code // why a container cannot be opened
+}
+
+func unpack(payload []byte) document {
+	opened, is := container.Open(payload)
+	if !is {
+		return document{content: payload}
+	}
+	if opened.Code != "" {
+		return document{broken: opened.Code}
+	}
+	return document{content: opened.Content, packed: true}
+}
+
+func (d document) lines() (all []string, why string) {
+	if d.broken != "" {
+		return nil, "is binary, a container without a readable document (" + string(d.broken) + ")"
+	}
+	return lines(d.content)
+}
+
+func readable(payload []byte) (text, why string) {
+	if len(payload) > maxBytes {
+		return "", fmt.Sprintf("is too large to show (%.1f MiB; the limit is %d MiB)", float64(len(payload))/(1<<20), maxBytes>>20)
+	}
+	text, ok := decode(payload)
+	if !ok {
+		return "", "is binary"
+	}
+	return text, ""
 }
 
 // decode follows a byte order mark. Without one it reads UTF-8, or else Latin-1,
@@ -48,8 +90,8 @@ func decode(payload []byte) (text string, ok bool) {
 	return string(decoded), err == nil && !binary
 }
 
-// visible spells out characters that would hide a change or reorder the line.
-func visible(line []rune) string {
+// Visible spells out characters that would hide a change or reorder the line.
+func Visible(line string) string {
 	var b strings.Builder
 	for _, r := range line {
 		if unicode.IsPrint(r) || r == '\t' {

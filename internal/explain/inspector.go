@@ -21,6 +21,7 @@ type Evaluator interface {
 // are records.AbsentError, records.DeniedError, or wrap records.ErrUnavailable.
 type Records interface {
 	Read(ctx context.Context, p topics.RecordAddress) (*records.Record, error)
+	FindPayload(ctx context.Context, sum [32]byte, arrivals []records.Arrival) (*records.Record, error)
 }
 
 // Rules resolves a key under its flow's rules. rules.Keyer implements it.

@@ -1,0 +1,169 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/evidence"
+	"dedupledger/internal/explain"
+	"dedupledger/internal/records"
+	"dedupledger/ledger"
+)
+
+const (
+	maxEvidenceEvents = 10 * ledger.MaxPage
+	// evidenceTime is shared by all payloads of one page.
+	evidenceTime = 30 * time.Second
+)
+
+type evidenceOutput struct {
+	ContentType string `header:"Content-Type"`
+	Sniff       string `header:"X-Content-Type-Options"`
+	Policy      string `header:"Content-Security-Policy"`
+	Cache       string `header:"Cache-Control"`
+	Complete    string `header:"X-Evidence-Complete" doc:"false if the page lacks events, decisions or differences; it says which"`
+	Body        []byte
+}
+
+func (s *server) evidenceRoute() {
+	handle(s, &huma.Operation{
+		OperationID: "evidence", Method: http.MethodGet, Path: "/v1/evidence",
+		Summary: "Get a message's history as a printable page",
+		Description: "Takes the parameters of explain and returns one self-contained HTML file. " +
+			"Its differences need the role payload as well; each payload read is recorded as an audit event.",
+	}, auth.RoleRead, s.evidence, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
+	ok := s.api.OpenAPI().Paths["/v1/evidence"].Get.Responses["200"]
+	ok.Content = map[string]*huma.MediaType{"text/html": {Schema: &huma.Schema{Type: huma.TypeString}}}
+}
+
+func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutput, error) {
+	c, ask := clientOf(ctx), s.querier(in.ArchiveInput)
+	source, problem := s.evidenceSubject(ctx, in, ask)
+	if problem != nil {
+		return nil, problem
+	}
+	if err := loadEvents(ctx, ask, source); err != nil {
+		return nil, ask.qualify(s.queryProblem(ctx, err))
+	}
+	for _, m := range ask.skipped() {
+		source.Unsearched = append(source.Unsearched, m.Month)
+	}
+	reading, cancel := context.WithTimeout(ctx, evidenceTime)
+	defer cancel()
+	source.Reader, source.Now = actor(c), time.Now()
+	source.Content = func(a *explain.Arrival) ([]byte, string) { return s.evidenceContent(reading, a, source.Events) }
+	html, complete, err := evidence.Write(source)
+	return &evidenceOutput{
+		ContentType: "text/html; charset=utf-8", Sniff: "nosniff", Policy: evidence.Policy + "; frame-ancestors 'none'", Cache: "no-store",
+		Complete: strconv.FormatBool(complete), Body: html,
+	}, err
+}
+
+// evidenceSubject finds the key. A record without one has only its own event.
+func (s *server) evidenceSubject(ctx context.Context, in *explainInput, ask requestQuerier) (*evidence.Source, *Problem) {
+	if problem := in.check(); problem != nil {
+		return nil, problem
+	}
+	if in.Place == "" {
+		key, problem := s.ledgerKey(clientOf(ctx), in.Scope, in.Key)
+		return &evidence.Source{Scope: key.Scope, Key: key.Key}, problem
+	}
+	report, problem := s.inspect(ctx, in, ask)
+	if problem != nil {
+		return nil, problem
+	}
+	if x := report.Sighting; report.Key == "" && x != nil {
+		return &evidence.Source{Scope: x.Scope, Events: []ledger.Event{{At: x.SeenAt, Sighting: x}}}, nil
+	}
+	return &evidence.Source{Scope: report.Scope, Key: report.Key}, nil
+}
+
+// loadEvents reads the history of a key, or of the message whose alias it is.
+func loadEvents(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
+	err := loadHistory(ctx, ask, source)
+	var primary string
+	for _, e := range source.Events {
+		if e.Row != nil {
+			primary = e.Row.AliasOf
+		}
+	}
+	if err == nil && primary != "" {
+		source.Key, source.Events = primary, nil
+		err = loadHistory(ctx, ask, source)
+	}
+	switch {
+	case err != nil:
+		return err
+	case len(source.Events) == 0:
+		return ledger.ErrNotFound
+	}
+	return loadDecisions(ctx, ask, source)
+}
+
+func loadHistory(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
+	q := &ledger.HistoryQuery{Tenants: clientOf(ctx), Scope: source.Scope, Key: source.Key, Page: ledger.Page{Limit: ledger.MaxPage}}
+	for more := source.Key != ""; more && len(source.Events) < maxEvidenceEvents; more = source.Truncated {
+		page, err := ask.History(ctx, q)
+		if err != nil {
+			return err
+		}
+		source.Events, source.Truncated, q.Cursor = append(source.Events, page.Events...), page.Next != "", page.Next
+	}
+	return nil
+}
+
+// loadDecisions adds the audit events that closed a review item under another key, or none.
+func loadDecisions(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
+	known := map[int64]bool{0: true}
+	for _, e := range source.Events {
+		if e.Act != nil {
+			known[e.Act.ID] = true
+		}
+	}
+	for _, e := range source.Events {
+		if e.Sighting == nil || known[e.Sighting.Action] {
+			continue
+		}
+		known[e.Sighting.Action] = true
+		a, err := ask.Action(ctx, clientOf(ctx), e.Sighting.Action)
+		if err == nil {
+			source.Events = append(source.Events, ledger.Event{At: a.At, Act: a})
+		} else if !errors.Is(err, ledger.ErrNotFound) { // the page says that it is missing
+			return err
+		}
+	}
+	slices.SortStableFunc(source.Events, func(a, b ledger.Event) int { return a.At.Compare(b.At) })
+	return nil
+}
+
+// evidenceContent returns an audited payload, or a reason that an auditor can read.
+func (s *server) evidenceContent(ctx context.Context, a *explain.Arrival, events []ledger.Event) (payload []byte, why string) {
+	if c := clientOf(ctx).For(auth.RolePayload); !c.AllTenants() && (a.Scope.Tenant == "" || !c.MayTenant(a.Scope.Tenant)) {
+		return nil, "this reader may not see the content of messages"
+	}
+	b, err := s.inspector.Retrieve(ctx, a, events)
+	switch {
+	case errors.As(err, new(explain.ExpiredError)) && a.Origin.Gate != ledger.IngressKafka:
+		return nil, "only the checksum was recorded"
+	case errors.As(err, new(explain.ExpiredError)):
+		return nil, "the content is no longer stored"
+	case errors.Is(err, records.ErrSearchLimit):
+		return nil, "the search for the content reached its limit"
+	case errors.Is(err, explain.ErrNoKafka):
+		return nil, "this server has no access to the content of messages"
+	case err != nil:
+		s.log.ErrorContext(ctx, "Reading a payload for evidence failed", "request_id", requestInfoOf(ctx).id, "error", err)
+	default:
+		if _, problem := s.auditPayload(ctx, b.From.String(), b); problem == nil {
+			return b.Value, ""
+		}
+	}
+	return nil, "the content could not be read just now"
+}

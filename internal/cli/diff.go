@@ -1,0 +1,105 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"dedupledger/client"
+	"dedupledger/topics"
+)
+
+func newDiff(p *program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "diff PLACE [ORIGINAL]",
+		Short: "show how a duplicate differs from its original",
+		Long: "Compares the record at PLACE with the original that it duplicates, or with the record at ORIGINAL. Both\n" +
+			"are topic/partition/offset. Expired raw records are read from the output topics. Needs the role payload;\n" +
+			"each read is audited. Exits with 1 if the comparison is missing or cut short, not if the payloads differ.",
+		Example:     "  dedup diff duplicates/3/1290",
+		Annotations: map[string]string{heading: underAsk, opens: opensServer},
+		Args:        arguments(cobra.RangeArgs(1, 2)),
+		RunE: func(c *cobra.Command, args []string) error {
+			q := url.Values{"original": {client.DiffAuto}}
+			for i, place := range args {
+				if _, err := topics.ParseRecordAddress(place); err != nil {
+					return usage(c, err)
+				}
+				q.Set([]string{"place", "original"}[i], place)
+			}
+			server, err := p.client(c)
+			if err != nil {
+				return err
+			}
+			d, err := server.Diff(c.Context(), q)
+			if err != nil {
+				return err
+			}
+			lines := diffLines(d)
+			text := func(w io.Writer) error { return writeDiff(w, d, lines) }
+			if err := p.printAnswer(server.response(), text, "change original copy text", rowsOf(lines)...); err != nil {
+				return err
+			}
+			for _, note := range d.Notes {
+				p.note("%s", note)
+			}
+			if d.Incomplete {
+				return bareError("")
+			}
+			return nil
+		},
+	}
+}
+
+// diffLine is a row of jsonl and csv.
+type diffLine struct {
+	Change   string `json:"change"`             // same, removed, added, omitted
+	Original int    `json:"original,omitempty"` // line numbers
+	Copy     int    `json:"copy,omitempty"`
+	Text     string `json:"text"`
+}
+
+// diffLines lists each run of removed lines before the lines that replace it.
+func diffLines(d *client.Diff) (all []diffLine) {
+	if d.Original == nil {
+		return nil
+	}
+	var added []diffLine
+	for _, row := range d.Rows {
+		if row.Changed {
+			if l := row.Original; l != nil {
+				all = append(all, diffLine{"removed", l.Number, 0, strings.Join(l.Parts, "")})
+			}
+			if l := row.Copy; l != nil {
+				added = append(added, diffLine{"added", 0, l.Number, strings.Join(l.Parts, "")})
+			}
+			continue
+		}
+		all, added = append(all, added...), nil
+		if row.Original == nil || row.Copy == nil {
+			all = append(all, diffLine{Change: "omitted", Text: fmt.Sprintf("%d unchanged lines", row.Omitted)})
+		} else {
+			all = append(all, diffLine{"same", row.Original.Number, row.Copy.Number, strings.Join(row.Copy.Parts, "")})
+		}
+	}
+	return append(all, added...)
+}
+
+// writeDiff prints the lines as they are: the server has spelled out control characters.
+func writeDiff(w io.Writer, d *client.Diff, lines []diffLine) error {
+	if d.Original == nil {
+		return nil
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "--- %s  %d bytes  sha256 %s\n", d.Original.From, d.Original.Size, d.Original.SHA256)
+	fmt.Fprintf(&b, "+++ %s  %d bytes  sha256 %s\n", d.Copy.From, d.Copy.Size, d.Copy.SHA256)
+	marks := map[string]string{"same": " ", "removed": "-", "added": "+", "omitted": "@@ "}
+	for _, l := range lines {
+		b.WriteString(marks[l.Change] + l.Text + "\n")
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}

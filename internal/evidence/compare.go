@@ -1,0 +1,90 @@
+package evidence
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dedupledger/client"
+	"dedupledger/internal/diff"
+)
+
+const (
+	// maxComparisons bounds the payloads that one page reads.
+	maxComparisons = 10
+	contextLines   = 2 // equal lines on each side of a change
+)
+
+// comparison shows how one version differs from an accepted one.
+type comparison struct {
+	Original, Copy *arrival
+	Rows           []client.DiffRow
+	Notes          []string
+}
+
+func (v *version) content(s *Source) ([]byte, string) {
+	if !v.read {
+		v.payload, v.why = s.Content(v.first)
+		v.read = true
+	}
+	return v.payload, v.why
+}
+
+func (p *page) compare(s *Source) {
+	done := map[[2]*version]bool{}
+	for _, c := range p.Copies {
+		if c.original == nil && c.Result == "Changed" {
+			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared, because its accepted copy is not listed.", c.Number))
+		}
+		if c.original == nil || c.original.Version == c.Version || done[[2]*version{c.original.Version, c.Version}] {
+			continue
+		}
+		if done[[2]*version{c.original.Version, c.Version}] = true; len(done) <= maxComparisons {
+			p.compareWithOriginal(s, c)
+		}
+	}
+	if n := int64(len(done) - maxComparisons); n > 0 {
+		p.Missing = append(p.Missing, fmt.Sprintf("Only the first %d differing versions are compared, and not the %s.", maxComparisons, count(n, "other", "others")))
+	}
+}
+
+func (p *page) compareWithOriginal(s *Source, c *arrival) {
+	var payloads [2][]byte
+	for i, side := range []*arrival{c.original, c} {
+		var why string
+		if payloads[i], why = side.Version.content(s); why != "" {
+			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ.",
+				c.Number, c.original.Number, side.Number, why))
+			return
+		}
+	}
+	result := diff.Compare(payloads[0], payloads[1])
+	var notes []string
+	for _, note := range result.Notes {
+		note, _, _ = strings.Cut(note, " Download ") // a reader of paper cannot
+		notes = append(notes, strings.ReplaceAll(note, "payload", "file"))
+	}
+	if result.Incomplete {
+		p.Missing = append(p.Missing, fmt.Sprintf("The comparison of copy %d with copy %d is not complete. %s", c.Number, c.original.Number, strings.Join(notes, " ")))
+	}
+	p.Comparisons = append(p.Comparisons, comparison{c.original, c, aroundChanges(result.Rows), notes})
+}
+
+// aroundChanges omits more of the equal lines than a screen needs to.
+func aroundChanges(rows []client.DiffRow) (kept []client.DiffRow) {
+	changed := func(row client.DiffRow) bool { return row.Changed }
+	if !slices.ContainsFunc(rows, changed) {
+		return nil
+	}
+	for i, row := range rows {
+		switch last := len(kept) - 1; {
+		case row.Omitted == 0 && slices.ContainsFunc(rows[max(0, i-contextLines):min(len(rows), i+contextLines+1)], changed):
+			kept = append(kept, row)
+		case last >= 0 && kept[last].Omitted > 0:
+			kept[last].Omitted += max(row.Omitted, 1)
+		default:
+			kept = append(kept, client.DiffRow{Omitted: max(row.Omitted, 1)})
+		}
+	}
+	return kept
+}

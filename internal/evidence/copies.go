@@ -1,0 +1,143 @@
+package evidence
+
+import (
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dedupledger/internal/explain"
+	"dedupledger/ledger"
+)
+
+// arrival is a row of the table of copies.
+type arrival struct {
+	Number            int
+	Received, Checked string
+	Through           string // the service that delivered it
+	Result, Detail    string
+	Version           *version
+
+	event    *ledger.Event
+	original *arrival // the accepted copy to compare it with, or nil
+}
+
+// version is the content of all copies with one hash.
+type version struct {
+	Name, SHA256 string
+
+	first   *explain.Arrival
+	read    bool
+	payload []byte
+	why     string // the payload is missing
+}
+
+// closedTakenOver marks an API registration that its own Kafka record replaced.
+const closedTakenOver = "taken_over"
+
+func (p *page) listCopies(s *Source) {
+	var accepted []*arrival
+	for i := range s.Events {
+		e := &s.Events[i]
+		a := explain.ArrivalOf(e)
+		if a == nil {
+			continue
+		}
+		c := &arrival{Number: len(p.Copies) + 1, Received: formatTime(a.RecordTime), Checked: formatTime(a.DecidedAt), Version: p.versionOf(a), event: e}
+		c.original = originalOf(a, accepted)
+		if e.Row != nil {
+			c.Through, accepted = e.Row.SourceService, append(accepted, c)
+			c.Result, c.Detail = describeAccepted(e.Row, s.Now)
+		} else {
+			c.Through = e.Sighting.SourceService
+			c.Result, c.Detail = describeRepeat(e.Sighting, c.original)
+		}
+		p.Copies = append(p.Copies, c)
+	}
+	p.summarize(s)
+	if slices.ContainsFunc(p.Copies, func(c *arrival) bool { return c.Received == "" }) {
+		p.Unknown = append(p.Unknown, "Where the time of receipt is unknown, the copy was reported by another system, or checked before this time was recorded.")
+	}
+}
+
+func (p *page) versionOf(a *explain.Arrival) *version {
+	if i := slices.IndexFunc(p.Versions, func(v *version) bool { return v.first.SHA256 == a.SHA256 }); i >= 0 {
+		return p.Versions[i]
+	}
+	n := len(p.Versions)
+	name := string(rune('A' + n%26))
+	if n >= 26 {
+		name += fmt.Sprint(n/26 + 1)
+	}
+	p.Versions = append(p.Versions, &version{Name: name, SHA256: hex.EncodeToString(a.SHA256[:]), first: a})
+	return p.Versions[n]
+}
+
+// originalOf returns the copy that a duplicate was compared with. For other copies it returns the
+// latest accepted one.
+func originalOf(a *explain.Arrival, accepted []*arrival) *arrival {
+	for _, c := range slices.Backward(accepted) {
+		if a.OriginalAt.IsZero() || c.event.Row.FirstSeenAt.Equal(a.OriginalAt) {
+			return c
+		}
+	}
+	return nil
+}
+
+// summarize takes the number of duplicates from the rows, because only the first are stored.
+func (p *page) summarize(s *Source) {
+	var accepted, same, changed, rejected, unlisted int64
+	var last time.Time
+	for _, c := range p.Copies {
+		r, x := c.event.Row, c.event.Sighting
+		switch {
+		case r != nil:
+			if r.ClosedBy != closedTakenOver {
+				accepted++
+			}
+			listed, drifts := p.listedFor(c) // a row's counts can lag its events
+			same += max(listed-drifts, r.RetryCount-r.DriftCount)
+			changed += max(drifts, r.DriftCount)
+			unlisted, last = unlisted+max(0, r.RetryCount-listed), r.LastSeenAt
+		case x.Verdict == ledger.Invalid:
+			rejected++
+		case c.original != nil: // counted with its row
+		case x.Verdict == ledger.Drift:
+			changed++
+		default:
+			same++
+		}
+	}
+	var parts []string
+	for _, part := range []struct {
+		n    int64
+		what string
+	}{{accepted, "accepted"}, {same, "with the same content"}, {changed, "with different content"}, {rejected, "rejected"}} {
+		if part.n > 0 {
+			parts = append(parts, count(part.n, "copy", "copies")+" "+part.what)
+		}
+	}
+	atLeast := ""
+	if s.Truncated || len(s.Unsearched) > 0 {
+		atLeast = "at least "
+	}
+	p.Summary = "No copy of this message is on record."
+	if len(parts) > 0 {
+		p.Summary = "This message arrived " + atLeast + count(accepted+same+changed+rejected, "time", "times") + ": " + strings.Join(parts, ", ") + "."
+	}
+	if unlisted > 0 && !s.Truncated {
+		p.Unknown = append(p.Unknown, fmt.Sprintf("%s counted but not recorded singly. The last copy was checked at %s.", count(unlisted, "further copy was", "further copies were"), formatTime(last)))
+	}
+}
+
+func (p *page) listedFor(original *arrival) (duplicates, drifts int64) {
+	for _, c := range p.Copies {
+		if x := c.event.Sighting; x != nil && x.Verdict != ledger.Invalid && c.original == original {
+			if duplicates++; x.Verdict == ledger.Drift {
+				drifts++
+			}
+		}
+	}
+	return duplicates, drifts
+}

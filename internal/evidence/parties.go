@@ -1,0 +1,129 @@
+package evidence
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// Names of facts. The first four may also come from the content.
+const (
+	documentNumber = "Document number"
+	documentDate   = "Document date"
+	seller         = "Seller"
+	buyer          = "Buyer"
+	documentType   = "Document type"
+	sender         = "Sender"
+	recipient      = "Recipient"
+	transmission   = "Transmission number"
+	messageID      = "Message ID"
+)
+
+// keyFields names the leading fields of each scheme's keys.
+func keyFields(scheme string) []string {
+	switch scheme {
+	case msgkey.EDIFACT, msgkey.X12, msgkey.Tradacoms:
+		return []string{sender, recipient, transmission}
+	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
+		return []string{documentType, "Issuer", documentNumber, documentDate}
+	case msgkey.Document, msgkey.IDoc:
+		return []string{sender, recipient, documentType, documentNumber}
+	case msgkey.HL7:
+		return []string{sender, recipient, documentType, messageID}
+	case msgkey.VDA:
+		return []string{documentType, "Customer", "Supplier", transmission}
+	case msgkey.OFTP2:
+		return []string{sender, recipient, "File name"}
+	case msgkey.SFTP:
+		return []string{sender, "File name"}
+	case msgkey.SBDH, msgkey.AS4, msgkey.AS2, msgkey.REST, msgkey.CE:
+		return []string{sender, messageID}
+	case msgkey.CXML:
+		return []string{messageID, sender, documentNumber}
+	case "hdr":
+		return []string{messageID}
+	}
+	return nil
+}
+
+// keyFacts reads a key, which outlasts the content.
+func keyFacts(key string) (facts []fact) {
+	scheme, rest, _ := strings.Cut(key, ":")
+	rest, _, shortened := strings.Cut(rest, "~")
+	values, names := strings.Split(rest, "/"), keyFields(scheme)
+	switch {
+	case shortened: // the last field is cut
+		values = values[:len(values)-1]
+	case scheme == msgkey.CXML && len(values) < len(names): // the second field would be the test flag
+		values = values[:1]
+	case scheme == msgkey.Document && len(values) > 3 && strings.HasPrefix(values[2], "set:"):
+		names = []string{sender, recipient}
+	}
+	for i, value := range values[:min(len(values), len(names))] {
+		if names[i] == documentType {
+			value = cmp.Or(map[string]string{"inv": "Invoice", "cn": "Credit note"}[value], value)
+		}
+		if text, err := url.PathUnescape(value); err == nil {
+			value = text
+		}
+		if !utf8.ValidString(value) {
+			value, _ = charmap.ISO8859_1.NewDecoder().String(value) // every byte is valid
+		}
+		if value != "" {
+			facts = append(facts, fact{names[i], value})
+		}
+	}
+	return facts
+}
+
+// describe names the document and its parties, as its first accepted copy does.
+func (p *page) describe(s *Source) {
+	p.Facts = keyFacts(s.Key)
+	value := func(name string) string {
+		if i := slices.IndexFunc(p.Facts, func(f fact) bool { return f.Name == name }); i >= 0 {
+			return p.Facts[i].Value
+		}
+		return ""
+	}
+	why := "the identifier and the content name none in a known form"
+	if len(p.Copies) > 0 {
+		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
+		payload, missing := c.Version.content(s)
+		for _, f := range contentFacts(payload) {
+			if value(f.Name) == "" {
+				p.Facts = append(p.Facts, f)
+			}
+		}
+		why = cmp.Or(missing, why)
+		p.Facts = append(p.Facts, fact{"Account", ledger.Tenant(s.Scope)}, fact{"Channel", c.Version.first.Scope.Flow})
+	}
+	var unknown []string
+	if value(sender)+value("Issuer")+value(seller)+value("Supplier") == "" {
+		unknown = append(unknown, "the sender")
+	}
+	if value(recipient)+value(buyer)+value("Customer") == "" {
+		unknown = append(unknown, "the recipient")
+	}
+	if value(documentNumber) == "" {
+		unknown = append(unknown, "the document number")
+	}
+	if len(unknown) > 0 {
+		p.Unknown = append(p.Unknown, "Not known: "+strings.Join(unknown, ", ")+". Reason: "+why+".")
+	}
+	p.Facts = slices.DeleteFunc(append(p.Facts, fact{"Identifier", s.Key}), func(f fact) bool { return f.Value == "" })
+	switch {
+	case value(documentNumber) != "":
+		p.Title = cmp.Or(value(documentType), "Document") + " " + value(documentNumber)
+	case value(transmission) != "":
+		p.Title = "Transmission " + value(transmission)
+	default:
+		p.Title = "Message " + cmp.Or(value(messageID), value("File name"), s.Key, "without an identifier")
+	}
+}
