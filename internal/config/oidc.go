@@ -81,14 +81,14 @@ func (l *loader) checkOIDC(o *auth.OIDC) {
 		needs("console_url", o.ConsoleURL != "", keyIssuer)
 	}
 	needs("issuer", o.Issuer != "" && o.ClientID == "", oidcPrefix+"client_id")
-	needs("console_url", o.ConsoleURL != "" && o.SessionKey.File == "" && o.SessionKey.Inline.Empty(),
-		oidcPrefix+"session_key_file: the output of openssl rand -hex 32, the same for all servers")
 	l.checkOIDCSecret(o, "client_secret", o.ClientSecret, connect.Password.Reveal)
 	l.checkOIDCSecret(o, "session_key", o.SessionKey, auth.ReadSessionKey)
 	if !l.servesOIDC(o) {
 		return
 	}
 	needs("issuer", l.config.HTTP.TokensFile == "", "http.tokens_file, whose group and claim entries give access")
+	needs("console_url", o.ConsoleURL != "" && o.SessionKey.File == "" && o.SessionKey.Inline.Empty(),
+		oidcPrefix+"session_key_file: the output of openssl rand -hex 32, the same for all servers")
 	if err := (connect.TLS{CAFile: o.CAFile}).CheckCA(); err != nil {
 		l.report(oidcPrefix+"ca_file", keyIssuer, o.CAFile, err.Error())
 	}
