@@ -140,7 +140,20 @@ from_conda() { # SUBFOLDER PROGRAM PACKAGE
 	"$conda" create -q -y -p "$services/$1" --override-channels -c conda-forge "$3"
 }
 
+# The build step lets each test start it unchanged, and faster.
+fetch_keycloak() {
+	[ ! -d "$services/keycloak" ] || return 0
+	echo "install.sh: fetching Keycloak by Maven"
+	(cd "$work" && mvn -q -B dependency:copy -Dartifact=org.keycloak:keycloak-quarkus-dist:26.5.0:tar.gz -DoutputDirectory=.)
+	rm -rf "${services:?}/keycloak.new"
+	mkdir -p "$services/keycloak.new"
+	tar -xzf "$work"/keycloak-*.tar.gz -C "$services/keycloak.new" --strip-components=1
+	JAVA_OPTS=-XX:TieredStopAtLevel=1 "$services/keycloak.new/bin/kc.sh" build --db=dev-file
+	mv "$services/keycloak.new" "$services/keycloak"
+}
+
 if [ -n "$long" ]; then
+	fetch_keycloak
 	from_conda kubernetes kube-apiserver kubernetes-server=1.34
 	from_conda etcd etcd etcd
 fi
