@@ -112,8 +112,8 @@ func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slo
 	}
 	o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), guard
 	report, err := importer.Run(ctx, o)
-	if err != nil {
-		return report, ExplainPostgres(cfg.Postgres, err)
+	if _, inFile := errors.AsType[*importer.FileError](err); err != nil && !inFile {
+		err = ExplainPostgres(cfg.Postgres, err)
 	}
-	return report, nil
+	return report, err
 }

@@ -101,7 +101,7 @@ func (r *reader) take(c *chunk, f *fields) {
 	if zoneless {
 		r.warn(columnFirst, 1, &fieldError{columnFirst, f.First, "times without a zone are read as UTC"})
 	}
-	r.checkKey(c, f.Key, l.Key.Key)
+	r.checkKey(c, f, l.Key.Key)
 	c.lines = append(c.lines, l)
 	c.at = append(c.at, r.source.line)
 }

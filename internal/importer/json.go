@@ -9,6 +9,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"unicode/utf8"
 )
 
@@ -38,11 +39,14 @@ func (j jsonRecords) next() (f fields, err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		value, isText := members[name].(string)
+		number, isNumber := members[name].(float64)
 		switch column := columnOf(name); {
 		case column == "":
 			j.ignore(name)
 		case isText:
 			f.set(column, value)
+		case column == columnFirst && isNumber:
+			f.First = strconv.FormatFloat(number, 'f', -1, 64) // a float64 keeps the microseconds of a Unix time
 		case members[name] != nil:
 			return f, recordError(column + " must be a string")
 		}

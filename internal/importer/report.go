@@ -30,7 +30,7 @@ type Report struct {
 	Future    int64   `json:"future"`
 	Bad       int64   `json:"bad"`
 	Opaque    int64   `json:"opaque"`            // keys that became hdr:...
-	Suspect   int64   `json:"suspect,omitempty"` // keys that name a format whose extractor cannot produce them
+	Suspect   int64   `json:"suspect,omitempty"` // keys that their flow's extractors cannot produce
 	AtMost    bool    `json:"atMost,omitempty"`  // Imported is an upper bound: a dry run exceeded maxRepeats
 	Seconds   float64 `json:"seconds"`
 	PerSecond float64 `json:"perSecond"` // lines
@@ -57,6 +57,9 @@ func (r *Report) Print(w io.Writer) error {
 	if r.DryRun {
 		effect, stored = "their copies would be duplicates", "would be stored"
 	}
+	if r.Suspect > 0 {
+		effect += ", but see the warning below"
+	}
 	fmt.Fprintf(&b, "%s: %s in %.1f s, %.0f/s\n", r.File, counted(r.Lines, "line"), r.Seconds, r.PerSecond)
 	row := func(name string, n int64, says string) { fmt.Fprintf(&b, "  %-9s %12d  %s\n", name, n, says) }
 	row("imported", r.Imported, effect)
@@ -71,7 +74,7 @@ func (r *Report) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "%s of no known format %s as hdr:...; such keys match only records with the same dedup-key header\n", counted(r.Opaque, "key"), stored)
 	}
 	if r.Suspect > 0 {
-		fmt.Fprintf(&b, "warning: %s will not match extracted keys; the first are listed on stderr\n", counted(r.Suspect, "malformed key"))
+		fmt.Fprintf(&b, "warning: %s will not match extracted keys; the first are listed on stderr\n", counted(r.Suspect, "key"))
 	}
 	if r.AtMost {
 		fmt.Fprintf(&b, "more than %d keys: past that limit, a dry run counts repeated keys as imported\n", maxRepeats)

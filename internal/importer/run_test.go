@@ -233,7 +233,7 @@ dry run: nothing was changed
 	b.Reset()
 	r = Report{Lines: 1, Imported: 1, Opaque: 1, Suspect: 1}
 	require.NoError(t, r.Print(&b))
-	for _, want := range []string{"1 line in", "duplicates from now on", "1 key of no known format stored", "1 malformed key will"} {
+	for _, want := range []string{"1 line in", "duplicates from now on", "1 key of no known format stored", "1 key will not match"} {
 		require.Contains(t, b.String(), want)
 	}
 }

@@ -85,5 +85,18 @@ func readError(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.EOF
 	}
-	return fmt.Errorf("reading: %w", err)
+	return &FileError{err}
 }
+
+// FileError says that the input cannot be read further. Its cause may look like that of a
+// lost connection.
+type FileError struct{ Err error }
+
+func (e *FileError) Error() string {
+	if errors.Is(e.Err, io.ErrUnexpectedEOF) {
+		return "reading: " + e.Err.Error() + ": the file is truncated; export or copy it again"
+	}
+	return "reading: " + e.Err.Error()
+}
+
+func (e *FileError) Unwrap() error { return e.Err }

@@ -12,7 +12,7 @@ const timeAdvice = "write an RFC 3339 time, as in 2026-11-02T09:30:00Z, or a dat
 // timeParts splits upper-case text into date, time of day and zone.
 var timeParts = regexp.MustCompile(`^(.+?)(?:(?:T|,? +)(\d\d?:[\d:.,]+(?: ?[AP]M)?) ?(Z|UTC|GMT|[+-][\d:]+)?)?$`)
 
-// firstSeen parses the times that databases and spreadsheets write.
+// firstSeen parses the times that other systems export.
 func firstSeen(text string) (at time.Time, zoneless bool, bad *fieldError) {
 	text = strings.TrimSpace(text)
 	at, err := time.Parse(time.RFC3339Nano, text)
@@ -21,14 +21,17 @@ func firstSeen(text string) (at time.Time, zoneless bool, bad *fieldError) {
 		at, zoneless, cause = looseTime(strings.ToUpper(text))
 	}
 	if at = at.UTC(); at.Year() < 1970 || at.Year() > 9999 {
-		return time.Time{}, false, &fieldError{columnFirst, text, cause + timeAdvice + epochGuess(text)}
+		return time.Time{}, false, &fieldError{columnFirst, text, cause + timeAdvice}
 	}
 	return time.UnixMicro(at.UnixMicro()).UTC(), zoneless, nil // PostgreSQL's precision
 }
 
 // looseTime returns the zero time if it cannot read text, with the cause if it knows one.
 func looseTime(text string) (at time.Time, zoneless bool, cause string) {
-	parts := timeParts.FindStringSubmatch(text)
+	if at, ok := unixTime(text); ok {
+		return at, false, ""
+	}
+	parts := timeParts.FindStringSubmatch(rewritten(text))
 	if parts == nil {
 		return at, false, ""
 	}
@@ -44,7 +47,8 @@ func looseTime(text string) (at time.Time, zoneless bool, cause string) {
 }
 
 func parseDate(text string) (day time.Time, cause string) {
-	if day, ok := parseAny(text, "2006-1-2", "2006/1/2", "2.1.2006", "20060102", "2 Jan 2006", "2-Jan-2006", "2 January 2006", "Jan 2, 2006", "January 2, 2006"); ok {
+	if day, ok := parseAny(text, "2006-1-2", "2006/1/2", "2006.1.2", "2.1.2006", "20060102",
+		"2 Jan 2006", "2-Jan-2006", "2/Jan/2006", "2Jan2006", "2 January 2006", "Jan 2, 2006", "Jan 2 2006", "January 2, 2006", "January 2 2006"); ok {
 		return day, ""
 	}
 	dayFirst, dayOK := parseAny(text, "2/1/2006", "2-1-2006")
@@ -73,19 +77,4 @@ func parseAny(text string, layouts ...string) (time.Time, bool) {
 		}
 	}
 	return time.Time{}, false
-}
-
-// epochGuess suggests the RFC 3339 form of a Unix time in seconds or milliseconds.
-func epochGuess(text string) string {
-	const seconds, milliseconds = 10, 13 // digits, from the years 2001 to 2286
-	n, err := strconv.ParseInt(text, 10, 64)
-	switch {
-	case err != nil || n < 0:
-		return ""
-	case len(text) == seconds:
-		return "; " + text + " seconds since 1970 are " + time.Unix(n, 0).UTC().Format(time.RFC3339)
-	case len(text) == milliseconds:
-		return "; " + text + " milliseconds since 1970 are " + time.UnixMilli(n).UTC().Format(time.RFC3339Nano)
-	}
-	return ""
 }

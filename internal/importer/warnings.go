@@ -32,8 +32,10 @@ func (r *reader) ignore(heading string) {
 
 // checkKey counts keys that match only messages with the same explicit key, and warns if
 // one looks as if it was meant to match more.
-func (r *reader) checkKey(c *chunk, written, key string) {
-	written = strings.Trim(written, " \t\r\n")
+func (r *reader) checkKey(c *chunk, f *fields, key string) {
+	written := strings.Trim(f.Key, " \t\r\n")
+	flow, _ := r.terms.Rules.Flow(strings.TrimSpace(f.Scope)) // the line is valid
+	neverMade := flow.NeverMade(key)
 	if key != written {
 		c.opaque++
 	}
@@ -43,6 +45,9 @@ func (r *reader) checkKey(c *chunk, written, key string) {
 		c.suspect++
 		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, "no extractor produces this key, so it matches only an explicit key; " +
 			"compare with `dedup key FILE` (a / inside a value is %2F)"})
+	case neverMade != "":
+		c.suspect++
+		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, neverMade + "; compare with `dedup key --scope " + strings.TrimSpace(f.Scope) + " FILE`"})
 	case !hasScheme && roundedNumber.MatchString(written):
 		r.warn("rounded", maxErrorsShown, &fieldError{columnKey, written, "looks like a number rounded by Excel and will not match the original; " +
 			"export the column again as text"})
