@@ -60,7 +60,7 @@ type interchange struct {
 	comma      bool // is the decimal mark
 	repetition byte
 	segments   int
-	content    bool // a segment is no envelope
+	content    bool // the interchange holds something
 }
 
 func edifactBody(form, data []byte) ([]byte, bool) {
@@ -143,12 +143,10 @@ func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
 	default:
 		kept = edifactContent(segment)
 	}
-	if len(kept) == len(segment) && len(kept) > 0 {
-		x.content = true
-		if x.comma {
-			swapDecimalMarks(segment)
-		}
+	if x.comma {
+		swapDecimalMarks(kept)
 	}
+	x.content = x.content || x.segments > 1 && len(kept) > 0
 	return closeSegment(form, start, kept), true
 }
 

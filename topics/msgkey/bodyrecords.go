@@ -26,7 +26,7 @@ func hl7Body(form, data []byte) ([]byte, bool) {
 			from, to := elementBounds(segment, separator, mshTimeField)
 			next, last := elementBounds(segment, separator, mshControlField)
 			form = append(append(form, segment[:from]...), segment[to:next]...)
-			form = append(append(form, segment[last:]...), '\r')
+			form, content = append(append(form, segment[last:]...), '\r'), true
 		default:
 			if len(segment) > 0 {
 				form, content = append(append(form, segment...), '\r'), true
