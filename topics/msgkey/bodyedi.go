@@ -103,7 +103,8 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 		switch data = data[1:]; {
 		case c == x.terminator:
 			form, ok = x.endSegment(form, start)
-			start, data = len(form), x.skipBlanks(data)
+			form, data = x.ordinary(form, x.skipBlanks(data))
+			start = len(form)
 		case x.dropped(c):
 		case x.releases && c == x.release:
 			if data = x.skip(data, "\r\n"); len(data) == 0 {
@@ -115,6 +116,30 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 		}
 	}
 	return nil, false
+}
+
+// ordinary is a shortcut for rewrite. It appends whole segments as long as they are no
+// envelope and need only the table, as nearly all do.
+func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
+	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == x.terminator {
+		return form, data
+	}
+	form = slices.Grow(form, len(data))
+	room, table, terminator, done := form[len(form):][:len(data)], &x.table, x.terminator, 0
+	for i, c := range data {
+		if room[i] = table[c]; room[i] != formEscape {
+			continue
+		}
+		if c != terminator {
+			break
+		}
+		room[i], done = formTerminator, i+1
+		if done == len(data) || data[done] == 'U' || data[done] <= ' ' || data[done] == terminator {
+			break
+		}
+	}
+	x.content = x.content || done > 0
+	return form[:len(form)+done], x.skipBlanks(data[done:])
 }
 
 // finish accepts a last segment without its terminator only if it is the trailer.

@@ -10,6 +10,9 @@ import "bytes"
 func edifactContent(segment []byte) []byte {
 	switch string(head(segment, 4)) {
 	case "UNB\x1D":
+		if bytes.Count(segment, []byte{formElement}) < unbTest {
+			return nil
+		}
 		if !fits(segment, unbTest) {
 			return segment
 		}

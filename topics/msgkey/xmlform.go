@@ -105,6 +105,9 @@ func (c *canonicalXML) collect(w *walker, prefix []byte) {
 		}
 		c.attrs = append(c.attrs, item)
 	}
+	if len(c.attrs) == 0 {
+		return
+	}
 	slices.SortFunc(c.used, bytes.Compare)
 	c.used = slices.CompactFunc(c.used, bytes.Equal)
 	slices.SortFunc(c.attrs, func(a, b canonicalAttribute) int {
