@@ -29,6 +29,7 @@ func foreign(t *testing.T) map[string]struct{ query, body, code string } {
 		"GET /v1/registrations":             {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
 		"GET /v1/history":                   {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
 		"GET /v1/explain":                   {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
+		"GET /v1/evidence":                  {"?scope=beta:as4&key=1@x", "", client.CodeScopeForbidden},
 		"GET /v1/sightings/payload":         {"?place=duplicates/0/1", "", client.CodeNotFound},
 		"GET /v1/sightings":                 {"?scope=beta:as4", "", client.CodeScopeForbidden},
 		"GET /v1/hours":                     {"?tenant=beta", "", client.CodeScopeForbidden},
