@@ -49,14 +49,13 @@ type document struct {
 }
 
 func unpack(payload []byte) document {
-	opened, is := container.Open(payload)
-	if !is {
-		return document{content: payload}
-	}
-	if opened.Code != "" {
+	switch opened := container.Open(payload); {
+	case opened.Code != "":
 		return document{broken: opened.Code}
+	case opened.Content != nil:
+		return document{content: opened.Content, packed: true}
 	}
-	return document{content: opened.Content, packed: true}
+	return document{content: payload}
 }
 
 func (d document) lines() (all []string, why string) {
