@@ -63,9 +63,9 @@ type Config struct {
 	Budget    *fetchbudget.Budget
 	// Transaction is the transaction timeout. A killed sender delays consumers at most this long.
 	Transaction time.Duration
-	// Decoder and LedgerScope apply the current rules as the filter does.
+	// Decoder and LedgerScope apply the rules as the filter does.
 	Decoder     func(rawTopic string) Decoder
-	LedgerScope func(s topics.Scope, key string) string
+	LedgerScope func(s topics.Scope, key string, firstSeen time.Time) string
 	Log         *slog.Logger
 }
 

@@ -110,7 +110,7 @@ func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.Key
 	if t.Keyed.Code == "" {
 		flow.Window = setting.FormatDuration(t.Keyed.Key.Window)
 	}
-	explained, _ := OfFlow(f.Set, scope.String(), first.Key) // the caller checked the flow
+	explained, _ := OfFlow(f.Set, scope.String(), first.FullKey()) // the caller checked the flow
 	flow.Settings = explained.Settings
 	k := newKey(first, msgkey.Code(t.Keyed.Code), value)
 	k.Key, k.Flow = t.Keyed.Key.Key, flow // includes the with_date suffix

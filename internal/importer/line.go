@@ -35,11 +35,11 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, zoneless bool, bad *fieldE
 	if !known {
 		return l, false, &fieldError{columnScope, f.Scope, "no rule matches this flow and builtin_rules is false: its records are INVALID " + rules.FlowUnknown}
 	}
-	key, code := t.Rules.Version().Explicit([]byte(f.Key))
+	full, code := t.Rules.Version().FullExplicit([]byte(f.Key))
 	if code != "" {
 		return l, false, &fieldError{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
 	}
-	d := flow.Decide(key)
+	key, d := t.Rules.Version().Shorten(full), flow.Decide(full)
 	l = ledger.ImportLine{Key: ledger.Key{Scope: d.LedgerScope, Key: key, Window: d.Window}, Flow: scope.Flow}
 	if bad = t.window(f.Window, &l.Key.Window); bad != nil {
 		return l, false, bad

@@ -76,6 +76,18 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     select 'SEEN' from dedup_ledger d
     where d.payload_sha256 = x.payload and substr(d.payload_sha256, 1, 7) = substr(x.payload, 1, 7)
       and split_part(d.scope, ':', 1) = split_part(x.scope, ':', 1) and d.retry_count > 0 and` + earlier + `limit 1) e`
+
+	// Likewise for a changed payload whose key came from other rules.
+	otherDriftSQL = `
+select x.i, 'DRIFT'` + noRow + `from q, x, lateral (
+    select from dedup_sighting d
+    where d.payload_sha256 = x.payload and substr(d.payload_sha256, 1, 7) = substr(x.payload, 1, 7) and d.status = 'DRIFT'
+      and split_part(d.scope, ':', 1) = split_part(x.scope, ':', 1) and` + earlier + `limit 1) e`
+	// The event of a duplicate whose key came from other rules.
+	ownEventByPayloadSQL = `
+select x.i, e.status` + noRow + `from q, x, lateral (
+    select d.status from dedup_sighting d
+    where d.payload_sha256 = x.payload and substr(d.payload_sha256, 1, 7) = substr(x.payload, 1, 7) and` + sameOrigin + `limit 1) e`
 )
 
 // Verdicts returns what the filter decided about records of one raw topic. since is when
@@ -89,7 +101,7 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 		if _, err := tx.Exec(ctx, `set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off; set local plan_cache_mode = force_custom_plan`); err != nil {
 			return err
 		}
-		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByPayloadSQL, otherRowSQL} {
+		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByPayloadSQL, otherRowSQL, ownEventByPayloadSQL, otherDriftSQL} {
 			if err := v.lookUp(ctx, tx, sql); err != nil {
 				return err
 			}
