@@ -22,8 +22,8 @@ func (b *bundle) withRules(t *testing.T, flows string) *bundle {
 
 // TestTwoSetsOfRules: a process with other rules than the active ones does not
 // filter, and says which rule and line. When they are made active the first stops
-// and the other takes over; what the old chain has found is not found any more, and
-// was counted. Back again, the first goes on in the same process.
+// and the other takes over; what only the old chain finds was counted, and stays SEEN
+// with the same payload. Back again, the first goes on in the same process.
 func TestTwoSetsOfRules(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2, Flows: `- {match: "acme:as2", extractors: [header, edifact]}`})
@@ -56,18 +56,18 @@ func TestTwoSetsOfRules(t *testing.T) {
 	second.awaitReady(t)
 	first.awaitReason(t, "extractors is header, edifact here and header, x12 in the active rules")
 	second.awaitPartitions(t, 2)
-	changed := order("acme:as2", "1", 5) // no key by the new chain
+	changed := order("acme:as2", "1", 6) // no key by the new chain
 	changed.Want = want{Code: "key.not_found"}
-	b.produce(t, changed, order("beta:as2", "1", 5))
+	b.produce(t, changed, order("acme:as2", "2", 5), order("beta:as2", "1", 5))
 	b.check(t)
-	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 1, "INVALID": 1}, b.statuses(t))
+	require.Equal(t, map[string]int{"NEW": 3, "SEEN": 2, "INVALID": 1}, b.statuses(t))
 
 	b.command(t, nil, "config", "activate")
 	first.awaitReady(t)
 	first.awaitPartitions(t, 2)
 	b.produce(t, order("acme:as2", "1", 5), order("acme:as2", "3", 5))
 	b.check(t)
-	require.Equal(t, map[string]int{"NEW": 4, "SEEN": 2, "INVALID": 1}, b.statuses(t))
+	require.Equal(t, map[string]int{"NEW": 4, "SEEN": 3, "INVALID": 1}, b.statuses(t))
 	first.term(t)
 	second.term(t)
 	b.checkStopped(t)
@@ -77,7 +77,8 @@ func TestTwoSetsOfRules(t *testing.T) {
 // and another quantity is; the ledger keeps the second hash with its mode.
 func TestPayloadHashOfAFlow(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:edi", hash: edi}`})
+	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:edi", hash: edi}
+		- {match: "acme:raw", hash: raw}`})
 	f := b.start(t, 0)
 	for _, scope := range []string{"acme:edi", "acme:raw"} {
 		first := order(scope, "1", 5)

@@ -29,8 +29,8 @@ func sentOverAS2(id string, value []byte) message {
 	}}
 }
 
-// What release 0.1.0 accepted stays a duplicate before and after the move to key
-// version 2, which needs no restart.
+// What release 0.1.0 accepted stays a duplicate before and after the move to the latest
+// key version, which needs no restart.
 func TestUpgradeKeyVersion(t *testing.T) {
 	t.Parallel()
 	b := newReleasedBundle(t, released.V010, setup{Partitions: 1})
@@ -69,7 +69,7 @@ func TestUpgradeKeyVersion(t *testing.T) {
 	require.Contains(t, advice, "the ledger uses key version 1")
 	require.Contains(t, advice, "is active, and on 1 of 1 process")
 
-	t.Log("version 2 is activated")
+	t.Log("the latest version is activated")
 	require.Contains(t, b.command(t, nil, "config", "activate"), "6 live keys: 0 will not be found by these rules, 0 may get")
 	awaitActiveRules()
 	expect("SEEN", accepted...)

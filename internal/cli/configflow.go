@@ -29,11 +29,13 @@ func newConfigFlow(p *program) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			asked := ""
 			if c.Flags().Changed("key") {
-				canonical, code := msgkey.Explicit([]byte(key))
+				canonical, code := msgkey.Latest.FullExplicit([]byte(key))
 				if code != "" {
 					return usage(c, fmt.Errorf("--key %q: invalid key (%s)", key, code))
 				}
-				asked = canonical
+				if asked = canonical; len(key) > msgkey.MaxKey && msgkey.Extractable(key) {
+					asked = key // a full key, as globs see it
+				}
 			}
 			e, err := p.explain()
 			if err != nil {

@@ -21,11 +21,14 @@ lateral (select from dedup_ledger d
            and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
                     then coalesce(d.alias_of, d.key) = x.primary_key
                     else d.closed_at is null and d.expires_at > now() end
-           and (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical)
+           and (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical
+                or exists (select from dedup_equal_drifts_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical) e
+                           where e.reason = 'correction' or e.state = 'released'))
          limit 1) live`
 
 // SamePayload returns the indexes of the registrations that have a live key with an equal
-// payload. It writes and locks nothing.
+// payload, or whose payload has reached clean as a correction or release of that key. It
+// writes and locks nothing.
 //
 // A redelivered record must keep the keys it first registered, or a rejection would close
 // the wrong rows. So its own row counts even if closed, but only under the same primary key.

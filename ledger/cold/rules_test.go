@@ -94,3 +94,28 @@ func TestLiveKeys(t *testing.T) {
 	require.NoError(t, err)
 	require.GreaterOrEqual(t, len(months), 13, "a row of 400 days may be live")
 }
+
+func TestActivationFencesTheFilters(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	s.run(as(0, "x", "key"))
+	act := ledger.Action{Actor: "maria", Kind: "config.activate", Place: "a", Reason: "because", Detail: struct{}{}}
+	replace := func(was ledger.Rules) error {
+		return b.l.ReplaceRules(t.Context(), was, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
+			require.Equal(t, "true", b.one("select bool_and(first_seen_at < $1 and expires_at <= $2)::text from dedup_ledger", now, expiry))
+			return act, ledger.Rules{Fingerprint: "a", Text: []byte(`[]`)}, nil
+		})
+	}
+	require.ErrorIs(t, replace(ledger.Rules{Fingerprint: "other"}), ledger.ErrRulesChanged)
+	s.run(as(1, "y", "after a failed activation"))
+
+	require.NoError(t, replace(ledger.Rules{}))
+	_, err := b.l.Register(t.Context(), s.chunk(as(2, "z", "late")))
+	require.ErrorIs(t, err, ledger.ErrFenced)
+
+	first, err := b.l.ActiveRules(t.Context())
+	require.NoError(t, err)
+	require.NoError(t, replace(first))
+	require.ErrorIs(t, replace(first), ledger.ErrRulesChanged, "the same fingerprint was activated again")
+}
