@@ -41,7 +41,7 @@ func TestConfigCheck(t *testing.T) {
 	require.Equal(t, outcome{2, "", "DEDUP_POSTGRES_POOL_MAX: postgres.pool.max: \"5\": must be at least processor.sessions + 2 (6)\n"}, o)
 	o = call{}.run(t, "config", "check")
 	require.Equal(t, exitUsage, o.code)
-	require.Equal(t, 3, strings.Count(o.stderr, ": must be set, here or in DEDUP_"))
+	require.Equal(t, 2, strings.Count(o.stderr, ": must be set, here or in DEDUP_"))
 }
 
 // TestConfigShowLoadsAgain: what show prints is a configuration that check finds
@@ -78,7 +78,8 @@ func TestConfigShowJSON(t *testing.T) {
 	for _, k := range s.Keys {
 		byKey[k.Key] = k
 	}
-	require.Equal(t, shownKey{Key: "redis.addrs", Value: []any{"a:1", "b:2"}, From: "DEDUP_REDIS_ADDRS", Required: true}, byKey["redis.addrs"])
+	require.Equal(t, shownKey{Key: "redis.addrs", Value: []any{"a:1", "b:2"}, From: "DEDUP_REDIS_ADDRS"}, byKey["redis.addrs"])
+	require.True(t, byKey["postgres.url"].Required)
 	require.Equal(t, shownKey{Key: "redis.password", Value: "", From: file + ":2", Hidden: true}, byKey["redis.password"])
 	require.Equal(t, "postgres://dedup_app@db/dedup", byKey["postgres.url"].Value)
 	require.Equal(t, "default", byKey["kafka.group"].From)
@@ -108,7 +109,12 @@ func TestConfigFlow(t *testing.T) {
 	o = call{}.run(t, "config", "flow", "acme:x", "--key", "4711", "-o", "json")
 	require.NoError(t, json.Unmarshal([]byte(o.stdout), &f))
 	require.Equal(t, "hdr:4711", f.Key)
-	require.Len(t, f.Settings, 20)
+	require.Len(t, f.Settings, 24)
+
+	long := "hl7:" + strings.Repeat("LAB", 70) + "/HIS/ORU/1"
+	o = call{}.run(t, "config", "flow", "acme:x", "--key", long, "-o", "json")
+	require.NoError(t, json.Unmarshal([]byte(o.stdout), &f))
+	require.Equal(t, long, f.Key, "globs see the full key")
 
 	o = call{environ: []string{"DEDUP_BUILTIN_RULES=false"}}.run(t, "config", "flow", "acme:as2")
 	require.Equal(t, exitFailed, o.code)

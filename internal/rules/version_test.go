@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,8 +13,9 @@ import (
 func TestTheDefaultHashFollowsTheKeyVersion(t *testing.T) {
 	t.Parallel()
 	s := newSet(t, true, "match=acme:paths hash_ignore=[/sentAt]", "match=acme:edi hash=edi", "match=acme:* hash_ignore=[/other]")
+	order := strings.Replace(aliasedOrder, "UNT+2", "BGM+220+PO1'UNT+3", 1)
 	mode := func(v msgkey.Version, tenant, flow string) string {
-		return NewKeyer(s.At(v)).Key(topics.Scope{Tenant: tenant, Flow: flow}, []byte(aliasedOrder), nil).HashMode
+		return NewKeyer(s.At(v)).Key(topics.Scope{Tenant: tenant, Flow: flow}, []byte(order), nil).HashMode
 	}
 	require.Equal(t, "raw", mode(msgkey.Version1, "beta", "x"))
 	require.Equal(t, "raw", mode(msgkey.Version2, "beta", "x"))
