@@ -17,9 +17,9 @@ import (
 // reviewDay is in the past, so that no test depends on today.
 func reviewDay() time.Time { return time.Date(2024, 3, 10, 0, 0, 0, 0, time.UTC) }
 
-// events inserts n events, a minute apart from the start of reviewDay. key may contain # for the
+// addEvents inserts n events, a minute apart from the start of reviewDay. key may contain # for the
 // event's number. SEEN is closed and everything else open.
-func (b *bundle) events(n int, scope, key, status, reason string) {
+func (b *bundle) addEvents(n int, scope, key, status, reason string) {
 	b.Helper()
 	b.exec(`select dedup_month_1($1)`, reviewDay())
 	b.exec(`insert into dedup_sighting (seen_at, row_first_seen_at, origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
@@ -34,11 +34,11 @@ func TestReviewCountsListsAndDismisses(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	s, ctx := cold.ReviewStore{Ledger: b.l}, t.Context()
-	b.events(1200, "acme:edi", "edifact:A:14/H:14/#", "DRIFT", "")
-	b.events(7, "acme:edi", "ubl:inv/vat:DE1/R#/2024-03-01", "DRIFT", "alias")
-	b.events(5, "acme:edi", "", "INVALID", "edifact.no_unz")
-	b.events(3, "beta:edi", "edifact:A:14/H:14/#", "DRIFT", "")
-	b.events(2, "beta:edi", "edifact:A:14/H:14/#", "SEEN", "")
+	b.addEvents(1200, "acme:edi", "edifact:A:14/H:14/#", "DRIFT", "")
+	b.addEvents(7, "acme:edi", "ubl:inv/vat:DE1/R#/2024-03-01", "DRIFT", "alias")
+	b.addEvents(5, "acme:edi", "", "INVALID", "edifact.no_unz")
+	b.addEvents(3, "beta:edi", "edifact:A:14/H:14/#", "DRIFT", "")
+	b.addEvents(2, "beta:edi", "edifact:A:14/H:14/#", "SEEN", "")
 	b.exec(`insert into dedup_scope (scope) values ('acme:edi'), ('beta:edi')`)
 
 	all, err := s.Counts(ctx, &review.Filter{Tenants: tenants{"*"}}, true)
@@ -97,7 +97,7 @@ func TestPartnerInSQLIsPartnerInGo(t *testing.T) {
 		for _, fields := range []string{"a:1/b:2/c/d", "a/b", "a", "//c"} {
 			want[review.Partner(scheme+":"+fields, "f")]++
 		}
-		b.events(1, "acme:f", scheme+":a:1/b:2/c/d", "DRIFT", "")
+		b.addEvents(1, "acme:f", scheme+":a:1/b:2/c/d", "DRIFT", "")
 	}
 	b.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, key, status, state, payload_sha256, flow)
 		select seen_at, 2, scope, split_part(key, ':', 1) || ':' || fields, 'INVALID', state, payload_sha256, flow from dedup_sighting, unnest('{a/b,a,//c}'::text[]) fields`)
@@ -114,10 +114,10 @@ func TestPartnersAreRankedWithTheirLoops(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	const looping = "edifact:LOOP/H/1"
-	b.events(150, "acme:edi", "edifact:MANY/H/#", "SEEN", "")
-	b.events(100, "acme:edi", looping, "SEEN", "")
-	b.events(4, "acme:edi", "", "INVALID", "edifact.no_unz")
-	b.events(9, "beta:edi", "edifact:LOOP/H/#", "DRIFT", "")
+	b.addEvents(150, "acme:edi", "edifact:MANY/H/#", "SEEN", "")
+	b.addEvents(100, "acme:edi", looping, "SEEN", "")
+	b.addEvents(4, "acme:edi", "", "INVALID", "edifact.no_unz")
+	b.addEvents(9, "beta:edi", "edifact:LOOP/H/#", "DRIFT", "")
 	// The loop went on for ten hours after its last stored event, at 01:39.
 	b.exec(`insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,
 			scope, key, payload_sha256, hash_mode, flow, retry_count)
