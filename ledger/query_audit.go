@@ -49,7 +49,7 @@ type Sighting struct {
 	NameReused     bool      // as Found.NameReused
 	RecordTime     time.Time // as Found.RecordTime
 	Forwarded      Forwarded // of a correction
-	Released       bool      // an operator released it, with or without a review item
+	Released       bool      // an operator released it, although it had no review item
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
@@ -60,7 +60,7 @@ type SightingsQuery struct {
 	Verdict Verdict
 	State   string // "open" uses an index
 	Reason  string
-	// At most one of these selects the copies of a message, as in RegistrationsQuery.
+	// One of these finds a message's copies, as in RegistrationsQuery. Flow then extends Scope.
 	Key, Prefix   string
 	Pattern       *KeyPattern
 	PayloadSHA256 *[32]byte

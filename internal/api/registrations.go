@@ -36,7 +36,7 @@ func (s *server) registrationsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "findRegistrations", Method: http.MethodGet, Path: "/v1/registrations",
 		Summary: "Find registrations by number, key, key prefix or payload hash",
-		Description: "Requires exactly one of q, key, keyPrefix and payloadSha256. By default it covers the longest window, and at least 30 days. Results are newest first; " +
+		Description: "Also lists the matching duplicates and dead letters. Requires exactly one of q, key, keyPrefix and payloadSha256. By default it covers the longest window, and at least 30 days. Results are newest first; " +
 			"a search by prefix or field sorts by month (newest first), scope and key.",
 	}, auth.RoleRead, s.registrations, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
@@ -50,13 +50,11 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	if problem != nil {
 		return nil, problem
 	}
-	if q.Prefix != "" || q.Pattern != nil && q.Pattern.Regexp != nil {
-		release, err := s.scans.Acquire(ctx, clientOf(ctx).Name, "")
-		if err != nil {
-			return nil, s.queryProblem(ctx, ledger.ErrTimeout)
-		}
-		defer release()
+	release, err := s.admitScan(ctx, q)
+	if err != nil {
+		return nil, err
 	}
+	defer release()
 	ask := s.querier(in.ArchiveInput)
 	a, err := ask.Registrations(ctx, q)
 	if err != nil {
@@ -64,11 +62,32 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	}
 	out := &registrationsOutput{client.RegistrationPage{Items: []client.Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	out.Body.Searched.Keys = keys
+	if in.Cursor == "" {
+		if err := addCopies(ctx, ask, copiesQuery(q, in.Scope), in.Thorough || in.Archive || !scansKeys(q), &out.Body); err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+	}
 	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, s.registrationOf(&a.Items[i]))
 	}
 	return out, nil
+}
+
+func scansKeys(q *ledger.RegistrationsQuery) bool {
+	return q.Prefix != "" || q.Pattern != nil && q.Pattern.Regexp != nil
+}
+
+// admitScan waits for one of the maxScans, if q needs one.
+func (s *server) admitScan(ctx context.Context, q *ledger.RegistrationsQuery) (func(), error) {
+	if !scansKeys(q) {
+		return func() {}, nil
+	}
+	release, err := s.scans.Acquire(ctx, clientOf(ctx).Name, "")
+	if err != nil {
+		return nil, s.queryProblem(ctx, ledger.ErrTimeout)
+	}
+	return release, nil
 }
 
 // registrationsQuery checks tenant access before the other parameters.

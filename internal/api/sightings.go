@@ -20,6 +20,7 @@ type sightingsInput struct {
 	Reason     string `query:"reason" maxLength:"64" doc:"reason code"`
 	GroupBy    string `query:"groupBy" enum:"key" doc:"key: list keys with at least minRepeats duplicates. Cannot be combined with status, state or reason"`
 	MinRepeats int64  `query:"minRepeats" minimum:"1" doc:"requires groupBy; default 20"`
+	MessageInput
 	SpanInput
 	PageInput
 	ArchiveInput
@@ -31,7 +32,7 @@ func (s *server) sightingsRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "sightings", Method: http.MethodGet, Path: "/v1/sightings",
 		Summary:     "List duplicates, invalid messages or retry loops",
-		Description: "Covers the last 30 days by default, or all time with state=open.",
+		Description: "Covers the last 30 days by default, or all time with state=open. A search by q, key, keyPrefix or payloadSha256 covers the longest window too.",
 	}, auth.RoleRead, s.sightings, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -53,6 +54,20 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	if problem != nil {
 		return nil, problem
 	}
+	q := &ledger.SightingsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
+	var keys []string
+	if in.MessageInput != (MessageInput{}) {
+		var search *ledger.RegistrationsQuery
+		if search, keys, problem = s.message(ctx, in); problem != nil {
+			return nil, problem
+		}
+		release, err := s.admitScan(ctx, search)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+		q = copiesQuery(search, in.Scope)
+	}
 	if in.GroupBy != "" {
 		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
 	}
@@ -63,13 +78,13 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 		span.Since = time.Unix(0, 0)
 	}
 	ask := s.querier(in.ArchiveInput)
-	a, err := ask.Sightings(ctx, &ledger.SightingsQuery{
-		Tenants: tenants, Scope: scope, Verdict: verdictNamed(in.Status), State: in.State, Reason: in.Reason, Span: span, Page: in.page(),
-	})
+	q.Verdict, q.State, q.Reason, q.Span = verdictNamed(in.Status), in.State, in.Reason, span
+	a, err := ask.Sightings(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
+	out.Body.Searched.Keys = keys
 	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, sightingOf(&a.Items[i]))

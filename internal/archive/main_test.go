@@ -171,6 +171,8 @@ func (f *fixture) fill(m Month, n int) *fixture {
 	select last_seen_at, first_seen_at, 2, 'erp', key, scope, 'hdr:alias', key, key, 'SEEN', payload_sha256, flow from %[4]s where origin_offset <= 12;
 	insert into dedup_sighting (seen_at, origin_gate, scope, status, state, action, reason, payload_sha256, flow)
 	values ('%[1]s-02', 3, '?:?', 'INVALID', 'dismissed', 1, 'scope.malformed', sha256(''), '?');
+	update %[4]s set record_time = first_seen_at - interval '3h' where origin_gate = 1;
+	update dedup_sighting set record_time = seen_at - interval '3h' where status = 'SEEN' and seen_at between '%[1]s-01Z' and '%[1]s-03Z';
 	insert into dedup_action (at, actor, kind, scope, key, reason, detail)
 	values ('%[1]s-03', 'ops', 'dismiss', 'acme:as2', 'hdr:6', e'two\nlines', '{"n": [1.50, "é"]}'), ('%[1]s-03', 'ops', 'skip', null, null, '', '{}')`,
 		m, n, topicID, m.table(kindLedger)))

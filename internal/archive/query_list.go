@@ -139,16 +139,32 @@ func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (pag
 			return nil, err
 		}
 	}
-	s := &search{tenants: q.Tenants, scope: q.Scope, span: q.Span, kinds: []string{kindSighting}, limit: pageLimit(q.Page) - len(page.Items)}
-	s.match = func(r *record) bool {
-		return r.is("scope", q.Scope) && r.is("flow", q.Flow) && r.is("state", q.State) && r.is("reason", q.Reason) &&
-			(q.Verdict == 0 || r.is("status", q.Verdict.String()))
-	}
-	events, err := v.continueListing(ctx, s, queryID(q.Scope, q.Flow, q.State, q.Reason, q.Verdict), q.Page, &page.Next, &page.Searched)
+	s := sightingSearch(&q)
+	s.kinds, s.limit = []string{kindSighting}, pageLimit(q.Page)-len(page.Items)
+	id := queryID(q.Scope, q.Flow, q.State, q.Reason, q.Verdict, q.Prefix, s.pattern, s.terms)
+	events, err := v.continueListing(ctx, s, id, q.Page, &page.Next, &page.Searched)
 	for _, e := range events {
 		page.Items = append(page.Items, *e.Sighting)
 	}
 	return page, err
+}
+
+func sightingSearch(q *ledger.SightingsQuery) *search {
+	s := &search{tenants: q.Tenants, span: q.Span}
+	selects := func(r *record) bool { return r.is("scope", q.Scope) && r.is("flow", q.Flow) }
+	if q.Key != "" || q.Prefix != "" || q.Pattern != nil || q.PayloadSHA256 != nil {
+		s = registrationSearch(&ledger.RegistrationsQuery{
+			Tenants: q.Tenants, Span: q.Span, Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256,
+		})
+		ofMessage := s.match
+		selects = func(r *record) bool {
+			return (r.is("scope", q.Scope) || q.Flow != "" && r.is("flow", q.Flow)) && ofMessage(r)
+		}
+	}
+	s.scope, s.match = q.Scope, func(r *record) bool {
+		return selects(r) && r.is("state", q.State) && r.is("reason", q.Reason) && (q.Verdict == 0 || r.is("status", q.Verdict.String()))
+	}
+	return s
 }
 
 // Loops does not read the archive, and says so.

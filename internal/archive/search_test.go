@@ -47,7 +47,15 @@ func listings(t *testing.T, q ledger.Querier, who access) (all []any) {
 			return page.Items, page.Next
 		}))
 	}
-	for _, s := range []*ledger.SightingsQuery{{}, {Verdict: ledger.Invalid}, {Scope: "acme:as2"}} {
+	for _, s := range []*ledger.SightingsQuery{
+		{},
+		{Verdict: ledger.Invalid},
+		{Scope: "acme:as2"},
+		{Key: "hdr:alias", Scope: "acme:other", Flow: "as2"},
+		{Prefix: "hdr:al"},
+		{PayloadSHA256: new(sha256.Sum256([]byte("2019-03 6")))},
+		{PayloadSHA256: new(sha256.Sum256(nil))},
+	} {
 		s.Tenants = who
 		all = append(all, pages(t, &s.Page, func() ([]ledger.Sighting, string) {
 			page, err := q.Sightings(t.Context(), s)
@@ -78,6 +86,7 @@ func TestArchiveAnswersLikePostgreSQL(t *testing.T) {
 	}
 	before, events := map[access][]any{}, history()
 	require.Len(t, events, 9)
+	require.Equal(t, events[0].At.Add(-3*time.Hour), events[0].Row.RecordTime)
 	for _, who := range []access{everyone, "acme", "acme*"} {
 		before[who] = listings(t, q, who)
 	}
@@ -97,7 +106,7 @@ func TestArchiveAnswersLikePostgreSQL(t *testing.T) {
 func TestQueriesHaveNoCriterionThatTheArchiveIgnores(t *testing.T) {
 	t.Parallel()
 	for query, fields := range map[reflect.Type]int{
-		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.SightingsQuery](): 8, reflect.TypeFor[ledger.HistoryQuery](): 5,
+		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.SightingsQuery](): 12, reflect.TypeFor[ledger.HistoryQuery](): 5,
 	} {
 		require.Equal(t, fields, query.NumField(), "apply the new field of %s to archived rows too", query)
 	}

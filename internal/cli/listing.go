@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +38,10 @@ type page[T any] struct {
 
 		SkippedMonths []client.SkippedMonth `json:"skippedMonths,omitempty"`
 	} `json:"searched,omitzero"`
+
+	// Of a search for registrations.
+	Copies     []kept[client.Sighting] `json:"copies,omitempty"`
+	CopiesNext string                  `json:"copiesNext,omitempty"`
 }
 
 // fetcher requests one page and returns its JSON.
@@ -63,6 +69,8 @@ type listing[T any] struct {
 	// suffices, if set, marks a row that makes an unfinished search a success.
 	suffices func(*T) bool
 	advice   string // follows an empty search
+	// wantedCopy selects among the copies that a search for registrations returns.
+	wantedCopy func(*client.Sighting) bool
 
 	all   page[T]
 	taken int
@@ -133,6 +141,8 @@ func (l *listing[T]) take(answer *page[T]) error {
 	answer.Searched.Keys = slices.Compact(slices.Sorted(slices.Values(append(answer.Searched.Keys, l.all.Searched.Keys...))))
 	l.found = l.found || l.suffices != nil && slices.ContainsFunc(items, func(k kept[T]) bool { return l.suffices(&k.read) })
 	l.all.Next, l.all.Searched = answer.Next, answer.Searched
+	l.all.CopiesNext = cmp.Or(answer.CopiesNext, l.all.CopiesNext)
+	l.all.Copies = append(l.all.Copies, slices.DeleteFunc(answer.Copies, func(k kept[client.Sighting]) bool { return !l.wantedCopy(&k.read) })...)
 	if l.out.p.byRow() {
 		return l.out.write(rowsOf(items)...)
 	}
@@ -141,10 +151,26 @@ func (l *listing[T]) take(answer *page[T]) error {
 }
 
 func (l *listing[T]) table(w io.Writer) error {
+	if len(l.all.Copies) == 0 {
+		return writeTable(w, l.head, l.all.Items, l.row)
+	}
+	if len(l.all.Items) > 0 {
+		if err := writeTable(w, l.head, l.all.Items, l.row); err != nil {
+			return err
+		}
+		_, _ = fmt.Fprintln(w) // the next write has the error
+	}
+	slices.SortStableFunc(l.all.Copies, func(a, b kept[client.Sighting]) int {
+		return time.Time(b.read.SeenAt).Compare(time.Time(a.read.SeenAt))
+	})
+	return writeTable(w, copyHead(), l.all.Copies, copyRow)
+}
+
+func writeTable[T any](w io.Writer, head []string, items []kept[T], row func(*T) []string) error {
 	t := table.New(w)
-	_, _ = fmt.Fprintln(t, strings.Join(l.head, "\t")) // Flush has the error
-	for i := range l.all.Items {
-		cells := l.row(&l.all.Items[i].read)
+	_, _ = fmt.Fprintln(t, strings.Join(head, "\t")) // Flush has the error
+	for i := range items {
+		cells := row(&items[i].read)
 		for j := range cells {
 			cells[j] = escape([]byte(cells[j]), false)
 		}
@@ -154,12 +180,15 @@ func (l *listing[T]) table(w io.Writer) error {
 }
 
 func (l *listing[T]) tellRest(p *program) error {
-	if s := &l.all.Searched; l.taken == 0 && len(s.Keys) > 0 {
+	if s := &l.all.Searched; l.taken+len(l.all.Copies) == 0 && l.all.CopiesNext == "" && len(s.Keys) > 0 {
 		p.note("Nothing found from %s to %s. Searched for:", s.Since, s.Until)
 		for _, key := range s.Keys {
 			p.note("  %s", escape([]byte(key), false))
 		}
 		p.note("%s", l.advice)
+	}
+	if l.all.CopiesNext != "" || len(l.all.Copies) > 0 && p.byRow() {
+		p.note("There are duplicates or dead letters that this output leaves out: list them with --copies.")
 	}
 	if l.more {
 		p.note("There are more: raise --limit (0: all), or narrow --since and --until.")

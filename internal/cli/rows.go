@@ -8,6 +8,9 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
 )
 
 // kept holds a decoded value and its original JSON, which JSON output prints unchanged.
@@ -75,11 +78,24 @@ func (w *rowWriter) records(rows []any) error {
 		}
 		record := make([]string, len(w.columns))
 		for i, column := range w.columns {
-			record[i] = noFormula(member(raw, column))
+			record[i] = noFormula(cell(raw, column))
 		}
 		records = append(records, record)
 	}
 	return csv.NewWriter(w.p.stdout).WriteAll(records)
+}
+
+// cell is member, but derives tenant and partner from the scope and key of a row that lacks them.
+func cell(raw json.RawMessage, column string) string {
+	text := member(raw, column)
+	switch {
+	case text != "":
+	case column == "tenant":
+		return ledger.Tenant(member(raw, "scope"))
+	case column == "partner":
+		return review.Sender(member(raw, "key"))
+	}
+	return text
 }
 
 // member returns the field at a dotted path as text, or "" if it is missing.
@@ -103,8 +119,8 @@ func member(raw json.RawMessage, path string) string {
 var formulaStart = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
 
 // noFormula keeps untrusted text from being a formula or a terminal control sequence.
-func noFormula(cell string) string {
-	return formulaStart.ReplaceAllString(escape([]byte(cell), false), "$1'$2")
+func noFormula(text string) string {
+	return formulaStart.ReplaceAllString(escape([]byte(text), false), "$1'$2")
 }
 
 // rowsOf converts items for printAnswer.

@@ -22,19 +22,20 @@ type searchFlags struct {
 	scope, tenant, sha256, file, open string
 	span                              spanFlags
 	limit                             int
-	archive, exact, thorough          bool
+	archive, exact, thorough, copies  bool
 }
 
 func newSearch(p *program) *cobra.Command {
 	var f searchFlags
 	c := &cobra.Command{
 		Use:   "search (NUMBER | KEY | PREFIX* | --sha256 HASH | --file FILE | --open KIND) [flags]",
-		Short: "find registrations by number, key, prefix, hash or file",
-		Long: "Finds registrations in --scope, or in all flows the token may see. NUMBER is any field of a key, such as\n" +
-			"an invoice or control number; * is a wildcard. --file searches by the file's SHA-256 and by every key in\n" +
-			"its content, so a modified copy finds the original. A month that the search did not finish is named on\n" +
-			"stderr; the exit code is then 1, unless the argument was found as a whole key. --open lists items of any\n" +
-			"age that await review instead. Needs `dedup run` or `dedup serve`.",
+		Short: "find messages by number, key, prefix, hash or file",
+		Long: "Finds registrations in --scope, or in all flows the token may see, and then the duplicates and dead\n" +
+			"letters with what became of each. csv and jsonl list those only with --copies. NUMBER is any field of\n" +
+			"a key, such as an invoice or control number; * is a wildcard. --file searches by the file's SHA-256\n" +
+			"and by every key in its content, so a modified copy finds the original. A month that the search did not\n" +
+			"finish is named on stderr; the exit code is then 1, unless the argument was found as a whole key. --open\n" +
+			"lists items of any age that await review instead. Needs `dedup run` or `dedup serve`.",
 		Example: "  dedup search RE-2026-0042\n  dedup search 'edifact:4098765000014:14/*' --scope acme:edifact\n" +
 			"  dedup search --scope 'acme:*' --file invoice.xml --since 400d -o csv\n  dedup search --open drift",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
@@ -47,6 +48,7 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the payload, 64 hexadecimal digits")
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
+	c.Flags().BoolVar(&f.copies, "copies", false, "list only the duplicates and dead letters")
 	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key, which never scans")
 	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan for the server's whole http.search_timeout instead of two seconds")
 	f.span.add(c)
@@ -80,6 +82,11 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	if f.open != "" {
 		return listOpenItems(f.limit, inFlow).run(c, p, queries...)
 	}
+	if f.copies {
+		list := listCopies(f.limit, inFlow, len(queries) > 1)
+		list.advice = f.advice(len(queries))
+		return list.run(c, p, queries...)
+	}
 	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
 	whole, _ := msgkey.Explicit([]byte(key))
 	list.suffices = func(r *client.Registration) bool { return r.Key == whole }
@@ -89,7 +96,7 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 
 // advice explains an empty result. A file has one query for its hash and one per key.
 func (f *searchFlags) advice(queries int) string {
-	const byHash = "A hash finds only accepted copies. For a DRIFT or a dead letter, search by its key or use --open."
+	const byHash = "A hash finds only the same bytes. Duplicates beyond sightings.keep_per_key are not stored; search for their key."
 	switch {
 	case f.sha256 != "":
 		return byHash
@@ -168,7 +175,7 @@ func (f *searchFlags) byText(text string) (queries []url.Values) {
 		text = string(encoded)
 	}
 	q := url.Values{"q": {text}}
-	if f.thorough {
+	if f.thorough && !f.copies {
 		q.Set("thorough", "true")
 	}
 	return append(queries, q)

@@ -1,6 +1,7 @@
 package cold_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -33,8 +34,8 @@ func (s *session) pass(offset int64, payloads string) []string {
 	return s.run(copiesOf(ledger.DriftPass, offset, payloads)...)
 }
 
-// events lists partition/offset of the events that meet a condition.
-func (b *bundle) events(where string) string {
+// eventsWhere lists partition/offset of the events that meet a condition.
+func (b *bundle) eventsWhere(where string) string {
 	b.Helper()
 	return b.one(`select string_agg(origin_partition || '/' || origin_offset, ' ' order by origin_partition, origin_offset) from dedup_sighting where ` + where)
 }
@@ -57,8 +58,8 @@ func TestEachPayloadPassesOnce(t *testing.T) {
 			require.Equal(t, []string{repeated}, s.pass(6, "d2"))
 			s, other = s.take(), other.take()
 		}
-		require.Equal(t, "0/2 0/5 1/2", b.events("reason = 'correction'"))
-		require.Equal(t, "null", b.events("state is not null"))
+		require.Equal(t, "0/2 0/5 1/2", b.eventsWhere("reason = 'correction'"))
+		require.Equal(t, "null", b.eventsWhere("state is not null"))
 		require.Equal(t, "t1:as2 DRIFT 8, t1:as2 NEW 1, t1:as2 SEEN 2", b.hours())
 	}
 }
@@ -71,7 +72,7 @@ func TestRestampedDriftOpensOneItem(t *testing.T) {
 	for range 2 {
 		require.Equal(t, []string{"NEW", reviewed, reviewed, repeated}, s.run(copiesOf(ledger.DriftReview, 0, "a1 b1 b1 b2")...))
 		require.Equal(t, []string{repeated, reviewed, repeated, repeated}, s.run(copiesOf(ledger.DriftReview, 4, "b3 c1 c2 b4")...))
-		require.Equal(t, "0/1 0/5", b.events("state = 'open'"))
+		require.Equal(t, "0/1 0/5", b.eventsWhere("state = 'open'"))
 		s = s.take()
 	}
 }
@@ -81,7 +82,7 @@ func TestChangedOnDrift(t *testing.T) {
 	b := setup(t)
 	s := b.session(1, 0)
 	require.Equal(t, []string{"NEW", dropped, dropped, dropped}, s.run(copiesOf(ledger.DriftDrop, 0, "a1 b1 c1 e1")...))
-	require.Equal(t, "null", b.events("state is not null"))
+	require.Equal(t, "null", b.eventsWhere("state is not null"))
 	require.Equal(t, []string{reviewed}, s.run(copiesOf(ledger.DriftReview, 4, "b1")...))
 	b.exec(`insert into dedup_resend (id, state, doc) select gen_random_uuid(), 'queued', jsonb_build_object(
 		'kind', 'release', 'scope', scope, 'key', key, 'sha256', encode(sha256('e1'), 'hex'), 'firstSeenAt', first_seen_at) from dedup_ledger`)
@@ -93,7 +94,7 @@ func TestChangedOnDrift(t *testing.T) {
 
 	raw := []rec{{offset: 10, key: "k", payload: "d1", onDrift: ledger.DriftPass}, {offset: 11, key: "k", payload: "a2", onDrift: ledger.DriftPass}}
 	require.Equal(t, []string{repeated, "DRIFT hash.not_comparable"}, s.run(raw...), "the hash mode changed")
-	require.Equal(t, "0/4 0/11", b.events("state = 'open'"))
+	require.Equal(t, "0/4 0/11", b.eventsWhere("state = 'open'"))
 }
 
 func TestUndeliveredCorrectionIsReplaced(t *testing.T) {
@@ -111,8 +112,36 @@ func TestUndeliveredCorrectionIsReplaced(t *testing.T) {
 		}
 		s.gap(ledger.GapSkip, 4, 5)
 		require.Equal(t, []string{repeated, correction, repeated}, other.pass(0, "b1 c1 c2"))
-		require.Equal(t, "0/1", b.events("state = 'open'"))
+		require.Equal(t, "0/1", b.eventsWhere("state = 'open'"))
 	}
+}
+
+func TestCorrectionInAGapIsReportedWithItsCopies(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, other := b.session(1, 0), b.session(1, 1)
+	s.pass(0, "a1 b1 b2")
+	other.pass(0, "c1 b3")
+	all, err := b.l.Orphans(t.Context(), s.key.Partition, ledger.Range{From: ledger.Position{Offset: 1}, To: s.d})
+	require.NoError(t, err)
+	require.Len(t, all, 1)
+	require.Equal(t, s.registration(rec{offset: 1}).Origin, all[0].Origin)
+	require.Equal(t, []ledger.Origin{other.registration(rec{offset: 1}).Origin}, all[0].Copies)
+}
+
+// BenchmarkCorrections passes new payloads of one key. Its cost must not grow with their number.
+func BenchmarkCorrections(b *testing.B) {
+	bb := setup(b)
+	s, records := bb.session(1, 0), make([]rec, ledger.MaxChunk)
+	before := bb.cpu()
+	for b.Loop() {
+		for i := range records {
+			n := s.d.Offset + int64(i)
+			records[i] = rec{offset: n, key: "k", payload: fmt.Sprint(n), mode: "body", canon: fmt.Sprint(n), onDrift: ledger.DriftPass}
+		}
+		s.register(records...)
+	}
+	b.ReportMetric(float64((bb.cpu()-before).Microseconds())/float64(s.d.Offset), "server-cpu-µs/record")
 }
 
 func TestCorrectionOutlivesItsWindow(t *testing.T) {
@@ -124,7 +153,7 @@ func TestCorrectionOutlivesItsWindow(t *testing.T) {
 	require.Equal(t, []string{"NEW"}, other.pass(0, "c1"))
 	require.Equal(t, []string{correction}, s.take().pass(1, "b1"), "it was not committed, and now corrects the new row")
 	require.Equal(t, []string{repeated, correction}, other.pass(1, "b2 a1"))
-	require.Equal(t, "null", b.events("state is not null"))
+	require.Equal(t, "null", b.eventsWhere("state is not null"))
 }
 
 func TestRecoveredCorrections(t *testing.T) {
@@ -142,8 +171,8 @@ func TestRecoveredCorrections(t *testing.T) {
 			s.recovered(ledger.Drift, lost[4], "hash.body", first))
 	}
 	require.Equal(t, []string{repeated, repeated, correction, repeated}, other.take().pass(0, "b2 c2 d2 e2"))
-	require.Equal(t, "0/1 0/3 1/2", b.events("reason = 'correction'"))
-	require.Equal(t, "0/5", b.events("state = 'open'"))
+	require.Equal(t, "0/1 0/3 1/2", b.eventsWhere("reason = 'correction'"))
+	require.Equal(t, "0/5", b.eventsWhere("state = 'open'"))
 }
 
 func TestCorrectionByAliasIsRecoveredBeforeItsRow(t *testing.T) {

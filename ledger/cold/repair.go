@@ -148,10 +148,22 @@ from dedup_ledger d
 where d.origin_topic = $1 and d.origin_partition = $2
   and (d.origin_epoch, d.origin_offset) >= ($3, $4) and (d.origin_epoch, d.origin_offset) < ($5, $6)
   and d.closed_at is null and d.expires_at > clock_timestamp() and d.alias_of is null
-order by d.origin_epoch, d.origin_offset`
+union all
+select d.scope, d.key, d.origin_epoch, d.origin_offset, d.seen_at,
+       coalesce((select array_agg(s.origin_topic || '/' || s.origin_partition || '/' || s.origin_epoch || '/' || s.origin_offset order by s.seen_at)
+                 from dedup_sighting s
+                 where s.scope || ' ' || coalesce(s.row_key, s.key) = d.scope || ' ' || coalesce(d.row_key, d.key) and s.status like 'DRIFT'
+                   and s.row_first_seen_at = d.row_first_seen_at and (s.payload_sha256 = d.payload_sha256 or s.canonical_sha256 = d.canonical_sha256)
+                   and s.origin_gate = 1
+                   and not (s.origin_topic = $1 and s.origin_partition = $2 and (s.origin_epoch, s.origin_offset) >= ($3, $4)
+                            and (s.origin_epoch, s.origin_offset) < ($5, $6))), '{}')
+from dedup_sighting d
+where d.status like 'DRIFT' and d.reason = 'correction' and d.origin_topic = $1 and d.origin_partition = $2
+  and (d.origin_epoch, d.origin_offset) >= ($3, $4) and (d.origin_epoch, d.origin_offset) < ($5, $6)
+order by 3, 4`
 
-// Orphans lists the live rows, of primary keys, whose records lie in a range. It reads all of the
-// ledger.
+// Orphans lists the live rows, of primary keys, and the corrections whose records lie in a
+// range. It reads all of the ledger.
 func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Range) (all []ledger.Orphan, err error) {
 	err = pgx.BeginTxFunc(ctx, l.pool, pgx.TxOptions{AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {

@@ -25,13 +25,17 @@ func (r *Reader) ResolveOrigins(ctx context.Context, events []ledger.Event) erro
 	}
 	return r.read(ctx, r.Timeout, "reading topic names", func(ctx context.Context, q snapshot) error {
 		s, err := sourcesOf(ctx, q, origins)
+		if err != nil {
+			return err
+		}
+		var sightings []*ledger.Sighting
 		for i, e := range events {
 			if e.Row != nil {
 				e.Row.Topic, e.Row.Forwarded = s.names[origins[i].Topic], s.forwarded(&origins[i], e.Row.ClosedBy)
 			} else if e.Sighting != nil {
-				e.Sighting.Topic = s.names[origins[i].Topic]
+				sightings = append(sightings, e.Sighting)
 			}
 		}
-		return err
+		return s.describe(ctx, q, sightings)
 	})
 }

@@ -35,14 +35,25 @@ func (r *Reader) Registrations(ctx context.Context, q *ledger.RegistrationsQuery
 	if err := Authorize(q.Tenants, q.Scope, q.Key, q.Prefix, q.Flow); err != nil {
 		return nil, err
 	}
-	given := slices.DeleteFunc([]bool{q.Key != "", q.Prefix != "", q.Pattern != nil, q.PayloadSHA256 != nil}, func(set bool) bool { return !set })
 	switch {
-	case len(given) != 1:
-		return nil, fmt.Errorf("%w: give exactly one of key, prefix, pattern and payload hash", ledger.ErrQuery)
-	case q.Prefix != "", q.Pattern != nil && q.Pattern.Regexp != nil:
+	case criteria(q) != 1:
+		return nil, errCriteria
+	case scans(q):
 		return r.byPrefix(ctx, q)
 	}
 	return r.exact(ctx, q)
+}
+
+var errCriteria = fmt.Errorf("%w: give exactly one of key, prefix, pattern and payload hash", ledger.ErrQuery)
+
+// criteria counts the ways in which q names a message.
+func criteria(q *ledger.RegistrationsQuery) int {
+	return len(slices.DeleteFunc([]bool{q.Key != "", q.Prefix != "", q.Pattern != nil, q.PayloadSHA256 != nil}, func(set bool) bool { return !set }))
+}
+
+// scans reports whether q looks for a part of a key.
+func scans(q *ledger.RegistrationsQuery) bool {
+	return q.Prefix != "" || q.Pattern != nil && q.Pattern.Regexp != nil
 }
 
 func wholeKeys(q *ledger.RegistrationsQuery) []string {

@@ -73,17 +73,29 @@ cross join lateral (select d.* from dedup_sighting d where d.scope >= t || ':' a
 
 // Sightings lists duplicate and invalid events.
 func (r *Reader) Sightings(ctx context.Context, q *ledger.SightingsQuery) (*ledger.Sightings, error) {
-	if err := Authorize(q.Tenants, q.Scope, q.Flow, q.State, q.Reason); err != nil {
+	if err := Authorize(q.Tenants, q.Scope, q.Flow, q.State, q.Reason, q.Key, q.Prefix); err != nil {
 		return nil, err
 	}
-	g, err := newPager(q.Page, 2, "sightings", q.Scope, q.Flow, q.Verdict, q.State, q.Reason)
+	id, timeout := "sightings", r.Timeout
+	message, given := messageOf(q)
+	if given > 1 {
+		return nil, errCriteria
+	} else if given == 1 {
+		id, timeout = messageID(message), r.timeLeft(ctx)
+	}
+	g, err := newPager(q.Page, 2, id, q.Scope, q.Flow, q.Verdict, q.State, q.Reason)
 	if err != nil {
 		return nil, err
 	}
 	answer := &ledger.Sightings{}
-	err = r.read(ctx, r.Timeout, "listing sightings", func(ctx context.Context, s snapshot) error {
-		g.span(q.Span, s.now, ledger.DefaultSince)
-		rows, err := sightingRows(ctx, s, q, g)
+	err = r.read(ctx, timeout, "listing sightings", func(ctx context.Context, s snapshot) (err error) {
+		var rows []seen
+		if given == 1 {
+			rows, err = copyRows(ctx, s, q, message, g)
+		} else {
+			g.span(q.Span, s.now, ledger.DefaultSince)
+			rows, err = sightingRows(ctx, s, q, g)
+		}
 		if err != nil {
 			return err
 		}
@@ -107,11 +119,6 @@ func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *
 	if err != nil {
 		return nil, err
 	}
-	till := g.Till
-	var at any
-	if g.begun {
-		till, at = min(till, g.At+1), micro(g.At)
-	}
 	sql := sightingsSQL
 	switch {
 	case q.State == stateOpen:
@@ -121,12 +128,23 @@ func sightingRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, g *
 	case names != nil:
 		sql = tenantSightingsSQL
 	}
+	return collect(ctx, s, readSeen, sql, append(sightingArgs(q, g), names)...)
+}
+
+// sightingArgs returns $1 to $11.
+func sightingArgs(q *ledger.SightingsQuery, g *pager) []any {
+	till := g.Till
+	var at any
+	if g.begun {
+		till, at = min(till, g.At+1), micro(g.At)
+	}
 	var status *string
 	if q.Verdict != 0 {
 		status = OrNull(q.Verdict.String())
 	}
-	return collect(ctx, s, readSeen, sql, micro(g.Since), micro(till), OrNull(q.Scope), OrNull(q.Flow), status, OrNull(q.State), OrNull(q.Reason),
-		at, g.key(0), g.key(1), g.limit+1, names)
+	return []any{
+		micro(g.Since), micro(till), OrNull(q.Scope), OrNull(q.Flow), status, OrNull(q.State), OrNull(q.Reason), at, g.key(0), g.key(1), g.limit + 1,
+	}
 }
 
 // stateOpen marks an event that awaits review.
@@ -142,13 +160,20 @@ func finishSeen(ctx context.Context, q snapshot, rows []seen) ([]ledger.Sighting
 	if err != nil {
 		return nil, err
 	}
-	all := make([]ledger.Sighting, len(rows))
+	all, events := make([]ledger.Sighting, len(rows)), make([]*ledger.Sighting, len(rows))
 	for i := range rows {
-		all[i] = rows[i].Sighting
-		all[i].Topic, all[i].NameReused = s.names[all[i].Origin.Topic], s.nameReused(&all[i].Origin)
-		if ledger.IsCorrection(all[i].Verdict, all[i].Reason) {
-			all[i].Forwarded = s.forwarded(&all[i].Origin, "")
+		all[i], events[i] = rows[i].Sighting, &all[i]
+		all[i].NameReused = s.nameReused(&all[i].Origin)
+	}
+	return all, s.describe(ctx, q, events)
+}
+
+// describe adds the topic names to events, and whether they reached clean.
+func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
+	for _, x := range events {
+		if x.Topic = s.names[x.Origin.Topic]; ledger.IsCorrection(x.Verdict, x.Reason) {
+			x.Forwarded = s.forwarded(&x.Origin, "")
 		}
 	}
-	return all, nil
+	return markReleased(ctx, q, events)
 }

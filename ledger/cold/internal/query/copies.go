@@ -1,0 +1,142 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+)
+
+// The parameters up to $11 are those of sightingsWhere. $12: tenants, null is all. $13, $14:
+// a scope or null, and a flow that extends it. A dead letter is stored under its flow, not
+// under the flow's namespace.
+const copiesWhere = `
+where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::text is null or d.scope = $13 or d.flow = $14::text)
+  and ` + sightingsWhere + sightingsOrder
+
+// "offset 0" keeps the planner from preferring the index on the time.
+const copiesByPayloadSQL = sightingColumns + `
+from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15 offset 0) d` + copiesWhere
+
+// $15: scopes, $16: whole keys.
+const copiesOfKeys = `
+    select d.* from unnest($15::text[]) x(scope)
+    cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d`
+
+const copiesByKeySQL = sightingColumns + ` from (` + copiesOfKeys + `) d` + copiesWhere
+
+// No index serves a part of a key. Nearly all events are SEEN under their row's own key, and
+// the row counts those. The others have small partial indexes, and only they are scanned.
+// $17: prefix; $18, $19, $20: LIKE and ILIKE patterns, and a regular expression or null.
+const copiesByPatternSQL = sightingColumns + ` from (` + copiesOfKeys + `
+    union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + partOfKey + `
+    union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
+    union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID'` + partOfKey + `
+    offset 0) d` + copiesWhere
+
+const partOfKey = ` and d.seen_at >= $1 and d.seen_at < $2 and strpos(d.key, $17) = 1 and d.key <> all($16)
+        and ($20::text is null or d.key like $18 and d.key ilike $19 and d.key ~ $20)`
+
+// The scopes that may have events, by a skip scan of the hourly counts. $1: tenants, null is all.
+const eventScopesSQL = `
+with recursive h(scope) as (
+    select min(scope) from dedup_hour
+    union all
+    select (select min(d.scope) from dedup_hour d where d.scope > h.scope) from h where h.scope is not null)
+select scope from (select scope from h union select scope from dedup_scope) s
+where scope is not null and ($1::text[] is null or split_part(scope, ':', 1) = any($1))`
+
+// messageOf returns the criteria of q that name a message, and how many there are.
+func messageOf(q *ledger.SightingsQuery) (m *ledger.RegistrationsQuery, given int) {
+	m = &ledger.RegistrationsQuery{
+		Tenants: q.Tenants, Scope: q.Scope, Flow: q.Flow, Span: q.Span, Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256,
+	}
+	return m, criteria(m)
+}
+
+// messageID identifies the criteria in a cursor.
+func messageID(m *ledger.RegistrationsQuery) string {
+	return fmt.Sprint(m.Prefix, m.PayloadSHA256, wholeKeys(m), patternArgs(m))
+}
+
+// patternArgs returns $18 to $20.
+func patternArgs(m *ledger.RegistrationsQuery) []any {
+	if m.Pattern == nil || m.Pattern.Regexp == nil {
+		return []any{"", "", nil}
+	}
+	return matchArgs(m)[3:]
+}
+
+// copyRows reads a page of the events of a message. Like a search for rows, it covers the
+// longest window by default.
+func copyRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, m *ledger.RegistrationsQuery, g *pager) ([]seen, error) {
+	if _, err := searchedScopes(ctx, s, m, g); err != nil {
+		return nil, err
+	}
+	names, err := tenantNames(ctx, s, q.Tenants)
+	if err != nil {
+		return nil, err
+	}
+	if q.Scope != "" {
+		names = []string{ledger.Tenant(q.Scope)}
+	}
+	others := *q
+	others.Scope, others.Flow = "", ""
+	args := append(sightingArgs(&others, g), names, OrNull(q.Scope), OrNull(q.Flow))
+	if m.PayloadSHA256 != nil {
+		return collect(ctx, s, readSeen, copiesByPayloadSQL, append(args, m.PayloadSHA256[:])...)
+	}
+	scopes, err := collect(ctx, s, pgx.RowTo[string], eventScopesSQL, names)
+	if err != nil {
+		return nil, err
+	}
+	args = append(args, scopes, append([]string{}, wholeKeys(m)...))
+	if !scans(m) {
+		return collect(ctx, s, readSeen, copiesByKeySQL, args...)
+	}
+	return collect(ctx, s, readSeen, copiesByPatternSQL, slices.Concat(args, []any{m.Prefix}, patternArgs(m))...)
+}
+
+// timeLeft is the reader's timeout, or less if ctx ends earlier.
+func (r *Reader) timeLeft(ctx context.Context) time.Duration {
+	if end, limited := ctx.Deadline(); limited {
+		return min(r.Timeout, time.Until(end))
+	}
+	return r.Timeout
+}
+
+// $1: payload hashes in hex. A receipt of release 0.2.0 has no topic ID.
+const releasesSQL = `
+select r.doc->>'sha256', coalesce(r.doc->>'rawTopicId', r.doc#>>'{raw,topic}'), (r.doc#>>'{raw,partition}')::integer, (r.doc#>>'{raw,offset}')::bigint
+from dedup_resend r where r.doc->>'sha256' = any($1) and r.state = 'sent' and r.doc->>'kind' = 'release'`
+
+// markReleased finds the duplicates that were released without a review item. Their events
+// do not show it.
+func markReleased(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
+	type release struct {
+		Hash, Topic string
+		Partition   int32
+		Offset      int64
+	}
+	var hashes []string
+	for _, x := range events {
+		if x.State == "" && x.Origin.Gate == ledger.IngressKafka {
+			hashes = append(hashes, fmt.Sprintf("%x", x.PayloadSHA256))
+		}
+	}
+	if len(hashes) == 0 {
+		return nil
+	}
+	sent, err := collect(ctx, q, pgx.RowToStructByPos[release], releasesSQL, hashes)
+	for _, x := range events {
+		x.Released = x.State == "" && slices.ContainsFunc(sent, func(r release) bool {
+			return r.Offset == x.Origin.Offset && r.Partition == x.Origin.Partition &&
+				(r.Topic == x.Topic || r.Topic == x.Origin.Topic.String()) && r.Hash == fmt.Sprintf("%x", x.PayloadSHA256)
+		})
+	}
+	return err
+}
