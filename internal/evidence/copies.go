@@ -1,6 +1,7 @@
 package evidence
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -38,12 +39,8 @@ const closedTakenOver = "taken_over"
 
 func (p *page) listCopies(s *Source) {
 	var accepted []*arrival
-	for i := range s.Events {
-		e := &s.Events[i]
+	for _, e := range copiesIn(s.Events) {
 		a := explain.ArrivalOf(e)
-		if a == nil {
-			continue
-		}
 		c := &arrival{Number: len(p.Copies) + 1, Received: formatTime(a.RecordTime), Checked: formatTime(a.DecidedAt), Version: p.versionOf(a), event: e}
 		c.original = originalOf(a, accepted)
 		if e.Row != nil {
@@ -59,6 +56,23 @@ func (p *page) listCopies(s *Source) {
 	if slices.ContainsFunc(p.Copies, func(c *arrival) bool { return c.Received == "" }) {
 		p.Unknown = append(p.Unknown, "Where the time of receipt is unknown, the copy was reported by another system, or checked before this time was recorded.")
 	}
+}
+
+// copiesIn orders the duplicates that were checked together by their time of receipt.
+func copiesIn(events []ledger.Event) (copies []*ledger.Event) {
+	for i := range events {
+		if events[i].Act == nil {
+			copies = append(copies, &events[i])
+		}
+	}
+	received := func(e *ledger.Event) time.Time {
+		if e.Sighting == nil {
+			return time.Time{} // an original precedes its duplicates
+		}
+		return e.Sighting.RecordTime
+	}
+	slices.SortStableFunc(copies, func(a, b *ledger.Event) int { return cmp.Or(a.At.Compare(b.At), received(a).Compare(received(b))) })
+	return copies
 }
 
 func (p *page) versionOf(a *explain.Arrival) *version {
@@ -115,7 +129,7 @@ func (p *page) summarize(s *Source) {
 		what string
 	}{{accepted, "accepted"}, {same, "with the same content"}, {changed, "with different content"}, {rejected, "rejected"}} {
 		if part.n > 0 {
-			parts = append(parts, count(part.n, "copy", "copies")+" "+part.what)
+			parts = append(parts, fmt.Sprint(part.n, " ", part.what))
 		}
 	}
 	atLeast := ""

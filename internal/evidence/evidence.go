@@ -79,7 +79,7 @@ func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
-	return t.UTC().Format("2006-01-02 15:04:05.000")
+	return t.UTC().Format(time.DateTime)
 }
 
 // count gives 1 copy or 2 copies.

@@ -75,8 +75,8 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 	x.State, x.Action = "released", 7
 	h.act(&ledger.AuditEvent{ID: 7, Action: ledger.Action{Actor: "maria", Kind: "release", Reason: "INC-88"}})
 	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "viewer", Kind: "payload"}})
-	page := h.write(t, true, "Document R1", "arrived 4 times: 1 copy accepted, 1 copy with the same content, 2 copies with different content",
-		"2026-11-02 08:00:00.000", "2026-11-02 09:00:00.000", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
+	page := h.write(t, true, "Document R1", "arrived 4 times: 1 accepted, 1 with the same content, 2 with different content",
+		"2026-11-02 08:00:00", "2026-11-02 09:00:00", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
 	require.Equal(t, 2, h.reads, "one for each version")
 	require.NotContains(t, page, "viewer")
 	require.NotContains(t, page, "missing or unknown")
@@ -111,6 +111,15 @@ func TestSaysWhatIsUnknownOrMissing(t *testing.T) {
 	}
 }
 
+func TestCopiesOfOneBatchAreInOrderOfReceipt(t *testing.T) {
+	t.Parallel()
+	h := accepted("hdr:1", "a")
+	h.resend(ledger.Seen, "a")
+	h.resend(ledger.Drift, "b").RecordTime = h.row.RecordTime.Add(-time.Hour)
+	h.Events[1].At, h.Events[2].At = h.Events[0].At, h.Events[0].At
+	require.Regexp(t, `(?s)Accepted\..*Changed\..*Duplicate\.`, h.write(t, true))
+}
+
 func TestPartnerTextStaysText(t *testing.T) {
 	t.Parallel()
 	const markup = "</title><script>\u202e"
@@ -128,7 +137,7 @@ func TestPartnerTextStaysText(t *testing.T) {
 func TestParties(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]string{
-		"ubl:cn/vat:DE1/RE%2F7/2026-11-02": "[{Document type Credit note} {Issuer vat:DE1} {Document number RE/7} {Document date 2026-11-02}]",
+		"ubl:cn/vat:DE1/RE%2F7/2026-11-02": "[{Document type Credit note} {Issuer VAT DE1} {Document number RE/7} {Document date 2026-11-02}]",
 		"edifact:M%FCller/B/7/T":           "[{Sender Müller} {Recipient B} {Transmission number 7}]",
 		"document:A/B/set:2/1,2/ab":        "[{Sender A} {Recipient B}]",
 		"as2:A/cut~9f":                     "[{Sender A}]",

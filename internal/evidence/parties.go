@@ -20,6 +20,7 @@ const (
 	seller         = "Seller"
 	buyer          = "Buyer"
 	documentType   = "Document type"
+	issuer         = "Issuer"
 	sender         = "Sender"
 	recipient      = "Recipient"
 	transmission   = "Transmission number"
@@ -32,7 +33,7 @@ func keyFields(scheme string) []string {
 	case msgkey.EDIFACT, msgkey.X12, msgkey.Tradacoms:
 		return []string{sender, recipient, transmission}
 	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
-		return []string{documentType, "Issuer", documentNumber, documentDate}
+		return []string{documentType, issuer, documentNumber, documentDate}
 	case msgkey.Document, msgkey.IDoc:
 		return []string{sender, recipient, documentType, documentNumber}
 	case msgkey.HL7:
@@ -70,6 +71,9 @@ func keyFacts(key string) (facts []fact) {
 		if names[i] == documentType {
 			value = cmp.Or(map[string]string{"inv": "Invoice", "cn": "Credit note"}[value], value)
 		}
+		if number, is := strings.CutPrefix(value, "vat:"); is && names[i] == issuer {
+			value = "VAT " + number
+		}
 		if text, err := url.PathUnescape(value); err == nil {
 			value = text
 		}
@@ -105,7 +109,7 @@ func (p *page) describe(s *Source) {
 		p.Facts = append(p.Facts, fact{"Account", ledger.Tenant(s.Scope)}, fact{"Channel", c.Version.first.Scope.Flow})
 	}
 	var unknown []string
-	if value(sender)+value("Issuer")+value(seller)+value("Supplier") == "" {
+	if value(sender)+value(issuer)+value(seller)+value("Supplier") == "" {
 		unknown = append(unknown, "the sender")
 	}
 	if value(recipient)+value(buyer)+value("Customer") == "" {
@@ -117,6 +121,9 @@ func (p *page) describe(s *Source) {
 	if len(unknown) > 0 {
 		p.Unknown = append(p.Unknown, "Not known: "+strings.Join(unknown, ", ")+". Reason: "+why+".")
 	}
+	// The document comes before its parties.
+	rank := func(f fact) int { return slices.Index([]string{documentDate, documentNumber, documentType}, f.Name) }
+	slices.SortStableFunc(p.Facts, func(a, b fact) int { return rank(b) - rank(a) })
 	p.Facts = slices.DeleteFunc(append(p.Facts, fact{"Identifier", s.Key}), func(f fact) bool { return f.Value == "" })
 	switch {
 	case value(documentNumber) != "":

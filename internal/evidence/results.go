@@ -28,9 +28,9 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	case !r.ClosedAt.IsZero():
 		detail += " The acceptance ended at " + formatTime(r.ClosedAt) + ": " + whyClosed(r.ClosedBy) + "."
 	case r.Live(now):
-		detail += " Copies count as duplicates until " + formatTime(r.ExpiresAt) + "."
+		detail += " Copies count as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
 	default:
-		detail += " Copies counted as duplicates until " + formatTime(r.ExpiresAt) + "."
+		detail += " Copies counted as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
 	}
 	return "Accepted", detail
 }
