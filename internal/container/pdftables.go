@@ -13,6 +13,7 @@ import (
 
 const (
 	maxObjects   = 500_000
+	freeObjects  = 10_000 // beyond these, each object needs a byte: a table compresses to nearly nothing
 	maxRevisions = 256
 	maxWidth     = 8 // bytes of a field in a table stream
 )
@@ -176,7 +177,8 @@ func locationOf(row []byte, widths []int) location {
 
 // enter records an object unless a newer revision has.
 func (f *pdfFile) enter(number int, l location) msgkey.Code {
-	if f.entries++; number > maxObjects || f.entries > 2*maxObjects {
+	limit := min(maxObjects, freeObjects+len(f.data))
+	if f.entries++; number > limit || f.entries > 2*limit {
 		return msgkey.ContainerTooComplex
 	}
 	if number >= len(f.objects) {
