@@ -41,7 +41,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	}
 	f := flag.NewFlagSet(peersCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	base := f.Int64("messages", 1_000_000, "`records` of the base workload")
+	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, topic and avro")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload")
 	subset(f, "workloads", &workloadNames)
@@ -111,6 +111,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			return fmt.Errorf("workload %s: %w", w.name, err)
 		}
 		printTable(os.Stdout, w, results[w.name])
+		failures = append(failures, w.compareWithBase(os.Stdout, results[baseWorkload], results[w.name]))
 		for _, r := range results[w.name] {
 			if r.err != nil {
 				failures = append(failures, fmt.Errorf("%s failed in workload %s", r.name, w.name))
@@ -138,9 +139,11 @@ func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]lane
 	if err != nil {
 		return nil, err
 	}
-	results := make([]laneResult, len(o.lanes))
-	for i, l := range o.lanes {
-		results[i].lane = l
+	var results []laneResult
+	for _, l := range o.lanes {
+		if w.format == "" || strings.HasPrefix(l.name, filterLane) {
+			results = append(results, laneResult{lane: l})
+		}
 	}
 	repeat := o.repeat
 	if w.kills > 0 {

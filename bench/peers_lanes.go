@@ -41,8 +41,15 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
+	var env []string
+	stop := func() {}
+	if t.load.format != "" {
+		if env, stop, err = t.load.fixScope(set.config); err != nil {
+			return nil, err
+		}
+	}
 	return &job{
-		program: t.binary, args: []string{"run", "-c", set.config}, env: []string{"DEDUP_REDIS_ADDRS=" + t.cache},
+		program: t.binary, args: []string{"run", "-c", set.config}, env: append(env, "DEDUP_REDIS_ADDRS="+t.cache),
 		group: set.group, clean: set.outputs[0],
 		check: func(d defects) error {
 			if err := d.err(); err != nil { // also after kills
@@ -51,6 +58,7 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 			return checkVerdicts(ctx, set.db, t.load.records, t.load.records-int64(len(t.sums)))
 		},
 		remove: func(ctx context.Context) {
+			stop()
 			t.dropTopics(ctx, set.outputs...)
 			t.drop(ctx, set.db)
 		},

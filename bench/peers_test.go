@@ -16,6 +16,9 @@ func TestWorkloadsMatchTheirDescription(t *testing.T) {
 	t.Parallel()
 	flows := traffic.Flows()
 	for _, w := range allWorkloads(1000, 1000, 12_000) {
+		if w.format != "" {
+			continue
+		}
 		messages, keys := map[int64]bool{}, map[string]bool{}
 		for n := range w.numbers() {
 			r := w.record(flows, n)
@@ -27,6 +30,18 @@ func TestWorkloadsMatchTheirDescription(t *testing.T) {
 		require.Len(t, messages, int(w.records*(10-w.resends)/10), w.name)
 		require.Len(t, keys, int(w.scopes), w.name)
 	}
+}
+
+func TestOrdersFillAllPartitions(t *testing.T) {
+	t.Parallel()
+	used := map[int32]bool{}
+	for n := range int64(200) {
+		plain, packed := workload{size: valueSize, format: formatJSON}.order(n), workload{size: valueSize, format: formatAvro}.order(n)
+		require.Len(t, plain.Value, valueSize)
+		require.Equal(t, []int64{n, n}, []int64{numberOf(plain.Value), numberOf(packed.Value)})
+		used[plain.Partition] = true
+	}
+	require.Len(t, used, partitions)
 }
 
 func TestTallyFindsEachDefect(t *testing.T) {
@@ -73,7 +88,7 @@ func TestPeerOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parsePeers(strings.Fields("-workloads scopes -lanes bento,filter -other-messages 50000"), io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, allWorkloads(0, 0, 50_000)[5:], o.workloads)
+	require.Equal(t, allWorkloads(0, 0, 50_000)[5:6], o.workloads)
 	require.Len(t, o.lanes, 2)
 	require.Zero(t, o.latencyFor)
 	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "more"} {

@@ -31,6 +31,8 @@ type workload struct {
 	scopes  int64
 	extract bool // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
+	format  string  // of a topic with a fixed scope, whose key is a field of the value
+	target  float64 // the least share of the base workload's rate
 }
 
 func allWorkloads(base, kill, other int64) []workload {
@@ -41,6 +43,8 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "resends", records: other, size: valueSize, resends: 9, scopes: scopes},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
+		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, format: formatJSON, target: 0.8},
+		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, format: formatAvro, target: 0.7},
 	}
 }
 
@@ -51,6 +55,9 @@ func (w workload) String() string {
 	}
 	if w.extract {
 		key = "key extracted from EDIFACT"
+	}
+	if w.format != "" {
+		spread, key = "one scope on all partitions", "key in a field, encoded as "+w.format
 	}
 	return fmt.Sprintf("%s records of %d B, %d %% resends, %s, %s", thousands(float64(w.records)), w.size, 10*w.resends, spread, key)
 }
@@ -76,6 +83,9 @@ func (w workload) numbers() iter.Seq[int64] {
 
 // record builds message n, partitioned by its scope.
 func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
+	if w.format != "" {
+		return w.order(n)
+	}
 	flow := &flows[n%w.scopes%scopes]
 	r := &kgo.Record{Key: []byte(flow.Scope), Value: traffic.Interchange(flow, n, w.size)}
 	if w.scopes > scopes {
@@ -90,7 +100,7 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 
 // numberOf returns the message number in a value's trailer, or -1.
 func numberOf(value []byte) int64 {
-	digits := bytes.TrimSuffix(value[bytes.LastIndexByte(value, 'B')+1:], []byte("'"))
+	digits := bytes.TrimRight(value[bytes.LastIndexByte(value, 'B')+1:], `'"}`)
 	n, err := strconv.ParseInt(string(digits), 10, 64)
 	if err != nil {
 		return -1
