@@ -39,6 +39,7 @@ func (r *Report) compare(p *Plan, states []*topicState) {
 		for _, name := range t.raw {
 			if t.role == roleClean {
 				c.partitions(raws[name], t)
+				c.backlog(raws[name], t)
 			}
 		}
 		if t.role != roleClean {
@@ -193,6 +194,15 @@ func (c *comparison) partitions(raw, clean *topicState) {
 		clean.partitions, raw.name, raw.partitions)
 }
 
+// backlog notes a clean topic that forgets what its raw topic keeps for ever.
+func (c *comparison) backlog(raw, clean *topicState) {
+	source, _ := raw.retention()
+	if v, ok := clean.retention(); ok && raw.fixed && source == forever && v < forever {
+		c.note(clean, c.set(clean, cfgRetention, "-1"),
+			"%s %d, but %s keeps its records for ever: outputs keep their timestamps, so older ones are deleted soon after they arrive", cfgRetention, v, raw.name)
+	}
+}
+
 // fewer compares a shared output with the raw topic that has the most partitions.
 func (c *comparison) fewer(out *topicState, raws map[string]*topicState) {
 	var most *topicState
@@ -231,7 +241,7 @@ func (c *comparison) limits(out *topicState, raws map[string]*topicState) {
 	var keep, ahead int64 = -1, -1
 	for _, name := range out.raw {
 		raw := raws[name]
-		if v, ok := raw.retention(); ok && v > keep && (!raw.fixed || v < forever) { // outputs cannot be asked to stay for ever
+		if v, ok := raw.retention(); ok && v > keep && (!raw.fixed || v < forever) { // see backlog
 			keep, longest = v, raw
 		}
 		// A raw topic with LogAppendTime has no future timestamps.
@@ -257,10 +267,10 @@ func (t *topicState) number(key string) (int64, bool) {
 	return n, err == nil
 }
 
-// retention returns retention.ms, mapping -1 (unlimited) to forever.
+// retention returns retention.ms, or forever if it is -1 or a topic with a fixed scope is only compacted.
 func (t *topicState) retention() (int64, bool) {
 	v, ok := t.number(cfgRetention)
-	if v < 0 {
+	if v < 0 || t.fixed && t.settings[cfgCleanup] == "compact" {
 		v = forever
 	}
 	return v, ok

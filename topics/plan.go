@@ -188,7 +188,9 @@ func (p *Plan) raws(existing []string) ([]string, error) {
 }
 
 // outlastSources raises the retention of the outputs to be created to that of the existing
-// topics with a fixed scope, whose settings their owners chose.
+// topics with a fixed scope, whose settings their owners chose. Outputs keep their timestamps,
+// so a shorter retention would delete the backlog from clean on arrival. Only clean follows a
+// source that keeps its records for ever.
 func outlastSources(ctx context.Context, adm *kadm.Client, states []*topicState) error {
 	sources := slices.DeleteFunc(slices.Clone(states), func(t *topicState) bool { return t.role != roleRaw || !t.fixed })
 	if err := describe(ctx, adm, sources); err != nil {
@@ -197,8 +199,13 @@ func outlastSources(ctx context.Context, adm *kadm.Client, states []*topicState)
 	for _, source := range sources {
 		keep, ok := source.retention()
 		for _, out := range states {
-			if have, _ := out.retention(); ok && have < keep && keep < forever && !out.present && slices.Contains(out.raw, source.name) {
+			if have, _ := out.retention(); !ok || have >= keep || out.present || !slices.Contains(out.raw, source.name) {
+				continue
+			}
+			if keep < forever {
 				out.settings[cfgRetention] = source.settings[cfgRetention]
+			} else if out.role == roleClean {
+				out.settings[cfgRetention] = "-1"
 			}
 		}
 	}

@@ -8,14 +8,18 @@ import (
 
 	"dedupledger/internal/avro"
 	"dedupledger/internal/rules"
+	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
 // JudgeChangelog warns if a compacted topic's flow takes its key or an alias from the
-// record key. policy is the topic's cleanup.policy.
+// record key, and holds changed payloads. policy is the topic's cleanup.policy.
 func JudgeChangelog(topic, policy string, flow *rules.Flow) (fs Findings) {
-	if strings.Contains(policy, "compact") && flow != nil && slices.Contains(slices.Concat(flow.Extractors, flow.Aliases), msgkey.RecordKey) {
-		fs.add(Warn, areaRules, "take the key from an event ID, or from the entity's ID and its version",
+	if flow == nil || !strings.Contains(policy, "compact") || flow.Decide(msgkey.RecordKey+":").OnDrift == ledger.DriftPass {
+		return nil
+	}
+	if slices.Contains(slices.Concat(flow.Extractors, flow.Aliases), msgkey.RecordKey) {
+		fs.add(Warn, areaRules, "take the key from an event ID, or from the entity's ID and its version; or let updates through with on_drift: pass",
 			"%s is compacted and keyed by the record key. On a changelog topic that names an entity, not an event, so its updates would be held as duplicates", topic)
 	}
 	return fs
