@@ -90,7 +90,7 @@ func newTenantErase(p *program) *cobra.Command {
 		Use:   "erase TENANT",
 		Short: "delete a tenant's data for good",
 		Long: "Deletes the tenant's ledger rows, sightings, hourly counts, cache entries and archived files, and lists\n" +
-			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner and Redis.",
+			"what remains. Stop the tenant's traffic first. Safe to repeat. Needs the schema owner, and Redis if in use.",
 		Example: "  dedup tenant erase acme --dry-run\n  dedup tenant erase acme --keep-archive --reason 'contract ended'",
 	}
 	c.Flags().BoolVar(&o.KeepArchive, "keep-archive", false, "archive the online rows first, and leave the archived files")
