@@ -80,7 +80,10 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 		return c, nil
 	}
 	for _, rules := range history.EarlierRules() {
-		d := decoder{input: rules.Input, keyer: rules.Keyer, values: s.cfg.Values, maxRecord: s.cfg.MaxRecord}
+		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: s.cfg.MaxRecord}
+		if rules.Avro {
+			d.values = s.cfg.Values
+		}
 		for i := range b.items {
 			it := &b.items[i]
 			if !rules.Differ(it.reg.Account) {

@@ -80,6 +80,7 @@ type recovery struct {
 
 	raw      *rawRecords // nil until checkGap needs it
 	legacy   legacyCheck
+	hashes   rehasher
 	logStart int64 // of the raw partition
 	logEnd   int64
 	taken    bool // an operator has accepted the loss of deleted outputs
@@ -94,6 +95,7 @@ func (s *session) startRecovery(p *part, l recoveryRange) {
 	w := &recovery{
 		s: s, p: *p, l: l, partitions: s.recoveryPartitions(p, l.outs), counts: s.counts(p), seq: p.seq, decided: p.decided, last: l.from,
 		taken: l.outs[p.topic][ledger.OutputsTaken] > 0, clean: s.routes[p.topic].Clean, ids: map[string]ledger.TopicID{},
+		hashes: s.newRehasher(p.topic),
 	}
 	for _, out := range w.partitions {
 		w.ids[out.topic], _ = s.layout.ID(out.topic)
@@ -184,7 +186,7 @@ func (w *recovery) read(ctx context.Context) (ledger.Outputs, error) {
 	defer w.close(r)
 	for {
 		t, ok, err := r.next(ctx)
-		if err = errors.Join(err, w.legacy.err); err != nil {
+		if err = errors.Join(err, w.legacy.err, w.hashes.err); err != nil {
 			return nil, err
 		}
 		if !ok {
@@ -332,10 +334,8 @@ func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, 
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
 	t := recoveredOutput{origin: at, clean: rec.Topic == w.clean, legacy: legacy, recovered: w.recordOf(&o, at)}
 	t.recovered.Timestamp, t.recovered.RecordTime = rec.Timestamp, o.RawTime(rec)
-	if (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && !o.Reference && !w.l.probe {
-		// No header has the canonical hash. Without it, every equivalent resend would be reviewed.
-		keyed := w.s.cfg.Keyer.Key(o.Scope, rec.Value, func(name string, back int) ([]byte, bool) { return w.s.cfg.Input.Nth(rec.Headers, name, back) })
-		t.recovered.HashMode, t.recovered.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
+	if (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && o.Key != "" && !o.Reference && !w.l.probe {
+		w.hashes.fill(ctx, &t.recovered, rec, o.Scope)
 	}
 	return t, true
 }
@@ -367,7 +367,9 @@ func (s *session) endRecovery(ctx context.Context, e recoveryResult) {
 	}
 	p.stopRecovery = nil
 	s.at("lesson brought")
-	switch {
+	switch schema, awaitsSchema := errors.AsType[*schemaError](e.err); {
+	case awaitsSchema:
+		s.awaitSchema(p, schema)
 	case e.probed != nil && e.err == nil:
 		p.probed = e.probed
 		p.retry(0)

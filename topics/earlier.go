@@ -10,6 +10,7 @@ type EarlierRules struct {
 		Observes(s Scope) bool
 		LedgerScope(s Scope, key string) string
 	}
+	Avro bool // values that name a schema were decoded
 	// Differ reports whether they can give the records of a tenant:flow other keys than
 	// the current rules.
 	Differ func(scope string) bool

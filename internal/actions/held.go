@@ -135,7 +135,12 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 	rec = &kgo.Record{Topic: r.Raw.Topic, Key: raw.Key, Value: raw.Value, Headers: slices.Clone(raw.Headers), Timestamp: time.Now()}
 	setHeader(rec, topics.HeaderAction, state.KindRedrive+"/"+topics.RecordAddress(r.Raw).String())
 	reg := s.cfg.Decoder(rec.Topic)(rec, ledger.Origin{})
-	if len(reg.Keys) == 0 {
+	switch {
+	case reg.Reason == topics.CodeRegistryUnavailable:
+		return nil, errNoSchema()
+	case reg.IsTombstone():
+		return rec, nil
+	case len(reg.Keys) == 0:
 		return nil, refuse(client.CodeActionConflict, "the record is still INVALID under the current rules: %s", reg.Reason)
 	}
 	r.Scope, r.Key = reg.Keys[0].Scope, reg.Keys[0].Key
@@ -149,6 +154,11 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 		return nil, refuse(client.CodeActionConflict, "the API has registered the key %s, and the dead letter names no attempt; to send it to clean, reopen the key first", r.Key)
 	}
 	return rec, err
+}
+
+// errNoSchema refuses an action for now, because a record's key needs the Schema Registry.
+func errNoSchema() error {
+	return refuse(client.CodeRecordsUnavailable, "the Schema Registry is unavailable; dedup doctor says why. Repeat the action when it answers")
 }
 
 // rebuildRaw restores the producer's dedup-* headers, which the filter replaced.

@@ -38,7 +38,10 @@ type judge struct {
 
 // take processes one poll, which ended at scanned.
 func (j *judge) take(ctx context.Context, recs []*kgo.Record, scanned []state.Range) error {
-	recs, regs := j.decode(recs)
+	recs, regs, err := j.decode(recs)
+	if err != nil {
+		return err
+	}
 	verdicts, err := j.verdicts(ctx, recs, regs)
 	if err != nil {
 		return err
@@ -75,7 +78,7 @@ func (j *judge) flush() error {
 
 // decode drops the records of other times and scopes. An unreadable scope may have been
 // readable under earlier settings, so the ledger decides about those.
-func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration) {
+func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
 	kept, regs = recs[:0], make([]ledger.Registration, 0, len(recs))
 	for _, rec := range recs {
 		if !j.sel.covers(rec.Timestamp) {
@@ -84,11 +87,15 @@ func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Re
 		reg := j.decoder(rec, ledger.Origin{
 			Gate: ledger.IngressKafka, Topic: ledger.TopicID(j.replay.TopicID), Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 		})
-		if reg.Account == ledger.UnreadableScope || j.sel.scope(reg.Account) {
-			kept, regs = append(kept, rec), append(regs, reg)
+		if reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
+			continue
 		}
+		if reg.Reason == topics.CodeRegistryUnavailable {
+			return nil, nil, errNoSchema()
+		}
+		kept, regs = append(kept, rec), append(regs, reg)
 	}
-	return kept, regs
+	return kept, regs, nil
 }
 
 // verdicts waits until the filter has committed the records. Before that a verdict can
@@ -131,7 +138,7 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 	if !hasKey || !j.sel.scope(reg.Account) {
 		return nil
 	}
-	if !passed && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
+	if (!passed || reg.IsTombstone()) && j.erased.Cover(reg.Account, time.Time{}, rec.Timestamp) {
 		if note := "records from before the erasure of " + ledger.Tenant(reg.Account) + " were left out"; !slices.Contains(j.replay.Notes, note) {
 			j.replay.Notes = append(j.replay.Notes, note)
 		}
@@ -188,6 +195,9 @@ func decision(reg *ledger.Registration, v *state.Verdict) *topics.Decision {
 	d := &topics.Decision{
 		Origin: reg.Origin, Scope: v.Account, Key: v.Key, Verdict: ledger.New, PayloadSHA256: reg.PayloadSHA256,
 		Entry: ledger.Entry{FirstSeenAt: v.FirstSeenAt, ExpiresAt: v.ExpiresAt},
+	}
+	if reg.IsTombstone() && v.Key == "" {
+		d.Reason = reg.Reason
 	}
 	if v.Correction {
 		d.Verdict, d.Reason = ledger.Drift, ledger.ReasonCorrection

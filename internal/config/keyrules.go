@@ -27,13 +27,13 @@ func (c *Config) InputKeyRules() []rules.KeyRule {
 		scopes = append(scopes, topic+"="+c.Topics.Scopes[topic])
 	}
 	if len(scopes) > 0 {
-		all = append(all, rules.KeyRule{Path: "topics.scopes", At: c.from("topics.scopes"), Set: map[string][]string{"scopes": scopes}})
+		all = append(all, rules.KeyRule{Path: "topics.scopes", At: c.from("topics.scopes"), Set: map[string][]string{rules.Scopes: scopes}})
 	}
 	if tenant := c.Topics.Names.TenantFromTopic; tenant != "" && slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) {
-		all[0].Set["tenant_from_topic"] = []string{tenant}
+		all[0].Set[rules.TenantFromTopic] = []string{tenant}
 	}
 	if !c.SchemaRegistry.URL.Empty() { // its address may change
-		all = append(all, rules.KeyRule{Path: "schema_registry.url", At: c.from("schema_registry.url"), Set: map[string][]string{"avro": {"decoded"}}})
+		all = append(all, rules.KeyRule{Path: "schema_registry.url", At: c.from("schema_registry.url"), Set: map[string][]string{rules.Avro: {"decoded"}}})
 	}
 	return all
 }

@@ -88,7 +88,6 @@ func (t *invalidTopic) mostly(ctx context.Context, q Querier, router *topics.Rou
 
 // Fix says what to do if many records are INVALID with a reason code.
 func Fix(code string) string {
-	const otherKey = " Or take the key from the record key or a header: extractors record_key or headers."
 	family, _, _ := strings.Cut(code, ".")
 	byCode := map[string]string{
 		topics.CodeScopeMalformed: "The records do not name tenant:flow. If the record key means something else, " +
@@ -99,16 +98,8 @@ func Fix(code string) string {
 		topics.CodeRecordTooLarge: "Raise topics.max_record_bytes, or send large files by reference.",
 		topics.CodeOutputRejected: "The clean topic refuses the records. Run dedup topics check.",
 		topics.CodeKeyNotFound:    "No extractor of the flow finds a key. Set its extractors and json_pointers; dedup try TOPIC suggests fields.",
-		topics.CodeAvroNoRegistry: "The values name a schema of a Schema Registry. For Avro, set schema_registry.url." + otherKey,
-		topics.CodeProtobuf:       "Protobuf values are not decoded. Take the key from the record key or a header: extractors record_key or headers.",
-
-		topics.CodeAvroUnknownSchema: "The registry does not know the values' schema ID. Check that schema_registry.url is the one that the producers use.",
-		topics.CodeAvroBadSchema:     "The values' schema, or one that it refers to, is invalid or missing in the registry." + otherKey,
-		topics.CodeAvroTooDeep:       "The values are nested more than 100 levels deep." + otherKey,
-		topics.CodeAvroTooLarge:      "The values declare far more data than they contain." + otherKey,
 	}
 	byFamily := map[string]string{
-		"avro":       "The values do not match the schema that they name. Check the producer's serializer, and that schema_registry.url is its registry.",
 		"json":       "The flow's json_pointers select no string or number in the values. Correct them; dedup try TOPIC suggests fields.",
 		"record_key": "The records have no usable record key. Choose another extractor; dedup try TOPIC suggests fields.",
 		"headers":    "The records lack a usable header of the flow's key_headers. Correct the names, or choose another extractor.",

@@ -1,12 +1,17 @@
 package explain
 
-import "dedupledger/topics/msgkey"
+import (
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
+)
 
 // Advice says what to do about a payload that no extractor can open, or returns "".
 func Advice(code string) string {
 	const orElse = " before producing it, send a dedup-key header, or add the content extractor to the flow."
 	const orKey = " before producing it, or send a dedup-key header."
 	const damaged = " is truncated or damaged. Ask the sender for a new copy."
+	const otherKey = " Or take the key from the record key or a header: extractors record_key or headers."
+	const serializer = " Check the producer's serializer, and that schema_registry.url is its registry."
 	return map[msgkey.Code]string{
 		msgkey.PayloadGzip:         "The payload is compressed with gzip. Unpack it" + orElse,
 		msgkey.ContainerTooLarge:   "The container unpacks to more than 32 MiB. Split its content" + orKey,
@@ -21,6 +26,15 @@ func Advice(code string) string {
 		msgkey.PDFMultipleInvoices: "The PDF has several different invoices attached. Split it" + orKey,
 		msgkey.P7MDetached:         "The payload is a signature without the signed file. Produce the file itself.",
 		msgkey.PayloadZip:          "The payload is a zip archive. Unpack it into one record per file" + orElse,
-		msgkey.PayloadAvro:         "The payload is Avro, or other binary data in a Schema Registry frame. Convert it to JSON" + orElse,
+		msgkey.PayloadAvro:         "The payload is Avro, or other binary data in a Schema Registry frame. Set schema_registry.url and give the flow the json extractor, or convert it to JSON" + orElse,
+
+		topics.CodeAvroNoRegistry:    "The value names a schema of a Schema Registry. For Avro, set schema_registry.url." + otherKey,
+		topics.CodeAvroUnknownSchema: "The registry does not know the value's schema ID. Check that schema_registry.url is the one that the producer uses.",
+		topics.CodeAvroBadSchema:     "The value's schema, or one that it refers to, is invalid or missing in the registry." + otherKey,
+		topics.CodeAvroTruncated:     "The value ends before its schema does." + serializer,
+		topics.CodeAvroMalformed:     "The value does not match the schema that it names." + serializer,
+		topics.CodeAvroTooDeep:       "The value is nested more than 100 levels deep." + otherKey,
+		topics.CodeAvroTooLarge:      "The value declares far more data than it contains." + otherKey,
+		topics.CodeProtobuf:          "Protobuf is not decoded. Take the key from the record key or a header: extractors record_key or headers.",
 	}[msgkey.Code(code)]
 }

@@ -78,10 +78,10 @@ func (in *Inspector) reevaluate(q *inspection) {
 	if len(q.reg.Keys) > 0 {
 		t.Key = q.reg.Keys[0].Key
 	}
-	if scope, err := topics.ParseScope(q.reg.Account); err == nil && q.reg.Reason != topics.CodeRecordTooLarge {
+	if scope, err := topics.ParseScope(q.reg.Account); err == nil && q.reg.Reason != topics.CodeRecordTooLarge && !q.reg.IsTombstone() {
 		if _, known := in.Flows.Set.Flow(scope.String()); known {
-			header := func(name string, back int) ([]byte, bool) { return topics.Nth(q.raw.Headers, name, back) }
-			t.Tried = in.Flows.Key(scope, q.raw.Value, header).Flow.Tried
+			header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(q.raw.Record, name, back) }
+			t.Tried = in.Flows.Key(scope, in.Evaluator.Value(q.raw.Record), header).Flow.Tried
 		}
 	}
 	if q.reg.Reason == topics.CodeScopeMalformed {

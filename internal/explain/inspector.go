@@ -14,6 +14,7 @@ import (
 // Evaluator evaluates a raw record exactly as the filter does.
 type Evaluator interface {
 	Registration(rec *kgo.Record, o ledger.Origin) ledger.Registration
+	Value(rec *kgo.Record) []byte // as the extractors read it
 	Decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
 }
 
@@ -55,7 +56,11 @@ func (in *Inspector) Inspect(ctx context.Context, tenants ledger.Tenants, place 
 	if err := in.loadHistory(ctx, q); err != nil {
 		return nil, err
 	}
-	if q.reg != nil {
+	switch {
+	case q.reg == nil:
+	case q.reg.Reason == topics.CodeRegistryUnavailable:
+		q.Unread = "its schema is needed, and the Schema Registry is unavailable"
+	default:
 		in.reevaluate(q)
 	}
 	return &q.Report, nil

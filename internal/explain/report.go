@@ -107,6 +107,8 @@ func (p *Report) verdict(now time.Time, windows Windows) string {
 		return describeSighting(p.Sighting, p.Events)
 	case p.Row != nil:
 		return describeNew(p.Row, p.before(), now, windows)
+	case p.Today != nil && p.Today.Reason == ledger.ReasonTombstone:
+		return origin(&p.Origin, p.Topic, false) + " is a tombstone: it goes to the clean topic as NEW and changes no row."
 	}
 	text := "The ledger has no entry for " + origin(&p.Origin, p.Topic, false) +
 		": it is not decided yet, it was only counted (sightings.keep_per_key), or it lies in a gap"

@@ -125,5 +125,13 @@ func (c *change) limits() (limits []string) {
 	default:
 		limits = append(limits, "topics.scope_from changes: a record that gets another tenant is not looked up in its old one")
 	}
+	for _, name := range []string{rules.Scopes, rules.TenantFromTopic} {
+		if !slices.Equal(c.was.Outside(name), c.ours.definition.Outside(name)) {
+			limits = append(limits, "topics."+name+" changes: a record that gets another scope is not looked up in its old one")
+		}
+	}
+	if c.was.Outside(rules.Avro) != nil && c.ours.definition.Outside(rules.Avro) == nil {
+		limits = append(limits, "schema_registry.url is removed: keys that were taken from Avro values are not looked up")
+	}
 	return limits
 }

@@ -40,7 +40,9 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		f.replaced = append(f.replaced, replacedSet{set, r.At})
 		if !slices.Contains(distinct, fingerprint) {
 			distinct = append(distinct, fingerprint)
-			f.earlier = append(f.earlier, topics.EarlierRules{Input: input, Keyer: NewKeyer(set), Differ: differ(r.Rules, active)})
+			f.earlier = append(f.earlier, topics.EarlierRules{
+				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Differ: differ(r.Rules, active),
+			})
 		}
 	}
 	s.followed.Store(f)
@@ -77,8 +79,11 @@ func (r *Rule) withoutKeySettings() Rule {
 
 // Names of the settings outside flows that belong to the key rules.
 const (
-	ScopeFrom   = "scope_from"
-	HeaderNames = "header_names" // each item is ours=theirs
+	ScopeFrom       = "scope_from"
+	HeaderNames     = "header_names"      // each item is ours=theirs
+	Scopes          = "scopes"            // each item is topic=tenant:flow
+	TenantFromTopic = "tenant_from_topic" // only if the scope comes from the topic
+	Avro            = "avro"
 )
 
 // Outside returns the value of a setting outside flows.
@@ -120,6 +125,9 @@ func (m KeyRules) byScope() func(scope string) KeyRules {
 	}
 	return func(scope string) (applying KeyRules) {
 		for i, r := range m {
+			if r.Set[Scopes] != nil {
+				continue // it chooses scopes, but no key within one
+			}
 			if globs[i] == nil || globs[i].match(scope) {
 				applying = append(applying, KeyRule{Key: r.Key, Set: r.Set})
 			}

@@ -102,6 +102,9 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 			return err
 		}
 		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByPayloadSQL, otherRowSQL, ownEventByPayloadSQL, otherDriftSQL} {
+			if sql == otherRowSQL {
+				v.passTombstones()
+			}
 			if err := v.lookUp(ctx, tx, sql); err != nil {
 				return err
 			}
@@ -119,6 +122,15 @@ type verdictLookup struct {
 	since  time.Time
 	found  []state.Verdict
 	closed []bool
+}
+
+// passTombstones decides the committed tombstones that left no row or event: they went to clean.
+func (v *verdictLookup) passTombstones() {
+	for i := range v.regs {
+		if r := &v.regs[i]; !v.closed[i] && r.IsTombstone() {
+			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.New, Account: r.Account}, true
+		}
+	}
 }
 
 // params returns the indexes of the open records and the parameters of verdictInput.
