@@ -4,7 +4,7 @@ config:
   kafka:
     brokers: [] # required: [kafka:9092]
   redis:
-    addrs: [] # required: [redis:6379]
+    addrs: [] # optional: [redis:6379]
   postgres:
     url: "" # required: postgres://dedup_app@postgres/dedup
 
@@ -24,6 +24,8 @@ secrets:
   postgresCA: {name: "", key: ca.crt} # sslmode then defaults to verify-full
   redisPassword: {name: "", key: password}
   redisCA: {name: "", key: ca.crt} # turns TLS on
+  registryPassword: {name: "", key: password} # with config.schema_registry.username
+  registryCA: {name: "", key: ca.crt}
   kafkaPassword: {name: "", key: password} # with config.kafka.sasl
   kafkaCA: {name: "", key: ca.crt} # turns TLS on
   kafkaCert: {name: "", key: tls.crt}

@@ -23,6 +23,8 @@ A role is "app" (filter, API, topics job), "owner" (migration, months and archiv
   {{- $all = concat $all (list
     (list $s.redisPassword "redis-password" "redis.password_file")
     (list $s.redisCA "redis-ca.crt" "redis.tls.ca_file")
+    (list $s.registryPassword "registry-password" "schema_registry.password_file")
+    (list $s.registryCA "registry-ca.crt" "schema_registry.tls.ca_file")
     (list $s.kafkaPassword "kafka-password" "kafka.sasl.password_file")
     (list $s.kafkaCA "kafka-ca.crt" "kafka.tls.ca_file")
     (list $s.kafkaCert "kafka-client.crt" "kafka.tls.cert_file")
@@ -64,7 +66,7 @@ A role is "app" (filter, API, topics job), "owner" (migration, months and archiv
 {{- end -}}
 {{- range include "dedup.files" . | fromJsonArray -}}
   {{- if .setting }}{{ include "dedup.set" (list $c .setting (print "/etc/dedup/secrets/" .path)) }}{{ end -}}
-  {{- with regexFind `^\w+\.tls\.` .setting }}{{ include "dedup.set" (list $c (print . "enabled") true) }}{{ end -}}
+  {{- with regexFind `^(kafka|redis)\.tls\.` .setting }}{{ include "dedup.set" (list $c (print . "enabled") true) }}{{ end -}}
 {{- end -}}
 {{- if $.Values.secrets.postgresCA.name -}}
   {{- range $key, $url := pick $c.postgres "url" "search_url" -}}

@@ -3,11 +3,11 @@
 {{- $c := .Values.config -}}
 {{- $s3 := dig "archive" "s3" dict $c -}}
 {{- $ports := list -}}
-{{- range concat $c.kafka.brokers $c.redis.addrs }}{{ $ports = append $ports (regexFind `\d+$` .) }}{{ end -}}
+{{- range concat $c.kafka.brokers (dig "redis" "addrs" list $c) }}{{ $ports = append $ports (regexFind `\d+$` .) }}{{ end -}}
 {{- /* Sentinels name a master whose port is not in the configuration. */ -}}
-{{- if $c.redis.master_name }}{{ $ports = append $ports "6379" }}{{ end -}}
+{{- if dig "redis" "master_name" "" $c }}{{ $ports = append $ports "6379" }}{{ end -}}
 {{- range compact (list $c.postgres.url $c.postgres.search_url .Values.postgresOwnerURL (dig "archive" "postgres_url" "" $c)
-  (dig "sasl" "token_url" "" $c.kafka) (dig "otel" "endpoint" "" $c) $s3.endpoint) -}}
+  (dig "sasl" "token_url" "" $c.kafka) (dig "schema_registry" "url" "" $c) (dig "otel" "endpoint" "" $c) $s3.endpoint) -}}
   {{- $default := get (dict "http:" "80" "https:" "443") (regexFind `^\w+:` .) | default "5432" -}}
   {{- range regexReplaceAll `^\w+://([^?]*@)?([^/?]*).*` . "${2}" | splitList "," -}}
     {{- $ports = append $ports (regexFind `:\d+$` . | trimPrefix ":" | default $default) -}}

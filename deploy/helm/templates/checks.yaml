@@ -1,9 +1,9 @@
 {{/* Combinations of values that values.schema.json cannot explain. Renders nothing. */}}
 {{- $v := .Values -}}
-{{- if not (and (dig "kafka" "brokers" "" $v.config) (dig "redis" "addrs" "" $v.config) (dig "postgres" "url" "" $v.config)) -}}
-  {{- fail "set config.kafka.brokers, config.redis.addrs and config.postgres.url" -}}
+{{- if not (and (dig "kafka" "brokers" "" $v.config) (dig "postgres" "url" "" $v.config)) -}}
+  {{- fail "set config.kafka.brokers and config.postgres.url" -}}
 {{- end -}}
-{{- range $path, $addresses := dict "kafka.brokers" $v.config.kafka.brokers "redis.addrs" $v.config.redis.addrs -}}
+{{- range $path, $addresses := dict "kafka.brokers" $v.config.kafka.brokers "redis.addrs" (dig "redis" "addrs" list $v.config) -}}
   {{- range $addresses -}}
     {{- if not (regexMatch `^(\[[^\]\s]+\]|[^\s:/@]+):\d{1,5}$` (toString .)) -}}
       {{- fail (printf "config.%s: write each address as host:port" $path) -}}
