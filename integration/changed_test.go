@@ -26,12 +26,12 @@ func (b *bundle) requireBothHashes(t *testing.T, nth, first int) {
 }
 
 // TestSameIDOtherBytes: one id comes again with one digit changed, with other
-// line ends, with its JSON keys in another order, and as it was. Only the last is
-// a duplicate; of the others nothing is lost, and the ledger shows them as open.
+// line ends, with its JSON keys in another order, and as it was. With hash: raw only the
+// last is a duplicate; of the others nothing is lost, and the ledger shows them as open.
 // Fault card: F17.
 func TestSameIDOtherBytes(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1})
+	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "*:*", hash: raw}`})
 	f := b.start(t, 0)
 	edi := func(value string) message {
 		m := order("acme:edifact", "1", 5)

@@ -86,7 +86,8 @@ func TestEveryFormatInOneTopic(t *testing.T) {
 		- {match: "acme:sftp", extractors: [sftp]}
 		- {match: "acme:rest", extractors: [rest]}
 		- {match: "acme:cloudevents", extractors: [ce]}
-		- {match: "newco:*", mode: observe}`})
+		- {match: "newco:*", mode: observe}
+		- {match: "*:*", hash: raw}`}) // the laws compare bytes
 	messages := ofEachFormat(t)
 
 	// An interchange that is cut: neither its number nor its transport ID is registered.
