@@ -28,6 +28,13 @@ type Delays struct {
 	PastWindow int64 `json:"pastWindow"`
 }
 
+func (d *Delays) pastWindow() int64 {
+	if d == nil {
+		return 0
+	}
+	return d.PastWindow
+}
+
 // Within is the number of duplicates that a window catches.
 type Within struct {
 	Window     string `json:"window"`

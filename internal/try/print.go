@@ -10,6 +10,7 @@ import (
 	"dedupledger/internal/setting"
 	"dedupledger/internal/setup"
 	"dedupledger/internal/table"
+	"dedupledger/topics"
 )
 
 const shownChanges = 20
@@ -27,7 +28,7 @@ func (r *Report) Print(w io.Writer) error {
 		r.printVerdicts(t)
 		r.printReasons(t)
 		r.printRepeated(t)
-		r.Delays.print(t)
+		r.Delays.print(t, r.Newest.Sub(r.Oldest))
 		r.printSuggestions(t)
 	}
 	return t.Flush()
@@ -85,7 +86,7 @@ func (o *Outcome) printRepeated(t table.Table) {
 	}
 }
 
-func (d *Delays) print(t table.Table) {
+func (d *Delays) print(t table.Table, span time.Duration) {
 	if d == nil {
 		return
 	}
@@ -98,6 +99,9 @@ func (d *Delays) print(t table.Table) {
 		line(t, "The latest came after %s, which is more than any window.", longest)
 	} else {
 		line(t, "The latest came after %s. A window of %s or more would catch them all.", longest, d.Window)
+	}
+	if span > time.Second && 2*d.LongestSeconds > span.Seconds() {
+		line(t, "The records span only %s, so later resends cannot show. Allow a margin.", secondsText(span.Seconds()))
 	}
 	if d.PastWindow > 0 {
 		line(t, "%d came after the configured window. The filter catches them in a backlog, but not as they arrive.", d.PastWindow)
@@ -116,7 +120,7 @@ func (r *Report) printSuggestions(t table.Table) {
 	case len(r.Suggestions) > 0:
 		line(t, "\nFields that look like IDs, in the first %d records", r.Sampled)
 		t.Row("  option", "present", "distinct", "repeated with other bytes")
-	case r.Sampled > 0 && 2*r.Verdicts.Invalid > r.Records:
+	case r.Sampled > 0 && 2*r.Verdicts.Invalid > r.Records && r.Reasons[0].Code != topics.CodeAvroNoRegistry:
 		line(t, "\nNo field, header or record key looks like an ID. --key content finds exact copies.")
 	}
 	for _, s := range r.Suggestions {
@@ -132,6 +136,9 @@ func (r *Report) printComparison(t table.Table) {
 	t.Row("SEEN", now.Seen, c.Verdicts.Seen)
 	t.Row("DRIFT", now.Drift, c.Verdicts.Drift)
 	t.Row("INVALID", now.Invalid, c.Verdicts.Invalid)
+	if a, b := r.Delays.pastWindow(), c.Delays.pastWindow(); a+b > 0 {
+		t.Row("late", a, b, "duplicates that came after the window; NEW in the list below")
+	}
 	if c.Changed == 0 {
 		line(t, "\nNo verdict would change.")
 		return

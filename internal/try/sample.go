@@ -40,7 +40,7 @@ type field struct {
 	present, changed int
 	last             int               // the number of the last record that had it
 	payloads         map[uint64]uint64 // the first payload of each value
-	unlike           bool              // a value was a time, a fraction or a sentence
+	unlike           int               // values that are times, fractions or sentences
 }
 
 func newSample() *sample {
@@ -122,7 +122,9 @@ func (s *sample) note(key, value string, payload uint64) {
 		s.fields[key] = f
 	}
 	f.present, f.last = f.present+1, s.records
-	f.unlike = f.unlike || key != setup.KeyRecord && unlikeID(value)
+	if key != setup.KeyRecord && unlikeID(value) {
+		f.unlike++
+	}
 	sum := maphash.String(s.seed, value)
 	if first, known := f.payloads[sum]; !known {
 		f.payloads[sum] = payload

@@ -43,7 +43,7 @@ func (s *sample) suggestions() []Suggestion {
 		}
 		distinct := len(f.payloads)
 		varies := distinct > 1 || len(s.payloads) == 1 && named(key)
-		if !f.unlike && !otherName.MatchString(key) && varies && 2*f.present > s.records && float64(distinct) >= share*float64(len(s.payloads)) {
+		if 2*f.unlike < f.present && !otherName.MatchString(key) && varies && 2*f.present > s.records && float64(distinct) >= share*float64(len(s.payloads)) {
 			found = append(found, Suggestion{Key: key, Present: f.present, Distinct: distinct, Changed: f.changed})
 		}
 	}

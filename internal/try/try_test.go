@@ -160,6 +160,7 @@ func TestComparison(t *testing.T) {
 	require.Equal(t, []Transition{{"NEW", "INVALID", 1}, {"SEEN", "NEW", 1}, {"DRIFT", "NEW", 1}}, r.Against.Transitions)
 	require.Equal(t, Change{"orders/0/4", Side{Verdict: "SEEN", Key: "json:1"}, Side{Verdict: "NEW", Key: "json:de/1", PastWindow: "1h"}}, r.Against.Changes[2])
 	require.Regexp(t, `orders/0/1 +DRIFT json:1 +NEW json:fr/1`, text(t, r))
+	require.Regexp(t, `late +0 +1 `, text(t, r))
 }
 
 func TestSuggestions(t *testing.T) {
