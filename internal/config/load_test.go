@@ -153,7 +153,7 @@ func TestRefusals(t *testing.T) {
 	for _, c := range []struct{ file, want string }{
 		{"a: [", "not YAML: line 1: did not find expected node content"},
 		{"log: {}\n---\nlog: {}\n", "more than one YAML document"},
-		{"- a\n", ":1: not a section; known keys are log, http, kafka, topics, processor, redis, postgres, months, sightings, " +
+		{"- a\n", ":1: not a section; known keys are log, http, kafka, topics, schema_registry, processor, redis, postgres, months, sightings, " +
 			"duplicates, archive, metrics, otel, builtin_rules, flows"},
 		{"log: &a {level: *a}\n", ":1: log.level: a list or section where one value is needed"},
 		{"<<: {a: b}\n", ":1: <<: unknown key; expected one of"},

@@ -1,4 +1,4 @@
-# dedup.yaml - every key with its default. Must be set: kafka.brokers, redis.addrs, postgres.url.
+# dedup.yaml - every key with its default. Must be set: kafka.brokers, postgres.url.
 # Environment wins over the file: DEDUP_ + path in upper case, "_" between (postgres.url -> DEDUP_POSTGRES_URL), lists a,b, maps k=v,k=v.
 # `flows` and `tokens` come from files only. A key ending in _file holds a path that is re-read when the file changes (rotation).
 # Unknown keys are errors, unknown DEDUP_ variables a warning (Kubernetes makes some). Durations: 500ms 30s 15m 12h 7d 10y. Sizes: 64KiB 10MiB. See `dedup config show`.
