@@ -163,6 +163,12 @@ var controls = []control{
 		in: unit, test: "TestObserve", says: `Not equal`,
 	},
 	{
+		name:    "corrections not compared with the cache",
+		file:    "processor/correction.go",
+		changes: []change{{`if len(hits) == 0 {`, `if len(hits) >= 0 {`}},
+		in:      integration, test: "TestCorrectionSurvivesRestore", says: `are the same correction`,
+	},
+	{
 		name: "an orphan decides like any row",
 		file: "migrations/sql/00029_register_steps.sql",
 		changes: []change{{

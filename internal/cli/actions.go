@@ -21,7 +21,7 @@ func newActions(p *program) *cobra.Command {
 		row: func(a *client.Action) []string {
 			return []string{a.ID, a.At.String(), a.Actor, a.Kind, subjectOf(a), a.Reason, a.Outcome()}
 		},
-		columns: "id at actor kind scope key place reason detail.outcome detail.id",
+		columns: "id at actor kind scope key place reason detail.outcome detail.id tenant partner",
 	}
 	c := &cobra.Command{
 		Use:         "actions [flags]",

@@ -140,7 +140,7 @@ func newExplain(p *program) *cobra.Command {
 				return err
 			}
 			answer := &explanation{*found}
-			if err := p.printAnswer(server.response(), answer.text, "about at words scope key", answer.sentences()...); err != nil {
+			if err := p.printAnswer(server.response(), answer.text, "about at words scope key tenant partner", answer.sentences()...); err != nil {
 				return err
 			}
 			if !answer.Complete {

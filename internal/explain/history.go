@@ -115,7 +115,7 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if row.RetryCount > 0 {
 		text += fmt.Sprintf("; duplicates so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
-	return text + "."
+	return text + "." + stamp(&row.Origin, row.RecordTime)
 }
 
 // whyNew explains a NEW from the previous registration.
@@ -148,7 +148,7 @@ func describeClosed(row *ledger.Found) string {
 func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
-		return "INVALID " + x.Reason + ": " + from + " was not accepted" + review(x) + "."
+		return "INVALID " + x.Reason + ": " + from + " was not accepted" + review(x) + "." + stamp(&x.Origin, x.RecordTime)
 	}
 	text := x.Verdict.String() + ": " + from + " is a duplicate of "
 	row := comparedWith(x, before)
@@ -160,7 +160,18 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	if x.Matched != "" {
 		text += "; found by the key " + x.Matched
 	}
-	return text + review(x) + "."
+	return text + review(x) + "." + stamp(&x.Origin, x.RecordTime)
+}
+
+// stamp gives a Kafka record's own time. All other times are those of processing.
+func stamp(from *ledger.Origin, at time.Time) string {
+	switch {
+	case from.Gate != ledger.IngressKafka:
+		return ""
+	case at.IsZero():
+		return " Its timestamp is unknown."
+	}
+	return " Its timestamp is " + formatTime(at) + "."
 }
 
 func comparedWith(x *ledger.Sighting, before []ledger.Event) *ledger.Found {
@@ -187,6 +198,16 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 
 func review(x *ledger.Sighting) string {
 	switch {
+	case x.Forwarded == ledger.ForwardedNever:
+		return "; it is a correction that will never reach the clean topic"
+	case ledger.IsCorrection(x.Verdict, x.Reason):
+		return "; passed to clean as a correction (on_drift: pass)"
+	case x.Released:
+		return "; released"
+	case x.Reason == ledger.ReasonDropped:
+		return "; held without review (on_drift: drop)"
+	case x.Reason == ledger.ReasonRepeated:
+		return "; an equal payload was passed, released or has a review item"
 	case x.State == "":
 		return ""
 	case x.Action != 0:

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -94,7 +95,7 @@ func TestHistory(t *testing.T) {
 			t.Parallel()
 			var words []string
 			for _, s := range History(c.events, c.now, func(*ledger.Found) string { return "dedup.yaml:93" }) {
-				words = append(words, s.Words)
+				words = append(words, strings.TrimSuffix(s.Words, " Its timestamp is unknown."))
 			}
 			require.Equal(t, c.want, words)
 			require.Equal(t, c.next, Next(c.events, c.now))
@@ -110,4 +111,13 @@ func TestDoubled(t *testing.T) {
 	require.Len(t, results, 2)
 	require.Contains(t, results[1].Words, "NEW a second time: Redis did not know the key")
 	require.Equal(t, Next(events[:1], day(3)), Next(events, day(3)))
+}
+
+func TestHistoryNamesTimestampAndOutcome(t *testing.T) {
+	t.Parallel()
+	row := &ledger.Found{Entry: ledger.Entry{Origin: kafka(1)}}
+	passed := &ledger.Sighting{Origin: kafka(2), Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, RecordTime: day(2)}
+	all := History([]ledger.Event{{At: day(1), Row: row}, {At: day(3), Sighting: passed}}, day(5), func(*ledger.Found) string { return "" })
+	require.Contains(t, all[0].Words, "timestamp is unknown")
+	require.Regexp(t, "as a correction.*timestamp is 2026-11-02", all[1].Words)
 }
