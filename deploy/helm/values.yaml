@@ -31,6 +31,9 @@ secrets:
   kafkaCert: {name: "", key: tls.crt}
   kafkaKey: {name: "", key: tls.key}
   tokens: {name: "", key: tokens.yaml} # without it, only kubectl port-forward reaches the API
+  oidcClientSecret: {name: "", key: client-secret} # with config.http.oidc and secrets.tokens
+  oidcSessionKey: {name: "", key: session-key}
+  oidcCA: {name: "", key: ca.crt}
   archiveAccessKey: {name: "", key: access-key} # for the archive and admin jobs
   archiveSecretKey: {name: "", key: secret-key}
   searchAccessKey: {name: "", key: access-key} # a read-only S3 key for the API

@@ -85,7 +85,7 @@ character, so every value like USER:...@ counts. JSON, unlike YAML, never folds 
 */}}
 {{- define "dedup.configKind" -}}
 {{- $text := `([^"\\]|\\.)*` -}}
-{{- $password := printf `(://%s:|:[^/"])%s@|(?i:password|secret)(\s*[=:]|":)` $text $text -}}
+{{- $password := printf `(://%s:|:[^/"])%s@|(?i:password|secret|session_key)(\s*[=:]|":)` $text $text -}}
 {{ include "dedup.config" . | fromYaml | toJson | regexMatch $password | ternary "Secret" "ConfigMap" }}
 {{- end }}
 

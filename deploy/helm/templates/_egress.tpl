@@ -7,7 +7,7 @@
 {{- /* Sentinels name a master whose port is not in the configuration. */ -}}
 {{- if dig "redis" "master_name" "" $c }}{{ $ports = append $ports "6379" }}{{ end -}}
 {{- range compact (list $c.postgres.url $c.postgres.search_url .Values.postgresOwnerURL (dig "archive" "postgres_url" "" $c)
-  (dig "sasl" "token_url" "" $c.kafka) (dig "schema_registry" "url" "" $c) (dig "otel" "endpoint" "" $c) $s3.endpoint) -}}
+  (dig "sasl" "token_url" "" $c.kafka) (dig "schema_registry" "url" "" $c) (dig "http" "oidc" "issuer" "" $c) (dig "otel" "endpoint" "" $c) $s3.endpoint) -}}
   {{- $default := get (dict "http:" "80" "https:" "443") (regexFind `^\w+:` .) | default "5432" -}}
   {{- range regexReplaceAll `^\w+://([^?]*@)?([^/?]*).*` . "${2}" | splitList "," -}}
     {{- $ports = append $ports (regexFind `:\d+$` . | trimPrefix ":" | default $default) -}}

@@ -67,15 +67,28 @@ spec:
     {{- with $pods.volumes }}{{ toYaml . | nindent 4 }}{{ end }}
 {{- end }}
 
-{{/* The Secret keys in a pod. Only the API gets the tokens, and only the archive and admin jobs the owner's S3 keys. */}}
+{{/* The Secret keys in a pod. Only the API gets the tokens and the OIDC secrets, and only the archive and admin jobs the owner's S3 keys. */}}
 {{- define "dedup.mounted" -}}
 {{- $files := list -}}
 {{- range include "dedup.files" (list .root .role) | fromJsonArray -}}
   {{- if or (not (hasPrefix "s3-" .path)) (ne $.role "owner") (eq $.component "archive") }}{{ $files = append $files . }}{{ end -}}
 {{- end -}}
-{{- $tokens := .root.Values.secrets.tokens -}}
-{{- if and (eq .component "serve") $tokens.name -}}
-  {{- $files = append $files (dict "secret" $tokens.name "key" $tokens.key "path" "tokens.yaml") -}}
+{{- if eq .component "serve" }}{{ $files = concat $files (include "dedup.apiFiles" .root | fromJsonArray) }}{{ end -}}
+{{- toJson $files -}}
+{{- end }}
+
+{{/* The Secret keys that only the API mounts, with the variable that names each. */}}
+{{- define "dedup.apiFiles" -}}
+{{- $s := .Values.secrets -}}
+{{- $files := list -}}
+{{- range list
+  (list $s.tokens "tokens.yaml" "DEDUP_HTTP_TOKENS_FILE")
+  (list $s.oidcClientSecret "oidc-client-secret" "DEDUP_HTTP_OIDC_CLIENT_SECRET_FILE")
+  (list $s.oidcSessionKey "oidc-session-key" "DEDUP_HTTP_OIDC_SESSION_KEY_FILE")
+  (list $s.oidcCA "oidc-ca.crt" "DEDUP_HTTP_OIDC_CA_FILE") -}}
+  {{- if (first .).name -}}
+    {{- $files = append $files (dict "secret" (first .).name "key" (first .).key "path" (index . 1) "variable" (index . 2)) -}}
+  {{- end -}}
 {{- end -}}
 {{- toJson $files -}}
 {{- end }}

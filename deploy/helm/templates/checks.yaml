@@ -32,6 +32,13 @@
 {{- if and $v.secrets.kafkaPassword.name (not (dig "kafka" "sasl" "mechanism" "" $v.config)) -}}
   {{- fail "secrets.kafkaPassword needs config.kafka.sasl.mechanism" -}}
 {{- end -}}
+{{- $oidc := dig "http" "oidc" dict $v.config -}}
+{{- if and $oidc.issuer (not $v.secrets.tokens.name) -}}
+  {{- fail "config.http.oidc needs secrets.tokens, whose group and claim entries give access" -}}
+{{- end -}}
+{{- if and $oidc.console_url (not (or $v.secrets.oidcSessionKey.name $oidc.session_key $oidc.session_key_file)) -}}
+  {{- fail "config.http.oidc.console_url needs secrets.oidcSessionKey" -}}
+{{- end -}}
 {{- if regexMatch `[:/]` ($v.ingress.host | default "") -}}
   {{- fail "ingress.host: write a host name without scheme, port or path, such as dedup.example.com" -}}
 {{- end -}}

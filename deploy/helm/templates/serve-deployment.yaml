@@ -1,6 +1,6 @@
 {{- if .Values.api.enabled -}}
 {{- $env := dict "DEDUP_HTTP_LISTEN" ":8080" "DEDUP_HTTP_SHUTDOWN_DELAY" (printf "%ds" (int .Values.api.shutdownDelaySeconds)) -}}
-{{- if .Values.secrets.tokens.name }}{{ $_ := set $env "DEDUP_HTTP_TOKENS_FILE" "/etc/dedup/secrets/tokens.yaml" }}{{ end -}}
+{{- range include "dedup.apiFiles" . | fromJsonArray }}{{ $_ := set $env .variable (print "/etc/dedup/secrets/" .path) }}{{ end -}}
 {{- $pod := dict "root" . "component" "serve" "role" "app" "resources" .Values.api.resources "env" $env -}}
 # The API and the console, scaled separately from the filter.
 apiVersion: apps/v1
