@@ -313,7 +313,8 @@ func (t *traffic) watched() invariants.Message {
 // changed is a copy with another payload.
 func (t *traffic) changed() invariants.Message {
 	m := t.recent[t.rng.IntN(len(t.recent))]
-	m.Value = append(bytes.Clone(m.Value), '\n')
+	// A line end changes only the payloads that hash: body cannot read.
+	m.Value = append(bytes.Replace(m.Value, []byte("QTY+21:5"), []byte("QTY+21:6"), 1), '\n')
 	return m
 }
 

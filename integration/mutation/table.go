@@ -133,6 +133,12 @@ var controls = []control{
 		in:      rulesOf, test: "TestEveryChainIsWhole", says: `needs at least one`,
 	},
 	{
+		name:    "an activation that fences no filter",
+		file:    "ledger/cold/rules.go",
+		changes: []change{{`set claim = t.claim, held_claim`, `set held_claim`}},
+		in:      cold, test: "TestActivationFencesTheFilters", says: `error in its chain|Expected error`,
+	},
+	{
 		name: "a filter that runs on when other rules are made active",
 		file: "internal/app/filter.go",
 		changes: []change{{

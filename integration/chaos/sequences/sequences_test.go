@@ -35,6 +35,7 @@ func TestShortSequences(t *testing.T) {
 	custody := written(t, "custody", "history acme; history beta; backup; archive; hold acme; erase beta; restore; erase acme")
 	jobs := []*job{
 		actions, custody,
+		written(t, "replaced rules", "send acme/dated1 0; activate rules; send acme/dated1 1; send acme/strict1 0; activate rules; send acme/strict1 0"),
 		// The backup is older than the raw partition's position.
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
 		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
