@@ -20,7 +20,7 @@ import (
 )
 
 func (a *app) consoleSources() api.Console {
-	in := &health.Installation{Positions: a.cold.PartitionStates, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
+	in := &health.Installation{Positions: a.cold.PartitionStates, Invalid: a.mostlyInvalid, Group: a.Config.Kafka.Group, LedgerID: a.cold.ID()}
 	c := api.Console{
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
 		Status: func(ctx context.Context) *client.Findings {
@@ -41,10 +41,7 @@ func (a *app) consoleSources() api.Console {
 
 // connectStatus gives the status its own clients, which connect on first use.
 func (a *app) connectStatus(in *health.Installation) error {
-	router, err := a.Config.Router()
-	if err != nil {
-		return fmt.Errorf("compiling the topic names: %w", err)
-	}
+	router := a.evaluator.Router
 	opts := append(clients.KafkaOptions(a.Config.Kafka), kgo.ClientID("dedup-ledger-status"), kgo.RequestRetries(1))
 	cl, err := kgo.NewClient(append(opts, a.ClientOptions...)...)
 	if err != nil {
@@ -55,6 +52,17 @@ func (a *app) connectStatus(in *health.Installation) error {
 		in.Kafka, in.First, in.IsRaw = kadm.NewClient(cl), reader.First, router.IsRaw
 	}
 	return nil
+}
+
+func (a *app) mostlyInvalid(ctx context.Context) (all []client.Finding, err error) {
+	err = a.cold.ReadOnly(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		found, err := doctor.MostlyInvalid(ctx, tx, a.evaluator.Router)
+		for _, f := range found {
+			all = append(all, client.Finding{Level: string(f.Level), Area: "Records", Text: f.Text, Repair: f.Repair})
+		}
+		return err
+	})
+	return all, err
 }
 
 func (a *app) archivedMonths(ctx context.Context) ([]client.ArchivedMonth, error) {

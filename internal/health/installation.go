@@ -23,6 +23,7 @@ import (
 
 const (
 	reuseLook       = 2 * time.Second
+	reuseInvalid    = 10 * time.Second
 	kafkaTimeout    = 5 * time.Second
 	postgresTimeout = 2 * time.Second
 	// stalledAfter outlasts a rebalance.
@@ -43,6 +44,7 @@ type Installation struct {
 	Kafka     *kadm.Client // nil without kafka.brokers
 	First     func(context.Context, topics.RecordAddress) (records.Head, error)
 	Positions func(context.Context) ([]ledger.PartitionState, error)
+	Invalid   func(context.Context) ([]client.Finding, error) // topics whose records are nearly all INVALID; optional
 	IsRaw     func(topic string) bool
 	Group     string
 	LedgerID  uuid.UUID
@@ -51,6 +53,9 @@ type Installation struct {
 	mu     sync.Mutex
 	last   client.Findings
 	behind map[ledger.Partition]*backlog
+
+	invalid   []client.Finding
+	invalidAt time.Time
 }
 
 func (in *Installation) now() time.Time {
@@ -74,6 +79,9 @@ func (in *Installation) Status(ctx context.Context) client.Findings {
 func (in *Installation) look(ctx context.Context) (found client.Findings) {
 	fs := (*findings)(&found.Items)
 	rows := in.positions(ctx)
+	if len(rows) > 0 {
+		found.Items = in.mostlyInvalid(ctx)
+	}
 	if in.Kafka == nil {
 		if len(rows) > 0 {
 			fs.fix(client.LevelWarn, areaGroup, "This server cannot tell whether a filter is running", "set kafka.brokers")
@@ -119,6 +127,18 @@ func (in *Installation) positions(ctx context.Context) map[ledger.Partition]*led
 		rows[states[i].Partition] = &states[i]
 	}
 	return rows
+}
+
+// mostlyInvalid keeps its last result if PostgreSQL does not answer.
+func (in *Installation) mostlyInvalid(ctx context.Context) []client.Finding {
+	if in.Invalid != nil && in.now().Sub(in.invalidAt) >= reuseInvalid {
+		ctx, cancel := context.WithTimeout(ctx, postgresTimeout)
+		defer cancel()
+		if found, err := in.Invalid(ctx); err == nil {
+			in.invalid, in.invalidAt = found, in.now()
+		}
+	}
+	return slices.Clone(in.invalid)
 }
 
 func (in *Installation) describeGroup(ctx context.Context, fs *findings) *client.FilterGroup {
