@@ -92,7 +92,7 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*reviewO
 	page := client.ReviewPage{Items: make([]client.ReviewItem, len(a.Items)), Next: next(a.Next)}
 	for i := range a.Items {
 		x := &a.Items[i]
-		summary := "Identical resend"
+		summary := "Resend with the same content"
 		if x.Verdict != ledger.Seen {
 			summary = review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
 		}

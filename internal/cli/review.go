@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -61,6 +62,7 @@ type reviewCommand struct {
 	p           *program
 	by          string
 	newest, all bool
+	changes     bool
 	limit       int
 }
 
@@ -80,6 +82,7 @@ func newReview(p *program) *cobra.Command {
 	c.Flags().StringVar(&r.by, "by", "", "count by `GROUP`: partner or reason")
 	c.Flags().BoolVar(&r.newest, "newest", false, "list the newest first")
 	c.Flags().BoolVar(&r.all, "closed", false, "also list closed items and identical resends, newest first (default: of the last 30 days)")
+	c.Flags().BoolVar(&r.changes, "changes", false, "put each drift's change into the table; needs the role payload, and each read is audited")
 	limitFlag(c, &r.limit, defaultRows)
 	return c
 }
@@ -89,6 +92,8 @@ func (r *reviewCommand) run(c *cobra.Command) error {
 	switch {
 	case err != nil:
 		return err
+	case r.changes && (r.by != "" || r.p.output != outputTable):
+		return usage(c, errors.New("--changes works only for the table of items; use dedup diff for other formats"))
 	case r.all && r.by+r.code != "":
 		return usage(c, errors.New("--closed cannot be combined with --by or --reason-code"))
 	case r.by == "partner" || r.by == "reason":
@@ -96,19 +101,40 @@ func (r *reviewCommand) run(c *cobra.Command) error {
 	case r.by != "":
 		return usage(c, fmt.Errorf("--by %q: must be partner or reason", r.by))
 	}
+	return r.list(c, q)
+}
+
+func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
+	server, err := r.p.client(c)
+	if err != nil {
+		return err
+	}
+	var unread error
+	summary := func(x *client.ReviewItem) string {
+		if !r.changes || x.Status != "DRIFT" || x.Origin.Gate != "kafka" {
+			return x.Summary
+		}
+		d, err := server.Diff(c.Context(), url.Values{"place": {x.Place}, "original": {"auto"}})
+		if err != nil {
+			unread = fmt.Errorf("not every change could be read: %w", err)
+			return x.Summary
+		}
+		return cmp.Or(d.Summary, strings.Join(d.Notes, " "))
+	}
 	list := listing[client.ReviewItem]{
-		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY"},
+		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY"},
 		row: func(x *client.ReviewItem) []string {
-			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + x.State), x.Place, x.Summary}
+			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + x.State), x.Place, summary(x)}
 		},
-		columns: "seenAt recordTime scope partner document key status state reason place payloadSha256 summary",
+		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary",
 	}
 	if r.all {
 		list.fetch = pagesOf((*client.Client).PartnerMessages)
 	} else if r.newest {
 		q.Set("order", "newest")
 	}
-	return list.run(c, r.p, q)
+	err = list.run(c, r.p, q)
+	return cmp.Or(err, unread)
 }
 
 func (r *reviewCommand) groups(c *cobra.Command, q url.Values) error {

@@ -1,6 +1,8 @@
 package review_test
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -39,11 +41,21 @@ func TestEverySchemeWithASenderHasALayout(t *testing.T) {
 	}
 }
 
+// The console's CSV exports derive the partner from a key themselves.
+func TestConsoleKnowsTheSameSenders(t *testing.T) {
+	t.Parallel()
+	source, err := os.ReadFile("../console/web/format.js")
+	require.NoError(t, err)
+	want := fmt.Sprintf("senderFields = [%q, %q]", strings.Join(review.SchemesWithSender(1), " "), strings.Join(review.SchemesWithSender(2), " "))
+	require.Contains(t, string(source), want)
+}
+
 func TestAdvice(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{
 		review.Changed: "hash mode", "edifact.no_unz": "complete file", "x12.isa_truncated": "complete file", "flow.unknown": "Add a rule",
 		"scope.tenant_mismatch": "tenant's topic", "x12.iea_mismatch": "lenient", "hl7.multiple_messages": "Split", "later.code": "dedup key",
+		"hash.body/1": "Release a correction", "hash.not_comparable": "hash mode have ended",
 	} {
 		require.Contains(t, review.Advise(code).Action, want, code)
 	}

@@ -1,0 +1,59 @@
+package integration
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/client"
+)
+
+// TestReviewByCommand goes from the partner report to a dismissal by filter, and resumes a replay.
+func TestReviewByCommand(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o.f = o.start(t, 0, "DEDUP_SIGHTINGS_KEEP_PER_KEY=20")
+	first := order("acme:edifact", "77001", 5)
+	o.feed(t, append(slices.Repeat([]message{first}, 31), order("acme:edifact", "77001", 6), order("acme:edifact", "77001", 7), cutOrder("acme:edifact", "77002"))...)
+	say := func(args ...string) string { return o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, args...) }
+
+	const partner = "4098765000014:14"
+	require.Equal(t, "tenant,partner,resends,drifts,deadLetters,loops,estimated\nacme,"+partner+",30,2,0,1,true\nacme,flow/edifact,0,0,1,0,false\n",
+		say("report", "--by", "partner", "-o", "csv"))
+	require.Regexp(t, `acme:edifact +32 +edifact:`+partner, say("report", "--partner", partner))
+	require.Regexp(t, partner+` +77001 +DRIFT open +`+o.rawPlaceOf(31), say("review", "--kind", "drift"))
+	require.Regexp(t, `(?s)2 .* Same key.*1 +edifact.no_unz +The file ends`, say("review", "--by", "reason"))
+	require.Contains(t, say("review", "--changes"), "QTY+21:7")
+	require.Contains(t, say("review", "--closed", "--partner", partner), "Resend with the same content")
+
+	const open = `select count(*) from dedup_sighting where state = 'open'`
+	require.Regexp(t, `2 +acme +`+partner, say("dismiss", "--partner", partner, "--dry-run"))
+	o.refused(t, "--partner is empty", "dismiss", "--tenant", "acme", "--partner", "")
+	require.Equal(t, 3, ask[int](t, o.bundle, open))
+	require.Equal(t, int64(2), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner).Dismissed)
+	require.Equal(t, 1, ask[int](t, o.bundle, open))
+	single := actDone[client.DismissResponse](t, o, "dismiss", o.rawPlaceOf(31))
+	require.Equal(t, o.rawPlaceOf(31), ask[string](t, o.bundle, `select place from dedup_action where id = $1::text::bigint`, single.Action))
+
+	o.feed(t, slices.Repeat([]message{cutOrder("acme:edifact", "77003")}, 50)...)
+	require.Contains(t, o.f.awaitStatus(t, "Records", client.LevelFail).Items[0].Text, "edifact.no_unz")
+
+	// Without a filter nothing runs the replay, so the cancellation comes first.
+	o.f.term(t)
+	server := o.serve(t, "DEDUP_KAFKA_BROKERS="+o.entry())
+	api, err := client.New(server.url, client.Options{})
+	require.NoError(t, err)
+	_, err = api.StartReplay(t.Context(), &client.ReplayRequest{ID: "inc", Reason: "r", Rate: 900, ReplaySelection: client.ReplaySelection{Topic: o.raw[0], Offsets: []string{"0:0-5"}}})
+	require.NoError(t, err)
+	actDone[client.Replay](t, o, "replay", "--cancel", "--id", "inc")
+	require.Regexp(t, `inc .* cancelled +`+o.raw[0], say("replay", "--list"))
+	o.refused(t, `no replay "other"`, "replay", "--id", "other")
+	resumed := actDone[client.Replay](t, o, "replay", "--id", "inc")
+	require.Equal(t, []any{client.ReplayDone, int64(1)}, []any{resumed.State, resumed.Counts.New})
+	require.Equal(t, 900, ask[int](t, o.bundle, `select rate from dedup_replay`))
+	again, err := api.ResumeReplay(t.Context(), "inc", &client.ResumeRequest{Reason: "r"})
+	require.NoError(t, err)
+	require.Equal(t, client.ReplayDone, again.State)
+	require.Len(t, o.committed(t, o.clean[0]), 2, "the original and one replay")
+}
