@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -39,10 +40,13 @@ func TestConsole(t *testing.T) {
 	f := b.start(t, 0, "DEDUP_HTTP_TOKENS_FILE="+tokens, "DEDUP_HTTP_SEARCH_TIMEOUT=1m",
 		"DEDUP_HTTP_USER_HEADER=X-Forwarded-User", "DEDUP_HTTP_TRUSTED_PROXIES=127.0.0.1")
 	first, corrected := invariants.Order("acme:edifact", "77001", 5), invariants.Order("acme:edifact", "77001", 6)
-	b.produce(t, first, corrected, invariants.CutOrder("acme:edifact", "77002"),
+	cut := invariants.CutOrder("acme:edifact", "77002")
+	first.Time = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	b.produce(t, first, corrected, cut,
 		invariants.Keyed("acme:rest", markup, []byte("note")),
 		invariants.Keyed("acme:rest", markup, []byte("note "+markup)),
 		invariants.Keyed("acme:rest", markup, []byte{0x1f, 0x8b, 8, 0}))
+	first.Time = time.Time{}
 	for range 20 {
 		b.produce(t, first)
 	}
@@ -57,7 +61,7 @@ func TestConsole(t *testing.T) {
 	fixture, err := json.Marshal(map[string]string{
 		"server": f.url, "raw": b.raw[0], "clean": b.clean[0], "corrected": string(corrected.Value), "markup": markup,
 		"drift": b.rawPlaceOf(1), "markupDrift": b.rawPlaceOf(4), "binaryDrift": b.rawPlaceOf(5), "largeDrift": b.rawPlaceOf(26),
-		"bulk": "0:27-326", "scratch": scratch,
+		"bulk": "0:27-326", "scratch": scratch, "cut": string(cut.Value), "key": first.Want.Key,
 	})
 	require.NoError(t, err)
 	browser := exec.CommandContext(t.Context(), "node", "--test-reporter=spec", "browser/console.test.js")

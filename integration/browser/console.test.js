@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { after, afterEach, test } from "node:test";
+import { violations } from "./axe.js";
 import { launch, settled } from "./chromium.js";
 
 /** @type {Record<string, string>} */
@@ -34,7 +35,7 @@ async function open(path) {
 
 /** @param {string} name @param {"button" | "link"} role */
 async function click(name, role = "button") {
-  await page.getByRole(role, { name, exact: true }).last().click();
+  await page.getByRole(role, { name: name === "Review" ? /^Review( \d+)?$/ : name, exact: true }).last().click();
   return text();
 }
 
@@ -98,7 +99,7 @@ test("the overview counts verdicts and finds the retry loop", async () => {
   assert.match(await text(), /acme:edifact\s+23\s+1\s+20\s+1\s+1\s/);
   assert.deepEqual(await page.locator(".tile > strong").allInnerTexts(), ["327", "302", "20", "4", "1"]);
   assert.match(await page.getByLabel("Retry loops").innerText(), /77001.*\s21\s/s);
-  assert.match(await click("30 days", "link"), /Received\s+327\s/);
+  assert.match(await click("30 days", "link"), /Processed\s+327\s/);
 });
 
 test("search finds a number and says what it covered", async () => {
@@ -119,14 +120,56 @@ test("search names the months it left out", async () => {
   assert.equal(response.status(), 200);
 });
 
+test("search says what became of each copy, and when it was received", async () => {
+  await open("/search?q=77001");
+  assert.match(await page.getByLabel("Results").innerText(), /2026-01-02 03:04:05\s+processed \d{4}/);
+  assert.match(await page.getByLabel("Resends and dead letters").innerText(), /SEEN\s+Held as a duplicate.*DRIFT\s+Waiting for review/s);
+  assert.match(String(await download("CSV")), /"Key","Scope","Tenant","Partner".*77001","acme:edifact","acme","4098765000014:14"/s);
+  assert.match(await drop(fixture.cut), /Same bytes as your file.*INVALID\s+Dead letter/s);
+});
+
+test("the partners page leads from the worst partner to its loop", async () => {
+  assert.match(await open("/partners"), /4098765000014:14\s+acme\s+20\s+1\s+0\s+1\s.*Unnamed sender on rest/s);
+  await click("4098765000014:14", "link");
+  await page.getByLabel("Loops").getByRole("link", { name: "77001" }).click();
+  assert.match(await text(), /Accepted as the first copy/);
+  const [evidence] = await Promise.all([context.waitForEvent("page"), click("Evidence", "link")]);
+  await evidence.getByText("4098765000014").first().waitFor();
+  await evidence.close();
+});
+
+test("fields suggest names, and an unknown address gets a page", async () => {
+  await open("/partners");
+  await page.getByLabel("Flow", { exact: true }).focus();
+  await page.locator("#known-topic option").waitFor({ state: "attached" });
+  assert.deepEqual(await page.locator("datalist:not(#known-scope) option").evaluateAll((all) => all.map((o) => o.getAttribute("value"))), ["acme", "bulk", "edifact", "rest", fixture.raw]);
+  assert.equal((await page.goto("/no/such/page"))?.status(), 404);
+  assert.match(await click("Open the overview", "link"), /Verdicts/);
+});
+
+test("axe-core finds nothing serious, in light or dark", async () => {
+  const paths = ["/", "/search?q=77001", `/m?scope=acme:edifact&key=${fixture.key}`, `/review?place=${fixture.drift}`, "/partners", "/partners?partner=4098765000014:14", "/actions", "/flows?scope=acme:edifact", "/health", "/nowhere", "/review"];
+  /** @type {string[]} */
+  const found = [];
+  for (const path of paths) {
+    await open(path);
+    if (path.includes("place=")) await click("Show payload");
+    found.push(...(await violations(page)));
+  }
+  await click("Dismiss all that match…");
+  assert.deepEqual([...found, ...(await violations(page))], []);
+  await click("Close");
+});
+
 test("a second tenant sees nothing", async (t) => {
   t.after(backToOperator);
   await signOut();
   await signIn("beta");
-  for (const name of ["Overview", "Review", "Actions", "Flows", "Health"]) {
+  for (const name of ["Overview", "Review", "Partners", "Actions", "Flows", "Health"]) {
     assert.doesNotMatch(await click(name, "link"), /acme|77001|raw-ingest/);
     assert.equal(await page.getByRole("alert").count(), 0);
   }
+  assert.equal(await page.locator("aside .count").isHidden(), true);
   assert.match(await drop(fixture.corrected), /Nothing found/);
   assert.match(await open(`/review?place=${fixture.drift}`), /can see no record/);
   assert.match(await open("/m?scope=acme:edifact&key=77001"), /no access/);
@@ -137,7 +180,7 @@ test("a trusted proxy signs in a user with that user's roles", async (t) => {
   await signOut();
   await page.setExtraHTTPHeaders({ "X-Forwarded-User": "auditor" });
   assert.match(await open(`/review?place=${fixture.drift}`), /requires the role payload/);
-  assert.equal(await page.getByRole("button").count(), 0);
+  assert.deepEqual(await page.getByRole("button").allInnerTexts(), ["Review queue\nu"]);
 });
 
 test("a form of another origin cannot use the session", async (t) => {
@@ -156,7 +199,7 @@ test("drop a file, open the diff, release", async () => {
   await second.getByRole("button", { name: "Release" }).click();
   await open("/");
   assert.match(await drop(fixture.corrected), /Same key as your file, different bytes/);
-  await page.getByRole("link", { name: "77001" }).click();
+  await page.getByLabel("Results").getByRole("link", { name: "77001" }).click();
   await click("Compare", "link");
   assert.deepEqual(await page.locator("del, ins").allInnerTexts(), ["5", "6"]);
   assert.match(await click("Release"), /dedup release raw-ingest/);
@@ -216,7 +259,7 @@ test("a replay rejects bad ranges and shows its progress", async () => {
   await page.getByLabel("Replays").locator("tr:has(.done)", { hasText: "100.0% of 3 offsets" }).waitFor();
 });
 
-test("a running replay can be cancelled", async () => {
+test("a running replay can be cancelled and resumed", async () => {
   await open("/actions");
   await click("New replay");
   const form = { topic: fixture.raw, id: "slow", offsets: fixture.bulk, toTopic: fixture.scratch, rate: "1" };
@@ -229,7 +272,12 @@ test("a running replay can be cancelled", async () => {
   assert.match(await submit("Cancel replay"), /The replay is cancelled/);
   await click("Close");
   await row.locator(".cancelled").waitFor();
-  assert.equal(await row.getByRole("button").count(), 0);
+  await row.getByRole("button", { name: "Resume" }).click();
+  await page.fill("dialog [name=rate]", "10000");
+  await submit("Resume replay");
+  await click("Close");
+  await row.locator(".done").waitFor();
+  assert.match(await row.innerText(), /100.0% of 300 offsets\s+300\s/);
 });
 
 test("a payload downloads byte for byte", async () => {
@@ -253,7 +301,7 @@ test("the flows page shows windows and lag", async () => {
 
 test("redrive by reason code, and reopen", async () => {
   await open("/review?queue=invalid");
-  await click("edifact.no_unz", "link");
+  await page.getByLabel("By reason").getByRole("link", { name: "edifact.no_unz" }).click();
   await click("Redrive all with this code");
   assert.match(await submit("Redrive"), /INVALID/);
   await open(`/m?scope=acme:rest&key=${encodeURIComponent(fixture.markup)}`);

@@ -24,6 +24,6 @@ declare global {
     value?: (row: Row) => string | number | undefined;
     cell?: (row: Row) => Child;
     head?: Child;
-    kind?: "number" | "wide" | "buttons" | "check" | "csv";
+    kind?: "number" | "wide" | "buttons" | "check" | "time" | "trend" | "csv";
   }
 }

@@ -17,12 +17,16 @@ import { button, failure, field, form, loading } from "./ui.js";
  * @property {boolean} [noDryRun]
  * @property {(values: Record<string, string>) => string[]} command arguments of the equivalent dedup command
  * @property {(attempt: Attempt) => Promise<Child>} send
+ * @property {() => unknown} [then] runs after a success, instead of showing the result
  */
+
+/** The last reason of each action that moves on by itself. @type {Map<string, string>} */
+const lastReasons = new Map();
 
 /** Asks for a reason, runs an action and shows its result. @param {Action} action */
 export function confirm(action) {
-  const [command, result] = [h("pre"), h("div", { className: "result", ariaLive: "polite" })];
-  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*" });
+  const [command, result] = [h("pre", { tabIndex: 0 }), h("div", { className: "result", ariaLive: "polite" })];
+  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*", autofocus: Boolean(action.then), value: (action.then && lastReasons.get(action.verb)) || "" });
   const inputs = h("fieldset", "fields", action.fields, reason);
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
@@ -46,6 +50,10 @@ export function confirm(action) {
     const done = !dryRun && !result.querySelector("[role=alert]");
     inputs.disabled = buttons.disabled = buttons.hidden = done;
     if (done) close.focus();
+    if (!done || !action.then || !dialog.open || result.querySelector(".INVALID")) return;
+    lastReasons.set(action.verb, values.reason);
+    dialog.remove();
+    action.then();
   }
 
   function showCommand() {
@@ -62,6 +70,7 @@ export function confirm(action) {
   showCommand();
   document.body.append(dialog);
   dialog.showModal();
+  if (action.then) reason.querySelector("input")?.select();
 }
 
 /** Command-line flags for the values that are set. @param {Record<string, string | undefined>} values */

@@ -3,24 +3,25 @@ import { fill, h, icon, save } from "./dom.js";
 import { bytes, counted } from "./format.js";
 import { button, code, failure, notice } from "./ui.js";
 
-/** @typedef {{place?: string, payloadSha256?: string}} Side a record, and its hash in the ledger */
-
-/** Shows a payload, beside the original if there is one. @param {Side} copy @param {Side} [original] */
-export async function diff(copy, original) {
-  const d = await get("/v1/diff", { place: copy.place, original: original?.place });
+/**
+ * Shows a payload, and for a drift its original beside it.
+ * @param {string} place @param {string | undefined} sha256 in the ledger @param {boolean} compare
+ */
+export async function diff(place, sha256, compare) {
+  const d = await get("/v1/diff", { place, original: compare && "auto" });
   const errors = h("div");
+  if (sha256 && sha256 !== d.copy.sha256) {
+    errors.append(notice("FAIL", `The record now at ${place} is not the one in the ledger. Its topic may have been recreated.`));
+  }
 
-  /** @param {string} name @param {Side} side @param {Api["DiffPayload"]} payload */
-  function head(name, { place = "", payloadSha256 }, payload) {
-    if (payloadSha256 && payloadSha256 !== payload.sha256) {
-      errors.append(notice("FAIL", `The record now at ${place} is not the one in the ledger. Its topic may have been recreated.`));
-    }
-    const fetchFile = () => download(place).catch((error) => fill(errors, failure(error)));
-    const about = h("span", "muted", code(place), ` · ${bytes(payload.size)}`);
+  /** @param {string} name @param {Api["DiffPayload"]} payload */
+  function head(name, { from = place, size }) {
+    const fetchFile = () => download(from).catch((error) => fill(errors, failure(error)));
+    const about = h("span", "muted", code(from), ` · ${bytes(size)}`);
     return h("div", "side", h("strong", {}, name), about, button([icon("download"), "Download"], fetchFile, "small quiet"));
   }
 
-  const heads = [original && d.original && head("Original", original, d.original), head(d.original ? "This copy" : "This record", copy, d.copy)];
+  const heads = [d.original && head("Original", d.original), head(d.original ? "This copy" : "This record", d.copy)];
   const rows = d.rows.map((row) => {
     if (row.omitted) return h("div", "omitted", counted(row.omitted, "unchanged line"));
     return [d.original && line(row.original, row.changed ? "removed" : "same"), line(row.copy, row.changed ? "added" : "")];

@@ -6,6 +6,31 @@ export const number = (n) => grouped.format(n);
 /** @param {number} n @param {string} noun */
 export const counted = (n, noun) => `${number(n)} ${noun}${n === 1 ? "" : "s"}`;
 
+/** A count that may have stopped at its limit. @param {number} n @param {boolean} capped */
+export const atLeast = (n, capped) => number(n) + (capped ? "+" : "");
+
+/** A key's field as the partner wrote it. It stays encoded if that would hide or reorder characters. @param {string} [field] */
+export function decoded(field = "") {
+  try {
+    const text = decodeURIComponent(field);
+    return /\p{C}|^\s|\s$/u.test(text) ? field : text;
+  } catch {
+    return field; // not UTF-8
+  }
+}
+
+/** The key schemes whose first, or second, field is the sender. A test in internal/review compares them with the server's. */
+const senderFields = ["as2 as4 ce document edifact hl7 idoc oftp2 rest sbdh sftp tradacoms x12", "cii cxml fatturapa inv ksef ubl vda"];
+
+/** @param {string} [key] */
+export function senderOf(key = "") {
+  const at = senderFields.findIndex((schemes) => schemes.split(" ").includes(key.split(":")[0]));
+  return key.slice(key.indexOf(":") + 1).split("/").slice(0, -1)[at];
+}
+
+/** @param {string} partner */
+export const partnerName = (partner) => (partner.startsWith("flow/") ? `Unnamed sender on ${partner.slice(5)}` : decoded(partner));
+
 /** @param {number} part @param {number} whole */
 export function percent(part, whole) {
   const share = whole ? (100 * part) / whole : 0;

@@ -1,14 +1,19 @@
-import { request } from "./api.js";
+import { get, request } from "./api.js";
 import { fill, h, icon } from "./dom.js";
+import { atLeast } from "./format.js";
+import { poll } from "./live.js";
 import { currentPath, currentQuery, go, openFile, url } from "./navigation.js";
 import { actions } from "./pages/actions.js";
 import { flows } from "./pages/flows.js";
 import { health } from "./pages/health.js";
 import { message } from "./pages/message.js";
 import { overview } from "./pages/overview.js";
+import { partners } from "./pages/partners.js";
 import { review } from "./pages/review.js";
 import { search } from "./pages/search.js";
 import { brand, signIn, signOut } from "./pages/signin.js";
+import { statusPill } from "./status.js";
+import { suggestions } from "./suggest.js";
 import { button, form, later } from "./ui.js";
 
 /** The server lists the same paths. @type {Record<string, {title: string, icon?: import("./dom.js").Icon, render: (view: View) => Promise<Child>}>} */
@@ -17,46 +22,69 @@ const pages = {
   "/search": { title: "Search", icon: "search", render: search },
   "/m": { title: "Message", render: message },
   "/review": { title: "Review", icon: "review", render: review },
+  "/partners": { title: "Partners", icon: "partners", render: partners },
   "/actions": { title: "Actions", icon: "actions", render: actions },
   "/flows": { title: "Flows", icon: "flows", render: flows },
   "/health": { title: "Health", icon: "health", render: health },
 };
 
-/** @param {Api["Identity"]} me @param {boolean} hasSession */
-function render(me, hasSession) {
-  const page = pages[currentPath()];
-  const links = Object.entries(pages).map(
-    ([path, p]) => p.icon && h("a", { href: url(path), ariaCurrent: p === page ? "page" : null }, icon(p.icon), p.title),
-  );
+/** The number of open items, for the navigation. */
+function openCount() {
+  const count = h("span", { className: "count", hidden: true });
+  async function update() {
+    const c = await get("/v1/review/counts");
+    const total = c.drifts + c.deadLetters + c.gaps;
+    Object.assign(count, { textContent: atLeast(total, c.capped), title: "Open items", hidden: total === 0 });
+  }
+  poll(count, 15, update, (why) => Object.assign(count, { textContent: "?", title: why, hidden: false }));
+  return count;
+}
+
+/** Draws what all pages share, and returns a function that shows the current page. @param {Api["Identity"]} me @param {boolean} hasSession */
+function frame(me, hasSession) {
+  const links = Object.entries(pages).flatMap(([path, p]) => (p.icon ? [{ path, a: h("a", { href: url(path) }, icon(p.icon), p.title, path === "/review" && [" ", openCount()]) }] : []));
   const box = h("input", { name: "q", type: "search", placeholder: "Search, or drop a file anywhere", ariaLabel: "Quick search" });
   const tenants = me.allTenants ? "All tenants" : (me.tenant ?? "Selected tenants");
   const top = h(
     "header",
     "top",
     form("quick", (values) => go(url("/search", values)), icon("search"), box, h("kbd", {}, "/")),
+    me.allTenants && statusPill(),
     h("span", "badge", tenants),
     h("strong", { title: `Roles: ${me.roles.join(", ")}` }, me.actor),
     hasSession && button("Sign out", signOut, "small"),
   );
-  const main = h("main", { tabIndex: -1 }, later(page.render({ me, query: currentQuery(), file: history.state?.file })));
-  document.title = `${page.title} · dedup-ledger`;
-  fill(document.body, h("div", "app", h("aside", {}, brand(), h("nav", {}, links), h("small", {}, "Times are in UTC")), top, main));
-  main.focus({ preventScroll: true });
+  const main = h("main", { tabIndex: -1 });
+  const side = h("aside", {}, brand(), h("nav", { ariaLabel: "Pages" }, links.map(({ a }) => a)), h("small", {}, "Times are in UTC"));
+  fill(document.body, h("div", "app", side, top, main), suggestions());
+  return () => {
+    const page = pages[currentPath()];
+    for (const { path, a } of links) a.ariaCurrent = path === currentPath() ? "page" : null;
+    document.querySelector("dialog")?.remove();
+    box.value = "";
+    document.title = `${page.title} · dedup-ledger`;
+    fill(main, later(page.render({ me, query: currentQuery(), file: history.state?.file })));
+    main.focus({ preventScroll: true });
+  };
 }
 
 /** @param {MouseEvent} event */
 function followLink(event) {
-  const a = event.target instanceof Element && event.target.closest("a");
-  if (!a || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+  const a = event.target instanceof Element && event.target.closest(".app a");
+  if (!(a instanceof HTMLAnchorElement) || a.target || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   go(a.href);
 }
 
-/** @param {KeyboardEvent} event */
-function focusSearch(event) {
-  if (event.key !== "/" || event.target instanceof HTMLInputElement) return;
+/** `/` focuses the search box. Other keys press the button that names them. @param {KeyboardEvent} event */
+function pressKey(event) {
+  const typing = event.target instanceof HTMLInputElement && event.target.type !== "checkbox";
+  if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
+  const target = event.key === "/" ? document.querySelector("input") : document.querySelector(`.actionbar:not([hidden]) [aria-keyshortcuts="${CSS.escape(event.key)}"]`);
+  if (!(target instanceof HTMLElement)) return;
   event.preventDefault();
-  document.querySelector("input")?.focus();
+  if (event.key === "/") target.focus();
+  else target.click();
 }
 
 /** @param {DragEvent} event */
@@ -69,13 +97,12 @@ function dragFile(event) {
 
 async function start() {
   const response = await request("/v1/whoami");
-  /** @type {Api["Identity"]} */
-  const me = await response.json();
-  const show = () => render(me, response.headers.has("X-Dedup-Console"));
+  const show = frame(await response.json(), response.headers.has("X-Dedup-Console"));
+  history.scrollRestoration = "manual"; // pages load after the browser would scroll
   addEventListener("popstate", show);
-  addEventListener("unauthenticated", () => signIn(new Error("Your token is no longer valid.")));
+  addEventListener("unauthenticated", () => signIn(new Error("Your session has ended.")), { once: true });
   addEventListener("click", followLink);
-  addEventListener("keydown", focusSearch);
+  addEventListener("keydown", pressKey);
   window.ondragover = window.ondragleave = window.ondrop = dragFile;
   show();
 }

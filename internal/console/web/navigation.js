@@ -28,6 +28,22 @@ export function go(href, file = history.state?.file) {
   refresh();
 }
 
+/** Shows another page in place of this one, so that the back button skips it. @param {string} href */
+export function replace(href) {
+  history.replaceState({}, "", href);
+  scrollTo(0, 0);
+  refresh();
+}
+
+/** Changes parameters of the URL without rendering. @param {Params} changes */
+export function remember(changes) {
+  try {
+    history.replaceState(history.state, "", here(changes));
+  } catch {
+    // Browsers limit the rate of these calls, which a held key exceeds.
+  }
+}
+
 /** Tries a file against the open flow, or else searches for it. @param {File | undefined} file */
 export function openFile(file) {
   if (!file) return;

@@ -1,8 +1,8 @@
-import { describe, post } from "./api.js";
+import { describe, get, post } from "./api.js";
 import { confirm, flags } from "./dialog.js";
 import { h } from "./dom.js";
-import { counted } from "./format.js";
-import { badge, button, code, field, loading, notice, time } from "./ui.js";
+import { counted, number, partnerName } from "./format.js";
+import { badge, button, code, field, later, loading, notice, shortcut, time } from "./ui.js";
 
 /** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
@@ -16,10 +16,11 @@ export const operations = {
   dismiss: { verb: "Dismiss", effect: "Closes the review. Nothing is sent." },
 };
 
-/** @param {Operation} name @param {string[]} places @param {string} [expectSha256] */
-export function operate(name, places, expectSha256) {
+/** @param {Operation} name @param {string[]} places @param {string} [expectSha256] @param {() => unknown} [then] */
+export function operate(name, places, expectSha256, then) {
   confirm({
     ...operations[name],
+    then,
     title: `${operations[name].verb} ${counted(places.length, "item")}`,
     fields: name === "release" && field("Send it even if this payload was released before", { type: "checkbox", name: "again" }),
     command: ({ again }) => [name, ...places, ...flags({ sha256: expectSha256 }), ...(again ? ["--again"] : [])],
@@ -34,6 +35,43 @@ export function operate(name, places, expectSha256) {
       return summary(all, attempt);
     },
   });
+}
+
+/**
+ * Dismisses what matches a filter. Items that arrive after the preview stay open.
+ * @param {{status: string, tenant?: string, flow?: string, partner?: string, reason?: string}} filter
+ */
+export function dismissMatching(filter) {
+  const { reason: reasonCode, status, ...who } = filter;
+  const counting = get("/v1/review/counts", { ...filter, groups: true });
+  confirm({
+    title: "Dismiss all that match",
+    verb: "Dismiss all",
+    effect: "Closes the review of these items, with an audit event for each. Nothing is sent. Items that arrive from now on stay open.",
+    fields: h("div", "preview", later(counting.then(preview), "Counting…")),
+    noDryRun: true,
+    command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode })],
+    async send({ common: { reason }, report }) {
+      const { until } = await counting;
+      let [total, more] = [0, true];
+      while (more && report(loading(`${number(total)} dismissed…`))) {
+        const done = await post("/v1/review/dismiss", { ...who, status, reasonCode, until, reason });
+        [total, more] = [total + done.dismissed, done.more];
+      }
+      return notice("ok", `Done: ${counted(total, "item")}.`);
+    },
+  });
+}
+
+/** @param {Api["ReviewCounts"]} counts */
+function preview({ drifts, deadLetters, capped, partners = [], reasons = [], partnerCount = 0 }) {
+  /** @param {string} name @param {number} count */
+  const row = (name, count) => h("li", {}, name, h("span", "count", number(count)));
+  return [
+    notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), ` of ${counted(partnerCount, "partner")}`),
+    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, reasons.map((g) => row(g.summary, g.count))),
+    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${g.tenant})`, g.count))),
+  ];
 }
 
 /** @param {string} reasonCode @param {string} [tenant] */
@@ -81,7 +119,7 @@ function summary(all, { common }) {
     failed.length > 0 && notice("FAIL", `${counted(failed.length, "item")} failed.`),
     earlier.length > 0 && notice("info", `Already requested, and not sent again: ${counted(earlier.length, "item")}.`),
     common.dryRun ? notice("info", `Dry run: ${total} passed. Nothing was changed.`) : (passed.length > 0 || all.length === 0) && notice("ok", `Done: ${total}.`),
-    h("ul", "outcomes", rows),
+    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Results" }, rows),
   ];
 }
 
@@ -100,13 +138,18 @@ export function reopen(scope, key) {
   });
 }
 
-/** The operations that apply to a held record. @param {Api["Identity"]} me @param {Api["SightingItem"]} sighting @param {boolean} [small] */
-export function operationButtons(me, { place, state, status, origin, payloadSha256 }, small) {
-  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released")) return null;
+/**
+ * The operations that apply to a held record.
+ * @param {Api["Identity"]} me @param {Api["SightingItem"]} sighting @param {boolean} small for a table row, without keys @param {() => unknown} [then]
+ */
+export function operationButtons(me, { place, state, status, origin, payloadSha256, outcome }, small, then) {
+  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released") || ["correction", "lost"].includes(outcome ?? "")) return null;
   const name = status === "INVALID" ? "redrive" : "release";
-  const send = () => operate(name, [place], name === "release" ? payloadSha256 : undefined);
+  /** @param {string} text @param {() => unknown} onclick @param {string} kind */
+  const make = (text, onclick, kind) => (small ? button(text, onclick, "small") : shortcut(text, text[0].toLowerCase(), onclick, kind));
+  const send = () => operate(name, [place], name === "release" ? payloadSha256 : undefined, then);
   return [
-    state === "open" && button("Dismiss", () => operate("dismiss", [place]), small ? "small" : ""),
-    origin.gate === "kafka" && button(operations[name].verb + (state === "released" ? " again" : ""), send, small ? "small" : state === "released" ? "" : "primary"),
+    state === "open" && make("Dismiss", () => operate("dismiss", [place], undefined, then), ""),
+    origin.gate === "kafka" && make(operations[name].verb + (state === "released" ? " again" : ""), send, state === "released" ? "" : "primary"),
   ];
 }

@@ -1,18 +1,32 @@
 import { fill, h, icon, save } from "./dom.js";
-import { counted, csv } from "./format.js";
+import { counted, csv, number } from "./format.js";
 import { button, failure, loading, notice } from "./ui.js";
 
 const MAX_EXPORT = 20_000;
 
 /**
  * @template Row
- * @typedef {(cursor?: string) => Promise<{items: Row[], next?: string | null}>} Source
+ * @typedef {{items: Row[], next?: string | null}} Page
+ */
+
+/**
+ * @template Row
+ * @typedef {(cursor?: string) => Promise<Page<Row>>} Source
+ */
+
+/**
+ * @template Row
+ * @typedef {object} Options
+ * @property {Page<Row>} [first] page, if it is already loaded
+ * @property {number} [total] rows on all pages
+ * @property {(rows: Row[]) => unknown} [before] each drawing
+ * @property {(rows: Row[], element?: HTMLElement) => unknown} [after] each drawing
  */
 
 /** @template Row @param {Column<Row>[]} columns @param {Row[]} rows */
 export function table(columns, rows) {
   const shown = columns.filter((c) => c.kind !== "csv");
-  const head = h("tr", {}, shown.map((c) => h("th", c.kind ?? "", c.head ?? c.name)));
+  const head = h("tr", {}, shown.map((c) => h("th", c.kind ?? "", c.head ?? (c.name || h("span", "hidden", "More")))));
   const body = rows.map((row) => h("tr", {}, shown.map((c) => cell(c, row))));
   return h("div", "scroll", h("table", "list", h("thead", {}, head), h("tbody", {}, body)));
 }
@@ -28,19 +42,27 @@ function cell(column, row) {
  * A table with paging and CSV export.
  * @template Row
  * @param {string} name of the CSV file @param {Source<Row>} source @param {Column<Row>[]} columns @param {Child} none shown without rows
+ * @param {Options<Row>} options
  */
-export async function listing(name, source, columns, none) {
-  let page = await nextPage(source);
+export async function listing(name, source, columns, none, { first, total, before, after } = {}) {
+  let page = first && (first.items.length > 0 || !first.next) ? first : await nextPage(source, first?.next ?? undefined);
   const rows = [...page.items];
-  if (rows.length === 0) return none;
+  if (rows.length === 0) {
+    after?.(rows);
+    return none;
+  }
+  const firstRows = rows.length;
   const [slot, status, tools] = [h("div"), h("div"), h("fieldset", "tools")];
 
   /** @param {() => Promise<Child | void>} work */
   async function run(work) {
+    if (tools.disabled) return;
     tools.disabled = true;
+    slot.dataset.held = ""; // a refresh would undo the work
     fill(status, loading());
     fill(status, (await work().catch(failure)) ?? null);
     tools.disabled = false;
+    if (work === download && rows.length === firstRows) delete slot.dataset.held;
   }
 
   async function more() {
@@ -63,8 +85,10 @@ export async function listing(name, source, columns, none) {
   }
 
   function draw() {
-    fill(tools, page.next && button("Load more", () => run(more), "small"), button([icon("download"), "CSV"], () => run(download), "small quiet"));
-    fill(slot, table(columns, rows), status, h("footer", {}, counted(rows.length, "row"), tools));
+    fill(tools, page.next && button("Load more", () => run(more), "small more"), button([icon("download"), "CSV"], () => run(download), "small quiet"));
+    before?.(rows);
+    fill(slot, table(columns, rows), status, h("footer", {}, total ? `${number(rows.length)} of ${counted(total, "row")}` : counted(rows.length, "row"), tools));
+    after?.(rows, slot);
   }
 
   draw();

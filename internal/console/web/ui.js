@@ -1,5 +1,5 @@
 import { fill, formValues, h, icon } from "./dom.js";
-import { timestamp } from "./format.js";
+import { decoded, senderOf, timestamp } from "./format.js";
 import { go, here, openFile, url } from "./navigation.js";
 
 /** @param {Child} title @param {Child} subtitle @param {...Child} tools */
@@ -42,8 +42,49 @@ export const link = (href, text, className = "") => h("a", { href, className }, 
 /** @param {Child} text @param {() => unknown} onclick @param {string} kind */
 export const button = (text, onclick, kind = "") => h("button", { type: "button", className: `button ${kind}`, onclick }, text);
 
+/** A button of the action bar, which its key presses too. @param {string} text @param {string} key @param {(() => unknown) | undefined} onclick @param {string} kind */
+export const shortcut = (text, key, onclick, kind = "") =>
+  h("button", { type: "button", className: `button ${kind}`, ariaKeyShortcuts: key, disabled: !onclick, onclick }, text, h("kbd", { ariaHidden: "true" }, key));
+
+/** Opens the printable record of a message. @param {Params} message */
+export const evidenceLink = (message) => h("a", { href: url("/v1/evidence", message), target: "_blank", className: "button" }, icon("print"), "Evidence");
+
 /** @param {string} at */
 export const time = (at) => h("time", { dateTime: at, title: new Date(at).toString() }, timestamp(at));
+
+/** The record's timestamp. Older rows, imports and API calls have none. @param {string | undefined} at */
+export const received = (at) => (at ? time(at) : h("span", "muted", "unknown"));
+
+/** @param {string | undefined} recordTime @param {string | undefined} processed */
+export const timeFacts = (recordTime, processed) => processed && { Received: received(recordTime), Processed: time(processed) };
+
+/** Both times: one cell in the table, two in the CSV. @template Row @param {(row: Row) => [string | undefined, string]} of @returns {Column<Row>[]} */
+export const timeColumns = (of) => [
+  { name: "Received", kind: "time", value: (row) => of(row)[0], cell: (row) => [received(of(row)[0]), h("small", {}, "processed ", time(of(row)[1]))] },
+  { name: "Processed", kind: "csv", value: (row) => of(row)[1] },
+];
+
+/** CSV columns that say whose message a row is. @template Row @param {(row: Row) => {scope?: string, key?: string}} of @returns {Column<Row>[]} */
+export const partyColumns = (of) => [
+  { name: "Tenant", kind: "csv", value: (row) => of(row).scope?.split(":")[0] },
+  { name: "Partner", kind: "csv", value: (row) => decoded(senderOf(of(row).key)) },
+];
+
+/** @type {Record<string, string>} */
+const outcomes = {
+  duplicate: "Held as a duplicate",
+  review: "Waiting for review",
+  dismissed: "Dismissed",
+  released: "Released to clean",
+  correction: "Sent to clean as a correction",
+  dropped: "Dropped by the flow's rule",
+  dead_letter: "Dead letter, waiting for review",
+  redriven: "Redriven",
+  lost: "Accepted as a correction, but lost in a gap",
+};
+
+/** What became of a copy. @param {{outcome?: string}} copy */
+export const outcome = ({ outcome: name = "" }) => outcomes[name] ?? name;
 
 /** Lets a key wrap between its fields. @param {string} key */
 export const keyText = (key) => h("code", {}, key.split(/(?<=\/)/).map((part) => [part, h("wbr")]));
@@ -58,20 +99,27 @@ export const recordLink = (place) => place && link(url("/review", { place }), co
 export const facts = (values) =>
   h("dl", "facts", Object.entries(values).map(([name, value]) => value && h("div", {}, h("dt", {}, name), h("dd", {}, value))));
 
-/** @param {[label: string, href: string, current: boolean][]} all */
-export const tabs = (all) =>
-  h("nav", "tabs", all.map(([label, href, current]) => h("a", { href, ariaCurrent: String(current) }, label)));
+/** @param {string} name for screen readers @param {[label: Child, href: string, current: boolean][]} all */
+export const tabs = (name, all) =>
+  h("nav", { className: "tabs", ariaLabel: name }, all.map(([label, href, current]) => h("a", { href, ariaCurrent: String(current) }, label)));
+
+/** An input, with the suggestions of suggest.js if there are some for its name. @param {Partial<HTMLInputElement>} props */
+function input(props) {
+  const element = h("input", { autocomplete: "off", spellcheck: false, ...props });
+  if (["tenant", "flow", "scope", "topic"].includes(element.name)) element.setAttribute("list", `known-${element.name}`);
+  return element;
+}
 
 /** @param {string} label @param {Partial<HTMLInputElement>} props */
-export const field = (label, props) =>
-  h("label", "field", h("span", {}, label), h("input", { autocomplete: "off", spellcheck: false, ...props }));
+export const field = (label, props) => h("label", "field", h("span", {}, label), input(props));
 
 /** Inputs that set URL parameters. @param {View} view @param {Record<string, string>} labels by parameter @param {string} action */
 export function filters({ me, query }, labels, action = "Filter") {
   const names = Object.keys(labels).filter((name) => name !== "tenant" || !me.tenant);
-  const inputs = names.map((name) => h("input", { name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
-  const blank = Object.fromEntries(names.map((name) => [name, ""]));
-  return names.length > 0 && form("filters", (values) => go(here({ ...blank, ...values })), inputs, h("button", "button", action));
+  const inputs = names.map((name) => input({ name, value: query[name] ?? "", placeholder: labels[name], ariaLabel: labels[name] }));
+  const blank = Object.fromEntries([...names, "at", "row"].map((name) => [name, ""]));
+  const clear = names.some((name) => query[name]) && link(here(blank), "Clear", "button quiet");
+  return names.length > 0 && form("filters", (values) => go(here({ ...blank, ...values })), inputs, h("button", "button", action), clear);
 }
 
 /** @param {string} className @param {(values: Record<string, string>) => unknown} submit @param {...Child} children */

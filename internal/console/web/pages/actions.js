@@ -1,7 +1,8 @@
 import { get } from "../api.js";
 import { h } from "../dom.js";
+import { live } from "../live.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, filters, heading, later, messageLink, time } from "../ui.js";
+import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
 /** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string}} */
@@ -14,7 +15,9 @@ const columns = [
   { name: "Actor", value: (a) => a.actor },
   { name: "Action", value: (a) => a.kind, cell: (a) => [h("strong", {}, a.kind), a.kind === "replay" && h("small", {}, code(detail(a).id))] },
   { name: "Scope", kind: "csv", value: (a) => a.scope },
-  { name: "Subject", kind: "wide", value: (a) => a.key, cell: (a) => [messageLink(a), h("small", {}, a.scope, a.scope && a.place && " · ", code(a.place))] },
+  { name: "Key", kind: "csv", value: (a) => a.key },
+  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, a.scope, a.scope && a.place && " · ", code(a.place))] },
+  ...partyColumns((/** @type {Api["ActItem"]} */ a) => a),
   { name: "Record", kind: "csv", value: (a) => a.place },
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
   { name: "Outcome", value: (a) => detail(a).outcome ?? "done", cell: (a) => badge(detail(a).outcome ?? "done") },
@@ -25,10 +28,11 @@ export async function actions(view) {
   const { tenant, actor, kind } = view.query;
   const mayReplay = view.me.allTenants && view.me.roles.includes("operate");
   const none = empty("actions", "No actions", "Every release, dismissal, replay and payload read is recorded here.");
-  const log = listing("actions", (cursor) => get("/v1/actions", { tenant, actor, kind, cursor }), columns, none);
+  const source = (cursor = "") => get("/v1/actions", { tenant, actor, kind, cursor });
+  const log = live(15, source, (first) => listing("actions", source, columns, none, { first }));
   return [
     heading("Actions", "Who did what, and why", mayReplay && button("New replay", startReplay, "primary")),
     view.me.allTenants && card("Replays", replays(mayReplay)),
-    card("Audit log", later(log), filters(view, { tenant: "Tenant", actor: "Actor", kind: "Action" })),
+    card("Audit log", log, filters(view, { tenant: "Tenant", actor: "Actor", kind: "Action" })),
   ];
 }

@@ -1,8 +1,10 @@
 import { get, upload } from "../api.js";
-import { stack, VERDICTS } from "../chart.js";
+import { countsOf, stack, VERDICTS } from "../chart.js";
 import { h } from "../dom.js";
-import { bytes, duration, hoursAgo, percent } from "../format.js";
+import { bytes, hoursAgo, percent } from "../format.js";
+import { live } from "../live.js";
 import { url } from "../navigation.js";
+import { lagTable, STATUS_SECONDS } from "../status.js";
 import { listing, loaded, table } from "../table.js";
 import { card, code, dropZone, empty, facts, filters, heading, later, link, messageLink, notice } from "../ui.js";
 import { snippets } from "./snippets.js";
@@ -12,24 +14,12 @@ const MAX_SCOPES = 500; // of /v1/totals
 /** @param {View} view */
 export async function flows(view) {
   if (view.query.scope) return flow(view.query.scope, view.file);
-  const totals = get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
+  const totals = () => get("/v1/totals", { since: hoursAgo(6 * 24), by: "day" });
   return [
     heading("Flows", "Open a flow to see its rules or to try a file against them", filters(view, { scope: "tenant:flow" }, "Open")),
-    card("Active in the last 7 days", later(totals.then(flowTable))),
-    view.me.allTenants && card("Lag", later(lagTable()), h("span", "muted", "Partitions of this process")),
+    card("Active in the last 7 days", live(30, totals, flowTable)),
+    view.me.allTenants && card("Lag", live(STATUS_SECONDS, () => get("/v1/status"), lagTable)),
   ];
-}
-
-/** Flows share partitions, so lag is known only per raw topic. */
-async function lagTable() {
-  const { lag = [] } = await get("/v1/status");
-  /** @type {Column<Api["TopicLag"]>[]} */
-  const columns = [
-    { name: "Raw topic", kind: "wide", value: (l) => l.topic },
-    { name: "Offsets behind", kind: "number", value: (l) => l.offsets },
-    { name: "Oldest unprocessed", kind: "number", value: (l) => (l.oldestSeconds ? duration(l.oldestSeconds) : "none") },
-  ];
-  return listing("lag", loaded(lag), columns, empty("flows", "No lag to show", "This process has not filtered any records."));
 }
 
 /** @param {Api["Totals"]["windows"]} windows @returns {Column<Api["HourItem"]>} */
@@ -51,11 +41,11 @@ export async function flowTable({ scopes, windows }) {
   /** @type {Column<Api["HourItem"]>[]} */
   const columns = [
     { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? "Malformed record key" : link(url("/flows", { scope }), scope)) },
-    { name: "Received", kind: "number", value: (s) => s.in.count },
+    { name: "Processed", kind: "number", value: (s) => s.in.count },
     ...verdicts,
     { name: "Duplicates", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },
     windowColumn(windows),
-    { name: "", cell: (s) => stack("share", s) },
+    { name: "", cell: (s) => stack("share", countsOf(s)) },
   ];
   return [
     scopes.length === MAX_SCOPES && notice("info", `These are the ${MAX_SCOPES} busiest flows. Filter the overview by tenant to see others.`),

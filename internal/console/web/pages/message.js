@@ -2,31 +2,36 @@ import { get } from "../api.js";
 import { archiveNotices } from "../archive.js";
 import { h } from "../dom.js";
 import { number } from "../format.js";
+import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { operationButtons, reopen } from "../operations.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, facts, heading, keyText, link, messageLink, notice, time } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, time, timeFacts } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
 /** The timeline of one key. @param {View} view */
 export async function message({ me, query: { scope, key, archive } }) {
   if (!scope || !key) return notice("FAIL", "This link lacks a scope or a key. ", link(url("/search"), "Search for the message"));
-  const load = (cursor = "") => get("/v1/history", { scope, key, archive, cursor, limit: 500 });
+  const source = (cursor = "") => get("/v1/history", { scope, key, archive, cursor, limit: 500 });
   // The timeline stands without the explanation, which is 404 for an unknown key.
-  const [first, explanation] = await Promise.all([load(), get("/v1/explain", { scope, key, archive }).catch(() => null)]);
-  const row = first.items.findLast((event) => event.registration)?.registration;
-  const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
-  const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
-  const timeline = await listing("timeline", async (cursor) => (cursor ? load(cursor) : first), columns(me, archive), none);
-  return [
-    heading(keyText(first.key), `Message in ${first.scope}`, mayReopen && button("Reopen", () => reopen(scope, key))),
-    archiveNotices(first.skippedMonths),
-    explanation?.next && notice("info", explanation.next),
-    row && card("Accepted copy", details(row)),
-    card("Timeline", h("div", "timeline", timeline)),
-    explanation?.items[0] && card("Explanation", h("div", "prose", explanation.items.map((item) => h("p", {}, item.words)))),
-  ];
+  const load = () => Promise.all([source(), get("/v1/explain", { scope, key, archive }).catch(() => null)]);
+  // The archive does not change, and reading it is slow.
+  return live(archive ? 3600 : 15, load, async ([first, explanation]) => {
+    const row = first.items.findLast((event) => event.registration)?.registration;
+    const mayReopen = me.roles.includes("operate") && (first.next || (row && isOpen(row)));
+    const none = empty("search", "No events", "The ledger has nothing under this scope and key.");
+    const timeline = await listing("timeline", source, columns(me, first, archive), none, { first });
+    const tools = [first.items.length > 0 && evidenceLink({ scope, key, archive }), mayReopen && button("Reopen", () => reopen(scope, key))];
+    return [
+      heading(keyText(first.key), `Message in ${first.scope}`, tools),
+      archiveNotices(first.skippedMonths),
+      explanation?.next && notice("info", explanation.next),
+      row && card("Accepted copy", details(row)),
+      card("Timeline", h("div", "timeline", timeline)),
+      explanation?.items[0] && card("Explanation", h("div", { className: "prose", tabIndex: 0 }, explanation.items.map((item) => h("p", {}, item.words)))),
+    ];
+  });
 }
 
 /** @param {Api["Registration"]} row */
@@ -35,8 +40,8 @@ const isOpen = (row) => !row.closedAt && Date.parse(row.expiresAt) > Date.now();
 /** @param {Api["Registration"]} row */
 function details(row) {
   return facts({
-    "First seen": time(row.firstSeenAt),
-    "Last seen": time(row.lastSeenAt),
+    ...timeFacts(row.recordTime, row.firstSeenAt),
+    "Last copy processed": time(row.lastSeenAt),
     [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
     Duplicates: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
     "Sent to clean": badge(row.forwarded),
@@ -47,8 +52,9 @@ function details(row) {
   });
 }
 
-/** @param {Api["Identity"]} me @param {string} [archive] @returns {Column<HistoryEvent>[]} */
-function columns(me, archive) {
+/** @param {Api["Identity"]} me @param {Api["History"]} message @param {string} [archive] @returns {Column<HistoryEvent>[]} */
+function columns(me, { scope, key }, archive) {
+  const recordTime = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting)?.recordTime;
   const kind = (/** @type {HistoryEvent} */ e) => e.sighting?.status ?? e.action?.kind ?? "NEW";
   const place = (/** @type {HistoryEvent} */ e) => (e.registration ?? e.sighting ?? e.action)?.place;
   const buttons = (/** @type {HistoryEvent} */ e) => [
@@ -56,7 +62,10 @@ function columns(me, archive) {
     e.sighting && operationButtons(me, e.sighting, true),
   ];
   return [
-    { name: "Time", value: (e) => e.at, cell: (e) => h("span", `swatch ${kind(e)}`, time(e.at)) },
+    { name: "Key", kind: "csv", value: () => key },
+    ...partyColumns(() => ({ scope, key })),
+    { name: "Processed", value: (e) => e.at, cell: (e) => h("span", `swatch ${kind(e)}`, time(e.at)) },
+    { name: "Received", kind: "time", value: recordTime, cell: (e) => !e.action && received(recordTime(e)) },
     { name: "Event", value: kind, cell: (e) => badge(kind(e)) },
     { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, code(place(e)))] },
     { name: "Record", kind: "csv", value: place },
@@ -76,7 +85,7 @@ function describe({ registration, sighting, action }) {
     source && `from ${source}`,
     sighting?.matched && `matched by ${sighting.matched}`,
     sighting?.reason,
-    sighting?.state === "open" ? "waiting for review" : sighting?.state,
+    sighting && outcome(sighting).toLowerCase(),
   ];
   return parts.filter(Boolean).join(", ");
 }

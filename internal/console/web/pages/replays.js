@@ -1,43 +1,31 @@
 import { get, post } from "../api.js";
 import { confirm, flags } from "../dialog.js";
-import { fill, h } from "../dom.js";
+import { h } from "../dom.js";
 import { counted, number, percent } from "../format.js";
+import { live } from "../live.js";
 import { listing } from "../table.js";
-import { badge, button, code, empty, failure, field, loading, notice, time } from "../ui.js";
+import { badge, button, code, empty, field, notice, time } from "../ui.js";
 
-const POLL_MS = 2000;
-
-/** The list of replays, updated while it is on the page. @param {boolean} mayCancel */
-export function replays(mayCancel) {
-  const slot = h("div", {}, loading());
+/** The list of replays. @param {boolean} mayAct */
+export function replays(mayAct) {
   const none = empty("flows", "No replays", "A replay sends the NEW and released records of a range to clean again.");
-  let shown = "";
-  async function update() {
-    try {
-      const list = await get("/v1/replays");
-      const state = JSON.stringify(list);
-      if (state !== shown) fill(slot, await listing("replays", async () => list, columns(mayCancel), none));
-      shown = state;
-    } catch (error) {
-      fill(slot, failure(error));
-      shown = "";
-    }
-    setTimeout(() => slot.isConnected && update(), POLL_MS);
-  }
-  update();
-  return slot;
+  return live(2, () => get("/v1/replays"), (list) => listing("replays", async () => list, columns(mayAct), none));
 }
 
-/** @param {boolean} mayCancel @returns {Column<Api["Replay"]>[]} */
-function columns(mayCancel) {
-  const active = ["running", "interrupted"];
+/** @param {boolean} mayAct @returns {Column<Api["Replay"]>[]} */
+function columns(mayAct) {
+  /** @param {Api["Replay"]} r */
+  const buttons = ({ id, state }) => [
+    ["cancelled", "failed", "interrupted"].includes(state) && button("Resume", () => resume(id), "small"),
+    ["running", "interrupted"].includes(state) && button("Cancel", () => cancel(id), "small"),
+  ];
   return [
     { name: "Replay", kind: "wide", value: (r) => r.id, cell: (r) => [h("strong", {}, r.id), h("small", {}, code(selection(r)))] },
     { name: "Started", kind: "wide", value: (r) => r.startedAt, cell: (r) => [time(r.startedAt), h("small", {}, `${r.actor}: ${r.reason}`)] },
     { name: "Progress", kind: "wide", value: (r) => `${r.done} of ${r.total}`, cell: progress },
     { name: "Sent", kind: "number", value: (r) => r.counts.new + (r.counts.released ?? 0) },
     { name: "State", value: (r) => r.state, cell: (r) => badge(r.state) },
-    { name: "", kind: "buttons", cell: (r) => mayCancel && active.includes(r.state) && button("Cancel", () => cancel(r.id), "small") },
+    { name: "", kind: "buttons", cell: (r) => mayAct && buttons(r) },
   ];
 }
 
@@ -68,6 +56,22 @@ function cancel(id) {
     command: () => ["replay", "--cancel", "--id", id],
     async send({ common: { reason } }) {
       const { state } = await post("/v1/replays/{id}/cancel", { reason }, id);
+      return notice("ok", `The replay is ${state}.`);
+    },
+  });
+}
+
+/** @param {string} id */
+function resume(id) {
+  confirm({
+    title: `Resume replay ${id}`,
+    verb: "Resume replay",
+    effect: "Continues where the replay stopped. No record is sent twice.",
+    fields: field("Records per second", { name: "rate", type: "number", min: "1", placeholder: "As before" }),
+    noDryRun: true,
+    command: ({ rate }) => ["replay", ...flags({ id, rate: rate && `${rate}/s` })],
+    async send({ values, common: { reason } }) {
+      const { state } = await post("/v1/replays/{id}/resume", { reason, rate: Number(values.rate) || undefined }, id);
       return notice("ok", `The replay is ${state}.`);
     },
   });

@@ -1,74 +1,90 @@
 import { get } from "../api.js";
-import { fill, h } from "../dom.js";
-import { here, url } from "../navigation.js";
-import { operate, operations, redriveAll } from "../operations.js";
+import { changeOf, readsPayloads } from "../change.js";
+import { h } from "../dom.js";
+import { atLeast, counted, decoded, number, partnerName } from "../format.js";
+import { live } from "../live.js";
+import { currentQuery, go, here, url } from "../navigation.js";
+import { dismissMatching, redriveAll } from "../operations.js";
+import { filterOf, itemUrl, loadQueue, sourceOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, empty, filters, heading, later, link, messageLink, tabs, time } from "../ui.js";
+import { button, card, code, empty, filters, heading, link, tabs, time, timeColumns } from "../ui.js";
+import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
-const queues = [
-  { name: "drift", label: "Drifts", render: drifts },
-  { name: "invalid", label: "Dead letters", render: deadLetters },
-  { name: "gaps", label: "Gaps", render: gaps },
-];
+const SECONDS = 15;
+const fromStart = { at: "", row: "" };
 
 /** @param {View} view */
 export async function review(view) {
-  const { place, tenant } = view.query;
+  const { place, queue } = view.query;
   if (place) return record(view, place);
-  const visible = queues.filter((q) => q.name !== "gaps" || view.me.allTenants);
-  const queue = visible.find((q) => q.name === view.query.queue) ?? queues[0];
+  const showsGaps = queue === "gaps" && view.me.allTenants;
+  const fields = { tenant: "Tenant", flow: "Flow", partner: "Partner", reason: "Reason" };
   return [
     heading("Review", "Held messages that need a decision"),
-    h(
-      "div",
-      "heading",
-      tabs(visible.map((q) => [q.label, url("/review", { queue: q.name, tenant }), q === queue])),
-      queue.name !== "gaps" && filters(view, { tenant: "Tenant", ...(queue.name === "invalid" && { reason: "Reason code" }) }),
-    ),
-    queue.render(view),
+    h("div", "heading", live(SECONDS, () => get("/v1/review/counts", { ...filterOf(view.query), status: "", reason: "" }), (c) => queueTabs(view, c)), !showsGaps && filters(view, fields)),
+    showsGaps ? gaps(view) : [live(SECONDS, () => get("/v1/review/counts", { ...filterOf(view.query), groups: true }), groups), items(view)],
   ];
 }
 
-/** @param {View} view */
-function drifts(view) {
-  const bulk = selection(view.me, ["dismiss", "release"]);
-  const none = empty("ok", "No open drifts", "A DRIFT has a known key but a different payload, such as a corrected invoice.");
-  return card("Open drifts", later(sightings(view, "DRIFT", bulk.columns, none)), bulk.tools);
+/** @param {View} view @param {Api["ReviewCounts"]} counts */
+function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, counts) {
+  /** @param {string} name @param {string} label @param {string} count @returns {[Child, string, boolean]} */
+  const tab = (name, label, count) => [[label, " ", h("span", "count", count)], url("/review", { queue: name, tenant, flow, partner }), name === queue];
+  const all = [tab("drift", "Drifts", atLeast(counts.drifts, counts.capped)), tab("invalid", "Dead letters", atLeast(counts.deadLetters, counts.capped))];
+  return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(counts.gaps))] : all);
+}
+
+/** @param {Api["ReviewCounts"]} counts */
+function groups({ partners = [], reasons = [], partnerCount = 0 }) {
+  /** @param {Params} filter @param {number} count @param {...Child} text */
+  const row = (filter, count, ...text) => link(here({ ...filter, ...fromStart }), [h("div", {}, text), h("span", "count", number(count))], "item");
+  const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${g.tenant} · ${g.summary}`)));
+  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", code(g.reason), h("small", {}, g.advice)));
+  const shown = partnerCount > partners.length ? `The largest ${partners.length} of ${number(partnerCount)}` : counted(partnerCount, "partner");
+  return partnerCount > 0 && h("div", "pair groups", card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown)), card("By reason", h("div", "bounded", byReason)));
 }
 
 /** @param {View} view */
-function deadLetters(view) {
-  const { reason, tenant } = view.query;
-  const bulk = selection(view.me, ["dismiss", "redrive"]);
-  const none = empty("ok", "No open dead letters", "Records without a usable key or tenant appear here.");
-  const all = bulk.tools && reason && button("Redrive all with this code", () => redriveAll(reason, tenant), "small");
-  return card("Open dead letters", later(sightings(view, "INVALID", bulk.columns, none)), bulk.tools, all);
-}
-
-/** @param {View} view @param {"DRIFT" | "INVALID"} status @param {Column<Api["SightingItem"]>[]} first @param {Child} none */
-function sightings({ query: { tenant, reason } }, status, first, none) {
-  const drift = status === "DRIFT";
-  /** @type {Column<Api["SightingItem"]>[]} */
+function items({ me, query }) {
+  const filter = filterOf(query);
+  const drift = filter.status === "DRIFT";
+  const filtered = Boolean(query.tenant || query.flow || query.partner || query.reason);
+  const { reason, tenant } = filter;
+  const redrive = !drift && reason && !query.flow && !query.partner && button("Redrive all with this code", () => redriveAll(reason, tenant));
+  const work = worklist(me, ["dismiss", drift ? "release" : "redrive"], button("Dismiss all that match…", () => dismissMatching(filter)), redrive);
+  /** @type {Api["ReviewItem"][]} */
+  let rows = [];
+  /** @type {Column<Api["ReviewItem"]>[]} */
   const columns = [
-    ...first,
-    { name: "Key", kind: drift ? "wide" : "csv", value: (s) => s.key, cell: (s) => messageLink(s) },
-    { name: "Reason", kind: drift ? "csv" : "wide", value: (s) => s.reason, cell: (s) => link(here({ reason: s.reason }), code(s.reason)) },
-    { name: "Scope", value: (s) => s.scope },
-    { name: "Received", value: (s) => s.seenAt, cell: (s) => time(s.seenAt) },
-    { name: "Record", value: (s) => s.place, cell: (s) => code(s.place) },
+    ...work.columns,
+    { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(itemUrl(query, s.place, rows.indexOf(s)), decoded(s.document) || code(s.place), "document") },
+    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, s.scope)] },
+    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), !drift && h("small", {}, code(s.reason))] },
+    ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
+    { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
+    { name: "Flow", kind: "csv", value: (s) => s.flow },
+    { name: "Key", kind: "csv", value: (s) => s.key },
+    { name: "Reason", kind: "csv", value: (s) => s.reason },
+    { name: "Record", kind: "csv", value: (s) => s.place },
     { name: "Source", kind: "csv", value: (s) => s.sourceService },
-    { name: "", kind: "buttons", cell: (s) => link(url("/review", { place: s.place }), drift ? "Compare" : "Inspect", "button small") },
   ];
-  return listing("review", (cursor) => get("/v1/sightings", { state: "open", status, tenant, reason, cursor }), columns, none);
+  const about = drift ? "A DRIFT has a known key but a different payload, such as a corrected invoice." : "Records without a usable key or tenant appear here.";
+  const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No open drifts" : "No open dead letters", about);
+  /** @param {import("../table.js").Page<Api["ReviewItem"]>} first */
+  const draw = (first) => listing("review", sourceOf(query), columns, none, { first, before: (all) => (rows = all), after: work.attach });
+  const order = tabs("Order", ["oldest", "newest"].map((name) => [`${name === "oldest" ? "Oldest" : "Newest"} first`, here({ order: name, ...fromStart }), name === (query.order ?? "oldest")]));
+  const reveal = drift && me.roles.includes("payload") && !readsPayloads(me) && button("Show changes", () => go(here({})), "small");
+  const list = live(SECONDS, () => loadQueue({ ...query, row: currentQuery().row }), draw);
+  return h("div", "worklist", card(drift ? "Open drifts" : "Open dead letters", list, reveal, order), work.bar);
 }
 
 /** @param {View} view */
 function gaps({ me }) {
-  const bulk = selection(me, ["dismiss"]);
+  const work = worklist(me, ["dismiss"]);
   /** @type {Column<Api["GapItem"]>[]} */
   const columns = [
-    ...bulk.columns,
+    ...work.columns,
     { name: "Partition", value: (g) => `${g.topic ?? g.topicId}/${g.partition}` },
     { name: "From offset", kind: "number", value: (g) => g.from },
     { name: "Before offset", kind: "number", value: (g) => g.to },
@@ -76,39 +92,6 @@ function gaps({ me }) {
     { name: "Found", value: (g) => g.foundAt, cell: (g) => time(g.foundAt) },
   ];
   const none = empty("ok", "No open gaps", "A gap is a range of raw offsets that will never get an output.");
-  return card("Open gaps", later(listing("gaps", (cursor) => get("/v1/gaps", { state: "open", cursor }), columns, none)), bulk.tools);
-}
-
-/** A checkbox column and the buttons that act on it. @param {Api["Identity"]} me @param {import("../operations.js").Operation[]} names */
-function selection(me, names) {
-  if (!me.roles.includes("operate")) return { columns: [], tools: null };
-  /** @type {Map<string, HTMLInputElement>} */
-  const boxes = new Map();
-  const chosen = () => [...boxes].filter(([, box]) => box.checked).map(([place]) => place);
-  const count = h("span", "muted");
-  const buttons = names.map((name) => button(operations[name].verb, () => operate(name, chosen()), name === "dismiss" ? "small" : "small primary"));
-  const tools = h("fieldset", { className: "tools", disabled: true }, count, buttons);
-  const all = h("input", { type: "checkbox", ariaLabel: "Select all" });
-
-  function update() {
-    const n = chosen().length;
-    tools.disabled = n === 0;
-    all.checked = n === boxes.size;
-    fill(count, n > 0 && `${n} selected`);
-  }
-
-  /** @param {{place?: string}} row */
-  function cell({ place }) {
-    if (place && !boxes.has(place)) {
-      boxes.set(place, h("input", { type: "checkbox", ariaLabel: `Select ${place}`, onchange: update }));
-      all.checked = false;
-    }
-    return place && boxes.get(place);
-  }
-
-  all.onchange = () => {
-    for (const box of boxes.values()) box.checked = all.checked;
-    update();
-  };
-  return { columns: [{ name: "", kind: /** @type {const} */ ("check"), head: all, cell }], tools };
+  const source = (cursor = "") => get("/v1/gaps", { state: "open", cursor });
+  return h("div", "worklist", card("Open gaps", live(SECONDS, source, (first) => listing("gaps", source, columns, none, { first, after: work.attach }))), work.bar);
 }

@@ -4,7 +4,7 @@ import { fill, h } from "../dom.js";
 import { HOUR } from "../format.js";
 import { go, here, url } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, recordLink, time } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, recordLink, time, timeColumns } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
@@ -28,7 +28,7 @@ export async function search(view) {
     h("div", "card column", criteria, dropZone(file, "It is looked up by its keys and its hash, and not stored.")),
     query.file && !file && notice("info", "A link cannot carry a file. Drop it again."),
     RECORD_ADDRESS.test(query.q ?? "") && later(recordAt(query.q)),
-    query.q || file ? card("Results", later(results(view), "Searching…")) : empty("search", "Search by what you know", examples),
+    query.q || file ? later(results(view), "Searching…") : empty("search", "Search by what you know", examples),
   ];
 }
 
@@ -58,30 +58,44 @@ async function results({ query: { q = "", tenant, from, to, archive, thorough },
   const queries = found ? found.keys.map((key) => ({ key })) : [{ q }];
   if (found || SHA256.test(q)) queries.push({ payloadSha256: found?.sha256 ?? q.toLowerCase() });
   const coverage = h("div");
-  const source = merged(queries.map((one) => ({ ...common, ...one })), (searched) => fill(coverage, describeCoverage(searched, !thorough)));
+  /** @type {Api["Searched"][]} */
+  const searched = [];
+  /** @param {Params} one */
+  async function registrations(one) {
+    const page = await get("/v1/registrations", one);
+    searched.push(page.searched);
+    fill(coverage, describeCoverage(searched, !thorough));
+    return page;
+  }
+  const all = queries.map((one) => ({ ...common, ...one }));
+  const pages = await Promise.all(all.map(registrations));
+  const accepted = merged(all, pages, registrations, (r) => `${r.id} ${r.scope} ${r.key} ${r.firstSeenAt}`);
+  const firstCopies = pages.map((page) => ({ items: page.copies ?? [], next: page.copiesNext }));
+  const copies = merged(all, firstCopies, (one) => get("/v1/sightings", { ...one, thorough: "" }), (s) => `${s.place} ${s.scope} ${s.key} ${s.seenAt}`);
+  const [rows, held] = await Promise.all([listing("search", accepted, columns(archive, found?.sha256), null), listing("copies", copies, copyColumns(archive, found?.sha256), null)]);
   const none = empty("search", "Nothing found", "Try an earlier first day, or include the archive. Find EDIFACT and X12 by control number.");
-  return [coverage, await listing("search", source, columns(archive, found?.sha256), none)];
+  return [card("Results", [coverage, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)]), held && card("Resends and dead letters", held)];
 }
 
 /**
- * Pages through several queries at once. Its cursor is the list of unfinished queries.
- * @param {Params[]} queries @param {(searched: Api["Searched"][]) => void} report
- * @returns {import("../table.js").Source<Api["Registration"]>}
+ * Pages through several queries at once, and lists a row once however many find it. Its cursor
+ * is the list of unfinished queries.
+ * @template Row
+ * @param {Params[]} queries @param {import("../table.js").Page<Row>[]} first their first pages
+ * @param {(query: Params) => Promise<import("../table.js").Page<Row>>} load @param {(row: Row) => string} identify
+ * @returns {import("../table.js").Source<Row>}
  */
-function merged(queries, report) {
-  /** @type {Api["Searched"][]} */
-  const searched = [];
-  const keys = queries.map((one) => one.key);
-  return async (cursor) => {
+function merged(queries, first, load, identify) {
+  /** The page that first had each row. An export reads pages again. @type {Map<string, string>} */
+  const listedOn = new Map();
+  return async (cursor = "") => {
     /** @type {Params[]} */
     const open = cursor ? JSON.parse(cursor) : queries;
-    const pages = await Promise.all(open.map((one) => get("/v1/registrations", one)));
-    searched.push(...pages.map((page) => page.searched));
-    report(searched);
-    // A row with one of the file's keys is found by that key, so the hash need not repeat it.
-    const items = pages.flatMap((page, i) => page.items.filter((row) => open[i].key || !keys.includes(row.key)));
+    const pages = cursor ? await Promise.all(open.map(load)) : first;
+    const rows = new Map(pages.flatMap((page) => page.items.map((row) => [identify(row), row])));
+    for (const id of rows.keys()) if (!listedOn.has(id)) listedOn.set(id, cursor);
     const rest = pages.flatMap((page, i) => (page.next ? [{ ...open[i], cursor: page.next }] : []));
-    return { items, next: rest.length ? JSON.stringify(rest) : null };
+    return { items: [...rows].filter(([id]) => listedOn.get(id) === cursor).map(([, row]) => row), next: rest.length ? JSON.stringify(rest) : null };
   };
 }
 
@@ -98,19 +112,37 @@ function describeCoverage(searched, mayTryHarder) {
   ];
 }
 
+/** @param {{payloadSha256: string}} row @param {string} [fileSha256] */
+const match = (row, fileSha256) =>
+  fileSha256 && (row.payloadSha256 === fileSha256 ? h("small", {}, "Same bytes as your file") : h("small", "warn", "Same key as your file, different bytes"));
+
 /** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["Registration"]>[]} */
 function columns(archive, fileSha256) {
-  const match = (/** @type {Api["Registration"]} */ r) =>
-    r.payloadSha256 === fileSha256 ? h("small", {}, "Same bytes as your file") : h("small", "warn", "Same key as your file, different bytes");
   return [
-    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), fileSha256 && match(r)] },
+    { name: "Key", kind: "wide", value: (r) => r.key, cell: (r) => [messageLink(r, archive), match(r, fileSha256)] },
     { name: "Scope", value: (r) => r.scope },
-    { name: "First seen", value: (r) => r.firstSeenAt, cell: (r) => time(r.firstSeenAt) },
+    ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
+    ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
     { name: "Window end", value: (r) => r.closedAt ?? r.expiresAt, cell: (r) => time(r.closedAt ?? r.expiresAt) },
     { name: "Duplicates", kind: "number", value: (r) => r.retryCount },
     { name: "Changed", kind: "number", value: (r) => r.driftCount },
     { name: "Record", kind: "csv", value: (r) => r.place },
     { name: "dedup-id", kind: "csv", value: (r) => r.id },
     { name: "SHA-256", kind: "csv", value: (r) => r.payloadSha256 },
+  ];
+}
+
+/** @param {string} [archive] @param {string} [fileSha256] @returns {Column<Api["SightingItem"]>[]} */
+function copyColumns(archive, fileSha256) {
+  return [
+    { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", match(s, fileSha256)] },
+    { name: "Scope", value: (s) => s.scope },
+    ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
+    ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
+    { name: "Verdict", value: (s) => s.status, cell: (s) => badge(s.status) },
+    { name: "What became of it", value: outcome, cell: (s) => [link(url("/review", { place: s.place, archive }), outcome(s)), h("small", {}, code(s.reason))] },
+    { name: "Reason", kind: "csv", value: (s) => s.reason },
+    { name: "Record", kind: "csv", value: (s) => s.place },
+    { name: "SHA-256", kind: "csv", value: (s) => s.payloadSha256 },
   ];
 }

@@ -1,0 +1,94 @@
+import { get } from "../api.js";
+import { barChart, miniChart, periodsOf, rangeOf, swatch } from "../chart.js";
+import { h } from "../dom.js";
+import { decoded, number, partnerName } from "../format.js";
+import { live } from "../live.js";
+import { here, url } from "../navigation.js";
+import { listing, loaded } from "../table.js";
+import { badge, card, code, empty, filters, heading, link, notice, outcome, partyColumns, tabs, time, timeColumns } from "../ui.js";
+
+const SECONDS = 60;
+const HELD = /** @type {const} */ (["seen", "drift", "invalid"]);
+const measures = /** @type {const} */ ([["resends", "Resends", "SEEN"], ["drifts", "Drifts", "DRIFT"], ["deadLetters", "Dead letters", "INVALID"], ["loops", "Loops", ""]]);
+const ESTIMATE = "Duplicates beyond sightings.keep_per_key have no time of their own. They are spread evenly up to the last one.";
+
+/** @param {View} view */
+export async function partners(view) {
+  const { tenant, flow, partner, sort = "all" } = view.query;
+  const range = rangeOf(view.query.range);
+  const source = (cursor = "") => get("/v1/partners", { tenant, flow, partner, sort, since: range.since(), by: range.by, limit: 50, cursor });
+  if (partner) return onePartner(view, partner, range, source);
+  const sorts = [["all", "All"], ...measures].map(([name, label]) => /** @type {[string, string, boolean]} */ ([label, here({ sort: name }), name === sort]));
+  return [
+    heading("Partners", `Resends and rejects of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow", partner: "Partner" }), range.tabs),
+    card("The worst first", live(SECONDS, source, (first) => ranking(first, source, range)), tabs("Rank by", sorts)),
+  ];
+}
+
+/** @param {Api["Partner"][]} all in several tenants @param {Api["Searched"]} searched @param {number} hours per period */
+function periods(all, searched, hours) {
+  const known = all.flatMap((p) => p.periods).map((p) => ({ at: p.at, new: 0, seen: p.resends, drift: p.drifts, invalid: p.deadLetters }));
+  return periodsOf(known, searched, hours);
+}
+
+/** @param {Api["PartnerPage"]} first @param {import("../table.js").Source<Api["Partner"]>} source @param {import("../chart.js").Range} range */
+function ranking(first, source, range) {
+  /** @param {Api["Partner"]} p */
+  const open = (p) => link(here({ partner: p.partner, tenant: p.tenant === "?" ? "" : p.tenant, sort: "" }), partnerName(p.partner));
+  /** @type {Column<Api["Partner"]>[]} */
+  const columns = [
+    { name: "Tenant", kind: "csv", value: (p) => p.tenant },
+    { name: "Partner", kind: "wide", value: (p) => partnerName(p.partner), cell: (p) => [open(p), h("small", {}, p.tenant)] },
+    { name: "Resends", kind: "number", value: (p) => p.resends, cell: (p) => h("span", { title: p.estimated ? ESTIMATE : "" }, p.estimated && "≈ ", number(p.resends)) },
+    { name: "Drifts", kind: "number", value: (p) => p.drifts },
+    { name: "Dead letters", kind: "number", value: (p) => p.deadLetters },
+    { name: "Loops", kind: "number", value: (p) => p.loops, cell: (p) => h("span", p.loops ? "badge FAIL" : "", number(p.loops)) },
+    { name: `Per ${range.by}`, kind: "trend", cell: (p) => miniChart(periods([p], first.searched, range.hours)) },
+  ];
+  const none = empty("ok", "Nothing was held", "Partners appear here with their resends, drifts and dead letters.");
+  return listing("partners", source, columns, none, { first, total: first.total });
+}
+
+/** @param {View} view @param {string} partner @param {import("../chart.js").Range} range @param {() => Promise<Api["PartnerPage"]>} load */
+function onePartner({ query: { tenant, flow, status } }, partner, range, load) {
+  const source = (cursor = "") => get("/v1/partners/messages", { tenant, flow, partner, status, since: range.since(), cursor });
+  const kinds = [["", "All", ""], ...measures.slice(0, 3)].map(([, label, name]) => /** @type {[string, string, boolean]} */ ([label, here({ status: name }), name === (status ?? "")]));
+  /** @type {Column<Api["ReviewItem"]>[]} */
+  const columns = [
+    { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(s.key ? url("/m", { scope: s.scope, key: s.key }) : url("/review", { place: s.place }), decoded(s.document) || code(s.place), "document") },
+    { name: "Verdict", value: (s) => s.status, cell: (s) => badge(s.status) },
+    { name: "What happened", kind: "wide", value: (s) => `${s.summary}. ${outcome(s)}`, cell: (s) => [s.summary, h("small", {}, outcome(s))] },
+    { name: "Scope", value: (s) => s.scope },
+    ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
+    ...partyColumns((/** @type {Api["ReviewItem"]} */ s) => s),
+    { name: "Key", kind: "csv", value: (s) => s.key },
+    { name: "Record", kind: "csv", value: (s) => s.place },
+  ];
+  const none = empty("search", "No stored messages", "A key keeps only its first duplicates, up to sightings.keep_per_key.");
+  return [
+    heading(partnerName(partner), `${tenant ? `Partner of ${tenant}` : "Partner"}, in the last ${range.label}`, link(url("/review", { tenant, flow, partner }), "Review its open items", "button"), range.tabs),
+    live(SECONDS, load, (page) => summary(page, range)),
+    card("Messages", live(SECONDS, source, (first) => listing("partner-messages", source, columns, none, { first })), tabs("Verdict", kinds)),
+  ];
+}
+
+/** @param {Api["PartnerPage"]} page @param {import("../chart.js").Range} range */
+async function summary({ items, searched }, range) {
+  const tiles = measures.map(([name, label]) => h("div", "card tile", label, h("strong", {}, number(items.reduce((sum, p) => sum + p[name], 0)))));
+  const loops = items.flatMap((p) => p.looping);
+  /** @type {Column<Api["PartnerLoop"]>[]} */
+  const columns = [
+    { name: "Document", kind: "wide", value: (l) => decoded(l.document), cell: (l) => link(url("/m", { scope: l.scope, key: l.key }), decoded(l.document), "document") },
+    { name: "Key", kind: "csv", value: (l) => l.key },
+    { name: "Scope", value: (l) => l.scope },
+    ...partyColumns((/** @type {Api["PartnerLoop"]} */ l) => l),
+    { name: "Duplicates", kind: "number", value: (l) => l.duplicates },
+    { name: "Last", value: (l) => l.lastSeenAt, cell: (l) => time(l.lastSeenAt) },
+  ];
+  return [
+    h("div", "tiles four", tiles),
+    items.length > 0 && card(`Verdicts per ${range.by}`, barChart(periods(items, searched, range.hours), range.hours === 1, HELD), HELD.map(swatch)),
+    items.some((p) => p.estimated) && notice("info", ESTIMATE),
+    loops.length > 0 && card("Loops", await listing("loops", loaded(loops), columns, null)),
+  ];
+}
