@@ -48,6 +48,24 @@ func TestCorrectionsWithReleaseAndReplay(t *testing.T) {
 	o.verify(t)
 }
 
+func TestObservedCorrectionIsNotPassedAgain(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:pass", on_drift: pass, mode: observe}`}), true)
+	o.f = o.start(t, 0)
+	observed := passing("k", "a", "b", "b")
+	for i := range observed {
+		observed[i].Want.Observe = true
+	}
+	o.feed(t, observed...)
+	o.f.term(t)
+	o.edit(t, ", mode: observe", "")
+	o.f = o.start(t, 0)
+	o.feed(t, passing("k", "b", "c")...)
+	require.Equal(t, "a b b c", o.cleanValues(t))
+	require.Empty(t, o.openItems(t))
+	o.verify(t)
+}
+
 // The backup has the row, so only the correction's cache entry shows that something is lost.
 func TestCorrectionSurvivesRestore(t *testing.T) {
 	t.Parallel()
