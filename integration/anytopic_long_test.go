@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"math/big"
 	"slices"
@@ -163,4 +164,25 @@ func TestExistingTopicWithoutRedisServesTheAPI(t *testing.T) {
 	require.Equal(t, []string{"NEW", "SEEN 1"}, []string{verdict(), verdict()})
 	actDone[client.Reopening](t, e.operated, "reopen", "acme:api", "k")
 	require.Equal(t, "NEW", verdict())
+}
+
+// TestExistingTopicIsRetired: the last output is a tombstone's, and the position lags behind it.
+func TestExistingTopicIsRetired(t *testing.T) {
+	t.Parallel()
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: keyedByID}), nil)
+	f := e.start(t, 0)
+	e.verdicts(t, e.send(t, inHex(t, avroOrder), tombstone())...)
+	f.term(t)
+	require.Contains(t, e.command(t, nil, "topics", "tail", e.output), "dedup-reason: tombstone")
+
+	e.asOwner(t, `update dedup_position set w_offset = 0, outputs = '{}' where topic = $1`, e.source)
+	_, err := e.admin.DeleteTopic(t.Context(), e.source)
+	require.NoError(t, err)
+	until(t, "the topic is gone", func(ctx context.Context) (bool, error) {
+		l, err := topics.FetchLayout(ctx, e.admin, e.source)
+		return err == nil && l.Count(e.source) == 0, err
+	})
+	id := ask[string](t, e.bundle, `select min(topic_id::text) from dedup_position where topic = $1`, e.source)
+	t.Log(e.command(t, nil, "topics", "retire", e.source+"@"+id, "--reason", "test"))
+	require.Zero(t, ask[int](t, e.bundle, `select count(*) from dedup_gap where to_offset > from_offset`), "both records have outputs")
 }
