@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"syscall"
@@ -21,18 +22,19 @@ func (k *Keycloak) Issuer() string { return "http://" + k.Addr() + "/realms/hub"
 // realm "hub".
 func (s *Services) StartKeycloak(ctx context.Context, realm []byte) (*Keycloak, error) {
 	installed := s.Tool("keycloak")
-	script, err := os.ReadFile(filepath.Join(installed, "bin", "kc.sh"))
-	if err != nil {
+	if _, err := os.Stat(installed); err != nil {
 		return nil, absent("Keycloak is not installed: run internal/devservices/install.sh --long")
+	}
+	java, err := exec.LookPath("java")
+	if err != nil {
+		return nil, absent("java is not on PATH")
 	}
 	home, err := s.folder("keycloak")
 	if err != nil {
 		return nil, err
 	}
-	// Keycloak keeps its data beside its script, so each server gets a copy of that.
-	err = errors.Join(
-		os.MkdirAll(filepath.Join(home, "bin"), 0o700), os.MkdirAll(filepath.Join(home, "data", "import"), 0o700),
-		os.WriteFile(filepath.Join(home, "bin", "kc.sh"), script, 0o700), os.WriteFile(filepath.Join(home, "data", "import", "hub-realm.json"), realm, 0o600))
+	imports := filepath.Join(home, "data", "import")
+	err = errors.Join(os.MkdirAll(imports, 0o700), os.WriteFile(filepath.Join(imports, "hub-realm.json"), realm, 0o600))
 	for _, name := range []string{"conf", "lib", "providers", "themes"} {
 		err = errors.Join(err, os.Symlink(filepath.Join(installed, name), filepath.Join(home, name)))
 	}
@@ -42,12 +44,18 @@ func (s *Services) StartKeycloak(ctx context.Context, realm []byte) (*Keycloak, 
 	server := &Keycloak{Server{name: "keycloak", folder: home, dispose: syscall.SIGKILL}}
 	server.arrange = func(ports []int) (unit, error) {
 		return command{
-			path: filepath.Join(home, "bin", "kc.sh"),
+			path: java, // with the options of bin/kc.sh, whose JVM would outlive a killed script
 			args: []string{
+				"-Xmx768m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.net.preferIPv4Stack=true", "-Duser.language=en", "-Duser.country=US",
+				"--add-opens=java.base/java.util=ALL-UNNAMED", "--add-opens=java.base/java.util.concurrent=ALL-UNNAMED", "--add-opens=java.base/java.security=ALL-UNNAMED",
+				"-Djava.util.concurrent.ForkJoinPool.common.threadFactory=io.quarkus.bootstrap.forkjoin.QuarkusForkJoinWorkerThreadFactory",
+				"-Djava.util.logging.manager=org.jboss.logmanager.LogManager", "-Dpicocli.disable.closures=true",
+				"-Dkc.home.dir=" + home, "-Djboss.server.config.dir=" + filepath.Join(home, "conf"),
+				"-cp", filepath.Join(home, "lib", "quarkus-run.jar"), "io.quarkus.bootstrap.runner.QuarkusEntryPoint",
 				"start", "--optimized", "--import-realm", "--cache=local", "--hostname=http://" + address(ports[0]),
 				"--http-enabled=true", "--http-host=" + loopback, "--http-port=" + strconv.Itoa(ports[0]),
 			},
-			environ: []string{"PATH=" + os.Getenv("PATH"), "HOME=" + home, "JAVA_OPTS=-Xmx768m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.net.preferIPv4Stack=true"},
+			environ: []string{"HOME=" + home},
 			dir:     home, log: filepath.Join(home, "keycloak.log"), orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
 		}, nil
 	}
