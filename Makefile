@@ -92,7 +92,7 @@ test-tools: services example-dependencies $(VENV)/installed $(NPM) ## run the te
 	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
-test-slow: ## run the tests with the build tag long
+test-slow: $(NPM) ## run the tests with the build tag long
 	@internal/devservices/install.sh --long
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
 
