@@ -87,6 +87,9 @@ func conduct(ctx context.Context, o options, out io.Writer) (err error) {
 }
 
 func (c *campaign) redisName() string {
+	if c.o.noRedis {
+		return "unused"
+	}
 	if c.o.cluster {
 		return "Cluster"
 	}

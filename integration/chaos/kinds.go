@@ -24,6 +24,8 @@ type kind struct {
 	ends bool
 	// sentinel: needs Redis with Sentinel.
 	sentinel bool
+	// redis: affects only Redis.
+	redis bool
 }
 
 func kinds() []kind {
@@ -38,10 +40,10 @@ func kinds() []kind {
 		{name: "broker-term", what: "broker stopped and started", do: termBroker},
 		{name: "leaders", what: "leaders of raw and outputs moved", do: moveLeaders},
 		{name: "coordinator", what: "leaders of the group's and the transactions' topics moved", do: moveCoordinators},
-		{name: "redis-kill", what: "Redis kill -9, started again empty", do: killRedis},
-		{name: "flushall", what: "Redis FLUSHALL", do: flushRedis},
-		{name: "eviction", what: "Redis with 2 MB, allkeys-lru", do: evict},
-		{name: "sentinel", what: "failover by Sentinel", do: failoverRedis, sentinel: true},
+		{name: "redis-kill", what: "Redis kill -9, started again empty", do: killRedis, redis: true},
+		{name: "flushall", what: "Redis FLUSHALL", do: flushRedis, redis: true},
+		{name: "eviction", what: "Redis with 2 MB, allkeys-lru", do: evict, redis: true},
+		{name: "sentinel", what: "failover by Sentinel", do: failoverRedis, redis: true, sentinel: true},
 		{name: "pg-restart", what: "PostgreSQL stopped and started", do: restartPostgres},
 		{name: "pg-kill", what: "PostgreSQL kill -9, started again", do: killPostgres},
 		{name: "pg-failover", what: "failover to the synchronous standby", do: failoverPostgres},
@@ -50,8 +52,8 @@ func kinds() []kind {
 		{name: "pg-latency", what: "latency to PostgreSQL", do: slowPostgres},
 		{name: "hole-kafka", what: "black hole to all brokers, of one filter, or to one broker, of all", do: holeKafka},
 		{name: "hole-pg", what: "black hole to PostgreSQL, of one filter or of all", do: holePostgres},
-		{name: "hole-redis", what: "black hole to Redis, of all filters", do: holeRedis, sentinel: true},
-		{name: "redis-one", what: "black hole to Redis, of one filter", do: holeRedisOfOne, sentinel: true},
+		{name: "hole-redis", what: "black hole to Redis, of all filters", do: holeRedis, redis: true, sentinel: true},
+		{name: "redis-one", what: "black hole to Redis, of one filter", do: holeRedisOfOne, redis: true, sentinel: true},
 		{name: "cut", what: "one filter cut from all services", do: cutOff},
 		{name: "offsets-forward", what: "group offsets set forward by another tool, filters stopped or killed", do: offsets("forward"), ends: true},
 		{name: "offsets-back", what: "group offsets set back", do: offsets("back"), ends: true},

@@ -39,6 +39,7 @@ type options struct {
 	rate    int           // raw records a second
 	slots   string        // fixed or auto; "": fixed where the seed can be divided by 4
 	cluster bool          // Redis Cluster instead of primary, replica and Sentinel
+	noRedis bool          // the filters run without Redis
 	only    []string      // kinds of faults; none: all
 	program string        // "": built from ./cmd/dedup
 	logs    string        // folder for the filters' logs; "": a temporary one
@@ -58,6 +59,7 @@ func parse(args []string) (options, error) {
 	minutes := f.Float64("minutes", 5, "how long faults come")
 	f.IntVar(&o.rate, "rate", 150, "raw records a second")
 	f.BoolVar(&o.cluster, "redis-cluster", false, "a Redis Cluster instead of primary, replica and Sentinel")
+	f.BoolVar(&o.noRedis, "no-redis", false, "the filters run without Redis")
 	f.StringVar(&o.slots, "slots", "", "fixed or auto: how filters get their slots; default fixed where the seed can be divided by 4")
 	f.StringVar(&only, "only", "", "kinds of faults, with commas; default all: "+strings.Join(kindNames(), ","))
 	f.BoolVar(&o.apart, "apart", false, "each fault waits until the one before is over, to measure recovery; default: now and then the next comes before")
@@ -82,6 +84,12 @@ func parse(args []string) (options, error) {
 		for _, name := range o.only {
 			if _, ok := kindNamed(name); !ok {
 				return o, fmt.Errorf("-only %s: no such kind of fault; there are %s", name, strings.Join(kindNames(), ", "))
+			}
+		}
+	} else if o.noRedis {
+		for _, k := range kinds() {
+			if !k.redis {
+				o.only = append(o.only, k.name)
 			}
 		}
 	}

@@ -33,7 +33,7 @@ topics:
   max_record_bytes: 64KiB
   create: {partitions: {{.Partitions}}, replication: 3}
 processor: {sessions: 2, slot: auto}
-redis: {addrs: [{{.Redis}}], {{if .Sentinel}}master_name: {{.Sentinel}}, {{end}}prefix: "dedup:{{.ID}}:"}
+{{if not .NoRedis}}redis: {addrs: [{{.Redis}}], {{if .Sentinel}}master_name: {{.Sentinel}}, {{end}}prefix: "dedup:{{.ID}}:"}{{end}}
 postgres: {url: "{{.Postgres}}", pool: {max: 6}}
 flows:
   - {match: "s*:short", window: {{.Window}}}
@@ -67,7 +67,7 @@ func (s *stage) configure() error {
 	var text bytes.Buffer
 	err := configuration.Execute(&text, map[string]any{
 		"ID": regexp.QuoteMeta(s.id), "Brokers": strings.Join(s.kafka.Addrs(), `", "`), "Group": s.group, "Partitions": partitions,
-		"Redis": strings.Join(addrs, ", "), "Sentinel": name, "Window": shortWindow,
+		"Redis": strings.Join(addrs, ", "), "Sentinel": name, "NoRedis": s.o.noRedis, "Window": shortWindow,
 		"Postgres": s.url("dedup_app", s.primary.Addr()),
 	})
 	if err != nil {
