@@ -14,10 +14,10 @@ import (
 
 const maxLoops = 5000
 
-// Rows with at least $8 stored duplicates in the range; $9 limits them.
+// Rows with at least $8 stored duplicates in the range; $9 limits them, and $10 has their hashes.
 var loopCandidatesSQL = `
 select d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, min(d.flow), count(*), min(d.seen_at), max(d.seen_at)
-from dedup_sighting d where d.row_first_seen_at is not null and ` + MatchesFilter + `
+from dedup_sighting d where ` + keyHashSQL + ` = any($10) and d.row_first_seen_at is not null and ` + MatchesFilter + `
 group by 1, 2, 3 having count(*) >= $8 order by 5 desc limit $9`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
@@ -69,7 +69,7 @@ func (p *partnerSums) addLoops(ctx context.Context, s snapshot, args []any, keep
 	all, err := collect(ctx, s, func(r pgx.CollectableRow) (c candidate, err error) {
 		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest)
 		return c, err
-	}, loopCandidatesSQL, append(args, min(p.q.Threshold, int64(keep)), maxLoops)...)
+	}, loopCandidatesSQL, append(args, p.least, maxLoops, p.frequent)...)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,21 +15,26 @@ import (
 	"dedupledger/ledger"
 )
 
-// $8: the starts of the periods. Each partner gets one array, with four numbers per period,
-// because thousands of partners times their periods would be too many rows.
+// An event becomes four bytes: a hash of its row's key, its period and, in two bits, its verdict.
+// Grouping by period and by key instead takes twice as long, with about as many groups as events.
+const (
+	keyHashSQL = `(hashtext(coalesce(d.row_key, d.key, '')) << 13)`
+	periodMask = 1<<13 - 1 // holds 4 * review.MaxPeriods
+)
+
+// $8: the starts of the periods.
 var partnersSQL = `
-select x.tenant, x.partner, array_agg(array[x.period, x.resends, x.drifts, x.dead])
-from (select split_part(d.scope, ':', 1) as tenant, ` + partnerSQL + ` as partner, width_bucket(d.seen_at, $8::timestamptz[]) as period,
-             count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
-             count(*) filter (where d.status = 'INVALID') as dead
-      from dedup_sighting d where ` + MatchesFilter + ` group by 1, 2, 3) x
-group by 1, 2`
+select split_part(d.scope, ':', 1), ` + partnerSQL + `,
+       string_agg(int4send(` + keyHashSQL + ` | (4 * width_bucket(d.seen_at, $8::timestamptz[]) + case d.status when 'SEEN' then 0 when 'DRIFT' then 1 else 2 end)), '')
+from dedup_sighting d where ` + MatchesFilter + ` group by 1, 2`
 
 // partnerSums collects the statistics of one query.
 type partnerSums struct {
-	q      *review.PartnersQuery
-	bounds []time.Time // the start of each period, and the end of the last
-	all    map[[2]string]*review.PartnerStats
+	q        *review.PartnersQuery
+	bounds   []time.Time // the start of each period, and the end of the last
+	all      map[[2]string]*review.PartnerStats
+	least    int64   // stored duplicates that make a key a candidate for a loop
+	frequent []int32 // hashes that one partner has that often
 }
 
 func (p *partnerSums) of(tenant, partner string) *review.PartnerStats {
@@ -49,7 +55,7 @@ func (r *Reader) Partners(ctx context.Context, q *review.PartnersQuery) (*review
 	if err != nil {
 		return nil, err
 	}
-	sums := &partnerSums{q: q, all: map[[2]string]*review.PartnerStats{}}
+	sums := &partnerSums{q: q, least: max(1, min(q.Threshold, int64(r.KeepPerKey))), all: map[[2]string]*review.PartnerStats{}}
 	err = r.filtered(ctx, "counting by partner", &q.Filter, func(ctx context.Context, s snapshot) (err error) {
 		g.whole(q.Span, s.now, by)
 		if sums.bounds, err = boundsOf(micro(g.Since), micro(g.Till), by); err != nil {
@@ -91,17 +97,38 @@ func boundsOf(since, until time.Time, by ledger.By) ([]time.Time, error) {
 }
 
 func (p *partnerSums) addEvents(ctx context.Context, s snapshot, args []any) error {
-	var counts pgtype.FlatArray[int64]
+	// The planner overestimates the groups, and would sort the events instead of hashing them.
+	if _, err := s.tx.Exec(ctx, `select set_config('enable_sort', 'off', true)`); err != nil {
+		return err
+	}
+	counts := make([][4]int64, len(p.bounds))
 	_, err := collect(ctx, s, func(r pgx.CollectableRow) (none struct{}, err error) {
 		var tenant, partner string
-		if err := r.Scan(&tenant, &partner, &counts); err != nil {
-			return none, err
+		var events pgtype.DriverBytes
+		if err = r.Scan(&tenant, &partner, &events); err == nil {
+			p.addPartner(p.of(tenant, partner), events, counts)
 		}
-		stats := p.of(tenant, partner)
-		for n := range slices.Chunk(counts, 4) {
-			stats.Add(p.bounds[n[0]-1], review.Tally{Resends: n[1], Drifts: n[2], DeadLetters: n[3]})
-		}
-		return none, nil
+		return none, err
 	}, partnersSQL, append(args, p.bounds)...)
 	return err
+}
+
+// addPartner decodes a row of partnersSQL. counts is scratch space, by period and verdict.
+func (p *partnerSums) addPartner(stats *review.PartnerStats, events []byte, counts [][4]int64) {
+	clear(counts)
+	mayLoop, keys := int64(len(events)/4) >= p.least, map[uint32]int64{}
+	for event := range slices.Chunk(events, 4) {
+		n := binary.BigEndian.Uint32(event)
+		counts[(n&periodMask)/4][n%4]++
+		if hash := n &^ periodMask; mayLoop {
+			if keys[hash]++; keys[hash] == p.least {
+				p.frequent = append(p.frequent, int32(hash)) //nolint:gosec // the bits of PostgreSQL's integer
+			}
+		}
+	}
+	for i, n := range counts[1:] { // width_bucket counts from 1
+		if n != [4]int64{} {
+			stats.Add(p.bounds[i], review.Tally{Resends: n[0], Drifts: n[1], DeadLetters: n[2]})
+		}
+	}
 }
