@@ -165,7 +165,7 @@ func (in *Installation) describeGroup(ctx context.Context, fs *findings) *client
 	slices.SortFunc(group.Members, func(a, b client.GroupMember) int { return strings.Compare(a.Client, b.Client) })
 	switch {
 	case sessions == 0:
-		fs.fix(client.LevelFail, areaGroup, "No filter is running. Records wait in the raw topics", "dedup run")
+		fs.fix(client.LevelFail, areaGroup, "No filter is running, so nothing reaches the clean topics", "dedup run")
 	case g.State != "Stable":
 		fs.add(client.LevelWarn, areaGroup, fmt.Sprintf("The group is rebalancing. Sessions: %d", sessions))
 	default:

@@ -29,7 +29,7 @@ export function senderOf(key = "") {
 }
 
 /** @param {string} partner */
-export const partnerName = (partner) => (partner.startsWith("flow/") ? `Unnamed sender on ${partner.slice(5)}` : decoded(partner));
+export const partnerName = (partner) => (partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner));
 
 /** @param {number} part @param {number} whole */
 export function percent(part, whole) {
