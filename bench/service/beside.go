@@ -44,7 +44,7 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 		return err
 	}
 	feed, began := traffic.Feeder{Sink: sink, Rate: int(most / 2)}, time.Now()
-	feed.Start(ctx, backlog)
+	feed.Start(ctx, s.sent)
 	bareBusy, busy, err := s.newLatencies(ctx, o, "busy")
 	decided, at, counting := s.awaitDecided(ctx, 0)
 	if err := errors.Join(err, counting, feed.End()); err != nil {
@@ -58,15 +58,15 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 
 // startFilter makes the topics, fills the raw one and starts `dedup run`.
 func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*devservices.Child, error) {
-	env := s.environment("DEDUP_HTTP_LISTEN=", "DEDUP_TOPICS_CREATE_REPLICATION=1",
-		fmt.Sprint("DEDUP_KAFKA_GROUP=service", os.Getpid()), fmt.Sprintf(`DEDUP_TOPICS_RAW=^raw-ingest\.(service%d)$`, os.Getpid()))
+	env := s.environment("DEDUP_HTTP_LISTEN=", "DEDUP_TOPICS_CREATE_REPLICATION=1")
 	if err := s.command(ctx, env, "topics", "ensure", sink.Topic); err != nil {
 		return nil, err
 	}
 	say("filtering %d messages", backlog)
 	for n := range int64(backlog) {
-		sink.Send(ctx, n)
+		sink.Send(ctx, s.sent+n)
 	}
+	s.sent += backlog
 	if err := sink.Flush(ctx); err != nil {
 		return nil, err
 	}

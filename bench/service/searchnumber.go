@@ -2,18 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/bench/traffic"
 )
 
 const numberGoal = 2 * time.Second
@@ -50,43 +44,14 @@ func (h history) searchNumbers(ctx context.Context, s *stage, lasts time.Duratio
 }
 
 // filterBesideSearches drains a backlog while searches of all months alternate with pauses.
-func (h history) filterBesideSearches(ctx context.Context, s *stage) (err error) {
-	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	if err != nil {
-		return fmt.Errorf("opening Kafka: %w", err)
-	}
-	defer producer.Close()
-	base, _, err := s.awaitDecided(ctx, 0)
-	if err != nil {
+func (h history) filterBesideSearches(ctx context.Context, s *stage) error {
+	var t turnTotals
+	err := s.drainInTurns(ctx, time.Second, &t, func() error {
+		_, _, err := s.registrations(ctx, url.Values{"q": {"RE-2026-0042"}, "since": {h.from.Format(time.RFC3339)}})
 		return err
+	})
+	if err == nil {
+		fmt.Printf("%-52s %8.0f msg/s between searches by number, %.0f during one\n", "the filter", t.rate(0), t.rate(1))
 	}
-	filter, err := s.startFilter(ctx, &traffic.Sink{Client: producer, Topic: fmt.Sprint("raw-ingest.service", os.Getpid()), Flows: traffic.Flows()})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, filter.Kill()) }()
-	var records, seconds [2]float64 // alone, during a search
-	from, began, err := s.awaitDecided(ctx, base+backlog/6)
-	if err != nil {
-		return err
-	}
-	for turn := 0; ; turn = 1 - turn {
-		if turn == 0 {
-			time.Sleep(time.Second)
-		} else if _, _, err := s.registrations(ctx, url.Values{"q": {"RE-2026-0042"}, "since": {h.from.Format(time.RFC3339)}}); err != nil {
-			return err
-		}
-		to, ended, err := s.awaitDecided(ctx, 0)
-		if err != nil {
-			return err
-		}
-		if to >= base+backlog || seconds[0] > 10 {
-			break
-		}
-		records[turn] += float64(to - from)
-		seconds[turn] += ended.Sub(began).Seconds()
-		from, began = to, ended
-	}
-	fmt.Printf("%-52s %8.0f msg/s between searches by number, %.0f during one\n", "the filter", records[0]/seconds[0], records[1]/seconds[1])
-	return nil
+	return err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
@@ -116,7 +115,7 @@ func (h history) fill(ctx context.Context, s *stage, i int, indexes []string) er
 
 // indexPrefixes runs `dedup months ensure` as an operator would.
 func indexPrefixes(ctx context.Context, s *stage) error {
-	ensure := exec.CommandContext(ctx, filepath.Join(s.dir, "dedup"), "months", "ensure")
+	ensure := exec.CommandContext(ctx, s.binary, "months", "ensure")
 	ensure.Env = append(os.Environ(), "DEDUP_POSTGRES_URL="+s.database.OwnerURL, "DEDUP_MONTHS_PREFIX_INDEX=all")
 	ensure.Stderr = os.Stderr
 	if err := ensure.Run(); err != nil {

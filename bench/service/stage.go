@@ -24,6 +24,8 @@ const readyWithin = time.Minute
 
 // stage is the services, a server of the program, and what bare round trips need.
 type stage struct {
+	sent int64 // messages of earlier backlogs, so that the next has new keys
+
 	services *devservices.Services
 	server   *devservices.Postgres
 	database *devservices.Database
@@ -81,6 +83,7 @@ func (s *stage) environment(more ...string) []string {
 	return slices.Concat(os.Environ(), []string{
 		"DEDUP_CONFIG=" + filepath.Join(s.dir, "dedup.yaml"), "DEDUP_LOG_FORMAT=text", "DEDUP_POSTGRES_URL=" + s.database.AppURL,
 		"DEDUP_KAFKA_BROKERS=" + strings.Join(s.services.KafkaBrokers, ","),
+		fmt.Sprint("DEDUP_KAFKA_GROUP=service", os.Getpid()), fmt.Sprintf(`DEDUP_TOPICS_RAW=^raw-ingest\.(service%d)$`, os.Getpid()),
 		"DEDUP_REDIS_ADDRS=" + s.services.RedisAddr, "DEDUP_REDIS_PREFIX=" + redisPrefix(),
 	}, more)
 }

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/bench/traffic"
+)
+
+// turnTotals is the filter's work alone (0) and beside other work (1).
+type turnTotals struct{ records, seconds [2]float64 }
+
+func (t *turnTotals) rate(turn int) float64 { return t.records[turn] / t.seconds[turn] }
+
+// drainInTurns drains one backlog while pauses alternate with work, so that the machine's own
+// changes affect both alike.
+func (s *stage) drainInTurns(ctx context.Context, pause time.Duration, t *turnTotals, work func() error) (err error) {
+	producer, err := kgo.NewClient(kgo.SeedBrokers(s.services.KafkaBrokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		return fmt.Errorf("opening Kafka: %w", err)
+	}
+	defer producer.Close()
+	base, _, err := s.awaitDecided(ctx, 0)
+	if err != nil {
+		return err
+	}
+	filter, err := s.startFilter(ctx, &traffic.Sink{Client: producer, Topic: fmt.Sprint("raw-ingest.service", os.Getpid()), Flows: traffic.Flows()})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, filter.Kill()) }()
+	from, began, err := s.awaitDecided(ctx, base+backlog/6)
+	if err != nil {
+		return err
+	}
+	for turn, start := 0, began; time.Since(start) < 30*time.Second; turn = 1 - turn {
+		if turn == 0 {
+			time.Sleep(pause)
+		} else if err := work(); err != nil {
+			return err
+		}
+		to, ended, err := s.awaitDecided(ctx, 0)
+		if err != nil || to >= base+backlog {
+			return err
+		}
+		t.records[turn] += float64(to - from)
+		t.seconds[turn] += ended.Sub(began).Seconds()
+		from, began = to, ended
+	}
+	return nil
+}
