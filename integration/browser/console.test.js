@@ -121,7 +121,7 @@ test("search names the months it left out", async () => {
 });
 
 test("search says what became of each copy, and when it was received", async () => {
-  await open("/search?q=77001");
+  await open(`/search?q=${fixture.key}`);
   assert.match(await page.getByLabel("Results").innerText(), /2026-01-02 03:04:05\s+processed \d{4}/);
   assert.match(await page.getByLabel("Resends and dead letters").innerText(), /SEEN\s+Held as a duplicate.*DRIFT\s+Waiting for review/s);
   assert.match(String(await download("CSV")), /"Key","Scope","Tenant","Partner".*77001","acme:edifact","acme","4098765000014:14"/s);

@@ -74,7 +74,7 @@ async function results({ query: { q = "", tenant, from, to, archive, thorough },
   const copies = merged(all, firstCopies, (one) => get("/v1/sightings", { ...one, thorough: "" }), (s) => `${s.place} ${s.scope} ${s.key} ${s.seenAt}`);
   const [rows, held] = await Promise.all([listing("search", accepted, columns(archive, found?.sha256), null), listing("copies", copies, copyColumns(archive, found?.sha256), null)]);
   const none = empty("search", "Nothing found", "Try an earlier first day, or include the archive. Find EDIFACT and X12 by control number.");
-  return [card("Results", [coverage, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)]), held && card("Resends and dead letters", held)];
+  return [card("Results", [coverage, rows ?? (held ? notice("info", "No first copy matches, but these copies arrived.") : none)]), held && card("Resends and dead letters", held, rows && h("span", "muted", "Open a key for its identical resends too"))];
 }
 
 /**
