@@ -59,6 +59,9 @@ func (s *session) recordGap(ctx context.Context, p *part, of ledger.Range, kind 
 	if kind == ledger.GapLogStart {
 		say = "records were deleted before they were read; resuming at the log start"
 	}
+	if kind == ledger.GapNoOutput {
+		say = "compaction removed a record that was decided but not committed; its next copy is NEW"
+	}
 	s.log.Error(say, "topic", p.topic, "partition", p.partition, "kind", string(kind), "offsets", lost,
 		"from_offset", of.From.Offset, "from_epoch", of.From.Epoch, "to_offset", of.To.Offset, "to_epoch", of.To.Epoch)
 	return nil

@@ -224,6 +224,9 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	if err := s.checkCache(owned, b, cached); err != nil {
 		return s.notRegistered(stop, err)
 	}
+	if err := s.checkOriginals(owned, b); err != nil {
+		return s.notRegistered(stop, err)
+	}
 	if err := s.checkCorrections(owned, b); err != nil {
 		return s.notRegistered(stop, err)
 	}
