@@ -66,7 +66,7 @@ func borders() []border {
 			of:  []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
-			why: "msgkey is pure: the standard library, x/text and JCS alone", except: []string{"golang.org/x/text", "github.com/gowebpki/jcs"},
+			why: "msgkey is pure: the standard library and x/text alone", except: []string{"golang.org/x/text"},
 			of: []string{"topics/msgkey"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
