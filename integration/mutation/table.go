@@ -169,6 +169,12 @@ var controls = []control{
 		in: unit, test: "TestObserve", says: `Not equal`,
 	},
 	{
+		name:    "a compacted original that keeps its key",
+		file:    "processor/compacted.go",
+		changes: []change{{`if len(missing) == 0 {`, `if len(missing) >= 0 {`}},
+		in:      integration, test: "TestCompactionRemovesAnUncommittedOriginal", says: `actual +: "SEEN"`,
+	},
+	{
 		name:    "corrections not compared with the cache",
 		file:    "processor/correction.go",
 		changes: []change{{`if len(hits) == 0 {`, `if len(hits) >= 0 {`}},
