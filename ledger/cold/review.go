@@ -38,6 +38,10 @@ func (s ReviewStore) Names(ctx context.Context, tenants ledger.Tenants) (*review
 const auditedOriginSQL = `case when d.origin_gate = 1 then format('kafka:%s/%s/%s/%s', d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset)
     else format('api:%s/%s', d.origin_client, d.origin_attempt) end`
 
+// The audit event of d. It is looked up in an object, because the planner makes a join of a
+// thousand items with their events a nested loop, which takes seconds.
+const actionOfSQL = `((select by_item from ids) ->> concat_ws(' ', d.scope, d.key, ` + auditedOriginSQL + `))::bigint`
+
 // One statement, so that no lock waits on the client. Each item gets its own audit event, which
 // its key's history shows. $8: limit; $9, $10: actor and reason.
 var dismissMatchingSQL = `
@@ -52,11 +56,12 @@ a as (
                 else concat_ws('/', case when x.origin_offset >= n.from_offset then n.topic::text else x.origin_topic::text end, x.origin_partition, x.origin_offset) end,
            $10, jsonb_build_object('what', case x.status when 'INVALID' then 'dead_letter' else 'drift' end, 'origin', x.origin)
     from x left join named n on n.topic_id = x.origin_topic and n.partition = x.origin_partition
-    returning id, scope, key, detail->>'origin' as origin),
+    returning id, concat_ws(' ', scope, key, detail->>'origin') as item),
+ids as materialized (select jsonb_object_agg(item, id) as by_item from a),
 closed as (
-    update dedup_sighting d set state = 'dismissed', action = a.id from a
+    update dedup_sighting d set state = 'dismissed', action = ` + actionOfSQL + `
     where d.state = 'open' and ` + query.MatchesFilter + ` and d.seen_at between (select min(seen_at) from x) and (select max(seen_at) from x)
-      and d.scope = a.scope and coalesce(d.key, '') = coalesce(a.key, '') and ` + auditedOriginSQL + ` = a.origin collate "C"
+      and ` + actionOfSQL + ` is not null
     returning 1)
 select (select count(*) from closed), (select count(*) from x) = $8`
 
