@@ -12,6 +12,8 @@ BEYOND_A_SCHEMA = [
     r"exactly one of q, key|must have either places|cannot be combined with (scope|status|format)|required unless scope|requires (place|groupBy)",
     # The attempt comes in the body or in a header, and format=json needs a header.
     r"send the attempt that registered|differs from attempt in the body|header\.x-dedup-pointers",
+    # The limit depends on since, until and by together.
+    r"has more than 2000 periods",
     # The rules of the flow decide.
     r"durability: must be strict",
     # The limit counts bytes, maxLength characters.
@@ -21,7 +23,7 @@ BEYOND_A_SCHEMA = [
 ]
 
 # A selection is free text, checked against the configuration and the other fields.
-BAD_SELECTION = r"is not a raw topic|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode): "
+BAD_SELECTION = r"is not a raw topic|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode|partner|status): "
 
 
 def beyond_a_schema(case, problem):
@@ -30,7 +32,7 @@ def beyond_a_schema(case, problem):
         return bool((case.body if case.method == "POST" else case.query or {}).get("cursor"))  # only the server makes cursors
     if problem["code"] == "reason.missing":
         return not case.body["reason"].strip()  # dialects of patterns differ on what a blank is
-    if case.path in ("/v1/replays", "/v1/redrive") and re.search(BAD_SELECTION, detail):
+    if case.path in ("/v1/replays", "/v1/redrive", "/v1/review/dismiss") and re.search(BAD_SELECTION, detail):
         return True
     return any(re.search(pattern, detail) for pattern in BEYOND_A_SCHEMA)
 
