@@ -1,4 +1,4 @@
-# dedup.yaml: every key with its default. Must be set: kafka.brokers, redis.addrs, postgres.url.
+# dedup.yaml: every key with its default. Must be set: kafka.brokers, postgres.url.
 # Environment variables override this file: postgres.url is DEDUP_POSTGRES_URL, lists are a,b and maps k=v,k=v.
 # Durations: 500ms 30s 15m 12h 7d 10y. Sizes: 64KiB 10MiB.
 # Omitted keys keep their defaults. An unknown key is an error.
@@ -21,6 +21,19 @@ http:
   call_timeout: 1800ms                    # How long a registration or withdrawal waits for PostgreSQL before returning 503. Keep it below the clients' timeout
   search_timeout: 5s                      # Time limit for one search, or for reading one Kafka record
   shutdown_delay: 0                       # How long the API keeps serving after SIGTERM while /readyz fails, so that load balancers move on first
+  oidc:
+    issuer: ""                            # OpenID Connect provider for single sign-on, exactly as in its tokens' iss
+    ca_file: ""                           # CA of the provider, if not a system CA
+    client_id: ""                         # This server's client ID at the provider
+    client_secret: ""                     # Its secret; none for a public client
+    client_secret_file: ""                # File with that secret
+    audience: ""                          # Required aud of bearer tokens. Empty means the client ID
+    user_claim: preferred_username        # Claim that names the user in the audit log; sub if it is missing
+    console_url: ""                       # Address at which browsers open the console. Empty turns their sign-in off
+    scopes: [openid, profile, email]      # Scopes requested at sign-in. Some providers need groups
+    session_key: ""                       # 32 or more random characters that encrypt sessions, the same on all servers
+    session_key_file: ""                  # File with that key
+    session_lifetime: 8h                  # How long a sign-in lasts
 kafka:
   brokers: []                             # must be set: Bootstrap brokers, each host:port
   group: dedup-ledger                     # Consumer group and transactional ID prefix. A raw partition belongs to the group that filtered it first
@@ -53,7 +66,8 @@ topics:
   clean: 'clean.$1'                       # Clean topic name. $1 or ${1} inserts a group of topics.raw
   duplicates: duplicates                  # Duplicates topic name, or a template with $1, {tenant} and {flow}
   dead_letter: dead-letter                # Dead-letter topic name or template. {tenant} and {flow} are unknown if the scope is invalid
-  scope_from: [key]                       # Where to read tenant:flow: key (record key), header (dedup-scope) or both in order. The first non-empty source is used, even if invalid
+  scope_from: [key]                       # Where to read tenant:flow: key (record key), header (dedup-scope) or both in order. The first non-empty source is used, even if invalid. With [topic], a topic's scope is default:TOPIC
+  scopes: {}                              # Topics to filter besides topics.raw, each with its fixed scope: {orders: "shop:orders"}. The topic's name stands for $1
   header_names: {}                        # Renames input headers: {message-id: X-AS2-Message-ID}. Applies to dedup-key, dedup-scope, source-service, dedup-attempt and the key headers. Only the new name is read, ignoring case, and it is forwarded unchanged. Part of the key rules
   tenant_from_topic: ""                   # Expression with one group, anchored at the start, that extracts the tenant from a raw topic name: '^raw-ingest\.([^.]+)\.'. Other tenants' records are INVALID scope.tenant_mismatch
   max_record_bytes: 32MiB                 # Maximum uncompressed size of key, value and headers. Larger records are INVALID record.too_large. The outputs' max.message.bytes must exceed it by 64 KiB
@@ -64,6 +78,15 @@ topics:
     clean_retention: 7d                   # Retention of new clean topics, at least the raw retention
     duplicates_retention: 30d             # Retention of new duplicates topics, at least the raw retention
     dead_letter_retention: 30d            # Retention of new dead-letter topics, at least the raw retention
+schema_registry:
+  url: ""                                 # Schema Registry for Avro values, http:// or https://
+  username: ""                            # User or API key for basic authentication
+  password: ""                            # Its password or secret
+  password_file: ""                       # File containing the password, instead of schema_registry.password
+  tls:
+    ca_file: ""                           # CA of the registry's certificate. Empty uses the system's CAs
+    cert_file: ""                         # Client certificate and chain for mutual TLS
+    key_file: ""                          # Private key of the client certificate
 processor:
   enabled: true                           # false makes dedup run act as dedup serve: API and console, without the filter
   sessions: 4                             # Kafka client sessions per process, up to 64. Sessions in the group beyond the number of raw partitions stay idle
@@ -75,7 +98,7 @@ processor:
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process
   shutdown_grace: 25s                     # Time to finish the current batch after SIGTERM
 redis:
-  addrs: []                               # must be set: A server, one or more addresses of a Cluster, or the Sentinels if redis.master_name is set
+  addrs: []                               # A server, one or more addresses of a Cluster, or the Sentinels if redis.master_name is set. Empty runs without Redis
   cluster: false                          # Name keys as for several addresses. A Cluster behind one address needs it for durability: fast
   master_name: ""                         # Sentinel master name
   username: ""                            # ACL user. Empty means default
@@ -151,7 +174,8 @@ flows: []
   # - {match: '*:*', key: 'x12:*', window: 60d}
   # - {match: '*:*', key: '{ubl,cii,inv}:*', window: 90d}
   # - {match: '*:*', key: '{fatturapa,ksef}:*', window: 90d}
+  # - {match: '*:*', key: 'document:*', window: 90d}
   # - {match: '*:as2*', extractors: [header, auto, as2]}
   # - {match: '*:as4*', extractors: [header, auto, as4]}
   # - {match: '*:peppol*', extractors: [header, auto], aliases: [sbdh]}
-  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: raw, window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, sellers: [vat, reg, id, ep, tax], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false, xml_paths: []}
+  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: body, hash_ignore: [], window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, on_drift: review, sellers: [vat, reg, id, ep, tax], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false, xml_paths: [], key_headers: [], invoice_date: day}
