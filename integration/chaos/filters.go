@@ -60,7 +60,7 @@ func (c *crew) launch(way int) error {
 		"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_KAFKA_BROKERS=" + strings.Join(at, ","),
 		"DEDUP_POSTGRES_URL=" + c.s.url("dedup_app", c.s.pgLinks[way].addr),
 	}
-	if c.s.sentinels[way] != nil && !c.o.noRedis {
+	if c.s.sentinels[way] != nil && !c.s.o.noRedis {
 		env = append(env, "DEDUP_REDIS_ADDRS="+c.s.redisLinks[way][0].addr)
 	}
 	if c.s.o.fixedSlots() {
