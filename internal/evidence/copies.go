@@ -15,7 +15,7 @@ import (
 // arrival is a row of the table of copies.
 type arrival struct {
 	Number            int
-	Received, Checked string
+	Received, Processed string
 	Through           string // the service that delivered it
 	Result, Detail    string
 	Version           *version
@@ -41,7 +41,7 @@ func (p *page) listCopies(s *Source) {
 	var accepted []*arrival
 	for _, e := range copiesIn(s.Events) {
 		a := explain.ArrivalOf(e)
-		c := &arrival{Number: len(p.Copies) + 1, Received: formatTime(a.RecordTime), Checked: formatTime(a.DecidedAt), Version: p.versionOf(a), event: e}
+		c := &arrival{Number: len(p.Copies) + 1, Received: formatTime(a.RecordTime), Processed: formatTime(a.DecidedAt), Version: p.versionOf(a), event: e}
 		c.original = originalOf(a, accepted)
 		if e.Row != nil {
 			c.Through, accepted = e.Row.SourceService, append(accepted, c)
