@@ -18,12 +18,15 @@ const (
 	berIndefinite  = 0x80
 )
 
-// definite copies the first BER element of data with every length written out. The PKCS #7
-// library needs this guard: it recurses without a limit, which ends the process, and takes
-// quadratic time for indefinite lengths.
+// definite copies the one BER element of data with every length written out. The PKCS #7
+// library needs this guard: it recurses without a limit, which ends the process, takes
+// quadratic time for indefinite lengths, and ignores a second file after the first.
 func definite(data []byte) ([]byte, msgkey.Code) {
 	c := berCopier{out: make([]byte, 0, len(data)+64)}
-	_, code := c.element(data, 0)
+	rest, code := c.element(data, 0)
+	if code == "" && !isPadding(rest) {
+		code = msgkey.P7MBroken
+	}
 	return c.out, code
 }
 

@@ -66,6 +66,8 @@ func openerOf(value []byte) opener {
 		return openPDF
 	case isEncodedP7M(text):
 		return openEncodedP7M
+	case smimeBody(text) != nil:
+		return openSMIME
 	}
 	return nil
 }
@@ -83,6 +85,9 @@ func withoutLead(value []byte) []byte {
 	}
 	return value
 }
+
+// isPadding reports that data has only blanks and Ctrl-Z, the end mark of old systems.
+func isPadding(data []byte) bool { return len(bytes.TrimLeft(data, blanks+"\x1A")) == 0 }
 
 func hasPrefix(data []byte, prefix string) bool {
 	return len(data) >= len(prefix) && string(data[:len(prefix)]) == prefix

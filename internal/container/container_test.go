@@ -13,21 +13,42 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
+const smimeHeader = "MIME-Version: 1.0\nContent-Type: application/pkcs7-mime; smime-type=signed-data\n"
+
+func inPEM(p7m string) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: "PKCS7", Bytes: []byte(p7m)}))
+}
+
+func inZUGFeRD1() string {
+	return strings.NewReplacer("urn:un:unece:uncefact:data:standard:CrossIndustryInvoice:100", "urn:ferd:CrossIndustryDocument:invoice:1p0",
+		"Entity:100", "Entity:12", "Type:100", "Type:15", "r:CrossIndustryInvoice", "r:CrossIndustryDocument", "r:Exchanged", "r:HeaderExchanged",
+		"r:SupplyChain", "r:SpecifiedSupplyChain", "ApplicableHeader", "ApplicableSupplyChain").Replace(invoice)
+}
+
+func twoInvoices(second string) string {
+	return pdfOf("<</Names<</EmbeddedFiles<</Names[(a) 2 0 R(xrechnung.xml)<</EF<</F 4 0 R>>>>]>>>>>>", fileSpec, attachment(invoice), attachment(second))
+}
+
 func containersOfTheInvoice() map[string]string {
 	encoded := base64.StdEncoding.EncodeToString([]byte(signed(invoice)))
 	return map[string]string{
-		"gzip":              gzipped(invoice),
-		"gzip members":      gzipped(invoice[:9]) + gzipped(invoice[9:]) + "\x00\x00\n",
-		"p7m":               signed(invoice) + "\r\n",
-		"p7m in chunks":     signedInChunks(invoice[:9], invoice[9:]),
-		"base64":            "\xEF\xBB\xBF\n" + encoded[:64] + "\r\n" + encoded[64:] + "\r\n",
-		"PEM":               string(pem.EncodeToMemory(&pem.Block{Type: "PKCS7", Bytes: []byte(signed(invoice))})),
-		"PDF":               facturX(invoice),
-		"packed PDF":        packedPDF(fileSpec, "", plainRow),
-		"revised PDF":       revised(facturX("<old/>"), "", "", "", attachment(invoice)),
-		"associated file":   pdfOf("<</AF[2 0 R]>>", "<</UF(ZUGFeRD-invoice.xml)/EF<</UF 3 0 R>>>>", "<</Length 4 0 R>>stream\n"+invoice+"\nendstream", fmt.Sprint(len(invoice))),
-		"other attachments": pdfOf("<</Names<</EmbeddedFiles<</Names[(order-x.xml)<</EF<</F 4 0 R>>>>(b) 2 0 R(c.xml)<</EF<</F 4 0 R>>>>]>>>>>>", fileSpec, attachment(invoice), attachment("<a/>")),
-		"nested":            gzipped(signed(signed(facturX(invoice)))),
+		"gzip":                      gzipped(invoice),
+		"gzip members":              gzipped(invoice[:9]) + gzipped(invoice[9:]) + "\x00\x00\n",
+		"p7m":                       signed(invoice) + "\r\n",
+		"p7m in chunks":             signedInChunks(invoice[:9], invoice[9:]),
+		"base64":                    "\xEF\xBB\xBF\n" + encoded[:64] + "\r\n" + encoded[64:] + "\r\n",
+		"PEM":                       inPEM(signed(invoice)),
+		"padded p7m":                signed(invoice) + "\x00\x00\x1A",
+		"S/MIME":                    smimeHeader + "Content-Transfer-Encoding: base64\n\n" + encoded + "\n\n",
+		"binary S/MIME":             "content-type:\r\n application/x-pkcs7-mime\r\n\r\n" + signed(invoice),
+		"one invoice, two names":    twoInvoices(invoice),
+		"one invoice, two syntaxes": twoInvoices(inZUGFeRD1()),
+		"PDF":                       facturX(invoice),
+		"packed PDF":                packedPDF(fileSpec, "", plainRow),
+		"revised PDF":               revised(facturX("<old/>"), "", "", "", attachment(invoice)),
+		"associated file":           pdfOf("<</AF[2 0 R]>>", "<</UF(ZUGFeRD-invoice.xml)/EF<</UF 3 0 R>>>>", "<</Length 4 0 R>>stream\n"+invoice+"\nendstream", fmt.Sprint(len(invoice))),
+		"other attachments":         pdfOf("<</Names<</EmbeddedFiles<</Names[(order-x.xml)<</EF<</F 4 0 R>>>>(b) 2 0 R(c.xml)<</EF<</F 4 0 R>>>>]>>>>>>", fileSpec, attachment(invoice), attachment("<a/>")),
+		"nested":                    gzipped(signed(signed(facturX(invoice)))),
 	}
 }
 
@@ -36,7 +57,7 @@ func TestOpen(t *testing.T) {
 	for name, value := range containersOfTheInvoice() {
 		require.Equal(t, Opened{Content: []byte(invoice)}, Open([]byte(value)), name)
 	}
-	for _, value := range []string{"", "0", "0123456789", invoice, "MSH|^~\\&|LAB|NORTH|HUB||202611020930", "-----BEGIN CERTIFICATE-----"} {
+	for _, value := range []string{"", "0", "0123456789", invoice, "MSH|^~\\&|LAB|NORTH|HUB||202611020930", "-----BEGIN CERTIFICATE-----", smimeHeader + "\ncompressed"} {
 		require.Zero(t, Open([]byte(value)), value)
 	}
 }
@@ -66,6 +87,15 @@ func failures() []failure {
 	return []failure{
 		{"wrong checksum", gzipped(invoice)[:len(gzipped(invoice))-8] + "12345678", msgkey.GzipBroken, true},
 		{"text after gzip", gzipped(invoice) + "more", msgkey.GzipBroken, true},
+		{"joined p7m", signed(invoice) + signed("<a/>"), msgkey.P7MBroken, true},
+		{"text after p7m", signedInChunks(invoice) + "\nmore", msgkey.P7MBroken, true},
+		{"joined base64", base64.StdEncoding.EncodeToString([]byte(signed(invoice) + signed("<a/>"))), msgkey.P7MBroken, true},
+		{"joined PEM", inPEM(signed(invoice)) + inPEM(signed("<a/>")), msgkey.P7MBroken, true},
+		{"joined S/MIME", strings.Repeat(smimeHeader+"\n"+signed(invoice), 2), msgkey.P7MBroken, true},
+		{"joined PDF", whole + whole, msgkey.PDFBroken, true},
+		{"encrypted S/MIME", smimeHeader + "\n" + der(0x30, cmsEnveloped, der(0xA0)), msgkey.P7MEncrypted, false},
+		{"two invoices, two names", twoInvoices("<a/>"), msgkey.PDFMultipleInvoices, true},
+		{"two invoices, two syntaxes", twoInvoices(strings.Replace(inZUGFeRD1(), ">17<", ">18<", 1)), msgkey.PDFMultipleInvoices, true},
 		{"five containers", gzipped(gzipped(gzipped(signed(whole)))), msgkey.ContainerTooDeep, true},
 		{"encrypted", der(0x30, cmsEnveloped, der(0xA0)), msgkey.P7MEncrypted, false},
 		{"detached", cms(der), msgkey.P7MDetached, false},
@@ -147,9 +177,7 @@ func TestWhichKeyAContainerGets(t *testing.T) {
 
 func TestZUGFeRD1HasTheKeyOfItsSuccessor(t *testing.T) {
 	t.Parallel()
-	old := strings.NewReplacer("urn:un:unece:uncefact:data:standard:CrossIndustryInvoice:100", "urn:ferd:CrossIndustryDocument:invoice:1p0",
-		"Entity:100", "Entity:12", "Type:100", "Type:15", "r:CrossIndustryInvoice", "r:CrossIndustryDocument", "r:Exchanged", "r:HeaderExchanged",
-		"r:SupplyChain", "r:SpecifiedSupplyChain", "ApplicableHeader", "ApplicableSupplyChain").Replace(invoice)
+	old := inZUGFeRD1()
 	require.Equal(t, invoiceKey, keyOf(t, facturX(old), nil, msgkey.Auto))
 	released, err := msgkey.Options{Version: msgkey.Version2}.NewChain(msgkey.Auto)
 	require.NoError(t, err)

@@ -30,7 +30,7 @@ func Extract(chain msgkey.Chain, names []string, m *msgkey.Message) (msgkey.Foun
 	switch {
 	case reader < 0, code == "" && (!o.Refused || slices.Contains(names[:reader], found.Extractor)):
 		return found, code
-	case o.Refused, code == msgkey.KeyNotFound, code == msgkey.PayloadGzip, code == msgkey.AS4BadMultipart:
+	case o.Refused, code == msgkey.KeyNotFound, code == msgkey.PayloadGzip, code == msgkey.AS4BadMultipart, code == msgkey.AS4NoSOAPPart:
 		return msgkey.Found{}, o.Code
 	}
 	return found, code // a transport header is wrong

@@ -77,7 +77,11 @@ func openEncodedP7M(value []byte, b *budget) Opened {
 	text := withoutLead(value)
 	if isPEM(text) {
 		_, text, _ = bytes.Cut(text[len("-----"):], []byte("-----"))
-		text, _, _ = bytes.Cut(text, []byte("-----END"))
+		var end []byte
+		text, end, _ = bytes.Cut(text, []byte("-----END"))
+		if _, rest, _ := bytes.Cut(end, []byte("-----")); !isPadding(rest) {
+			return refused(msgkey.P7MBroken)
+		}
 	}
 	text = slices.DeleteFunc(bytes.Clone(text), func(c byte) bool { return c <= ' ' })
 	der, err := base64.RawStdEncoding.AppendDecode(nil, bytes.TrimRight(text, "="))

@@ -2,6 +2,7 @@ package container
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,15 +17,27 @@ const (
 )
 
 // invoiceRank orders the names that Factur-X, ZUGFeRD and Order-X give their attachment.
-// It is negative for any other.
+// An invoice may have its order attached. The rank of any other name is negative.
 func invoiceRank(name string) int {
-	return slices.Index([]string{"factur-x.xml", "zugferd-invoice.xml", "xrechnung.xml", "order-x.xml"}, strings.ToLower(name))
+	switch strings.ToLower(name) {
+	case "factur-x.xml", "zugferd-invoice.xml", "xrechnung.xml":
+		return 0
+	case "order-x.xml":
+		return 1
+	}
+	return -1
 }
+
+// joinedPDF finds a file that starts where another ends.
+var joinedPDF = regexp.MustCompile(`%%EOF[\s\x00\x1A\x{FEFF}]*%PDF-`)
 
 func openPDF(value []byte, b *budget) Opened {
 	data := withoutLead(value)
 	if !isComplete(data) {
 		return refused(msgkey.PDFBroken)
+	}
+	if joinedPDF.Match(data) { // the offsets of the last file would be read in the first
+		return Opened{Code: msgkey.PDFBroken, Refused: mayHaveAttachment(data)}
 	}
 	f := pdfFile{data: data, budget: b, lexed: maxLexed}
 	invoice, code := f.invoice()
@@ -91,11 +104,35 @@ func (f *pdfFile) only(streams []pdf.Value) (xml []byte, code msgkey.Code) {
 		case len(content) == 0:
 			return nil, msgkey.PDFBroken
 		case i > 0 && !bytes.Equal(content, xml):
+			if newer := newerSyntax(xml, content, len(streams)); newer != nil {
+				return newer, ""
+			}
 			return nil, msgkey.PDFMultipleInvoices
 		}
 		xml = content
 	}
 	return xml, ""
+}
+
+// newerSyntax serves PDFs that hold one invoice twice, as ZUGFeRD 1 and as its successor.
+// It returns nil for any other attachments.
+func newerSyntax(a, b []byte, attachments int) []byte {
+	isOld := func(xml []byte) bool {
+		return bytes.Contains(xml, []byte("urn:ferd:CrossIndustryDocument:invoice:1p0"))
+	}
+	if attachments != 2 || isOld(a) == isOld(b) {
+		return nil
+	}
+	chain, _ := msgkey.Options{Version: Since}.NewChain(msgkey.CII) // a known name
+	first, code := chain.Extract(&msgkey.Message{Value: a})
+	second, _ := chain.Extract(&msgkey.Message{Value: b})
+	switch {
+	case code != "" || first.Key != second.Key:
+		return nil
+	case isOld(a):
+		return b
+	}
+	return a
 }
 
 // invoices collects the attachments of the best rank.
