@@ -15,7 +15,7 @@ import (
 // In the samples, «…» encloses business content and ‹…› what a resend may change.
 const (
 	bodyEDIFACT = "UNB+UNOC:3+A:14+B:14+‹261102›:‹0930›+‹77001›'UNG+INVOIC+A+B+‹261102›:‹0930›+‹5›+UN+D:96A'UNH+‹1›+«INVOIC:D:96A:UN'" +
-		"BGM+380+RE-42+9'DTM+137:20261102:102'FTX+AAI+++5?+1 UNT+2'MOA+77:1190.50'»UNT+6+‹1›'UNE+1+‹5›'UNZ+1+‹77001›'"
+		"BGM+380+RE-42»+9«'DTM+137:20261102:102'FTX+AAI+++5?+1 UNT+2'MOA+77:1190.50'»UNT+6+‹1›'UNE+1+‹5›'UNZ+1+‹77001›'"
 	bodyX12 = "ISA*00*          *00*          *ZZ*A              *ZZ*B              *‹261102›*‹0930›*^*00501*‹000004711›*0*P*:~" +
 		"GS*IN*A*B*‹20261102›*‹0930›*‹88›*X*005010~ST*«810»*‹0001›~«BIG*20261102*42~IT1**5*EA*9.95*A:B^C~TDS*4975~»SE*5*‹0001›~GE*1*‹88›~IEA*1*‹000004711›~"
 	bodyTradacoms = "STX=ANA:1+501:A+502:B+‹261102›:‹093000›+‹17›++INVFIL'MHD=‹1›+«INVOIC:9'IRF=42+261102'TLR=1+119050'»MTR=4'" +
@@ -115,25 +115,35 @@ func TestBodyIgnoresSpellingAndWrappers(t *testing.T) {
 	edi, x12, xml, hl7 := plainOf(bodyEDIFACT), plainOf(bodyX12), plainOf(bodyInvoice), plainOf(bodyHL7)
 	vda := plainOf(bodySamples()["VDA"])
 	for name, c := range map[string][2]string{
-		"no group":           {edi, edited(edi, "UNG+INVOIC+A+B+261102:0930+5+UN+D:96A'", "", "UNE+1+5'", "")},
-		"another route":      {edi, edited(edi, "A:14+B:14", "A:14:X+B:ZZ")},
-		"wrapped":            {edi, wrap(edi, 13, "\r\n") + "\x1A"},
-		"open UNZ":           {edi, strings.TrimSuffix(edi, "'") + "\n"},
-		"mailbox line":       {edi, "HDR 1\r\n" + edi},
-		"UTF-16":             {edi, inUTF16(edi)},
-		"service characters": {edi, "UNA>|,! ~" + strings.NewReplacer("?+", "+", "+", "|", ":", ">", "'", "~\n", ".", ",").Replace(edi)},
-		"X12 separators":     {x12, strings.NewReplacer("*", "|", "~", "\r\n", ":", ">", "^", "#").Replace(x12)},
-		"X12 wrapped":        {x12, wrap(x12, 80, "\n")},
-		"X12 without pads":   {edited(x12, "^C", ""), edited(x12, "^C", "", "A              ", "A")},
-		"HL7 batch in MLLP":  {hl7, "\vBHS|^~\\&|||||20261102\r" + strings.ReplaceAll(hl7, "\r", "\r\n") + "BTS|1\r\x1c\r"},
-		"VDA lines":          {vda, strings.TrimSpace(vda[:128]) + "\r\n" + vda[128:256] + "\n" + vda[256:]},
-		"SBDH or none":       {xml, plainOf(bodySBDH)},
-		"SOAP or none":       {xml, plainOf(inSOAP(bodySBDH))},
-		"outer namespaces":   {xml, edited(plainOf(bodySBDH), ` xmlns:c="urn:c"`, "", "<StandardBusinessDocument ", `<StandardBusinessDocument xmlns:c="urn:c" `)},
-		"style sheet":        {xml, `<?xml version="1.0" encoding="ISO-8859-2"?><?xml-stylesheet href="a"?>` + xml},
-		"AS4 with gzip":      {xml, mimeOf("B", plainOf(inSOAP("")), "Content-Transfer-Encoding: base64\r\n", base64.StdEncoding.EncodeToString([]byte(gzipped("a", xml))))},
-		"signed":             {edi, "--B\r\n\r\n" + edi + "\r\n--B\r\nContent-Type: application/pkcs7-signature\r\n\r\nMIIB\r\n--B--"},
-		"JSON":               {`{"a":1.50,"b":"A"}`, ` { "b": "\u0041", "a": 15e-1 }`},
+		"no group":             {edi, edited(edi, "UNG+INVOIC+A+B+261102:0930+5+UN+D:96A'", "", "UNE+1+5'", "")},
+		"duplicate":            {edi, edited(edi, "42+9", "42+7")},
+		"copy":                 {edi, edited(edi, "42+9", "42+31")},
+		"retransmission":       {edited(edi, "42+9", "42+9+AB"), edited(edi, "42+9", "42+35+AB")},
+		"no function":          {edi, edited(edi, "42+9", "42")},
+		"empty function":       {edi, edited(edi, "42+9", "42+")},
+		"a later BGM":          {edited(edi, "BGM", "A'BGM"), edited(edi, "BGM", "A'BGM", "42+9", "42+7")},
+		"ASCII in any set":     {edi, edited(edi, "UNOC", "UNOA")},
+		"syntax version":       {edited(edi, "RE-", "\xA3"), edited(edi, "RE-", "\xA3", "UNOC:3", "UNOC:2")},
+		"X12 debit, duplicate": {x12, edited(x12, "*42~", "*42*****DI*07~")},
+		"X12 duplicate order":  {edited(x12, "BIG", "BEG*00"), edited(x12, "BIG", "BEG*07")},
+		"another route":        {edi, edited(edi, "A:14+B:14", "A:14:X+B:ZZ")},
+		"wrapped":              {edi, wrap(edi, 13, "\r\n") + "\x1A"},
+		"open UNZ":             {edi, strings.TrimSuffix(edi, "'") + "\n"},
+		"mailbox line":         {edi, "HDR 1\r\n" + edi},
+		"UTF-16":               {edi, inUTF16(edi)},
+		"service characters":   {edi, "UNA>|,! ~" + strings.NewReplacer("?+", "+", "+", "|", ":", ">", "'", "~\n", ".", ",").Replace(edi)},
+		"X12 separators":       {x12, strings.NewReplacer("*", "|", "~", "\r\n", ":", ">", "^", "#").Replace(x12)},
+		"X12 wrapped":          {x12, wrap(x12, 80, "\n")},
+		"X12 without pads":     {edited(x12, "^C", ""), edited(x12, "^C", "", "A              ", "A")},
+		"HL7 batch in MLLP":    {hl7, "\vBHS|^~\\&|||||20261102\r" + strings.ReplaceAll(hl7, "\r", "\r\n") + "BTS|1\r\x1c\r"},
+		"VDA lines":            {vda, strings.TrimSpace(vda[:128]) + "\r\n" + vda[128:256] + "\n" + vda[256:]},
+		"SBDH or none":         {xml, plainOf(bodySBDH)},
+		"SOAP or none":         {xml, plainOf(inSOAP(bodySBDH))},
+		"outer namespaces":     {xml, edited(plainOf(bodySBDH), ` xmlns:c="urn:c"`, "", "<StandardBusinessDocument ", `<StandardBusinessDocument xmlns:c="urn:c" `)},
+		"style sheet":          {xml, `<?xml version="1.0" encoding="ISO-8859-2"?><?xml-stylesheet href="a"?>` + xml},
+		"AS4 with gzip":        {xml, mimeOf("B", plainOf(inSOAP("")), "Content-Transfer-Encoding: base64\r\n", base64.StdEncoding.EncodeToString([]byte(gzipped("a", xml))))},
+		"signed":               {edi, "--B\r\n\r\n" + edi + "\r\n--B\r\nContent-Type: application/pkcs7-signature\r\n\r\nMIIB\r\n--B--"},
+		"JSON":                 {`{"a":1.50,"b":"A"}`, ` { "b": "\u0041", "a": 15e-1 }`},
 	} {
 		require.NotEqual(t, c[0], c[1], name)
 		require.Equal(t, canonicalOf(t, "body", c[0]), canonicalOf(t, "body", c[1]), name)
@@ -145,6 +155,15 @@ func TestBodyTellsApart(t *testing.T) {
 	edi, x12, soap := plainOf(bodyEDIFACT), plainOf(bodyX12), plainOf(inSOAP(bodyInvoice))
 	for name, c := range map[string][2]string{
 		"a test":                 {edi, edited(edi, "77001'UNG", "77001++++++1'UNG")},
+		"a cancellation":         {edi, edited(edi, "42+9", "42+1")},
+		"a response type":        {edited(edi, "42+9", "42+9+7"), edited(edi, "42+9", "42+7")},
+		"an X12 cancellation":    {x12, edited(x12, "*42~", "*42******01~")},
+		"an X12 credit":          {x12, edited(x12, "*42~", "*42*****CR~")},
+		"a group's sender":       {edi, edited(edi, "INVOIC+A+B", "INVOIC+D+B")},
+		"a group's recipient":    {edited(edi, "INVOIC+A+B", "INVOIC+A+C"), edited(edi, "INVOIC+A+B", "INVOIC+A+D")},
+		"GS02":                   {x12, edited(x12, "IN*A*B", "IN*D*B")},
+		"GS03":                   {x12, edited(x12, "IN*A*B", "IN*A*D")},
+		"a character set":        {edited(edi, "RE-", "\xA3"), edited(edi, "RE-", "\xA3", "UNOC", "UNOD")},
 		"an X12 test":            {x12, edited(x12, "*P*", "*T*")},
 		"a thousands separator":  {"UNA:+,? '" + edi, "UNA:+,? '" + edited(edi, "1190.50", "1190,50")},
 		"another decimal mark":   {edi, "UNA:+,? '" + edi},
@@ -243,9 +262,9 @@ func TestBodyHashesNeverChange(t *testing.T) {
 		sums[name] = fmt.Sprintf("%x", sum[:4])
 	}
 	require.Equal(t, map[string]string{
-		"AS4": "1af08dcb", "EDIFACT": "1af08dcb", "HL7": "95930b03", "IDoc": "50123ce8", "IDoc XML": "1fdc5617",
+		"AS4": "44df9d14", "EDIFACT": "44df9d14", "HL7": "95930b03", "IDoc": "50123ce8", "IDoc XML": "1fdc5617",
 		"JSON": "5f9f528b", "JSON in a frame": "5f9f528b", "MIME of text": "28597406", "SBDH": "bf955194", "SOAP": "bf955194",
-		"TRADACOMS": "2ab0d64c", "VDA": "07055f5e", "X12": "9107a58f", "cXML": "714afc65", "dashed text": "f869981b",
+		"TRADACOMS": "2ab0d64c", "VDA": "07055f5e", "X12": "04e33366", "cXML": "714afc65", "dashed text": "f869981b",
 	}, sums)
 }
 

@@ -2,6 +2,7 @@ package msgkey
 
 import (
 	"bytes"
+	"encoding/binary"
 	"slices"
 )
 
@@ -61,6 +62,9 @@ type interchange struct {
 	repetition byte
 	segments   int
 	content    bool // the interchange holds something
+
+	header    [256]byte // the start of the UNB, which the form does not keep
+	headerLen int
 }
 
 func edifactBody(form, data []byte) ([]byte, bool) {
@@ -75,7 +79,33 @@ func edifactBody(form, data []byte) ([]byte, bool) {
 	if s.advised {
 		x.comma, x.repetition = data[5] == ',', data[7]
 	}
-	return x.rewrite(form, rest)
+	form, ok := x.rewrite(form, rest)
+	if ok && !onlyASCII(form) {
+		form = x.appendCharset(form)
+	}
+	return form, ok
+}
+
+func (x *interchange) unb() []byte { return x.header[:x.headerLen] }
+
+// appendCharset adds 0001 and 0133 of the UNB. The byte A3 is £ in UNOC and Ł in UNOD.
+func (x *interchange) appendCharset(form []byte) []byte {
+	const encoding = 3
+	s001 := elementOf(x.unb(), unbSyntax)
+	_, idEnd := elementBounds(s001, formComponent, 0)
+	start, end := elementBounds(s001, formComponent, encoding)
+	return append(append(form, s001[:idEnd]...), s001[start:end]...)
+}
+
+func onlyASCII(data []byte) bool {
+	var all uint64
+	for ; len(data) >= 16; data = data[16:] {
+		all |= binary.LittleEndian.Uint64(data) | binary.LittleEndian.Uint64(data[8:])
+	}
+	for _, c := range data {
+		all |= uint64(c)
+	}
+	return all&0x8080808080808080 == 0
 }
 
 func tradacomsBody(form, data []byte) ([]byte, bool) {
@@ -119,9 +149,9 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 }
 
 // ordinary is a shortcut for rewrite. It appends whole segments as long as they are no
-// envelope and need only the table, as nearly all do.
+// envelope or BGM and need only the table, as nearly all do.
 func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
-	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == x.terminator {
+	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == 'B' || data[0] == x.terminator {
 		return form, data
 	}
 	form = slices.Grow(form, len(data))
@@ -134,7 +164,7 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 			break
 		}
 		room[i], done = formTerminator, i+1
-		if done == len(data) || data[done] == 'U' || data[done] <= ' ' || data[done] == terminator {
+		if done == len(data) || data[done] == 'U' || data[done] == 'B' || data[done] <= ' ' || data[done] == terminator {
 			break
 		}
 	}
@@ -159,19 +189,22 @@ func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
 	switch x.segments++; {
 	case x.tradacoms:
 		kept = tradacomsContent(segment)
+	case hasPrefix(segment, "BGM\x1D"):
+		kept = bgmContent(segment)
 	case len(segment) < 3 || segment[0] != 'U':
 	case x.segments == 1:
 		x.readSyntax(elementOf(segment, unbSyntax))
-		kept = edifactContent(segment)
+		x.headerLen = copy(x.header[:], segment)
+		kept = edifactContent(segment, nil)
 	case opensInterchange([3]byte(segment)), hasPrefix(segment, "UNO"):
 		return nil, false
 	default:
-		kept = edifactContent(segment)
+		kept = edifactContent(segment, x.unb())
 	}
 	if x.comma {
 		swapDecimalMarks(kept)
 	}
-	x.content = x.content || x.segments > 1 && len(kept) > 0
+	x.content = x.content || x.segments > 1 && len(kept) > 0 && !hasPrefix(kept, "UNG")
 	return closeSegment(form, start, kept), true
 }
 

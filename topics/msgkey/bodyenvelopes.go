@@ -3,11 +3,11 @@ package msgkey
 import "bytes"
 
 // The functions of this file shorten a segment of a form, in place, to what the body hash
-// keeps of it. Of the envelopes that is the test indicator, the type of each message and
-// where it ends. A segment with more elements than its standard allows is kept whole: it
-// may have lost its terminator and hold the next one.
+// keeps of it. Of the envelopes that is the test indicator, a group's parties, the type of
+// each message and where it ends. A segment with more elements than its standard allows is
+// kept whole: it may have lost its terminator and hold the next one.
 
-func edifactContent(segment []byte) []byte {
+func edifactContent(segment, unb []byte) []byte {
 	switch string(head(segment, 4)) {
 	case "UNB\x1D":
 		if bytes.Count(segment, []byte{formElement}) < unbTest {
@@ -21,7 +21,9 @@ func edifactContent(segment []byte) []byte {
 		}
 		return nil
 	case "UNG\x1D":
-		return shortened(segment, 8, 0)
+		if fits(segment, 8) {
+			return ownParties(segment, unb)
+		}
 	case "UNH\x1D":
 		return withoutElement(segment, 1)
 	case "UNT\x1D":
@@ -32,10 +34,50 @@ func edifactContent(segment []byte) []byte {
 	return segment
 }
 
+// ownParties keeps the parties of a UNG unless they are those of the UNB, so that a resend
+// may add or omit the group.
+func ownParties(ung, unb []byte) []byte {
+	from, to := partyOf(ung, unbSender), partyOf(ung, unbRecipient)
+	if (len(from) == 0 || bytes.Equal(from, partyOf(unb, unbSender))) && (len(to) == 0 || bytes.Equal(to, partyOf(unb, unbRecipient))) {
+		return nil
+	}
+	return append(append(append(ung[:len("UNG+")], from...), formElement), to...)
+}
+
+func partyOf(segment []byte, n int) []byte {
+	party := elementOf(segment, n)
+	_, end := elementBounds(party, formComponent, 0)
+	return trimmed(party[:end])
+}
+
+// bgmContent leaves out a function that means the original, as the extractor document does.
+func bgmContent(segment []byte) []byte {
+	if start, end := elementBounds(segment, formElement, bgmFunction); isEDIFACTOriginal(string(trimmed(segment[start:end]))) {
+		segment = append(segment[:start], segment[end:]...)
+	}
+	return bytes.TrimRight(segment, "\x1D")
+}
+
+// x12HeadingContent leaves out the codes that the extractor document treats as absent.
+func x12HeadingContent(segment []byte, at x12Heading) []byte {
+	if isX12Original(string(trimmed(elementOf(segment, at.function)))) {
+		segment = withoutElement(segment, at.function)
+	}
+	if hasPrefix(segment, "BIG") && string(trimmed(elementOf(segment, at.subtype))) == x12DebitInvoice {
+		segment = withoutElement(segment, at.subtype)
+	}
+	return bytes.TrimRight(segment, "\x1D")
+}
+
 func x12Content(segment []byte) []byte {
 	switch tag, _, _ := bytes.Cut(head(segment, 4), []byte{formElement}); string(tag) {
 	case "GS":
-		return shortened(segment, 8, 0)
+		if fits(segment, 8) {
+			_, end := elementBounds(segment, formElement, gsReceiver)
+			return withoutElement(segment[:end], 1)
+		}
+	case "BCH", "BEG", "BIG", "BSN":
+		return x12HeadingContent(segment, x12Headings[string(tag)])
 	case "ST":
 		return withoutElement(segment, 2)
 	case "SE":

@@ -28,7 +28,7 @@ func x12Body(form, data []byte) ([]byte, bool) {
 		start := len(form)
 		form = appendX12Segment(form, segment, raw, &h, &table)
 		kept := x12Content(form[start:])
-		content = content || len(kept) > 0
+		content = content || len(kept) > 0 && !hasPrefix(kept, "GS\x1D")
 		form, rest = closeSegment(form, start, kept), behind
 	}
 }

@@ -20,6 +20,21 @@ type businessDocument struct {
 	kind, subtype             string // as INVOIC and 380
 	number, version, revision string
 	year, function            string
+	group
+}
+
+// group holds the parties of a functional group. One that is also the interchange's is empty.
+type group struct{ from, to string }
+
+// within leaves out the parties of the interchange.
+func (g group) within(interchange group) group {
+	if g.from == interchange.from {
+		g.from = ""
+	}
+	if g.to == interchange.to {
+		g.to = ""
+	}
+	return g
 }
 
 // documents collects the encoded fields of an interchange's documents.
@@ -30,14 +45,20 @@ func (all *documents) add(d *businessDocument) bool {
 	if isPlaceholderNumber(d.number) || strings.Trim(d.number, "0") == "" {
 		return false
 	}
-	fields := encode("", Field{d.kind, d.subtype}, Field{d.number, d.version, d.revision}, Field{d.year}, Field{d.function})
-	*all = append(*all, fields[len(":"):])
+	fields := []Field{{d.kind, d.subtype}, {d.number, d.version, d.revision}, {d.year}, {d.function}}
+	if d.from != "" {
+		fields = append(fields, Field{"from", d.from})
+	}
+	if d.to != "" {
+		fields = append(fields, Field{"to", d.to})
+	}
+	*all = append(*all, encode("", fields...)[len(":"):])
 	return true
 }
 
-// fromDocument extracts document:{sender}/{recipient}/{type}/{number}/{year}/{function} and
-// the test indicator. If one message has no number there is no key, because two
-// interchanges could differ in that message alone.
+// fromDocument extracts document:{sender}/{recipient}/{type}/{number}/{year}/{function}, the
+// group's own parties and the test indicator. If one message has no number there is no key,
+// because two interchanges could differ in that message alone.
 func fromDocument(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	var read func([]byte, bool) (documents, bool)
 	var interchange Found

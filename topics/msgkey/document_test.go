@@ -17,7 +17,12 @@ func edifactOf(messages ...string) string {
 }
 
 func x12Of(kind, heading string) string {
-	return edited(invoice, "ST*810*0001~", "ST*"+kind+"*0001~\n"+heading+"~")
+	return x12InGroup("ACMEBUYER*009876543", kind, heading)
+}
+
+func x12InGroup(parties, kind, heading string) string {
+	start, end := strings.Index(invoice, "GS*"), strings.Index(invoice, "ST*810*0001~")
+	return edited(invoice, invoice[start:end], "GS*IN*"+parties+"*20261102*0930*88*X*005010~", "ST*810*0001~", "ST*"+kind+"*0001~\n"+heading+"~")
 }
 
 func documentKeyCases() []keyCase {
@@ -37,6 +42,8 @@ func documentKeyCases() []keyCase {
 		{"version", edited(one, "RE-42", "RE-42:2"), edifact + "INVOIC:380/RE-42:2/2026/9"},
 		{"only a reference's date", edited(one, "DTM+137:20261102:102'", ""), edifact + "INVOIC:380/RE-42//9"},
 		{"test", edited(one, "0930+77", "0930+77++++++1"), key + "/T"},
+		{"a division", edited(one, "UNH", "UNG+INVOIC+D1:14+B+270105:1100+1'UNH"), key + "/from:D1"},
+		{"two divisions, test", edited(one, "UNH", "UNG+INVOIC+D1+D2+270105:1100+1'UNH", "0930+77", "0930+77++++++1"), key + "/from:D1/to:D2/T"},
 		{"no BGM", orders, none},
 		{"no message", edifactOf(), none},
 		{"zeros", edited(one, "RE-42", "000"), none},
@@ -47,6 +54,9 @@ func documentKeyCases() []keyCase {
 		{"810 duplicate", x12Of("810", "BIG*261102*RE-42******07"), x12 + "810/RE-42/2026/00"},
 		{"850 release", x12Of("850", "BEG*00*RL*PO-7*2*20261102"), x12 + "850:RL/PO-7:2/2026/00"},
 		{"856 cancellation, test", edited(x12Of("856", "BSN*01*S-1*20261102*0930"), "*P*", "*T*"), x12 + "856/S-1/2026/01/T"},
+		{"810 debit", x12Of("810", "BIG*20261102*RE-42*****DI"), x12 + "810/RE-42/2026/00"},
+		{"860", x12Of("860", "BCH*04*SA*PO-7**2*20261102"), x12 + "860:SA/PO-7::2/2026/04"},
+		{"X12 divisions", x12InGroup("D1*D2", "810", "BIG*20261102*RE-42"), x12 + "810/RE-42/2026/00/from:D1/to:D2"},
 		{"997", x12Of("997", "AK1*IN*88"), none},
 		{"XML", fattura, "key.not_found"},
 	}

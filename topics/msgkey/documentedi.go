@@ -6,26 +6,38 @@ import (
 	"strings"
 )
 
-// edifactDocuments reads UNH, BGM and DTM of each message of a checked interchange.
+// edifactDocuments reads UNG, UNH, BGM and DTM of each message of a checked interchange.
 func edifactDocuments(data []byte, _ bool) (all documents, numbered bool) {
 	s, data, _ := readUNA(data)
+	unb := data
 	data, _ = s.openUNB(data)
+	var current group
 	for {
 		data = s.skipBlanks(s.skipUserSegments(data))
 		end, ok := s.segmentEnd(data)
 		if !ok {
 			return all, true
 		}
-		if tag, _ := s.tag(data); string(tag[:]) != "UNH" {
+		tag, _ := s.tag(data)
+		if string(tag[:]) == "UNG" {
+			current = s.parties(data[:end+1]).within(s.parties(unb))
+		}
+		if string(tag[:]) != "UNH" {
 			data = data[end+1:]
 			continue
 		}
-		var d businessDocument
+		d := businessDocument{group: current}
 		d.kind = s.valueAt(data[:end+1], 2, 0)
 		if data = s.readHeading(data[end+1:], &d); !all.add(&d) {
 			return nil, false
 		}
 	}
+}
+
+// parties reads UNB or UNG, which have them at the same positions.
+func (s *service) parties(segment []byte) group {
+	end, _ := s.segmentEnd(segment)
+	return group{s.valueAt(segment[:end+1], unbSender, 0), s.valueAt(segment[:end+1], unbRecipient, 0)}
 }
 
 // readHeading reads the segments after UNH, up to the first group that has dates of its
@@ -58,7 +70,7 @@ func (s *service) readHeading(data []byte, d *businessDocument) []byte {
 
 func endsHeading(tag [3]byte) bool {
 	switch string(tag[:]) {
-	case "RFF", "NAD", "DOC", "LIN", "UNS", "UNT", "UNH":
+	case "RFF", "NAD", "DOC", "LIN", "UNS", "UNT", "UNH", "UNG":
 		return true
 	}
 	return false
@@ -69,11 +81,23 @@ func (s *service) readBGM(segment []byte, d *businessDocument) {
 		d.subtype = s.valueAt(segment, 1, 3) // the name, in place of a code
 	}
 	d.number, d.version, d.revision = s.valueAt(segment, 2, 0), s.valueAt(segment, 2, 1), s.valueAt(segment, 2, 2)
-	switch d.function = s.valueAt(segment, 3, 0); d.function {
-	case "", "7", "31", "35": // duplicate, copy and retransmission repeat the original
+	if d.function = s.valueAt(segment, bgmFunction, 0); isEDIFACTOriginal(d.function) {
 		d.function = "9"
 	}
 }
+
+const bgmFunction = 3 // 1225
+
+// isEDIFACTOriginal also accepts a duplicate, copy or retransmission, which repeat the original.
+func isEDIFACTOriginal(function string) bool {
+	return function == "9" || function == "" || function == "7" || function == "31" || function == "35"
+}
+
+// isX12Original also accepts a duplicate.
+func isX12Original(purpose string) bool { return purpose == "00" || purpose == "" || purpose == "07" }
+
+// x12DebitInvoice is what an empty BIG07 means.
+const x12DebitInvoice = "DI"
 
 // dtmYear reads the year by the format code (UNTDID 2379), or without one by the length.
 func (s *service) dtmYear(segment []byte) string {
@@ -110,16 +134,23 @@ func (s *service) valueAt(segment []byte, element, position int) string {
 	return ""
 }
 
+// Elements of GS.
+const (
+	gsSender   = 2
+	gsReceiver = 3
+)
+
 // x12Heading gives the positions in the segment that follows ST. Zero is none.
-type x12Heading struct{ subtype, number, version, date, function int }
+type x12Heading struct{ subtype, number, version, revision, date, function int }
 
 var x12Headings = map[string]x12Heading{
+	"BCH": {function: 1, subtype: 2, number: 3, version: 4, revision: 5, date: 6},
 	"BEG": {function: 1, subtype: 2, number: 3, version: 4, date: 5},
 	"BIG": {date: 1, number: 2, subtype: 7, function: 8},
 	"BSN": {function: 1, number: 2, date: 3},
 }
 
-// x12Documents reads ST and the next segment of each transaction set of a checked interchange.
+// x12Documents reads GS, ST and the next segment of each transaction set of a checked interchange.
 func x12Documents(data []byte, lenient bool) (all documents, numbered bool) {
 	read := readISA
 	if lenient {
@@ -130,9 +161,15 @@ func x12Documents(data []byte, lenient bool) (all documents, numbered bool) {
 		segment, data = h.cut(bytes.TrimLeft(data, outerBlanks))
 		return segment
 	}
+	var current group
 	for len(data) > 0 {
-		if st := next(); h.is(st, "ST") {
-			if d := h.document(st, next()); !all.add(&d) {
+		switch segment := next(); {
+		case h.is(segment, "GS"):
+			gs := head(segment, maxDocumentHeader)
+			current = group{h.field(gs, gsSender), h.field(gs, gsReceiver)}.within(group{string(h.sender), string(h.receiver)})
+		case h.is(segment, "ST"):
+			d := h.document(segment, next())
+			if d.group = current; !all.add(&d) {
 				return nil, false
 			}
 		}
@@ -154,10 +191,13 @@ func (h *isa) document(st, heading []byte) businessDocument {
 	date := value(at.date)
 	d := businessDocument{
 		kind: h.field(st, 1), subtype: value(at.subtype), number: value(at.number), version: value(at.version),
-		year: yearOf(date, len(date) == len("YYMMDD")), function: value(at.function),
+		year: yearOf(date, len(date) == len("YYMMDD")), function: value(at.function), revision: value(at.revision),
 	}
-	if d.function == "" || d.function == "07" { // a duplicate repeats the original
+	if isX12Original(d.function) {
 		d.function = "00"
+	}
+	if d.subtype == x12DebitInvoice && h.is(heading, "BIG") {
+		d.subtype = ""
 	}
 	return d
 }

@@ -213,8 +213,8 @@ var formats = []extractor{
 	},
 	{
 		name: Document, since: Version3, read: fromDocument, onError: tryNext, sender: firstField, number: 4,
-		shape:  shape(fullField, fullField, `(`+documentSet+`\d+/[^/]*/[0-9a-f]{32}|[^/]*/[^/]+/(\d{4})?/`+onePart+`)(/`+onePart+`)?`),
-		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"},
+		shape:  shape(fullField, fullField, `(`+documentSet+`\d+/[^/]*/[0-9a-f]{32}|[^/]*/[^/]+/(\d{4})?/`+onePart+`(/from:[^/]+)?(/to:[^/]+)?)(/`+onePart+`)?`),
+		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"}, moreFields: "party of the group",
 	},
 }
 
