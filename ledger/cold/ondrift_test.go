@@ -190,6 +190,37 @@ func TestCorrectionByAliasIsRecoveredBeforeItsRow(t *testing.T) {
 	require.Equal(t, []string{repeated}, s.run(all[2]))
 }
 
+func TestAnotherDocumentIsReviewed(t *testing.T) {
+	t.Parallel()
+	for on, changed := range map[ledger.OnDrift]string{ledger.DriftPass: correction, ledger.DriftDrop: dropped} {
+		var all []rec
+		var want []string
+		for i, c := range [][2]string{
+			{"edifact:7 document:1 as4:a", "NEW"},
+			{"edifact:7 document:2", reviewed},
+			{"edifact:7 document:1 as4:b", changed},
+			{"edifact:8 document:1", changed},
+			{"edifact:7", changed},
+			{"ubl:3 as4:a", reviewed},
+			{"edifact:9 document:2", "NEW"},
+			{"edifact:7 document:2", reviewed},
+		} {
+			keys, payload := strings.Fields(c[0]), fmt.Sprint(i)
+			all = append(all, rec{offset: int64(i), key: keys[0], aliases: keys[1:], payload: payload, mode: "body", canon: payload, onDrift: on})
+			want = append(want, c[1])
+		}
+		for _, cut := range []int{1, len(all) - 1} { // the original is stored, or in the same chunk
+			b := setup(t)
+			s := b.session(1, 0)
+			for range 2 {
+				require.Equal(t, want, append(s.run(all[:cut]...), s.run(all[cut:]...)...))
+				require.Equal(t, "0/1 0/5 0/7", b.eventsWhere("state = 'open'"))
+				s = s.take()
+			}
+		}
+	}
+}
+
 func TestRequestsAreDroppedButNeverPassed(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -1,5 +1,6 @@
 -- Applies on_drift: returns the verdicts with the reason codes that say what becomes of each
 -- DRIFT. A line's reason is the code that its flow gives a new payload, or null for review.
+-- Another document under a known key always goes to review.
 --
 --   correction      goes to clean. Its event is the only record of that, so it is always stored.
 --   drift.repeated  an equal payload is a correction, has a review item or was released
@@ -17,6 +18,7 @@ declare
     l        dedup_line_1;
     e        record;
     v_reason text;
+    v_other  boolean[];
     -- The row and a hash: of this line, and of the chunk's earlier corrections and items.
     v_raw    bytea;
     v_hashes bytea[];
@@ -25,6 +27,12 @@ declare
 begin
     for v in select x.* from unnest(p_verdicts) with ordinality x where x.status = 'DRIFT' loop
         l := p_lines[v.line];
+        if l.reason is not null and v_other is null then
+            v_other := dedup_other_documents_1(p_lines, p_verdicts);
+        end if;
+        if v_other[v.line] then
+            l.reason := null;
+        end if;
         v_raw := int4send(v.head) || l.payload;
         v_hashes := array[v_raw, int4send(v.head) || l.canonical || convert_to(l.mode, 'UTF8')];
         select bool_or(x.own and x.reason = 'correction') as own_correction, bool_or(x.own and x.item) as own_item,

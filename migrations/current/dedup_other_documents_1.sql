@@ -1,0 +1,51 @@
+-- Marks, by line, the DRIFT records that are another document than their original. A duplicate
+-- registers no key, so as a correction such a record would be NEW again in its next envelope,
+-- and as a dropped one it would be lost. There are two cases:
+--
+--     invoice 1 has the control number 7; invoice 2 reuses it, and has an alias that 1 lacks
+--     invoice 1 has the alias as4:a; invoice 2 is matched only by that alias
+--
+-- A new alias of an envelope shows nothing, because every correction has one.
+create or replace function dedup_other_documents_1(p_lines dedup_line_1[], p_verdicts dedup_verdict_1[]) returns boolean[]
+language plpgsql volatile
+as $$
+declare
+    c_envelopes constant text[] := '{as2,as4,edifact,oftp2,sbdh,x12}';
+    v_other     boolean[] := array_fill(false, array[cardinality(p_lines)]);
+    v_aliases   integer[] := array_fill(0, array[cardinality(p_lines)]); -- per line: its first alias
+    v           dedup_verdict_1;
+    a           dedup_line_1;
+    v_known     boolean;
+    i           integer;
+    k           integer;
+begin
+    for n in reverse cardinality(p_lines) .. 1 loop
+        exit when p_lines[n].alias_of is null;
+        v_aliases[p_lines[n].line] := n;
+    end loop;
+    foreach v in array p_verdicts loop
+        continue when v.status <> 'DRIFT' or p_lines[v.line].reason is null;
+        v_other[v.line] := v.row_key is not null and coalesce(split_part(v.matched, ':', 1) = any(c_envelopes), false);
+        i := v_aliases[v.line];
+        while p_lines[i].line = v.line and not v_other[v.line] loop
+            a := p_lines[i];
+            i := i + 1;
+            continue when a.key = v.matched or split_part(a.key, ':', 1) = any(c_envelopes);
+            if v.hit > 0 then
+                v_known := exists (select from dedup_ledger d
+                                   where d.h = a.h and d.first_seen_at = v.row_first and d.key = a.key and d.scope = a.scope
+                                     and coalesce(d.alias_of, d.key) = coalesce(v.row_key, a.alias_of));
+            else -- the original is in this chunk
+                v_known := p_lines[v.head].head = a.head;
+                k := v_aliases[v.head];
+                while p_lines[k].line = v.head loop
+                    v_known := v_known or p_lines[k].head = a.head;
+                    k := k + 1;
+                end loop;
+            end if;
+            v_other[v.line] := not v_known;
+        end loop;
+    end loop;
+    return v_other;
+end
+$$;
