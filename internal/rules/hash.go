@@ -3,9 +3,12 @@ package rules
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
+	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
 
@@ -21,6 +24,31 @@ func (c *checker) hash() {
 	if refused, ok := errors.AsType[*msgkey.OptionError](err); ok {
 		c.report(ignore.At, "hash_ignore", strconv.Quote(refused.Value), refused.Why)
 	}
+}
+
+var (
+	xmlRoots  = regexp.MustCompile(`^/([^/:]+:)?(Invoice|CreditNote|Order|CrossIndustry(Invoice|Document)|FatturaElettronica|Faktura|cXML)$`)
+	envelopes = regexp.MustCompile(`^/([^/:]+:)?(StandardBusinessDocument(/|$)|Envelope/([^/:]+:)?(Header|Body))`)
+)
+
+// deadIgnores warns of paths that leave out nothing. They are no errors, because a JSON
+// member may have any name.
+func (r *Rule) deadIgnores() (warnings setting.Problems) {
+	for i, path := range r.HashIgnore.Value {
+		var why string
+		switch {
+		case strings.Contains(path, "[") && strings.Contains(path, "]"):
+			why = "[…] is read as part of a name; write a JSON index as /lines/0, and an XML element without a position"
+		case r.Hash.Value != msgkey.HashJCS && xmlRoots.MatchString(path), r.Hash.Value == msgkey.HashC14N && strings.Count(path, "/") == 1:
+			why = "the root of an XML document is never left out; name an element or attribute in it"
+		case r.Hash.Value == msgkey.HashBody && envelopes.MatchString(path):
+			why = "XML paths start at the document inside the envelope"
+		default:
+			continue
+		}
+		warnings = append(warnings, setting.Problem{At: r.HashIgnore.At, Path: fmt.Sprintf("%s.hash_ignore[%d]", r.Path, i), Value: strconv.Quote(path), Why: why})
+	}
+	return warnings
 }
 
 // hashRules holds the indexes of the rules that decide hash and hash_ignore.

@@ -29,16 +29,31 @@ func (s *Set) Unreachable() (warnings setting.Problems) {
 		}
 		for _, a := range r.key {
 			warn("key", r.Key, shapes.impossible(a.prefix+a.rest))
+			if scheme, _, literal := strings.Cut(a.prefix, ":"); literal && s.onlyAlias(scheme) {
+				warn("key", r.Key, "matches only primary keys, and "+scheme+" is only in aliases; an alias has the settings of its primary key")
+			}
 			if r.Namespace.Value != "" && r.WithDate.Value && !strings.HasSuffix(a.rest, "*") {
 				warn("key", r.Key, "does not match the key with its date, by which recovery and the API choose the namespace; end it with *")
 			}
 		}
 		warnings = append(warnings, r.deadExtractors()...)
+		warnings = append(warnings, r.deadIgnores()...)
 		if j := slices.IndexFunc(s.rules[:i], r.shadowedBy); j >= 0 {
 			warn("match", r.Match, fmt.Sprintf("has no effect: %s comes first and sets the same settings; put this rule before it", s.rules[j].Path))
 		}
 	}
 	return warnings
+}
+
+// onlyAlias reports that some rule makes aliases of a scheme, and none primary keys.
+func (s *Set) onlyAlias(scheme string) (alias bool) {
+	for i := range s.rules {
+		if position(s.rules[i].Extractors.Value, scheme) >= 0 {
+			return false
+		}
+		alias = alias || position(s.rules[i].Aliases.Value, scheme) >= 0
+	}
+	return alias
 }
 
 func impossibleScope(pattern string) string {

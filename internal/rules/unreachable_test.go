@@ -29,6 +29,9 @@ func TestUnreachableRules(t *testing.T) {
 		"match=a:* extractors=[auto edifact]":              "auto has tried it",
 		"match=a:* extractors=[as2 auto] aliases=[as2]":    "is the primary key",
 		"match=a:* key=x12:*/T with_date=true namespace=n": "end it with *",
+		"match=a:* hash_ignore=[/CrossIndustryInvoice]":    "never left out",
+		"match=a:* hash=c14n hash_ignore=[/PO]":            "never left out",
+		"match=a:* hash_ignore=[/s:Envelope/s:Body/PO/At]": "inside the envelope",
 		"match=a:":               "can never match",
 		"match=a:as2,as4":        "{a,b}",
 		"match=b:as2* key=x12:*": "flows[0] comes first",
@@ -40,6 +43,22 @@ func TestUnreachableRules(t *testing.T) {
 	require.Empty(t, newSet(t, true,
 		"match=c:* extractors=[edifact auto as4 content] aliases=[sbdh]", "match=a:* key=hl7:*~* mode=observe", "match=a:* key=hdr:a%3* payload=none",
 		"match=a:? window=9d", "match=a:* key=*/HUB/* window=5d", "match=a:* window=5d", "match=a:as2 window=5d lenient=True").Unreachable())
+}
+
+func TestAPositionInAnIgnoredPath(t *testing.T) {
+	t.Parallel()
+	r := rule(t, 0, "match=a:* hash_ignore=[/a]")
+	r.HashIgnore.Value = []string{"/Order/Line[1]/At"}
+	set, err := New([]Rule{r}, true)
+	require.NoError(t, err)
+	require.ErrorContains(t, set.Unreachable(), "part of a name")
+}
+
+func TestAKeyGlobOfAnAlias(t *testing.T) {
+	t.Parallel()
+	const glob, alias = "match=a:* key=document:* window=5d", "match=a:* aliases=[document] hash_ignore=[/sentAt /Order/Head]"
+	require.ErrorContains(t, newSet(t, true, glob, alias).Unreachable(), "only in aliases")
+	require.Empty(t, newSet(t, true, glob, "match=a:b extractors=[document]", alias).Unreachable())
 }
 
 func TestNoGlobOfARealKeyIsCalledImpossible(t *testing.T) {
