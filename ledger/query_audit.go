@@ -64,6 +64,9 @@ type SightingsQuery struct {
 	Key, Prefix   string
 	Pattern       *KeyPattern
 	PayloadSHA256 *[32]byte
+	// Found is what the same key, prefix or pattern found, or nil. For each alias in it, all
+	// copies of its original are listed too.
+	Found *Registrations
 	Span
 	Page
 }

@@ -15,12 +15,21 @@ import (
 const quickCopies = time.Second
 
 // copiesQuery asks for the duplicates and dead letters that q describes. scope is the
-// request's: tenant:flow, a flow or "".
-func copiesQuery(q *ledger.RegistrationsQuery, scope string) *ledger.SightingsQuery {
+// request's: tenant:flow, a flow or "". found is q's first page.
+func copiesQuery(q *ledger.RegistrationsQuery, scope string, found *ledger.Registrations) *ledger.SightingsQuery {
 	return &ledger.SightingsQuery{
 		Tenants: q.Tenants, Scope: q.Scope, Flow: scope[strings.IndexByte(scope, ':')+1:], Span: q.Span, Page: q.Page,
-		Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256,
+		Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256, Found: found,
 	}
+}
+
+// firstPage finds the aliases that q matches. No copy is stored under an alias.
+func firstPage(ctx context.Context, ask ledger.Querier, q ledger.RegistrationsQuery) (*ledger.Registrations, error) {
+	if q.PayloadSHA256 != nil {
+		return &ledger.Registrations{}, nil
+	}
+	q.Cursor = ""
+	return ask.Registrations(ctx, &q)
 }
 
 // addCopies adds the first page of copies. If that times out, the registrations are still

@@ -63,7 +63,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 	out := &registrationsOutput{client.RegistrationPage{Items: []client.Registration{}, Next: next(a.Next), Searched: searched(a.Searched, a.NotCovered)}}
 	out.Body.Searched.Keys = keys
 	if in.Cursor == "" {
-		if err := addCopies(ctx, ask, copiesQuery(q, in.Scope), in.Thorough || in.Archive || !scansKeys(q), &out.Body); err != nil {
+		if err := addCopies(ctx, ask, copiesQuery(q, in.Scope, a), in.Thorough || in.Archive || !scansKeys(q), &out.Body); err != nil {
 			return nil, s.queryProblem(ctx, err)
 		}
 	}

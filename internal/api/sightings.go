@@ -55,7 +55,8 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 		return nil, problem
 	}
 	q := &ledger.SightingsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
-	var keys []string
+	ask := s.querier(in.ArchiveInput)
+	var keys, notCovered []string
 	if in.MessageInput != (MessageInput{}) {
 		var search *ledger.RegistrationsQuery
 		if search, keys, problem = s.message(ctx, in); problem != nil {
@@ -66,7 +67,11 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 			return nil, err
 		}
 		defer release()
-		q = copiesQuery(search, in.Scope)
+		found, err := firstPage(ctx, ask, *search)
+		if err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+		q, notCovered = copiesQuery(search, in.Scope, found), searched(found.Searched, found.NotCovered).NotCovered
 	}
 	if in.GroupBy != "" {
 		return s.loops(ctx, in, &ledger.LoopsQuery{Tenants: tenants, Scope: scope, Span: span, Page: in.page(), MinRepeats: in.MinRepeats})
@@ -77,7 +82,6 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	if in.State == ledger.ActOpen && in.Since == "" { // match the alert, which counts open items of any age
 		span.Since = time.Unix(0, 0)
 	}
-	ask := s.querier(in.ArchiveInput)
 	q.Verdict, q.State, q.Reason, q.Span = verdictNamed(in.Status), in.State, in.Reason, span
 	a, err := ask.Sightings(ctx, q)
 	if err != nil {
@@ -85,6 +89,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 	}
 	out := &sightingsOutput{client.SightingPage{Items: []client.Sighting{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	out.Body.Searched.Keys = keys
+	out.Body.Searched.NotCovered = append(out.Body.Searched.NotCovered, notCovered...)
 	ask.cover(&out.Body.Searched)
 	for i := range a.Items {
 		out.Body.Items = append(out.Body.Items, sightingOf(&a.Items[i]))

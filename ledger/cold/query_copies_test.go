@@ -66,6 +66,25 @@ func TestSearchFindsCopies(t *testing.T) {
 	require.ErrorIs(t, err, ledger.ErrForbidden)
 }
 
+func TestAnAliasShowsTheCopiesOfItsOriginal(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.session(1, 0).run(
+		rec{offset: 0, key: "edi:7", payload: "a", aliases: []string{"doc:1", "env:1"}},
+		rec{offset: 1, key: "edi:7", payload: "a"},
+		rec{offset: 2, key: "edi:1", payload: "b", aliases: []string{"doc:1"}},
+		rec{offset: 3, key: "edi:8", payload: "a"},
+		rec{offset: 4, key: "edi:8", payload: "a"})
+	for _, q := range []ledger.RegistrationsQuery{{Key: "doc:1"}, {Prefix: "doc:"}, {Pattern: &ledger.KeyPattern{Regexp: regexp.MustCompile(`:1$`), Contains: "1"}}} {
+		q.Tenants = tenants{"t1"}
+		found, err := b.l.Registrations(t.Context(), &q)
+		require.NoError(t, err)
+		require.Equal(t, [2]int64{2, 1}, [2]int64{found.Items[0].RetryCount, found.Items[0].DriftCount})
+		require.Equal(t, "1 2", b.copies(ledger.SightingsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found}))
+		require.Empty(t, b.copies(ledger.SightingsQuery{Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, Found: found, Tenants: tenants{"t2"}}))
+	}
+}
+
 // A search does not read the many events of other messages.
 func TestCopiesAreFoundByIndex(t *testing.T) {
 	t.Parallel()

@@ -22,24 +22,35 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 const copiesByPayloadSQL = sightingColumns + `
 from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15 offset 0) d` + copiesWhere
 
-// $15: scopes, $16: whole keys.
+// $15: scopes, $16: whole keys. $17 to $19: scope, key and first_seen_at of originals that
+// were found by an alias.
 const copiesOfKeys = `
     select d.* from unnest($15::text[]) x(scope)
     cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d`
 
-const copiesByKeySQL = sightingColumns + ` from (` + copiesOfKeys + `) d` + copiesWhere
+const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope, key, first)`
+
+// andOfOriginals adds the copies of those originals to the events d, each once.
+const andOfOriginals = `
+    where (d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at) in (select * from ` + originals + `) is not true
+    union all select d.* from ` + originals + `
+    cross join lateral (select d.* from dedup_sighting d where d.scope = o.scope and d.key = o.key and d.row_key is null
+                        union all select d.* from dedup_sighting d where d.scope = o.scope and d.row_key = o.key offset 0) d
+    where d.row_first_seen_at = o.first`
+
+const copiesByKeySQL = sightingColumns + ` from (` + copiesOfKeys + andOfOriginals + `) d` + copiesWhere
 
 // No index serves a part of a key. Nearly all events are SEEN under their row's own key, and
 // the row counts those. The others have small partial indexes, and only they are scanned.
-// $17: prefix; $18, $19, $20: LIKE and ILIKE patterns, and a regular expression or null.
-const copiesByPatternSQL = sightingColumns + ` from (` + copiesOfKeys + `
+// $20: prefix; $21, $22, $23: LIKE and ILIKE patterns, and a regular expression or null.
+const copiesByPatternSQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `
     union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID'` + partOfKey + `
-    offset 0) d` + copiesWhere
+    offset 0) d` + andOfOriginals + `) d` + copiesWhere
 
-const partOfKey = ` and d.seen_at >= $1 and d.seen_at < $2 and strpos(d.key, $17) = 1 and d.key <> all($16)
-        and ($20::text is null or d.key like $18 and d.key ilike $19 and d.key ~ $20)`
+const partOfKey = ` and d.seen_at >= $1 and d.seen_at < $2 and strpos(d.key, $20) = 1 and d.key <> all($16)
+        and ($23::text is null or d.key like $21 and d.key ilike $22 and d.key ~ $23)`
 
 // The scopes that may have events, by a skip scan of the hourly counts. $1: tenants, null is all.
 const eventScopesSQL = `
@@ -63,7 +74,7 @@ func messageID(m *ledger.RegistrationsQuery) string {
 	return fmt.Sprint(m.Prefix, m.PayloadSHA256, wholeKeys(m), patternArgs(m))
 }
 
-// patternArgs returns $18 to $20.
+// patternArgs returns $21 to $23.
 func patternArgs(m *ledger.RegistrationsQuery) []any {
 	if m.Pattern == nil || m.Pattern.Regexp == nil {
 		return []any{"", "", nil}
@@ -95,6 +106,7 @@ func copyRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, m *ledg
 		return nil, err
 	}
 	args = append(args, scopes, append([]string{}, wholeKeys(m)...))
+	args = append(args, originalArgs(q.Found)...)
 	if !scans(m) {
 		return collect(ctx, s, readSeen, copiesByKeySQL, args...)
 	}

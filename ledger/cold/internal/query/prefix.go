@@ -224,7 +224,7 @@ func (p *prefixed) answer(ctx context.Context) (*ledger.Registrations, error) {
 		answer.Next = p.g.next(last.FirstSeenAt, last.FirstSeenAt.Format("2006-01"), last.Scope, last.Key, last.tie)
 	}
 	err := p.r.read(ctx, p.r.Timeout, prefixAttempt, func(ctx context.Context, s snapshot) (err error) {
-		answer.Items, err = finish(ctx, s, rows)
+		answer.Items, err = finishSearch(ctx, s, rows)
 		return err
 	})
 	if err != nil {

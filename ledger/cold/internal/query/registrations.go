@@ -84,7 +84,7 @@ func (r *Reader) exact(ctx context.Context, q *ledger.RegistrationsQuery) (*ledg
 			answer.Next = g.next(last.FirstSeenAt, last.Scope, last.Key, last.tie)
 		}
 		answer.Searched = g.searched()
-		answer.Items, err = finish(ctx, s, rows)
+		answer.Items, err = finishSearch(ctx, s, rows)
 		return err
 	})
 	if err != nil {
