@@ -4,12 +4,14 @@ import (
 	"context"
 	"runtime"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // Decoder is the filter's code for the keys of one topic; see processor.TopicEvaluator.
@@ -86,7 +88,9 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 		if nth > 0 || found.primary != j.memory.digest(&r.Keys[0]).short() {
 			j.result.Matched = r.Keys[nth].Key
 		}
-		j.result.Drift = j.onDrift(found, r)
+		if r.OnDrift != ledger.DriftReview && !j.otherDocument(found, r, nth) {
+			j.result.Drift = j.onDrift(found, r)
+		}
 	case len(r.Keys) > 0:
 		j.memory.insert(r, rec.Timestamp.UnixMilli())
 		j.result.Entry.Origin, j.result.Inserted = r.Origin, true
@@ -102,12 +106,24 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	return v
 }
 
+// otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
+func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
+	ofEnvelope := func(key string) bool {
+		scheme, _, _ := strings.Cut(key, ":")
+		return slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.EDIFACT, msgkey.OFTP2, msgkey.SBDH, msgkey.X12}, scheme)
+	}
+	if j.result.Matched != "" && ofEnvelope(r.Keys[nth].Key) {
+		return true
+	}
+	return slices.ContainsFunc(r.Keys[1:], func(alias ledger.Key) bool {
+		of, _ := j.memory.find([]ledger.Key{alias})
+		return of != found && !ofEnvelope(alias.Key)
+	})
+}
+
 // onDrift returns what dedup_on_drift_1 does for a changed payload, except that it keeps no
 // review items.
 func (j *judge) onDrift(found *row, r *ledger.Registration) string {
-	if r.OnDrift == ledger.DriftReview {
-		return ""
-	}
 	switch v, reason := ledger.Judge(r, &j.result.Entry); {
 	case v != ledger.Drift:
 		return ""

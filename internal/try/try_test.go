@@ -133,6 +133,19 @@ func TestOnDrift(t *testing.T) {
 	}
 }
 
+func TestAnotherDocumentIsNoCorrection(t *testing.T) {
+	t.Parallel()
+	invoice := func(number, amount string) *kgo.Record {
+		return record(0, "a", "UNB+UNOC:3+A+B+261102:0930+7'UNH+1+INVOIC:D:96A:UN'BGM+380+"+number+"'MOA+77:"+amount+"'UNT+4+1'UNZ+1+7'")
+	}
+	r := judged(t, &Options{Rules: rulesOf(t, "", "on_drift=pass", "aliases=[document]")}, invoice("R1", "5"), invoice("R1", "6"), invoice("R2", "5"))
+	got := map[string]int64{}
+	for _, reason := range r.Reasons {
+		got[reason.Code] = reason.Records
+	}
+	require.Equal(t, map[string]int64{ledger.ReasonCorrection: 1, "hash.body/1": 1}, got)
+}
+
 func TestMostRepeatedKeysAreExact(t *testing.T) {
 	t.Parallel()
 	var records []*kgo.Record
