@@ -31,6 +31,8 @@ type RedriveRequest struct {
 	Cursor     string   `json:"cursor,omitempty" nullable:"true" doc:"with reasonCode: next of the previous response"`
 	Reason     string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"rule added"`
 	DryRun     bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+
+	WriteToSource bool `json:"writeToSource,omitempty" nullable:"true" doc:"also append to a topic with a fixed scope, whose other consumers get the record again; a compacted one is always refused"`
 }
 
 // ResendResult is the result of releasing or redriving one record.

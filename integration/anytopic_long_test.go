@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
@@ -135,14 +136,22 @@ func TestNothingPassesUntilTheRuleIsCorrected(t *testing.T) {
 	requireFindings(t, e.doctor(t, 1), "FAIL records "+e.source+": nearly all of its latest records are INVALID, most often json.pointer_not_found")
 
 	e.changeRules(t, "[json], json_pointers: [/id]", "[record_key]")
-	for _, address := range at[:2] {
-		e.resent(t, "redrive", address)
-	}
-	require.Equal(t, []string{"NEW", "NEW"}, e.verdicts(t, e.source+"/1/10", e.source+"/1/12")) // a commit marker lies between
+	e.refused(t, "is compacted", "redrive", at[0], "--write-to-source")
+	requireFindings(t, e.doctor(t, 1), "warn rules "+e.source+" is compacted and keyed by the record key")
 	require.Contains(t, e.command(t, nil, "topics", "check"), "exists       "+e.source)
 	require.Equal(t, []string{"compact", "-1"}, []string{e.setting(t, e.source, "cleanup.policy"), e.setting(t, e.output, "retention.ms")})
+
+	_, err := e.admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: "cleanup.policy", Value: new("delete")}}, e.source)
+	require.NoError(t, err)
+	until(t, "the source is not compacted", func(context.Context) (bool, error) { return e.setting(t, e.source, "cleanup.policy") == "delete", nil })
+	e.refused(t, "--write-to-source", "redrive", at[0])
+	e.refused(t, "--write-to-source", "redrive", "--reason-code", "json.pointer_not_found", "--dry-run")
+	for _, address := range at[:2] {
+		e.resent(t, "redrive", address, "--write-to-source")
+	}
+	require.Equal(t, []string{"NEW", "NEW"}, e.verdicts(t, e.source+"/1/10", e.source+"/1/12")) // a commit marker lies between
 	require.Equal(t, "record_key:cust-0", ask[string](t, e.bundle, `select min(key) from dedup_ledger`))
-	requireFindings(t, e.doctor(t, 0), "warn rules "+e.source+" is compacted and keyed by the record key")
+	e.doctor(t, 0)
 }
 
 // TestExistingTopicKeyedByContentGetsARegistry: the key changes from the bytes to their JSON.

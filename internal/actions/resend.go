@@ -29,6 +29,8 @@ type Request struct {
 	SHA256  string        // the payload hash that each record must have, if set
 	Again   bool          // release a payload that was released before
 	Wait    time.Duration // for the commits
+
+	WriteToSource bool // redrive to a topic with a fixed scope
 }
 
 func (q *Request) maySee(scope string) bool {
@@ -102,10 +104,17 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		}
 	}
 	s.locate(ctx, q, items)
+	sources := map[string]error{}
 	for i := range items {
 		it := &items[i]
 		if it.Err == nil {
 			it.Err = s.check(ctx, q, it)
+		}
+		if it.Err == nil && q.Kind == state.KindRedrive {
+			if _, known := sources[it.To.Topic]; !known {
+				sources[it.To.Topic] = s.checkSource(ctx, it.To.Topic, q.WriteToSource)
+			}
+			it.Err = sources[it.To.Topic]
 		}
 		it.asked = it.Resend
 		// Outages and malformed places reveal nothing about a record.

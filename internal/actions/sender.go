@@ -140,14 +140,13 @@ func (s *Service) target(ctx context.Context, topic string) (*target, error) {
 	id, _ := l.ID(topic)
 	t := &target{name: topic, id: uuid.UUID(id), partitions: l.Count(topic), maxBytes: s.maxBatch()}
 	if s.cfg.Router.IsRaw(topic) {
-		return t, nil
+		return t, s.checkSource(ctx, topic, true) // the policy may have changed since the request
 	}
-	configs, err := s.adm.DescribeTopicConfigs(ctx, topic)
-	config, missing := configs.On(topic, nil)
-	if err := errors.Join(err, missing, config.Err); err != nil {
-		return nil, fmt.Errorf("reading the settings of %s: %w", topic, err)
+	configs, err := s.settings(ctx, topic)
+	if err != nil {
+		return nil, err
 	}
-	for _, c := range config.Configs {
+	for _, c := range configs {
 		switch n, _ := strconv.ParseInt(c.MaybeValue(), 10, 64); {
 		case n <= 0:
 		case c.Key == "max.message.bytes":

@@ -87,7 +87,8 @@ func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, er
 
 func (s *server) redrive(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRedrive, Operator: o.operator(clientOf(ctx), "places", "reasonCode", "tenant", "since", "until", "cursor")}
+	q := &actions.Request{Kind: state.KindRedrive, Operator: o.operator(clientOf(ctx), "places", "reasonCode", "tenant", "since", "until", "cursor", "writeToSource")}
+	q.WriteToSource = o.boolean("writeToSource")
 	open := &ledger.SightingsQuery{
 		Verdict: ledger.Invalid, State: ledger.ActOpen, Reason: o.optional("reasonCode", 64),
 		Page: ledger.Page{Limit: maxPlaces, Cursor: o.optional("cursor", 6000)},

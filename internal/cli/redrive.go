@@ -18,19 +18,22 @@ type redriveCommand struct {
 	resendCommand
 	code, tenant, rate string
 	span               spanFlags
+	toSource           bool
 }
 
 func newRedrive(p *program) *cobra.Command {
 	r := &redriveCommand{resendCommand: resendCommand{p: p}}
 	r.byPlace = func(places []string) resendCall {
-		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry})
+		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry, WriteToSource: r.toSource})
 	}
 	c := &cobra.Command{
 		Use:   "redrive (PLACE... | --reason-code CODE) --reason WHY",
 		Short: "judge dead letters again under the current rules",
 		Long: "Appends each dead letter to its raw topic, once, and prints its new verdict. A record that is still\n" +
 			"invalid stays open, and the exit code is 1. PLACE is a topic/partition/offset in dead-letter or in\n" +
-			"the raw topic. Safe to repeat. Needs the API and the filter; `dedup run` has both.",
+			"the raw topic. Safe to repeat. Needs the API and the filter; `dedup run` has both.\n\n" +
+			"The other consumers of a topic with a fixed scope would get the record twice, so that needs\n" +
+			"--write-to-source. If such a topic is compacted, the redrive is always refused.",
 		Example:     "  dedup redrive --reason-code flow.unknown --since 2d --reason 'rule added'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.ArbitraryArgs),
@@ -41,6 +44,7 @@ func newRedrive(p *program) *cobra.Command {
 	r.span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	c.Flags().StringVar(&r.rate, "rate", "200/s", "maximum average `RATE` of records")
+	c.Flags().BoolVar(&r.toSource, "write-to-source", false, "also append to a topic with a fixed scope; its other consumers get the record again")
 	r.add(c)
 	return c
 }
@@ -68,6 +72,7 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("give either places, or --reason-code with --tenant, --since and --until as needed"))
 	}
 	q := client.RedriveRequest{ReasonCode: r.code, Tenant: r.tenant, Since: times.Get("since"), Until: times.Get("until"), Reason: r.why(), DryRun: r.dry}
+	q.WriteToSource = r.toSource
 	for {
 		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
 			return r.finish(c, err)
