@@ -120,7 +120,7 @@ func (a *Activation) plan(c *change, now, expiry time.Time) (ledger.Rules, error
 	}
 	history := definition.History(now)
 	if a.Replaced = distinct(history, a.Fingerprint); a.Replaced > 0 {
-		a.PreviousUntil = history[0].Until
+		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
 	if was, _ := c.was.Version(); c.was != nil && was < msgkey.Latest {
 		a.KeyVersion, a.WasKeyVersion = int(msgkey.Latest), int(was)
@@ -171,7 +171,14 @@ func (a *Activation) Print(w io.Writer) error {
 		_, _ = fmt.Fprintf(t, "  %s\n", d)
 	}
 	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get a different key\n", a.Live, a.Lost, a.Unsure)
+	lookedUp := a.Replaced > 0 && len(a.Warnings) == 0
+	if lookedUp && len(a.Groups) > 0 {
+		_, _ = fmt.Fprintln(t, "The replaced rules still find them, so a resend with the same payload stays SEEN.")
+	}
 	for _, g := range a.Groups[:min(len(a.Groups), shownGroups)] {
+		if lookedUp && g.Fate == "lost" {
+			g.Fate = "changed"
+		}
 		_, _ = fmt.Fprintf(t, "  %s\t%d\t%s\tflow %s\t%s:\t%s\n", g.Fate, g.Count, g.Scope, g.Flow, g.Scheme, g.Why)
 	}
 	if more := len(a.Groups) - shownGroups; more > 0 {

@@ -86,8 +86,7 @@ func (c *change) stored(now, expiry time.Time) (rules.KeyRules, error) {
 	if c.was == nil {
 		return c.ours.definition, nil
 	}
-	replaced := rules.Replaced{Rules: c.was.WithHistory(nil), At: now, Until: expiry.Add(clockMargin).Truncate(time.Second)}
-	for history := slices.Insert(c.was.History(now), 0, replaced); ; history = history[:len(history)-1] {
+	for history := c.history(now, expiry); ; history = history[:len(history)-1] {
 		all := c.ours.definition.WithHistory(history)
 		text, err := json.Marshal(all)
 		if err != nil || len(history) == 0 || distinct(history, c.ours.Fingerprint) <= maxReplaced && len(text) <= maxStoredBytes {
@@ -100,6 +99,19 @@ func (c *change) stored(now, expiry time.Time) (rules.KeyRules, error) {
 			return nil, err
 		}
 	}
+}
+
+// history returns the replaced rules after this change, newest first.
+func (c *change) history(now, expiry time.Time) []rules.Replaced {
+	history, until := c.was.History(now), expiry.Add(clockMargin).Truncate(time.Second)
+	i := standIn(history, c.was, c.ours.definition)
+	if i < 0 {
+		return slices.Insert(history, 0, rules.Replaced{Rules: c.was.WithHistory(nil), At: now, Until: until})
+	}
+	if until.After(history[i].Until) {
+		history[i].Until = until
+	}
+	return history
 }
 
 // distinct counts the sets of rules that the filter looks up beside the active ones. Going
@@ -125,10 +137,12 @@ func (c *change) limits() (limits []string) {
 	default:
 		limits = append(limits, "topics.scope_from changes: a record that gets another tenant is not looked up in its old one")
 	}
-	for _, name := range []string{rules.Scopes, rules.TenantFromTopic} {
-		if !slices.Equal(c.was.Outside(name), c.ours.definition.Outside(name)) {
-			limits = append(limits, "topics."+name+" changes: a record that gets another scope is not looked up in its old one")
-		}
+	const moved = " changes: a record that gets another scope is not looked up in its old one"
+	if c.movesRecords() {
+		limits = append(limits, "topics.scopes"+moved)
+	}
+	if !slices.Equal(c.was.Outside(rules.TenantFromTopic), c.ours.definition.Outside(rules.TenantFromTopic)) {
+		limits = append(limits, "topics.tenant_from_topic"+moved)
 	}
 	if c.was.Outside(rules.Avro) != nil && c.ours.definition.Outside(rules.Avro) == nil {
 		limits = append(limits, "schema_registry.url is removed: keys that were taken from Avro values are not looked up")

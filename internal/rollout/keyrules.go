@@ -20,6 +20,8 @@ type KeyRules struct {
 	Fingerprint string
 	text        []byte // as stored in the ledger
 
+	rawPattern string // topics.raw
+
 	set      *rules.Set
 	older    []KeyRules // the same configuration from key version 1 on
 	followed *atomic.Pointer[following]
@@ -38,6 +40,7 @@ func NewKeyRules(c *config.Config, set *rules.Set) (KeyRules, error) {
 	}
 	m := all[len(all)-1]
 	m.set, m.older, m.followed, m.checks = set, all[:len(all)-1], new(atomic.Pointer[following]), new(checks)
+	m.rawPattern = c.Topics.Names.Raw
 	m.followed.Store(&following{Rules: m.rules()})
 	return m, nil
 }
