@@ -189,7 +189,11 @@ func (c *comparison) partitions(raw, clean *topicState) {
 		return
 	}
 	small, count := Grow(raw.name, raw.partitions, clean.name, clean.partitions)
-	c.add(clean, GrowCommand([]string{c.plan.Bootstrap}, small, count),
+	repair := GrowCommand([]string{c.plan.Bootstrap}, small, count)
+	if raw.fixed && small == raw.name { // more partitions would move the keys of its other consumers
+		repair = fmt.Sprintf("if the filter has not written to %s and nobody needs its records, delete it and run dedup topics ensure; leave %s as it is", clean.name, raw.name)
+	}
+	c.add(clean, repair,
 		"%d partitions, %s has %d: messages are partitioned by key, so order is preserved only per key",
 		clean.partitions, raw.name, raw.partitions)
 }
