@@ -60,15 +60,20 @@ func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, 
 // blamesValue reports whether a reason code may be due to a value that was not decoded.
 func blamesValue(code string) bool {
 	family, _, _ := strings.Cut(code, ".")
-	return code == topics.CodeKeyNotFound || code == string(msgkey.PayloadAvro) || family == msgkey.JSON || family == msgkey.CE
+	return code == topics.CodeKeyNotFound || code == string(msgkey.PayloadAvro) || code == string(msgkey.EmptyPayload) ||
+		family == msgkey.JSON || family == msgkey.CE
 }
 
 // value returns what the extractors read. If that is a value that names a schema, code says
 // why it was not decoded.
 func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (value []byte, code string, err error) {
 	switch {
-	case !namesSchema(rec.Value), !fixed && (d.values == nil || !d.values.Decodes(scope)):
+	case len(rec.Value) == 0, rec.Value[0] != 0, !fixed && (d.values == nil || !d.values.Decodes(scope)):
 		return rec.Value, "", nil
+	case !namesSchema(rec.Value) && d.values == nil:
+		return rec.Value, "", nil
+	case !namesSchema(rec.Value):
+		return rec.Value, topics.CodeAvroTruncated, nil
 	case d.values == nil:
 		return rec.Value, topics.CodeAvroNoRegistry, nil
 	}

@@ -143,3 +143,15 @@ func TestTheCacheIsBounded(t *testing.T) {
 		require.LessOrEqual(t, d.size, maxSchemaBytes)
 	}
 }
+
+func TestAnotherServiceIsNotCalledUnreachable(t *testing.T) {
+	t.Parallel()
+	for _, body := range []string{"<html>Sign in</html>", "", "[]", "{}"} {
+		fake, registry := fakeRegistry(t)
+		fake.Intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+			_, _ = w.Write([]byte(body))
+			return true
+		})
+		require.ErrorContains(t, registry.Check(t.Context()), "answers, but not with a schema", body)
+	}
+}

@@ -2,6 +2,7 @@ package avro
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -32,6 +33,8 @@ func (r *Registry) url() string { return r.URL.Reveal() } // validated to hold n
 // errUnusable marks a schema that the registry has, but that cannot be used.
 var errUnusable = errors.New("the schema cannot be used")
 
+var errNoSchema = errors.New("the answer has no schema")
+
 // Check makes one request, to find a wrong address, certificate or login.
 func (r *Registry) Check(ctx context.Context) error { return r.fetch(ctx, 1).err }
 
@@ -49,7 +52,7 @@ func (r *Registry) fetch(ctx context.Context, id int) *schema {
 	case err != nil:
 		return &schema{err: r.explain(err)}
 	case found.Schema == "":
-		return &schema{err: r.explain(errors.New("its answer has no schema"))}
+		return &schema{err: r.explain(errNoSchema)}
 	case found.Type == sr.TypeProtobuf:
 		return &schema{code: topics.CodeProtobuf}
 	case found.Type == sr.TypeJSON:
@@ -151,6 +154,9 @@ func (r *Registry) explain(err error) error {
 			return fmt.Errorf("%s refuses the login (HTTP %d): check schema_registry.username, its password and its right to read schemas", name, answer.StatusCode)
 		}
 		return fmt.Errorf("%s answers HTTP %d: check it and schema_registry.url", name, answer.StatusCode)
+	}
+	if errors.As(err, new(*json.SyntaxError)) || errors.As(err, new(*json.UnmarshalTypeError)) || errors.Is(err, errNoSchema) {
+		return fmt.Errorf("%s answers, but not with a schema: check that schema_registry.url names the registry's API, not a web or login page", name)
 	}
 	explained := connect.Service{
 		Name: "the Schema Registry", TLS: r.TLS, Switch: "https:// in schema_registry.url",
