@@ -104,11 +104,16 @@ func TestTryAndInitWarnOfAChangelogAndAWrongKey(t *testing.T) {
 	t.Parallel()
 	b, flags := newPlainBundle(t)
 	topic := b.plainTopic(t, "customers", map[string]*string{"cleanup.policy": new("compact"), "retention.ms": new("-1")},
-		&kgo.Record{Key: []byte("1"), Value: []byte(`{"id":1}`)})
+		&kgo.Record{Key: []byte("1"), Value: []byte(`{"id":1,"event":"e7"}`)})
 	bare, kafka := b.withoutConfiguration(), "--kafka="+b.brokers[0]
-	require.Empty(t, bare.tryTopic(t, topic, kafka, "--key=/id").Warnings)
-	require.Contains(t, bare.try(t, nil, "try", topic, kafka, "--key=record-key").stderr, "compact")
-	require.Contains(t, b.command(t, nil, slices.Concat([]string{"init", topic, "--key=record-key"}, flags)...), "compact")
+	require.Empty(t, bare.tryTopic(t, topic, kafka, "--key=/event").Warnings)
+	for _, key := range []string{"record-key", "/id", "content"} {
+		require.Contains(t, bare.try(t, nil, "try", topic, kafka, "--key="+key).stderr, "is compacted", key)
+	}
+	said := b.try(t, nil, slices.Concat([]string{"init", topic, "--key=/id"}, flags)...)
+	require.Zero(t, said.code, said.stderr)
+	require.Regexp(t, `(?s)keeps every record for ever.*repeats the record key`, said.stderr)
+	require.NotContains(t, said.stdout, "ready")
 
 	other := b.plainTopic(t, "orders", nil, plainOrders(20)...)
 	require.Contains(t, b.try(t, nil, "init", other).stderr, "give --key")
@@ -128,7 +133,7 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 
 	said := b.try(t, nil, "init", topic, "--key=/id")
 	require.Zero(t, said.code, said.stderr+said.stdout)
-	require.Contains(t, said.stderr, "dedup config activate")
+	require.Regexp(t, `(?s)dedup config activate.*once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
 	written := b.configText(t)
 	require.Equal(t, 2, b.try(t, nil, "init", topic, "--key=content").code)
 	require.Equal(t, 2, b.try(t, nil, "init", hub, "--key=content").code)

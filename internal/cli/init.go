@@ -32,6 +32,9 @@ type initCommand struct {
 
 	keyed    []string       // the topics of --key
 	addition setup.Addition // what they add to the configuration
+
+	keyInDoubt bool     // the records of a topic do not fit its key
+	backlogged []string // the topics whose history the filter will read
 }
 
 func newInit(p *program) *cobra.Command {

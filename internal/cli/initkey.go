@@ -89,14 +89,22 @@ func (i *initCommand) describeStart(ctx context.Context, admin *kadm.Client, top
 	case backlog == 0:
 		i.progress("%s is empty; the filter will start with its first record", topic)
 	default:
-		i.progress("the filter will start at the oldest record of %s, up to %d records before the end. To skip them, run first:\n"+
-			"  kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %[1]s --reset-offsets --to-latest --execute",
-			topic, backlog, strings.Join(i.cfg.Kafka.Brokers, ","), group)
+		i.progress("the filter will start at the oldest record of %s, up to %d records before the end", topic, backlog)
+		i.backlogged = append(i.backlogged, topic)
 	}
 	return nil
 }
 
-// checkKey warns before a wrong key sends the whole topic to dead-letter.
+// describeSkip belongs right before the start, because Kafka moves only the offsets of an empty group.
+func (i *initCommand) describeSkip() {
+	if len(i.backlogged) > 0 {
+		i.progress("to skip the existing records, end every `dedup run` of this group, and once the group is empty run:\n"+
+			"  kafka-consumer-groups.sh --bootstrap-server %s --group %s --topic %s --reset-offsets --to-latest --execute",
+			strings.Join(i.cfg.Kafka.Brokers, ","), i.cfg.Kafka.Group, strings.Join(i.backlogged, " --topic "))
+	}
+}
+
+// checkKey warns before a wrong key holds back the topic, or sends it to dead-letter.
 func (i *initCommand) checkKey(ctx context.Context, topic string) error {
 	o, err := tryOptions(i.cfg, topic)
 	if err != nil {
@@ -104,12 +112,18 @@ func (i *initCommand) checkKey(ctx context.Context, topic string) error {
 	}
 	o.Limit = trialRecords
 	r, err := try.Run(ctx, o)
-	if err != nil || 2*r.Verdicts.Invalid <= r.Records {
+	if err != nil {
 		return err
 	}
-	reason := r.Reasons[0]
-	i.note("warning: %d of the first %d records of %s would go to dead-letter, most as %s\n  %s\n  Edit %s, and check it with: dedup try %[3]s%[7]s",
-		r.Verdicts.Invalid, r.Records, topic, reason.Code, reason.Advice, i.path, i.option)
+	warnings := slices.Concat(r.Warnings, changelogWarnings(ctx, i.cfg, o, r))
+	if 2*r.Verdicts.Invalid > r.Records {
+		warnings = append(warnings, fmt.Sprintf("%d of %d sampled records of %s would go to dead-letter, most as %s\n  %s",
+			r.Verdicts.Invalid, r.Records, topic, r.Reasons[0].Code, r.Reasons[0].Advice))
+	}
+	for _, w := range warnings {
+		i.note("warning: %s\n  Edit %s, and check it with: dedup try %s%s", w, i.path, topic, i.option)
+		i.keyInDoubt = true
+	}
 	return nil
 }
 

@@ -59,6 +59,9 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
 	for _, t := range report.Created {
 		i.progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
+		if t.Settings["retention.ms"] == "-1" && plan.Router.Kind(t.Name) == topics.KindClean {
+			i.note("%s keeps every record for ever, because its source has no time limit, and it is not compacted; watch its size", t.Name)
+		}
 	}
 	if err != nil {
 		return clients.ExplainKafka(i.cfg.Kafka, err)
@@ -156,7 +159,7 @@ func (i *initCommand) needsMigration(ctx context.Context) (bool, error) {
 
 func lacksPrivilege(err error) bool {
 	refusal, is := errors.AsType[*pgconn.PgError](err)
-	return is && refusal.Code == "42501"
+	return is && (refusal.Code == "42501" || refusal.Code == "3F000") // the second: no USAGE on public
 }
 
 func (i *initCommand) migrate(ctx context.Context) error {
@@ -175,13 +178,26 @@ func (i *initCommand) migrate(ctx context.Context) error {
 	}
 	err = migrations.Up(ctx, url.Reveal(), o)
 	switch {
-	case err != nil && i.owner != "":
-		return fmt.Errorf("migrating as --postgres-owner: %w", app.ExplainPostgres(owner, err))
 	case lacksPrivilege(err):
-		return fmt.Errorf("%w\nGive the owner's URL with --postgres-owner", err)
-	default:
+		return setup.CannotMigrate(url.Reveal(), i.owner != "", err)
+	case i.owner == "":
 		return app.ExplainPostgres(owner, err)
+	case err != nil:
+		return fmt.Errorf("migrating as --postgres-owner: %w", app.ExplainPostgres(owner, err))
 	}
+	return i.checkGrants(ctx)
+}
+
+// checkGrants fails if the owner's migration has given the filter's role no rights.
+func (i *initCommand) checkGrants(ctx context.Context) error {
+	url, err := i.cfg.Postgres.ConnString()
+	if err != nil {
+		return err
+	}
+	if _, err = migrations.Status(ctx, url.Reveal()); lacksPrivilege(err) {
+		return setup.NotGranted(url.Reveal())
+	}
+	return app.ExplainPostgres(i.cfg.Postgres, err)
 }
 
 func (i *initCommand) save() error {
@@ -216,14 +232,14 @@ func (i *initCommand) finish(ctx context.Context) error {
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.path+" have changed and are not active yet"
 	}
-	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option) }
+	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.keyInDoubt) }
 	if err := i.printFindings(found, brief); err != nil {
 		return err
 	}
 	if inactive >= 0 {
-		i.note("activate the new rules, which stops running filters, and start them again:\n  dedup config activate%s\n  dedup run%[1]s", i.option)
-	} else {
-		i.progress("start the filter with: dedup run%s", i.option)
+		i.note("activate the new rules, which stops running filters until you restart them:\n  dedup config activate%s", i.option)
 	}
+	i.describeSkip()
+	i.progress("start the filter with: dedup run%s", i.option)
 	return nil
 }

@@ -56,7 +56,7 @@ func newTry(p *program) *cobra.Command {
 	t.add(c)
 	f := c.Flags()
 	f.StringVar(&t.since, "since", "", sinceUsage+" (default: the oldest record)")
-	f.Int64Var(&t.limit, "limit", 0, "stop after `N` records (default: no limit)")
+	f.Int64Var(&t.limit, "limit", 0, "stop after `N` records, spread over the partitions (default: no limit)")
 	f.StringVar(&t.against, "against", "", "list the verdicts that the rules in this configuration `FILE` would change")
 	return c
 }
@@ -142,7 +142,7 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 	if report == nil {
 		return clients.ExplainKafka(t.cfg.Kafka, err)
 	}
-	report.Warnings = append(report.Warnings, t.changelogWarnings(ctx, o)...)
+	report.Warnings = append(report.Warnings, changelogWarnings(ctx, t.cfg, o, report)...)
 	if err := t.print(report, report.Print); err != nil {
 		return err
 	}
@@ -157,23 +157,22 @@ func (t *tryCommand) run(ctx context.Context, o *try.Options) error {
 
 // changelogWarnings reads the topic's settings only if compaction would matter, because that
 // needs a further ACL.
-func (t *tryCommand) changelogWarnings(ctx context.Context, o *try.Options) (warnings []string) {
-	router, err1 := t.cfg.Router()
-	set, err2 := t.cfg.Rules()
+func changelogWarnings(ctx context.Context, cfg *config.Config, o *try.Options, r *try.Report) (warnings []string) {
+	router, err1 := cfg.Router()
+	set, err2 := cfg.Rules()
 	if errors.Join(err1, err2, ctx.Err()) != nil {
 		return nil
 	}
 	scope, fixed := router.FixedScope(o.Topic)
-	flow, _ := set.Flow(scope.String())
-	ifCompacted := doctor.JudgeChangelog(o.Topic, "compact", flow)
-	if !fixed || len(ifCompacted) == 0 {
+	c := doctor.Changelog{Topic: o.Topic, Policy: "compact", Sampled: true, RepeatsRecordKey: r.RepeatsRecordKey}
+	if c.Flow, _ = set.Flow(scope.String()); !fixed || len(c.Judge()) == 0 {
 		return nil
 	}
-	policy, err := o.CleanupPolicy(ctx)
-	if err != nil {
-		return []string{fmt.Sprintf("could not check whether %s is compacted, where the record key would be a poor key: %s", o.Topic, err)}
+	var err error
+	if c.Policy, err = o.CleanupPolicy(ctx); err != nil {
+		return []string{fmt.Sprintf("could not check whether %s is compacted, where this key would hold back updates: %s", o.Topic, err)}
 	}
-	for _, f := range doctor.JudgeChangelog(o.Topic, policy, flow) {
+	for _, f := range c.Judge() {
 		warnings = append(warnings, f.Text+"; "+f.Repair)
 	}
 	return warnings

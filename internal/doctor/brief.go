@@ -7,31 +7,26 @@ import (
 )
 
 // PrintBrief writes the report for someone who is about to start the filter: failures in
-// full, and one line of warnings per area. details is the command that prints the rest.
-func (fs Findings) PrintBrief(w io.Writer, details string) error {
-	var b strings.Builder
-	var areas []string
-	facts, warnings := map[string][]string{}, 0
+// full, and one line per warning. details is the command that prints the rest. keyInDoubt
+// says that the caller has warned of a topic's key.
+func (fs Findings) PrintBrief(w io.Writer, details string, keyInDoubt bool) error {
+	var b, warnings strings.Builder
 	for i := range fs {
 		switch f := &fs[i]; {
 		case f.Level == Fail:
 			b.WriteString(f.lines())
 		case f.Level == Warn && f.Repair != startFilter:
-			if facts[f.label()] == nil {
-				areas = append(areas, f.label())
-			}
-			facts[f.label()] = append(facts[f.label()], f.fact())
-			warnings++
+			fmt.Fprintf(&warnings, "  %s: %s\n", f.label(), f.fact())
 		}
 	}
-	if fs.Count(Fail) == 0 {
+	switch {
+	case keyInDoubt:
+		b.WriteString("Check the key before you start the filter; see the warning above.\n")
+	case fs.Count(Fail) == 0:
 		b.WriteString("The setup is ready.\n")
 	}
-	if warnings > 0 {
-		fmt.Fprintf(&b, "Review %s before production; `%s` has the details:\n", counted(warnings, "warning"), details)
-	}
-	for _, area := range areas {
-		fmt.Fprintf(&b, "  %s: %s\n", area, strings.Join(facts[area], ", "))
+	if warnings.Len() > 0 { // without a count, because doctor's includes that no filter runs yet
+		fmt.Fprintf(&b, "Review these warnings before production; `%s` has the details:\n%s", details, &warnings)
 	}
 	return write(w, b.String())
 }

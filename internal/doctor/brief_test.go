@@ -11,7 +11,7 @@ import (
 func brief(t *testing.T, parts ...Findings) string {
 	t.Helper()
 	var text strings.Builder
-	require.NoError(t, slices.Concat(parts...).PrintBrief(&text, "dedup doctor"))
+	require.NoError(t, slices.Concat(parts...).PrintBrief(&text, "dedup doctor", false))
 	return text.String()
 }
 
@@ -25,8 +25,8 @@ func TestBriefReport(t *testing.T) {
 	require.Equal(t, 1, strings.Count(brief(t, notStarted), "\n"), "the filter is not expected to run yet")
 
 	text := brief(t, stock.Judge(), notStarted, (&CacheMismatches{}).Judge(nil))
-	require.Equal(t, 3, strings.Count(text, "\n"), text)
-	for _, want := range []string{"ready", "4 warnings", "dedup doctor", "max_wal_size", "checkpoint_timeout", "shared_buffers", "no synchronous standby"} {
+	require.Equal(t, 4, strings.Count(text, "\n  postgres: "), text)
+	for _, want := range []string{"ready", "dedup doctor", "max_wal_size", "checkpoint_timeout", "shared_buffers", "no synchronous standby"} {
 		require.Contains(t, text, want)
 	}
 
@@ -44,4 +44,12 @@ func TestCacheAreaKeepsItsNameInJSON(t *testing.T) {
 	require.NoError(t, found.Print(&text))
 	require.Regexp(t, `^ok +cache `, text.String())
 	require.Equal(t, "witness", found[0].Area)
+}
+
+func TestADoubtfulKeyIsNotCalledReady(t *testing.T) {
+	t.Parallel()
+	var text strings.Builder
+	require.NoError(t, Findings{}.PrintBrief(&text, "dedup doctor", true))
+	require.NotContains(t, text.String(), "ready")
+	require.Contains(t, text.String(), "Check the key")
 }

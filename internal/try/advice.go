@@ -9,6 +9,16 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
+// adviseOnChosenKey replaces the advice to give --key, for a user who has.
+func (o *Outcome) adviseOnChosenKey() {
+	for i := range o.Reasons {
+		if r := &o.Reasons[i]; r.Code == string(msgkey.KeyNotFound) {
+			r.Advice = "The record is not of the kind that this key reads: pointers need JSON or Avro, and cloudevents needs ce_ headers " +
+				"or the content-type application/cloudevents+json. Other records can use record-key, header:NAME or content."
+		}
+	}
+}
+
 // advice says what a reason code means, in the terms of the flags where they are the remedy.
 func advice(code string) string {
 	switch code {

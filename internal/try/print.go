@@ -118,7 +118,7 @@ func secondsText(seconds float64) string {
 func (r *Report) printSuggestions(t table.Table) {
 	switch {
 	case len(r.Suggestions) > 0:
-		line(t, "\nFields that look like IDs, in the first %d records", r.Sampled)
+		line(t, "\nFields that look like IDs, in %d records", r.Sampled)
 		t.Row("  option", "present", "distinct", "repeated with other bytes")
 	case r.Sampled > 0 && 2*r.Verdicts.Invalid > r.Records && r.Reasons[0].Code != topics.CodeAvroNoRegistry:
 		line(t, "\nNo field, header or record key looks like an ID. --key content finds exact copies.")

@@ -21,6 +21,9 @@ type Report struct {
 	Sampled     int          `json:"sampled,omitempty"` // records behind Suggestions
 	Suggestions []Suggestion `json:"suggestions,omitempty"`
 	Warnings    []string     `json:"warnings"`
+
+	// RepeatsRecordKey says that nearly all sampled keys were part of their record key.
+	RepeatsRecordKey bool `json:"-"`
 }
 
 // Partition says that the offsets [From, To) were judged, of the range [From, End).

@@ -21,12 +21,12 @@ type trial struct {
 
 	records        int64
 	oldest, newest time.Time
-	limited        bool            // Limit ended the run
-	unjudged       map[int32]int64 // by partition: the first record that was polled but not judged
+	partitions     []Partition
+	likeness       likeness
 }
 
 func newTrial(o *Options) *trial {
-	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample(), unjudged: map[int32]int64{}}
+	t := &trial{o: o, judges: []*judge{newJudge(o.Rules)}, sample: newSample()}
 	if o.Against != nil {
 		t.judges = append(t.judges, newJudge(*o.Against))
 	}
@@ -48,6 +48,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 			return err
 		}
 		current := t.judges[0].judge(i, rec)
+		t.likeness.add(current.key, rec.Key)
 		if t.o.Against != nil {
 			t.changes.add(rec, current, t.judges[1].judge(i, rec))
 		}
@@ -96,7 +97,11 @@ func (t *trial) count(rec *kgo.Record) {
 func (t *trial) report(stopped error) *Report {
 	r := &Report{
 		Topic: t.o.Topic, Records: t.records, Oldest: t.oldest.UTC(), Newest: t.newest.UTC(), Complete: stopped == nil,
-		Outcome: t.judges[0].tally.report(), Warnings: []string{},
+		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
+	}
+	r.warnOfCoarseKey()
+	if !t.o.Suggest {
+		r.adviseOnChosenKey()
 	}
 	if stopped != nil {
 		r.Stopped = stopped.Error()

@@ -10,9 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/kafkarange"
 	"dedupledger/topics/acl"
-	"dedupledger/topics/fetchbudget"
 )
 
 // MaxKeys is the default of Options.MaxKeys. It keeps the process below 512 MB.
@@ -34,7 +32,7 @@ type Options struct {
 	Who    acl.Principal // named in errors about ACLs
 
 	Since   time.Time // zero: from the oldest record
-	Limit   int64     // records; 0: all up to the present end
+	Limit   int64     // records, spread over the partitions; 0: all up to the present end
 	MaxKeys int       // shared by Rules and Against
 
 	Rules   Rules
@@ -52,68 +50,18 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	reader, err := kafkarange.Open(ranges, kafkarange.Options{
-		Batch: batchRecords, Silence: silence,
-		Client: slices.Concat(fetchbudget.New(0).Options(), o.Client, []kgo.Opt{
-			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxBytes(fetchBytes),
-			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), // retention may overtake the reader
-		}),
-	})
-	if err != nil {
-		return nil, err
-	}
-	defer reader.Close()
 	t := newTrial(o)
-	err = t.read(ctx, reader, ranges)
+	for _, g := range ranges {
+		t.partitions = append(t.partitions, Partition{Partition: g.Partition, From: g.From, To: g.From, End: g.To})
+	}
+	// A further round is needed if a partition had fewer records than its share of the limit.
+	for shares := t.shares(); err == nil && len(shares) > 0; shares = t.shares() {
+		err = t.read(ctx, shares)
+	}
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+		err = context.Cause(ctx) // not the fault of the service that was being asked
+	}
 	report := t.report(err)
-	report.Limited = err == nil && t.limited
-	for _, g := range ranges {
-		next, cut := t.unjudged[g.Partition]
-		if !cut {
-			next = reader.Next(g.Topic, g.Partition)
-		}
-		report.Partitions = append(report.Partitions, Partition{Partition: g.Partition, From: g.From, To: next, End: g.To})
-	}
+	report.Limited = err == nil && slices.ContainsFunc(t.partitions, func(p Partition) bool { return p.To < p.End })
 	return report, err
-}
-
-func (t *trial) read(ctx context.Context, reader *kafkarange.Reader, ranges []kafkarange.Range) error {
-	for !reader.Done() {
-		if t.limited = t.o.Limit > 0 && t.records == t.o.Limit; t.limited {
-			return nil
-		}
-		batch, err := reader.Poll(ctx)
-		if err != nil {
-			return err
-		}
-		before := t.records
-		if t.o.Limit > 0 && int64(len(batch)) > t.o.Limit-before {
-			err, t.limited = t.add(ctx, batch[:t.o.Limit-before]), true
-		} else {
-			err = t.add(ctx, batch)
-		}
-		for _, rec := range slices.Backward(batch[t.records-before:]) {
-			t.unjudged[rec.Partition] = rec.Offset
-		}
-		if err != nil {
-			return err
-		}
-		t.progress(reader, ranges)
-	}
-	return nil
-}
-
-// progress counts offsets, because the number of records is unknown until the end.
-func (t *trial) progress(reader *kafkarange.Reader, ranges []kafkarange.Range) {
-	if t.o.Progress == nil {
-		return
-	}
-	var done, total int64
-	for _, g := range ranges {
-		done, total = done+reader.Next(g.Topic, g.Partition)-g.From, total+g.To-g.From
-	}
-	if t.o.Limit > 0 && t.o.Limit < total {
-		done, total = t.records, t.o.Limit
-	}
-	t.o.Progress(done, total)
 }

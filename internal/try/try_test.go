@@ -211,14 +211,14 @@ func TestControlCharactersAreNotPrinted(t *testing.T) {
 	require.Regexp(t, `^[ -~\n]+$`, text(t, r))
 }
 
-// served returns the options for a topic that holds the records.
+// served returns the options for a topic that holds the records. The last is in its last partition.
 func served(t *testing.T, records ...*kgo.Record) *Options {
 	t.Helper()
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, topic))
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1+records[len(records)-1].Partition, topic))
 	require.NoError(t, err)
 	t.Cleanup(cluster.Close)
 	o := &Options{Topic: topic, Client: []kgo.Opt{kgo.SeedBrokers(cluster.ListenAddrs()...)}, Rules: rulesOf(t, "record-key")}
-	client, err := kgo.NewClient(o.Client...)
+	client, err := kgo.NewClient(append(o.Client, kgo.RecordPartitioner(kgo.ManualPartitioner()))...)
 	require.NoError(t, err)
 	defer client.Close()
 	require.NoError(t, client.ProduceSync(t.Context(), records...).FirstErr())

@@ -1,0 +1,59 @@
+package try
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"dedupledger/ledger"
+)
+
+// likeness counts the sampled keys that repeat their record key.
+type likeness struct{ keys, alike int }
+
+func (l *likeness) add(key string, recordKey []byte) {
+	if key == "" || l.keys == sampleRecords {
+		return
+	}
+	l.keys++
+	_, fields, _ := strings.Cut(key, ":")
+	for field := range strings.SplitSeq(fields, "/") {
+		if text, err := url.PathUnescape(field); err != nil || !holds(recordKey, text) {
+			return
+		}
+	}
+	l.alike++
+}
+
+// holds reports whether a record key has a value: 17 is in cust-17, in {"id":17}, and in
+// what Kafka's integer serializers write.
+func holds(recordKey []byte, value string) bool {
+	switch {
+	case bytes.Contains(recordKey, []byte(value)):
+		return true
+	case len(recordKey) == 4:
+		return value == strconv.FormatUint(uint64(binary.BigEndian.Uint32(recordKey)), 10)
+	default:
+		return len(recordKey) == 8 && value == strconv.FormatUint(binary.BigEndian.Uint64(recordKey), 10)
+	}
+}
+
+func (l *likeness) nearlyAll() bool { return l.keys > 0 && 10*l.alike >= 9*l.keys }
+
+// warnOfCoarseKey warns if four of five records are held as DRIFT.
+func (r *Report) warnOfCoarseKey() {
+	const tooFew = 5
+	held := r.Verdicts.Drift
+	for _, reason := range r.Reasons {
+		if reason.Code == ledger.ReasonCorrection {
+			held -= reason.Records
+		}
+	}
+	if held > tooFew && 5*held >= 4*r.Records {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %d records of %s would be held as DRIFT: different records share a key, so it is probably too coarse; "+
+			"choose an event ID, or add a field such as a version", held, r.Records, r.Topic))
+	}
+}
