@@ -258,9 +258,13 @@ func (s *session) warnCounts(was *topics.Layout, route *topics.Route) {
 	}
 	s.proc.warnOnce(fmt.Sprintf("%s %d %d", route.Raw, raw, clean), func() {
 		small, count := topics.Grow(route.Raw, raw, route.Clean, clean)
+		repair := topics.GrowCommand(s.cfg.Brokers, small, count)
+		if route.Fixed() && small == route.Raw { // more partitions would move the keys of its other consumers
+			repair = "see dedup topics check"
+		}
 		s.log.Warn("the clean and raw topics have different partition counts: outputs are partitioned by record key, so order is preserved only per key",
 			"topic", route.Raw, "partitions", raw, "clean", route.Clean, "clean_partitions", clean,
-			"repair", topics.GrowCommand(s.cfg.Brokers, small, count))
+			"repair", repair)
 	})
 }
 
