@@ -449,10 +449,10 @@ const (
 	},
 	{
 		name: "a partition that has no row is taken for new",
-		file: "processor/position.go",
+		file: "processor/assign.go",
 		changes: []change{{
-			`return start{kind: openRecover, at: g.at, seq: g.seq}`,
-			`return start{kind: openAt, at: g.at}`,
+			`mayHaveOutputs := st.kind != openRecover && logEnd.Offset > 0`,
+			`st.kind = openAt; mayHaveOutputs := logEnd.Offset < 0`,
 		}},
 		in: unit, test: "TestLedgerBehind/everything_forgotten=true", says: `actual +: .*"clean\.as2 a":2`,
 	},
