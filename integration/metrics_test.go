@@ -104,9 +104,9 @@ func wrongMetrics(table, shown map[string]*family) (wrong []string) {
 	return wrong
 }
 
-// mostSeries bounds what a filter with one raw topic shows of its own: codes of
-// INVALID are a hundred, each histogram has some ten buckets.
-const mostSeries = 600
+// mostSeries bounds what a filter with one raw topic shows of its own, besides the fixed
+// list of INVALID codes. Each histogram has some ten buckets.
+const mostSeries = 470
 
 // TestMetricsAreThoseOfTheTable: the table of docs/metrics.md is what a filter
 // shows, and counters are there before there is anything to count.
@@ -139,7 +139,7 @@ func TestMetricsAreThoseOfTheTable(t *testing.T) {
 	for _, is := range shown {
 		series += is.series
 	}
-	require.Less(t, series, mostSeries)
+	require.Less(t, series-shown["dedup_invalid_total"].series, mostSeries)
 	for _, stage := range []string{"poll", "decode", "register", "produce", "commit", "confirm"} {
 		n, err := f.metric(t.Context(), "dedup_batch_seconds_count", `stage="`+stage+`"`)
 		require.NoError(t, err)
