@@ -169,6 +169,9 @@ func TestConfigurationExamples(t *testing.T) {
 				continue // the block goes on
 			}
 			examples++
+			if block[0] == "flows:" { // an excerpt
+				block = append(block, `kafka: {brokers: ["kafka:9092"]}`, `postgres: {url: "postgres://db/dedup"}`)
+			}
 			file := filepath.Join(t.TempDir(), "dedup.yaml")
 			require.NoError(t, os.WriteFile(file, []byte(strings.Join(block, "\n")), 0o600))
 			_, _, err := config.Load(file, nil)
