@@ -1,7 +1,7 @@
 package client
 
-// DiffAuto, as the parameter original of GET /v1/diff, selects the original that the record
-// duplicates.
+// DiffAuto is the value of the parameter original of GET /v1/diff that selects the record's
+// own original.
 const DiffAuto = "auto"
 
 // Diff is the response of GET /v1/diff.

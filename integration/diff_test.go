@@ -30,9 +30,9 @@ func TestDiffAndEvidenceOutlastRaw(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	require.NoError(t, os.WriteFile(token, []byte("m"), 0o600))
 	env := []string{"DEDUP_SERVER=" + f.url, "DEDUP_TOKEN_FILE=" + token}
-	invoice := func(tenant, amount string, hoursAgo time.Duration) message {
+	invoice := func(tenant, amount string, hoursAgo int) message {
 		m := invariants.Keyed(tenant+":peppol", "", fmt.Appendf(nil, invoiceTemplate, amount))
-		m.Headers, m.Time, m.Want.Key = nil, time.Now().Add(-hoursAgo*time.Hour), "ubl:inv/vat:DE811569869/RE-2026-0042/2026-11-02"
+		m.Headers, m.Time, m.Want.Key = nil, time.Now().Add(-time.Duration(hoursAgo)*time.Hour), "ubl:inv/vat:DE811569869/RE-2026-0042/2026-11-02"
 		return m
 	}
 	first, changed := invoice("acme", "1190.00", 6), invoice("acme", "1490.00", 2)

@@ -142,7 +142,7 @@ func (p *program) maxRecordBytes() int64 {
 		p.progress("the configuration is invalid, so topics.max_record_bytes has its default")
 		cfg = config.Default()
 	}
-	return int64(cfg.Topics.MaxRecordBytes)
+	return cfg.Topics.MaxRecordBytes
 }
 
 // errSaid exits with code 1 when the errors have already been printed.

@@ -15,7 +15,8 @@ func (r *replayCommand) printList(ctx context.Context, s *actions.Service) error
 	if err != nil {
 		return err
 	}
-	return r.p.print(client.ReplayList{Items: all}, func(w io.Writer) error {
+	p := r.p
+	return p.print(client.ReplayList{Items: all}, func(w io.Writer) error {
 		t := table.New(w, "ID", "STARTED", "STATE", "TOPIC", "READ", "SENT", "ACTOR", "REASON")
 		for i := range all {
 			v := &all[i]

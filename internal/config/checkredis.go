@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// UsesRedis, among the required keys of Load, marks a command that connects to Redis if
+// UsesRedis is a required key of Load that marks a command which connects to Redis if
 // redis.addrs is set.
 const UsesRedis = "redis"
 

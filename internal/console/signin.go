@@ -77,7 +77,7 @@ func (s *signIn) finish(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, err)
 		return
 	}
-	session := s.cookie(cookieName, encodeCredentials("Bearer "+token), "/v1", 0)
+	session := s.cookie(cookieName, encodeCredentials("Bearer "+token), "/v1", 0) //nolint:gosec // cookie sets the attributes
 	session.SameSite = http.SameSiteStrictMode
 	http.SetCookie(w, session)
 	http.SetCookie(w, s.cookie(pendingCookie, "", signInPath, -1))

@@ -118,7 +118,7 @@ func (f *pdfFile) enterText(table words) (code msgkey.Code) {
 
 func (f *pdfFile) readTableStream(at int64) (text []byte, stream pdf.Value, code msgkey.Code) {
 	header := words{rest: f.from(at)}
-	if header.number() < 0 || header.number() < 0 {
+	if object, generation := header.number(), header.number(); object < 0 || generation < 0 {
 		return nil, stream, msgkey.PDFBroken
 	}
 	text, isObject := bytes.CutPrefix(bytes.TrimLeft(header.rest, blanks), []byte("obj"))

@@ -14,11 +14,11 @@ import (
 
 // arrival is a row of the table of copies.
 type arrival struct {
-	Number            int
+	Number              int
 	Received, Processed string
-	Through           string // the service that delivered it
-	Result, Detail    string
-	Version           *version
+	Through             string // the service that delivered it
+	Result, Detail      string
+	Version             *version
 
 	event    *ledger.Event
 	original *arrival // the accepted copy to compare it with, or nil

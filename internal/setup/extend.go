@@ -87,15 +87,16 @@ func descend(n *yaml.Node, path ...string) *yaml.Node {
 	if len(path) == 0 {
 		return n
 	}
+	name, rest := path[0], path[1:]
 	n = as(n, yaml.MappingNode)
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		if yamlfile.Resolved(n.Content[i]).Value == path[0] {
-			return descend(n.Content[i+1], path[1:]...)
+		if yamlfile.Resolved(n.Content[i]).Value == name {
+			return descend(n.Content[i+1], rest...)
 		}
 	}
 	value := &yaml.Node{}
-	n.Content = append(n.Content, scalar(path[0]), value)
-	return descend(value, path[1:]...)
+	n.Content = append(n.Content, scalar(name), value)
+	return descend(value, rest...)
 }
 
 // as prepares a node for new children. Null becomes an empty collection, and an alias a copy.

@@ -28,7 +28,7 @@ func (r *Report) Print(w io.Writer) error {
 		r.printVerdicts(t)
 		r.printReasons(t)
 		r.printRepeated(t)
-		r.Delays.print(t, r.Newest.Sub(r.Oldest))
+		r.Delays.write(t, r.Newest.Sub(r.Oldest))
 		r.printSuggestions(t)
 	}
 	return t.Flush()
@@ -86,7 +86,7 @@ func (o *Outcome) printRepeated(t table.Table) {
 	}
 }
 
-func (d *Delays) print(t table.Table, span time.Duration) {
+func (d *Delays) write(t table.Table, span time.Duration) {
 	if d == nil {
 		return
 	}

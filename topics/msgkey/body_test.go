@@ -188,7 +188,7 @@ func TestBodyCannotRead(t *testing.T) {
 	for name, value := range map[string]string{
 		"nothing": "", "CSV": "a;b\n1;2\n", "text like a header": "Amount: 5\n\nPlease pay.",
 		"only EDIFACT's envelope": "UNB+UNOC:3+A+B+261102:0930+1'UNZ+0+1'", "only SOAP": plainOf(inSOAP("")),
-		"only SBDH": edited(plainOf(bodySBDH), plainOf(bodyInvoice), ""), "two interchanges": edi + edi, "cut": edi[:strings.Index(edi, ".50")],
+		"only SBDH": edited(plainOf(bodySBDH), plainOf(bodyInvoice), ""), "two interchanges": edi + edi, "cut": strings.Split(edi, ".50")[0],
 		"binary data":      edited(edi, "MOA", "UNO+1'MOA"),
 		"a long namespace": `<a xmlns:p="` + strings.Repeat("n", 60_000) + `">` + strings.Repeat("<p:b/>", 5000) + "</a>",
 	} {

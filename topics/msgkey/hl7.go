@@ -100,7 +100,8 @@ func hl7Header(p *payload, with *settings) (header []byte, code Code) {
 		at += i
 		// Otherwise it is part of a field value.
 		begins := at == 0 || strings.IndexByte("\r\n"+mllpStart+mllpEnd, data[at-1]) >= 0
-		if !(begins && bytes.HasPrefix(data[at:], tag) || hasPrefix(data[at:], "MSH|"+hl7Encoding) || with.v3() && hasHL7Separators(data[at:])) {
+		isHeader := begins && bytes.HasPrefix(data[at:], tag) || hasPrefix(data[at:], "MSH|"+hl7Encoding) || with.v3() && hasHL7Separators(data[at:])
+		if !isHeader {
 			continue
 		}
 		if header != nil {

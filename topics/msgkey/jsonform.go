@@ -224,9 +224,10 @@ func compareNames(a, b []byte) int {
 // sortKey returns the code units of a character as one number, or -1 at the string's end.
 func sortKey(text []byte) (key int64, size int) {
 	r, size := utf8.DecodeRune(text)
-	if r == '\\' {
+	switch r {
+	case '\\':
 		r, size = escaped(text)
-	} else if r == '"' {
+	case '"':
 		size = 0
 	}
 	if size == 0 {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// CallbackPath, under the console's URL, is the redirect URI.
+	// CallbackPath is the redirect URI's path under the console's URL.
 	CallbackPath = "/v1/signin/callback"
 	// SignInTime is how long a user may stay at the provider.
 	SignInTime = 15 * time.Minute
