@@ -125,8 +125,8 @@ func parseFlow(out string) ([]string, error) {
 	var items []string
 	for _, s := range flow.Settings {
 		item := fmt.Sprintf("%s of flow %s for keys %s", s.Name, flow.Scope, s.Keys)
-		// These two follow the key version, which a ledger keeps until it activates another.
-		if s.Name != "extractors" && s.Name != "sellers" {
+		// These follow the key version, which a ledger keeps until it activates another.
+		if s.Name != "extractors" && s.Name != "sellers" && s.Name != "hash" {
 			item += fmt.Sprintf(", default %v", s.Value)
 		}
 		items = append(items, item)
