@@ -122,8 +122,8 @@ func (a *Activation) plan(c *change, now, expiry time.Time) (ledger.Rules, error
 	if a.Replaced = distinct(history, a.Fingerprint); a.Replaced > 0 {
 		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
-	if was, _ := c.was.Version(); c.was != nil && was < msgkey.Latest {
-		a.KeyVersion, a.WasKeyVersion = int(msgkey.Latest), int(was)
+	if was, _ := c.was.Version(); c.was != nil && was < msgkey.Newest {
+		a.KeyVersion, a.WasKeyVersion = int(msgkey.Newest), int(was)
 	}
 	a.Warnings = slices.Concat(c.risks, c.limits())
 	stored, err := encodeRules(definition)

@@ -70,7 +70,7 @@ func (c *change) checkReleases(ctx context.Context, l Activator) error {
 		return nil
 	}
 	var fingerprints []string
-	for v := msgkey.Version1; v < msgkey.Latest; v++ {
+	for v := msgkey.Version1; v < msgkey.Newest; v++ {
 		fingerprints = append(fingerprints, c.was.At(v).Fingerprint())
 	}
 	n, err := l.FiltersWith(ctx, fingerprints)

@@ -54,7 +54,7 @@ type Options struct {
 	// case does not matter.
 	KeyHeaders []string
 
-	// Version selects the extraction rules; new code should set Latest. Zero means the
+	// Version selects the extraction rules; set the ledger's version. Zero means the
 	// oldest version that has all of the chain's extractors. An extractor that is newer
 	// than an explicit version finds no key.
 	Version Version
@@ -141,7 +141,7 @@ func (o Options) compile() (*settings, error) {
 	}
 	s.globalFirst = s.v3() && slices.Equal(s.Sellers, o.Version.Sellers())
 	for i, k := range s.Sellers {
-		if !slices.Contains(Latest.Sellers(), k) {
+		if !slices.Contains(Newest.Sellers(), k) {
 			return nil, &OptionError{"Sellers", string(k), "no such identifier; write " + sellerNames()}
 		}
 		if slices.Contains(s.Sellers[:i], k) {
@@ -183,7 +183,7 @@ func (o Options) compile() (*settings, error) {
 
 func sellerNames() string {
 	names := make([]string, 0, sellerKinds)
-	for _, k := range Latest.Sellers() {
+	for _, k := range Newest.Sellers() {
 		names = append(names, string(k))
 	}
 	return strings.Join(names, ", ")

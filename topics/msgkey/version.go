@@ -11,8 +11,13 @@ const (
 	Version1 Version = 1
 	Version2 Version = 2
 	Version3 Version = 3
-	Latest           = Version3
+	Newest           = Version3 // changes between releases
 )
+
+// Latest stays at version 2, so that programs built with it keep their keys.
+//
+// Deprecated: name the ledger's version, such as Version3.
+const Latest = Version2
 
 // Sellers returns the version's default order of seller identifiers.
 func (v Version) Sellers() []Seller {
