@@ -142,7 +142,7 @@ func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (pag
 	s := sightingSearch(&q)
 	s.kinds, s.limit = []string{kindSighting}, pageLimit(q.Page)-len(page.Items)
 	id := queryID(q.Scope, q.Flow, q.State, q.Reason, q.Verdict, q.Prefix, s.pattern, s.terms)
-	events, err := v.continueListing(ctx, s, id, q.Page, &page.Next, &page.Searched)
+	events, err := v.continueListing(ctx, withOriginals(s, &q), id, q.Page, &page.Next, &page.Searched)
 	for _, e := range events {
 		page.Items = append(page.Items, *e.Sighting)
 	}
@@ -162,9 +162,31 @@ func sightingSearch(q *ledger.SightingsQuery) *search {
 		}
 	}
 	s.scope, s.match = q.Scope, func(r *record) bool {
-		return selects(r) && r.is("state", q.State) && r.is("reason", q.Reason) && (q.Verdict == 0 || r.is("status", q.Verdict.String()))
+		return selects(r) && hasState(r, q)
 	}
 	return s
+}
+
+// withOriginals extends s to all copies of the originals whose aliases q.Found lists.
+func withOriginals(s *search, q *ledger.SightingsQuery) *search {
+	if q.Found == nil {
+		return s
+	}
+	aliases := slices.DeleteFunc(slices.Clone(q.Found.Items), func(f ledger.Found) bool { return f.AliasOf == "" })
+	wide := *s
+	for i := 0; i < len(aliases) && len(s.terms) > 0; i++ {
+		wide.terms = append(slices.Clip(wide.terms), aliases[i].AliasOf)
+	}
+	wide.match = func(r *record) bool {
+		return s.match(r) || hasState(r, q) && slices.ContainsFunc(aliases, func(f ledger.Found) bool {
+			return r.is("scope", f.Scope) && cmp.Or(r.text("row_key"), r.text("key")) == f.AliasOf && r.time("row_first_seen_at").Equal(f.FirstSeenAt)
+		})
+	}
+	return &wide
+}
+
+func hasState(r *record, q *ledger.SightingsQuery) bool {
+	return r.is("state", q.State) && r.is("reason", q.Reason) && (q.Verdict == 0 || r.is("status", q.Verdict.String()))
 }
 
 // Loops does not read the archive, and says so.

@@ -106,9 +106,25 @@ func TestArchiveAnswersLikePostgreSQL(t *testing.T) {
 func TestQueriesHaveNoCriterionThatTheArchiveIgnores(t *testing.T) {
 	t.Parallel()
 	for query, fields := range map[reflect.Type]int{
-		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.SightingsQuery](): 12, reflect.TypeFor[ledger.HistoryQuery](): 5,
+		reflect.TypeFor[ledger.RegistrationsQuery](): 10, reflect.TypeFor[ledger.SightingsQuery](): 13, reflect.TypeFor[ledger.HistoryQuery](): 5,
 	} {
 		require.Equal(t, fields, query.NumField(), "apply the new field of %s to archived rows too", query)
+	}
+}
+
+func TestAnArchivedAliasListsTheCopiesOfItsOriginal(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 12)
+	f.run(RunOptions{})
+	q, _ := f.searcher().Querier(true)
+	rows, err := q.Registrations(t.Context(), &ledger.RegistrationsQuery{Tenants: everyone, Scope: "acme:as2", Key: "hdr:6"})
+	require.NoError(t, err)
+	require.Len(t, rows.Items, 1)
+	for original, want := range map[string]int{"": 0, "hdr:6": 1, "hdr:9": 0} {
+		rows.Items[0].AliasOf = original // hdr:9 was first seen at another time
+		copies, err := q.Sightings(t.Context(), &ledger.SightingsQuery{Tenants: everyone, Scope: "acme:as2", Key: "hdr:other", Found: rows})
+		require.NoError(t, err)
+		require.Len(t, copies.Items, want, original)
 	}
 }
 
