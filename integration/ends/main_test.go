@@ -104,7 +104,7 @@ func newHub(t *testing.T) hub {
 	})
 	h.env = []string{
 		"DEDUP_KAFKA_BROKERS=" + strings.Join(bed.KafkaBrokers, ","), "DEDUP_KAFKA_GROUP=" + id,
-		"DEDUP_REDIS_ADDRS=" + bed.RedisAddr, "DEDUP_REDIS_PREFIX=" + id + ":", "DEDUP_POSTGRES_URL=" + db.OwnerURL,
+		"DEDUP_REDIS_ADDRS=" + bed.RedisAddr, "DEDUP_REDIS_PREFIX=" + id + ":", "DEDUP_REDIS_TIMEOUT=2s", "DEDUP_POSTGRES_URL=" + db.OwnerURL,
 		"DEDUP_TOPICS_RAW=^(" + id + `)\.raw$`, "DEDUP_TOPICS_CLEAN=$1.clean",
 		"DEDUP_TOPICS_DUPLICATES=" + id + ".duplicates", "DEDUP_TOPICS_DEAD_LETTER=" + id + ".dead",
 		"DEDUP_TOPICS_CREATE_PARTITIONS=2", "DEDUP_TOPICS_CREATE_REPLICATION=1",
