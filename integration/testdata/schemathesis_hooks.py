@@ -23,7 +23,7 @@ BEYOND_A_SCHEMA = [
 ]
 
 # A selection is free text, checked against the configuration and the other fields.
-BAD_SELECTION = r"is not a raw topic|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode|partner|status): "
+BAD_SELECTION = r"is not a raw topic|cannot replay to|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode|partner|status): "
 
 
 def beyond_a_schema(case, problem):
