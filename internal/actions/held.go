@@ -156,7 +156,7 @@ func (s *Service) redriven(ctx context.Context, h *held, raw *kgo.Record, r *sta
 	return rec, err
 }
 
-// errNoSchema refuses an action for now, because a record's key needs the Schema Registry.
+// errNoSchema refuses an action while the Schema Registry, which a key needs, is unavailable.
 func errNoSchema() error {
 	return refuse(client.CodeRecordsUnavailable, "the Schema Registry is unavailable; dedup doctor says why. Repeat the action when it answers")
 }

@@ -50,7 +50,7 @@ func JudgeGaps(all []Gaps, name func(id string) string) (fs Findings) {
 	why := map[string]string{
 		"log_start": "deleted before they were read",
 		"epoch":     "truncated by an unclean election after they were decided",
-		"no_output": "committed in Kafka without an output",
+		"no_output": "committed in Kafka without an output, or removed by compaction before their output was committed",
 	}
 	for _, g := range all {
 		level := Warn
