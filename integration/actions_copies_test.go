@@ -190,3 +190,23 @@ func TestCorrectionIsReviewedWhenHashesAreNotComparable(t *testing.T) {
 	require.Equal(t, []string{"SEEN ", "DRIFT hash.not_comparable"}, []string{judged(4), judged(5)})
 	require.ElementsMatch(t, []string{corrected.String(), at[1].String()}, o.openItems(t))
 }
+
+// At its first rate the replay would take longer than the test may wait.
+func TestRunningReplayTakesANewRate(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, actionSetup), true)
+	o.f = o.start(t, 0)
+	orders := make([]message, 600)
+	for i := range orders {
+		orders[i] = order("acme:edifact", fmt.Sprint(i), 5)
+	}
+	o.due("replay r", o.feed(t, orders...)...)
+	slow := o.launchAction(t, "replay", "--topic", o.raw[0], "--offsets", "0:0-599", "--id", "r", "--rate", "1/s")
+	o.awaitSQL(t, `select count(*) = 1 from dedup_replay where (doc->>'seq')::int > 0`)
+
+	for _, replay := range []*filter{o.launchAction(t, "replay", "--id", "r", "--rate", "10000/s"), slow} {
+		code, log := replay.ends(t)
+		require.Zero(t, code, log)
+	}
+	o.verify(t)
+}

@@ -20,6 +20,9 @@ import (
 // replayPatience is how long a replay retries without progress before it fails.
 const replayPatience = 2 * time.Minute
 
+// errNewRate ends a run whose replay was resumed with another rate before the run saw it cancelled.
+var errNewRate = errors.New("the replay's rate has changed")
+
 // RunReplay sends what is left of a started replay. It returns nil once the replay is done
 // or cancelled. If another process is running it, RunReplay follows that one and takes over
 // if it dies.
@@ -33,6 +36,8 @@ func (s *Service) RunReplay(ctx context.Context, r *state.ReplayStatus, progress
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
+		case errors.Is(err, errNewRate):
+			continue
 		case errors.Is(err, errBusy) && r.Background:
 			return nil
 		case errors.Is(err, errBusy):
@@ -77,9 +82,9 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 		return err
 	}
 	batch, limit := scanBatch, rate.NewLimiter(rate.Inf, 0)
-	if started.Rate > 0 {
-		batch = min(batch, started.Rate/4+1)
-		limit = rate.NewLimiter(rate.Limit(started.Rate), batch)
+	if r.Rate > 0 {
+		batch = min(batch, r.Rate/4+1)
+		limit = rate.NewLimiter(rate.Limit(r.Rate), batch)
 	}
 	steps := make(chan step)
 	g, ctx := errgroup.WithContext(ctx)
@@ -99,7 +104,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 			if err := limit.WaitN(ctx, min(len(st.recs), batch)); err != nil {
 				return err
 			}
-			if err := p.commitStep(ctx, &st, progress); err != nil {
+			if err := p.commitStep(ctx, &st, r.Rate, progress); err != nil {
 				return err
 			}
 		}
@@ -109,7 +114,7 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 }
 
 // commitStep returns errStop if the replay is now done or cancelled.
-func (p *sender) commitStep(ctx context.Context, st *step, progress func(*client.Replay)) error {
+func (p *sender) commitStep(ctx context.Context, st *step, perSecond int, progress func(*client.Replay)) error {
 	if err := p.commit(ctx, st.recs, func() []receipt { return []receipt{{Replay: &st.after}} }); err != nil {
 		return err
 	}
@@ -119,13 +124,16 @@ func (p *sender) commitStep(ctx context.Context, st *step, progress func(*client
 	if _, err := p.cfg.Store.Apply(ctx, &state.Receipts{Replays: []state.Replay{st.after}}); err != nil {
 		return err
 	}
-	v, err := p.Replay(ctx, st.after.ID)
+	stored, err := p.storedReplay(ctx, st.after.ID)
 	if err != nil {
 		return err
 	}
-	progress(v)
-	if v.State == client.ReplayDone || v.State == client.ReplayCancelled {
+	progress(View(stored))
+	switch {
+	case stored.State == client.ReplayDone || stored.State == client.ReplayCancelled:
 		return errStop
+	case stored.Rate != perSecond:
+		return errNewRate
 	}
 	return nil
 }
