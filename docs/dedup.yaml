@@ -89,11 +89,11 @@ schema_registry:
     key_file: ""                          # Private key of the client certificate
 processor:
   enabled: true                           # false makes dedup run act as dedup serve: API and console, without the filter
-  sessions: 4                             # Kafka client sessions per process, up to 64. Sessions in the group beyond the number of raw partitions stay idle
+  sessions: 2                             # Kafka client sessions per process, up to 64. Sessions in the group beyond the number of raw partitions stay idle
   slot: auto                              # Unique process number in transactional and static member IDs, <group>-<slot>-<i>. auto takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or $ordinal for a StatefulSet's host name suffix (dedup-7 is 7). auto is rejected behind PgBouncer in transaction mode
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
-  batch_records: 2000                     # Maximum records per poll and Kafka transaction, up to 10000
-  chunk_records: 500                      # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked
+  batch_records: 0                        # Maximum records per poll and Kafka transaction, up to 10000. 0: 2000 beside live traffic, 6000 for a backlog
+  chunk_records: 0                        # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked. 0: 500 under entry: both, else 2000
   batch_wait: 20ms                        # Maximum wait to fill a batch, 1ms to 5s
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process
   shutdown_grace: 25s                     # Time to finish the current batch after SIGTERM
@@ -138,6 +138,7 @@ months:
   ahead: 3                                # Month partitions to create in advance
   keep: 14                                # Months that must stay online; must cover the longest window. Older ones are dropped only once archived
   prefix_index: closed                    # Months that dedup months ensure indexes for prefix search: closed or all. all slows registration
+  payload_index: closed                   # Months that get a B-tree for search by payload hash: closed or all. Others have a slower bloom index. all slows registration
 sightings:
   keep_per_key: 100                       # Duplicate events stored per key. Later ones are only counted, except a DRIFT with a new payload
   loop_threshold: 20                      # Duplicates of a key per hour that count as a retry loop

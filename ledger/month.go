@@ -7,6 +7,8 @@ type Month struct {
 	Bytes       int64  // on disk, with indexes and the month's sightings
 	State       MonthState
 	PrefixIndex IndexState
+	// PayloadIndex serves searches by payload hash: "btree", "bloom" or "no".
+	PayloadIndex string
 }
 
 // MonthState is a month's state by PostgreSQL's clock.
@@ -33,7 +35,7 @@ const (
 // Ensured lists the months that maintenance changed. The slices are never nil.
 type Ensured struct {
 	Made         []string
-	Dropped      []string // an unfinished prefix index was removed
+	Dropped      []string // an unfinished index was removed
 	Indexed      []string
 	HeadroomDays int // from now until the last month ends
 }

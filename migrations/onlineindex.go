@@ -12,13 +12,15 @@ import (
 )
 
 // onlineIndexes are created ON ONLY their table, so that no migration scans it under a lock.
-const onlineIndexes = `array['dedup_ledger_payload_head', 'dedup_sighting_drift', 'dedup_sighting_canonical', 'dedup_sighting_payload_head']::regclass[]`
+// The first exists only until `dedup months ensure` replaces it.
+const onlineIndexes = `array[to_regclass('dedup_ledger_payload_head'), 'dedup_ledger_alias', 'dedup_ledger_origin',
+	'dedup_sighting_drift', 'dedup_sighting_canonical', 'dedup_sighting_payload_head']`
 
 // Each month that lacks its part of an online index, with that part's name and definition.
 // Release 0.2.0 may have left a part of the first index under that name.
 const unindexedMonthsSQL = `
 select c.relname as month, i.relname as parent, substring(pg_get_indexdef(i.oid) from ' USING .*') as definition,
-       c.relname || case when i.relname = 'dedup_ledger_payload_head' then '_substr' else replace(i.relname, 'dedup_sighting', '') end || '_idx' as part
+       c.relname || case when i.relname = 'dedup_ledger_payload_head' then '_substr' else regexp_replace(i.relname, '^dedup_[a-z]+', '') end || '_idx' as part
 from pg_class i join pg_index o on o.indexrelid = i.oid join pg_inherits m on m.inhparent = o.indrelid join pg_class c on c.oid = m.inhrelid
 where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
   and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)`
@@ -27,6 +29,17 @@ where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
 const nextPartSQL = `
 select u.*, exists (select from pg_index where indexrelid = to_regclass(quote_ident(u.part)) and indisvalid), count(*) over ()
 from (` + unindexedMonthsSQL + `) u order by right(u.month, 7) desc, u.parent limit 1`
+
+// A ledger without rows need not wait for `dedup months ensure` to lose the payload B-tree.
+const dropEmptyTreeSQL = `
+do $$ begin
+    perform pg_advisory_xact_lock(hashtext('dedup_months'));
+    if not exists (select from pg_inherits where inhparent = 'dedup_ledger'::regclass and pg_relation_size(inhrelid) > 0) then
+        drop index if exists dedup_ledger_payload_head;
+        perform dedup_payload_bloom(c.relname) from pg_inherits i join pg_class c on c.oid = i.inhrelid
+        where i.inhparent = 'dedup_ledger'::regclass and to_regclass(quote_ident(c.relname || '_payload_bloom')) is null;
+    end if;
+end $$`
 
 // buildIndexes builds the online indexes month by month without blocking writes, and then
 // drops the hash index that one of them replaces. An interrupted run is resumed by the next.
@@ -42,6 +55,7 @@ func buildIndexes(ctx context.Context, db *sql.DB, log *slog.Logger) error {
 	if needed, err := lockIndexBuild(ctx, conn); err != nil || !needed {
 		return err
 	}
+	_, err = conn.ExecContext(ctx, dropEmptyTreeSQL)
 	for err == nil {
 		err = indexNextMonth(ctx, conn, log)
 	}

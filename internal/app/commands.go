@@ -53,7 +53,7 @@ func ListMonths(ctx context.Context, cfg *config.Config, log *slog.Logger) ([]le
 // reporting progress to say.
 func EnsureMonths(ctx context.Context, cfg *config.Config, say func(string, ...any), log *slog.Logger) (*ledger.Ensured, error) {
 	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log),
-		cold.Upkeep{Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all", Say: say})
+		cold.Upkeep{Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all", PayloadAll: cfg.Months.PayloadIndex == "all", Say: say})
 	return done, ExplainPostgres(cfg.Postgres, err)
 }
 

@@ -32,10 +32,10 @@ func newMonthsEnsure(p *program) *cobra.Command {
 	var ahead int
 	c := &cobra.Command{
 		Use:   "ensure",
-		Short: "create upcoming month partitions and build missing prefix indexes",
-		Long: "Creates the partitions of the current and upcoming months. Builds the prefix search index of each\n" +
-			"closed month that lacks one, or of every month with months.prefix_index: all. Interrupted index\n" +
-			"builds are redone. Registration continues meanwhile.\n\n" +
+		Short: "create upcoming month partitions and build missing search indexes",
+		Long: "Creates the partitions of the current and upcoming months. Builds the B-trees for searches by key\n" +
+			"prefix and by payload hash in closed months, or in every month with months.prefix_index: all and\n" +
+			"months.payload_index: all. Interrupted builds are redone. Registration continues meanwhile.\n\n" +
 			"Run it daily as the schema owner, connected directly to PostgreSQL and not through a pooler.\n" +
 			"Concurrent runs take turns.",
 		Example: "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup months ensure --ahead 6",
@@ -73,7 +73,7 @@ type ensuredMonths struct {
 
 func (e *ensuredMonths) write(w io.Writer) error {
 	list := func(months []string) string { return cmp.Or(strings.Join(months, " "), "none") }
-	_, err := fmt.Fprintf(w, "months made                 %s\nunfinished indexes dropped  %s\nprefix indexes built        %s\nheadroom                    %d days\n",
+	_, err := fmt.Fprintf(w, "months made                 %s\nunfinished indexes dropped  %s\nmonths indexed              %s\nheadroom                    %d days\n",
 		list(e.Made), list(e.Dropped), list(e.Indexed), e.HeadroomDays)
 	return err
 }

@@ -14,7 +14,7 @@ import (
 func newMonthsList(p *program) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
-		Short: "list the months with their rows, size, state and prefix index",
+		Short: "list the months with their rows, size, state and search indexes",
 		Long: "Lists the month partitions, oldest first, as table, json, jsonl or csv. Row counts are PostgreSQL's\n" +
 			"estimates. Sizes include indexes and the month's duplicate and invalid events. Any ledger role can\n" +
 			"run it.",
@@ -37,11 +37,12 @@ func newMonthsList(p *program) *cobra.Command {
 
 // monthLine is one line of `dedup months list`.
 type monthLine struct {
-	Name        string            `json:"month"`
-	Rows        int64             `json:"rows"`
-	Bytes       int64             `json:"bytes"`
-	State       ledger.MonthState `json:"state"`
-	PrefixIndex ledger.IndexState `json:"prefixIndex"`
+	Name         string            `json:"month"`
+	Rows         int64             `json:"rows"`
+	Bytes        int64             `json:"bytes"`
+	State        ledger.MonthState `json:"state"`
+	PrefixIndex  ledger.IndexState `json:"prefixIndex"`
+	PayloadIndex string            `json:"payloadIndex"`
 }
 
 type monthLines []monthLine
@@ -51,13 +52,13 @@ func (p *program) printMonths(months []ledger.Month) error {
 	for i, m := range months {
 		all[i] = monthLine(m)
 	}
-	return p.printAnswer(all, all.table, "month rows bytes state prefixIndex", rowsOf(all)...)
+	return p.printAnswer(all, all.table, "month rows bytes state prefixIndex payloadIndex", rowsOf(all)...)
 }
 
 func (all monthLines) table(w io.Writer) error {
-	t := table.New(w, "MONTH", "ROWS", "SIZE", "STATE", "PREFIX INDEX")
+	t := table.New(w, "MONTH", "ROWS", "SIZE", "STATE", "PREFIX INDEX", "PAYLOAD INDEX")
 	for _, m := range all {
-		t.Row(m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex)
+		t.Row(m.Name, m.Rows, roughSize(m.Bytes), m.State, m.PrefixIndex, m.PayloadIndex)
 	}
 	return t.Flush()
 }

@@ -190,7 +190,8 @@ type Months struct {
 	Ahead int // created in advance
 	Keep  int // kept in addition to the current month
 
-	PrefixIndex string // which months `dedup months ensure` indexes: "closed" or "all"
+	PrefixIndex  string // which months `dedup months ensure` indexes: "closed" or "all"
+	PayloadIndex string // likewise, which get a payload B-tree instead of a bloom index
 }
 
 // MaxMonthsAhead is the schema's limit on months created in advance.

@@ -112,11 +112,11 @@ func (c *Config) processorKeys() []key {
 	p := &c.Processor
 	return []key{
 		flag("processor.enabled", &p.Enabled, "true"),
-		integer("processor.sessions", &p.Sessions, "4", 1, 64),
+		integer("processor.sessions", &p.Sessions, "2", 1, 64),
 		slot("processor.slot", &p.Slot),
 		flag("processor.static_membership", &p.StaticMembership, "true"),
-		integer("processor.batch_records", &p.BatchRecords, "2000", 1, 10_000),
-		integer("processor.chunk_records", &p.ChunkRecords, "500", 1, ledger.MaxKafkaChunk),
+		integer("processor.batch_records", &p.BatchRecords, "0", 0, 10_000),
+		integer("processor.chunk_records", &p.ChunkRecords, "0", 0, ledger.MaxKafkaChunk),
 		duration("processor.batch_wait", &p.BatchWait, "20ms", time.Millisecond, 5*time.Second),
 		duration("processor.stall_exit", &p.StallExit, "5m", time.Second, setting.Day),
 		duration("processor.shutdown_grace", &p.ShutdownGrace, "25s", time.Second, 10*time.Minute),
@@ -171,6 +171,7 @@ func (c *Config) ledgerKeys() []key {
 		integer("months.ahead", &c.Months.Ahead, "3", 1, MaxMonthsAhead),
 		integer("months.keep", &c.Months.Keep, "14", 1, 240),
 		choice("months.prefix_index", &c.Months.PrefixIndex, "closed", "closed", "all"),
+		choice("months.payload_index", &c.Months.PayloadIndex, "closed", "closed", "all"),
 		integer("sightings.keep_per_key", &c.Sightings.KeepPerKey, "100", 1, 10_000),
 		integer("sightings.loop_threshold", &c.Sightings.LoopThreshold, "20", 2, 10_000),
 		integer("duplicates.payload_copies", &c.Duplicates.PayloadCopies, "20", 0, 10_000),

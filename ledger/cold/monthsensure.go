@@ -13,9 +13,11 @@ import (
 
 // Upkeep configures Ensure.
 type Upkeep struct {
-	Ahead    int           // months after the current one, at most 24
-	IndexAll bool          // prefix indexes for all months, not only for closed ones
-	Every    time.Duration // between two reports on a build; 0 means 5 s
+	Ahead    int  // months after the current one, at most 24
+	IndexAll bool // prefix indexes for all months, not only for closed ones
+	// PayloadAll gives all months a payload B-tree. Otherwise only closed ones have it.
+	PayloadAll bool
+	Every      time.Duration // between two reports on a build; 0 means 5 s
 	// Say receives progress lines, never concurrently.
 	Say func(format string, args ...any)
 }
@@ -28,8 +30,8 @@ type monthMaintainer struct {
 	done   ledger.Ensured
 }
 
-// Ensure creates missing months and prefix indexes and rebuilds interrupted ones. It never
-// blocks registration, and only ctx limits it. Concurrent runs take turns. c.URL must not
+// Ensure creates missing months and search indexes and rebuilds interrupted ones. Builds never
+// block registration, and only ctx limits them. Concurrent runs take turns. c.URL must not
 // be a transaction-mode pooler. A standby or a role other than the schema's owner gives
 // ledger.ErrSchema; other errors are as for ListMonths.
 func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
@@ -40,7 +42,7 @@ func Ensure(ctx context.Context, c Config, u Upkeep) (*ledger.Ensured, error) {
 	defer disconnect(ctx, conn)
 	set(&u.Every, 5*time.Second)
 	k := &monthMaintainer{Upkeep: u, config: c, conn: conn, done: ledger.Ensured{Made: []string{}, Dropped: []string{}, Indexed: []string{}}}
-	for _, step := range []func(context.Context) error{k.requireOwner, k.awaitTurn, k.makeMonths, k.makeIndexes} {
+	for _, step := range []func(context.Context) error{k.requireOwner, k.awaitTurn, k.makeMonths, k.makeIndexes, k.dropSharedTree} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}

@@ -12,9 +12,6 @@ import (
 	"dedupledger/migrations"
 )
 
-// prefixSuffix follows a month's table in the name of the index that Ensure builds.
-const prefixSuffix = "_prefix"
-
 // Rows are never deleted, so the higher estimate is the better one: the planner's
 // lags, and the running count is zero on a replica and after a crash.
 const listMonthsSQL = `
@@ -24,14 +21,14 @@ select c.relname, ` + query.MonthName + `, greatest(c.reltuples::bigint, pg_stat
             when ` + query.MonthName + ` < to_char(now() at time zone 'UTC', 'YYYY-MM') then 'closed'
             when ` + query.MonthName + ` = to_char(now() at time zone 'UTC', 'YYYY-MM') then 'current' else 'ready' end,
        ` + query.ServesPrefixes + `,
-       exists (select from pg_index x join pg_class xc on xc.oid = x.indexrelid
-               where x.indrelid = c.oid and not x.indisvalid and xc.relname = c.relname || '` + prefixSuffix + `')` + query.FromMonths + ` order by 1`
+       (select coalesce(jsonb_object_agg(substr(xc.relname, length(c.relname) + 1), x.indisvalid), '{}')
+        from pg_index x join pg_class xc on xc.oid = x.indexrelid where x.indrelid = c.oid and starts_with(xc.relname, c.relname))` + query.FromMonths + ` order by 1`
 
 // listed is a month with what Ensure needs to know of it.
 type listed struct {
 	ledger.Month
-	table      string
-	unfinished bool // an invalid index has our index name
+	table string
+	valid map[string]bool // of each index, by what follows the table in its name
 }
 
 // ListMonths lists the ledger's months, oldest first. It reads the catalog only, so
@@ -65,18 +62,31 @@ func listMonths(ctx context.Context, conn *pgx.Conn) ([]listed, error) {
 
 func readListed(r pgx.CollectableRow) (m listed, err error) {
 	var indexed bool
-	if err := r.Scan(&m.table, &m.Name, &m.Rows, &m.Bytes, &m.State, &indexed, &m.unfinished); err != nil {
+	if err := r.Scan(&m.table, &m.Name, &m.Rows, &m.Bytes, &m.State, &indexed, &m.valid); err != nil {
 		return m, fmt.Errorf("reading a month: %w", err)
 	}
 	switch {
 	case indexed:
 		m.PrefixIndex = ledger.IndexValid
-	case m.unfinished:
+	case m.unfinished(prefixIndex):
 		m.PrefixIndex = ledger.IndexUnfinished
 	default:
 		m.PrefixIndex = ledger.IndexMissing
 	}
+	switch {
+	case m.valid[payloadTree.suffix] || m.valid[sharedTreePart]:
+		m.PayloadIndex = "btree"
+	case m.valid[payloadBloom.suffix]:
+		m.PayloadIndex = "bloom"
+	default:
+		m.PayloadIndex = "no"
+	}
 	return m, nil
+}
+
+func (m *listed) unfinished(x monthIndex) bool {
+	valid, exists := m.valid[x.suffix]
+	return exists && !valid
 }
 
 // connectChecked connects to a schema that fits this program.

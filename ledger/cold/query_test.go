@@ -192,11 +192,11 @@ func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 			require.NotContains(t, plan, "Seq Scan on dedup_ledger", name)
 			probe := map[string]string{
 				"key":     `(h_idx on .*\n +Index Cond: \(h = |prefix on .*\n +Index Cond: .*scope\S* = .*key\S* = )`,
-				"payload": `substr_idx on .*\n +Index Cond: \(substr\(payload_sha256, 1, 7\) = `,
+				"payload": `payload(_bloom| on .*)\n +Index Cond: \(substr\(payload_sha256, 1, 7\) = `,
 				"prefix":  `prefix on .*\n +Index Cond: .*scope\S* = .*key\S* >= .*key\S* < `,
 			}[strings.Fields(name)[0]]
 			for table := range strings.FieldsSeq(want) {
-				require.Regexp(t, "Index Scan using "+table+"_"+probe, plan, name)
+				require.Regexp(t, "Index Scan (using|on) "+table+"_"+probe, plan, name)
 			}
 		}
 	}

@@ -2,12 +2,14 @@ package cold
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/actions/state"
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 // Each lookup below gets the records that the earlier ones left open.
@@ -53,18 +55,18 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     union all
     select d.status from dedup_sighting d where d.state is not null and` + sameOrigin + `limit 1) e`
 
-	// The payload hash finds a record's row whatever the key rules were.
-	ownRowByPayloadSQL = `, candidates as materialized (
-    select d.* from q, (select payload, min(o) first, max(o) last from x group by 1) y, lateral (
+	// The index dedup_ledger_origin finds a record's row whatever the key rules were.
+	ownRowByOriginSQL = `, candidates as materialized (
+    select d.* from q, (select distinct part, o / 256 as block from x) y, lateral (
         select d.* from dedup_ledger d
-        where d.payload_sha256 = y.payload and substr(d.payload_sha256, 1, 7) = substr(y.payload, 1, 7)
-          and d.origin_topic = q.topic and d.origin_offset between y.first and y.last
+        where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset / 256 = uuid_hash_extended(q.topic, y.part) / 2 + y.block
+          and d.origin_topic = q.topic and d.origin_partition = y.part
           and d.alias_of is null and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
           and (d.closed_by is distinct from 'learned' or not exists ( -- recovery may have made it a duplicate
               select from dedup_sighting s where s.scope = d.scope and s.key = d.key and s.origin_topic = d.origin_topic
                 and s.origin_partition = d.origin_partition and s.origin_epoch = d.origin_epoch and s.origin_offset = d.origin_offset))
         offset 0) d)
-select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
+select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where d.payload_sha256 = x.payload and` + sameOrigin
 
 	// A duplicate may have no event. It needs a row that is not that of a later record.
 	earlier     = ` (d.origin_topic = q.topic and d.origin_partition = x.part and d.origin_offset >= x.o) is not true `
@@ -72,10 +74,21 @@ select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
 select x.i, e.status` + noRow + `from q, x, lateral (
     select case when d.payload_sha256 = x.payload or d.hash_mode <> 'raw' then 'SEEN' else 'DRIFT' end status
     from dedup_ledger d where d.h = x.h and d.scope = x.scope and d.key = x.key and d.retry_count > 0 and` + earlier + `
-    union all
-    select 'SEEN' from dedup_ledger d
-    where d.payload_sha256 = x.payload and substr(d.payload_sha256, 1, 7) = substr(x.payload, 1, 7)
-      and split_part(d.scope, ':', 1) = split_part(x.scope, ':', 1) and d.retry_count > 0 and` + earlier + `limit 1) e`
+    union all -- the key came from other rules, and another copy's event names the row
+    select 'SEEN' from dedup_sighting s, lateral (
+        select from dedup_ledger d
+        where d.h = dedup_digest_1(s.scope, coalesce(s.row_key, s.key)) and d.first_seen_at = s.row_first_seen_at
+          and d.scope = s.scope and d.payload_sha256 = x.payload and` + earlier + `offset 0) d
+    where s.payload_sha256 = x.payload and substr(s.payload_sha256, 1, 7) = substr(x.payload, 1, 7) and s.status = 'SEEN'
+      and split_part(s.scope, ':', 1) = split_part(x.scope, ':', 1) limit 1) e`
+
+	// If no copy has an event. This comes last, because a month's bloom index is slow.
+	otherRowByPayloadSQL = `, candidates as materialized (
+    select d.* from (select distinct payload from x) y, lateral (
+        select d.* from dedup_ledger d
+        where d.payload_sha256 = y.payload and substr(d.payload_sha256, 1, 7) = substr(y.payload, 1, 7) and d.retry_count > 0 offset 0) d)
+select distinct x.i, 'SEEN'` + noRow + `from q, x, candidates d
+where d.payload_sha256 = x.payload and split_part(d.scope, ':', 1) = split_part(x.scope, ':', 1) and` + earlier
 
 	// Likewise for a changed payload whose key came from other rules.
 	otherDriftSQL = `
@@ -101,15 +114,17 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 		if _, err := tx.Exec(ctx, `set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off; set local plan_cache_mode = force_custom_plan`); err != nil {
 			return err
 		}
-		for _, sql := range []string{withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByPayloadSQL, otherRowSQL, ownEventByPayloadSQL, otherDriftSQL} {
-			if sql == otherRowSQL {
-				v.passTombstones()
-			}
-			if err := v.lookUp(ctx, tx, sql); err != nil {
-				return err
-			}
+		if err := v.lookUpEach(ctx, tx, withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByOriginSQL); err != nil {
+			return err
 		}
-		return nil
+		v.passTombstones()
+		if err := v.lookUpEach(ctx, tx, otherRowSQL, ownEventByPayloadSQL, otherDriftSQL); err != nil || !slices.Contains(v.closed, false) {
+			return err
+		}
+		if _, err := tx.Exec(ctx, query.AllowBloomSQL); err != nil {
+			return err
+		}
+		return v.lookUp(ctx, tx, otherRowByPayloadSQL)
 	})
 	if err != nil {
 		return nil, s.failed(ctx, "looking up verdicts", err)
@@ -158,6 +173,15 @@ func (v *verdictLookup) params(keys bool) (open []int, args []any) {
 		}
 	}
 	return open, []any{topic.String(), v.since, partitions, epochs, offsets, digests, scopes, texts, payloads}
+}
+
+func (v *verdictLookup) lookUpEach(ctx context.Context, tx pgx.Tx, statements ...string) error {
+	for _, sql := range statements {
+		if err := v.lookUp(ctx, tx, sql); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error {

@@ -17,6 +17,7 @@ declare
     v_at       timestamptz;
     v_ours     boolean;
     v_row      dedup_ledger;
+    v_rows     tid[];
     v_repeated integer := 0;
 begin
     insert into dedup_journal (topic_id, next_offset) values (v_topic, 0) on conflict do nothing;
@@ -48,9 +49,9 @@ begin
             where d.h = dedup_digest_1(v_doc->>'scope', v_doc->>'key') and d.scope = v_doc->>'scope' and d.key = v_doc->>'key'
               and d.first_seen_at = (v_doc->>'firstSeenAt')::timestamptz;
             if found then
+                v_rows := dedup_record_rows_1(v_row);
                 update dedup_ledger d set closed_at = v_at, closed_by = 'reopened'
-                where substr(d.payload_sha256, 1, 7) = substr(v_row.payload_sha256, 1, 7) and d.first_seen_at = v_row.first_seen_at
-                  and d.scope = v_row.scope and coalesce(d.alias_of, d.key) = v_row.key and d.closed_at is null;
+                where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at and d.closed_at is null;
             end if;
         end if;
         insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)

@@ -23,6 +23,7 @@ begin
         -- Free space lets a duplicate update its row in place, without two new index entries.
         if v_table = 'dedup_ledger' then
             execute format('alter table public.%I set (fillfactor = 90)', v_month);
+            perform dedup_payload_bloom(v_month);
         end if;
         -- A published table needs a replica identity to be updated, and partitions inherit none.
         execute format('alter table public.%I replica identity full', v_month);

@@ -41,11 +41,11 @@ begin
         return;
     end if;
     v_key := coalesce(v_row.alias_of, v_row.key);
+    v_rows := dedup_record_rows_1(v_row);
     select array_agg(d.ctid), jsonb_agg(to_jsonb(d) order by d.alias_of nulls first, d.key) into v_rows, closed
     from dedup_ledger d
-    where d.payload_sha256 = v_row.payload_sha256 and substr(d.payload_sha256, 1, 7) = substr(v_row.payload_sha256, 1, 7)
-      and d.first_seen_at = v_row.first_seen_at
-      and d.scope = p_scope and coalesce(d.alias_of, d.key) = v_key and d.closed_at is not distinct from v_row.closed_at;
+    where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at
+      and d.closed_at is not distinct from v_row.closed_at;
     select max(a.id) into action from dedup_action a
     where a.scope = p_scope and a.key = v_key and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
       and (a.reason = p_reason or p_dry and v_row.closed_at is not null);

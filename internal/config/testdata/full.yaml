@@ -41,11 +41,11 @@ topics:
   create: {partitions: 12, replication: 3, raw_retention: 3d, clean_retention: 7d, duplicates_retention: 30d, dead_letter_retention: 30d}
 processor:
   enabled: true                        # false: only API and console (what `dedup serve` sets)
-  sessions: 4                          # client sessions (loops) per process; sum over processes <= raw partitions
+  sessions: 2                          # client sessions (loops) per process; sum over processes <= raw partitions
   slot: auto                           # <group>-<slot>-<i>: transactional id, static member. auto = lowest free, advisory lock in Postgres; behind PgBouncer a number, or $ordinal (the one that ends the host name)
   static_membership: true              # a restarted process gets its partitions back at once
-  batch_records: 2000                  # per poll and Kafka transaction
-  chunk_records: 500                   # per registration statement (at most 2000): so long a ledger scope stays locked
+  batch_records: 0                     # per poll and Kafka transaction
+  chunk_records: 0                     # per registration statement (at most 2000): so long a ledger scope stays locked
   batch_wait: 20ms                     # wait at most this long to fill a batch: the floor of latency
   stall_exit: 5m                       # no batch done although the ledger answers: exit, let the platform restart
   shutdown_grace: 25s

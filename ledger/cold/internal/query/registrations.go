@@ -19,9 +19,12 @@ cross join lateral (select d.* from dedup_ledger d
 
 // By payload: $1 hash, $2 tenants (null is all), $3 scope (null is any).
 const byPayloadSQL = rowColumns + `
-from dedup_ledger d
-where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5
-  and ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andAfterSQL
+from (select d.* from dedup_ledger d
+    where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
+where ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andAfterSQL
+
+// AllowBloomSQL lets the rest of a transaction use a month's BRIN index, which has only bitmap scans.
+const AllowBloomSQL = `set local enable_bitmapscan = on`
 
 const afterSQL = `
 where true` + andAfterSQL
@@ -108,6 +111,9 @@ func exactRows(ctx context.Context, s snapshot, q *ledger.RegistrationsQuery, g 
 	if q.PayloadSHA256 != nil {
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {
+			return nil, err
+		}
+		if _, err := s.tx.Exec(ctx, AllowBloomSQL); err != nil {
 			return nil, err
 		}
 		return collect(ctx, s, readFound, byPayloadSQL, append([]any{q.PayloadSHA256[:], names, OrNull(q.Scope)}, page...)...)
