@@ -112,8 +112,8 @@ type Config struct {
 
 	MaxRecord     int64 // bytes, uncompressed
 	PayloadCopies int64 // how many SEEN, and how many DRIFT, copies per row keep their payload
-	BatchRecords  int
-	ChunkRecords  int
+	BatchRecords  int   // 0 follows the load
+	ChunkRecords  int   // likewise
 	BatchWait     time.Duration
 	StallExit     time.Duration
 	ShutdownGrace time.Duration

@@ -172,12 +172,13 @@ func (c *client) leave(ctx context.Context, group, instance string) error {
 	if member == "" {
 		return nil // never joined
 	}
+	return c.removeMember(ctx, group, kmsg.LeaveGroupRequestMember{MemberID: member, InstanceID: &instance, Reason: new("permanent shutdown")})
+}
+
+func (c *client) removeMember(ctx context.Context, group string, m kmsg.LeaveGroupRequestMember) error {
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.Group, req.MemberID = group, member
-	m := kmsg.NewLeaveGroupRequestMember()
-	m.MemberID, m.InstanceID, m.Reason = member, &instance, new("permanent shutdown")
-	req.Members = append(req.Members, m)
-	resp, err := req.RequestWith(ctx, cl)
+	req.Group, req.MemberID, req.Members = group, m.MemberID, []kmsg.LeaveGroupRequestMember{m}
+	resp, err := req.RequestWith(ctx, c.gts.Client())
 	if err != nil {
 		return fmt.Errorf("leaving the group: %w", err)
 	}

@@ -43,6 +43,7 @@ type session struct {
 	arena  topics.Arena // holds the outputs of batch
 
 	decoder decoder
+	live    time.Time // when a partition without a backlog last had records
 
 	joined bool // the first assignment has arrived
 
@@ -71,6 +72,9 @@ func (s *session) run(stop, work context.Context) error {
 	defer s.background.Wait()
 	defer end()
 	s.background.Go(func() { s.watchAssignment(s.backgroundCtx) })
+	if s.index == 0 && s.cfg.Static {
+		s.background.Go(func() { s.removeSurplus(s.backgroundCtx) })
+	}
 	for stop.Err() == nil {
 		if err := s.turn(stop, work); err != nil {
 			return err

@@ -75,7 +75,8 @@ type part struct {
 	loggedForeign foreignOffset // reported already
 	unread        fetchFailure  // the last fetch failure; cleared by a successful read
 
-	logEnd int64 // last stable offset, as last fetched
+	logEnd  int64 // last stable offset, as last fetched
+	backlog bool  // that fetch ended before logEnd
 
 	awaits []ledger.Origin // lost records of other partitions that the next batch repeats
 

@@ -17,7 +17,7 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 		idle = pendingPoll
 	}
 	began := time.Now()
-	f := s.kafka.poll(stop, s.narrow.limit(s.cfg.BatchRecords), idle, s.cfg.BatchWait)
+	f := s.kafka.poll(stop, s.narrow.limit(batchSize(s.cfg.BatchRecords, time.Since(s.live))), idle, s.cfg.BatchWait)
 	if f.closed {
 		return nil, errors.New("the client was closed")
 	}
@@ -30,6 +30,7 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 			continue
 		}
 		p.logEnd = run.logEnd
+		s.noteFetched(p, &run)
 		for _, rec := range run.records {
 			s.admit(b, p, run.topicID, rec)
 		}
@@ -98,6 +99,11 @@ type fetchedRun struct {
 	records []*kgo.Record
 }
 
+// backlog reports whether the partition has more records.
+func (r *fetchedRun) backlog() bool {
+	return len(r.records) > 0 && r.records[len(r.records)-1].Offset+1 < r.logEnd
+}
+
 // refetchTime returns how long to wait for one more fetch. A response that the
 // client had buffered dates from the start of the previous batch; without another
 // one, whatever arrived since would wait for a whole further transaction. The fetch
@@ -121,6 +127,14 @@ func fillTime(batchWait, sincePrevious, refetch time.Duration, backlog bool) tim
 // maxRecords or the session's share of the fetch budget.
 func (c *client) poll(ctx context.Context, maxRecords int, idle, batchWait time.Duration) fetched {
 	var f fetched
+	if c.quiet {
+		// Each poll starts a fetch, and the broker answers it at the next record. Sleeping
+		// through the wait, except for the time of the last fetch, saves most of them.
+		select {
+		case <-ctx.Done():
+		case <-time.After(batchWait - time.Since(c.polled) - c.commitTime):
+		}
+	}
 	began := time.Now()
 	c.pollOnce(ctx, &f, maxRecords, idle)
 	if f.records == 0 {
@@ -135,7 +149,7 @@ func (c *client) poll(ctx context.Context, maxRecords int, idle, batchWait time.
 		}
 		c.pollOnce(ctx, &f, maxRecords-f.records, left)
 	}
-	c.polled = time.Now()
+	c.polled, c.quiet = time.Now(), !f.backlog && f.records < maxRecords/4 && f.bytes < c.budget.Share()/4
 	return f
 }
 
@@ -157,9 +171,7 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 			for _, r := range p.Records {
 				f.bytes += recordSize(r)
 			}
-			if n := len(p.Records); n > 0 && p.Records[n-1].Offset+1 < p.LastStableOffset {
-				f.backlog = true
-			}
+			f.backlog = f.backlog || f.runs[len(f.runs)-1].backlog()
 		})
 	})
 }

@@ -28,12 +28,11 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
 	}
-	size := min(s.cfg.ChunkRecords, ledger.MaxKafkaChunk)
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		to := min(from+size, len(b.items))
+		to := from + chunkSize(s.cfg.ChunkRecords, b.regs[from:])
 		to = from + beforeTakeover(b.regs[from:to])
 		if err := s.registerChunk(ctx, b, from, to); err != nil {
 			return err

@@ -29,6 +29,7 @@ type client struct {
 	deliver    time.Duration // timeout for producing a batch
 	produced   time.Time     // when the last transaction finished producing
 	polled     time.Time     // when the last batch was polled
+	quiet      bool          // that batch was small and left nothing behind
 	commitTime time.Duration // how long the last transaction took to end
 	offsets    int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 

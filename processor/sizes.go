@@ -1,0 +1,55 @@
+package processor
+
+import (
+	"slices"
+	"time"
+
+	"dedupledger/ledger"
+)
+
+// The sizes that a session chooses from if none is configured. Long batches and chunks cost
+// less per record, but whoever else wants the session or the scope lock waits for them.
+const (
+	shortBatch = 2000
+	longBatch  = 6000
+	shortChunk = 500
+	longChunk  = ledger.MaxKafkaChunk
+
+	liveFor = 5 * time.Second // how long batches stay short after live traffic
+)
+
+// noteFetched tells live traffic from a backlog: only a backlog leaves records behind
+// in this fetch or the one before.
+func (s *session) noteFetched(p *part, run *fetchedRun) {
+	if len(run.records) == 0 {
+		return
+	}
+	before := p.backlog
+	if p.backlog = run.backlog(); !before && !p.backlog {
+		s.live = time.Now()
+	}
+}
+
+// batchSize returns the most records for the next batch.
+func batchSize(configured int, sinceLive time.Duration) int {
+	switch {
+	case configured > 0:
+		return configured
+	case sinceLive < liveFor:
+		return shortBatch
+	}
+	return longBatch
+}
+
+// chunkSize returns how many of regs the next statement takes.
+func chunkSize(configured int, regs []ledger.Registration) int {
+	if configured > 0 {
+		return min(configured, ledger.MaxKafkaChunk, len(regs))
+	}
+	regs = regs[:min(longChunk, len(regs))]
+	sharedWithAPI := func(r ledger.Registration) bool { return r.Both }
+	if slices.ContainsFunc(regs, sharedWithAPI) {
+		return min(shortChunk, len(regs))
+	}
+	return len(regs)
+}

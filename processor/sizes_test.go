@@ -1,0 +1,38 @@
+package processor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/ledger"
+)
+
+func TestBatchesAreShortBesideLiveTraffic(t *testing.T) {
+	t.Parallel()
+	var s session
+	fetch := func(p *part, last, logEnd int64) int {
+		s.noteFetched(p, &fetchedRun{logEnd: logEnd, records: []*kgo.Record{{Offset: last}}})
+		return batchSize(0, time.Since(s.live))
+	}
+	flooded, neighbour := &part{}, &part{}
+	require.Equal(t, longBatch, fetch(flooded, 100, 9000))
+	require.Equal(t, longBatch, fetch(flooded, 8999, 9000), "the end of a backlog")
+	fetch(neighbour, 7, 8)
+	require.False(t, s.live.IsZero())
+	require.Equal(t, shortBatch, batchSize(0, liveFor-1))
+	require.Equal(t, longBatch, batchSize(0, liveFor))
+	require.Equal(t, 9000, batchSize(9000, 0), "a setting wins")
+}
+
+func TestChunksAreShortWhereTheAPIWritesToo(t *testing.T) {
+	t.Parallel()
+	regs := make([]ledger.Registration, 2*longChunk)
+	regs[longChunk].Both = true
+	require.Equal(t, longChunk, chunkSize(0, regs))
+	require.Equal(t, shortChunk, chunkSize(0, regs[1:]))
+	require.Equal(t, 3, chunkSize(0, regs[longChunk:longChunk+3]))
+	require.Equal(t, 1500, chunkSize(1500, regs[longChunk:]), "a setting wins")
+}
