@@ -2,7 +2,8 @@
 //
 //	go run ./bench [-messages N] [-repeat N] [-sessions N] [-phases LIST] [-o text|json] [-profile FILE]
 //	go run ./bench -phases outage [-rate N] [-away D] [-messages N] [-repeat N]
-//	go run ./bench -rows 30000000 [-months N] [-messages N] [-repeat N]
+//	go run ./bench -rows 30000000 [-months N] [-buffers SIZE] [-messages N] [-repeat N]
+//	go run ./bench -replay [-messages N]
 //	go run ./bench -idle 1000 [-sessions N] [-o text|json]
 //	go run ./bench peers [-workloads LIST] [-lanes LIST] (see peers/README.md)
 //
@@ -30,6 +31,9 @@
 // Each phase has its own database, topics and consumer group, so none meets
 // what another left. What the filter and the registration decided is compared
 // with what was sent: a fast wrong answer is an error.
+//
+// With -rows it compares the filter on a ledger of that size with one that starts empty,
+// and measures the WAL after a checkpoint and a search by payload hash.
 //
 // With -idle it measures instead what `dedup run` takes that has nothing to do,
 // in a cluster with so many topics, five of them raw.

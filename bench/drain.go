@@ -103,11 +103,16 @@ func (s *stage) drainWith(ctx context.Context, group, program string, args, env 
 
 // watched runs a child until it has taken all messages, and stops it.
 func (s *stage) watched(ctx context.Context, taken func(context.Context) int64, program string, args, env []string, log string) (figures, error) {
+	return (&drain{until: s.o.messages, taken: taken}).run(ctx, program, args, env, log)
+}
+
+// run starts a child, watches it to the end of the drain, and stops it.
+func (d *drain) run(ctx context.Context, program string, args, env []string, log string) (figures, error) {
 	child, err := devservices.StartChild(program, args, env, log)
 	if err != nil {
 		return figures{}, err
 	}
-	d := &drain{until: s.o.messages, taken: taken, pid: child.PID(), ended: child.Done()}
+	d.pid, d.ended = child.PID(), child.Done()
 	samples, err := d.watch(ctx, func() {})
 	if err != nil {
 		_ = child.Kill() // the error that counts is the first

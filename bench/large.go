@@ -2,105 +2,177 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"os"
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/bench/traffic"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
 )
 
+// Messages between two checkpoints, at 400 a second.
 const (
-	titleEmpty = "empty ledger"
-	titleLarge = "large ledger"
+	inFiveMinutes   = 120_000
+	inThirtyMinutes = 720_000
 )
 
-// runLarge compares registration on a ledger of -rows rows with that on an empty one.
-// Each repetition has a new empty ledger, while the large one grows. The first starts
-// at a checkpoint, so it pays most of the full-page writes.
-func (s *stage) runLarge(ctx context.Context) error {
-	large, err := s.newTarget(ctx, 1)
-	if err != nil {
+// growing is a raw topic that grows in rounds, and the ledgers that filter it.
+type growing struct {
+	*stage
+	sent         int64
+	empty, large *setting
+}
+
+// runLarge compares the filter on a ledger of -rows rows with one that starts empty, and
+// measures the WAL and the search by payload hash.
+func (s *stage) runLarge(ctx context.Context) (err error) {
+	g := &growing{stage: s}
+	if err := s.makeTopic(ctx, s.raw); err != nil {
 		return err
 	}
-	defer large.close(ctx)
-	if err := onDatabase(ctx, large.db.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, s.o.rows, s.o.months) }); err != nil {
-		return fmt.Errorf("filling the ledger: %w", err)
-	}
-	// Dropping a database forces a checkpoint, so all stay until the end.
-	empty := make([]*target, s.o.repeat)
-	for i := range empty {
-		if empty[i], err = s.newTarget(ctx, 1); err != nil {
+	defer s.dropTopics(context.WithoutCancel(ctx), s.raw)
+	for name, set := range map[string]**setting{"empty": &g.empty, "large": &g.large} {
+		if *set, err = s.prepare(ctx, name, s.create); err != nil {
 			return err
 		}
-		defer empty[i].close(ctx)
+		defer s.drop(ctx, (*set).db)
+		defer s.dropTopics(context.WithoutCancel(ctx), (*set).outputs...)
 	}
-	s.checkpoint(ctx)
-	r := newReport(s.o, s.surroundings(ctx))
-	r.Sessions = 1
-	for i := range empty {
-		f, err := s.registerInTurns(ctx, empty[i], large)
+	if err := onDatabase(ctx, g.large.db.OwnerURL, func(c *pgx.Conn) error { return preload(ctx, c, s.o.rows, s.o.months) }); err != nil {
+		return fmt.Errorf("filling the ledger: %w", err)
+	}
+	say("the ledger is filled")
+	fmt.Printf("postgres: %s\n", s.surroundings(ctx).Postgres)
+	for _, step := range []func(context.Context) error{g.compareRates, g.search, g.compareWAL} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return s.checkAccounts(ctx, g.large.db, g.sent)
+}
+
+// compareRates starts at a checkpoint, so the first repetition pays most of the full-page writes.
+func (g *growing) compareRates(ctx context.Context) error {
+	g.checkpoint(ctx)
+	printHead(os.Stdout, fmt.Sprintf("Draining %s messages into %s rows", thousands(float64(g.o.messages)), thousands(float64(g.o.rows))),
+		"Repetition", "Empty, messages/s", "Large", "Large / empty", "Empty, WAL bytes/message", "Large")
+	var empty, large []float64
+	for i := range g.o.repeat {
+		got, err := g.round(ctx, g.o.messages, g.empty, g.large)
 		if err != nil {
 			return err
 		}
-		say("repetition %d: empty %.0f msg/s, large %.0f msg/s", i+1, f[0].PerSecond, f[1].PerSecond)
-		r.Runs = append(r.Runs, run{titleEmpty: f[0], titleLarge: f[1]})
+		empty, large = append(empty, got[0].rate), append(large, got[1].rate)
+		printRow(os.Stdout, fmt.Sprint(i+1), thousands(empty[i]), thousands(large[i]), fmt.Sprintf("%.2f", large[i]/empty[i]),
+			thousands(got[0].wal), thousands(got[1].wal))
 	}
-	r.add(titleEmpty+", msg/s", 0, speed(titleEmpty))
-	r.add(titleLarge+", msg/s", 0, speed(titleLarge))
-	r.add(fmt.Sprintf("%d rows / empty", s.o.rows), 2, ratio(titleLarge, titleEmpty), goal{limit: 0.7})
-	return r.print(os.Stdout, s.o.output)
+	printRow(os.Stdout, "median", thousands(median(empty)), thousands(median(large)), fmt.Sprintf("%.2f", median(large)/median(empty)), "", "")
+	return nil
 }
 
-// Nothing looks these keys up, so h only has to be as evenly spread as a real digest.
-const preloadSQL = `
-insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                          origin_gate, origin_topic, scope, key, payload_sha256, hash_mode, flow)
-select hashint8extended(i, 1), $3, $3, $4, i, 0, 0, 1, '01000000-0000-0000-0000-000000000000', 'tenant' || i % 8 || ':edifact',
-       'edifact:4098765000000:14/4012345000009:14/A' || 1000000000000 + i, sha256(int8send(i)), 'raw', 'edifact'
-from (select generate_series($1::bigint, $2::bigint) i) x`
-
-// preload spreads rows over the current and earlier months. It loads them without indexes
-// and then builds the same indexes, which leaves those denser than ones that grew.
-func preload(ctx context.Context, c *pgx.Conn, rows, months int64) error {
-	var drop string
-	var build []string
-	err := c.QueryRow(ctx, `select 'drop index ' || string_agg(indexrelid::regclass::text, ', '),
-		array_agg(replace(pg_get_indexdef(indexrelid), ' ON ONLY ', ' ON '))
-		from pg_index where indrelid = 'dedup_ledger'::regclass`).Scan(&drop, &build)
-	if err != nil {
-		return err
-	}
-	if _, err := c.Exec(ctx, drop+"; set maintenance_work_mem = '2GB'"); err != nil {
-		return err
-	}
-	now := time.Now().UTC()
-	for m := range months {
-		month := time.Date(now.Year(), now.Month()-time.Month(m), 1, 0, 0, 0, 0, time.UTC)
-		if err := loadMonth(ctx, c, month, rows*m/months, rows*(m+1)/months); err != nil {
+// compareWAL ends with the payload B-tree, which every month has in release 0.2.0.
+func (g *growing) compareWAL(ctx context.Context) error {
+	printHead(os.Stdout, "After a checkpoint", "Messages", "wal_compression", "months.payload_index", "Messages/s", "WAL bytes/message")
+	for _, c := range []struct {
+		messages           int64
+		compression, index string
+	}{
+		{inFiveMinutes, "off", "closed"},
+		{inThirtyMinutes, "off", "closed"},
+		{inThirtyMinutes, "lz4", "closed"},
+		{inThirtyMinutes, "off", "all"},
+	} {
+		owner := []string{"DEDUP_POSTGRES_URL=" + g.large.db.OwnerURL, "DEDUP_MONTHS_PAYLOAD_INDEX=" + c.index}
+		if err := g.command(ctx, owner, "months", "ensure"); err != nil {
 			return err
 		}
-	}
-	// Without ANALYZE first, a hash index would be sized by a guess.
-	for _, sql := range append([]string{"vacuum analyze dedup_ledger"}, build...) {
-		say("%s", sql)
-		if _, err := c.Exec(ctx, sql); err != nil {
+		err := onDatabase(ctx, g.large.db.AdminURL, func(conn *pgx.Conn) error {
+			_, err := conn.Exec(ctx, "alter database "+pgx.Identifier{conn.Config().Database}.Sanitize()+" set wal_compression = "+c.compression)
+			return err
+		})
+		if err != nil {
 			return err
 		}
+		g.checkpoint(ctx)
+		got, err := g.round(ctx, c.messages, g.large)
+		if err != nil {
+			return err
+		}
+		printRow(os.Stdout, thousands(float64(c.messages)), c.compression, c.index, thousands(got[0].rate), thousands(got[0].wal))
 	}
 	return nil
 }
 
-func loadMonth(ctx context.Context, c *pgx.Conn, month time.Time, from, to int64) error {
-	const step = 2_000_000
-	if _, err := c.Exec(ctx, "select dedup_month_1($1)", month); err != nil {
+// drained is one ledger's result of a round; wal is in bytes per message.
+type drained struct{ rate, wal float64 }
+
+// round produces more messages, and lets the ledgers drain them in turn.
+func (g *growing) round(ctx context.Context, messages int64, sets ...*setting) (all []drained, err error) {
+	before, sink := g.sent, &traffic.Sink{Client: g.client, Topic: g.raw, Flows: g.flows}
+	for ; g.sent < before+messages; g.sent++ {
+		sink.Send(ctx, g.sent)
+	}
+	if err := sink.Flush(ctx); err != nil {
+		return nil, err
+	}
+	for _, set := range sets {
+		from, err := g.walPosition(ctx)
+		if err != nil {
+			return nil, err
+		}
+		d := &drain{until: messages, taken: func(ctx context.Context) int64 { return max(0, g.committed(set.group)(ctx)-before) }}
+		f, err := d.run(ctx, g.binary, []string{"run", "-c", set.config}, nil, set.log)
+		if err != nil {
+			return nil, err
+		}
+		to, err := g.walPosition(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, drained{f.PerSecond, (to - from) / float64(messages)})
+	}
+	return all, nil
+}
+
+func (s *stage) walPosition(ctx context.Context) (at float64, err error) {
+	err = s.onPostgres(ctx, func(c *pgx.Conn) error {
+		return c.QueryRow(ctx, "select (pg_current_wal_insert_lsn() - '0/0')::float8").Scan(&at)
+	})
+	return at, err
+}
+
+type everyTenant struct{}
+
+func (everyTenant) MayTenant(string) bool      { return true }
+func (everyTenant) OnlyTenant() (string, bool) { return "", false }
+func (everyTenant) AllTenants() bool           { return true }
+
+// search looks for loaded rows by their payload hash.
+func (g *growing) search(ctx context.Context) error {
+	const searches = 9
+	l, err := cold.Open(ctx, cold.Config{URL: g.large.db.AppURL, SearchTimeout: time.Minute})
+	if err != nil {
 		return err
 	}
-	for ; from < to; from += step {
-		last := min(from+step, to)
-		if _, err := c.Exec(ctx, preloadSQL, from+1, last, month, month.AddDate(0, 0, 60)); err != nil {
+	defer l.Close()
+	var seconds []float64
+	for i := range int64(searches) {
+		hash := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(g.o.rows-i*(g.o.rows/g.o.months/searches)))) //nolint:gosec // positive
+		began := time.Now()
+		found, err := l.Registrations(ctx, &ledger.RegistrationsQuery{Tenants: everyTenant{}, PayloadSHA256: &hash})
+		if err != nil {
 			return err
 		}
-		say("loaded %d rows", last)
+		if len(found.Items) != 1 {
+			return fmt.Errorf("a search by payload hash found %d rows, not 1", len(found.Items))
+		}
+		seconds = append(seconds, time.Since(began).Seconds())
 	}
+	fmt.Printf("\nsearch by payload hash: first %.2f s, median %.2f s\n", seconds[0], median(seconds))
 	return nil
 }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,6 +22,8 @@ const (
 	latencyRate   = 400 // messages a second
 	latencyGap    = time.Second / latencyRate
 	latencyWarmUp = 2 * latencyRate // messages that are not timed
+
+	releaseSessions = 4 // the release's default
 )
 
 // latencyLane is a program whose latency is measured.
@@ -33,19 +37,23 @@ type latencyLane struct {
 
 func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", set.config} }
 
-// latencyLanes returns the release first. The copy shows what Kafka's transactions cost.
-func (s *stage) latencyLanes(release string) []*latencyLane {
+// latencyLanes returns the release first and Kafka Streams last. The copy shows what Kafka's
+// transactions cost.
+func (s *stage) latencyLanes(release, built string) []*latencyLane {
 	n := s.o.sessions
 	return []*latencyLane{
-		{title: "release " + released.Last().Version, binary: release, sessions: n, args: filterArgs},
-		{title: "this checkout", binary: s.binary, sessions: n, args: filterArgs},
 		{
-			title: "this checkout, 1 session, batch_wait 5ms", binary: s.binary, sessions: 1, args: filterArgs,
-			env: []string{"DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_BATCH_WAIT=5ms"},
+			title: "release " + released.Last().Version, binary: release, sessions: releaseSessions, args: filterArgs,
+			env: []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(releaseSessions)},
 		},
+		{title: "this checkout", binary: s.binary, sessions: n, args: filterArgs},
 		{
 			title: "exactly-once copy", binary: s.self, sessions: n,
 			args: func(s *stage, set *setting) []string { return s.copyArgs(set.outputs[0], set.group) },
+		},
+		{
+			title: "Kafka Streams, default", binary: "java", sessions: runtime.NumCPU(), env: []string{plainJVM},
+			args: func(s *stage, set *setting) []string { return s.streamsArgs(built, set.outputs[0], set.group) },
 		},
 	}
 }
@@ -57,7 +65,7 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 	if err != nil {
 		return err
 	}
-	lanes := s.latencyLanes(release)
+	lanes := s.latencyLanes(release, o.built)
 	// The broker's JIT compiler would take the CPU from whichever lane ran first.
 	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[1]
 	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {
@@ -73,10 +81,11 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 		}
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
-		"Program", "p50, ms", "p99, ms", "p99 / release", "Cores, with the servers")
+		"Program", "p50, ms", "p99, ms", "p99 / release", "Cores, with the servers", "Cores / Kafka Streams")
 	for _, l := range lanes {
 		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
-			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)))
+			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)),
+			fmt.Sprintf("%.2f", median(l.cpu)/median(lanes[len(lanes)-1].cpu)))
 	}
 	return nil
 }

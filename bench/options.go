@@ -16,9 +16,9 @@ const (
 	partitions = traffic.Partitions
 	scopes     = traffic.Scopes
 	valueSize  = traffic.ValueSize
-	batch      = 2000 // records per poll and transaction, as processor.batch_records
+	batch      = 2000 // records per poll and transaction of the copy
 
-	defaultSessions = 4 // as processor.sessions
+	defaultSessions = 2 // as processor.sessions
 )
 
 type options struct {
@@ -30,8 +30,9 @@ type options struct {
 	idle     int           // topics in the cluster of an idle filter; 0: measure messages
 	startup  bool          // measure the time to the first record instead
 	replay   bool          // measure dedup replay instead
-	rows     int64         // measure registration on a ledger of this size instead
+	rows     int64         // measure the filter on a ledger of this size instead
 	months   int64         // that hold those rows
+	buffers  string        // shared_buffers; "" is 1GB
 	rate     int           // of messages that come during phase outage, a second
 	away     time.Duration // PostgreSQL, in phase outage
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
@@ -56,8 +57,9 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.IntVar(&o.idle, "idle", 0, "instead of all that: the memory of a filter without a message, among so many `topics`")
 	f.BoolVar(&o.startup, "startup", false, "measure only the time from process start to the first clean record")
 	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
-	f.Int64Var(&o.rows, "rows", 0, "measure only registration on a ledger with this many `rows`, against an empty one")
+	f.Int64Var(&o.rows, "rows", 0, "measure only the filter on a ledger with this many `rows`, against an empty one")
 	f.Int64Var(&o.months, "months", 1, "with -rows: the number of `months`, up to the current one, that hold them")
+	f.StringVar(&o.buffers, "buffers", "", "PostgreSQL's shared_buffers, a `size` (default 1GB)")
 	f.StringVar(&o.profile, "profile", "", "run the filter inside this process and write its CPU profile to `FILE`, its allocations to FILE.allocs")
 	f.IntVar(&o.rate, "rate", 2000, "phase outage: `messages` a second that come all along; fewer than are filtered")
 	f.DurationVar(&o.away, "away", time.Minute, "phase outage: for how `long` PostgreSQL is stopped")

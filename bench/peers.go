@@ -47,7 +47,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	subset(f, "workloads", &workloadNames)
 	subset(f, "lanes", &laneNames)
 	f.IntVar(&o.repeat, "repeat", 3, "`runs` of each lane; kill runs once")
-	f.IntVar(&o.sessions, "sessions", defaultSessions, "the filter's `sessions`, also of the release")
+	f.IntVar(&o.sessions, "sessions", defaultSessions, "the filter's `sessions`")
 	f.DurationVar(&o.latencyFor, "latency-for", 10*time.Second, "`duration` of a latency run")
 	f.StringVar(&o.built, "peers", "bin/peers", "`directory` of the built peers")
 	f.StringVar(&o.chart, "chart", "bin/peers.svg", "`file` for the chart of the base workload")
@@ -141,7 +141,7 @@ func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]lane
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if w.format == "" || strings.HasPrefix(l.name, filterLane) {
+		if w.format == "" || l.name == filterLane {
 			results = append(results, laneResult{lane: l})
 		}
 	}

@@ -20,7 +20,6 @@ type lane struct {
 func allLanes() []lane {
 	return []lane{
 		{filterLane, "dedup-ledger", (*trial).filterJob},
-		{filterLane + "-tuned", "dedup-ledger, tuned", (*trial).tunedFilterJob},
 		{"bento", "Bento, tuned", (*trial).bentoJob},
 		{"streams", "Kafka Streams, default", (*trial).streamsJob},
 		{"streams-tuned", "Kafka Streams, tuned", (*trial).tunedStreamsJob},
@@ -65,16 +64,6 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 	}, nil
 }
 
-// tunedFilterJob holds as many records as the defaults, in fewer transactions and statements.
-func (t *trial) tunedFilterJob(ctx context.Context) (*job, error) {
-	j, err := t.filterJob(ctx)
-	if err != nil {
-		return nil, err
-	}
-	j.env = append(j.env, "DEDUP_PROCESSOR_SESSIONS=2", "DEDUP_PROCESSOR_BATCH_RECORDS=4000", "DEDUP_PROCESSOR_CHUNK_RECORDS=2000")
-	return j, nil
-}
-
 // peerJob names a peer's group and creates its output topic.
 func (t *trial) peerJob(ctx context.Context, program string) (*job, error) {
 	name := t.id + "-" + t.label
@@ -105,19 +94,25 @@ func (t *trial) streamsJob(ctx context.Context) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	classes, state := filepath.Join(t.built, "streams"), filepath.Join(t.dir, j.group)
-	j.env = []string{"JDK_JAVA_OPTIONS="} // the options for test brokers would slow it down
-	j.args = []string{
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + t.dir,
-		"-cp", classes + ":" + classes + "/*", "FirstOnly", t.raw, j.clean,
-		"bootstrap.servers=" + strings.Join(t.services.KafkaBrokers, ","), "application.id=" + j.group, "state.dir=" + state,
-		"processing.guarantee=exactly_once_v2", "num.stream.threads=" + strconv.Itoa(runtime.NumCPU()),
-	}
+	j.args, j.env = t.streamsArgs(t.built, j.clean, j.group), []string{plainJVM}
 	j.remove = func(ctx context.Context) {
 		t.dropTopics(ctx, j.clean, j.group+"-keys-changelog")
-		_ = os.RemoveAll(state) // the whole directory is removed at the end
+		_ = os.RemoveAll(filepath.Join(t.dir, j.group)) // the whole directory is removed at the end
 	}
 	return j, nil
+}
+
+// plainJVM clears the options for test brokers, which would slow Kafka Streams down.
+const plainJVM = "JDK_JAVA_OPTIONS="
+
+func (s *stage) streamsArgs(built, clean, group string) []string {
+	classes := filepath.Join(built, "streams")
+	return []string{
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + s.dir,
+		"-cp", classes + ":" + classes + "/*", "FirstOnly", s.raw, clean,
+		"bootstrap.servers=" + strings.Join(s.services.KafkaBrokers, ","), "application.id=" + group, "state.dir=" + filepath.Join(s.dir, group),
+		"processing.guarantee=exactly_once_v2", "num.stream.threads=" + strconv.Itoa(runtime.NumCPU()),
+	}
 }
 
 func (t *trial) tunedStreamsJob(ctx context.Context) (*job, error) {

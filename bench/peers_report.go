@@ -119,7 +119,7 @@ func chart(load workload, results, killed []laneResult, killRecords int64) []byt
 			continue
 		}
 		rate, color := median(r.rates()), "#8c959f"
-		if strings.HasPrefix(r.name, filterLane) {
+		if r.name == filterLane {
 			color = "#0969da"
 		}
 		length := int(barWidth * rate / fastest)

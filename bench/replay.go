@@ -14,7 +14,8 @@ import (
 	"dedupledger/client"
 )
 
-// runReplay filters the topic, then replays a tenth of it and all of it.
+// runReplay filters the topic, then replays a tenth of it, all of it, and all of it again
+// after a change of rules has given every record another key.
 func (s *stage) runReplay(ctx context.Context) error {
 	if err := s.fill(ctx); err != nil {
 		return err
@@ -30,8 +31,13 @@ func (s *stage) runReplay(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(os.Stdout, "filter  %9d records  %7.0f records/s\n", s.o.messages, filter.PerSecond)
-	for _, divisor := range []int64{10, 1} {
-		args := []string{"replay", "-c", set.config, "-o", "json", "--topic", s.raw, "--reason", "benchmark"}
+	for i, divisor := range []int64{10, 1, 1} {
+		if i == 2 {
+			if err := s.changeRules(ctx, set); err != nil {
+				return err
+			}
+		}
+		args := []string{"replay", "-c", set.config, "-o", "json", "--topic", s.raw, "--reason", "benchmark", "--id", fmt.Sprint("r", i)}
 		for p, n := range s.offsets(ctx, set.group, s.raw) {
 			args = append(args, "--offsets", fmt.Sprintf("%d:0-%d", p, n/divisor))
 		}
@@ -47,6 +53,18 @@ func (s *stage) runReplay(ctx context.Context) error {
 		fmt.Fprintf(os.Stdout, "replay  %9d records  %7.0f records/s  %.2f of the filter  CPU %s  peak %d MiB\n", r.Total, rate, rate/filter.PerSecond, used.cpu, used.peak>>20)
 	}
 	return nil
+}
+
+func (s *stage) changeRules(ctx context.Context, set *setting) error {
+	text, err := os.ReadFile(set.config)
+	if err == nil {
+		err = os.WriteFile(set.config, append(text, `flows: [{match: "*:*", namespace: changed}]`...), 0o600) //nolint:gosec // the benchmark's own file
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(os.Stdout, "after a change of rules:")
+	return s.command(ctx, nil, "config", "activate", "-c", set.config, "--reason", "benchmark")
 }
 
 // replay runs the command and returns its last resource usage.

@@ -64,7 +64,7 @@ func (s *stage) startSecure(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	if t.postgres, err = s.services.StartSecurePostgres(ctx, devservices.PostgresSecurity{Certificate: server, ClientCA: clients.PEM}, postgresMemory()...); err != nil {
+	if t.postgres, err = s.services.StartSecurePostgres(ctx, devservices.PostgresSecurity{Certificate: server, ClientCA: clients.PEM}, s.postgresMemory()...); err != nil {
 		return err
 	}
 	s.secure, s.services.KafkaBrokers = t, []string{t.kafka.Addr()}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -99,7 +100,7 @@ func (s *stage) startPostgres(ctx context.Context) error {
 	if os.Getenv(devservices.EnvPostgres) != "" && !s.chosen("outage") {
 		return nil
 	}
-	p, err := s.services.StartPostgres(ctx, postgresMemory()...)
+	p, err := s.services.StartPostgres(ctx, s.postgresMemory()...)
 	if err != nil {
 		return err
 	}
@@ -107,7 +108,9 @@ func (s *stage) startPostgres(ctx context.Context) error {
 	return nil
 }
 
-func postgresMemory() []string { return []string{"shared_buffers=1GB", "wal_buffers=64MB"} }
+func (s *stage) postgresMemory() []string {
+	return []string{"shared_buffers=" + cmp.Or(s.o.buffers, "1GB"), "wal_buffers=64MB"}
+}
 
 func (s *stage) close() error {
 	var errs []error
