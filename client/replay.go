@@ -13,9 +13,9 @@ const (
 // ReplaySelection says which records a replay sends, and where. It has either Since or Offsets.
 type ReplaySelection struct {
 	Topic   string   `json:"topic" example:"raw-ingest.as2" doc:"a raw topic"`
-	Since   string   `json:"since,omitempty" nullable:"true" doc:"first record timestamp, RFC 3339"`
-	Until   string   `json:"until,omitempty" nullable:"true" doc:"exclusive, RFC 3339; default: the end of the topic at the first start"`
-	Offsets []string `json:"offsets,omitempty" nullable:"true" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
+	Since   string   `json:"since,omitempty" nullable:"true" format:"date-time" doc:"first record timestamp"`
+	Until   string   `json:"until,omitempty" nullable:"true" format:"date-time" doc:"exclusive; default: the end of the topic at the first start"`
+	Offsets []string `json:"offsets,omitempty" nullable:"true" pattern:"^[0-9]{1,9}:[0-9]{1,18}-[0-9]{1,18}$" doc:"instead of times: PARTITION:FIRST-LAST, inclusive, one per partition"`
 	Tenant  string   `json:"tenant,omitempty" nullable:"true" doc:"a tenant or a glob"`
 	Flow    string   `json:"flow,omitempty" nullable:"true" doc:"a flow or a glob"`
 	Key     string   `json:"key,omitempty" nullable:"true"`

@@ -25,6 +25,9 @@ BEYOND_A_SCHEMA = [
 # A selection is free text, checked against the configuration and the other fields.
 BAD_SELECTION = r"is not a raw topic|cannot replay to|give either a time range|\.(topic|toTopic|since|until|tenant|flow|key|cursor|reasonCode|partner|status): "
 
+# A replay's range must be in order and hold records; its globs and key have a grammar of their own.
+BAD_REPLAY = r"reversed|is named twice|has no partition|the range is empty|tenant or flow: |the key is blank"
+
 
 def beyond_a_schema(case, problem):
     detail = problem.get("detail", "")
@@ -33,6 +36,8 @@ def beyond_a_schema(case, problem):
     if problem["code"] == "reason.missing":
         return not case.body["reason"].strip()  # dialects of patterns differ on what a blank is
     if case.path in ("/v1/replays", "/v1/redrive", "/v1/review/dismiss") and re.search(BAD_SELECTION, detail):
+        return True
+    if case.path == "/v1/replays" and re.search(BAD_REPLAY, detail):
         return True
     return any(re.search(pattern, detail) for pattern in BEYOND_A_SCHEMA)
 
