@@ -57,18 +57,23 @@ func TestTheGroupsOffsetIsReadBehindTheClaim(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	id := b.onePartition()
+	stop := b.start()
+	b.produce(0, "z") // without a position row, the search for outputs would wait too
+	b.read(1)
+	stop()
+	b.leave()
 	b.produce(0, "a")
-	token, registered := b.holdClaim(id, 0)
+	token, registered := b.holdClaim(id, 1)
 	b.start(unaware)
 	<-token.asked
-	b.leaveOpen("another", id, 1)
+	b.leaveOpen("another", id, 2)
 	fetches := b.asked(kmsg.OffsetFetch)
 	before := fetches.Load()
 	token.release()
 	require.Eventually(t, func() bool { return fetches.Load() >= before+3 || registered.Load() > 0 }, 20*time.Second, time.Millisecond)
 	require.Zero(t, registered.Load(), "registrations although the offset is about to change")
 	b.abort("another")
-	require.Equal(t, map[string]int{"clean.as2 a": 1}, b.read(1))
+	require.Equal(t, map[string]int{"clean.as2 z": 1, "clean.as2 a": 1}, b.read(2))
 }
 
 // unaware is a session that hears of nothing by itself.
