@@ -35,6 +35,8 @@ func TestJudgeServer(t *testing.T) {
 		"max_wal_size":       {func(s *Server) { s.MaxWAL = 1 << 30 }, Warn, "max_wal_size 1.0 GiB", "set the parameter max_wal_size to 8GB in your provider's settings, or as a superuser: alter system set max_wal_size = '8GB'; select pg_reload_conf()"},
 		"checkpoint_timeout": {func(s *Server) { s.CheckpointSeconds = 300 }, Warn, "checkpoint_timeout 300 s", "alter system set checkpoint_timeout = '30min'; select pg_reload_conf()"},
 		"shared_buffers":     {func(s *Server) { s.SharedBuffers = 128 << 20 }, Warn, "shared_buffers 128.0 MiB", "a quarter"},
+		"key indexes":        {func(s *Server) { s.KeyIndexes = 6 << 30 }, Warn, "which have 6.0 GiB", "at least 8GB"},
+		"payload B-tree":     {func(s *Server) { s.SharedPayloadTree = true }, Warn, "payload B-tree", "dedup months ensure"},
 		"connections":        {func(s *Server) { s.Used = 290 }, Warn, "7 connections are left of 300, fewer than another process needs (13)", "raise max_connections, or lower postgres.pool.max"},
 		"no standby":         {func(s *Server) { s.SynchronousNames = "" }, Warn, "no synchronous standby: a failover may lose the last commits", "attach a standby and name it in synchronous_standby_names"},
 		"demanded":           {func(s *Server) { s.SynchronousNames, s.Required = "", true }, Fail, "no synchronous standby", "attach a standby"},

@@ -21,6 +21,8 @@ type Server struct {
 	Fsync, FullPageWrites, Autovacuum        bool
 	SynchronousCommit, Isolation, JIT        string // on the filter's connections
 	MaxWAL, SharedBuffers, CheckpointSeconds int64  // bytes, bytes, seconds
+	KeyIndexes                               int64  // bytes, of this month and the last: a 30-day window reads both
+	SharedPayloadTree                        bool   // left by an upgrade
 	MaxConnections, Reserved, Used           int64
 	Role, SynchronousNames                   string
 	StandbysSeen                             bool // the role may see which are attached
@@ -38,13 +40,16 @@ select split_part(current_setting('server_version'), ' ', 1), current_setting('s
 	current_setting('max_connections')::bigint, current_setting('superuser_reserved_connections')::bigint,
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' or backend_type is null),
 	current_user, current_setting('synchronous_standby_names'), pg_has_role(current_user, 'pg_read_all_stats', 'usage'),
-	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming')`
+	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming'),
+	(select coalesce(sum(pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx'))), 0)::bigint
+	 from unnest(array[now() at time zone 'UTC', now() at time zone 'UTC' - interval '1 month']) month),
+	to_regclass('public.dedup_ledger_payload_head') is not null`
 
 // AskServer reads the settings.
 func AskServer(ctx context.Context, q Querier) (s Server, err error) {
 	err = q.QueryRow(ctx, serverSQL).Scan(&s.Version, &s.Number, &s.Fsync, &s.FullPageWrites, &s.Autovacuum,
 		&s.SynchronousCommit, &s.Isolation, &s.JIT, &s.MaxWAL, &s.SharedBuffers, &s.CheckpointSeconds,
-		&s.MaxConnections, &s.Reserved, &s.Used, &s.Role, &s.SynchronousNames, &s.StandbysSeen, &s.StandbysAttached)
+		&s.MaxConnections, &s.Reserved, &s.Used, &s.Role, &s.SynchronousNames, &s.StandbysSeen, &s.StandbysAttached, &s.KeyIndexes, &s.SharedPayloadTree)
 	if err != nil {
 		return Server{}, fmt.Errorf("reading PostgreSQL's settings: %w", err)
 	}
@@ -83,9 +88,7 @@ func (s *Server) Judge() (fs Findings) {
 	if s.CheckpointSeconds < leastCheckpoint {
 		fs.add(Warn, areaPostgres, set("checkpoint_timeout", "30min"), "checkpoint_timeout %d s: frequent checkpoints cause more full-page writes", s.CheckpointSeconds)
 	}
-	if s.SharedBuffers < leastSharedBuffers {
-		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL", "shared_buffers %s: the indexes of the newest months should fit", bytes(s.SharedBuffers))
-	}
+	s.judgeIndexes(&fs)
 	if free := s.MaxConnections - s.Reserved - s.Used; free < int64(s.Pool)+1 {
 		fs.add(Warn, areaPostgres, "raise max_connections, or lower postgres.pool.max", "%d connections are left of %d, fewer than another process needs (%d)", max(free, 0), s.MaxConnections, s.Pool+1)
 	}
@@ -99,6 +102,19 @@ func (s *Server) Judge() (fs Findings) {
 		fs = append(ok, fs...)
 	}
 	return fs
+}
+
+func (s *Server) judgeIndexes(fs *Findings) {
+	switch {
+	case s.SharedBuffers < s.KeyIndexes:
+		fs.add(Warn, areaPostgres, fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", (s.KeyIndexes+s.KeyIndexes/4)>>30+1),
+			"shared_buffers %s: each new key reads the key indexes of this month and the last, which have %s", bytes(s.SharedBuffers), bytes(s.KeyIndexes))
+	case s.SharedBuffers < leastSharedBuffers:
+		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL", "shared_buffers %s: the indexes of the newest months should fit", bytes(s.SharedBuffers))
+	}
+	if s.SharedPayloadTree {
+		fs.add(Warn, areaPostgres, "once all processes are upgraded, run dedup months ensure as the schema owner", "every month has the payload B-tree of an older release: it slows registration and enlarges the WAL")
+	}
 }
 
 // judgeConnection checks session settings, because a pooler may drop the filter's
