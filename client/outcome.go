@@ -4,6 +4,7 @@ package client
 const (
 	OutcomeDuplicate  = "duplicate"
 	OutcomeReview     = "review"
+	OutcomeQueued     = "queued"
 	OutcomeDismissed  = "dismissed"
 	OutcomeReleased   = "released"
 	OutcomeCorrection = "correction"
@@ -21,6 +22,8 @@ func (s *Sighting) Describe() string {
 		return "held as a duplicate"
 	case OutcomeReview:
 		return "changed, awaits review"
+	case OutcomeQueued:
+		return "queued for release or redrive"
 	case OutcomeDismissed:
 		return "dismissed in review"
 	case OutcomeReleased:

@@ -78,7 +78,7 @@ type Sighting struct {
 	Flow           string `json:"flow"`
 	Status         string `json:"status" enum:"SEEN,DRIFT,INVALID"`
 	State          string `json:"state,omitempty" enum:"open,released,dismissed,redriven" doc:"review state; absent without a review item"`
-	Outcome        string `json:"outcome,omitempty" enum:"duplicate,review,dismissed,released,correction,lost,dropped,dead_letter,redriven" doc:"what became of it. correction: sent to clean by on_drift: pass. lost: a correction whose record lies in a gap"`
+	Outcome        string `json:"outcome,omitempty" enum:"duplicate,review,queued,dismissed,released,correction,lost,dropped,dead_letter,redriven" doc:"what became of it. queued: its release or redrive is under way. correction: sent to clean by on_drift: pass. lost: a correction whose record lies in a gap"`
 	Action         string `json:"action,omitempty" doc:"ID of the audit event that closed the review"`
 	Reason         string `json:"reason,omitempty" doc:"reason code"`
 	PayloadSHA256  string `json:"payloadSha256"`

@@ -3,6 +3,7 @@ package integration
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -44,6 +45,7 @@ func TestReviewByCommand(t *testing.T) {
 	server := o.serve(t, "DEDUP_KAFKA_BROKERS="+o.entry())
 	api, err := client.New(server.url, client.Options{})
 	require.NoError(t, err)
+	dismissalYieldsToAQueuedRedrive(t, o, api)
 	_, err = api.StartReplay(t.Context(), &client.ReplayRequest{ID: "inc", Reason: "r", Rate: 900, ReplaySelection: client.ReplaySelection{Topic: o.raw[0], Offsets: []string{"0:0-5"}}})
 	require.NoError(t, err)
 	actDone[client.Replay](t, o, "replay", "--cancel", "--id", "inc")
@@ -56,4 +58,24 @@ func TestReviewByCommand(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, client.ReplayDone, again.State)
 	require.Len(t, o.committed(t, o.clean[0]), 2, "the original and one replay")
+}
+
+// No filter runs, so the redrive stays queued.
+func dismissalYieldsToAQueuedRedrive(t *testing.T, o *operated, api *client.Client) {
+	t.Helper()
+	place := o.rawPlaceOf(33)
+	o.asOwner(t, `insert into dedup_resend (id, state, doc)
+		select gen_random_uuid(), 'queued', jsonb_build_object('kind', 'redrive', 'sha256', encode(payload_sha256, 'hex'), 'rawTopicId', origin_topic,
+			'raw', jsonb_build_object('partition', 0, 'offset', 33)) from dedup_sighting where origin_offset = 33`)
+	defer o.asOwner(t, `delete from dedup_resend`)
+	one, err := api.Dismiss(t.Context(), &client.DismissRequest{Places: []string{place}, Reason: "r"})
+	require.NoError(t, err)
+	require.Equal(t, client.CodeActionConflict, one.Items[0].Problem.Code)
+	all, err := api.DismissMatching(t.Context(), &client.DismissMatchingRequest{Status: "INVALID", Until: time.Now().Add(time.Hour).Format(time.RFC3339), Reason: "r"})
+	require.NoError(t, err)
+	require.EqualValues(t, 50, all.Dismissed)
+	left, err := api.Review(t.Context(), nil)
+	require.NoError(t, err)
+	require.Len(t, left.Items, 1)
+	require.Equal(t, []string{place, client.OutcomeQueued}, []string{left.Items[0].Place, left.Items[0].Outcome})
 }

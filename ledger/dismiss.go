@@ -29,6 +29,8 @@ const (
 	// ActReleased and ActRedriven mean that another action closed the item.
 	ActReleased = "released"
 	ActRedriven = "redriven"
+	// ActQueued means that the item's release or redrive is under way.
+	ActQueued = "queued"
 	// ActAmbiguous means that several topics of this name match. Use the topic ID.
 	ActAmbiguous = "ambiguous"
 )

@@ -50,6 +50,7 @@ type Sighting struct {
 	RecordTime     time.Time // as Found.RecordTime
 	Forwarded      Forwarded // of a correction
 	Released       bool      // an operator released it, although it had no review item
+	Queued         bool      // the item is open, but its release or redrive is under way
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.
@@ -99,10 +100,15 @@ type Loop struct {
 	FirstSeenAt   time.Time
 	LastSeenAt    time.Time
 	Open          bool // the row's window is open
+	// ReceivedEvery is the mean time between the stored copies by their record timestamps, or 0.
+	ReceivedEvery time.Duration
 }
 
-// Interval is the mean time between two copies.
+// Interval is the mean time between two copies: as received or, if that is unknown, as processed.
 func (l *Loop) Interval() time.Duration {
+	if l.ReceivedEvery > 0 {
+		return l.ReceivedEvery
+	}
 	if l.Repeats <= 0 {
 		return 0
 	}

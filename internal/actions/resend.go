@@ -52,11 +52,13 @@ func (it *Item) Done() bool {
 }
 
 // Resend checks the records, queues them for a filter's worker and waits for the outcome.
-// It only reads Kafka.
+// It only reads Kafka. The end of ctx ends only the wait: an operator who confirms and
+// closes the page expects the records to be sent.
 func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
-	items := s.plan(ctx, q)
+	confirmed := context.WithoutCancel(ctx) // each step has its own time limit
+	items := s.plan(confirmed, q)
 	// A record that was sent stays sent, even if it could not be sent now.
-	if err := s.refresh(ctx, items, state.Queued, state.Sent); err != nil {
+	if err := s.refresh(confirmed, items, state.Queued, state.Sent); err != nil {
 		return nil, err
 	}
 	fresh := unsent(items)
@@ -72,7 +74,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 		}
 	}
 	if len(fresh) > 0 {
-		if err := s.cfg.Store.Enqueue(ctx, fresh); err != nil {
+		if err := s.cfg.Store.Enqueue(confirmed, fresh); err != nil {
 			return nil, err
 		}
 		s.wake()

@@ -82,6 +82,8 @@ func outcomeOf(x *ledger.Sighting) string {
 		return client.OutcomeCorrection
 	case x.Released:
 		return client.OutcomeReleased
+	case x.Queued:
+		return client.OutcomeQueued
 	case x.State != "" && x.State != ledger.ActOpen:
 		return x.State // released, dismissed or redriven
 	case x.Verdict == ledger.Invalid:

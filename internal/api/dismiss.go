@@ -117,6 +117,8 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text string
 	case ledger.ActDismissed, ledger.ActOpen:
 	case ledger.ActAmbiguous:
 		item = client.DismissResult{Place: text, Problem: newProblem(client.CodeActionConflict, "The topic was recreated and this address is ambiguous. Use the topic ID instead of its name.")}
+	case ledger.ActQueued:
+		item = client.DismissResult{Place: text, Problem: newProblem(client.CodeActionConflict, "The item's release or redrive is queued and cannot be taken back.")}
 	default:
 		item.State, item.Problem = "", newProblem(client.CodeActionConflict, "The item was already "+done.State+" by another action.")
 	}

@@ -204,6 +204,8 @@ func review(x *ledger.Sighting) string {
 		return "; passed to clean as a correction (on_drift: pass)"
 	case x.Released:
 		return "; released"
+	case x.Queued:
+		return "; queued to be sent"
 	case x.Reason == ledger.ReasonDropped:
 		return "; held without review (on_drift: drop)"
 	case x.Reason == ledger.ReasonRepeated:
@@ -217,6 +219,9 @@ func review(x *ledger.Sighting) string {
 }
 
 func describeAction(a *ledger.AuditEvent) string {
+	if a.Kind == "payload" {
+		return a.Actor + " read the payload at " + a.Place
+	}
 	text := a.Actor + " ran " + a.Kind
 	if (&client.Action{Detail: a.Detail}).Outcome() == "failed" {
 		text = a.Actor + " failed to run " + a.Kind

@@ -360,3 +360,16 @@ func TestActions(t *testing.T) {
 	require.Equal(t, "9 6 3", ask(ledger.ActionsQuery{Kind: "skip"}))
 	require.Equal(t, "9 8 7", ask(ledger.ActionsQuery{Span: ledger.Span{Since: time.Now().Add(-3*time.Hour - time.Minute)}}))
 }
+
+func TestLoopIntervalAfterABacklog(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	records := make([]rec, 30)
+	for i := range records {
+		records[i] = rec{offset: int64(i), key: "k", payload: "a", time: time.Unix(int64(60*(i+1)), 0)}
+	}
+	b.session(1, 0).run(records...)
+	loops, err := b.l.Loops(t.Context(), &ledger.LoopsQuery{Tenants: tenants{"*"}, MinRepeats: 20})
+	require.NoError(t, err)
+	require.Equal(t, time.Minute, loops.Items[0].Interval())
+}

@@ -47,7 +47,8 @@ const actionOfSQL = `((select by_item from ids) ->> concat_ws(' ', d.scope, d.ke
 var dismissMatchingSQL = `
 with x as materialized (
     select d.seen_at, d.scope, d.key, d.status, d.origin_topic, d.origin_partition, d.origin_offset, ` + auditedOriginSQL + ` as origin
-    from dedup_sighting d where d.state = 'open' and ` + query.MatchesFilter + ` order by d.seen_at limit $8 for no key update),
+    from dedup_sighting d where d.state = 'open' and ` + query.MatchesFilter + ` and not ` + query.Queued + `
+    order by d.seen_at limit $8 for no key update),
 named as materialized (select p.topic_id, p.partition, p.topic, ` + query.NamedFrom + ` as from_offset from dedup_position p),
 a as (
     insert into dedup_action (actor, kind, scope, key, place, reason, detail)
@@ -65,7 +66,8 @@ closed as (
     returning 1)
 select (select count(*) from closed), (select count(*) from x) = $8`
 
-// Dismiss closes up to review.MaxDismissed of the open items that match.
+// Dismiss closes up to review.MaxDismissed of the open items that match, except those that
+// are about to be sent.
 func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.Dismissed, error) {
 	if d.Actor == "" || d.Why == "" || d.Filter.Until.IsZero() || query.CheckText(d.Actor, d.Why) != nil {
 		return nil, fmt.Errorf("%w: an actor, a reason and an end time are required", ledger.ErrQuery)

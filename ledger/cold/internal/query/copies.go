@@ -120,35 +120,3 @@ func (r *Reader) timeLeft(ctx context.Context) time.Duration {
 	}
 	return r.Timeout
 }
-
-// $1: payload hashes in hex. A receipt of release 0.2.0 has no topic ID.
-const releasesSQL = `
-select r.doc->>'sha256', coalesce(r.doc->>'rawTopicId', r.doc#>>'{raw,topic}'), (r.doc#>>'{raw,partition}')::integer, (r.doc#>>'{raw,offset}')::bigint
-from dedup_resend r where r.doc->>'sha256' = any($1) and r.state = 'sent' and r.doc->>'kind' = 'release'`
-
-// markReleased finds the duplicates that were released without a review item. Their events
-// do not show it.
-func markReleased(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
-	type release struct {
-		Hash, Topic string
-		Partition   int32
-		Offset      int64
-	}
-	var hashes []string
-	for _, x := range events {
-		if x.State == "" && x.Origin.Gate == ledger.IngressKafka {
-			hashes = append(hashes, fmt.Sprintf("%x", x.PayloadSHA256))
-		}
-	}
-	if len(hashes) == 0 {
-		return nil
-	}
-	sent, err := collect(ctx, q, pgx.RowToStructByPos[release], releasesSQL, hashes)
-	for _, x := range events {
-		x.Released = x.State == "" && slices.ContainsFunc(sent, func(r release) bool {
-			return r.Offset == x.Origin.Offset && r.Partition == x.Origin.Partition &&
-				(r.Topic == x.Topic || r.Topic == x.Origin.Topic.String()) && r.Hash == fmt.Sprintf("%x", x.PayloadSHA256)
-		})
-	}
-	return err
-}

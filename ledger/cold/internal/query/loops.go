@@ -13,9 +13,10 @@ import (
 // minimum duplicates; $5: cap on stored events. Cursor: $6 time, $7 scope, $8 key. $9:
 // tenants, null is all.
 const loopsSQL = `
-select s.scope, s.key, s.first, s.source
+select s.scope, s.key, s.first, s.source, coalesce(s.received, interval '0')
 from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n,
-             (array_agg(coalesce(d.source_service, '') order by d.seen_at desc))[1] as source
+             (array_agg(coalesce(d.source_service, '') order by d.seen_at desc))[1] as source,
+             (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
       from dedup_sighting d
       where d.status in ('SEEN', 'DRIFT') and d.seen_at >= $1 and d.seen_at < $2 and ($3::text is null or d.scope = $3)
         and ($9::text[] is null or split_part(d.scope, ':', 1) = any($9))
@@ -34,7 +35,7 @@ type looping struct {
 }
 
 func readLooping(r pgx.CollectableRow) (l looping, err error) {
-	if err := r.Scan(&l.Scope, &l.Key, &l.FirstSeenAt, &l.SourceService); err != nil {
+	if err := r.Scan(&l.Scope, &l.Key, &l.FirstSeenAt, &l.SourceService, &l.ReceivedEvery); err != nil {
 		return l, fmt.Errorf("reading a loop: %w", err)
 	}
 	l.FirstSeenAt = l.FirstSeenAt.UTC()

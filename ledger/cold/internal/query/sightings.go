@@ -175,5 +175,5 @@ func (s sources) describe(ctx context.Context, q snapshot, events []*ledger.Sigh
 			x.Forwarded = s.forwarded(&x.Origin, "")
 		}
 	}
-	return markReleased(ctx, q, events)
+	return markResent(ctx, q, events)
 }
