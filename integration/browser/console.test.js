@@ -197,6 +197,7 @@ test("drop a file, open the diff, release", async () => {
   const second = await page.context().newPage();
   await second.goto(`/review?place=${fixture.drift}`);
   await second.getByRole("button", { name: "Release" }).click();
+  assert.equal(await second.evaluate(() => document.activeElement?.getAttribute("name")), "reason");
   await open("/");
   assert.match(await drop(fixture.corrected), /Same key as your file, different bytes/);
   await page.getByLabel("Results").getByRole("link", { name: "77001" }).click();

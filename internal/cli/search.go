@@ -48,7 +48,7 @@ func newSearch(p *program) *cobra.Command {
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the payload, 64 hexadecimal digits")
 	c.Flags().StringVar(&f.file, "file", "", "`FILE` that holds the payload, - for stdin")
 	c.Flags().StringVar(&f.open, "open", "", "list the open items of a `KIND`: drift or invalid")
-	c.Flags().BoolVar(&f.copies, "copies", false, "list only the duplicates and dead letters")
+	c.Flags().BoolVar(&f.copies, "copies", false, "list only the duplicates and dead letters; for identical duplicates give the key or hash, not a NUMBER")
 	c.Flags().BoolVar(&f.exact, "exact", false, "look up the argument only as a whole key, which never scans")
 	c.Flags().BoolVar(&f.thorough, "thorough", false, "scan for the server's whole http.search_timeout instead of two seconds")
 	f.span.add(c)

@@ -137,3 +137,12 @@ func TestCompareOpensContainers(t *testing.T) {
 	require.Contains(t, Compare(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
 	require.Equal(t, []string{"a"}, Show(packed("a")).Rows[0].Copy.Parts)
 }
+
+func TestSummaryPrefersTheDocumentToItsEnvelope(t *testing.T) {
+	t.Parallel()
+	invoice := func(sent, amount string) []byte {
+		return []byte("UNB+UNOC:3+A+B+260101:" + sent + "+1'UNH+1+INVOIC:D:96A:UN'MOA+77:" + amount + "'UNT+3+1'UNZ+1+1'")
+	}
+	require.Equal(t, "MOA+77:100' → MOA+77:180' (and 1 more line)", Compare(invoice("0930", "100"), invoice("1330", "180")).Summary())
+	require.Contains(t, Compare(invoice("0930", "100"), invoice("1330", "100")).Summary(), "1330")
+}

@@ -1,7 +1,10 @@
 package diff
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"dedupledger/client"
@@ -28,7 +31,7 @@ func (r Result) Summary() string {
 		return strings.TrimSuffix(sentence, ".")
 	}
 	var text string
-	switch first := changed[0]; {
+	switch first := changed[max(0, slices.IndexFunc(changed, inDocument))]; {
 	case first.Original == nil:
 		text = "added " + excerpt(first.Copy)
 	case first.Copy == nil:
@@ -45,6 +48,14 @@ func (r Result) Summary() string {
 		return fmt.Sprintf("%s (and %d more lines)", text, more)
 	}
 	return text
+}
+
+// envelopeLine matches the lines of EDIFACT, X12 and SBDH that change with every transmission.
+var envelopeLine = regexp.MustCompile(`^\s*(UN[ABGHTEZ][^\pL]|(ISA|GS|ST|SE|GE|IEA)[^\pL\pN\s]|<(\w+:)?(InstanceIdentifier|CreationDateAndTime)>)`)
+
+// inDocument reports whether a change lies outside the envelope. Those are shown first.
+func inDocument(row client.DiffRow) bool {
+	return !envelopeLine.MatchString(strings.Join(cmp.Or(row.Copy, row.Original).Parts, ""))
 }
 
 // excerpt shortens a line around its first change.

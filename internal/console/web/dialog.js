@@ -20,13 +20,14 @@ import { button, failure, field, form, loading } from "./ui.js";
  * @property {() => unknown} [then] runs after a success, instead of showing the result
  */
 
-/** The last reason of each action that moves on by itself. @type {Map<string, string>} */
-const lastReasons = new Map();
+/** Asks before the page is left. @param {Event} event */
+const stay = (event) => event.preventDefault();
 
 /** Asks for a reason, runs an action and shows its result. @param {Action} action */
 export function confirm(action) {
   const [command, result] = [h("pre", { tabIndex: 0 }), h("div", { className: "result", ariaLive: "polite" })];
-  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*", autofocus: Boolean(action.then), value: (action.then && lastReasons.get(action.verb)) || "" });
+  const lastReason = `reason ${action.verb}`; // kept by actions that move on by themselves
+  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*", value: (action.then && sessionStorage.getItem(lastReason)) || "" });
   const inputs = h("fieldset", "fields", action.fields, reason);
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
@@ -46,12 +47,14 @@ export function confirm(action) {
     attempted ||= !dryRun;
     inputs.disabled = buttons.disabled = true;
     report(loading("Working…"));
+    if (!dryRun) addEventListener("beforeunload", stay);
     report(await action.send({ values, common: { reason: values.reason ?? "dry run", dryRun }, report }).catch(failure));
+    removeEventListener("beforeunload", stay);
     const done = !dryRun && !result.querySelector("[role=alert]");
     inputs.disabled = buttons.disabled = buttons.hidden = done;
     if (done) close.focus();
     if (!done || !action.then || !dialog.open || result.querySelector(".INVALID")) return;
-    lastReasons.set(action.verb, values.reason);
+    sessionStorage.setItem(lastReason, values.reason);
     dialog.remove();
     action.then();
   }
@@ -70,7 +73,10 @@ export function confirm(action) {
   showCommand();
   document.body.append(dialog);
   dialog.showModal();
-  if (action.then) reason.querySelector("input")?.select();
+  // On a checkbox, a space in the typed reason would tick it.
+  const first = [...inputs.querySelectorAll("input")].find((input) => input.type !== "checkbox");
+  first?.focus();
+  first?.select();
 }
 
 /** Command-line flags for the values that are set. @param {Record<string, string | undefined>} values */

@@ -29,7 +29,10 @@ export function senderOf(key = "") {
 }
 
 /** @param {string} partner */
-export const partnerName = (partner) => (partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner));
+export function partnerName(partner) {
+  if (partner === "flow/?") return "Unreadable tenant and flow";
+  return partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner);
+}
 
 /** @param {number} part @param {number} whole */
 export function percent(part, whole) {

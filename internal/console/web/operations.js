@@ -44,13 +44,14 @@ export function operate(name, places, expectSha256, then) {
 export function dismissMatching(filter) {
   const { reason: reasonCode, status, ...who } = filter;
   const counting = get("/v1/review/counts", { ...filter, groups: true });
+  const opened = new Date().toISOString();
   confirm({
     title: "Dismiss all that match",
     verb: "Dismiss all",
     effect: "Closes the review of these items, with an audit event for each. Nothing is sent. Items that arrive from now on stay open.",
     fields: h("div", "preview", later(counting.then(preview), "Counting…")),
     noDryRun: true,
-    command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode })],
+    command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode, until: opened })],
     async send({ common: { reason }, report }) {
       const { until } = await counting;
       let [total, more] = [0, true];
@@ -143,7 +144,7 @@ export function reopen(scope, key) {
  * @param {Api["Identity"]} me @param {Api["SightingItem"]} sighting @param {boolean} small for a table row, without keys @param {() => unknown} [then]
  */
 export function operationButtons(me, { place, state, status, origin, payloadSha256, outcome }, small, then) {
-  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released") || ["correction", "lost"].includes(outcome ?? "")) return null;
+  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released") || ["correction", "lost", "queued"].includes(outcome ?? "")) return null;
   const name = status === "INVALID" ? "redrive" : "release";
   /** @param {string} text @param {() => unknown} onclick @param {string} kind */
   const make = (text, onclick, kind) => (small ? button(text, onclick, "small") : shortcut(text, text[0].toLowerCase(), onclick, kind));

@@ -74,6 +74,7 @@ export const partyColumns = (of) => [
 const outcomes = {
   duplicate: "Held as a duplicate",
   review: "Waiting for review",
+  queued: "Queued to be sent",
   dismissed: "Dismissed",
   released: "Released to clean",
   correction: "Sent to clean as a correction",

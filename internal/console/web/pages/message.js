@@ -11,9 +11,13 @@ import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
 /** The timeline of one key. @param {View} view */
-export async function message({ me, query: { scope, key, archive } }) {
+export async function message({ me, query: { scope, key, archive, reads } }) {
   if (!scope || !key) return notice("FAIL", "This link lacks a scope or a key. ", link(url("/search"), "Search for the message"));
-  const source = (cursor = "") => get("/v1/history", { scope, key, archive, cursor, limit: 500 });
+  // Working the queue reads payloads, and those audit events would bury the copies.
+  const source = async (cursor = "") => {
+    const page = await get("/v1/history", { scope, key, archive, cursor, limit: 500 });
+    return { ...page, items: page.items.filter((event) => reads || event.action?.kind !== "payload") };
+  };
   // The timeline stands without the explanation, which is 404 for an unknown key.
   const load = () => Promise.all([source(), get("/v1/explain", { scope, key, archive }).catch(() => null)]);
   // The archive does not change, and reading it is slow.
@@ -28,7 +32,7 @@ export async function message({ me, query: { scope, key, archive } }) {
       archiveNotices(first.skippedMonths),
       explanation?.next && notice("info", explanation.next),
       row && card("Accepted copy", details(row)),
-      card("Timeline", h("div", "timeline", timeline)),
+      card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),
       explanation?.items[0] && card("Explanation", h("div", { className: "prose", tabIndex: 0 }, explanation.items.map((item) => h("p", {}, item.words)))),
     ];
   });

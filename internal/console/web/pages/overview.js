@@ -26,7 +26,7 @@ export async function overview(view) {
   );
   return [
     heading("Overview", `Verdicts of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
-    view.me.allTenants && statusBanner(),
+    view.me.allTenants ? statusBanner() : h("p", "muted", "This page does not show whether the filter is running: that needs access to all tenants."),
     live(SECONDS, totals, (t) => charts(t, range.hours)),
     lists,
     card("Flows", live(SECONDS, totals, flowTable)),
@@ -70,7 +70,7 @@ function loops(tenant) {
   /** @type {Column<Api["LoopItem"]>[]} */
   const columns = [
     { name: "Scope", kind: "csv", value: (l) => l.scope },
-    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${l.scope} · since `, time(l.firstSeenAt))] },
+    { name: "Key", kind: "wide", value: (l) => l.key, cell: (l) => [messageLink(l), h("small", {}, `${l.scope} · first processed `, time(l.firstSeenAt))] },
     ...partyColumns((/** @type {Api["LoopItem"]} */ l) => l),
     { name: "Source", kind: "csv", value: (l) => l.sourceService },
     { name: "Duplicates", kind: "number", value: (l) => l.repeats },

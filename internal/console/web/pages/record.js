@@ -37,7 +37,7 @@ export async function record({ me, query }, place) {
   );
   return [
     heading(
-      [r.status ? titles[r.status] : "Record", badge(r.status), badge(r.sighting?.state)],
+      [r.status ? titles[r.status] : "Record", badge(r.status), badge(r.sighting?.outcome === "queued" ? "queued" : r.sighting?.state)],
       [item && h("span", "about", decoded(item.document) && `${decoded(item.document)} from `, partnerName(item.partner)), messageLink(explanation, archive) || code(place)],
       stored && evidenceLink({ place, archive }),
     ),

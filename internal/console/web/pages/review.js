@@ -7,7 +7,7 @@ import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, redriveAll } from "../operations.js";
 import { filterOf, itemUrl, loadQueue, sourceOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, empty, filters, heading, link, tabs, time, timeColumns } from "../ui.js";
+import { button, card, code, empty, filters, heading, link, outcome, tabs, time, timeColumns } from "../ui.js";
 import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
@@ -60,7 +60,7 @@ function items({ me, query }) {
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(itemUrl(query, s.place, rows.indexOf(s)), decoded(s.document) || code(s.place), "document") },
     { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, s.scope)] },
-    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), !drift && h("small", {}, code(s.reason))] },
+    { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },
     { name: "Flow", kind: "csv", value: (s) => s.flow },

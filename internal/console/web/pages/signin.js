@@ -38,6 +38,7 @@ async function openSession(token = "") {
 export async function signOut() {
   try {
     await request("/v1/session", {}, { method: "DELETE" });
+    sessionStorage.clear();
     location.reload();
   } catch (error) {
     document.querySelector("main")?.prepend(failure(error));
