@@ -51,3 +51,13 @@ func TestMigrateBehindASilentHost(t *testing.T) {
 	b.command(t, []string{hosts}, "migrate", "up")
 	require.Zero(t, ask[int](t, b, "select count(*) from dedup_ledger"))
 }
+
+// Each client that asks the silent broker first waits for its request timeout.
+func TestSilentFirstBroker(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1})
+	silent, _ := silentHost(t, b.entry())
+	b.start(t, 0, "DEDUP_KAFKA_BROKERS="+silent+","+b.entry())
+	b.produce(t, orders("acme:edifact", 0, 3)...)
+	b.check(t)
+}

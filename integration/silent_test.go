@@ -20,17 +20,23 @@ func behindSilentHost(t *testing.T, postgresURL string) (setting string, tried *
 	t.Helper()
 	u, err := url.Parse(postgresURL)
 	require.NoError(t, err)
+	addr, tried := silentHost(t, u.Host)
+	u.Host = addr + "," + u.Host
+	return "DEDUP_POSTGRES_URL=" + u.String() + "&target_session_attrs=read-write", tried
+}
+
+func silentHost(t *testing.T, instead string) (addr string, tried *atomic.Int32) {
+	t.Helper()
 	p, err := proxy.Listen(proxy.AnyPort)
 	require.NoError(t, err)
 	t.Cleanup(p.Close)
 	tried = new(atomic.Int32)
 	discard := func(_, from net.Conn) { _, _ = io.Copy(io.Discard, from) }
-	p.Serve(u.Host, func() (requests, responses proxy.Pipe) {
+	p.Serve(instead, func() (requests, responses proxy.Pipe) {
 		tried.Add(1)
 		return discard, discard
 	})
-	u.Host = p.Addr() + "," + u.Host
-	return "DEDUP_POSTGRES_URL=" + u.String() + "&target_session_attrs=read-write", tried
+	return p.Addr(), tried
 }
 
 func TestSilentFirstHost(t *testing.T) {

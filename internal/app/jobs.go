@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/rollout"
 )
@@ -69,7 +70,7 @@ func (a *app) watchRedis(ctx context.Context) {
 func (a *app) watchKafka(ctx context.Context, cl *kgo.Client, checker *monitor.ACLChecker, firstCheck error) {
 	a.kafkaOutage = monitor.KafkaOutage(a.Config, outageLogInterval, a.Log)
 	a.kafkaOutage.Register(a.reg)
-	a.probe(ctx, "Kafka probe", func(ctx context.Context) error { return monitor.PingKafka(ctx, cl) }, a.kafkaOutage.Report)
+	a.probe(ctx, "Kafka probe", func(ctx context.Context) error { return clients.PingKafka(ctx, cl) }, a.kafkaOutage.Report)
 	acls := &monitor.MissingACLs{Check: checker.Check, Report: a.ready.SetMissingACLs, Interval: aclInterval, Log: a.Log}
 	if a.Config.Kafka.SASL.Mechanism == config.MSKIAM {
 		acls.Rest = mskACLInterval // CloudTrail logs a denial for each operation on each topic that the role lacks

@@ -71,7 +71,7 @@ func (s *outboxSender) open(ctx context.Context, cfg *config.Config) (err error)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, 3*outboxPingTimeout, fmt.Errorf("no answer within %s", 3*outboxPingTimeout))
 	defer cancel()
-	if err := s.router.Kafka.Ping(ctx); err != nil {
+	if err := clients.PingKafka(ctx, s.router.Kafka); err != nil {
 		return fmt.Errorf("connecting to Kafka: %w", cmp.Or(context.Cause(ctx), clients.ExplainKafka(cfg.Kafka, err)))
 	}
 	return nil
