@@ -535,7 +535,7 @@ const (
 	},
 	{
 		name: "a raw topic whose clean topic is missing consumed",
-		file: "processor/output.go",
+		file: "processor/layout.go",
 		changes: []change{{`			faults[missing.Raw] = err
 		case errors.As(err, &route):`, `		case errors.As(err, &route):`}},
 		in: integration, test: "TestOutputTopicMissing", says: `/readyz does not say`,
