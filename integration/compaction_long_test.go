@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -24,10 +25,10 @@ func TestCompactionRemovesAnUncommittedOriginal(t *testing.T) {
 	require.NoError(t, altered[0].Err)
 
 	b.produce(t, in0(order("acme:edifact", "1", 5)))
-	for range 3 { // the active segment is never compacted
-		b.produce(t, in0(keyed("acme:rest", "later", []byte("x"))))
-	}
 	until(t, "compaction removes the original", func(context.Context) (bool, error) {
+		// The active segment is never compacted, and rolls only once the broker has applied segment.ms.
+		b.produce(t, in0(keyed("acme:rest", "later", []byte("x"))))
+		<-time.After(time.Second)
 		return b.committedIn(t, b.raw[0])[0].Offset > 0, nil
 	})
 	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "gamma")

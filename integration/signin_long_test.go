@@ -22,8 +22,9 @@ import (
 
 // TestKeycloak signs users of two tenants in, in Chromium and with bearer tokens, through a
 // proxy that takes turns between two servers. Then Keycloak fails.
+//
+//nolint:paralleltest // beside the other long tests, Keycloak does not start within its time limit
 func TestKeycloak(t *testing.T) {
-	t.Parallel()
 	var servers [2]*filter
 	var turn atomic.Int64
 	front := httptest.NewUnstartedServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -59,24 +58,9 @@ func (s *Services) StartKeycloak(ctx context.Context, realm []byte) (*Keycloak, 
 			dir:     home, log: filepath.Join(home, "keycloak.log"), orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
 		}, nil
 	}
-	server.ready = server.serving
+	server.ready = func(ctx context.Context) error {
+		return answersOK(ctx, server.Issuer()+"/.well-known/openid-configuration")
+	}
 	s.onClose(server.Close)
 	return server, server.launch(ctx, 1)
-}
-
-func (k *Keycloak) serving(ctx context.Context) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, k.Issuer()+"/.well-known/openid-configuration", http.NoBody)
-	if err != nil {
-		return err
-	}
-	request.Close = true
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("the realm's configuration returned %s", response.Status)
-	}
-	return nil
 }

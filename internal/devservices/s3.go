@@ -52,13 +52,13 @@ func (s *Services) StartS3(ctx context.Context) (*S3, error) {
 			dir: folder, log: filepath.Join(folder, "minio.log"), orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
 		}, nil
 	}
-	server.ready = server.healthy
+	server.ready = func(ctx context.Context) error { return answersOK(ctx, server.URL()+"/minio/health/cluster") }
 	s.onClose(server.Close)
 	return server, server.launch(ctx, 1)
 }
 
-func (s *S3) healthy(ctx context.Context) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL()+"/minio/health/cluster", http.NoBody)
+func answersOK(ctx context.Context, url string) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (s *S3) healthy(ctx context.Context) error {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("MinIO's health check returned %s", response.Status)
+		return fmt.Errorf("%s returned %s", url, response.Status)
 	}
 	return nil
 }

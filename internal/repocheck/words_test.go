@@ -26,6 +26,7 @@ func words() []word {
 // TestWords reads every text of the tree but this file.
 func TestWords(t *testing.T) {
 	t.Parallel()
+	all := words()
 	for _, f := range treeFiles(t, ".go", ".sql", ".md", ".sh", ".yml", ".yaml", "Makefile", ".ci/run") {
 		if f.path == "internal/repocheck/words_test.go" {
 			continue
@@ -33,7 +34,7 @@ func TestWords(t *testing.T) {
 		no := 0
 		for line := range strings.SplitSeq(f.text, "\n") {
 			no++
-			for _, w := range words() {
+			for _, w := range all {
 				require.Falsef(t, w.pattern.MatchString(line), "%s:%d: %s: %s", f.path, no, w.why, strings.TrimSpace(line))
 			}
 		}
