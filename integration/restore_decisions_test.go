@@ -87,6 +87,22 @@ func TestRestoreKeepsAnActivation(t *testing.T) {
 	})
 }
 
+// Without the lost activation, nothing would say that the invoice has a key under other rules.
+func TestActivationBetweenARestoreAndTheFirstFilter(t *testing.T) {
+	t.Parallel()
+	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1, Flows: readsX12})
+	backup := o.copyData(t, pg)
+	o.changeRules(t, readsX12, readsEDIFACT)
+	invoice := in0(order("acme:strict", "1", 5))
+	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+	o.f.term(t)
+	o.putBack(t, pg, backup)
+	o.edit(t, readsEDIFACT, readsX12)
+	o.command(t, nil, "config", "activate", "--reason", "back")
+	o.f = o.start(t, 0, oneSession)
+	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+}
+
 // The backup has one of the reopened rows. The others are recovered, in either order of
 // the partitions.
 func TestRestoreKeepsAReopen(t *testing.T) {

@@ -51,19 +51,36 @@ func (a *app) Prepare(ctx context.Context) error {
 	return a.watcher().Check(ctx)
 }
 
+// RepeatLostDecisions reads the receipts that a restored database lacks. It returns a warning
+// if it could not look for them.
+func RepeatLostDecisions(ctx context.Context, cfg *config.Config, log *slog.Logger) (warning string) {
+	err := withJournal(ctx, cfg, log, func(j *decisions.Journal) error { return j.CatchUp(ctx) })
+	if err != nil {
+		return "If PostgreSQL was just restored, it may still lack activations since the backup: " + err.Error()
+	}
+	return ""
+}
+
 // ProtectDecisions gets receipts written for a command's decisions. It returns a warning if
 // a restore of PostgreSQL would still undo them.
 func ProtectDecisions(ctx context.Context, cfg *config.Config, log *slog.Logger) (warning string) {
-	const unknown = "A restore of PostgreSQL may undo this decision: "
+	err := withJournal(ctx, cfg, log, func(j *decisions.Journal) error { warning = j.Protect(ctx); return nil })
+	if err != nil {
+		return "A restore of PostgreSQL may undo this decision: " + err.Error()
+	}
+	return warning
+}
+
+func withJournal(ctx context.Context, cfg *config.Config, log *slog.Logger, do func(*decisions.Journal) error) error {
 	l, err := openLedger(ctx, cfg, "dedup receipts", log)
 	if err != nil {
-		return unknown + err.Error()
+		return err
 	}
 	defer l.Close()
 	j, err := newJournal(cfg, l, log, true)
 	if err != nil {
-		return unknown + err.Error()
+		return err
 	}
 	defer j.Close()
-	return j.Protect(ctx)
+	return do(j)
 }

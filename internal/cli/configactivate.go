@@ -40,10 +40,15 @@ func newConfigActivate(p *program) *cobra.Command {
 			if o.Actor, err = p.actor(); err != nil {
 				return err
 			}
+			var unchecked string
+			if !o.DryRun && len(o.Config.Kafka.Brokers) > 0 {
+				unchecked = app.RepeatLostDecisions(c.Context(), o.Config, p.logger(o.Config))
+			}
 			done, err := app.Activate(c.Context(), o)
 			if err != nil {
 				return err
 			}
+			p.warnUnprotected(unchecked)
 			if done.Activated {
 				defer p.warnUnprotected(app.ProtectDecisions(c.Context(), o.Config, p.logger(o.Config)))
 			}

@@ -50,16 +50,40 @@ func (j *Journal) Restore(ctx context.Context) error {
 	return nil
 }
 
+// CatchUp gives a restored database its lost decisions if no filter has done so yet. Otherwise
+// an activation would not know the rules that it replaces. Erasures are left to the filter.
+func (j *Journal) CatchUp(ctx context.Context) error {
+	if j.client == nil {
+		return nil
+	}
+	if filtered, err := j.cfg.Store.FilteredBy(ctx, j.cfg.Group); err != nil || filtered {
+		return err
+	}
+	asking, cancel := context.WithTimeout(ctx, protectWait)
+	defer cancel()
+	topic, err := j.topicID(asking, acl.Read)
+	if errors.Is(err, errNoTopic) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return j.copyAll(ctx, topic, time.Time{})
+}
+
+func (j *Journal) copyAll(ctx context.Context, topic uuid.UUID, until time.Time) error {
+	err := errOvertaken
+	for errors.Is(err, errOvertaken) {
+		err = j.copyReceipts(ctx, topic, until)
+	}
+	return err
+}
+
 // repeat applies the receipts that PostgreSQL has not seen. Unless until is zero, it returns
 // errUnfinished after that time.
 func (j *Journal) repeat(ctx context.Context, until time.Time) error {
 	topic, unusable := j.topicID(ctx, acl.Read)
 	if unusable == nil {
-		err := errOvertaken
-		for errors.Is(err, errOvertaken) {
-			err = j.copyReceipts(ctx, topic, until)
-		}
-		if err != nil {
+		if err := j.copyAll(ctx, topic, until); err != nil {
 			return err
 		}
 	}
