@@ -164,6 +164,9 @@ func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, err erro
 		sources := monthSources(month)
 		sources[2].where = "false" // searches read no archived audit events
 		m, err := v.exportMonth(ctx, month, exportOptions{sources: sources, selection: selectMissing})
+		if err == nil {
+			err = v.trimExports(ctx, month)
+		}
 		if err != nil {
 			return rows, fmt.Errorf("%s: %w", month, err)
 		}
@@ -172,4 +175,15 @@ func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, err erro
 		}
 	}
 	return rows, nil
+}
+
+// trimExports rewrites a month's export without the rows of a part that was detached after it.
+// If another restore takes the month, both become archived, and searches would list those twice.
+func (v *inventory) trimExports(ctx context.Context, month Month) error {
+	exported, archived := v.chain.parts(month, stateExported), v.chain.parts(month, stateArchived)
+	if len(exported) == 0 || len(archived) == 0 || archived[len(archived)-1].Sequence < exported[len(exported)-1].Sequence {
+		return nil
+	}
+	_, err := v.exportMonth(ctx, month, exportOptions{sources: monthSources(month), selection: selectExported})
+	return err
 }

@@ -42,10 +42,14 @@ func knowsMore(kind string) string {
 type selection int
 
 const (
-	selectAll     selection = iota // both; the export replaces the earlier ones
-	selectOnline                   // only rows in PostgreSQL
-	selectMissing                  // only rows that PostgreSQL lacks
+	selectAll      selection = iota // both; the export replaces the earlier ones
+	selectOnline                    // only rows in PostgreSQL
+	selectMissing                   // only rows that PostgreSQL lacks
+	selectExported                  // only the earlier exports' rows that no archived part has; the export replaces them
 )
+
+// detaches reports whether the export becomes an archived part at once.
+func (s selection) detaches() bool { return s == selectOnline || s == selectMissing }
 
 // merger combines a month's online rows with its parts, in temporary tables.
 type merger struct {
@@ -125,9 +129,11 @@ func (g *merger) mergeKind(ctx context.Context, s source) (string, error) {
 	if g.selection == selectMissing {
 		wins = "false"
 	}
-	for _, superseded := range []string{
-		in(exported, "n", "e") + " and n.dedup_manifest > e.dedup_manifest)", in(archived, "a", "e") + ")", in(s.table, "o", "e") + " and not (" + wins + "))",
-	} {
+	rules := []string{in(exported, "n", "e") + " and n.dedup_manifest > e.dedup_manifest)", in(archived, "a", "e") + ")"}
+	if g.selection != selectExported {
+		rules = append(rules, in(s.table, "o", "e")+" and not ("+wins+"))")
+	}
+	for _, superseded := range rules {
 		if err := g.exec(ctx, "delete from "+exported+" e where "+superseded); err != nil {
 			return "", err
 		}
@@ -135,7 +141,7 @@ func (g *merger) mergeKind(ctx context.Context, s source) (string, error) {
 	rows, err := g.count(ctx, source{table: exported, where: s.where})
 	g.rows += rows
 	list := "select " + columnList(columns) + ", ctid as ctid from "
-	if g.selection == selectMissing {
+	if g.selection == selectMissing || g.selection == selectExported {
 		return "(" + list + exported + ") merged", err
 	}
 	if err == nil && rows == 0 && len(tenants) == 0 {

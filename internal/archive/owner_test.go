@@ -175,6 +175,23 @@ func TestRestoredMonthIsMergedByContent(t *testing.T) {
 	}
 }
 
+// The first restore has some of the month's rows, and the second none.
+func TestTwoRestoresListARowOnce(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.run(RunOptions{})
+	older := f.copy()
+	newer := f.fill(march, 100).copy()
+	f.run(RunOptions{KeepOnline: true})
+	newer.sql("delete from dedup_ledger where origin_offset > 50")
+	newer.adopt()
+	older.adopt()
+	for _, key := range []string{"hdr:6", "hdr:99"} {
+		requireLookUp(t, older.searcher(), key, 1, "")
+	}
+	require.Empty(t, older.problems())
+}
+
 func TestExportThatCannotBeComparedIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)

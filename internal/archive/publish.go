@@ -9,20 +9,21 @@ import (
 // exportOptions say how exportMonth treats a month.
 type exportOptions struct {
 	sources   []source
-	selection selection // other than selectAll makes a detached part
-	lasting   bool      // the files will be the only copy
+	selection selection
+	lasting   bool // the files will be the only copy
 }
 
-// exportMonth exports, compares and publishes a month. It returns nil for an empty detached part.
+// exportMonth exports, compares and publishes a month. It returns nil for an empty detached part,
+// and for exports that cannot be rewritten because a file is missing.
 func (v *inventory) exportMonth(ctx context.Context, month Month, o exportOptions) (*manifest, error) {
 	g, sources, err := v.merge(ctx, month, o.sources, o.selection)
 	defer g.close(ctx)
-	if err != nil || o.selection == selectMissing && g.rows == 0 {
+	if err != nil || o.selection == selectMissing && g.rows == 0 || o.selection == selectExported && len(g.missing) > 0 {
 		return nil, err
 	}
 	e := v.newExporter(v.Store, month, true)
 	m := e.manifest
-	e.lasting, m.Detached, m.Lock = o.lasting, o.selection != selectAll, v.Store.LockMode()
+	e.lasting, m.Detached, m.Lock = o.lasting, o.selection.detaches(), v.Store.LockMode()
 	for _, earlier := range g.exported {
 		m.RetainUntil = later(m.RetainUntil, earlier.keepUntil).UTC()
 	}
