@@ -30,12 +30,18 @@ left join dedup_gap g on g.topic_id = q.topic and g.partition = x.part
     and (g.from_epoch, g.from_offset) <= (x.epoch, x.o) and (x.epoch, x.o) < (g.to_epoch, g.to_offset)
 where g.id is not null or ((x.epoch, x.o) < (p.w_epoch, p.w_offset)) is not true`
 
-	ownRowByKeySQL = `
-select x.i, 'NEW'` + rowColumns + `from q, x, lateral (
-    select d.* from dedup_ledger d
-    where d.h = x.h and d.first_seen_at between q.since and now() and` + sameOrigin + `and (d.closed_by is null or d.closed_by = 'reopened') limit 1) d`
+	// The index dedup_ledger_origin finds a record's row whatever the key rules were.
+	blocksSQL = `, candidates as materialized (
+    select d.* from q, (select distinct part, o / 256 as block from x) y, lateral (
+        select d.* from dedup_ledger d
+        where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset / 256 = uuid_hash_extended(q.topic, y.part) / 2 + y.block
+          and d.origin_topic = q.topic and d.origin_partition = y.part and d.alias_of is null `
+	ownInBlocks = ` offset 0) d)
+select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
 
-	// By payload hash, as below. Without its row, a correction has no window and no verdict.
+	ownRowSQL = blocksSQL + `and d.first_seen_at >= q.since and (d.closed_by is null or d.closed_by = 'reopened')` + ownInBlocks
+
+	// By payload hash. Without its row, a correction has no window and no verdict.
 	correctionSQL = `, events as materialized (
     select d.* from q, (select payload, min(o) first, max(o) last from x group by 1) y, lateral (
         select d.* from dedup_sighting d
@@ -55,18 +61,11 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     union all
     select d.status from dedup_sighting d where d.state is not null and` + sameOrigin + `limit 1) e`
 
-	// The index dedup_ledger_origin finds a record's row whatever the key rules were.
-	ownRowByOriginSQL = `, candidates as materialized (
-    select d.* from q, (select distinct part, o / 256 as block from x) y, lateral (
-        select d.* from dedup_ledger d
-        where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset / 256 = uuid_hash_extended(q.topic, y.part) / 2 + y.block
-          and d.origin_topic = q.topic and d.origin_partition = y.part
-          and d.alias_of is null and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
+	// After the events, a row counts even if it was closed or is older than expected.
+	anyOwnRowSQL = blocksSQL + `and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
           and (d.closed_by is distinct from 'learned' or not exists ( -- recovery may have made it a duplicate
               select from dedup_sighting s where s.scope = d.scope and s.key = d.key and s.origin_topic = d.origin_topic
-                and s.origin_partition = d.origin_partition and s.origin_epoch = d.origin_epoch and s.origin_offset = d.origin_offset))
-        offset 0) d)
-select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where d.payload_sha256 = x.payload and` + sameOrigin
+                and s.origin_partition = d.origin_partition and s.origin_epoch = d.origin_epoch and s.origin_offset = d.origin_offset))` + ownInBlocks
 
 	// A duplicate may have no event. It needs a row that is not that of a later record.
 	earlier     = ` (d.origin_topic = q.topic and d.origin_partition = x.part and d.origin_offset >= x.o) is not true `
@@ -114,7 +113,7 @@ func (s ActionStore) Verdicts(ctx context.Context, regs []ledger.Registration, s
 		if _, err := tx.Exec(ctx, `set local enable_seqscan = off; set local enable_bitmapscan = off; set local jit = off; set local plan_cache_mode = force_custom_plan`); err != nil {
 			return err
 		}
-		if err := v.lookUpEach(ctx, tx, withoutOutputSQL, ownRowByKeySQL, correctionSQL, eventSQL, ownRowByOriginSQL); err != nil {
+		if err := v.lookUpEach(ctx, tx, withoutOutputSQL, ownRowSQL, correctionSQL, eventSQL, anyOwnRowSQL); err != nil {
 			return err
 		}
 		v.passTombstones()
@@ -185,7 +184,7 @@ func (v *verdictLookup) lookUpEach(ctx context.Context, tx pgx.Tx, statements ..
 }
 
 func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error {
-	open, args := v.params(sql != withoutOutputSQL && sql != ownRowByKeySQL) // these two see every record and need no text
+	open, args := v.params(sql != withoutOutputSQL && sql != ownRowSQL) // these two see every record and need no text
 	if len(open) == 0 {
 		return nil
 	}

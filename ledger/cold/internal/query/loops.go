@@ -13,9 +13,10 @@ import (
 // minimum duplicates; $5: cap on stored events. Cursor: $6 time, $7 scope, $8 key. $9:
 // tenants, null is all.
 const loopsSQL = `
-select s.scope, s.key, s.first, s.source, coalesce(s.received, interval '0')
-from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n,
-             (array_agg(coalesce(d.source_service, '') order by d.seen_at desc))[1] as source,
+select s.scope, s.key, s.first, coalesce((
+           select d.source_service from dedup_sighting d where d.seen_at = s.last and d.scope = s.scope and coalesce(d.row_key, d.key) = s.key limit 1), ''),
+       coalesce(s.received, interval '0')
+from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n, max(d.seen_at) as last,
              (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
       from dedup_sighting d
       where d.status in ('SEEN', 'DRIFT') and d.seen_at >= $1 and d.seen_at < $2 and ($3::text is null or d.scope = $3)

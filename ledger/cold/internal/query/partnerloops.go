@@ -66,10 +66,7 @@ func (u *unstored) before(t time.Time, n int64) int64 {
 // addLoops counts the loops, and the duplicates that have no event. Otherwise a partner that
 // resends one message 50,000 times would rank with 100.
 func (p *partnerSums) addLoops(ctx context.Context, s snapshot, args []any, keep int) error {
-	all, err := collect(ctx, s, func(r pgx.CollectableRow) (c candidate, err error) {
-		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest)
-		return c, err
-	}, loopCandidatesSQL, append(args, p.least, maxLoops, p.frequent)...)
+	all, err := p.candidates(ctx, s, args)
 	if err != nil {
 		return err
 	}
@@ -95,6 +92,16 @@ func (p *partnerSums) addLoops(ctx context.Context, s snapshot, args []any, keep
 		p.addLoop(&all[i])
 	}
 	return err
+}
+
+func (p *partnerSums) candidates(ctx context.Context, s snapshot, args []any) ([]candidate, error) {
+	if len(p.frequent) == 0 {
+		return nil, nil // this saves a second scan of the events
+	}
+	return collect(ctx, s, func(r pgx.CollectableRow) (c candidate, err error) {
+		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest)
+		return c, err
+	}, loopCandidatesSQL, append(args, p.least, maxLoops, p.frequent)...)
 }
 
 // withWatched adds the retry-loop monitor's keys, whose events may all precede the range.
