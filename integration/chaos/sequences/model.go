@@ -141,7 +141,8 @@ func (m *model) entry(msg message, variant int) *entry {
 func (m *model) hasKey(r *record) bool { return r.message.flow != strict || m.rules == 1 }
 
 // entriesFor returns the entries by which a record may be judged, and whether it may be INVALID.
-// docs/rule-changes.md: a key of replaced rules counts while it is live with the same payload.
+// docs/rule-changes.md: a key of replaced rules counts while it is live with the same payload,
+// or has had that payload released.
 func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	var old *entry
 	switch msg := r.message; {
@@ -154,10 +155,13 @@ func (m *model) entriesFor(r *record) (entries []*entry, invalid bool) {
 	default:
 		return []*entry{m.entry(msg, 0)}, false
 	}
+	released := m.last(func(x *record) bool {
+		return old.live != nil && len(x.releases) > 0 && x.revision == r.revision && x.out.firstID == old.live.out.id
+	})
 	switch {
-	case old.unsure:
+	case old.unsure, released != nil && released.excused:
 		return append(entries, old), invalid
-	case old.live != nil && old.live.revision == r.revision:
+	case released != nil, old.live != nil && old.live.revision == r.revision:
 		return []*entry{old}, false
 	default:
 		return entries, invalid

@@ -112,6 +112,9 @@ func (r *run) replay(ctx context.Context, s step) error {
 		return err
 	}
 	t, id := r.kafka.topics[raw], fmt.Sprint("replay-", r.commands)
+	if r.model.last(func(x *record) bool { return x.at.topic == t.id }) == nil {
+		return nil // an empty range is bad usage
+	}
 	again := s.variant == "again" && r.replayed != ""
 	if again {
 		id = r.replayed
