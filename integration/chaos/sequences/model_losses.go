@@ -94,8 +94,11 @@ func (m *model) started(topic string, partitions int32) {
 }
 
 // outputsGone notes that the product has blocked a partition for its deleted outputs.
+// A partition that is newer than the backup is recovered only from its log start (docs/runbook.md).
 func (m *model) outputsGone(p partition) {
-	m.excuse("its partition blocked with outputs_gone", func(r *record) bool { return r.at.partition == p && r.lost && r.outGone })
+	m.excuse("its partition blocked with outputs_gone", func(r *record) bool {
+		return r.at.partition == p && r.lost && (r.outGone || r.rawGone && !m.positions[p] && !r.is(statusNew))
+	})
 }
 
 // gap notes a range that the product reports as having no outputs.
