@@ -102,8 +102,8 @@ test-matrix: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL, Redis and Valkey
 	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
 
-# Keep each part under 20 minutes on two cores. It can be run alone: make long-controls
-LONG_PARTS := long-integration long-packages long-race-integration long-race-packages long-controls long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
+# Keep each part under 20 minutes on two cores. It can be run alone: make long-packages
+LONG_PARTS := long-integration long-packages long-race-integration long-race-packages long-controls-program long-controls-packages long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
 all_but = $(filter-out dedupledger/$(1),$(shell $(GO) list ./...))
 NATIVE := DEDUP_TEST_SERVICES=native $(MAKE) --no-print-directory
 
@@ -121,8 +121,10 @@ long-race-integration: ## make test with the race detector in ./integration/...
 	@$(NATIVE) test TESTFLAGS='-race $(TESTFLAGS)' PACKAGES=./integration/...
 long-race-packages: ## make test with the race detector in all other packages
 	@$(NATIVE) test TESTFLAGS='-race $(TESTFLAGS)' PACKAGES='$(call all_but,integration dedupledger/integration/%)'
-long-controls: ## all mutants
-	@$(NATIVE) controls
+long-controls-program: ## the mutants that tests of the built program catch
+	@$(NATIVE) controls ARGS='-kind program'
+long-controls-packages: ## all other mutants
+	@$(NATIVE) controls ARGS='-kind package'
 long-fuzz-keys: ## the fuzz tests of key extraction
 	@$(NATIVE) fuzz PACKAGES=./topics/msgkey
 long-fuzz-rest: ## all other fuzz tests

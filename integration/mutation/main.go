@@ -28,6 +28,7 @@ func main() { os.Exit(run(os.Args[1:])) }
 func run(args []string) int {
 	flags := flag.NewFlagSet("controls", flag.ContinueOnError)
 	only := flags.String("run", ".", "only the mutants whose name matches `regexp`")
+	kind := flags.String("kind", "", "only the mutants of this `kind`: program (tested through the built program) or package")
 	timeout := flags.Duration("timeout", 10*time.Minute, "limit for one test")
 	jobs := flags.Int("jobs", min(2*runtime.GOMAXPROCS(0), 8), "`number` of mutants tested at a time")
 	if err := flags.Parse(args); err != nil {
@@ -45,9 +46,9 @@ func run(args []string) int {
 		fmt.Fprintln(os.Stderr, "controls:", err)
 		return 1
 	}
-	selected := selectMutants(wanted)
+	selected := selectMutants(wanted, *kind)
 	if len(selected) == 0 {
-		fmt.Fprintf(os.Stderr, "controls: no mutant matches %q\n", *only)
+		fmt.Fprintf(os.Stderr, "controls: no mutant matches -run %q -kind %q\n", *only, *kind)
 		return 2
 	}
 	caught := checkAll(ctx, selected, root, max(*jobs, 1), *timeout)
@@ -60,7 +61,7 @@ func run(args []string) int {
 
 // selectMutants puts the integration tests first. Some catch their mutant only by
 // a timeout, and the other mutants compile meanwhile.
-func selectMutants(wanted *regexp.Regexp) []*control {
+func selectMutants(wanted *regexp.Regexp, kind string) []*control {
 	var first, rest []*control
 	for i := range controls {
 		switch c := &controls[i]; {
@@ -71,7 +72,7 @@ func selectMutants(wanted *regexp.Regexp) []*control {
 			rest = append(rest, c)
 		}
 	}
-	return append(first, rest...)
+	return map[string][]*control{"": append(first, rest...), "program": first, "package": rest}[kind]
 }
 
 // checkAll prints each result as it arrives.
