@@ -29,8 +29,8 @@ func TestMonths(t *testing.T) {
 	t.Log("\n", r.stderr, r.stdout, b.command(t, nil, "months", "list"))
 	require.Zero(t, r.code)
 	require.Contains(t, r.stderr, "2001-01: building the prefix index")
-	require.Regexp(t, `^months made +\S+ \S+\nunfinished indexes dropped +none\nprefix indexes built +2001-01\nheadroom +1\d\d days\n$`, r.stdout)
-	require.Regexp(t, `\n2001-01,70,[1-9]\d+,closed,yes\n.*,current,no\n(.*,ready,no\n){5}$`, b.command(t, nil, "months", "list", "-o", "csv"))
+	require.Regexp(t, `^months made +\S+ \S+\nunfinished indexes dropped +none\nmonths indexed +2001-01\nheadroom +1\d\d days\n$`, r.stdout)
+	require.Regexp(t, `\n2001-01,70,[1-9]\d+,closed,yes,btree\n.*,current,no,bloom\n(.*,ready,no,bloom\n){5}$`, b.command(t, nil, "months", "list", "-o", "csv"))
 
 	r = b.try(t, append(owner, "DEDUP_MONTHS_PREFIX_INDEX=all", "DEDUP_MONTHS_AHEAD=6"), "months", "ensure", "-q", "-o", "json")
 	require.Empty(t, r.stderr)

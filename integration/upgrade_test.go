@@ -66,6 +66,12 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	current := b.start(t, 0, patient)
 	sendAndCheck()
 	current.requireOffsetsAccepted(t)
+
+	t.Log("the payload B-tree stays until the months are maintained")
+	require.Contains(t, b.command(t, nil, "months", "list", "-o", "csv"), ",btree\n")
+	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "months", "ensure")
+	require.NotContains(t, b.command(t, nil, "months", "list", "-o", "csv"), "ready,no,btree")
+	sendAndCheck()
 	current.term(t)
 
 	t.Log("the release starts again on a schema several versions ahead")
@@ -74,8 +80,9 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	old = b.startReleased(t, r, 0)
 	sendAndCheck()
 	old.requireOffsetsAccepted(t)
+	hash := ask[string](t, b, "select min(encode(payload_sha256, 'hex')) from dedup_ledger where scope = 'beta:edifact'")
 	for _, query := range [][]string{
-		{"search", "edifact:*", "--scope", "beta:edifact"}, {"search", "--open", "drift"}, {"report"},
+		{"search", "edifact:*", "--scope", "beta:edifact"}, {"search", "--sha256", hash}, {"search", "--open", "drift"}, {"report"},
 	} {
 		require.Contains(t, b.releasedCommand(t, r, nil, append(query, "--server", old.url)...), "beta:edifact")
 	}

@@ -12,15 +12,15 @@ import (
 func TestMonthsFormats(t *testing.T) {
 	t.Parallel()
 	for format, want := range map[string]string{
-		"table": "MONTH    ROWS      SIZE    STATE   PREFIX INDEX\n2026-09  98114203  41 GiB  closed  yes\n2026-12  0         96 KiB  ready   no\n",
-		"csv":   "month,rows,bytes,state,prefixIndex\n2026-09,98114203,44023414784,closed,yes\n2026-12,0,98304,ready,no\n",
-		"jsonl": `{"month":"2026-09","rows":98114203,"bytes":44023414784,"state":"closed","prefixIndex":"yes"}` + "\n" +
-			`{"month":"2026-12","rows":0,"bytes":98304,"state":"ready","prefixIndex":"no"}` + "\n",
+		"table": "MONTH    ROWS      SIZE    STATE   PREFIX INDEX  PAYLOAD INDEX\n2026-09  98114203  41 GiB  closed  yes           btree\n2026-12  0         96 KiB  ready   no            bloom\n",
+		"csv":   "month,rows,bytes,state,prefixIndex,payloadIndex\n2026-09,98114203,44023414784,closed,yes,btree\n2026-12,0,98304,ready,no,bloom\n",
+		"jsonl": `{"month":"2026-09","rows":98114203,"bytes":44023414784,"state":"closed","prefixIndex":"yes","payloadIndex":"btree"}` + "\n" +
+			`{"month":"2026-12","rows":0,"bytes":98304,"state":"ready","prefixIndex":"no","payloadIndex":"bloom"}` + "\n",
 	} {
 		var out strings.Builder
 		require.NoError(t, (&program{output: format, stdout: &out}).printMonths([]ledger.Month{
-			{Name: "2026-09", Rows: 98114203, Bytes: 41 << 30, State: ledger.MonthClosed, PrefixIndex: ledger.IndexValid},
-			{Name: "2026-12", Bytes: 96 << 10, State: ledger.MonthReady, PrefixIndex: ledger.IndexMissing},
+			{Name: "2026-09", Rows: 98114203, Bytes: 41 << 30, State: ledger.MonthClosed, PrefixIndex: ledger.IndexValid, PayloadIndex: "btree"},
+			{Name: "2026-12", Bytes: 96 << 10, State: ledger.MonthReady, PrefixIndex: ledger.IndexMissing, PayloadIndex: "bloom"},
 		}))
 		require.Equal(t, want, out.String())
 	}
