@@ -162,7 +162,7 @@ func (g *growing) search(ctx context.Context) error {
 	defer l.Close()
 	var seconds []float64
 	for i := range int64(searches) {
-		hash := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(g.o.rows-i*(g.o.rows/g.o.months/searches)))) //nolint:gosec // positive
+		hash := sha256.Sum256(binary.BigEndian.AppendUint64(nil, uint64(g.o.rows-i*(g.o.rows/g.o.months/searches))))
 		began := time.Now()
 		found, err := l.Registrations(ctx, &ledger.RegistrationsQuery{Tenants: everyTenant{}, PayloadSHA256: &hash})
 		if err != nil {

@@ -58,7 +58,7 @@ func (s *stage) runReplay(ctx context.Context) error {
 func (s *stage) changeRules(ctx context.Context, set *setting) error {
 	text, err := os.ReadFile(set.config)
 	if err == nil {
-		err = os.WriteFile(set.config, append(text, `flows: [{match: "*:*", namespace: changed}]`...), 0o600) //nolint:gosec // the benchmark's own file
+		err = os.WriteFile(set.config, append(text, `flows: [{match: "*:*", namespace: changed}]`...), 0o600)
 	}
 	if err != nil {
 		return err

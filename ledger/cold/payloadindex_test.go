@@ -51,8 +51,12 @@ func TestReopenReplayAndSearchWithoutThePayloadTree(t *testing.T) {
 	b.l = b.open(cold.Config{KeepPerKey: 1})
 	s := b.session(1, 0)
 	records := []rec{
-		{offset: 0, key: "p", aliases: []string{"a"}, payload: "x"}, {offset: 1, key: "p", payload: "x"}, {offset: 2, key: "p", payload: "x"},
-		{offset: 3, key: "q", payload: "y"}, {offset: 4, key: "q", payload: "z"}, {offset: 5, key: "q", payload: "y"},
+		{offset: 0, key: "p", aliases: []string{"a"}, payload: "x"},
+		{offset: 1, key: "p", payload: "x"},
+		{offset: 2, key: "p", payload: "x"},
+		{offset: 3, key: "q", payload: "y"},
+		{offset: 4, key: "q", payload: "z"},
+		{offset: 5, key: "q", payload: "y"},
 	}
 	s.run(records...)
 	b.exec(`update dedup_position set w_epoch = d_epoch, w_offset = d_offset`)
