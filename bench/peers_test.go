@@ -67,8 +67,8 @@ func TestFailedLaneIsReportedWithoutARate(t *testing.T) {
 	lanes, load := allLanes(), allWorkloads(1, 1, 1)[0]
 	results := []laneResult{
 		{lane: lanes[0], trials: []trialResult{at(9000), at(1000), at(3000)}},
-		{lane: lanes[2], err: errors.New("did not start\nits log")},
-		{lane: lanes[3], trials: []trialResult{at(2000)}},
+		{lane: lanes[1], err: errors.New("did not start\nits log")},
+		{lane: lanes[2], trials: []trialResult{at(2000)}},
 	}
 	var table strings.Builder
 	printTable(&table, load, results)
