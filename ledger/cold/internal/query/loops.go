@@ -14,7 +14,8 @@ import (
 // tenants, null is all.
 const loopsSQL = `
 select s.scope, s.key, s.first, coalesce((
-           select d.source_service from dedup_sighting d where d.seen_at = s.last and d.scope = s.scope and coalesce(d.row_key, d.key) = s.key limit 1), ''),
+           select d.source_service from dedup_sighting d
+           where d.seen_at >= $1 and d.seen_at < $2 and d.seen_at = s.last and d.scope = s.scope and coalesce(d.row_key, d.key) = s.key limit 1), ''),
        coalesce(s.received, interval '0')
 from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n, max(d.seen_at) as last,
              (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
