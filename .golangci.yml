@@ -5,7 +5,7 @@ version: "2"
 run:
   timeout: 10m
   tests: true
-  build-tags: [docker, faultpoints, long, tools]
+  build-tags: [docker, faultpoints, long, schemathesis, tools]
   modules-download-mode: readonly
   allow-parallel-runners: true
 

@@ -85,11 +85,9 @@ test-unit: ## run the tests that need no services
 test: servers ## run the unit tests and the quick tests on real Kafka, Redis and PostgreSQL
 	@$(WITH_SERVICES) $(SUITE) quick $(TESTFLAGS)
 
-# Schemathesis fuzzes only in test-long.
 .PHONY: test-tools
-test-tools: ARGS = --phases examples,coverage
-test-tools: services example-dependencies $(VENV)/installed $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
-	@$(SCHEMATHESIS) $(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
+test-tools: services example-dependencies $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
+	@$(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
 test-slow: $(NPM) ## run the tests with the build tag long
@@ -260,7 +258,7 @@ $(VENV)/installed: integration/testdata/schemathesis.txt
 
 .PHONY: schemathesis
 schemathesis: services-if-needed $(VENV)/installed ## check dedup serve against its OpenAPI document with generated requests
-	$(SCHEMATHESIS) $(WITH_SERVICES) $(GO) test -tags tools -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
+	$(SCHEMATHESIS) $(WITH_SERVICES) $(GO) test -tags schemathesis -count=1 -v -timeout 30m -run '^TestSchemathesis$$' ./integration
 
 .PHONY: fuzz
 fuzz: ## run each fuzz test of PACKAGES for FUZZTIME (30s)
