@@ -1,8 +1,10 @@
 package integration
 
 import (
+	"bufio"
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -128,18 +130,33 @@ func TestUndeliveredNewIsWithdrawn(t *testing.T) {
 	t.Run("client gone", func(t *testing.T) {
 		t.Parallel()
 		b := newAPIBundle(t, setup{})
-		f := b.serve(t)
+		f := b.serve(t, endlessLockWaits()...)
 		f.firstVerdict(t, "first")
-		release := b.lockScopesLike(t, "acme:as4")
-		c := f.dial(t)
-		require.NoError(t, f.checkRequest(t, checkBody("late", "")).Write(c))
-		b.awaitSQL(t, scopeIsAwaited)
-		require.NoError(t, c.Close())
-		f.awaitReady(t)
-		release()
-		b.awaitSQL(t, `select exists (select from dedup_ledger where key = 'hdr:late' and closed_by = 'withdrawn')`)
-		require.Equal(t, "NEW", f.firstVerdict(t, "late"))
+		// Nothing shows when the server notices a disconnect. It may be before the row is written
+		// or after the response, so try until it is in between.
+		for n := 0; !ask[bool](t, b, `select exists (select from dedup_ledger where closed_by = 'withdrawn')`); n++ {
+			require.Less(t, n, 10, "no row was withdrawn")
+			key := fmt.Sprint("late", n)
+			if !b.leaveDuringCall(t, f, key) {
+				require.Equal(t, "NEW", f.firstVerdict(t, key))
+			}
+		}
 	})
+}
+
+// leaveDuringCall half-closes the connection while the call waits for its scope. It reports
+// whether a verdict was sent anyway.
+func (b *bundle) leaveDuringCall(t *testing.T, f *filter, key string) (answered bool) {
+	t.Helper()
+	release := b.lockScopesLike(t, "acme:as4")
+	c := f.dial(t).(*net.TCPConn)
+	require.NoError(t, f.checkRequest(t, checkBody(key, "")).Write(c))
+	b.awaitSQL(t, scopeIsAwaited)
+	require.NoError(t, c.CloseWrite())
+	f.awaitReady(t)
+	release()
+	status, _ := bufio.NewReader(c).ReadString('\n')
+	return strings.Contains(status, " 200 ")
 }
 
 func (f *filter) checkRequest(t *testing.T, body string) *http.Request {
