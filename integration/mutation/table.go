@@ -316,7 +316,7 @@ var controls = []control{
 	{
 		name:    "the group's offset is read before the claim alone",
 		file:    "processor/fencing.go",
-		changes: []change{{`if g, stable := now[p]; !stable || g != before[p] {`, `if g, stable := now[p]; !stable && g != before[p] {`}},
+		changes: []change{{`if g, stable := now[p]; !stable || g != before[p] {`, `if _ = now; false {`}},
 		in:      unit, test: "TestTheGroupsOffsetIsReadBehindTheClaim", says: `although the offset is about to change`,
 	},
 	{
