@@ -105,7 +105,7 @@ func console(ctx context.Context, s *stage, o options) error {
 	if err := h.searchNumbers(ctx, s, o.lasts); err != nil {
 		return err
 	}
-	if err := awaitDailySums(ctx, s); err != nil {
+	if err := awaitSums(ctx, s); err != nil {
 		return err
 	}
 	recent := h.first(time.Now().AddDate(0, 0, -28))
@@ -153,13 +153,13 @@ func filterBesidePages(ctx context.Context, s *stage, o options) error {
 	return nil
 }
 
-func awaitDailySums(ctx context.Context, s *stage) error {
+func awaitSums(ctx context.Context, s *stage) error {
 	say("waiting up to a minute for the daily sums")
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()
 	var err error
 	for done := false; err == nil && !done; time.Sleep(time.Second) {
-		err = s.pool.QueryRow(ctx, "select count(distinct day) >= 30 from dedup_day").Scan(&done)
+		err = s.pool.QueryRow(ctx, "select count(distinct day) >= 30 and not exists (select from dedup_sum_change) from dedup_day").Scan(&done)
 	}
 	if err != nil {
 		return fmt.Errorf("waiting for the daily sums: %w", err)

@@ -18,6 +18,7 @@ const (
 	pingInterval         = time.Second
 	rulesInterval        = 2 * time.Second
 	transactionsInterval = 5 * time.Second
+	eventSumsInterval    = 5 * time.Second
 	aclInterval          = 10 * time.Second
 	clockInterval        = 10 * time.Second
 	gapsInterval         = 15 * time.Second
@@ -35,7 +36,8 @@ func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
-	a.background(ctx, "daily sums", monitor.DailySums(a.cold.SumDays, dailySumsInterval, a.Log))
+	a.background(ctx, "daily sums", monitor.Sums(a.cold.SumDays, dailySumsInterval, a.Log))
+	a.background(ctx, "event sums", monitor.Sums(a.cold.SumEvents, eventSumsInterval, a.Log))
 	a.watchArchive(ctx)
 	a.pgOutage = monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
 	a.pgOutage.Register(a.reg)

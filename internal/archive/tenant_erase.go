@@ -155,6 +155,9 @@ const tenantTablesSQL = `select name from (select relname::text from pg_class
 where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|hour|day)$'
 union all ` + restoredSQL + `) t(name) order by name = 'dedup_day', name`
 
+// The sums of events name keys and partners. The job that holds this lock rebuilds them.
+const dropSumsSQL = `select pg_advisory_xact_lock(hashtext('dedup_sums')); delete from dedup_sum_day`
+
 // eraseRows deletes the rows d of the months that meet condition, and all the tenant's rows elsewhere.
 func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition string) error {
 	tables, err := collect(ctx, a.Conn, pgx.RowTo[string], tenantTablesSQL)
@@ -169,6 +172,9 @@ func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition stri
 		if err := a.eraseTable(ctx, o, table, where); err != nil {
 			return fmt.Errorf("%s: %w", table, err)
 		}
+	}
+	if err := a.exec(ctx, dropSumsSQL); err != nil {
+		return fmt.Errorf("dedup_sum_day: %w", err)
 	}
 	left, err := a.countTenant(ctx, &o.TenantOptions)
 	if err == nil && left.Rows+left.Sightings+left.HourlyCounts > 0 {

@@ -50,16 +50,27 @@ type Partners struct {
 	Searched ledger.Span
 }
 
-// Add counts t in the period that starts at the given time.
+// Add counts t in the total, and in the period that starts at the given time.
 func (p *PartnerStats) Add(at time.Time, t Tally) {
+	p.AddTotal(t)
+	p.AddPeriod(at, t)
+}
+
+// AddTotal counts t in the total only. A loop can span periods, so AddLoop counts those.
+func (p *PartnerStats) AddTotal(t Tally) { p.add(t) }
+
+// AddPeriod counts t in one period only.
+func (p *PartnerStats) AddPeriod(at time.Time, t Tally) {
 	i, found := slices.BinarySearchFunc(p.Periods, at, func(x Period, at time.Time) int { return x.At.Compare(at) })
 	if !found {
 		p.Periods = slices.Insert(p.Periods, i, Period{At: at})
 	}
-	for _, sum := range []*Tally{&p.Tally, &p.Periods[i].Tally} {
-		sum.Resends, sum.Drifts, sum.DeadLetters = sum.Resends+t.Resends, sum.Drifts+t.Drifts, sum.DeadLetters+t.DeadLetters
-	}
-	p.Periods[i].Loops += t.Loops // a loop can span periods, so AddLoop counts the total
+	p.Periods[i].add(t)
+	p.Periods[i].Loops += t.Loops
+}
+
+func (t *Tally) add(more Tally) {
+	t.Resends, t.Drifts, t.DeadLetters = t.Resends+more.Resends, t.Drifts+more.Drifts, t.DeadLetters+more.DeadLetters
 }
 
 // AddLoop counts a loop, and keeps the largest for listing.

@@ -3,6 +3,7 @@ package cold
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -95,4 +96,20 @@ func (l *Ledger) ExplainStretch(ctx context.Context, in ledger.PageRange, scopes
 	var plans []string
 	_, err := withPlans(*l.primary, &plans).CacheEntriesIn(ctx, in, scopes)
 	return strings.Join(plans, ""), err
+}
+
+// SumEventsBefore is SumEvents at an earlier time.
+func (l *Ledger) SumEventsBefore(ctx context.Context, at time.Time) error {
+	return l.sumEventsBefore(ctx, at, false)
+}
+
+// SettledBesideTransaction returns when a transaction began, and up to when SumEvents would sum while it is open.
+func (l *Ledger) SettledBesideTransaction(ctx context.Context) (began, settled time.Time, err error) {
+	err = pgx.BeginFunc(ctx, l.pool, func(tx pgx.Tx) error {
+		if err = tx.QueryRow(ctx, `select now()`).Scan(&began); err == nil {
+			settled, _, err = l.settled(ctx)
+		}
+		return err
+	})
+	return began, settled, err
 }

@@ -41,6 +41,10 @@ func needs() (privileges, objects []string) {
 		{"select insert update", "dedup_lease"},
 		{"select insert update", "dedup_decision"},
 		{"select insert update delete", "dedup_day"},
+		{"select insert update delete", "dedup_sum_day"},
+		{"select insert update", "dedup_sum_partner"},
+		{"select insert update", "dedup_sum_key"},
+		{"select delete", "dedup_sum_change"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
 			privileges, objects = append(privileges, p), append(objects, n.object)

@@ -3,29 +3,27 @@ package query
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
-// Finds candidates by their stored events. $1, $2: time range; $3: scope, null is any; $4:
-// minimum duplicates; $5: cap on stored events. Cursor: $6 time, $7 scope, $8 key. $9:
-// tenants, null is all.
-const loopsSQL = `
-select s.scope, s.key, s.first, coalesce((
-           select d.source_service from dedup_sighting d
-           where d.seen_at >= $1 and d.seen_at < $2 and d.seen_at = s.last and d.scope = s.scope and coalesce(d.row_key, d.key) = s.key limit 1), ''),
-       coalesce(s.received, interval '0')
-from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as n, max(d.seen_at) as last,
-             (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
-      from dedup_sighting d
-      where d.status in ('SEEN', 'DRIFT') and d.seen_at >= $1 and d.seen_at < $2 and ($3::text is null or d.scope = $3)
-        and ($9::text[] is null or split_part(d.scope, ':', 1) = any($9))
-      group by 1, 2, 3) s
-where s.n >= least($4::bigint, $5::bigint) and s.first is not null
-  and ($6::timestamptz is null or s.first < $6 or s.first = $6 and (s.scope, s.key) > ($7, $8))
-order by s.first desc, s.scope, s.key limit $10`
+// Finds candidates by their stored events. $14: scope, null is any; $15: minimum events.
+// Cursor: $16 time, $17 scope, $18 key.
+var loopsSQL = `
+select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.received, interval '0')
+from (select * from (` + frequentRowsSQL + `) c
+      where ($14::text is null or c.scope = $14)
+        and ($16::timestamptz is null or c.first < $16 or c.first = $16 and (c.scope, c.key) > ($17, $18))
+      order by c.first desc, c.scope, c.key offset 0) c
+cross join lateral (
+    select (array_agg(d.source_service order by d.seen_at desc))[1] as source,
+           (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
+    from ` + rowEventsSQL + ` having count(*) >= $15) e
+order by c.first desc, c.scope, c.key limit $19`
 
 const loopRowSQL = `
 select d.flow, d.retry_count, d.drift_count, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()
@@ -57,7 +55,7 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 		return nil, err
 	}
 	answer := &ledger.Loops{}
-	err = r.read(ctx, r.Timeout, "listing loops", func(ctx context.Context, s snapshot) error {
+	err = r.filtered(ctx, "listing loops", &review.Filter{Tenants: q.Tenants}, func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, ledger.DefaultSince)
 		all, err := r.loopRows(ctx, s, q, g)
 		if err != nil {
@@ -79,7 +77,12 @@ func (r *Reader) Loops(ctx context.Context, q *ledger.LoopsQuery) (*ledger.Loops
 }
 
 func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery, g *pager) ([]looping, error) {
-	names, err := tenantNames(ctx, s, q.Tenants)
+	span, least := ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}, min(q.MinRepeats, int64(r.KeepPerKey))
+	args, err := filterArgs(ctx, s, &review.Filter{Tenants: q.Tenants}, span.Since, span.Until)
+	if err != nil {
+		return nil, err
+	}
+	frequent, err := frequentArgs(ctx, s, span, least)
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +90,7 @@ func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery,
 	if g.begun {
 		at = micro(g.At)
 	}
-	return collect(ctx, s, readLooping, loopsSQL, micro(g.Since), micro(g.Till), OrNull(q.Scope), q.MinRepeats, r.KeepPerKey,
-		at, g.key(0), g.key(1), names, g.limit+1)
+	return collect(ctx, s, readLooping, loopsSQL, slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1})...)
 }
 
 // loopsOf confirms candidates against their rows, which count every duplicate.

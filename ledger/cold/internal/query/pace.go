@@ -19,9 +19,9 @@ const (
 	scanMargin = 400 * time.Millisecond
 )
 
-// A filter has a backlog if $1 records are decided and not yet known to be committed.
+// BacklogSQL tells whether a filter has a backlog: whether $1 records are decided and not yet known to be committed.
 // A replica's scans cost it nothing.
-const backlogSQL = `
+const BacklogSQL = `
 select not pg_is_in_recovery() and coalesce(sum(d_offset - w_offset), 0) >= $1
 from dedup_position where updated_at > now() - interval '5 seconds'`
 
@@ -35,7 +35,7 @@ func (r *Reader) NewBudget() *rate.Limiter {
 // findBudget sets p.budget if the scans must be paced.
 func (p *prefixed) findBudget(ctx context.Context, s snapshot) error {
 	var backlog bool
-	err := s.tx.QueryRow(ctx, backlogSQL, ledger.MaxChunk).Scan(&backlog)
+	err := s.tx.QueryRow(ctx, BacklogSQL, ledger.MaxChunk).Scan(&backlog)
 	if backlog && !p.q.Thorough {
 		p.budget = p.r.Budget
 	}

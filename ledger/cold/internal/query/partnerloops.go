@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -14,11 +15,12 @@ import (
 
 const maxLoops = 5000
 
-// Rows with at least $8 stored duplicates in the range; $9 limits them, and $10 has their hashes.
+// Rows with at least $14 stored duplicates in the range; $15 limits them.
 var loopCandidatesSQL = `
-select d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, min(d.flow), count(*), min(d.seen_at), max(d.seen_at)
-from dedup_sighting d where ` + keyHashSQL + ` = any($10) and d.row_first_seen_at is not null and ` + MatchesFilter + `
-group by 1, 2, 3 having count(*) >= $8 order by 5 desc limit $9`
+select c.scope, c.key, c.first, e.*
+from (` + frequentRowsSQL + `) c
+cross join lateral (select min(d.flow), count(*), min(d.seen_at), max(d.seen_at) from ` + rowEventsSQL + ` having count(*) >= $14) e
+order by 5 desc limit $15`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
 // $1 to $4 identify the rows; $5 is sightings.keep_per_key.
@@ -66,7 +68,7 @@ func (u *unstored) before(t time.Time, n int64) int64 {
 // addLoops counts the loops, and the duplicates that have no event. Otherwise a partner that
 // resends one message 50,000 times would rank with 100.
 func (p *partnerSums) addLoops(ctx context.Context, s snapshot, args []any, keep int) error {
-	all, err := p.candidates(ctx, s, args)
+	all, err := p.candidates(ctx, s, args, max(1, min(p.q.Threshold, int64(keep))))
 	if err != nil {
 		return err
 	}
@@ -94,14 +96,15 @@ func (p *partnerSums) addLoops(ctx context.Context, s snapshot, args []any, keep
 	return err
 }
 
-func (p *partnerSums) candidates(ctx context.Context, s snapshot, args []any) ([]candidate, error) {
-	if len(p.frequent) == 0 {
-		return nil, nil // this saves a second scan of the events
+func (p *partnerSums) candidates(ctx context.Context, s snapshot, args []any, least int64) ([]candidate, error) {
+	frequent, err := frequentArgs(ctx, s, p.span(), least)
+	if err != nil {
+		return nil, err
 	}
 	return collect(ctx, s, func(r pgx.CollectableRow) (c candidate, err error) {
 		err = r.Scan(&c.scope, &c.key, &c.first, &c.flow, &c.stored, &c.oldest, &c.newest)
 		return c, err
-	}, loopCandidatesSQL, append(args, p.least, maxLoops, p.frequent)...)
+	}, loopCandidatesSQL, slices.Concat(args, frequent, []any{least, maxLoops})...)
 }
 
 // withWatched adds the retry-loop monitor's keys, whose events may all precede the range.

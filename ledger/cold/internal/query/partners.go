@@ -2,39 +2,49 @@ package query
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
-// An event becomes four bytes: a hash of its row's key, its period and, in two bits, its verdict.
-// Grouping by period and by key instead takes twice as long, with about as many groups as events.
-const (
-	keyHashSQL = `(hashtext(coalesce(d.row_key, d.key, '')) << 13)`
-	periodMask = 1<<13 - 1 // holds 4 * review.MaxPeriods
-)
+// EventTallies are the counts of review.Tally, for events d.
+const EventTallies = `count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
+count(*) filter (where d.status = 'INVALID') as dead_letters`
 
-// $8: the starts of the periods.
-var partnersSQL = `
-select split_part(d.scope, ':', 1), ` + partnerSQL + `,
-       string_agg(int4send(` + keyHashSQL + ` | (4 * width_bucket(d.seen_at, $8::timestamptz[]) + case d.status when 'SEEN' then 0 when 'DRIFT' then 1 else 2 end)), '')
-from dedup_sighting d where ` + MatchesFilter + ` group by 1, 2`
+// $10: the starts of the periods.
+var unsummedPartnersSQL = `
+select d.tenant, d.partner, ($10::timestamptz[])[d.period], ` + EventTallies + `
+from (` + unsummedEvents(`split_part(d.scope, ':', 1) as tenant, `+PartnerSQL+` as partner, width_bucket(d.seen_at, $10) as period, d.status`) + `) d
+group by 1, 2, d.period`
+
+// $1: days; $2: whether by hour; $3, $4: time range; $5: tenants, $6: flow, $7: partner, each
+// null for any. Only the partners of one page, $8, need their periods.
+const (
+	partnerSumsSQL = `
+from dedup_sum_partner p where p.day = any($1::timestamptz[]) and p.hourly = $2 and p.start >= $3 and p.start < $4
+  and ($5::text[] is null or p.tenant = any($5)) and ($6::text is null or p.flow = $6) and ($7::text is null or p.partner = $7)`
+	partnerTotalsSQL = `
+select p.tenant, p.partner, $3::timestamptz, sum(p.resends)::bigint, sum(p.drifts)::bigint, sum(p.dead_letters)::bigint` + partnerSumsSQL + ` group by 1, 2`
+	partnerPeriodsSQL = `
+select p.tenant, p.partner, p.start, p.resends, p.drifts, p.dead_letters` + partnerSumsSQL + ` and p.partner = any($8)`
+)
 
 // partnerSums collects the statistics of one query.
 type partnerSums struct {
-	q        *review.PartnersQuery
-	bounds   []time.Time // the start of each period, and the end of the last
-	all      map[[2]string]*review.PartnerStats
-	least    int64   // stored duplicates that make a key a candidate for a loop
-	frequent []int32 // hashes that one partner has that often
+	q      *review.PartnersQuery
+	by     ledger.By
+	bounds []time.Time // the start of each period, and the end of the last
+	all    map[[2]string]*review.PartnerStats
+}
+
+func (p *partnerSums) span() ledger.Span {
+	return ledger.Span{Since: p.bounds[0], Until: p.bounds[len(p.bounds)-1]}
 }
 
 func (p *partnerSums) of(tenant, partner string) *review.PartnerStats {
@@ -55,31 +65,28 @@ func (r *Reader) Partners(ctx context.Context, q *review.PartnersQuery) (*review
 	if err != nil {
 		return nil, err
 	}
-	sums := &partnerSums{q: q, least: max(1, min(q.Threshold, int64(r.KeepPerKey))), all: map[[2]string]*review.PartnerStats{}}
+	sums, answer := &partnerSums{q: q, by: by, all: map[[2]string]*review.PartnerStats{}}, &review.Partners{}
 	err = r.filtered(ctx, "counting by partner", &q.Filter, func(ctx context.Context, s snapshot) (err error) {
 		g.whole(q.Span, s.now, by)
+		answer.Searched = ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}
 		if sums.bounds, err = boundsOf(micro(g.Since), micro(g.Till), by); err != nil {
 			return err
 		}
-		args, err := filterArgs(ctx, s, &q.Filter, micro(g.Since), micro(g.Till))
-		if err == nil {
-			err = sums.addEvents(ctx, s, args)
+		summed, err := sums.count(ctx, s, r.KeepPerKey)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			err = sums.addLoops(ctx, s, args, r.KeepPerKey)
+		ranked := slices.Collect(maps.Values(sums.all))
+		review.Rank(ranked, q.Sort)
+		from := int(min(max(g.At, 0), int64(len(ranked)))) // the cursor holds a rank
+		to := min(from+g.limit, len(ranked))
+		if answer.Items, answer.Total = ranked[from:to], len(ranked); to < len(ranked) {
+			answer.Next = g.next(micro(int64(to)))
 		}
-		return err
+		return sums.addSummedPeriods(ctx, s, summed, answer.Items)
 	})
 	if err != nil {
 		return nil, err
-	}
-	ranked := slices.Collect(maps.Values(sums.all))
-	review.Rank(ranked, q.Sort)
-	from := int(min(max(g.At, 0), int64(len(ranked)))) // the cursor holds a rank
-	to := min(from+g.limit, len(ranked))
-	answer := &review.Partners{Items: ranked[from:to], Total: len(ranked), Searched: ledger.Span{Since: micro(g.Since), Until: micro(g.Till)}}
-	if to < len(ranked) {
-		answer.Next = g.next(micro(int64(to)))
 	}
 	return answer, nil
 }
@@ -96,39 +103,54 @@ func boundsOf(since, until time.Time, by ledger.By) ([]time.Time, error) {
 	return bounds, nil
 }
 
-func (p *partnerSums) addEvents(ctx context.Context, s snapshot, args []any) error {
-	// The planner overestimates the groups, and would sort the events instead of hashing them.
-	if _, err := s.tx.Exec(ctx, `select set_config('enable_sort', 'off', true)`); err != nil {
-		return err
+// count finds the totals of all partners. It returns the parameters of partnerSumsSQL.
+func (p *partnerSums) count(ctx context.Context, s snapshot, keep int) (summed []any, err error) {
+	f, span, hourly := &p.q.Filter, p.span(), p.by == ledger.ByHour
+	args, err := filterArgs(ctx, s, f, span.Since, span.Until)
+	if err != nil {
+		return nil, err
 	}
-	counts := make([][4]int64, len(p.bounds))
-	_, err := collect(ctx, s, func(r pgx.CollectableRow) (none struct{}, err error) {
-		var tenant, partner string
-		var events pgtype.DriverBytes
-		if err = r.Scan(&tenant, &partner, &events); err == nil {
-			p.addPartner(p.of(tenant, partner), events, counts)
+	c := unsummed(span)
+	if f.Verdict == 0 && f.Reason == "" { // the sums cannot be filtered by these
+		if c, err = coverageOf(ctx, s, span, hourly); err != nil {
+			return nil, err
 		}
-		return none, err
-	}, partnersSQL, append(args, p.bounds)...)
-	return err
+	}
+	summed = []any{c.days, hourly, span.Since, span.Until, args[2], OrNull(f.Flow), OrNull(f.Partner)}
+	// The planner overestimates the groups, and would sort the rows instead of hashing them.
+	if _, err := s.tx.Exec(ctx, `select set_config('enable_sort', 'off', true)`); err != nil {
+		return nil, err
+	}
+	err = p.tallies(ctx, s, func(stats *review.PartnerStats, _ time.Time, t review.Tally) { stats.AddTotal(t) }, partnerTotalsSQL, summed...)
+	if err == nil {
+		err = p.tallies(ctx, s, (*review.PartnerStats).Add, unsummedPartnersSQL, append(args, c.since, c.till, p.bounds)...)
+	}
+	if err == nil {
+		err = p.addLoops(ctx, s, args, keep)
+	}
+	return summed, err
 }
 
-// addPartner decodes a row of partnersSQL. counts is scratch space, by period and verdict.
-func (p *partnerSums) addPartner(stats *review.PartnerStats, events []byte, counts [][4]int64) {
-	clear(counts)
-	mayLoop, keys := int64(len(events)/4) >= p.least, map[uint32]int64{}
-	for event := range slices.Chunk(events, 4) {
-		n := binary.BigEndian.Uint32(event)
-		counts[(n&periodMask)/4][n%4]++
-		if hash := n &^ periodMask; mayLoop {
-			if keys[hash]++; keys[hash] == p.least {
-				p.frequent = append(p.frequent, int32(hash)) //nolint:gosec // the bits of PostgreSQL's integer
-			}
-		}
+func (p *partnerSums) addSummedPeriods(ctx context.Context, s snapshot, summed []any, page []*review.PartnerStats) error {
+	partners := make([]string, len(page))
+	for i, stats := range page {
+		partners[i] = stats.Partner
 	}
-	for i, n := range counts[1:] { // width_bucket counts from 1
-		if n != [4]int64{} {
-			stats.Add(p.bounds[i], review.Tally{Resends: n[0], Drifts: n[1], DeadLetters: n[2]})
-		}
+	return p.tallies(ctx, s, (*review.PartnerStats).AddPeriod, partnerPeriodsSQL, append(summed, partners)...)
+}
+
+// tallies passes each row of a query to add, with the start of its period.
+func (p *partnerSums) tallies(ctx context.Context, s snapshot, add func(*review.PartnerStats, time.Time, review.Tally), sql string, args ...any) error {
+	rows, err := s.tx.Query(ctx, sql, args...)
+	if err != nil {
+		return err
 	}
+	var tenant, partner string
+	var at time.Time
+	var t review.Tally
+	_, err = pgx.ForEachRow(rows, []any{&tenant, &partner, &at, &t.Resends, &t.Drifts, &t.DeadLetters}, func() error {
+		add(p.of(tenant, partner), start(at.UTC(), p.by), t)
+		return nil
+	})
+	return err
 }

@@ -12,8 +12,8 @@ import (
 	"dedupledger/ledger"
 )
 
-// partnerSQL is review.Partner for the event d.
-var partnerSQL = fmt.Sprintf(`coalesce(nullif(case
+// PartnerSQL is review.Partner for the event d.
+var PartnerSQL = fmt.Sprintf(`coalesce(nullif(case
     when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
     when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), '%s' || d.flow)`,
 	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), review.FlowPartner)
@@ -21,9 +21,11 @@ var partnerSQL = fmt.Sprintf(`coalesce(nullif(case
 const reasonSQL = `coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end)`
 
 // MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
+// The second test of a single tenant lets the index on scope and key serve.
 var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ($3::text[] is null or split_part(d.scope, ':', 1) = any($3))
+  and (cardinality($3) is distinct from 1 or d.scope >= $3[1] || ':' and d.scope < $3[1] || ';')
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
-  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + partnerSQL + ` = $7)`
+  and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + PartnerSQL + ` = $7)`
 
 // Compiling an aggregate takes longer than running it, and its groups should fit in memory.
 const groupingSQL = `select set_config('jit', 'off', true), set_config('work_mem', '32MB', true)`

@@ -17,7 +17,7 @@ import (
 var countsSQL = `
 select x.status, x.reason, x.tenant, x.partner, count(*)
 from (select d.status, coalesce(` + reasonSQL + `, '') as reason, case when $8 then split_part(d.scope, ':', 1) else '' end as tenant,
-             case when $8 then ` + partnerSQL + ` else '' end as partner
+             case when $8 then ` + PartnerSQL + ` else '' end as partner
       from dedup_sighting d where d.state = 'open' and ` + MatchesFilter + ` limit $9) x
 group by 1, 2, 3, 4`
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -15,7 +14,7 @@ import (
 // and redelivery can still change.
 const FreshDay = `d.summed_at > now() - interval '2 hours'`
 
-const summedDaysSQL = `select distinct d.day from dedup_day d where d.day >= $1 and d.day < $2 and ` + FreshDay + ` order by 1`
+const summedDaysSQL = `select distinct d.day, d.day + interval '24 hours' from dedup_day d where d.day >= $1 and d.day < $2 and ` + FreshDay + ` order by 1`
 
 // $1 to $3 as in hoursSQL; $4, $5: the ranges to read from dedup_hour; $6 limits the scopes;
 // $7, $8: the range to read from dedup_day. The first grouping shrinks the input before the
@@ -53,9 +52,9 @@ func (r *Reader) Totals(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hour
 		if err != nil {
 			return err
 		}
-		var days []time.Time
+		var days []ledger.Span
 		if by != ledger.ByHour {
-			if days, err = collect(ctx, s, pgx.RowTo[time.Time], summedDaysSQL, micro(g.Since), micro(g.Till)); err != nil {
+			if days, err = collect(ctx, s, pgx.RowToStructByPos[ledger.Span], summedDaysSQL, micro(g.Since), micro(g.Till)); err != nil {
 				return err
 			}
 		}
@@ -67,18 +66,6 @@ func (r *Reader) Totals(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hour
 		return nil, err
 	}
 	return answer, nil
-}
-
-// without returns the ranges of span that lie outside the sorted days.
-func without(span ledger.Span, days []time.Time) (since, till []time.Time) {
-	from := span.Since
-	for _, day := range days {
-		if from.Before(day) {
-			since, till = append(since, from), append(till, day)
-		}
-		from = day.Add(24 * time.Hour)
-	}
-	return append(since, from), append(till, span.Until)
 }
 
 func period(by ledger.By) (ledger.By, error) {

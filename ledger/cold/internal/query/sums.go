@@ -1,0 +1,89 @@
+package query
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
+)
+
+// FrequentKey is the number of duplicates from which a row's events are summed by key. So at
+// most FrequentKey-1 of a row's events are missing from dedup_sum_key.
+const FrequentKey = 10
+
+// $3: whether the sums must have hours.
+const eventSumsSQL = `
+select s.day, s.summed_to from dedup_sum_day s
+where s.summed_to > $1 and s.day < $2 and (s.hourly or not $3)
+  and not exists (select from dedup_sum_change c where c.day = s.day and c.earliest < s.summed_to)
+order by s.day`
+
+// coverage divides a time range into days that have sums, and the ranges outside those sums.
+type coverage struct {
+	days        []time.Time
+	since, till []time.Time
+}
+
+func unsummed(span ledger.Span) coverage {
+	return coverage{since: []time.Time{span.Since}, till: []time.Time{span.Until}}
+}
+
+func coverageOf(ctx context.Context, s snapshot, span ledger.Span, hourly bool) (c coverage, err error) {
+	summed, err := collect(ctx, s, pgx.RowToStructByPos[ledger.Span], eventSumsSQL, span.Since, span.Until, hourly)
+	for _, day := range summed {
+		c.days = append(c.days, day.Since)
+	}
+	c.since, c.till = without(span, summed)
+	return c, err
+}
+
+// without returns the ranges of span that lie outside the sorted parts.
+func without(span ledger.Span, parts []ledger.Span) (since, till []time.Time) {
+	from := span.Since
+	for _, part := range parts {
+		if from.Before(part.Since) {
+			since, till = append(since, from), append(till, part.Since)
+		}
+		from = part.Until
+	}
+	return append(since, from), append(till, span.Until)
+}
+
+// unsummedEvents selects columns of the events d that meet MatchesFilter and lie in the
+// ranges $8, $9 of a coverage.
+func unsummedEvents(columns string) string {
+	return `
+select d.* from unnest($8::timestamptz[], $9::timestamptz[]) r(since, till) cross join lateral (
+    select ` + columns + ` from dedup_sighting d where d.seen_at >= r.since and d.seen_at < r.till and ` + MatchesFilter + ` offset 0) d`
+}
+
+// frequentRowsSQL selects the rows that may have enough duplicates in the range, and some
+// others. It and rowEventsSQL take the parameters of MatchesFilter and then those of frequentArgs.
+var frequentRowsSQL = `
+select x.scope, x.key, x.first
+from (select k.scope, k.key, k.row_first_seen_at as first, k.events from dedup_sum_key k
+      where k.day = any($10::timestamptz[]) and ($3::text[] is null or split_part(k.scope, ':', 1) = any($3))
+      union all ` + unsummedEvents(`d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, 1::bigint`) + `) x
+where x.first is not null group by 1, 2, 3 having sum(x.events) >= $11::bigint`
+
+// rowEventsSQL is the duplicates d of the row c that meet MatchesFilter. The inner ranges are
+// whole months, so that the planner prefers the indexes on keys to that on time.
+var rowEventsSQL = `(
+    (select * from dedup_sighting d where d.scope = c.scope and d.key = c.key and d.row_key is null and d.seen_at >= $12 and d.seen_at < $13 offset 0)
+    union all
+    (select * from dedup_sighting d where d.scope = c.scope and d.row_key = c.key and d.seen_at >= $12 and d.seen_at < $13 offset 0)) d
+where d.row_first_seen_at = c.first and d.status in ('SEEN', 'DRIFT') and ` + MatchesFilter
+
+// frequentArgs returns $8 to $13, to find the rows with at least least events in span.
+func frequentArgs(ctx context.Context, s snapshot, span ledger.Span, least int64) (args []any, err error) {
+	c := unsummed(span)
+	if least >= FrequentKey {
+		if c, err = coverageOf(ctx, s, span, false); len(c.days) > 0 {
+			least -= FrequentKey - 1
+		}
+	}
+	lastMonth := start(span.Until.Add(-time.Microsecond), ledger.ByMonth)
+	return []any{c.since, c.till, c.days, least, start(span.Since, ledger.ByMonth), following(lastMonth, ledger.ByMonth)}, err
+}
