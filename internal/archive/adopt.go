@@ -159,7 +159,7 @@ func (a *Archive) settleErasures(ctx context.Context) ([]UndoneErasure, error) {
 
 // detachMissingRows makes the rows searchable that a restore took from months which are still
 // online. Searches read a month's export only once the month is dropped.
-func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, err error) {
+func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, untrimmed error) {
 	for _, month := range v.chain.parts("", stateExported).months() {
 		sources := monthSources(month)
 		sources[2].where = "false" // searches read no archived audit events
@@ -167,15 +167,19 @@ func (v *inventory) detachMissingRows(ctx context.Context) (rows int64, err erro
 		if err == nil {
 			err = v.trimExports(ctx, month)
 		}
-		if err != nil {
+		if errors.Is(err, errNotTrimmed) {
+			untrimmed = errors.Join(untrimmed, fmt.Errorf("%s: %w", month, err))
+		} else if err != nil {
 			return rows, fmt.Errorf("%s: %w", month, err)
 		}
 		if m != nil {
 			rows += m.Rows[kindLedger]
 		}
 	}
-	return rows, nil
+	return rows, untrimmed
 }
+
+var errNotTrimmed = errors.New("the archive is adopted, but this month's export still repeats rows of a later part")
 
 // trimExports rewrites a month's export without the rows of a part that was detached after it.
 // If another restore takes the month, both become archived, and searches would list those twice.

@@ -192,6 +192,21 @@ func TestTwoRestoresListARowOnce(t *testing.T) {
 	require.Empty(t, older.problems())
 }
 
+func TestAdoptionNamesAnExportThatItCannotRewrite(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(march, 100)
+	restored := f.copy()
+	f.run(RunOptions{KeepOnline: true})
+	restored.sql("delete from dedup_ledger where origin_offset > 50")
+	f.remove(acmeMarch)
+	_, err := restored.Adopt(t.Context(), &Change{Reason: "test"})
+	require.ErrorIs(t, err, errNotTrimmed)
+	require.ErrorContains(t, err, "tenant=acme")
+	_, err = restored.Forget(t.Context(), &Change{})
+	require.NoError(t, err)
+	restored.adopt()
+}
+
 func TestExportThatCannotBeComparedIsNotReplaced(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)

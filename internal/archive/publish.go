@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -13,13 +14,15 @@ type exportOptions struct {
 	lasting   bool // the files will be the only copy
 }
 
-// exportMonth exports, compares and publishes a month. It returns nil for an empty detached part,
-// and for exports that cannot be rewritten because a file is missing.
+// exportMonth exports, compares and publishes a month. It returns nil for an empty detached part.
 func (v *inventory) exportMonth(ctx context.Context, month Month, o exportOptions) (*manifest, error) {
 	g, sources, err := v.merge(ctx, month, o.sources, o.selection)
 	defer g.close(ctx)
-	if err != nil || o.selection == selectMissing && g.rows == 0 || o.selection == selectExported && len(g.missing) > 0 {
+	if err != nil || o.selection == selectMissing && g.rows == 0 {
 		return nil, err
+	}
+	if o.selection == selectExported && len(g.missing) > 0 {
+		return nil, fmt.Errorf("%w, because %s is missing; %s", errNotTrimmed, g.missing[0].name(month), adviceOnLoss)
 	}
 	e := v.newExporter(v.Store, month, true)
 	m := e.manifest
