@@ -222,13 +222,18 @@ func (s *Service) CancelReplay(ctx context.Context, id string, o Operator) (*cli
 	return s.Replay(ctx, id)
 }
 
+const awaitsFilter = "Waiting for a filter (`dedup run`) to take up this replay."
+
 // View converts a stored replay to its API form.
 func View(r *state.ReplayStatus) *client.Replay {
 	v := &client.Replay{
 		ID: r.ID, ReplaySelection: r.Selection, State: r.State, Actor: r.Actor, Reason: r.Reason,
 		StartedAt: client.Time(r.StartedAt), Counts: r.Counts, Notes: r.Notes, Error: r.Error,
 	}
-	if r.State == client.ReplayRunning && !r.Leased && !r.Background {
+	switch idle := r.State == client.ReplayRunning && !r.Leased; {
+	case idle && r.Background:
+		v.Notes = slices.Concat(v.Notes, []string{awaitsFilter})
+	case idle:
 		v.State = client.ReplayInterrupted
 	}
 	for _, x := range r.Ranges {
