@@ -2,7 +2,6 @@ package query
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -10,29 +9,22 @@ import (
 	"dedupledger/ledger"
 )
 
-// A resend that will close a review item, and cannot be taken back.
-const underWay = `(r.state = 'queued' or r.state = 'sent' and not r.reviewed)`
-
-// Queued is true if a release or redrive of the event d is under way. A receipt of release
-// 0.2.0 has no topic ID.
-const Queued = `exists (
+// The releases and redrives r of the event d. A receipt of release 0.2.0 has no topic ID.
+const resendsOfEvent = `
     select from dedup_resend r
-    where r.doc->>'sha256' = encode(d.payload_sha256, 'hex') and ` + underWay + `
+    where r.doc->>'sha256' = encode(d.payload_sha256, 'hex')
       and (r.doc#>>'{raw,partition}')::integer = d.origin_partition and (r.doc#>>'{raw,offset}')::bigint = d.origin_offset
-      and (r.doc->>'rawTopicId')::uuid is not distinct from case when r.doc ? 'rawTopicId' then d.origin_topic end offset 0)`
+      and (r.doc->>'rawTopicId')::uuid is not distinct from case when r.doc ? 'rawTopicId' then d.origin_topic end`
 
-// $1: payload hashes in hex.
-const resendsSQL = `
-select r.doc->>'sha256', coalesce(r.doc->>'rawTopicId', r.doc#>>'{raw,topic}'), (r.doc#>>'{raw,partition}')::integer, (r.doc#>>'{raw,offset}')::bigint,
-       r.state = 'sent' and r.doc->>'kind' = 'release', ` + underWay + `
-from dedup_resend r where r.doc->>'sha256' = any($1)`
+// Queued is true if a release or redrive will close the event d, and cannot be taken back.
+const Queued = `exists (` + resendsOfEvent + ` and (r.state = 'queued' or r.state = 'sent' and not r.reviewed) offset 0)`
 
-type resend struct {
-	Hash, Topic        string
-	Partition          int32
-	Offset             int64
-	Released, UnderWay bool
-}
+// $1 to $5 describe events.
+const resentSQL = `
+select exists (` + resendsOfEvent + ` and r.state = 'sent' and r.doc->>'kind' = 'release'
+                 and (r.doc ? 'rawTopicId' or r.doc#>>'{raw,topic}' = d.topic) offset 0), ` + Queued + `
+from unnest($1::bytea[], $2::uuid[], $3::integer[], $4::bigint[], $5::text[])
+     with ordinality d (payload_sha256, origin_topic, origin_partition, origin_offset, topic, n) order by d.n`
 
 // markResent adds what events do not show: that a duplicate without a review item was
 // released, and that an open item is about to be sent.
@@ -40,21 +32,18 @@ func markResent(ctx context.Context, q snapshot, events []*ledger.Sighting) erro
 	events = slices.DeleteFunc(slices.Clone(events), func(x *ledger.Sighting) bool {
 		return x.Origin.Gate != ledger.IngressKafka || x.State != "" && x.State != ledger.ActOpen
 	})
-	if len(events) == 0 {
+	n := len(events)
+	if n == 0 {
 		return nil
 	}
-	hashes := make([]string, len(events))
+	hashes, ids, partitions, offsets, names := make([][]byte, n), make([][16]byte, n), make([]int32, n), make([]int64, n), make([]string, n)
 	for i, x := range events {
-		hashes[i] = fmt.Sprintf("%x", x.PayloadSHA256)
+		hashes[i], ids[i], partitions[i], offsets[i], names[i] = x.PayloadSHA256[:], x.Origin.Topic, x.Origin.Partition, x.Origin.Offset, x.Topic
 	}
-	all, err := collect(ctx, q, pgx.RowToStructByPos[resend], resendsSQL, hashes)
-	for i, x := range events {
-		for _, r := range all {
-			if r.Offset == x.Origin.Offset && r.Partition == x.Origin.Partition && r.Hash == hashes[i] && (r.Topic == x.Topic || r.Topic == x.Origin.Topic.String()) {
-				x.Released = x.Released || x.State == "" && r.Released
-				x.Queued = x.Queued || x.State == ledger.ActOpen && r.UnderWay
-			}
-		}
+	all, err := collect(ctx, q, pgx.RowToStructByPos[struct{ Released, Queued bool }], resentSQL, hashes, ids, partitions, offsets, names)
+	for i, r := range all {
+		x := events[i]
+		x.Released, x.Queued = x.State == "" && r.Released, x.State == ledger.ActOpen && r.Queued
 	}
 	return err
 }
