@@ -67,6 +67,7 @@ type DismissMatchingResponse struct {
 
 	Dismissed int64 `json:"dismissed" doc:"by this request, at most 1000"`
 	More      bool  `json:"more" doc:"repeat the request to dismiss the rest"`
+	Queued    int64 `json:"queued,omitempty" doc:"in the last response: items that match but stay open, because their release or redrive is queued"`
 }
 
 // PartnerPeriod counts a partner's held messages in one hour, day or month.

@@ -45,7 +45,7 @@ func TestReviewByCommand(t *testing.T) {
 	server := o.serve(t, "DEDUP_KAFKA_BROKERS="+o.entry())
 	api, err := client.New(server.url, client.Options{})
 	require.NoError(t, err)
-	dismissalYieldsToAQueuedRedrive(t, o, api)
+	dismissalYieldsToAQueuedRedrive(t, o, api, server.url)
 	_, err = api.StartReplay(t.Context(), &client.ReplayRequest{ID: "inc", Reason: "r", Rate: 900, ReplaySelection: client.ReplaySelection{Topic: o.raw[0], Offsets: []string{"0:0-5"}}})
 	require.NoError(t, err)
 	actDone[client.Replay](t, o, "replay", "--cancel", "--id", "inc")
@@ -61,7 +61,7 @@ func TestReviewByCommand(t *testing.T) {
 }
 
 // No filter runs, so the redrive stays queued.
-func dismissalYieldsToAQueuedRedrive(t *testing.T, o *operated, api *client.Client) {
+func dismissalYieldsToAQueuedRedrive(t *testing.T, o *operated, api *client.Client, url string) {
 	t.Helper()
 	place := o.rawPlaceOf(33)
 	o.asOwner(t, `insert into dedup_resend (id, state, doc)
@@ -73,7 +73,10 @@ func dismissalYieldsToAQueuedRedrive(t *testing.T, o *operated, api *client.Clie
 	require.Equal(t, client.CodeActionConflict, one.Items[0].Problem.Code)
 	all, err := api.DismissMatching(t.Context(), &client.DismissMatchingRequest{Status: "INVALID", Until: time.Now().Add(time.Hour).Format(time.RFC3339), Reason: "r"})
 	require.NoError(t, err)
-	require.EqualValues(t, 50, all.Dismissed)
+	require.Equal(t, []int64{50, 1}, []int64{all.Dismissed, all.Queued})
+	rest := o.try(t, []string{"DEDUP_SERVER=" + url}, "dismiss", "--kind", "invalid", "--reason", "r")
+	require.Equal(t, 1, rest.code)
+	require.Contains(t, rest.stderr, "queued")
 	left, err := api.Review(t.Context(), nil)
 	require.NoError(t, err)
 	require.Len(t, left.Items, 1)

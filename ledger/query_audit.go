@@ -172,6 +172,7 @@ type Hours struct {
 type ActionsQuery struct {
 	Tenants     Tenants
 	Actor, Kind string
+	Except      string // a kind to leave out
 	Span        // a zero Since means all time
 	Page
 }

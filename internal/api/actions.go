@@ -14,8 +14,9 @@ import (
 
 type actionsInput struct {
 	TenantInput
-	Actor string `query:"actor" maxLength:"200"`
-	Kind  string `query:"kind" maxLength:"40" example:"dismiss"`
+	Actor  string `query:"actor" maxLength:"200"`
+	Kind   string `query:"kind" maxLength:"40" example:"dismiss"`
+	Except string `query:"except" maxLength:"40" example:"payload" doc:"a kind to leave out"`
 	SpanInput
 	PageInput
 }
@@ -47,7 +48,7 @@ func (s *server) actions(ctx context.Context, in *actionsInput) (*actionsOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	a, err := s.cfg.Ask.Actions(ctx, &ledger.ActionsQuery{Tenants: tenants, Actor: in.Actor, Kind: in.Kind, Span: span, Page: in.page()})
+	a, err := s.cfg.Ask.Actions(ctx, &ledger.ActionsQuery{Tenants: tenants, Actor: in.Actor, Kind: in.Kind, Except: in.Except, Span: span, Page: in.page()})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}

@@ -53,5 +53,5 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*dismissM
 	for range done.Count {
 		s.countAction(ActDismiss, nil)
 	}
-	return &dismissMatchingOutput{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More}}, nil
+	return &dismissMatchingOutput{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More, Queued: done.Queued}}, nil
 }

@@ -14,7 +14,7 @@ import (
 )
 
 func newActions(p *program) *cobra.Command {
-	var actor, kind string
+	var actor, kind, except string
 	var span spanFlags
 	list := listing[client.Action]{
 		fetch: pagesOf((*client.Client).Actions), head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON", "OUTCOME"},
@@ -32,7 +32,7 @@ func newActions(p *program) *cobra.Command {
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			q := url.Values{}
-			for name, text := range map[string]string{"actor": actor, "kind": kind} {
+			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": except} {
 				if text != "" {
 					q.Set(name, text)
 				}
@@ -46,6 +46,7 @@ func newActions(p *program) *cobra.Command {
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&actor, "actor", "", "only actions by this `PERSON` or client")
 	c.Flags().StringVar(&kind, "kind", "", "only actions of this `KIND`, such as dismiss")
+	c.Flags().StringVar(&except, "except", "", "leave out actions of this `KIND`, such as payload")
 	span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	limitFlag(c, &list.limit, defaultRows)

@@ -107,17 +107,21 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 		if err != nil {
 			return fmt.Errorf("stopped after %d items; the same command dismisses the rest: %w", total.Dismissed, err)
 		}
-		if total.Dismissed, total.More = total.Dismissed+done.Dismissed, done.More; total.More {
+		if total.Dismissed, total.More, total.Queued = total.Dismissed+done.Dismissed, done.More, done.Queued; total.More {
 			d.p.progress("dismissed %d of %s", total.Dismissed, describeCounts(counts))
 		}
 	}
-	if total.Dismissed == 0 {
+	if total.Dismissed+total.Queued == 0 {
 		c.PrintErrln("no open item matches; dedup review --by partner lists the partners that have some")
 	}
-	return d.p.printAnswer(total, func(w io.Writer) error {
+	err = d.p.printAnswer(total, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "dismissed %d\n", total.Dismissed)
 		return err
 	}, "dismissed", total)
+	if err == nil && total.Queued > 0 {
+		err = fmt.Errorf("%d matching items were not dismissed: their release or redrive is queued and cannot be taken back", total.Queued)
+	}
+	return err
 }
 
 func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *client.ReviewCounts) error {

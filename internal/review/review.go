@@ -63,8 +63,9 @@ type Dismissal struct {
 
 // Dismissed is the result of a Dismissal.
 type Dismissed struct {
-	Count int64
-	More  bool
+	Count  int64
+	More   bool
+	Queued int64 // matching items that are about to be sent; 0 while More is true
 }
 
 // Names are a caller's scopes and the raw topics.

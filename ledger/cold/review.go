@@ -64,7 +64,9 @@ closed as (
     where d.state = 'open' and ` + query.MatchesFilter + ` and d.seen_at between (select min(seen_at) from x) and (select max(seen_at) from x)
       and ` + actionOfSQL + ` is not null
     returning 1)
-select (select count(*) from closed), (select count(*) from x) = $8`
+select (select count(*) from closed), t.more,
+       case when t.more then 0 else (select count(*) from dedup_sighting d where d.state = 'open' and ` + query.MatchesFilter + ` and ` + query.Queued + `) end
+from (select count(*) = $8 as more from x) t`
 
 // Dismiss closes up to review.MaxDismissed of the open items that match, except those that
 // are about to be sent.
@@ -79,7 +81,7 @@ func (s ReviewStore) Dismiss(ctx context.Context, d *review.Dismissal) (*review.
 	}
 	done := &review.Dismissed{}
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		return conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More)
+		return conn.QueryRow(sent, dismissMatchingSQL, append(args, review.MaxDismissed, d.Actor, d.Why)...).Scan(&done.Count, &done.More, &done.Queued)
 	})
 	if err != nil {
 		return nil, l.failed(ctx, "dismissing by filter", err)

@@ -54,12 +54,12 @@ export function dismissMatching(filter) {
     command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode, until: opened })],
     async send({ common: { reason }, report }) {
       const { until } = await counting;
-      let [total, more] = [0, true];
+      let [total, more, queued] = [0, true, 0];
       while (more && report(loading(`${number(total)} dismissed…`))) {
         const done = await post("/v1/review/dismiss", { ...who, status, reasonCode, until, reason });
-        [total, more] = [total + done.dismissed, done.more];
+        [total, more, queued] = [total + done.dismissed, done.more, done.queued ?? 0];
       }
-      return notice("ok", `Done: ${counted(total, "item")}.`);
+      return [notice("ok", `Done: ${counted(total, "item")}.`), queued > 0 && notice("warn", `Not dismissed, because a release or redrive is queued: ${counted(queued, "item")}.`)];
     },
   });
 }

@@ -1,8 +1,9 @@
 import { get } from "../api.js";
 import { h } from "../dom.js";
 import { live } from "../live.js";
+import { here } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, time } from "../ui.js";
+import { badge, button, card, code, empty, filters, heading, messageLink, partyColumns, tabs, time } from "../ui.js";
 import { replays, startReplay } from "./replays.js";
 
 /** @param {Api["ActItem"]} action @returns {{outcome?: string, error?: string, id?: string}} */
@@ -25,14 +26,15 @@ const columns = [
 
 /** @param {View} view */
 export async function actions(view) {
-  const { tenant, actor, kind } = view.query;
+  const { tenant, actor, kind, except } = view.query;
   const mayReplay = view.me.allTenants && view.me.roles.includes("operate");
   const none = empty("actions", "No actions", "Every release, dismissal, replay and payload read is recorded here.");
-  const source = (cursor = "") => get("/v1/actions", { tenant, actor, kind, cursor });
+  const source = (cursor = "") => get("/v1/actions", { tenant, actor, kind, except, cursor });
   const log = live(15, source, (first) => listing("actions", source, columns, none, { first }));
+  const shown = tabs("Entries", [["All", here({ except: "" }), !except], ["Without payload reads", here({ except: "payload" }), Boolean(except)]]);
   return [
     heading("Actions", "Who did what, and why", mayReplay && button("New replay", startReplay, "primary")),
     view.me.allTenants && card("Replays", replays(mayReplay)),
-    card("Audit log", log, filters(view, { tenant: "Tenant", actor: "Actor", kind: "Action" })),
+    card("Audit log", log, shown, filters(view, { tenant: "Tenant", actor: "Actor", kind: "Action" })),
   ];
 }

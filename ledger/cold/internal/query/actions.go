@@ -26,14 +26,15 @@ func readAuditEvent(r pgx.CollectableRow) (a ledger.AuditEvent, err error) {
 const auditEventsSQL = auditColumns + `
 where ($1::text[] is null or split_part(d.scope, ':', 1) = any($1)) and d.at >= $2 and d.at < $3
   and ($4::text is null or d.actor = $4) and ($5::text is null or d.kind = $5) and ($6::bigint is null or d.id < $6)
+  and d.kind is distinct from $8::text
 order by d.id desc limit $7`
 
 // Actions lists audit events.
 func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.AuditEvents, error) {
-	if err := Authorize(q.Tenants, "", q.Actor, q.Kind); err != nil {
+	if err := Authorize(q.Tenants, "", q.Actor, q.Kind, q.Except); err != nil {
 		return nil, err
 	}
-	g, err := newPager(q.Page, 0, "actions", q.Actor, q.Kind)
+	g, err := newPager(q.Page, 0, "actions"+q.Except, q.Actor, q.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func (r *Reader) Actions(ctx context.Context, q *ledger.ActionsQuery) (*ledger.A
 		if g.begun {
 			below = g.At // the id: it grows with time
 		}
-		answer.Items, err = collect(ctx, s, readAuditEvent, auditEventsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1)
+		answer.Items, err = collect(ctx, s, readAuditEvent, auditEventsSQL, names, micro(g.Since), micro(g.Till), OrNull(q.Actor), OrNull(q.Kind), below, g.limit+1, OrNull(q.Except))
 		if err == nil && len(answer.Items) > g.limit {
 			answer.Items = answer.Items[:g.limit]
 			answer.Next = g.next(micro(answer.Items[g.limit-1].ID))
