@@ -47,6 +47,8 @@ func TestExistingTopicBesideRawIngest(t *testing.T) {
 	require.Contains(t, e.command(t, nil, "explain", at[3], "--server", e.f.url), "is a tombstone")
 	require.Contains(t, e.command(t, nil, "explain", at[1], "--server", e.f.url), "SEEN, with the key json:9007199254740993, as recorded")
 	require.Contains(t, e.command(t, nil, "explain", at[9], "--server", e.f.url), "record key or a header")
+	require.Regexp(t, `(?m)^-.*"total".*\n\+.*"total"`, e.command(t, nil, "diff", at[2], "--server", e.f.url))
+	require.Contains(t, e.command(t, nil, "explain", at[2], "-o", "html", "--server", e.f.url), "Avro is shown as JSON")
 	require.Equal(t, client.StateReleased, e.resent(t, "release", at[2]).State)
 	actDone[client.Replay](t, e.operated, "replay", "--topic", e.source, "--offsets", "1:0-10")
 

@@ -48,16 +48,25 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 	}
 	var result diff.Result
 	if original != nil {
-		result = diff.Compare(original.Value, resent.Value)
+		result = s.avro(ctx).Compare(original.Value, resent.Value)
 		d.Original, d.Summary = new(diffPayload(original)), result.Summary()
 	} else {
-		result = diff.Show(resent.Value)
+		result = s.avro(ctx).Show(resent.Value)
 	}
 	d.Rows, d.Notes, d.Incomplete = append([]client.DiffRow{}, result.Rows...), result.Notes, result.Incomplete
 	if problem != nil { // windows outlast retention, so the copy alone is still worth showing
 		d.Notes, d.Incomplete = append(d.Notes, "The original is not available. "+problem.Detail), true
 	}
 	return &diffOutput{Cache: "no-store", Body: d}, nil
+}
+
+func (s *server) avro(ctx context.Context) diff.Avro {
+	return func(payload []byte) []byte {
+		if s.cfg.Avro == nil {
+			return nil
+		}
+		return s.cfg.Avro(ctx, payload)
+	}
 }
 
 func (s *server) original(ctx context.Context, place string, resent *explain.Payload) (*explain.Payload, *Problem) {

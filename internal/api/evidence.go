@@ -57,7 +57,7 @@ func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutpu
 	}
 	reading, cancel := context.WithTimeout(ctx, evidenceTime)
 	defer cancel()
-	source.Reader, source.Now = actor(c), time.Now()
+	source.Reader, source.Now, source.Avro = actor(c), time.Now(), s.avro(reading)
 	source.Content = func(a *explain.Arrival) ([]byte, string) { return s.evidenceContent(reading, a, source.Events) }
 	html, complete, err := evidence.Write(source)
 	return &evidenceOutput{

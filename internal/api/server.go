@@ -38,6 +38,7 @@ type Config struct {
 	Records  Records                        // nil without Kafka
 	Kind     func(topic string) topics.Kind // classifies a topic; optional
 	Judge    explain.Evaluator
+	Avro     func(ctx context.Context, payload []byte) []byte // see diff.Avro; optional
 	Flows    explain.Flows
 	Console  Console
 	LedgerID uuid.UUID // namespace of the ids of API registrations

@@ -102,6 +102,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
 		Judge:   a.evaluator,
+		Avro:    a.avroAsJSON,
 		Flows:   explain.Flows{Set: set, Input: input},
 		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup,
 		Console:       a.consoleSources(),

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -38,4 +39,18 @@ type avroValues struct {
 func (v avroValues) Decodes(s topics.Scope) bool {
 	flow, known := v.set.Flow(s.String())
 	return known && slices.Contains(flow.Extractors, msgkey.JSON)
+}
+
+// avroAsJSON returns nil unless the payload is Avro and the registry soon names its schema.
+func (a *app) avroAsJSON(ctx context.Context, payload []byte) []byte {
+	if a.evaluator.Values == nil || len(payload) < 5 || payload[0] != 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	json, code, err := a.evaluator.Values.AppendJSON(ctx, nil, payload)
+	if code != "" || err != nil {
+		return nil
+	}
+	return json
 }

@@ -18,6 +18,8 @@ const (
 	contextLines = 10 // equal lines on each side of a change
 )
 
+const identical = "The payloads are identical."
+
 // Result is a payload as rows, or two side by side.
 type Result struct {
 	Rows  []client.DiffRow
@@ -69,7 +71,7 @@ func Compare(original, resent []byte) Result {
 	}
 	switch {
 	case bytes.Equal(original, resent):
-		r.Notes = append(r.Notes, "The payloads are identical.")
+		r.Notes = append(r.Notes, identical)
 	case bytes.Equal(first.content, second.content):
 		r.Notes = append(r.Notes, "The payloads differ only in their containers.")
 	case len(changes) == 0 && (first.packed || second.packed):

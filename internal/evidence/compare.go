@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"dedupledger/client"
-	"dedupledger/internal/diff"
 )
 
 const (
@@ -58,7 +57,7 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 			return
 		}
 	}
-	result := diff.Compare(payloads[0], payloads[1])
+	result := s.Avro.Compare(payloads[0], payloads[1])
 	var notes []string
 	for _, note := range result.Notes {
 		note, _, _ = strings.Cut(note, " Download ") // a reader of paper cannot

@@ -26,6 +26,7 @@ type Source struct {
 	Unsearched []string       // archived months, such as 2026-11
 	// Content returns a payload, or a plain reason why it is missing. It is called once per hash.
 	Content func(*explain.Arrival) (payload []byte, why string)
+	Avro    diff.Avro
 	Reader  string // who asked
 	Now     time.Time
 }
