@@ -74,7 +74,6 @@ func (b *bundle) fact(key string) (last ledger.CacheEntry) {
 // those of the record before keep their place.
 func TestKeysOfABatch(t *testing.T) {
 	t.Parallel()
-	b := &batch{}
 	k := ledger.Key{Scope: "t:f", Key: "k", Window: time.Hour}
 	text := func(keys []ledger.Key) (all []string) {
 		for _, key := range keys {
@@ -83,9 +82,9 @@ func TestKeysOfABatch(t *testing.T) {
 		}
 		return all
 	}
-	one := b.key(k, nil)
-	two := b.key(k, []string{"k", "a", "a", "b", "c"})
-	three := b.key(k, []string{"a"})
+	one := appendKeys(nil, k, nil)
+	two := appendKeys(nil, k, []string{"k", "a", "a", "b", "c"})
+	three := appendKeys(nil, k, []string{"a"})
 	require.Equal(t, []string{"k"}, text(one))
 	require.Equal(t, []string{"k", "a", "b"}, text(two))
 	require.Equal(t, []string{"k", "a"}, text(three))

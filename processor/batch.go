@@ -44,9 +44,9 @@ type batch struct {
 	items   []item
 	regs    []ledger.Registration // parallel to items
 	results []ledger.Result       // parallel to items; set by register
-	keys    []ledger.Key          // backing store for the keys of regs
+	keys    []ledger.Key          // parallel to items; backing store for keys without aliases
 
-	clock                                  ledger.Clock // from the first chunk, so cache entries never outlive their rows
+	clock                                  ledger.Clock // from the first answer, so cache entries never outlive their rows
 	polled, decoded, registered, committed time.Time
 	aliases                                bool // a record had several keys when it was decoded
 	confirmed                              bool // the commit is known to have succeeded
@@ -71,25 +71,23 @@ func (b *batch) reset(n int) {
 // add appends a record with an empty registration.
 func (b *batch) add(p *part, rec *kgo.Record) *item {
 	n := len(b.items)
-	b.regs, b.results = b.regs[:n+1], b.results[:n+1]
+	b.regs, b.results, b.keys = b.regs[:n+1], b.results[:n+1], b.keys[:n+1]
 	b.items = append(b.items, item{part: p, rec: rec, reg: &b.regs[n], res: &b.results[n]})
 	return &b.items[n]
 }
 
-// key stores a primary key and up to ledger.MaxAliases distinct aliases. Slices
-// returned earlier stay valid if the store grows.
-func (b *batch) key(k ledger.Key, aliases []string) []ledger.Key {
-	n := len(b.keys)
-	b.keys = append(b.keys, k)
+// appendKeys appends a primary key and up to ledger.MaxAliases distinct aliases to an empty slice.
+func appendKeys(keys []ledger.Key, k ledger.Key, aliases []string) []ledger.Key {
+	keys = append(keys, k)
 	for _, alias := range aliases {
-		if len(b.keys)-n > ledger.MaxAliases {
+		if len(keys) > ledger.MaxAliases {
 			break
 		}
-		if !slices.ContainsFunc(b.keys[n:], func(known ledger.Key) bool { return known.Key == alias }) {
-			b.keys = append(b.keys, ledger.Key{Scope: k.Scope, Key: alias, Window: k.Window})
+		if !slices.ContainsFunc(keys, func(known ledger.Key) bool { return known.Key == alias }) {
+			keys = append(keys, ledger.Key{Scope: k.Scope, Key: alias, Window: k.Window})
 		}
 	}
-	return b.keys[n:len(b.keys):len(b.keys)]
+	return slices.Clip(keys)
 }
 
 // ends returns the position after the last record of each partition.

@@ -4,6 +4,9 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"runtime"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,26 +26,51 @@ const (
 // need it and returns errAwaitsSchema.
 func (s *session) decode(ctx context.Context, b *batch) (err error) {
 	began := time.Now()
-	s.decoder.patience = schemaWait
-	for _, run := range runs(b.items) {
-		failed := s.decodeRun(ctx, b, run)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if e, ok := errors.AsType[*schemaError](failed); ok {
-			s.awaitSchema(run[0].part, e)
-			err, s.decoder.patience = errAwaitsSchema, time.Nanosecond // a batch waits in vain only once
+	shares := min(len(s.decoders), (len(b.items)+shortChunk-1)/shortChunk)
+	waiting := make([]map[*part]*schemaError, shares)
+	share := func(n int) {
+		waiting[n] = s.decodeRange(ctx, &s.decoders[n], b, len(b.items)*n/shares, len(b.items)*(n+1)/shares)
+	}
+	var others sync.WaitGroup
+	for n := 1; n < shares; n++ {
+		others.Go(func() { share(n) })
+	}
+	share(0)
+	others.Wait()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, parts := range waiting {
+		for p, e := range parts {
+			if err = errAwaitsSchema; p.phase != blocked { // unless an earlier record blocked it
+				s.awaitSchema(p, e)
+			}
 		}
 	}
+	b.aliases = slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 })
 	b.decoded = time.Now()
 	s.m.stage("decode", b.decoded.Sub(began))
 	return err
 }
 
-// decodeRun decodes adjacent records of one partition.
-func (s *session) decodeRun(ctx context.Context, b *batch, run []item) error {
-	d := &s.decoder
-	d.input, d.keyer, d.values, d.maxRecord = s.cfg.Input, s.cfg.Keyer, s.cfg.Values, s.cfg.MaxRecord
+// decodeRange decodes b.items[from:to], and returns the partitions that lack a schema. It
+// changes nothing but d and those items.
+func (s *session) decodeRange(ctx context.Context, d *decoder, b *batch, from, to int) map[*part]*schemaError {
+	waiting := map[*part]*schemaError{}
+	d.patience = schemaWait
+	for first, run := range runs(b.items[from:to]) {
+		if waiting[run[0].part] != nil || ctx.Err() != nil {
+			continue
+		}
+		if e, ok := errors.AsType[*schemaError](s.decodeRun(ctx, d, run, b.keys[from+first:])); ok {
+			waiting[run[0].part], d.patience = e, time.Nanosecond // a batch waits in vain only once
+		}
+	}
+	return waiting
+}
+
+// decodeRun decodes adjacent records of one partition. keys has room for their primary keys.
+func (s *session) decodeRun(ctx context.Context, d *decoder, run []item, keys []ledger.Key) error {
 	route := s.routes[run[0].rec.Topic]
 	for i := range run {
 		it := &run[i]
@@ -52,11 +80,19 @@ func (s *session) decodeRun(ctx context.Context, b *batch, run []item) error {
 		}
 		it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
 		if it.reg.Reason == "" {
-			it.reg.Keys = b.key(keyed.Key, keyed.Aliases)
+			it.reg.Keys = appendKeys(keys[i:i:i+1], keyed.Key, keyed.Aliases)
 		}
-		b.aliases = b.aliases || len(it.reg.Keys) > 1
 	}
 	return nil
+}
+
+// newDecoders returns one decoder for each goroutine that a session decodes with.
+func newDecoders(cfg *Config) []decoder {
+	all := make([]decoder, max(1, min(cfg.Parallel, runtime.GOMAXPROCS(0))))
+	for i := range all {
+		all[i] = decoder{input: cfg.Input, keyer: cfg.Keyer, values: cfg.Values, maxRecord: cfg.MaxRecord}
+	}
+	return all
 }
 
 // decoder turns records into registrations. It is not safe for concurrent use.

@@ -44,7 +44,7 @@ func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o le
 	case err != nil:
 		r.Reason = topics.CodeRegistryUnavailable
 	case r.Reason == "":
-		r.Keys = new(batch).key(keyed.Key, keyed.Aliases)
+		r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
 	}
 	return r, err
 }

@@ -42,8 +42,12 @@ type session struct {
 	batch  batch        // in flight
 	arena  topics.Arena // holds the outputs of batch
 
-	decoder decoder
-	live    time.Time // when a partition without a backlog last had records
+	decoders []decoder
+	live     time.Time // when a partition without a backlog last had records
+
+	// registering guards the session and its partitions while chunks are registered. It is
+	// released only to wait for the ledger.
+	registering sync.Mutex
 
 	joined bool // the first assignment has arrived
 

@@ -92,7 +92,7 @@ func (b *bundle) config() Config {
 	return Config{
 		Brokers: b.cluster.ListenAddrs(), Group: "dedup", Sessions: 1, Static: true,
 		Rebalance: 5 * time.Second, Transaction: 10 * time.Second, Session: 6 * time.Second,
-		FetchMax: 16 << 20, Compression: "lz4", MaxRecord: 1 << 20, BatchRecords: 200, ChunkRecords: 50,
+		FetchMax: 16 << 20, Compression: "lz4", MaxRecord: 1 << 20, BatchRecords: 200, ChunkRecords: 50, Parallel: 4,
 		BatchWait: 5 * time.Millisecond, StallExit: time.Minute, ShutdownGrace: 10 * time.Second,
 		Router: b.router, Keyer: headerKey{}, blockedRetry: 200 * time.Millisecond,
 		Ledger:   Ledger{ID: b.id, Registrar: b.ledger, Positions: b.ledger, Memory: b.ledger},

@@ -17,7 +17,7 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 		idle = pendingPoll
 	}
 	began := time.Now()
-	f := s.kafka.poll(stop, s.narrow.limit(batchSize(s.cfg.BatchRecords, time.Since(s.live))), idle, s.cfg.BatchWait)
+	f := s.kafka.poll(stop, s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live))), idle, s.cfg.BatchWait)
 	if f.closed {
 		return nil, errors.New("the client was closed")
 	}

@@ -72,7 +72,7 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 		for keyed := it.previous; keyed != nil; keyed = keyed.Previous {
 			r := *it.reg
 			applyKeyed(&r, keyed, s.cfg.Input, it.rec)
-			c.add(b, it, &r, keyed)
+			c.add(it, &r, keyed)
 		}
 	}
 	history, ok := s.cfg.Keyer.(RuleHistory)
@@ -94,7 +94,7 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 			if err != nil {
 				return nil, err
 			}
-			c.add(b, it, &r, &keyed)
+			c.add(it, &r, &keyed)
 		}
 	}
 	return c, nil
@@ -113,12 +113,12 @@ type candidate struct {
 
 // add skips a registration without a key, one that the item's own covers, and one of
 // another tenant, whose rows must not hold back this tenant's record.
-func (c *candidates) add(b *batch, it *item, r *ledger.Registration, keyed *ledger.Keyed) {
+func (c *candidates) add(it *item, r *ledger.Registration, keyed *ledger.Keyed) {
 	otherTenant := it.reg.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(it.reg.Account)
 	if r.Reason != "" || otherTenant || covers(it.reg.Keys, keyed) {
 		return
 	}
-	r.Keys = b.key(keyed.Key, keyed.Aliases)
+	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
 	c.regs, c.of = append(c.regs, *r), append(c.of, candidate{it, keyed.Observe, keyed.NoPayload})
 }
 

@@ -213,7 +213,7 @@ func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, 
 		log:   p.cfg.Log.With("component", "filter", "session", i),
 		kafka: c, routes: map[string]*topics.Route{}, build: map[string]*topics.Builder{}, ids: map[string]ledger.TopicID{},
 		parts: map[topicPartition]*part{}, recovered: make(chan recoveryResult),
-		rejected: map[ledger.Origin]rejection{},
+		rejected: map[ledger.Origin]rejection{}, decoders: newDecoders(&p.cfg),
 	}
 	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", p.maxBatch())
 	err = p.runLoop(stop, work, s)

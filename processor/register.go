@@ -19,8 +19,8 @@ import (
 // store.
 const reasonLedgerRejected = "ledger.rejected"
 
-// register registers the batch chunk by chunk in poll order.
-// After an error nothing may be produced; redelivery gives the same verdicts.
+// register registers the batch in chunks. After an error nothing may be produced;
+// redelivery gives the same verdicts.
 func (s *session) register(ctx context.Context, b *batch) error {
 	if err := s.usePreviousKeys(ctx, b); err != nil {
 		return err
@@ -28,23 +28,12 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
 	}
-	for from := 0; from < len(b.items); {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		to := from + chunkSize(s.cfg.ChunkRecords, b.regs[from:])
-		to = from + beforeTakeover(b.regs[from:to])
-		if err := s.registerChunk(ctx, b, from, to); err != nil {
-			return err
-		}
-		from = to
-	}
-	return nil
+	return s.registerChunks(ctx, b, cutChunks(b, s.cfg.ChunkRecords, s.cfg.Parallel > 1))
 }
 
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the
 // chunk and registers the offending record as INVALID. A rejected statement has
-// written nothing.
+// written nothing. The caller holds s.registering.
 func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) error {
 	items := b.items[from:to]
 	c, parts := b.chunk(from, to)
@@ -159,13 +148,13 @@ type lockedScopes struct {
 func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
 	locks, ok := s.cfg.Ledger.Positions.(ScopeLocks)
 	if !ok {
-		return s.cfg.Ledger.Registrar.Register(ctx, c)
+		return s.send(ctx, c)
 	}
 	if s.pauseLocked(b) {
 		return nil, errScopeLocked
 	}
 	c.LockWait = lockWait
-	a, err := s.cfg.Ledger.Registrar.Register(ctx, c)
+	a, err := s.send(ctx, c)
 	if !errors.Is(err, ledger.ErrLocked) {
 		return a, err
 	}
@@ -176,7 +165,7 @@ func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chun
 		return nil, errScopeLocked
 	}
 	c.LockWait = 0 // the lock is gone, or is not a scope's
-	return s.cfg.Ledger.Registrar.Register(ctx, c)
+	return s.send(ctx, c)
 }
 
 func ledgerScopes(c *ledger.Chunk) []string {

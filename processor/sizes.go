@@ -11,7 +11,7 @@ import (
 // less per record, but whoever else wants the session or the scope lock waits for them.
 const (
 	shortBatch = 2000
-	longBatch  = 6000
+	longBatch  = 12_000 // for all sessions of a process together
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
@@ -31,14 +31,14 @@ func (s *session) noteFetched(p *part, run *fetchedRun) {
 }
 
 // batchSize returns the most records for the next batch.
-func batchSize(configured int, sinceLive time.Duration) int {
+func batchSize(configured, sessions int, sinceLive time.Duration) int {
 	switch {
 	case configured > 0:
 		return configured
 	case sinceLive < liveFor:
 		return shortBatch
 	}
-	return longBatch
+	return max(shortBatch, longBatch/sessions)
 }
 
 // chunkSize returns how many of regs the next statement takes.

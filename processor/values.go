@@ -142,7 +142,7 @@ func (s *session) resumeDecodable(ctx context.Context) {
 		if p.undecoded == nil {
 			continue
 		}
-		_, _, err := s.cfg.Values.AppendJSON(s.decoder.impatient(ctx), nil, p.undecoded)
+		_, _, err := s.cfg.Values.AppendJSON(s.decoders[0].impatient(ctx), nil, p.undecoded)
 		switch {
 		case err == nil:
 			s.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)

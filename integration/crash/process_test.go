@@ -69,7 +69,7 @@ func (l *lane) start(slot int) *process {
 	cfg := processor.Config{
 		Brokers: l.cluster.ListenAddrs(), Group: group, Slot: slot, Sessions: 1, Static: true, Leaving: p.leave,
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
-		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
+		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords, Parallel: 1 + 3*l.rng.IntN(2),
 		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.rng.IntN(2)) * 2 * time.Second,
 		Router: l.router, Keyer: keyer{},
 		Ledger:   processor.Ledger{ID: l.world.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Memory: p.tiers},

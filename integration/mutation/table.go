@@ -26,6 +26,24 @@ const (
 
 var controls = []control{
 	{
+		name:    "chunks of one scope are registered at once",
+		file:    "processor/chunks.go",
+		changes: []change{{`byScope[scope] = n`, `delete(byScope, scope)`}},
+		in:      unit, test: "TestChunksKeepThePollOrderOfEachPartitionAndScope", says: `Should be true`,
+	},
+	{
+		name:    "a chunk is registered after an earlier one of its partition failed",
+		file:    "processor/chunks.go",
+		changes: []change{{`for r.err == nil && slices.Contains`, `for slices.Contains`}},
+		in:      unit, test: "TestNoChunkFollowsAFailedOne", says: `without the earlier ones`,
+	},
+	{
+		name:    "sums are used although their events changed",
+		file:    "ledger/cold/internal/query/sums.go",
+		changes: []change{{`c.earliest < s.summed_to)`, `false)`}},
+		in:      cold, test: "TestSumsOfEventsChangeNoAnswer", says: `Not equal`,
+	},
+	{
 		name: "a transaction begun behind one of ours that hangs",
 		file: "processor/loop.go",
 		changes: []change{{

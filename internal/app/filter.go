@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/internal/monitor"
@@ -92,7 +93,7 @@ func (a *app) processorConfig() processor.Config {
 		Static: c.Processor.StaticMembership, Rebalance: c.Kafka.RebalanceTimeout, Transaction: c.Kafka.TransactionTimeout,
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
-		BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
+		Parallel: parallelChunks(c), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Values: e.Values, OnBatch: a.trace.Batch, Fix: doctor.Fix,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers,
@@ -100,6 +101,11 @@ func (a *app) processorConfig() processor.Config {
 		},
 		Log: a.Log, OutageLogged: a.outageLogged, ClientOptions: append(a.kafkaOptions(), a.ClientOptions...),
 	}
+}
+
+// parallelChunks shares four statements among the sessions, and leaves two connections for other work.
+func parallelChunks(c *config.Config) int {
+	return max(1, min(4, c.Postgres.Pool.Max-2)/c.Processor.Sessions)
 }
 
 // logStop logs when ctx ends, since the current batch may take the whole grace
