@@ -46,6 +46,9 @@ type batch struct {
 	results []ledger.Result       // parallel to items; set by register
 	keys    []ledger.Key          // parallel to items; backing store for keys without aliases
 
+	bytes   int64 // of the records
+	backlog bool  // the poll left records behind
+
 	clock                                  ledger.Clock // from the first answer, so cache entries never outlive their rows
 	polled, decoded, registered, committed time.Time
 	aliases                                bool // a record had several keys when it was decoded

@@ -12,10 +12,13 @@ import (
 //	B repeats A under the same record key, and compaction removes A
 //	B would be a duplicate of a record that never reaches clean
 //
-// A batch has every uncommitted record of a partition up to its last one, so an earlier
-// original that it lacks is gone. A gap makes that row an orphan.
+// A batch, with the one that is committing, has every uncommitted record of a partition up to
+// its last one. So an earlier original that both lack is gone. A gap makes that row an orphan.
 func (s *session) checkOriginals(ctx context.Context, b *batch) error {
 	missing := missingOriginals(b)
+	if s.committing != nil {
+		s.committing.b.removeFrom(missing)
+	}
 	if len(missing) == 0 {
 		return nil
 	}
@@ -40,8 +43,12 @@ func missingOriginals(b *batch) map[ledger.Origin]*part {
 			missing[first] = it.part
 		}
 	}
-	for i := 0; i < len(b.items) && len(missing) > 0; i++ {
-		delete(missing, b.items[i].reg.Origin)
-	}
+	b.removeFrom(missing)
 	return missing
+}
+
+func (b *batch) removeFrom(origins map[ledger.Origin]*part) {
+	for i := 0; i < len(b.items) && len(origins) > 0; i++ {
+		delete(origins, b.items[i].reg.Origin)
+	}
 }

@@ -80,7 +80,8 @@ func (s *session) noteFailure(doing string, err error) {
 
 func (s *session) ledgerAnswered() {
 	s.state.ledgerAnswered()
-	registered := s.batch.registered.After(s.state.lastFailedWrite())
+	failed := s.state.lastFailedWrite()
+	registered := s.batches[0].registered.After(failed) || s.batches[1].registered.After(failed)
 	s.endOutage(registered || len(s.parts) == 0)
 }
 

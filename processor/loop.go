@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -9,7 +10,6 @@ import (
 	"time"
 
 	"github.com/sethvargo/go-retry"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -39,8 +39,11 @@ type session struct {
 	build  map[string]*topics.Builder // by raw topic
 	ids    map[string]ledger.TopicID  // the topic IDs that this client consumes
 	parts  map[topicPartition]*part
-	batch  batch        // in flight
-	arena  topics.Arena // holds the outputs of batch
+	arena  topics.Arena // holds the outputs of one batch
+
+	batches      [2]batch     // the second is used while committing is set
+	committing   *transaction // in the background; nil between turns
+	overlapUntil time.Time
 
 	decoders []decoder
 	live     time.Time // when a partition without a backlog last had records
@@ -123,7 +126,7 @@ func (s *session) turn(stop, work context.Context) error {
 	if len(b.items) == 0 {
 		return s.idle(work)
 	}
-	return s.process(stop, work, b)
+	return s.processAll(stop, work, b)
 }
 
 // takeEvents applies assignments, revocations and recovery results.
@@ -208,37 +211,17 @@ func (s *session) resync(why string) {
 }
 
 // process takes a polled batch through the steps of ARCHITECTURE §4. If one fails, the
-// batch is dropped and its records are fetched again.
-func (s *session) process(stop, work context.Context, b *batch) error {
-	defer s.report(b)
-	owned, cancel := s.kafka.during(work) // a revoke ends it
-	defer cancel()
-
-	if err := s.checkServer(owned); err != nil {
-		return s.notRegistered(stop, err)
+// batch is dropped and its records are fetched again. A revoke ends owned.
+func (s *session) process(stop, work, owned context.Context, b *batch) error {
+	defer s.reportUnlessCommitting(b)
+	err := s.judge(owned, b)
+	if done, failed := s.awaitCommit(work); !done {
+		return failed
 	}
-	if err := s.decode(owned, b); err != nil {
-		return s.notRegistered(stop, err)
+	if err == nil {
+		err = cmp.Or(s.screen(owned, b), owned.Err())
 	}
-	cached := s.startLookup(owned, b)
-	defer cached()
-	if err := s.checkAliases(owned, b, cached); err != nil {
-		return s.notRegistered(stop, err)
-	}
-	if err := s.register(owned, b); err != nil {
-		return s.notRegistered(stop, err)
-	}
-	s.decide(b.items)
-	if err := s.checkCache(owned, b, cached); err != nil {
-		return s.notRegistered(stop, err)
-	}
-	if err := s.checkOriginals(owned, b); err != nil {
-		return s.notRegistered(stop, err)
-	}
-	if err := s.checkCorrections(owned, b); err != nil {
-		return s.notRegistered(stop, err)
-	}
-	if err := s.screen(owned, b); err != nil {
+	if err != nil {
 		return s.notRegistered(stop, err)
 	}
 	s.noteRegistered(b)
@@ -249,11 +232,40 @@ func (s *session) process(stop, work context.Context, b *batch) error {
 	if ended, err := s.awaitPreviousTxn(work, owned, outs); !ended {
 		return err
 	}
-	if done, err := s.commit(work, b, outs); !done {
+	t := s.newTransaction(b, outs)
+	if s.mayOverlap(stop, b) {
+		s.commitInBackground(work, t)
+		return nil
+	}
+	s.commit(work, t)
+	_, err = s.conclude(work, t)
+	return err
+}
+
+// judge decodes and registers a batch, and decides its verdicts.
+func (s *session) judge(owned context.Context, b *batch) error {
+	if err := s.checkServer(owned); err != nil {
 		return err
 	}
-	s.confirm(b, outs)
-	return nil
+	if err := s.decode(owned, b); err != nil {
+		return err
+	}
+	cached := s.startLookup(owned, b)
+	defer cached()
+	if err := s.checkAliases(owned, b, cached); err != nil {
+		return err
+	}
+	if err := s.register(owned, b); err != nil {
+		return err
+	}
+	s.decide(b.items)
+	if err := s.checkCache(owned, b, cached); err != nil {
+		return err
+	}
+	if err := s.checkOriginals(owned, b); err != nil {
+		return err
+	}
+	return s.checkCorrections(owned, b)
 }
 
 // notRegistered drops a batch that has no final verdicts. It returns only an error
@@ -275,105 +287,6 @@ func (s *session) noteRegistered(b *batch) {
 	s.m.stage("register", b.registered.Sub(b.decoded))
 	s.ledgerAnswered()
 	s.at("batch registered")
-}
-
-// awaitPreviousTxn reports whether the session's previous transaction has ended on
-// the partitions of outs.
-func (s *session) awaitPreviousTxn(work, owned context.Context, outs []*kgo.Record) (bool, error) {
-	ended, err := s.awaitEnded(owned, partitionsOf(outs))
-	if ended {
-		return true, nil
-	}
-	s.resync("the previous transaction is still open")
-	if err != nil && !errors.Is(err, context.Canceled) {
-		s.afterFailure(work, "waiting for the previous transaction to end", err)
-	}
-	return false, fatalOnly(err)
-}
-
-// commit produces the outputs and commits them with the offsets. It returns true
-// only if the commit is known to have succeeded.
-func (s *session) commit(work context.Context, b *batch, outs []*kgo.Record) (bool, error) {
-	marks := s.marks(b)
-	s.at("outputs built")
-	o, dataErr, err := s.kafka.transact(work, outs, marks)
-	b.committed = time.Now()
-	s.m.stage("produce", s.kafka.produced.Sub(b.registered))
-	s.m.stage("commit", b.committed.Sub(s.kafka.produced))
-	var denied *deniedError
-	switch {
-	case o == committed:
-		s.backoff = nil
-		s.at("commit known")
-		return true, nil
-	case o == broken:
-		return false, err
-	case dataErr != nil:
-		s.resync("an output refused a record")
-		return false, s.isolate(work, b, dataErr)
-	case errors.As(err, &denied):
-		s.resync("writing to an output topic was denied")
-		s.blockDenied(b, outs, s.missingACLs(work, denied.topics))
-	default:
-		s.waitAfterAbort(work, err)
-		// EndTxn may have succeeded despite the error, so read the offsets from the
-		// coordinator.
-		s.resync("the transaction's outcome is unknown")
-	}
-	return false, nil
-}
-
-// waitAfterAbort backs off after an abort. The first abort without an error is
-// usually a rebalance and is retried at once. Repeated aborts must not become a
-// busy loop against Kafka and PostgreSQL.
-func (s *session) waitAfterAbort(ctx context.Context, err error) {
-	if err == nil && s.backoff == nil {
-		s.backoff = newBackoff(2*retryMin, retryMax)
-		return
-	}
-	why := "the transaction was aborted"
-	if err != nil {
-		why = err.Error()
-		s.log.Warn("a transaction did not report a commit; resuming from the group's offsets", "error", err)
-	}
-	s.state.notCommitting(why)
-	s.backOff(ctx)
-}
-
-// marks returns the offset and marker to commit for each partition.
-func (s *session) marks(b *batch) map[topicPartition]mark {
-	m := make(map[topicPartition]mark, 8)
-	for p, end := range b.ends() {
-		m[p.topicPartition] = mark{topic: p.id.Topic, end: end, metadata: topics.Marker{
-			Ledger: s.cfg.Ledger.ID, Topic: p.id.Topic, Seq: p.seq, Offset: end.Offset,
-		}.String()}
-	}
-	return m
-}
-
-// confirm updates positions, metrics and the cache. It must run only after the
-// commit.
-func (s *session) confirm(b *batch, outs []*kgo.Record) {
-	ends := b.outputEnds(outs)
-	for i := range b.items {
-		delete(s.rejected, b.items[i].reg.Origin)
-	}
-	for p, end := range b.ends() {
-		p.markCommitted(end, ends[p])
-	}
-	s.narrow.committed(b)
-	s.m.committed(s.index, b, outs)
-	s.noteInvalid(b)
-	s.m.lagCollector.done(b)
-	s.state.committed()
-	s.log.Debug("batch committed", "records", len(b.items), "partitions", len(ends),
-		"register", b.registered.Sub(b.polled), "commit", b.committed.Sub(b.registered))
-	b.confirmed = true
-	s.logTraces(b)
-	s.at("position moved")
-	s.cfg.Ledger.Memory.Confirm(b.cacheEntries(), b.clock)
-	s.m.stage("confirm", time.Since(b.committed))
-	s.at("batch confirmed")
 }
 
 func (s *session) anyPending() bool {

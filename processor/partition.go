@@ -158,7 +158,7 @@ func (p *part) took(a ledger.Advance, seq int64) {
 
 // markCommitted records a commit up to end, whose outputs end at outs.
 func (p *part) markCommitted(end ledger.Position, outs ledger.Outputs) {
-	p.committed = p.committed.Max(end).Max(p.passed)
+	p.committed = p.committed.Max(end)
 	p.raise(outs)
 }
 

@@ -16,14 +16,23 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	if !s.joined || len(s.waiting()) > 0 || s.anyPending() {
 		idle = pendingPoll
 	}
-	began := time.Now()
-	f := s.kafka.poll(stop, s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live))), idle, s.cfg.BatchWait)
-	if f.closed {
-		return nil, errors.New("the client was closed")
-	}
-	b := &s.batch
-	b.reset(f.records)
+	s.batches[1].reset(0)
 	s.arena.Reset()
+	b := &s.batches[0]
+	return b, s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share(), idle, s.cfg.BatchWait))
+}
+
+func (s *session) batchLimit() int {
+	return s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live)))
+}
+
+// fill replaces the content of b with the records of a poll.
+func (s *session) fill(b *batch, began time.Time, f *fetched) error {
+	if f.closed {
+		return errors.New("the client was closed")
+	}
+	b.reset(f.records)
+	b.bytes, b.backlog = f.bytes, f.backlog
 	for _, run := range f.runs {
 		p := s.parts[run.topicPartition]
 		if p == nil {
@@ -38,7 +47,7 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	// Handle errors last: a fetch returns the readable records along with the error
 	// for the next one.
 	if err := s.fetchErrors(f.errs); err != nil {
-		return nil, err
+		return err
 	}
 	if len(b.items) > 0 {
 		s.at("batch polled")
@@ -46,7 +55,7 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 		s.m.batchRecords(len(b.items))
 		s.m.lagCollector.inFlight(b)
 	}
-	return b, nil
+	return nil
 }
 
 // admit adds a record to the batch unless its partition is not running, its topic
@@ -124,9 +133,9 @@ func fillTime(batchWait, sincePrevious, refetch time.Duration, backlog bool) tim
 }
 
 // poll waits up to idle for the first record, then up to batchWait to reach
-// maxRecords or the session's share of the fetch budget.
-func (c *client) poll(ctx context.Context, maxRecords int, idle, batchWait time.Duration) fetched {
-	var f fetched
+// maxRecords or maxBytes.
+func (c *client) poll(ctx context.Context, maxRecords int, maxBytes int64, idle, batchWait time.Duration) *fetched {
+	f := &fetched{}
 	if c.quiet {
 		// Each poll starts a fetch, and the broker answers it at the next record. Sleeping
 		// through the wait, except for the time of the last fetch, saves most of them.
@@ -136,20 +145,20 @@ func (c *client) poll(ctx context.Context, maxRecords int, idle, batchWait time.
 		}
 	}
 	began := time.Now()
-	c.pollOnce(ctx, &f, maxRecords, idle)
+	c.pollOnce(ctx, f, maxRecords, idle)
 	if f.records == 0 {
 		return f
 	}
 	first := time.Now()
 	refetch := refetchTime(c.commitTime, first.Sub(began))
-	for f.records < maxRecords && f.bytes < c.budget.Share() && !f.closed && ctx.Err() == nil {
+	for f.records < maxRecords && f.bytes < maxBytes && !f.closed && ctx.Err() == nil {
 		left := fillTime(batchWait, first.Sub(c.polled), refetch, f.backlog) - time.Since(first)
 		if left <= 0 {
 			break
 		}
-		c.pollOnce(ctx, &f, maxRecords-f.records, left)
+		c.pollOnce(ctx, f, maxRecords-f.records, left)
 	}
-	c.polled, c.quiet = time.Now(), !f.backlog && f.records < maxRecords/4 && f.bytes < c.budget.Share()/4
+	c.polled, c.quiet = time.Now(), !f.backlog && f.records < maxRecords/4 && f.bytes < maxBytes/4
 	return f
 }
 

@@ -220,8 +220,8 @@ const (
 // transact produces outs and commits them with the offsets in marks. dataErr is
 // set if a record was rejected. Cancelling work stops producing, so shutdown does
 // not wait for an unreachable broker, but it never interrupts the end of the
-// transaction.
-func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[topicPartition]mark) (o outcome, dataErr, err error) {
+// transaction. The commit waits for polled, unless that is nil.
+func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[topicPartition]mark, polled <-chan struct{}) (o outcome, dataErr, err error) {
 	c.produced = time.Now() // in case Begin fails
 	if err := c.late.Check(); err != nil {
 		return broken, nil, err
@@ -256,6 +256,9 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[to
 		stamp(req, marks)
 		return nil
 	})
+	if polled != nil {
+		<-polled
+	}
 	ok, err := c.gts.End(ctx, produced == nil)
 	c.commitTime = time.Since(c.produced)
 	c.at("transaction ended")

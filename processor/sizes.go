@@ -11,7 +11,7 @@ import (
 // less per record, but whoever else wants the session or the scope lock waits for them.
 const (
 	shortBatch = 2000
-	longBatch  = 12_000 // for all sessions of a process together
+	longBatch  = 10_000 // for all sessions of a process together
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 

@@ -26,6 +26,24 @@ const (
 
 var controls = []control{
 	{
+		name:    "an original in the committing batch counts as compacted",
+		file:    "processor/compacted.go",
+		changes: []change{{`s.committing.b.removeFrom(missing)`, ``}},
+		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `Should be empty|Not equal`,
+	},
+	{
+		name:    "a commit covers the transaction markers that the next poll passed",
+		file:    "processor/commit.go",
+		changes: []change{{`end.Max(t.passed[p])`, `end.Max(p.passed)`}},
+		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
+	},
+	{
+		name:    "a batch is committed although the one before it was not",
+		file:    "processor/loop.go",
+		changes: []change{{`s.awaitCommit(work); !done {`, `s.awaitCommit(work); !done && failed != nil {`}},
+		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
+	},
+	{
 		name:    "chunks of one scope are registered at once",
 		file:    "processor/chunks.go",
 		changes: []change{{`byScope[scope] = n`, `delete(byScope, scope)`}},
@@ -45,7 +63,7 @@ var controls = []control{
 	},
 	{
 		name: "a transaction begun behind one of ours that hangs",
-		file: "processor/loop.go",
+		file: "processor/commit.go",
 		changes: []change{{
 			`	ended, err := s.awaitEnded(owned, partitionsOf(outs))
 `, `	ended, err := owned != nil, error(nil)
@@ -316,7 +334,7 @@ var controls = []control{
 	},
 	{
 		name:    "(false, nil) is an abort",
-		file:    "processor/loop.go",
+		file:    "processor/commit.go",
 		changes: []change{{`		s.resync("the transaction's outcome is unknown")`, ``}},
 		in:      integration, test: "TestCommitAnsweredWithAnError", says: `law 1: .* has 2 outputs`,
 	},
@@ -382,17 +400,17 @@ var controls = []control{
 	},
 	{
 		name: "a record that the ledger rejects is skipped",
-		file: "processor/loop.go",
+		file: "processor/commit.go",
 		changes: []change{{
-			`	o, dataErr, err := s.kafka.transact(work, outs, marks)
+			`	t.outcome, t.dataErr, t.err = s.kafka.transact(work, t.outs, t.marks, t.polled)
 `,
 			`	var some []*kgo.Record
-	for i := range outs {
+	for i := range t.outs {
 		if b.items[i].reason != reasonLedgerRejected {
-			some = append(some, outs[i])
+			some = append(some, t.outs[i])
 		}
 	}
-	o, dataErr, err := s.kafka.transact(work, some, marks)
+	t.outcome, t.dataErr, t.err = s.kafka.transact(work, some, t.marks, t.polled)
 `,
 		}},
 		in: crash, test: everyStep, says: `lost: .* without an output`,

@@ -1,0 +1,102 @@
+package processor
+
+import (
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+const overlapBatch = 10
+
+func inSmallBatches(c *Config) { c.BatchRecords = overlapBatch }
+
+// produceBacklog commits n records to partition 0, and returns their outputs. The second batch
+// has a copy of a record of the first, and a transaction marker.
+func (b *bundle) produceBacklog(n int) map[string]int {
+	b.t.Helper()
+	cl, err := kgo.NewClient(kgo.SeedBrokers(b.cluster.ListenAddrs()...), kgo.TransactionalID("gateway"), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	require.NoError(b.t, err)
+	defer cl.Close()
+	want := map[string]int{}
+	for _, end := range []int{15, n} {
+		require.NoError(b.t, cl.BeginTransaction())
+		for i := len(want); i < end; i++ {
+			key, topic := strconv.Itoa(i), cleanTopic
+			if i == 12 {
+				key, topic = "3", "duplicates"
+			}
+			want[topic+" "+key] = 1
+			cl.Produce(b.t.Context(), &kgo.Record{
+				Topic: rawTopic, Key: []byte("acme:as2"), Value: []byte("x"), Headers: []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte(key)}},
+			}, nil)
+		}
+		require.NoError(b.t, cl.Flush(b.t.Context()))
+		require.NoError(b.t, cl.EndTransaction(b.t.Context(), kgo.TryCommit))
+	}
+	return want
+}
+
+// holdFirstCommit keeps the filter's first offset commit waiting until the second batch reaches
+// the ledger, which answers that once with second. The commit then fails with code, unless that is 0.
+func (b *bundle) holdFirstCommit(code int16, second error) {
+	arrived := make(chan struct{})
+	var once sync.Once
+	b.ledger.fail = func(c *ledger.Chunk) (err error) {
+		if c.Registrations[0].Origin.Offset == overlapBatch {
+			once.Do(func() { close(arrived); err = second })
+		}
+		return err
+	}
+	var held atomic.Bool
+	b.cluster.ControlKey(kmsg.TxnOffsetCommit.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if held.Swap(true) {
+			return nil, nil, false
+		}
+		b.cluster.SleepControl(func() {
+			select {
+			case <-arrived:
+			case <-b.t.Context().Done():
+			}
+		})
+		req := r.(*kmsg.TxnOffsetCommitRequest)
+		resp := req.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
+		resp.Topics = []kmsg.TxnOffsetCommitResponseTopic{{
+			Topic: rawTopic, TopicID: req.Topics[0].TopicID, Partitions: []kmsg.TxnOffsetCommitResponseTopicPartition{{ErrorCode: code}},
+		}}
+		return resp, nil, code != 0
+	})
+}
+
+func TestNextBatchIsJudgedWhileOneCommits(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		code   int16
+		second error
+	}{
+		"both succeed":           {},
+		"the commit fails":       {code: kerr.IllegalGeneration.Code},
+		"the registration fails": {second: ledger.ErrUnavailable}, // its poll has passed the marker
+		"both fail":              {kerr.IllegalGeneration.Code, ledger.ErrUnavailable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			want := b.produceBacklog(45)
+			b.holdFirstCommit(c.code, c.second)
+			stop := b.start(inSmallBatches)
+			require.Equal(t, want, b.read(len(want)))
+			stop()
+			require.Equal(t, len(want)-1, b.ledger.count(ledger.New))
+			require.Empty(t, b.ledger.gaps)
+		})
+	}
+}
