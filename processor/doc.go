@@ -2,11 +2,14 @@
 // registers each record in the ledger and produces it to clean, duplicates or
 // dead-letter, in one transaction with the consumer offsets.
 //
-// A [Processor] runs several sessions, each with its own Kafka client, group
+// A [Processor] runs one or more sessions, each with its own Kafka client, group
 // membership and transactional ID. Start reading at:
 //
 //	processor.go  session supervision and the watchdog
 //	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §4)
+//	chunks.go     registering independent chunks at once
+//	commit.go     a batch's transaction and its outcome
+//	overlap.go    judging the next batch meanwhile
 //	session.go    the Kafka client and its transactions
 //	position.go   the rule for a partition's start offset (ARCHITECTURE §4)
 //	assign.go     applying that rule to assigned partitions

@@ -304,6 +304,22 @@ func TestRefusedRecordIsIsolated(t *testing.T) {
 	require.Equal(t, 1, b.ledger.count(ledger.Invalid))
 }
 
+// After a first rejection, the filter rejects without a transaction. The copy must not be left a duplicate.
+func TestCopyOfAScreenedRecordIsNew(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	_, err := b.adm.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes", Value: new("2000")}}, cleanTopic)
+	require.NoError(t, err)
+	large := "=" + strings.Repeat("x", 3000)
+	b.produce(0, "big"+large, "a", "huge"+large, "huge", "b", "c")
+	b.start(func(c *Config) {
+		c.BatchRecords, c.Compression, c.ClientOptions = 2, "none", []kgo.Opt{kgo.ProducerBatchMaxBytes(1 << 20)}
+	})
+	require.Equal(t, map[string]int{
+		"dead-letter big": 1, "clean.as2 a": 1, "dead-letter huge": 1, "clean.as2 huge": 1, "clean.as2 b": 1, "clean.as2 c": 1,
+	}, b.read(6))
+}
+
 // A ledger that rejects one record's data gets the chunk in halves.
 func TestLedgerRejectsOneRecord(t *testing.T) {
 	t.Parallel()
