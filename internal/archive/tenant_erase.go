@@ -158,6 +158,12 @@ union all ` + restoredSQL + `) t(name) order by name = 'dedup_day', name`
 // The sums of events name keys and partners. The job that holds this lock rebuilds them.
 const dropSumsSQL = `select pg_advisory_xact_lock(hashtext('dedup_sums')); delete from dedup_sum_day`
 
+// Without a holder, a retry-loop monitor that is in the middle of a run cannot save the keys again.
+const unwatchSQL = `
+update dedup_watch set holder = null, until = '-infinity', seen = jsonb_build_object(
+    'watched', jsonb_path_query_array(seen, '$.watched[*] ? (!(@.scope starts with $t))', jsonb_build_object('t', $1::text)),
+    'storms', jsonb_path_query_array(seen, '$.storms[*] ? (!(@ starts with $t))', jsonb_build_object('t', $1::text)))`
+
 // eraseRows deletes the rows d of the months that meet condition, and all the tenant's rows elsewhere.
 func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition string) error {
 	tables, err := collect(ctx, a.Conn, pgx.RowTo[string], tenantTablesSQL)
@@ -175,6 +181,9 @@ func (a *Archive) eraseRows(ctx context.Context, o *EraseOptions, condition stri
 	}
 	if err := a.exec(ctx, dropSumsSQL); err != nil {
 		return fmt.Errorf("dedup_sum_day: %w", err)
+	}
+	if err := a.exec(ctx, unwatchSQL, o.Tenant+":"); err != nil {
+		return fmt.Errorf("dedup_watch: %w", err)
 	}
 	left, err := a.countTenant(ctx, &o.TenantOptions)
 	if err == nil && left.Rows+left.Sightings+left.HourlyCounts > 0 {

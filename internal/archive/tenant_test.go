@@ -65,14 +65,16 @@ func TestEraseRefusesAnUnknownTenant(t *testing.T) {
 	require.NoError(t, erase("beta", false), "an erasure can be repeated")
 }
 
-func TestEraseDropsTheSumsOfEvents(t *testing.T) {
+func TestEraseLeavesNoKeyInSumsOrMonitor(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t).fill(march, 12)
 	f.sql(`insert into dedup_sum_day values ('2019-03-01Z', '2019-03-02Z', false);
-		insert into dedup_sum_key values ('2019-03-01Z', '2019-03-01Z', 20, 'acme:as2', 'hdr:6')`)
+		insert into dedup_sum_key values ('2019-03-01Z', '2019-03-01Z', 20, 'acme:as2', 'hdr:6');
+		update dedup_watch set seen = '{"watched": [{"scope": "acme:as2"}, {"scope": "acme2:as2"}], "storms": ["acme:as2"]}'`)
 	_, err := f.erase(false)
 	require.NoError(t, err)
 	require.Empty(t, f.rows("dedup_sum_key"))
+	require.JSONEq(t, `{"watched": [{"scope": "acme2:as2"}], "storms": []}`, f.value("select seen::text from dedup_watch"))
 }
 
 func TestEraseTenant(t *testing.T) {
