@@ -77,6 +77,7 @@ func dismissalYieldsToAQueuedRedrive(t *testing.T, o *operated, api *client.Clie
 	rest := o.try(t, []string{"DEDUP_SERVER=" + url}, "dismiss", "--kind", "invalid", "--reason", "r")
 	require.Equal(t, 1, rest.code)
 	require.Contains(t, rest.stderr, "queued")
+	require.Contains(t, o.command(t, []string{"DEDUP_SERVER=" + url}, "review"), "INVALID queued")
 	left, err := api.Review(t.Context(), nil)
 	require.NoError(t, err)
 	require.Len(t, left.Items, 1)

@@ -172,8 +172,8 @@ type Hours struct {
 type ActionsQuery struct {
 	Tenants     Tenants
 	Actor, Kind string
-	Except      string // a kind to leave out
-	Span        // a zero Since means all time
+	Except      string // kinds to leave out, separated by commas
+	Span               // a zero Since means all time
 	Page
 }
 

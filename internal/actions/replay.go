@@ -222,7 +222,8 @@ func (s *Service) CancelReplay(ctx context.Context, id string, o Operator) (*cli
 	return s.Replay(ctx, id)
 }
 
-const awaitsFilter = "Waiting for a filter (`dedup run`) to take up this replay."
+// AwaitsFilter is the note of a replay that no process is running.
+const AwaitsFilter = "Waiting for a filter (`dedup run`) to take up this replay."
 
 // View converts a stored replay to its API form.
 func View(r *state.ReplayStatus) *client.Replay {
@@ -232,7 +233,7 @@ func View(r *state.ReplayStatus) *client.Replay {
 	}
 	switch idle := r.State == client.ReplayRunning && !r.Leased; {
 	case idle && r.Background:
-		v.Notes = slices.Concat(v.Notes, []string{awaitsFilter})
+		v.Notes = slices.Concat(v.Notes, []string{AwaitsFilter})
 	case idle:
 		v.State = client.ReplayInterrupted
 	}

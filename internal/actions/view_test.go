@@ -13,7 +13,7 @@ func TestReplaySaysThatNoFilterRunsIt(t *testing.T) {
 	t.Parallel()
 	var r state.ReplayStatus
 	r.State, r.Background = client.ReplayRunning, true
-	require.Equal(t, []string{awaitsFilter}, View(&r).Notes)
+	require.Equal(t, []string{AwaitsFilter}, View(&r).Notes)
 	r.Leased = true
 	require.Empty(t, View(&r).Notes)
 }

@@ -16,7 +16,7 @@ type actionsInput struct {
 	TenantInput
 	Actor  string `query:"actor" maxLength:"200"`
 	Kind   string `query:"kind" maxLength:"40" example:"dismiss"`
-	Except string `query:"except" maxLength:"40" example:"payload" doc:"a kind to leave out"`
+	Except string `query:"except" maxLength:"400" example:"payload" doc:"kinds to leave out, separated by commas"`
 	SpanInput
 	PageInput
 }

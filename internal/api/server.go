@@ -196,7 +196,7 @@ func (s *server) notFound(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if len(allowed) == 0 {
-		writeProblem(w, newProblem(client.CodeNotFound, "The API is described at /openapi.json."))
+		writeProblem(w, newProblem(client.CodeNotFound, "This server has no such route; it may be older than the client. Its API is described at /openapi.json."))
 		return
 	}
 	w.Header()["Allow"] = allowed

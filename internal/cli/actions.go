@@ -14,7 +14,8 @@ import (
 )
 
 func newActions(p *program) *cobra.Command {
-	var actor, kind, except string
+	var actor, kind string
+	var except []string
 	var span spanFlags
 	list := listing[client.Action]{
 		fetch: pagesOf((*client.Client).Actions), head: []string{"ID", "AT", "ACTOR", "KIND", "PLACE", "REASON", "OUTCOME"},
@@ -32,7 +33,7 @@ func newActions(p *program) *cobra.Command {
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
 			q := url.Values{}
-			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": except} {
+			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": strings.Join(except, ",")} {
 				if text != "" {
 					q.Set(name, text)
 				}
@@ -46,7 +47,7 @@ func newActions(p *program) *cobra.Command {
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&actor, "actor", "", "only actions by this `PERSON` or client")
 	c.Flags().StringVar(&kind, "kind", "", "only actions of this `KIND`, such as dismiss")
-	c.Flags().StringVar(&except, "except", "", "leave out actions of this `KIND`, such as payload")
+	c.Flags().StringSliceVar(&except, "except", nil, "leave out actions of these `KINDS`, such as payload,dismiss")
 	span.add(c)
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	limitFlag(c, &list.limit, defaultRows)

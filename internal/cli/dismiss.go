@@ -119,7 +119,7 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 		return err
 	}, "dismissed", total)
 	if err == nil && total.Queued > 0 {
-		err = fmt.Errorf("%d matching items were not dismissed: their release or redrive is queued and cannot be taken back", total.Queued)
+		err = fmt.Errorf("matching items left open: %d. Their release or redrive is queued and cannot be taken back; dedup review lists them", total.Queued)
 	}
 	return err
 }
@@ -130,7 +130,7 @@ func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *cl
 		fmt.Fprintln(w)
 		return errors.Join(err, printGroups(w, counts.Partners))
 	}, groupColumns, rowsOf(slices.Concat(counts.Reasons, counts.Partners))...)
-	c.PrintErrf("dry run: nothing was changed; %s of %d partners would be dismissed. Add --until %s to leave later ones open\n",
+	c.PrintErrf("dry run: nothing was changed; %s would be dismissed (partners: %d), except any that are queued to be sent. Add --until %s to leave later ones open\n",
 		describeCounts(counts), counts.PartnerCount, counts.Until)
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"dedupledger/client"
 	"dedupledger/internal/actions"
@@ -22,6 +23,12 @@ func (r *replayCommand) printList(ctx context.Context, s *actions.Service) error
 			v := &all[i]
 			safeRow(t, v.ID, v.StartedAt, v.State, v.Topic, fmt.Sprintf("%d of %d", v.Done, v.Total), v.Counts.New+v.Counts.Released, v.Actor, v.Reason)
 		}
-		return t.Flush()
+		err := t.Flush()
+		for i := range all {
+			if slices.Contains(all[i].Notes, actions.AwaitsFilter) {
+				p.note("%s: %s", all[i].ID, actions.AwaitsFilter)
+			}
+		}
+		return err
 	})
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,7 +23,8 @@ func newReport(p *program) *cobra.Command {
 		Short: "count messages per tenant, flow, period and verdict",
 		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
 			"IN = NEW + SEEN + DRIFT + INVALID. --by partner ranks the senders of resends, drifts, dead letters\n" +
-			"and loops instead, the worst first. Needs `dedup run` or `dedup serve`.",
+			"and loops instead, the worst first. The range is widened to whole periods: for a ranking, to hours\n" +
+			"if it is at most two days long, otherwise to days. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup report --tenant acme --since 30d --by day -o csv\n  dedup report --by partner --since 7d --limit 10",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -33,6 +35,8 @@ func newReport(p *program) *cobra.Command {
 			}
 			if by != "partner" {
 				q.Set("by", by)
+			} else if isShort(q, time.Now()) {
+				q.Set("by", "hour")
 			}
 			switch {
 			case partner != "":
@@ -59,6 +63,15 @@ func newReport(p *program) *cobra.Command {
 	span.add(c)
 	limitFlag(c, &list.limit, 0)
 	return c
+}
+
+// isShort reports whether a query's range has a start and is at most two days long.
+func isShort(q url.Values, now time.Time) bool {
+	since, err := time.Parse(time.RFC3339, q.Get("since"))
+	if until, err := time.Parse(time.RFC3339, q.Get("until")); err == nil {
+		now = until
+	}
+	return err == nil && now.Sub(since) < 48*time.Hour+time.Minute
 }
 
 func countsRow(a *client.PeriodCounts) []string {

@@ -70,6 +70,9 @@ func reportPartner(c *cobra.Command, p *program, q url.Values) error {
 	}
 	text := func(w io.Writer) error { return printPartner(w, page.Items) }
 	err = p.printAnswer(server.response(), text, "at tenant partner resends drifts deadLetters loops", rowsOf(rows)...)
+	if len(rows) == 0 {
+		p.note("This partner has no duplicates or dead letters in the range. --by partner lists the names, which have no prefix such as edifact:.")
+	}
 	p.note("Counted from %s to %s. dedup review --closed --partner lists the messages.", page.Searched.Since, page.Searched.Until)
 	return err
 }

@@ -86,9 +86,9 @@ func (r *resendCommand) post(c *cobra.Command, send resendCall) (next string, er
 			break
 		}
 		if asked == resendRequests {
-			return "", fmt.Errorf("%d records are still queued; they are sent when `dedup run` of this version is running", len(queued))
+			return "", fmt.Errorf("records still queued: %d; they are sent when `dedup run` of this version is running", len(queued))
 		}
-		r.p.progress("waiting for the filter to commit %d records", len(queued))
+		r.p.progress("waiting for the filter to commit; records queued: %d", len(queued))
 		again, err := r.byPlace(slices.Sorted(maps.Keys(queued)))(c.Context(), server)
 		if err != nil {
 			return "", err

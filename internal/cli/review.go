@@ -124,7 +124,11 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 	list := listing[client.ReviewItem]{
 		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY"},
 		row: func(x *client.ReviewItem) []string {
-			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + x.State), x.Place, summary(x)}
+			state := x.State
+			if x.Outcome == client.OutcomeQueued {
+				state = x.Outcome
+			}
+			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + state), x.Place, summary(x)}
 		},
 		columns: "seenAt recordTime tenant scope partner document key status state reason place payloadSha256 summary",
 	}

@@ -359,6 +359,7 @@ func TestActions(t *testing.T) {
 	require.Equal(t, "8 6 4 2", ask(ledger.ActionsQuery{Actor: "maria"}))
 	require.Equal(t, "9 6 3", ask(ledger.ActionsQuery{Kind: "skip"}))
 	require.Equal(t, "8 7 5 4 2 1", ask(ledger.ActionsQuery{Except: "skip"}))
+	require.Equal(t, "8 7 5 4 2 1", ask(ledger.ActionsQuery{Except: "payload,skip"}))
 	require.Equal(t, "9 8 7", ask(ledger.ActionsQuery{Span: ledger.Span{Since: time.Now().Add(-3*time.Hour - time.Minute)}}))
 }
 
