@@ -7,7 +7,9 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/sethvargo/go-retry"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/client"
@@ -38,7 +40,14 @@ func act(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
 		return time.Now(), err
 	}
 	c.expect(id, at)
-	place := func(n int) []string { return []string{fmt.Sprintf("%s/0/%d", c.s.raw[0], at[n].Offset)} }
+	// After the topic was recreated, its name no longer identifies a record.
+	listed, err := c.s.admin.ListTopics(kadm.WithAuthorizedOps(ctx), c.s.raw[0]) // past the client's cache
+	if err = errors.Join(err, listed.Error()); err != nil {
+		return time.Now(), fmt.Errorf("reading the raw topic's ID: %w", err)
+	}
+	place := func(n int) []string {
+		return []string{fmt.Sprintf("%s/0/%d", uuid.UUID(listed[c.s.raw[0]].ID), at[n].Offset)}
+	}
 	replay := []string{
 		"replay", "--topic", c.s.raw[0], "--offsets", fmt.Sprintf("0:%d-%d", at[0].Offset, at[replayed-1].Offset),
 		"--tenant", "ops", "--id", id, "--rate", "20/s", "--reason", id,
