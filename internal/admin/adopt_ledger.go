@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"dedupledger/internal/connect/clients"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -17,7 +18,7 @@ import (
 // left on partitions without a position. The filter then treats the database like a
 // backup from before its first start, and recovers from the outputs.
 func (s *Stores) adoptOffsets(ctx context.Context, p *plan, topic string, id ledger.TopicID, all []ledger.PartitionState) error {
-	offsets, err := s.admin().FetchOffsets(kadm.RequireStable(ctx), s.Group)
+	offsets, err := clients.GroupOffsets(kadm.RequireStable(ctx), s.admin(), s.Group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("reading the offsets of group %s: %w", s.Group, err)
 	}

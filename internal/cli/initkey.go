@@ -71,7 +71,7 @@ func (i *initCommand) describeStart(ctx context.Context, admin *kadm.Client, top
 		return err
 	}
 	group := i.cfg.Kafka.Group
-	committed, err := admin.FetchOffsets(ctx, group)
+	committed, err := clients.GroupOffsets(ctx, admin, group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return fmt.Errorf("reading the offsets of group %s: %w", group, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"dedupledger/internal/connect/clients"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
@@ -141,7 +142,7 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 	if p.layout, err = topics.FetchOutputs(ctx, s.Kafka, routes); err != nil {
 		return nil, fmt.Errorf("describing topics: %w", err)
 	}
-	p.offsets, err = s.Kafka.FetchOffsets(kadm.RequireStable(ctx), s.Group)
+	p.offsets, err = clients.GroupOffsets(kadm.RequireStable(ctx), s.Kafka, s.Group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // none was ever committed
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
 	}
