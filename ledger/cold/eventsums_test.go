@@ -38,8 +38,8 @@ func (b summedLedger) add(n int, from, to float64, scope, key, status string) {
 
 func (b summedLedger) answers() (all []any) {
 	b.Helper()
-	for _, hours := range []time.Duration{11, 30, 120} {
-		span := ledger.Span{Since: b.end.Add(-hours * time.Hour), Until: b.end}
+	for _, hours := range []int{11, 30, 120} {
+		span := ledger.Span{Since: b.end.Add(-time.Duration(hours) * time.Hour), Until: b.end}
 		for _, q := range []review.PartnersQuery{
 			{By: ledger.ByHour, Filter: review.Filter{Tenants: tenants{"*"}}},
 			{By: ledger.ByDay, Filter: review.Filter{Tenants: tenants{"*"}}, Page: ledger.Page{Limit: 2}},
@@ -151,8 +151,8 @@ func TestSumsOfEventsAreExtended(t *testing.T) {
 	b := newSummedLedger(t)
 	b.add(900, 41, 38, "acme:edi", "edifact:P3/H/#", "SEEN")
 	want := b.answers()
-	for _, hours := range []time.Duration{40, 39, 20} {
-		require.NoError(t, b.l.SumEventsBefore(t.Context(), b.end.Add(-hours*time.Hour-time.Minute)))
+	for _, hours := range []int{40, 39, 20} {
+		require.NoError(t, b.l.SumEventsBefore(t.Context(), b.end.Add(-time.Duration(hours)*time.Hour-time.Minute)))
 		require.Equal(t, want, b.answers())
 	}
 	b.requireSameAnswers()
