@@ -50,6 +50,7 @@ func KafkaOptions(k config.Kafka) []kgo.Opt {
 	d := &net.Dialer{Timeout: kafkaDial}
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(k.Brokers...),
+		kgo.WithHooks(newSeedWatch(k.Brokers)),
 		kgo.MetadataMinAge(metadataAge),
 		kgo.RetryBackoffFn(retryAfter),
 		kgo.RequestRetries(maxRetries),
