@@ -45,20 +45,20 @@ func (b *bundle) produceBacklog(n int) map[string]int {
 	return want
 }
 
-// holdFirstCommit keeps the filter's first offset commit waiting until the second batch reaches
-// the ledger, which answers that once with second. The commit then fails with code, unless that is 0.
-func (b *bundle) holdFirstCommit(code int16, second error) {
+// holdCommit keeps the filter's nth offset commit waiting until the next batch reaches the
+// ledger, which answers that once with next. The commit then fails with code, unless that is 0.
+func (b *bundle) holdCommit(nth int64, code int16, next error) {
 	arrived := make(chan struct{})
 	var once sync.Once
 	b.ledger.fail = func(c *ledger.Chunk) (err error) {
-		if c.Registrations[0].Origin.Offset == overlapBatch {
-			once.Do(func() { close(arrived); err = second })
+		if c.Registrations[0].Origin.Offset == nth*overlapBatch {
+			once.Do(func() { close(arrived); err = next })
 		}
 		return err
 	}
-	var held atomic.Bool
+	var commits atomic.Int64
 	b.cluster.ControlKey(kmsg.TxnOffsetCommit.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
-		if held.Swap(true) {
+		if commits.Add(1) != nth {
 			return nil, nil, false
 		}
 		b.cluster.SleepControl(func() {
@@ -79,19 +79,21 @@ func (b *bundle) holdFirstCommit(code int16, second error) {
 func TestNextBatchIsJudgedWhileOneCommits(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		code   int16
-		second error
+		nth  int64
+		code int16
+		next error
 	}{
-		"both succeed":           {},
-		"the commit fails":       {code: kerr.IllegalGeneration.Code},
-		"the registration fails": {second: ledger.ErrUnavailable}, // its poll has passed the marker
-		"both fail":              {kerr.IllegalGeneration.Code, ledger.ErrUnavailable},
+		"both succeed":                     {nth: 1},
+		"the commit fails":                 {nth: 1, code: kerr.IllegalGeneration.Code},
+		"the commit with the marker fails": {nth: 2, code: kerr.IllegalGeneration.Code},
+		"the registration fails":           {nth: 1, next: ledger.ErrUnavailable},
+		"both fail":                        {1, kerr.IllegalGeneration.Code, ledger.ErrUnavailable},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t)
 			want := b.produceBacklog(45)
-			b.holdFirstCommit(c.code, c.second)
+			b.holdCommit(c.nth, c.code, c.next)
 			stop := b.start(inSmallBatches)
 			require.Equal(t, want, b.read(len(want)))
 			stop()
