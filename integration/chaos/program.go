@@ -23,7 +23,7 @@ const (
 const largest = 64 << 10
 
 // The timeouts are short, so that a campaign sees many of them end. Batches and chunks are
-// small, so that each fault leaves a backlog of several.
+// small, so that each fault leaves a backlog of several, which one session overlaps.
 var configuration = template.Must(template.New("dedup.yaml").Parse(`log: {level: info, format: text}
 kafka: {brokers: ["{{.Brokers}}"], group: {{.Group}}, session_timeout: 6s, rebalance_timeout: 10s, transaction_timeout: 15s}
 topics:
@@ -33,7 +33,7 @@ topics:
   dead_letter: dead-letter.{{.ID}}
   max_record_bytes: 64KiB
   create: {partitions: {{.Partitions}}, replication: 3}
-processor: {slot: auto, batch_records: 50, chunk_records: 10}
+processor: {sessions: 1, slot: auto, batch_records: 50, chunk_records: 10}
 {{if not .NoRedis}}redis: {addrs: [{{.Redis}}], {{if .Sentinel}}master_name: {{.Sentinel}}, {{end}}prefix: "dedup:{{.ID}}:"}{{end}}
 postgres: {url: "{{.Postgres}}", pool: {max: 6}}
 flows:
