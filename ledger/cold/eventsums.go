@@ -18,8 +18,8 @@ const (
 	summedAtOneTime = 50_000
 )
 
-// Events before the returned time have committed, or fire dedup_event_late, which spares the
-// three seconds before a statement. A transaction left open delays the sums by ten minutes.
+// Events before the returned time have committed, or will fire dedup_event_late, which ignores
+// only those less than three seconds old. An open transaction delays the sums by up to ten minutes.
 const settledSQL = `
 select greatest(least(now(), min(xact_start)), now() - interval '10 minutes') - interval '4 seconds'
 from pg_stat_activity where datname = current_database() and backend_type = 'client backend'`
@@ -74,7 +74,7 @@ where x.events >= $4::bigint or coalesce((
 on conflict on constraint dedup_sum_key_pkey do update set events = k.events + excluded.events`
 
 // SumEvents brings up to date the sums that speed up Loops and the ranking of partners. Those
-// queries read whatever events the sums lack, so their results do not depend on it.
+// queries read whatever events the sums lack, so their results do not wait for it.
 func (l *Ledger) SumEvents(ctx context.Context) error {
 	settled, backlog, err := l.settled(ctx)
 	if err == nil {

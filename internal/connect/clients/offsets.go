@@ -15,15 +15,12 @@ const coordinatorWait = 20 * time.Second
 // GroupOffsets fetches a group's offsets and waits for its coordinator. A new cluster has none
 // until the first such request has made it create __consumer_offsets.
 func GroupOffsets(ctx context.Context, admin *kadm.Client, group string) (offsets kadm.OffsetResponses, err error) {
-	_ = retry.Do(ctx, retry.WithMaxDuration(coordinatorWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) error {
+	err = retry.Do(ctx, retry.WithMaxDuration(coordinatorWait, retry.NewConstant(200*time.Millisecond)), func(ctx context.Context) error {
 		offsets, err = admin.FetchOffsets(ctx, group)
 		if errors.Is(err, kerr.CoordinatorNotAvailable) || errors.Is(err, kerr.CoordinatorLoadInProgress) {
 			return retry.RetryableError(err)
 		}
-		return nil
+		return err
 	})
-	if offsets == nil && err == nil {
-		err = ctx.Err()
-	}
 	return offsets, err
 }

@@ -21,7 +21,7 @@ var PartnerSQL = fmt.Sprintf(`coalesce(nullif(case
 const reasonSQL = `coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end)`
 
 // MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
-// The second test of a single tenant lets the index on scope and key serve.
+// The second test of a single tenant lets PostgreSQL use the index on scope and key.
 var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ($3::text[] is null or split_part(d.scope, ':', 1) = any($3))
   and (cardinality($3) is distinct from 1 or d.scope >= $3[1] || ':' and d.scope < $3[1] || ';')
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
