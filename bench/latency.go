@@ -32,6 +32,7 @@ type latencyLane struct {
 	sessions      int
 	args          func(s *stage, set *setting) []string
 	env           []string
+	flood         int64     // records of another tenant that wait at the start
 	p50, p99, cpu []float64 // by repetition; cpu is in cores, with the servers'
 }
 
@@ -71,14 +72,8 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {
 		return fmt.Errorf("warming up the broker: %w", err)
 	}
-	for n := range o.repeat {
-		for i := range lanes {
-			l := lanes[(i+n)%len(lanes)]
-			if err := s.sub(fmt.Sprintf("l%d%d", n, i)).timeLane(ctx, l, count); err != nil {
-				return fmt.Errorf("latency of %s: %w", l.title, err)
-			}
-			say("latency of %s: p50 %.1f ms, p99 %.1f ms", l.title, l.p50[n], l.p99[n])
-		}
+	if err := s.timeLanes(ctx, lanes, o.repeat, count); err != nil {
+		return err
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
 		"Program", "p50, ms", "p99, ms", "p99 / release", "Cores, with the servers", "Cores / Kafka Streams")
@@ -86,6 +81,19 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
 			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)),
 			fmt.Sprintf("%.2f", median(l.cpu)/median(lanes[len(lanes)-1].cpu)))
+	}
+	return nil
+}
+
+func (s *stage) timeLanes(ctx context.Context, lanes []*latencyLane, repeat int, count int64) error {
+	for n := range repeat {
+		for i := range lanes {
+			l := lanes[(i+n)%len(lanes)]
+			if err := s.sub(fmt.Sprintf("l%d%d", n, i)).timeLane(ctx, l, count); err != nil {
+				return fmt.Errorf("latency of %s: %w", l.title, err)
+			}
+			say("latency of %s: p50 %.1f ms, p99 %.1f ms", l.title, l.p50[n], l.p99[n])
+		}
 	}
 	return nil
 }
@@ -103,6 +111,9 @@ func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err 
 	}
 	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
 	defer s.drop(ctx, set.db)
+	if err := s.produceFlood(ctx, l.flood); err != nil {
+		return err
+	}
 	child, err := devservices.StartChild(l.binary, l.args(s, set), l.env, set.log)
 	if err != nil {
 		return err
@@ -121,6 +132,9 @@ func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err 
 	ms, err := s.timeMessages(ctx, set.outputs[0], count)
 	if err != nil {
 		return err
+	}
+	if l.flood > 0 && s.committed(set.group)(ctx) >= l.flood {
+		return errors.New("the flood ended too early: raise -messages")
 	}
 	after, err := cpuWithServers(child.PID())
 	slices.Sort(ms)
@@ -153,6 +167,7 @@ func (s *stage) timeMessages(ctx context.Context, clean string, count int64) (ms
 		return nil, err
 	}
 	defer cl.Close()
+	cl.PauseFetchPartitions(map[string][]int32{clean: {s.floodPartition()}})
 	began := time.Now()
 	due := func(n int64) time.Time { return began.Add(time.Duration(n) * latencyGap) }
 	g, ctx := errgroup.WithContext(ctx)

@@ -15,8 +15,11 @@ import (
 // peersCommand selects the comparison with Bento and Kafka Streams.
 const peersCommand = "peers"
 
-// latencyWorkload compares the filter with its last release instead of the peers.
-const latencyWorkload = "latency"
+// These workloads compare the filter with its last release.
+const (
+	latencyWorkload = "latency"
+	floodWorkload   = "flood"
+)
 
 type peerOptions struct {
 	workloads   []workload
@@ -24,8 +27,10 @@ type peerOptions struct {
 	repeat      int
 	sessions    int
 	killRecords int64
-	latencyFor  time.Duration // 0 if latency is not measured
-	built       string        // directory of the built peers
+	latencyFor  time.Duration
+	latency     bool   // measure it
+	flood       int64  // records of that workload; 0 if it is not chosen
+	built       string // directory of the built peers
 	chart       string
 }
 
@@ -35,13 +40,13 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	for _, load := range allWorkloads(0, 0, 0) {
 		workloadNames = append(workloadNames, load.name)
 	}
-	workloadNames = append(workloadNames, latencyWorkload)
+	workloadNames = append(workloadNames, latencyWorkload, floodWorkload)
 	for _, l := range allLanes() {
 		laneNames = append(laneNames, l.name)
 	}
 	f := flag.NewFlagSet(peersCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, topic and avro")
+	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, topic, avro and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload")
 	subset(f, "workloads", &workloadNames)
@@ -67,8 +72,9 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	o.killRecords = *kill
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
-	if !slices.Contains(workloadNames, latencyWorkload) {
-		o.latencyFor = 0
+	o.latency = slices.Contains(workloadNames, latencyWorkload)
+	if slices.Contains(workloadNames, floodWorkload) {
+		o.flood = *base
 	}
 	return o, nil
 }
@@ -121,8 +127,11 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			failures = append(failures, os.WriteFile(o.chart, chart(o.workloads[0], base, results[killWorkload], o.killRecords), 0o644))
 		}
 	}
-	if o.latencyFor > 0 {
+	if o.latency {
 		failures = append(failures, s.compareLatency(ctx, o))
+	}
+	if o.flood > 0 {
+		failures = append(failures, s.compareFlood(ctx, o))
 	}
 	return errors.Join(failures...)
 }

@@ -90,7 +90,7 @@ func TestPeerOptions(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, allWorkloads(0, 0, 50_000)[5:6], o.workloads)
 	require.Len(t, o.lanes, 2)
-	require.Zero(t, o.latencyFor)
+	require.False(t, o.latency)
 	for _, args := range []string{"-lanes flink", "-workloads base,", "-messages 5", "-repeat 0", "more"} {
 		_, err := parsePeers(strings.Fields(args), io.Discard)
 		require.Error(t, err, args)
