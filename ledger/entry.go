@@ -131,4 +131,5 @@ type Answer struct {
 	Now     time.Time // PostgreSQL's clock after the locks
 	Seqs    []int64
 	Results []Result
+	Server  string // the ID of the PostgreSQL server, if the ledger knows it
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
@@ -30,11 +29,9 @@ type transaction struct {
 	b     *batch
 	outs  []*kgo.Record
 	marks map[topicPartition]mark
-	// passed is each partition's part.passed before the next batch is polled.
-	passed map[*part]ledger.Position
 
 	// Both are nil unless it commits in the background.
-	polled chan struct{} // closed once the next batch is polled
+	polled chan struct{} // closed once the session has polled
 	ended  chan struct{}
 
 	outcome      outcome
@@ -42,10 +39,7 @@ type transaction struct {
 }
 
 func (s *session) newTransaction(b *batch, outs []*kgo.Record) *transaction {
-	t := &transaction{b: b, outs: outs, marks: s.marks(b), passed: map[*part]ledger.Position{}}
-	for p := range b.ends() {
-		t.passed[p] = p.passed
-	}
+	t := &transaction{b: b, outs: outs, marks: s.marks(b)}
 	s.at("outputs built")
 	return t
 }
@@ -127,7 +121,7 @@ func (s *session) confirm(t *transaction) {
 		delete(s.rejected, b.items[i].reg.Origin)
 	}
 	for p, end := range b.ends() {
-		p.markCommitted(end.Max(t.passed[p]), ends[p])
+		p.markCommitted(end.Max(b.passed[p]), ends[p])
 	}
 	s.narrow.committed(b)
 	s.m.committed(s.index, b, outs)

@@ -25,11 +25,60 @@ const (
 // later steps as valid ones. If a schema is not available, it blocks the partitions that
 // need it and returns errAwaitsSchema.
 func (s *session) decode(ctx context.Context, b *batch) (err error) {
+	d := b.awaitDecoding()
+	if d == nil || d.preparedAt != s.preparedAt { // preparing the ledger can change the rules in use
+		d = &decoding{}
+		s.decodeShares(ctx, b, d, len(s.decoders))
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, parts := range d.waiting {
+		for p, e := range parts {
+			if err = errAwaitsSchema; p.phase != blocked { // unless an earlier record blocked it
+				s.awaitSchema(p, e)
+			}
+		}
+	}
+	b.decoded = time.Now()
+	return err
+}
+
+// decoding is the outcome of decodeShares.
+type decoding struct {
+	waiting []map[*part]*schemaError // by share
+
+	// Both are set only in the background.
+	done       chan struct{}
+	preparedAt int64
+}
+
+// decodeInBackground uses the session's decoders until b.awaitDecoding returns.
+func (s *session) decodeInBackground(ctx context.Context, b *batch) {
+	d := &decoding{done: make(chan struct{}), preparedAt: s.preparedAt}
+	b.decoding = d
+	s.background.Go(func() {
+		defer close(d.done)
+		// With every core decoding, Go would notice the ledger's answers up to 10 ms late.
+		s.decodeShares(ctx, b, d, max(1, len(s.decoders)-1))
+	})
+}
+
+// awaitDecoding returns nil unless the batch was decoded in the background.
+func (b *batch) awaitDecoding() (d *decoding) {
+	if d, b.decoding = b.decoding, nil; d != nil {
+		<-d.done
+	}
+	return d
+}
+
+// decodeShares divides a batch among the decoders. It must not touch the session's partitions.
+func (s *session) decodeShares(ctx context.Context, b *batch, d *decoding, decoders int) {
 	began := time.Now()
-	shares := min(len(s.decoders), (len(b.items)+shortChunk-1)/shortChunk)
-	waiting := make([]map[*part]*schemaError, shares)
+	shares := min(decoders, (len(b.items)+shortChunk-1)/shortChunk)
+	d.waiting = make([]map[*part]*schemaError, shares)
 	share := func(n int) {
-		waiting[n] = s.decodeRange(ctx, &s.decoders[n], b, len(b.items)*n/shares, len(b.items)*(n+1)/shares)
+		d.waiting[n] = s.decodeRange(ctx, &s.decoders[n], b, len(b.items)*n/shares, len(b.items)*(n+1)/shares)
 	}
 	var others sync.WaitGroup
 	for n := 1; n < shares; n++ {
@@ -37,20 +86,8 @@ func (s *session) decode(ctx context.Context, b *batch) (err error) {
 	}
 	share(0)
 	others.Wait()
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	for _, parts := range waiting {
-		for p, e := range parts {
-			if err = errAwaitsSchema; p.phase != blocked { // unless an earlier record blocked it
-				s.awaitSchema(p, e)
-			}
-		}
-	}
 	b.aliases = slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 })
-	b.decoded = time.Now()
-	s.m.stage("decode", b.decoded.Sub(began))
-	return err
+	s.m.stage("decode", time.Since(began))
 }
 
 // decodeRange decodes b.items[from:to], and returns the partitions that lack a schema. It

@@ -9,13 +9,14 @@
 //	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §4)
 //	chunks.go     registering independent chunks at once
 //	commit.go     a batch's transaction and its outcome
-//	overlap.go    judging the next batch meanwhile
+//	overlap.go    judging and decoding the next batches meanwhile
 //	session.go    the Kafka client and its transactions
 //	position.go   the rule for a partition's start offset (ARCHITECTURE §4)
 //	assign.go     applying that rule to assigned partitions
 //	fencing.go    keeping stale sessions from writing
 //	recovery.go   restoring lost ledger rows from the output topics
 //	cachecheck.go detecting lost rows with the cache (ARCHITECTURE §9)
+//	complete.go   when that is not needed
 //	failure.go    retries and their log lines
 //
 // The package imports no database driver. It reaches the ledger through the

@@ -81,7 +81,10 @@ func (s *session) noteFailure(doing string, err error) {
 func (s *session) ledgerAnswered() {
 	s.state.ledgerAnswered()
 	failed := s.state.lastFailedWrite()
-	registered := s.batches[0].registered.After(failed) || s.batches[1].registered.After(failed)
+	registered := false
+	for i := range s.batches {
+		registered = registered || s.batches[i].registered.After(failed)
+	}
 	s.endOutage(registered || len(s.parts) == 0)
 }
 

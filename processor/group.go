@@ -115,6 +115,12 @@ func (c *client) take() (events []event, dirty, joined bool) {
 	return events, dirty, joined
 }
 
+func (c *client) hasEvents() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.events) > 0 || c.dirty
+}
+
 // during returns a context for one batch, which a revoke cancels.
 func (c *client) during(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -41,9 +41,11 @@ type session struct {
 	parts  map[topicPartition]*part
 	arena  topics.Arena // holds the outputs of one batch
 
-	batches      [2]batch     // the second is used while committing is set
-	committing   *transaction // in the background; nil between turns
-	overlapUntil time.Time
+	batches             [inFlight]batch // only the first is used without a backlog
+	committing          *transaction    // in the background; nil between turns
+	ahead               *batch          // polled behind the one that is judged; nil between turns
+	overlapSince        time.Time
+	serverChangesAtTurn int64
 
 	decoders []decoder
 	live     time.Time // when a partition without a backlog last had records
@@ -97,6 +99,7 @@ func (s *session) run(stop, work context.Context) error {
 // turn is one iteration of the loop.
 func (s *session) turn(stop, work context.Context) error {
 	s.state.moved()
+	s.serverChangesAtTurn = s.proc.serverChanges.Load()
 	s.at("turn begins")
 	if err := s.takeEvents(work); err != nil {
 		return err
@@ -233,7 +236,7 @@ func (s *session) process(stop, work, owned context.Context, b *batch) error {
 		return err
 	}
 	t := s.newTransaction(b, outs)
-	if s.mayOverlap(stop, b) {
+	if s.ahead != nil || s.mayPollBehind(stop, b) {
 		s.commitInBackground(work, t)
 		return nil
 	}
@@ -250,7 +253,10 @@ func (s *session) judge(owned context.Context, b *batch) error {
 	if err := s.decode(owned, b); err != nil {
 		return err
 	}
-	cached := s.startLookup(owned, b)
+	if s.ahead != nil {
+		s.decodeInBackground(owned, s.ahead)
+	}
+	cached := s.lookUpIfNeeded(owned, b)
 	defer cached()
 	if err := s.checkAliases(owned, b, cached); err != nil {
 		return err

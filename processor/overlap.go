@@ -3,38 +3,66 @@ package processor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"time"
 )
 
+// In a backlog, a lone session has three batches in flight: one commits, the next is judged,
+// and a third is decoded. If any step fails, every batch that is not committed is dropped.
+const inFlight = 3
+
 const (
-	overlapFor  = time.Second           // then the turn ends, so that rebalances and retries get theirs
+	// A turn ends after this time, so that the checks between turns get theirs. The session
+	// then waits for its last commit.
+	overlapFor     = 10 * time.Second
+	overlapWaiting = time.Second // the same if a partition is not running
+
 	overlapPoll = 20 * time.Millisecond // limits each wait of a poll that keeps a transaction open
 )
 
-// processAll processes a batch. In a backlog it goes on with the next ones, and judges each
-// while the one before it commits. No transaction is open when it returns.
+// processAll processes a batch and, in a backlog, those that follow it. No transaction is
+// open when it returns.
 func (s *session) processAll(stop, work context.Context, b *batch) error {
 	owned, cancel := s.kafka.during(work)
+	defer s.dropAhead()
 	defer cancel()
-	s.overlapUntil = time.Now().Add(overlapFor)
+	s.overlapSince = time.Now()
 	for {
 		err := s.process(stop, work, owned, b)
 		if s.committing == nil {
 			return err
 		}
 		s.state.moved()
-		if b, err = s.pollAhead(stop); b == nil {
+		if b, err = s.nextBatch(stop); b == nil || err != nil {
 			_, failed := s.awaitCommit(work)
+			if errors.Is(err, errTruncated) { // the next turn finds the gap again, and records it
+				s.resync("a log was truncated")
+				err = nil
+			}
 			return cmp.Or(failed, err)
 		}
 	}
 }
 
-// mayOverlap reports whether the next batch may be judged while b commits. Several sessions
-// overlap each other instead. Two batches must fit in the memory of one.
-func (s *session) mayOverlap(stop context.Context, b *batch) bool {
-	return s.cfg.Sessions == 1 && s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/2 &&
-		s.narrow.rejectedAt.IsZero() && !s.anyPending() && stop.Err() == nil && time.Now().Before(s.overlapUntil)
+// mayPollBehind reports whether another batch may be polled before b has committed. Several
+// sessions overlap each other instead. All batches must fit in the memory of one.
+func (s *session) mayPollBehind(stop context.Context, b *batch) bool {
+	return s.cfg.Sessions == 1 && s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/inFlight &&
+		s.narrow.rejectedAt.IsZero() && stop.Err() == nil && !s.turnIsDue()
+}
+
+// turnIsDue reports whether the loop has other work than batches.
+func (s *session) turnIsDue() bool {
+	limit := overlapFor
+	for _, p := range s.parts {
+		if p.phase == pending {
+			return true
+		}
+		if p.phase != running || p.inSyncOn == "" {
+			limit = overlapWaiting
+		}
+	}
+	return time.Since(s.overlapSince) >= limit || s.kafka.hasEvents() || s.serverChangesAtTurn != s.proc.serverChanges.Load()
 }
 
 func (s *session) commitInBackground(work context.Context, t *transaction) {
@@ -45,22 +73,35 @@ func (s *session) commitInBackground(work context.Context, t *transaction) {
 	})
 }
 
-// pollAhead polls while the open transaction produces; franz-go forbids it during the commit.
-// It returns nil if there is nothing to judge.
-func (s *session) pollAhead(stop context.Context) (*batch, error) {
+// nextBatch returns the batch to judge, or nil, and polls the one after it. It does so while the
+// open transaction produces, because franz-go forbids a poll during the commit.
+func (s *session) nextBatch(stop context.Context) (b *batch, err error) {
 	defer close(s.committing.polled)
-	b := &s.batches[0]
-	if b == s.committing.b {
-		b = &s.batches[1]
+	if b, s.ahead = s.ahead, nil; b == nil {
+		b, err = s.pollBehind(stop, s.committing.b, overlapPoll)
 	}
-	wait := min(overlapPoll, s.cfg.BatchWait)
-	if err := s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share()/2, wait, wait)); err != nil {
+	// Where batches follow the load, live traffic should not wait for a third.
+	if b != nil && (s.cfg.BatchRecords > 0 || time.Since(s.live) >= liveFor) && s.mayPollBehind(stop, b) {
+		s.ahead, err = s.pollBehind(stop, b, time.Millisecond)
+	}
+	return b, err
+}
+
+var errTruncated = errors.New("a log was truncated")
+
+// pollBehind polls the batch that follows last. It returns nil if that is empty.
+func (s *session) pollBehind(stop context.Context, last *batch, wait time.Duration) (*batch, error) {
+	b := &s.batches[0]
+	for i := 1; b == last || b == s.committing.b; i++ {
+		b = &s.batches[i]
+	}
+	// The rest of a response is a batch of its own: the client fetches again only once it is polled.
+	if err := s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share()/inFlight, wait, 0)); err != nil {
 		return nil, err
 	}
 	for _, p := range s.parts {
-		if len(p.cut) > 0 { // the next turn finds the gap again, and records it
-			s.resync("a log was truncated")
-			return nil, nil //nolint:nilnil // nothing to judge
+		if len(p.cut) > 0 {
+			return nil, errTruncated
 		}
 	}
 	if len(b.items) == 0 {
@@ -69,8 +110,16 @@ func (s *session) pollAhead(stop context.Context) (*batch, error) {
 	return b, nil
 }
 
+// dropAhead waits until no goroutine uses a batch that will not be judged.
+func (s *session) dropAhead() {
+	for i := range s.batches {
+		s.batches[i].awaitDecoding()
+	}
+	s.ahead = nil
+}
+
 // awaitCommit concludes the transaction in the background, if there is one. After false, the
-// batch that was polled behind it must be dropped.
+// batches that were polled behind it must be dropped.
 func (s *session) awaitCommit(work context.Context) (done bool, err error) {
 	t := s.committing
 	if t == nil {

@@ -16,7 +16,9 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	if !s.joined || len(s.waiting()) > 0 || s.anyPending() {
 		idle = pendingPoll
 	}
-	s.batches[1].reset(0)
+	for i := 1; i < inFlight; i++ {
+		s.batches[i].reset(0)
+	}
 	s.arena.Reset()
 	b := &s.batches[0]
 	return b, s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share(), idle, s.cfg.BatchWait))
@@ -32,7 +34,7 @@ func (s *session) fill(b *batch, began time.Time, f *fetched) error {
 		return errors.New("the client was closed")
 	}
 	b.reset(f.records)
-	b.bytes, b.backlog = f.bytes, f.backlog
+	b.bytes, b.backlog, b.passed = f.bytes, f.backlog, map[*part]ledger.Position{}
 	for _, run := range f.runs {
 		p := s.parts[run.topicPartition]
 		if p == nil {
@@ -43,6 +45,7 @@ func (s *session) fill(b *batch, began time.Time, f *fetched) error {
 		for _, rec := range run.records {
 			s.admit(b, p, run.topicID, rec)
 		}
+		b.passed[p] = p.passed
 	}
 	// Handle errors last: a fetch returns the readable records along with the error
 	// for the next one.
@@ -132,37 +135,49 @@ func fillTime(batchWait, sincePrevious, refetch time.Duration, backlog bool) tim
 	return min(batchWait, max(refetch, batchWait-sincePrevious))
 }
 
+// After a batch of so many records, more have almost surely come since a buffered response. The
+// next fetch is then worth waiting for, even if the broker is slow.
+const steadyRecords = 4
+
 // poll waits up to idle for the first record, then up to batchWait to reach
 // maxRecords or maxBytes.
 func (c *client) poll(ctx context.Context, maxRecords int, maxBytes int64, idle, batchWait time.Duration) *fetched {
 	f := &fetched{}
 	if c.quiet {
 		// Each poll starts a fetch, and the broker answers it at the next record. Sleeping
-		// through the wait, except for the time of the last fetch, saves most of them.
+		// through the wait saves most of them.
 		select {
 		case <-ctx.Done():
-		case <-time.After(batchWait - time.Since(c.polled) - c.commitTime):
+		case <-time.After(batchWait - time.Since(c.polled)):
 		}
 	}
 	began := time.Now()
-	c.pollOnce(ctx, f, maxRecords, idle)
+	owed := c.pollOnce(ctx, f, maxRecords, idle) // each of these brokers is asked again
 	if f.records == 0 {
 		return f
 	}
 	first := time.Now()
-	refetch := refetchTime(c.commitTime, first.Sub(began))
+	patience := c.commitTime
+	if c.quiet && c.lastRecords >= steadyRecords {
+		patience = batchWait
+	}
+	refetch := refetchTime(patience, first.Sub(began))
 	for f.records < maxRecords && f.bytes < maxBytes && !f.closed && ctx.Err() == nil {
 		left := fillTime(batchWait, first.Sub(c.polled), refetch, f.backlog) - time.Since(first)
 		if left <= 0 {
 			break
 		}
-		c.pollOnce(ctx, f, maxRecords-f.records, left)
+		if owed -= c.pollOnce(ctx, f, maxRecords-f.records, left); owed <= 0 {
+			refetch = 0
+		}
 	}
-	c.polled, c.quiet = time.Now(), !f.backlog && f.records < maxRecords/4 && f.bytes < maxBytes/4
+	c.polled, c.lastRecords = time.Now(), f.records
+	c.quiet = !f.backlog && f.records < maxRecords/4 && f.bytes < maxBytes/4
 	return f
 }
 
-func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait time.Duration) {
+// pollOnce adds the buffered responses to f, and returns their number.
+func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait time.Duration) int {
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	fs := c.gts.PollRecords(ctx, maxRecords)
@@ -172,7 +187,7 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 			f.errs = append(f.errs, e)
 		}
 	}
-	f.backlog = false
+	f.backlog = f.backlog && fs.NumRecords() == 0 // a poll that timed out says nothing about it
 	fs.EachTopic(func(t kgo.FetchTopic) {
 		t.EachPartition(func(p kgo.FetchPartition) {
 			f.runs = append(f.runs, fetchedRun{topicPartition{t.Topic, p.Partition}, ledger.TopicID(t.TopicID), p.LastStableOffset, p.Records})
@@ -183,4 +198,8 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 			f.backlog = f.backlog || f.runs[len(f.runs)-1].backlog()
 		})
 	})
+	if fs.NumRecords() == 0 {
+		return 0
+	}
+	return len(fs)
 }

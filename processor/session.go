@@ -22,16 +22,17 @@ import (
 // client is a session's Kafka client and the events queued by its callbacks.
 type client struct {
 	faultPoints
-	gts        *kgo.GroupTransactSession
-	adm        *kadm.Client
-	abort      func()        // fails the requests in flight
-	instance   *string       // nil unless membership is static
-	deliver    time.Duration // timeout for producing a batch
-	produced   time.Time     // when the last transaction finished producing
-	polled     time.Time     // when the last batch was polled
-	quiet      bool          // that batch was small and left nothing behind
-	commitTime time.Duration // how long the last transaction took to end
-	offsets    int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
+	gts         *kgo.GroupTransactSession
+	adm         *kadm.Client
+	abort       func()        // fails the requests in flight
+	instance    *string       // nil unless membership is static
+	deliver     time.Duration // timeout for producing a batch
+	produced    time.Time     // when the last transaction finished producing
+	polled      time.Time     // when the last batch was polled
+	lastRecords int           // how many records it had
+	quiet       bool          // that batch was small and left nothing behind
+	commitTime  time.Duration // how long the last transaction took to end
+	offsets     int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 
 	late   laterequest.Guard
 	budget *fetchbudget.Budget

@@ -12,6 +12,7 @@ import (
 const (
 	shortBatch = 2000
 	longBatch  = 10_000 // for all sessions of a process together
+	loneBatch  = 7000   // for a lone session, which has several in flight
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
@@ -38,7 +39,7 @@ func batchSize(configured, sessions int, sinceLive time.Duration) int {
 	case sinceLive < liveFor:
 		return shortBatch
 	}
-	return max(shortBatch, longBatch/sessions)
+	return max(shortBatch, min(loneBatch, longBatch/sessions))
 }
 
 // chunkSize returns how many of regs the next statement takes.

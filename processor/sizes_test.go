@@ -18,12 +18,12 @@ func TestBatchesAreShortBesideLiveTraffic(t *testing.T) {
 		return batchSize(0, 1, time.Since(s.live))
 	}
 	flooded, neighbour := &part{}, &part{}
-	require.Equal(t, longBatch, fetch(flooded, 100, 9000))
-	require.Equal(t, longBatch, fetch(flooded, 8999, 9000), "the end of a backlog")
+	require.Equal(t, loneBatch, fetch(flooded, 100, 9000))
+	require.Equal(t, loneBatch, fetch(flooded, 8999, 9000), "the end of a backlog")
 	fetch(neighbour, 7, 8)
 	require.False(t, s.live.IsZero())
 	require.Equal(t, shortBatch, batchSize(0, 1, liveFor-1))
-	require.Equal(t, longBatch, batchSize(0, 1, liveFor))
+	require.Equal(t, loneBatch, batchSize(0, 1, liveFor))
 	require.Equal(t, longBatch/3, batchSize(0, 3, liveFor))
 	require.Equal(t, shortBatch, batchSize(0, 64, liveFor))
 	require.Equal(t, 9000, batchSize(9000, 1, 0), "a setting wins")

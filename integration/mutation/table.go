@@ -34,7 +34,7 @@ var controls = []control{
 	{
 		name:    "a commit covers the transaction markers that the next poll passed",
 		file:    "processor/commit.go",
-		changes: []change{{`end.Max(t.passed[p])`, `end.Max(p.passed)`}},
+		changes: []change{{`end.Max(b.passed[p])`, `end.Max(p.passed)`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
 	{
@@ -42,6 +42,18 @@ var controls = []control{
 		file:    "processor/loop.go",
 		changes: []change{{`s.awaitCommit(work); !done {`, `s.awaitCommit(work); !done && failed != nil {`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
+	},
+	{
+		name:    "a batch is not looked up although another server registered it",
+		file:    "processor/register.go",
+		changes: []change{{`a.Server != b.complete {`, `false {`}},
+		in:      unit, test: "TestBatchIsLookedUpUnlessACompleteServerRegisteredIt", says: `replaced meanwhile`,
+	},
+	{
+		name:    "a server counts as complete although it lost a position",
+		file:    "processor/complete.go",
+		changes: []change{{`len(cached) != len(stored)`, `len(cached) < len(stored)`}},
+		in:      unit, test: "TestServerIsCompleteOnlyWithEveryCachedPartition", says: `Should be empty`,
 	},
 	{
 		name:    "chunks of one scope are registered at once",

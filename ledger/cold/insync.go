@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
@@ -20,6 +21,34 @@ func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 		return "", classify("reading the PostgreSQL server ID", err)
 	}
 	return server, nil
+}
+
+// As in dedup_behind_1, nobody recovers a retired or recreated topic.
+const syncedSQL = `
+with this as materialized (select dedup_server_1() as server)
+select this.server, p.topic_id, p.partition, p.known_by is not distinct from this.server or p.retired_at is not null
+       or exists (select from dedup_position q
+                  where q.topic = p.topic and q.partition = p.partition and q.topic_id <> p.topic_id and q.updated_at > p.updated_at)
+from this, dedup_position p`
+
+// SyncedPartitions lists the partitions that have a position. server is the server's ID if all
+// are in sync with Kafka, and otherwise "".
+func (l *Ledger) SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error) {
+	var topic uuid.UUID
+	var partition int32
+	var synced, stale bool
+	rows, _ := l.pool.Query(ctx, syncedSQL) // ForEachRow returns the error
+	_, err = pgx.ForEachRow(rows, []any{&server, &topic, &partition, &synced}, func() error {
+		all, stale = append(all, ledger.Partition{Topic: ledger.TopicID(topic), Partition: partition}), stale || !synced
+		return nil
+	})
+	if err != nil {
+		return "", nil, classify("listing the positions in sync", err)
+	}
+	if stale {
+		return "", all, nil
+	}
+	return server, all, nil
 }
 
 // Fenced like flushSQL.

@@ -20,7 +20,7 @@ const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newFunction("dedup_register_5", registerAnswer, registerArgs+1)
+var register = newFunction("dedup_register_5", registerAnswer+", dedup_server_1()", registerArgs+1)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -41,13 +41,15 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		}
 		k.addTimes(p)
 		var a answer
-		err = l.callWithin(ctx, c.LockWait, register, p, a.read)
+		var server string
+		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) { a.read(r); r.scan(&server) })
 		k.release()
 		if err != nil {
 			return nil, err
 		}
 		if len(a.refusedScopes) == 0 && len(a.refusedLines) == 0 {
 			out, again := a.results(k)
+			out.Server = server
 			if err := l.number(ctx, again); err != nil {
 				return nil, err
 			}

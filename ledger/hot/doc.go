@@ -60,6 +60,11 @@
 // An API row with duplicates that name their attempt has a list under its format 2 key and "+":
 // first seen, then 8 bytes of each attempt's hash.
 //
+// # Partitions
+//
+// <prefix><ledger id>:partitions lists the raw partitions that may have entries: for each, topic
+// id 16, partition 4. Running filters renew it, with the longest TTL that an entry can have.
+//
 // # Writes
 //
 // An entry is written only after its row is committed, with the rest of the row's
