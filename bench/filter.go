@@ -26,7 +26,7 @@ topics:
   duplicates: duplicates.{{.Name}}
   dead_letter: dead-letter.{{.Name}}
   create: {partitions: {{.Partitions}}, replication: 1}
-processor: {sessions: {{.Sessions}}, slot: "0"}
+processor: { {{- if gt .Sessions 1}}sessions: {{.Sessions}}, {{end}}slot: "0"}
 redis: {addrs: ["{{.Redis}}"], prefix: "bench:{{.Name}}:"}
 postgres: {url: "{{.Postgres}}"}
 `

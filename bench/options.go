@@ -18,7 +18,7 @@ const (
 	valueSize  = traffic.ValueSize
 	batch      = 2000 // records per poll and transaction of the copy
 
-	defaultSessions = 2 // as processor.sessions
+	defaultSessions = 1 // leaves processor.sessions unset
 )
 
 type options struct {

@@ -33,7 +33,7 @@ topics:
   dead_letter: dead-letter.{{.ID}}
   max_record_bytes: 64KiB
   create: {partitions: {{.Partitions}}, replication: 3}
-processor: {sessions: 1, slot: auto, batch_records: 50, chunk_records: 10}
+processor: {slot: auto, batch_records: 50, chunk_records: 10}
 {{if not .NoRedis}}redis: {addrs: [{{.Redis}}], {{if .Sentinel}}master_name: {{.Sentinel}}, {{end}}prefix: "dedup:{{.ID}}:"}{{end}}
 postgres: {url: "{{.Postgres}}", pool: {max: 6}}
 flows:

@@ -89,7 +89,7 @@ func (a *app) processorConfig() processor.Config {
 	c, e := a.Config, a.evaluator
 	return processor.Config{
 		Principal: clients.Principal(a.Config.Kafka),
-		Brokers:   c.Kafka.Brokers, Group: c.Kafka.Group, Slot: a.slot.Number, Slots: a.slots, Sessions: c.Processor.Sessions,
+		Brokers:   c.Kafka.Brokers, Group: c.Kafka.Group, Slot: a.slot.Number, Slots: a.slots, Sessions: c.Sessions(),
 		Static: c.Processor.StaticMembership, Rebalance: c.Kafka.RebalanceTimeout, Transaction: c.Kafka.TransactionTimeout,
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
@@ -105,7 +105,7 @@ func (a *app) processorConfig() processor.Config {
 
 // parallelChunks shares four statements among the sessions, and leaves two connections for other work.
 func parallelChunks(c *config.Config) int {
-	return max(1, min(4, c.Postgres.Pool.Max-2)/c.Processor.Sessions)
+	return max(1, min(4, c.Postgres.Pool.Max-2)/c.Sessions())
 }
 
 // logStop logs when ctx ends, since the current batch may take the whole grace

@@ -37,8 +37,8 @@ func TestConfigCheck(t *testing.T) {
 	}, o)
 	require.JSONEq(t, `{"file":"`+file+`","variables":["DEDUP_LOG_LEVEL"],"rules":2,"builtinRules":true}`, c.run(t, "config", "check", "-o", "json").stdout)
 
-	o = call{environ: []string{"DEDUP_POSTGRES_POOL_MAX=3"}}.run(t, "config", "check", "-c", file)
-	require.Equal(t, outcome{2, "", "DEDUP_POSTGRES_POOL_MAX: postgres.pool.max: \"3\": must be at least processor.sessions + 2 (4)\n"}, o)
+	o = call{environ: []string{"DEDUP_POSTGRES_POOL_MAX=2"}}.run(t, "config", "check", "-c", file)
+	require.Equal(t, outcome{2, "", "DEDUP_POSTGRES_POOL_MAX: postgres.pool.max: \"2\": must be at least processor.sessions + 2 (3)\n"}, o)
 	o = call{}.run(t, "config", "check")
 	require.Equal(t, exitUsage, o.code)
 	require.Equal(t, 2, strings.Count(o.stderr, ": must be set, here or in DEDUP_"))

@@ -83,7 +83,7 @@ func anyHost(host string) bool { return host == "" || host == "0.0.0.0" || host 
 // checkConnections requires one connection per session, plus two for month maintenance and
 // for rechecking blocked partitions.
 func (l *loader) checkConnections() {
-	sessions, maximum := l.config.Processor.Sessions, l.config.Postgres.Pool.Max
+	sessions, maximum := l.config.Sessions(), l.config.Postgres.Pool.Max
 	if maximum < sessions+2 && l.ok("postgres.pool.max", "processor.sessions") {
 		l.report("postgres.pool.max", "processor.sessions", strconv.Itoa(maximum),
 			fmt.Sprintf("must be at least processor.sessions + 2 (%d)", sessions+2))

@@ -125,7 +125,7 @@ type Create struct {
 // Processor configures the filter loop.
 type Processor struct {
 	Enabled          bool   // false makes `dedup run` serve only the API
-	Sessions         int    // client sessions in this process
+	Sessions         int    // client sessions in this process; see Config.Sessions
 	Slot             string // auto, $ordinal or a number: SlotOn. <group>-<slot>-<i> is the transactional id
 	StaticMembership bool
 	BatchRecords     int // per poll and Kafka transaction
@@ -256,4 +256,16 @@ func (c *Config) Router() (*topics.Router, error) {
 		return nil, err
 	}
 	return r.WithFixedScopes(slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic), c.Topics.Scopes)
+}
+
+// Sessions returns the number of client sessions. One commits the fewest transactions. With fixed
+// scopes a second one pays: a topic's chunks all need one lock, and it queues the next for it.
+func (c *Config) Sessions() int {
+	switch {
+	case c.Processor.Sessions > 0:
+		return c.Processor.Sessions
+	case slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic):
+		return 2
+	}
+	return 1
 }

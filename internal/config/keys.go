@@ -112,7 +112,7 @@ func (c *Config) processorKeys() []key {
 	p := &c.Processor
 	return []key{
 		flag("processor.enabled", &p.Enabled, "true"),
-		integer("processor.sessions", &p.Sessions, "2", 1, 64),
+		integer("processor.sessions", &p.Sessions, "0", 0, 64),
 		slot("processor.slot", &p.Slot),
 		flag("processor.static_membership", &p.StaticMembership, "true"),
 		integer("processor.batch_records", &p.BatchRecords, "0", 0, 10_000),

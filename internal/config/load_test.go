@@ -63,7 +63,7 @@ func TestDefaults(t *testing.T) {
 	require.EqualValues(t, 33554432, c.Topics.MaxRecordBytes)
 	require.Equal(t, 3*setting.Day, c.Topics.Create.RawRetention)
 	require.Equal(t, config.Processor{
-		Enabled: true, Sessions: 2, Slot: "auto", StaticMembership: true, BatchWait: 20 * time.Millisecond,
+		Enabled: true, Slot: "auto", StaticMembership: true, BatchWait: 20 * time.Millisecond,
 		StallExit: 5 * time.Minute, ShutdownGrace: 25 * time.Second,
 	}, c.Processor)
 	require.Equal(t, config.Months{Ahead: 3, Keep: 14, PrefixIndex: "closed", PayloadIndex: "closed"}, c.Months)
@@ -309,4 +309,14 @@ func TestSearchURL(t *testing.T) {
 	url, err = c.Postgres.Search().ConnString()
 	require.NoError(t, err)
 	require.Equal(t, "postgres://dedup_read:own@replica/dedup", url.Reveal())
+}
+
+func TestSessionsFollowTheScopeUnlessSet(t *testing.T) {
+	t.Parallel()
+	c := config.Default()
+	require.Equal(t, 1, c.Sessions())
+	c.Topics.ScopeFrom = []string{"topic"}
+	require.Equal(t, 2, c.Sessions())
+	c.Processor.Sessions = 1
+	require.Equal(t, 1, c.Sessions())
 }

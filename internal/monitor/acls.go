@@ -36,7 +36,7 @@ type ACLChecker struct {
 // NewACLChecker checks the ACLs of a filter that runs under the given slot.
 func NewACLChecker(cl *kgo.Client, c *config.Config, router *topics.Router, slot func() int) *ACLChecker {
 	return &ACLChecker{
-		cl: cl, adm: kadm.NewClient(cl), router: router, group: c.Kafka.Group, slot: slot, sessions: c.Processor.Sessions,
+		cl: cl, adm: kadm.NewClient(cl), router: router, group: c.Kafka.Group, slot: slot, sessions: c.Sessions(),
 		raw: map[string]bool{}, who: clients.Principal(c.Kafka),
 	}
 }

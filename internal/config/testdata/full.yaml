@@ -41,7 +41,7 @@ topics:
   create: {partitions: 12, replication: 3, raw_retention: 3d, clean_retention: 7d, duplicates_retention: 30d, dead_letter_retention: 30d}
 processor:
   enabled: true                        # false: only API and console (what `dedup serve` sets)
-  sessions: 2                          # client sessions (loops) per process; sum over processes <= raw partitions
+  sessions: 0                          # client sessions (loops) per process; sum over processes <= raw partitions
   slot: auto                           # <group>-<slot>-<i>: transactional id, static member. auto = lowest free, advisory lock in Postgres; behind PgBouncer a number, or $ordinal (the one that ends the host name)
   static_membership: true              # a restarted process gets its partitions back at once
   batch_records: 0                     # per poll and Kafka transaction
