@@ -12,7 +12,7 @@ import (
 const (
 	shortBatch = 2000
 	longBatch  = 10_000 // for all sessions of a process together
-	loneBatch  = 7000   // for a lone session, which has several in flight
+	loneBatch  = 6000   // for a lone session, which has several in flight
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
