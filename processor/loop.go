@@ -221,6 +221,7 @@ func (s *session) process(stop, work, owned context.Context, b *batch) error {
 	if done, failed := s.awaitCommit(work); !done {
 		return failed
 	}
+	s.m.lagCollector.inFlight(b) // that commit has reset the ages of its partitions
 	if err == nil {
 		err = cmp.Or(s.screen(owned, b), owned.Err())
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -101,4 +102,39 @@ func TestNextBatchIsJudgedWhileOneCommits(t *testing.T) {
 			require.Empty(t, b.ledger.gaps)
 		})
 	}
+}
+
+func TestAgeCoversTheBatchBehindACommit(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.produceBacklog(45)
+	b.ledger.fail = func(c *ledger.Chunk) error {
+		if c.Registrations[0].Origin.Offset >= overlapBatch {
+			return ledger.ErrUnavailable
+		}
+		return nil
+	}
+	registry, ages := prometheus.NewRegistry(), make(chan float64, 1)
+	var once sync.Once
+	b.start(inSmallBatches, func(c *Config) {
+		c.Registry = registry
+		c.OnBatch = func(r BatchReport) {
+			if r.Committed {
+				return
+			}
+			once.Do(func() {
+				var age float64
+				families, _ := registry.Gather()
+				for _, f := range families {
+					if f.GetName() == "dedup_oldest_unprocessed_seconds" {
+						for _, m := range f.GetMetric() {
+							age += m.GetGauge().GetValue()
+						}
+					}
+				}
+				ages <- age
+			})
+		}
+	})
+	require.Positive(t, <-ages)
 }
