@@ -3,7 +3,9 @@ package cli
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +14,12 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 )
+
+// actionKinds lists the kinds of audit events, as docs/tables.md does.
+func actionKinds() []string {
+	return strings.Fields(`skip repair adopt retire import config.activate month.archive month.restore tenant.export tenant.erase
+		tenant.hold tenant.release catalog.adopt catalog.forget catalog.repair month.expire release reopen redrive replay dismiss payload`)
+}
 
 func newActions(p *program) *cobra.Command {
 	var actor, kind string
@@ -32,6 +40,11 @@ func newActions(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
+			for _, kind := range except {
+				if !slices.Contains(actionKinds(), kind) {
+					return usage(c, fmt.Errorf("--except %q: write one of %s", kind, strings.Join(actionKinds(), ", ")))
+				}
+			}
 			q := url.Values{}
 			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": strings.Join(except, ",")} {
 				if text != "" {
