@@ -97,7 +97,7 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := &Positions{Group: s.Group, Strays: snap.strays()}
+	out := &Positions{Group: s.Group, Strays: s.deleted(ctx, snap.strays())}
 	for _, topic := range snap.raws() {
 		id, _ := snap.layout.ID(topic)
 		for n := range snap.layout.Count(topic) {
@@ -266,7 +266,15 @@ func (p *snapshot) counts(raw string) map[string]int32 {
 	return counts
 }
 
-// strays returns the positions whose topic ID no longer exists.
+// deleted leaves out the strays whose topic exists outside topics.raw, as another group's does.
+func (s *Stores) deleted(ctx context.Context, strays []Stray) []Stray {
+	return slices.DeleteFunc(strays, func(stray Stray) bool {
+		listed, err := s.Kafka.ListTopics(ctx, stray.Topic)
+		return err == nil && ledger.TopicID(listed[stray.Topic].ID).String() == stray.ID
+	})
+}
+
+// strays returns the positions whose topic ID is not that of a raw topic.
 func (p *snapshot) strays() []Stray {
 	var all []Stray
 	at := map[ledger.TopicID]int{}
