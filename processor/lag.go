@@ -61,16 +61,15 @@ func (a *lagCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// inFlight records the oldest timestamp of each partition in a batch. A redelivery
-// keeps the earlier value.
+// inFlight records the oldest timestamp and the lag of each partition in a batch. A redelivery
+// keeps the earlier values.
 func (a *lagCollector) inFlight(b *batch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, run := range runs(b.items) {
 		w := run[0].part.topicPartition
-		if g := a.parts[w]; g.since.IsZero() {
-			g.since = run[0].rec.Timestamp
-			a.parts[w] = g
+		if first := run[0].rec; a.parts[w].since.IsZero() {
+			a.parts[w] = age{since: first.Timestamp, lag: max(0, run[0].part.logEnd-first.Offset)}
 		}
 	}
 }

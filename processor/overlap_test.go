@@ -104,37 +104,42 @@ func TestNextBatchIsJudgedWhileOneCommits(t *testing.T) {
 	}
 }
 
-func TestAgeCoversTheBatchBehindACommit(t *testing.T) {
+func TestAgeAndLagCoverAnUnregisteredBatch(t *testing.T) {
 	t.Parallel()
+	t.Run("the first", func(t *testing.T) { t.Parallel(); checkAgeAndLag(t, 0) })
+	t.Run("behind a commit", func(t *testing.T) { t.Parallel(); checkAgeAndLag(t, overlapBatch) })
+}
+
+func checkAgeAndLag(t *testing.T, failFrom int64) {
+	t.Helper()
 	b := setup(t)
 	b.produceBacklog(45)
 	b.ledger.fail = func(c *ledger.Chunk) error {
-		if c.Registrations[0].Origin.Offset >= overlapBatch {
+		if c.Registrations[0].Origin.Offset >= failFrom {
 			return ledger.ErrUnavailable
 		}
 		return nil
 	}
-	registry, ages := prometheus.NewRegistry(), make(chan float64, 1)
-	var once sync.Once
+	registry, gauges := prometheus.NewRegistry(), make(chan map[string]float64, 1)
+	gather := sync.OnceFunc(func() {
+		sums := map[string]float64{}
+		families, _ := registry.Gather()
+		for _, f := range families {
+			for _, m := range f.GetMetric() {
+				sums[f.GetName()] += m.GetGauge().GetValue()
+			}
+		}
+		gauges <- sums
+	})
 	b.start(inSmallBatches, func(c *Config) {
 		c.Registry = registry
 		c.OnBatch = func(r BatchReport) {
-			if r.Committed {
-				return
+			if !r.Committed {
+				gather()
 			}
-			once.Do(func() {
-				var age float64
-				families, _ := registry.Gather()
-				for _, f := range families {
-					if f.GetName() == "dedup_oldest_unprocessed_seconds" {
-						for _, m := range f.GetMetric() {
-							age += m.GetGauge().GetValue()
-						}
-					}
-				}
-				ages <- age
-			})
 		}
 	})
-	require.Positive(t, <-ages)
+	got := <-gauges
+	require.Positive(t, got["dedup_oldest_unprocessed_seconds"])
+	require.InDelta(t, 47-failFrom, got["dedup_lag_records"], 0, "45 records and two markers")
 }
