@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // A cache lookup only reveals records that PostgreSQL has lost, and a server loses none while its
@@ -19,6 +20,19 @@ type SyncedLister interface {
 	// SyncedPartitions lists the partitions that have a position. server is the server's ID if
 	// no position awaits a recovery, and otherwise "".
 	SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error)
+}
+
+// VersionedKeyer is an optional part of Keyer. Without it, every batch is looked up in the cache.
+type VersionedKeyer interface {
+	// Version returns the ledger's key version.
+	Version() msgkey.Version
+}
+
+// allFiltersNote reports whether every filter that may run notes its partitions in the cache.
+// Releases up to 0.2.0 do not, and only key version 3 keeps them from filtering.
+func allFiltersNote(k Keyer) bool {
+	versioned, ok := k.(VersionedKeyer)
+	return ok && versioned.Version() >= msgkey.Version3
 }
 
 // completeEvery is the longest time between checks. Each also renews the cache's list.
@@ -74,12 +88,15 @@ func (p *Processor) watchComplete(ctx context.Context) {
 		if wait = min(2*wait, completeEvery); server != "" {
 			wait = completeEvery
 		}
+		if !allFiltersNote(p.cfg.Keyer) {
+			server = ""
+		}
 		p.complete.mu.Lock()
 		was := p.complete.server
 		p.complete.server = server
 		p.complete.mu.Unlock()
 		if server != was {
-			p.cfg.Log.Debug("the need for cache lookups changed", "needed", server == "")
+			p.cfg.Log.Debug("checked whether batches need a cache lookup", "needed", server == "", "server", server)
 		}
 	}
 }
@@ -99,7 +116,7 @@ func (c *completeness) check(ctx context.Context, rows SyncedLister, cache ledge
 	if err != nil {
 		return "", err
 	}
-	cached, err := cache.NotePartitions(ctx, stored) // released filters note none of theirs
+	cached, err := cache.NotePartitions(ctx, stored) // Redis may have lost the list
 	if err != nil || len(cached) != len(stored) {
 		return "", err // the cache has all of stored, so any other partition has lost its position
 	}

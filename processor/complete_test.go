@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 type syncedRows struct {
@@ -43,7 +44,7 @@ func (c *countingCache) Lookup(context.Context, []ledger.Key) ([]ledger.CachedOr
 
 func TestServerIsCompleteOnlyWithEveryCachedPartition(t *testing.T) {
 	t.Parallel()
-	old, young, released := ledger.Partition{Partition: 0}, ledger.Partition{Partition: 1}, ledger.Partition{Partition: 2}
+	old, young, stopped := ledger.Partition{Partition: 0}, ledger.Partition{Partition: 1}, ledger.Partition{Partition: 2}
 	cache := &countingCache{partitions: map[ledger.Partition]bool{}}
 	// check runs in a new process, which has started the given partitions.
 	check := func(rows syncedRows, started ...ledger.Partition) string {
@@ -57,14 +58,14 @@ func TestServerIsCompleteOnlyWithEveryCachedPartition(t *testing.T) {
 	}
 	having := func(server string, all ...ledger.Partition) syncedRows { return syncedRows{server: server, all: all} }
 
-	require.Equal(t, "a", check(having("a", old, released), old))
+	require.Equal(t, "a", check(having("a", old, stopped), old))
 	require.Empty(t, check(syncedRows{err: ledger.ErrUnavailable}, young))
-	require.Empty(t, check(having("b", old, released)), "a restore lost a position that only its own filter had noted")
-	require.Empty(t, check(having("b", old, young)), "a restore lost the position of a released filter")
-	require.Empty(t, check(having("", old, young, released)), "a position is not in sync")
-	require.Equal(t, "b", check(having("b", old, young, released)))
+	require.Empty(t, check(having("b", old, stopped)), "a restore lost a position that only its own filter had noted")
+	require.Empty(t, check(having("b", old, young)), "a restore lost a position that no running filter has")
+	require.Empty(t, check(having("", old, young, stopped)), "a position is not in sync")
+	require.Equal(t, "b", check(having("b", old, young, stopped)))
 	cache.err = ledger.ErrUnavailable
-	require.Empty(t, check(having("b", old, young, released)))
+	require.Empty(t, check(having("b", old, young, stopped)))
 }
 
 type answersAs string
@@ -100,4 +101,19 @@ func TestBatchIsLookedUpUnlessACompleteServerRegisteredIt(t *testing.T) {
 		cached()
 		require.Equal(t, c.lookups, cache.lookups, name)
 	}
+}
+
+type keyerAt struct {
+	Keyer
+
+	version msgkey.Version
+}
+
+func (k keyerAt) Version() msgkey.Version { return k.version }
+
+func TestLookupsGoOnWhileAReleasedFilterMayRun(t *testing.T) {
+	t.Parallel()
+	require.False(t, allFiltersNote(headerKey{}))
+	require.False(t, allFiltersNote(keyerAt{version: msgkey.Version2}))
+	require.True(t, allFiltersNote(keyerAt{version: msgkey.Version3}))
 }

@@ -103,6 +103,9 @@ func (f *Flow) aliasKeys(m *msgkey.Message, primary string, dated bool) (keys []
 	return keys
 }
 
+// Version returns the key version in use.
+func (k Keyer) Version() msgkey.Version { return k.set.Version() }
+
 // Observes reports whether the scope's records without a key are in observe mode.
 func (k Keyer) Observes(s topics.Scope) bool {
 	flow, known := k.set.Flow(s.String())
