@@ -270,7 +270,7 @@ func TestConfigurationErrors(t *testing.T) {
 	require.NoError(t, os.WriteFile(bad, []byte(`kafka: {brokers: ["127.0.0.1:1"], sesion_timeout: 6s}
 redis: {addrs: ["127.0.0.1:1"]}
 postgres: {url: "postgres://app:very-secret@127.0.0.1:1/x", lock_timeout: 5 minutes}
-processor: {sessions: 0}
+processor: {sessions: 65}
 topics: {raw: '^clean\.(.+)$'}
 flows:
   - {match: "acme:*", window: "60 days"}
