@@ -146,6 +146,20 @@ func TestLoopThatBeganBeforeItsKeyWasFrequent(t *testing.T) {
 	b.requireSameAnswers()
 }
 
+func TestLoopThatBeganWithItsRow(t *testing.T) {
+	t.Parallel()
+	b := newSummedLedger(t)
+	const key = "edifact:YOUNG/H/1"
+	b.add(9, 50, 49.9, "acme:edi", key, "SEEN")
+	b.add(6, 26, 25.9, "acme:edi", key, "SEEN")
+	b.add(5, 2, 1.9, "acme:edi", key, "SEEN")
+	first := b.end.Add(-50 * time.Hour)
+	b.exec(`update dedup_ledger set first_seen_at = $2 where key = $1`, key, first)
+	b.exec(`update dedup_sighting set row_first_seen_at = $2 where key = $1`, key, first)
+	b.requireSameAnswers()
+	require.Equal(t, "11", b.one(`select sum(events) from dedup_sum_key where key = '`+key+`'`))
+}
+
 func TestSumsOfEventsAreExtended(t *testing.T) {
 	t.Parallel()
 	b := newSummedLedger(t)
