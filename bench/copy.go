@@ -99,7 +99,7 @@ func (c *copier) options(i int) []kgo.Opt {
 }
 
 // poll waits for a first record, then at most 20 ms for a full batch
-// (processor.batch_wait).
+// (processor.batch_wait of release 0.2.0).
 func poll(ctx context.Context, gts *kgo.GroupTransactSession) ([]*kgo.Record, error) {
 	records, err := pollOnce(ctx, gts, batch, 500*time.Millisecond)
 	if err != nil || len(records) == 0 {
