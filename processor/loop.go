@@ -49,6 +49,7 @@ type session struct {
 
 	decoders []decoder
 	live     time.Time // when a partition without a backlog last had records
+	livePart *part     // that partition
 
 	// registering guards the session and its partitions while chunks are registered. It is
 	// released only to wait for the ledger.
@@ -182,6 +183,7 @@ func (s *session) forget(w topicPartition) {
 			p.stopRecovery()
 		}
 		s.narrow.forget(p)
+		s.kafka.buffer.drop(w)
 		s.m.lagCollector.forget(w)
 		s.m.behind(w, 0)
 		delete(s.parts, w)

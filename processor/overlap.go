@@ -96,7 +96,7 @@ func (s *session) pollBehind(stop context.Context, last *batch, wait time.Durati
 		b = &s.batches[i]
 	}
 	// The rest of a response is a batch of its own: the client fetches again only once it is polled.
-	if err := s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share()/inFlight, wait, 0)); err != nil {
+	if err := s.fill(b, time.Now(), s.fetch(stop, s.kafka.budget.Share()/inFlight, wait, 0)); err != nil {
 		return nil, err
 	}
 	for _, p := range s.parts {

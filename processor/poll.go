@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -21,11 +22,20 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 	}
 	s.arena.Reset()
 	b := &s.batches[0]
-	return b, s.fill(b, time.Now(), s.kafka.poll(stop, s.batchLimit(), s.kafka.budget.Share(), idle, s.cfg.BatchWait))
+	return b, s.fill(b, time.Now(), s.fetch(stop, s.kafka.budget.Share(), idle, s.cfg.BatchWait))
 }
 
-func (s *session) batchLimit() int {
-	return s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live)))
+// fetch returns the records of the next batch.
+func (s *session) fetch(stop context.Context, maxBytes int64, idle, batchWait time.Duration) *fetched {
+	c, sinceLive := s.kafka, time.Since(s.live)
+	limit := s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, sinceLive))
+	switch {
+	case c.behind && sinceLive < liveFor && s.narrow.size == 0:
+		return c.pollFairly(stop, shares{total: limit, each: cmp.Or(s.cfg.BatchRecords, fairRecords)}, idle)
+	case len(c.buffer.runs) > 0:
+		return c.takeBuffered(&fetched{}, shares{total: limit, each: limit})
+	}
+	return c.poll(stop, limit, maxBytes, idle, batchWait)
 }
 
 // fill replaces the content of b with the records of a poll.
@@ -103,12 +113,25 @@ type fetched struct {
 	closed  bool
 }
 
+func (f *fetched) add(run fetchedRun) {
+	f.runs = append(f.runs, run)
+	f.records, f.bytes, f.backlog = f.records+len(run.records), f.bytes+run.bytes, f.backlog || run.backlog()
+}
+
 // fetchedRun holds consecutive records of one partition.
 type fetchedRun struct {
 	topicPartition
 	topicID ledger.TopicID
 	logEnd  int64 // last stable offset
 	records []*kgo.Record
+	bytes   int64
+}
+
+func recordsSize(records []*kgo.Record) (bytes int64) {
+	for _, r := range records {
+		bytes += recordSize(r)
+	}
+	return bytes
 }
 
 // backlog reports whether the partition has more records.
@@ -171,9 +194,12 @@ func (c *client) poll(ctx context.Context, maxRecords int, maxBytes int64, idle,
 			refetch = 0
 		}
 	}
-	c.polled, c.lastRecords = time.Now(), f.records
-	c.quiet = !f.backlog && f.records < maxRecords/4 && f.bytes < maxBytes/4
+	c.notePoll(f, !f.backlog && f.records < maxRecords/4 && f.bytes < maxBytes/4)
 	return f
+}
+
+func (c *client) notePoll(f *fetched, quiet bool) {
+	c.polled, c.lastRecords, c.behind, c.quiet = time.Now(), f.records, f.backlog, quiet
 }
 
 // pollOnce adds the buffered responses to f, and returns their number.
@@ -190,12 +216,7 @@ func (c *client) pollOnce(ctx context.Context, f *fetched, maxRecords int, wait 
 	f.backlog = f.backlog && fs.NumRecords() == 0 // a poll that timed out says nothing about it
 	fs.EachTopic(func(t kgo.FetchTopic) {
 		t.EachPartition(func(p kgo.FetchPartition) {
-			f.runs = append(f.runs, fetchedRun{topicPartition{t.Topic, p.Partition}, ledger.TopicID(t.TopicID), p.LastStableOffset, p.Records})
-			f.records += len(p.Records)
-			for _, r := range p.Records {
-				f.bytes += recordSize(r)
-			}
-			f.backlog = f.backlog || f.runs[len(f.runs)-1].backlog()
+			f.add(fetchedRun{topicPartition{t.Topic, p.Partition}, ledger.TopicID(t.TopicID), p.LastStableOffset, p.Records, recordsSize(p.Records)})
 		})
 	})
 	if fs.NumRecords() == 0 {

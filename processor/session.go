@@ -30,10 +30,12 @@ type client struct {
 	produced    time.Time     // when the last transaction finished producing
 	polled      time.Time     // when the last batch was polled
 	lastRecords int           // how many records it had
+	behind      bool          // it left records at the broker or in buffer
 	quiet       bool          // that batch was small and left nothing behind
 	commitTime  time.Duration // how long the last transaction took to end
 	offsets     int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 
+	buffer buffer
 	late   laterequest.Guard
 	budget *fetchbudget.Budget
 	codec  kgo.Compressor         // nil without compression
@@ -192,6 +194,7 @@ func (c *client) seek(parts []*part) {
 		}
 		set[p.topic][p.partition] = kgo.EpochOffset{Epoch: p.next.Epoch, Offset: p.next.Offset}
 		resume[p.topic] = append(resume[p.topic], p.partition)
+		c.buffer.drop(p.topicPartition)
 	}
 	c.gts.Client().SetOffsets(set)
 	c.at("offsets sought")
@@ -203,6 +206,7 @@ func (c *client) pause(parts []*part) {
 	m := make(map[string][]int32)
 	for _, p := range parts {
 		m[p.topic] = append(m[p.topic], p.partition)
+		c.buffer.drop(p.topicPartition)
 	}
 	if len(m) > 0 {
 		c.gts.Client().PauseFetchPartitions(m)

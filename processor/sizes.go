@@ -12,7 +12,7 @@ import (
 const (
 	shortBatch = 2000
 	longBatch  = 10_000 // for all sessions of a process together
-	loneBatch  = 6000   // for a lone session, which has several in flight
+	loneBatch  = 8000   // for a lone session, which has several in flight
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
@@ -26,8 +26,11 @@ func (s *session) noteFetched(p *part, run *fetchedRun) {
 		return
 	}
 	before := p.backlog
-	if p.backlog = run.backlog(); !before && !p.backlog {
-		s.live = time.Now()
+	switch p.backlog = run.backlog(); {
+	case !before && !p.backlog:
+		s.live, s.livePart = time.Now(), p
+	case before && p.backlog && p == s.livePart: // it has fallen behind, and needs long batches itself
+		s.live = time.Time{}
 	}
 }
 

@@ -27,6 +27,8 @@ func TestBatchesAreShortBesideLiveTraffic(t *testing.T) {
 	require.Equal(t, longBatch/3, batchSize(0, 3, liveFor))
 	require.Equal(t, shortBatch, batchSize(0, 64, liveFor))
 	require.Equal(t, 9000, batchSize(9000, 1, 0), "a setting wins")
+	fetch(neighbour, 100, 9000)
+	require.Equal(t, loneBatch, fetch(neighbour, 200, 9000), "the live partition has fallen behind")
 }
 
 func TestChunksAreShortWhereTheAPIWritesToo(t *testing.T) {

@@ -1,0 +1,149 @@
+package processor
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+)
+
+// A fetch response has thousands of a backlog's records, and the client fetches again only once
+// they are all polled. Beside live traffic the session therefore polls whole responses, and
+// buffers what a short batch cannot take. Live records overtake that surplus.
+const (
+	fairRecords = 500 // of one partition in a batch, unless the batch size is configured
+
+	// A partition with a surplus is paused while the session buffers this many records. They
+	// outlast a fetch that is waiting for live records when the partition resumes.
+	surplusRecords = 8000
+
+	fairWait = 3 * time.Millisecond // for a response, if a batch has records anyway
+)
+
+// buffer holds polled records that no batch has taken. Like the client's own buffer, it loses a
+// partition's records when the session pauses or seeks it.
+type buffer struct {
+	runs   []fetchedRun     // in fetch order
+	paused []topicPartition // by throttle
+}
+
+// drop forgets a partition, and leaves it to the caller to resume it.
+func (q *buffer) drop(w topicPartition) {
+	q.runs = slices.DeleteFunc(q.runs, func(r fetchedRun) bool { return r.topicPartition == w })
+	q.paused = slices.DeleteFunc(q.paused, func(p topicPartition) bool { return p == w })
+}
+
+// size returns the records per partition, and the totals.
+func (q *buffer) size() (counts map[topicPartition]int, records int, bytes int64) {
+	counts = map[topicPartition]int{}
+	for _, r := range q.runs {
+		counts[r.topicPartition] += len(r.records)
+		records, bytes = records+len(r.records), bytes+r.bytes
+	}
+	return counts, records, bytes
+}
+
+// take moves each partition's share to f.
+func (q *buffer) take(f *fetched, limits shares) {
+	counts, _, _ := q.size()
+	each, taken := limits.of(counts), map[topicPartition]int{}
+	var rest []fetchedRun
+	for _, run := range q.runs {
+		n := min(len(run.records), each-taken[run.topicPartition], limits.total-f.records)
+		taken[run.topicPartition] += n
+		head, tail := run.split(n)
+		if len(tail.records) > 0 {
+			rest = append(rest, tail)
+		}
+		if n > 0 || len(tail.records) == 0 {
+			f.add(head)
+		}
+	}
+	q.runs = rest
+	f.backlog = f.backlog || len(rest) > 0
+}
+
+// split divides a run after n records.
+func (r fetchedRun) split(n int) (head, tail fetchedRun) {
+	head, tail = r, r
+	head.records, tail.records = r.records[:n], r.records[n:]
+	head.bytes = recordsSize(head.records)
+	tail.bytes -= head.bytes
+	return head, tail
+}
+
+// shares are the limits of a batch, in records.
+type shares struct{ total, each int }
+
+// of returns how many records each partition may have. What the shorter ones leave goes to
+// the others.
+func (s shares) of(counts map[topicPartition]int) int {
+	left := s.total
+	for i, n := range slices.Sorted(maps.Values(counts)) {
+		if equal := left / (len(counts) - i); n > equal {
+			return min(s.each, max(1, equal))
+		}
+		left -= n
+	}
+	return s.each
+}
+
+// pollFairly returns a batch in which all partitions have equal shares. It waits up to idle if
+// nothing is buffered.
+func (c *client) pollFairly(ctx context.Context, limits shares, idle time.Duration) *fetched {
+	f, wait := &fetched{}, fairWait
+	if len(c.buffer.runs) == 0 {
+		wait = idle
+	}
+	// The first response may date from the previous batch.
+	for range 2 {
+		if _, _, bytes := c.buffer.size(); bytes >= c.budget.Share() {
+			break
+		}
+		var more fetched
+		responses := c.pollOnce(ctx, &more, -1, wait)
+		f.errs, f.closed, wait = append(f.errs, more.errs...), more.closed, fairWait
+		c.buffer.runs = append(c.buffer.runs, more.runs...)
+		c.throttle(limits)
+		if responses == 0 || f.closed {
+			break
+		}
+	}
+	return c.takeBuffered(f, limits)
+}
+
+func (c *client) takeBuffered(f *fetched, limits shares) *fetched {
+	c.buffer.take(f, limits)
+	c.throttle(limits)
+	c.notePoll(f, false)
+	return f
+}
+
+// throttle pauses the partitions with a surplus while the buffer is full, and resumes the others.
+func (c *client) throttle(limits shares) {
+	counts, records, bytes := c.buffer.size()
+	var full []topicPartition
+	if records >= surplusRecords || bytes >= c.budget.Share()/inFlight {
+		each := limits.of(counts)
+		for w, n := range counts {
+			if n > each || n > 0 && slices.Contains(c.buffer.paused, w) {
+				full = append(full, w)
+			}
+		}
+	}
+	if len(full) > 0 {
+		c.gts.Client().PauseFetchPartitions(byTopic(full))
+	}
+	if free := slices.DeleteFunc(c.buffer.paused, func(w topicPartition) bool { return slices.Contains(full, w) }); len(free) > 0 {
+		c.gts.Client().ResumeFetchPartitions(byTopic(free))
+	}
+	c.buffer.paused = full
+}
+
+func byTopic(all []topicPartition) map[string][]int32 {
+	m := map[string][]int32{}
+	for _, w := range all {
+		m[w.topic] = append(m[w.topic], w.partition)
+	}
+	return m
+}
