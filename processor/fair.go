@@ -7,17 +7,16 @@ import (
 	"time"
 )
 
-// A fetch response has thousands of a backlog's records, and the client fetches again only once
-// they are all polled. Beside live traffic the session therefore polls whole responses, and
-// buffers what a short batch cannot take. Live records overtake that surplus.
+// A fetch response has thousands of records of each partition with a backlog, and the client
+// fetches again only once all are polled. So the session polls whole responses, buffers them, and
+// gives each partition an equal share of a batch. Live records then overtake a backlog, and a
+// batch has chunks that can be registered at once.
 const (
-	fairRecords = 500 // of one partition in a batch, unless the batch size is configured
+	// A partition with more than its share is paused while the session buffers this many records.
+	// They outlast a fetch that is waiting for live records when the partition resumes.
+	fullBuffer = 8000
 
-	// A partition with a surplus is paused while the session buffers this many records. They
-	// outlast a fetch that is waiting for live records when the partition resumes.
-	surplusRecords = 8000
-
-	fairWait = 3 * time.Millisecond // for a response, if a batch has records anyway
+	fairWait = 3 * time.Millisecond // for a response, if the batch need not wait to fill
 )
 
 // buffer holds polled records that no batch has taken. Like the client's own buffer, it loses a
@@ -44,9 +43,9 @@ func (q *buffer) size() (counts map[topicPartition]int, records int, bytes int64
 }
 
 // take moves each partition's share to f.
-func (q *buffer) take(f *fetched, limits shares) {
+func (q *buffer) take(f *fetched, limits batchLimits) {
 	counts, _, _ := q.size()
-	each, taken := limits.of(counts), map[topicPartition]int{}
+	each, taken := limits.share(counts), map[topicPartition]int{}
 	var rest []fetchedRun
 	for _, run := range q.runs {
 		n := min(len(run.records), each-taken[run.topicPartition], limits.total-f.records)
@@ -72,12 +71,9 @@ func (r fetchedRun) split(n int) (head, tail fetchedRun) {
 	return head, tail
 }
 
-// shares are the limits of a batch, in records.
-type shares struct{ total, each int }
-
-// of returns how many records each partition may have. What the shorter ones leave goes to
+// share returns how many records each partition may have. What the shorter ones leave goes to
 // the others.
-func (s shares) of(counts map[topicPartition]int) int {
+func (s batchLimits) share(counts map[topicPartition]int) int {
 	left := s.total
 	for i, n := range slices.Sorted(maps.Values(counts)) {
 		if equal := left / (len(counts) - i); n > equal {
@@ -88,43 +84,42 @@ func (s shares) of(counts map[topicPartition]int) int {
 	return s.each
 }
 
-// pollFairly returns a batch in which all partitions have equal shares. It waits up to idle if
-// nothing is buffered.
-func (c *client) pollFairly(ctx context.Context, limits shares, idle time.Duration) *fetched {
-	f, wait := &fetched{}, fairWait
-	if len(c.buffer.runs) == 0 {
-		wait = idle
-	}
-	// The first response may date from the previous batch.
-	for range 2 {
-		if _, _, bytes := c.buffer.size(); bytes >= c.budget.Share() {
+// pollFairly is poll for a backlog.
+func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes int64, idle, batchWait time.Duration) *fetched {
+	f, until := &fetched{}, time.Now().Add(batchWait)
+	for polls := 0; !f.closed; polls++ {
+		_, records, bytes := c.buffer.size()
+		wait, filling := fairWait, records < limits.total && time.Now().Before(until)
+		// The first response may date from the previous batch, so even a full one waits for a second.
+		if bytes >= c.budget.Share() || polls > 0 && bytes >= maxBytes || polls > 1 && !filling {
 			break
+		}
+		if records == 0 {
+			wait = idle
+		} else if filling {
+			wait = time.Until(until)
 		}
 		var more fetched
 		responses := c.pollOnce(ctx, &more, -1, wait)
-		f.errs, f.closed, wait = append(f.errs, more.errs...), more.closed, fairWait
+		f.errs, f.closed = append(f.errs, more.errs...), more.closed
 		c.buffer.runs = append(c.buffer.runs, more.runs...)
 		c.throttle(limits)
-		if responses == 0 || f.closed {
+		if responses == 0 {
 			break
 		}
 	}
-	return c.takeBuffered(f, limits)
-}
-
-func (c *client) takeBuffered(f *fetched, limits shares) *fetched {
 	c.buffer.take(f, limits)
 	c.throttle(limits)
 	c.notePoll(f, false)
 	return f
 }
 
-// throttle pauses the partitions with a surplus while the buffer is full, and resumes the others.
-func (c *client) throttle(limits shares) {
+// throttle pauses the partitions with more than their share while the buffer is full, and resumes the others.
+func (c *client) throttle(limits batchLimits) {
 	counts, records, bytes := c.buffer.size()
 	var full []topicPartition
-	if records >= surplusRecords || bytes >= c.budget.Share()/inFlight {
-		each := limits.of(counts)
+	if records >= fullBuffer || bytes >= c.budget.Share()/inFlight {
+		each := limits.share(counts)
 		for w, n := range counts {
 			if n > each || n > 0 && slices.Contains(c.buffer.paused, w) {
 				full = append(full, w)

@@ -21,7 +21,7 @@ func TestShorterPartitionsLeaveTheirShare(t *testing.T) {
 		for i, n := range records {
 			counts[topicPartition{rawTopic, int32(i)}] = n
 		}
-		require.Equal(t, want, shares{total: 2000, each: 500}.of(counts), records)
+		require.Equal(t, want, batchLimits{total: 2000, each: 500}.share(counts), records)
 	}
 }
 
@@ -41,7 +41,7 @@ func TestBufferKeepsOrderAndLimits(t *testing.T) {
 			q.runs = append(q.runs, run)
 		}
 		var f fetched
-		limits, before := shares{total: 1 + rng.IntN(20), each: 1 + rng.IntN(10)}, takenTo
+		limits, before := batchLimits{total: 1 + rng.IntN(20), each: 1 + rng.IntN(10)}, takenTo
 		q.take(&f, limits)
 		require.LessOrEqual(t, f.records, limits.total)
 		require.Equal(t, int64(f.records), f.bytes)
@@ -57,7 +57,7 @@ func TestBufferKeepsOrderAndLimits(t *testing.T) {
 	require.Equal(t, fetchedTo, takenTo)
 }
 
-const floodRecords = 3 * surplusRecords
+const floodRecords = 3 * fullBuffer
 
 // neighbour sends a record to partition 1 whenever its previous one reaches the ledger, until
 // the whole backlog of partition 0 has.

@@ -95,7 +95,6 @@ func (s *session) pollBehind(stop context.Context, last *batch, wait time.Durati
 	for i := 1; b == last || b == s.committing.b; i++ {
 		b = &s.batches[i]
 	}
-	// The rest of a response is a batch of its own: the client fetches again only once it is polled.
 	if err := s.fill(b, time.Now(), s.fetch(stop, s.kafka.budget.Share()/inFlight, wait, 0)); err != nil {
 		return nil, err
 	}

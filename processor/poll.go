@@ -1,7 +1,6 @@
 package processor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -27,15 +26,12 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 
 // fetch returns the records of the next batch.
 func (s *session) fetch(stop context.Context, maxBytes int64, idle, batchWait time.Duration) *fetched {
-	c, sinceLive := s.kafka, time.Since(s.live)
-	limit := s.narrow.limit(batchSize(s.cfg.BatchRecords, s.cfg.Sessions, sinceLive))
-	switch {
-	case c.behind && sinceLive < liveFor && s.narrow.size == 0:
-		return c.pollFairly(stop, shares{total: limit, each: cmp.Or(s.cfg.BatchRecords, fairRecords)}, idle)
-	case len(c.buffer.runs) > 0:
-		return c.takeBuffered(&fetched{}, shares{total: limit, each: limit})
+	limits := batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live))
+	limits.total = s.narrow.limit(limits.total)
+	if s.kafka.behind {
+		return s.kafka.pollFairly(stop, limits, maxBytes, idle, batchWait)
 	}
-	return c.poll(stop, limit, maxBytes, idle, batchWait)
+	return s.kafka.poll(stop, limits.total, maxBytes, idle, batchWait)
 }
 
 // fill replaces the content of b with the records of a poll.

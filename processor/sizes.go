@@ -12,7 +12,8 @@ import (
 const (
 	shortBatch = 2000
 	longBatch  = 10_000 // for all sessions of a process together
-	loneBatch  = 8000   // for a lone session, which has several in flight
+	loneBatch  = 6000   // for a lone session, which has several in flight
+	shortRun   = 500    // of one partition
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
@@ -34,15 +35,22 @@ func (s *session) noteFetched(p *part, run *fetchedRun) {
 	}
 }
 
-// batchSize returns the most records for the next batch.
-func batchSize(configured, sessions int, sinceLive time.Duration) int {
+// batchLimits are in records.
+type batchLimits struct {
+	total int
+	each  int // of one partition, in a backlog
+}
+
+// batchSize returns the limits of the next batch.
+func batchSize(configured, sessions int, sinceLive time.Duration) batchLimits {
 	switch {
 	case configured > 0:
-		return configured
+		return batchLimits{configured, configured}
 	case sinceLive < liveFor:
-		return shortBatch
+		return batchLimits{shortBatch, shortRun}
 	}
-	return max(shortBatch, min(loneBatch, longBatch/sessions))
+	n := max(shortBatch, min(loneBatch, longBatch/sessions))
+	return batchLimits{n, n}
 }
 
 // chunkSize returns how many of regs the next statement takes.

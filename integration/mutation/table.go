@@ -56,6 +56,12 @@ var controls = []control{
 		in:      unit, test: "TestServerIsCompleteOnlyWithEveryCachedPartition", says: `Should be empty`,
 	},
 	{
+		name:    "buffered records outlive a pause and a seek",
+		file:    "processor/fair.go",
+		changes: []change{{`return r.topicPartition == w })`, `return false })`}},
+		in:      unit, test: "TestLiveRecordsOvertakeABacklog", says: `outputs did not come`,
+	},
+	{
 		name:    "chunks of one scope are registered at once",
 		file:    "processor/chunks.go",
 		changes: []change{{`byScope[scope] = n`, `delete(byScope, scope)`}},
