@@ -12,8 +12,8 @@ import (
 // gives each partition an equal share of a batch. Live records then overtake a backlog, and a
 // batch has chunks that can be registered at once.
 const (
-	// A partition with more than its share is paused while the session buffers this many records.
-	// They outlast a fetch that is waiting for live records when the partition resumes.
+	// A partition with more than its share is paused while the session buffers this weight.
+	// It outlasts the fetch of the other partitions that is pending when the partition resumes.
 	fullBuffer = 8000
 
 	fairWait = 3 * time.Millisecond // for a response, if the batch need not wait to fill
@@ -26,33 +26,50 @@ type buffer struct {
 	paused []topicPartition // by throttle
 }
 
+// add appends runs, and gives the older ones of their partitions the new log end.
+func (q *buffer) add(runs []fetchedRun) {
+	ends := make(map[topicPartition]int64, len(runs))
+	for _, r := range runs {
+		ends[r.topicPartition] = r.logEnd
+	}
+	for i := range q.runs {
+		q.runs[i].logEnd = max(q.runs[i].logEnd, ends[q.runs[i].topicPartition])
+	}
+	q.runs = append(q.runs, runs...)
+}
+
 // drop forgets a partition, and leaves it to the caller to resume it.
 func (q *buffer) drop(w topicPartition) {
 	q.runs = slices.DeleteFunc(q.runs, func(r fetchedRun) bool { return r.topicPartition == w })
 	q.paused = slices.DeleteFunc(q.paused, func(p topicPartition) bool { return p == w })
 }
 
-// size returns the records per partition, and the totals.
-func (q *buffer) size() (counts map[topicPartition]int, records int, bytes int64) {
-	counts = map[topicPartition]int{}
+// size returns the weight per partition, and the totals.
+func (q *buffer) size(limits batchLimits) (weights map[topicPartition]int, weight int, bytes int64) {
+	weights = map[topicPartition]int{}
 	for _, r := range q.runs {
-		counts[r.topicPartition] += len(r.records)
-		records, bytes = records+len(r.records), bytes+r.bytes
+		weights[r.topicPartition] += limits.weight(r)
+		weight, bytes = weight+limits.weight(r), bytes+r.bytes
 	}
-	return counts, records, bytes
+	return weights, weight, bytes
 }
 
-// take moves each partition's share to f.
+// take moves each partition's share to f. A share is never too small for one record.
 func (q *buffer) take(f *fetched, limits batchLimits) {
-	counts, _, _ := q.size()
-	each, taken := limits.share(counts), map[topicPartition]int{}
+	weights, _, _ := q.size(limits)
+	each, left, taken := limits.share(weights), limits.total, map[topicPartition]int{}
 	var rest []fetchedRun
 	for _, run := range q.runs {
-		n := min(len(run.records), each-taken[run.topicPartition], limits.total-f.records)
-		taken[run.topicPartition] += n
+		w, n := run.topicPartition, len(run.records)
+		if room := min(each-taken[w], left); room <= 0 {
+			n = 0
+		} else if weight := limits.weight(run); weight > room {
+			n = max(1, n*room/weight)
+		}
 		head, tail := run.split(n)
+		taken[w], left = taken[w]+limits.weight(head), left-limits.weight(head)
 		if len(tail.records) > 0 {
-			rest = append(rest, tail)
+			rest, taken[w] = append(rest, tail), each // no later run may pass it
 		}
 		if n > 0 || len(tail.records) == 0 {
 			f.add(head)
@@ -71,12 +88,20 @@ func (r fetchedRun) split(n int) (head, tail fetchedRun) {
 	return head, tail
 }
 
-// share returns how many records each partition may have. What the shorter ones leave goes to
+// weight is how many records a run counts as.
+func (s batchLimits) weight(r fetchedRun) int {
+	if s.recordBytes == 0 {
+		return len(r.records)
+	}
+	return max(len(r.records), int(r.bytes/s.recordBytes))
+}
+
+// share returns the weight that each partition may have. What the lighter ones leave goes to
 // the others.
-func (s batchLimits) share(counts map[topicPartition]int) int {
+func (s batchLimits) share(weights map[topicPartition]int) int {
 	left := s.total
-	for i, n := range slices.Sorted(maps.Values(counts)) {
-		if equal := left / (len(counts) - i); n > equal {
+	for i, n := range slices.Sorted(maps.Values(weights)) {
+		if equal := left / (len(weights) - i); n > equal {
 			return min(s.each, max(1, equal))
 		}
 		left -= n
@@ -88,13 +113,13 @@ func (s batchLimits) share(counts map[topicPartition]int) int {
 func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes int64, idle, batchWait time.Duration) *fetched {
 	f, until := &fetched{}, time.Now().Add(batchWait)
 	for polls := 0; !f.closed; polls++ {
-		_, records, bytes := c.buffer.size()
-		wait, filling := fairWait, records < limits.total && time.Now().Before(until)
+		_, weight, bytes := c.buffer.size(limits)
+		wait, filling := fairWait, weight < limits.total && time.Now().Before(until)
 		// The first response may date from the previous batch, so even a full one waits for a second.
 		if bytes >= c.budget.Share() || polls > 0 && bytes >= maxBytes || polls > 1 && !filling {
 			break
 		}
-		if records == 0 {
+		if weight == 0 {
 			wait = idle
 		} else if filling {
 			wait = time.Until(until)
@@ -102,7 +127,7 @@ func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes in
 		var more fetched
 		responses := c.pollOnce(ctx, &more, -1, wait)
 		f.errs, f.closed = append(f.errs, more.errs...), more.closed
-		c.buffer.runs = append(c.buffer.runs, more.runs...)
+		c.buffer.add(more.runs)
 		c.throttle(limits)
 		if responses == 0 {
 			break
@@ -114,13 +139,14 @@ func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes in
 	return f
 }
 
-// throttle pauses the partitions with more than their share while the buffer is full, and resumes the others.
+// throttle pauses the partitions with more than their share while the buffer is full, and
+// resumes the others.
 func (c *client) throttle(limits batchLimits) {
-	counts, records, bytes := c.buffer.size()
+	weights, weight, bytes := c.buffer.size(limits)
 	var full []topicPartition
-	if records >= fullBuffer || bytes >= c.budget.Share()/inFlight {
-		each := limits.share(counts)
-		for w, n := range counts {
+	if weight >= fullBuffer || bytes >= c.budget.Share()/inFlight {
+		each := limits.share(weights)
+		for w, n := range weights {
 			if n > each || n > 0 && slices.Contains(c.buffer.paused, w) {
 				full = append(full, w)
 			}

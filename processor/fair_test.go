@@ -2,6 +2,7 @@ package processor
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -33,20 +34,23 @@ func TestBufferKeepsOrderAndLimits(t *testing.T) {
 	for step := 0; step < 500 || len(q.runs) > 0; step++ {
 		if step < 500 {
 			run := fetchedRun{topicPartition: topicPartition{rawTopic, rng.Int32N(5)}}
+			value := make([]byte, rng.IntN(8))
 			for range rng.IntN(20) {
-				run.records = append(run.records, &kgo.Record{Offset: fetchedTo[run.partition], Value: []byte("x")})
-				run.bytes++
+				run.records = append(run.records, &kgo.Record{Offset: fetchedTo[run.partition], Value: value})
+				run.bytes += int64(len(value))
 				fetchedTo[run.partition]++
 			}
-			q.runs = append(q.runs, run)
+			run.logEnd = fetchedTo[run.partition]
+			q.add([]fetchedRun{run})
 		}
 		var f fetched
-		limits, before := batchLimits{total: 1 + rng.IntN(20), each: 1 + rng.IntN(10)}, takenTo
+		limits, before := batchLimits{total: 1 + rng.IntN(20), each: 1 + rng.IntN(10), recordBytes: rng.Int64N(3)}, takenTo
 		q.take(&f, limits)
 		require.LessOrEqual(t, f.records, limits.total)
-		require.Equal(t, int64(f.records), f.bytes)
 		require.Equal(t, len(q.runs) > 0, f.backlog)
 		for _, run := range f.runs {
+			require.Equal(t, recordsSize(run.records), run.bytes)
+			require.Equal(t, fetchedTo[run.partition], run.logEnd, "the lag counts from the last fetch")
 			for _, r := range run.records {
 				require.Equal(t, takenTo[run.partition], r.Offset)
 				takenTo[run.partition]++
@@ -55,6 +59,16 @@ func TestBufferKeepsOrderAndLimits(t *testing.T) {
 		}
 	}
 	require.Equal(t, fetchedTo, takenTo)
+}
+
+func TestLargeRecordsCountAsSeveral(t *testing.T) {
+	t.Parallel()
+	for size, want := range map[int]int{usualRecord / 2: shortRun, 100 * usualRecord: shortRun / 100, 1000 * usualRecord: 1} {
+		run := fetchedRun{records: slices.Repeat([]*kgo.Record{{Value: make([]byte, size)}}, 1000), bytes: int64(1000 * size)}
+		q, f := buffer{runs: []fetchedRun{run}}, &fetched{}
+		q.take(f, batchSize(0, 1, 0))
+		require.Equal(t, want, f.records, size)
+	}
 }
 
 const floodRecords = 3 * fullBuffer

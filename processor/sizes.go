@@ -17,6 +17,8 @@ const (
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
+	usualRecord = 1 << 10 // bytes
+
 	liveFor = 5 * time.Second // how long batches stay short after live traffic
 )
 
@@ -39,18 +41,20 @@ func (s *session) noteFetched(p *part, run *fetchedRun) {
 type batchLimits struct {
 	total int
 	each  int // of one partition, in a backlog
+
+	recordBytes int64 // in a backlog, a larger record counts as several; 0: never
 }
 
 // batchSize returns the limits of the next batch.
 func batchSize(configured, sessions int, sinceLive time.Duration) batchLimits {
 	switch {
 	case configured > 0:
-		return batchLimits{configured, configured}
+		return batchLimits{configured, configured, 0}
 	case sinceLive < liveFor:
-		return batchLimits{shortBatch, shortRun}
+		return batchLimits{shortBatch, shortRun, usualRecord}
 	}
 	n := max(shortBatch, min(loneBatch, longBatch/sessions))
-	return batchLimits{n, n}
+	return batchLimits{n, n, usualRecord}
 }
 
 // chunkSize returns how many of regs the next statement takes.
