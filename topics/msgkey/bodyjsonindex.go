@@ -2,6 +2,7 @@ package msgkey
 
 import (
 	"bytes"
+	"encoding/json"
 	"math"
 	"unicode/utf8"
 )
@@ -13,7 +14,7 @@ var jsonTextBytes = classOf(func(c byte) bool { return c >= ' ' && c != '"' && c
 type jsonIndex struct {
 	data    []byte
 	at      int
-	members []jsonMember // in the document's order
+	members []jsonMember // in the document's order; nil if it only checks
 }
 
 type jsonMember struct {
@@ -28,6 +29,15 @@ func (x *jsonIndex) read() bool {
 	}
 	const shortest = len(`"":0,`)
 	x.members = make([]jsonMember, 0, min(bytes.Count(x.data, []byte(":")), len(x.data)/shortest+1))
+	return x.document()
+}
+
+// validJSON is json.Valid, which is slower and so judges only what jsonIndex refuses.
+func validJSON(data []byte) bool {
+	return (&jsonIndex{data: data}).document() || json.Valid(data)
+}
+
+func (x *jsonIndex) document() bool {
 	ok := x.value(0)
 	x.skipBlanks()
 	return ok && x.at == len(x.data)
@@ -85,14 +95,18 @@ func (x *jsonIndex) readItems(depth int) bool {
 func (x *jsonIndex) readMembers(depth int) bool {
 	for x.take('"') {
 		own := len(x.members)
-		x.members = append(x.members, jsonMember{at: uint32(x.at - 1)})
+		if x.members != nil {
+			x.members = append(x.members, jsonMember{at: uint32(x.at - 1)})
+		}
 		if !x.readText() || !x.take(':') || !x.value(depth) {
 			return false
 		}
 		if !x.take(',') {
 			return x.take('}')
 		}
-		x.members[own].sibling = uint32(len(x.members))
+		if x.members != nil {
+			x.members[own].sibling = uint32(len(x.members))
+		}
 	}
 	return false
 }

@@ -2,7 +2,6 @@ package msgkey
 
 import (
 	"bytes"
-	"encoding/json"
 	"iter"
 )
 
@@ -46,7 +45,7 @@ func isFramedJSON(value []byte) bool { return startsJSON(value[registryFrame:], 
 // startsJSON recognizes JSON after a frame. If the frame is certain, it may be truncated.
 func startsJSON(doc []byte, certain bool) bool {
 	doc = skipBlanks(doc)
-	return certain && hasPrefix(doc, `{"`) || (hasPrefix(doc, "{") || hasPrefix(doc, "[")) && json.Valid(doc)
+	return certain && hasPrefix(doc, `{"`) || (hasPrefix(doc, "{") || hasPrefix(doc, "[")) && validJSON(doc)
 }
 
 func hasFrame(value []byte) bool { return len(value) > registryFrame && hasPrefix(value, "\x00\x00") }

@@ -2,7 +2,6 @@ package msgkey
 
 import (
 	"bytes"
-	"encoding/json"
 )
 
 // wideFrame is the length of Apicurio's prefix: a zero byte and an ID of eight bytes.
@@ -111,5 +110,5 @@ func hasHL7Separators(data []byte) bool {
 
 // isAccidental reports whether a payload has no more of its format than the first byte.
 func (p *payload) isAccidental() bool {
-	return p.format == FormatMIME || p.format == FormatXML && p.root == nil || p.format == FormatJSON && !json.Valid(p.data)
+	return p.format == FormatMIME || p.format == FormatXML && p.root == nil || p.format == FormatJSON && !validJSON(p.data)
 }

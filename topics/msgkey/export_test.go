@@ -33,3 +33,6 @@ func PayloadFormUpTo(msg *Message, budget int64) bool {
 	var b bytes.Buffer
 	return payloadFormUpTo(bufio.NewWriter(&b), msg, clean(msg.Value), budget)
 }
+
+// ValidJSON must equal json.Valid.
+func ValidJSON(data []byte) bool { return validJSON(data) }

@@ -2,7 +2,6 @@ package msgkey
 
 import (
 	"bytes"
-	"encoding/json"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -76,7 +75,7 @@ func parsePointer(text string) (p pointer, why string) {
 // readJSON gives an object or array that is well formed. Then the functions
 // below find their way by brackets, commas and quotes alone.
 func readJSON(p payload) ([]byte, bool) {
-	if p.format != FormatJSON || p.utf16 || !json.Valid(p.data) {
+	if p.format != FormatJSON || p.utf16 || !validJSON(p.data) {
 		return nil, false
 	}
 	return bytes.TrimRight(p.data, outerBlanks), true
@@ -134,7 +133,12 @@ func arrayItem(array []byte, index string) ([]byte, int) {
 	return nil, 0
 }
 
-func skipBlanks(data []byte) []byte { return bytes.TrimLeft(data, outerBlanks) }
+func skipBlanks(data []byte) []byte {
+	for len(data) > 0 && blank(data[0]) {
+		data = data[1:]
+	}
+	return data
+}
 
 func skipComma(data []byte) []byte {
 	if data = skipBlanks(data); data[0] == ',' {

@@ -84,6 +84,7 @@ func FuzzJCS(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		value := []byte("[" + text + "]")
 		requireReleasedJCS(t, value)
+		require.Equal(t, json.Valid(value), msgkey.ValidJSON(value))
 		form, ok := exact.Form(&msgkey.Message{Value: value})
 		if !ok {
 			return
@@ -93,4 +94,19 @@ func FuzzJCS(f *testing.F) {
 			require.Equal(t, form, again)
 		}
 	})
+}
+
+func TestValidJSONEqualsTheStandardLibrary(t *testing.T) {
+	t.Parallel()
+	const sample, marks = `{"a": [1, -0.5e+3, true, null, "\u00e4\n"], "b": {"": false}}`, "{}[]:,\"\\ \f\x00\xff01-+.eEu"
+	texts := []string{"", strings.Repeat("[", 300) + strings.Repeat("]", 300)}
+	for i := range len(sample) {
+		texts = append(texts, sample[:i], sample[:i]+sample[i+1:])
+		for j := range len(marks) {
+			texts = append(texts, sample[:i]+marks[j:j+1]+sample[i:], sample[:i]+marks[j:j+1]+sample[i+1:])
+		}
+	}
+	for _, text := range texts {
+		require.Equal(t, json.Valid([]byte(text)), msgkey.ValidJSON([]byte(text)), "%q", text)
+	}
 }
