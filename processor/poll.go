@@ -41,17 +41,22 @@ func (s *session) fill(b *batch, began time.Time, f *fetched) error {
 	}
 	b.reset(f.records)
 	b.bytes, b.backlog, b.passed = f.bytes, f.backlog, map[*part]ledger.Position{}
-	for _, run := range f.runs {
+	last := map[*part]*fetchedRun{} // earlier runs would look like a backlog
+	for i, run := range f.runs {
 		p := s.parts[run.topicPartition]
 		if p == nil {
 			continue
 		}
 		p.logEnd = run.logEnd
-		s.noteFetched(p, &run)
 		for _, rec := range run.records {
 			s.admit(b, p, run.topicID, rec)
 		}
-		b.passed[p] = p.passed
+		if b.passed[p] = p.passed; len(run.records) > 0 {
+			last[p] = &f.runs[i]
+		}
+	}
+	for p, run := range last {
+		s.noteFetched(p, run)
 	}
 	// Handle errors last: a fetch returns the readable records along with the error
 	// for the next one.

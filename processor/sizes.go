@@ -25,9 +25,6 @@ const (
 // noteFetched tells live traffic from a backlog: only a backlog leaves records behind
 // in this fetch or the one before.
 func (s *session) noteFetched(p *part, run *fetchedRun) {
-	if len(run.records) == 0 {
-		return
-	}
 	before := p.backlog
 	switch p.backlog = run.backlog(); {
 	case !before && !p.backlog:
