@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// In a backlog, a lone session has three batches in flight: one commits, the next is judged,
+// In a backlog, a session has three batches in flight: one commits, the next is judged,
 // and a third is decoded. If any step fails, every batch that is not committed is dropped.
 const inFlight = 3
 
@@ -44,10 +44,10 @@ func (s *session) processAll(stop, work context.Context, b *batch) error {
 	}
 }
 
-// mayPollBehind reports whether another batch may be polled before b has committed. Several
-// sessions overlap each other instead. All batches must fit in the memory of one.
+// mayPollBehind reports whether another batch may be polled before b has committed. Many
+// sessions, which leave each no parallel chunks, overlap each other instead. All batches must fit in the memory of one.
 func (s *session) mayPollBehind(stop context.Context, b *batch) bool {
-	return s.cfg.Sessions == 1 && s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/inFlight &&
+	return s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/inFlight &&
 		s.narrow.rejectedAt.IsZero() && stop.Err() == nil && !s.turnIsDue()
 }
 

@@ -11,9 +11,8 @@ import (
 // less per record, but whoever else wants the session or the scope lock waits for them.
 const (
 	shortBatch = 2000
-	longBatch  = 10_000 // for all sessions of a process together
-	loneBatch  = 6000   // for a lone session, which has several in flight
-	shortRun   = 500    // of one partition
+	longBatch  = 6000 // for all sessions of a process together
+	shortRun   = 500  // of one partition
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
 
@@ -50,7 +49,7 @@ func batchSize(configured, sessions int, sinceLive time.Duration) batchLimits {
 	case sinceLive < liveFor:
 		return batchLimits{shortBatch, shortRun, usualRecord}
 	}
-	n := max(shortBatch, min(loneBatch, longBatch/sessions))
+	n := max(shortBatch, longBatch/sessions)
 	return batchLimits{n, n, usualRecord}
 }
 

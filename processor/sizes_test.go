@@ -18,17 +18,17 @@ func TestBatchesAreShortBesideLiveTraffic(t *testing.T) {
 		return batchSize(0, 1, time.Since(s.live)).total
 	}
 	flooded, neighbour := &part{}, &part{}
-	require.Equal(t, loneBatch, fetch(flooded, 100, 9000))
-	require.Equal(t, loneBatch, fetch(flooded, 8999, 9000), "the end of a backlog")
+	require.Equal(t, longBatch, fetch(flooded, 100, 9000))
+	require.Equal(t, longBatch, fetch(flooded, 8999, 9000), "the end of a backlog")
 	fetch(neighbour, 7, 8)
 	require.False(t, s.live.IsZero())
 	require.Equal(t, batchLimits{shortBatch, shortRun, usualRecord}, batchSize(0, 1, liveFor-1))
-	require.Equal(t, batchLimits{loneBatch, loneBatch, usualRecord}, batchSize(0, 1, liveFor))
-	require.Equal(t, longBatch/3, batchSize(0, 3, liveFor).total)
+	require.Equal(t, batchLimits{longBatch, longBatch, usualRecord}, batchSize(0, 1, liveFor))
+	require.Equal(t, longBatch/2, batchSize(0, 2, liveFor).total)
 	require.Equal(t, shortBatch, batchSize(0, 64, liveFor).total)
 	require.Equal(t, batchLimits{9000, 9000, 0}, batchSize(9000, 1, 0), "a setting wins")
 	fetch(neighbour, 100, 9000)
-	require.Equal(t, loneBatch, fetch(neighbour, 200, 9000), "the live partition has fallen behind")
+	require.Equal(t, longBatch, fetch(neighbour, 200, 9000), "the live partition has fallen behind")
 }
 
 func TestChunksAreShortWhereTheAPIWritesToo(t *testing.T) {
