@@ -150,10 +150,11 @@ func TestLoopThatBeganWithItsRow(t *testing.T) {
 	t.Parallel()
 	b := newSummedLedger(t)
 	const key = "edifact:YOUNG/H/1"
-	b.add(9, 50, 49.9, "acme:edi", key, "SEEN")
-	b.add(6, 26, 25.9, "acme:edi", key, "SEEN")
-	b.add(5, 2, 1.9, "acme:edi", key, "SEEN")
-	first := b.end.Add(-50 * time.Hour)
+	// On whole days: the last may have too few events to be summed.
+	b.add(9, 74, 73.9, "acme:edi", key, "SEEN")
+	b.add(6, 50, 49.9, "acme:edi", key, "SEEN")
+	b.add(5, 26, 25.9, "acme:edi", key, "SEEN")
+	first := b.end.Add(-74 * time.Hour)
 	b.exec(`update dedup_ledger set first_seen_at = $2 where key = $1`, key, first)
 	b.exec(`update dedup_sighting set row_first_seen_at = $2 where key = $1`, key, first)
 	b.requireSameAnswers()
