@@ -12,8 +12,9 @@ import (
 // gives each partition an equal share of a batch. Live records then overtake a backlog, and a
 // batch has chunks that can be registered at once.
 const (
-	// A partition with more than its share is paused while the session buffers this weight.
-	// It outlasts the fetch of the other partitions that is pending when the partition resumes.
+	// A partition with more than its share is paused while this many records are buffered (see
+	// batchLimits.weight). Once resumed, it waits for the pending fetch of the other partitions,
+	// and the buffer must last that long.
 	fullBuffer = 8000
 
 	fairWait = 3 * time.Millisecond // for a response, if the batch need not wait to fill
@@ -115,7 +116,7 @@ func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes in
 	for polls := 0; !f.closed; polls++ {
 		_, weight, bytes := c.buffer.size(limits)
 		wait, filling := fairWait, weight < limits.total && time.Now().Before(until)
-		// The first response may date from the previous batch, so even a full one waits for a second.
+		// The first response may date from the previous batch, so even a full buffer waits for another.
 		if bytes >= c.budget.Share() || polls > 0 && bytes >= maxBytes || polls > 1 && !filling {
 			break
 		}

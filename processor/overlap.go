@@ -44,8 +44,9 @@ func (s *session) processAll(stop, work context.Context, b *batch) error {
 	}
 }
 
-// mayPollBehind reports whether another batch may be polled before b has committed. Many
-// sessions, which leave each no parallel chunks, overlap each other instead. All batches must fit in the memory of one.
+// mayPollBehind reports whether another batch may be polled before b has committed. With more
+// than two sessions Parallel is 1, and they overlap each other instead. All batches must fit in
+// the memory of one.
 func (s *session) mayPollBehind(stop context.Context, b *batch) bool {
 	return s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/inFlight &&
 		s.narrow.rejectedAt.IsZero() && stop.Err() == nil && !s.turnIsDue()

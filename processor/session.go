@@ -31,7 +31,7 @@ type client struct {
 	polled      time.Time     // when the last batch was polled
 	lastRecords int           // how many records it had
 	behind      bool          // it left records at the broker or in buffer
-	quiet       bool          // that batch was small and left nothing behind
+	quiet       bool          // it was small and left nothing behind
 	commitTime  time.Duration // how long the last transaction took to end
 	offsets     int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 
