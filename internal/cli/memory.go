@@ -19,8 +19,8 @@ type gcPolicy struct {
 // serveGC keeps the API server below 100 MB resident.
 func serveGC() gcPolicy { return gcPolicy{percent: 600, minLimit: 64 << 20, headroom: 1.5} }
 
-// filterGC keeps a filter with default settings below 200 MB resident.
-func filterGC() gcPolicy { return gcPolicy{percent: 200, minLimit: 152 << 20, headroom: 1.8} }
+// filterGC keeps a filter with default settings below 256 MB resident.
+func filterGC() gcPolicy { return gcPolicy{percent: 200, minLimit: 152 << 20, headroom: 1.5} }
 
 // paceCollector adjusts the soft memory limit until ctx ends. Setting GOGC disables it;
 // GOMEMLIMIT remains the upper bound.
