@@ -128,7 +128,7 @@ type Processor struct {
 	Sessions         int    // client sessions in this process; see Config.Sessions
 	Slot             string // auto, $ordinal or a number: SlotOn. <group>-<slot>-<i> is the transactional id
 	StaticMembership bool
-	BatchRecords     int // per poll and Kafka transaction
+	BatchRecords     int // per Kafka transaction
 	ChunkRecords     int // per registration statement
 	BatchWait        time.Duration
 	StallExit        time.Duration

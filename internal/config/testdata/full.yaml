@@ -44,7 +44,7 @@ processor:
   sessions: 0                          # client sessions (loops) per process; sum over processes <= raw partitions
   slot: auto                           # <group>-<slot>-<i>: transactional id, static member. auto = lowest free, advisory lock in Postgres; behind PgBouncer a number, or $ordinal (the one that ends the host name)
   static_membership: true              # a restarted process gets its partitions back at once
-  batch_records: 0                     # per poll and Kafka transaction
+  batch_records: 0                     # per Kafka transaction
   chunk_records: 0                     # per registration statement (at most 2000): so long a ledger scope stays locked
   batch_wait: 22ms                     # wait at most this long to fill a batch: the floor of latency
   stall_exit: 5m                       # no batch done although the ledger answers: exit, let the platform restart
