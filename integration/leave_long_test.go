@@ -20,9 +20,7 @@ func TestRollingRestart(t *testing.T) {
 	for i := range 3 {
 		fs = append(fs, b.launch(t, i, auto...))
 	}
-	for _, f := range fs {
-		f.awaitPartitions(t, 4)
-	}
+	awaitPlaces(t, 4, fs...)
 	m := b.measure(t)
 	l := b.startLoad(t, rng, "o", 8)
 	l.passMore(t, 500)

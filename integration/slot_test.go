@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -46,6 +47,23 @@ func (f *filter) awaitPlace(t *testing.T, partitions int) (at filterPlace) {
 	return at
 }
 
+// awaitPlaces waits until no two filters report the same partition. During a rebalance, one
+// session can still report old partitions whose number happens to be right.
+func awaitPlaces(t *testing.T, each int, filters ...*filter) (places []filterPlace) {
+	t.Helper()
+	until(t, "the filters divide the partitions", func(context.Context) (bool, error) {
+		var all []string
+		places = nil
+		for i, f := range filters {
+			places = append(places, f.awaitPlace(t, each))
+			all = append(all, places[i].Running...)
+		}
+		slices.Sort(all)
+		return len(slices.Compact(all)) == each*len(filters), nil
+	})
+	return places
+}
+
 // awaitSlot waits until the filter has that slot.
 func (f *filter) awaitSlot(t *testing.T, slot int) {
 	t.Helper()
@@ -75,7 +93,8 @@ func TestSlotsAtOnceOneKilled(t *testing.T) {
 	rng := seeded(t)
 	b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 4})
 	f, g := b.launch(t, 0, auto...), b.launch(t, 1, auto...)
-	one, other := f.awaitPlace(t, 4), g.awaitPlace(t, 4)
+	places := awaitPlaces(t, 4, f, g)
+	one, other := places[0], places[1]
 	t.Logf("started at once: slot %d with %v, slot %d with %v", one.Slot, one.Running, other.Slot, other.Running)
 	require.ElementsMatch(t, []int{0, 1}, []int{one.Slot, other.Slot})
 
