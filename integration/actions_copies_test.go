@@ -53,7 +53,7 @@ func (o *operated) expireRaw(t *testing.T, before int64) {
 
 func TestRetriedCorrectionIsReviewedAndReleasedOnce(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true})
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, NoTopics: true})
 	o := operate(t, b, true)
 	o.f = o.start(t, 0)
 	o.feed(t, versions("acme:x", "k", "a")...)
@@ -104,7 +104,7 @@ func TestRetriedCorrectionIsReviewedAndReleasedOnce(t *testing.T) {
 
 func TestReplaySendsReleasedCopies(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0)
 	at := o.feed(t, slices.Concat(versions("acme:x", "k", "a", "held", "b", "b"), versions("acme:x", "m", "c", "d"), versions("beta:x", "k", "e", "f"))...)
 	actDone[client.ResendResponse](t, o, "release", at[2].String(), at[5].String(), at[7].String())
@@ -137,7 +137,7 @@ func TestReplaySendsReleasedCopies(t *testing.T) {
 func TestRedriveKeepsInputHeaders(t *testing.T) {
 	t.Parallel()
 	const strict, lenient = `- {match: "acme:x", entry: both, extractors: [header, x12]`, `- {match: "acme:x", entry: both, extractors: [header, edifact]`
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: strict + "}"}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: strict + "}"}), true)
 	o.f = o.start(t, 0)
 	var dead []message
 	for i := range 6 {
@@ -163,7 +163,7 @@ func TestRedriveKeepsInputHeaders(t *testing.T) {
 
 func TestCorrectionIsReviewedWhenHashesAreNotComparable(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:edifact", hash: edi}`})
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:edifact", hash: edi}`})
 	o := operate(t, b, true)
 	o.f = o.start(t, 0)
 	judged := func(n int) string {

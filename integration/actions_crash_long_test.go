@@ -16,7 +16,7 @@ import (
 // holds their records. A stalled replay wakes up after another has finished its work.
 func TestActionsBesideTheLastRelease(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true})
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, NoTopics: true})
 	o := operate(t, b, true)
 	startOld := func() *filter { // it accepts only the default name
 		o.edit(t, "  operator:", "  #operator:")

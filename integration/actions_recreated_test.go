@@ -14,7 +14,7 @@ import (
 // Two raw topics of one name hold records of different tenants at the same offsets.
 func TestActionsReachTheListedRecordOfARecreatedTopic(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: readsX12}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: readsX12}), true)
 	o.f = o.start(t, 0)
 	at := o.feed(t, slices.Concat(versions("acme:x", "k", "a", "b", "same", "c"), []message{order("acme:strict", "1", 5)})...)
 	replay := []string{"replay", "--topic", o.raw[0], "--offsets", "0:0-0"}

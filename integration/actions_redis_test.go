@@ -16,8 +16,7 @@ func TestActionsReopenWithRedisFull(t *testing.T) {
 	redis, err := shared.services.StartRedis(t.Context())
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, redis.Close()) })
-	o := &operated{bundle: newBundle(t, setup{Redis: redis.Addr(), Unprepared: true})}
-	o.migrate(t)
+	o := &operated{bundle: newBundle(t, setup{Redis: redis.Addr(), NoTopics: true})}
 	o.f = o.serve(t)
 	check := func() answered { return o.f.check(t, "", "acme:api", "k", strings.Repeat("a", 64)) }
 	until(t, "Redis answers", func(context.Context) (bool, error) { return check().body["answeredBy"] == "hot", nil })

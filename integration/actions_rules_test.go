@@ -15,7 +15,7 @@ import (
 
 func TestActionsAfterARuleChange(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: readsX12 + "\n" + `- {match: "beta:short", window: 1s}`}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 2, NoTopics: true, Flows: readsX12 + "\n" + `- {match: "beta:short", window: 1s}`}), true)
 	o.f = o.start(t, 0)
 	x12 := invariants.PurchaseOrder("acme:strict", 1, 5) // has no key after the change
 	at := o.feed(t, x12, x12, windowed("beta:short", "k", "v", time.Second))

@@ -27,7 +27,7 @@ type operated struct {
 	redriven map[place]want // what the redriven copy of a raw record should become
 }
 
-// operate configures an unprepared bundle. Without ready, the operator topic and its ACLs are missing.
+// operate configures a bundle without topics. Without ready, the operator topic and its ACLs are missing.
 func operate(t *testing.T, b *bundle, ready bool) *operated {
 	t.Helper()
 	b.migrate(t)

@@ -12,7 +12,7 @@ import (
 	"dedupledger/client"
 )
 
-var actionSetup = setup{Partitions: 2, Unprepared: true, Flows: readsX12}
+var actionSetup = setup{Partitions: 2, NoTopics: true, Flows: readsX12}
 
 func TestActionsReleaseAndReopen(t *testing.T) {
 	t.Parallel()
@@ -62,7 +62,7 @@ func TestActionsReleaseAndReopen(t *testing.T) {
 
 func TestActionsAfterRetention(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:*", extractors: [header], window: 30d}`}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:*", extractors: [header], window: 30d}`}), true)
 	o.edit(t, "flows:", "builtin_rules: false\nflows:")
 	o.f = o.start(t, 0, "DEDUP_DUPLICATES_PAYLOAD_COPIES=1")
 	at := o.feed(t, keyed("acme:x", "k", []byte("a")), keyed("acme:x", "k", []byte("b")), keyed("acme:x", "k", []byte("c")),

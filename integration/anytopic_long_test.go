@@ -23,7 +23,7 @@ import (
 // TestExistingTopicAfterARestore: recovery needs the schemas again, so it waits for the registry.
 func TestExistingTopicAfterARestore(t *testing.T) {
 	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Unprepared: true, Flows: keyedByID})
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, NoTopics: true, Flows: keyedByID})
 	e := withExistingTopic(t, b, nil)
 	e.start(t, 0).term(t)
 	copied := b.copyData(t, pg)
@@ -53,7 +53,7 @@ func TestExistingTopicAfterARestore(t *testing.T) {
 func TestExistingTopicThroughKillsAndARegistryOutage(t *testing.T) {
 	t.Parallel()
 	const rounds, orders = 5, 4000
-	e := withExistingTopic(t, newBundle(t, setup{Unprepared: true, Flows: keyedByID}), nil)
+	e := withExistingTopic(t, newBundle(t, setup{NoTopics: true, Flows: keyedByID}), nil)
 	schemas := []*avro.Schema{avro.MustParse(orderV1), avro.MustParse(orderV2)}
 	var at, want []string
 	f := e.start(t, 0)
@@ -120,7 +120,7 @@ func TestNothingPassesFromATransactionalProducer(t *testing.T) {
 
 func TestNothingPassesUntilTheRuleIsCorrected(t *testing.T) {
 	t.Parallel()
-	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: keyedByID}), map[string]string{"cleanup.policy": "compact"})
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, NoTopics: true, Flows: keyedByID}), map[string]string{"cleanup.policy": "compact"})
 	e.f = e.start(t, 0)
 	var sent []*kgo.Record
 	for i := range 10 {
@@ -157,7 +157,7 @@ func TestNothingPassesUntilTheRuleIsCorrected(t *testing.T) {
 // TestExistingTopicKeyedByContentGetsARegistry: the key changes from the bytes to their JSON.
 func TestExistingTopicKeyedByContentGetsARegistry(t *testing.T) {
 	t.Parallel()
-	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: `- {match: "shop:orders", extractors: [content]}`}), nil)
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, NoTopics: true, Flows: `- {match: "shop:orders", extractors: [content]}`}), nil)
 	e.edit(t, "schema_registry:", "#schema_registry:")
 	e.f = e.start(t, 0)
 	require.Equal(t, []string{"NEW"}, e.verdicts(t, e.send(t, inHex(t, avroOtherID))...))
@@ -167,7 +167,7 @@ func TestExistingTopicKeyedByContentGetsARegistry(t *testing.T) {
 
 func TestExistingTopicWithoutRedisServesTheAPI(t *testing.T) {
 	t.Parallel()
-	e := withExistingTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), nil)
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), nil)
 	e.f = e.serve(t)
 	verdict := func() string { return e.f.check(t, "", "acme:api", "k", strings.Repeat("0", 64)).verdict() }
 	require.Equal(t, []string{"NEW", "SEEN 1"}, []string{verdict(), verdict()})
@@ -178,7 +178,7 @@ func TestExistingTopicWithoutRedisServesTheAPI(t *testing.T) {
 // TestExistingTopicIsRetired: the last output is a tombstone's, and the position lags behind it.
 func TestExistingTopicIsRetired(t *testing.T) {
 	t.Parallel()
-	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: keyedByID}), nil)
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, NoTopics: true, Flows: keyedByID}), nil)
 	f := e.start(t, 0)
 	e.verdicts(t, e.send(t, inHex(t, avroOrder), tombstone())...)
 	f.term(t)

@@ -25,7 +25,7 @@ func tombstone() *kgo.Record { return &kgo.Record{Partition: 1, Key: []byte("a:b
 
 func TestExistingTopicBesideRawIngest(t *testing.T) {
 	t.Parallel()
-	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, Unprepared: true, Flows: keyedByID}), nil)
+	e := withExistingTopic(t, newBundle(t, setup{Partitions: 2, NoTopics: true, Flows: keyedByID}), nil)
 	e.f = e.start(t, 0)
 	sent := []*kgo.Record{
 		inHex(t, avroOrder), inHex(t, avroOrderV2), inHex(t, avroOtherTotal), tombstone(), inHex(t, avroOtherID), tombstone(),

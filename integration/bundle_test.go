@@ -39,6 +39,7 @@ type setup struct {
 	Redis      string   // host:port instead of the run's Redis
 	Postgres   *devservices.Postgres
 	Unprepared bool // neither migrated nor topics made
+	NoTopics   bool // only migrated
 	Ungranted  bool // the filter has no rights on Kafka yet
 }
 
@@ -93,10 +94,12 @@ func newBundle(t *testing.T, s setup) *bundle {
 	b.connect(t)
 	b.grantRights(t, s)
 	t.Cleanup(func() { b.deleteTopics(t) })
-	b.createDatabase(t, s.Postgres)
+	b.createDatabase(t, s)
 	b.writeConfig(t, s)
-	if !s.Unprepared {
+	if !s.Unprepared && s.Postgres != nil {
 		b.migrate(t)
+	}
+	if !s.Unprepared && !s.NoTopics {
 		b.ensureTopics(t)
 	}
 	return b
@@ -123,16 +126,18 @@ func (b *bundle) deleteTopics(t *testing.T) {
 	}
 }
 
-func (b *bundle) createDatabase(t *testing.T, server *devservices.Postgres) {
+func (b *bundle) createDatabase(t *testing.T, s setup) {
 	t.Helper()
-	create := shared.services.CreateDatabase
-	if server != nil {
-		create = server.CreateDatabase
+	create := shared.template.Copy
+	if s.Postgres != nil {
+		create = s.Postgres.CreateDatabase
+	} else if s.Unprepared {
+		create = shared.services.CreateDatabase
 	}
 	db, err := create(t.Context(), "dedup_"+b.id)
 	require.NoError(t, err)
 	b.db = db
-	if server == nil { // a test's own server goes as a whole, and may be down by then
+	if s.Postgres == nil { // a test's own server goes as a whole, and may be down by then
 		t.Cleanup(func() { require.NoError(t, db.Drop(context.WithoutCancel(t.Context()))) })
 	}
 }

@@ -14,7 +14,7 @@ import (
 // Kafka's log cleaner runs every 15 seconds.
 func TestCompactionRemovesAnUncommittedOriginal(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	_, env := b.undecided(t, false)
 	var settings []kadm.AlterConfig
 	for name, value := range map[string]string{"cleanup.policy": "compact", "segment.ms": "1", "min.cleanable.dirty.ratio": "0"} {

@@ -41,7 +41,7 @@ func reviewTraffic() (all []message) {
 // browser test kills. DEDUP_TEST_SCREENSHOTS names a folder for pictures of every page.
 func TestConsoleAtWork(t *testing.T) {
 	t.Parallel()
-	b := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true).bundle
+	b := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true).bundle
 	f := b.start(t, 0, expiresSoon()...)
 	server := b.serve(t, "DEDUP_KAFKA_BROKERS="+b.entry())
 	b.produce(t, reviewTraffic()...)

@@ -25,7 +25,7 @@ import (
 func TestConsole(t *testing.T) {
 	t.Parallel()
 	const markup = `<img src=x onerror=alert(1)><b>bold</b>`
-	b := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:bulk", extractors: [header], window: 36h}`}), true).bundle
+	b := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:bulk", extractors: [header], window: 36h}`}), true).bundle
 	scratch := "scratch." + b.id
 	_, err := b.admin.CreateTopic(t.Context(), 1, 1, nil, scratch)
 	require.NoError(t, err)

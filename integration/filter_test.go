@@ -23,7 +23,7 @@ const (
 	readyWithin = 90 * time.Second
 	// answerWithin ends a request that hangs; no test measures by it.
 	answerWithin = 90 * time.Second
-	askEvery     = 50 * time.Millisecond
+	askEvery     = 100 * time.Millisecond
 	shownLog     = 32 << 10
 )
 
@@ -63,7 +63,7 @@ func (b *bundle) launchCommand(t *testing.T, binary, command string, env ...stri
 	f := &filter{
 		url:  "http://" + listen,
 		log:  filepath.Join(b.dir, fmt.Sprintf("%s-%s.log", strings.Fields(command)[0], uuid.NewString()[:4])),
-		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: answerWithin},
+		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, Timeout: answerWithin},
 	}
 	f.child, err = devservices.StartChildIn(environment(env), binary, append(strings.Fields(command), "-c", b.config), f.log)
 	require.NoError(t, err)

@@ -12,8 +12,7 @@ import (
 // keys and pass on untouched.
 func TestScopeFromAndHeaderNames(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 3, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 3, NoTopics: true})
 	b.createTopic(t, b.raw[0], nil)
 	b.partitions = 2 // of the outputs: by key, and by raw partition without one
 	for _, name := range b.outputs() {

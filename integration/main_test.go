@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/signal"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"dedupledger/integration/leaks"
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
@@ -20,6 +22,7 @@ var shared *suite
 
 type suite struct {
 	services *devservices.Services
+	template *ledgerdb.Template
 	proxied  kafkaProxy
 	binary   func() (string, error) // builds the program, once
 }
@@ -39,7 +42,7 @@ func run(m *testing.M) int {
 	code := s.run(ctx, m)
 	stop()
 	s.proxied.close()
-	if err := s.services.Close(); err != nil {
+	if err := errors.Join(s.template.Drop(context.Background()), s.services.Close()); err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
 		code = max(code, 1)
 	}
@@ -81,5 +84,9 @@ func newSuite(ctx context.Context) (*suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &suite{services: services, binary: program.Path}, nil
+	template, err := ledgerdb.NewTemplate(ctx, services)
+	if err != nil {
+		return nil, errors.Join(err, services.Close())
+	}
+	return &suite{services: services, template: template, binary: program.Path}, nil
 }

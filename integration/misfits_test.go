@@ -14,8 +14,7 @@ import (
 // a dead letter, the rest flows.
 func TestOutputsThatDoNotFit(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	b.createTopic(t, b.clean[0], map[string]string{"max.message.bytes": "1048576"})
 	b.partitions = 1
 	b.createTopic(t, b.duplicates, map[string]string{"max.message.bytes": "33619968"})

@@ -11,9 +11,8 @@ import (
 
 func TestDeadLetterOfAMistypedTenant(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 	env := b.byTenant(t, "acme")
-	b.migrate(t)
 	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme")
 	f := b.start(t, 0, env...)
 	b.produce(t, cutOrder("amce:edifact", "1"), cutOrder("acme:edifact", "2"), order("acme:edifact", "3", 5))

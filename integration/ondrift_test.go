@@ -28,7 +28,7 @@ func passing(key string, payloads ...string) []message {
 
 func TestCorrectionsWithReleaseAndReplay(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: passRule + "\n" + `- {match: "acme:drop", on_drift: drop}`}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: passRule + "\n" + `- {match: "acme:drop", on_drift: drop}`}), true)
 	o.f = o.start(t, 0)
 	tooLarge := passing("k", "d")
 	tooLarge[0].Value, tooLarge[0].Want.Code = noise(2<<20), "output.rejected"
@@ -50,7 +50,7 @@ func TestCorrectionsWithReleaseAndReplay(t *testing.T) {
 
 func TestObservedCorrectionIsNotPassedAgain(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: `- {match: "acme:pass", on_drift: pass, mode: observe}`}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: `- {match: "acme:pass", on_drift: pass, mode: observe}`}), true)
 	o.f = o.start(t, 0)
 	observed := passing("k", "a", "b", "b")
 	for i := range observed {

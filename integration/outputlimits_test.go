@@ -62,8 +62,7 @@ func TestRunOfRejectedRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBundle(t, setup{Partitions: 1, Unprepared: true})
-			b.migrate(t)
+			b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 			b.createTopic(t, b.clean[0], map[string]string{"message.timestamp.after.max.ms": "3600000", "max.message.bytes": "10000"})
 			b.ensureTopics(t)
 			f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1")

@@ -22,9 +22,8 @@ func noise(n int) []byte {
 func TestTooLargeAndLarge(t *testing.T) {
 	t.Parallel()
 	const limit = 1 << 20
-	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 	env := []string{"DEDUP_TOPICS_MAX_RECORD_BYTES=1MiB"}
-	b.migrate(t)
 	b.createTopic(t, b.raw[0], map[string]string{"max.message.bytes": "33554432"})
 	b.command(t, env, append([]string{"topics", "ensure"}, b.raw...)...)
 	f := b.start(t, 0, env...)
@@ -56,8 +55,7 @@ func TestTooLargeAndLarge(t *testing.T) {
 // holds records that are larger than its limit.
 func TestLargeRecordTakenCompressed(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 	b.createTopic(t, b.raw[0], map[string]string{"max.message.bytes": "1048576"})
 	b.ensureTopics(t)
 	f := b.start(t, 0)
@@ -127,8 +125,7 @@ func rejected(m message) message {
 // Fault card: F24.
 func TestOutputRefusesARecord(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 	b.createTopic(t, b.clean[0], oneHour)
 	require.Contains(t, b.command(t, nil, "topics", "ensure", b.raw[0]), "message.timestamp.after.max.ms")
 	var batch []message
@@ -159,8 +156,7 @@ func TestOutputRefusesARecord(t *testing.T) {
 // too: a dead letter that is refused becomes a reference with the present time.
 func TestEveryOutputRefuses(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 1, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
 	for _, name := range b.outputs() {
 		b.createTopic(t, name, oneHour)
 	}
@@ -186,8 +182,7 @@ func TestEveryOutputRefuses(t *testing.T) {
 func TestKilledWhileHalving(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	b.createTopic(t, b.clean[0], oneHour)
 	b.ensureTopics(t)
 	batch := traffic(rng, "n", 400)

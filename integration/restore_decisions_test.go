@@ -162,7 +162,7 @@ func TestRestoreKeepsAnErasure(t *testing.T) {
 
 func TestActionsSendNothingOfAnErasedTenant(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0, oneSession)
 	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), order("acme:edifact", "1", 7), order("beta:edifact", "1", 5))...)
 	o.resent(t, "release", o.raw[0]+"/0/1")
@@ -201,7 +201,7 @@ func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
 
 func TestDecisionsWithoutTheOperatorTopic(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), false)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), false)
 	o.f = o.start(t, 0, oneSession)
 	o.verdictsOf(t, in0(keyed("acme:rest", "a", []byte("x"))))
 	require.Contains(t, actDone[client.Reopening](t, o, "reopen", "acme:rest", "a").Warning, o.topic)

@@ -13,7 +13,7 @@ import (
 // TestReviewByCommand goes from the partner report to a dismissal by filter, and resumes a replay.
 func TestReviewByCommand(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0, "DEDUP_SIGHTINGS_KEEP_PER_KEY=20")
 	first := order("acme:edifact", "77001", 5)
 	o.feed(t, append(slices.Repeat([]message{first}, 31), order("acme:edifact", "77001", 6), order("acme:edifact", "77001", 7), cutOrder("acme:edifact", "77002"))...)

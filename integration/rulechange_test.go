@@ -38,7 +38,7 @@ const (
 
 func TestChangesOfRulesLetNoDuplicateThrough(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: plainKeys}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: plainKeys}), true)
 	o.f = o.start(t, 0, oneSession)
 	accepted := []message{order("acme:edi", "0", 5)}
 	correction := order("acme:edi", "0", 6)
@@ -67,7 +67,7 @@ func TestChangesOfRulesLetNoDuplicateThrough(t *testing.T) {
 
 func TestAChangeOfHeaderNamesLetsNoDuplicateThrough(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0, oneSession)
 	sent := func(scope, value string) message {
 		m := keyed("acme:rest", "old-"+value, []byte(value))
@@ -82,7 +82,7 @@ func TestAChangeOfHeaderNamesLetsNoDuplicateThrough(t *testing.T) {
 
 func TestRedeliveryAcrossAChangeOfRules(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	f, env := b.undecided(t, true) // the original is registered, and its copy is committed
 	f.term(t)
 	changed := b.withRules(t, "  - {match: \"acme:*\", with_date: true, namespace: b2b}\n")
@@ -97,7 +97,7 @@ func TestRedeliveryAcrossAChangeOfRules(t *testing.T) {
 func TestReleaseAfterAChangeOfNamespace(t *testing.T) {
 	t.Parallel()
 	const before, after = `- {match: "acme:edi", window: 9d}`, `- {match: "acme:edi", namespace: b2b}`
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: before}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: before}), true)
 	o.f = o.start(t, 0, oneSession)
 	changed := order("acme:edi", "1", 6)
 	at := o.feed(t, order("acme:edi", "1", 5), changed)

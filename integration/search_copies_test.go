@@ -13,7 +13,7 @@ import (
 
 func TestSearchSaysWhatBecameOfEachCopy(t *testing.T) {
 	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, Unprepared: true}), true)
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
 	o.f = o.start(t, 0)
 	stamp := time.Now().Add(-6 * time.Hour).Truncate(time.Second).UTC()
 	first, changed := order("acme:edifact", "77001", 5), order("acme:edifact", "77001", 6)

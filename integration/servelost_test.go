@@ -25,10 +25,8 @@ const shortCalls = "DEDUP_HTTP_CALL_TIMEOUT=2s"
 // newAPIBundle has a ledger but no topics.
 func newAPIBundle(t *testing.T, s setup) *bundle {
 	t.Helper()
-	s.Unprepared = true
-	b := newBundle(t, s)
-	b.migrate(t)
-	return b
+	s.NoTopics = true
+	return newBundle(t, s)
 }
 
 // lockScopesLike takes the lock of the scopes that match a LIKE pattern.

@@ -16,7 +16,7 @@ func TestRepairByWord(t *testing.T) {
 	for word, came := range map[string]string{"committed": "", "aborted": "NEW"} {
 		t.Run(word, func(t *testing.T) {
 			t.Parallel()
-			b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+			b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 			f, env := b.undecided(t, false)
 			raw := b.raw[0]
 			f.kill(t)

@@ -82,7 +82,7 @@ func (b *bundle) awaitOutputAt(t *testing.T, partition int32, offset int64, stat
 // other partition is not to be had.
 func TestSkipAHeldPartition(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	f, env := b.undecided(t, true)
 	raw := b.raw[0]
 
@@ -174,7 +174,7 @@ func TestAdopt(t *testing.T) {
 // copy, in the topic made again, is NEW.
 func TestRetire(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	f, env := b.undecided(t, true)
 	raw := b.raw[0]
 	old := ask[string](t, b, `select distinct topic_id::text from dedup_position`)

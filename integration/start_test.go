@@ -148,8 +148,7 @@ func TestPostgresCredentials(t *testing.T) {
 // Fault card: F13.
 func TestOutputTopicMissing(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Topics: []string{"waits", "flows"}, Partitions: 2, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Topics: []string{"waits", "flows"}, Partitions: 2, NoTopics: true})
 	b.createTopic(t, b.raw[0], nil)
 	f := b.launch(t, 0)
 	for _, name := range []string{b.clean[0], b.duplicates, b.deadLetter} {
@@ -191,8 +190,7 @@ func TestOutputTopicMissing(t *testing.T) {
 // Fault card: F13.
 func TestNoRawTopicYet(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Topics: []string{"as2", "later"}, Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{Topics: []string{"as2", "later"}, NoTopics: true})
 	f := b.launch(t, 0)
 	f.awaitReason(t, "no raw topic yet")
 	require.Equal(t, 200, must(f.get(t.Context(), "/healthz")))

@@ -16,6 +16,7 @@ import (
 	"dedupledger/integration/invariants"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -103,8 +104,12 @@ func until(t *testing.T, what string, is func(context.Context) (bool, error)) {
 // awaitSQL waits until a query answers true.
 func (b *bundle) awaitSQL(t *testing.T, q string, args ...any) {
 	t.Helper()
+	pool, err := pgxpool.New(t.Context(), b.db.AdminURL) // a connection costs more than a query
+	require.NoError(t, err)
+	defer pool.Close()
 	until(t, q, func(ctx context.Context) (yes bool, err error) {
-		return yes, b.query(ctx, q, func(r pgx.Rows) error { return r.Scan(&yes) }, args...)
+		err = pool.QueryRow(ctx, q, append([]any{pgx.QueryExecModeDescribeExec}, args...)...).Scan(&yes)
+		return yes, err
 	})
 }
 

@@ -13,9 +13,8 @@ func TestLearnFromTopicsPerTenant(t *testing.T) {
 	for name, end := range map[string]func(*filter, *testing.T){"running": nil, "stopped": (*filter).term, "killed": (*filter).kill} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Unprepared: true})
+			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, NoTopics: true})
 			env := b.byTenant(t, "t0", "t1", "t2")
-			b.migrate(t)
 			b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "t0,t1")
 			f := b.start(t, 0, env...)
 			b.produce(t, b.ofTenants("a", 12, 2)...)

@@ -55,9 +55,8 @@ var ensureCommand = regexp.MustCompile(`create with: dedup (topics ensure [^"\\]
 // Fault card: F20.
 func TestTopicPerTenant(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Partitions: 2, Unprepared: true})
+	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
 	env := b.byTenant(t, "acme", "beta", "gamma")
-	b.migrate(t)
 	made := b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme,beta:edifact")
 	for _, tenant := range []string{"duplicates.%s.acme:", "dead-letter.%s.beta:", "dead-letter.%s.unknown:"} {
 		require.Contains(t, made, fmt.Sprintf(tenant, b.id))

@@ -47,8 +47,7 @@ func TestTraces(t *testing.T) {
 
 func TestRunWithTheProcessorDisabled(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true})
-	b.migrate(t)
+	b := newBundle(t, setup{NoTopics: true})
 	env := []string{"DEDUP_PROCESSOR_ENABLED=false", "DEDUP_KAFKA_BROKERS="}
 	b.command(t, env, "config", "check")
 	f := b.start(t, 0, env...)

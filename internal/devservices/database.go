@@ -40,7 +40,17 @@ func (s *Services) CreateDatabase(ctx context.Context, name string) (*Database, 
 	return createDatabase(ctx, s.PostgresURL, name)
 }
 
+// Copy makes a database with the content of d, to which nobody may be connected.
+func (d *Database) Copy(ctx context.Context, name string) (*Database, error) {
+	return copyDatabase(ctx, d.server, d.Name, name)
+}
+
+// createDatabase copies template0, because template1 may have a connection.
 func createDatabase(ctx context.Context, server, name string) (*Database, error) {
+	return copyDatabase(ctx, server, "template0", name)
+}
+
+func copyDatabase(ctx context.Context, server, from, name string) (*Database, error) {
 	d, err := databaseOn(server, name)
 	if err != nil {
 		return nil, err
@@ -54,8 +64,7 @@ func createDatabase(ctx context.Context, server, name string) (*Database, error)
 	if err := createRoles(ctx, c); err != nil {
 		return nil, err
 	}
-	// template0 has no visitors; template1 with one cannot be copied.
-	q := "create database " + pgx.Identifier{name}.Sanitize() + " owner " + RoleOwner + " template template0"
+	q := "create database " + pgx.Identifier{name}.Sanitize() + " owner " + RoleOwner + " template " + pgx.Identifier{from}.Sanitize()
 	if _, err := c.Exec(ctx, q); err != nil {
 		return nil, fmt.Errorf("creating database %s: %w", name, err)
 	}

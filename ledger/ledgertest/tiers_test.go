@@ -2,6 +2,7 @@ package ledgertest_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -15,19 +16,21 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/leaks"
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/ledger/ledgertest"
-	"dedupledger/migrations"
 )
 
 const prefix = "dedup:"
 
-// server is where this run's databases are made.
-var server *devservices.Services
+var (
+	server   *devservices.Services // where this run's databases are made
+	template *ledgerdb.Template
+)
 
 func TestMain(m *testing.M) {
 	hot.RouteLibraryLog(slog.New(slog.DiscardHandler))
@@ -60,8 +63,12 @@ func run(m *testing.M) int {
 		}
 		server.PostgresURL = p.URL()
 	}
-	code := m.Run()
-	if err := server.Close(); err != nil {
+	code := 1
+	if template, err = ledgerdb.NewTemplate(context.Background(), server); err == nil {
+		code = m.Run()
+		err = template.Drop(context.Background())
+	}
+	if err := errors.Join(err, server.Close()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -73,10 +80,9 @@ var databases atomic.Int64
 // database is a migrated one of this test alone.
 func database(t *testing.T) *devservices.Database {
 	t.Helper()
-	d, err := server.CreateDatabase(t.Context(), fmt.Sprintf("ledgertest_%d_%d", os.Getpid(), databases.Add(1)))
+	d, err := template.Copy(t.Context(), fmt.Sprintf("ledgertest_%d_%d", os.Getpid(), databases.Add(1)))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, d.Drop(context.WithoutCancel(t.Context()))) })
-	require.NoError(t, migrations.Up(t.Context(), d.OwnerURL, migrations.Options{}))
 	return d
 }
 
