@@ -160,8 +160,9 @@ lint-python: $(PYTHON)/installed ## check Python with ruff and mypy
 	$(PYTHON)/bin/ruff check --no-cache --extend-exclude schemathesis_hooks.py .
 	$(PYTHON)/bin/mypy --strict --cache-dir $(PYTHON)/cache examples/python
 
-.PHONY: lint
-lint: lint-js lint-python ## check format and lint rules
+.PHONY: lint lint-go
+lint: lint-go lint-js lint-python ## check format and lint rules
+lint-go: ## check Go with gofmt and golangci-lint
 	@unformatted=$$(git ls-files -co --exclude-standard '*.go' | xargs gofmt -l); if [ -n "$$unformatted" ]; then \
 		echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
 	@if golangci-lint version 2>/dev/null | grep -q 'version v\?2\.'; then golangci-lint run ./...; \
