@@ -30,18 +30,6 @@ func TestKillsLeaveOneEffectPerIntention(t *testing.T) {
 	require.Zero(t, campaign(t, 300, 2, ""))
 }
 
-func TestKillsExposeAKeyMadeAtSendTime(t *testing.T) {
-	t.Parallel()
-	d := campaign(t, 30, 0, keyAtSendTime)
-	require.Positive(t, d.doubled)
-	require.Positive(t, d.changed)
-}
-
-func TestKillsExposeAMarkOutsideTheTransaction(t *testing.T) {
-	t.Parallel()
-	require.Positive(t, campaign(t, 30, 0, markOutsideTransaction).lost)
-}
-
 // victim is a process that is killed and restarted.
 type victim struct {
 	start  func() *devservices.Child

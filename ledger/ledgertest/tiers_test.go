@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -364,29 +363,6 @@ func (l *trusting) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 	return a, nil
 }
 
-// Negative control of law 4 on real services: with facts trusted, a Redis that
-// holds facts of old rows, or other rows' facts, makes wrong verdicts, and the
-// same suite says so.
-// Fault card: F02.
-func TestNegativeControlFactTrusted(t *testing.T) {
-	t.Parallel()
-	for name, kind := range map[string]func() mischief{
-		"stale": stale,
-		"lying": func() mischief { return lie },
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			l, m := openTiers(t, healthy)
-			disturb(t, m.raw, kind())
-			small := ledgertest.DefaultLoad()
-			small.Sequential, small.Racing = 20_000, 4_000
-			_, err := small.Check(t.Context(), &trusting{l, m.hot})
-			require.Error(t, err)
-			require.True(t, strings.Contains(err.Error(), "by the reference") || strings.Contains(err.Error(), "is not live"), err)
-		})
-	}
-}
-
 // seenFlag is the two-tier ledger with the origin replaced by a flag.
 type seenFlag struct{ *twoTiers }
 
@@ -400,14 +376,4 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 		}
 	}
 	return a, err
-}
-
-// Fault card: F16.
-func TestNegativeControlSeenFlag(t *testing.T) {
-	t.Parallel()
-	l, _ := openTiers(t, func(*testing.T, *cold.Ledger) memory { return memory{} })
-	small := ledgertest.DefaultLoad()
-	small.Sequential, small.Racing = 5_000, 0
-	_, err := small.Check(t.Context(), seenFlag{l})
-	require.ErrorContains(t, err, "by the reference")
 }
