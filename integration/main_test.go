@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"syscall"
 	"testing"
@@ -84,9 +85,23 @@ func newSuite(ctx context.Context) (*suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	template, err := ledgerdb.NewTemplate(ctx, services)
+	template, err := ledgerdb.NewTemplate(ctx, services, migrateWithProgram)
 	if err != nil {
 		return nil, errors.Join(err, services.Close())
 	}
 	return &suite{services: services, template: template, binary: program.Path}, nil
+}
+
+// migrateWithProgram does not call package migrations, because a mutant changes only the program's SQL.
+func migrateWithProgram(ctx context.Context, url string) error {
+	binary, err := program.Path()
+	if err != nil {
+		return err
+	}
+	c := exec.CommandContext(ctx, binary, "migrate", "up")
+	c.Env = environment([]string{"DEDUP_POSTGRES_URL=" + url})
+	if out, err := c.CombinedOutput(); err != nil {
+		return fmt.Errorf("migrating the template: %w\n%s", err, out)
+	}
+	return nil
 }

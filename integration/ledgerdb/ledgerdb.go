@@ -11,19 +11,18 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/devservices"
-	"dedupledger/migrations"
 )
 
 // Template is an empty ledger that is only copied.
 type Template struct{ db *devservices.Database }
 
-// NewTemplate creates and migrates a database on the services' PostgreSQL.
-func NewTemplate(ctx context.Context, s *devservices.Services) (*Template, error) {
+// NewTemplate creates a database on the services' PostgreSQL and calls migrate with its owner's URL.
+func NewTemplate(ctx context.Context, s *devservices.Services, migrate func(ctx context.Context, url string) error) (*Template, error) {
 	db, err := s.CreateDatabase(ctx, "dedup_template_"+uuid.NewString()[:8])
 	if err != nil {
 		return nil, err
 	}
-	if err := migrations.Up(ctx, db.OwnerURL, migrations.Options{}); err != nil {
+	if err := migrate(ctx, db.OwnerURL); err != nil {
 		return nil, errors.Join(err, db.Drop(context.WithoutCancel(ctx)))
 	}
 	return &Template{db}, nil

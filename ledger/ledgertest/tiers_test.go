@@ -22,6 +22,7 @@ import (
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/ledger/ledgertest"
+	"dedupledger/migrations"
 )
 
 const prefix = "dedup:"
@@ -63,7 +64,8 @@ func run(m *testing.M) int {
 		server.PostgresURL = p.URL()
 	}
 	code := 1
-	if template, err = ledgerdb.NewTemplate(context.Background(), server); err == nil {
+	migrate := func(ctx context.Context, url string) error { return migrations.Up(ctx, url, migrations.Options{}) }
+	if template, err = ledgerdb.NewTemplate(context.Background(), server, migrate); err == nil {
 		code = m.Run()
 		err = template.Drop(context.Background())
 	}
