@@ -27,7 +27,8 @@ type operated struct {
 	redriven map[place]want // what the redriven copy of a raw record should become
 }
 
-// operate configures a bundle without topics. Without ready, the operator topic and its ACLs are missing.
+// operate migrates and configures a bundle that has no topics yet.
+// Without ready, the operator topic and its ACLs are missing.
 func operate(t *testing.T, b *bundle, ready bool) *operated {
 	t.Helper()
 	b.migrate(t)

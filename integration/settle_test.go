@@ -40,7 +40,6 @@ func in0(m message) message { return in(0, m)[0] }
 func (b *bundle) undecided(t *testing.T, copied bool) (f *filter, env []string) {
 	t.Helper()
 	env = b.byTenant(t, "acme")
-	b.migrate(t)
 	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme")
 	// gamma's record must be a duplicate: a dead letter would go to the unknown tenant.
 	b.act(t, 0, "", env, "import", b.file(t, "known.csv", cacheHeader+cached("gamma:rest", "2", "x", time.Hour, "30d")))

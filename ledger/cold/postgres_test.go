@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
@@ -23,6 +24,8 @@ import (
 
 // server is where each test makes its database: that of an administrator.
 var server string
+
+var template *ledgerdb.Template
 
 func TestMain(m *testing.M) { os.Exit(run(m)) }
 
@@ -34,28 +37,16 @@ func run(m *testing.M) int {
 	}
 	server = services.Database.AdminURL
 	code := 1
-	if err = createTemplate(); err == nil {
+	migrate := func(ctx context.Context, url string) error { return migrations.Up(ctx, url, migrations.Options{}) }
+	if template, err = ledgerdb.NewTemplate(context.Background(), &devservices.Services{PostgresURL: server}, migrate); err == nil {
 		code = m.Run()
+		err = template.Drop(context.Background())
 	}
-	if err := errors.Join(err, onServer("drop database if exists "+template+" with (force)"), services.Close(), goleak.Find()); err != nil {
+	if err := errors.Join(err, services.Close(), goleak.Find()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	return code
-}
-
-// template is migrated once: copying a database is much cheaper than migrating one.
-var template = fmt.Sprintf("dedup_cold_%d_template", os.Getpid())
-
-func createTemplate() error {
-	if err := onServer("create database " + template + " owner dedup_owner template template0"); err != nil {
-		return err
-	}
-	owner, err := databaseURL(template, "dedup_owner")
-	if err != nil {
-		return err
-	}
-	return migrations.Up(context.Background(), owner, migrations.Options{})
 }
 
 // onServer runs statements as the superuser, outside the tests' databases.
@@ -87,8 +78,7 @@ type bundle struct {
 
 func setup(t testing.TB) *bundle {
 	t.Helper()
-	b := copyDatabase(t, template)
-	b.exec("update dedup_meta set ledger_id = gen_random_uuid()")
+	b := newDatabase(t, template.Copy)
 	b.l = b.open(cold.Config{SearchTimeout: time.Minute, ConnectTimeout: time.Minute}) // tests of these set their own
 	return b
 }
@@ -96,19 +86,17 @@ func setup(t testing.TB) *bundle {
 // setupEmpty has no schema yet, and no ledger.
 func setupEmpty(t testing.TB) *bundle {
 	t.Helper()
-	return copyDatabase(t, "template0")
+	return newDatabase(t, (&devservices.Services{PostgresURL: server}).CreateDatabase)
 }
 
-func copyDatabase(t testing.TB, from string) *bundle {
+func newDatabase(t testing.TB, create func(context.Context, string) (*devservices.Database, error)) *bundle {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context()) // also for the clean-up
 	b := &bundle{TB: t, name: fmt.Sprintf("dedup_cold_%d_%d", os.Getpid(), databases.Add(1))}
-	err := onServer(
-		"create database "+b.name+" owner dedup_owner template "+from,
-		// Half an hour off, and with daylight saving: the zone must not matter.
-		"alter database "+b.name+" set timezone = 'America/St_Johns'",
-	)
+	_, err := create(ctx, b.name)
 	require.NoError(t, err)
+	// Half an hour off, and with daylight saving: the zone must not matter.
+	require.NoError(t, onServer("alter database "+b.name+" set timezone = 'America/St_Johns'"))
 	b.admin, err = pgxpool.New(ctx, b.url(""))
 	require.NoError(t, err)
 	t.Cleanup(func() {
