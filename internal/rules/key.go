@@ -35,8 +35,9 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	if flow.Entry == EntryAPI {
 		return ledger.Keyed{Code: ledger.CodeFedByAPI, HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
-	m := msgkey.Message{Value: value, Header: header}
-	found, code := flow.extract(&m)
+	m := msgkey.AcquireMessage(value, header)
+	defer m.Release()
+	found, code := flow.extract(m)
 	if code != "" {
 		return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
@@ -52,9 +53,9 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 			keyed.Key.Scope = flow.Decide(keyed.Key.Key).LedgerScope
 		}
 	}
-	keyed.Aliases = flow.aliasKeys(&m, keyed.Key.Key, d.WithDate)
+	keyed.Aliases = flow.aliasKeys(m, keyed.Key.Key, d.WithDate)
 	// A payload that the mode cannot parse keeps only its raw hash.
-	if sum, ok := flow.hash.Canonical(&m); ok {
+	if sum, ok := flow.hash.Canonical(m); ok {
 		keyed.HashMode, keyed.CanonicalSHA256 = flow.hash.String(), sum
 	}
 	return keyed

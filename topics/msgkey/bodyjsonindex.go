@@ -28,9 +28,37 @@ func (x *jsonIndex) read() bool {
 		return false
 	}
 	const shortest = len(`"":0,`)
-	x.members = make([]jsonMember, 0, min(bytes.Count(x.data, []byte(":")), len(x.data)/shortest+1))
+	if most := min(bytes.Count(x.data, []byte(":")), len(x.data)/shortest) + 1; cap(x.members) < most {
+		x.members = make([]jsonMember, 0, most)
+	}
+	x.at, x.members = 0, x.members[:0]
 	return x.document()
 }
+
+// jsonMemo keeps the index of a Message's value, and lends its buffers to the next Message.
+type jsonMemo struct {
+	jsonIndex
+
+	ok    bool     // what read reported
+	order []uint32 // see jsonWriter
+}
+
+// maxMemo limits the documents whose buffers stay in a pool.
+const maxMemo = 64 << 10
+
+func (m *jsonMemo) takes(data []byte) bool { return m != nil && len(data) > 0 && len(data) <= maxMemo }
+
+// index is read, once for the same slice.
+func (m *jsonMemo) index(data []byte) bool {
+	if len(data) == 0 || len(data) != len(m.data) || &data[0] != &m.data[0] {
+		m.data = data
+		m.ok = m.read()
+	}
+	return m.ok
+}
+
+// valid is validJSON. m may be nil.
+func (m *jsonMemo) valid(data []byte) bool { return m.takes(data) && m.index(data) || validJSON(data) }
 
 // validJSON is json.Valid, which is slower and so judges only what jsonIndex refuses.
 func validJSON(data []byte) bool {

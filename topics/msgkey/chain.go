@@ -5,35 +5,6 @@ import (
 	"strings"
 )
 
-// Message is what extractors read of a record.
-type Message struct {
-	Value []byte // nil is Kafka's null
-	// Header returns the last header with a name if back is 0, the one before it if back
-	// is 1, and so on. It gets lower-case names and must ignore case. A null value counts
-	// as present and blank. Header may be nil.
-	Header func(name string, back int) (value []byte, found bool)
-	// Container is the record's value if Value was taken out of it, as out of gzip. Keys
-	// that hash the payload hash this. The mode body then reads content of any format.
-	Container []byte
-}
-
-// raw is the record's value.
-func (m *Message) raw() []byte {
-	if m.Container != nil {
-		return m.Container
-	}
-	return m.Value
-}
-
-func (m *Message) header(name string) ([]byte, bool) { return m.headerBack(name, 0) }
-
-func (m *Message) headerBack(name string, back int) ([]byte, bool) {
-	if m.Header == nil {
-		return nil, false
-	}
-	return m.Header(name, back)
-}
-
 // Names lists the extractors.
 func Names() []string {
 	names := make([]string, 0, len(extractors))

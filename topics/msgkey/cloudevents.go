@@ -25,7 +25,7 @@ func fromCE(m *Message, p payload, _ *settings) (Found, Code, bool) {
 	case kind != ceJSON:
 		return Found{}, CEUnsupportedFormat, true
 	}
-	f, code := structuredEvent(p)
+	f, code := structuredEvent(p, m.json)
 	return f, code, true
 }
 
@@ -37,8 +37,8 @@ func binaryEvent(m *Message) (Found, Code, bool) {
 	return f, code, hasVersion || hasID || hasSource
 }
 
-func structuredEvent(p payload) (Found, Code) {
-	doc, ok := readJSON(p)
+func structuredEvent(p payload, memo *jsonMemo) (Found, Code) {
+	doc, ok := readJSON(p, memo)
 	if !ok || doc[0] != '{' {
 		return Found{}, CENotJSON
 	}

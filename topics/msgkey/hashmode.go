@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"hash"
 	"strings"
+	"sync"
 )
 
 // Names of payload-hash modes.
@@ -119,17 +121,27 @@ func (m Mode) Canonical(msg *Message) (sum [sha256.Size]byte, ok bool) {
 	case m.write == nil:
 		return sum, false
 	}
-	return sumOf(len(msg.Value), func(w *bufio.Writer) bool { return m.write(m, w, msg) })
+	return sumOf(func(w *bufio.Writer) bool { return m.write(m, w, msg) })
 }
 
-// sumOf hashes a form in pieces: it may be larger than its payload of size bytes.
-func sumOf(size int, form func(*bufio.Writer) bool) (sum [sha256.Size]byte, ok bool) {
-	h := sha256.New()
-	w := bufio.NewWriterSize(h, min(size+64, 8<<10))
-	if !form(w) || w.Flush() != nil {
+// formHasher is SHA-256 behind a buffer.
+type formHasher struct {
+	hash hash.Hash
+	w    *bufio.Writer
+}
+
+var formHashers = sync.Pool{New: func() any { return &formHasher{sha256.New(), bufio.NewWriterSize(nil, 8<<10)} }}
+
+// sumOf hashes a form in pieces: it may be larger than its payload.
+func sumOf(form func(*bufio.Writer) bool) (sum [sha256.Size]byte, ok bool) {
+	h := formHashers.Get().(*formHasher)
+	defer formHashers.Put(h)
+	h.hash.Reset()
+	h.w.Reset(h.hash)
+	if !form(h.w) || h.w.Flush() != nil {
 		return sum, false
 	}
-	return [sha256.Size]byte(h.Sum(w.AvailableBuffer())), true
+	return [sha256.Size]byte(h.hash.Sum(h.w.AvailableBuffer())), true
 }
 
 // PayloadSHA256 is the raw payload hash: SHA-256 of the record value as it is.

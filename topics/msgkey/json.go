@@ -11,11 +11,11 @@ import (
 // fromJSON is the extractor "json": json:{value}/{value}… of the members that
 // JSONPointers name. Numbers keep their digits as they are written: as floating
 // point, 9007199254740993 and 9007199254740992 would be one key.
-func fromJSON(_ *Message, p payload, with *settings) (Found, Code, bool) {
+func fromJSON(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if len(with.pointers) == 0 {
 		return Found{}, KeyNotFound, false // auto, without pointers
 	}
-	doc, ok := readJSON(p)
+	doc, ok := readJSON(p, m.json)
 	if !ok {
 		return Found{}, JSONNotJSON, true
 	}
@@ -73,9 +73,9 @@ func parsePointer(text string) (p pointer, why string) {
 }
 
 // readJSON gives an object or array that is well formed. Then the functions
-// below find their way by brackets, commas and quotes alone.
-func readJSON(p payload) ([]byte, bool) {
-	if p.format != FormatJSON || p.utf16 || !validJSON(p.data) {
+// below find their way by brackets, commas and quotes alone. memo may be nil.
+func readJSON(p payload, memo *jsonMemo) ([]byte, bool) {
+	if p.format != FormatJSON || p.utf16 || !memo.valid(p.data) {
 		return nil, false
 	}
 	return bytes.TrimRight(p.data, outerBlanks), true

@@ -22,18 +22,21 @@ func (m Mode) jsonForm(w *bufio.Writer, msg *Message) bool {
 	case len(msg.Value) <= maxCanonicalJSON:
 		p = detect(msg.Value)
 	}
-	return p.format == FormatJSON && !p.utf16 && writeJSON(w, p.data, m.ignored, m.version == 1)
+	return p.format == FormatJSON && !p.utf16 && writeJSON(w, p.data, msg.json, m.ignored, m.version == 1)
 }
 
 // writeJSON reads a document twice: to check it and index its members, then to write them
 // in order. So it needs no tree. With floats, it gives up on a number that RFC 8785 would
-// round.
-func writeJSON(w *bufio.Writer, data []byte, skip ignored, floats bool) bool {
-	f := jsonWriter{Writer: w, jsonIndex: jsonIndex{data: data}, ignored: skip, floats: floats}
-	if !f.read() {
+// round. memo may be nil.
+func writeJSON(w *bufio.Writer, data []byte, memo *jsonMemo, skip ignored, floats bool) bool {
+	if !memo.takes(data) {
+		memo = &jsonMemo{}
+	}
+	if !memo.index(data) {
 		return false
 	}
-	f.at = 0
+	memo.order = slices.Grow(memo.order, len(memo.members))
+	f := jsonWriter{Writer: w, jsonIndex: jsonIndex{data: data, members: memo.members}, ignored: skip, floats: floats, order: memo.order}
 	return f.write(skip.all(), 0)
 }
 
@@ -133,9 +136,6 @@ func (f *jsonWriter) object(paths pathSet, depth int) bool {
 // sortMembers appends the members of the open object to order. Parsers differ on a name
 // that appears twice, so it refuses one.
 func (f *jsonWriter) sortMembers() bool {
-	if f.order == nil {
-		f.order = make([]uint32, 0, len(f.members))
-	}
 	outer := len(f.order)
 	for i := f.next; len(f.order) == outer || i != 0; i = f.members[i].sibling {
 		f.order = append(f.order, i)

@@ -98,7 +98,7 @@ func within(whole, part []byte) int {
 
 // jsonSpots finds the values that pointers name; of a string its first character.
 func jsonSpots(p payload, pointers ...pointer) (s spots) {
-	doc, ok := readJSON(p)
+	doc, ok := readJSON(p, nil)
 	for _, pointer := range pointers {
 		var value []byte
 		if ok {
