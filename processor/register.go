@@ -70,7 +70,7 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	for i, p := range parts {
 		p.took(c.Advances[i], a.Seqs[i])
 	}
-	copy(b.results[from:to], a.Results)
+	copy(b.results[from:to], a.Results) // a ledger may ignore c.Into
 	for i := range items {
 		if it := &items[i]; it.res.Orphan { // count now: a redelivery will not report it again
 			s.m.orphan(it.part.topic)

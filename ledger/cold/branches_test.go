@@ -38,6 +38,20 @@ func TestCopiesInOneChunk(t *testing.T) {
 	require.Equal(t, "t1:as2 DRIFT 2, t1:as2 NEW 1, t1:as2 SEEN 3", b.hours())
 }
 
+func TestResultsOverwriteTheCallersMemory(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	c := s.chunk(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"})
+	stale := ledger.Result{Matched: "m", Orphan: true, Inserted: true, Repeat: 9, Refused: "r", Drift: "d"}
+	c.Into = []ledger.Result{stale, stale}
+	a, err := b.l.Register(t.Context(), c)
+	require.NoError(t, err)
+	require.Same(t, &c.Into[0], &a.Results[0])
+	require.Equal(t, ledger.Result{Entry: a.Results[0].Entry, Inserted: true}, a.Results[0])
+	require.Equal(t, ledger.Result{Entry: a.Results[1].Entry, Repeat: 1, Copy: 1}, a.Results[1])
+}
+
 func TestRedeliveryCountsOnceWithOtherBorders(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -3,6 +3,7 @@ package hot
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -27,28 +28,38 @@ func (r *run) skipUnchanged(ctx context.Context, writes []write) []write {
 	return slices.DeleteFunc(writes, func(w write) bool { return w.done })
 }
 
+// setCommand is one SET NX. Those in the pool are zero.
+type setCommand struct {
+	cmd  redis.BoolCmd
+	args [6]any
+}
+
+var setCommands = sync.Pool{New: func() any { return new([]setCommand) }}
+
 // setAbsent uses SET NX for keys that are probably free, and returns the writes that need
 // the script. A free key has no tombstone or newer entry to protect.
 func (r *run) setAbsent(ctx context.Context, writes []write) []write {
 	if !slices.ContainsFunc(writes, func(w write) bool { return w.absent }) {
 		return writes
 	}
-	const width = 6
-	cmds, args := make([]redis.BoolCmd, len(writes)), make([]any, 0, width*len(writes))
+	cmds := setCommands.Get().(*[]setCommand)
+	defer setCommands.Put(cmds)
+	*cmds = slices.Grow((*cmds)[:0], len(writes))[:len(writes)]
+	defer clear(*cmds)
 	queued := make([]redis.Cmder, 0, len(writes))
 	for i := range writes {
-		if w := &writes[i]; w.absent {
-			args = append(args, "set", &w.key, &w.value, "px", &w.px, "nx")
-			cmds[i] = *redis.NewBoolCmd(ctx, slices.Clip(args[len(args)-width:])...)
-			cmds[i].SetFirstKeyPos(1)
-			queued = append(queued, &cmds[i])
+		if w, c := &writes[i], &(*cmds)[i]; w.absent {
+			c.args = [...]any{"set", &w.key, &w.value, "px", &w.px, "nx"}
+			c.cmd = *redis.NewBoolCmd(ctx, c.args[:]...)
+			c.cmd.SetFirstKeyPos(1)
+			queued = append(queued, &c.cmd)
 		}
 	}
 	pipe := r.hot.client.Pipeline()
 	_ = pipe.BatchProcess(ctx, queued...) // it only queues
 	_, _ = pipe.Exec(ctx)                 // unsent commands go on to the script
 	for i := range writes {
-		set, err := cmds[i].Result()
+		set, err := (*cmds)[i].cmd.Result()
 		// The script words a denied command as Check does.
 		if writes[i].done = set; err != nil && !redis.IsPermissionError(err) {
 			writes[i].done = true
