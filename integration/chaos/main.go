@@ -45,6 +45,8 @@ type options struct {
 	logs    string        // folder for the filters' logs; "": a temporary one
 	apart   bool          // the next fault waits until the one before is over
 	async   bool          // no commit waits for the standby: a broken set-up, for the negative control
+
+	defaultSizes bool // the filters choose their batches and chunks
 }
 
 // fixedSlots: the filters' slots are set, as in a StatefulSet, and not taken from
@@ -60,6 +62,7 @@ func parse(args []string) (options, error) {
 	f.IntVar(&o.rate, "rate", 150, "raw records a second")
 	f.BoolVar(&o.cluster, "redis-cluster", false, "a Redis Cluster instead of primary, replica and Sentinel")
 	f.BoolVar(&o.noRedis, "no-redis", false, "the filters run without Redis")
+	f.BoolVar(&o.defaultSizes, "default-sizes", false, "the filters choose their batch and chunk sizes; default: 50 and 10 records")
 	f.StringVar(&o.slots, "slots", "", "fixed or auto: how filters get their slots; default fixed where the seed can be divided by 4")
 	f.StringVar(&only, "only", "", "kinds of faults, with commas; default all: "+strings.Join(kindNames(), ","))
 	f.BoolVar(&o.apart, "apart", false, "each fault waits until the one before is over, to measure recovery; default: now and then the next comes before")

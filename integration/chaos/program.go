@@ -33,7 +33,7 @@ topics:
   dead_letter: dead-letter.{{.ID}}
   max_record_bytes: 64KiB
   create: {partitions: {{.Partitions}}, replication: 3}
-processor: {slot: auto, batch_records: 50, chunk_records: 10}
+processor: {slot: auto{{if not .DefaultSizes}}, batch_records: 50, chunk_records: 10{{end}}}
 {{if not .NoRedis}}redis: {addrs: [{{.Redis}}], {{if .Sentinel}}master_name: {{.Sentinel}}, {{end}}prefix: "dedup:{{.ID}}:"}{{end}}
 postgres: {url: "{{.Postgres}}", pool: {max: 6}}
 flows:
@@ -69,7 +69,7 @@ func (s *stage) configure() error {
 	err := configuration.Execute(&text, map[string]any{
 		"ID": regexp.QuoteMeta(s.id), "Brokers": strings.Join(s.kafka.Addrs(), `", "`), "Group": s.group, "Partitions": partitions,
 		"Redis": strings.Join(addrs, ", "), "Sentinel": name, "NoRedis": s.o.noRedis, "Window": shortWindow,
-		"Postgres": s.url("dedup_app", s.primary.Addr()),
+		"Postgres": s.url("dedup_app", s.primary.Addr()), "DefaultSizes": s.o.defaultSizes,
 	})
 	if err != nil {
 		return fmt.Errorf("writing the configuration: %w", err)
