@@ -173,6 +173,6 @@ func (g *growing) search(ctx context.Context) error {
 		}
 		seconds = append(seconds, time.Since(began).Seconds())
 	}
-	fmt.Printf("\nsearch by payload hash: first %.2f s, median %.2f s\n", seconds[0], median(seconds))
+	fmt.Printf("\nsearch by payload hash: first %.3f s, median %.3f s\n", seconds[0], median(seconds))
 	return nil
 }

@@ -48,7 +48,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	f.SetOutput(w)
 	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, topic, avro and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
-	other := f.Int64("other-messages", 300_000, "`records` of each other workload")
+	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
 	subset(f, "workloads", &workloadNames)
 	subset(f, "lanes", &laneNames)
 	f.IntVar(&o.repeat, "repeat", 3, "`runs` of each lane; kill runs once")
@@ -117,7 +117,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			return fmt.Errorf("workload %s: %w", w.name, err)
 		}
 		printTable(os.Stdout, w, results[w.name])
-		failures = append(failures, w.compareWithBase(os.Stdout, results[baseWorkload], results[w.name]))
+		failures = append(failures, w.compareWithBase(os.Stdout, results[baseWorkload], results[w.name]), w.checkMemory(results[w.name]))
 		for _, r := range results[w.name] {
 			if r.err != nil {
 				failures = append(failures, fmt.Errorf("%s failed in workload %s", r.name, w.name))
@@ -150,7 +150,7 @@ func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]lane
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if w.format == "" || l.name == filterLane {
+		if !w.alone || l.name == filterLane {
 			results = append(results, laneResult{lane: l})
 		}
 	}

@@ -80,7 +80,21 @@ func (r *laneResult) cells(filter *laneResult) []string {
 	for i := range len(serverCPU{}) {
 		cells = append(cells, fmt.Sprintf("%.1f", median(r.values(func(t trialResult) float64 { return t.servers[i] }))))
 	}
-	return append(cells, thousands(slices.Max(r.values(func(t trialResult) float64 { return t.Peak }))))
+	return append(cells, thousands(r.peak()))
+}
+
+// peak is the highest RSS of all runs, in MB.
+func (r *laneResult) peak() float64 {
+	return slices.Max(r.values(func(t trialResult) float64 { return t.Peak }))
+}
+
+// checkMemory fails if the filter exceeded the RSS that its default settings promise.
+func (w workload) checkMemory(results []laneResult) error {
+	const limit = 256
+	if r := resultOf(results, filterLane); r != nil && r.peak() >= limit {
+		return fmt.Errorf("workload %s: the filter's RSS reached %.0f MB; it must stay below %d", w.name, r.peak(), limit)
+	}
+	return nil
 }
 
 // chart draws the median rates as SVG bars, beside the results of the kill workload.

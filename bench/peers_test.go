@@ -96,3 +96,14 @@ func TestPeerOptions(t *testing.T) {
 		require.Error(t, err, args)
 	}
 }
+
+func TestOnlyTheFiltersMemoryIsLimited(t *testing.T) {
+	t.Parallel()
+	results := func(name string, peak float64) []laneResult {
+		return []laneResult{{lane: lane{name: name}, trials: []trialResult{{}, {figures: figures{Peak: peak}}}}}
+	}
+	w := workload{name: "large"}
+	require.NoError(t, w.checkMemory(results(filterLane, 255)))
+	require.NoError(t, w.checkMemory(results("bento", 700)))
+	require.ErrorContains(t, w.checkMemory(results(filterLane, 256)), "large")
+}

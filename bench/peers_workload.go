@@ -31,6 +31,7 @@ type workload struct {
 	scopes  int64
 	extract bool // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
+	alone   bool    // only the filter runs
 	format  string  // of a topic with a fixed scope, whose key is a field of the value
 	target  float64 // the least share of the base workload's rate
 }
@@ -43,8 +44,9 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "resends", records: other, size: valueSize, resends: 9, scopes: scopes},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
-		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, format: formatJSON, target: 0.8},
-		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, format: formatAvro, target: 0.7},
+		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
+		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, target: 0.8},
+		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro, target: 0.7},
 	}
 }
 
