@@ -3,6 +3,7 @@ package rules
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -25,6 +26,14 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	return k.set.inUse().key(s, value, header)
 }
 
+// messages keep their buffers between records.
+var messages = sync.Pool{New: func() any { return &msgkey.Message{} }}
+
+func release(m *msgkey.Message) {
+	m.Reset(nil, nil) // the pool must not keep a payload alive
+	messages.Put(m)
+}
+
 func (s *Set) key(of topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
 	var text [longestScope]byte
 	scope := append(append(append(text[:0], of.Tenant...), ':'), of.Flow...)
@@ -35,8 +44,9 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	if flow.Entry == EntryAPI {
 		return ledger.Keyed{Code: ledger.CodeFedByAPI, HashMode: ledger.HashRaw, Observe: flow.Observes()}
 	}
-	m := msgkey.AcquireMessage(value, header)
-	defer m.Release()
+	m := messages.Get().(*msgkey.Message)
+	defer release(m)
+	m.Reset(value, header)
 	found, code := flow.extract(m)
 	if code != "" {
 		return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: flow.Observes()}

@@ -11,7 +11,7 @@ const smallForm = 2 << 10
 
 // bodySum hashes the business content of a message.
 func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
-	b := bodyHasher{mode: &m, budget: maxBodyUnpacked, json: msg.json}
+	b := bodyHasher{mode: &m, budget: maxBodyUnpacked, kept: msg.kept}
 	p := bodyPayload(msg.Value)
 	var contentType []byte
 	if p.format == FormatMIME || p.format == Unknown {
@@ -33,7 +33,7 @@ type bodyHasher struct {
 	mode   *Mode
 	budget int // bytes that may still be unpacked
 	depth  int // of MIME in MIME
-	json   *jsonMemo
+	kept   *buffers
 }
 
 // sum reports false for a payload that it cannot read, or that is only an envelope.
@@ -42,11 +42,11 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 	case p.utf16:
 		return [sha256.Size]byte{}, false
 	case p.format == FormatXML:
-		return sumOf(func(w *bufio.Writer) bool { return writeXML(w, p.data, b.mode.ignored, true) })
+		return sumOf(b.kept, len(p.data), func(w *bufio.Writer) bool { return writeXML(w, p.data, b.mode.ignored, true) })
 	case p.format == FormatJSON:
-		return sumOf(func(w *bufio.Writer) bool { return writeJSON(w, p.data, b.json, b.mode.ignored, false) })
+		return sumOf(b.kept, len(p.data), func(w *bufio.Writer) bool { return writeJSON(w, p.data, b.kept.memo(), b.mode.ignored, false) })
 	case p.format == FormatMIME, p.format == Unknown:
-		b.json = nil // parts may share a buffer, so a slice does not identify its content
+		b.kept = nil // parts may share a buffer, so a slice does not identify its content
 		return b.mimeSum(contentType, p)
 	default:
 		return segmentsSum(p)

@@ -35,7 +35,7 @@ func (x *jsonIndex) read() bool {
 	return x.document()
 }
 
-// jsonMemo keeps the index of a Message's value, and lends its buffers to the next Message.
+// jsonMemo keeps the index of a Message's value.
 type jsonMemo struct {
 	jsonIndex
 
@@ -43,7 +43,7 @@ type jsonMemo struct {
 	order []uint32 // see jsonWriter
 }
 
-// maxMemo limits the documents whose buffers stay in a pool.
+// maxMemo limits the documents whose buffers a Message keeps.
 const maxMemo = 64 << 10
 
 func (m *jsonMemo) takes(data []byte) bool { return m != nil && len(data) > 0 && len(data) <= maxMemo }

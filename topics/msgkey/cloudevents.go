@@ -25,7 +25,7 @@ func fromCE(m *Message, p payload, _ *settings) (Found, Code, bool) {
 	case kind != ceJSON:
 		return Found{}, CEUnsupportedFormat, true
 	}
-	f, code := structuredEvent(p, m.json)
+	f, code := structuredEvent(p, m.kept.memo())
 	return f, code, true
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash"
 	"strings"
-	"sync"
 )
 
 // Names of payload-hash modes.
@@ -121,7 +120,7 @@ func (m Mode) Canonical(msg *Message) (sum [sha256.Size]byte, ok bool) {
 	case m.write == nil:
 		return sum, false
 	}
-	return sumOf(func(w *bufio.Writer) bool { return m.write(m, w, msg) })
+	return sumOf(msg.kept, len(msg.Value), func(w *bufio.Writer) bool { return m.write(m, w, msg) })
 }
 
 // formHasher is SHA-256 behind a buffer.
@@ -130,14 +129,23 @@ type formHasher struct {
 	w    *bufio.Writer
 }
 
-var formHashers = sync.Pool{New: func() any { return &formHasher{sha256.New(), bufio.NewWriterSize(nil, 8<<10)} }}
+const formBuffer = 8 << 10
 
-// sumOf hashes a form in pieces: it may be larger than its payload.
-func sumOf(form func(*bufio.Writer) bool) (sum [sha256.Size]byte, ok bool) {
-	h := formHashers.Get().(*formHasher)
-	defer formHashers.Put(h)
-	h.hash.Reset()
-	h.w.Reset(h.hash)
+func newFormHasher(size int) *formHasher {
+	h := sha256.New()
+	return &formHasher{h, bufio.NewWriterSize(h, size)}
+}
+
+// sumOf hashes a form in pieces: it may be larger than its payload of size bytes. kept may be nil.
+func sumOf(kept *buffers, size int, form func(*bufio.Writer) bool) (sum [sha256.Size]byte, ok bool) {
+	var h *formHasher
+	if kept == nil {
+		h = newFormHasher(min(size+64, formBuffer))
+	} else {
+		h = kept.hasher
+		h.hash.Reset()
+		h.w.Reset(h.hash)
+	}
 	if !form(h.w) || h.w.Flush() != nil {
 		return sum, false
 	}

@@ -15,7 +15,7 @@ func fromJSON(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if len(with.pointers) == 0 {
 		return Found{}, KeyNotFound, false // auto, without pointers
 	}
-	doc, ok := readJSON(p, m.json)
+	doc, ok := readJSON(p, m.kept.memo())
 	if !ok {
 		return Found{}, JSONNotJSON, true
 	}

@@ -22,7 +22,7 @@ func (m Mode) jsonForm(w *bufio.Writer, msg *Message) bool {
 	case len(msg.Value) <= maxCanonicalJSON:
 		p = detect(msg.Value)
 	}
-	return p.format == FormatJSON && !p.utf16 && writeJSON(w, p.data, msg.json, m.ignored, m.version == 1)
+	return p.format == FormatJSON && !p.utf16 && writeJSON(w, p.data, msg.kept.memo(), m.ignored, m.version == 1)
 }
 
 // writeJSON reads a document twice: to check it and index its members, then to write them

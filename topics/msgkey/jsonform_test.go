@@ -81,10 +81,16 @@ func FuzzJCS(f *testing.F) {
 		f.Add(sample)
 	}
 	exact := ignoring(f, "jcs").For(msgkey.Version3)
+	chain, err := msgkey.Options{Version: msgkey.Version3, JSONPointers: []string{"/0/1"}}.NewChain(msgkey.JSON)
+	require.NoError(f, err)
 	f.Fuzz(func(t *testing.T, text string) {
 		value := []byte("[" + text + "]")
 		requireReleasedJCS(t, value)
 		require.Equal(t, json.Valid(value), msgkey.ValidJSON(value))
+		var reused msgkey.Message
+		reused.Reset(value, nil)
+		modes := []msgkey.Mode{exact, exact}
+		require.Equal(t, keyAndHashes(chain, modes, &msgkey.Message{Value: value}), keyAndHashes(chain, modes, &reused))
 		form, ok := exact.Form(&msgkey.Message{Value: value})
 		if !ok {
 			return

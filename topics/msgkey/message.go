@@ -1,7 +1,5 @@
 package msgkey
 
-import "sync"
-
 // Message is what extractors read of a record.
 type Message struct {
 	Value []byte // nil is Kafka's null
@@ -13,27 +11,32 @@ type Message struct {
 	// that hash the payload hash this. The mode body then reads content of any format.
 	Container []byte
 
-	json *jsonMemo // nil unless it came from AcquireMessage
+	kept *buffers // nil until Reset
 }
 
-var messages = sync.Pool{New: func() any { return &Message{json: &jsonMemo{}} }}
-
-// AcquireMessage returns a Message from a pool. It gives the same results as a literal, but
-// its keys and hash parse JSON only once. So it is not safe for concurrent use, and the
-// value must not change before Release.
-func AcquireMessage(value []byte, header func(name string, back int) ([]byte, bool)) *Message {
-	m := messages.Get().(*Message)
-	m.Value, m.Header = value, header
-	return m
+// buffers are what a Message keeps from one record to the next.
+type buffers struct {
+	json   jsonMemo
+	hasher *formHasher
 }
 
-// Release returns a Message of AcquireMessage to the pool. Its keys and hashes stay valid.
-func (m *Message) Release() {
-	if m.json != nil {
-		m.json.data = nil
-		*m = Message{json: m.json}
-		messages.Put(m)
+// Reset makes m another record. The results equal those of a literal, but m reuses its
+// buffers, and its keys and hash parse JSON only once. So m is no longer safe for concurrent
+// use, and the value must not change before the next Reset. Earlier keys stay valid.
+func (m *Message) Reset(value []byte, header func(name string, back int) ([]byte, bool)) {
+	if m.kept == nil {
+		m.kept = &buffers{hasher: newFormHasher(formBuffer)}
 	}
+	m.kept.json.data = nil
+	*m = Message{Value: value, Header: header, kept: m.kept}
+}
+
+// memo returns nil if b is nil.
+func (b *buffers) memo() *jsonMemo {
+	if b == nil {
+		return nil
+	}
+	return &b.json
 }
 
 // raw is the record's value.
