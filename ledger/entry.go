@@ -103,7 +103,8 @@ type Chunk struct {
 	// LockWait, if positive, replaces the retries after lock contention with one wait of
 	// this length, which ends in ErrLocked.
 	LockWait time.Duration
-	// Into may be overwritten and become Answer.Results, if it is as long as Registrations.
+	// Into is optional memory for Answer.Results, with one element per registration. A ledger
+	// may overwrite it, even if the call fails, or ignore it.
 	Into []Result
 }
 

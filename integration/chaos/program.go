@@ -22,8 +22,9 @@ const (
 // largest is the most a record may have; the traffic's large ones have more.
 const largest = 64 << 10
 
-// The timeouts are short, so that a campaign sees many of them end. Batches and chunks are
-// small, so that each fault leaves a backlog of several, which one session overlaps.
+// The timeouts are short, so that a campaign sees many of them end. Without -default-sizes,
+// batches and chunks are small, so that each fault leaves a backlog of several, which one
+// session overlaps.
 var configuration = template.Must(template.New("dedup.yaml").Parse(`log: {level: info, format: text}
 kafka: {brokers: ["{{.Brokers}}"], group: {{.Group}}, session_timeout: 6s, rebalance_timeout: 10s, transaction_timeout: 15s}
 topics:

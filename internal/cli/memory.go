@@ -16,7 +16,7 @@ type gcPolicy struct {
 	headroom float64 // the limit as a multiple of live memory, if that is more
 }
 
-// serveGC keeps the API server below 100 MB resident.
+// serveGC keeps the API server near 100 MB resident.
 func serveGC() gcPolicy { return gcPolicy{percent: 600, minLimit: 64 << 20, headroom: 1.5} }
 
 // filterGC keeps a filter with default settings below 256 MB resident.

@@ -48,7 +48,7 @@ const maxMemo = 64 << 10
 
 func (m *jsonMemo) takes(data []byte) bool { return m != nil && len(data) > 0 && len(data) <= maxMemo }
 
-// index is read, once for the same slice.
+// index checks and indexes data like read, unless it has just done so for the same slice.
 func (m *jsonMemo) index(data []byte) bool {
 	if len(data) == 0 || len(data) != len(m.data) || &data[0] != &m.data[0] {
 		m.data = data

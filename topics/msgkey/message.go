@@ -20,8 +20,8 @@ type buffers struct {
 	hasher *formHasher
 }
 
-// Reset makes m another record. The results equal those of a literal, but m reuses its
-// buffers, and its keys and hash parse JSON only once. So m is no longer safe for concurrent
+// Reset points m at another record. Keys and hashes equal those of a new Message, but m reuses
+// its buffers and checks JSON of up to 64 KiB only once. So m is no longer safe for concurrent
 // use, and the value must not change before the next Reset. Earlier keys stay valid.
 func (m *Message) Reset(value []byte, header func(name string, back int) ([]byte, bool)) {
 	if m.kept == nil {
