@@ -3,9 +3,9 @@ package cli
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
-	"time"
 )
 
 // gcPolicy makes the GC run rarely, under a soft memory limit. By default it would run
@@ -31,19 +31,35 @@ func paceCollector(ctx context.Context, p gcPolicy) {
 	debug.SetGCPercent(p.percent)
 	ceiling := debug.SetMemoryLimit(-1) // only reads it
 	used := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
-	for tick := time.Tick(time.Second); ; {
+	afterCollections(ctx, func() {
 		metrics.Read(used)
 		debug.SetMemoryLimit(p.memoryLimit(used[0].Value.Uint64()+used[1].Value.Uint64(), ceiling))
+	})
+}
+
+// afterCollections calls do now and after each GC cycle, until ctx ends. A timer would be too
+// late: when requests queue up, their stacks reach the limit within milliseconds, and the GC
+// then runs continuously and lengthens the queue.
+func afterCollections(ctx context.Context, do func()) {
+	for {
+		collected := make(chan struct{})
+		runtime.AddCleanup(new(*byte), func(c chan struct{}) { close(c) }, collected)
+		do()
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick:
+		case <-collected:
 		}
 	}
 }
 
+// minRoom is the least distance between live memory and the limit. The runtime's own
+// structures and fragmentation count against the limit, and take over half of it.
+const minRoom = 32 << 20
+
 // memoryLimit grows with live memory. Otherwise large payloads or thousands of connections
 // would make the GC run continuously.
 func (p gcPolicy) memoryLimit(used uint64, ceiling int64) int64 {
-	return min(ceiling, max(p.minLimit, int64(p.headroom*float64(used))))
+	live := float64(used)
+	return min(ceiling, max(p.minLimit, int64(p.headroom*live), int64(live+minRoom)))
 }
