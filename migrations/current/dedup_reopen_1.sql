@@ -17,12 +17,14 @@ create or replace function dedup_reopen_1(
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
 set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
 set bytea_output = hex
 as $$
 declare
     v_h    bigint := dedup_digest_1(p_scope, p_key);
     v_now  timestamptz;
-    v_row  dedup_ledger;
+    v_row  record;
     v_key  text;
     v_rows tid[];
 begin
@@ -32,7 +34,7 @@ begin
     end if;
     perform from dedup_scope s where s.scope = p_scope for no key update; -- the scope lock
     v_now := clock_timestamp();
-    select d.* into v_row from dedup_ledger d
+    select d.ctid, d.*, d as whole into v_row from dedup_ledger d
     where d.h = v_h and d.key = p_key and d.scope = p_scope and d.expires_at > v_now
       and (d.closed_at is null or d.closed_by = 'reopened')
     order by d.closed_at is null desc, d.first_seen_at desc limit 1;
@@ -41,11 +43,20 @@ begin
         return;
     end if;
     v_key := coalesce(v_row.alias_of, v_row.key);
-    v_rows := dedup_record_rows_1(v_row);
-    select array_agg(d.ctid), jsonb_agg(to_jsonb(d) order by d.alias_of nulls first, d.key) into v_rows, closed
-    from dedup_ledger d
-    where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at
-      and d.closed_at is not distinct from v_row.closed_at;
+    -- Most records have one row. The condition on substr is explained in dedup_record_rows_1.
+    if v_row.alias_of is null and not exists (
+            select from dedup_ledger d
+            where d.alias_of = v_key and d.first_seen_at = v_row.first_seen_at
+              and substr(d.payload_sha256, 1, 7) = substr(v_row.payload_sha256, 1, 7)) then
+        v_rows := array[v_row.ctid];
+        closed := jsonb_build_array(v_row.whole);
+    else
+        v_rows := dedup_record_rows_1(v_row.whole);
+        select array_agg(d.ctid), jsonb_agg(to_jsonb(d) order by d.alias_of nulls first, d.key) into v_rows, closed
+        from dedup_ledger d
+        where d.ctid = any(v_rows) and d.first_seen_at = v_row.first_seen_at
+          and d.closed_at is not distinct from v_row.closed_at;
+    end if;
     select max(a.id) into action from dedup_action a
     where a.scope = p_scope and a.key = v_key and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
       and (a.reason = p_reason or p_dry and v_row.closed_at is not null);
