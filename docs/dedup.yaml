@@ -92,7 +92,7 @@ processor:
   sessions: 0                             # Kafka client sessions per process, up to 64. 0: one, or two with topics.scope_from: [topic]. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle
   slot: auto                              # Unique process number in transactional and static member IDs, <group>-<slot>-<i>. auto takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or $ordinal for a StatefulSet's host name suffix (dedup-7 is 7). auto is rejected behind PgBouncer in transaction mode
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
-  batch_records: 0                        # Maximum records per Kafka transaction, up to 10000. 0: 2000 beside live traffic, and up to 6000 for a backlog, or fewer if they exceed 1 KiB
+  batch_records: 0                        # Maximum records per Kafka transaction, up to 10000. 0: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB
   chunk_records: 0                        # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked. 0: 500 under entry: both, else 2000
   batch_wait: 22ms                        # Maximum wait to fill a batch, 1ms to 5s
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process

@@ -64,7 +64,7 @@ func newMetrics(p *Processor) *metrics {
 		lagCollector:   newLagCollector(p.cfg.Registry),
 	}
 	m.records = f.one(prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "dedup_batch_records", Help: "Records per batch.", Buckets: prometheus.ExponentialBuckets(1, 2, 14),
+		Name: "dedup_batch_records", Help: "Records per batch.", Buckets: prometheus.ExponentialBuckets(1, 2, 15),
 	})).(prometheus.Histogram)
 	m.sessions = f.one(prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_sessions", Help: "Open Kafka client sessions."})).(prometheus.Gauge)
 	m.rebalances = f.one(prometheus.NewCounter(prometheus.CounterOpts{Name: "dedup_rebalances_total", Help: "Rebalances that revoked partitions."})).(prometheus.Counter)
