@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -176,21 +177,23 @@ func TestBatchAndTheLedger(t *testing.T) {
 }
 
 // TestBatchWithoutPostgres checks that every chunk gets its cache hits, under a shortened timeout.
+// The clock is synthetic, because a busy machine could use up that timeout between two chunks.
 func TestBatchWithoutPostgres(t *testing.T) {
 	t.Parallel()
-	b := setup(t, func(c *Config) { c.CallTimeout = 200 * time.Millisecond })
-	b.ledger.blocked, b.ledger.hot = true, "hdr:seen"
-	items := make([]string, 1000)
-	want := make([]string, len(items))
-	for i := range items {
-		items[i], want[i] = requestBody(t, "key", fmt.Sprint(i)), client.CodeLedgerUnavailable
-	}
-	for _, i := range []int{0, 499, 500, 999} {
-		items[i], want[i] = requestBody(t, "key", "seen"), "SEEN 1"
-	}
-	results := b.batch(t, "gw", items)
-	require.Equal(t, want, words(results))
-	require.Equal(t, "hot", results[999]["answeredBy"])
-	require.Len(t, b.ledger.given, 2)
-	require.Less(t, b.ledger.given[1], b.ledger.given[0]/5)
+	synctest.Test(t, func(t *testing.T) {
+		b := setup(t, func(c *Config) { c.CallTimeout = time.Second })
+		b.ledger.blocked, b.ledger.hot = true, "hdr:seen"
+		items := make([]string, 1000)
+		want := make([]string, len(items))
+		for i := range items {
+			items[i], want[i] = requestBody(t, "key", fmt.Sprint(i)), client.CodeLedgerUnavailable
+		}
+		for _, i := range []int{0, 499, 500, 999} {
+			items[i], want[i] = requestBody(t, "key", "seen"), "SEEN 1"
+		}
+		results := b.batch(t, "gw", items)
+		require.Equal(t, want, words(results))
+		require.Equal(t, "hot", results[999]["answeredBy"])
+		require.Equal(t, []time.Duration{time.Second, 100 * time.Millisecond}, b.ledger.given)
+	})
 }
