@@ -91,6 +91,12 @@ if [ -n "$missing" ]; then
 	fi
 	export DEBIAN_FRONTEND=noninteractive
 	apt-get update -qq
+	# A run that was interrupted leaves packages half installed, and apt then refuses all
+	# work. dpkg configures those that it can, and apt unpacks the others again.
+	if [ -n "$(dpkg --audit; ls /var/lib/dpkg/updates)" ]; then
+		dpkg --configure --pending || true
+		apt-get install -qq -y --no-install-recommends --fix-broken
+	fi
 	# shellcheck disable=SC2086 # a list of package names
 	apt-get install -qq -y --no-install-recommends $missing
 	if [ -n "$policy" ]; then
