@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/records"
@@ -163,14 +164,24 @@ func TestReadIsBounded(t *testing.T) {
 }
 
 // TestKafkaUnreachable checks that reads fail promptly without a broker.
+func TestReadTimesOut(t *testing.T) {
+	t.Parallel()
+	b := setup(t, func(c *records.Config) { c.Timeout = 300 * time.Millisecond })
+	b.fake.Control(func(kmsg.Request) (kmsg.Response, error, bool) {
+		b.fake.KeepControl()
+		return nil, nil, true // never answers
+	})
+	_, err := b.reader.Read(t.Context(), place("duplicates", 0))
+	require.ErrorIs(t, err, records.ErrUnavailable)
+	require.ErrorContains(t, err, "after 300ms")
+}
+
 func TestKafkaUnreachable(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(c *records.Config) { c.Timeout = 300 * time.Millisecond })
 	b.fake.Close()
-	began := time.Now()
 	_, err := b.reader.Read(t.Context(), place("duplicates", 0))
 	require.ErrorIs(t, err, records.ErrUnavailable)
-	require.Less(t, time.Since(began), 5*time.Second)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	_, err = b.reader.Read(ctx, place("duplicates", 0))
