@@ -323,6 +323,12 @@ var controls = []control{
 		in:      cold, test: "TestRowsInAFutureMonthAreFound", says: `actual +: .*"NEW"`,
 	},
 	{
+		name:    "the last digest of a slice not looked up",
+		file:    "migrations/sql/00045_read_ahead.sql",
+		changes: []change{{`i + c_slice - 1]`, `i + c_slice - 2]`}},
+		in:      cold, test: "TestEveryStoredKeyOfALongChunkIsFound", says: `Not equal`,
+	},
+	{
 		name:    "a plain call that looks at live rows only",
 		file:    "migrations/sql/00017_plain.sql",
 		changes: []change{{`d.first_seen_at >= v_from and d.key = p_key`, `d.expires_at > v_at and d.first_seen_at >= v_from and d.key = p_key`}},

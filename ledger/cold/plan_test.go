@@ -2,6 +2,8 @@ package cold_test
 
 import (
 	"context"
+	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -52,6 +54,25 @@ func TestRowsInAFutureMonthAreFound(t *testing.T) {
 		require.Equal(t, []string{"SEEN"}, s.run(rec{offset: offset + 1, key: "k", payload: "a"}))
 		require.Equal(t, "1", b.one("select retry_count from dedup_ledger"))
 	}
+}
+
+// The lookup reads a chunk's digests in slices. A key at the edge of one must not be missed.
+func TestEveryStoredKeyOfALongChunkIsFound(t *testing.T) {
+	t.Parallel()
+	s := setup(t).session(1, 0)
+	const keys = 1001
+	var offset int64
+	register := func(step int) []string {
+		var chunk []rec
+		for i := 0; i < keys; i += step {
+			chunk = append(chunk, rec{offset: offset, key: strconv.Itoa(i), payload: "a"})
+			offset++
+		}
+		return s.run(chunk...)
+	}
+	require.Equal(t, slices.Repeat([]string{"NEW"}, keys/2+1), register(2))
+	require.Equal(t, slices.Repeat([]string{"SEEN", "NEW"}, keys)[:keys], register(1))
+	require.Equal(t, slices.Repeat([]string{"SEEN"}, keys), register(1))
 }
 
 // probed are the months in which an index was asked, in a transaction that is

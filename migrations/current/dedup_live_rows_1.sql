@@ -10,19 +10,26 @@ declare
     v_until constant timestamptz := dedup_horizon_1(p_at);
     v_long  boolean;
     v_from  timestamptz;
+    v_nth   integer[];
+    v_h     bigint[];
+    v_found bigint[];
     v_rows  dedup_row_1[] := '{}';
 begin
     for v_long, v_from in
         select w > c_short, p_at - make_interval(secs => max(w)) - interval '1 hour' from unnest(p_windows) w group by 1
     loop
+        select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
+        from unnest(p_lines) l where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;
+        v_found := dedup_stored_digests_1(v_h, v_from, v_until);
+        continue when cardinality(v_found) = 0;
         v_rows := v_rows || array(
             select distinct on (l.nth) x.stored
-            from unnest(p_lines) l,
+            from unnest(v_nth, v_h) l (nth, h),
                  lateral (select dedup_as_row_1(l.nth, d.ctid, d) as stored, d.first_seen_at from dedup_ledger d
                           where d.h = l.h and d.first_seen_at >= v_from and d.first_seen_at < v_until
-                            and d.closed_at is null and d.expires_at > p_at and d.key = l.key and d.scope = l.scope
+                            and d.closed_at is null and d.expires_at > p_at and d.key = p_lines[l.nth].key and d.scope = p_lines[l.nth].scope
                           offset 0) x
-            where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long
+            where (l.h in (select unnest(v_found))) is true -- IS TRUE makes it a hashed subplan, not a join
             order by l.nth, x.first_seen_at desc);
     end loop;
     return v_rows;

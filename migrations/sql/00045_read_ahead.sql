@@ -1,0 +1,73 @@
+-- +goose Up
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Returns those of p_digests that a row from p_from to p_until has.
+--
+-- The key index keeps 32 bits of a digest, so in a month of 100 million rows one new key in
+-- 21 points at an unrelated row, usually on disk. Probes of single keys wait for each such
+-- read in turn, while a bitmap scan requests many pages ahead.
+create or replace function dedup_stored_digests_1(p_digests bigint[], p_from timestamptz, p_until timestamptz) returns bigint[]
+language plpgsql volatile
+set enable_bitmapscan = on
+as $$
+declare
+    -- The scan compares each row that it reads with its whole list.
+    c_slice constant integer := 500;
+    v_slice bigint[];
+    v_found bigint[] := '{}';
+begin
+    -- 0 is the only valid value where the operating system cannot read ahead.
+    if current_setting('effective_io_concurrency')::integer between 1 and 31 then
+        perform set_config('effective_io_concurrency', '32', true);
+    end if;
+    for i in 1 .. coalesce(cardinality(p_digests), 0) by c_slice loop
+        v_slice := p_digests[i : i + c_slice - 1];
+        v_found := v_found || array(
+            select d.h from dedup_ledger d where d.h = any(v_slice) and d.first_seen_at >= p_from and d.first_seen_at < p_until);
+    end loop;
+    return v_found;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Returns the latest live row of each distinct key. Liveness is tested first, or a closed
+-- row would hide a live one. p_windows comes from dedup_lock_scopes_1.
+create or replace function dedup_live_rows_1(p_at timestamptz, p_lines dedup_line_1[], p_windows integer[]) returns dedup_row_1[]
+language plpgsql volatile
+as $$
+declare
+    -- Windows above 62 days get their own pass, or one scope with 400 days would make
+    -- every other scope probe 14 months.
+    c_short constant integer := 5356800;
+    v_until constant timestamptz := dedup_horizon_1(p_at);
+    v_long  boolean;
+    v_from  timestamptz;
+    v_nth   integer[];
+    v_h     bigint[];
+    v_found bigint[];
+    v_rows  dedup_row_1[] := '{}';
+begin
+    for v_long, v_from in
+        select w > c_short, p_at - make_interval(secs => max(w)) - interval '1 hour' from unnest(p_windows) w group by 1
+    loop
+        select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
+        from unnest(p_lines) l where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;
+        v_found := dedup_stored_digests_1(v_h, v_from, v_until);
+        continue when cardinality(v_found) = 0;
+        v_rows := v_rows || array(
+            select distinct on (l.nth) x.stored
+            from unnest(v_nth, v_h) l (nth, h),
+                 lateral (select dedup_as_row_1(l.nth, d.ctid, d) as stored, d.first_seen_at from dedup_ledger d
+                          where d.h = l.h and d.first_seen_at >= v_from and d.first_seen_at < v_until
+                            and d.closed_at is null and d.expires_at > p_at and d.key = p_lines[l.nth].key and d.scope = p_lines[l.nth].scope
+                          offset 0) x
+            where (l.h in (select unnest(v_found))) is true -- IS TRUE makes it a hashed subplan, not a join
+            order by l.nth, x.first_seen_at desc);
+    end loop;
+    return v_rows;
+end
+$$;
+-- +goose StatementEnd
