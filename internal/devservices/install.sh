@@ -95,7 +95,7 @@ if [ -n "$missing" ]; then
 	# work. dpkg configures those that it can, and apt unpacks the others again.
 	if [ -n "$(dpkg --audit; ls /var/lib/dpkg/updates)" ]; then
 		dpkg --configure --pending || true
-		apt-get install -qq -y --no-install-recommends --fix-broken
+		apt-get install -qq -y --no-install-recommends --fix-broken --no-remove
 	fi
 	# shellcheck disable=SC2086 # a list of package names
 	apt-get install -qq -y --no-install-recommends $missing

@@ -163,7 +163,6 @@ func TestReadIsBounded(t *testing.T) {
 	require.ErrorIs(t, err, kgo.ErrMaxDecompress)
 }
 
-// TestKafkaUnreachable checks that reads fail promptly without a broker.
 func TestReadTimesOut(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(c *records.Config) { c.Timeout = 300 * time.Millisecond })
@@ -176,6 +175,7 @@ func TestReadTimesOut(t *testing.T) {
 	require.ErrorContains(t, err, "after 300ms")
 }
 
+// TestKafkaUnreachable checks that reads fail without a broker.
 func TestKafkaUnreachable(t *testing.T) {
 	t.Parallel()
 	b := setup(t, func(c *records.Config) { c.Timeout = 300 * time.Millisecond })
