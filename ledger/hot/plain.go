@@ -36,12 +36,22 @@ type setCommand struct {
 
 var setCommands = sync.Pool{New: func() any { return new([]setCommand) }}
 
+// setsAtOnce bounds the pooled commands, which the GC scans in every cycle.
+const setsAtOnce = 1000
+
 // setAbsent uses SET NX for keys that are probably free, and returns the writes that need
 // the script. A free key has no tombstone or newer entry to protect.
 func (r *run) setAbsent(ctx context.Context, writes []write) []write {
 	if !slices.ContainsFunc(writes, func(w write) bool { return w.absent }) {
 		return writes
 	}
+	for some := range slices.Chunk(writes, setsAtOnce) {
+		r.pipelineSets(ctx, some)
+	}
+	return slices.DeleteFunc(writes, func(w write) bool { return w.done })
+}
+
+func (r *run) pipelineSets(ctx context.Context, writes []write) {
 	cmds := setCommands.Get().(*[]setCommand)
 	defer setCommands.Put(cmds)
 	*cmds = slices.Grow((*cmds)[:0], len(writes))[:len(writes)]
@@ -66,5 +76,4 @@ func (r *run) setAbsent(ctx context.Context, writes []write) []write {
 			r.fail(1, err)
 		}
 	}
-	return slices.DeleteFunc(writes, func(w write) bool { return w.done })
 }

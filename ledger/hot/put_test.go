@@ -217,14 +217,15 @@ func TestNothingLeftToTell(t *testing.T) {
 
 func TestAWholeBatch(t *testing.T) {
 	t.Parallel()
-	// Under the race detector a stand-in takes longer than ioTimeout for 2000 scripts.
+	// Under the race detector a stand-in takes longer than ioTimeout for so many commands.
 	h := open(t, realRedis(t).Addr(), func(c *Config) { c.Timeout = time.Minute })
 	now := clock()
-	facts := make([]ledger.CacheEntry, 2000)
+	facts := make([]ledger.CacheEntry, 2*setsAtOnce+1)
 	for i := range facts {
 		facts[i] = fact(now, strconv.Itoa(i), int64(i))
 	}
 	require.Empty(t, remember(t, h, now, facts...))
-	requireStored(t, h, facts[0])
-	requireStored(t, h, facts[1999])
+	for _, f := range facts {
+		requireStored(t, h, f)
+	}
 }
