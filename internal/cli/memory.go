@@ -20,7 +20,7 @@ type gcPolicy struct {
 func serveGC() gcPolicy { return gcPolicy{percent: 600, minLimit: 64 << 20, headroom: 1.5} }
 
 // filterGC keeps a filter with default settings below 256 MB resident.
-func filterGC() gcPolicy { return gcPolicy{percent: 200, minLimit: 176 << 20, headroom: 1.5} }
+func filterGC() gcPolicy { return gcPolicy{percent: 200, minLimit: 192 << 20, headroom: 1.5} }
 
 // paceCollector adjusts the soft memory limit until ctx ends. Setting GOGC disables it;
 // GOMEMLIMIT remains the upper bound.
