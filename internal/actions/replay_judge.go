@@ -1,12 +1,14 @@
 package actions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/sync/errgroup"
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
@@ -36,12 +38,44 @@ type judge struct {
 	emitted time.Time
 }
 
-// take processes one poll, which ended at scanned.
-func (j *judge) take(ctx context.Context, recs []*kgo.Record, scanned []state.Range) error {
-	recs, regs, err := j.decode(recs)
-	if err != nil {
-		return err
+// decoded is the selected records of one poll, which ended at scanned.
+type decoded struct {
+	recs    []*kgo.Record
+	regs    []ledger.Registration
+	scanned []state.Range
+}
+
+// takeAll processes the rest of the range. It decodes each poll while PostgreSQL looks up the one before.
+func (j *judge) takeAll(ctx context.Context) error {
+	scanning, stop := context.WithCancel(ctx)
+	polls, scanned, topic := make(chan decoded), slices.Clone(j.replay.Ranges), ledger.TopicID(j.replay.TopicID)
+	var scanner errgroup.Group
+	scanner.Go(func() error {
+		defer close(polls)
+		return j.scan(scanning, scanned, scanBatch, func(recs []*kgo.Record) error {
+			recs, regs, err := j.decode(topic, recs)
+			if err != nil {
+				return err
+			}
+			select {
+			case polls <- decoded{recs, regs, slices.Clone(scanned)}:
+				return nil
+			case <-scanning.Done():
+				return context.Cause(scanning)
+			}
+		})
+	})
+	var err error
+	for p := range polls {
+		if err = j.take(ctx, p.recs, p.regs, p.scanned); err != nil {
+			break
+		}
 	}
+	stop()
+	return cmp.Or(err, scanner.Wait())
+}
+
+func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Registration, scanned []state.Range) error {
 	verdicts, err := j.verdicts(ctx, recs, regs)
 	if err != nil {
 		return err
@@ -78,14 +112,14 @@ func (j *judge) flush() error {
 
 // decode drops the records of other times and scopes. An unreadable scope may have been
 // readable under earlier settings, so the ledger decides about those.
-func (j *judge) decode(recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
+func (j *judge) decode(topic ledger.TopicID, recs []*kgo.Record) (kept []*kgo.Record, regs []ledger.Registration, err error) {
 	kept, regs = recs[:0], make([]ledger.Registration, 0, len(recs))
 	for _, rec := range recs {
 		if !j.sel.covers(rec.Timestamp) {
 			continue
 		}
 		reg := j.decoder(rec, ledger.Origin{
-			Gate: ledger.IngressKafka, Topic: ledger.TopicID(j.replay.TopicID), Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
+			Gate: ledger.IngressKafka, Topic: topic, Partition: rec.Partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 		})
 		if reg.Account != ledger.UnreadableScope && !j.sel.scope(reg.Account) {
 			continue

@@ -3,7 +3,6 @@ package actions
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -190,8 +189,7 @@ func (s *Service) read(ctx context.Context, r state.Replay, released releases, t
 		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released, erased: erased,
 		to: route{to, l.Count(topic)}, emit: emit, batch: batch, emitted: time.Now(),
 	}
-	scanned := slices.Clone(r.Ranges)
-	if err := s.scan(ctx, scanned, scanBatch, func(recs []*kgo.Record) error { return j.take(ctx, recs, scanned) }); err != nil {
+	if err := j.takeAll(ctx); err != nil {
 		return err
 	}
 	r.Finished = true
