@@ -46,7 +46,9 @@ func TestUpgradeToKeyVersion3(t *testing.T) {
 			expect("DRIFT", edifactInvoice("1", "1000", 100), order("acme:edi", "7", 5))
 
 			t.Log("version 3 is activated under the running filter")
-			require.Contains(t, b.command(t, nil, "config", "activate"), "Key version 3 replaces version "+version)
+			activated := b.command(t, nil, "config", "activate")
+			require.Contains(t, activated, "Key version 3 replaces version "+version)
+			require.Contains(t, activated, "from raw to body")
 			expect("SEEN", accepted...)
 			expect("DRIFT", edifactInvoice("1", "1100", 100)) // its row has only a raw hash
 			expect("NEW", edifactInvoice("2", "0930", 100), testOrder("8"), order("acme:edi", "8", 5))

@@ -200,10 +200,14 @@ func (a *Activation) Print(w io.Writer) error {
 func (a *Activation) printLookup(w io.Writer) {
 	if a.KeyVersion != 0 {
 		_, _ = fmt.Fprintf(w, "Key version %d replaces version %d.\n", a.KeyVersion, a.WasKeyVersion)
+		if a.WasKeyVersion < int(msgkey.Version3) {
+			_, _ = fmt.Fprintln(w, "The default hash mode changes from raw to body.")
+		}
 	}
 	if a.Replaced > 0 {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d of at most %d sets kept).\n"+
-			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n",
+			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
+			"If its hash mode changes too, any other byte makes a resend NEW, even a new time in the envelope.\n",
 			a.PreviousUntil.Format(time.RFC3339), a.Replaced, maxReplaced)
 	}
 	for _, warning := range a.Warnings {
