@@ -18,7 +18,8 @@ func server() Server {
 func TestJudgeServer(t *testing.T) {
 	t.Parallel()
 	healthy := server()
-	requireOne(t, healthy.Judge(), "ok postgres 17.6; fsync on, synchronous_commit on, max_wal_size 8.0 GiB, shared_buffers 4.0 GiB; synchronous standby of ANY 1 (one, two)", "")
+	healthy.KeyIndexes = 3 << 30
+	requireOne(t, healthy.Judge(), "ok postgres 17.6; fsync on, synchronous_commit on, max_wal_size 8.0 GiB, shared_buffers 4.0 GiB for key indexes of 3.0 GiB; synchronous standby of ANY 1 (one, two)", "")
 	for name, c := range map[string]struct {
 		change func(*Server)
 		level  Level

@@ -142,7 +142,9 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 	if p.layout, err = topics.FetchOutputs(ctx, s.Kafka, routes); err != nil {
 		return nil, fmt.Errorf("describing topics: %w", err)
 	}
-	p.offsets, err = clients.GroupOffsets(kadm.RequireStable(ctx), s.Kafka, s.Group)
+	p.offsets, err = stableOffsets(ctx, func() (kadm.OffsetResponses, error) {
+		return clients.GroupOffsets(kadm.RequireStable(ctx), s.Kafka, s.Group)
+	})
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // none was ever committed
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
 	}

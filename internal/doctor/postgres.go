@@ -98,7 +98,8 @@ func (s *Server) Judge() (fs Findings) {
 		standby = "no synchronous standby"
 	}
 	if fs.Count(Fail) == 0 {
-		ok := Findings{}.orOK(areaPostgres, "%s; fsync on, synchronous_commit %s, max_wal_size %s, shared_buffers %s; %s", s.Version, s.SynchronousCommit, bytes(s.MaxWAL), bytes(s.SharedBuffers), standby)
+		ok := Findings{}.orOK(areaPostgres, "%s; fsync on, synchronous_commit %s, max_wal_size %s, shared_buffers %s for key indexes of %s; %s",
+			s.Version, s.SynchronousCommit, bytes(s.MaxWAL), bytes(s.SharedBuffers), bytes(s.KeyIndexes), standby)
 		fs = append(ok, fs...)
 	}
 	return fs
