@@ -40,5 +40,6 @@ func TestSearchFindsWhatPeopleKnow(t *testing.T) {
 	require.Equal(t, invoice, items(t, f.asked(t, "/v1/registrations", "q", "RE-2026-0042", "thorough", "true"))[0]["key"])
 	require.Regexp(t, `Nothing found from \d{4}-.* to \d{4}-.*\n.*key hdr:4711\n.*keys with the field 4711`, b.try(t, f.server(), "search", "4711", "--thorough").stderr)
 	require.Contains(t, b.try(t, f.server(), "search", "--sha256", strings.Repeat("0", 64)).stderr, "A hash finds only the same bytes")
+	require.Contains(t, b.try(t, f.server(), "search", strings.Repeat("0", 64)).stderr, "use --sha256")
 	require.Regexp(t, `Counted from \d{4}-.* to \d{4}-`, b.try(t, f.server(), "report").stderr)
 }

@@ -84,24 +84,26 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 	}
 	if f.copies {
 		list := listCopies(f.limit, inFlow, len(queries) > 1)
-		list.advice = f.advice(len(queries))
+		list.advice = f.advice(key, len(queries))
 		return list.run(c, p, queries...)
 	}
 	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
 	whole, _ := msgkey.Explicit([]byte(key))
 	list.suffices = func(r *client.Registration) bool { return r.Key == whole }
-	list.advice = f.advice(len(queries))
+	list.advice = f.advice(key, len(queries))
 	return list.run(c, p, queries...)
 }
 
 // advice explains an empty result. A file has one query for its hash and one per key.
-func (f *searchFlags) advice(queries int) string {
+func (f *searchFlags) advice(key string, queries int) string {
 	const byHash = "A hash finds only the same bytes. Duplicates beyond sightings.keep_per_key are not stored; search for their key."
 	switch {
 	case f.sha256 != "":
 		return byHash
 	case f.file != "" && queries == 1:
 		return "The file contains no key. " + byHash
+	case sha256Hex.MatchString(key):
+		return "Only keys are searched. For a payload hash, use --sha256."
 	}
 	return "Only keys are searched. EDIFACT and X12 keys hold the control number. Invoice numbers need aliases: [document]."
 }
