@@ -49,6 +49,7 @@ func TestUpgradeToKeyVersion3(t *testing.T) {
 			activated := b.command(t, nil, "config", "activate")
 			require.Contains(t, activated, "Key version 3 replaces version "+version)
 			require.Contains(t, activated, "from raw to body")
+			require.Contains(t, activated, "only identical bytes")
 			expect("SEEN", accepted...)
 			expect("DRIFT", edifactInvoice("1", "1100", 100)) // its row has only a raw hash
 			expect("NEW", edifactInvoice("2", "0930", 100), testOrder("8"), order("acme:edi", "8", 5))

@@ -75,6 +75,7 @@ func (j *judge) takeAll(ctx context.Context) error {
 	return cmp.Or(err, scanner.Wait())
 }
 
+// take looks up the verdicts of one poll and emits its outputs.
 func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Registration, scanned []state.Range) error {
 	verdicts, err := j.verdicts(ctx, recs, regs)
 	if err != nil {

@@ -207,7 +207,7 @@ func (a *Activation) printLookup(w io.Writer) {
 	if a.Replaced > 0 {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d of at most %d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
-			"If its hash mode changes too, any other byte makes a resend NEW, even a new time in the envelope.\n",
+			"If the hash mode changes too, only identical bytes are the same payload: a resend with a new envelope time is NEW.\n",
 			a.PreviousUntil.Format(time.RFC3339), a.Replaced, maxReplaced)
 	}
 	for _, warning := range a.Warnings {
