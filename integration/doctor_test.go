@@ -174,4 +174,9 @@ func TestDoctorTellsLedgerAndRedis(t *testing.T) {
 		"hdr:alone, first seen", "is the alias of a key that has no row", "4 failures")
 	b.migrate(t)
 	requireFindings(t, b.doctor(t, 0), "ok months", "0 failures")
+
+	all := []string{"DEDUP_MONTHS_PREFIX_INDEX=all", "DEDUP_MONTHS_PAYLOAD_INDEX=all"}
+	requireFindings(t, b.try(t, all, "doctor").stdout, "warn months months.prefix_index", "warn months months.payload_index", "dedup months ensure")
+	require.Zero(t, b.try(t, append(all, "DEDUP_POSTGRES_URL="+b.db.OwnerURL), "months", "ensure").code)
+	require.NotContains(t, b.try(t, all, "doctor").stdout, "_index is all")
 }

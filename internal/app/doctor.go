@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/doctor"
+	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 )
@@ -30,6 +31,7 @@ func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (do
 			conn, err := cold.Connect(ctx, c)
 			return conn, ExplainPostgres(o.Config.Postgres, err)
 		},
+		Months: func(ctx context.Context) ([]ledger.Month, error) { return cold.ListMonths(ctx, c) },
 		LedgerID: func(ctx context.Context) (uuid.UUID, error) {
 			l, err := cold.Open(ctx, c)
 			if err != nil {

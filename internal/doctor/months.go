@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
 )
 
 const areaMonths = "months"
@@ -84,3 +86,32 @@ func (m *Months) level(ahead int, month time.Time) Level {
 }
 
 func parent(month string) string { return month[:max(0, len(month)-len("_2006_01"))] }
+
+// checkMonthIndexes reports a setting of "all" that has no effect yet: only `dedup months ensure` builds indexes.
+func (p *checker) checkMonthIndexes(ctx context.Context) {
+	c := &p.Config.Months
+	if c.PrefixIndex != "all" && c.PayloadIndex != "all" {
+		return
+	}
+	months, err := p.tiers.Months(ctx)
+	if err != nil {
+		p.failed(areaMonths, "", err)
+		return
+	}
+	var fs Findings
+	check := func(setting, value string, has func(ledger.Month) bool) {
+		var lacking []string
+		for _, m := range months {
+			if (m.State == ledger.MonthCurrent || m.State == ledger.MonthClosed) && !has(m) {
+				lacking = append(lacking, m.Name)
+			}
+		}
+		if value == "all" && len(lacking) > 0 {
+			fs.add(Warn, areaMonths, "run dedup months ensure as the schema owner, with this configuration",
+				"%s is all, but that index is missing in %s, up to %s", setting, counted(len(lacking), "month"), lacking[len(lacking)-1])
+		}
+	}
+	check("months.prefix_index", c.PrefixIndex, func(m ledger.Month) bool { return m.PrefixIndex == ledger.IndexValid })
+	check("months.payload_index", c.PayloadIndex, func(m ledger.Month) bool { return m.PayloadIndex == "btree" })
+	p.add(fs)
+}

@@ -171,6 +171,7 @@ func (p *checker) checkLedger(ctx context.Context) {
 	} else {
 		p.add(m.Judge(p.Config.Months.Ahead))
 	}
+	p.checkMonthIndexes(ctx)
 	if fs, err := MostlyInvalid(ctx, p.conn, p.router); err != nil {
 		p.failed(areaRecords, "", err)
 	} else {
