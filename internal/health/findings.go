@@ -78,7 +78,13 @@ func (fs *findings) addTiers(postgres, redis string, waiting map[string]string) 
 	fs.service("PostgreSQL", postgres, client.LevelFail)
 	fs.service("Redis", redis, client.LevelWarn)
 	for _, what := range slices.Sorted(maps.Keys(waiting)) {
-		fs.add(client.LevelWarn, "Startup", what+": "+waiting[what])
+		switch {
+		case what == "rules":
+			fs.add(client.LevelWarn, "Key rules", "This process is paused: "+waiting[what])
+		case waiting["rules"] != "" && (what == "filter" || what == "api"): // not a startup that ends by itself
+		default:
+			fs.add(client.LevelWarn, "Startup", what+": "+waiting[what])
+		}
 	}
 }
 

@@ -35,6 +35,18 @@ func TestFindings(t *testing.T) {
 	}, areas)
 }
 
+func TestFindingsOfAFilterWithReplacedRules(t *testing.T) {
+	t.Parallel()
+	r := ForFilter()
+	r.SetWaiting("rules", "a is active, not b")
+	var areas []string
+	for _, f := range r.Findings(prometheus.NewRegistry()) {
+		require.Equal(t, client.LevelWarn, f.Level)
+		areas = append(areas, f.Area)
+	}
+	require.Equal(t, []string{"Key rules"}, areas)
+}
+
 func TestMerge(t *testing.T) {
 	t.Parallel()
 	ok := func(area string) client.Finding {
