@@ -9,7 +9,7 @@ var (
 	// ErrFenced means that the fencing token changed, or that the stored decided offset or seq
 	// went back because PostgreSQL lost commits. Nothing was written; the session must resolve
 	// its start position again.
-	ErrFenced = errors.New("ledger: fenced: another session took the partition, or PostgreSQL lost commits")
+	ErrFenced = errors.New("ledger: fenced: another session or an operator command replaced the fencing token, or PostgreSQL lost commits")
 	// ErrUnavailable is a connection failure or timeout. Whether the write happened is unknown.
 	ErrUnavailable = errors.New("ledger: unavailable")
 	// ErrLocked means that a lock was not granted within Chunk.LockWait. Nothing was written.

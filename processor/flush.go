@@ -2,6 +2,7 @@ package processor
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"dedupledger/ledger"
@@ -65,7 +66,7 @@ func (s *session) raiseNow(ctx context.Context) {
 }
 
 // flush saves the committed offsets that are ahead of their rows. If the ledger
-// rejects them, another session owns the partition or PostgreSQL lost commits, so
+// rejects them, the fencing token has changed or PostgreSQL lost commits, so
 // the start offsets are resolved again. last skips that at shutdown.
 func (s *session) flush(ctx context.Context, last bool) error {
 	var as []ledger.Advance
@@ -88,6 +89,8 @@ func (s *session) flush(ctx context.Context, last bool) error {
 				p.saved, p.decided, p.freshOuts = p.committed, p.decided.Max(p.committed), false
 			}
 		}
+	case last && errors.Is(err, ledger.ErrFenced): // as after every activation of key rules
+		s.log.Info("the fencing token changed; the next start reads the committed offsets from Kafka")
 	case last:
 		s.log.Warn("saving committed offsets to PostgreSQL failed. No data is at risk: the next start reads them from Kafka", "error", err)
 	default:
