@@ -91,7 +91,7 @@ func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error
 	if err := conn.QueryRowContext(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &left); err != nil {
 		return err
 	}
-	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent, "months_left", left)
+	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent, "indexes_left", left)
 	index = pgx.Identifier{index}.Sanitize()
 	var steps []string
 	if !built {

@@ -116,7 +116,7 @@ func (f *searchFlags) check(key string) error {
 	case key == "*":
 		return errors.New(`"*": a prefix needs at least one character, as in edifact:*`)
 	case f.sha256 != "" && !sha256Hex.MatchString(f.sha256):
-		return fmt.Errorf("--sha256 %q: must be 64 hexadecimal digits", f.sha256)
+		return fmt.Errorf("--sha256 %q: must be 64 hexadecimal digits; tables show only the first 12, and -o csv has all", f.sha256)
 	case f.open != "" && f.open != "drift" && f.open != "invalid":
 		return fmt.Errorf("--open %q: must be drift or invalid", f.open)
 	}
