@@ -25,10 +25,12 @@ from pg_class i join pg_index o on o.indexrelid = i.oid join pg_inherits m on m.
 where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
   and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)`
 
-// The newest of them, whether an earlier run finished building it, and their number.
+// The newest of them, whether an earlier run finished building it, and how many months and parts are left.
 const nextPartSQL = `
-select u.*, exists (select from pg_index where indexrelid = to_regclass(quote_ident(u.part)) and indisvalid), count(*) over ()
-from (` + unindexedMonthsSQL + `) u order by right(u.month, 7) desc, u.parent limit 1`
+with u as (` + unindexedMonthsSQL + `)
+select u.*, exists (select from pg_index where indexrelid = to_regclass(quote_ident(u.part)) and indisvalid),
+       (select count(distinct right(month, 7)) from u), count(*) over ()
+from u order by right(u.month, 7) desc, u.parent limit 1`
 
 // A ledger without rows need not wait for `dedup months ensure` to lose the payload B-tree.
 const dropEmptyTreeSQL = `
@@ -87,11 +89,12 @@ func lockIndexBuild(ctx context.Context, conn *sql.Conn) (needed bool, err error
 func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error {
 	var table, parent, definition, index string
 	var built bool
-	var left int
-	if err := conn.QueryRowContext(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &left); err != nil {
+	var months, indexes int
+	if err := conn.QueryRowContext(ctx, nextPartSQL).Scan(&table, &parent, &definition, &index, &built, &months, &indexes); err != nil {
 		return err
 	}
-	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent, "indexes_left", left)
+	log.InfoContext(ctx, "building an index; it waits for older transactions", "table", table, "index", parent,
+		"months_left", months, "indexes_left", indexes)
 	index = pgx.Identifier{index}.Sanitize()
 	var steps []string
 	if !built {

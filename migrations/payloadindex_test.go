@@ -1,6 +1,8 @@
 package migrations_test
 
 import (
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,7 +33,9 @@ func TestPayloadIndexIsReplacedOnline(t *testing.T) {
 	require.ErrorContains(t, <-done, "again to finish")
 	require.NoError(t, reader.Close(t.Context()))
 
-	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
+	var progress strings.Builder
+	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{Logger: slog.New(slog.NewTextHandler(&progress, nil))}))
+	require.Contains(t, progress.String(), "months_left=1 indexes_left=2", "the oldest month is one month, however many indexes it lacks")
 	require.Equal(t, []string{"btree true"}, column(t, conn, `select distinct substring(d from 'USING (\w+)') || ' ' || indisvalid
 		from pg_index, pg_get_indexdef(indexrelid) d where d like '%dedup_ledger%payload_sha256%'`))
 	require.Len(t, column(t, conn, `select key from dedup_ledger where substr(payload_sha256, 1, 7) = substr(sha256(''), 1, 7)`), 8)
