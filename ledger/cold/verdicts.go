@@ -19,7 +19,6 @@ with q as not materialized (select $1::text::uuid topic, $2::timestamptz since),
 x as (select generate_subscripts($3::integer[], 1) i, unnest($3::integer[]) part, unnest($4::integer[]) epoch, unnest($5::bigint[]) o,
              unnest($6::bigint[]) h, unnest($7::text[]) scope, unnest($8::text[]) key, unnest($9::bytea[]) payload) `
 	sameOrigin = ` d.origin_topic = q.topic and d.origin_partition = x.part and d.origin_epoch = x.epoch and d.origin_offset = x.o `
-	rowColumns = `, split_part(d.scope, ':', 1) || ':' || d.flow, coalesce(d.alias_of, d.key), d.first_seen_at, d.expires_at `
 	noRow      = `, '', '', now(), now() `
 
 	withoutOutputSQL = `
@@ -32,14 +31,16 @@ where g.id is not null or ((x.epoch, x.o) < (p.w_epoch, p.w_offset)) is not true
 
 	// The index dedup_ledger_origin finds a record's row whatever the key rules were.
 	blocksSQL = `, candidates as materialized (
-    select d.* from q, (select distinct part, o / 256 as block from x) y, lateral (
-        select d.* from dedup_ledger d
+    select y.part, d.* from q, (select distinct part, o / 256 as block from x) y, lateral (
+        select d.origin_epoch, d.origin_offset, d.scope, d.flow, d.key, d.first_seen_at, d.expires_at from dedup_ledger d
         where uuid_hash_extended(d.origin_topic, d.origin_partition) / 2 + d.origin_offset / 256 = uuid_hash_extended(q.topic, y.part) / 2 + y.block
           and d.origin_topic = q.topic and d.origin_partition = y.part and d.alias_of is null `
 	ownInBlocks = ` offset 0) d)
-select x.i, 'NEW'` + rowColumns + `from q, x, candidates d where` + sameOrigin
+select x.i, 'NEW', split_part(d.scope, ':', 1) || ':' || d.flow, d.key, d.first_seen_at, d.expires_at
+from x join candidates d on d.origin_offset = x.o and d.part = x.part and d.origin_epoch = x.epoch`
 
-	ownRowSQL = blocksSQL + `and d.first_seen_at >= q.since and (d.closed_by is null or d.closed_by = 'reopened')` + ownInBlocks
+	usualRow  = `d.first_seen_at >= q.since and (d.closed_by is null or d.closed_by = 'reopened')`
+	ownRowSQL = blocksSQL + `and ` + usualRow + ownInBlocks
 
 	// By payload hash. Without its row, a correction has no window and no verdict.
 	correctionSQL = `, events as materialized (
@@ -62,7 +63,7 @@ select x.i, e.status` + noRow + `from q, x, lateral (
     select d.status from dedup_sighting d where d.state is not null and` + sameOrigin + `limit 1) e`
 
 	// After the events, a row counts even if it was closed or is older than expected.
-	anyOwnRowSQL = blocksSQL + `and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
+	anyOwnRowSQL = blocksSQL + `and not (` + usualRow + `) and coalesce(d.closed_by, '') not in ('output.rejected', 'orphan')
           and (d.closed_by is distinct from 'learned' or not exists ( -- recovery may have made it a duplicate
               select from dedup_sighting s where s.scope = d.scope and s.key = d.key and s.origin_topic = d.origin_topic
                 and s.origin_partition = d.origin_partition and s.origin_epoch = d.origin_epoch and s.origin_offset = d.origin_offset))` + ownInBlocks
@@ -165,9 +166,10 @@ func (v *verdictLookup) params(keys bool) (open []int, args []any) {
 		if len(r.Keys) > 0 {
 			key = r.Keys[0]
 		}
-		open, topic, digests = append(open, i), r.Origin.Topic, append(digests, key.Digest())
+		open, topic = append(open, i), r.Origin.Topic
 		partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
 		if keys {
+			digests = append(digests, key.Digest())
 			scopes, texts, payloads = append(scopes, key.Scope), append(texts, key.Key), append(payloads, r.PayloadSHA256[:])
 		}
 	}
@@ -184,7 +186,7 @@ func (v *verdictLookup) lookUpEach(ctx context.Context, tx pgx.Tx, statements ..
 }
 
 func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error {
-	open, args := v.params(sql != withoutOutputSQL && sql != ownRowSQL) // these two see every record and need no text
+	open, args := v.params(sql != withoutOutputSQL && sql != ownRowSQL) // these two see every record and need no key
 	if len(open) == 0 {
 		return nil
 	}
