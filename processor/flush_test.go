@@ -3,6 +3,7 @@ package processor
 import (
 	"context"
 	"log/slog"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -44,4 +45,29 @@ func TestAFlushIsWrittenOnce(t *testing.T) {
 	p.markCommitted(at(0, 6), ledger.Outputs{cleanTopic: {0: 8}})
 	require.NoError(t, s.flush(t.Context(), false))
 	require.Equal(t, 2, l.flushed)
+}
+
+// refusedFlushes fails every flush with err.
+type refusedFlushes struct {
+	*memLedger
+	err error
+}
+
+func (r refusedFlushes) Flush(context.Context, []ledger.Advance) error { return r.err }
+
+// Every activation of key rules fences the filters that it stops, so that is no reason to warn.
+func TestTheLastFlushWarnsUnlessItWasFenced(t *testing.T) {
+	t.Parallel()
+	for err, level := range map[error]string{ledger.ErrFenced: "level=INFO", ledger.ErrUnavailable: "level=WARN"} {
+		p := &part{topicPartition: topicPartition{rawTopic, 0}}
+		p.start(at(0, 5), ledger.Outputs{cleanTopic: {0: 7}})
+		var logged strings.Builder
+		s := &session{
+			cfg: &Config{Ledger: Ledger{Positions: refusedFlushes{newMemLedger(), err}}}, state: &sessionState{},
+			log: slog.New(slog.NewTextHandler(&logged, nil)), parts: map[topicPartition]*part{p.topicPartition: p},
+		}
+		require.NoError(t, s.flush(t.Context(), true))
+		require.Contains(t, logged.String(), level)
+		require.Equal(t, 1, strings.Count(logged.String(), "level="))
+	}
 }
