@@ -94,7 +94,7 @@ processor:
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
   batch_records: 0                        # Maximum records per Kafka transaction, up to 10000. 0: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB
   chunk_records: 0                        # Maximum records per registration statement, up to 2000. Bounds how long a ledger scope is locked. 0: 500 under entry: both, else 2000
-  batch_wait: 25ms                        # Maximum wait to fill a batch, 1ms to 5s
+  batch_wait: 18ms                        # Maximum wait to fill a batch, 1ms to 5s
   stall_exit: 5m                          # Exit after this long without progress while PostgreSQL is reachable, so that the platform restarts the process
   shutdown_grace: 25s                     # Time to finish the current batch after SIGTERM
 redis:
