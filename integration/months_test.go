@@ -39,3 +39,19 @@ func TestMonths(t *testing.T) {
 	require.Equal(t, []int{1, 0, 7}, []int{len(done.Made), len(done.Dropped), len(done.Indexed)})
 	require.Equal(t, 8, strings.Count(b.command(t, nil, "months", "list", "-o", "json"), `"prefixIndex": "yes"`))
 }
+
+// The daily job often runs with the owner's URL and no configuration file.
+func TestOnlyAnExplicitClosedDropsThePayloadTree(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Unprepared: true})
+	require.NoError(t, os.WriteFile(b.config, []byte(`postgres: {url: "`+b.db.OwnerURL+`"}`), 0o600))
+	b.migrate(t)
+	trees := func(env ...string) int {
+		b.command(t, env, "months", "ensure")
+		return strings.Count(b.command(t, nil, "months", "list", "-o", "csv"), ",btree\n")
+	}
+	require.Equal(t, 4, trees("DEDUP_MONTHS_PAYLOAD_INDEX=all"))
+	require.Equal(t, 4, trees("DEDUP_MONTHS_AHEAD=4"), "the new month has the bloom index")
+	require.Contains(t, b.try(t, nil, "months", "ensure").stderr, "months.payload_index: closed")
+	require.Zero(t, trees("DEDUP_MONTHS_PAYLOAD_INDEX=closed"))
+}

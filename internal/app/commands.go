@@ -49,11 +49,14 @@ func ListMonths(ctx context.Context, cfg *config.Config, log *slog.Logger) ([]le
 	return months, ExplainPostgres(cfg.Postgres, err)
 }
 
-// EnsureMonths creates the partitions and prefix indexes that cfg.Months requires,
+// EnsureMonths creates the partitions and search indexes that cfg.Months requires,
 // reporting progress to say.
 func EnsureMonths(ctx context.Context, cfg *config.Config, say func(string, ...any), log *slog.Logger) (*ledger.Ensured, error) {
-	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log),
-		cold.Upkeep{Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all", PayloadAll: cfg.Months.PayloadIndex == "all", Say: say})
+	_, chosen := cfg.Places["months.payload_index"] // a run without the configuration file must not undo "all"
+	done, err := cold.Ensure(ctx, commandConfig(cfg, "dedup months", log), cold.Upkeep{
+		Ahead: cfg.Months.Ahead, IndexAll: cfg.Months.PrefixIndex == "all",
+		PayloadAll: cfg.Months.PayloadIndex == "all", KeepPayloadTrees: !chosen, Say: say,
+	})
 	return done, ExplainPostgres(cfg.Postgres, err)
 }
 

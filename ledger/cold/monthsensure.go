@@ -17,7 +17,9 @@ type Upkeep struct {
 	IndexAll bool // prefix indexes for all months, not only for closed ones
 	// PayloadAll gives all months a payload B-tree. Otherwise only closed ones have it.
 	PayloadAll bool
-	Every      time.Duration // between two reports on a build; 0 means 5 s
+	// KeepPayloadTrees leaves an open month the B-tree that an earlier run with PayloadAll built.
+	KeepPayloadTrees bool
+	Every            time.Duration // between two reports on a build; 0 means 5 s
 	// Say receives progress lines, never concurrently.
 	Say func(format string, args ...any)
 }

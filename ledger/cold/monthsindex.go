@@ -75,7 +75,11 @@ func (k *monthMaintainer) indexMonth(ctx context.Context, m *listed) error {
 		}
 	}
 	wanted, other := payloadBloom, payloadTree
-	if closed || k.PayloadAll {
+	switch {
+	case closed || k.PayloadAll:
+		wanted, other = other, wanted
+	case k.KeepPayloadTrees && m.valid[payloadTree.suffix]:
+		k.Say("%s: keeping the payload B-tree; months.payload_index: closed drops it", m.Name)
 		wanted, other = other, wanted
 	}
 	if !m.valid[wanted.suffix] {
