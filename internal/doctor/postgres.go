@@ -66,8 +66,8 @@ const (
 
 // Judge reports unsafe or slow settings.
 func (s *Server) Judge() (fs Findings) {
-	set := func(name, value string) string {
-		return fmt.Sprintf("set the parameter %[1]s to %[2]s in your provider's settings, or as a superuser: alter system set %[1]s = '%[2]s'; select pg_reload_conf()", name, value)
+	set := func(name, value string) string { // ALTER SYSTEM fails in a -c with two statements
+		return fmt.Sprintf("set the parameter %[1]s to %[2]s in your provider's settings, or as a superuser: psql -c \"alter system set %[1]s = '%[2]s'\" -c 'select pg_reload_conf()'", name, value)
 	}
 	if s.Number < oldestPostgres {
 		fs.add(Fail, areaPostgres, "upgrade it", "version %s: PostgreSQL 15 or later is needed", s.Version)
@@ -111,7 +111,8 @@ func (s *Server) judgeIndexes(fs *Findings) {
 		fs.add(Warn, areaPostgres, fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", (s.KeyIndexes+s.KeyIndexes/4)>>30+1),
 			"shared_buffers %s: each new key reads the key indexes of this month and the last, which have %s", bytes(s.SharedBuffers), bytes(s.KeyIndexes))
 	case s.SharedBuffers < leastSharedBuffers:
-		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL", "shared_buffers %s: the indexes of the newest months should fit", bytes(s.SharedBuffers))
+		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL",
+			"shared_buffers %s is at most PostgreSQL's default: the key indexes of two months should fit, at about 35 MB per million messages", bytes(s.SharedBuffers))
 	}
 	if s.SharedPayloadTree {
 		fs.add(Warn, areaPostgres, "once all processes are upgraded, run dedup months ensure as the schema owner", "every month has the payload B-tree of an older release: it slows registration and enlarges the WAL")
