@@ -51,7 +51,7 @@ func TestUsage(t *testing.T) {
 		{"migrate", "dedup: missing command; use one of plan, status, up\nSee 'dedup migrate --help'.\n"},
 		{"migrate upp", "dedup: unknown command \"upp\"; did you mean up?\nSee 'dedup migrate --help'.\n"},
 		{"migrate up now", "dedup: unknown command \"now\" for \"dedup migrate up\"\nSee 'dedup migrate up --help'.\n"},
-		{"migrate up --lock-timeout 60", "not a duration; write a number with ms, s, m, h, d or y (10ms to 10m)"},
+		{"migrate up --lock-timeout 60", "not a duration; write a whole number with ms, s, m, h, d or y (10ms to 10m)"},
 		{"key", "dedup: expected at least one FILE, or - for stdin\nSee 'dedup key --help'.\n"},
 		{"key --bogus -", "dedup: unknown flag: --bogus\nSee 'dedup key --help'.\n"},
 		{"key --format odette -", "dedup: --format: unknown extractor \"odette\"; known: " + strings.Join(msgkey.Names(), " ") + "\n"},

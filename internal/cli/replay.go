@@ -42,8 +42,8 @@ func newReplay(p *program) *cobra.Command {
 		Use:   "replay (--topic RAW (--since TIME | --offsets RANGE) | --id ID | --list) --reason WHY",
 		Short: "send what was NEW or released in a range of a raw topic again",
 		Long: "Sends each selected record once per --id. The range is fixed at the first start, and the same command\n" +
-			"or --id alone resumes after a crash, Ctrl-C or --cancel. The exit code is 1 unless every record was\n" +
-			"judged and the replay is done. Needs the filter's configuration and Kafka ACLs.",
+			"or --id with --reason resumes after a crash, Ctrl-C or --cancel. The exit code is 1 unless every record\n" +
+			"was judged and the replay is done. Needs the filter's configuration and Kafka ACLs.",
 		Example: "  dedup replay --topic raw-ingest.as2 --since 2026-11-28 --until 2026-11-29 --tenant acme --dry-run\n" +
 			"  dedup replay --topic raw-ingest.as2 --offsets 3:100-250 --id INC-91 --reason 'clean was deleted'",
 		Annotations: map[string]string{heading: underAct, opens: opensAll},
@@ -81,7 +81,7 @@ func (r *replayCommand) parse(c *cobra.Command) (err error) {
 	case r.cancel && r.q.ID == "":
 		return usage(c, errors.New("--cancel needs --id"))
 	case !r.cancel && !r.resume && s.Topic == "":
-		return usage(c, errors.New("--topic is missing: name a raw topic, or resume a replay with --id alone"))
+		return usage(c, errors.New("--topic is missing: name a raw topic, or resume a replay with --id and --reason"))
 	case r.rate != "":
 		if r.q.Rate, err = setting.ParseRate(r.rate); err != nil {
 			return usage(c, fmt.Errorf("--rate %q: %w", r.rate, err))
@@ -132,7 +132,7 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	}
 	switch {
 	case v.State != client.ReplayDone && v.State != client.ReplayDryRun:
-		return fmt.Errorf("replay %s is incomplete; the same command resumes it, as does --id alone", v.ID)
+		return fmt.Errorf("replay %s is incomplete; the same command resumes it, as does --id with --reason", v.ID)
 	case v.Counts.Unjudged > 0:
 		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
 	case v.Counts == client.ReplayCounts{}:

@@ -47,7 +47,7 @@ func Duration(text string) (time.Duration, error) {
 	if meant := guessDuration(text); meant != "" {
 		return 0, fmt.Errorf("%w; write %s", errNotDuration, meant)
 	}
-	return 0, fmt.Errorf("%w; write a number with ms, s, m, h, d or y", errNotDuration)
+	return 0, fmt.Errorf("%w; write a whole number with ms, s, m, h, d or y", errNotDuration)
 }
 
 // DurationWithin is Duration with bounds, which its error names.

@@ -27,7 +27,7 @@ func TestDuration(t *testing.T) {
 
 func TestDurationErrorSaysWhatWasMeant(t *testing.T) {
 	t.Parallel()
-	const unknown = "not a duration; write a number with ms, s, m, h, d or y"
+	const unknown = "not a duration; write a whole number with ms, s, m, h, d or y"
 	for text, want := range map[string]string{
 		"60 days": "not a duration; write 60d", "2 weeks": "not a duration; write 14d", "1h30m": "not a duration; write 90m",
 		"30S": "not a duration; write 30s", "5 min": "not a duration; write 5m", "1.5s": "not a duration; write 1500ms",
