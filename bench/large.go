@@ -85,6 +85,7 @@ func (g *growing) compareWAL(ctx context.Context) error {
 		{inFiveMinutes, "off", "closed"},
 		{inThirtyMinutes, "off", "closed"},
 		{inThirtyMinutes, "lz4", "closed"},
+		{inFiveMinutes, "off", "all"},
 		{inThirtyMinutes, "off", "all"},
 	} {
 		owner := []string{"DEDUP_POSTGRES_URL=" + g.large.db.OwnerURL, "DEDUP_MONTHS_PAYLOAD_INDEX=" + c.index}
