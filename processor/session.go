@@ -148,7 +148,7 @@ func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 	// The kafka_* metrics are unregistered when the client closes, so a rebuilt
 	// session can register them again.
 	opts = append(opts, kgo.WithHooks(kprom.NewMetrics("kafka", kprom.Registerer(p.cfg.Registry), kprom.WithClientLabel())))
-	opts = append(opts, p.budget.Options()...)
+	opts = append(opts, p.budget.PartOptions(inFlight)...)
 	if p.cfg.Static {
 		c.instance = &id
 		opts = append(opts, kgo.InstanceID(id))

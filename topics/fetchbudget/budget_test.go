@@ -52,7 +52,8 @@ func TestBacklogArrivesWholeInBoundedPolls(t *testing.T) {
 	services, err := devservices.Start(t.Context(), devservices.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, services.Close()) })
-	drain(t, services.KafkaBrokers, true)
+	drain(t, services.KafkaBrokers, true, 1)
+	drain(t, services.KafkaBrokers, true, 3)
 }
 
 // No aborts here: kfake omits aborted transactions from a response that is full.
@@ -61,10 +62,10 @@ func TestBrokersTakeTurns(t *testing.T) {
 	cluster, err := kfake.NewCluster(kfake.NumBrokers(3))
 	require.NoError(t, err)
 	defer cluster.Close()
-	drain(t, cluster.ListenAddrs(), false)
+	drain(t, cluster.ListenAddrs(), false, 1)
 }
 
-func drain(t *testing.T, brokers []string, aborts bool) {
+func drain(t *testing.T, brokers []string, aborts bool, parts int64) {
 	t.Helper()
 	seeds, topic := kgo.SeedBrokers(brokers...), "budget-"+uuid.NewString()
 	adm, err := kadm.NewOptClient(seeds)
@@ -74,8 +75,8 @@ func drain(t *testing.T, brokers []string, aborts bool) {
 	require.NoError(t, err)
 	defer func() { _, _ = adm.DeleteTopic(t.Context(), topic) }()
 	want := backlog(t, seeds, topic, aborts)
-	budget := New(3 * recordSize)
-	cl, err := budget.NewClient(seeds, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(50*time.Millisecond))
+	cl, err := kgo.NewClient(append(New(parts*3*recordSize).PartOptions(parts),
+		seeds, kgo.ConsumeTopics(topic), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(50*time.Millisecond))...)
 	require.NoError(t, err)
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -32,6 +32,7 @@ type response struct {
 // consumer accounts for one client through franz-go's hooks.
 type consumer struct {
 	budget                 *Budget
+	parts                  int64 // see PartOptions
 	client                 *kgo.Client
 	maxFetch, maxPartition int32 // as configured
 	closed                 sync.Once
@@ -79,7 +80,7 @@ func (c *consumer) OnBrokerWrite(broker kgo.BrokerMetadata, key int16, _ int, _,
 // resize sets the fetch size. It alone bounds uncompressed batches, which do not pass
 // through Decompress.
 func (c *consumer) resize(n int64) {
-	perBroker := c.budget.Share() / int64(max(1, len(c.responses)))
+	perBroker := c.limit() / int64(max(1, len(c.responses)))
 	c.fetch = min(int64(c.maxFetch), max(minFetch, min(n, perBroker)))
 	size := int32(c.fetch) //nolint:gosec // at most maxFetch
 	c.client.UpdateFetchMaxBytes(size, min(size, c.maxPartition))
@@ -122,12 +123,12 @@ func (c *consumer) Decompress(src []byte, codec kgo.CompressionCodecType) ([]byt
 	return codecs.Decompress(src, codec)
 }
 
-// awaitRoom reports whether the consumer is below its share. It waits while a poll
+// awaitRoom reports whether the consumer is below its limit. It waits while a poll
 // can make room, which gives each broker a turn and avoids a busy loop of fetches.
 func (c *consumer) awaitRoom() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for deadline := c.waitUntil; c.held() > c.budget.Share(); {
+	for deadline := c.waitUntil; c.held() > c.limit(); {
 		wait, released := time.Until(deadline), c.released
 		if wait <= 0 || c.client.BufferedFetchRecords() == 0 {
 			c.deferred = true
@@ -142,6 +143,8 @@ func (c *consumer) awaitRoom() bool {
 	}
 	return true
 }
+
+func (c *consumer) limit() int64 { return c.budget.Share() / c.parts }
 
 func (c *consumer) held() (bytes int64) {
 	for _, r := range c.responses {
