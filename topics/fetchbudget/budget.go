@@ -47,8 +47,8 @@ func (b *Budget) Share() int64 { return b.bytes / (2 * max(1, b.consumers.Load()
 // Options returns the options for one client. They must not be reused.
 func (b *Budget) Options() []kgo.Opt { return b.PartOptions(1) }
 
-// PartOptions is Options for a client whose caller holds several polls at once. The client
-// buffers only one of so many parts of its share.
+// PartOptions is Options for a client whose caller holds several polls at once. With parts = 3,
+// the client buffers a third of its share.
 func (b *Budget) PartOptions(parts int64) []kgo.Opt {
 	c := &consumer{budget: b, parts: max(1, parts), responses: map[int32]response{}, released: make(chan struct{})}
 	return []kgo.Opt{
