@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -397,14 +398,15 @@ func TestHotCaller(t *testing.T) {
 func TestRepeatsForget(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines, c.Early, c.Every = 2, 3, time.Second })
+		// No early flush: one could count "a" and "b" before the outage begins.
+		r, c := repeats(t, func(c *ledger.RepeatsConfig) { c.Lines, c.Early, c.Every = 2, math.MaxInt, time.Second })
 		for _, key := range []string{"a", "b", "c", "d", "e"} {
 			take(r, key, firstSeen)
 			require.NoError(t, r.Before(t.Context(), apiCall(key).Keys))
 		}
 		require.Equal(t, []int64{2, 1}, []int64{take(r, "b", firstSeen), take(r, "a", firstSeen)})
 		c.failWith(ledger.ErrUnavailable)
-		<-time.After(time.Minute)
+		<-time.After(time.Minute + time.Second/2) // between two periodic flushes
 		c.failWith(nil)
 		require.NoError(t, r.Before(t.Context(), apiCall("b").Keys))
 		require.Equal(t, []int64{3, 1}, []int64{take(r, "b", firstSeen), take(r, "e", firstSeen)})
