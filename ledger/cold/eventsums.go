@@ -49,8 +49,8 @@ where (select true from dedup_sighting d where d.seen_at >= r.since and d.seen_a
 order by t.day desc limit 1`
 
 // Adds the events from $2 to $3 to the sums of the day $1. $4 is query.FrequentKey. Only today and
-// yesterday get hours. A row that began in the range has no earlier events, so it is not looked up.
-// The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
+// yesterday get hours. Only an event without a number needs its row, whose lookup would be most of
+// the work. The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
 var addSumsSQL = `
 with s as (
     insert into dedup_sum_day (day, summed_to, hourly) values ($1, $3, $1::timestamptz > now() - interval '48 hours')
@@ -66,10 +66,12 @@ partners as (
     on conflict on constraint dedup_sum_partner_pkey do update
     set resends = p.resends + excluded.resends, drifts = p.drifts + excluded.drifts, dead_letters = p.dead_letters + excluded.dead_letters)
 insert into dedup_sum_key as k (day, scope, key, row_first_seen_at, events)
-select $1, x.*
-from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as events from dedup_sighting d
-      where d.seen_at >= $2 and d.seen_at < $3 and d.row_first_seen_at is not null and d.status in ('SEEN', 'DRIFT') group by 1, 2, 3 offset 0) x
-where x.events >= $4::bigint or (x.first < $2 or x.first >= $3) and coalesce((
+select $1, x.scope, x.key, x.first, x.events
+from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as events, max(d.retry_number) as number
+      from dedup_sighting d
+      where d.seen_at >= $2 and d.seen_at < $3 and d.row_first_seen_at is not null and d.status in ('SEEN', 'DRIFT')
+        and (d.retry_number >= $4::bigint or d.retry_number is null) group by 1, 2, 3 offset 0) x
+where x.number is not null or x.events >= $4 or coalesce((
     select bool_or(l.retry_count >= $4) from dedup_ledger l
     where l.first_seen_at = x.first
       and l.h = ('x' || left(encode(sha256(convert_to(x.scope, 'UTF8') || '\x00'::bytea || convert_to(x.key, 'UTF8')), 'hex'), 16))::bit(64)::bigint), true)

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/review"
@@ -158,7 +159,47 @@ func TestLoopThatBeganWithItsRow(t *testing.T) {
 	b.exec(`update dedup_ledger set first_seen_at = $2 where key = $1`, key, first)
 	b.exec(`update dedup_sighting set row_first_seen_at = $2 where key = $1`, key, first)
 	b.requireSameAnswers()
-	require.Equal(t, "11", b.one(`select sum(events) from dedup_sum_key where key = '`+key+`'`))
+	require.Equal(t, "20", b.one(`select sum(events) from dedup_sum_key where key = '`+key+`'`))
+}
+
+func TestNumberedEventsAreSummedWithoutTheirRows(t *testing.T) {
+	t.Parallel()
+	b := newSummedLedger(t)
+	b.add(20, 80, 30, "acme:edi", "edifact:EXACTLY/H/1", "SEEN")
+	b.exec(`update dedup_sighting s set retry_number = n.number
+		from (select scope, key, seen_at, row_number() over (partition by scope, key order by seen_at) as number from dedup_sighting) n
+		where (s.scope, s.key, s.seen_at) = (n.scope, n.key, n.seen_at) and s.status <> 'INVALID'`)
+	b.requireSameAnswers()
+	const summed = `select sum(events) from dedup_sum_key where key = 'edifact:EXACTLY/H/1' or key like 'edifact:P1/%'`
+	require.Equal(t, "11", b.one(summed))
+
+	b.exec(`update dedup_ledger set retry_count = 1000`) // a lookup would find every row frequent
+	b.exec(`delete from dedup_sum_day`)
+	require.NoError(t, b.l.SumEvents(t.Context()))
+	require.Equal(t, "11", b.one(summed))
+}
+
+func TestEventsAreNumberedUntilTheyMove(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	numbers := func(key string) string {
+		return b.one(`select string_agg(coalesce(retry_number::text, '?'), ' ' order by seen_at, origin_offset) from dedup_sighting where key = '` + key + `'`)
+	}
+	s := b.session(1, 0)
+	s.run(rec{offset: 0, key: "k", payload: "a"}, rec{offset: 1, key: "k", payload: "a"}, rec{offset: 2, key: "k", payload: "b"})
+	s.run(rec{offset: 3, key: "k", payload: "a"}, rec{offset: 4, key: "k", payload: "a"})
+	require.Equal(t, "1 2 3 4", numbers("k"))
+
+	b.exec(`update dedup_sighting set state = 'dismissed', row_key = row_key where status = 'DRIFT'`)
+	b.exec(`update dedup_sighting set row_key = 'other' where origin_offset = 3`)
+	b.exec(`update dedup_sighting set row_first_seen_at = seen_at + interval '1 second' where origin_offset = 4`)
+	require.Equal(t, "1 2 ? ?", numbers("k"))
+
+	b.asked(ask{key: "api", payload: "a", attempt: "1"})
+	b.asked(ask{key: "api", payload: "a", attempt: "2"})
+	_, err := b.l.Repeat(t.Context(), &ledger.RepeatFlush{Process: uuid.New(), Number: 1, Rows: []ledger.RepeatedRow{b.repeated("api", 2, 0)}})
+	require.NoError(t, err)
+	require.Equal(t, "{1,2,3}", b.one(`select array_agg(retry_number order by retry_number)::text from dedup_sighting where key = 'api'`))
 }
 
 func TestSumsOfEventsAreExtended(t *testing.T) {

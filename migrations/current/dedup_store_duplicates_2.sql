@@ -44,11 +44,12 @@ begin
     -- The ordinal includes the events that this chunk moved to the row.
     insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, status, state, reason,
                                 origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
-                                scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode)
+                                scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode, retry_number)
     select p_at, v.row_first, v.row_key, v.matched, v.status, case when v.status <> 'SEEN' then 'open' end, v.reason,
            p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
            coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'),
-           case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end
+           case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end,
+           case when v.adds then v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) end
     from (select x.*, row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
           from unnest(p_verdicts) x where x.adds or x.status = 'INVALID') v,
          lateral (select (p_lines[v.line]).*) l
