@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
@@ -14,6 +15,7 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/fetchbudget"
 )
 
 const overlapBatch = 10
@@ -142,4 +144,50 @@ func checkAgeAndLag(t *testing.T, failFrom int64) {
 	got := <-gauges
 	require.Positive(t, got["dedup_oldest_unprocessed_seconds"])
 	require.InDelta(t, 47-failFrom, got["dedup_lag_records"], 0, "45 records and two markers")
+}
+
+// clientBuffer is a hook that finds the most records that the Kafka client kept of one fetch.
+type clientBuffer struct {
+	mu        sync.Mutex
+	now, most int
+}
+
+func (c *clientBuffer) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _, _ time.Duration, _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if key == kmsg.Fetch.Int16() {
+		c.now = 0
+	}
+}
+
+func (c *clientBuffer) OnFetchRecordBuffered(*kgo.Record) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.now++
+	c.most = max(c.most, c.now)
+}
+
+func TestClientBuffersTheBytesOfOneBatchInFlight(t *testing.T) {
+	t.Parallel()
+	const size, perBatch = 200 << 10, 4
+	b, want, buffer := setup(t), map[string]int{}, &clientBuffer{}
+	cl, err := kgo.NewClient(kgo.SeedBrokers(b.cluster.ListenAddrs()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+	require.NoError(t, err)
+	defer cl.Close()
+	for i := range 2 * inFlight * perBatch { // so compressible that one response has them all
+		key := strconv.Itoa(i)
+		want[cleanTopic+" "+key] = 1
+		require.NoError(t, cl.ProduceSync(t.Context(), &kgo.Record{
+			Topic: rawTopic, Key: []byte("large:as2"), Value: make([]byte, size), Headers: []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte(key)}},
+		}).FirstErr())
+	}
+	stop := b.start(func(c *Config) {
+		c.FetchBudget = fetchbudget.New(2*inFlight*perBatch*size)
+		c.ClientOptions = append(c.ClientOptions, kgo.WithHooks(buffer))
+	})
+	require.Equal(t, want, b.read(len(want)))
+	stop()
+	require.Positive(t, buffer.most)
+	require.LessOrEqual(t, buffer.most, perBatch)
 }
