@@ -24,6 +24,13 @@ const (
 	otherLabel     = "other"
 )
 
+// A check reads the last hour's duplicates, of which a backlog can leave millions. The next one
+// therefore starts no sooner than restFactor times its duration, up to longestRest.
+const (
+	restFactor  = 50
+	longestRest = 10 * time.Minute
+)
+
 // LoopStore holds the monitor's lease and state, and the counts it reads.
 type LoopStore interface {
 	AcquireMonitorLease(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LoopMonitorState, now time.Time, held bool, err error)
@@ -45,6 +52,7 @@ type RetryLoops struct {
 	open      *prometheus.GaugeVec
 	loops     *prometheus.GaugeVec
 	held      time.Time // local time of the last lease renewal; zero if not held
+	restUntil time.Time
 }
 
 // NewRetryLoops registers the monitor's metrics. threshold is duplicates per key and hour.
@@ -90,20 +98,24 @@ func (o *RetryLoops) check(ctx context.Context) error {
 	case err != nil && time.Since(o.held) < leaseIntervals*o.interval:
 		return err
 	case err != nil || !held:
-		o.held = time.Time{}
+		o.held, o.restUntil = time.Time{}, time.Time{}
 		o.open.Reset()
 		o.loops.Reset()
 		return err
 	}
-	o.held = began
+	if o.held = began; began.Before(o.restUntil) {
+		return nil
+	}
 	open, err := o.ledger.OpenItems(ctx)
 	if err != nil {
 		return err
 	}
+	asked := time.Now()
 	resent, err := o.ledger.Resent(ctx, now, o.threshold, seen.Watched)
 	if err != nil {
 		return err
 	}
+	o.restUntil = began.Add(min(restFactor*time.Since(asked), longestRest))
 	hours, err := o.ledger.FlowHours(ctx, now, ledger.StormLeast/2)
 	if err != nil {
 		return err

@@ -1,9 +1,15 @@
 package monitor
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/google/uuid"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/ledger"
@@ -38,4 +44,44 @@ func TestOpenSeries(t *testing.T) {
 	require.Len(t, series, maxTenants+1)
 	require.Equal(t, int64(9), series[[2]string{"big", "drift"}])
 	require.Equal(t, int64(2), series[[2]string{"other", "invalid"}])
+}
+
+// slowLoops is a ledger whose list of resent keys takes a while.
+type slowLoops struct {
+	takes          time.Duration
+	checks, leases int
+}
+
+func (s *slowLoops) AcquireMonitorLease(context.Context, uuid.UUID, time.Duration) (*ledger.LoopMonitorState, time.Time, bool, error) {
+	s.leases++
+	return &ledger.LoopMonitorState{}, time.Now(), true, nil
+}
+
+func (s *slowLoops) Resent(context.Context, time.Time, int64, []ledger.Watched) ([]ledger.Resent, error) {
+	s.checks++
+	<-time.After(s.takes)
+	return nil, nil
+}
+
+func (*slowLoops) SaveMonitorState(context.Context, uuid.UUID, *ledger.LoopMonitorState) error {
+	return nil
+}
+func (*slowLoops) ReleaseMonitorLease(context.Context, uuid.UUID) error  { return nil }
+func (*slowLoops) OpenItems(context.Context) ([]ledger.OpenItems, error) { return nil, nil }
+func (*slowLoops) FlowHours(context.Context, time.Time, int64) ([]ledger.FlowHours, error) {
+	return nil, nil
+}
+
+func TestSlowChecksForLoopsComeLessOften(t *testing.T) {
+	t.Parallel()
+	for takes, inAnHour := range map[time.Duration]int{100 * time.Millisecond: 120, 2 * time.Second: 30, 20 * time.Second: 6} {
+		synctest.Test(t, func(t *testing.T) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Hour-time.Second)
+			defer cancel()
+			store := &slowLoops{takes: takes}
+			NewRetryLoops(store, 20, 30*time.Second, prometheus.NewRegistry(), slog.New(slog.DiscardHandler)).Run(ctx)
+			require.Equal(t, inAnHour, store.checks, takes)
+			require.Equal(t, 120, store.leases, "no other process takes over meanwhile")
+		})
+	}
 }

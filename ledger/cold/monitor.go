@@ -78,12 +78,20 @@ func (l *Ledger) ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) erro
 	return nil
 }
 
-// The sightings of the last hour ($1 to $2), by an index on their time.
+const (
+	hoursEventsSQL = `dedup_sighting d where d.seen_at > $1 and d.seen_at <= $2 and d.status in ('SEEN', 'DRIFT') and d.row_first_seen_at is not null`
+	keyHashSQL     = `hashtext(d.scope) # hashtext(coalesce(d.row_key, d.key))`
+)
+
+// The keys with $3 events from $1 to $2. Nearly all keys have one, so a first pass counts hashes,
+// which sort much faster than whole events. The second groups only the keys that it found.
+// IS TRUE makes that a hashed subplan, whatever the statistics say.
 const resentSQL = `
+with frequent as (select x.hash from (select ` + keyHashSQL + ` as hash from ` + hoursEventsSQL + ` order by 1) x group by 1 having count(*) >= $3)
 select d.scope, coalesce(d.row_key, d.key), (array_agg(d.flow order by d.seen_at desc))[1], max(d.row_first_seen_at),
        count(*), min(d.seen_at), max(d.seen_at)
-from dedup_sighting d
-where d.seen_at > $1 and d.seen_at <= $2 and d.status in ('SEEN', 'DRIFT') and d.row_first_seen_at is not null
+from ` + hoursEventsSQL + ` and exists (select from frequent)
+  and ((` + keyHashSQL + `) in (select hash from frequent)) is true
 group by 1, 2 having count(*) >= $3
 order by 5 desc, 1, 2 limit $4`
 

@@ -189,3 +189,20 @@ func (b *bundle) others(table, plan string, from, to time.Time) (found []string)
 	require.NoError(b, rows.Err())
 	return found
 }
+
+func TestResentCountsAKeyAcrossItsRows(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	for i := range int64(3) { // each window has one duplicate
+		b.exec(`update dedup_ledger set expires_at = clock_timestamp()`)
+		require.Equal(t, []string{"NEW", "SEEN", "NEW", "SEEN"}, s.run(
+			rec{offset: 4 * i, key: "k", payload: "a"}, rec{offset: 4*i + 1, key: "k", payload: "a"},
+			rec{offset: 4*i + 2, scope: fmt.Sprintf("other%d:as2", i), key: "k", payload: "a"},
+			rec{offset: 4*i + 3, scope: fmt.Sprintf("other%d:as2", i), key: "k", payload: "a"}))
+	}
+	seen, err := b.l.Resent(t.Context(), b.now(), 3, nil)
+	require.NoError(t, err)
+	require.Len(t, seen, 1)
+	require.Equal(t, []any{"t1:as2", int64(3)}, []any{seen[0].Scope, seen[0].Sightings})
+}
