@@ -813,7 +813,7 @@ const (
 	},
 	{
 		name:    "repeats counted once more when their flush is sent again",
-		file:    "migrations/sql/00030_api_lookups.sql",
+		file:    "migrations/sql/00047_retry_number.sql",
 		changes: []change{{` where f.number < excluded.number;`, ` where f.number < excluded.number + 1;`}},
 		in:      cold, test: "TestRepeat", says: `Not equal|Should be`,
 	},
