@@ -103,12 +103,14 @@ func (o *RetryLoops) check(ctx context.Context) error {
 		o.loops.Reset()
 		return err
 	}
-	if o.held = began; began.Before(o.restUntil) {
-		return nil
-	}
+	o.held = began
 	open, err := o.ledger.OpenItems(ctx)
 	if err != nil {
 		return err
+	}
+	setSeries(o.open, openSeries(open))
+	if began.Before(o.restUntil) {
+		return nil
 	}
 	asked := time.Now()
 	resent, err := o.ledger.Resent(ctx, now, o.threshold, seen.Watched)
@@ -124,7 +126,6 @@ func (o *RetryLoops) check(ctx context.Context) error {
 	storms, fresh := ledger.JudgeStorms(seen.Storms, hours)
 	o.logStarted(loops, storms, fresh)
 	o.logEnded(seen, watched, storms)
-	setSeries(o.open, openSeries(open))
 	setSeries(o.loops, loopSeries(loops, storms))
 	return o.ledger.SaveMonitorState(ctx, o.holder, &ledger.LoopMonitorState{Watched: watched, Storms: scopesOf(storms)})
 }

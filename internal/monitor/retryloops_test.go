@@ -48,8 +48,8 @@ func TestOpenSeries(t *testing.T) {
 
 // slowLoops is a ledger whose list of resent keys takes a while.
 type slowLoops struct {
-	takes          time.Duration
-	checks, leases int
+	takes                      time.Duration
+	checks, leases, openCounts int
 }
 
 func (s *slowLoops) AcquireMonitorLease(context.Context, uuid.UUID, time.Duration) (*ledger.LoopMonitorState, time.Time, bool, error) {
@@ -66,8 +66,14 @@ func (s *slowLoops) Resent(context.Context, time.Time, int64, []ledger.Watched) 
 func (*slowLoops) SaveMonitorState(context.Context, uuid.UUID, *ledger.LoopMonitorState) error {
 	return nil
 }
-func (*slowLoops) ReleaseMonitorLease(context.Context, uuid.UUID) error  { return nil }
-func (*slowLoops) OpenItems(context.Context) ([]ledger.OpenItems, error) { return nil, nil }
+
+func (*slowLoops) ReleaseMonitorLease(context.Context, uuid.UUID) error { return nil }
+
+func (s *slowLoops) OpenItems(context.Context) ([]ledger.OpenItems, error) {
+	s.openCounts++
+	return nil, nil
+}
+
 func (*slowLoops) FlowHours(context.Context, time.Time, int64) ([]ledger.FlowHours, error) {
 	return nil, nil
 }
@@ -82,6 +88,7 @@ func TestSlowChecksForLoopsComeLessOften(t *testing.T) {
 			NewRetryLoops(store, 20, 30*time.Second, prometheus.NewRegistry(), slog.New(slog.DiscardHandler)).Run(ctx)
 			require.Equal(t, inAnHour, store.checks, takes)
 			require.Equal(t, 120, store.leases, "no other process takes over meanwhile")
+			require.Equal(t, 120, store.openCounts)
 		})
 	}
 }
