@@ -183,7 +183,7 @@ func TestClientBuffersTheBytesOfOneBatchInFlight(t *testing.T) {
 		}).FirstErr())
 	}
 	stop := b.start(func(c *Config) {
-		c.FetchBudget = fetchbudget.New(2*inFlight*perBatch*size)
+		c.FetchBudget = fetchbudget.New(2 * inFlight * perBatch * size)
 		c.ClientOptions = append(c.ClientOptions, kgo.WithHooks(buffer))
 	})
 	require.Equal(t, want, b.read(len(want)))
