@@ -52,7 +52,7 @@ type RetryLoops struct {
 	open      *prometheus.GaugeVec
 	loops     *prometheus.GaugeVec
 	held      time.Time // local time of the last lease renewal; zero if not held
-	restUntil time.Time
+	restUntil time.Time // no check for loops before this; see restFactor
 }
 
 // NewRetryLoops registers the monitor's metrics. threshold is duplicates per key and hour.

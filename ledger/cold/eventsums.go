@@ -49,8 +49,8 @@ where (select true from dedup_sighting d where d.seen_at >= r.since and d.seen_a
 order by t.day desc limit 1`
 
 // Adds the events from $2 to $3 to the sums of the day $1. $4 is query.FrequentKey. Only today and
-// yesterday get hours. Only an event without a number needs its row, whose lookup would be most of
-// the work. The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
+// yesterday get hours. Looking up ledger rows is slow, so it is done only for events without a
+// retry_number. The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
 var addSumsSQL = `
 with s as (
     insert into dedup_sum_day (day, summed_to, hourly) values ($1, $3, $1::timestamptz > now() - interval '48 hours')
