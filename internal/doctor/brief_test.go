@@ -18,7 +18,7 @@ func brief(t *testing.T, parts ...Findings) string {
 func TestBriefReport(t *testing.T) {
 	t.Parallel()
 	stock := &Server{
-		Number: "170000", Fsync: true, FullPageWrites: true, Autovacuum: true, SynchronousCommit: "on", Isolation: "read committed",
+		Number: "170005", Fsync: true, FullPageWrites: true, Autovacuum: true, SynchronousCommit: "on", Isolation: "read committed",
 		MaxWAL: 1 << 30, SharedBuffers: 128 << 20, CheckpointSeconds: 300, MaxConnections: 100,
 	}
 	notStarted := (&Group{Name: "g", State: "Dead"}).Judge()

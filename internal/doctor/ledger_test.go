@@ -9,7 +9,7 @@ import (
 
 func server() Server {
 	return Server{
-		Version: "17.6", Number: "170006", Fsync: true, FullPageWrites: true, Autovacuum: true,
+		Version: "17.5", Number: "170005", Fsync: true, FullPageWrites: true, Autovacuum: true,
 		SynchronousCommit: "on", Isolation: "read committed", JIT: "off", MaxWAL: 8 << 30, SharedBuffers: 4 << 30, CheckpointSeconds: 1800,
 		MaxConnections: 300, Reserved: 3, Used: 10, Role: "dedup_app", SynchronousNames: "ANY 1 (one, two)", StandbysSeen: true, StandbysAttached: 1, Pool: 12,
 	}
@@ -19,7 +19,7 @@ func TestJudgeServer(t *testing.T) {
 	t.Parallel()
 	healthy := server()
 	healthy.KeyIndexes = 3 << 30
-	requireOne(t, healthy.Judge(), "ok postgres 17.6; fsync on, synchronous_commit on, max_wal_size 8.0 GiB, shared_buffers 4.0 GiB for key indexes of 3.0 GiB; synchronous standby of ANY 1 (one, two)", "")
+	requireOne(t, healthy.Judge(), "ok postgres 17.5; fsync on, synchronous_commit on, max_wal_size 8.0 GiB, shared_buffers 4.0 GiB for key indexes of 3.0 GiB; synchronous standby of ANY 1 (one, two)", "")
 	for name, c := range map[string]struct {
 		change func(*Server)
 		level  Level
@@ -27,6 +27,8 @@ func TestJudgeServer(t *testing.T) {
 		repair string
 	}{
 		"old":                {func(s *Server) { s.Version, s.Number = "14.9", "140009" }, Fail, "version 14.9: PostgreSQL 15 or later is needed", "upgrade it"},
+		"bloom bug in 15":    {func(s *Server) { s.Version, s.Number = "15.12", "150012" }, Warn, "version 15.12 has a bug in BRIN", "15.13"},
+		"bloom bug in 17":    {func(s *Server) { s.Version, s.Number = "17.4", "170004" }, Warn, "version 17.4 has a bug in BRIN", "17.5"},
 		"fsync":              {func(s *Server) { s.Fsync = false }, Fail, "fsync is off", `psql -c "alter system set fsync = 'on'" -c 'select pg_reload_conf()'`},
 		"full_page_writes":   {func(s *Server) { s.FullPageWrites = false }, Fail, "full_page_writes is off", `psql -c "alter system set full_page_writes = 'on'" -c 'select pg_reload_conf()'`},
 		"autovacuum":         {func(s *Server) { s.Autovacuum = false }, Fail, "autovacuum is off", `psql -c "alter system set autovacuum = 'on'" -c 'select pg_reload_conf()'`},

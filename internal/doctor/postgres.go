@@ -3,6 +3,8 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -114,9 +116,20 @@ func (s *Server) judgeIndexes(fs *Findings) {
 		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL",
 			"shared_buffers %s is at most PostgreSQL's default: the key indexes of two months should fit, at about 35 MB per million messages", bytes(s.SharedBuffers))
 	}
+	if s.mergesBloomWrongly() {
+		fs.add(Warn, areaPostgres, "upgrade to 15.13, 16.9, 17.5 or later, and see docs/operations.md#search-indexes",
+			"version %s has a bug in BRIN bloom indexes: a search by payload hash can miss rows of an open month", s.Version)
+	}
 	if s.SharedPayloadTree {
 		fs.add(Warn, areaPostgres, "once all processes are upgraded, run dedup months ensure as the schema owner", "every month has the payload B-tree of an older release: it slows registration and enlarges the WAL")
 	}
+}
+
+// PostgreSQL's releases of 2025-05-08 fixed brin_bloom_union.
+func (s *Server) mergesBloomWrongly() bool {
+	return slices.ContainsFunc([]string{"150013", "160009", "170005"}, func(fixed string) bool {
+		return strings.HasPrefix(s.Number, fixed[:2]) && s.Number < fixed
+	})
 }
 
 // judgeConnection checks session settings, because a pooler may drop the filter's
