@@ -57,21 +57,20 @@ func TestOnlyAnExplicitClosedDropsThePayloadTree(t *testing.T) {
 }
 
 // PostgreSQL drops requests to summarize a range beyond 256 a minute, as in a backlog. A search
-// by payload hash scans those rows until the month is vacuumed.
-func TestAutovacuumSummarizesWhatABacklogLeft(t *testing.T) {
+// by payload hash scans those rows until they are summarized.
+func TestFilterSummarizesWhatABacklogLeft(t *testing.T) {
 	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true, Postgres: ownPostgres(t, "autovacuum_naptime=1s", "shared_buffers=32MB")})
-	b.migrate(t)
+	b := newBundle(t, setup{})
 	b.asOwner(t, "select dedup_month_1('2001-01-15')")
 	b.asOwner(t, "alter index dedup_ledger_2001_01_payload_bloom set (autosummarize = off)")
-	total := 0
-	for _, rows := range []int{50_000, 5000} {
-		b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
-			select n, '2001-01-15', '2001-01-15', '2001-01-16', 3, 'acme:as2', 'hdr:' || n, sha256(int4send(n)), 'raw', 'as2'
-			from generate_series($1::integer + 1, $1 + $2::integer) n`, total, rows)
-		total += rows
-		b.awaitSQL(t, `select n_tup_ins = $1 and n_ins_since_vacuum = 0 from pg_stat_user_tables where relname = 'dedup_ledger_2001_01'`, total)
-	}
+	// Three rows fill a page, and 16,384 pages are due.
+	b.asOwner(t, "alter table dedup_ledger_2001_01 set (autovacuum_enabled = off, fillfactor = 10)")
+	b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
+		select n, '2001-01-15', '2001-01-15', '2001-01-16', 3, 'acme:as2', 'hdr:' || lpad(n::text, 120, '0'), sha256(int4send(n)), 'raw', 'as2'
+		from generate_series(1, 50000) n`)
+	b.start(t, 0)
+	b.awaitSQL(t, `select pg_relation_size('dedup_ledger_2001_01_payload_bloom') > 4 * 8192`)
 	b.asOwner(t, `do $$ begin
-		assert brin_summarize_new_values('dedup_ledger_2001_01_payload_bloom') <= 1, 'more than the last range had no summary'; end $$`)
+		assert pg_relation_size('dedup_ledger_2001_01') / 8192 / 64 - brin_summarize_new_values('dedup_ledger_2001_01_payload_bloom') >= 255,
+			'ranges had no summary'; end $$`)
 }

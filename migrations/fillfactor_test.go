@@ -19,5 +19,5 @@ func TestMonthsThatTakeRowsGetTheStorageParameters(t *testing.T) {
 	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
 	column(t, conn, "select dedup_month_1('2002-01-15')::text")
 	require.Equal(t, []string{"dedup_ledger_2002_01", "dedup_ledger_2999_01"}, column(t, conn, `select relname::text from pg_class
-		where relname ~ '_(2001|2002|2999)_01$' and reloptions = '{fillfactor=90,autovacuum_vacuum_insert_scale_factor=0.02}' order by 1`))
+		where relname ~ '_(2001|2002|2999)_01$' and reloptions = '{fillfactor=90}' order by 1`))
 }

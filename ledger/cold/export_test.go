@@ -113,3 +113,6 @@ func (l *Ledger) SettledBesideTransaction(ctx context.Context) (began, settled t
 	})
 	return began, settled, err
 }
+
+// Summarizer is PayloadSummarizer with steps of so many pages.
+func (l *Ledger) Summarizer(step int64) func(context.Context) error { return l.summarizer(step) }

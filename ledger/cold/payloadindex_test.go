@@ -45,9 +45,7 @@ func TestReopenReplayAndSearchWithoutThePayloadTree(t *testing.T) {
 	t.Parallel()
 	const rows = 30_000
 	b := setup(t)
-	month := b.one("select 'dedup_ledger' || to_char(now() at time zone 'UTC', '_YYYY_MM')")
-	b.exec("alter table " + month + " set (autovacuum_enabled = off)")
-	b.exec("alter index " + month + "_payload_bloom set (autosummarize = off)") // its scans would be counted
+	month := b.unvacuumedMonth() // its scans would be counted
 	b.l.Close()
 	b.l = b.open(cold.Config{KeepPerKey: 1})
 	s := b.session(1, 0)

@@ -21,9 +21,8 @@ begin
         execute format('create table public.%I (like public.%I including defaults including constraints including storage)',
             v_month, v_table);
         -- Free space lets a duplicate update its row in place, without two new index entries.
-        -- Only a vacuum summarizes the bloom index's ranges that a backlog filled too fast.
         if v_table = 'dedup_ledger' then
-            execute format('alter table public.%I set (fillfactor = 90, autovacuum_vacuum_insert_scale_factor = 0.02)', v_month);
+            execute format('alter table public.%I set (fillfactor = 90)', v_month);
             perform dedup_payload_bloom(v_month);
         end if;
         -- A published table needs a replica identity to be updated, and partitions inherit none.

@@ -1,6 +1,6 @@
 -- Gives an empty month the index that serves searches by payload hash until `dedup months
--- ensure` builds a B-tree. A registration does not write to it: autovacuum summarizes each
--- range of pages once it is full. ledger/cold/monthsindex.go has the same definition.
+-- ensure` builds a B-tree. A registration does not write to it: autovacuum or dedup_summarize_1
+-- adds each range of pages once it is full. ledger/cold/monthsindex.go has the same definition.
 create or replace function dedup_payload_bloom(p_month text) returns void
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp

@@ -1,0 +1,84 @@
+-- +goose Up
+
+-- dedup_summarize_1 replaces the frequent vacuums of schema 46. An operator's own value stays.
+-- plan: locks dedup_ledger SHARE UPDATE EXCLUSIVE
+-- +goose StatementBegin
+do $$
+declare
+    v_month regclass;
+begin
+    for v_month in
+        select c.oid from pg_inherits i join pg_class c on c.oid = i.inhrelid
+        where i.inhparent = 'dedup_ledger'::regclass and 'autovacuum_vacuum_insert_scale_factor=0.02' = any(c.reloptions)
+    loop
+        execute format('alter table %s reset (autovacuum_vacuum_insert_scale_factor)', v_month);
+    end loop;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Adds a month's pages from p_from to before p_to to its bloom index, which only the owner may do.
+-- Returns false if a vacuum, an index build or another call has the month.
+create or replace function dedup_summarize_1(p_month regclass, p_from bigint, p_to bigint) returns boolean
+language plpgsql volatile security definer
+set search_path = pg_catalog, public, pg_temp
+as $$
+declare
+    v_index regclass;
+begin
+    if not exists (select from pg_inherits where inhrelid = p_month and inhparent = 'public.dedup_ledger'::regclass) then
+        raise exception '% is not a month of dedup_ledger', p_month using errcode = 'wrong_object_type';
+    end if;
+    -- Waiting for this lock would cancel an autovacuum.
+    execute format('lock table %s in share update exclusive mode nowait', p_month);
+    select i.indexrelid into v_index from pg_index i join pg_class c on c.oid = i.indexrelid
+    where i.indrelid = p_month and i.indisvalid and c.relname like '%\_payload\_bloom';
+    perform brin_summarize_range(v_index, page) from generate_series(p_from, p_to - 1, 64) page;
+    return true;
+exception when lock_not_available then
+    return false;
+end
+$$;
+-- +goose StatementEnd
+
+-- plan: nothing
+-- +goose StatementBegin
+-- Creates the partitions of dedup_ledger and dedup_sighting for the UTC month that
+-- contains p_at, unless they exist. Runs with the owner's privileges.
+--
+-- It uses CREATE and ATTACH because PARTITION OF takes ACCESS EXCLUSIVE on the
+-- parent and would block all registrations. It queries pg_class because to_regclass
+-- reads a cache that can still say "missing" after the wait for the lock.
+create or replace function dedup_month_1(p_at timestamptz) returns void
+language plpgsql volatile security definer
+set search_path = pg_catalog, public, pg_temp
+as $$
+declare
+    v_from  timestamp := date_trunc('month', p_at at time zone 'UTC');
+    v_table text;
+    v_month text;
+begin
+    -- A concurrent call waits here and then finds the partitions.
+    perform pg_advisory_xact_lock(hashtext('dedup_months'));
+    foreach v_table in array array['dedup_ledger', 'dedup_sighting'] loop
+        v_month := v_table || to_char(v_from, '_YYYY_MM');
+        continue when exists (select from pg_class where relname = v_month and relnamespace = 'public'::regnamespace);
+        execute format('create table public.%I (like public.%I including defaults including constraints including storage)',
+            v_month, v_table);
+        -- Free space lets a duplicate update its row in place, without two new index entries.
+        if v_table = 'dedup_ledger' then
+            execute format('alter table public.%I set (fillfactor = 90)', v_month);
+            perform dedup_payload_bloom(v_month);
+        end if;
+        -- A published table needs a replica identity to be updated, and partitions inherit none.
+        execute format('alter table public.%I replica identity full', v_month);
+        execute format('alter table public.%I attach partition public.%I for values from (%L) to (%L)',
+            v_table, v_month,
+            to_char(v_from, 'YYYY-MM-DD') || ' 00:00:00+00',
+            to_char(v_from + interval '1 month', 'YYYY-MM-DD') || ' 00:00:00+00');
+    end loop;
+end
+$$;
+-- +goose StatementEnd
