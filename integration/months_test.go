@@ -56,13 +56,11 @@ func TestOnlyAnExplicitClosedDropsThePayloadTree(t *testing.T) {
 	require.Zero(t, trees("DEDUP_MONTHS_PAYLOAD_INDEX=closed"))
 }
 
-// PostgreSQL drops requests to summarize a range beyond 256 a minute, as in a backlog. A search
-// by payload hash scans those rows until they are summarized.
-func TestFilterSummarizesWhatABacklogLeft(t *testing.T) {
+// A search by payload hash scans the rows that the bloom index lacks.
+func TestFilterSummarizesNewRows(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
 	b.asOwner(t, "select dedup_month_1('2001-01-15')")
-	b.asOwner(t, "alter index dedup_ledger_2001_01_payload_bloom set (autosummarize = off)")
 	// Three rows fill a page, and 16,384 pages are due.
 	b.asOwner(t, "alter table dedup_ledger_2001_01 set (autovacuum_enabled = off, fillfactor = 10)")
 	b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)

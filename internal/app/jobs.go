@@ -19,7 +19,6 @@ const (
 	rulesInterval        = 2 * time.Second
 	transactionsInterval = 5 * time.Second
 	eventSumsInterval    = 5 * time.Second
-	summariesInterval    = 5 * time.Second
 	aclInterval          = 10 * time.Second
 	clockInterval        = 10 * time.Second
 	gapsInterval         = 15 * time.Second
@@ -37,9 +36,8 @@ func (a *app) watchPostgres(ctx context.Context) {
 	headroom := monitor.MonthsMetric(a.reg)
 	a.background(ctx, "months", func(ctx context.Context) { a.cold.Maintain(ctx, a.Config.Months.Ahead, monthsInterval, headroom) })
 	a.background(ctx, "retry-loop monitor", monitor.NewRetryLoops(a.cold, a.Config.Sightings.LoopThreshold, retryLoopInterval, a.reg, a.Log).Run)
-	a.background(ctx, "daily sums", monitor.Refresh(a.cold.SumDays, dailySumsInterval, a.Log))
-	a.background(ctx, "event sums", monitor.Refresh(a.cold.SumEvents, eventSumsInterval, a.Log))
-	a.background(ctx, "payload summaries", monitor.Refresh(a.cold.PayloadSummarizer(), summariesInterval, a.Log))
+	a.background(ctx, "daily sums", monitor.Sums(a.cold.SumDays, dailySumsInterval, a.Log))
+	a.background(ctx, "event sums", monitor.Sums(a.cold.SumEvents, eventSumsInterval, a.Log))
 	a.watchArchive(ctx)
 	a.pgOutage = monitor.PostgresOutage(a.Config, outageLogInterval, a.Log)
 	a.pgOutage.Register(a.reg)

@@ -2,73 +2,34 @@ package cold
 
 import (
 	"context"
-
-	"github.com/jackc/pgx/v5"
+	"time"
 )
 
+// A search by payload hash scans the rows that their month's bloom index lacks.
 const (
-	pagesPerRange = 64 // of the payload bloom index
-
-	// About 400,000 rows, and as many ranges as autovacuum summarizes in a minute.
-	pagesPerStep = 256 * pagesPerRange
+	summarizeEvery = 5 * time.Second
+	rangesPerStep  = 256 // about 400,000 rows
 )
 
-// A vacuum summarizes all pages, so none before relallvisible lacks a summary.
-const bloomMonthsSQL = `
-select t.oid, x.relfilenode, t.relallvisible, coalesce(pg_relation_size(t.oid), 0) / current_setting('block_size')::bigint
-from pg_inherits m join pg_class t on t.oid = m.inhrelid
-join pg_index i on i.indrelid = t.oid and i.indisvalid
-join pg_class x on x.oid = i.indexrelid and x.relname = t.relname || '_payload_bloom'
-where m.inhparent = 'public.dedup_ledger'::regclass`
-
-type bloomMonth struct {
-	Table, IndexFile uint32
-	Vacuumed, Pages  int64
-}
-
-// PayloadSummarizer returns a job that adds new rows to the months' bloom indexes. A search by
-// payload hash scans the rows that its index lacks, and in a backlog autovacuum skips most of them.
-// Calls of one job must not overlap.
-func (l *Ledger) PayloadSummarizer() func(context.Context) error { return l.summarizer(pagesPerStep) }
-
-func (l *Ledger) summarizer(step int64) func(context.Context) error {
-	reached := map[uint32]int64{} // by index file, which a rebuild or pg_restore replaces
-	return func(ctx context.Context) error {
-		months, err := l.bloomMonths(ctx)
-		if err != nil {
-			return l.failed(ctx, "listing the bloom indexes", err)
+// keepSummarizing adds new rows to the bloom indexes until ctx ends.
+func (l *Ledger) keepSummarizing(ctx context.Context) {
+	for {
+		if err := l.summarize(ctx, rangesPerStep); err != nil && ctx.Err() == nil {
+			l.log.DebugContext(ctx, "cannot add rows to a payload bloom index; searches scan them instead", "error", err)
 		}
-		for _, m := range months {
-			from := reached[m.IndexFile]
-			if from > m.Pages { // an older backup was restored
-				from = 0
-			}
-			if reached[m.IndexFile], err = l.summarize(ctx, m, max(from, m.Vacuumed-m.Vacuumed%pagesPerRange), step); err != nil {
-				return l.failed(ctx, "summarizing payload hashes", err)
-			}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(summarizeEvery):
 		}
-		return nil
 	}
 }
 
-func (l *Ledger) bloomMonths(ctx context.Context) ([]bloomMonth, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.config.StatementTimeout)
-	defer cancel()
-	rows, _ := l.pool.Query(ctx, bloomMonthsSQL)
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[bloomMonth])
-}
-
-// summarize returns the page that it reached. It leaves out the last range, where each insert
-// would log the whole summary.
-func (l *Ledger) summarize(ctx context.Context, m bloomMonth, from, step int64) (int64, error) {
-	for ; from+step+pagesPerRange <= m.Pages; from += step {
-		var done bool
-		call, cancel := context.WithTimeout(ctx, l.config.StatementTimeout)
-		err := l.pool.QueryRow(call, "select dedup_summarize_1($1::oid, $2, $3)", m.Table, from, from+step).Scan(&done)
+func (l *Ledger) summarize(ctx context.Context, ranges int) (err error) {
+	for more := true; more && err == nil; {
+		step, cancel := context.WithTimeout(ctx, l.config.StatementTimeout)
+		err = l.pool.QueryRow(step, "select dedup_summarize_1($1)", ranges).Scan(&more)
 		cancel()
-		if err != nil || !done {
-			return from, err
-		}
 	}
-	return from, nil
+	return err
 }

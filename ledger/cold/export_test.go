@@ -114,5 +114,5 @@ func (l *Ledger) SettledBesideTransaction(ctx context.Context) (began, settled t
 	return began, settled, err
 }
 
-// Summarizer is PayloadSummarizer with steps of so many pages.
-func (l *Ledger) Summarizer(step int64) func(context.Context) error { return l.summarizer(step) }
+// Summarize adds new rows to the bloom indexes, so many ranges at a time.
+func (l *Ledger) Summarize(ctx context.Context, ranges int) error { return l.summarize(ctx, ranges) }

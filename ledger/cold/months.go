@@ -2,6 +2,7 @@ package cold
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -21,8 +22,11 @@ func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int,
 
 // Maintain calls EnsureMonths now and then periodically until ctx ends, passing the days
 // covered to report, if set. Failures are only logged, because registration creates a
-// missing month itself.
+// missing month itself. It also adds new rows to the index for searches by payload hash.
 func (l *Ledger) Maintain(ctx context.Context, ahead int, every time.Duration, report func(days int)) {
+	var summaries sync.WaitGroup
+	defer summaries.Wait()
+	summaries.Go(func() { l.keepSummarizing(ctx) })
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {

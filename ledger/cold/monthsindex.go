@@ -29,7 +29,7 @@ var (
 	// As in dedup_payload_bloom, which gives it to new months.
 	payloadBloom = monthIndex{"payload bloom index", "_payload_bloom", "using brin " +
 		"(substr(payload_sha256, 1, 7) bytea_bloom_ops (n_distinct_per_range = 2400, false_positive_rate = 0.0001)) " +
-		"with (pages_per_range = 64, autosummarize = on)"}
+		"with (pages_per_range = 64)"}
 )
 
 // An upgraded ledger has one payload B-tree over all months. PostgreSQL can drop it only whole.

@@ -1,6 +1,6 @@
 -- Gives an empty month the index that serves searches by payload hash until `dedup months
--- ensure` builds a B-tree. A registration does not write to it: autovacuum or dedup_summarize_1
--- adds each range of pages once it is full. ledger/cold/monthsindex.go has the same definition.
+-- ensure` builds a B-tree. A registration does not write to it: dedup_summarize_1 adds
+-- ranges of pages once they are full. ledger/cold/monthsindex.go has the same definition.
 create or replace function dedup_payload_bloom(p_month text) returns void
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
@@ -8,7 +8,7 @@ as $$
 begin
     execute format('create index %I on public.%I using brin '
                    '(substr(payload_sha256, 1, 7) bytea_bloom_ops (n_distinct_per_range = 2400, false_positive_rate = 0.0001)) '
-                   'with (pages_per_range = 64, autosummarize = on)', p_month || '_payload_bloom', p_month);
+                   'with (pages_per_range = 64)', p_month || '_payload_bloom', p_month);
     -- The build summarized the first range. Each insert there would log the whole 6 KB summary.
     perform brin_desummarize_range(format('public.%I', p_month || '_payload_bloom')::regclass, 0);
 end

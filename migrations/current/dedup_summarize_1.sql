@@ -1,22 +1,54 @@
--- Adds a month's pages from p_from to before p_to to its bloom index, which only the owner may do.
--- Returns false if a vacuum, an index build or another call has the month.
-create or replace function dedup_summarize_1(p_month regclass, p_from bigint, p_to bigint) returns boolean
+-- Adds the next p_ranges full ranges of one month to its bloom index, which only the owner may do.
+-- Returns false if nothing is due, or if a vacuum, an index build or another call has the month.
+--
+-- An interrupted summarization leaves a placeholder in the index. PostgreSQL never removes it, and
+-- searches then read all later pages. So dedup_bloom advances in the same transaction, and the
+-- ranges after it are summarized afresh, whatever they hold.
+create or replace function dedup_summarize_1(p_ranges integer) returns boolean
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
 as $$
 declare
-    v_index regclass;
+    c_range constant integer := 64; -- pages
+    v       record;
+    v_from  bigint;
+    v_to    bigint;
 begin
-    if not exists (select from pg_inherits where inhrelid = p_month and inhparent = 'public.dedup_ledger'::regclass) then
-        raise exception '% is not a month of dedup_ledger', p_month using errcode = 'wrong_object_type';
+    if not pg_try_advisory_xact_lock(hashtext('dedup_bloom')) then
+        return false;
     end if;
-    -- Waiting for this lock would cancel an autovacuum.
-    execute format('lock table %s in share update exclusive mode nowait', p_month);
-    select i.indexrelid into v_index from pg_index i join pg_class c on c.oid = i.indexrelid
-    where i.indrelid = p_month and i.indisvalid and c.relname like '%\_payload\_bloom';
-    perform brin_summarize_range(v_index, page) from generate_series(p_from, p_to - 1, 64) page;
-    return true;
-exception when lock_not_available then
+    for v in
+        select t.oid::regclass as month, t.relpages as built, x.oid as index, x.relfilenode as file, b.pages as reached,
+               coalesce(pg_relation_size(t.oid), 0) / current_setting('block_size')::bigint as pages
+        from pg_inherits m join pg_class t on t.oid = m.inhrelid
+        join pg_index i on i.indrelid = t.oid and i.indisvalid
+        join pg_class x on x.oid = i.indexrelid and x.relname = t.relname || '_payload_bloom'
+        left join dedup_bloom b on b.index_file = x.relfilenode
+        where m.inhparent = 'dedup_ledger'::regclass order by t.relname desc
+    loop
+        -- A new, rebuilt or restored index has the pages that its build counted.
+        v_from := least(coalesce(v.reached, v.built), v.pages) / c_range * c_range;
+        v_to := v_from + p_ranges * c_range;
+        if v_from is distinct from v.reached then
+            delete from dedup_bloom b where b.index_file = v.file or b.index_file not in (select relfilenode from pg_class);
+            insert into dedup_bloom values (v.file, v_from);
+            return true; -- to commit this before a step that may be interrupted
+        end if;
+        -- Each insert into a summarized range logs its whole summary, so the last one stays out.
+        continue when v_to + c_range > v.pages;
+        begin
+            -- Waiting for this lock would cancel an autovacuum.
+            execute format('lock table %s in share update exclusive mode nowait', v.month);
+        exception when lock_not_available then
+            continue;
+        end;
+        for page in v_from .. v_to - 1 by c_range loop
+            perform brin_desummarize_range(v.index, page);
+            perform brin_summarize_range(v.index, page);
+        end loop;
+        update dedup_bloom set pages = v_to where index_file = v.file;
+        return true;
+    end loop;
     return false;
 end
 $$;
