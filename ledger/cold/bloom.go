@@ -7,15 +7,20 @@ import (
 
 // A search by payload hash scans the rows that their month's bloom index lacks.
 const (
-	summarizeEvery = 5 * time.Second
-	rangesPerStep  = 256 // about 400,000 rows
+	summarizeEvery   = 5 * time.Second
+	summarizeWarning = 10 * time.Minute // of failures
+	rangesPerStep    = 256              // about 400,000 rows
 )
 
 // keepSummarizing adds new rows to the bloom indexes until ctx ends.
 func (l *Ledger) keepSummarizing(ctx context.Context) {
+	worked := time.Now()
 	for {
-		if err := l.summarize(ctx, rangesPerStep); err != nil && ctx.Err() == nil {
-			l.log.DebugContext(ctx, "cannot add rows to a payload bloom index; searches scan them instead", "error", err)
+		if err := l.summarize(ctx, rangesPerStep); err == nil {
+			worked = time.Now()
+		} else if ctx.Err() == nil && time.Since(worked) >= summarizeWarning {
+			l.log.WarnContext(ctx, "cannot add rows to a payload bloom index; searches by hash scan them instead", "error", err)
+			worked = time.Now()
 		}
 		select {
 		case <-ctx.Done():

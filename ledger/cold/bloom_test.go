@@ -50,7 +50,9 @@ func TestSummarizeKeepsUp(t *testing.T) {
 		require.Less(t, searched(), bloomLag, why)
 		require.GreaterOrEqual(t, searched(), 64, "the last range has no summary")
 	}
-	keepsUp("a new month")
+	b.exec(fillMonthSQL, bloomFill)
+	b.exec("analyze " + month)
+	keepsUp("rows from before the first call")
 	keepsUp("more rows")
 
 	b.exec(fillMonthSQL, bloomFill)
@@ -60,14 +62,17 @@ func TestSummarizeKeepsUp(t *testing.T) {
 	keepsUp("what the lock held up")
 
 	b.exec("update dedup_bloom set pages = 1000000")
-	b.exec("select brin_summarize_new_values($1::text::regclass)", month+"_payload_bloom")
-	require.NoError(t, b.l.Summarize(t.Context(), bloomRanges))
 	keepsUp("progress from a dump of a larger table")
 
 	b.exec("reindex index " + month + "_payload_bloom")
 	b.exec("select dedup_summarize_1($1)", bloomRanges) // notes the new index
-	require.Equal(t, "false", b.one("select dedup_summarize_1($1)", bloomRanges), "a rebuilt index is complete")
+	require.Equal(t, "false", b.one("select dedup_summarize_1($1)", bloomRanges+1), "a rebuilt index is complete")
 	keepsUp("after a rebuild")
+	b.exec("vacuum " + month)
+	b.exec("reindex index " + month + "_payload_bloom")
+	b.exec(fillMonthSQL, bloomFill)
+	b.exec("analyze " + month)
+	keepsUp("rows that came during a rebuild")
 	require.Equal(t, b.one("select count(*) from pg_class where relname like '%_payload_bloom'"), b.one("select count(*) from dedup_bloom"))
 
 	b.ensure(cold.Upkeep{PayloadAll: true})

@@ -45,7 +45,7 @@ begin
         return false;
     end if;
     for v in
-        select t.oid::regclass as month, t.relpages as built, x.oid as index, x.relfilenode as file, b.pages as reached,
+        select t.oid::regclass as month, t.relallvisible as visible, x.oid as index, x.relfilenode as file, b.pages as reached,
                coalesce(pg_relation_size(t.oid), 0) / current_setting('block_size')::bigint as pages
         from pg_inherits m join pg_class t on t.oid = m.inhrelid
         join pg_index i on i.indrelid = t.oid and i.indisvalid
@@ -53,22 +53,28 @@ begin
         left join dedup_bloom b on b.index_file = x.relfilenode
         where m.inhparent = 'dedup_ledger'::regclass order by t.relname desc
     loop
-        -- A new, rebuilt or restored index has the pages that its build counted.
-        v_from := least(coalesce(v.reached, v.built), v.pages) / c_range * c_range;
+        v_from := v.reached;
         v_to := v_from + p_ranges * c_range;
-        if v_from is distinct from v.reached then
-            delete from dedup_bloom b where b.index_file = v.file or b.index_file not in (select relfilenode from pg_class);
-            insert into dedup_bloom values (v.file, v_from);
-            return true; -- to commit this before a step that may be interrupted
-        end if;
         -- Each insert into a summarized range logs its whole summary, so the last one stays out.
-        continue when v_to + c_range > v.pages;
+        continue when v.pages between v_from and v_to + c_range - 1;
         begin
             -- Waiting for this lock would cancel an autovacuum.
             execute format('lock table %s in share update exclusive mode nowait', v.month);
         exception when lock_not_available then
             continue;
         end;
+        if v_from is null or v_from > v.pages then
+            -- A new, rebuilt or restored index: go on from its last summary, which may be a
+            -- placeholder. A vacuum has summarized at least the pages that it marked visible.
+            v_from := least(v.visible, v.pages) / c_range * c_range;
+            while v_from + c_range < v.pages loop
+                exit when brin_summarize_range(v.index, v_from) > 0;
+                v_from := v_from + c_range;
+            end loop;
+            delete from dedup_bloom b where b.index_file = v.file or b.index_file not in (select relfilenode from pg_class);
+            insert into dedup_bloom values (v.file, greatest(0, v_from - c_range));
+            return true; -- to commit this before a step that may be interrupted
+        end if;
         for page in v_from .. v_to - 1 by c_range loop
             perform brin_desummarize_range(v.index, page);
             perform brin_summarize_range(v.index, page);
