@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/doctor"
 	"dedupledger/topics/acl"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 )
@@ -100,6 +102,23 @@ func (b *bundle) checkHandledByDoctor(t *testing.T) {
 	b.check(t)
 	f.term(t)
 	b.checkStopped(t)
+}
+
+func TestDoctorMeasuresTheKeyIndexesOfTwoMonths(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{})
+	conn, err := pgx.Connect(t.Context(), b.db.AppURL)
+	require.NoError(t, err)
+	defer conn.Close(t.Context())
+	one, err := doctor.AskServer(t.Context(), conn)
+	require.NoError(t, err)
+	require.Positive(t, one.LargerKeyIndex)
+	require.Equal(t, one.LargerKeyIndex, one.KeyIndexes)
+
+	b.asOwner(t, "select dedup_month_1((now() at time zone 'UTC' - interval '1 month') at time zone 'UTC')")
+	two, err := doctor.AskServer(t.Context(), conn)
+	require.NoError(t, err)
+	require.Equal(t, []int64{one.LargerKeyIndex, 2 * one.LargerKeyIndex}, []int64{two.LargerKeyIndex, two.KeyIndexes})
 }
 
 // TestDoctorTellsPositions: an offset that another tool set, and one that was

@@ -39,6 +39,7 @@ func TestJudgeServer(t *testing.T) {
 		"checkpoint_timeout": {func(s *Server) { s.CheckpointSeconds = 300 }, Warn, "checkpoint_timeout 300 s", `psql -c "alter system set checkpoint_timeout = '30min'" -c 'select pg_reload_conf()'`},
 		"shared_buffers":     {func(s *Server) { s.SharedBuffers = 128 << 20 }, Warn, "shared_buffers 128.0 MiB", "a quarter"},
 		"key indexes":        {func(s *Server) { s.KeyIndexes = 6 << 30 }, Warn, "which have 6.0 GiB", "at least 8GB"},
+		"WAL for the index":  {func(s *Server) { s.LargerKeyIndex = 3300 << 20 }, Warn, "max_wal_size 8.0 GiB", "max_wal_size to 17GB"},
 		"payload B-tree":     {func(s *Server) { s.SharedPayloadTree = true }, Warn, "payload B-tree", "dedup months ensure"},
 		"connections":        {func(s *Server) { s.Used = 290 }, Warn, "7 connections are left of 300, fewer than another process needs (13)", "raise max_connections, or lower postgres.pool.max"},
 		"no standby":         {func(s *Server) { s.SynchronousNames = "" }, Warn, "no synchronous standby: a failover may lose the last commits", "attach a standby and name it in synchronous_standby_names"},

@@ -24,6 +24,7 @@ type Server struct {
 	SynchronousCommit, Isolation, JIT        string // on the filter's connections
 	MaxWAL, SharedBuffers, CheckpointSeconds int64  // bytes, bytes, seconds
 	KeyIndexes                               int64  // bytes, of this month and the last: a 30-day window reads both
+	LargerKeyIndex                           int64  // bytes, of the larger of those months
 	SharedPayloadTree                        bool   // left by an upgrade
 	MaxConnections, Reserved, Used           int64
 	Role, SynchronousNames                   string
@@ -43,15 +44,16 @@ select split_part(current_setting('server_version'), ' ', 1), current_setting('s
 	(select count(*) from pg_stat_activity where backend_type = 'client backend' or backend_type is null),
 	current_user, current_setting('synchronous_standby_names'), pg_has_role(current_user, 'pg_read_all_stats', 'usage'),
 	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming'),
-	(select coalesce(sum(pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx'))), 0)::bigint
-	 from unnest(array[now() at time zone 'UTC', now() at time zone 'UTC' - interval '1 month']) month),
-	to_regclass('public.dedup_ledger_payload_head') is not null`
+	coalesce(sum(key_index), 0)::bigint, coalesce(max(key_index), 0), to_regclass('public.dedup_ledger_payload_head') is not null
+from unnest(array[now() at time zone 'UTC', now() at time zone 'UTC' - interval '1 month']) month,
+	pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx')) key_index`
 
 // AskServer reads the settings.
 func AskServer(ctx context.Context, q Querier) (s Server, err error) {
 	err = q.QueryRow(ctx, serverSQL).Scan(&s.Version, &s.Number, &s.Fsync, &s.FullPageWrites, &s.Autovacuum,
 		&s.SynchronousCommit, &s.Isolation, &s.JIT, &s.MaxWAL, &s.SharedBuffers, &s.CheckpointSeconds,
-		&s.MaxConnections, &s.Reserved, &s.Used, &s.Role, &s.SynchronousNames, &s.StandbysSeen, &s.StandbysAttached, &s.KeyIndexes, &s.SharedPayloadTree)
+		&s.MaxConnections, &s.Reserved, &s.Used, &s.Role, &s.SynchronousNames, &s.StandbysSeen, &s.StandbysAttached,
+		&s.KeyIndexes, &s.LargerKeyIndex, &s.SharedPayloadTree)
 	if err != nil {
 		return Server{}, fmt.Errorf("reading PostgreSQL's settings: %w", err)
 	}
@@ -62,6 +64,7 @@ func AskServer(ctx context.Context, q Querier) (s Server, err error) {
 const (
 	oldestPostgres     = "150000"
 	leastWAL           = 8 << 30
+	walPerIndexByte    = 5
 	leastCheckpoint    = 30 * 60
 	leastSharedBuffers = 128<<20 + 1 // more than the default
 )
@@ -84,8 +87,9 @@ func (s *Server) Judge() (fs Findings) {
 		fs.add(Fail, areaPostgres, set("autovacuum", "on"), "autovacuum is off: dead rows accumulate, and transaction ID wraparound can stop PostgreSQL")
 	}
 	s.judgeConnection(&fs)
-	if s.MaxWAL < leastWAL {
-		fs.add(Warn, areaPostgres, set("max_wal_size", "8GB"), "max_wal_size %s: a small WAL forces frequent checkpoints and more full-page writes", bytes(s.MaxWAL))
+	// After each checkpoint, a backlog logs nearly every page of the key index.
+	if least := max(leastWAL, walPerIndexByte*s.LargerKeyIndex); s.MaxWAL < least {
+		fs.add(Warn, areaPostgres, set("max_wal_size", fmt.Sprintf("%dGB", (least-1)>>30+1)), "max_wal_size %s: a small WAL forces frequent checkpoints and more full-page writes", bytes(s.MaxWAL))
 	}
 	if s.CheckpointSeconds < leastCheckpoint {
 		fs.add(Warn, areaPostgres, set("checkpoint_timeout", "30min"), "checkpoint_timeout %d s: frequent checkpoints cause more full-page writes", s.CheckpointSeconds)
