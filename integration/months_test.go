@@ -61,7 +61,7 @@ func TestFilterSummarizesNewRows(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{})
 	b.asOwner(t, "select dedup_month_1('2001-01-15')")
-	// Three rows fill a page, and 16,384 pages are due.
+	// At three rows a page, these fill more than the 16,384 pages of one step.
 	b.asOwner(t, "alter table dedup_ledger_2001_01 set (autovacuum_enabled = off, fillfactor = 10)")
 	b.asOwner(t, `insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode, flow)
 		select n, '2001-01-15', '2001-01-15', '2001-01-16', 3, 'acme:as2', 'hdr:' || lpad(n::text, 120, '0'), sha256(int4send(n)), 'raw', 'as2'

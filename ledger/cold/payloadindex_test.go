@@ -45,7 +45,7 @@ func TestReopenReplayAndSearchWithoutThePayloadTree(t *testing.T) {
 	t.Parallel()
 	const rows = 30_000
 	b := setup(t)
-	month := b.unvacuumedMonth() // its scans would be counted
+	month := b.unvacuumedMonth() // a vacuum's scans would be counted
 	b.l.Close()
 	b.l = b.open(cold.Config{KeepPerKey: 1})
 	s := b.session(1, 0)

@@ -1,9 +1,9 @@
 -- Adds the next p_ranges full ranges of one month to its bloom index, which only the owner may do.
 -- Returns false if nothing is due, or if a vacuum, an index build or another call has the month.
 --
--- An interrupted summarization leaves a placeholder in the index. PostgreSQL never removes it, and
--- searches then read all later pages. So dedup_bloom advances in the same transaction, and the
--- ranges after it are summarized afresh, whatever they hold.
+-- While PostgreSQL summarizes a range, the index has a BRIN placeholder tuple for it. After an
+-- interruption that tuple stays, and searches read all later pages. So dedup_bloom advances in the
+-- same transaction, and the ranges after it are summarized afresh, whatever they hold.
 create or replace function dedup_summarize_1(p_ranges integer) returns boolean
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
@@ -37,8 +37,8 @@ begin
             continue;
         end;
         if v_from is null or v_from > v.pages then
-            -- A new, rebuilt or restored index: go on from its last summary, which may be a
-            -- placeholder. A vacuum has summarized at least the pages that it marked visible.
+            -- A new, rebuilt or restored index: go on from its last summary, which may have been
+            -- interrupted. A vacuum has summarized at least the pages that it marked visible.
             v_from := least(v.visible, v.pages) / c_range * c_range;
             while v_from + c_range < v.pages loop
                 exit when brin_summarize_range(v.index, v_from) > 0;
