@@ -2,6 +2,7 @@ package cold
 
 import (
 	"context"
+	"log/slog"
 	"time"
 )
 
@@ -12,14 +13,14 @@ const (
 	rangesPerStep    = 256              // about 400,000 rows
 )
 
-// keepSummarizing adds new rows to the bloom indexes until ctx ends.
-func (l *Ledger) keepSummarizing(ctx context.Context) {
+// keepSummarizing calls summarize, which adds new rows to the bloom indexes, until ctx ends.
+func keepSummarizing(ctx context.Context, log *slog.Logger, summarize func(context.Context, int) error) {
 	worked := time.Now()
 	for {
-		if err := l.summarize(ctx, rangesPerStep); err == nil {
+		if err := summarize(ctx, rangesPerStep); err == nil {
 			worked = time.Now()
 		} else if ctx.Err() == nil && time.Since(worked) >= summarizeWarning {
-			l.log.WarnContext(ctx, "cannot add rows to a payload bloom index; searches by hash scan them instead", "error", err)
+			log.WarnContext(ctx, "cannot add rows to a payload bloom index; searches by hash scan them instead", "error", err)
 			worked = time.Now()
 		}
 		select {

@@ -111,3 +111,29 @@ func TestSummarizeRepairsAnInterruptedSummary(t *testing.T) {
 		})
 	}
 }
+
+// A search reads the whole index, often from disk.
+func TestTwoSummariesShareAnIndexPage(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	month := b.unvacuumedMonth()
+	const overhead = 3 // the metapage, the range map and an odd summary
+	dense := func(why string) {
+		require.NoError(t, b.l.Summarize(t.Context(), bloomRanges))
+		require.Less(t, b.pagesSearched(month, "substr(payload_sha256, 1, 7)"), bloomLag, why)
+		require.LessOrEqual(t, b.pagesOf(month+"_payload_bloom"), b.pagesOf(month)/64/2+overhead, why)
+	}
+	b.exec(fillMonthSQL, 3*bloomFill)
+	b.exec("analyze " + month)
+	dense("the index of a new month")
+	b.exec("drop index " + month + "_payload_bloom")
+	b.ensure(cold.Upkeep{})
+	dense("the index that Ensure builds")
+}
+
+func (b *bundle) pagesOf(relation string) int {
+	b.Helper()
+	pages, err := strconv.Atoi(b.one("select pg_relation_size($1::text) / 8192", relation))
+	require.NoError(b, err)
+	return pages
+}

@@ -26,7 +26,7 @@ func (l *Ledger) EnsureMonths(ctx context.Context, ahead int) (headroomDays int,
 func (l *Ledger) Maintain(ctx context.Context, ahead int, every time.Duration, report func(days int)) {
 	var summaries sync.WaitGroup
 	defer summaries.Wait()
-	summaries.Go(func() { l.keepSummarizing(ctx) })
+	summaries.Go(func() { keepSummarizing(ctx, l.log, l.summarize) })
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {

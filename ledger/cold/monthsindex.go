@@ -28,7 +28,7 @@ var (
 	payloadTree = monthIndex{"payload B-tree", "_payload", "(substr(payload_sha256, 1, 7))"}
 	// As in dedup_payload_bloom, which gives it to new months.
 	payloadBloom = monthIndex{"payload bloom index", "_payload_bloom", "using brin " +
-		"(substr(payload_sha256, 1, 7) bytea_bloom_ops (n_distinct_per_range = 2400, false_positive_rate = 0.0001)) " +
+		"(substr(payload_sha256, 1, 7) bytea_bloom_ops (n_distinct_per_range = 2400, false_positive_rate = 0.001603)) " +
 		"with (pages_per_range = 64)"}
 )
 
