@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/integration/invariants"
@@ -19,6 +20,7 @@ type verdict struct {
 	across                  int // keys that doubled across raw partitions after PostgreSQL lost commits
 	witnesses               int64
 	gaps, open, overlapping int
+	replaced                int // of overlapping: recovery closed one of the rows
 	faults                  []error
 }
 
@@ -130,14 +132,13 @@ func (c *campaign) askDatabase(ctx context.Context, v *verdict) error {
 		return err
 	}
 	defer db.Close(context.WithoutCancel(ctx))
-	const overlapping = `select count(*) from dedup_ledger a join dedup_ledger b on a.h = b.h and a.scope = b.scope and a.key = b.key
-		and (a.first_seen_at, a.origin_topic, a.origin_partition, a.origin_offset) < (b.first_seen_at, b.origin_topic, b.origin_partition, b.origin_offset)
-		and b.first_seen_at < least(a.expires_at, coalesce(a.closed_at, 'infinity')) and b.first_seen_at < least(b.expires_at, coalesce(b.closed_at, 'infinity'))`
+	if err := c.judgeOverlaps(ctx, db, v); err != nil {
+		return err
+	}
 	for _, q := range []struct {
 		sql string
 		to  any
 	}{
-		{overlapping, &v.overlapping},
 		{`select count(*) from dedup_gap where kind = 'no_output'`, &v.gaps},
 		{`select witness_kafka from dedup_meta`, &v.witnesses},
 	} {
@@ -145,11 +146,29 @@ func (c *campaign) askDatabase(ctx context.Context, v *verdict) error {
 			return fmt.Errorf("asking the ledger: %w", err)
 		}
 	}
-	if v.overlapping > 0 && c.losses == 0 {
-		v.faults = append(v.faults, fmt.Errorf("%d pairs of rows of one key live at once", v.overlapping))
-	}
 	if v.gaps > 0 && c.losses == 0 {
 		v.faults = append(v.faults, fmt.Errorf("%d ranges without an output that no gap explains", v.gaps))
+	}
+	return nil
+}
+
+const overlapsSQL = `
+select count(*), count(*) filter (where 'learned' in (a.closed_by, b.closed_by)),
+       count(*) filter (where a.closed_at is null and b.closed_at is null and least(a.expires_at, b.expires_at) > now())
+from dedup_ledger a join dedup_ledger b on a.h = b.h and a.scope = b.scope and a.key = b.key
+ and (a.first_seen_at, a.origin_topic, a.origin_partition, a.origin_offset) < (b.first_seen_at, b.origin_topic, b.origin_partition, b.origin_offset)
+ and b.first_seen_at < least(a.expires_at, a.closed_at) and b.first_seen_at < least(b.expires_at, b.closed_at)`
+
+// judgeOverlaps counts pairs of rows of one key whose times overlap. After lost commits, recovery
+// restores a row beside one that was inserted meanwhile. It must close that one, unless a window
+// has ended.
+func (c *campaign) judgeOverlaps(ctx context.Context, db *pgx.Conn, v *verdict) error {
+	var live int
+	if err := db.QueryRow(ctx, overlapsSQL).Scan(&v.overlapping, &v.replaced, &live); err != nil {
+		return fmt.Errorf("asking the ledger: %w", err)
+	}
+	if live > 0 || v.overlapping > 0 && c.losses == 0 {
+		v.faults = append(v.faults, fmt.Errorf("%d pairs of rows of one key overlap; %d are still live", v.overlapping, live))
 	}
 	return nil
 }

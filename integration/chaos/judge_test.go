@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/devservices"
 )
 
 // The counts of the table are checked: what is lost, doubled or left open in
@@ -115,6 +117,39 @@ func TestOpenTransactionIsFound(t *testing.T) {
 	require.ErrorContains(t, v.err(), "dedup-0-0 is Ongoing")
 	require.NoError(t, cl.EndTransaction(t.Context(), kgo.TryAbort))
 	require.NoError(t, ask().err())
+}
+
+func TestTwoLiveRowsFailEvenAfterLostCommits(t *testing.T) {
+	t.Parallel()
+	services, err := devservices.Start(t.Context(), devservices.Options{})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, services.Close()) })
+	db, err := pgx.Connect(t.Context(), services.PostgresURL)
+	require.NoError(t, err)
+	defer db.Close(t.Context())
+
+	// The second row starts an hour after the first, which lives for a day unless it ends sooner.
+	const rows = `drop table if exists pg_temp.dedup_ledger; create temp table dedup_ledger as
+		select 1 h, 's' scope, 'k' key, 't' origin_topic, n origin_partition, 0 origin_offset, now() - interval '3 h' + n * interval '1 h' first_seen_at,
+		       now() + interval '1 day' expires_at, null::timestamptz closed_at, null closed_by from generate_series(0, 1) n;
+		update pg_temp.dedup_ledger set `
+	for _, c := range []struct {
+		change                        string
+		losses, overlapping, replaced int
+		fails                         bool
+	}{
+		{"h = 1", 1, 1, 0, true},
+		{"closed_at = now(), closed_by = 'learned' where origin_partition = 1", 1, 1, 1, false},
+		{"closed_at = now(), closed_by = 'learned' where origin_partition = 1", 0, 1, 1, true},
+		{"expires_at = now() - interval '1 h' where origin_partition = 0", 1, 1, 0, false},
+		{"expires_at = now() - interval '150 min' where origin_partition = 0", 0, 0, 0, false},
+	} {
+		_, err := db.Exec(t.Context(), rows+c.change)
+		require.NoError(t, err)
+		v := &verdict{}
+		require.NoError(t, (&campaign{losses: c.losses}).judgeOverlaps(t.Context(), db, v))
+		require.Equal(t, []any{c.overlapping, c.replaced, c.fails}, []any{v.overlapping, v.replaced, v.err() != nil}, "%+v", c)
+	}
 }
 
 // TestWordIsTheTruth: what an operator says of a partition whose outputs are gone
