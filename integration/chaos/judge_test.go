@@ -138,7 +138,7 @@ func TestTwoLiveRowsFailEvenAfterLostCommits(t *testing.T) {
 		losses, overlapping, replaced int
 		fails                         bool
 	}{
-		{"h = 1", 1, 1, 0, true},
+		{"closed_at = null", 1, 1, 0, true},
 		{"closed_at = now(), closed_by = 'learned' where origin_partition = 1", 1, 1, 1, false},
 		{"closed_at = now(), closed_by = 'learned' where origin_partition = 1", 0, 1, 1, true},
 		{"expires_at = now() - interval '1 h' where origin_partition = 0", 1, 1, 0, false},

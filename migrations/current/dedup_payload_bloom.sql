@@ -2,8 +2,9 @@
 -- ensure` builds a B-tree. A registration does not write to it: dedup_summarize_1 adds
 -- ranges of pages once they are full. ledger/cold/monthsindex.go has the same definition.
 --
--- A search reads every summary, and at this rate two fit in an index page. Their size, 4,019 bytes,
--- is a prime: PostgreSQL steps through the bits by a second hash, and short cycles match often.
+-- Each range has one Bloom filter, and a search reads them all. This false_positive_rate gives a
+-- filter 4,019 bytes, so two fit in an index page. That size is prime because PostgreSQL tests the
+-- bits (h1 + i * h2) % size: with many divisors, more values would test the same few bits.
 create or replace function dedup_payload_bloom(p_month text) returns void
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
