@@ -89,6 +89,36 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	old.term(t)
 }
 
+// Records keep arriving during each step, and the filters of both versions overlap.
+func TestUpgradeUnderLoad(t *testing.T) {
+	t.Parallel()
+	const progress = 300 // records
+	b := newReleasedBundle(t, released.V020, setup{Partitions: 4})
+	owner := []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}
+	// A static member would keep its partitions until its session times out.
+	old := b.startReleased(t, released.V020, 0, "DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false")
+	l := b.startLoad(t, seeded(t), "u", 8)
+	l.passMore(t, progress)
+
+	b.command(t, owner, "migrate", "up")
+	require.Equal(t, migrations.Version(), b.schemaVersion(t))
+	l.passMore(t, progress)
+
+	b.command(t, owner, "months", "ensure")
+	require.NotContains(t, b.command(t, nil, "months", "list", "-o", "csv"), "ready,no,btree")
+	l.passMore(t, progress)
+
+	current := b.start(t, 1, patient)
+	l.passMore(t, progress)
+	old.term(t)
+	l.passMore(t, progress)
+
+	l.end(t)
+	b.check(t)
+	current.term(t)
+	b.checkStopped(t)
+}
+
 func TestArchiveOfAReleasedLedger(t *testing.T) {
 	t.Parallel()
 	forEachRelease(t, func(t *testing.T, r released.Release) {
