@@ -68,7 +68,9 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	current.requireOffsetsAccepted(t)
 
 	t.Log("the payload B-tree stays until the months are maintained")
-	require.Contains(t, b.command(t, nil, "months", "list", "-o", "csv"), ",btree\n")
+	if r.Schema < released.V030.Schema {
+		require.Contains(t, b.command(t, nil, "months", "list", "-o", "csv"), ",btree\n")
+	}
 	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "months", "ensure")
 	require.NotContains(t, b.command(t, nil, "months", "list", "-o", "csv"), "ready,no,btree")
 	sendAndCheck()

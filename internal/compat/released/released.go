@@ -29,10 +29,11 @@ type Release struct {
 var (
 	V010 = Release{Version: "0.1.0", Commit: "63788fa8e189b93fa5c1dea4dbb53e17b49d9742", Schema: 19}
 	V020 = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
+	V030 = Release{Version: "0.3.0", Commit: "f03c545bd7e84df33602122769f857f4312bec6f", Schema: 49}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020} }
+func All() []Release { return []Release{V010, V020, V030} }
 
 // Last returns the newest release.
 func Last() Release {
