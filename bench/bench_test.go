@@ -12,13 +12,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 func TestMessagesAreWhatIsSaid(t *testing.T) {
 	t.Parallel()
-	keyer, err := newKeyer()
+	set, err := rules.New(nil, true)
 	require.NoError(t, err)
+	keyer := rules.NewKeyer(set)
 	all := traffic.Flows()
 	require.Len(t, all, scopes)
 	taken := map[int32]bool{}
@@ -30,18 +33,21 @@ func TestMessagesAreWhatIsSaid(t *testing.T) {
 	first := map[ledger.Key]int64{}
 	again := int64(0)
 	for n := range int64(messages) {
-		index, offset := traffic.Placed(n)
-		r := registration(&all[index], n, offset, keyer)
-		require.Len(t, r.Keys, 1, "message %d: %s", n, r.Reason)
-		require.Equal(t, int64(valueSize), r.Bytes, "message %d", n)
-		require.Equal(t, all[index].Scope, r.Keys[0].Scope)
-		if at, known := first[r.Keys[0]]; known {
+		index, _ := traffic.Placed(n)
+		value := traffic.Value(&all[index], n)
+		require.Len(t, value, valueSize, "message %d", n)
+		scope, err := topics.ParseScope(all[index].Scope)
+		require.NoError(t, err)
+		keyed := keyer.Key(scope, value, func(string, int) ([]byte, bool) { return nil, false })
+		require.Empty(t, keyed.Code, "message %d", n)
+		require.Equal(t, all[index].Scope, keyed.Key.Scope)
+		if at, known := first[keyed.Key]; known {
 			again++
 			require.Equal(t, traffic.Original(n), at, "message %d is a resend of another", n)
 			continue
 		}
 		require.Equal(t, n, traffic.Original(n), "message %d is a resend of what was not sent", n)
-		first[r.Keys[0]] = n
+		first[keyed.Key] = n
 		if n == traffic.ResendAfter+traffic.ResendEvery {
 			require.Equal(t, again, traffic.Resends(n+1))
 		}
@@ -90,11 +96,7 @@ func measured() *report {
 	r := newReport(o, surroundings{Services: "services: kafka", Postgres: "port 1", Machine: "2 cores"})
 	for _, x := range []float64{1, 3, 2} {
 		r.Runs = append(r.Runs, run{
-			titleFilter:      {PerSecond: 10_000 * x, CPU: 30, Peak: 150, Resident: []float64{100, 110, 120, 125}},
-			titleTLS:         {PerSecond: 7_500 * x},
-			titleRegister(1): {PerSecond: 20_000 * x},
-			titleRegister(4): {PerSecond: 40_000 * x},
-			titleInsert:      {PerSecond: 30_000 * x},
+			titleFilter: {PerSecond: 10_000 * x, CPU: 30, Peak: 150, Resident: []float64{100, 110, 120, 125}},
 			titleOutage: {Peak: 100 * x, Outage: &outageFigures{
 				Normal: stretchFigures{PerSecond: 9_000 * x}, Killed: stretchFigures{Ratio: 0.5 * x, Pause: x},
 				First: 2 * x, CaughtUp: stretchFigures{Ratio: 0.3 * x},
@@ -112,10 +114,6 @@ func TestReport(t *testing.T) {
 		`filter, msg/s +10000 +30000 +20000 +median +20000 +≥ 20000 met`,
 		`filter, µs CPU/msg .*median +30.0 +≤ 20 MISSED`,
 		`filter, RSS at 100 % / at 25 % .*median +1.25`,
-		`filter / register, 1 connection .*median +0.50 +≥ 0.5 met`,
-		`filter / register, 4 connections .*median +0.25`,
-		`filter over TLS / filter +.*median +0.75 +≥ 0.75 met`,
-		`register / insert, 1 connection .*median +0.67 +≥ 0.6 met`,
 		`run 3: MB RSS at 25/50/75/100 %: 100/110/120/125`,
 		`normal, msg/s +9000 +27000 +18000 +median +18000`,
 		`Redis killed / normal +0.50 +1.50 +1.00 +median +1.00 +≥ 0.8 met`,

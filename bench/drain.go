@@ -98,12 +98,7 @@ func (s *stage) offsets(ctx context.Context, group, topic string) (at counts) {
 
 // drainWith runs a child until its group has taken all messages, and stops it.
 func (s *stage) drainWith(ctx context.Context, group, program string, args, env []string, log string) (figures, error) {
-	return s.watched(ctx, s.committed(group), program, args, env, log)
-}
-
-// watched runs a child until it has taken all messages, and stops it.
-func (s *stage) watched(ctx context.Context, taken func(context.Context) int64, program string, args, env []string, log string) (figures, error) {
-	return (&drain{until: s.o.messages, taken: taken}).run(ctx, program, args, env, log)
+	return (&drain{until: s.o.messages, taken: s.committed(group)}).run(ctx, program, args, env, log)
 }
 
 // run starts a child, watches it to the end of the drain, and stops it.

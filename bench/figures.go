@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// figures are what one phase came to. CPU and memory are zero where the phase
-// is no process of its own.
+// figures are what one phase came to.
 type figures struct {
 	Messages  int64   `json:"messages"` // in the measured time
 	Seconds   float64 `json:"seconds"`
@@ -44,9 +43,6 @@ func figuresOf(samples []sample) figures {
 func (f figures) details() string {
 	if f.Outage != nil {
 		return fmt.Sprintf("%s; %.0f MB RSS at most", f.Outage.text(), f.Peak)
-	}
-	if f.Peak == 0 {
-		return ""
 	}
 	return fmt.Sprintf("%.1f µs CPU/msg  %.0f MB RSS at most, %s at 25/50/75/100 %%", f.CPU, f.Peak, f.resident())
 }

@@ -105,11 +105,6 @@ func (s *stage) prepareFor(ctx context.Context, name, pattern string, count int,
 	return set, s.command(ctx, nil, ensure...) // a lone broker that is busy knows a topic late; what was made is found
 }
 
-// database makes one with the schema, by `dedup migrate up` as its owner.
-func (s *stage) database(ctx context.Context, name string) (*devservices.Database, error) {
-	return s.databaseOn(ctx, s.create, name)
-}
-
 // createDatabase is of one of the servers.
 type createDatabase func(ctx context.Context, name string) (*devservices.Database, error)
 

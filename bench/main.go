@@ -51,19 +51,13 @@ func bench(ctx context.Context, o *options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	if o.startup {
-		return s.runStartup(ctx)
-	}
 	if o.replay {
 		return s.runReplay(ctx)
 	}
 	if o.rows > 0 {
 		return s.runLarge(ctx)
 	}
-	if o.idle > 0 {
-		return s.runIdle(ctx)
-	}
-	if s.drains() {
+	if s.chosen(titleFilter) || s.chosen(titleCopy) {
 		if err := s.fill(ctx); err != nil {
 			return err
 		}
@@ -91,37 +85,20 @@ func (s *stage) repetition(ctx context.Context, n int) (run, error) {
 		s.checkpoint(ctx)
 		f, err := p.measure(ctx, n)
 		if err != nil {
-			return nil, fmt.Errorf("phase %s: %w", p.title, err)
+			return nil, fmt.Errorf("phase %s: %w", p.name, err)
 		}
-		say("%-24s %8.0f msg/s  %s", p.title, f.PerSecond, f.details())
-		r[p.title] = f
+		say("%-8s %8.0f msg/s  %s", p.name, f.PerSecond, f.details())
+		r[p.name] = f
 	}
 	return r, nil
 }
 
 // phase is one way to take the messages.
 type phase struct {
-	name, title string
-	measure     func(ctx context.Context, n int) (figures, error)
+	name    string
+	measure func(ctx context.Context, n int) (figures, error)
 }
 
 func (s *stage) phases() []phase {
-	one := func(ctx context.Context, _ int) (figures, error) { return s.register(ctx, 1) }
-	many := func(ctx context.Context, _ int) (figures, error) { return s.register(ctx, s.o.sessions) }
-	ps := []phase{
-		{"filter", titleFilter, s.filter},
-		{"tls", titleTLS, s.overTLS},
-		{"copy", titleCopy, s.copy},
-		{"register", titleRegister(1), one},
-	}
-	if s.o.sessions > 1 {
-		ps = append(ps, phase{"register", titleRegister(s.o.sessions), many})
-	}
-	return append(ps, phase{"insert", titleInsert, s.insert}, phase{"learn", titleLearn, s.learn},
-		phase{"outage", titleOutage, s.outage})
-}
-
-// drains reports whether a phase is chosen that takes the common raw topic.
-func (s *stage) drains() bool {
-	return s.chosen("filter") || s.chosen("tls") || s.chosen("copy") || s.chosen("learn")
+	return []phase{{titleFilter, s.filter}, {titleCopy, s.copy}, {titleOutage, s.outage}}
 }

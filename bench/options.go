@@ -27,8 +27,6 @@ type options struct {
 	sessions int
 	only     []string
 	output   string        // text, json
-	idle     int           // topics in the cluster of an idle filter; 0: measure messages
-	startup  bool          // measure the time to the first record instead
 	replay   bool          // measure dedup replay instead
 	rows     int64         // measure the filter on a ledger of this size instead
 	months   int64         // that hold those rows
@@ -38,12 +36,10 @@ type options struct {
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
 }
 
-func allPhases() []string { return append(usualPhases(), "tls", "learn", "outage") }
+func allPhases() []string { return append(usualPhases(), titleOutage) }
 
-// usualPhases leave out tls, which moves all phases to another broker, learn,
-// which has to filter everything first, and outage, which stops services and
-// fills a topic of its own each time.
-func usualPhases() []string { return []string{"filter", "copy", "register", "insert"} }
+// usualPhases leave out outage, which stops services and fills a topic of its own each time.
+func usualPhases() []string { return []string{titleFilter, titleCopy} }
 
 // parse reads the command line. What is wrong has been written to w.
 func parse(args []string, w io.Writer) (*options, error) {
@@ -52,10 +48,8 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.SetOutput(w)
 	f.Int64Var(&o.messages, "messages", 2_000_000, "how many `messages` the topic is filled with")
 	f.IntVar(&o.repeat, "repeat", 3, "how many `times` all is measured")
-	f.IntVar(&o.sessions, "sessions", defaultSessions, "client `sessions` of filter and copy, and connections of the registration")
+	f.IntVar(&o.sessions, "sessions", defaultSessions, "client `sessions` of filter and copy")
 	f.StringVar(&o.output, "o", "text", "`format` of the report: text or json")
-	f.IntVar(&o.idle, "idle", 0, "instead of all that: the memory of a filter without a message, among so many `topics`")
-	f.BoolVar(&o.startup, "startup", false, "measure only the time from process start to the first clean record")
 	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
 	f.Int64Var(&o.rows, "rows", 0, "measure only the filter on a ledger with this many `rows`, against an empty one")
 	f.Int64Var(&o.months, "months", 1, "with -rows: the number of `months`, up to the current one, that hold them")
@@ -81,8 +75,6 @@ func (o *options) check(rest []string) error {
 		return fmt.Errorf("unknown argument %q", rest[0])
 	case o.messages < 10*batch:
 		return fmt.Errorf("-messages %d: at least %d, or start and end outweigh the rest", o.messages, 10*batch)
-	case o.idle != 0 && o.idle < idleOurs:
-		return fmt.Errorf("-idle %d: at least %d, the filter's own", o.idle, idleOurs)
 	case o.rows < 0 || o.months < 1:
 		return fmt.Errorf("-rows %d -months %d: at least 0 rows and 1 month", o.rows, o.months)
 	case o.repeat < 1:

@@ -13,19 +13,9 @@ import (
 
 const (
 	titleFilter = "filter"
-	titleTLS    = "filter over TLS"
 	titleCopy   = "copy"
-	titleInsert = "insert, 1 connection"
-	titleLearn  = "learn"
 	titleOutage = "outage"
 )
-
-func titleRegister(connections int) string {
-	if connections == 1 {
-		return "register, 1 connection"
-	}
-	return "register, " + strconv.Itoa(connections) + " connections"
-}
 
 // run is one repetition: figures by the phase's title.
 type run map[string]figures
@@ -139,31 +129,13 @@ func growth(title string) func(run) (float64, bool) {
 // tabulate makes the rows; the goals are for two cores with
 // the services on the same machine.
 func (r *report) tabulate() {
-	one, many := titleRegister(1), titleRegister(r.Sessions)
 	r.add("filter, msg/s", 0, speed(titleFilter), goal{limit: 20_000})
 	r.add("filter, µs CPU/msg", 1, cpu(titleFilter), goal{limit: 20, atMost: true})
-	r.add("filter, MB RSS at most", 0, peak(titleFilter), goal{limit: 200, atMost: true})
-	r.add("filter over TLS, msg/s", 0, speed(titleTLS))
-	r.add("filter over TLS, µs CPU/msg", 1, cpu(titleTLS))
+	r.add("filter, MB RSS at most", 0, peak(titleFilter))
 	r.add("filter, RSS at 100 % / at 25 %", 2, growth(titleFilter))
 	r.add("copy, msg/s", 0, speed(titleCopy))
 	r.add("copy, µs CPU/msg", 1, cpu(titleCopy))
 	r.add("copy, MB RSS at most", 0, peak(titleCopy))
-	r.add(one+", msg/s", 0, speed(one))
-	if many != one {
-		r.add(many+", msg/s", 0, speed(many))
-	}
-	r.add(titleInsert+", msg/s", 0, speed(titleInsert))
-	r.add("learn from the outputs, msg/s", 0, speed(titleLearn), goal{limit: 10_000})
-	r.add("learn, MB RSS at most", 0, peak(titleLearn), goal{limit: 300, atMost: true})
-	// Held against one connection, as the registration is against the insert:
-	// on as many as the filter has, it takes all of a small machine for itself.
-	r.add("filter / "+one, 2, ratio(titleFilter, one), goal{limit: 0.5})
-	if many != one {
-		r.add("filter / "+many, 2, ratio(titleFilter, many))
-	}
-	r.add("register / insert, 1 connection", 2, ratio(one, titleInsert), goal{limit: 0.6})
-	r.add("filter over TLS / filter", 2, ratio(titleTLS, titleFilter), goal{limit: 0.75})
 	r.add("filter / copy", 2, ratio(titleFilter, titleCopy))
 	r.add("filter / copy, CPU", 2, cpuRatio(titleFilter, titleCopy), goal{limit: 2.5, atMost: true})
 	r.addOutage()

@@ -35,7 +35,6 @@ type stage struct {
 	id       string // of this run, in names of topics, groups and databases
 	raw      string
 	flows    []traffic.Flow
-	secure   *secure // of phase tls, else nil
 }
 
 func newStage(ctx context.Context, o *options) (s *stage, err error) {
@@ -63,11 +62,6 @@ func newStage(ctx context.Context, o *options) (s *stage, err error) {
 	}
 	if s.chosen("outage") {
 		if s.redis, err = s.services.StartRedis(ctx); err != nil {
-			return s, err
-		}
-	}
-	if s.chosen("tls") {
-		if err := s.startSecure(ctx); err != nil {
 			return s, err
 		}
 	}
