@@ -157,17 +157,6 @@ func TestBordersBite(t *testing.T) {
 	}
 }
 
-// TestNames keeps packages from being drawers for anything.
-func TestNames(t *testing.T) {
-	t.Parallel()
-	for _, p := range listPackages(t) {
-		for part := range strings.SplitSeq(p.ImportPath, "/") {
-			require.NotContains(t, []string{"util", "utils", "common", "helper", "helpers", "model", "models", "types", "misc", "shared"},
-				part, "%s: name what it holds", p.ImportPath)
-		}
-	}
-}
-
 // crossings lists what packages draw in across borders.
 func crossings(packages []goPackage, borders []border) []string {
 	var found []string

@@ -147,7 +147,9 @@ func TestPaths(t *testing.T) {
 
 func wrongPath(span string) string {
 	first, _, inside := strings.Cut(strings.TrimPrefix(span, "./"), "/")
-	ours := inside && (slices.Contains(topLevel(), first) || first == ".ci") && !strings.ContainsAny(span, " {<")
+	top, err := os.Stat(filepath.Join(root, first))
+	foreign := slices.Contains([]string{"", ".", "..", "bin", ".services", "node_modules"}, first)
+	ours := inside && err == nil && top.IsDir() && !foreign && !strings.ContainsAny(span, " {<")
 	if !ours && (!ownFile.MatchString(span) || strings.HasPrefix(span, "kafka-")) {
 		return ""
 	}

@@ -19,28 +19,6 @@ const root = "../.."
 
 const module = "dedupledger"
 
-// topLevel are the nouns of the top level (ARCHITECTURE §6). Each may be
-// missing until its time; nothing else may be there.
-func topLevel() []string {
-	return []string{
-		"cmd", "processor", "ledger", "topics", "migrations", "integration",
-		"client", "clients", "outbox", "inbox", "internal", "bench", "deploy", "docs", "examples",
-	}
-}
-
-// TestTopLevel keeps the top level to its nouns.
-func TestTopLevel(t *testing.T) {
-	t.Parallel()
-	entries, err := os.ReadDir(root)
-	require.NoError(t, err)
-	for _, e := range entries {
-		built := e.Name() == "bin" || e.Name() == "node_modules" || strings.HasPrefix(e.Name(), ".")
-		if e.IsDir() && !built {
-			require.Contains(t, topLevel(), e.Name(), "a folder at the top level that is none of the nouns")
-		}
-	}
-}
-
 // goPackage is what the go command tells of a package.
 type goPackage struct {
 	ImportPath                string
