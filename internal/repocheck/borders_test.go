@@ -106,6 +106,10 @@ func borders() []border {
 			never: append(in("integration", "ledger/ledgertest", "internal/repocheck"), "testing", "github.com/stretchr/testify", "go.uber.org/goleak"),
 		},
 		{
+			why: "the rig is for tests and benchmarks",
+			of:  []string{"..."}, but: []string{"integration/...", "bench/..."}, direct: true, never: in("internal/rig"),
+		},
+		{
 			why: "stand-ins for services come from internal/devservices",
 			of:  []string{"..."}, but: []string{"internal/devservices", "bench/..."}, direct: true,
 			never: []string{"github.com/twmb/franz-go/pkg/kfake", "github.com/alicebob/miniredis", "github.com/fergusstrange/embedded-postgres"},

@@ -1,0 +1,96 @@
+package rig
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCommandDropsInheritedSettings(t *testing.T) {
+	t.Setenv("DEDUP_LOG_LEVEL", "debug")
+	t.Setenv("OTHER", "kept")
+	sh := Program{Path: "sh", Config: "file", Env: []string{"DEDUP_ACTOR=first"}}.With("DEDUP_ACTOR=last")
+	out, err := sh.Command(t.Context(), "-c", `echo "$DEDUP_LOG_LEVEL,$OTHER,$DEDUP_ACTOR,$0 $1"; exit 3`)
+	require.Equal(t, ",kept,last,-c file\n", out)
+	require.ErrorAs(t, err, new(*exec.ExitError))
+	require.ErrorContains(t, err, out)
+}
+
+func TestConfig(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "dedup.yaml")
+	require.NoError(t, Config{
+		ID: "a", Brokers: []string{"k:1", "k:2"}, Postgres: "postgres://p", Partitions: 2,
+		Settings: Settings{"kafka.group": "other", "postgres.pool": "{max: 4}"}, Flows: "\n\t- {match: x}\n\t- {match: y}\n",
+	}.Write(path))
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, `topics:
+  clean: clean.$1
+  create: {partitions: 2, replication: 1}
+  dead_letter: dead-letter.a
+  duplicates: duplicates.a
+  raw: '^raw-ingest\.(a\..+)$'
+kafka: {brokers: ["k:1", "k:2"], group: other}
+log: {format: text}
+postgres: {pool: {max: 4}, url: "postgres://p"}
+flows:
+  - {match: x}
+  - {match: y}
+`, string(text))
+}
+
+func shell(t *testing.T, script string) *Process {
+	t.Helper()
+	p, err := Program{Path: "sh"}.Serve(filepath.Join(t.TempDir(), "log"), "-c", script)
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, p.Kill()) })
+	return p
+}
+
+func TestProcessThatEndsIsNeverReady(t *testing.T) {
+	t.Parallel()
+	p := shell(t, `echo "at $DEDUP_HTTP_LISTEN"; exit 3`)
+	err := p.Ready(t.Context())
+	require.ErrorContains(t, err, "exit code 3")
+	require.ErrorContains(t, err, "at "+p.URL[len("http://"):])
+	require.ErrorContains(t, p.Terminate(t.Context()), "exit code 3")
+	_, err = p.Usage()
+	require.Error(t, err)
+}
+
+func TestUntilEndsWithItsContext(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(io.EOF)
+	require.ErrorIs(t, shell(t, "exec sleep 600").Until(ctx, func() bool { return false }), io.EOF)
+}
+
+func TestMetrics(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `m{a="1",b="2"} 3
+m{a="2"} 4
+m2 9
+# TYPE h histogram
+h_bucket{le="0.001"} 5
+h_bucket{le="+Inf"} 6
+h_sum 0.5
+h_count 6
+`)
+	}))
+	defer server.Close()
+	m, err := (&Process{URL: server.URL}).Metrics(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, []float64{7, 3, 0, 0, 5, 6, 6}, []float64{
+		m.Sum("m"), m.Sum("m", `b="2"`, `a="1"`), m.Sum("m", `a="2"`, `b="2"`), m.Sum("absent"),
+		m.Sum("h_bucket", `le="0.001"`), m.Sum("h_bucket", `le="+Inf"`), m.Sum("h_count"),
+	})
+}
