@@ -17,7 +17,7 @@ var (
 	ErrNoID        = errors.New("inbox: the message has no ID")
 	ErrMalformedID = errors.New("inbox: an ID must be UTF-8 of at most 255 bytes without control characters")
 	ErrInvalid     = errors.New("inbox: invalid argument")
-	ErrUnavailable = errors.New("inbox: cannot store the mark")
+	ErrUnavailable = errors.New("inbox: a service is unavailable")
 	ErrNotMigrated = errors.New("inbox: table dedup_inbox is missing; call inbox.Migrate")
 	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
 

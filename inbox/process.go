@@ -40,7 +40,7 @@ type workers struct {
 func (r *Runner) newWorkers(patience time.Duration) *workers {
 	return &workers{
 		Runner: r, slots: semaphore.NewWeighted(int64(r.config.Workers)),
-		outage:   outage{patience: patience, failing: map[string]struct{}{}},
+		outage:   outage{patience: patience, pause: r.config.MaxBackoff},
 		storeLog: rate.Sometimes{Interval: 10 * time.Second}, handlerLog: rate.Sometimes{Interval: time.Minute},
 	}
 }
@@ -94,7 +94,7 @@ func (w *workers) charge(m *Message, h *history, start attemptStart, err error) 
 	f := &h.handler
 	if errors.Is(err, ErrUnavailable) { // not the message's fault, so it costs no attempt
 		w.metrics.storeFailures.Inc()
-		w.storeLog.Do(func() { w.config.Logger.Error("inbox marks are unavailable; retrying", "error", err) })
+		w.storeLog.Do(func() { w.logUnavailable(err) })
 		if f = &h.lost; !errors.Is(err, errConnectionLost) {
 			return "", 0
 		}
@@ -105,7 +105,7 @@ func (w *workers) charge(m *Message, h *history, start attemptStart, err error) 
 	switch {
 	case permanent:
 		return code, min(f.all+1, f.limit)
-	case w.outage.fail(m.ID, start, f):
+	case w.outage.fail(start, f):
 		return code, f.limit
 	case f.alone > 0:
 		h.tries = f.alone + 1 // an outage's long waits are over
@@ -115,6 +115,26 @@ func (w *workers) charge(m *Message, h *history, start attemptStart, err error) 
 		})
 	}
 	return "", 0
+}
+
+// serviceError is an [ErrUnavailable] from a handler, whose text may quote the payload.
+type serviceError struct{ error }
+
+func (e serviceError) Unwrap() error { return e.error }
+
+func fromHandler(err error) error {
+	if errors.Is(err, ErrUnavailable) {
+		return serviceError{err}
+	}
+	return err
+}
+
+func (w *workers) logUnavailable(err error) {
+	if errors.As(err, new(serviceError)) {
+		w.config.Logger.Error("inbox handler's service is unavailable; retrying")
+	} else {
+		w.config.Logger.Error("inbox marks are unavailable; retrying", "error", err)
+	}
 }
 
 func (w *workers) attempt(ctx, work context.Context, m *Message) (start attemptStart, handled bool, err error) {

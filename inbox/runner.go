@@ -41,9 +41,9 @@ type RunnerConfig struct {
 	// MaxAttempts is the number of failures that make a dead letter while other records
 	// succeed. The default is 5.
 	MaxAttempts int
-	// Patience is how long a record is retried while no other succeeds. Each further record
-	// that fails meanwhile multiplies it by 4, up to a day. The default is 300 times
-	// MinBackoff, which is a minute.
+	// Patience is how long the runner retries while no record succeeds. After it, each record
+	// of that run of failures gets MaxAttempts. A handler that returns [ErrUnavailable] is
+	// retried without limit. The default is 300 times MinBackoff, which is a minute.
 	Patience time.Duration
 	// The wait after a failure doubles from MinBackoff (200 ms) to MaxBackoff (10 s).
 	MinBackoff, MaxBackoff time.Duration
@@ -67,14 +67,14 @@ type Runner struct {
 // NewRunner returns a runner that calls fn through [Inbox.Handle].
 func (in *Inbox) NewRunner(c RunnerConfig, fn func(ctx context.Context, tx pgx.Tx, m *Message) error) (*Runner, error) {
 	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
-		return in.Handle(ctx, c.Consumer, m.ID, func(ctx context.Context, tx pgx.Tx) error { return fn(ctx, tx, m) })
+		return in.Handle(ctx, c.Consumer, m.ID, func(ctx context.Context, tx pgx.Tx) error { return fromHandler(fn(ctx, tx, m)) })
 	})
 }
 
 // NewMarksRunner returns a runner for a receiver without a database.
 func NewMarksRunner(marks Marks, c RunnerConfig, fn func(ctx context.Context, m *Message) error) (*Runner, error) {
 	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
-		return marks.Handle(ctx, c.Consumer, m.ID, origin(m.Record), func(ctx context.Context) error { return fn(ctx, m) })
+		return marks.Handle(ctx, c.Consumer, m.ID, origin(m.Record), func(ctx context.Context) error { return fromHandler(fn(ctx, m)) })
 	})
 }
 

@@ -77,7 +77,7 @@ func NewSQLRunner[Tx interface {
 			return false, unavailable(err)
 		}
 		defer func() { _ = tx.Rollback() }() // does nothing after a commit
-		handled, err := HandleSQL(ctx, tx, c.Consumer, m.ID, func(ctx context.Context) error { return fn(ctx, tx, m) })
+		handled, err := HandleSQL(ctx, tx, c.Consumer, m.ID, func(ctx context.Context) error { return fromHandler(fn(ctx, tx, m)) })
 		if handled {
 			err = commitFailed(ctx, tx.Commit())
 		}

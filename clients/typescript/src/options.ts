@@ -32,8 +32,9 @@ export interface RunnerOptions<C extends Connection = Connection> {
   /** The number of failures that make a dead letter while other records succeed. Default 5. */
   maxAttempts?: number;
   /**
-   * How long a record is retried while no other succeeds. Each further record that fails
-   * meanwhile multiplies it by 4, up to a day. Default 300 times `minBackoffMs`, which is a minute.
+   * How long the runner retries while no record succeeds. After it, each record of that run of
+   * failures gets `maxAttempts`. A handler that throws `UnavailableError` is retried without
+   * limit. Default 300 times `minBackoffMs`, which is a minute.
    */
   patienceMs?: number;
   /** The wait after a failure doubles from this. Default 200. */

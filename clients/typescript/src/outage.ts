@@ -1,6 +1,3 @@
-const maxPatienceMs = 24 * 3600_000;
-const maxFailing = 64; // more cannot lengthen the patience
-
 /** What was known when an attempt started. */
 export interface AttemptStart {
   number: number;
@@ -12,7 +9,7 @@ export interface AttemptStart {
 export class Failures {
   all = 0;
   alone = 0;
-  firstAt = 0;
+  patientUntil = 0;
   startedByFirst = 0;
 
   constructor(readonly limit: number) {}
@@ -23,17 +20,21 @@ export class Failures {
  *
  * A record fails alone once a handler has succeeded that started after the record's first
  * failure. One that started earlier may have made its call just before the service went down.
+ *
+ * While nothing succeeds, a record is retried for the patience. Once that has run out, the
+ * records that follow get only their attempts, until one succeeds or there is a pause.
  */
 export class Outage {
   #started = 0;
   #succeeded = 0;
-  /** The IDs that failed since the last success. */
-  readonly #failing = new Set<string>();
+  /** The records that began to fail since the last success. */
+  #failing = 0;
+  #gaveUpAt = -Infinity;
 
-  constructor(private readonly patienceMs: number) {}
+  constructor(private readonly patienceMs: number, private readonly pauseMs: number) {}
 
   get widespread(): boolean {
-    return this.#failing.size >= 8;
+    return this.#failing >= 8;
   }
 
   start(): AttemptStart {
@@ -42,19 +43,21 @@ export class Outage {
 
   succeed(attempt: AttemptStart): void {
     this.#succeeded = Math.max(this.#succeeded, attempt.number);
-    this.#failing.clear();
+    this.#failing = 0;
+    this.#gaveUpAt = -Infinity;
   }
 
   /** Adds a failure, and reports whether to give up on the record. */
-  fail(id: string, attempt: AttemptStart, failures: Failures): boolean {
-    if (this.#failing.size < maxFailing) this.#failing.add(id);
+  fail(attempt: AttemptStart, failures: Failures): boolean {
     if (++failures.all === 1) {
-      failures.firstAt = attempt.at;
+      this.#failing++;
       failures.startedByFirst = this.#started;
+      if (attempt.at - this.#gaveUpAt > this.pauseMs) failures.patientUntil = attempt.at + this.patienceMs;
     } else if (attempt.succeeded > failures.startedByFirst) {
       return ++failures.alone + 1 >= failures.limit; // the first failure counts too
     }
-    const patienceMs = Math.max(this.patienceMs, Math.min(this.patienceMs * 4 ** (this.#failing.size - 1), maxPatienceMs));
-    return failures.all >= failures.limit && attempt.at - failures.firstAt >= patienceMs;
+    if (failures.all < failures.limit || attempt.at < failures.patientUntil) return false;
+    this.#gaveUpAt = performance.now();
+    return true;
   }
 }

@@ -40,7 +40,7 @@ export class Worker<C extends Connection> {
     private readonly producer: Producer,
     private readonly counts: Counts,
   ) {
-    this.#outage = new Outage(settings.patienceMs);
+    this.#outage = new Outage(settings.patienceMs, settings.maxBackoffMs);
     this.#log = settings.kafka.logger();
   }
 
@@ -66,7 +66,7 @@ export class Worker<C extends Connection> {
     clearTimeout(timer);
     if (typeof outcome !== "boolean") {
       this.#log.debug("inbox attempt failed", { origin: origin(delivery), error: String(outcome.error) });
-      this.#charge(id, history, start, outcome);
+      this.#charge(history, start, outcome);
       const unavailable = outcome.step === "mark" || outcome.error instanceof UnavailableError;
       if (this.#outage.widespread || unavailable) await sleep(minBackoffMs); // many keys must not flood a service that is down
     } else if (!outcome && history.endedTransaction) {
@@ -78,7 +78,7 @@ export class Worker<C extends Connection> {
     }
   }
 
-  #charge(id: string, history: History, start: AttemptStart, failure: Failure): void {
+  #charge(history: History, start: AttemptStart, failure: Failure): void {
     if (failure.step === "mark") { // not the message's fault, so it costs no attempt
       if (sqlState(failure.error) === "42P01") throw new Error("table dedup_inbox is missing; call migrate()", { cause: failure.error });
       this.#logOutage("inbox marks are unavailable; retrying", { error: String(failure.error) });
@@ -92,7 +92,7 @@ export class Worker<C extends Connection> {
     const failures = failure.connectionLost ? history.lost : history.handler;
     const { code, permanent } = classify(failure);
     if (permanent) history.letter = { code, attempts: Math.min(failures.all + 1, failures.limit) };
-    else if (this.#outage.fail(id, start, failures)) history.letter = { code, attempts: failures.limit };
+    else if (this.#outage.fail(start, failures)) history.letter = { code, attempts: failures.limit };
     else if (failures.alone > 0) history.tries = failures.alone; // an outage's long waits are over
     else if (failures.all >= failures.limit) this.#logOutage("inbox handler fails and no record succeeds; waiting", { code });
   }
