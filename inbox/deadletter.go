@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/inbox/marks"
 	"dedupledger/internal/library"
 )
 
@@ -35,6 +36,27 @@ func header(r *kgo.Record, name string) string {
 }
 
 func origin(r *kgo.Record) string { return fmt.Sprintf("%s/%d/%d", r.Topic, r.Partition, r.Offset) }
+
+// classify returns the code of a failure's dead letter.
+func classify(err error) (code string, permanent bool) {
+	if errors.Is(err, marks.ErrConnectionLost) {
+		return "connection.lost", false
+	}
+	if e, ok := errors.AsType[*HandlerError](err); ok {
+		return library.Code(e.Code, "handler.failed"), e.Permanent
+	}
+	switch {
+	case errors.As(err, new(*PanicError)):
+		return "handler.panic", false
+	case errors.Is(err, ErrNoID):
+		return "id.missing", true
+	case errors.Is(err, ErrMalformedID):
+		return "id.malformed", true
+	case errors.Is(err, context.DeadlineExceeded):
+		return "handler.timeout", false
+	}
+	return "handler.failed", false
+}
 
 // deadLetter copies a record to the dead-letter topic. The copy gets the current time, so
 // that it has the topic's full retention.

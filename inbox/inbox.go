@@ -2,20 +2,19 @@
 //
 // [Inbox.Handle] commits a mark for the message and the handler's writes in one PostgreSQL
 // transaction. [HandleSQL] does so for database/sql. A [Runner] feeds them from Kafka.
-// Receivers without a database get weaker guarantees from [Marks].
+// Receivers without a database get weaker guarantees from [Marks]. A program that needs no
+// runner can import the smaller package [marks].
 package inbox
 
 import (
-	"cmp"
 	"context"
 	"embed"
 	"errors"
-	"fmt"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"dedupledger/inbox/marks"
 	"dedupledger/internal/library"
 )
 
@@ -40,46 +39,52 @@ func New(pool *pgxpool.Pool) *Inbox { return &Inbox{pool: pool} }
 //
 // It is always safe to call Handle again after an error.
 func (in *Inbox) Handle(ctx context.Context, consumer, id string, fn func(ctx context.Context, tx pgx.Tx) error) (handled bool, err error) {
-	if err := checkNames(consumer, id); err != nil {
-		return false, err
-	}
-	conn, err := in.pool.Acquire(ctx)
-	if err != nil {
-		return false, unavailable(err)
-	}
-	defer conn.Release()
-	tx, err := conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: "begin; " + setSavepoint, CommitQuery: releaseSavepoint + "; commit"})
-	if err != nil {
-		return false, unavailable(err)
-	}
-	defer func() { _ = tx.Rollback(ctx) }() // a failed rollback closes the connection
-	mark, err := tx.Exec(ctx, insertMark, consumer, id)
-	if err != nil {
-		return false, unavailable(err)
-	}
-	if mark.RowsAffected() == 0 {
-		return false, nil
-	}
-	err = finish(ctx, tx, recovered(ctx, func(ctx context.Context) error { return fn(ctx, tx) }))
-	return err == nil, err
+	return marks.Handle(ctx, in.pool, consumer, id, fn)
 }
 
-// finish commits tx unless the handler failed.
-func finish(ctx context.Context, tx pgx.Tx, failure error) error {
-	switch conn := tx.Conn().PgConn(); {
-	case conn.IsBusy():
-		return cmp.Or[error](failure, &HandlerError{Code: codeCommitFailed, Err: errors.New("the handler left a query's rows open")})
-	case failure != nil:
-		_, err := tx.Exec(ctx, undoSavepoint)
-		return handlerFailed(ctx, failure, err)
-	case conn.TxStatus() == 'E': // the handler swallowed an SQL error
-		return commitFailed(ctx, pgx.ErrTxCommitRollback)
-	}
-	return commitFailed(ctx, tx.Commit(ctx))
+// Errors to test with [errors.Is]. They are those of package marks, except ErrAgeTooShort.
+var (
+	ErrNoID             = marks.ErrNoID
+	ErrMalformedID      = marks.ErrMalformedID
+	ErrInvalid          = marks.ErrInvalid
+	ErrNotMigrated      = marks.ErrNotMigrated
+	ErrTransactionEnded = marks.ErrTransactionEnded
+	// ErrUnavailable makes a [Runner] retry without limit. Wrap it in a handler whose service is down.
+	ErrUnavailable = marks.ErrUnavailable
+	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
+)
+
+// The types of package marks.
+type (
+	HandlerError = marks.HandlerError
+	PanicError   = marks.PanicError
+	SQLTx        = marks.SQLTx
+	Stamp        = marks.Stamp
+	Row          = marks.Row
+)
+
+// HandleSQL is [marks.HandleSQL]: [Inbox.Handle] inside the caller's database/sql transaction.
+func HandleSQL(ctx context.Context, tx SQLTx, consumer, id string, fn func(context.Context) error) (handled bool, err error) {
+	return marks.HandleSQL(ctx, tx, consumer, id, fn)
 }
 
-// IdempotencyKey derives a UUID for an outbound call that is the same on every delivery
-// of a message. step tells the calls of one handler apart.
+// Unreadable marks a parse error, so that a [Runner] dead-letters the message at once.
+func Unreadable(err error) error { return marks.Unreadable(err) }
+
+// IdempotencyKey is [marks.IdempotencyKey].
 func IdempotencyKey(consumer, id, step string) string {
-	return uuid.NewSHA1(uuid.NameSpaceOID, fmt.Appendf(nil, "%s\x00%s\x00%s", consumer, id, step)).String()
+	return marks.IdempotencyKey(consumer, id, step)
+}
+
+// IsNewer is [marks.IsNewer].
+func IsNewer(incoming, stored Stamp) bool { return marks.IsNewer(incoming, stored) }
+
+// UpsertIfNewer is [marks.UpsertIfNewer].
+func UpsertIfNewer(ctx context.Context, tx pgx.Tx, row Row) (bool, error) {
+	return marks.UpsertIfNewer(ctx, tx, row)
+}
+
+// UpsertIfNewerSQL is [marks.UpsertIfNewerSQL].
+func UpsertIfNewerSQL(ctx context.Context, tx SQLTx, row Row) (bool, error) {
+	return marks.UpsertIfNewerSQL(ctx, tx, row)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"sync"
+
+	"dedupledger/inbox/marks"
 )
 
 // Marks deduplicates without a transaction. Handle marks id, calls fn and withdraws the
@@ -36,7 +38,7 @@ func NewMemoryMarks(capacity int) (*MemoryMarks, error) {
 
 // Handle implements [Marks]. A concurrent call for the same id waits for the outcome.
 func (m *MemoryMarks) Handle(ctx context.Context, consumer, id, _ string, fn func(context.Context) error) (handled bool, err error) {
-	if err := checkNames(consumer, id); err != nil {
+	if err := marks.CheckNames(consumer, id); err != nil {
 		return false, err
 	}
 	key := markKey{consumer, id}
@@ -47,11 +49,11 @@ func (m *MemoryMarks) Handle(ctx context.Context, consumer, id, _ string, fn fun
 		select {
 		case <-running:
 		case <-ctx.Done():
-			return false, unavailable(ctx.Err())
+			return false, fmt.Errorf("%w: %w", ErrUnavailable, ctx.Err())
 		}
 	}
 	defer func() { m.finish(key, handled) }()
-	err = recovered(ctx, fn)
+	err = marks.Call(ctx, fn)
 	return err == nil, err
 }
 

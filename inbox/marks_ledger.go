@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/inbox/marks"
 )
 
 const withdrawTimeout = 30 * time.Second
@@ -24,7 +25,7 @@ type LedgerMarks struct {
 
 // Handle implements [Marks].
 func (m *LedgerMarks) Handle(ctx context.Context, consumer, id, delivery string, fn func(context.Context) error) (bool, error) {
-	if err := checkNames(consumer, id); err != nil {
+	if err := marks.CheckNames(consumer, id); err != nil {
 		return false, err
 	}
 	if delivery == "" {
@@ -36,12 +37,12 @@ func (m *LedgerMarks) Handle(ctx context.Context, consumer, id, delivery string,
 		PayloadSHA256: fmt.Sprintf("%x", sha256.Sum256(nil)),
 	})
 	if err != nil {
-		return false, unavailable(err)
+		return false, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	if verdict.Status != client.StatusNew {
 		return false, nil
 	}
-	failure := recovered(ctx, fn)
+	failure := marks.Call(ctx, fn)
 	if failure == nil {
 		return true, nil
 	}

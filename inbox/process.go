@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
+	"dedupledger/inbox/marks"
 	"dedupledger/internal/library"
 )
 
@@ -71,7 +72,7 @@ func (w *workers) process(ctx, work context.Context, record *kgo.Record) (result
 			w.outage.succeed(start)
 			return w.metrics.count(resultHandled), nil
 		case err == nil && h.endedTransaction: // the handler committed the mark, and failed afterwards
-			return resultDead, w.deadLetter(work, record, codeTransactionEnded, h.handler.all)
+			return resultDead, w.deadLetter(work, record, "transaction.ended", h.handler.all)
 		case err == nil:
 			return w.metrics.count(resultDuplicate), nil
 		case ctx.Err() != nil || errors.Is(err, ErrNotMigrated):
@@ -95,7 +96,7 @@ func (w *workers) charge(m *Message, h *history, start attemptStart, err error) 
 	if errors.Is(err, ErrUnavailable) { // not the message's fault, so it costs no attempt
 		w.metrics.storeFailures.Inc()
 		w.storeLog.Do(func() { w.logUnavailable(err) })
-		if f = &h.lost; !errors.Is(err, errConnectionLost) {
+		if f = &h.lost; !errors.Is(err, marks.ErrConnectionLost) {
 			return "", 0
 		}
 	} else {

@@ -3,6 +3,8 @@ package inbox
 import (
 	"cmp"
 	"context"
+	"database/sql"
+	"database/sql/driver"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -12,6 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/inbox/marks"
 )
 
 const (
@@ -71,17 +75,28 @@ func (in *Inbox) NewRunner(c RunnerConfig, fn func(ctx context.Context, tx pgx.T
 	})
 }
 
-// NewMarksRunner returns a runner for a receiver without a database.
-func NewMarksRunner(marks Marks, c RunnerConfig, fn func(ctx context.Context, m *Message) error) (*Runner, error) {
+// NewSQLRunner returns a runner that calls fn through [HandleSQL], in one transaction per
+// record. begin is the method value db.BeginTx, or sqlx's db.BeginTxx.
+func NewSQLRunner[Tx interface {
+	SQLTx
+	driver.Tx
+}](begin func(context.Context, *sql.TxOptions) (Tx, error), c RunnerConfig, fn func(ctx context.Context, tx Tx, m *Message) error) (*Runner, error) {
 	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
-		return marks.Handle(ctx, c.Consumer, m.ID, origin(m.Record), func(ctx context.Context) error { return fromHandler(fn(ctx, m)) })
+		return marks.CommitSQL(ctx, begin, c.Consumer, m.ID, func(ctx context.Context, tx Tx) error { return fromHandler(fn(ctx, tx, m)) })
+	})
+}
+
+// NewMarksRunner returns a runner for a receiver without a database.
+func NewMarksRunner(store Marks, c RunnerConfig, fn func(ctx context.Context, m *Message) error) (*Runner, error) {
+	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
+		return store.Handle(ctx, c.Consumer, m.ID, origin(m.Record), func(ctx context.Context) error { return fromHandler(fn(ctx, m)) })
 	})
 }
 
 func newRunner(c RunnerConfig, handle func(context.Context, *Message) (bool, error)) (*Runner, error) {
-	switch {
-	case !wellFormed(c.Consumer):
-		return nil, checkConsumer(c.Consumer)
+	switch err := marks.CheckNames(c.Consumer, "any ID"); {
+	case err != nil:
+		return nil, err
 	case len(c.Topics) == 0 || c.DeadLetterTopic == "" || len(c.Kafka) == 0:
 		return nil, fmt.Errorf("%w: a runner needs Topics, DeadLetterTopic and Kafka", ErrInvalid)
 	case slices.Contains(c.Topics, c.DeadLetterTopic):

@@ -84,6 +84,10 @@ func borders() []border {
 			never: append(in("ledger", "processor", "topics", "migrations", "internal/config"), redis),
 		},
 		{
+			why: "the marks alone make a small program",
+			of:  []string{"inbox/marks"}, never: append(in("inbox$", "internal", "client"), kafka, redis, "github.com/prometheus", "github.com/pressly/goose"),
+		},
+		{
 			why: "the schema stands alone",
 			of:  []string{"migrations"}, never: append(in("ledger", "processor", "topics", "internal"), redis, kafka),
 		},

@@ -1,4 +1,4 @@
-package inbox
+package marks
 
 import (
 	"context"
@@ -16,11 +16,11 @@ type SQLTx interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-// HandleSQL is [Inbox.Handle] inside the caller's transaction, which fn must use for its
+// HandleSQL is [Handle] inside the caller's transaction, which fn must use for its
 // writes. The caller commits tx. If fn fails, its writes and the mark are rolled back, and
 // earlier writes to tx stay.
 func HandleSQL(ctx context.Context, tx SQLTx, consumer, id string, fn func(context.Context) error) (handled bool, err error) {
-	if err := checkNames(consumer, id); err != nil {
+	if err := CheckNames(consumer, id); err != nil {
 		return false, err
 	}
 	switch _, err := tx.ExecContext(ctx, setSavepoint); {
@@ -35,7 +35,7 @@ func HandleSQL(ctx context.Context, tx SQLTx, consumer, id string, fn func(conte
 		return false, unavailable(err)
 	}
 	if marked > 0 {
-		if err := recovered(ctx, fn); err != nil {
+		if err := Call(ctx, fn); err != nil {
 			return false, handlerFailed(ctx, err, undoSQL(ctx, tx))
 		}
 	}
@@ -65,22 +65,20 @@ func affected(ctx context.Context, tx SQLTx, statement string, args ...any) (int
 	return result.RowsAffected()
 }
 
-// NewSQLRunner returns a runner that calls fn through [HandleSQL], in one transaction per
-// record. begin is the method value db.BeginTx, or sqlx's db.BeginTxx.
-func NewSQLRunner[Tx interface {
+// CommitSQL runs [HandleSQL] in a transaction of its own and commits it. begin is the method
+// value db.BeginTx, or sqlx's db.BeginTxx.
+func CommitSQL[Tx interface {
 	SQLTx
 	driver.Tx
-}](begin func(context.Context, *sql.TxOptions) (Tx, error), c RunnerConfig, fn func(ctx context.Context, tx Tx, m *Message) error) (*Runner, error) {
-	return newRunner(c, func(ctx context.Context, m *Message) (bool, error) {
-		tx, err := begin(ctx, nil)
-		if err != nil {
-			return false, unavailable(err)
-		}
-		defer func() { _ = tx.Rollback() }() // does nothing after a commit
-		handled, err := HandleSQL(ctx, tx, c.Consumer, m.ID, func(ctx context.Context) error { return fromHandler(fn(ctx, tx, m)) })
-		if handled {
-			err = commitFailed(ctx, tx.Commit())
-		}
-		return handled && err == nil, err
-	})
+}](ctx context.Context, begin func(context.Context, *sql.TxOptions) (Tx, error), consumer, id string, fn func(ctx context.Context, tx Tx) error) (handled bool, err error) {
+	tx, err := begin(ctx, nil)
+	if err != nil {
+		return false, unavailable(err)
+	}
+	defer func() { _ = tx.Rollback() }() // does nothing after a commit
+	handled, err = HandleSQL(ctx, tx, consumer, id, func(ctx context.Context) error { return fn(ctx, tx) })
+	if handled {
+		err = commitFailed(ctx, tx.Commit())
+	}
+	return handled && err == nil, err
 }

@@ -1,4 +1,4 @@
-package inbox
+package marks
 
 import (
 	"context"
@@ -23,8 +23,6 @@ const (
 	codeCommitFailed     = "commit.failed"
 	codeTransactionEnded = "transaction.ended"
 )
-
-var errConnectionLost = fmt.Errorf("%w: the database connection was lost", ErrUnavailable)
 
 // sqlState reads the errors of pgx and lib/pq.
 func sqlState(err error) string {
@@ -64,8 +62,8 @@ func handlerFailed(ctx context.Context, failure, undo error) error {
 // lostError hides the handler's text, which may quote the payload, from the runner's log.
 type lostError struct{ undo, failure error }
 
-func (e *lostError) Error() string   { return fmt.Sprintf("%v: %v", errConnectionLost, e.undo) }
-func (e *lostError) Unwrap() []error { return []error{errConnectionLost, e.failure} }
+func (e *lostError) Error() string   { return fmt.Sprintf("%v: %v", ErrConnectionLost, e.undo) }
+func (e *lostError) Unwrap() []error { return []error{ErrConnectionLost, e.failure} }
 
 // commitFailed classifies the result of releasing the savepoint or committing.
 func commitFailed(ctx context.Context, err error) error {
@@ -76,7 +74,7 @@ func commitFailed(ctx context.Context, err error) error {
 		// Permanent, because each retry would repeat what the handler wrote outside the transaction.
 		return &HandlerError{Code: codeTransactionEnded, Permanent: true, Err: fmt.Errorf("%w: %w", ErrTransactionEnded, err)}
 	case ctx.Err() == nil && disconnected(err):
-		return fmt.Errorf("%w: %w", errConnectionLost, err)
+		return fmt.Errorf("%w: %w", ErrConnectionLost, err)
 	}
 	return &HandlerError{Code: codeCommitFailed, Err: err}
 }

@@ -1,4 +1,4 @@
-package inbox
+package marks
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"dedupledger/internal/library"
 )
 
 // Errors to test with [errors.Is].
@@ -18,11 +16,13 @@ var (
 	ErrMalformedID = errors.New("inbox: an ID must be UTF-8 of at most 255 bytes without control characters")
 	ErrInvalid     = errors.New("inbox: invalid argument")
 	ErrUnavailable = errors.New("inbox: a service is unavailable")
-	ErrNotMigrated = errors.New("inbox: table dedup_inbox is missing; call inbox.Migrate")
-	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
+	ErrNotMigrated = errors.New("inbox: table dedup_inbox is missing; call inbox.Migrate or apply inbox/migrations/00001_inbox.sql")
 
 	// ErrTransactionEnded means that the handler ran COMMIT or ROLLBACK. What it committed stays.
 	ErrTransactionEnded = errors.New("inbox: the handler ended the transaction")
+	// ErrConnectionLost is an [ErrUnavailable] during the handler or the commit, which the
+	// message itself may have caused.
+	ErrConnectionLost = fmt.Errorf("%w: the database connection was lost", ErrUnavailable)
 )
 
 // HandlerError gives a failure the code that its dead letter will carry.
@@ -38,7 +38,7 @@ type HandlerError struct {
 func (e *HandlerError) Error() string { return fmt.Sprintf("inbox: %s: %v", e.Code, e.Err) }
 func (e *HandlerError) Unwrap() error { return e.Err }
 
-// Unreadable marks a parse error, so that a [Runner] dead-letters the message at once.
+// Unreadable marks a parse error, so that a runner dead-letters the message at once.
 func Unreadable(err error) error {
 	return &HandlerError{Code: "message.unreadable", Permanent: true, Err: err}
 }
@@ -53,7 +53,8 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("inbox: the handler panicked: %v\n%s", e.Value, e.Stack)
 }
 
-func recovered(ctx context.Context, fn func(context.Context) error) (err error) {
+// Call runs a handler and returns its panic as a [PanicError].
+func Call(ctx context.Context, fn func(context.Context) error) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			err = &PanicError{Value: v, Stack: debug.Stack()}
@@ -72,38 +73,14 @@ func unavailable(err error) error {
 	return fmt.Errorf("%w: %w", ErrUnavailable, err)
 }
 
-func classify(err error) (code string, permanent bool) {
-	if errors.Is(err, errConnectionLost) {
-		return "connection.lost", false
-	}
-	if e, ok := errors.AsType[*HandlerError](err); ok {
-		return library.Code(e.Code, "handler.failed"), e.Permanent
-	}
-	switch {
-	case errors.As(err, new(*PanicError)):
-		return "handler.panic", false
-	case errors.Is(err, ErrNoID):
-		return "id.missing", true
-	case errors.Is(err, ErrMalformedID):
-		return "id.malformed", true
-	case errors.Is(err, context.DeadlineExceeded):
-		return "handler.timeout", false
-	}
-	return "handler.failed", false
-}
-
-func checkNames(consumer, id string) error {
+// CheckNames reports whether consumer and id can name a mark.
+func CheckNames(consumer, id string) error {
 	switch {
 	case strings.TrimSpace(id) == "":
 		return ErrNoID
 	case !wellFormed(id):
 		return ErrMalformedID
-	}
-	return checkConsumer(consumer)
-}
-
-func checkConsumer(name string) error {
-	if !wellFormed(name) {
+	case !wellFormed(consumer):
 		return fmt.Errorf("%w: the consumer name must be 1 to 255 bytes of text", ErrInvalid)
 	}
 	return nil
