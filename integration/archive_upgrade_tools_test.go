@@ -24,7 +24,10 @@ func (b *bundle) addOldMonth(t *testing.T, month string) {
 
 func TestArchiveOfTheReleaseIsContinued(t *testing.T) {
 	t.Parallel()
-	r := released.V020
+	forEachReleaseFrom(t, released.V020, continueArchive)
+}
+
+func continueArchive(t *testing.T, r released.Release) {
 	b := newReleasedBundle(t, r, setup{Partitions: 1})
 	env := b.archiveSettings(t)
 	old := func(args ...string) string {

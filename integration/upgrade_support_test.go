@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"os/exec"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -17,7 +18,14 @@ import (
 // forEachRelease runs test once for each release, in parallel.
 func forEachRelease(t *testing.T, test func(*testing.T, released.Release)) {
 	t.Helper()
-	for _, r := range released.All() {
+	forEachReleaseFrom(t, released.V010, test)
+}
+
+// forEachReleaseFrom leaves out the releases before first.
+func forEachReleaseFrom(t *testing.T, first released.Release, test func(*testing.T, released.Release)) {
+	t.Helper()
+	all := released.All()
+	for _, r := range all[slices.Index(all, first):] {
 		t.Run(r.Version, func(t *testing.T) {
 			t.Parallel()
 			test(t, r)

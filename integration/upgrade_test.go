@@ -4,6 +4,8 @@ package integration
 
 import (
 	"context"
+	"os/exec"
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -91,14 +93,46 @@ func upgradeAndRollBack(t *testing.T, r released.Release) {
 	old.term(t)
 }
 
+// A function whose file has left migrations/current, or whose parameters have changed, fails here.
+func TestUpgradedSchemaEqualsANewOne(t *testing.T) {
+	t.Parallel()
+	forEachRelease(t, func(t *testing.T, r released.Release) {
+		fresh := newBundle(t, setup{Unprepared: true})
+		fresh.migrate(t)
+		b := newReleasedBundle(t, r, setup{Partitions: 1})
+		old := b.startReleased(t, r, 0)
+		b.produce(t, ordersAndResends(1)...)
+		b.awaitDrained(t)
+		require.Equal(t, "NEW", old.check(t, "", "acme:as4", "k", shaOne).verdict())
+		old.term(t)
+		b.upgrade(t)
+		require.Equal(t, fresh.dumpSchema(t), b.dumpSchema(t))
+	})
+}
+
+// dumpSchema maintains the months, which is the last step of an upgrade, and returns the
+// schema with its privileges and comments.
+func (b *bundle) dumpSchema(t *testing.T) string {
+	t.Helper()
+	b.command(t, []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, "months", "ensure")
+	dump, err := exec.CommandContext(t.Context(), "pg_dump", "--schema-only", b.db.AdminURL).CombinedOutput()
+	require.NoError(t, err, string(dump))
+	require.Contains(t, string(dump), "CREATE FUNCTION public.dedup_register_")
+	return regexp.MustCompile(`(?m)^\\(un)?restrict .*`).ReplaceAllString(string(dump), "") // a random key
+}
+
 // Records keep arriving during each step, and the filters of both versions overlap.
 func TestUpgradeUnderLoad(t *testing.T) {
 	t.Parallel()
+	forEachReleaseFrom(t, released.V020, upgradeUnderLoad)
+}
+
+func upgradeUnderLoad(t *testing.T, r released.Release) {
 	const progress = 300 // records
-	b := newReleasedBundle(t, released.V020, setup{Partitions: 4})
+	b := newReleasedBundle(t, r, setup{Partitions: 4})
 	owner := []string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}
 	// A static member would keep its partitions until its session times out.
-	old := b.startReleased(t, released.V020, 0, "DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false")
+	old := b.startReleased(t, r, 0, "DEDUP_PROCESSOR_STATIC_MEMBERSHIP=false")
 	l := b.startLoad(t, seeded(t), "u", 8)
 	l.passMore(t, progress)
 
@@ -162,13 +196,17 @@ func TestUpgradeReadsRedisEntriesOfRecords(t *testing.T) {
 	})
 }
 
-// PostgreSQL loses an action of release 0.2.0, the first with actions. Its receipt in the
-// operator topic keeps the current program from sending the record again.
+// PostgreSQL loses an action of a release; 0.1.0 has none. Its receipt in the operator
+// topic keeps the current program from sending the record again.
 func TestUpgradeReadsReceipts(t *testing.T) {
 	t.Parallel()
+	forEachReleaseFrom(t, released.V020, upgradeReadsReceipts)
+}
+
+func upgradeReadsReceipts(t *testing.T, r released.Release) {
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1, Unprepared: true})
 	o := operate(t, b, true)
-	o.f = o.startReleased(t, released.V020, 0)
+	o.f = o.startReleased(t, r, 0)
 	drift := o.feed(t, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6))[1]
 	backup := o.copyData(t, pg)
 	o.due("release", drift)
