@@ -39,18 +39,18 @@ const undefinedTable = "42P01"
 // any newer schema whose dedup_meta.runs_from is at most Version, so processes can
 // be replaced one by one after a migration.
 func Check(ctx context.Context, conn Querier) error {
-	have, err := current(ctx, conn)
+	have, err := readProgress(ctx, conn)
 	if err != nil {
 		return err
 	}
 	want := Version()
-	if have == want {
+	if have.complete() < want {
+		return &VersionError{Have: have.complete(), Want: want}
+	}
+	if have.migrations == want {
 		return nil
 	}
-	wrong := &VersionError{Have: have, Want: want}
-	if have < want {
-		return wrong
-	}
+	wrong := &VersionError{Have: have.migrations, Want: want}
 	if err := conn.QueryRow(ctx, "select runs_from from public.dedup_meta").Scan(&wrong.RunsFrom); err != nil {
 		return fmt.Errorf("reading dedup_meta.runs_from: %w", err)
 	}
@@ -60,16 +60,27 @@ func Check(ctx context.Context, conn Querier) error {
 	return wrong
 }
 
-// current is the newest applied version, 0 where there is no schema.
-func current(ctx context.Context, conn Querier) (int64, error) {
-	var have int64
-	err := conn.QueryRow(ctx, "select coalesce(max(version_id), 0) from public."+table+" where is_applied").Scan(&have)
+// progress is how far a database is migrated. Both versions are 0 where there is no schema.
+type progress struct {
+	migrations int64 // the newest one that was applied
+	functions  int64 // lower after a run that stopped before it installed them
+}
+
+// complete is the newest version whose tables and functions are both there.
+func (p progress) complete() int64 { return min(p.migrations, p.functions) }
+
+func readProgress(ctx context.Context, conn Querier) (p progress, err error) {
+	err = conn.QueryRow(ctx, "select coalesce(max(version_id), 0) from public."+table+" where is_applied").Scan(&p.migrations)
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) && refused.Code == undefinedTable {
-		return 0, nil
+		return progress{}, nil
+	}
+	p.functions = p.migrations
+	if err == nil && p.migrations >= functionsSince {
+		err = conn.QueryRow(ctx, functionsVersionSQL).Scan(&p.functions)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("reading the schema's version: %w", err)
+		return progress{}, fmt.Errorf("reading the schema's version: %w", err)
 	}
-	return have, nil
+	return p, nil
 }

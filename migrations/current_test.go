@@ -1,10 +1,11 @@
 package migrations_test
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -44,7 +45,7 @@ func definition(t *testing.T, conn *pgx.Conn, name string) string {
 	t.Helper()
 	all := column(t, conn, "select pg_get_functiondef(oid) from pg_proc where proname = $1", name)
 	require.Len(t, all, 1, "%s must be installed, with one signature", name)
-	return commentLine.ReplaceAllString(all[0], "")
+	return all[0]
 }
 
 // currentFiles returns the text of the files in current/ by function name.
@@ -61,7 +62,7 @@ func currentFiles(t *testing.T) map[string]string {
 	return files
 }
 
-func TestCurrentFilesMatchInstalledFunctions(t *testing.T) {
+func TestCurrentFilesAreWhatIsInstalled(t *testing.T) {
 	t.Parallel()
 	conn, files := migratedDatabase(t), currentFiles(t)
 	newest := column(t, conn, `select distinct on (regexp_replace(proname, '_\d+$', '')) proname::text from pg_proc
@@ -71,43 +72,93 @@ func TestCurrentFilesMatchInstalledFunctions(t *testing.T) {
 
 	call := regexp.MustCompile(`\b(dedup_[a-z_]+_\d+)\(`)
 	for name, text := range files {
-		require.Regexp(t, `^(--.*\n)+create or replace function `+name+`\(`, text, "a description, then the function")
+		require.Regexp(t, `(?s)^(--[^\n]*\n)+create or replace function `+name+`\(.*\$\$;\n$`, text, "a description, then the function")
 		installed := definition(t, conn, name)
-		_, err := conn.Exec(t.Context(), text)
+		_, err := conn.Exec(t.Context(), text) // unlike Up, this checks the body
 		require.NoError(t, err, name)
-		require.Equal(t, installed, definition(t, conn, name), "run migrations/new.sh NAME %s", name)
-		for _, m := range call.FindAllStringSubmatch(installed, -1) {
+		require.Equal(t, installed, definition(t, conn, name), name)
+		for _, m := range call.FindAllStringSubmatch(commentLine.ReplaceAllString(installed, ""), -1) {
 			require.NotEmpty(t, files[m[1]], "%s calls %s, which has no file in current/", name, m[1])
 		}
 	}
+	require.Empty(t, column(t, conn, "select proname::text from pg_proc where proname ~ '^dedup_' and has_function_privilege('public', oid, 'execute')"))
 }
 
-func TestGeneratedMigrationInstallsAnEdit(t *testing.T) {
+// A database gets the functions only with a new schema version.
+func TestChangedFunctionsHaveANewMigration(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	require.NoError(t, os.CopyFS(dir, os.DirFS(".")))
-	edited := strings.Replace(currentFiles(t)["dedup_digest_1"], "parallel safe", "parallel restricted", 1)
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "current", "dedup_digest_1.sql"), []byte(edited), 0o600))
-	script := filepath.Join(dir, "new.sh")
-
-	out, err := exec.Command("sh", script, "edit", "dedup_typo_1").CombinedOutput()
-	require.Error(t, err)
-	require.Contains(t, string(out), "dedup_typo_1.sql does not exist")
-
-	out, err = exec.Command("sh", script, "edit", "dedup_digest_1", "dedup_account_1").CombinedOutput()
-	require.NoError(t, err, string(out))
-	text, err := os.ReadFile(filepath.Join(dir, "sql", fmt.Sprintf("%05d_edit.sql", migrations.Version()+1)))
-	require.NoError(t, err)
-	statements, err := migrations.Statements(migrations.Source{SQL: string(text)})
-	require.NoError(t, err)
-	require.Len(t, statements, 2)
-
-	conn := migratedDatabase(t)
-	w := watch(t, conn)
-	for _, s := range statements {
-		require.Equal(t, saidOf(s), w.run(s.SQL))
+	files, sum := currentFiles(t), sha256.New()
+	description := regexp.MustCompile(`^(--.*\n)+`) // PostgreSQL does not store it
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		sum.Write([]byte(description.ReplaceAllString(files[name], "")))
 	}
-	require.Contains(t, definition(t, conn, "dedup_digest_1"), "PARALLEL RESTRICTED")
+	sources, err := migrations.Sources()
+	require.NoError(t, err)
+	recorded, checksumLine := "", regexp.MustCompile(`(?m)^-- functions: .*`)
+	for _, source := range sources[migrations.FunctionsSince-1:] {
+		recorded = cmp.Or(checksumLine.FindString(source.SQL), recorded)
+		require.NotRegexp(t, `(?i)create\s+or\s+replace\s+function`, source.SQL, "%s: change the function in current/", source.Name)
+	}
+	want := fmt.Sprintf("-- functions: %.8x", sum.Sum(nil))
+	require.Equal(t, want, recorded, "current/ has changed. Add sql/%05d_NAME.sql, starting with:\n-- +goose Up\n%s", migrations.Version()+1, want)
+}
+
+// Each case leaves a function that is not this program's, and the versions that another run recorded.
+func TestFunctionsAreInstalledUnlessNewerOnesAre(t *testing.T) {
+	t.Parallel()
+	own := migrations.Version()
+	for name, c := range map[string]struct{ migrations, functions int64 }{
+		"this program's run stopped":    {own, own - 1},
+		"a newer program's run stopped": {own + 2, own - 1},
+		"this program's run ended":      {own, own},
+		"a newer program's run ended":   {own + 2, own + 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			conn := migratedDatabase(t)
+			url, pending := conn.Config().ConnString(), c.functions < own
+			original := definition(t, conn, "dedup_digest_1")
+			_, err := conn.Exec(t.Context(), fmt.Sprintf(`alter function dedup_digest_1 parallel restricted;
+				insert into dedup_migration (version_id, is_applied) select generate_series(%d, %d), true;
+				update dedup_meta set functions_version = %d`, own+1, c.migrations, c.functions))
+			require.NoError(t, err)
+
+			if err := migrations.Check(t.Context(), conn); pending {
+				require.Equal(t, &migrations.VersionError{Have: c.functions, Want: own}, err)
+			} else {
+				require.NoError(t, err)
+			}
+			states, err := migrations.Status(t.Context(), url)
+			require.NoError(t, err)
+			require.Equal(t, !pending, states[len(states)-1].Applied)
+			plan := planned(t, url)
+			require.Equal(t, pending, strings.Contains(plan, "function dedup_digest_1("))
+			require.Equal(t, !pending, strings.Contains(plan, "no migration is pending"))
+			require.NotContains(t, plan, "add column")
+
+			require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
+			require.NoError(t, migrations.Check(t.Context(), conn))
+			require.Equal(t, pending, original == definition(t, conn, "dedup_digest_1"))
+			require.Equal(t, []string{fmt.Sprint(max(own, c.functions))}, column(t, conn, "select functions_version::text from dedup_meta"))
+		})
+	}
+}
+
+// A running program may call a new function as soon as the function's caller is replaced.
+func TestFunctionsAndTheirGrantsCommitTogether(t *testing.T) {
+	t.Parallel()
+	conn := migratedDatabase(t)
+	url := conn.Config().ConnString()
+	_, err := conn.Exec(t.Context(), "drop function dedup_count_1; update dedup_meta set functions_version = 49; alter table dedup_watch rename to away")
+	require.NoError(t, err)
+	const granted = "select has_function_privilege('dedup_app', oid, 'execute')::text from pg_proc where proname = 'dedup_count_1'"
+	require.ErrorContains(t, migrations.Up(t.Context(), url, migrations.Options{}), "granting privileges")
+	require.Empty(t, column(t, conn, granted))
+
+	_, err = conn.Exec(t.Context(), "alter table away rename to dedup_watch")
+	require.NoError(t, err)
+	require.NoError(t, migrations.Up(t.Context(), url, migrations.Options{}))
+	require.Equal(t, []string{"true"}, column(t, conn, granted))
 }
 
 // schemaContract lists what a running program relies on: function signatures,
@@ -154,6 +205,8 @@ func requireSchemaKept(t *testing.T, r released.Release) {
 			contract = column(t, conn, schemaContract, r.Schema)
 		}
 	}
+	functions := strings.Join(slices.Collect(maps.Values(currentFiles(t))), "")
+	require.Empty(t, brokenBy("set local check_function_bodies = off;\n"+functions), "current/ breaks release %s", r)
 
 	require.Empty(t, brokenBy("alter table dedup_gap add column optional integer not null default 0"))
 	for _, sql := range []string{

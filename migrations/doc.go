@@ -1,8 +1,9 @@
-// Package migrations embeds the ledger's schema as numbered SQL files and applies
-// them. Concurrent runs are safe: one migrates while the others wait.
+// Package migrations embeds the ledger's schema and applies it: the numbered files
+// in sql/ once each, then the functions in current/. Concurrent runs are safe: one
+// migrates while the others wait.
 //
 // Migrations only go forward, and the last release keeps running after each.
 // Privileges are granted to the roles dedup_app and dedup_read if they exist; roles
-// are never created here. current/README.md lists the live SQL functions and
-// explains how to add a migration.
+// are never created here. current/README.md lists the SQL functions and
+// explains how to change the schema.
 package migrations

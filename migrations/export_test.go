@@ -7,9 +7,12 @@ import (
 
 // Exported for tests.
 var (
-	Statements = statements
-	Sources    = sources
+	Statements         = statements
+	Sources            = sources
+	FunctionStatements = functionStatements
 )
+
+const FunctionsSince = functionsSince
 
 // AfterStatement returns after.sql as a statement.
 func AfterStatement() (Statement, error) {

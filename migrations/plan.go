@@ -13,31 +13,45 @@ const planHead = `-- For review. Only ` + "`dedup migrate up`" + ` also records 
 -- are listed above it.
 `
 
-// Planned is one migration that Up would run.
+// Planned is one migration, or one step after them, that Up would run.
 type Planned struct {
 	Name       string
 	Statements []Statement
 }
 
-// afterName labels after.sql in a plan.
-const afterName = "after every run"
+// The names of the steps that follow the migrations in a plan.
+const (
+	functionsName = "functions"
+	afterName     = "after every run"
+)
 
 // Plan returns the statements that Up would run, in order, without running them.
 func Plan(ctx context.Context, url string) ([]Planned, error) {
-	states, err := Status(ctx, url)
+	have, err := progressAt(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	known, err := sources()
 	if err != nil {
 		return nil, err
 	}
 	var all []Planned
-	for _, s := range states {
-		if s.Applied {
+	for _, s := range known {
+		if s.Version <= have.migrations {
 			continue
 		}
-		parts, err := statements(s.Source)
+		parts, err := statements(s)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, Planned{s.Name, parts})
+	}
+	if have.functions < Version() {
+		parts, err := functionStatements()
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Planned{functionsName, parts})
 	}
 	last, _, err := annotated(after)
 	if err != nil {

@@ -142,15 +142,21 @@ func TestThePlanTellsTheTruth(t *testing.T) {
 	require.NoError(t, err)
 	sources, err := migrations.Sources()
 	require.NoError(t, err)
-	for _, source := range sources {
-		parts, err := migrations.Statements(source)
-		require.NoError(t, err)
+	apply := func(name string, parts []migrations.Statement) {
 		w := watch(t, conn)
 		for _, s := range parts {
-			require.Equal(t, saidOf(s), w.run(s.SQL), "%s: %s", source.Name, s.SQL)
+			require.Equal(t, saidOf(s), w.run(s.SQL), "%s: %s", name, s.SQL)
 		}
 		require.NoError(t, w.tx.Commit(t.Context()))
 	}
+	for _, source := range sources {
+		parts, err := migrations.Statements(source)
+		require.NoError(t, err)
+		apply(source.Name, parts)
+	}
+	functions, err := migrations.FunctionStatements()
+	require.NoError(t, err)
+	apply("functions", functions)
 	// The months of 00002 are there: one is taken away, and made again.
 	last, err := migrations.AfterStatement()
 	require.NoError(t, err)

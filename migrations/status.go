@@ -3,7 +3,6 @@ package migrations
 import (
 	"context"
 	"fmt"
-	"io/fs"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -14,21 +13,10 @@ type State struct {
 	Applied bool
 }
 
-// Status lists all migrations in order. It changes nothing.
+// Status lists all migrations in order. One counts as applied once its functions are
+// installed too. Status changes nothing.
 func Status(ctx context.Context, url string) ([]State, error) {
-	config, err := parse(url)
-	if err != nil {
-		return nil, err
-	}
-	if err := AdaptToProxy(config); err != nil {
-		return nil, err
-	}
-	conn, err := pgx.ConnectConfig(ctx, config)
-	if err != nil {
-		return nil, fmt.Errorf("reading the migration status: %w", Brief(err))
-	}
-	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
-	have, err := current(ctx, conn)
+	have, err := progressAt(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -38,15 +26,23 @@ func Status(ctx context.Context, url string) ([]State, error) {
 	}
 	states := make([]State, len(all))
 	for i, s := range all {
-		states[i] = State{Source: s, Applied: s.Version <= have}
+		states[i] = State{Source: s, Applied: s.Version <= have.complete()}
 	}
 	return states, nil
 }
 
-func sqlFiles() (fs.FS, error) {
-	sub, err := fs.Sub(files, "sql")
+func progressAt(ctx context.Context, url string) (progress, error) {
+	config, err := parse(url)
 	if err != nil {
-		return nil, fmt.Errorf("opening the embedded migrations: %w", err)
+		return progress{}, err
 	}
-	return sub, nil
+	if err := AdaptToProxy(config); err != nil {
+		return progress{}, err
+	}
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return progress{}, fmt.Errorf("reading the migration status: %w", Brief(err))
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	return readProgress(ctx, conn)
 }

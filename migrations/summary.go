@@ -9,7 +9,10 @@ import (
 // summary returns the SQL comments that open a plan: what is pending, and which
 // migrations block, scan or rewrite tables.
 func summary(planned []Planned) string {
-	pending := slices.DeleteFunc(slices.Clone(planned), func(p Planned) bool { return p.Name == afterName })
+	pending := slices.DeleteFunc(slices.Clone(planned), func(p Planned) bool { return p.Name == functionsName || p.Name == afterName })
+	if len(pending) == 0 && slices.ContainsFunc(planned, func(p Planned) bool { return p.Name == functionsName }) {
+		return "-- Summary: an earlier run stopped before it installed the functions. Installing them blocks nothing.\n--\n"
+	}
 	if len(pending) == 0 {
 		return "-- Summary: no migration is pending. `dedup migrate up` renews privileges, creates upcoming months\n" +
 			"-- and finishes an interrupted index build.\n--\n"

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"strconv"
 	"time"
@@ -44,8 +45,8 @@ const (
 	noUsableSchema        = "3F000" // SQLSTATE: no USAGE on public
 )
 
-// Up applies the pending migrations, each in its own transaction, then grants
-// privileges, creates the next month partitions and finishes online index builds.
+// Up applies the pending migrations, each in its own transaction. It then installs the
+// functions, grants privileges, creates the next month partitions and finishes online index builds.
 // Concurrent calls are safe. url is a connection string for the schema's owner.
 func Up(ctx context.Context, url string, o Options) error {
 	o = o.withDefaults()
@@ -78,16 +79,18 @@ func up(ctx context.Context, db *sql.DB, o Options) error {
 	for _, r := range applied {
 		o.Logger.InfoContext(ctx, "migration applied", "version", r.Source.Version, "took", r.Duration.Round(time.Millisecond).String())
 	}
+	if err != nil {
+		err = fmt.Errorf("applying migrations: %w", Brief(err))
+	} else {
+		err = finish(ctx, db, o.Logger)
+	}
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) && (refused.Code == insufficientPrivilege || refused.Code == noUsableSchema) {
 		return fmt.Errorf("the role lacks the privileges to migrate: connect as the schema's owner, "+
 			"which needs CREATE on schema public (as an administrator, in this database: grant all on schema public to dedup_owner with grant option): %w", err)
 	}
 	if err != nil {
-		return fmt.Errorf("applying migrations: %w", Brief(err))
-	}
-	if _, err := db.ExecContext(ctx, after); err != nil {
-		return fmt.Errorf("granting privileges and creating month partitions: %w", err)
+		return err
 	}
 	if err := buildIndexes(ctx, db, o.Logger); err != nil {
 		return fmt.Errorf("building indexes (the schema is usable; run `dedup migrate up` again to finish): %w", err)
@@ -131,9 +134,9 @@ func newProvider(db *sql.DB) (*goose.Provider, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the migration lock: %w", err)
 	}
-	sub, err := sqlFiles()
+	sub, err := fs.Sub(files, "sql")
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("opening the embedded migrations: %w", err)
 	}
 	provider, err := goose.NewProvider(goose.DialectPostgres, db, sub,
 		goose.WithSessionLocker(locker),

@@ -26,9 +26,7 @@ func TestEveryControlFits(t *testing.T) {
 			require.NotPanics(t, func() { regexp.MustCompile(c.says) })
 			top, _, _ := strings.Cut(c.test, "/")
 			require.True(t, hasTest(t, c.in, top), "%s has no %s", c.in, top)
-			for _, ch := range c.changes {
-				require.Empty(t, replacedBy(t, c.file, string(text), ch.old), "nothing runs what %s breaks", c.file)
-			}
+			require.NotContains(t, c.file, "migrations/sql/", "migrations/current replaces the functions there")
 		})
 	}
 }
@@ -45,34 +43,6 @@ func hasTest(t *testing.T, in, test string) bool {
 		}
 	}
 	return false
-}
-
-var sqlFunction = regexp.MustCompile(`create (?:or replace )?function (\w+)\(`)
-
-// replacedBy is the later migration that makes the function anew which has a text.
-func replacedBy(t *testing.T, file, text, old string) string {
-	t.Helper()
-	if filepath.Ext(file) != ".sql" {
-		return ""
-	}
-	before, _, _ := strings.Cut(text, old)
-	above := sqlFunction.FindAllStringSubmatch(before, -1)
-	require.NotEmpty(t, above, "%q is in no function", old)
-	all, err := filepath.Glob(filepath.Join("..", "..", filepath.FromSlash("migrations/sql/*.sql")))
-	require.NoError(t, err)
-	for _, later := range all {
-		if filepath.Base(later) <= filepath.Base(file) {
-			continue
-		}
-		made, err := os.ReadFile(later)
-		require.NoError(t, err)
-		for _, f := range sqlFunction.FindAllStringSubmatch(string(made), -1) {
-			if f[1] == above[len(above)-1][1] {
-				return later
-			}
-		}
-	}
-	return ""
 }
 
 func TestJudge(t *testing.T) {

@@ -236,7 +236,7 @@ var controls = []control{
 	},
 	{
 		name: "an orphan decides like any row",
-		file: "migrations/sql/00029_register_steps.sql",
+		file: "migrations/current/dedup_close_orphans_1.sql",
 		changes: []change{{
 			`where exists (select from dedup_gap g`,
 			`where false and exists (select from dedup_gap g`,
@@ -245,7 +245,7 @@ var controls = []control{
 	},
 	{
 		name: "rows below the committed end treated as orphans",
-		file: "migrations/sql/00029_register_steps.sql",
+		file: "migrations/current/dedup_close_orphans_1.sql",
 		changes: []change{{
 			`                  and (g.from_epoch, g.from_offset) <= (r.epoch, r."offset")
 `, ``,
@@ -312,25 +312,25 @@ var controls = []control{
 	},
 	{
 		name:    "look-back without the scope lock",
-		file:    "migrations/sql/00029_register_steps.sql",
+		file:    "migrations/current/dedup_lock_scopes_1.sql",
 		changes: []change{{`for no key update /* the scope lock */`, ``}},
 		in:      cold, test: "TestRacingWriters", says: `are both NEW|was NEW and is \w+`,
 	},
 	{
 		name:    "rows of future months not looked up",
-		file:    "migrations/sql/00029_register_steps.sql",
+		file:    "migrations/current/dedup_horizon_1.sql",
 		changes: []change{{`return 'infinity';`, `return v_end;`}},
 		in:      cold, test: "TestRowsInAFutureMonthAreFound", says: `actual +: .*"NEW"`,
 	},
 	{
 		name:    "the last digest of a slice not looked up",
-		file:    "migrations/sql/00045_read_ahead.sql",
+		file:    "migrations/current/dedup_stored_digests_1.sql",
 		changes: []change{{`i + c_slice - 1]`, `i + c_slice - 2]`}},
 		in:      cold, test: "TestEveryStoredKeyOfALongChunkIsFound", says: `Not equal`,
 	},
 	{
 		name:    "a plain call that looks at live rows only",
-		file:    "migrations/sql/00017_plain.sql",
+		file:    "migrations/current/dedup_call_plain_1.sql",
 		changes: []change{{`d.first_seen_at >= v_from and d.key = p_key`, `d.expires_at > v_at and d.first_seen_at >= v_from and d.key = p_key`}},
 		in:      cold, test: "TestWhatIsNotPlain", says: `Not equal`,
 	},
@@ -381,7 +381,7 @@ var controls = []control{
 	},
 	{
 		name:    "the claim not checked",
-		file:    "migrations/sql/00029_register_steps.sql",
+		file:    "migrations/current/dedup_lock_positions_1.sql",
 		changes: []change{{`p.claim <> i.claim or p.timeline`, `p.timeline`}},
 		in:      integration, test: "TestZombieBehindItsPoll", says: `the copy after the window|the answer to the registration that came late`,
 	},
@@ -629,7 +629,7 @@ const (
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/sql/00040_on_drift.sql",
+		file: "migrations/current/dedup_insert_rows_2.sql",
 		changes: []change{{
 			`where v_new[l.line]`, `where v_new[l.nth]`,
 		}},
@@ -669,31 +669,31 @@ const (
 	},
 	{
 		name:    "an imported window counts from the import",
-		file:    "migrations/sql/00012_import.sql",
+		file:    "migrations/current/dedup_import_1.sql",
 		changes: []change{{`x.first, x.first, x.first + make_interval(secs => x.win), 3,`, `x.first, x.first, clock_timestamp() + make_interval(secs => x.win), 3,`}},
 		in:      cold, test: "TestImport", says: `Not equal`,
 	},
 	{
 		name:    "an import sets the gate",
-		file:    "migrations/sql/00012_import.sql",
+		file:    "migrations/current/dedup_import_1.sql",
 		changes: []change{{`insert into dedup_scope (scope) select s from unnest(v_scopes) s`, `insert into dedup_scope (scope, gate) select s, 2 from unnest(v_scopes) s`}},
 		in:      cold, test: "TestImport", says: `t1:as2 5184000 2`,
 	},
 	{
 		name:    "an import does not lengthen the look-back",
-		file:    "migrations/sql/00012_import.sql",
+		file:    "migrations/current/dedup_import_1.sql",
 		changes: []change{{`where s.scope = x.scope and s.max_window < x.win;`, `where s.scope = x.scope and s.max_window < x.win and false;`}},
 		in:      cold, test: "TestImport", says: `t1:as2 0 -`,
 	},
 	{
 		name:    "an import brings back what was closed here",
-		file:    "migrations/sql/00012_import.sql",
+		file:    "migrations/current/dedup_import_1.sql",
 		changes: []change{{` or d.first_seen_at >= x.first)`, `)`}},
 		in:      cold, test: "TestWhatAnImportLeavesOut", says: `Not equal`,
 	},
 	{
 		name:    "an import takes no scope lock",
-		file:    "migrations/sql/00012_import.sql",
+		file:    "migrations/current/dedup_import_1.sql",
 		changes: []change{{`              for no key update /* the scope lock */) x;`, `              ) x;`}},
 		in:      cold, test: "TestImportBesideTheFilter", says: `Not equal`,
 	},
@@ -711,13 +711,13 @@ const (
 	},
 	{
 		name:    "a caller answered although a partition learns",
-		file:    "migrations/sql/00025_platforms.sql",
+		file:    "migrations/current/dedup_caller_1.sql",
 		changes: []change{{`if cardinality(dedup_behind_1(p_scopes, p_entry)) > 0 then`, `if cardinality(dedup_behind_1(p_scopes, p_entry)) < 0 then`}},
 		in:      cold, test: "TestCallsWhilePostgresIsBehind", says: `"NEW 0", "NEW 0", "NEW 0"|SEEN 1`,
 	},
 	{
 		name:    "only partitions that said so taken for behind",
-		file:    "migrations/sql/00025_platforms.sql",
+		file:    "migrations/current/dedup_behind_1.sql",
 		changes: []change{{`where (p.known_by < v_server or p.known_by > v_server) and p.retired_at`, `where p.known_by = '' and p.retired_at`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `actual +: map\[string\]int\{.*"NEW"`,
 	},
@@ -759,13 +759,13 @@ const (
 	},
 	{
 		name:    "any record takes over what a caller has registered",
-		file:    "migrations/sql/00029_register_steps.sql",
+		file:    "migrations/current/dedup_takeover_2.sql",
 		changes: []change{{`          and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `          and d.origin_gate = 2;`}},
 		in:      cold, test: "TestTakeover", says: `Not equal`,
 	},
 	{
 		name: "a caller withdraws what another has registered",
-		file: "migrations/sql/00013_calls.sql",
+		file: "migrations/current/dedup_withdraw_1.sql",
 		changes: []change{{
 			`    if v_row.own is not true then
         state := 3;`, `    if v_row.own is null then
@@ -813,7 +813,7 @@ const (
 	},
 	{
 		name:    "repeats counted once more when their flush is sent again",
-		file:    "migrations/sql/00047_retry_number.sql",
+		file:    "migrations/current/dedup_repeats_2.sql",
 		changes: []change{{` where f.number < excluded.number;`, ` where f.number < excluded.number + 1;`}},
 		in:      cold, test: "TestRepeat", says: `Not equal|Should be`,
 	},
@@ -849,7 +849,7 @@ const (
 	},
 	{
 		name:    "fast: a row that is drained twice counts twice",
-		file:    "migrations/sql/00019_fast.sql",
+		file:    "migrations/current/dedup_drain_1.sql",
 		changes: []change{{`when r.own then 2`, `when false then 2`}},
 		in:      cold, test: "TestDrain", says: `Not equal`,
 	},

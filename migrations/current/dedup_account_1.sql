@@ -4,8 +4,6 @@
 --   p_scope   tenant:flow
 --   p_hour    start of the hour
 --   p_status  NEW, SEEN, DRIFT or INVALID
---
--- plan: locks dedup_hour ROW EXCLUSIVE
 create or replace function dedup_account_1(p_scope text, p_hour timestamptz, p_status text, p_count bigint, p_bytes bigint) returns void
 language sql volatile
 set search_path = pg_catalog, public, pg_temp

@@ -1,0 +1,7 @@
+-- +goose Up
+-- functions: 85eb22ee40ac79c0
+
+-- `dedup migrate up` installs migrations/current after the last migration, in a transaction of
+-- its own. This column holds the schema version of the program that last did so.
+-- plan: locks dedup_meta ACCESS EXCLUSIVE
+alter table dedup_meta add column functions_version bigint not null default 49;
