@@ -19,7 +19,8 @@ func (b *bundle) unvacuumedMonth() string {
 // pagesSearched returns how many of a month's pages a search for an absent value reads.
 func (b *bundle) pagesSearched(month, indexed string) int {
 	b.Helper()
-	tx := b.held("set local enable_seqscan = off; set local enable_bitmapscan = on")
+	// A parallel scan reports only the pages that its leader read.
+	tx := b.held("set local enable_seqscan = off; set local enable_bitmapscan = on; set local max_parallel_workers_per_gather = 0")
 	var plan []struct {
 		Plan struct {
 			Pages *int `json:"Lossy Heap Blocks"`
