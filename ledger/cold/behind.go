@@ -2,28 +2,12 @@ package cold
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
 )
-
-// callIfKnown is callFunction for scopes that Kafka may feed. dedup_caller_1 aborts the
-// statement if PostgreSQL may be missing committed records. A separate check would race
-// with a restore.
-var callIfKnown = func() function {
-	marks := []string{fmt.Sprintf("dedup_caller_1($2, $%d)", registerArgs+1)}
-	for i := 1; i <= registerArgs; i++ {
-		marks = append(marks, fmt.Sprintf("$%d", i))
-	}
-	return function{
-		name: "dedup_call_3_known",
-		sql:  "select " + registerAnswer + ", " + knownAnswer + " from dedup_call_3(" + strings.Join(marks, ", ") + ")",
-	}
-}()
 
 // callerEntries returns each scope's ingress for dedup_behind_1. asked is false if no
 // scope needs the check.

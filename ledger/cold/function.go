@@ -3,7 +3,6 @@ package cold
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -22,15 +21,6 @@ type params struct {
 func (p *params) add(oid uint32, value []byte) {
 	p.values = append(p.values, value)
 	p.oids = append(p.oids, oid)
-}
-
-// dropFirst leaves out an argument that the statement makes itself.
-func (p *params) dropFirst() { p.values, p.oids = p.values[1:], p.oids[1:] }
-
-func (p *params) moveToEnd(i int) {
-	oid, value := p.oids[i], p.values[i]
-	p.oids, p.values = slices.Delete(p.oids, i, i+1), slices.Delete(p.values, i, i+1)
-	p.add(oid, value)
 }
 
 func (p *params) array(oid uint32, a *array) { p.add(oid, a.bytes()) }

@@ -9,7 +9,11 @@ import (
 	"dedupledger/ledger"
 )
 
-var plainFunction = newFunction("dedup_call_plain_1", "dedup_call_plain_1", 13)
+var plainFunction = function{
+	name: "dedup_call_plain_1",
+	sql: `select at from dedup_call_plain_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13) at
+		where $14::bigint is null or dedup_deadline_1($14)`,
+}
 
 // isPlain reports whether calls is one request that may use the single-key path.
 func isPlain(calls []ledger.Request) bool {

@@ -20,14 +20,7 @@ const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-// linesArg is the index of p_lines, which is sent last. pgx would copy it a second time to
-// make room for the arguments after it.
-const linesArg = 7
-
-var register = function{
-	name: "dedup_register_5",
-	sql:  "select " + registerAnswer + ", dedup_server_1() from dedup_register_5($1, $2, $3, $4, $5, $6, $7, $10, $8, $9)",
-}
+var register = newFunction("dedup_register_5", registerAnswer+", dedup_server_1()", registerArgs+1)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -47,7 +40,6 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 			return nil, err
 		}
 		k.addTimes(p)
-		p.moveToEnd(linesArg)
 		var a answer
 		var server string
 		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) { a.read(r); r.scan(&server) })

@@ -11,9 +11,19 @@ import (
 	"dedupledger/ledger"
 )
 
-const knownAnswer = "retries"
-
-var callFunction = newFunction("dedup_call_3", registerAnswer+", "+knownAnswer, registerArgs+1)
+// callFunction has three checks, each of which a null parameter turns off:
+//
+//   - $11, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
+//     committed records. A separate check would race with a restore.
+//   - $12, see soleCheck.
+//   - $13, see callBeforeDeadline.
+var callFunction = function{
+	name: "dedup_call_3",
+	sql: `select ` + registerAnswer + `, retries, case when $12::bigint[] is not null then dedup_reused_1($3, $12) end
+		from dedup_call_3(case when $11::text[] is null then $1::smallint else dedup_caller_1($3, $11) end,
+		                  $2, $3, $4, $5, $6, $7, $8, $9, $10)
+		where $13::bigint is null or dedup_deadline_1($13)`,
+}
 
 // Call registers API requests, usually in one statement. Retried attempts, refused scopes
 // and a miss on the single-key path each add another. Errors are as for Register; requests
@@ -91,17 +101,13 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 		return nil, err
 	}
 	p.array(pgtype.BoolArrayOID, named)
-	f := callFunction
-	if entry, asked := k.callerEntries(calls, open); asked {
-		f = callIfKnown
-		p.dropFirst()
-		p.array(pgtype.TextArrayOID, entry)
-	}
+	entries, mayBeBehind := k.callerEntries(calls, open)
+	p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
+	var sole soleCheck
+	sole.ask(p, calls, open)
 	var a answer
 	var known known
-	var sole soleCheck
-	f = sole.extend(f, p, k.scopes, calls, open)
-	err = l.callBeforeDeadline(ctx, calls, f, p, func(r *row) { sole.read(r); a.read(r); known.read(r) })
+	err = l.callBeforeDeadline(ctx, calls, callFunction, p, func(r *row) { a.read(r); known.read(r); r.scan(&sole.reused) })
 	if errors.Is(err, ledger.ErrBehind) {
 		return l.refuseBehind(ctx, k, calls, open, out)
 	}

@@ -1,6 +1,7 @@
 package cold_test
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"strings"
@@ -264,6 +265,46 @@ func TestTheSameAttemptAtOnce(t *testing.T) {
 		require.NotEqual(t, byAttempt[0], byAttempt[1], "one of them is NEW")
 	}
 	require.Equal(t, fmt.Sprintf("t1:api NEW %d, t1:api SEEN %d", keys, keys), b.hours())
+}
+
+// The named attempts add the check for reused keys, and the entry "both" that for lost commits.
+func TestLateCallsWriteNothing(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.asked(ask{key: "first", attempt: "-1"})
+	_, err := b.l.Clock(t.Context())
+	require.NoError(t, err)
+	for name, asks := range map[string][]ask{
+		"one key":     {{key: "a", attempt: "-2"}},
+		"a batch":     {{key: "a", attempt: "-2"}, {key: "b", attempt: "-3"}},
+		"every check": {{key: "a", attempt: "-2", entry: "both"}, {key: "b", attempt: "3", entry: "both"}},
+	} {
+		var calls []ledger.Request
+		for _, a := range asks {
+			calls = append(calls, a.call())
+		}
+		_, err := b.l.Call(overdue{t.Context()}, calls)
+		require.ErrorIs(t, err, ledger.ErrNotWritten, name)
+		require.ErrorContains(t, err, "timed out before its registration ended", name)
+		require.Equal(t, "1", b.one("select count(*) from dedup_ledger"), name)
+	}
+}
+
+// overdue is a context whose deadline has passed, but which nothing has cancelled yet.
+type overdue struct{ context.Context } //nolint:containedctx // it is one
+
+func (overdue) Deadline() (time.Time, bool) { return time.Now().Add(-time.Minute), true }
+
+func TestNamedCallsLearnWhetherTheirKeyWasReused(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.asked(ask{key: "reused", attempt: "1"})
+	b.older("2 hours", "clock_timestamp()", "")
+	a, err := b.l.Call(t.Context(), []ledger.Request{
+		ask{key: "reused", attempt: "2"}.call(), ask{key: "new", attempt: "3"}.call(), ask{key: "unnamed", attempt: "-4"}.call(),
+	})
+	require.NoError(t, err)
+	require.Equal(t, []bool{false, true, false}, []bool{a.Called[0].Sole, a.Called[1].Sole, a.Called[2].Sole})
 }
 
 // TestCallsControl: without the look at what an attempt was told before, its answer

@@ -8,22 +8,6 @@ import (
 	"dedupledger/ledger"
 )
 
-const callAnswer = registerAnswer + ", " + knownAnswer
-
-// withSoleCheck holds, by the name of a statement, its variant with a first result column.
-var withSoleCheck = map[string]function{
-	"dedup_call_3": {
-		name: "dedup_call_3_sole",
-		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_3($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)`,
-	},
-	"dedup_call_3_known": {
-		name: "dedup_call_3_known_sole",
-		sql: `select dedup_reused_1($11, $12), ` + callAnswer + `
-			from dedup_call_3(dedup_caller_1($2, $10), $1, $2, $3, $4, $5, $6, $7, $8, $9)`,
-	},
-}
-
 // soleCheck finds out, in a registration's statement, which keys of named attempts have only
 // one row. See ledger.CacheEntry.Sole.
 type soleCheck struct {
@@ -31,8 +15,8 @@ type soleCheck struct {
 	reused  []int64
 }
 
-// extend returns the variant of f with the check, unless no request needs it.
-func (s *soleCheck) extend(f function, p *params, scopes []string, calls []ledger.Request, open []int) function {
+// ask adds the digests to check, or null if no request needs the check.
+func (s *soleCheck) ask(p *params, calls []ledger.Request, open []int) {
 	s.digests = map[int]int64{}
 	digests := int8s(len(open))
 	for _, i := range open {
@@ -41,18 +25,7 @@ func (s *soleCheck) extend(f function, p *params, scopes []string, calls []ledge
 			digests.int64(s.digests[i])
 		}
 	}
-	if len(s.digests) == 0 {
-		return f
-	}
-	p.array(pgtype.TextArrayOID, textArray(scopes))
-	p.array(pgtype.Int8ArrayOID, digests)
-	return withSoleCheck[f.name]
-}
-
-func (s *soleCheck) read(r *row) {
-	if len(s.digests) > 0 {
-		r.scan(&s.reused)
-	}
+	p.sparse(pgtype.Int8ArrayOID, digests, len(s.digests) > 0)
 }
 
 func (s *soleCheck) mark(called []ledger.RequestResult) {

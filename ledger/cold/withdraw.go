@@ -10,8 +10,8 @@ import (
 
 const withdrawAnswer = "state, at, first, expires, payload, mode, retry, drift"
 
-// withdrawIfKnown is withdraw for a scope that records of Kafka may feed, as
-// callIfKnown is.
+// withdrawIfKnown is withdraw for a scope that records of Kafka may feed. It has
+// the same dedup_caller_1 check as callFunction.
 var (
 	withdraw        = newFunction("dedup_withdraw_1", withdrawAnswer, 5)
 	withdrawIfKnown = function{
