@@ -55,7 +55,8 @@ func borders() []border {
 		},
 		{
 			why: "the tiers never import each other",
-			of:  []string{"ledger/cold"}, tests: true, never: append(in("ledger/hot", "processor", "topics"), redis, kafka),
+			of:  []string{"ledger/cold"}, tests: true, except: in("topics/msgkey"),
+			never: append(in("ledger/hot", "processor", "topics"), redis, kafka),
 		},
 		{
 			why: "the tiers never import each other",

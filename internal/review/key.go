@@ -5,25 +5,15 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"dedupledger/topics/msgkey"
 )
 
-// layout numbers a key's fields from 1. A sender of 0 means that the key names none.
-type layout struct{ sender, document int }
-
-func layouts() map[string]layout {
-	return map[string]layout{
-		"edifact": {1, 3}, "x12": {1, 3}, "tradacoms": {1, 3}, "oftp2": {1, 3},
-		"ubl": {2, 3}, "cii": {2, 3}, "inv": {2, 3}, "fatturapa": {2, 3}, "ksef": {2, 3}, "cxml": {2, 3},
-		"sbdh": {1, 2}, "as4": {1, 2}, "as2": {1, 2}, "sftp": {1, 2}, "rest": {1, 2}, "ce": {1, 2},
-		"idoc": {1, 4}, "hl7": {1, 4}, "vda": {2, 4}, "document": {1, 4},
-	}
-}
+var layouts = msgkey.Layouts()
 
 // SchemesWithSender lists the key schemes whose nth field is the sender.
 func SchemesWithSender(n int) []string {
-	all := layouts()
-	maps.DeleteFunc(all, func(_ string, l layout) bool { return l.sender != n })
-	return slices.Sorted(maps.Keys(all))
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(layouts)), func(scheme string) bool { return layouts[scheme].Sender != n })
 }
 
 // Sender returns a key's sender field, such as 4098765000014:14, or "". The last field never
@@ -31,7 +21,7 @@ func SchemesWithSender(n int) []string {
 func Sender(key string) string {
 	scheme, rest, _ := strings.Cut(key, ":")
 	fields := strings.Split(rest, "/")
-	if n := layouts()[scheme].sender; n > 0 && n < len(fields) {
+	if n := layouts[scheme].Sender; n > 0 && n < len(fields) {
 		return fields[n-1]
 	}
 	return ""
@@ -48,7 +38,7 @@ func Partner(key, flow string) string { return cmp.Or(Sender(key), FlowPartner+f
 func Document(key string) string {
 	scheme, rest, _ := strings.Cut(key, ":")
 	fields := strings.Split(rest, "/")
-	if n := layouts()[scheme].document; n > 0 && n <= len(fields) {
+	if n := layouts[scheme].Number; n > 0 && n <= len(fields) {
 		return cmp.Or(fields[n-1], rest)
 	}
 	return rest

@@ -31,8 +31,7 @@ func TestPartnerAndDocument(t *testing.T) {
 	}
 }
 
-// A new format must get a layout, or its partners would all be counted as one.
-func TestEverySchemeWithASenderHasALayout(t *testing.T) {
+func TestLogsNameTheSameSender(t *testing.T) {
 	t.Parallel()
 	for _, scheme := range append(msgkey.Names(), "inv") {
 		key := scheme + ":a/b/c/d"

@@ -49,13 +49,17 @@ type extractor struct {
 	read    func(*Message, payload, *settings) (Found, Code, bool)
 	onError errorPolicy
 
-	shape      *regexp.Regexp                 // matches a key after its scheme
-	fields     []string                       // names of the key's fixed fields
-	moreFields string                         // name of any further field
-	sender     func(fields []string) []string // selects the fields that name the sender
-	number     int                            // the field that people search for, counted from 1; see Version.Shorten
-	dated      bool                           // with_date adds a field
+	shape      *regexp.Regexp // matches a key after its scheme
+	fields     []string       // names of the key's fixed fields
+	moreFields string         // name of any further field
+	sender     int            // the field that names the sender, counted from 1, or noSender
+	number     int            // the field that people search for, counted from 1; see Version.Shorten
+	idFirst    bool           // the first field is the message's ID, and the others are optional
+	dated      bool           // with_date adds a field
 }
+
+// noSender is the value of extractor.sender for keys that name none.
+const noSender = -1
 
 // errorPolicy says what a chain does after one of a format's own codes. endsChain lists
 // the exceptions. The zero value is invalid, so that a new format must choose.
@@ -71,67 +75,67 @@ var invoiceFields = []string{"invoice or credit note", "seller (BT-31, BT-30, BT
 // formats has one entry for each key scheme, in the order in which auto tries them.
 var formats = []extractor{
 	{
-		name: EDIFACT, read: fromEDIFACT, onError: endChain, sender: firstField, dated: true, number: 3,
+		name: EDIFACT, read: fromEDIFACT, onError: endChain, sender: 1, dated: true, number: 3,
 		format: FormatEDIFACT, utf16: EDIFACTEncoding, absent: EDIFACTNoUNB,
 		shape:      shape(fullField, fullField, fullField+`(/.*)?`),
 		fields:     []string{"UNB S002 sender", "UNB S003 recipient", "UNB 0020 control reference"},
 		moreFields: "UNG group, or UNH 0062:0065 message",
 	},
 	{
-		name: X12, read: fromX12, onError: endChain, sender: firstField, dated: true, number: 3,
+		name: X12, read: fromX12, onError: endChain, sender: 1, dated: true, number: 3,
 		format: FormatX12, utf16: X12Encoding, absent: X12NoISA,
 		shape:      shape(`[^/:]*:`+onePart, `[^/:]*:`+onePart, `\d{9}(/.*)?`),
 		fields:     []string{"ISA05:ISA06 sender", "ISA07:ISA08 receiver", "ISA13 control number"},
 		moreFields: "GS01:GS02:GS03:GS06 group, or ST01:ST02 transaction set",
 	},
 	{
-		name: UBL, read: fromUBL, onError: endChain, sender: firstTwoFields, number: 3,
+		name: UBL, read: fromUBL, onError: endChain, sender: 2, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:      shape(invoiceShape+`|[A-Z]\w+`, partyField+`?`, `[^/:]*`, dateField+`(/\w+:`+onePart+`)*`),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: CII, read: fromCII, onError: endChain, sender: firstTwoFields, number: 3,
+		name: CII, read: fromCII, onError: endChain, sender: 2, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:      shape(invoiceShape),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{ // ubl and cii produce these keys
-		name: sharedScheme, onError: endChain, sender: firstTwoFields, number: 3,
+		name: sharedScheme, onError: endChain, sender: 2, number: 3,
 		shape:      shape(invoiceShape),
 		fields:     invoiceFields,
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: SBDH, read: fromSBDH, onError: tryNext, sender: firstField, number: 2,
+		name: SBDH, read: fromSBDH, onError: tryNext, sender: 1, number: 2,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:  shape(onePart, onePart),
 		fields: []string{"Sender/Identifier", "DocumentIdentification/InstanceIdentifier"},
 	},
 	{
-		name: AS4, read: fromAS4, onError: tryNext, sender: firstField, number: 2,
+		name: AS4, read: fromAS4, onError: tryNext, sender: 1, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"From/PartyId", "eb:MessageId"},
 	},
 	{
-		name: AS2, read: fromAS2, onError: tryNext, sender: firstField, number: 2,
+		name: AS2, read: fromAS2, onError: tryNext, sender: 1, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"header " + HeaderAS2From, "header " + HeaderMessageID},
 	},
 	{
-		name: OFTP2, read: fromOFTP2, onError: tryNext, sender: firstField, number: 3,
+		name: OFTP2, read: fromOFTP2, onError: tryNext, sender: 1, number: 3,
 		shape:  shape(onePart, onePart, onePart, `\d{6}(\d\d)?`, `\d{6}(\d{4})?`),
 		fields: []string{"SFIDORIG", "SFIDDEST", "SFIDDSN", "SFIDDATE", "SFIDTIME"},
 	},
 	{
-		name: SFTP, read: fromSFTP, onError: tryNext, sender: firstField, number: 2,
+		name: SFTP, read: fromSFTP, onError: tryNext, sender: 1, number: 2,
 		shape:  shape(onePart, fullField+`(/[0-9a-f]{32})?`),
 		fields: []string{"header " + HeaderSFTPAccount, "file name, or the groups of file_pattern", "SHA-256 of the content, first half"},
 	},
 	{
-		name: REST, read: fromREST, onError: tryNext, sender: firstField, number: 2,
+		name: REST, read: fromREST, onError: tryNext, sender: 1, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"header " + HeaderClientID, "header " + HeaderIdempotencyKey},
 	},
@@ -142,49 +146,49 @@ var formats = []extractor{
 		moreFields: "value of the next JSON pointer",
 	},
 	{
-		name: CE, read: fromCE, onError: tryNext, sender: firstField, number: 2,
+		name: CE, read: fromCE, onError: tryNext, sender: 1, number: 2,
 		shape:  shape(onePart, onePart),
 		fields: []string{"source", "id"},
 	},
 	{
-		name: CXML, read: fromCXML, onError: endChain, sender: cxmlSender,
+		name: CXML, read: fromCXML, onError: endChain, sender: 2, number: 3, idFirst: true,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:  shape(onePart + `(/[^/]*/[^/:]*)?(/T)?`),
 		fields: []string{"payloadID", "From/Credential: domain and Identity", "orderID"},
 	},
 	{
-		name: FatturaPA, since: Version2, read: fatturaPA.extract, onError: endChain, sender: firstTwoFields, number: 3,
+		name: FatturaPA, since: Version2, read: fatturaPA.extract, onError: endChain, sender: 2, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:      shape(fullField, onePart+`:`+onePart, fullField, anyField+`(/[^/]*)?`),
 		fields:     []string{"TipoDocumento", "seller's IdFiscaleIVA", "Numero", "Data"},
 		moreFields: "self-billing buyer",
 	},
 	{
-		name: KSeF, since: Version2, read: ksef.extract, onError: endChain, sender: firstTwoFields, number: 3,
+		name: KSeF, since: Version2, read: ksef.extract, onError: endChain, sender: 2, number: 3,
 		format: FormatXML, utf16: XMLEncoding, absent: XMLNotWellFormed,
 		shape:  shape(fullField, fullField, fullField, anyField),
 		fields: []string{"RodzajFaktury", "issuer's NIP", "invoice number", "issue date"},
 	},
 	{
-		name: IDoc, since: Version2, read: fromIDoc, onError: endChain, sender: firstField, dated: true, number: 4,
+		name: IDoc, since: Version2, read: fromIDoc, onError: endChain, sender: 1, dated: true, number: 4,
 		format: FormatXML, also: formatIDoc, utf16: XMLEncoding, absent: KeyNotFound,
 		shape:  shape(fullField, anyField, anyField, `[^/:0][^/:]*`+dateAndTest),
 		fields: []string{"SNDPOR:SNDPRN:MANDT", "RCVPRN", "MESTYP", "DOCNUM"},
 	},
 	{
-		name: Tradacoms, since: Version2, read: fromTradacoms, onError: endChain, sender: firstField, dated: true, number: 3,
+		name: Tradacoms, since: Version2, read: fromTradacoms, onError: endChain, sender: 1, dated: true, number: 3,
 		format: FormatTradacoms, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(onePart, onePart, fullField, anyField+dateAndTest),
 		fields: []string{"STX FROM", "STX UNTO", "STX SNRF reference", "STX APRF application"},
 	},
 	{
-		name: VDA, since: Version2, read: fromVDA, onError: endChain, sender: firstTwoFields, dated: true, number: 4,
+		name: VDA, since: Version2, read: fromVDA, onError: endChain, sender: 2, dated: true, number: 4,
 		format: formatVDA, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(`\d\d1`, anyField, anyField, `\d{5}(/\d{6})?`),
 		fields: []string{"record type", "customer", "supplier", "transmission number"},
 	},
 	{
-		name: HL7, since: Version2, read: fromHL7, onError: endChain, sender: firstField, dated: true, number: 4,
+		name: HL7, since: Version2, read: fromHL7, onError: endChain, sender: 1, dated: true, number: 4,
 		format: FormatHL7, utf16: PayloadEncoding, absent: KeyNotFound,
 		shape:  shape(anyField, anyField, anyField, onePart+dateAndTest),
 		fields: []string{"MSH-3:MSH-4 sender", "MSH-5:MSH-6 recipient", "MSH-9 type", "MSH-10 control ID"},
@@ -212,7 +216,7 @@ var formats = []extractor{
 		moreFields: "value of the next key header",
 	},
 	{
-		name: Document, since: Version3, read: fromDocument, onError: tryNext, sender: firstField, number: 4,
+		name: Document, since: Version3, read: fromDocument, onError: tryNext, sender: 1, number: 4,
 		shape:  shape(fullField, fullField, `(`+documentSet+`\d+/[^/]*/[0-9a-f]{32}|[^/]*/[^/]+/(\d{4})?/`+onePart+`(/from:[^/]+)?(/to:[^/]+)?)(/`+onePart+`)?`),
 		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"}, moreFields: "party of the group",
 	},
@@ -279,27 +283,30 @@ func Sender(key string) string {
 	case len(fields) < 2:
 		return scheme
 	}
-	if x, known := byScheme[scheme]; known {
-		if sender := x.sender(fields); len(sender) > 0 {
-			return scheme + ":" + strings.Join(sender, "/")
-		}
+	switch x, known := byScheme[scheme]; {
+	case !known || x.sender == noSender:
+	case !x.idFirst:
+		return scheme + ":" + strings.Join(fields[:x.sender], "/")
+	case len(fields) >= x.number:
+		return scheme + ":" + fields[x.sender-1]
 	}
 	return scheme
 }
 
-// These select the sender among a key's two or more fields.
+// Layout gives the positions of two fields in a scheme's keys, counted from 1. A position is
+// 0 if the keys have no such field, or if the user chooses their fields.
+type Layout struct {
+	Sender int
+	Number int // the document or control number
+}
 
-func firstField(fields []string) []string { return fields[:1] }
-
-func firstTwoFields(fields []string) []string { return fields[:2] }
-
-func noSender([]string) []string { return nil }
-
-func cxmlSender(fields []string) []string {
-	if len(fields) > 2 { // payloadID, sender, order
-		return fields[1:2]
+// Layouts returns the layout of each scheme that an extractor produces.
+func Layouts() map[string]Layout {
+	all := make(map[string]Layout, len(formats))
+	for _, x := range formats {
+		all[x.name] = Layout{Sender: max(x.sender, 0), Number: max(x.number, 0)}
 	}
-	return nil
+	return all
 }
 
 // KeyField is one field of a key, with its name in the standard and its location.

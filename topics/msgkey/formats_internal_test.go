@@ -17,7 +17,7 @@ func TestEveryEntryIsComplete(t *testing.T) {
 		require.Equal(t, x.since < Version2, knownScheme([]byte(x.name)), "%s: since", x.name)
 		require.NotZero(t, x.onError, "%s: onError", x.name)
 		require.NotNil(t, x.shape, "%s: shape", x.name)
-		require.NotNil(t, x.sender, "%s: sender", x.name)
+		require.Contains(t, []int{noSender, 1, 2}, x.sender, "%s: sender; the SQL and the console know no other position", x.name)
 		require.True(t, len(x.fields) > 0 || x.moreFields != "", "%s: fields", x.name)
 		if x.format != Unknown {
 			require.NotEmpty(t, x.utf16, "%s: utf16", x.name)

@@ -18,7 +18,7 @@ func (v Version) Shorten(full string) string {
 	}
 	scheme, text, _ := strings.Cut(full, ":")
 	x, known := byScheme[scheme]
-	if !known || x.number == 0 {
+	if !known || x.number == 0 || x.idFirst {
 		return limit(full)
 	}
 	fields := strings.SplitN(text, "/", hashedPrefix/2)
