@@ -1,8 +1,8 @@
 # Images of the static program: no shell, no package manager, not root.
 #
-#   docker build -t dedup-ledger .                                 from source (default)
-#   docker build --target minimal -t dedup-ledger .                the same without `dedup demo`
-#   make build && docker build --target binary -t dedup-ledger .   from bin/dedup
+#   docker build --target minimal -t dedup-ledger .   for the chart and Compose: without `dedup demo`
+#   docker build -t dedup-ledger .                    with the demo
+#   make build TAGS=nodemo && docker build --target binary -t dedup-ledger .   from bin/dedup
 #
 # The program carries the public CAs (cmd/dedup). A bundle mounted at
 # /etc/ssl/certs/ca-certificates.crt replaces them.

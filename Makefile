@@ -218,7 +218,8 @@ docker-slice: ## run a slice of the tests with services in containers
 
 # Takes a Docker engine with Compose; a project, volumes and ports of its own.
 .PHONY: compose-check
-compose-check: build ## run docker-compose.yml with its sample, down and up again
+compose-check: ## run docker-compose.yml with its sample, down and up again
+	@$(MAKE) --no-print-directory build TAGS=nodemo
 	deploy/compose/check.sh
 
 # A campaign of faults: three brokers, a standby, Sentinel, proxies between. Takes

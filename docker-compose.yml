@@ -103,8 +103,8 @@ services:
     <<: *dedup
     build:
       context: .
-      # the binary target uses bin/dedup from `make build`
-      target: ${DEDUP_TARGET:-source}
+      # minimal leaves out the demo; binary uses bin/dedup from `make build`
+      target: ${DEDUP_TARGET:-minimal}
     command: [migrate, up]
     environment:
       DEDUP_POSTGRES_URL: postgres://dedup_owner:${DEDUP_OWNER_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs docker-compose.yml with the sample, restarts it and checks that nothing is
-# emitted twice. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=source). Uses its
+# emitted twice. Needs Docker Compose and bin/dedup (or DEDUP_TARGET=minimal). Uses its
 # own project, volumes and ports, and removes them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."

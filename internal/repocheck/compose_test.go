@@ -132,7 +132,7 @@ func TestComposeConfiguresTheProgram(t *testing.T) {
 func TestComposeBuildsOnce(t *testing.T) {
 	t.Parallel()
 	services := readComposition(t).Services
-	require.Equal(t, "source", interpolated(services["migrate"].Build.Target), "up needs no other step")
+	require.Equal(t, "minimal", interpolated(services["migrate"].Build.Target), "up needs no other step, and no demo")
 	var followsBuild func(name string) bool
 	followsBuild = func(name string) bool {
 		return name == "migrate" || slices.ContainsFunc(slices.Collect(maps.Keys(services[name].DependsOn)), followsBuild)
