@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+
 	"dedupledger/internal/devservices"
 )
 
@@ -68,7 +70,11 @@ func (d *drain) watch(ctx context.Context, started func()) ([]sample, error) {
 // transactions, so an offset is a count. It is 0 while the group is not there; an
 // answer that does not come is asked for again.
 func (s *stage) committed(group string) func(context.Context) int64 {
-	return func(ctx context.Context) int64 { return s.offsets(ctx, group, s.raw).sum() }
+	return func(ctx context.Context) (n int64) {
+		told, _ := s.admin.FetchOffsets(ctx, group)
+		told.Each(func(o kadm.OffsetResponse) { n += max(o.At, 0) })
+		return n
+	}
 }
 
 // counts are messages by partition.

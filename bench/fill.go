@@ -34,6 +34,10 @@ func (s *stage) fillUp(ctx context.Context, k *traffic.Sink) error {
 }
 
 func (s *stage) makeTopic(ctx context.Context, name string) error {
+	return s.makeTopicOf(ctx, name, partitions)
+}
+
+func (s *stage) makeTopicOf(ctx context.Context, name string, partitions int32) error {
 	if _, err := s.admin.CreateTopic(ctx, partitions, 1, nil, name); err != nil {
 		return fmt.Errorf("making topic %s: %w", name, err)
 	}

@@ -10,16 +10,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/compat/released"
 )
 
 // compareFlood times other tenants' messages while the filter works off one tenant's backlog.
 func (s *stage) compareFlood(ctx context.Context, o *peerOptions) error {
-	release, err := released.Last().Program(ctx)
+	lanes, err := s.filterLanes(ctx)
 	if err != nil {
 		return err
 	}
-	lanes := s.latencyLanes(release, o.built)[:2]
 	for _, l := range lanes {
 		l.flood = o.flood
 	}
@@ -27,7 +25,7 @@ func (s *stage) compareFlood(ctx context.Context, o *peerOptions) error {
 		return err
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s, beside another tenant's backlog", latencyRate),
-		"Program", "p50, ms", "p99, ms", "p99 / release")
+		"Program", "p50, ms", "p99, ms", "p99 / 0.2.0")
 	for _, l := range lanes {
 		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
 			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)))

@@ -22,8 +22,6 @@ const (
 	latencyRate   = 400 // messages a second
 	latencyGap    = time.Second / latencyRate
 	latencyWarmUp = 2 * latencyRate // messages that are not timed
-
-	releaseSessions = 4 // the release's default
 )
 
 // latencyLane is a program whose latency is measured.
@@ -38,35 +36,47 @@ type latencyLane struct {
 
 func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", set.config} }
 
-// latencyLanes returns the release first and Kafka Streams last. The copy shows what Kafka's
-// transactions cost.
-func (s *stage) latencyLanes(release, built string) []*latencyLane {
+// filterLanes returns release 0.2.0, which the ratios refer to, this checkout and release 0.3.0.
+// A release has its default number of sessions.
+func (s *stage) filterLanes(ctx context.Context) ([]*latencyLane, error) {
+	release := func(r released.Release, sessions int) (*latencyLane, error) {
+		say("building release %s", r)
+		binary, err := r.Program(ctx)
+		env := []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(sessions)}
+		return &latencyLane{title: "release " + r.Version, binary: binary, sessions: sessions, args: filterArgs, env: env}, err
+	}
+	older, err := release(released.V020, 4)
+	if err != nil {
+		return nil, err
+	}
+	newer, err := release(released.V030, 1)
+	return []*latencyLane{older, {title: "this checkout", binary: s.binary, sessions: s.o.sessions, args: filterArgs}, newer}, err
+}
+
+// otherLanes returns Kafka Streams and a copy, which shows what Kafka's transactions cost.
+func (s *stage) otherLanes(built string) []*latencyLane {
 	n := s.o.sessions
 	return []*latencyLane{
-		{
-			title: "release " + released.Last().Version, binary: release, sessions: releaseSessions, args: filterArgs,
-			env: []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(releaseSessions)},
-		},
-		{title: "this checkout", binary: s.binary, sessions: n, args: filterArgs},
 		{
 			title: "exactly-once copy", binary: s.self, sessions: n,
 			args: func(s *stage, set *setting) []string { return s.copyArgs(set.outputs[0], set.group) },
 		},
 		{
 			title: "Kafka Streams, default", binary: "java", sessions: runtime.NumCPU(), env: []string{plainJVM},
-			args: func(s *stage, set *setting) []string { return s.streamsArgs(built, set.outputs[0], set.group) },
+			args: func(s *stage, set *setting) []string { return s.streamsArgs(built, s.raw, set.outputs[0], set.group) },
 		},
 	}
 }
 
 // compareLatency runs the lanes in turn.
 func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
-	say("building release %s", released.Last())
-	release, err := released.Last().Program(ctx)
+	lanes, err := s.filterLanes(ctx)
 	if err != nil {
 		return err
 	}
-	lanes := s.latencyLanes(release, o.built)
+	if slices.ContainsFunc(o.lanes, func(l lane) bool { return l.peer }) {
+		lanes = append(lanes, s.otherLanes(o.built)...)
+	}
 	// The broker's JIT compiler would take the CPU from whichever lane ran first.
 	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[1]
 	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {
@@ -76,11 +86,10 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 		return err
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
-		"Program", "p50, ms", "p99, ms", "p99 / release", "Cores, with the servers", "Cores / Kafka Streams")
+		"Program", "p50, ms", "p99, ms", "p99 / 0.2.0", "Cores, with the servers")
 	for _, l := range lanes {
 		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
-			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)),
-			fmt.Sprintf("%.2f", median(l.cpu)/median(lanes[len(lanes)-1].cpu)))
+			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)))
 	}
 	return nil
 }

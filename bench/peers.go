@@ -15,7 +15,7 @@ import (
 // peersCommand selects the comparison with Bento and Kafka Streams.
 const peersCommand = "peers"
 
-// These workloads compare the filter with its last release.
+// These workloads compare the filter with its releases.
 const (
 	latencyWorkload = "latency"
 	floodWorkload   = "flood"
@@ -46,11 +46,16 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	}
 	f := flag.NewFlagSet(peersCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, topic, avro and flood")
+	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, hub, topic, avro and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
 	subset(f, "workloads", &workloadNames)
 	subset(f, "lanes", &laneNames)
+	var builds []lane
+	f.Func("also", "another build of dedup to compare, as a `path`; may be repeated", func(path string) error {
+		builds = append(builds, buildLane(path, len(builds)))
+		return nil
+	})
 	f.IntVar(&o.repeat, "repeat", 3, "`runs` of each lane; kill runs once")
 	f.IntVar(&o.sessions, "sessions", defaultSessions, "the filter's `sessions`")
 	f.DurationVar(&o.latencyFor, "latency-for", 10*time.Second, "`duration` of a latency run")
@@ -72,6 +77,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	o.killRecords = *kill
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
+	o.lanes = append(o.lanes, builds...)
 	o.latency = slices.Contains(workloadNames, latencyWorkload)
 	if slices.Contains(workloadNames, floodWorkload) {
 		o.flood = *base
@@ -136,21 +142,23 @@ func runPeers(ctx context.Context, args []string) (err error) {
 	return errors.Join(failures...)
 }
 
-// compare runs the lanes in turn on one raw topic. Each repetition starts with
+// compare runs the lanes in turn on the same raw topics. Each repetition starts with
 // another lane.
 func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]laneResult, error) {
 	s = s.sub(w.name)
-	if err := s.makeTopic(ctx, s.raw); err != nil {
-		return nil, err
+	defer s.dropTopics(context.WithoutCancel(ctx), w.topicNames(s.raw)...)
+	for _, name := range w.topicNames(s.raw) {
+		if err := s.makeTopicOf(ctx, name, w.partitions()); err != nil {
+			return nil, err
+		}
 	}
-	defer s.dropTopics(context.WithoutCancel(ctx), s.raw)
 	sums, err := s.fillWorkload(ctx, w)
 	if err != nil {
 		return nil, err
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if !w.alone || l.name == filterLane {
+		if !w.alone || !l.peer {
 			results = append(results, laneResult{lane: l})
 		}
 	}

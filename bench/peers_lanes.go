@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+
+	"dedupledger/internal/compat/released"
 )
 
 const filterLane = "filter"
@@ -14,32 +16,59 @@ const filterLane = "filter"
 // lane is one of the compared programs.
 type lane struct {
 	name, title string
+	peer        bool // it is not a build of dedup
 	prepare     func(t *trial, ctx context.Context) (*job, error)
 }
 
 func allLanes() []lane {
 	return []lane{
-		{filterLane, "dedup-ledger", (*trial).filterJob},
-		{"bento", "Bento, tuned", (*trial).bentoJob},
-		{"streams", "Kafka Streams, default", (*trial).streamsJob},
-		{"streams-tuned", "Kafka Streams, tuned", (*trial).tunedStreamsJob},
+		{filterLane, "dedup-ledger", false, (*trial).filterJob},
+		{"bento", "Bento, tuned", true, (*trial).bentoJob},
+		{"streams", "Kafka Streams, default", true, (*trial).streamsJob},
+		{"streams-tuned", "Kafka Streams, tuned", true, (*trial).tunedStreamsJob},
+		{"release", "dedup-ledger " + released.Last().Version, false, (*trial).releaseJob},
 	}
+}
+
+// buildLane is the nth build that the command line adds.
+func buildLane(path string, n int) lane {
+	return lane{name: "build" + strconv.Itoa(n+1), title: path, prepare: func(t *trial, ctx context.Context) (*job, error) {
+		return t.with(path).filterJob(ctx)
+	}}
 }
 
 // job is a lane's command, with empty state and outputs.
 type job struct {
-	program      string
-	args, env    []string
-	group, clean string
-	check        func(defects) error // further verification; may be nil
-	remove       func(context.Context)
+	program, group string
+	args, env      []string
+	clean          []string            // topics
+	check          func(defects) error // further verification; may be nil
+	remove         func(context.Context)
 }
 
-func (t *trial) filterJob(ctx context.Context) (*job, error) {
-	set, err := t.prepare(ctx, t.label, t.create)
+// with returns the trial for another build of dedup, which also migrates its own database.
+func (t *trial) with(binary string) *trial {
+	other, s := *t, *t.stage
+	s.binary, other.stage = binary, &s
+	return &other
+}
+
+func (t *trial) releaseJob(ctx context.Context) (*job, error) {
+	binary, err := released.Last().Program(ctx)
 	if err != nil {
 		return nil, err
 	}
+	return t.with(binary).filterJob(ctx)
+}
+
+func (t *trial) filterJob(ctx context.Context) (*job, error) {
+	name := t.id + "-" + t.label
+	set, err := t.prepareFor(ctx, name, strings.Join(t.load.topicNames(t.id), "|"), int(t.load.partitions()), t.create)
+	if err != nil {
+		return nil, err
+	}
+	outputs := outputsOf(name, t.id)
+	clean := t.load.topicNames(outputs[0])
 	var env []string
 	stop := func() {}
 	if t.load.format != "" {
@@ -49,7 +78,7 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 	}
 	return &job{
 		program: t.binary, args: []string{"run", "-c", set.config}, env: append(env, "DEDUP_REDIS_ADDRS="+t.cache),
-		group: set.group, clean: set.outputs[0],
+		group: set.group, clean: clean,
 		check: func(d defects) error {
 			if err := d.err(); err != nil { // also after kills
 				return err
@@ -58,18 +87,21 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 		},
 		remove: func(ctx context.Context) {
 			stop()
-			t.dropTopics(ctx, set.outputs...)
+			t.dropTopics(ctx, append(outputs[1:], clean...)...)
 			t.drop(ctx, set.db)
 		},
 	}, nil
 }
 
+// from lists the raw topics for a peer.
+func (t *trial) from() string { return strings.Join(t.load.topicNames(t.raw), ",") }
+
 // peerJob names a peer's group and creates its output topic.
 func (t *trial) peerJob(ctx context.Context, program string) (*job, error) {
 	name := t.id + "-" + t.label
-	j := &job{program: program, group: "bench-" + name, clean: "clean." + name}
-	j.remove = func(ctx context.Context) { t.dropTopics(ctx, j.clean) }
-	return j, t.makeTopic(ctx, j.clean)
+	j := &job{program: program, group: "bench-" + name, clean: []string{"clean." + name}}
+	j.remove = func(ctx context.Context) { t.dropTopics(ctx, j.clean...) }
+	return j, t.makeTopic(ctx, j.clean[0])
 }
 
 func (t *trial) bentoJob(ctx context.Context) (*job, error) {
@@ -84,7 +116,7 @@ func (t *trial) bentoJob(ctx context.Context) (*job, error) {
 	j.args = []string{"-c", "bench/peers/bento/dedupe.yaml"}
 	j.env = []string{
 		"PEER_BROKERS=" + strings.Join(t.services.KafkaBrokers, ","), "PEER_REDIS=" + t.cache,
-		"PEER_FROM=" + t.raw, "PEER_TO=" + j.clean, "PEER_GROUP=" + j.group, "PEER_KEY=" + key,
+		"PEER_FROM=" + t.from(), "PEER_TO=" + j.clean[0], "PEER_GROUP=" + j.group, "PEER_KEY=" + key,
 	}
 	return j, nil
 }
@@ -94,9 +126,9 @@ func (t *trial) streamsJob(ctx context.Context) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	j.args, j.env = t.streamsArgs(t.built, j.clean, j.group), []string{plainJVM}
+	j.args, j.env = t.streamsArgs(t.built, t.from(), j.clean[0], j.group), []string{plainJVM}
 	j.remove = func(ctx context.Context) {
-		t.dropTopics(ctx, j.clean, j.group+"-keys-changelog")
+		t.dropTopics(ctx, j.clean[0], j.group+"-keys-changelog")
 		_ = os.RemoveAll(filepath.Join(t.dir, j.group)) // the whole directory is removed at the end
 	}
 	return j, nil
@@ -105,11 +137,11 @@ func (t *trial) streamsJob(ctx context.Context) (*job, error) {
 // plainJVM clears the options for test brokers, which would slow Kafka Streams down.
 const plainJVM = "JDK_JAVA_OPTIONS="
 
-func (s *stage) streamsArgs(built, clean, group string) []string {
+func (s *stage) streamsArgs(built, from, clean, group string) []string {
 	classes := filepath.Join(built, "streams")
 	return []string{
 		"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-Djava.io.tmpdir=" + s.dir,
-		"-cp", classes + ":" + classes + "/*", "FirstOnly", s.raw, clean,
+		"-cp", classes + ":" + classes + "/*", "FirstOnly", from, clean,
 		"bootstrap.servers=" + strings.Join(s.services.KafkaBrokers, ","), "application.id=" + group, "state.dir=" + filepath.Join(s.dir, group),
 		"processing.guarantee=exactly_once_v2", "num.stream.threads=" + strconv.Itoa(runtime.NumCPU()),
 	}

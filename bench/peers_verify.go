@@ -59,35 +59,45 @@ func (s *stage) consumer(topic string, opts ...kgo.Opt) (*kgo.Client, error) {
 	return cl, nil
 }
 
-// verify reads a topic up to its high watermarks, so it waits for open transactions.
-func (s *stage) verify(ctx context.Context, topic string, sums []uint32) (defects, error) {
+// verify compares the output topics together with the checksums of the messages sent.
+func (s *stage) verify(ctx context.Context, clean []string, sums []uint32) (defects, error) {
+	t := newTally(sums)
+	for _, topic := range clean {
+		if err := s.readAll(ctx, topic, t.add); err != nil {
+			return defects{}, err
+		}
+	}
+	return t.defects, nil
+}
+
+// readAll reads a topic up to its high watermarks, so it waits for open transactions.
+func (s *stage) readAll(ctx context.Context, topic string, each func(*kgo.Record)) error {
 	ctx, cancel := context.WithTimeout(ctx, stuckAfter)
 	defer cancel()
 	ends, err := s.admin.ListEndOffsets(ctx, topic)
 	if err = errors.Join(err, ends.Error()); err != nil {
-		return defects{}, fmt.Errorf("listing the end offsets of %s: %w", topic, err)
+		return fmt.Errorf("listing the end offsets of %s: %w", topic, err)
 	}
 	cl, err := s.consumer(topic, kgo.KeepControlRecords())
 	if err != nil {
-		return defects{}, err
+		return err
 	}
 	defer cl.Close()
 	var end, read counts
 	for p, o := range ends[topic] {
 		end[p] = o.Offset
 	}
-	t := newTally(sums)
 	for read != end {
 		fetches := cl.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
-			return defects{}, fmt.Errorf("reading %s: %w", topic, err)
+			return fmt.Errorf("reading %s: %w", topic, err)
 		}
 		for r := range fetches.RecordsAll() {
 			read[r.Partition] = min(r.Offset+1, end[r.Partition])
 			if !r.Attrs.IsControl() {
-				t.add(r)
+				each(r)
 			}
 		}
 	}
-	return t.defects, nil
+	return nil
 }

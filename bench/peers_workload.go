@@ -22,16 +22,17 @@ const (
 	resendReach  = 5000 // a resend repeats one of the last so many messages
 )
 
-// workload describes the content of a raw topic.
+// workload describes the content of the raw topics.
 type workload struct {
 	name    string
 	records int64
 	size    int   // of a value, in bytes
 	resends int64 // in every ten records
 	scopes  int64
-	extract bool // there is no dedup-key header; the key is in the EDIFACT envelope
+	topics  int32 // that share the partitions, each with all scopes; 0 means one
+	extract bool  // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
-	alone   bool    // only the filter runs
+	alone   bool    // only builds of the filter run
 	format  string  // of a topic with a fixed scope, whose key is a field of the value
 	target  float64 // the least share of the base workload's rate
 }
@@ -40,6 +41,7 @@ func allWorkloads(base, kill, other int64) []workload {
 	return []workload{
 		{name: baseWorkload, records: base, size: valueSize, resends: 1, scopes: scopes},
 		{name: killWorkload, records: kill, size: valueSize, resends: 1, scopes: scopes, kills: 3},
+		{name: "hub", records: base, size: valueSize, resends: 1, scopes: 24, topics: 2},
 		{name: "edifact", records: other, size: 2048, resends: 1, scopes: scopes, extract: true},
 		{name: "resends", records: other, size: valueSize, resends: 9, scopes: scopes},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
@@ -55,6 +57,9 @@ func (w workload) String() string {
 	if w.scopes == 1 {
 		spread = "one scope"
 	}
+	if w.topics > 1 {
+		spread += fmt.Sprintf(", each on %d topics", w.topics)
+	}
 	if w.extract {
 		key = "key extracted from EDIFACT"
 	}
@@ -62,6 +67,18 @@ func (w workload) String() string {
 		spread, key = "one scope on all partitions", "key in a field, encoded as "+w.format
 	}
 	return fmt.Sprintf("%s records of %d B, %d %% resends, %s, %s", thousands(float64(w.records)), w.size, 10*w.resends, spread, key)
+}
+
+// partitions is the count of each topic.
+func (w workload) partitions() int32 { return partitions / max(1, w.topics) }
+
+// topicNames returns the workload's topics, given the name of the first.
+func (w workload) topicNames(first string) []string {
+	names := []string{first}
+	for n := 2; n <= int(w.topics); n++ {
+		names = append(names, fmt.Sprint(first, "-", n))
+	}
+	return names
 }
 
 // numbers yields each record's message number. New messages count up from 0.
@@ -93,7 +110,7 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	if w.scopes > scopes {
 		r.Key = fmt.Appendf(nil, "tenant%d:edifact", n%w.scopes)
 	}
-	r.Partition = topics.Partition(r.Key, 0, 0, partitions)
+	r.Partition = topics.Partition(r.Key, 0, 0, w.partitions())
 	if !w.extract {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: fmt.Appendf(nil, "order-%013d", n)}}
 	}
@@ -114,13 +131,15 @@ func checksum(r *kgo.Record) uint32 {
 	return crc32.Update(crc32.ChecksumIEEE(r.Key), crc32.IEEETable, r.Value)
 }
 
-// fillWorkload fills the raw topic and returns each distinct message's checksum.
+// fillWorkload fills the raw topics and returns each distinct message's checksum. A resend
+// may arrive on another topic than its original.
 func (s *stage) fillWorkload(ctx context.Context, w workload) (sums []uint32, err error) {
 	say("producing %s", w)
 	var first kgo.FirstErrPromise
+	raw, rng := w.topicNames(s.raw), rand.New(rand.NewPCG(2, 2))
 	for n := range w.numbers() {
 		r := w.record(s.flows, n)
-		r.Topic = s.raw
+		r.Topic = raw[rng.IntN(len(raw))]
 		if n == int64(len(sums)) {
 			sums = append(sums, checksum(r))
 		}

@@ -14,7 +14,7 @@ import org.apache.kafka.streams.state.Stores;
 /**
  * Forwards the first record of each scope and key. Keys stay in RocksDB and never expire.
  *
- * <p>Arguments: input topic, output topic, then Kafka Streams settings as name=value.
+ * <p>Arguments: input topics with commas between them, output topic, then Kafka Streams settings as name=value.
  */
 public final class FirstOnly extends ContextualProcessor<String, byte[], String, byte[]> {
   private static final String KEYS = "keys";
@@ -56,7 +56,7 @@ public final class FirstOnly extends ContextualProcessor<String, byte[], String,
     }
     var store = Stores.keyValueStoreBuilder(Stores.persistentKeyValueStore(KEYS), Serdes.String(), Serdes.Long());
     Topology topology = new Topology()
-        .addSource("raw", args[0])
+        .addSource("raw", args[0].split(","))
         .addProcessor("first", FirstOnly::new, "raw")
         .addStateStore(store, "first")
         .addSink("clean", args[1], "first");
