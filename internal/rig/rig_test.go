@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -71,6 +72,17 @@ func TestUntilEndsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(io.EOF)
 	require.ErrorIs(t, shell(t, "exec sleep 600").Until(ctx, func() bool { return false }), io.EOF)
+}
+
+func TestUsage(t *testing.T) {
+	t.Parallel()
+	require.NoError(t, Poll(t.Context(), time.Microsecond, func() (bool, error) {
+		used, err := UsageOf(os.Getpid())
+		require.Greater(t, used.RSS, int64(1<<20), "bytes, not kilobytes")
+		require.GreaterOrEqual(t, used.Peak, used.RSS)
+		require.GreaterOrEqual(t, used.Files, 3)
+		return used.CPU > 0, err
+	}))
 }
 
 func TestMetrics(t *testing.T) {
