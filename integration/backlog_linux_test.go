@@ -6,9 +6,7 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"os"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -57,10 +55,7 @@ func TestCompressedBacklogMemory(t *testing.T) {
 
 func (f *filter) peakMiB(t *testing.T) int {
 	t.Helper()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", f.child.PID()))
+	used, err := f.process().Usage()
 	require.NoError(t, err)
-	_, rest, _ := strings.Cut(string(status), "VmHWM:")
-	kib, err := strconv.Atoi(strings.Fields(rest)[0])
-	require.NoError(t, err)
-	return kib >> 10
+	return int(used.Peak >> 20)
 }

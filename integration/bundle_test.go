@@ -2,20 +2,20 @@ package integration
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
-	"os"
+	"maps"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"text/template"
 	"time"
 
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -71,10 +71,10 @@ type bundle struct {
 
 func newBundle(t *testing.T, s setup) *bundle {
 	t.Helper()
-	id := uuid.NewString()[:8]
+	id := rig.ID(uuid.NewString()[:8])
 	b := &bundle{
-		id: id, group: "dedup-" + id, redisPrefix: "dedup:" + id + ":",
-		duplicates: "duplicates." + id, deadLetter: "dead-letter." + id,
+		id: string(id), group: id.Group(), redisPrefix: id.RedisPrefix(),
+		duplicates: id.Duplicates(), deadLetter: id.DeadLetter(),
 		partitions: max(s.Partitions, 0), dir: t.TempDir(), brokers: shared.services.KafkaBrokers,
 		restricted: shared.services.KafkaRestricted,
 	}
@@ -85,8 +85,8 @@ func newBundle(t *testing.T, s setup) *bundle {
 		s.Topics = []string{"as2"}
 	}
 	for _, name := range s.Topics {
-		b.raw = append(b.raw, "raw-ingest."+id+"."+name)
-		b.clean = append(b.clean, "clean."+id+"."+name)
+		b.raw = append(b.raw, id.Raw(name))
+		b.clean = append(b.clean, id.Clean(name))
 	}
 	if s.Kafka != "" {
 		b.brokers, b.restricted = []string{s.Kafka}, s.Restricted
@@ -149,46 +149,31 @@ func expiresSoon(env ...string) []string {
 	return append([]string{"DEDUP_KAFKA_SESSION_TIMEOUT=6s", "DEDUP_KAFKA_REBALANCE_TIMEOUT=6s", "DEDUP_KAFKA_TRANSACTION_TIMEOUT=12s"}, env...)
 }
 
-var configTemplate = template.Must(template.New("dedup.yaml").Parse(`log: {level: info, format: text}
-kafka: {brokers: [{{.Brokers}}], group: {{.Group}}{{if .User}}, sasl: {mechanism: PLAIN, username: {{.User}}, password: {{.Password}}}{{end}}, session_timeout: 45s}
-topics:
-  raw: '^raw-ingest\.({{.ID}}\..+)$'
-  clean: clean.$1
-  duplicates: {{.Duplicates}}
-  dead_letter: {{.DeadLetter}}
-  create: {partitions: {{.Partitions}}, replication: 1}
-processor: {sessions: 2, slot: "0"}
-redis: {addrs: ["{{.Redis}}"], prefix: "{{.Prefix}}"{{if .RedisUser}}, username: {{.RedisUser}}, password: {{.RedisPassword}}, timeout: 3s{{end}}}
-postgres: {url: "{{.Postgres}}"}
-{{if .Flows}}flows:
-{{.Flows}}
-{{end}}`))
-
 func (b *bundle) writeConfig(t *testing.T, s setup) {
 	t.Helper()
-	redis := s.Redis
-	if redis == "" {
-		redis = shared.services.RedisAddr
+	c := rig.Config{
+		ID: rig.ID(b.id), Brokers: b.brokers, Redis: []string{cmp.Or(s.Redis, shared.services.RedisAddr)},
+		Postgres: b.db.AppURL, Partitions: b.partitions, Flows: s.Flows,
+		Settings: rig.Settings{"kafka.session_timeout": "45s", "processor.sessions": "2", "processor.slot": "0"},
 	}
-	var flows []string
-	for line := range strings.Lines(s.Flows) {
-		if line = strings.TrimSpace(line); line != "" {
-			flows = append(flows, "  "+line)
-		}
-	}
-	var text bytes.Buffer
-	brokers, user := strings.Join(b.brokers, ","), ""
 	if b.restricted != "" {
-		brokers, user = b.restricted, devservices.UserFilter
+		c.Brokers = []string{b.restricted}
+		c.Settings["kafka.sasl"] = fmt.Sprintf("{mechanism: PLAIN, username: %s, password: %s}",
+			devservices.UserFilter, devservices.RestrictedPassword(devservices.UserFilter))
 	}
-	require.NoError(t, configTemplate.Execute(&text, map[string]any{
-		"ID": regexp.QuoteMeta(b.id), "Brokers": brokers, "User": user, "Password": devservices.RestrictedPassword(user), "Group": b.group,
-		"RedisUser": b.redisUser, "RedisPassword": redisPassword,
-		"Duplicates": b.duplicates, "DeadLetter": b.deadLetter, "Partitions": b.partitions,
-		"Redis": redis, "Prefix": b.redisPrefix, "Postgres": b.db.AppURL, "Flows": strings.Join(flows, "\n"),
-	}))
+	if b.redisUser != "" {
+		maps.Copy(c.Settings, rig.Settings{"redis.username": b.redisUser, "redis.password": redisPassword, "redis.timeout": "3s"})
+	}
 	b.config = filepath.Join(b.dir, "dedup.yaml")
-	require.NoError(t, os.WriteFile(b.config, text.Bytes(), 0o600))
+	require.NoError(t, c.Write(b.config))
+}
+
+// program is this checkout's dedup with the bundle's configuration.
+func (b *bundle) program(t *testing.T, env ...string) rig.Program {
+	t.Helper()
+	binary, err := shared.binary()
+	require.NoError(t, err)
+	return rig.Program{Path: binary, Config: b.config, Env: env}
 }
 
 // migrate runs `dedup migrate up` as the database's owner.
@@ -220,13 +205,11 @@ type result struct {
 // try runs the program with the bundle's configuration.
 func (b *bundle) try(t *testing.T, env []string, args ...string) result {
 	t.Helper()
-	binary, err := shared.binary()
-	require.NoError(t, err)
+	program := b.program(t, b.asMaker(args)...).With(env...)
 	ctx, cancel := context.WithTimeoutCause(t.Context(), commandWithin,
 		fmt.Errorf("dedup %s did not end within %s", strings.Join(args, " "), commandWithin))
 	defer cancel()
-	c := exec.CommandContext(ctx, binary, append(args, "-c", b.config)...)
-	c.Env = environment(append(b.asMaker(args), env...))
+	c := program.Cmd(ctx, args...)
 	var out, errs bytes.Buffer
 	c.Stdout, c.Stderr = &out, &errs
 	if err := c.Run(); err != nil {
@@ -236,16 +219,7 @@ func (b *bundle) try(t *testing.T, env []string, args ...string) result {
 	return result{out.String(), errs.String(), c.ProcessState.ExitCode()}
 }
 
-// environment is ours without the program's own variables, which would change
-// a test's settings, and with env.
-func environment(env []string) (all []string) {
-	for _, kv := range os.Environ() {
-		if !strings.HasPrefix(kv, "DEDUP_") {
-			all = append(all, kv)
-		}
-	}
-	return append(all, env...)
-}
+func environment(env []string) []string { return rig.Environ(env) }
 
 // query asks the bundle's database as its administrator.
 func (b *bundle) query(ctx context.Context, q string, row func(pgx.Rows) error, args ...any) error {

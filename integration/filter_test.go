@@ -3,9 +3,7 @@ package integration
 import (
 	"context"
 	"fmt"
-	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
@@ -35,6 +34,11 @@ type filter struct {
 	http  *http.Client
 }
 
+// process is built on each use, because tests change url and http.
+func (f *filter) process() *rig.Process {
+	return &rig.Process{Child: f.child, URL: f.url, Client: f.http}
+}
+
 // start runs a filter and waits until it is ready. Env (DEDUP_…=value) changes
 // scalar settings of this process alone.
 func (b *bundle) start(t *testing.T, slot int, env ...string) *filter {
@@ -55,18 +59,16 @@ func (b *bundle) launch(t *testing.T, slot int, env ...string) *filter {
 // launchCommand runs a command that does not end by itself: run, run --no-api, serve.
 func (b *bundle) launchCommand(t *testing.T, binary, command string, env ...string) *filter {
 	t.Helper()
-	port, err := devservices.FreePort()
-	require.NoError(t, err)
-	listen := "127.0.0.1:" + strconv.Itoa(port)
+	args := strings.Fields(command)
+	log := filepath.Join(b.dir, fmt.Sprintf("%s-%s.log", args[0], uuid.NewString()[:4]))
 	// A busy machine is no outage: a test of these limits sets its own.
-	env = append([]string{"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_HTTP_CALL_TIMEOUT=1m", "DEDUP_HTTP_SEARCH_TIMEOUT=1m"}, env...)
+	limits := []string{"DEDUP_HTTP_CALL_TIMEOUT=1m", "DEDUP_HTTP_SEARCH_TIMEOUT=1m"}
+	p, err := rig.Program{Path: binary, Config: b.config, Env: limits}.With(env...).Serve(log, args...)
+	require.NoError(t, err)
 	f := &filter{
-		url:  "http://" + listen,
-		log:  filepath.Join(b.dir, fmt.Sprintf("%s-%s.log", strings.Fields(command)[0], uuid.NewString()[:4])),
+		child: p.Child, url: p.URL, log: log,
 		http: &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}, Timeout: answerWithin},
 	}
-	f.child, err = devservices.StartChildIn(environment(env), binary, append(strings.Fields(command), "-c", b.config), f.log)
-	require.NoError(t, err)
 	t.Cleanup(func() { f.cleanUp(t) })
 	return f
 }
@@ -76,14 +78,10 @@ func (b *bundle) launchCommand(t *testing.T, binary, command string, env ...stri
 func (f *filter) cleanUp(t *testing.T) {
 	require.NoError(t, f.child.Continue())
 	require.NoError(t, f.child.Kill())
-	log, err := os.ReadFile(f.log)
-	require.NoError(t, err)
-	race := strings.Contains(string(log), "WARNING: DATA RACE")
+	log := f.text(t)
+	race := strings.Contains(log, "WARNING: DATA RACE")
 	if t.Failed() || race {
-		if len(log) > shownLog {
-			log = log[len(log)-shownLog:]
-		}
-		t.Logf("end of the log of filter pid %d (%s):\n%s", f.child.PID(), f.log, log)
+		t.Logf("end of the log of filter pid %d (%s):\n%s", f.child.PID(), f.log, log[max(0, len(log)-shownLog):])
 	}
 	require.False(t, race, "the race detector found a race in the filter")
 }
@@ -91,16 +89,9 @@ func (f *filter) cleanUp(t *testing.T) {
 // awaitReady returns when /readyz is 200.
 func (f *filter) awaitReady(t *testing.T) {
 	t.Helper()
-	last := "no answer"
-	f.await(t, readyWithin, func() string { return "/readyz is not 200: " + last }, func() bool {
-		code, body, err := f.get(t.Context(), "/readyz")
-		if err != nil {
-			last = err.Error()
-			return false
-		}
-		last = fmt.Sprintf("%d %s", code, body)
-		return code == http.StatusOK
-	})
+	ctx, cancel := context.WithTimeout(t.Context(), readyWithin)
+	defer cancel()
+	require.NoError(t, f.process().Ready(ctx))
 }
 
 // awaitNotReady returns when /readyz answers and is not 200, with its reasons.
@@ -134,72 +125,18 @@ func (f *filter) await(t *testing.T, within time.Duration, what func() string, a
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
-	tick := time.NewTicker(askEvery)
-	defer tick.Stop()
-	for !ask() {
-		select {
-		case <-f.child.Done():
-			require.FailNow(t, "the filter ended", "exit code %d; %s", f.child.ExitCode(), what())
-		case <-ctx.Done():
-			require.FailNow(t, "waited too long", "%s after %s", what(), within)
-		case <-tick.C:
-		}
+	if err := f.process().Until(ctx, ask); err != nil {
+		require.FailNow(t, what(), "waiting up to %s: %v", within, err)
 	}
 }
 
 // metric is the sum of the metric's series that have all the labels.
 func (f *filter) metric(ctx context.Context, name string, labels ...string) (float64, error) {
-	code, body, err := f.get(ctx, "/metrics")
-	if err != nil || code != http.StatusOK {
-		return 0, fmt.Errorf("reading metrics: status %d: %w", code, err)
-	}
-	return sumSeries(body, name, labels)
-}
-
-// sumSeries reads the Prometheus text format.
-func sumSeries(text, name string, labels []string) (sum float64, err error) {
-	for line := range strings.Lines(text) {
-		rest, ok := strings.CutPrefix(line, name)
-		if !ok || (rest[0] != '{' && rest[0] != ' ') {
-			continue
-		}
-		end := strings.LastIndexByte(rest, '}') + 1
-		if !hasAll(rest[:end], labels) {
-			continue
-		}
-		v, err := strconv.ParseFloat(strings.TrimSpace(rest[end:]), 64)
-		if err != nil {
-			return 0, fmt.Errorf("reading metric %s: %w", name, err)
-		}
-		sum += v
-	}
-	return sum, nil
-}
-
-func hasAll(series string, labels []string) bool {
-	for _, l := range labels {
-		if !strings.Contains(series, l) {
-			return false
-		}
-	}
-	return true
+	return f.process().Metric(ctx, name, labels...)
 }
 
 func (f *filter) get(ctx context.Context, path string) (code int, body string, err error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.url+path, nil)
-	if err != nil {
-		return 0, "", fmt.Errorf("asking %s: %w", path, err)
-	}
-	answer, err := f.http.Do(r)
-	if err != nil {
-		return 0, "", fmt.Errorf("asking %s: %w", path, err)
-	}
-	defer answer.Body.Close()
-	b, err := io.ReadAll(answer.Body)
-	if err != nil {
-		return 0, "", fmt.Errorf("reading %s: %w", path, err)
-	}
-	return answer.StatusCode, string(b), nil
+	return f.process().Get(ctx, path)
 }
 
 // kill ends the filter with SIGKILL.
@@ -211,8 +148,7 @@ func (f *filter) kill(t *testing.T) {
 // term asks the filter to end (SIGTERM), waits, and requires exit 0.
 func (f *filter) term(t *testing.T) {
 	t.Helper()
-	require.NoError(t, f.child.Stop(t.Context()))
-	require.Zero(t, f.child.ExitCode(), "exit code after SIGTERM")
+	require.NoError(t, f.process().Terminate(t.Context()))
 }
 
 // freeze stops the filter where it is (SIGSTOP); thaw lets it go on.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
 	"dedupledger/internal/devservices/docker"
+	"dedupledger/internal/rig"
 )
 
 // shared is what all tests of a run use. TestMain sets it before the first test
@@ -98,10 +98,5 @@ func migrateWithProgram(ctx context.Context, url string) error {
 	if err != nil {
 		return err
 	}
-	c := exec.CommandContext(ctx, binary, "migrate", "up")
-	c.Env = environment([]string{"DEDUP_POSTGRES_URL=" + url})
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("migrating the template: %w\n%s", err, out)
-	}
-	return nil
+	return rig.Program{Path: binary}.Migrate(ctx, url)
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/rig"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -83,22 +84,12 @@ func until(t *testing.T, what string, is func(context.Context) (bool, error)) {
 	t.Helper()
 	ctx, cancel := context.WithTimeoutCause(t.Context(), outputsWithin, errors.New("waited too long: "+what))
 	defer cancel()
-	tick := time.NewTicker(askEvery)
-	defer tick.Stop()
-	for {
-		yes, err := is(ctx)
-		if ctx.Err() != nil {
-			require.NoError(t, errors.Join(context.Cause(ctx), err))
-		}
-		if err == nil && yes {
-			return
-		}
-		select {
-		case <-ctx.Done():
-			require.NoError(t, errors.Join(context.Cause(ctx), err))
-		case <-tick.C:
-		}
-	}
+	var last error
+	err := rig.Until(ctx, func() (yes bool, _ error) {
+		yes, last = is(ctx)
+		return yes && last == nil, context.Cause(ctx)
+	})
+	require.NoError(t, errors.Join(err, last))
 }
 
 // awaitSQL waits until a query answers true.
@@ -186,9 +177,7 @@ func (f *filter) ends(t *testing.T) (code int, log string) {
 	case <-time.After(commandWithin):
 		require.FailNow(t, "the filter did not end")
 	}
-	text, err := os.ReadFile(f.log)
-	require.NoError(t, err)
-	return f.child.ExitCode(), string(text)
+	return f.child.ExitCode(), f.text(t)
 }
 
 func withHeader(m message, key string, value []byte) message {

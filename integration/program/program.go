@@ -4,12 +4,15 @@ package program
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"sync"
 	"syscall"
+
+	"dedupledger/internal/rig"
 )
 
 // EnvDir names the directory for the binary. The default is bin/test in the
@@ -37,12 +40,7 @@ func build() (string, error) {
 	}
 	defer lock.Close()
 	path := filepath.Join(dir, name)
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-w", RaceFlag, "-o", path, "./cmd/dedup")
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("building dedup: %w\n%s", err, out)
-	}
-	return path, nil
+	return path, rig.Build(context.Background(), path, "-ldflags=-w", RaceFlag)
 }
 
 // lockDir creates dir and locks it until the returned file is closed.
