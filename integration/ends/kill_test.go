@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 	"dedupledger/outbox"
 )
 
@@ -32,8 +32,8 @@ func TestKillsLeaveOneEffectPerIntention(t *testing.T) {
 
 // victim is a process that is killed and restarted.
 type victim struct {
-	start  func() *devservices.Child
-	child  *devservices.Child
+	start  func() *rig.Process
+	child  *rig.Process
 	killAt []int // numbers of received messages, ascending
 }
 
@@ -54,7 +54,7 @@ func (v *victim) supervise(t *testing.T, received int) {
 // startVictims starts sender, filter and receiver, and schedules their kills.
 func startVictims(t *testing.T, h hub, r role, kills int) []*victim {
 	t.Helper()
-	as := func(name string) *devservices.Child {
+	as := func(name string) *rig.Process {
 		r.Name = name
 		spec, err := json.Marshal(r)
 		require.NoError(t, err)
@@ -63,9 +63,9 @@ func startVictims(t *testing.T, h hub, r role, kills int) []*victim {
 		return start(t, []string{roleVariable + "=" + string(spec)}, self)
 	}
 	victims := []*victim{
-		{start: func() *devservices.Child { return as("sender") }},
-		{start: func() *devservices.Child { return start(t, h.env, binary(t), "run") }},
-		{start: func() *devservices.Child { return as("receiver") }},
+		{start: func() *rig.Process { return as("sender") }},
+		{start: func() *rig.Process { return start(t, h.env, binary(t), "run") }},
+		{start: func() *rig.Process { return as("receiver") }},
 	}
 	rng := rand.New(rand.NewPCG(*seed, 0))
 	for _, v := range victims {

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,7 +14,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 var bed testbed.Bed
@@ -40,16 +37,15 @@ func binary(t *testing.T) string {
 // dedup runs a command, checks its exit code and returns all that it printed.
 func dedup(t *testing.T, env []string, code int, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), binary(t), args...)
-	cmd.Env = env
+	cmd := rig.Program{Path: binary(t), Env: env}.Cmd(t.Context(), args...)
 	out, err := cmd.CombinedOutput()
 	require.Equal(t, code, cmd.ProcessState.ExitCode(), "%v: %v\n%s", args, err, out)
 	return string(out)
 }
 
-func start(t *testing.T, env []string, path string, args ...string) *devservices.Child {
+func start(t *testing.T, env []string, path string, args ...string) *rig.Process {
 	t.Helper()
-	child, err := devservices.StartChildIn(env, path, args, filepath.Join(t.TempDir(), "log"))
+	child, err := rig.Program{Path: path, Env: env}.Start(filepath.Join(t.TempDir(), "log"), args...)
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, child.Kill())
@@ -62,27 +58,19 @@ func start(t *testing.T, env []string, path string, args ...string) *devservices
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	port, err := devservices.FreePort()
+	address, err := rig.FreeAddress()
 	require.NoError(t, err)
-	return fmt.Sprint("127.0.0.1:", port)
+	return address
 }
 
 // get returns the body of a 200 response, or "".
 func get(t *testing.T, address string) string {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address, nil)
-	require.NoError(t, err)
-	request.Close = true
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
+	code, body, _ := (&rig.Process{URL: "http://" + address}).Get(t.Context(), "")
+	if code != http.StatusOK {
 		return ""
 	}
-	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body)
-	if err != nil || response.StatusCode != http.StatusOK {
-		return ""
-	}
-	return string(body)
+	return body
 }
 
 // hub is a migrated ledger with its topics, and the environment of its filter.
@@ -93,25 +81,21 @@ type hub struct {
 
 func newHub(t *testing.T) hub {
 	t.Helper()
-	id, ctx := testbed.Name(), context.WithoutCancel(t.Context())
-	db, err := bed.CreateDatabase(ctx, id)
+	id, ctx := rig.ID(testbed.Name()), context.WithoutCancel(t.Context())
+	db, err := bed.CreateDatabase(ctx, string(id))
 	require.NoError(t, err)
-	h := hub{raw: id + ".raw", clean: id + ".clean", address: freeAddress(t)}
+	h := hub{raw: id.Raw("orders"), clean: id.Clean("orders"), address: freeAddress(t)}
 	admin := kadm.NewClient(bed.Kafka(t))
 	t.Cleanup(func() {
-		_, err := admin.DeleteTopics(ctx, h.raw, h.clean, id+".duplicates", id+".dead")
+		_, err := admin.DeleteTopics(ctx, h.raw, h.clean, id.Duplicates(), id.DeadLetter())
 		require.NoError(t, errors.Join(err, db.Drop(ctx)))
 	})
-	h.env = []string{
-		"DEDUP_KAFKA_BROKERS=" + strings.Join(bed.KafkaBrokers, ","), "DEDUP_KAFKA_GROUP=" + id,
-		"DEDUP_REDIS_ADDRS=" + bed.RedisAddr, "DEDUP_REDIS_PREFIX=" + id + ":", "DEDUP_REDIS_TIMEOUT=2s", "DEDUP_POSTGRES_URL=" + db.OwnerURL,
-		"DEDUP_TOPICS_RAW=^(" + id + `)\.raw$`, "DEDUP_TOPICS_CLEAN=$1.clean",
-		"DEDUP_TOPICS_DUPLICATES=" + id + ".duplicates", "DEDUP_TOPICS_DEAD_LETTER=" + id + ".dead",
-		"DEDUP_TOPICS_CREATE_PARTITIONS=2", "DEDUP_TOPICS_CREATE_REPLICATION=1",
-		"DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_SLOT=0", "DEDUP_HTTP_LISTEN=" + h.address, "DEDUP_HTTP_CALL_TIMEOUT=1m",
-	}
-	dedup(t, h.env, 0, "migrate", "up")
-	dedup(t, h.env, 0, "topics", "ensure", h.raw)
+	p := rig.Program{Path: binary(t), Config: filepath.Join(t.TempDir(), "dedup.yaml")}
+	require.NoError(t, p.Install(t.Context(), rig.Config{
+		ID: id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: db.AppURL, Partitions: 2,
+		Settings: rig.Settings{"redis.timeout": "2s", "processor.sessions": "1", "processor.slot": "0", "http.call_timeout": "1m"},
+	}, db.OwnerURL, h.raw))
+	h.env = []string{"DEDUP_CONFIG=" + p.Config, "DEDUP_HTTP_LISTEN=" + h.address}
 	return h
 }
 

@@ -8,8 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -35,12 +33,8 @@ func TestRelayMemoryWithLargestPayloads(t *testing.T) {
 	}
 	relay := start(t, env, binary(t), "outbox", "relay")
 	testbed.UntilSQL(t, pool, "select count(*) = 12 from dedup_outbox where status = 'sent'")
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", relay.PID()))
+	used, err := relay.Usage()
 	require.NoError(t, err)
-	_, peak, _ := strings.Cut(string(status), "VmHWM:")
-	var kib int
-	_, err = fmt.Sscan(peak, &kib)
-	require.NoError(t, err)
-	t.Logf("peak resident memory: %d MB", kib*1024/1e6)
-	require.Less(t, kib*1024, 256_000_000)
+	t.Logf("peak resident memory: %d MB", used.Peak/1e6)
+	require.Less(t, used.Peak, int64(256_000_000))
 }
