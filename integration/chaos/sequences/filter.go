@@ -5,19 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 	"path"
 	"strconv"
 	"time"
-
-	"dedupledger/internal/devservices"
 )
 
 func (r *run) start() (err error) {
 	if r.filter == nil {
 		r.inSync = false
-		r.filter, err = devservices.StartChildIn(environment("GOMAXPROCS=2"), r.program, []string{"run", "-c", r.configFile()}, r.logFile())
+		r.filter, err = r.dedup().With("GOMAXPROCS=2").Start(r.logFile(), "run")
 	}
 	return err
 }
@@ -35,17 +31,8 @@ func (r *run) stop(ctx context.Context) error {
 
 // get returns the body of a response, or nothing if the filter does not answer.
 func (r *run) get(ctx context.Context, route string) []byte {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.listen+route, nil)
-	if err != nil {
-		return nil
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil
-	}
-	defer response.Body.Close()
-	body, _ := io.ReadAll(response.Body) // callers ask again
-	return body
+	_, body, _ := r.filter.Get(ctx, route) // callers ask again
+	return []byte(body)
 }
 
 // readiness is the body of /readyz.
@@ -98,10 +85,8 @@ func (r *run) await(ctx context.Context) error {
 		if err := r.start(); err != nil {
 			return false, err
 		}
-		select {
-		case <-r.filter.Done():
-			return false, violated("filter ended", "exit code %d\n%s", r.filter.ExitCode(), r.filter.Log())
-		default:
+		if err := r.filter.Ended(); err != nil {
+			return false, violated("filter ended", "%v", err)
 		}
 		var state readiness
 		if answer := r.get(ctx, "/readyz"); json.Unmarshal(answer, &state) == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/rig"
 )
 
 // The roles of topics.
@@ -209,14 +210,5 @@ func (c *cluster) addressOf(role string, r *kgo.Record) address {
 const pollEvery = 40 * time.Millisecond
 
 func until(ctx context.Context, done func() (bool, error)) error {
-	for {
-		if ok, err := done(); ok || err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pollEvery):
-		}
-	}
+	return rig.Poll(ctx, pollEvery, done)
 }

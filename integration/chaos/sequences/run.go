@@ -16,7 +16,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // run is one execution of a sequence.
@@ -29,7 +29,7 @@ type run struct {
 	kafka *cluster
 	db    *pgx.Conn // nil until needed
 
-	filter *devservices.Child // nil while stopped
+	filter *rig.Process // nil while stopped
 	// inSync means that the filter has finished its recovery. doubtful means that /readyz
 	// cannot show this, so a record must pass through each partition.
 	inSync, doubtful bool
@@ -114,25 +114,25 @@ func (r *run) configFile() string { return filepath.Join(r.dir, "dedup.yaml") }
 
 func (r *run) logFile() string { return filepath.Join(r.dir, "filter.log") }
 
-// Redis entries expire by themselves soon after the run.
-const configuration = `log: {level: info, format: text}
-http: {listen: %[2]q}
-kafka: {brokers: ["%[3]s"], group: %[1]s}
-topics: {raw: '^%[1]s\.raw$', clean: %[1]s.clean, duplicates: %[1]s.duplicates, dead_letter: %[1]s.dead-letter, operator: %[1]s.operator, max_record_bytes: 64KiB}
-processor: {sessions: 1, slot: 0, static_membership: false, batch_wait: 1ms}
-redis: {addrs: [%[4]q], prefix: "%[1]s:", ttl_cap: 15m, timeout: 2s}
-postgres: {url: %[5]q, pool: {max: 4}}
-flows: %[6]s
-`
+func (r *run) dedup() rig.Program {
+	return rig.Program{Path: r.program, Config: r.configFile(), Env: []string{
+		"DEDUP_HTTP_LISTEN=" + r.listen, "DEDUP_SERVER=http://" + r.listen, "DEDUP_ACTOR=sequences",
+	}}
+}
 
 func (r *run) configure() error {
-	text := fmt.Appendf(nil, configuration, r.id, r.listen, strings.Join(r.services.KafkaBrokers, `", "`),
-		r.services.RedisAddr, r.database.AppURL, ruleSets[r.model.rules])
-	archive, err := r.archiveSettings()
-	if err != nil {
-		return err
+	c := rig.Config{
+		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers, Redis: []string{r.services.RedisAddr},
+		Postgres: r.database.AppURL, Partitions: 1, Flows: ruleSets[r.model.rules],
+		Settings: rig.Settings{
+			"kafka.group": r.id, "topics.raw": "'^" + r.id + `\.raw$'`, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
+			"topics.duplicates": r.id + ".duplicates", "topics.dead_letter": r.id + ".dead-letter", "topics.max_record_bytes": "64KiB",
+			"processor.sessions": "1", "processor.slot": "0", "processor.static_membership": "false", "processor.batch_wait": "1ms",
+			"postgres.pool": "{max: 4}", "redis.timeout": "2s",
+			"redis.ttl_cap": "15m", // entries expire by themselves soon after the run
+		},
 	}
-	return os.WriteFile(r.configFile(), append(text, archive...), 0o600)
+	return errors.Join(r.addArchive(c.Settings), c.Write(r.configFile()))
 }
 
 // reply is what a command printed, and whether it exited with 0.
@@ -144,11 +144,10 @@ type reply struct {
 // command runs an operator's command with a reason of its own. Exit code 1 is no error.
 func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 	r.commands++
-	cmd := exec.CommandContext(ctx, r.program, args...)
+	cmd := r.dedup().Cmd(ctx, args...)
 	if args[0] != "archive" || args[1] == "adopt" { // the others are not audited
 		cmd.Args = append(cmd.Args, "--reason", fmt.Sprint("command ", r.commands))
 	}
-	cmd.Env = environment("DEDUP_CONFIG="+r.configFile(), "DEDUP_SERVER=http://"+r.listen, "DEDUP_ACTOR=sequences")
 	if args[0] == "tenant" {
 		cmd.Env = append(cmd.Env, "DEDUP_POSTGRES_URL="+r.database.OwnerURL)
 	}

@@ -6,19 +6,23 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+
+	"dedupledger/internal/rig"
 )
 
 const keepArchive = "keep-archive"
 
-// archiveSettings configures an archive. Its directory survives restores, as a bucket would.
-func (r *run) archiveSettings() (string, error) {
+// addArchive configures an archive. Its directory survives restores, as a bucket would.
+func (r *run) addArchive(s rig.Settings) error {
 	if !r.archiving {
-		return "", nil
+		return nil
 	}
 	dir := filepath.Join(r.dir, "archive")
-	text := fmt.Sprintf("archive: {dir: %q, allow_ephemeral: true, keep: 100y, postgres_url: %q}\n", dir, r.database.OwnerURL)
-	return text, os.MkdirAll(dir, 0o700)
+	s["archive.dir"], s["archive.postgres_url"] = strconv.Quote(dir), strconv.Quote(r.database.OwnerURL)
+	s["archive.allow_ephemeral"], s["archive.keep"] = "true", "100y"
+	return os.MkdirAll(dir, 0o700)
 }
 
 const oldRowSQL = `select dedup_month_1('%[3]s');

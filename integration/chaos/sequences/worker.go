@@ -3,14 +3,11 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
-	"os"
-	"os/exec"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // worker has a PostgreSQL server and a port, and runs one sequence at a time.
@@ -24,11 +21,11 @@ type worker struct {
 }
 
 func newWorker(ctx context.Context, services *devservices.Services, program string) (*worker, error) {
-	port, err := devservices.FreePort()
+	listen, err := rig.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{services: services, program: program, listen: fmt.Sprintf("127.0.0.1:%d", port)}
+	w := &worker{services: services, program: program, listen: listen}
 	// A small server starts quickly. Copies are read from the page cache, so they need no fsync.
 	if w.postgres, err = services.StartPostgres(ctx, "fsync=off", "shared_buffers=16MB", "max_connections=60", "autovacuum=off"); err != nil {
 		return nil, err
@@ -41,10 +38,8 @@ func newWorker(ctx context.Context, services *devservices.Services, program stri
 			return nil, err
 		}
 	}
-	migrate := exec.CommandContext(ctx, program, "migrate", "up")
-	migrate.Env = environment("DEDUP_POSTGRES_URL=" + w.database.OwnerURL)
-	if said, err := migrate.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("migrating: %w\n%s", err, said)
+	if err := (rig.Program{Path: program}).Migrate(ctx, w.database.OwnerURL); err != nil {
+		return nil, err
 	}
 	w.migrated, err = w.copyData(ctx)
 	return w, err
@@ -69,14 +64,4 @@ func execAt(ctx context.Context, url, sql string, args ...any) error {
 	}
 	_, err = db.Exec(ctx, sql, args...)
 	return errors.Join(err, db.Close(ctx))
-}
-
-// environment is ours with these variables in place of the program's own.
-func environment(variables ...string) []string {
-	for _, v := range os.Environ() {
-		if !strings.HasPrefix(v, "DEDUP_") {
-			variables = append(variables, v)
-		}
-	}
-	return variables
 }
