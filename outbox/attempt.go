@@ -60,7 +60,6 @@ func (c *RelayConfig) judge(o *outcome, l *lease, err error) {
 			failures: l.failures, wait: library.Backoff(l.failures+1, c.MinBackoff, limit),
 			retryAfter: retryAfter, url: cmp.Or(l.Destination, c.Destination).URL,
 		}
-		o.wait = max(o.wait, o.pause.wait) // so that another message is the next probe
 	case failure.Permanent || l.attemptsUsed >= c.MaxAttempts:
 		o.status = Dead
 	}

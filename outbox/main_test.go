@@ -92,12 +92,12 @@ func (f fixture) drain(answer error) (sent []*outbox.Delivery) {
 }
 
 // elapse moves all stored times into the past.
-func (f fixture) elapse(days int) {
+func (f fixture) elapse(days int) { f.pass(time.Duration(days) * 24 * time.Hour) }
+
+func (f fixture) pass(d time.Duration) {
 	f.t.Helper()
-	testbed.Exec(f.t, f.pool, `update dedup_outbox set created_at = created_at - $1::interval, due_at = due_at - $1, finished_at = finished_at - $1`,
-		time.Duration(days)*24*time.Hour)
-	testbed.Exec(f.t, f.pool, `update dedup_outbox_agreement set paused_until = paused_until - $1::interval, retry_after = retry_after - $1`,
-		time.Duration(days)*24*time.Hour)
+	testbed.Exec(f.t, f.pool, `update dedup_outbox set created_at = created_at - $1::interval, due_at = due_at - $1, finished_at = finished_at - $1`, d)
+	testbed.Exec(f.t, f.pool, `update dedup_outbox_agreement set paused_until = paused_until - $1::interval, retry_after = retry_after - $1`, d)
 }
 
 func (f fixture) count() int {

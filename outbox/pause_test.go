@@ -2,10 +2,12 @@ package outbox_test
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
@@ -111,6 +113,94 @@ func TestMessageThatFailsAloneBecomesDead(t *testing.T) {
 	require.NoError(t, relay.Drain(t.Context()))
 	f.expect(poison, outbox.Dead, "http.500", "http.500")
 	require.Equal(t, map[string]int{"dead": 1, "sent": 3}, f.statuses())
+}
+
+// soapService answers 500 for the payload "bad", and for all while it is down.
+type soapService struct {
+	fixture
+	relay *outbox.Relay
+	down  atomic.Bool
+	posts atomic.Int32
+}
+
+// newSOAPService has a relay with the default waits.
+func newSOAPService(t *testing.T, a outbox.Agreement) *soapService {
+	t.Helper()
+	s := &soapService{fixture: setup(t, a)}
+	url := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		s.posts.Add(1)
+		if body, _ := io.ReadAll(r.Body); string(body) == "bad" || s.down.Load() {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})
+	var err error
+	s.relay, err = outbox.NewRelay(s.pool, &outbox.HTTPSender{URL: url}, outbox.RelayConfig{Logger: quiet})
+	require.NoError(t, err)
+	return s
+}
+
+func (s *soapService) add(n int, payload string) {
+	testbed.Exec(s.t, s.pool, "select dedup_outbox_put('a', gen_random_uuid()::text, $2) from generate_series(1, $1::int)", n, []byte(payload))
+}
+
+// run relays for d of simulated time.
+func (s *soapService) run(d time.Duration) {
+	const step = 10 * time.Second
+	for range d / step {
+		s.pass(step)
+		require.NoError(s.t, s.relay.Drain(s.t.Context()))
+	}
+}
+
+func TestTwentyBadMessagesDoNotHoldUpAHundredGoodOnes(t *testing.T) {
+	t.Parallel()
+	for name, before := range map[string]func(*soapService){
+		"put together": func(s *soapService) { s.add(20, "bad") },
+		"failing already": func(s *soapService) {
+			s.add(20, "bad")
+			s.run(3 * time.Minute)
+		},
+		"put during a pause": func(s *soapService) {
+			s.add(1, "bad")
+			s.run(3 * time.Minute)
+			s.add(19, "bad")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSOAPService(t, outbox.Agreement{Partner: "a"})
+			before(s)
+			s.add(100, "good")
+			s.run(2 * time.Minute)
+			require.Equal(t, map[string]int{"sent": 100, "pending": 20}, s.statuses())
+		})
+	}
+}
+
+func TestOrderedPartnerWaitsBehindABadMessage(t *testing.T) {
+	t.Parallel()
+	s := newSOAPService(t, outbox.Agreement{Partner: "a", Ordered: true})
+	bad := s.put("a", "bad")
+	s.add(5, "good")
+	s.run(2 * time.Minute)
+	require.Equal(t, map[string]int{"pending": 6}, s.statuses())
+	s.ack(bad, "abandoned")
+	s.run(time.Minute)
+	require.Equal(t, map[string]int{"rejected": 1, "sent": 5}, s.statuses())
+}
+
+func TestTenMinuteOutageKillsNothing(t *testing.T) {
+	t.Parallel()
+	s := newSOAPService(t, outbox.Agreement{Partner: "a"})
+	s.add(120, "good")
+	s.down.Store(true)
+	s.run(10 * time.Minute)
+	require.Equal(t, map[string]int{"pending": 120}, s.statuses())
+	require.Less(t, int(s.posts.Swap(0)), 120, "probes, not every message")
+	s.down.Store(false)
+	s.run(time.Minute)
+	require.Equal(t, map[string]int{"sent": 120}, s.statuses())
+	require.EqualValues(t, 120, s.posts.Load())
 }
 
 func TestDefaultsOutlastALongWeekend(t *testing.T) {
