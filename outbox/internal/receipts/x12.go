@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 )
@@ -97,6 +98,10 @@ func (a *acknowledgments) take(seg segment) error {
 			return errors.New("segment AK1 is repeated, or lacks the functional ID or the group control number")
 		}
 		a.open.Reference = seg.at(1) + "/" + strings.TrimLeft(seg.at(2), "0")
+	case tag == "AK5", tag == "IK5":
+		if seg.at(1) != "A" && seg.at(1) != "E" {
+			a.open.RejectCode = code(a.open.Kind, "partial")
+		}
 	case tag == "AK9" && a.open.Reference != "":
 		return a.takeAK9(seg)
 	case tag == "AK9", tag == "SE", tag == "ST", tag == "IEA":
@@ -107,7 +112,11 @@ func (a *acknowledgments) take(seg segment) error {
 
 func (a *acknowledgments) takeAK9(seg segment) error {
 	switch seg.at(1) {
-	case "A", "E": // E: accepted with errors
+	case "A", "E": // E: accepted with errors, which some translators also say if they rejected a set
+		received, _ := strconv.Atoi(seg.at(3))
+		if accepted, err := strconv.Atoi(seg.at(4)); err == nil && accepted < received {
+			a.open.RejectCode = code(a.open.Kind, "partial")
+		}
 	case "P", "R", "M", "W", "X": // P: at least one transaction set is rejected
 		a.open.RejectCode = code(a.open.Kind, seg.at(1), seg.at(5))
 	default:
