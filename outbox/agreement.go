@@ -147,3 +147,11 @@ func ListPartners(ctx context.Context, db DB) ([]PartnerState, error) {
 	})
 	return partners, classify(err)
 }
+
+// SkipCounters advances all counters of a partner by n, or of all partners if it is empty, so that
+// no key is issued again after a restore. It covers the types and days, up to today, that the
+// backup has no counter for. It returns the partners whose keys have a counter.
+func SkipCounters(ctx context.Context, db DB, partner string, n int64) (partners []string, err error) {
+	err = db.QueryRow(ctx, `select array(select p from dedup_outbox_skip($1, $2) p order by p collate "C")`, partner, n).Scan(&partners)
+	return partners, classify(err)
+}

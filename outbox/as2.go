@@ -1,10 +1,12 @@
 package outbox
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"net/textproto"
 	"strings"
+	"time"
 
 	"dedupledger/outbox/internal/receipts"
 )
@@ -22,6 +24,7 @@ func completeAS2(h http.Header, d *Delivery) bool {
 		"AS2-Version":                 "1.0",
 		"MIME-Version":                "1.0",
 		"Content-Type":                contentType(d.Envelope),
+		"Date":                        time.Now().UTC().Format(http.TimeFormat),
 		"Subject":                     d.Key,
 		"Disposition-Notification-To": h.Get("AS2-From"),
 	} {
@@ -45,7 +48,7 @@ func contentType(e Envelope) string {
 
 // readMDN takes the partner's verdict from a 2xx response. Without an MDN the message is
 // only sent: a gateway or a partner with asynchronous MDNs answers so.
-func readMDN(response *http.Response, messageID string, d *Delivery) error {
+func readMDN(ctx context.Context, response *http.Response, messageID string, d *Delivery) error {
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxMDN+1))
 	header := textproto.MIMEHeader(response.Header)
 	switch {
@@ -62,9 +65,29 @@ func readMDN(response *http.Response, messageID string, d *Delivery) error {
 		return &SendError{Code: "mdn.malformed", Err: err}
 	case mdn.Reference != strings.Trim(messageID, "<> "):
 		return &SendError{Code: "mdn.foreign"}
+	case mdn.RejectCode == receipts.CodeProcessingError:
+		return &SendError{Code: mdn.RejectCode, Pause: true}
+	case strings.HasPrefix(mdn.RejectCode, receipts.CodeDuplicate):
+		if own, err := isOwnDuplicate(ctx, d, mdn.RejectCode); !own {
+			return &SendError{Code: mdn.RejectCode, Rejected: err == nil, Err: err}
+		}
 	case mdn.RejectCode != "":
 		return &SendError{Code: mdn.RejectCode, Rejected: true}
 	}
 	d.Acked = true
 	return nil
+}
+
+// outboxKey holds the relay's database in the context of a send.
+type outboxKey struct{}
+
+// isOwnDuplicate reports whether the partner's "duplicate" can refer to a copy of d. Outside
+// a relay, nothing speaks against it.
+func isOwnDuplicate(ctx context.Context, d *Delivery, code string) (own bool, err error) {
+	db, ok := ctx.Value(outboxKey{}).(DB)
+	if !ok {
+		return true, nil
+	}
+	err = db.QueryRow(ctx, `select dedup_outbox_is_own_duplicate($1, $2)`, d.ID, code).Scan(&own)
+	return own, err
 }

@@ -44,6 +44,7 @@ func TestSynchronousMDN(t *testing.T) {
 		{reportType, mdn("$ID", "processed/Error: decryption-failed"), outbox.Rejected, "mdn.decryption-failed"},
 		{signedType, signed(mdn("$ID", "failed/Failure: unsupported format")), outbox.Rejected, "mdn.unsupported-format"},
 		{reportType, mdn("$ID", "processed/error"), outbox.Rejected, "mdn.error"},
+		{reportType, mdn("$ID", "processed/warning: sender-equals-receiver"), outbox.Acked, ""},
 		{"text/plain", "queued by the gateway", outbox.Sent, ""},
 		{reportType, mdn("<other@x>", "processed"), outbox.Pending, "mdn.foreign"},
 		{reportType, mdn("$ID", "perhaps"), outbox.Pending, "mdn.malformed"},
@@ -83,6 +84,8 @@ func TestOneAgreementStampsUNBAndMessageID(t *testing.T) {
 	} {
 		require.Equal(t, want, header.Get(name), name)
 	}
+	_, err := time.Parse(http.TimeFormat, header.Get("Date"))
+	require.NoError(t, err)
 	require.Equal(t, outbox.AckUnknown, f.ack("<"+key+"+other@Acme--A->", ""))
 	require.Equal(t, outbox.AckApplied, f.ack(id, ""))
 }

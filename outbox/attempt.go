@@ -96,7 +96,7 @@ func (r *Relay) send(ctx context.Context, l *lease) (err error) {
 			return &SendError{Code: codeUnreadable, Pause: true, Err: err}
 		}
 	}
-	return r.sender.Send(ctx, &l.Delivery)
+	return r.sender.Send(context.WithValue(ctx, outboxKey{}, r.pool), &l.Delivery)
 }
 
 // loadPayload returns pieces, so that the driver buffers no second copy. It decompresses the value once.

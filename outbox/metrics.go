@@ -9,12 +9,13 @@ import (
 
 const scrapeTimeout = 5 * time.Second
 
-// backlogQuery names both partial indexes, so it reads no finished row.
+// backlogQuery names the partial indexes, so the only finished rows that it reads are the rejected ones.
 const backlogQuery = `
 	select count(*) filter (where status = 'pending'), count(*) filter (where status = 'sent'), count(*) filter (where status = 'dead'),
 		coalesce(extract(epoch from now() - min(created_at) filter (where status <> 'dead')), 0)::float8,
 		coalesce(extract(epoch from now() - min(created_at) filter (where status = 'pending')), 0)::float8,
-		(select count(*) from dedup_outbox_agreement where greatest(paused_until, retry_after) > now())
+		(select count(*) from dedup_outbox_agreement where greatest(paused_until, retry_after) > now()),
+		(select count(*) from dedup_outbox where ` + openRejection + `)
 	from (select status, created_at from dedup_outbox where finished_at is null and seq is null
 		union all select status, created_at from dedup_outbox where finished_at is null and seq is not null) unfinished`
 
@@ -31,7 +32,7 @@ func newMetrics(db DB) *metrics {
 	attempts := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_outbox_attempts_total", Help: "Send attempts."}, []string{"result"})
 	return &metrics{
 		db: db, attempts: attempts, sent: attempts.WithLabelValues("sent"), failed: attempts.WithLabelValues("failed"),
-		messages:      prometheus.NewDesc("dedup_outbox_messages", "Unfinished messages.", []string{"status"}, nil),
+		messages:      prometheus.NewDesc("dedup_outbox_messages", "Unfinished messages, and rejected ones that nobody has retried or dismissed.", []string{"status"}, nil),
 		oldest:        prometheus.NewDesc("dedup_outbox_oldest_seconds", "Age of the oldest message that awaits sending or a receipt.", nil, nil),
 		oldestPending: prometheus.NewDesc("dedup_outbox_oldest_pending_seconds", "Age of the oldest message that awaits sending.", nil, nil),
 		paused:        prometheus.NewDesc("dedup_outbox_paused_partners", "Partners that are paused because their destination fails.", nil, nil),
@@ -55,8 +56,8 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
-	var pending, sent, dead, oldest, oldestPending, paused float64
-	if err := m.db.QueryRow(ctx, backlogQuery).Scan(&pending, &sent, &dead, &oldest, &oldestPending, &paused); err != nil {
+	var pending, sent, dead, oldest, oldestPending, paused, rejected float64
+	if err := m.db.QueryRow(ctx, backlogQuery).Scan(&pending, &sent, &dead, &oldest, &oldestPending, &paused, &rejected); err != nil {
 		gauge(m.up, 0) // an invalid metric would fail the application's whole scrape
 		return
 	}
@@ -67,4 +68,5 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	gauge(m.messages, pending, string(Pending))
 	gauge(m.messages, sent, string(Sent))
 	gauge(m.messages, dead, string(Dead))
+	gauge(m.messages, rejected, string(Rejected))
 }

@@ -11,7 +11,7 @@ type Receipt struct {
 	RejectCode string
 }
 
-// AckResult says what became of a receipt. Only [AckApplied] finishes a message.
+// AckResult says what became of a receipt. Only [AckApplied] and [AckResent] finish a message.
 type AckResult string
 
 // The results of [Ack].
@@ -23,7 +23,13 @@ const (
 	AckUnsent    AckResult = "unsent"    // no attempt has begun, so the receipt is for something else
 	// AckPartial accepts one functional group of a message that has more.
 	AckPartial AckResult = "partial"
-	// AckSuperseded accepts the transfer or a part of a message that another receipt has rejected.
+	// AckResent says "duplicate" (TA1.025, CONTRL.4.26 or MDN.duplicate-document) to a resend.
+	// The partner has the first copy, so the message is acked.
+	AckResent AckResult = "resent"
+	// AckRetrying reports a fault that may pass, MDN.unexpected-processing-error. The message is sent again.
+	AckRetrying AckResult = "retrying"
+	// AckSuperseded accepts the transfer or a part of a message that another receipt has rejected,
+	// or reports a fault of a message that has a verdict or is dead.
 	AckSuperseded AckResult = "superseded"
 	// AckForeign names a message that went between other parties.
 	AckForeign AckResult = "foreign"

@@ -19,7 +19,8 @@ type FileReceipt struct {
 	// Kind is CONTRL, TA1, 997, 999 or MDN.
 	Kind string `json:"kind"`
 	// Reference is the control number, the group as GS01/GS06, or the Message-ID that it names.
-	Reference  string `json:"reference"`
+	Reference string `json:"reference"`
+	// RejectCode is empty if the receipt is positive, or says "duplicate" to a resend.
 	RejectCode string `json:"rejectCode"`
 	// Partner and Key are empty if no single message matches.
 	Partner string    `json:"partner"`
@@ -66,7 +67,11 @@ func ackReceipt(ctx context.Context, db DB, partner string, r receipts.Receipt) 
 		group = r.Reference
 	}
 	result.Partner, result.Key = m.partner, m.key
-	err = db.QueryRow(ctx, `select dedup_outbox_apply_receipt($1, $2, $3, $4)`, m.id, r.Level, r.RejectCode, group).Scan(&result.Result)
+	var ownDuplicate bool
+	err = db.QueryRow(ctx, `select * from dedup_outbox_take_receipt($1, $2, $3, $4)`, m.id, r.Level, r.RejectCode, group).Scan(&result.Result, &ownDuplicate)
+	if ownDuplicate {
+		result.RejectCode = ""
+	}
 	return result, err
 }
 

@@ -94,6 +94,9 @@ func NewRelay(pool *pgxpool.Pool, sender Sender, c RelayConfig) (*Relay, error) 
 // Run sends until ctx ends, and then finishes the sends in progress. It waits out
 // database failures, except for [ErrNotMigrated].
 func (r *Relay) Run(ctx context.Context) error {
+	if err := r.Ping(ctx); errors.Is(err, ErrNotMigrated) {
+		return err
+	}
 	d := newDispatcher(r)
 	for failures := 0; ctx.Err() == nil; {
 		d.survey(ctx)
@@ -116,6 +119,9 @@ func (r *Relay) Run(ctx context.Context) error {
 // Drain sends until nothing is due. Messages may still await a back-off, the end of a pause
 // or a receipt.
 func (r *Relay) Drain(ctx context.Context) error {
+	if err := r.Ping(ctx); err != nil {
+		return err
+	}
 	d := newDispatcher(r)
 	d.survey(ctx)
 	for ctx.Err() == nil {
@@ -129,6 +135,8 @@ func (r *Relay) Drain(ctx context.Context) error {
 
 // Ping checks that the relay can read its outbox.
 func (r *Relay) Ping(ctx context.Context) error {
-	_, err := r.pool.Exec(ctx, `select failures from dedup_outbox_agreement limit 1`)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	_, err := r.pool.Exec(ctx, `select skip_day from dedup_outbox_agreement limit 1`) // the newest column
 	return classify(err)
 }

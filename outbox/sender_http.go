@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"sync"
 	"time"
+
+	"dedupledger/outbox/internal/receipts"
 )
 
 // maxIdleConnections is per host. Go's default of 2 closes most of a relay's connections after one use.
@@ -38,7 +40,7 @@ type HTTPSender struct {
 	Transport http.RoundTripper
 }
 
-// Send succeeds on a 2xx status without a negative MDN.
+// Send succeeds on a 2xx status without a negative MDN or an AS4 error.
 func (s *HTTPSender) Send(ctx context.Context, d *Delivery) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.URL, bytes.NewReader(d.Payload))
 	if err != nil {
@@ -52,6 +54,12 @@ func (s *HTTPSender) Send(ctx context.Context, d *Delivery) error {
 		request.Header.Set(name, value)
 	}
 	isAS2 := completeAS2(request.Header, d)
+	if isAS2 || d.Envelope == EDIFACT || d.Envelope == X12 {
+		// With the usual spelling, net/http repeats a post whose connection broke. The relay
+		// would not know of that copy, and take the partner's "duplicate" for a rejection.
+		request.Header["idempotency-key"] = request.Header.Values("Idempotency-Key")
+		request.Header.Del("Idempotency-Key")
+	}
 	// Following a 302 would turn the POST into a GET, whose 200 would lose the message.
 	client := http.Client{Transport: s.Transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	if client.Transport == nil {
@@ -69,7 +77,21 @@ func (s *HTTPSender) Send(ctx context.Context, d *Delivery) error {
 	case response.StatusCode/100 != 2:
 		return statusFailure(response)
 	case isAS2:
-		return readMDN(response, request.Header.Get("Message-ID"), d)
+		return readMDN(ctx, response, request.Header.Get("Message-ID"), d)
+	case d.Envelope == AS4:
+		return readSignal(response)
+	}
+	return nil
+}
+
+// readSignal finds an AS4 error in a 2xx response. Receipts are left to the gateway, which can verify them.
+func readSignal(response *http.Response) error {
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxMDN))
+	if code := receipts.EBMSError(body); code != "" {
+		return &SendError{Code: code, Rejected: true}
+	}
+	if err != nil {
+		return &SendError{Code: "http.no_response", Pause: true, Err: err}
 	}
 	return nil
 }

@@ -190,6 +190,13 @@ groups:
           summary: "The outbox of {{ $labels.job }} has dead messages"
           runbook: docs/runbook.md#outbox
 
+      - alert: DedupOutboxRejected
+        expr: max by (job) (dedup_outbox_messages{status="rejected"}) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Partners have rejected messages of {{ $labels.job }}"
+          runbook: docs/runbook.md#outbox-rejected
+
       # A message is also pending, briefly, while it is resent for a missing receipt.
       - alert: DedupOutboxStalled
         expr: max by (job) (dedup_outbox_oldest_pending_seconds) > 1800

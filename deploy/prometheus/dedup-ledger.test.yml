@@ -363,6 +363,21 @@ tests:
               summary: "The outbox of shop has dead messages"
               runbook: docs/runbook.md#outbox
 
+  - name: Partners reject messages of shop, which are then dismissed
+    interval: 1m
+    input_series:
+      - {series: 'dedup_outbox_messages{job="shop",status="rejected"}', values: '0x5 300x10 0x10'}
+    alert_rule_test:
+      - {alertname: DedupOutboxRejected, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupOutboxRejected
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: shop}
+            exp_annotations:
+              summary: "Partners have rejected messages of shop"
+              runbook: docs/runbook.md#outbox-rejected
+      - {alertname: DedupOutboxRejected, eval_time: 20m, exp_alerts: []}
+
   - name: The outbox of shop has an old unsent message
     interval: 1m
     input_series:

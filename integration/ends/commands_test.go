@@ -68,6 +68,51 @@ func TestOutboxCommands(t *testing.T) {
 	run("relay --partner golbex --dir "+dir, 1, "no agreement.*golbex")
 }
 
+func TestRejectionCommands(t *testing.T) {
+	t.Parallel()
+	pool, _, run := outboxCLI(t)
+	for range 3 {
+		put(t, pool, "globex", order(1, ""))
+	}
+	run("relay --once --dir "+t.TempDir(), 0, "sent 4")
+	for _, receipt := range []string{"007 --reject a", "008 --reject a", "009 --reject b", "010 --reject c"} {
+		run("ack globex "+receipt, 0, "applied")
+	}
+	run("retry globex", 0, "(?s)retried 0.*--rejected for those 4")
+	run("dismiss globex 007", 0, "dismissed 1")
+	run("dismiss globex 007", 1, "no such rejected message")
+	run("list --key 007", 0, `a \(dismissed\)`)
+	run("retry globex --rejected --code a", 0, "retried 1")
+	run("retry globex --rejected --code a", 1, "no such rejected message")
+	testbed.Exec(t, pool, "update dedup_outbox set key_reused = true where key = '010'")
+	run("retry globex --rejected", 1, "(?s)retried 1.*1 were not retried")
+	run("dismiss globex --rejected -o json", 0, `"dismissed": 1`)
+	for _, args := range []string{"dismiss globex", "dismiss globex 007 --rejected", "retry globex --code a", "retry globex --rejected --code="} {
+		run(args, 2, "--rejected")
+	}
+
+	run("relay --once --dir "+t.TempDir(), 0, "sent 2")
+	run("ack globex 008 --reject CONTRL.4.26", 0, "applied")
+	run("list --unconfirmed 0s -o json", 0, `^\[\]`)
+	put(t, pool, "globex", order(1, ""))
+	for range 2 {
+		testbed.Exec(t, pool, "update dedup_outbox set due_at = now() where key = '011'")
+		run("relay --once --dir "+t.TempDir(), 0, "sent 1")
+	}
+	run("ack globex 011 --reject CONTRL.4.26", 0, "receipt resent")
+	run("list --unconfirmed 0s", 0, "011 +acked")
+}
+
+func TestSkipCommand(t *testing.T) {
+	t.Parallel()
+	pool, _, run := outboxCLI(t)
+	run("skip 1000", 2, "globex has only 993 values")
+	run("skip globex", 2, "not a whole number")
+	run("skip 5 golbex", 1, "no such agreement")
+	run("skip 100", 0, "skipped 100 for globex")
+	require.Equal(t, "108", put(t, pool, "globex", order(1, "")))
+}
+
 func TestRelayCommandReportsDeadMessages(t *testing.T) {
 	t.Parallel()
 	_, env, run := outboxCLI(t)

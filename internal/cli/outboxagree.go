@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -191,4 +192,29 @@ func writeAgreements(w io.Writer, agreements []shownAgreement) error {
 			cell(" to ", a.AS2From, a.AS2To), cell(" ", a.Destination.String(), a.Destination.Scope, a.Destination.Suffix), cell(", paused until ", a.Failure, until))
 	}
 	return t.Flush()
+}
+
+func (o *outboxCommands) skip() *cobra.Command {
+	return &cobra.Command{
+		Use:   "skip COUNT [PARTNER]",
+		Short: "advance the counters after a restore, so that no key is issued twice",
+		Long: "Run it before the application puts again. COUNT must be at least the most numbers that one counter has issued\n" +
+			"or skipped since the backup. It also covers the types and days that the backup has no counter for.",
+		Example: "  dedup outbox skip 1000",
+		Args:    arguments(cobra.RangeArgs(1, 2)),
+		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
+			n, err := strconv.ParseInt(args[0], 10, 64)
+			if err != nil {
+				return usage(c, fmt.Errorf("COUNT is %q, not a whole number", args[0]))
+			}
+			partners, err := outbox.SkipCounters(c.Context(), pool, cmp.Or(args[1:]...), n)
+			if err != nil || len(partners) == 0 {
+				return cmp.Or(err, errors.New("no such agreement has keys with a counter; see dedup outbox agreements"))
+			}
+			return o.print(map[string]any{"skipped": n, "partners": partners}, func(w io.Writer) error {
+				_, err := fmt.Fprintln(w, "skipped", n, "for", strings.Join(partners, ", "))
+				return err
+			})
+		}),
+	}
 }

@@ -25,6 +25,9 @@ func (o *outboxCommands) list() *cobra.Command {
 			if f.Limit < 1 {
 				return usage(c, errors.New("--limit must be at least 1"))
 			}
+			if c.Flags().Changed("unconfirmed") {
+				f.Unconfirmed = cmp.Or(f.Unconfirmed, time.Microsecond) // zero would select all
+			}
 			rows, err := outbox.List(c.Context(), pool, f)
 			if err != nil {
 				return err
@@ -40,7 +43,11 @@ func (o *outboxCommands) list() *cobra.Command {
 			return o.print(rows, func(w io.Writer) error {
 				t := table.New(w, "ID", "CREATED", "PARTNER", "KEY", "STATUS", "ATTEMPTS", "CODE", "INTENTION")
 				for _, r := range rows {
-					t.Row(r.ID, r.CreatedAt.UTC().Format(time.RFC3339), r.Partner, r.Key, r.Status, r.Attempts, cmp.Or(r.Code, "-"), escape([]byte(r.Intention), false))
+					code := cmp.Or(r.Code, "-")
+					if r.Dismissed {
+						code += " (dismissed)"
+					}
+					t.Row(r.ID, r.CreatedAt.UTC().Format(time.RFC3339), r.Partner, r.Key, r.Status, r.Attempts, code, escape([]byte(r.Intention), false))
 				}
 				return t.Flush()
 			})
@@ -49,35 +56,10 @@ func (o *outboxCommands) list() *cobra.Command {
 	c.Flags().StringVar(&f.Partner, "partner", "", "only this `PARTNER`")
 	c.Flags().StringVar(&f.Key, "key", "", "only this `KEY`")
 	c.Flags().StringVar((*string)(&f.Status), "status", "", "only this `STATUS`: pending, sent, acked, rejected, dead or cancelled")
+	c.Flags().Func("unconfirmed", "only interchanges acked for this `DURATION`, but by no 997, 999 or CONTRL for their content", durationInto(&f.Unconfirmed))
 	c.Flags().Int64Var(&f.After, "after", 0, "start after this `ID`")
 	c.Flags().IntVar(&f.Limit, "limit", defaultRows, "maximum number of `rows`")
 	return c
-}
-
-func (o *outboxCommands) retry() *cobra.Command {
-	return &cobra.Command{
-		Use:     "retry PARTNER [KEY]",
-		Short:   "end a partner's pause; resend its dead messages, or the one with KEY",
-		Example: "  dedup outbox retry globex",
-		Args:    arguments(cobra.RangeArgs(1, 2)),
-		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, args []string) error {
-			if _, err := outbox.GetAgreement(c.Context(), pool, args[0]); err != nil {
-				return err
-			}
-			key := cmp.Or(args[1:]...)
-			n, err := outbox.Retry(c.Context(), pool, args[0], key)
-			if err != nil {
-				return err
-			}
-			if n == 0 && key != "" {
-				return fmt.Errorf("partner %q has no dead, rejected or cancelled message with the key %q", args[0], key)
-			}
-			if n == 0 {
-				o.progress("partner %s has no dead messages; its pause and back-off, if any, have ended", args[0])
-			}
-			return o.report("retried", n)
-		}),
-	}
 }
 
 func (o *outboxCommands) cancel() *cobra.Command {
@@ -101,6 +83,7 @@ func (o *outboxCommands) purge() *cobra.Command {
 	c := &cobra.Command{
 		Use:     "purge",
 		Short:   "delete finished messages whose uniqueness window has ended",
+		Long:    "Rejected messages stay until they are retried or dismissed.",
 		Example: "  dedup outbox purge --older-than 180d",
 		Args:    arguments(cobra.NoArgs),
 		RunE: o.connected(func(c *cobra.Command, pool *pgxpool.Pool, _ []string) error {

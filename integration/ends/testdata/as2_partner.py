@@ -1,5 +1,6 @@
-"""An AS2 partner on pyas2lib. It loses its first MDN and prints one line per request.
+"""An AS2 partner on pyas2lib. It loses its first positive MDN and prints one line per request.
 
+The arguments are the port and a file. While that file exists, the partner's storage fails.
 The path /strict refuses unsigned messages.
 """
 
@@ -8,6 +9,7 @@ import hashlib
 import re
 import sys
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from unittest import mock
 
 from cryptography import x509
@@ -43,6 +45,12 @@ GLOBEX = Organization(as2_name="GLOBEX", sign_key=signing_key(), domain="globex.
 received: set[str] = set()
 
 
+def is_received(message_id: str, _partner: str) -> bool:
+    if Path(sys.argv[2]).exists():
+        raise OSError("the storage fails")
+    return message_id in received
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
@@ -53,16 +61,15 @@ class Handler(BaseHTTPRequestHandler):
             head.encode() + b"\r\n" + body,
             find_org_cb=lambda name: GLOBEX if name == "GLOBEX" else None,
             find_partner_cb=lambda name: acme if name == "ACME" else None,
-            find_message_cb=lambda message_id, _: message_id in received,
+            find_message_cb=is_received,
         )
         digest = hashlib.sha256(body).hexdigest()
         kind = mdn.payload.get_content_type()
         print("request", message.message_id, digest, status, kind, flush=True)
-        first = not received
         if status == "processed":
             received.add(message.message_id)
-        if first:
-            return
+            if len(received) == 1:
+                return
         self.send_response(200)
         for name, value in mdn.headers.items():
             self.send_header(name, " ".join(value.split()))

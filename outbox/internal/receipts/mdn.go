@@ -14,6 +14,14 @@ import (
 	"strings"
 )
 
+// The reject codes of an MDN that need not be a rejection.
+const (
+	// CodeProcessingError is the catch-all of RFC 4130, which receivers also use for their own faults.
+	CodeProcessingError = "mdn.unexpected-processing-error"
+	// CodeDuplicate begins the codes which say that the partner already has this Message-ID.
+	CodeDuplicate = "mdn.duplicate"
+)
+
 // maxDepth allows a signed wrapper around the report, and one to spare.
 const maxDepth = 3
 
@@ -137,9 +145,10 @@ func readReport(fields textproto.MIMEHeader) (Receipt, error) {
 	case m == nil || len(fields.Values("Disposition")) > 1:
 		return r, errors.New("the MDN has no Disposition of type processed or failed")
 	}
-	// A warning, such as duplicate-document, means that the partner has the message.
-	if !strings.EqualFold(m[1], "processed") || m[2] != "" && !strings.EqualFold(m[2], "warning") {
-		r.RejectCode = code(MDN, cmp.Or(strings.TrimSpace(m[3]), m[2], m[1]))
+	// After a warning the partner has the message, unless it took it for a duplicate of another.
+	reason := code(MDN, cmp.Or(strings.TrimSpace(m[3]), m[2], m[1]))
+	if !strings.EqualFold(m[1], "processed") || m[2] != "" && !strings.EqualFold(m[2], "warning") || strings.HasPrefix(reason, CodeDuplicate) {
+		r.RejectCode = reason
 	}
 	return r, nil
 }
