@@ -63,7 +63,7 @@ func continueArchive(t *testing.T, r released.Release) {
 	erase.Env = environment(env)
 	out, err := erase.CombinedOutput()
 	require.Error(t, err)
-	require.Contains(t, string(out), "acme is on hold")
+	require.Regexp(t, "acme is .*hold", string(out)) // the trigger stops 0.2.0, and later releases stop themselves
 
 	b.addOldMonth(t, "2019-06")
 	require.Regexp(t, "archived first +1", current("tenant", "erase", "beta", "--keep-archive", "--reason", "contract ended"))
@@ -74,7 +74,11 @@ func continueArchive(t *testing.T, r released.Release) {
 	t.Log("the catalog is lost and adopted")
 	b.asOwner(t, "delete from dedup_archive_file; delete from dedup_archive")
 	require.Contains(t, b.try(t, env, "archive", "list").stderr, "the list is incomplete")
-	require.Regexp(t, "adopted +7 manifests", current("archive", "adopt", "--reason", "restored"))
+	manifests := "6"
+	if r == released.V020 {
+		manifests = "7" // its export of 2019-04 was replaced
+	}
+	require.Regexp(t, "adopted +"+manifests+" manifests", current("archive", "adopt", "--reason", "restored"))
 	require.Regexp(t, "0 +0 +0", current("archive", "repair"))
 	require.Regexp(t, "files +0", current("archive", "forget", "--dry-run"))
 	current("archive", "verify", "--head", head)
