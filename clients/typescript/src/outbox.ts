@@ -49,10 +49,25 @@ export class OutboxError extends Error {
 
 const maxPayload = 32 << 20;
 
+const warnedOf = new WeakSet<Transaction>();
+
+/** Warns once for each node-postgres Pool, and for each idle client of a version that reports its status. */
+function warnOfAutocommit(tx: Transaction & { getTransactionStatus?(): unknown }): void {
+  if (warnedOf.has(tx) || !("totalCount" in tx || tx.getTransactionStatus?.() === "I")) return;
+  warnedOf.add(tx);
+  process.emitWarning(
+    "put() ran outside a transaction, so the message is sent even if your work rolls back. Pass a client on which you have run BEGIN.",
+    { type: "DeprecationWarning", code: "DEDUP_PUT_OUTSIDE_TRANSACTION" },
+  );
+}
+
+/** @deprecated A pool commits the message at once, even if your work rolls back. Pass a client on which you have run BEGIN. */
+export function put(pool: Transaction & { readonly totalCount: number }, message: OutboxMessage): Promise<PutResult>;
 /**
  * Stores a message, to be sent once `tx` commits. Repeating an intention returns its row,
  * unless the payload differs. After an error, roll `tx` back.
  */
+export function put(tx: Transaction, message: OutboxMessage): Promise<PutResult>;
 export async function put(tx: Transaction, message: OutboxMessage): Promise<PutResult> {
   const { partner, intention, payload, type = "", headers = {} } = message;
   if (Buffer.byteLength(payload) > maxPayload) throw new OutboxError("invalid", "the payload exceeds 32 MiB");
@@ -61,6 +76,7 @@ export async function put(tx: Transaction, message: OutboxMessage): Promise<PutR
   try {
     const values = [partner, intention, Buffer.from(payload), type, JSON.stringify(headers)];
     const { rows } = await tx.query("select id::text, key, created from dedup_outbox_put($1, $2, $3, $4, $5)", values);
+    warnOfAutocommit(tx); // only now, because the caller's BEGIN may have been queued
     return rows[0] as PutResult;
   } catch (cause) {
     const code = (codesByState as Partial<Record<string, OutboxErrorCode>>)[String(sqlState(cause))];
