@@ -153,6 +153,7 @@ examples/java/target: examples/java/pom.xml
 .PHONY: example-dependencies
 example-dependencies: $(NPM) $(PYTHON)/installed examples/java/target
 	npm run --silent build
+	examples/node/build-kafka.sh
 
 # The schemathesis hooks are older than these checks.
 .PHONY: lint-python

@@ -57,14 +57,19 @@ func TestTypeScriptPackage(t *testing.T) {
 		require.FileExists(t, filepath.Join(dir, "node_modules/dedup-ledger-client", file))
 	}
 	runIn(t, dir, nil, "cmp", inRepository(t, "LICENSE"), "node_modules/dedup-ledger-client/LICENSE")
-	for _, module := range []string{"node_modules/pg", "node_modules/kafkajs"} {
-		require.NoError(t, os.Symlink(inRepository(t, module), filepath.Join(dir, module)))
+	for _, module := range []string{"pg", "kafkajs", "@confluentinc", "typescript", "@types"} {
+		require.NoError(t, os.Symlink(inRepository(t, "node_modules/"+module), filepath.Join(dir, "node_modules", module)))
 	}
 	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(source, "test"))))
-	for name, environment := range map[string]func(*testing.T) []string{"package": serveClients, "database": outboxAndBrokers, "runner": outboxAndBrokers} {
+	noServices := func(*testing.T) []string { return nil }
+	for name, environment := range map[string]func(*testing.T) []string{
+		"package": serveClients, "database": outboxAndBrokers, "patience": noServices, "types": noServices,
+		"runner-confluent": outboxAndBrokers, "runner-kafkajs": outboxAndBrokers,
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			require.Contains(t, runIn(t, dir, environment(t), "node", "--test-reporter=tap", name+".test.mjs"), "# fail 0")
+			file, client, _ := strings.Cut(name, "-")
+			require.Contains(t, runIn(t, dir, append(environment(t), "CLIENT="+client), "node", "--test-reporter=tap", file+".test.mjs"), "# fail 0")
 		})
 	}
 }

@@ -1,21 +1,17 @@
 // Stores each message of a clean topic exactly once.
 import process from "node:process";
+import { KafkaJS } from "@confluentinc/kafka-javascript";
 import { KafkaRunner } from "dedup-ledger-client";
-import kafkajs from "kafkajs";
-import lz4 from "lz4-napi";
 import pg from "pg";
 
 const { BROKERS, TOPIC, FAILED_TOPIC, CONSUMER, DATABASE_URL } = process.env;
 if (!BROKERS || !TOPIC || !FAILED_TOPIC || !CONSUMER) throw new Error("set BROKERS, TOPIC, FAILED_TOPIC and CONSUMER");
 
-// The filter writes LZ4 by default, and kafkajs has only gzip built in.
-kafkajs.CompressionCodecs[kafkajs.CompressionTypes.LZ4] = () => ({ decompress: lz4.decompressFrame });
-
 const pool = new pg.Pool({ connectionString: DATABASE_URL });
 // Without a listener, a dropped idle connection ends the process. The pool opens a new one.
 pool.on("error", (error) => console.error(`idle database connection lost: ${error.message}`));
 
-const kafka = new kafkajs.Kafka({ brokers: BROKERS.split(",") });
+const kafka = new KafkaJS.Kafka({ "bootstrap.servers": BROKERS });
 const runner = new KafkaRunner({ pool, kafka, consumer: CONSUMER, topics: [TOPIC], deadLetterTopic: FAILED_TOPIC }, (tx, message) =>
   tx.query("insert into received_invoice values ($1, $2)", [CONSUMER, message.value]),
 );

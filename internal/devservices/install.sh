@@ -67,6 +67,8 @@ if [ -n "$tools" ]; then
 	have promtool || need prometheus prometheus
 	python3 -c 'import ensurepip' 2>/dev/null || need python3-venv python
 	have gcc || have cc || need 'gcc libc6-dev' gcc # for the race detector
+	have c++ || need g++ gcc # for examples/node/build-kafka.sh, like zlib
+	[ -f /usr/include/zlib.h ] || ! have apt-get || need zlib1g-dev zlib
 	have make || need make make
 	have git || need git git
 fi

@@ -1,8 +1,6 @@
 import type { Delivery } from "./deadletter.js";
-import { header, type BatchPayload, type KafkaRecord } from "./kafka.js";
+import { header, type Batch, type KafkaRecord } from "./kafka.js";
 import { History } from "./worker.js";
-
-const heartbeatIntervalMs = 250; // kafkajs skips those that are not due
 
 /** Which records to handle. */
 export interface Source {
@@ -15,7 +13,7 @@ export interface Source {
 }
 
 /**
- * Works through kafkajs's batches. It never sleeps through a back-off: it goes on with the
+ * Works through the client's batches. It never sleeps through a back-off: it goes on with the
  * batch's other keys, then pauses the partition and has it fetched again from the first
  * unfinished record. So rebalances and other partitions do not wait.
  */
@@ -30,30 +28,16 @@ export class Batches {
     private readonly advance: (delivery: Delivery, history: History) => Promise<boolean>,
   ) {}
 
-  async handle(payload: BatchPayload): Promise<void> {
-    // kafkajs sends no heartbeats of its own while a handler runs. One that fails announces a rebalance.
-    let interruption: unknown;
-    const beats = setInterval(() => payload.heartbeat().catch((error: unknown) => (interruption = error)), heartbeatIntervalMs);
-    try {
-      const dueAt = await this.#work(payload, () => payload.isRunning() && !interruption);
-      if (dueAt !== undefined) setTimeout(payload.pause(), Math.max(1, dueAt - performance.now())).unref();
-    } finally {
-      clearInterval(beats);
-    }
-    if (interruption) throw interruption; // kafkajs commits the resolved offsets and joins again
-  }
-
-  /** Returns when the first of the waiting records is due. */
-  async #work(payload: BatchPayload, running: () => boolean): Promise<number | undefined> {
-    const { topic, partition, messages } = payload.batch;
+  async handle(batch: Batch): Promise<void> {
+    const { topic, partition, messages } = batch;
     const histories = this.#historiesOf(`${topic}/${String(partition)}`, messages[0]);
     const waiting = new Map<string, number>(); // record key to due time
     for (const record of messages) {
       const delivery = { ...record, topic, partition };
       const key = record.key?.toString("latin1") ?? "";
-      if (!running()) break;
+      if (!batch.running()) break;
       if (this.source.beyond?.(delivery)) {
-        if (waiting.size === 0) payload.pause();
+        if (waiting.size === 0) batch.pause();
         break;
       }
       if (waiting.has(key)) continue;
@@ -66,10 +50,11 @@ export class Batches {
       }
       if (waiting.size > 0) continue;
       histories.delete(identity(record));
-      payload.resolveOffset(record.offset);
-      await payload.commitOffsetsIfNecessary();
+      await batch.resolve(record.offset);
     }
-    return waiting.size > 0 ? [...waiting.values()].reduce((a, b) => Math.min(a, b)) : undefined;
+    if (waiting.size === 0) return;
+    const dueAt = [...waiting.values()].reduce((a, b) => Math.min(a, b));
+    setTimeout(batch.pause(), Math.max(1, dueAt - performance.now())).unref();
   }
 
   /** Forgets a partition's records if its first unfinished one has changed, as after another owner's turn. */

@@ -1,4 +1,4 @@
-import { header, type KafkaRecord } from "./kafka.js";
+import { header, type KafkaRecord, type Letter } from "./kafka.js";
 import type { Failure } from "./transaction.js";
 
 /** A record and where it was read. */
@@ -43,7 +43,7 @@ export function origin({ topic, partition, offset }: Delivery): string {
 }
 
 /** Returns a dead letter with the same headers as the Go runner's. */
-export function toDeadLetter(delivery: Delivery, consumer: string, code: string, attempts: number): Pick<KafkaRecord, "key" | "value" | "headers"> {
+export function toDeadLetter(delivery: Delivery, consumer: string, code: string, attempts: number): Letter {
   const headers = {
     ...delivery.headers,
     "dedup-inbox-consumer": consumer,

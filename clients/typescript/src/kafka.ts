@@ -1,4 +1,4 @@
-// The parts of kafkajs that the runner uses, so that the package does not depend on it.
+// What the runner needs of a Kafka client. confluent.ts and kafkajs.ts provide it.
 
 export type RecordHeaders = Record<string, Buffer | string | (Buffer | string)[] | undefined>;
 
@@ -11,33 +11,24 @@ export interface KafkaRecord {
   headers?: RecordHeaders;
 }
 
-export interface BatchPayload {
-  batch: { topic: string; partition: number; messages: KafkaRecord[] };
-  resolveOffset(offset: string): void;
-  commitOffsetsIfNecessary(): Promise<void>;
-  heartbeat(): Promise<void>;
+export type Letter = Pick<KafkaRecord, "key" | "value" | "headers">;
+
+/** Records of one partition. Those that are not resolved come again. */
+export interface Batch {
+  topic: string;
+  partition: number;
+  messages: KafkaRecord[];
+  /** Turns false when the client needs the batch to end. */
+  running(): boolean;
+  /** Lets the client commit the records up to this one. */
+  resolve(offset: string): Promise<void> | void;
+  /** Stops fetching the partition until the result is called. */
   pause(): () => void;
-  isRunning(): boolean;
 }
 
-interface Client {
+export interface Client {
   connect(): Promise<void>;
   disconnect(): Promise<void>;
-}
-
-export interface Consumer extends Client {
-  subscribe(subscription: { topics: string[]; fromBeginning: boolean }): Promise<void>;
-  run(config: {
-    eachBatchAutoResolve: boolean;
-    autoCommitInterval: number;
-    partitionsConsumedConcurrently: number;
-    eachBatch(payload: BatchPayload): Promise<void>;
-  }): Promise<void>;
-  on(event: "consumer.crash", listener: (event: { payload: { error: Error; restart: boolean } }) => void): unknown;
-}
-
-export interface Producer extends Client {
-  send(batch: { topic: string; compression: number; messages: Pick<KafkaRecord, "key" | "value" | "headers">[] }): Promise<unknown>;
 }
 
 export interface Admin extends Client {
@@ -48,11 +39,37 @@ export interface Admin extends Client {
 
 export type Logger = Record<"error" | "warn" | "info" | "debug", (message: string, fields?: object) => void>;
 
-export interface Kafka {
-  consumer(config: { groupId: string; readUncommitted: boolean; allowAutoTopicCreation: boolean; maxWaitTimeInMs: number }): Consumer;
-  producer(config: { allowAutoTopicCreation: boolean }): Producer;
-  admin(): Admin;
+export interface Producer extends Client {
+  /** Compresses, because the record may have fitted its own topic only that way. */
+  send(topic: string, letter: Letter): Promise<unknown>;
+  isRetriable(error: unknown): boolean;
   logger(): Logger;
+}
+
+/** A group member that reads committed records, from the beginning if the group is new. */
+export interface Subscription {
+  group: string;
+  topics: string[];
+  workers: number;
+  /** The user's settings for the client's consumer. */
+  config: object;
+  handle(batch: Batch): Promise<void>;
+  /** Receives an error that has stopped the consumer. */
+  fail(error: unknown): void;
+}
+
+export interface Driver {
+  admin(): Admin;
+  producer(): Producer;
+  /** The client consumes while it is connected. */
+  consumer(subscription: Subscription): Client;
+}
+
+/** The part of eachBatch's argument that both clients have. */
+export interface BatchPayload {
+  batch: Pick<Batch, "topic" | "partition" | "messages">;
+  resolveOffset(offset: string): void;
+  pause(): () => void;
 }
 
 /** Connects a client for the duration of `use`. */

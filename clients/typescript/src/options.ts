@@ -1,6 +1,7 @@
+import type { ConfluentKafka } from "./confluent.js";
 import type { Delivery } from "./deadletter.js";
 import { toName } from "./inbox.js";
-import type { Kafka } from "./kafka.js";
+import type { KafkaJs } from "./kafkajs.js";
 import type { Connection, Pool } from "./transaction.js";
 
 /** A record and its dedup-id. */
@@ -20,8 +21,8 @@ export interface Counts {
 
 export interface RunnerOptions<C extends Connection = Connection> {
   pool: Pool<C>;
-  /** A kafkajs `Kafka`. Its logger receives the runner's log. */
-  kafka: Kafka;
+  /** A `KafkaJS.Kafka` of @confluentinc/kafka-javascript; kafkajs is deprecated. Its logger receives the runner's log. */
+  kafka: ConfluentKafka | KafkaJs;
   /** Names the marks and the consumer group. A new name handles everything again. */
   consumer: string;
   topics: string[];
@@ -43,7 +44,7 @@ export interface RunnerOptions<C extends Connection = Connection> {
   maxBackoffMs?: number;
   /** Rolls an attempt back. Keep it below the group's rebalance timeout. Default 30,000. */
   timeoutMs?: number;
-  /** More settings for `kafka.consumer()`, such as `sessionTimeout`. */
+  /** More settings for `kafka.consumer()`, such as `"session.timeout.ms"`. */
   consumerConfig?: object;
 }
 

@@ -1,8 +1,10 @@
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Batches, type Source } from "./batch.js";
+import { confluentDriver } from "./confluent.js";
 import { fromDeadLetter } from "./deadletter.js";
-import { connected, type Admin } from "./kafka.js";
+import { connected, type Admin, type Driver } from "./kafka.js";
+import { kafkaJsDriver, type KafkaJs } from "./kafkajs.js";
 import { toSettings, type Counts, type Handler, type RunnerOptions, type Settings } from "./options.js";
 import type { Connection } from "./transaction.js";
 import { Worker } from "./worker.js";
@@ -12,9 +14,14 @@ export class KafkaRunner<C extends Connection = Connection> {
   /** The totals of `run`, for your metrics. Alert when `dead` grows. */
   readonly counts: Counts = { handled: 0, duplicate: 0, dead: 0 };
   readonly #settings: Settings<C>;
+  readonly #driver: Driver;
 
+  /** @deprecated kafkajs is unmaintained, and delivers aborted records when transactions overlap. Use @confluentinc/kafka-javascript. */
+  constructor(options: RunnerOptions<C> & { kafka: KafkaJs }, handler: Handler<C>);
+  constructor(options: RunnerOptions<C>, handler: Handler<C>);
   constructor(options: RunnerOptions<C>, private readonly handler: Handler<C>) {
     this.#settings = toSettings(options);
+    this.#driver = "logger" in options.kafka ? kafkaJsDriver(options.kafka) : confluentDriver(options.kafka);
   }
 
   /**
@@ -23,8 +30,8 @@ export class KafkaRunner<C extends Connection = Connection> {
    * Kafka refuses a dead letter.
    */
   async run(signal?: AbortSignal): Promise<void> {
-    const { kafka, consumer, topics, deadLetterTopic } = this.#settings;
-    await connected(kafka.admin(), (admin) => requireTopics(admin, [...topics, deadLetterTopic]));
+    const { consumer, topics, deadLetterTopic } = this.#settings;
+    await connected(this.#driver.admin(), (admin) => requireTopics(admin, [...topics, deadLetterTopic]));
     const source: Source = { group: consumer, topics, select: (delivery) => delivery };
     await this.#consume(this.#settings, source, this.counts, signal, async (stop) => stop.aborted || once(stop, "abort"));
   }
@@ -35,9 +42,9 @@ export class KafkaRunner<C extends Connection = Connection> {
    * "CONSUMER.retry" and may run beside `run`.
    */
   async retryDeadLetters(signal?: AbortSignal): Promise<Counts> {
-    const { kafka, consumer, deadLetterTopic: topic } = this.#settings;
+    const { consumer, deadLetterTopic: topic } = this.#settings;
     const counts = { handled: 0, duplicate: 0, dead: 0 };
-    await connected(kafka.admin(), async (admin) => {
+    await connected(this.#driver.admin(), async (admin) => {
       await requireTopics(admin, [topic]);
       const filled = (await admin.fetchTopicOffsets(topic)).filter(({ low, high }) => low !== high);
       const ends = new Map(filled.map(({ partition, high }) => [partition, BigInt(high)]));
@@ -58,29 +65,19 @@ export class KafkaRunner<C extends Connection = Connection> {
 
   /** Consumes until `wait` returns, which it must once its signal aborts. */
   async #consume(settings: Settings<C>, source: Source, counts: Counts, signal: AbortSignal | undefined, wait: (stop: AbortSignal) => Promise<unknown>): Promise<void> {
-    const { kafka, consumerConfig, workers, maxAttempts } = settings;
+    const { consumerConfig: config, workers, maxAttempts } = settings;
     const failed = new AbortController();
+    const fail = (error: unknown): void => failed.abort(error);
     const stop = AbortSignal.any(signal ? [signal, failed.signal] : [failed.signal]);
-    // A paused partition resumes only after the running fetch, which waits 5 seconds by default.
-    const consumer = kafka.consumer({ maxWaitTimeInMs: 500, ...consumerConfig, groupId: source.group, readUncommitted: false, allowAutoTopicCreation: false });
-    consumer.on("consumer.crash", ({ payload }) => payload.restart || failed.abort(payload.error));
-    await connected(kafka.producer({ allowAutoTopicCreation: false }), async (producer) => {
+    await connected(this.#driver.producer(), async (producer) => {
       const worker = new Worker(settings, this.handler, producer, counts);
       const batches = new Batches(source, maxAttempts, async (delivery, history) => {
-        // kafkajs would retry an error that is thrown to it.
-        if (!stop.aborted) await worker.advance(delivery, history).catch((error: unknown) => failed.abort(error));
+        // The client would retry an error that is thrown to it.
+        if (!stop.aborted) await worker.advance(delivery, history).catch(fail);
         return history.finished || !stop.aborted;
       });
-      await connected(consumer, async () => {
-        await consumer.subscribe({ topics: source.topics, fromBeginning: true });
-        await consumer.run({
-          eachBatchAutoResolve: false,
-          autoCommitInterval: 100,
-          partitionsConsumedConcurrently: workers,
-          eachBatch: (payload) => batches.handle(payload),
-        });
-        await wait(stop);
-      });
+      const { group, topics } = source;
+      await connected(this.#driver.consumer({ group, topics, workers, config, fail, handle: (batch) => batches.handle(batch) }), () => wait(stop));
     });
     failed.signal.throwIfAborted();
   }
@@ -93,6 +90,6 @@ async function requireTopics(admin: Admin, topics: string[]): Promise<void> {
 }
 
 async function hasReached(admin: Admin, { group, topics }: Source, ends: Map<number, bigint>): Promise<boolean> {
-  const [{ partitions }] = await admin.fetchOffsets({ groupId: group, topics });
-  return partitions.every(({ partition, offset }) => BigInt(offset) >= (ends.get(partition) ?? -1n));
+  const committed = (await admin.fetchOffsets({ groupId: group, topics })).flatMap(({ partitions }) => partitions);
+  return [...ends].every(([partition, end]) => committed.some((at) => at.partition === partition && BigInt(at.offset) >= end));
 }

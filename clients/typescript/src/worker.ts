@@ -8,7 +8,6 @@ import { markAndHandle, sqlState, type Connection, type Failure } from "./transa
 
 // Stops a record that itself breaks the connection.
 const maxLostConnections = 20;
-const gzip = 1;
 
 /** A record's attempts so far. */
 export class History {
@@ -41,7 +40,7 @@ export class Worker<C extends Connection> {
     private readonly counts: Counts,
   ) {
     this.#outage = new Outage(settings.patienceMs, settings.maxBackoffMs);
-    this.#log = settings.kafka.logger();
+    this.#log = producer.logger();
   }
 
   /** Finishes the record or sets its next time. It throws if the runner cannot go on. */
@@ -100,10 +99,9 @@ export class Worker<C extends Connection> {
   async #deadLetter(delivery: Delivery, history: History, { code, attempts }: { code: string; attempts: number }): Promise<void> {
     const { consumer, deadLetterTopic: topic } = this.settings;
     try {
-      // Compressed, because the record may have fitted its own topic only that way.
-      await this.producer.send({ topic, compression: gzip, messages: [toDeadLetter(delivery, consumer, code, attempts)] });
+      await this.producer.send(topic, toDeadLetter(delivery, consumer, code, attempts));
     } catch (cause) {
-      if (!isRetriable(cause)) throw new Error(`writing ${origin(delivery)} to ${topic}: ${String(cause)}`, { cause });
+      if (!this.producer.isRetriable(cause)) throw new Error(`writing ${origin(delivery)} to ${topic}: ${String(cause)}`, { cause });
       this.#logOutage("inbox cannot write a dead letter; retrying", { topic, error: String(cause) });
       return;
     }
@@ -129,9 +127,4 @@ function readId(delivery: Delivery): { id: string; code?: undefined } | { id?: u
   } catch {
     return { code: "id.malformed" };
   }
-}
-
-/** kafkajs wraps a retriable error in one that is not, once its own retries are used up. */
-function isRetriable(error: unknown): boolean {
-  return error instanceof Error && ((error as { retriable?: boolean }).retriable === true || isRetriable(error.cause));
 }

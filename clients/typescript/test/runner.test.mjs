@@ -1,14 +1,24 @@
-// TestTypeScriptPackage runs this file against real Kafka and PostgreSQL.
+// TestTypeScriptPackage runs this file against real Kafka and PostgreSQL, once for each client.
 import assert from "node:assert/strict";
 import { randomBytes, randomUUID } from "node:crypto";
+import process from "node:process";
 import { describe, test } from "node:test";
 import { HandlerError, UnavailableError, unreadable } from "dedup-ledger-client";
-import { kafka, newStream, pool, until } from "./stream.mjs";
+import { newStream, pool, until } from "./stream.mjs";
 
 const secret = new Error("secret from the payload");
 const codes = (letters) => letters.map((headers) => `${headers["dedup-inbox-code"]} ${headers["dedup-inbox-attempts"]}`);
 const numbers = (n) => Array.from({ length: n }, (_, i) => String(i));
+const messageTooLarge = 10;
 const anHour = { patienceMs: 3600_000 };
+const kafkajs = process.env.CLIENT === "kafkajs";
+const warnings = [];
+process.on("warning", ({ code }) => warnings.push(code));
+
+function skipAhead(ms) {
+  const now = performance.now.bind(performance);
+  performance.now = () => now() + ms;
+}
 
 describe("KafkaRunner", { concurrency: 4 }, () => {
   test("dead letters and their retry", async (t) => {
@@ -117,25 +127,64 @@ describe("KafkaRunner", { concurrency: 4 }, () => {
     assert.deepEqual((await s.effects()).sort(), ["0", "1"]);
   });
 
-  test("aborted records are not handled", async (t) => {
+  test(`overlapping transactions: ${kafkajs ? "kafkajs delivers aborted records, and the runner warns" : "aborted records are not handled"}`, async (t) => {
     const s = await newStream(t);
-    const producer = kafka.producer({ transactionalId: s.topic, idempotent: true, maxInFlightRequests: 1 });
-    await producer.connect();
-    t.after(() => producer.disconnect());
-    for (const end of ["abort", "commit"]) {
-      const transaction = await producer.transaction();
-      await s.produce([["k", end]], transaction);
-      await transaction[end]();
+    const producers = await Promise.all([s.transactional(), s.transactional()]);
+    for (const [round, ends] of [["abort", "abort"], ["commit", "abort"], ["abort", "commit"]].entries()) {
+      const transactions = await Promise.all(producers.map((producer) => producer.transaction()));
+      for (const i of [0, 1]) await s.produce([["k", `${ends[i]} ${round}`]], transactions[i]);
+      for (const i of [1, 0]) await transactions[i][ends[i]]();
     }
-    await s.consume(s.runner(s.apply), 4);
-    assert.deepEqual(await s.effects(), ["commit"]);
+    await s.produce([["k", "last"]]);
+    s.start(s.runner(s.apply));
+    await until("the last record is handled", async () => (await s.effects()).includes("last"));
+    const effects = await s.effects();
+    if (kafkajs) assert.ok(effects.includes("abort 0"));
+    else assert.deepEqual(effects, ["commit 1", "commit 2", "last"]);
+    assert.equal(warnings.includes("DEDUP_KAFKAJS"), kafkajs);
+  });
+
+  test(`LZ4: ${kafkajs ? "kafkajs has no codec, and the runner stops" : "the handler gets the bytes"}`, async (t) => {
+    const s = await newStream(t);
+    const value = Buffer.from("FTX+M\xfcller'".repeat(20_000), "latin1");
+    const transaction = await (await s.transactional()).transaction();
+    await transaction.send({ topic: s.topic, messages: [{ value, headers: { "dedup-id": "1" } }] });
+    await transaction.commit();
+    const values = [];
+    const runner = s.runner(async (_, m) => values.push(m.value));
+    if (kafkajs) return assert.rejects(runner.run(), /LZ4/);
+    await s.consume(runner, 1);
+    assert.deepEqual(values, [value]);
+  });
+
+  test("twenty bad records among a hundred good ones, and passing faults, lose and reorder nothing", async (t) => {
+    const s = await newStream(t, { patienceMs: 1, maxAttempts: 3 });
+    const ids = numbers(120);
+    const bad = (id) => id % 12 < 2;
+    await s.produce(ids.map((id) => [String(id % 2), id, id % 2]));
+    const tried = new Set();
+    await s.consume(s.runner((tx, m) => (bad(m.id) || (m.id % 7 === 0 && !tried.has(m.id) && tried.add(m.id)) ? Promise.reject(secret) : s.apply(tx, m))), 120);
+    const byKey = (list) => list.toSorted((a, b) => (a % 2) - (b % 2));
+    assert.deepEqual(byKey(await s.effects()), byKey(ids.filter((id) => !bad(id))));
+    assert.deepEqual(byKey((await s.letters()).map((headers) => headers["dedup-id"])), byKey(ids.filter(bad)));
+  });
+
+  test("a batch that ends early goes on with its next record", async (t) => {
+    const s = await newStream(t);
+    await s.produce(numbers(20).map((id) => ["k", id]));
+    const runner = s.runner((tx, m) => {
+      if (m.id === "9") skipAhead(6000);
+      return s.apply(tx, m);
+    });
+    await s.consume(runner, 20);
+    assert.deepEqual([await s.effects(), runner.counts.duplicate], [numbers(20), 0]);
   });
 
   test("the runner stops rather than lose a record", async (t) => {
     const s = await newStream(t);
     await s.produce([[randomBytes(5000), "1"]]);
     const refuse = () => Promise.reject(unreadable(secret));
-    await assert.rejects(s.runner(refuse).run(), (e) => e.cause.type === "MESSAGE_TOO_LARGE");
+    await assert.rejects(s.runner(refuse).run(), (e) => e.cause.code === messageTooLarge);
     await assert.rejects(s.runner(refuse, { deadLetterTopic: "missing" }).run(), /missing/);
     const elsewhere = new pool.constructor({ ...pool.options, options: "-c search_path=nowhere" });
     await assert.rejects(s.runner(refuse, { pool: elsewhere }).run().finally(() => elsewhere.end()), /migrate/);

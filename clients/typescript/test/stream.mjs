@@ -1,8 +1,9 @@
-// One consumer's topics on real Kafka, for runner.test.mjs.
+// One consumer's topics on real Kafka, for runner.test.mjs. CLIENT names the runner's client.
 import { randomUUID } from "node:crypto";
 import { env } from "node:process";
 import { after } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { KafkaJS } from "@confluentinc/kafka-javascript";
 import { Inbox, KafkaRunner } from "dedup-ledger-client";
 import kafkajs from "kafkajs";
 import pg from "pg";
@@ -12,13 +13,19 @@ pool.on("error", () => {});
 await new Inbox(pool).migrate();
 await pool.query("create table effect (n serial, consumer text, value text)");
 
-export const kafka = new kafkajs.Kafka({ brokers: env.BROKERS.split(","), logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 } });
+export const confluent = new KafkaJS.Kafka({ kafkaJS: { brokers: env.BROKERS.split(","), logLevel: KafkaJS.logLevel.NOTHING } });
+const kafka = new kafkajs.Kafka({ brokers: env.BROKERS.split(","), logLevel: kafkajs.logLevel.NOTHING, retry: { retries: 10 } });
 const [admin, producer, created] = [kafka.admin(), kafka.producer(), []];
 await Promise.all([admin.connect(), producer.connect()]);
 after(async () => {
   await admin.deleteTopics({ topics: created });
   await Promise.all([admin.disconnect(), producer.disconnect(), pool.end()]);
 });
+
+const clients = {
+  confluent: { kafka: confluent, consumerConfig: { "fetch.wait.max.ms": 20, "heartbeat.interval.ms": 100 } },
+  kafkajs: { kafka, consumerConfig: { maxWaitTimeInMs: 20, heartbeatInterval: 100 } },
+};
 
 export async function until(what, done) {
   for (const deadline = Date.now() + 90_000; !(await done()); await sleep(20)) {
@@ -38,14 +45,21 @@ export async function newStream(t, settings = {}) {
   for (const name of [topic, deadLetterTopic]) await until("the topic has leaders", () => waiting.fetchTopicOffsets(name).catch(() => false));
   await waiting.disconnect();
   const options = {
-    pool, kafka, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
-    consumerConfig: { maxWaitTimeInMs: 20, heartbeatInterval: 100 }, ...settings,
+    pool, consumer, topics: [topic], deadLetterTopic, maxAttempts: 2, minBackoffMs: 1, maxBackoffMs: 2,
+    ...clients[env.CLIENT], ...settings,
   };
   const stream = {
     topic,
     /** Each record is [key, id, partition]. */
     produce: (records, through = producer) =>
       through.send({ topic, messages: records.map(([key, id, partition = 0]) => ({ key, value: id ?? null, partition, headers: id ? { "dedup-id": id } : {} })) }),
+    /** Returns a producer of the filter's kind: transactional, with LZ4. */
+    async transactional() {
+      const client = confluent.producer({ "transactional.id": randomUUID(), "compression.codec": "lz4" });
+      await client.connect();
+      t.after(() => client.disconnect());
+      return client;
+    },
     apply: (tx, message) => tx.query("insert into effect (consumer, value) values ($1, $2)", [consumer, message.id]),
     effects: async () => (await pool.query("select value from effect where consumer = $1 order by n", [consumer])).rows.map((row) => row.value),
     runner: (handler, changes) => new KafkaRunner({ ...options, ...changes }, handler),
