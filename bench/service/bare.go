@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/redis/go-redis/v9"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // The bare server is the least that anybody could answer by: huma on net/http in a process
@@ -24,37 +24,33 @@ const (
 	bareGet    = "/get"
 	bareCommit = "/commit"
 	bareKey    = "bench:bare"
-	bareBucket = `bare_seconds_bucket{le=`
 	bareConns  = 12 // postgres.pool.max
 )
 
 // startBare starts this program again as the bare server. It collects as seldom as ours.
 func (s *stage) startBare(ctx context.Context) error {
-	listen, err := freeAddress()
-	if err != nil {
-		return err
-	}
 	self, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("finding this program: %w", err)
 	}
-	env := s.environment("DEDUP_POSTGRES_URL="+s.database.AdminURL, "GOGC=600")
-	if s.bare, err = devservices.StartChildIn(env, self, []string{"-bare", listen}, filepath.Join(s.dir, "bare.log")); err != nil {
+	bare := rig.Program{Path: self}.With("DEDUP_POSTGRES_URL="+s.database.AdminURL, "DEDUP_REDIS_ADDRS="+s.services.RedisAddr, "GOGC=600")
+	if s.bare, err = bare.Serve(filepath.Join(s.dir, "bare.log"), "-bare"); err != nil {
 		return err
 	}
-	s.bareURL = "http://" + listen
-	return s.awaitServer(ctx, s.bare, s.bareURL+"/metrics")
+	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	defer cancel()
+	return s.bare.Ready(ctx)
 }
 
 // askBare sends what ours is sent.
 func (s *stage) askBare(path string) sender {
 	return func(ctx context.Context, n int) error {
-		return s.askAt(ctx, s.bareURL+path, "acme:bare", fmt.Sprint("n", n), "NEW")
+		return s.askAt(ctx, s.bare.URL+path, "acme:bare", fmt.Sprint("n", n), "NEW")
 	}
 }
 
 // serveBare serves until ctx ends.
-func serveBare(ctx context.Context, listen string) error {
+func serveBare(ctx context.Context) error {
 	cfg, err := pgxpool.ParseConfig(os.Getenv("DEDUP_POSTGRES_URL"))
 	if err != nil {
 		return fmt.Errorf("reading DEDUP_POSTGRES_URL: %w", err)
@@ -67,7 +63,7 @@ func serveBare(ctx context.Context, listen string) error {
 	defer pool.Close()
 	hot := redis.NewClient(&redis.Options{Addr: os.Getenv("DEDUP_REDIS_ADDRS"), Protocol: 2})
 	defer func() { _ = hot.Close() }()
-	srv := &http.Server{Addr: listen, Handler: bareHandler(pool, hot), ReadHeaderTimeout: 5 * time.Second}
+	srv := &http.Server{Addr: os.Getenv("DEDUP_HTTP_LISTEN"), Handler: bareHandler(pool, hot), ReadHeaderTimeout: 5 * time.Second}
 	context.AfterFunc(ctx, func() { _ = srv.Close() })
 	return fmt.Errorf("serving bare round trips: %w", srv.ListenAndServe())
 }
@@ -83,6 +79,7 @@ func bareHandler(pool *pgxpool.Pool, hot *redis.Client) http.Handler {
 	took, reg := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "bare_seconds", Buckets: []float64{.001}}, nil), prometheus.NewRegistry()
 	reg.MustRegister(took)
 	mux.Handle("/metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{}))
+	mux.HandleFunc("/readyz", func(http.ResponseWriter, *http.Request) {})
 	return promhttp.InstrumentHandlerDuration(took, mux)
 }
 

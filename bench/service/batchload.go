@@ -32,7 +32,7 @@ func (s *stage) batchLoad(ctx context.Context, o options, l batchLoad) (throughp
 	var hot, all atomic.Int64
 	rate, err := s.core(ctx, l.title, float64(o.batch), func() (float64, error) {
 		return closed(ctx, o.batchers, lasts, most, func(ctx context.Context, n int64) error {
-			text, err := post(ctx, s.http, s.url+l.path, l.body(n))
+			text, err := post(ctx, s.http, s.child.URL+l.path, l.body(n))
 			if err == nil && bytes.Count(text, []byte(l.want)) != o.batch {
 				err = fmt.Errorf("not all results have %s: %.300s", l.want, text)
 			}
@@ -113,7 +113,7 @@ func mixedScopes(ctx context.Context, s *stage, o options) error {
 
 // lookups measures /v1/lookup for cached keys, and for unknown ones, which PostgreSQL answers.
 func lookups(ctx context.Context, s *stage, o options) error {
-	if err := s.command(ctx, s.environment(), "warm", "--scope", "acme:batch*"); err != nil {
+	if _, err := s.program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
 		return err
 	}
 	load := func(title, prefix, want string) (throughput, error) {

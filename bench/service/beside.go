@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // backlog is how many messages the filter's own rate is measured by; the first third
@@ -28,7 +27,7 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 		return fmt.Errorf("opening Kafka: %w", err)
 	}
 	defer producer.Close()
-	sink := &traffic.Sink{Client: producer, Topic: fmt.Sprint("raw-ingest.service", os.Getpid()), Flows: traffic.Flows()}
+	sink := &traffic.Sink{Client: producer, Topic: s.id.Raw("edifact"), Flows: traffic.Flows()}
 	filter, err := s.startFilter(ctx, sink)
 	if err != nil {
 		return err
@@ -57,9 +56,8 @@ func besideFilter(ctx context.Context, s *stage, o options) (err error) {
 }
 
 // startFilter makes the topics, fills the raw one and starts `dedup run`.
-func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*devservices.Child, error) {
-	env := s.environment("DEDUP_HTTP_LISTEN=", "DEDUP_TOPICS_CREATE_REPLICATION=1")
-	if err := s.command(ctx, env, "topics", "ensure", sink.Topic); err != nil {
+func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*rig.Process, error) {
+	if _, err := s.program.Command(ctx, "topics", "ensure", sink.Topic); err != nil {
 		return nil, err
 	}
 	say("filtering %d messages", backlog)
@@ -70,7 +68,7 @@ func (s *stage) startFilter(ctx context.Context, sink *traffic.Sink) (*devservic
 	if err := sink.Flush(ctx); err != nil {
 		return nil, err
 	}
-	return devservices.StartChildIn(env, s.binary, []string{"run"}, filepath.Join(s.dir, "filter.log"))
+	return s.program.With("DEDUP_HTTP_LISTEN=").Start(filepath.Join(s.dir, "filter.log"), "run")
 }
 
 // filterRate is in messages a second, until the backlog is gone.

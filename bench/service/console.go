@@ -171,7 +171,7 @@ func (p consolePage) load(ctx context.Context, s *stage) error {
 	var all errgroup.Group
 	for i, path := range p.requests {
 		all.Go(func() error {
-			body, err := request(ctx, s.http, http.MethodGet, s.url+"/v1/"+path, nil)
+			body, err := request(ctx, s.http, http.MethodGet, s.child.URL+"/v1/"+path, nil)
 			if err == nil && i == 0 && !bytes.Contains(body, []byte(p.want)) {
 				return fmt.Errorf("the response to %s lacks %s", path, p.want)
 			}

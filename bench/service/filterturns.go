@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -29,7 +28,7 @@ func (s *stage) drainInTurns(ctx context.Context, pause time.Duration, t *turnTo
 	if err != nil {
 		return err
 	}
-	filter, err := s.startFilter(ctx, &traffic.Sink{Client: producer, Topic: fmt.Sprint("raw-ingest.service", os.Getpid()), Flows: traffic.Flows()})
+	filter, err := s.startFilter(ctx, &traffic.Sink{Client: producer, Topic: s.id.Raw("edifact"), Flows: traffic.Flows()})
 	if err != nil {
 		return err
 	}

@@ -2,19 +2,19 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"net/http"
-	"strconv"
-	"strings"
+
+	"dedupledger/internal/rig"
 )
 
 // seen: keys of the batches once more. At their rate Redis may have been told only most.
 func seen(ctx context.Context, s *stage, o options) error {
-	if err := s.command(ctx, s.environment(), "warm", "--scope", "acme:batch*"); err != nil {
+	if _, err := s.program.Command(ctx, "warm", "--scope", "acme:batch*"); err != nil {
 		return err
 	}
 	known := int64(o.keys / o.batch * o.batch)
-	return s.byRedis(ctx, o, "hot SEEN", `dedup_hot_repeats_total{outcome="answered"}`, func(ctx context.Context, n int) error {
+	return s.byRedis(ctx, o, "hot SEEN", "dedup_hot_repeats_total", "answered", func(ctx context.Context, n int) error {
 		at := int64(n) % known
 		return s.ask(ctx, s.batchScope(at, o), fmt.Sprintf("b%d", at), "SEEN")
 	})
@@ -27,14 +27,14 @@ func fastNew(ctx context.Context, s *stage, o options) error {
 			return err
 		}
 	}
-	return s.byRedis(ctx, o, "fast NEW", `dedup_fast_calls_total{outcome="claimed"}`, func(ctx context.Context, n int) error {
+	return s.byRedis(ctx, o, "fast NEW", "dedup_fast_calls_total", "claimed", func(ctx context.Context, n int) error {
 		return s.ask(ctx, fmt.Sprintf("acme:fast%d", n%16), fmt.Sprintf("f%d", n), "NEW")
 	})
 }
 
-// byRedis measures calls that Redis answers, which the series hot counts: as callers see
-// them, against a bare round trip behind the same HTTP stack, and as the server does.
-func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send sender) error {
+// byRedis measures calls that Redis answers, which the metric hot counts under outcome: as callers
+// see them, against a bare round trip behind the same HTTP stack, and as the server does.
+func (s *stage) byRedis(ctx context.Context, o options, title, hot, outcome string, send sender) error {
 	say("%s at %d requests a second, %s", title, o.seenRate, o.lasts)
 	p, err := warmPair(ctx, o.seenRate, s.askBare(bareGet), send)
 	if err != nil {
@@ -61,29 +61,22 @@ func (s *stage) byRedis(ctx context.Context, o options, title, hot string, send 
 		return err
 	}
 	compare("a bare GET of Redis", title, o.seenRate, bare, ours, 3)
-	const bucket = `dedup_http_request_seconds_bucket{code="200",method="POST",route="/v1/check-and-register",le=`
-	share := func(before map[string]float64, series, of string) float64 {
-		return 100 * (after[series] - before[series]) / (after[of+`"+Inf"}`] - before[of+`"+Inf"}`])
+	const calls, quickly = "dedup_http_request_seconds", `le="0.001"`
+	ok := []string{`code="200"`, `method="POST"`, `route="/v1/check-and-register"`}
+	grown := func(from rig.Metrics, name string, labels ...string) float64 {
+		return after.Sum(name, labels...) - from.Sum(name, labels...)
 	}
-	quick := share(between, bucket+`"0.001"}`, bucket)
+	percent := grown(between, calls+"_count", ok...) / 100
+	quick := grown(between, calls+"_bucket", append(ok, quickly)...) / percent
+	bareQuick := 100 * grown(before, "bare_seconds_bucket", quickly) / grown(before, "bare_seconds_count")
 	fmt.Printf("%-52s %.2f %% within 1 ms (bare: %.2f %%), %.1f %% by Redis   goal p99 < 1 ms: %s\n", title+", unbroken, by the server's histogram",
-		quick, share(before, bareBucket+`"0.001"}`, bareBucket), share(between, hot, bucket), met(quick >= 99))
+		quick, bareQuick, grown(between, hot, `outcome="`+outcome+`"`)/percent, met(quick >= 99))
 	return nil
 }
 
-// metrics are those of both servers, by the text of each series.
-func (s *stage) metrics(ctx context.Context) (map[string]float64, error) {
-	ours, err := request(ctx, s.http, http.MethodGet, s.url+"/metrics", nil)
-	if err != nil {
-		return nil, err
-	}
-	bare, err := request(ctx, s.http, http.MethodGet, s.bareURL+"/metrics", nil)
-	all := map[string]float64{}
-	for line := range strings.Lines(string(ours) + string(bare)) {
-		series, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if n, err := strconv.ParseFloat(value, 64); err == nil {
-			all[series] = n
-		}
-	}
-	return all, err
+// metrics are those of both servers.
+func (s *stage) metrics(ctx context.Context) (rig.Metrics, error) {
+	ours, err := s.child.Metrics(ctx)
+	bare, bareErr := s.bare.Metrics(ctx)
+	return append(ours, bare...), errors.Join(err, bareErr)
 }

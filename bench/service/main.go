@@ -47,10 +47,10 @@ func start() int {
 	flag.StringVar(&o.binary, "binary", "", "measure this `program` instead of building one")
 	o.only = phaseNames()
 	flag.Func("phases", "which `phases` to run, of "+strings.Join(o.only, ",")+" (default all)", o.choose)
-	bare := flag.String("bare", "", "be the bare server at this `address`; a run starts one by itself")
+	bare := flag.Bool("bare", false, "be the bare server; a run starts one by itself")
 	flag.Parse()
-	if *bare != "" {
-		say("%v", serveBare(ctx, *bare))
+	if *bare {
+		say("%v", serveBare(ctx))
 		return 1
 	}
 	if flag.NArg() > 0 || o.lasts < time.Second || o.newRate < 1 || o.seenRate < 1 || o.keys < o.batch {
@@ -131,9 +131,11 @@ func measure(ctx context.Context, o options) (err error) {
 		if err := p.measure(ctx, s, o); err != nil {
 			return err
 		}
-		if rss, err = s.resident(); err != nil {
+		used, err := s.child.Usage()
+		if err != nil {
 			return err
 		}
+		rss = float64(used.Peak) / (1 << 20)
 		say("serve had %.0f MB at most by the end of %s", rss, p.name)
 	}
 	fmt.Printf("%-52s %8.0f MB at most   goal ≤ 100: %s\n", "serve, RSS", rss, met(rss <= 100))

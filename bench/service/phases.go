@@ -25,7 +25,7 @@ func item(scope, key string) map[string]any {
 
 // ask sends one question and requires the status.
 func (s *stage) ask(ctx context.Context, scope, key, status string) error {
-	return s.askAt(ctx, s.url+"/v1/check-and-register", scope, key, status)
+	return s.askAt(ctx, s.child.URL+"/v1/check-and-register", scope, key, status)
 }
 
 func (s *stage) askAt(ctx context.Context, url, scope, key, status string) error {
@@ -96,7 +96,7 @@ func batches(ctx context.Context, s *stage, o options) error {
 		if err != nil {
 			return fmt.Errorf("writing a batch: %w", err)
 		}
-		text, err := post(ctx, s.http, s.url+"/v1/check-and-register/batch", body)
+		text, err := post(ctx, s.http, s.child.URL+"/v1/check-and-register/batch", body)
 		if err != nil {
 			return err
 		}

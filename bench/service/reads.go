@@ -60,7 +60,7 @@ type throughput struct{ perSecond, perCore float64 }
 // core measures a rate, and what of a core the server and Redis take for it. each is
 // how many answers one request has.
 func (s *stage) core(ctx context.Context, title string, each float64, measure func() (float64, error)) (t throughput, err error) {
-	server, err := cpuOf(s.child.PID())
+	server, err := s.child.Usage()
 	if err != nil {
 		return t, err
 	}
@@ -74,7 +74,7 @@ func (s *stage) core(ctx context.Context, title string, each float64, measure fu
 		return t, err
 	}
 	took := time.Since(began).Seconds()
-	serverNow, err := cpuOf(s.child.PID())
+	serverNow, err := s.child.Usage()
 	if err != nil {
 		return t, err
 	}
@@ -86,6 +86,6 @@ func (s *stage) core(ctx context.Context, title string, each float64, measure fu
 	of := func(cores float64) string {
 		return fmt.Sprintf("%.2f cores (%.0f answers/s a core)", cores, rate/max(cores, 0.001))
 	}
-	fmt.Printf("%-52s %8.0f answers/s   serve %s   Redis %s\n", title, rate, of((serverNow-server).Seconds()/took), of((storeNow-store)/took))
-	return throughput{rate, rate * took / (serverNow - server).Seconds()}, nil
+	fmt.Printf("%-52s %8.0f answers/s   serve %s   Redis %s\n", title, rate, of((serverNow.CPU-server.CPU).Seconds()/took), of((storeNow-store)/took))
+	return throughput{rate, rate * took / (serverNow.CPU - server.CPU).Seconds()}, nil
 }

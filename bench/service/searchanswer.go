@@ -32,7 +32,7 @@ type searchItem struct {
 // registrations asks once; took ends with the answer's last byte.
 func (s *stage) registrations(ctx context.Context, q url.Values) (page *searchPage, took time.Duration, err error) {
 	began := time.Now()
-	text, err := request(ctx, s.http, http.MethodGet, s.url+"/v1/registrations?"+q.Encode(), nil)
+	text, err := request(ctx, s.http, http.MethodGet, s.child.URL+"/v1/registrations?"+q.Encode(), nil)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -1,14 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +15,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/redis/go-redis/v9"
 
+	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // readyWithin bounds the start of `dedup serve`.
@@ -24,17 +25,16 @@ const readyWithin = time.Minute
 
 // stage is the services, a server of the program, and what bare round trips need.
 type stage struct {
+	id   rig.ID
 	sent int64 // messages of earlier backlogs, so that the next has new keys
 
 	services *devservices.Services
 	server   *devservices.Postgres
 	database *devservices.Database
 	dir      string
-	binary   string
-	child    *devservices.Child
-	url      string
-	bare     *devservices.Child
-	bareURL  string
+	program  rig.Program
+	child    *rig.Process // dedup serve
+	bare     *rig.Process
 	http     *http.Client
 	wires    wires
 	pool     *pgxpool.Pool
@@ -44,15 +44,15 @@ type stage struct {
 
 // newStage builds the program as it is released, starts the services and serves.
 func newStage(ctx context.Context, binary string) (s *stage, err error) {
-	s = &stage{http: client(), wires: wires{idle: map[string][]*wire{}}}
+	s = &stage{id: rig.ID(fmt.Sprint("service", os.Getpid())), http: client(), wires: wires{idle: map[string][]*wire{}}}
 	if s.dir, err = os.MkdirTemp("", "dedup-bench-"); err != nil {
 		return s, fmt.Errorf("making a folder: %w", err)
 	}
-	if s.binary = binary; binary == "" {
+	s.program = rig.Program{Path: cmp.Or(binary, filepath.Join(s.dir, "dedup")), Config: filepath.Join(s.dir, "dedup.yaml")}
+	if binary == "" {
 		say("building the program")
-		s.binary = filepath.Join(s.dir, "dedup")
-		if out, err := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", s.binary, "dedupledger/cmd/dedup").CombinedOutput(); err != nil {
-			return s, fmt.Errorf("building the program: %w\n%s", err, out)
+		if err := rig.Build(ctx, s.program.Path); err != nil {
+			return s, err
 		}
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
@@ -78,32 +78,8 @@ func newStage(ctx context.Context, binary string) (s *stage, err error) {
 	return s, errors.Join(s.serve(ctx), s.startBare(ctx))
 }
 
-// environment is that of the program; what is added wins.
-func (s *stage) environment(more ...string) []string {
-	return slices.Concat(os.Environ(), []string{
-		"DEDUP_CONFIG=" + filepath.Join(s.dir, "dedup.yaml"), "DEDUP_LOG_FORMAT=text", "DEDUP_POSTGRES_URL=" + s.database.AppURL,
-		"DEDUP_KAFKA_BROKERS=" + strings.Join(s.services.KafkaBrokers, ","),
-		fmt.Sprint("DEDUP_KAFKA_GROUP=service", os.Getpid()), fmt.Sprintf(`DEDUP_TOPICS_RAW=^raw-ingest\.(service%d)$`, os.Getpid()),
-		"DEDUP_REDIS_ADDRS=" + s.services.RedisAddr, "DEDUP_REDIS_PREFIX=" + redisPrefix(),
-	}, more)
-}
-
-// command runs the program to its end.
-func (s *stage) command(ctx context.Context, env []string, args ...string) error {
-	cmd := exec.CommandContext(ctx, s.binary, args...)
-	cmd.Env = env
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("running dedup %s: %w\n%s", strings.Join(args, " "), err, out)
-	}
-	return nil
-}
-
-// prepare writes the rules, and makes what the bare round trips touch.
+// prepare makes what the bare round trips touch.
 func (s *stage) prepare(ctx context.Context) error {
-	const rules = `flows: [{match: "acme:fast*", entry: api, durability: fast}]`
-	if err := os.WriteFile(filepath.Join(s.dir, "dedup.yaml"), []byte(rules), 0o600); err != nil {
-		return fmt.Errorf("writing the rules: %w", err)
-	}
 	if _, err := s.pool.Exec(ctx, "create table bare (n text, at timestamptz)"); err != nil {
 		return fmt.Errorf("making a bare table: %w", err)
 	}
@@ -113,85 +89,21 @@ func (s *stage) prepare(ctx context.Context) error {
 	return nil
 }
 
-// serve migrates, and starts `dedup serve`.
+// serve installs and starts `dedup serve`. Only the phases with a filter need topics.
 func (s *stage) serve(ctx context.Context) error {
-	listen, err := freeAddress()
-	if err != nil {
+	err := rig.Config{
+		ID: s.id, Brokers: s.services.KafkaBrokers, Redis: []string{s.services.RedisAddr}, Postgres: s.database.AppURL,
+		Partitions: traffic.Partitions, Flows: `- {match: "acme:fast*", entry: api, durability: fast}`,
+	}.Write(s.program.Config)
+	if err := errors.Join(err, s.program.Migrate(ctx, s.database.OwnerURL)); err != nil {
 		return err
 	}
-	s.url = "http://" + listen
-	if err := s.command(ctx, s.environment("DEDUP_POSTGRES_URL="+s.database.OwnerURL), "migrate", "up"); err != nil {
+	if s.child, err = s.program.Serve(filepath.Join(s.dir, "serve.log"), "serve"); err != nil {
 		return err
 	}
-	log := filepath.Join(s.dir, "serve.log")
-	if s.child, err = devservices.StartChildIn(s.environment("DEDUP_HTTP_LISTEN="+listen), s.binary, []string{"serve"}, log); err != nil {
-		return err
-	}
-	return s.awaitServer(ctx, s.child, s.url+"/readyz")
-}
-
-func freeAddress() (string, error) {
-	port, err := devservices.FreePort()
-	return "127.0.0.1:" + strconv.Itoa(port), err
-}
-
-func (s *stage) awaitServer(ctx context.Context, server *devservices.Child, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
-	for {
-		if _, err := request(ctx, s.http, http.MethodGet, url, nil); err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready within %s:\n%s", url, readyWithin, server.Log())
-		case <-time.After(50 * time.Millisecond):
-		}
-	}
-}
-
-// resident is the most memory that the server had, in MB.
-func (s *stage) resident() (float64, error) {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.child.PID()))
-	if err != nil {
-		return 0, fmt.Errorf("reading what the server takes: %w", err)
-	}
-	for line := range strings.Lines(string(status)) {
-		if rest, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			kb, err := strconv.ParseFloat(strings.Fields(rest)[0], 64)
-			if err != nil {
-				return 0, fmt.Errorf("reading what the server takes: %w", err)
-			}
-			return kb / 1024, nil
-		}
-	}
-	return 0, errors.New("/proc tells no VmHWM")
-}
-
-// tick is the unit of times in /proc/PID/stat: USER_HZ, which is 100 on every Linux
-// (proc_pid_stat(5), time(7)).
-const tick = time.Second / 100
-
-// cpuOf is what a process has taken so far, user and system.
-func cpuOf(pid int) (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, fmt.Errorf("reading what the server takes: %w", err)
-	}
-	rest := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-	const user, system = 11, 12 // fields 14 and 15, behind the name
-	if len(rest) <= system {
-		return 0, errors.New("/proc/PID/stat is too short")
-	}
-	var ticks int64
-	for _, field := range []string{rest[user], rest[system]} {
-		n, err := strconv.ParseInt(field, 10, 64)
-		if err != nil {
-			return 0, fmt.Errorf("reading what the server takes: %w", err)
-		}
-		ticks += n
-	}
-	return time.Duration(ticks) * tick, nil
+	return s.child.Ready(ctx)
 }
 
 // redisCPU is what Redis has taken so far, in seconds, as its INFO tells.
@@ -214,12 +126,10 @@ func (s *stage) redisCPU(ctx context.Context) (sum float64, err error) {
 	return sum, nil
 }
 
-func redisPrefix() string { return "bench" + strconv.Itoa(os.Getpid()) + ":" }
-
 // removeEntries cleans up a Redis that outlives the run.
 func (s *stage) removeEntries(ctx context.Context) error {
 	for cursor := uint64(0); ; {
-		keys, next, err := s.redis.Scan(ctx, cursor, redisPrefix()+"*", 1000).Result()
+		keys, next, err := s.redis.Scan(ctx, cursor, s.id.RedisPrefix()+"*", 1000).Result()
 		if len(keys) > 0 {
 			err = s.redis.Del(ctx, keys...).Err()
 		}
@@ -231,7 +141,7 @@ func (s *stage) removeEntries(ctx context.Context) error {
 
 func (s *stage) close() error {
 	var errs []error
-	for _, child := range []*devservices.Child{s.child, s.bare} {
+	for _, child := range []*rig.Process{s.child, s.bare} {
 		if child != nil {
 			errs = append(errs, child.Kill())
 		}
