@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/rig"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -60,7 +60,7 @@ func TestFigures(t *testing.T) {
 	t.Parallel()
 	start := time.Unix(0, 0)
 	at := func(seconds int, done int64, cpu time.Duration, rss int64) sample {
-		return sample{start.Add(time.Duration(seconds) * time.Second), done, usage{cpu, rss * mb, 180 * mb}}
+		return sample{start.Add(time.Duration(seconds) * time.Second), done, rig.Usage{CPU: cpu, RSS: rss * mb, Peak: 180 * mb}}
 	}
 	f := figuresOf([]sample{
 		at(10, 1000, time.Second, 90), at(11, 10_000, 2*time.Second, 100),
@@ -72,23 +72,6 @@ func TestFigures(t *testing.T) {
 	require.InDelta(t, 180, f.Peak, 0.01)
 	require.InDeltaSlice(t, []float64{110, 110, 120, 120}, f.Resident, 0.01)
 	require.Zero(t, figuresOf([]sample{at(1, 5, 0, 1)}).PerSecond, "one sample is no speed")
-}
-
-func TestReadsProc(t *testing.T) {
-	t.Parallel()
-	cpu, err := parseStat([]byte("17 (a (b) c) S 1 17 17 0 -1 4194560 1 0 0 0 250 50 0 0 20 0 9 0 1 2 3"))
-	require.NoError(t, err)
-	require.Equal(t, 3*time.Second, cpu)
-	_, err = parseStat([]byte("17 (a) S 1"))
-	require.Error(t, err)
-	n, err := parseStatus("Name:\tbench\nVmHWM:\t  2048 kB\n", "VmHWM")
-	require.NoError(t, err)
-	require.Equal(t, int64(2*mb), n)
-	_, err = parseStatus("Name:\tbench\n", "VmRSS")
-	require.Error(t, err)
-	u, err := usageOf(os.Getpid())
-	require.NoError(t, err)
-	require.Positive(t, u.rss)
 }
 
 func measured() *report {

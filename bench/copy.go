@@ -13,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
+
+	"dedupledger/internal/rig"
 )
 
 // copyCommand makes this program the copy.
@@ -26,7 +28,7 @@ func (s *stage) copy(ctx context.Context, n int) (figures, error) {
 	}
 	defer s.dropTopics(context.WithoutCancel(ctx), name)
 	group := "bench-" + name
-	return s.drainWith(ctx, group, s.self, s.copyArgs(name, group), nil, filepath.Join(s.dir, name+".log"))
+	return s.drainWith(ctx, group, rig.Program{Path: s.self}, filepath.Join(s.dir, name+".log"), s.copyArgs(name, group)...)
 }
 
 func (s *stage) copyArgs(to, group string) []string {

@@ -2,25 +2,23 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
-const (
-	watchEvery = 100 * time.Millisecond
-	// stuckAfter without progress is a fault, not slowness.
-	stuckAfter = 2 * time.Minute
-)
+// stuckAfter without progress is a fault, not slowness.
+const stuckAfter = 2 * time.Minute
 
 // sample is how far a drain is at one moment.
 type sample struct {
 	at   time.Time
 	done int64
-	usage
+	rig.Usage
 }
 
 // drain is a process at work on the raw topic.
@@ -32,38 +30,30 @@ type drain struct {
 }
 
 // watch follows the process until all messages are done.
-func (d *drain) watch(ctx context.Context, started func()) ([]sample, error) {
-	t := time.NewTicker(watchEvery)
-	defer t.Stop()
-	var samples []sample
-	for moved := time.Now(); ; {
+func (d *drain) watch(ctx context.Context, started func()) (samples []sample, err error) {
+	moved := time.Now()
+	err = rig.Until(ctx, func() (bool, error) {
 		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
 		case <-d.ended:
-			return nil, fmt.Errorf("the process ended")
-		case <-t.C:
+			return false, errors.New("the process ended")
+		default:
 		}
 		done := d.taken(ctx)
 		switch last := len(samples) - 1; {
 		case done == 0, last >= 0 && done == samples[last].done:
 			if time.Since(moved) > stuckAfter {
-				return nil, fmt.Errorf("no progress for %s at %d of %d messages", stuckAfter, done, d.until)
+				return false, fmt.Errorf("no progress for %s at %d of %d messages", stuckAfter, done, d.until)
 			}
-			continue
+			return false, nil
 		case last < 0:
 			started()
 		}
 		moved = time.Now()
-		u, err := usageOf(d.pid)
-		if err != nil {
-			return nil, err
-		}
-		samples = append(samples, sample{at: moved, done: done, usage: u})
-		if done >= d.until {
-			return samples, nil
-		}
-	}
+		u, err := rig.UsageOf(d.pid)
+		samples = append(samples, sample{moved, done, u})
+		return done >= d.until, err
+	})
+	return samples, err
 }
 
 // committed adds up a group's offsets: raw records are produced without
@@ -103,13 +93,13 @@ func (s *stage) offsets(ctx context.Context, group, topic string) (at counts) {
 }
 
 // drainWith runs a child until its group has taken all messages, and stops it.
-func (s *stage) drainWith(ctx context.Context, group, program string, args, env []string, log string) (figures, error) {
-	return (&drain{until: s.o.messages, taken: s.committed(group)}).run(ctx, program, args, env, log)
+func (s *stage) drainWith(ctx context.Context, group string, p rig.Program, log string, args ...string) (figures, error) {
+	return (&drain{until: s.o.messages, taken: s.committed(group)}).run(ctx, p, log, args...)
 }
 
 // run starts a child, watches it to the end of the drain, and stops it.
-func (d *drain) run(ctx context.Context, program string, args, env []string, log string) (figures, error) {
-	child, err := devservices.StartChild(program, args, env, log)
+func (d *drain) run(ctx context.Context, p rig.Program, log string, args ...string) (figures, error) {
+	child, err := p.Start(log, args...)
 	if err != nil {
 		return figures{}, err
 	}
@@ -119,11 +109,5 @@ func (d *drain) run(ctx context.Context, program string, args, env []string, log
 		_ = child.Kill() // the error that counts is the first
 		return figures{}, fmt.Errorf("%w; end of its log:\n%s", err, child.Log())
 	}
-	if err := child.Stop(ctx); err != nil {
-		return figures{}, err
-	}
-	if code := child.ExitCode(); code != 0 {
-		return figures{}, fmt.Errorf("exit code %d after it was asked to end; end of its log:\n%s", code, child.Log())
-	}
-	return figuresOf(samples), nil
+	return figuresOf(samples), child.Terminate(ctx)
 }

@@ -24,15 +24,15 @@ const mb = 1 << 20
 // and opening connections happen once and are no speed.
 func figuresOf(samples []sample) figures {
 	first, last := samples[0], samples[len(samples)-1]
-	f := figures{Messages: last.done - first.done, Seconds: last.at.Sub(first.at).Seconds(), Peak: float64(last.peak) / mb}
+	f := figures{Messages: last.done - first.done, Seconds: last.at.Sub(first.at).Seconds(), Peak: float64(last.Peak) / mb}
 	if f.Messages > 0 && f.Seconds > 0 {
 		f.PerSecond = float64(f.Messages) / f.Seconds
-		f.CPU = float64((last.cpu - first.cpu).Microseconds()) / float64(f.Messages)
+		f.CPU = float64((last.CPU - first.CPU).Microseconds()) / float64(f.Messages)
 	}
 	for quarter := int64(1); quarter <= 4; quarter++ {
 		for _, s := range samples {
 			if s.done*4 >= last.done*quarter {
-				f.Resident = append(f.Resident, float64(s.rss)/mb)
+				f.Resident = append(f.Resident, float64(s.RSS)/mb)
 				break
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/rig"
 	"dedupledger/topics"
 )
 
@@ -47,16 +48,14 @@ func (s *stage) makeTopicOf(ctx context.Context, name string, partitions int32) 
 // awaitTopic waits for a topic that was made: the broker answers before it knows
 // it itself.
 func (s *stage) awaitTopic(ctx context.Context, name string, count int32) error {
-	for {
-		if l, err := topics.FetchLayout(ctx, s.admin, name); err == nil && l.Count(name) == count {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("waiting for topic %s: %w", name, context.Cause(ctx))
-		case <-time.After(watchEvery):
-		}
+	err := rig.Until(ctx, func() (bool, error) {
+		l, err := topics.FetchLayout(ctx, s.admin, name)
+		return err == nil && l.Count(name) == count, nil
+	})
+	if err != nil {
+		return fmt.Errorf("waiting for topic %s: %w", name, err)
 	}
+	return nil
 }
 
 // dropTopics makes room; what is left is removed with the broker's folder.

@@ -1,39 +1,23 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"text/template"
 
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
-
-const configText = `log: {level: warn, format: text}
-http: {listen: ""}
-kafka: {brokers: [{{.Brokers}}], group: {{.Group}}}
-topics:
-  raw: '^raw-ingest\.({{.ID}})$'
-  clean: clean.{{.Name}}.$1
-  duplicates: duplicates.{{.Name}}
-  dead_letter: dead-letter.{{.Name}}
-  create: {partitions: {{.Partitions}}, replication: 1}
-processor: { {{- if gt .Sessions 1}}sessions: {{.Sessions}}, {{end}}slot: "0"}
-redis: {addrs: ["{{.Redis}}"], prefix: "bench:{{.Name}}:"}
-postgres: {url: "{{.Postgres}}"}
-`
 
 // setting is one repetition of the filter: its own database, group and outputs.
 type setting struct {
 	group, config, log string
+	program            rig.Program // the filter with that configuration, and without HTTP
 	db                 *devservices.Database
 	outputs            []string
 }
@@ -51,7 +35,7 @@ func (s *stage) filter(ctx context.Context, n int) (figures, error) {
 	if s.o.profile != "" {
 		f, err = s.profiled(ctx, set)
 	} else {
-		f, err = s.drainWith(ctx, set.group, s.binary, []string{"run", "-c", set.config}, nil, set.log)
+		f, err = s.drainWith(ctx, set.group, set.program, set.log, "run")
 	}
 	if err != nil {
 		return figures{}, err
@@ -71,64 +55,44 @@ func (s *stage) prepare(ctx context.Context, n string, create createDatabase) (*
 
 // outputsOf are the outputs of the raw topic with this last part.
 func outputsOf(name, last string) []string {
-	return []string{"clean." + name + "." + last, "duplicates." + name, "dead-letter." + name}
+	id := rig.ID(name)
+	return []string{id.Clean(last), id.Duplicates(), id.DeadLetter()}
 }
 
 // prepareFor is prepare for the raw topics whose last part the pattern matches;
 // those that are named are made. All that is made has so many partitions.
 func (s *stage) prepareFor(ctx context.Context, name, pattern string, count int, create createDatabase, raw ...string) (*setting, error) {
 	set := &setting{
-		group: "bench-filter-" + name, config: filepath.Join(s.dir, name+".yaml"), log: filepath.Join(s.dir, name+".log"),
+		group: rig.ID(name).Group(), config: filepath.Join(s.dir, name+".yaml"), log: filepath.Join(s.dir, name+".log"),
 	}
 	var err error
-	if set.db, err = s.databaseOn(ctx, create, "filter_"+strings.ReplaceAll(name, "-", "_")); err != nil {
+	if set.db, err = create(ctx, "bench_"+strings.ReplaceAll(name, "-", "_")); err != nil {
 		return nil, err
 	}
-	t, err := template.New("config").Parse(configText)
-	if err != nil {
-		return nil, fmt.Errorf("reading the configuration's template: %w", err)
+	c := rig.Config{
+		ID: rig.ID(name), Brokers: s.services.KafkaBrokers, Redis: []string{s.services.RedisAddr}, Postgres: set.db.AppURL, Partitions: count,
+		Settings: rig.Settings{
+			"log.level": "warn", "http.listen": `""`, "processor.slot": "0",
+			"topics.raw": `'^raw-ingest\.(` + pattern + `)$'`, "topics.clean": rig.ID(name).Clean("$1"),
+		},
 	}
-	var text bytes.Buffer
-	if err := t.Execute(&text, map[string]any{
-		"Brokers": strings.Join(s.services.KafkaBrokers, ","), "Group": set.group, "ID": pattern, "Name": name,
-		"Partitions": count, "Sessions": s.o.sessions, "Redis": s.services.RedisAddr, "Postgres": set.db.AppURL,
-	}); err != nil {
-		return nil, fmt.Errorf("writing the configuration: %w", err)
+	if s.o.sessions > 1 {
+		c.Settings["processor.sessions"] = strconv.Itoa(s.o.sessions)
 	}
-	if err := os.WriteFile(set.config, text.Bytes(), 0o600); err != nil {
-		return nil, fmt.Errorf("writing the configuration: %w", err)
-	}
-	ensure := append([]string{"topics", "ensure", "-c", set.config}, raw...)
-	if s.command(ctx, nil, ensure...) == nil {
+	set.program = rig.Program{Path: s.binary, Config: set.config}
+	if set.program.Install(ctx, c, set.db.OwnerURL, raw...) == nil {
 		return set, nil
 	}
-	return set, s.command(ctx, nil, ensure...) // a lone broker that is busy knows a topic late; what was made is found
+	return set, set.program.Install(ctx, c, set.db.OwnerURL, raw...) // a lone broker that is busy knows a topic late
 }
 
 // createDatabase is of one of the servers.
 type createDatabase func(ctx context.Context, name string) (*devservices.Database, error)
 
-func (s *stage) databaseOn(ctx context.Context, create createDatabase, name string) (*devservices.Database, error) {
-	db, err := create(ctx, "bench_"+s.id+"_"+name)
-	if err != nil {
-		return nil, err
-	}
-	return db, s.command(ctx, []string{"DEDUP_POSTGRES_URL=" + db.OwnerURL}, "migrate", "up")
-}
-
 func (s *stage) drop(ctx context.Context, db *devservices.Database) {
 	if err := db.Drop(context.WithoutCancel(ctx)); err != nil {
 		say("a database was not removed: %v", err)
 	}
-}
-
-func (s *stage) command(ctx context.Context, env []string, args ...string) error {
-	c := exec.CommandContext(ctx, s.binary, args...)
-	c.Env = append(os.Environ(), env...)
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("dedup %s: %w\n%s", strings.Join(args, " "), err, out)
-	}
-	return nil
 }
 
 // checkAccounts compares what was decided with what was sent.

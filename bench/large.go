@@ -89,7 +89,7 @@ func (g *growing) compareWAL(ctx context.Context) error {
 		{inThirtyMinutes, "off", "all"},
 	} {
 		owner := []string{"DEDUP_POSTGRES_URL=" + g.large.db.OwnerURL, "DEDUP_MONTHS_PAYLOAD_INDEX=" + c.index}
-		if err := g.command(ctx, owner, "months", "ensure"); err != nil {
+		if _, err := g.large.program.With(owner...).Command(ctx, "months", "ensure"); err != nil {
 			return err
 		}
 		err := onDatabase(ctx, g.large.db.AdminURL, func(conn *pgx.Conn) error {
@@ -127,7 +127,7 @@ func (g *growing) round(ctx context.Context, messages int64, sets ...*setting) (
 			return nil, err
 		}
 		d := &drain{until: messages, taken: func(ctx context.Context) int64 { return max(0, g.committed(set.group)(ctx)-before) }}
-		f, err := d.run(ctx, g.binary, []string{"run", "-c", set.config}, nil, set.log)
+		f, err := d.run(ctx, set.program, set.log, "run")
 		if err != nil {
 			return nil, err
 		}

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/compat/released"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 const (
@@ -123,15 +123,13 @@ func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err 
 	if err := s.produceFlood(ctx, l.flood); err != nil {
 		return err
 	}
-	child, err := devservices.StartChild(l.binary, l.args(s, set), l.env, set.log)
+	child, err := rig.Program{Path: l.binary, Env: l.env}.Start(set.log, l.args(s, set)...)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, child.Kill()) }()
-	for tick := time.Tick(watchEvery); !s.balanced(ctx, set.group, l.sessions); <-tick {
-		if ctx.Err() != nil {
-			return fmt.Errorf("waiting for the group to balance: %w; the program logged:\n%s", context.Cause(ctx), child.Log())
-		}
+	if err := child.Until(ctx, func() bool { return s.balanced(ctx, set.group, l.sessions) }); err != nil {
+		return fmt.Errorf("waiting for the group to balance: %w; the program logged:\n%s", err, child.Log())
 	}
 	before, err := cpuWithServers(child.PID())
 	if err != nil {
@@ -154,11 +152,11 @@ func (s *stage) timeLane(ctx context.Context, l *latencyLane, count int64) (err 
 
 // cpuWithServers returns the CPU time of a process, the broker, PostgreSQL and Redis.
 func cpuWithServers(pid int) (time.Duration, error) {
-	u, err := usageOf(pid)
+	u, err := rig.UsageOf(pid)
 	for _, used := range readServerCPU(pid) {
-		u.cpu += time.Duration(used) * time.Microsecond
+		u.CPU += time.Duration(used) * time.Microsecond
 	}
-	return u.cpu, err
+	return u.CPU, err
 }
 
 // balanced reports whether every session has its share of the partitions.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // outageEvery is between two looks at what is committed: pauses are exact to it
@@ -30,8 +30,7 @@ type outage struct {
 	set        *setting
 	sink       *traffic.Sink
 	feed       traffic.Feeder
-	child      *devservices.Child
-	url        string // of the filter's metrics
+	child      *rig.Process
 	seen       timeline
 }
 
@@ -56,11 +55,8 @@ func (s *stage) outage(ctx context.Context, n int) (f figures, err error) {
 		_ = o.child.Kill() // the error that counts is the first
 		return f, errors.Join(fmt.Errorf("%w; end of its log:\n%s", err, o.child.Log()), s.allBack(ctx))
 	}
-	if err := o.child.Stop(ctx); err != nil {
+	if err := o.child.Terminate(ctx); err != nil {
 		return f, err
-	}
-	if code := o.child.ExitCode(); code != 0 {
-		return f, fmt.Errorf("exit code %d after it was asked to end; end of its log:\n%s", code, o.child.Log())
 	}
 	return f, s.checkAccounts(ctx, o.set.db, o.feed.Sent())
 }
@@ -86,15 +82,8 @@ func (s *stage) prepareOutage(ctx context.Context, n int) (*outage, error) {
 }
 
 // start runs the filter, and then the messages that come meanwhile.
-func (o *outage) start(ctx context.Context) error {
-	port, err := devservices.FreePort()
-	if err != nil {
-		return err
-	}
-	listen := "127.0.0.1:" + strconv.Itoa(port)
-	o.url = "http://" + listen + "/metrics"
-	env := []string{"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_REDIS_ADDRS=" + o.redis.Addr()}
-	if o.child, err = devservices.StartChild(o.binary, []string{"run", "-c", o.set.config}, env, o.set.log); err != nil {
+func (o *outage) start(ctx context.Context) (err error) {
+	if o.child, err = o.set.program.With("DEDUP_REDIS_ADDRS="+o.redis.Addr()).Serve(o.set.log, "run"); err != nil {
 		return err
 	}
 	o.feed = traffic.Feeder{Sink: o.sink, Rate: o.o.rate}
@@ -109,15 +98,10 @@ func (s *stage) allBack(ctx context.Context) error {
 
 // until looks on, at every step of outageEvery, until something has come.
 func (o *outage) until(ctx context.Context, come func() (bool, error)) error {
-	t := time.NewTicker(outageEvery)
-	defer t.Stop()
-	for moved := time.Now(); ; {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-o.child.Done():
-			return errors.New("the process ended")
-		case <-t.C:
+	moved := time.Now()
+	return rig.Poll(ctx, outageEvery, func() (bool, error) {
+		if err := o.child.Ended(); err != nil {
+			return false, err
 		}
 		if done := o.offsets(ctx, o.set.group, o.sink.Topic); done.sum() > o.done() {
 			moved = time.Now()
@@ -126,12 +110,10 @@ func (o *outage) until(ctx context.Context, come func() (bool, error)) error {
 			o.seen = append(o.seen, moment{time.Now(), o.seen[len(o.seen)-1].done})
 		}
 		if limit := stuckAfter + o.o.away; time.Since(moved) > limit {
-			return fmt.Errorf("no progress for %s at %d of %d messages", limit, o.done(), o.feed.Sent())
+			return false, fmt.Errorf("no progress for %s at %d of %d messages", limit, o.done(), o.feed.Sent())
 		}
-		if ok, err := come(); ok || err != nil {
-			return err
-		}
-	}
+		return come()
+	})
 }
 
 // during looks on while something is done.

@@ -1,11 +1,8 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"net/http"
-	"strings"
 	"time"
 )
 
@@ -35,12 +32,12 @@ func (o *outage) measure(ctx context.Context) (f figures, err error) {
 	if err := o.until(ctx, func() (bool, error) { return o.done() >= o.feed.Sent(), nil }); err != nil {
 		return f, err
 	}
-	u, err := usageOf(o.child.PID())
+	u, err := o.child.Usage()
 	if err != nil {
 		return f, err
 	}
 	x := outageOf(o.seen, &m, o.sink.Flows)
-	return figures{Messages: o.feed.Sent(), PerSecond: x.Normal.PerSecond, Peak: float64(u.peak) / mb, Outage: x}, nil
+	return figures{Messages: o.feed.Sent(), PerSecond: x.Normal.PerSecond, Peak: float64(u.Peak) / mb, Outage: x}, nil
 }
 
 // part is how many messages a stretch takes.
@@ -135,28 +132,7 @@ func (o *outage) withoutPostgres(ctx context.Context, m *outageSpans) error {
 // awaitCircuit waits until the filter takes Redis for down, or for back.
 func (o *outage) awaitCircuit(ctx context.Context, open bool) error {
 	return o.until(ctx, func() (bool, error) {
-		is, err := circuitOpen(ctx, o.url)
-		return err == nil && is == open, err
+		is, err := o.child.Metric(ctx, "dedup_hot_circuit_open")
+		return err == nil && (is == 1) == open, err
 	})
-}
-
-// circuitOpen asks the filter's metrics.
-func circuitOpen(ctx context.Context, url string) (bool, error) {
-	const name = "dedup_hot_circuit_open "
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return false, fmt.Errorf("asking for the metrics: %w", err)
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return false, fmt.Errorf("asking for the metrics: %w", err)
-	}
-	defer func() { _ = answer.Body.Close() }()
-	lines := bufio.NewScanner(answer.Body)
-	for lines.Scan() {
-		if v, ok := strings.CutPrefix(lines.Text(), name); ok {
-			return strings.TrimSpace(v) == "1", nil
-		}
-	}
-	return false, fmt.Errorf("the metrics have no %s(%w)", name, lines.Err())
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // warmUpShare leaves the first fifth of the records untimed, for rebalances and
@@ -93,7 +93,7 @@ func (t *trial) run(ctx context.Context, l lane) (r trialResult, err error) {
 // runUntil starts the job, samples it from one count of committed records to
 // another, and sends it SIGKILL. atEdge is called at the first and last sample.
 func (t *trial) runUntil(ctx context.Context, j *job, from, to int64, atEdge func(pid int)) ([]sample, error) {
-	child, err := devservices.StartChild(j.program, j.args, j.env, filepath.Join(t.dir, j.group+".log"))
+	child, err := rig.Program{Path: j.program, Env: j.env}.Start(filepath.Join(t.dir, j.group+".log"), j.args...)
 	if err != nil {
 		return nil, fmt.Errorf("did not start: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/client"
+	"dedupledger/internal/rig"
 )
 
 // runReplay filters the topic, then replays a tenth of it, all of it, and all of it again
@@ -26,7 +27,7 @@ func (s *stage) runReplay(ctx context.Context) error {
 	}
 	defer s.dropTopics(context.WithoutCancel(ctx), append(set.outputs, s.raw)...)
 	defer s.drop(ctx, set.db)
-	filter, err := s.drainWith(ctx, set.group, s.binary, []string{"run", "-c", set.config}, nil, set.log)
+	filter, err := s.drainWith(ctx, set.group, set.program, set.log, "run")
 	if err != nil {
 		return err
 	}
@@ -37,12 +38,12 @@ func (s *stage) runReplay(ctx context.Context) error {
 				return err
 			}
 		}
-		args := []string{"replay", "-c", set.config, "-o", "json", "--topic", s.raw, "--reason", "benchmark", "--id", fmt.Sprint("r", i)}
+		args := []string{"replay", "-o", "json", "--topic", s.raw, "--reason", "benchmark", "--id", fmt.Sprint("r", i)}
 		for p, n := range s.offsets(ctx, set.group, s.raw) {
 			args = append(args, "--offsets", fmt.Sprintf("%d:0-%d", p, n/divisor))
 		}
 		began := time.Now()
-		r, used, err := s.replay(ctx, args)
+		r, used, err := replay(set.program.Cmd(ctx, args...))
 		if err != nil {
 			return err
 		}
@@ -50,7 +51,7 @@ func (s *stage) runReplay(ctx context.Context) error {
 			return fmt.Errorf("the replay sent %d records, not %d", r.Counts.New, want)
 		}
 		rate := float64(r.Total) / time.Since(began).Seconds()
-		fmt.Fprintf(os.Stdout, "replay  %9d records  %7.0f records/s  %.2f of the filter  CPU %s  peak %d MiB\n", r.Total, rate, rate/filter.PerSecond, used.cpu, used.peak>>20)
+		fmt.Fprintf(os.Stdout, "replay  %9d records  %7.0f records/s  %.2f of the filter  CPU %s  peak %d MiB\n", r.Total, rate, rate/filter.PerSecond, used.CPU, used.Peak>>20)
 	}
 	return nil
 }
@@ -64,13 +65,13 @@ func (s *stage) changeRules(ctx context.Context, set *setting) error {
 		return err
 	}
 	fmt.Fprintln(os.Stdout, "after a change of rules:")
-	return s.command(ctx, nil, "config", "activate", "-c", set.config, "--reason", "benchmark")
+	_, err = set.program.Command(ctx, "config", "activate", "--reason", "benchmark")
+	return err
 }
 
 // replay runs the command and returns its last resource usage.
-func (s *stage) replay(ctx context.Context, args []string) (r client.Replay, used usage, err error) {
+func replay(c *exec.Cmd) (r client.Replay, used rig.Usage, err error) {
 	var out bytes.Buffer
-	c := exec.CommandContext(ctx, s.binary, args...)
 	c.Stdout, c.Stderr = &out, os.Stderr
 	if err := c.Start(); err != nil {
 		return r, used, fmt.Errorf("starting the replay: %w", err)
@@ -83,7 +84,7 @@ func (s *stage) replay(ctx context.Context, args []string) (r client.Replay, use
 			err = errors.Join(err, json.Unmarshal(out.Bytes(), &r))
 			return r, used, err
 		case <-time.After(20 * time.Millisecond):
-			if u, err := usageOf(c.Process.Pid); err == nil {
+			if u, err := rig.UsageOf(c.Process.Pid); err == nil {
 				used = u
 			}
 		}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 
@@ -17,13 +16,14 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // stage is what all phases share: the services, the filled topic, the program.
 type stage struct {
 	o        *options
 	services *devservices.Services
-	create   func(ctx context.Context, name string) (*devservices.Database, error)
+	create   createDatabase
 	postgres string                // URL of the server's administrator
 	server   *devservices.Postgres // it, where it is ours; always in phase outage
 	redis    *devservices.Redis    // that phase outage takes away, else nil
@@ -51,7 +51,9 @@ func newStage(ctx context.Context, o *options) (s *stage, err error) {
 	if s.self, err = os.Executable(); err != nil {
 		return s, fmt.Errorf("finding this program: %w", err)
 	}
-	if err := s.build(ctx); err != nil {
+	say("building the filter")
+	s.binary = filepath.Join(s.dir, "dedup")
+	if err := rig.Build(ctx, s.binary); err != nil {
 		return s, err
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
@@ -73,18 +75,6 @@ func newStage(ctx context.Context, o *options) (s *stage, err error) {
 	}
 	s.admin = kadm.NewClient(s.client)
 	return s, nil
-}
-
-// build makes the program as it is released, without the race detector; no flag
-// makes Go compile again what is compiled.
-func (s *stage) build(ctx context.Context) error {
-	say("building the filter")
-	s.binary = filepath.Join(s.dir, "dedup")
-	c := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-o", s.binary, "dedupledger/cmd/dedup")
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the filter: %w\n%s", err, out)
-	}
-	return nil
 }
 
 // startPostgres starts a server with memory for millions of rows, unless the
