@@ -135,7 +135,7 @@ func (c *campaign) post(ctx context.Context, path string, body any) error {
 	if len(all) == 0 {
 		return errors.New("no filter is running")
 	}
-	api, err := client.New("http://"+all[rand.IntN(len(all))].at, client.Options{})
+	api, err := client.New(all[rand.IntN(len(all))].child.URL, client.Options{})
 	if err != nil {
 		return err
 	}

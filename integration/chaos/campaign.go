@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/rig"
 )
 
 const (
@@ -329,7 +330,7 @@ func (c *campaign) settle(ctx context.Context) error {
 // generations, has an output or lies in a gap.
 func (c *campaign) awaitHandled(ctx context.Context, names ...string) error {
 	left := 0
-	err := until(ctx, func() (bool, error) {
+	err := rig.Until(ctx, func() (bool, error) {
 		o := invariants.NewObservation()
 		for p, epoch := range c.tail.without() {
 			if slices.Contains(names, p.Topic) {
@@ -386,7 +387,7 @@ func ailments(said string, lost bool) (bad []string) {
 // stable waits until the reader has seen all that is committed to raw.
 func (c *campaign) stable(ctx context.Context) error {
 	last, quiet := -1, 0
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		ends, err := c.s.admin.ListEndOffsets(ctx, c.s.raw...)
 		stable, err2 := c.s.admin.ListCommittedOffsets(ctx, c.s.raw...)
 		if err := errors.Join(err, err2); err != nil {

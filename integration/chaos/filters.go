@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // crew are the filters of a campaign: one for each way at most. A filter that ends
@@ -31,10 +31,9 @@ type crew struct {
 // filter is one process of the program.
 type filter struct {
 	way   int
-	child *devservices.Child
+	child *rig.Process
 	log   string
-	at    string // host:port of its HTTP
-	asked bool   // to end, by us
+	asked bool // to end, by us
 	began time.Time
 }
 
@@ -45,19 +44,14 @@ func (c *crew) start(way int) error {
 	return c.launch(way)
 }
 
-func (c *crew) launch(way int) error {
-	port, err := devservices.FreePort()
-	if err != nil {
-		return fmt.Errorf("taking a port for a filter: %w", err)
-	}
+func (c *crew) launch(way int) (err error) {
 	c.starts++
-	listen := fmt.Sprintf("127.0.0.1:%d", port)
 	var at []string
 	for n := range c.s.kafkaLinks {
 		at = append(at, c.s.kafkaLinks[n][way].addr)
 	}
 	env := []string{
-		"DEDUP_HTTP_LISTEN=" + listen, "DEDUP_KAFKA_BROKERS=" + strings.Join(at, ","),
+		"DEDUP_KAFKA_BROKERS=" + strings.Join(at, ","),
 		"DEDUP_POSTGRES_URL=" + c.s.url("dedup_app", c.s.pgLinks[way].addr),
 	}
 	if c.s.sentinels[way] != nil && !c.s.o.noRedis {
@@ -66,8 +60,8 @@ func (c *crew) launch(way int) error {
 	if c.s.o.fixedSlots() {
 		env = append(env, fmt.Sprintf("DEDUP_PROCESSOR_SLOT=%d", way))
 	}
-	f := &filter{way: way, log: filepath.Join(c.s.dir, fmt.Sprintf("filter-%03d-way%d.log", c.starts, way)), at: listen, began: time.Now()}
-	if f.child, err = devservices.StartChildIn(environment(env), c.s.program, []string{"run", "-c", c.s.config()}, f.log); err != nil {
+	f := &filter{way: way, log: filepath.Join(c.s.dir, fmt.Sprintf("filter-%03d-way%d.log", c.starts, way)), began: time.Now()}
+	if f.child, err = c.s.program.With(env...).Serve(f.log, "run"); err != nil {
 		return fmt.Errorf("starting a filter: %w", err)
 	}
 	c.filters[way] = f
@@ -181,13 +175,7 @@ func (c *crew) term(ctx context.Context, way int) error {
 	if err != nil {
 		return err
 	}
-	if err := f.child.Stop(ctx); err != nil {
-		return fmt.Errorf("stopping a filter: %w", err)
-	}
-	if code := f.child.ExitCode(); code != 0 {
-		return fmt.Errorf("a filter ended with %d after SIGTERM; end of its log:\n%s", code, f.child.Log())
-	}
-	return nil
+	return f.child.Terminate(ctx)
 }
 
 // killAll ends them all.

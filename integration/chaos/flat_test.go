@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -16,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // lived is a made-up life of a spared filter, a sample a second.
@@ -103,18 +102,19 @@ func TestMeterLooks(t *testing.T) {
 		_, _ = io.WriteString(w, "# TYPE go_goroutines gauge\ngo_goroutines 87\ngo_goroutines_other 3\n")
 	}))
 	defer told.Close()
-	child, err := devservices.StartChildIn(os.Environ(), "sleep", []string{"600"}, filepath.Join(t.TempDir(), "log"))
+	child, err := rig.Program{Path: "sleep"}.Start(filepath.Join(t.TempDir(), "log"), "600")
 	require.NoError(t, err)
 	defer func() { require.NoError(t, child.Kill()) }()
+	child.URL = told.URL
 	c := &crew{}
-	c.filters[1] = &filter{way: 1, child: child, at: told.Listener.Addr().String()}
+	c.filters[1] = &filter{way: 1, child: child}
 	require.Equal(t, 1, c.spare())
 	m := newMeter(c)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var side sync.WaitGroup
 	side.Go(func() { _ = m.run(ctx) })
-	require.NoError(t, until(ctx, func() (bool, error) {
+	require.NoError(t, rig.Until(ctx, func() (bool, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		return m.lives[child.PID()] != nil, nil

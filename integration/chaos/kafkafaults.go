@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/rig"
 )
 
 func killBroker(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
@@ -44,7 +45,7 @@ func killBroker(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, er
 // ledByOthers waits until every partition has a leader that is not this broker: all
 // that a client can do before is to ask again.
 func (c *campaign) ledByOthers(ctx context.Context, id int32) error {
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		topics, err := c.s.admin.ListTopicsWithInternal(kadm.WithAuthorizedOps(ctx)) // past the client's cache
 		if err != nil || len(topics) == 0 {
 			return false, nil //nolint:nilerr // asked again
@@ -76,7 +77,7 @@ func termBroker(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, er
 func (c *campaign) inSync(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, errors.New("replicas do not come in sync"))
 	defer cancel()
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		topics, err := c.s.admin.ListTopicsWithInternal(ctx)
 		if err != nil || len(topics) == 0 {
 			return false, nil //nolint:nilerr // asked again
@@ -90,22 +91,6 @@ func (c *campaign) inSync(ctx context.Context) error {
 		}
 		return true, nil
 	})
-}
-
-// until asks until it is true.
-func until(ctx context.Context, is func() (bool, error)) error {
-	every := time.NewTicker(100 * time.Millisecond)
-	defer every.Stop()
-	for {
-		if yes, err := is(); err != nil || yes {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-every.C:
-		}
-	}
 }
 
 func moveLeaders(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
@@ -176,7 +161,7 @@ func offsets(how string) func(context.Context, *campaign, *rand.Rand) (time.Time
 func (c *campaign) vacate(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, errors.New("the group does not become empty"))
 	defer cancel()
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		d, err := c.s.admin.DescribeGroups(ctx, c.s.group)
 		g := d[c.s.group]
 		if err != nil || g.Err != nil {

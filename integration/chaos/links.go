@@ -8,8 +8,6 @@ import (
 
 	toxiproxy "github.com/Shopify/toxiproxy/v2"
 	"github.com/rs/zerolog"
-
-	"dedupledger/internal/devservices"
 )
 
 // link is a proxy in front of one port of a service.
@@ -19,15 +17,6 @@ type link struct {
 
 	mu     sync.Mutex
 	toxics []string
-}
-
-// reserve is an address for a link whose upstream is not there yet.
-func reserve() (string, error) {
-	port, err := devservices.FreePort()
-	if err != nil {
-		return "", fmt.Errorf("taking a port for a proxy: %w", err)
-	}
-	return fmt.Sprintf("127.0.0.1:%d", port), nil
 }
 
 func openLink(name, listen, upstream string) (*link, error) {

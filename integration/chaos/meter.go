@@ -1,18 +1,16 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
+
+	"dedupledger/internal/rig"
 )
 
 // meter looks at the memory, the file descriptors and the goroutines of the filters.
@@ -40,12 +38,13 @@ func (m *meter) run(ctx context.Context) error {
 			asked = time.Now()
 		}
 		for _, f := range m.crew.all() {
-			s, ok := look(f.child.PID())
-			if !ok {
+			used, err := f.child.Usage()
+			if err != nil { // it has just ended
 				continue
 			}
+			s := sample{at: time.Now(), rss: int(used.RSS), files: used.Files}
 			if ask {
-				s.goroutines = goroutines(ctx, f.at)
+				s.goroutines = goroutines(ctx, f.child)
 			}
 			m.add(f, m.crew.isSpared(f.way), s)
 		}
@@ -65,44 +64,11 @@ func (m *meter) add(f *filter, spared bool, s sample) {
 }
 
 // goroutines of a filter; 0 where it does not answer, as when it is frozen.
-func goroutines(ctx context.Context, at string) int {
+func goroutines(ctx context.Context, p *rig.Process) int {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	text, err := ask(ctx, at, "/metrics")
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(text) {
-		if rest, found := strings.CutPrefix(line, "go_goroutines "); found {
-			n, _ := strconv.ParseFloat(strings.TrimSpace(rest), 64) // 0: not known
-			return int(n)
-		}
-	}
-	return 0
-}
-
-// look reads /proc; a process that has just ended has no sample.
-func look(pid int) (s sample, ok bool) {
-	s.at = time.Now()
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-	if err != nil {
-		return s, false
-	}
-	for line := range bytes.Lines(status) {
-		if rest, found := bytes.CutPrefix(line, []byte("VmRSS:")); found {
-			n, err := strconv.Atoi(string(bytes.Fields(rest)[0]))
-			if err != nil {
-				return s, false
-			}
-			s.rss = n << 10
-		}
-	}
-	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", pid))
-	if err != nil || s.rss == 0 {
-		return s, false
-	}
-	s.files = len(files)
-	return s, true
+	n, _ := p.Metric(ctx, "go_goroutines")
+	return int(n)
 }
 
 const (

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"net/http"
 	"strings"
 	"time"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/rig"
 )
 
 // Faults that end by an operator's word.
@@ -19,7 +18,7 @@ import (
 // of a filter that was killed is open yet: it says to wait.
 func (c *campaign) operate(ctx context.Context, args ...string) error {
 	args = append(args, "--reason", "campaign "+c.s.id)
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		said, err := c.s.command(ctx, []string{"DEDUP_ACTOR=chaos"}, args...)
 		if err != nil && strings.Contains(said, "a transaction of the filter is open") {
 			return false, nil
@@ -83,7 +82,7 @@ func rename(ctx context.Context, c *campaign, _ *rand.Rand) (time.Time, error) {
 	c.s.renamed++
 	c.s.group = fmt.Sprintf("dedup-%s-%d", c.s.id, c.s.renamed)
 	c.note("%s, %s", c.s.group, how)
-	if err := errors.Join(c.s.configure(), c.crew.start(all[0])); err != nil {
+	if err := errors.Join(c.s.config().Write(c.s.program.Config), c.crew.start(all[0])); err != nil {
 		return time.Now(), err
 	}
 	if err := c.refused(ctx, all[0], was); err != nil {
@@ -110,32 +109,14 @@ func (c *campaign) refused(ctx context.Context, way int, owner string) error {
 	for _, name := range c.s.raw {
 		want += c.s.width(name)
 	}
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		f, err := c.crew.take(way, false)
 		if err != nil {
 			return false, nil //nolint:nilerr // it is being started again
 		}
-		said, err := ask(ctx, f.at, "/readyz")
+		_, said, err := f.child.Get(ctx, "/readyz")
 		return err == nil && strings.Count(said, `"reason":"group"`) == want && strings.Contains(said, owner), nil
 	})
-}
-
-// ask a filter by HTTP.
-func ask(ctx context.Context, at, path string) (string, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+at+path, nil)
-	if err != nil {
-		return "", fmt.Errorf("asking a filter: %w", err)
-	}
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return "", fmt.Errorf("asking a filter: %w", err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return "", fmt.Errorf("asking a filter: %w", err)
-	}
-	return string(text), nil
 }
 
 // loseOutputs: filters are killed, another tool deletes the group's offsets, and
@@ -167,7 +148,7 @@ func loseOutputs(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, e
 func (c *campaign) settleAll(ctx context.Context, since time.Time) (words map[string]int, err error) {
 	c.watchFrom(ctx, since)
 	words = map[string]int{}
-	return words, until(ctx, func() (bool, error) {
+	return words, rig.Until(ctx, func() (bool, error) {
 		if c.watch.over() {
 			return true, nil
 		}

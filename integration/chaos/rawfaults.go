@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/rig"
 )
 
 // Faults of the raw topics themselves.
@@ -37,7 +38,7 @@ func (c *campaign) resting(ctx context.Context, names ...string) (map[invariants
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, fmt.Errorf("%v do not come to rest", names))
 	defer cancel()
 	var listed kadm.ListedOffsets
-	err := until(ctx, func() (bool, error) {
+	err := rig.Until(ctx, func() (bool, error) {
 		var err error
 		listed, err = invariants.Settled(ctx, c.s.admin, names)
 		if ctx.Err() == nil && kerr.IsRetriable(err) {
@@ -253,7 +254,7 @@ func (c *campaign) everyBroker(ctx context.Context, name string, is func(kmsg.Me
 	topic := kmsg.NewMetadataRequestTopic()
 	topic.Topic = &name
 	req.Topics = append(req.Topics, topic)
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		for n := range brokers {
 			resp, err := req.RequestWith(ctx, c.s.client.Broker(n+1))
 			if err != nil || len(resp.Topics) != 1 || !is(resp.Topics[0]) {

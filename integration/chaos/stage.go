@@ -1,13 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -23,6 +23,7 @@ import (
 
 	"dedupledger/integration/proxy"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 const (
@@ -39,7 +40,7 @@ type stage struct {
 	out      io.Writer
 	id       string
 	dir      string
-	program  string
+	program  rig.Program
 	services *devservices.Services
 
 	kafka      *devservices.KafkaCluster
@@ -86,13 +87,14 @@ func (s *stage) widen(topic string, to int) {
 
 // raise starts everything at once.
 func raise(ctx context.Context, o options, out io.Writer) (*stage, error) {
-	s := &stage{o: o, out: out, id: uuid.NewString()[:8], program: o.program}
-	s.group, s.database = "dedup-"+s.id, "dedup_"+s.id
+	s := &stage{o: o, out: out, id: uuid.NewString()[:8]}
+	id := rig.ID(s.id)
+	s.group, s.database = id.Group(), "dedup_"+s.id
 	for _, name := range []string{"as2", "as4"} {
-		s.raw = append(s.raw, "raw-ingest."+s.id+"."+name)
-		s.outputs = append(s.outputs, "clean."+s.id+"."+name)
+		s.raw = append(s.raw, id.Raw(name))
+		s.outputs = append(s.outputs, id.Clean(name))
 	}
-	s.outputs = append(s.outputs, "duplicates."+s.id, "dead-letter."+s.id)
+	s.outputs = append(s.outputs, id.Duplicates(), id.DeadLetter())
 	var err error
 	if s.services, err = devservices.New(ctx, devservices.Options{}); err != nil {
 		return s, fmt.Errorf("preparing services: %w", err)
@@ -104,6 +106,7 @@ func raise(ctx context.Context, o options, out io.Writer) (*stage, error) {
 	} else if err := os.MkdirAll(s.dir, 0o755); err != nil {
 		return s, fmt.Errorf("making the folder of logs: %w", err)
 	}
+	s.program = rig.Program{Path: cmp.Or(o.program, filepath.Join(s.dir, "dedup")), Config: filepath.Join(s.dir, "dedup.yaml")}
 	var g errgroup.Group
 	for what, step := range map[string]func(context.Context) error{
 		"the program is built": s.build, "Kafka is up": s.startKafka, "Redis is up": s.startRedis, "PostgreSQL is up": s.startPostgres,
@@ -118,7 +121,7 @@ func raise(ctx context.Context, o options, out io.Writer) (*stage, error) {
 	if err := g.Wait(); err != nil {
 		return s, err
 	}
-	return s, s.prepare(ctx)
+	return s, s.program.Install(ctx, s.config(), s.url("dedup_owner", s.primary.Addr()), s.raw...)
 }
 
 func (s *stage) close() error {
@@ -153,22 +156,17 @@ func (s *stage) close() error {
 }
 
 func (s *stage) build(ctx context.Context) error {
-	if s.program != "" {
+	if s.o.program != "" {
 		return nil
 	}
-	s.program = filepath.Join(s.dir, "dedup")
-	c := exec.CommandContext(ctx, "go", "build", "-o", s.program, "dedupledger/cmd/dedup")
-	if out, err := c.CombinedOutput(); err != nil {
-		return fmt.Errorf("building the program: %w\n%s", err, out)
-	}
-	return nil
+	return rig.Build(ctx, s.program.Path)
 }
 
 func (s *stage) startKafka(ctx context.Context) error {
 	told := make([][]string, brokers)
 	for n := range told {
 		for range ways {
-			at, err := reserve()
+			at, err := rig.FreeAddress()
 			if err != nil {
 				return err
 			}
@@ -200,7 +198,7 @@ func (s *stage) startRedis(ctx context.Context) (err error) {
 	}
 	var told [2]string
 	for i := range told {
-		if told[i], err = reserve(); err != nil {
+		if told[i], err = rig.FreeAddress(); err != nil {
 			return err
 		}
 	}
@@ -240,7 +238,7 @@ func (s *stage) startRedis(ctx context.Context) (err error) {
 func (s *stage) openRedis(way int, told []string) error {
 	instead := map[string]string{}
 	for i, r := range s.redis {
-		at, err := reserve()
+		at, err := rig.FreeAddress()
 		if err != nil {
 			return err
 		}
@@ -255,7 +253,7 @@ func (s *stage) openRedis(way int, told []string) error {
 	if s.sentinels[way], err = proxySentinel(s.sentinel.Addr(), instead); err != nil {
 		return err
 	}
-	at, err := reserve()
+	at, err := rig.FreeAddress()
 	if err != nil {
 		return err
 	}
@@ -275,7 +273,7 @@ func (s *stage) startPostgres(ctx context.Context) (err error) {
 		return err
 	}
 	for way := range ways {
-		at, err := reserve()
+		at, err := rig.FreeAddress()
 		if err != nil {
 			return err
 		}

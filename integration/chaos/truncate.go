@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // truncate lets an unclean election cut one raw partition:
@@ -93,7 +94,7 @@ func (t *cutting) assign(ctx context.Context, replicas []int32) error {
 func (t *cutting) until(ctx context.Context, is func(kadm.PartitionDetail) bool) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, fmt.Errorf("the replicas of %s/%d do not become what they should", t.at.Topic, t.at.Partition))
 	defer cancel()
-	return until(ctx, func() (bool, error) {
+	return rig.Until(ctx, func() (bool, error) {
 		p, err := t.describe(ctx)
 		return err == nil && is(p), nil // one without a leader has an error
 	})
