@@ -66,7 +66,7 @@ func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 	case errors.Is(err, auth.ErrAuthUnset):
 		return c, newProblem(client.CodeAuthMissing, "http.tokens_file is not set, so the server accepts only direct requests over loopback.")
 	case errors.Is(err, auth.ErrAuthInvalid):
-		s.log.DebugContext(r.Context(), "Credentials were refused", "request_id", requestInfoOf(r.Context()).id, "error", err)
+		requestInfoOf(r.Context()).refusal = err.Error()
 		return c, newProblem(client.CodeAuthInvalid, "")
 	case errors.Is(err, auth.ErrProvider): // logged once, by the provider
 		return c, newProblem(client.CodeStarting, "The server cannot reach the identity provider to check this token.")
@@ -78,6 +78,7 @@ func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 
 func (s *server) authorize(c *auth.Client, role auth.Role, hc huma.Context) *Problem {
 	if !c.Is(role) {
+		requestInfoOf(hc.Context()).refusal = c.WhyNot(role)
 		return newProblem(client.CodeAuthRole, "The client "+c.Name+" lacks the role "+string(role)+".")
 	}
 	if p := s.limits.take(c, 1); p != nil {

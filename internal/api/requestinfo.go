@@ -19,6 +19,7 @@ type requestInfo struct {
 	traceparent string // W3C Trace Context, or ""
 	route       string // "" if no endpoint matched
 	client      auth.Client
+	refusal     string // why authentication failed or the role is missing, or ""
 	header      http.Header
 }
 
@@ -76,8 +77,14 @@ func (s *server) observe(ctx context.Context, x *requestInfo, o Observed) {
 	if !s.log.Enabled(ctx, level) {
 		return
 	}
-	s.log.Log(ctx, level, "Handled a request", "request_id", x.id, "traceparent", x.traceparent,
-		"method", o.Method, "route", x.route, "client", x.client.Name, "status", o.Status, "seconds", o.Took.Seconds())
+	details := []any{
+		"request_id", x.id, "traceparent", x.traceparent,
+		"method", o.Method, "route", x.route, "client", x.client.Name, "status", o.Status, "seconds", o.Took.Seconds(),
+	}
+	if x.refusal != "" {
+		details = append(details, "cause", x.refusal)
+	}
+	s.log.Log(ctx, level, "Handled a request", details...)
 }
 
 // requestID returns the caller's ID if it is safe to log and echo, or else a new one.

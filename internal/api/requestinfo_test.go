@@ -32,3 +32,12 @@ func TestRequestInfo(t *testing.T) {
 	require.Equal(t, Observed{Route: "/v1/check-and-register", Method: "POST", Status: 400}, seen[5])
 	require.Len(t, seen, 6, "paths that anybody may think of are no labels")
 }
+
+func TestRefusalsLogTheirCause(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for token, cause := range map[string]string{"who": "unknown or expired", "gw": "gives the role read"} {
+		b.send(t, "GET", "/v1/whoami", token, "")
+		require.Regexp(t, `level=INFO .* cause=".*`+cause, b.log.String())
+	}
+}

@@ -40,7 +40,8 @@ func (a *app) openAuth(ctx context.Context) (*auth.Authenticator, error) {
 		d.Proxies = append(d.Proxies, p)
 	}
 	if c.TokensFile == "" {
-		a.Log.Info("http.tokens_file is not set: the API accepts only loopback requests")
+		a.Log.Warn("http.tokens_file is not set: the API accepts only loopback requests, and gives them every right. " +
+			"Behind a reverse proxy or a sidecar on this host, that includes whoever can reach the proxy")
 		return d, nil
 	}
 	file, err := auth.Open(c.TokensFile, a.Log.With("component", "api"))

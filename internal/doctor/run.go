@@ -74,7 +74,7 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			_ = p.conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		}
 	}()
-	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.checkRegistration, p.checkRules, p.checkRedis, p.checkRegistry, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDecisions, p.checkArchive, p.checkDeep}
+	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.checkRegistration, p.checkRules, p.checkRedis, p.checkRegistry, p.checkSignIn, p.checkClocks, p.checkGroup, p.checkPositions, p.checkLedger, p.checkDecisions, p.checkArchive, p.checkDeep}
 	if o.Drained {
 		areas = []func(context.Context){p.connect, p.checkDrained}
 	}
@@ -122,9 +122,11 @@ func (p *checker) add(fs Findings) { p.found = append(p.found, fs...) }
 
 // failed records that a check could not run.
 func (p *checker) failed(area, repair string, err error) {
-	line := strings.Join(strings.Fields(err.Error()), " ") // driver errors may span lines
-	p.found = append(p.found, Finding{Level: Fail, Area: area, Text: line, Repair: repair})
+	p.found = append(p.found, Finding{Level: Fail, Area: area, Text: oneLine(err), Repair: repair})
 }
+
+// oneLine joins the lines of a driver's or server's error.
+func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
 func withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, checkTimeout, fmt.Errorf("no answer within %s", checkTimeout))

@@ -88,9 +88,12 @@ func bearer(header string) (secret string, ok bool) {
 	return secret, ok && strings.EqualFold(scheme, "Bearer") && secret != ""
 }
 
+// istioInbound is the address from which Istio's sidecar delivers the calls of other pods.
+const istioInbound = "127.0.0.6"
+
 // loopback accepts local requests, except those a local proxy forwarded from elsewhere.
 func loopback(r *http.Request, from netip.Addr) (Client, error) {
-	if !from.IsLoopback() || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
+	if !from.IsLoopback() || from.String() == istioInbound || r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" {
 		return Client{}, ErrAuthUnset
 	}
 	all, err := rules.NewTenants("*")

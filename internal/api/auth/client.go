@@ -37,6 +37,16 @@ type Client struct {
 	// of Tenants.
 	grants []*entry
 	globs  []string
+	gap    string // see identity
+}
+
+// WhyNot says, for the log, why the client lacks a role.
+func (c *Client) WhyNot(r Role) string {
+	why := "no entry of the tokens file gives the role " + string(r)
+	if c.gap != "" {
+		why += "; " + c.gap
+	}
+	return why
 }
 
 // Is reports whether the client has a role for all of its Tenants.

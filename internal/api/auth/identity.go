@@ -6,14 +6,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 	"unicode"
-
-	"github.com/coreos/go-oidc/v3/oidc"
 )
 
 // claim selects users of the identity provider, such as groups=acme-audit.
@@ -54,6 +53,12 @@ func (c claims) values(name string) (texts []string) {
 	return texts
 }
 
+// text returns a top-level claim that is a string, or "".
+func (c claims) text(name string) string {
+	text, _ := c[name].(string)
+	return text
+}
+
 // lookUp allows for names that contain dots themselves, such as URLs.
 func lookUp(object map[string]any, path string) any {
 	if value, has := object[path]; has {
@@ -73,6 +78,8 @@ type identity struct {
 	Subject string `json:"sub"`
 	Person  string `json:"name"`
 	Claims  []byte `json:"claims"` // digests of those that the tokens file names
+
+	gap string // why the user may lack an entry; not kept in a session
 }
 
 // identify returns the user of a bearer token or a session.
@@ -81,27 +88,75 @@ func (p *Provider) identify(ctx context.Context, token string, tokenSet *TokenSe
 		var id identity
 		return &id, p.open(forSession, sealed, &id)
 	}
-	verified, err := p.verify(ctx, token, cmp.Or(p.cfg.Audience, p.cfg.ClientID))
+	has, err := p.verify(ctx, token, cmp.Or(p.cfg.Audience, p.cfg.ClientID))
 	if err != nil {
 		return nil, err
 	}
-	return p.identityOf(verified, tokenSet)
+	// A token that gives access by itself never waits for the provider.
+	if id := p.identityOf(has, tokenSet, nil); id.Claims != nil || !has.hasScope("openid") || len(has.missing(tokenSet)) == 0 {
+		return id, nil
+	}
+	if has, err = p.cachedUserInfo(ctx, has, token); errors.Is(err, ErrProvider) {
+		return nil, err
+	}
+	return p.identityOf(has, tokenSet, err), nil
 }
 
-func (p *Provider) identityOf(token *oidc.IDToken, tokenSet *TokenSet) (*identity, error) {
-	var has claims
-	if err := token.Claims(&has); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrAuthInvalid, err)
-	}
-	id := &identity{Subject: token.Subject}
-	names := append(has.values(p.cfg.UserClaim), token.Subject, id.clientName())
-	id.Person = names[slices.IndexFunc(names, printableName)]
+// identityOf also takes the error of the userinfo request, if any.
+func (p *Provider) identityOf(has claims, tokenSet *TokenSet, userInfoErr error) *identity {
+	id := &identity{Subject: has.text("sub")}
+	id.Person = cmp.Or(p.personOf(has), firstPrintable(id.Subject, id.clientName()))
 	for i := range tokenSet.entries {
 		if c := tokenSet.entries[i].claim; c.name != "" && slices.Contains(has.values(c.name), c.value) {
 			id.Claims = append(id.Claims, c.digest()...)
 		}
 	}
-	return id, nil
+	switch missing := has.missing(tokenSet); {
+	case slices.Contains(missing, "groups") && has.tooManyGroups():
+		id.gap = "the provider left the groups out because the user has too many; in Microsoft Entra, use app roles or send only the groups assigned to the application"
+	case len(missing) > 0 && userInfoErr != nil:
+		id.gap = fmt.Sprintf("the token lacks the claims %q, and %.300s", missing, userInfoErr.Error())
+	case len(missing) > 0:
+		id.gap = fmt.Sprintf("the provider sent none of the claims %q", missing)
+	}
+	return id
+}
+
+// tooManyGroups recognizes what Microsoft Entra sends instead of more than 200 groups.
+func (c claims) tooManyGroups() bool {
+	return c["hasgroups"] != nil || lookUp(c, "_claim_names.groups") != nil
+}
+
+// personOf returns the name for the audit log, or "".
+func (p *Provider) personOf(has claims) string {
+	names := slices.Concat(has.values(p.cfg.UserClaim), has.values("email"))
+	if has["token_use"] != nil { // Cognito
+		names = append(names, has.text("cognito:username"), has.text("username"))
+	}
+	return firstPrintable(names...)
+}
+
+// missing lists the claims that the tokens file names and the user has no value of.
+func (c claims) missing(tokenSet *TokenSet) []string {
+	return slices.DeleteFunc(tokenSet.ClaimNames(), func(name string) bool { return c.values(name) != nil })
+}
+
+// ClaimNames lists the claims by which entries select users, sorted.
+func (b *TokenSet) ClaimNames() (names []string) {
+	for i := range b.entries {
+		if name := b.entries[i].claim.name; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func firstPrintable(names ...string) string {
+	if i := slices.IndexFunc(names, printableName); i >= 0 {
+		return names[i]
+	}
+	return ""
 }
 
 func printableName(text string) bool {
@@ -133,7 +188,7 @@ func (id *identity) has(c claim) bool {
 
 // clientOf joins the entries that select a user. Without any, the client has no roles.
 func (b *TokenSet) clientOf(id *identity, now time.Time) Client {
-	c := Client{Name: id.clientName(), Person: id.Person}
+	c := Client{Name: id.clientName(), Person: id.Person, gap: id.gap}
 	for i := range b.entries {
 		if e := &b.entries[i]; e.claim.name != "" && id.has(e.claim) && !e.expired(now) {
 			c.grants = append(c.grants, e)

@@ -2,12 +2,14 @@ package auth
 
 import (
 	"encoding/base64"
+	"encoding/json"
 	"log/slog"
 	"maps"
 	"net"
 	"net/http"
 	"os"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,6 +27,9 @@ const groupEntries = `  - {group: acme-ops, tenants: [acme], roles: [read, opera
   - {claim: email=maria@hub.example, tenants: [delta], roles: [read]}
 `
 
+// absent removes a claim from a token.
+const absent = "(absent)"
+
 type providerBundle struct {
 	*Authenticator
 	mock     *mockoidc.MockOIDC
@@ -32,6 +37,8 @@ type providerBundle struct {
 	down     atomic.Bool
 	requests atomic.Int64
 	ahead    time.Duration // of this server's clock
+	answers  sync.Map      // path -> JSON value or status that replaces the mock's response
+	log      strings.Builder
 }
 
 func withProvider(t *testing.T) *providerBundle {
@@ -46,14 +53,25 @@ func withProvider(t *testing.T) *providerBundle {
 				w.WriteHeader(http.StatusBadGateway)
 				return
 			}
-			next.ServeHTTP(w, r)
+			answer, replaced := b.answers.Load(r.URL.Path)
+			switch status, isStatus := answer.(int); {
+			case !replaced:
+				next.ServeHTTP(w, r)
+			case isStatus:
+				w.WriteHeader(status)
+			case r.URL.Path == mockoidc.UserinfoEndpoint && !strings.HasPrefix(r.Header.Get("Authorization"), "Bearer "):
+				w.WriteHeader(http.StatusUnauthorized)
+			default:
+				w.Header().Set("Content-Type", "application/json")
+				_ = json.NewEncoder(w).Encode(answer)
+			}
 		})
 	}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	require.NoError(t, b.mock.Start(listener, nil))
 	t.Cleanup(func() { _ = b.mock.Shutdown() })
-	p, err := NewProvider(OIDC{Issuer: b.mock.Issuer(), ClientID: "console", Audience: "api", UserClaim: "preferred_username"}, slog.New(slog.DiscardHandler))
+	p, err := NewProvider(OIDC{Issuer: b.mock.Issuer(), ClientID: "console", Audience: "api", UserClaim: "preferred_username"}, slog.New(slog.NewTextHandler(&b.log, nil)))
 	require.NoError(t, err)
 	start := time.Now()
 	p.now = func() time.Time { return start.Add(b.ahead) }
@@ -68,6 +86,7 @@ func (b *providerBundle) claims(changes jwt.MapClaims) jwt.MapClaims {
 		"preferred_username": "jürgen", "groups": []string{"acme-ops"},
 	}
 	maps.Copy(all, changes)
+	maps.DeleteFunc(all, func(_ string, value any) bool { return value == absent })
 	return all
 }
 

@@ -68,6 +68,11 @@ func (s *SignIn) Begin(ctx context.Context, page string, prompt bool) (address, 
 // Begin got. The error is a RefusedError, wraps ErrProvider, or is about this server.
 func (s *SignIn) Finish(ctx context.Context, pending string, answer url.Values) (token, page string, err error) {
 	p := s.provider
+	defer func() {
+		if refusal, is := errors.AsType[RefusedError](err); is {
+			p.log.Info("refused a sign-in", "cause", string(refusal))
+		}
+	}()
 	var started pendingSignIn
 	switch err := p.open(forSignIn, pending, &started); {
 	case errors.Is(err, ErrAuthInvalid), err == nil && answer.Get("state") != started.State:
@@ -79,7 +84,7 @@ func (s *SignIn) Finish(ctx context.Context, pending string, answer url.Values) 
 	}
 	id, err := s.redeem(ctx, answer.Get("code"), &started)
 	if errors.Is(err, ErrAuthInvalid) {
-		p.log.Warn("refused a sign-in", "error", err)
+		p.log.Warn("the identity provider's answer is not valid", "error", err)
 		err = RefusedError("The identity provider's answer is not valid. The server log has the cause.")
 	}
 	if err != nil {
@@ -93,8 +98,7 @@ func (s *SignIn) session(id *identity) (string, error) {
 	p := s.provider
 	c := s.file.Now().clientOf(id, p.now())
 	if !slices.Contains(c.Roles, RoleRead) {
-		p.log.Info("refused a sign-in: no entry of the tokens file gives the role read", "user", c.Person)
-		return "", RefusedError(c.Person + " has no access. Ask an administrator to give one of your groups the role read.")
+		return "", RefusedError(c.Person + " has no access. Tell an administrator that " + c.WhyNot(RoleRead) + ".")
 	}
 	sealed, err := p.seal(forSession, id, p.cfg.SessionLifetime)
 	switch {
@@ -103,7 +107,7 @@ func (s *SignIn) session(id *identity) (string, error) {
 	case len(sealed) > maxSession:
 		return "", RefusedError(fmt.Sprintf("%s matches %d entries of the tokens file, too many for a session. Ask an administrator to join some.", c.Person, len(c.grants)))
 	}
-	p.log.Info("signed in", "user", c.Person, "client", c.Name)
+	p.log.Info("signed in", "user", c.Person, "client", c.Name, "note", id.gap)
 	return sessionPrefix + sealed, nil
 }
 
@@ -124,14 +128,25 @@ func (s *SignIn) redeem(ctx context.Context, code string, started *pendingSignIn
 		return nil, ErrProvider
 	}
 	text, _ := tokens.Extra("id_token").(string)
-	verified, err := p.verify(ctx, text, p.cfg.ClientID)
+	has, err := p.verify(ctx, text, p.cfg.ClientID)
 	if err != nil {
 		return nil, err
 	}
-	if verified.Nonce != started.Nonce {
+	if has.text("nonce") != started.Nonce {
 		return nil, fmt.Errorf("%w: the ID token has another nonce", ErrAuthInvalid)
 	}
-	return p.identityOf(verified, s.file.Now())
+	tokenSet := s.file.Now()
+	if len(has.missing(tokenSet)) > 0 || p.personOf(has) == "" {
+		if has, err = p.withUserInfo(ctx, has, tokens.AccessToken); err != nil {
+			p.log.Warn("cannot read a user's claims; using only the ID token's", "error", err)
+		}
+	}
+	// The user sees the gap, so it does not quote the error.
+	id := p.identityOf(has, tokenSet, nil)
+	if id.Claims == nil && errors.Is(err, ErrProvider) && !has.tooManyGroups() {
+		return nil, err
+	}
+	return id, nil
 }
 
 func (s *SignIn) flow(state *providerState) (*oauth2.Config, error) {
