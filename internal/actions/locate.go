@@ -54,6 +54,7 @@ func (s *Service) locate(ctx context.Context, q *Request, items []Item) {
 		if it.Err = s.describe(ctx, q, w); it.Err == nil && !w.found {
 			byTopic[w.raw.Topic] = append(byTopic[w.raw.Topic], w)
 		}
+		records.EndTurn(ctx)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, searchTimeout,
 		refuse(client.CodeSearchTimeout, "the held copy was not found within %s; name its address in %s", searchTimeout, heldIn(q.Kind)))

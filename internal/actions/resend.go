@@ -112,6 +112,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 		if it.Err == nil {
 			it.Err = s.check(ctx, q, it)
 		}
+		records.EndTurn(ctx)
 		if it.Err == nil && q.Kind == state.KindRedrive {
 			if _, known := sources[it.To.Topic]; !known {
 				sources[it.To.Topic] = s.checkSource(ctx, it.To.Topic, q.WriteToSource)

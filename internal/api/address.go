@@ -63,6 +63,8 @@ func (s *server) readProblem(ctx context.Context, c *auth.Client, err error) *Pr
 		return newProblem(client.CodePayloadExpired, absent.Error()+".")
 	case errors.As(err, &absent):
 		return newProblem(client.CodeNotFound, absent.Error()+".")
+	case errors.Is(err, records.ErrBusy):
+		return payloadsBusy()
 	case errors.Is(err, records.ErrSearchLimit):
 		return newProblem(client.CodeSearchTimeout, "The raw record has expired, and the search of the output topics reached its limit.")
 	case errors.As(err, &denied):

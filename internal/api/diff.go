@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/diff"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -27,7 +28,7 @@ type diffOutput struct {
 
 func (s *server) diffRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "diff", Method: http.MethodGet, Path: "/v1/diff",
+		OperationID: "diff", Method: http.MethodGet, Path: "/v1/diff", Middlewares: s.readsRecords(s.work.requests),
 		Summary:     "Show a payload as lines, or compare two",
 		Description: "EDI is split into segments; XML and JSON are indented. An expired raw record is read from the output topics and verified by its hash. Each payload read is recorded as an audit event of kind payload.",
 	}, auth.RolePayload, s.diff, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
@@ -42,22 +43,37 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 		return nil, problem
 	}
 	d := client.Diff{Copy: diffPayload(resent)}
-	var original *explain.Payload
+	first, second := (*diff.Document)(nil), s.open(ctx, resent)
 	if in.Original != "" {
-		original, problem = s.original(ctx, in.Original, resent)
+		var original *explain.Payload
+		if original, problem = s.original(ctx, in.Original, resent); original != nil {
+			d.Original = new(diffPayload(original))
+			first = s.open(ctx, original)
+		}
+	}
+	if err := records.TakeTurn(ctx); err != nil { // 1 MiB of text can have a million lines
+		return nil, payloadsBusy()
 	}
 	var result diff.Result
-	if original != nil {
-		result = s.avro(ctx).Compare(original.Value, resent.Value)
-		d.Original, d.Summary = new(diffPayload(original)), result.Summary()
+	if first != nil {
+		result = diff.Compare(first, second)
+		d.Summary = result.Summary()
 	} else {
-		result = s.avro(ctx).Show(resent.Value)
+		result = diff.Show(second)
 	}
 	d.Rows, d.Notes, d.Incomplete = append([]client.DiffRow{}, result.Rows...), result.Notes, result.Incomplete
 	if problem != nil { // windows outlast retention, so the copy alone is still worth showing
 		d.Notes, d.Incomplete = append(d.Notes, "The original is not available. "+problem.Detail), true
 	}
 	return &diffOutput{Cache: "no-store", Body: d}, nil
+}
+
+// open replaces a payload's value with its document, which is small enough to need no turn.
+func (s *server) open(ctx context.Context, b *explain.Payload) *diff.Document {
+	defer records.EndTurn(ctx)
+	document := s.avro(ctx).Open(b.Value)
+	b.Value = nil
+	return document
 }
 
 func (s *server) avro(ctx context.Context) diff.Avro {

@@ -11,6 +11,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/records"
 	"dedupledger/ledger"
 )
 
@@ -27,7 +28,7 @@ const (
 
 func (s *server) dismissRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "dismiss", Method: http.MethodPost, Path: "/v1/dismiss",
+		OperationID: "dismiss", Method: http.MethodPost, Path: "/v1/dismiss", Middlewares: s.readsRecords(s.work.requests),
 		Summary:     "Close open drifts, dead letters or gaps; nothing is sent",
 		Description: "Each place gets its own audit event. The request is idempotent.",
 	}, auth.RoleOperate, s.dismiss, http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
@@ -105,7 +106,8 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text string
 		return client.DismissResult{Place: excerpt(text), Problem: problem}
 	}
 	var err error
-	if d.Place, err = s.inspector.RawPlace(ctx, d.Tenants, place); err != nil {
+	d.Place, err = s.inspector.RawPlace(ctx, d.Tenants, place)
+	if records.EndTurn(ctx); err != nil {
 		return client.DismissResult{Place: excerpt(text), Problem: s.inspectProblem(ctx, err)}
 	}
 	done, err := s.cfg.Dismiss.Dismiss(context.WithoutCancel(ctx), &d)

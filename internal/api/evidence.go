@@ -34,7 +34,7 @@ type evidenceOutput struct {
 
 func (s *server) evidenceRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "evidence", Method: http.MethodGet, Path: "/v1/evidence",
+		OperationID: "evidence", Method: http.MethodGet, Path: "/v1/evidence", Middlewares: s.readsRecords(s.work.requests),
 		Summary: "Get a message's history as a printable page",
 		Description: "Takes the parameters of explain and returns one self-contained HTML file. " +
 			"Its differences need the role payload as well; each payload read is recorded as an audit event.",
@@ -46,7 +46,7 @@ func (s *server) evidenceRoute() {
 func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutput, error) {
 	c, ask := clientOf(ctx), s.querier(in.ArchiveInput)
 	source, problem := s.evidenceSubject(ctx, in, ask)
-	if problem != nil {
+	if records.EndTurn(ctx); problem != nil {
 		return nil, problem
 	}
 	if err := loadEvents(ctx, ask, source); err != nil {
@@ -148,7 +148,11 @@ func (s *server) evidenceContent(ctx context.Context, a *explain.Arrival, events
 	if c := clientOf(ctx).For(auth.RolePayload); !c.AllTenants() && (a.Scope.Tenant == "" || !c.MayTenant(a.Scope.Tenant)) {
 		return nil, "this reader may not see the content of messages"
 	}
+	records.EndTurn(ctx) // the page has dropped the previous payload
 	b, err := s.inspector.Retrieve(ctx, a, events)
+	if err == nil {
+		err = records.TakeTurn(ctx) // for the comparison
+	}
 	switch {
 	case errors.As(err, new(explain.ExpiredError)) && a.Origin.Gate != ledger.IngressKafka:
 		return nil, "only the checksum was recorded"

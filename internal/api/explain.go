@@ -25,9 +25,11 @@ type explainInput struct {
 
 type explainOutput struct{ Body client.Explanation }
 
+const explainID = "explain"
+
 func (s *server) explainRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "explain", Method: http.MethodGet, Path: "/v1/explain",
+		OperationID: explainID, Method: http.MethodGet, Path: "/v1/explain", Middlewares: s.readsRecords(s.work.requests),
 		Summary: "Explain the verdicts of a record or key",
 		Description: "Takes scope and key, or place. For a place, the server reruns the flow's extractors and compares the result with the recorded verdict. " +
 			"If the raw record has expired, it uses the ledger and the output record; since and until then bound the scan (default: the last 30 days). " +

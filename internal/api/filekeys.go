@@ -23,11 +23,16 @@ func (s *server) fileKeysRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "fileKeys", Method: http.MethodPost, Path: "/v1/file-keys",
 		Summary: "List the hash and keys by which to search for a file", Description: "Send the file as the body. Nothing is stored or looked up.",
-	}, auth.RoleRead, fileKeys, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
+	}, auth.RoleRead, s.fileKeys, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
 	s.api.OpenAPI().Paths["/v1/file-keys"].Post.RequestBody.Required = false // an empty file has a hash
 }
 
-func fileKeys(_ context.Context, in *fileKeysInput) (*fileKeysOutput, error) {
+func (s *server) fileKeys(ctx context.Context, in *fileKeysInput) (*fileKeysOutput, error) {
+	release, busy := s.awaitUnpacking(ctx, in.RawBody)
+	if busy != nil {
+		return nil, busy
+	}
+	defer release()
 	return &fileKeysOutput{client.FileKeys{
 		SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(in.RawBody)), Keys: append([]string{}, keysearch.KeysIn(in.RawBody)...),
 	}}, nil

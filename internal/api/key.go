@@ -35,6 +35,11 @@ func (s *server) keyRoute() {
 }
 
 func (s *server) key(ctx context.Context, in *keyInput) (*keyOutput, error) {
+	release, busy := s.awaitUnpacking(ctx, in.RawBody)
+	if busy != nil {
+		return nil, busy
+	}
+	defer release()
 	header := recordHeaders(requestInfoOf(ctx).header)
 	if in.Scope == "" {
 		return s.keyOfFormat(in, header)

@@ -37,7 +37,7 @@ const octets = "application/octet-stream"
 
 func (s *server) payloadRoute() {
 	handle(s, &huma.Operation{
-		OperationID: "payload", Method: http.MethodGet, Path: "/v1/sightings/payload",
+		OperationID: "payload", Method: http.MethodGet, Path: "/v1/sightings/payload", Middlewares: s.readsRecords(s.work.downloads),
 		Summary: "Download a record's original payload",
 		Description: "If the record has expired or omits the payload, the server reads another record of the message with the same SHA-256. " +
 			"Each download is recorded as an audit event of kind payload.",

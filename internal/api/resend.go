@@ -39,11 +39,11 @@ func bodyFailures(more ...int) []int {
 func (s *server) resendRoutes() {
 	const description = "Each record is sent once, however often it is requested. A running filter sends it."
 	handle(s, &huma.Operation{
-		OperationID: "release", Method: http.MethodPost, Path: "/v1/release", Summary: "Send held duplicates to clean", Description: description,
+		OperationID: "release", Method: http.MethodPost, Path: "/v1/release", Middlewares: s.readsRecords(s.work.requests), Summary: "Send held duplicates to clean", Description: description,
 	}, auth.RoleOperate, s.release, bodyFailures()...)
 	documentBody[client.ReleaseRequest](s, "/v1/release")
 	handle(s, &huma.Operation{
-		OperationID: "redrive", Method: http.MethodPost, Path: "/v1/redrive", Summary: "Judge dead letters again under the current rules", Description: description,
+		OperationID: "redrive", Method: http.MethodPost, Path: "/v1/redrive", Middlewares: s.readsRecords(s.work.requests), Summary: "Judge dead letters again under the current rules", Description: description,
 	}, auth.RoleOperate, s.redrive, bodyFailures(http.StatusGatewayTimeout)...)
 	documentBody[client.RedriveRequest](s, "/v1/redrive")
 	for _, name := range []string{"ReleaseRequest", "RedriveRequest"} {

@@ -19,6 +19,7 @@ import (
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
 	"dedupledger/internal/fair"
+	"dedupledger/internal/records"
 	"dedupledger/internal/register"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -106,6 +107,7 @@ type server struct {
 	limits    limits
 	bodies    *bodyBudget
 	scans     *fair.Limiter
+	work      payloadWork
 	inspector *explain.Inspector
 }
 
@@ -118,7 +120,7 @@ func newServer(cfg Config) *server {
 	cfg.withDefaults()
 	s := &server{cfg: cfg, log: cfg.Log, mux: http.NewServeMux(), limits: limits{now: time.Now}}
 	s.bodies = &bodyBudget{perClient: max(minClientBudget, cfg.MaxBody), held: map[string]int64{}}
-	s.scans = fair.NewLimiter(maxScans)
+	s.scans, s.work = fair.NewLimiter(maxScans), newPayloadWork()
 	s.inspector = &explain.Inspector{Ledger: cfg.Ask, Records: cfg.Records, Kind: cfg.Kind, Evaluator: cfg.Judge, Rules: cfg.Rules, Flows: cfg.Flows}
 	s.api = humago.New(s.mux, huma.Config{
 		OpenAPI: &huma.OpenAPI{
@@ -221,8 +223,9 @@ func handle[I, O any](s *server, op *huma.Operation, role auth.Role, answer func
 	op.BodyReadTimeout = bodyTimeout
 	op.SkipValidateBody = true // readObject validates, with problem codes
 	op.Responses = problemResponses(s.api.OpenAPI().Components.Schemas, failures)
-	op.Middlewares = append(op.Middlewares, s.admit(role))
+	op.Middlewares = append(huma.Middlewares{s.admit(role)}, op.Middlewares...)
 	huma.Register(s.api, *op, func(ctx context.Context, in *I) (*O, error) {
+		defer records.EndTurn(ctx) // a slow client must not keep it
 		out, err := answer(ctx, in)
 		if err == nil {
 			return out, nil

@@ -48,6 +48,9 @@ func Open(value []byte) Opened {
 	return refused(msgkey.ContainerTooDeep)
 }
 
+// Is reports whether Open would try to unpack a value.
+func Is(value []byte) bool { return openerOf(value) != nil }
+
 func refused(code msgkey.Code) Opened { return Opened{Code: code, Refused: true} }
 
 // opener opens one container.

@@ -9,7 +9,7 @@ import (
 func TestEqualAvroUnderTwoSchemasIsNotCalledIdentical(t *testing.T) {
 	t.Parallel()
 	avro := Avro(func([]byte) []byte { return []byte(`{"id":7}`) })
-	require.NotContains(t, avro.Compare([]byte{0, 1}, []byte{0, 2}).Notes, identical)
-	require.Equal(t, []string{identical, asJSON}, avro.Compare([]byte{0, 1}, []byte{0, 1}).Notes)
-	require.True(t, Avro(nil).Show([]byte{0, 1}).Incomplete)
+	require.NotContains(t, Compare(avro.Open([]byte{0, 1}), avro.Open([]byte{0, 2})).Notes, identical)
+	require.Equal(t, []string{identical, asJSON}, Compare(avro.Open([]byte{0, 1}), avro.Open([]byte{0, 1})).Notes)
+	require.True(t, Show(Avro(nil).Open([]byte{0, 1})).Incomplete)
 }

@@ -2,7 +2,6 @@
 package diff
 
 import (
-	"bytes"
 	"fmt"
 	"regexp"
 	"strings"
@@ -18,7 +17,10 @@ const (
 	contextLines = 10 // equal lines on each side of a change
 )
 
-const identical = "The payloads are identical."
+const (
+	identical = "The payloads are identical."
+	asJSON    = "Avro is shown as JSON."
+)
 
 // Result is a payload as rows, or two side by side.
 type Result struct {
@@ -28,56 +30,59 @@ type Result struct {
 	Incomplete bool
 }
 
-// Show returns the rows of one payload.
-func Show(payload []byte) Result {
-	d := unpack(payload)
-	text, why := d.lines()
-	if why != "" {
-		return refusal("The payload " + why + ". Download it to read it.")
+// Show returns the rows of one document.
+func Show(d *Document) Result {
+	if d.why != "" {
+		return refusal("The payload "+d.why+". Download it to read it.").noting(d.avro, asJSON)
 	}
 	var rows []client.DiffRow
+	text := lines(d.text)
 	for i := range min(len(text), maxRows+1) {
 		rows = append(rows, client.DiffRow{Copy: line(text, i)})
 	}
-	r := truncate(rows)
-	if d.packed {
-		r.Notes = append(r.Notes, "This is the document inside the payload's container.")
-	}
-	return r
+	return truncate(rows).noting(d.packed, "This is the document inside the payload's container.").noting(d.avro, asJSON)
 }
 
-// Compare returns two payloads side by side.
-func Compare(original, resent []byte) Result {
+// Compare returns two documents side by side.
+func Compare(original, resent *Document) Result {
+	return compare(original, resent).noting(original.avro || resent.avro, asJSON)
+}
+
+func compare(original, resent *Document) Result {
 	const advice = ". Download both payloads to compare them."
-	first, second := unpack(original), unpack(resent)
-	a, why := first.lines()
-	if why != "" {
-		return refusal("The original " + why + advice)
+	switch {
+	case original.why != "":
+		return refusal("The original " + original.why + advice)
+	case resent.why != "":
+		return refusal("The copy " + resent.why + advice)
 	}
-	b, why := second.lines()
-	if why != "" {
-		return refusal("The copy " + why + advice)
-	}
-	t := table{a: a, b: b}
-	changes := lcs.DiffLines(a, b)
+	t := table{a: lines(original.text), b: lines(resent.text)}
+	changes := lcs.DiffLines(t.a, t.b)
 	for _, change := range changes {
 		t.addEqual(change.Start)
 		t.addChanged(change.End, change.ReplEnd)
 	}
-	t.addEqual(len(a))
-	r := truncate(t.rows)
-	if first.packed || second.packed {
-		r.Notes = append(r.Notes, "Only the documents inside are compared, not PDF pages, signatures or compression.")
-	}
+	t.addEqual(len(t.a))
+	packed := original.packed || resent.packed
+	r := truncate(t.rows).noting(packed, "Only the documents inside are compared, not PDF pages, signatures or compression.")
 	switch {
-	case bytes.Equal(original, resent):
+	case original.payload == resent.payload:
 		r.Notes = append(r.Notes, identical)
-	case bytes.Equal(first.content, second.content):
+	case original.decoded == resent.decoded:
+		r.Notes = append(r.Notes, "The payloads differ only in their schema or encoding.")
+	case original.content == resent.content:
 		r.Notes = append(r.Notes, "The payloads differ only in their containers.")
-	case len(changes) == 0 && (first.packed || second.packed):
+	case len(changes) == 0 && packed:
 		r.Notes = append(r.Notes, "The documents differ only in white space, line endings or character encoding.")
 	case len(changes) == 0:
 		r.Notes = append(r.Notes, "The payloads differ only in white space, line endings or character encoding.")
+	}
+	return r
+}
+
+func (r Result) noting(applies bool, note string) Result {
+	if applies {
+		r.Notes = append(r.Notes, note)
 	}
 	return r
 }

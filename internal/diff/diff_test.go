@@ -32,7 +32,8 @@ func TestLines(t *testing.T) {
 		"a\u202eb\n\nc":                   {"a⟨U+202E⟩b", "", "c"},
 		"":                                nil,
 	} {
-		got, why := lines([]byte(payload))
+		text, why := readable([]byte(payload))
+		got := lines(text)
 		require.Empty(t, why, payload)
 		require.Equal(t, want, got, payload)
 	}
@@ -41,7 +42,7 @@ func TestLines(t *testing.T) {
 func TestCompareMarksTheChange(t *testing.T) {
 	t.Parallel()
 	head := "UNB+A'" + strings.Repeat("LIN'", 99)
-	r := Compare([]byte(head+"QTY+47:5'"), []byte(head+"QTY+47:6'"))
+	r := comparePayloads([]byte(head+"QTY+47:5'"), []byte(head+"QTY+47:6'"))
 	rows := r.Rows
 	require.Empty(t, r.Notes)
 	require.Equal(t, 80, rows[contextLines].Omitted)
@@ -62,7 +63,7 @@ func TestCompareSaysWhatItLeavesOut(t *testing.T) {
 		"only in white space":         []byte("a\r\n"),
 		"identical":                   []byte("a"),
 	} {
-		r := Compare([]byte("a"), payload)
+		r := comparePayloads([]byte("a"), payload)
 		require.Len(t, r.Notes, 1)
 		require.Contains(t, r.Notes[0], want)
 		require.LessOrEqual(t, len(r.Rows), maxRows)
@@ -86,7 +87,7 @@ func TestCompareHidesNoChange(t *testing.T) {
 				b = append(b, text)
 			}
 		}
-		rows := Compare([]byte(strings.Join(a, "\n")), []byte(strings.Join(b, "\n"))).Rows
+		rows := comparePayloads([]byte(strings.Join(a, "\n")), []byte(strings.Join(b, "\n"))).Rows
 		take := func(rest []string, l *client.DiffLine) []string {
 			if l == nil {
 				return rest
@@ -117,7 +118,7 @@ func TestSummary(t *testing.T) {
 		{"a", "a"}:                             "The payloads are identical",
 		{"a", "\x00"}:                          "The copy is binary",
 	} {
-		require.Equal(t, want, Compare([]byte(pair[0]), []byte(pair[1])).Summary())
+		require.Equal(t, want, comparePayloads([]byte(pair[0]), []byte(pair[1])).Summary())
 	}
 }
 
@@ -130,12 +131,12 @@ func TestCompareOpensContainers(t *testing.T) {
 		require.NoError(t, errors.Join(err, w.Close()))
 		return out.Bytes()
 	}
-	r := Compare(packed("UNB+A'QTY+5'"), packed("UNB+A'QTY+6'"))
+	r := comparePayloads(packed("UNB+A'QTY+5'"), packed("UNB+A'QTY+6'"))
 	require.Equal(t, "QTY+5' → QTY+6'", r.Summary())
 	require.Contains(t, r.Notes[0], "not PDF pages")
-	require.Contains(t, Compare([]byte("a"), packed("a")).Summary(), "only in their containers")
-	require.Contains(t, Compare(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
-	require.Equal(t, []string{"a"}, Show(packed("a")).Rows[0].Copy.Parts)
+	require.Contains(t, comparePayloads([]byte("a"), packed("a")).Summary(), "only in their containers")
+	require.Contains(t, comparePayloads(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
+	require.Equal(t, []string{"a"}, Show(Avro(nil).Open(packed("a"))).Rows[0].Copy.Parts)
 }
 
 func TestSummaryPrefersTheDocumentToItsEnvelope(t *testing.T) {
@@ -143,6 +144,10 @@ func TestSummaryPrefersTheDocumentToItsEnvelope(t *testing.T) {
 	invoice := func(sent, amount string) []byte {
 		return []byte("UNB+UNOC:3+A+B+260101:" + sent + "+1'UNH+1+INVOIC:D:96A:UN'MOA+77:" + amount + "'UNT+3+1'UNZ+1+1'")
 	}
-	require.Equal(t, "MOA+77:100' → MOA+77:180' (and 1 more line)", Compare(invoice("0930", "100"), invoice("1330", "180")).Summary())
-	require.Contains(t, Compare(invoice("0930", "100"), invoice("1330", "100")).Summary(), "1330")
+	require.Equal(t, "MOA+77:100' → MOA+77:180' (and 1 more line)", comparePayloads(invoice("0930", "100"), invoice("1330", "180")).Summary())
+	require.Contains(t, comparePayloads(invoice("0930", "100"), invoice("1330", "100")).Summary(), "1330")
+}
+
+func comparePayloads(original, resent []byte) Result {
+	return Compare(Avro(nil).Open(original), Avro(nil).Open(resent))
 }

@@ -10,20 +10,13 @@ import (
 	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
-
-	"dedupledger/internal/container"
-	"dedupledger/topics/msgkey"
 )
 
 // maxLine wraps longer lines, such as embedded attachments, in characters.
 const maxLine = 500
 
-// lines formats a document, or says why it cannot be shown.
-func lines(payload []byte) (all []string, why string) {
-	text, why := readable(payload)
-	if why != "" {
-		return nil, why
-	}
+// lines formats a document's text.
+func lines(text string) (all []string) {
 	for _, l := range Format(text) {
 		if l == "" {
 			all = append(all, "")
@@ -32,37 +25,7 @@ func lines(payload []byte) (all []string, why string) {
 			all = append(all, Visible(string(piece)))
 		}
 	}
-	return all, ""
-}
-
-// Text returns a payload as the comparison reads it, or false if it is binary or too large.
-func Text(payload []byte) (string, bool) {
-	text, why := readable(unpack(payload).content)
-	return text, why == ""
-}
-
-// document is a payload without its containers.
-type document struct {
-	content []byte
-	packed  bool
-	broken  msgkey.Code // why a container cannot be opened
-}
-
-func unpack(payload []byte) document {
-	switch opened := container.Open(payload); {
-	case opened.Code != "":
-		return document{broken: opened.Code}
-	case opened.Content != nil:
-		return document{content: opened.Content, packed: true}
-	}
-	return document{content: payload}
-}
-
-func (d document) lines() (all []string, why string) {
-	if d.broken != "" {
-		return nil, "is binary, a container without a readable document (" + string(d.broken) + ")"
-	}
-	return lines(d.content)
+	return all
 }
 
 func readable(payload []byte) (text, why string) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"dedupledger/client"
+	"dedupledger/internal/diff"
 )
 
 const (
@@ -21,12 +22,12 @@ type comparison struct {
 	Notes          []string
 }
 
-func (v *version) content(s *Source) ([]byte, string) {
+func (v *version) content(s *Source) (*diff.Document, string) {
 	if !v.read {
-		v.payload, v.why = s.Content(v.first)
-		v.read = true
+		payload, why := s.Content(v.first)
+		v.document, v.why, v.read = s.Avro.Open(payload), why, true
 	}
-	return v.payload, v.why
+	return v.document, v.why
 }
 
 func (p *page) compare(s *Source) {
@@ -48,16 +49,16 @@ func (p *page) compare(s *Source) {
 }
 
 func (p *page) compareWithOriginal(s *Source, c *arrival) {
-	var payloads [2][]byte
+	var documents [2]*diff.Document
 	for i, side := range []*arrival{c.original, c} {
 		var why string
-		if payloads[i], why = side.Version.content(s); why != "" {
+		if documents[i], why = side.Version.content(s); why != "" {
 			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ.",
 				c.Number, c.original.Number, side.Number, why))
 			return
 		}
 	}
-	result := s.Avro.Compare(payloads[0], payloads[1])
+	result := diff.Compare(documents[0], documents[1])
 	var notes []string
 	for _, note := range result.Notes {
 		note, _, _ = strings.Cut(note, " Download ") // a reader of paper cannot

@@ -30,9 +30,9 @@ func (v values) add(name, text string) {
 }
 
 // contentFacts reads the number, date and parties of common invoices and orders.
-func contentFacts(payload []byte) (facts []fact) {
+func contentFacts(document *diff.Document) (facts []fact) {
 	found := values{}
-	text, ok := diff.Text(payload)
+	text, ok := document.Text()
 	switch head := strings.TrimSpace(text); {
 	case !ok:
 	case strings.HasPrefix(head, "<"):

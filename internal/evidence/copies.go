@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/diff"
 	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
@@ -28,10 +29,10 @@ type arrival struct {
 type version struct {
 	Name, SHA256 string
 
-	first   *explain.Arrival
-	read    bool
-	payload []byte
-	why     string // the payload is missing
+	first    *explain.Arrival
+	read     bool
+	document *diff.Document
+	why      string // the payload is missing
 }
 
 // closedTakenOver marks an API registration that its own Kafka record replaced.

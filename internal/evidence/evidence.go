@@ -25,6 +25,7 @@ type Source struct {
 	Truncated  bool           // later events exist
 	Unsearched []string       // archived months, such as 2026-11
 	// Content returns a payload, or a plain reason why it is missing. It is called once per hash.
+	// The payload is dropped before the next call.
 	Content func(*explain.Arrival) (payload []byte, why string)
 	Avro    diff.Avro
 	Reader  string // who asked

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"dedupledger/internal/diff"
 	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
@@ -157,7 +158,7 @@ func TestParties(t *testing.T) {
 		"<Invoice><InvoiceLine><ID>1</ID></InvoiceLine></Invoice>":                                                    "[]",
 		"UNA": "[]", "ISA": "[]", "": "[]",
 	} {
-		require.Equal(t, want, fmt.Sprint(contentFacts([]byte(payload))), payload)
+		require.Equal(t, want, fmt.Sprint(contentFacts(diff.Avro(nil).Open([]byte(payload)))), payload)
 	}
 }
 

@@ -99,8 +99,8 @@ func (p *page) describe(s *Source) {
 	why := "the identifier and the content name none in a known form"
 	if len(p.Copies) > 0 {
 		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
-		payload, missing := c.Version.content(s)
-		for _, f := range contentFacts(payload) {
+		document, missing := c.Version.content(s)
+		for _, f := range contentFacts(document) {
 			if value(f.Name) == "" {
 				p.Facts = append(p.Facts, f)
 			}

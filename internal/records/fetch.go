@@ -35,17 +35,16 @@ func (f *partitionInfo) copyOf(rec *kgo.Record) *Record {
 func (r *Reader) readFromLeader(ctx context.Context, client *kgo.Client, p topics.RecordAddress) (*Record, error) {
 	var last error
 	for range maxAttempts {
-		f, err := r.find(ctx, client, p)
+		// Without a turn, so that a Kafka outage forms no queue.
+		f, err := timed(ctx, r.cfg.Timeout, func(ctx context.Context) (partitionInfo, error) { return r.find(ctx, client, p) })
 		if err != nil {
 			return nil, err
 		}
-		recs, err := r.fetch(ctx, client, p, &f)
-		if err == nil {
-			keptIn(ctx).keep(keptBatch{p.Topic, f, recs})
-			return f.copyOf(recs[0]), nil
-		}
+		rec, err := r.inTurn(ctx, func() (*Record, error) {
+			return timed(ctx, r.cfg.Timeout, func(ctx context.Context) (*Record, error) { return r.fetch(ctx, client, p, &f) })
+		})
 		if !kerr.IsRetriable(err) || ctx.Err() != nil {
-			return nil, err
+			return rec, err
 		}
 		last = err
 	}
@@ -104,12 +103,17 @@ func (r *Reader) parseMetadata(p topics.RecordAddress, t *kmsg.MetadataResponseT
 	return f, nil
 }
 
-func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) ([]*kgo.Record, error) {
+func (r *Reader) fetch(ctx context.Context, client *kgo.Client, p topics.RecordAddress, f *partitionInfo) (*Record, error) {
 	got, err := r.fetchBatch(ctx, client, p, f)
 	if err != nil {
 		return nil, err
 	}
-	return r.pick(client, p, f, got)
+	recs, err := r.pick(client, p, f, got)
+	if err != nil {
+		return nil, err
+	}
+	keptIn(ctx).keep(keptBatch{p.Topic, *f, recs})
+	return f.copyOf(recs[0]), nil
 }
 
 // fetchBatch requests one byte, so Kafka returns only the batch that contains the offset.

@@ -24,7 +24,7 @@ type Config struct {
 	Principal acl.Principal // named in missing-ACL errors
 	// MaxBatchBytes limits a fetched batch, compressed or not. Default 64 MiB.
 	MaxBatchBytes int
-	// Timeout limits one Read. Default 5 s.
+	// Timeout limits one search, and each Kafka request of a Read. Default 5 s.
 	Timeout time.Duration
 	// Explain optionally adds advice to a Kafka client error.
 	Explain func(error) error
@@ -49,13 +49,13 @@ func (r *Record) IsSourceOf(output *Record, out *topics.Output) bool {
 	return r.Kind == topics.KindRaw && sameTopic && sha256.Sum256(r.Value) == out.PayloadSHA256
 }
 
-// maxConcurrentReads bounds the batches held in memory.
+// maxConcurrentReads bounds the batches held in memory for operations that have joined no Turns.
 const maxConcurrentReads = 2
 
 // Reader reads single records. It is safe for concurrent use.
 type Reader struct {
 	cfg   Config
-	slots chan struct{}
+	turns Turns
 
 	mu     sync.Mutex
 	client *kgo.Client // nil until the first Read
@@ -70,7 +70,7 @@ func New(cfg Config) *Reader {
 	if cfg.Timeout <= 0 {
 		cfg.Timeout = 5 * time.Second
 	}
-	return &Reader{cfg: cfg, slots: make(chan struct{}, maxConcurrentReads)}
+	return &Reader{cfg: cfg, turns: make(Turns, maxConcurrentReads)}
 }
 
 // Close closes the connections.
@@ -87,23 +87,18 @@ func (r *Reader) Close() {
 // is an AbsentError or a DeniedError, or wraps ErrUnavailable.
 func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, error) {
 	if rec := keptIn(ctx).find(p); rec != nil {
-		return rec, nil
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, r.cfg.Timeout, fmt.Errorf("timed out after %s", r.cfg.Timeout))
-	defer cancel()
-	select {
-	case r.slots <- struct{}{}:
-		defer func() { <-r.slots }()
-	case <-ctx.Done():
-		return nil, fmt.Errorf("waiting for other reads: %w: %w", ErrUnavailable, context.Cause(ctx))
+		if !needsTurn(rec) {
+			return rec, nil
+		}
+		return r.inTurn(ctx, func() (*Record, error) { return rec, nil })
 	}
 	client, err := r.open()
 	if err != nil {
 		return nil, err
 	}
 	found, err := r.readFromLeader(ctx, client, p)
-	if err == nil {
-		return found, nil
+	if err == nil || errors.Is(err, ErrUnavailable) {
+		return found, err
 	}
 	if _, is := errors.AsType[*AbsentError](err); is {
 		return nil, err
@@ -114,10 +109,18 @@ func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, err
 	if r.cfg.Explain != nil {
 		err = r.cfg.Explain(err)
 	}
-	if ctx.Err() != nil {
+	return nil, fmt.Errorf("reading %s: %w: %w", p, ErrUnavailable, err)
+}
+
+// timed limits one Kafka request. The wait for a turn does not count.
+func timed[T any](ctx context.Context, limit time.Duration, request func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
+	defer cancel()
+	result, err := request(ctx)
+	if err != nil && ctx.Err() != nil {
 		err = errors.Join(context.Cause(ctx), err)
 	}
-	return nil, fmt.Errorf("reading %s: %w: %w", p, ErrUnavailable, err)
+	return result, err
 }
 
 func (r *Reader) open() (*kgo.Client, error) {

@@ -122,12 +122,15 @@ func (p *partitionSearch) read(ctx context.Context, from int64) (read fetched, e
 	if p.left <= 0 {
 		return read, ErrSearchLimit
 	}
-	select { // one fetch at a time, so that a search does not keep other reads waiting
-	case p.slots <- struct{}{}:
-		defer func() { <-p.slots }()
-	case <-ctx.Done():
-		return read, ctx.Err()
-	}
+	// A turn for each fetch, so that a search does not keep other reads waiting.
+	_, err = p.inTurn(ctx, func() (*Record, error) {
+		read, err = p.readBatches(ctx, from)
+		return p.found, err
+	})
+	return read, err
+}
+
+func (p *partitionSearch) readBatches(ctx context.Context, from int64) (read fetched, err error) {
 	recs, next, err := p.fetchFrom(ctx, from)
 	if err != nil {
 		return read, err

@@ -1,0 +1,46 @@
+package diff
+
+import (
+	"crypto/sha256"
+
+	"dedupledger/internal/container"
+)
+
+// Avro returns the JSON form of a payload, or nil if that is not Avro with a known schema.
+// A nil Avro decodes nothing.
+type Avro func(payload []byte) []byte
+
+// Document is what a comparison needs of a payload. Its size is bounded by maxBytes, so the
+// payload can be freed before the next one is read.
+type Document struct {
+	text         string
+	why          string // it cannot be shown
+	avro, packed bool
+	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
+	payload, decoded, content [sha256.Size]byte
+}
+
+// Open decodes and unpacks a payload.
+func (a Avro) Open(payload []byte) *Document {
+	d, decoded := &Document{}, payload
+	if a != nil {
+		if text := a(payload); text != nil {
+			decoded, d.avro = text, true
+		}
+	}
+	content := decoded
+	switch opened := container.Open(decoded); {
+	case opened.Code != "":
+		d.why = "is binary, a container without a readable document (" + string(opened.Code) + ")"
+		return d
+	case opened.Content != nil:
+		content, d.packed = opened.Content, true
+	}
+	if d.text, d.why = readable(content); d.why == "" {
+		d.payload, d.decoded, d.content = sha256.Sum256(payload), sha256.Sum256(decoded), sha256.Sum256(content)
+	}
+	return d
+}
+
+// Text returns the document as the comparison reads it, or false if it is binary or too large.
+func (d *Document) Text() (string, bool) { return d.text, d.why == "" }
