@@ -61,7 +61,7 @@ api:
   resources:
     requests: {cpu: 250m, memory: 128Mi}
     limits: {memory: 256Mi}
-  service: {type: ClusterIP, annotations: {}}
+  service: {type: ClusterIP, annotations: {}} # only with secrets.tokens
 
 # Needs secrets.tokens.
 ingress:

@@ -99,6 +99,10 @@ func (m *manifests) server(p *pod, cfg *config.Config, say sayer) {
 		say(cfg.Processor.Slot != "$ordinal", "processor.slot is %s: the pods of a StatefulSet have numbers", cfg.Processor.Slot)
 	} else {
 		needs, want["http"] = cfg.HTTP.ShutdownDelay, cfg.HTTP.Listen
+		if cfg.HTTP.TokensFile == "" {
+			want["http"] = ""
+			say(cfg.HTTP.Listen != "127.0.0.1:8080", "%s has no tokens, but listens on %s", p.name, cfg.HTTP.Listen)
+		}
 		say(needs == 0, "%s has no shutdown delay", p.name)
 	}
 	grace := time.Duration(p.Spec.TerminationGracePeriodSeconds) * time.Second

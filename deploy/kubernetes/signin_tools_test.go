@@ -3,6 +3,7 @@
 package kubernetes
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -26,4 +27,19 @@ func TestOnlyTheAPIGetsOIDCSecrets(t *testing.T) {
 	refusal, err := template(t, threeAddresses, oidc).CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(refusal), "secrets.oidcSessionKey")
+}
+
+func TestOnlyPortForwardReachesAnAPIWithoutTokens(t *testing.T) {
+	t.Parallel()
+	for tokens, listen := range map[string]string{"": "127.0.0.1:8080", "logins": ":8080"} {
+		text := output(t, template(t, threeAddresses, "--set=networkPolicy.enabled=true,monitoring.serviceMonitor=true,secrets.tokens.name="+tokens))
+		cfg, err := decodeText(t, text).pod("dedup-serve").load(t)
+		require.NoError(t, err)
+		require.Equal(t, []string{listen, ":9090"}, []string{cfg.HTTP.Listen, cfg.HTTP.OpsListen})
+		for _, way := range []string{"containerPort: 8080", "targetPort: http", "port: http"} {
+			require.Equal(t, tokens != "", strings.Contains(text, way), way)
+		}
+	}
+	const ownFile = "--set=pods.env[0].name=DEDUP_HTTP_TOKENS_FILE,pods.env[0].value=/vault/tokens.yaml"
+	require.Contains(t, output(t, template(t, threeAddresses, ownFile)), "targetPort: http")
 }

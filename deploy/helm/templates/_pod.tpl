@@ -93,6 +93,14 @@ spec:
 {{- toJson $files -}}
 {{- end }}
 
+{{/* Not empty if the API has a tokens file, which pods.env may also name. */}}
+{{- define "dedup.hasTokens" -}}
+{{- .Values.secrets.tokens.name | default "" -}}
+{{- range .Values.pods.env -}}
+  {{- if and (eq .name "DEDUP_HTTP_TOKENS_FILE") (or .value .valueFrom) }}true{{ end -}}
+{{- end -}}
+{{- end }}
+
 {{/* One item of a list of containers. Takes (list POD NAME ARGUMENTS); POD also has resources and optionally env. */}}
 {{- define "dedup.container" -}}
 {{- $pod := index . 0 -}}

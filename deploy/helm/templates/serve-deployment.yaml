@@ -1,5 +1,7 @@
 {{- if .Values.api.enabled -}}
-{{- $env := dict "DEDUP_HTTP_LISTEN" ":8080" "DEDUP_HTTP_SHUTDOWN_DELAY" (printf "%ds" (int .Values.api.shutdownDelaySeconds)) -}}
+{{- /* Without tokens, loopback callers have every right, and a sidecar delivers other pods' calls from loopback. */ -}}
+{{- $open := include "dedup.hasTokens" . | empty | not -}}
+{{- $env := dict "DEDUP_HTTP_LISTEN" ($open | ternary ":8080" "127.0.0.1:8080") "DEDUP_HTTP_SHUTDOWN_DELAY" (printf "%ds" (int .Values.api.shutdownDelaySeconds)) -}}
 {{- range include "dedup.apiFiles" . | fromJsonArray }}{{ $_ := set $env .variable (print "/etc/dedup/secrets/" .path) }}{{ end -}}
 {{- $pod := dict "root" . "component" "serve" "role" "app" "resources" .Values.api.resources "env" $env -}}
 # The API and the console, scaled separately from the filter.
@@ -17,7 +19,9 @@ spec:
       terminationGracePeriodSeconds: {{ add .Values.api.shutdownDelaySeconds 20 }}
       containers: {{- include "dedup.container" (list $pod "serve" "serve") | nindent 8 }}
           ports:
+            {{- if $open }}
             - {name: http, containerPort: 8080}
+            {{- end }}
             - {name: ops, containerPort: 9090}
           {{- include "dedup.probes" . | nindent 10 }}
 {{- end }}

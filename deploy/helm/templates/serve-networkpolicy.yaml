@@ -1,4 +1,4 @@
-{{- if and .Values.networkPolicy.enabled .Values.api.enabled .Values.networkPolicy.apiFrom -}}
+{{- if and .Values.networkPolicy.enabled .Values.api.enabled (include "dedup.hasTokens" .) .Values.networkPolicy.apiFrom -}}
 # Allows API calls in.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
