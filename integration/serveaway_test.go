@@ -63,6 +63,21 @@ func TestServeWithoutPostgres(t *testing.T) {
 	f.term(t)
 }
 
+func TestStatusPageOutlastsPostgresWithoutRedis(t *testing.T) {
+	t.Parallel()
+	pg := ownPostgres(t)
+	f := newBundle(t, setup{Postgres: pg}).serve(t, "DEDUP_REDIS_ADDRS=", "DEDUP_KAFKA_BROKERS=")
+	f.awaitLog(t, "reverse proxy")
+	require.NoError(t, pg.Stop(t.Context()))
+	f.awaitMetric(t, "dedup_ledger_blocked_seconds", nil, func(s float64) bool { return s > 0 })
+	for path, says := range map[string]string{"/readyz": `"redis":"not configured"`, "/v1/status": "no answer for"} {
+		code, body, err := f.get(t.Context(), path)
+		require.NoError(t, err)
+		require.Equal(t, http.StatusOK, code, body)
+		require.Contains(t, body, says)
+	}
+}
+
 // TestServeWaitsForPostgres: at its start it waits, says for what, and turns callers
 // away with a problem of their own.
 func TestServeWaitsForPostgres(t *testing.T) {

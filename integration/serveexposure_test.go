@@ -85,3 +85,22 @@ func TestCSVStaysText(t *testing.T) {
 		require.Equal(t, []string{want}, b.csv(t, f, "search", "hdr:k")["sourceService"])
 	}
 }
+
+func TestTenantTopicsNeedAToken(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Topics: []string{"beta.as2"}, Partitions: 1})
+	file := writeTokens(t, "", tokenEntry("gw", "gw", "[acme]", "[read]"), tokenEntry("all", "all", `["*"]`, "[read]"))
+	f := b.start(t, 0, "DEDUP_HTTP_TOKENS_FILE="+file, `DEDUP_TOPICS_TENANT_FROM_TOPIC=^raw-ingest\.[^.]+\.([^.]+)\.`)
+	b.produce(t, keyed("beta:as2", "k", []byte("x")))
+	f.awaitMetric(t, "dedup_end_to_end_seconds_count", nil, func(n float64) bool { return n == 1 })
+	for path, public := range map[string]string{"/metrics": "dedup_lag_records{", "/readyz": `"status":"ready"`} {
+		for _, token := range []string{"", "gw", "all"} {
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+path, nil)
+			require.NoError(t, err)
+			r.Header.Set("Authorization", "Bearer "+token)
+			text := f.responseTo(t, r)
+			require.Contains(t, text, public)
+			require.Equal(t, token == "all", strings.Contains(text, "beta"), "%s with token %q", path, token)
+		}
+	}
+}

@@ -112,8 +112,11 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	})
 	a.background(ctx, "API rules watcher", func(ctx context.Context) {
 		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {
-			a.drain.Reject(mismatch)
 			a.ready.SetRulesMismatch(mismatch)
+			if mismatch != "" && c.TokensFile != "" { // it names flows, and the caller is not authenticated yet
+				mismatch = "the configured key rules are not the active ones; the server's log says how they differ"
+			}
+			a.drain.Reject(mismatch)
 		})
 	})
 	a.drain.Open(handler)

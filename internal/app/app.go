@@ -144,7 +144,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err != nil {
 		return nil, err
 	}
-	addr, err := a.listen(ctx, a.opsHandler(a.metricsHandler(ctx, authenticator)))
+	addr, err := a.listen(ctx, a.opsHandler(ctx, authenticator))
 	if err != nil {
 		return nil, err
 	}

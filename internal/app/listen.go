@@ -76,17 +76,6 @@ func (a *app) mainHandler(ops http.Handler) http.Handler {
 
 func opsPaths() []string { return []string{"/healthz", "/readyz", "/metrics"} }
 
-// opsHandler serves health and metrics.
-func (a *app) opsHandler(metrics http.Handler) http.Handler {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte("ok\n"))
-	})
-	mux.Handle("GET /readyz", a.ready)
-	mux.Handle("GET /metrics", metrics)
-	return mux
-}
-
 // moved points probes that still use http.listen to http.ops_listen.
 func moved(opsListen string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

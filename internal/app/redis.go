@@ -7,13 +7,11 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/health"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/register"
 	"dedupledger/ledger/hot"
 )
-
-// noRedis is the Redis status of a process without redis.addrs.
-const noRedis = "not configured"
 
 func hotConfig(cfg *config.Config, ledgerID string, log *slog.Logger) hot.Config {
 	c := cfg.Redis
@@ -56,7 +54,7 @@ func (a *app) cache() register.Cache {
 // redisTrouble says why Redis cannot answer, or is "".
 func (a *app) redisTrouble() string {
 	if a.hot == nil {
-		return noRedis
+		return health.NoRedis
 	}
 	return a.hot.Trouble()
 }
@@ -65,7 +63,7 @@ func (a *app) redisStatus() string {
 	switch why := a.redisTrouble(); why {
 	case "":
 		return "ok"
-	case noRedis:
+	case health.NoRedis:
 		return why
 	default:
 		return why + ", verdicts unaffected"

@@ -44,7 +44,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	addr, err := a.listen(ctx, a.opsHandler(a.metricsHandler(ctx, authenticator)))
+	addr, err := a.listen(ctx, a.opsHandler(ctx, authenticator))
 	if err != nil {
 		return err
 	}

@@ -16,11 +16,12 @@ func newServe(p *program) *cobra.Command {
 		Long: "Serves the API at http.listen until SIGTERM or Ctrl-C, then finishes the requests in flight. It uses\n" +
 			"PostgreSQL and Redis and scales independently of the filter. It uses Kafka only to read a record\n" +
 			"requested by topic, partition and offset.\n\n" +
-			"At startup it waits for PostgreSQL. After that, /readyz returns 503 only if both PostgreSQL and\n" +
-			"Redis are unreachable. While PostgreSQL is down, requests that need it get 503 with Retry-After.\n\n" +
+			"At startup it waits for PostgreSQL. After that, /readyz returns 503 only if both PostgreSQL and a\n" +
+			"configured Redis are unreachable. While PostgreSQL is down, requests that need it get 503 with\n" +
+			"Retry-After.\n\n" +
 			"http.tokens_file lists the allowed clients (see `dedup token new`); without it only loopback clients\n" +
-			"are served. http.tls configures TLS and client certificates. These files are reloaded when they\n" +
-			"change.",
+			"are served, with every right. http.tls configures TLS and client certificates. These files are\n" +
+			"reloaded when they change.",
 		Example:     "  dedup serve -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		Args:        arguments(cobra.NoArgs),

@@ -181,6 +181,10 @@ func (r *Readiness) waitingFor() map[string]string {
 
 func (r *Readiness) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	body, ready := r.body()
+	writeReport(w, body, ready)
+}
+
+func writeReport(w http.ResponseWriter, body any, ready bool) {
 	w.Header().Set("Content-Type", "application/json")
 	if !ready {
 		w.WriteHeader(http.StatusServiceUnavailable)

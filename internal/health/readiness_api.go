@@ -7,6 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// NoRedis is the Redis status of a process without redis.addrs.
+const NoRedis = "not configured"
+
 // apiState is the state of an API-only process.
 type apiState struct {
 	open  bool
@@ -55,7 +58,7 @@ func (r *Readiness) SetPostgres(err error) {
 }
 
 // RegisterBlockedMetric exports the filter's outage metric from an API-only process.
-// The alert needs it, because /readyz stays 200 while Redis responds.
+// The alert needs it, because /readyz can stay 200.
 func (r *Readiness) RegisterBlockedMetric(reg prometheus.Registerer) {
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dedup_ledger_blocked_seconds", Help: "Seconds that PostgreSQL has been unavailable; 0 while it responds.",
@@ -79,7 +82,8 @@ type apiReport struct {
 }
 
 // reportAPI is ready while either tier responds: without PostgreSQL, cached
-// duplicates can still be answered. The caller holds the mutex.
+// duplicates can still be answered. Without Redis it stays ready too, or an outage of
+// PostgreSQL would remove every server, and the status page with them. The caller holds the mutex.
 func (r *Readiness) reportAPI() (apiReport, bool) {
 	t := r.api
 	out := apiReport{Status: "ready", Waiting: r.waitingFor(), Rules: t.rules}
@@ -93,7 +97,7 @@ func (r *Readiness) reportAPI() (apiReport, bool) {
 	if redis != "" {
 		out.Redis = redis
 	}
-	ready := t.open && t.rules == "" && len(out.Waiting) == 0 && (t.why == "" || redis == "")
+	ready := t.open && t.rules == "" && len(out.Waiting) == 0 && (t.why == "" || redis == "" || redis == NoRedis)
 	if !ready {
 		out.Status = "not ready"
 	}

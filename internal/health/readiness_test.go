@@ -43,3 +43,13 @@ func TestReadyOfServe(t *testing.T) {
 	_, ready = is()
 	require.False(t, ready)
 }
+
+func TestServeWithoutRedisStaysReadyWithoutPostgres(t *testing.T) {
+	t.Parallel()
+	r := ForAPI()
+	r.APIStarted(func() string { return "not configured" })
+	r.SetPostgres(ledger.ErrUnavailable)
+	body, ready := r.body()
+	require.True(t, ready)
+	require.Contains(t, body.(apiReport).Postgres, "no answer")
+}
