@@ -1,16 +1,21 @@
 package tracing
 
 import (
+	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/go-logr/logr/funcr"
 	"go.opentelemetry.io/otel"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+
+	"dedupledger/internal/connect"
 )
 
 const (
@@ -33,16 +38,41 @@ type exporter struct {
 
 func newExporter(ctx context.Context, url string, log *slog.Logger) (*exporter, error) {
 	client := &http.Client{
-		Timeout: requestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment},
+		Timeout: requestTimeout, Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: tlsFromEnvironment(log)},
 		// A redirect would take the API key along, or turn a login page into a success.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	otlp, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(url), otlptracehttp.WithHTTPClient(client),
+		otlptracehttp.WithTLSClientConfig(nil), // the client has it; the library refuses one beside an http URL
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: true, InitialInterval: firstRetry, MaxInterval: slowestRetry, MaxElapsedTime: retryFor}))
 	if err != nil {
 		return nil, fmt.Errorf("preparing the trace exporter: %w", err)
 	}
 	return &exporter{SpanExporter: otlp, url: url, client: client, log: log}, nil
+}
+
+// tlsFromEnvironment follows OpenTelemetry's certificate variables, which the library does not
+// apply to a client of ours. Unusable files do not stop the process: verdicts need no traces.
+func tlsFromEnvironment(log *slog.Logger) *tls.Config {
+	variable := func(name string) string {
+		return cmp.Or(os.Getenv("OTEL_EXPORTER_OTLP_TRACES_"+name), os.Getenv("OTEL_EXPORTER_OTLP_"+name))
+	}
+	files := connect.TLS{CAFile: variable("CERTIFICATE"), CertFile: variable("CLIENT_CERTIFICATE"), KeyFile: variable("CLIENT_KEY")}
+	c, err := files.Config("")
+	if err != nil {
+		log.Warn("cannot use the files of the OTEL_EXPORTER_OTLP_ certificate variables; exporting without them", "error", err)
+		return nil
+	}
+	if files.CertFile != "" { // client certificates are often short-lived
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			current, err := files.Config("")
+			if err != nil {
+				return nil, err
+			}
+			return &current.Certificates[0], nil
+		}
+	}
+	return c
 }
 
 // ExportSpans logs the start and the end of an outage. It returns no error, which the

@@ -1,8 +1,13 @@
 package tracing
 
 import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -80,4 +85,29 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	log := export(t, http.RedirectHandler(other.URL+"/v1/traces", http.StatusTemporaryRedirect), 1, oneSpan)
 	require.Contains(t, log, "307")
 	require.Empty(t, c.Spans())
+}
+
+// The test server's certificate also serves as the client's.
+func TestCertificateVariables(t *testing.T) {
+	var c collector.Collector
+	server := httptest.NewUnstartedServer(&c)
+	server.TLS = &tls.Config{ClientAuth: tls.RequireAnyClientCert}
+	server.StartTLS()
+	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
+	require.NoError(t, err)
+	certificate := &pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}
+	for name, block := range map[string]*pem.Block{"TRACES_CERTIFICATE": certificate, "CLIENT_CERTIFICATE": certificate, "CLIENT_KEY": {Type: "PRIVATE KEY", Bytes: key}} {
+		file := filepath.Join(t.TempDir(), name)
+		require.NoError(t, os.WriteFile(file, pem.EncodeToMemory(block), 0o600))
+		t.Setenv("OTEL_EXPORTER_OTLP_"+name, file)
+	}
+	t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", filepath.Join(t.TempDir(), "missing"))
+	log := exportTo(t, server, 1, oneSpan)
+	require.Len(t, c.Spans(), 1, log)
+
+	export(t, &c, 1, oneSpan)
+	require.Len(t, c.Spans(), 2, "plain HTTP ignores them")
+	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_CERTIFICATE", "")
+	require.Contains(t, export(t, &c, 1, oneSpan), "certificate variables")
+	require.Len(t, c.Spans(), 3)
 }

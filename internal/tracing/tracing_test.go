@@ -36,6 +36,11 @@ const (
 func export(tb testing.TB, receiver http.Handler, ratio float64, work func(Hooks)) string {
 	tb.Helper()
 	server := httptest.NewServer(receiver)
+	return exportTo(tb, server, ratio, work)
+}
+
+func exportTo(tb testing.TB, server *httptest.Server, ratio float64, work func(Hooks)) string {
+	tb.Helper()
 	defer server.Close()
 	cfg := config.Default()
 	cfg.OTel = config.OTel{Endpoint: server.URL + "/v1/traces/", SampleRatio: ratio}
