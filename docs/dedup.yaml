@@ -124,6 +124,7 @@ postgres:
   url: ""                                 # must be set: Connection URL: postgres://dedup_app@db:5432/dedup. With standbys add ?target_session_attrs=read-write. For TLS use sslmode, sslrootcert, sslcert and sslkey; the default mode prefer verifies no certificate
   password_file: ""                       # File containing the password, instead of one in the URL
   aws_iam: false                          # Log in with RDS IAM tokens instead of a password
+  aws_iam_hosts: {}                       # The RDS endpoint behind each custom host name or tunnel, as host or host:port: {db.example.com: hub.c1.eu-west-1.rds.amazonaws.com}
   search_url: ""                          # URL of a replica for searches. Defaults to postgres.url; its password defaults to postgres.password_file
   pool:
     max: 12                               # Pool size, at least processor.sessions + 2. processor.slot: auto uses one more connection

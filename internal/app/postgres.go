@@ -65,7 +65,7 @@ func commandConfig(cfg *config.Config, name string, log *slog.Logger) cold.Confi
 func ExplainPostgres(p config.Postgres, err error) error {
 	if why, said := cold.Refused(err); why != "" {
 		if p.AWSIAM && cold.LoginRefused(err) != "" {
-			why = "PostgreSQL refuses the IAM token; grant the user rds_iam, allow the AWS role rds-db:connect, and name the RDS endpoint itself in postgres.url"
+			why = "PostgreSQL refuses the IAM token; grant the user rds_iam, allow the AWS role rds-db:connect, and name the RDS endpoint in postgres.url or postgres.aws_iam_hosts"
 		}
 		return &connect.Refusal{Sentence: why, Err: said}
 	}

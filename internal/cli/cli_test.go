@@ -135,7 +135,7 @@ func TestConfigurationErrors(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "dedup.yaml")
 	require.NoError(t, os.WriteFile(file, []byte("log: {level: loud}\npostgres: {url: 'postgres://u:hunter2@h/d', pol: 1}\n"), 0o600))
 	want := outcome{2, "", file + ":1: log.level: \"loud\": write debug, info, warn or error\n" +
-		file + ":2: postgres.pol: unknown key; expected one of url, password_file, aws_iam, search_url, pool, statement_cache, lock_timeout, " +
+		file + ":2: postgres.pol: unknown key; expected one of url, password_file, aws_iam, aws_iam_hosts, search_url, pool, statement_cache, lock_timeout, " +
 		"statement_timeout, require_sync_standby\n"}
 	require.Equal(t, want, call{}.run(t, "migrate", "status", "-c", file))
 	require.Equal(t, want, call{environ: []string{"DEDUP_CONFIG=" + file}}.run(t, "migrate", "plan"))

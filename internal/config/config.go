@@ -165,10 +165,11 @@ type Circuit struct {
 
 // Postgres is the cold tier.
 type Postgres struct {
-	URL              setting.Secret   // postgres://user@host/db?...; it may hold a password
-	Password         connect.Password // its File only; Inline is never set
-	AWSIAM           bool             // log in with RDS IAM tokens
-	SearchURL        setting.Secret   // of a replica, for searches; empty = URL
+	URL              setting.Secret    // postgres://user@host/db?...; it may hold a password
+	Password         connect.Password  // its File only; Inline is never set
+	AWSIAM           bool              // log in with RDS IAM tokens
+	AWSIAMHosts      map[string]string // a URL's host -> the RDS endpoint that its tokens are signed for
+	SearchURL        setting.Secret    // of a replica, for searches; empty = URL
 	Pool             Pool
 	StatementCache   bool // false behind PgBouncer in transaction mode
 	LockTimeout      time.Duration

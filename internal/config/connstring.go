@@ -14,7 +14,7 @@ import (
 func (p Postgres) PasswordSource() func() (string, error) {
 	switch {
 	case p.AWSIAM:
-		return iamTokens(p.URL)
+		return iamTokens(&p)
 	case p.Password.File == "":
 		return nil
 	}

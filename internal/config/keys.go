@@ -154,6 +154,7 @@ func (c *Config) postgresKeys() []key {
 		secret("postgres.url", &p.URL, postgresURL),
 		text("postgres.password_file", &p.Password.File, "", anything),
 		flag(keyAWSIAM, &p.AWSIAM, "false"),
+		pairs(keyAWSIAMHosts, &p.AWSIAMHosts),
 		secret("postgres.search_url", &p.SearchURL, postgresURL),
 		integer("postgres.pool.max", &p.Pool.Max, "12", 1, 1000),
 		duration("postgres.pool.lifetime", &p.Pool.Lifetime, "30m", time.Second, setting.Day),

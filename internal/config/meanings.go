@@ -117,6 +117,7 @@ func meanings() map[string]string {
 		"postgres.url":                   "Connection URL: `postgres://dedup_app@db:5432/dedup`. With standbys add `?target_session_attrs=read-write`. For TLS use `sslmode`, `sslrootcert`, `sslcert` and `sslkey`; the default mode `prefer` verifies no certificate",
 		"postgres.password_file":         "File containing the password, instead of one in the URL",
 		"postgres.aws_iam":               "Log in with [RDS IAM tokens](stores.md#amazon-rds) instead of a password",
+		"postgres.aws_iam_hosts":         "The RDS endpoint behind each custom host name or tunnel, as `host` or `host:port`: `{db.example.com: hub.c1.eu-west-1.rds.amazonaws.com}`",
 		"postgres.search_url":            "URL of a replica for searches. Defaults to `postgres.url`; its password defaults to `postgres.password_file`",
 		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. `processor.slot: auto` uses one more connection",
 		"postgres.pool.lifetime":         "Maximum age of a connection",
