@@ -44,6 +44,7 @@ type ReviewCounts struct {
 	Gaps         int64         `json:"gaps" doc:"open gaps, whatever the filter; 0 without access to all tenants"`
 	Capped       bool          `json:"capped" doc:"counting stopped at 200,000 items; more match"`
 	Until        Time          `json:"until" doc:"the end of the counted range. Pass it to a dismissal, so that later items stay open"`
+	Forbidden    int64         `json:"forbidden,omitempty" doc:"with groups: counted items that a dismissal would leave open, because the user operates only some of the tenants"`
 	PartnerCount int64         `json:"partnerCount,omitempty" doc:"with groups: the number of partners"`
 	Partners     []ReviewGroup `json:"partners,omitempty" nullable:"false" doc:"with groups: the 50 largest"`
 	Reasons      []ReviewGroup `json:"reasons,omitempty" nullable:"false" doc:"with groups: all, the largest first"`
@@ -68,6 +69,7 @@ type DismissMatchingResponse struct {
 	Dismissed int64 `json:"dismissed" doc:"by this request, at most 1000"`
 	More      bool  `json:"more" doc:"repeat the request to dismiss the rest"`
 	Queued    int64 `json:"queued,omitempty" doc:"in the last response: items that match but stay open, because their release or redrive is queued"`
+	Forbidden int64 `json:"forbidden,omitempty" doc:"in the last response: items that match but stay open, because the user may read their tenants but not operate them"`
 }
 
 // PartnerPeriod counts a partner's held messages in one hour, day or month.

@@ -110,8 +110,15 @@ func (s *server) reviewCounts(ctx context.Context, in *reviewCountsInput) (*revi
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
+	var forbidden int64
+	if in.Groups { // the preview of a dismissal
+		f.Until = c.Until
+		if forbidden, err = s.countForbidden(ctx, f); err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+	}
 	return &reviewCountsOutput{client.ReviewCounts{
-		Drifts: c.Drifts, DeadLetters: c.DeadLetters, Gaps: c.Gaps, Capped: c.Capped, Until: client.Time(c.Until),
+		Drifts: c.Drifts, DeadLetters: c.DeadLetters, Gaps: c.Gaps, Capped: c.Capped, Until: client.Time(c.Until), Forbidden: forbidden,
 		PartnerCount: c.PartnerCount, Partners: groupsOf(c.Partners), Reasons: groupsOf(c.Reasons),
 	}}, nil
 }

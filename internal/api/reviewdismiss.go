@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -44,6 +45,12 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*dismissM
 	if problem != nil {
 		return nil, problem
 	}
+	// Close nothing that the preview has left out, unless the client has no preview.
+	preview, noPreview := q.filter(c.For(auth.RoleRead))
+	previewed := noPreview == nil && slices.Contains(c.Roles, auth.RoleRead)
+	if previewed {
+		d.Filter.Tenants = commonTenants{d.Filter.Tenants, preview.Tenants}
+	}
 	done, err := s.cfg.Console.Reviews.Dismiss(context.WithoutCancel(ctx), d)
 	if err != nil {
 		problem = s.queryProblem(ctx, err)
@@ -53,5 +60,46 @@ func (s *server) dismissMatching(ctx context.Context, in *actionBody) (*dismissM
 	for range done.Count {
 		s.countAction(ActDismiss, nil)
 	}
-	return &dismissMatchingOutput{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More, Queued: done.Queued}}, nil
+	out := &dismissMatchingOutput{client.DismissMatchingResponse{Dismissed: done.Count, More: done.More, Queued: done.Queued}}
+	if previewed && !done.More {
+		if out.Body.Forbidden, err = s.countForbidden(ctx, preview); err != nil {
+			return nil, s.queryProblem(ctx, err)
+		}
+	}
+	return out, nil
+}
+
+// countForbidden counts the open items of a reader's filter in tenants that the reader does not
+// operate. Only a user of the identity provider can have the two roles for different tenants.
+func (s *server) countForbidden(ctx context.Context, f review.Filter) (int64, error) {
+	c := clientOf(ctx)
+	if !slices.Contains(c.Roles, auth.RoleOperate) || c.For(auth.RoleRead).Is(auth.RoleOperate) {
+		return 0, nil
+	}
+	readable, err := s.cfg.Console.Reviews.Counts(ctx, &f, false)
+	if err != nil {
+		return 0, err
+	}
+	f.Tenants = commonTenants{f.Tenants, c.For(auth.RoleOperate)}
+	operable, err := s.cfg.Console.Reviews.Counts(ctx, &f, false)
+	if err != nil {
+		return 0, err
+	}
+	return max(0, readable.Drifts+readable.DeadLetters-operable.Drifts-operable.DeadLetters), nil
+}
+
+// commonTenants is the intersection of two sets of tenants.
+type commonTenants struct{ a, b ledger.Tenants }
+
+func (t commonTenants) MayTenant(tenant string) bool {
+	return t.a.MayTenant(tenant) && t.b.MayTenant(tenant)
+}
+
+func (t commonTenants) AllTenants() bool { return t.a.AllTenants() && t.b.AllTenants() }
+
+func (t commonTenants) OnlyTenant() (string, bool) {
+	if tenant, only := t.a.OnlyTenant(); only && t.b.MayTenant(tenant) {
+		return tenant, true
+	}
+	return "", false
 }

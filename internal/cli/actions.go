@@ -21,6 +21,16 @@ func actionKinds() []string {
 		tenant.hold tenant.release catalog.adopt catalog.forget catalog.repair month.expire release reopen redrive replay dismiss payload`)
 }
 
+// checkKinds refuses a mistyped kind, whose listing would look like a true one.
+func checkKinds(flag string, kinds ...string) error {
+	for _, kind := range kinds {
+		if !slices.Contains(actionKinds(), kind) {
+			return fmt.Errorf("%s %q: write one of %s", flag, kind, strings.Join(actionKinds(), ", "))
+		}
+	}
+	return nil
+}
+
 func newActions(p *program) *cobra.Command {
 	var actor, kind string
 	var except []string
@@ -40,10 +50,12 @@ func newActions(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
-			for _, kind := range except {
-				if !slices.Contains(actionKinds(), kind) {
-					return usage(c, fmt.Errorf("--except %q: write one of %s", kind, strings.Join(actionKinds(), ", ")))
-				}
+			err := checkKinds("--except", except...)
+			if err == nil && kind != "" {
+				err = checkKinds("--kind", kind)
+			}
+			if err != nil {
+				return usage(c, err)
 			}
 			q := url.Values{}
 			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": strings.Join(except, ",")} {

@@ -9,11 +9,14 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestExceptTakesTheDocumentedKinds(t *testing.T) {
+func TestActionsTakesTheDocumentedKinds(t *testing.T) {
 	t.Parallel()
-	o := call{}.run(t, "actions", "--except", "dismiss,paylod")
-	require.Equal(t, 2, o.code)
-	require.Contains(t, o.stderr, `"paylod"`)
+	_, c := startAPI(t)
+	for _, flag := range []string{"--except=dismiss,paylod", "--kind=paylod"} {
+		o := c.run(t, "actions", flag)
+		require.Equal(t, 2, o.code, flag)
+		require.Contains(t, o.stderr, `"paylod"`)
+	}
 
 	page, err := os.ReadFile("../../docs/tables.md")
 	require.NoError(t, err)

@@ -82,7 +82,7 @@ func printDismissals(w io.Writer, items []client.DismissResult) error {
 		if item.Problem != nil {
 			outcome, detail = item.Problem.Code, item.Problem.Detail
 		}
-		t.Row(item.Place, outcome, detail, item.Action)
+		safeRow(t, item.Place, outcome, detail, item.Action)
 	}
 	return t.Flush()
 }
@@ -107,19 +107,23 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 		if err != nil {
 			return fmt.Errorf("stopped after %d items; the same command dismisses the rest: %w", total.Dismissed, err)
 		}
-		if total.Dismissed, total.More, total.Queued = total.Dismissed+done.Dismissed, done.More, done.Queued; total.More {
+		done.Dismissed += total.Dismissed
+		if total = *done; total.More {
 			d.p.progress("dismissed %d of %s", total.Dismissed, describeCounts(counts))
 		}
 	}
-	if total.Dismissed+total.Queued == 0 {
+	if total.Dismissed+total.Queued+total.Forbidden == 0 {
 		c.PrintErrln("no open item matches; dedup review --by partner lists the partners that have some")
 	}
 	err = d.p.printAnswer(total, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "dismissed %d\n", total.Dismissed)
 		return err
 	}, "dismissed", total)
-	if err == nil && total.Queued > 0 {
-		err = fmt.Errorf("matching items left open: %d. Their release or redrive is queued and cannot be taken back; dedup review lists them", total.Queued)
+	if total.Queued > 0 {
+		err = errors.Join(err, fmt.Errorf("matching items left open: %d. Their release or redrive is queued and cannot be taken back; dedup review lists them", total.Queued))
+	}
+	if total.Forbidden > 0 {
+		err = errors.Join(err, fmt.Errorf("matching items left open: %d. You lack the role operate for their tenants; --tenant leaves them out", total.Forbidden))
 	}
 	return err
 }
@@ -132,5 +136,8 @@ func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *cl
 	}, groupColumns, rowsOf(slices.Concat(counts.Reasons, counts.Partners))...)
 	c.PrintErrf("dry run: nothing was changed; %s would be dismissed (partners: %d), except any that are queued to be sent. Add --until %s to leave later ones open\n",
 		describeCounts(counts), counts.PartnerCount, counts.Until)
+	if counts.Forbidden > 0 {
+		c.PrintErrf("%d of them would stay open: you lack the role operate for their tenants\n", counts.Forbidden)
+	}
 	return err
 }

@@ -54,22 +54,27 @@ export function dismissMatching(filter) {
     command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode, until: opened })],
     async send({ common: { reason }, report }) {
       const { until } = await counting;
-      let [total, more, queued] = [0, true, 0];
+      let [total, more, queued, forbidden] = [0, true, 0, 0];
       while (more && report(loading(`${number(total)} dismissed…`))) {
         const done = await post("/v1/review/dismiss", { ...who, status, reasonCode, until, reason });
-        [total, more, queued] = [total + done.dismissed, done.more, done.queued ?? 0];
+        [total, more, queued, forbidden] = [total + done.dismissed, done.more, done.queued ?? 0, done.forbidden ?? 0];
       }
-      return [notice("ok", `Done: ${counted(total, "item")}.`), queued > 0 && notice("warn", `Not dismissed, because a release or redrive is queued: ${counted(queued, "item")}.`)];
+      return [
+        notice("ok", `Done: ${counted(total, "item")}.`),
+        queued > 0 && notice("warn", `Not dismissed, because a release or redrive is queued: ${counted(queued, "item")}.`),
+        forbidden > 0 && notice("warn", `Not dismissed, because you lack the role operate for their tenants: ${counted(forbidden, "item")}.`),
+      ];
     },
   });
 }
 
 /** @param {Api["ReviewCounts"]} counts */
-function preview({ drifts, deadLetters, capped, partners = [], reasons = [], partnerCount = 0 }) {
+function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], reasons = [], partnerCount = 0 }) {
   /** @param {string} name @param {number} count */
   const row = (name, count) => h("li", {}, name, h("span", "count", number(count)));
   return [
     notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), ` of ${counted(partnerCount, "partner")}`),
+    forbidden > 0 && notice("warn", `${number(forbidden)} of them will stay open: you lack the role operate for their tenants.`),
     h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, reasons.map((g) => row(g.summary, g.count))),
     h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${g.tenant})`, g.count))),
   ];
