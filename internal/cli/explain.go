@@ -53,30 +53,24 @@ func (e *explanation) sentences() (all []any) {
 
 // text prints the sentences, then the identifiers.
 func (e *explanation) text(w io.Writer) error {
+	var lines []string
 	if e.Place != nil {
-		for _, words := range e.Place.Words {
-			if _, err := fmt.Fprintln(w, words); err != nil {
-				return err
-			}
-		}
+		lines = slices.Clone(e.Place.Words)
 		if len(e.Items) > 0 {
-			if _, err := fmt.Fprintln(w, "\nWhat happened to its key:"); err != nil {
-				return err
-			}
+			lines = append(lines, "", "What happened to its key:")
 		}
 	}
 	for _, item := range e.Items {
-		if _, err := fmt.Fprintf(w, "%s  %s\n", item.At, item.Words); err != nil {
-			return err
-		}
+		lines = append(lines, item.At.String()+"  "+item.Words)
 	}
 	if e.Next != "" {
-		if _, err := fmt.Fprintf(w, "next copy  %s\n", e.Next); err != nil {
-			return err
-		}
+		lines = append(lines, "next copy  "+e.Next)
 	}
 	for _, field := range e.identifiers() {
-		if _, err := fmt.Fprintf(w, "%-11s%s\n", field[0], field[1]); err != nil {
+		lines = append(lines, fmt.Sprintf("%-11s%s", field[0], field[1]))
+	}
+	for _, line := range lines { // they quote attempts and reasons
+		if _, err := fmt.Fprintln(w, escape([]byte(line), false)); err != nil {
 			return err
 		}
 	}

@@ -47,7 +47,7 @@ func fieldText(f *client.KeyField) string {
 // printKeyed prints one result, with the file name if there are several files.
 func (p *program) printKeyed(k keyResult, several bool) error {
 	if p.output == outputLines {
-		line := json.NewEncoder(p.stdout)
+		line := json.NewEncoder(terminalSafe{p.stdout})
 		line.SetEscapeHTML(false)
 		if err := line.Encode(k); err != nil {
 			return fmt.Errorf("writing the output: %w", err)

@@ -102,7 +102,7 @@ func (p *program) exit(err error) int {
 
 // note writes a line to stderr.
 func (p *program) note(format string, args ...any) {
-	_, _ = fmt.Fprintf(p.stderr, format+"\n", args...)
+	_, _ = fmt.Fprintf(terminalSafe{p.stderr}, format+"\n", args...)
 }
 
 // progress is a note that --quiet leaves out.
@@ -188,7 +188,7 @@ func (p *program) print(data any, text func(io.Writer) error) error {
 			return e.Encode(data)
 		}
 	}
-	if err := write(p.stdout); err != nil {
+	if err := write(terminalSafe{p.stdout}); err != nil {
 		return fmt.Errorf("writing the output: %w", err)
 	}
 	return nil

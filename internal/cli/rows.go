@@ -58,7 +58,7 @@ func (w *rowWriter) write(rows ...any) error {
 }
 
 func (w *rowWriter) lines(rows []any) (err error) {
-	e := json.NewEncoder(w.p.stdout)
+	e := json.NewEncoder(terminalSafe{w.p.stdout})
 	e.SetEscapeHTML(false)
 	for i := 0; i < len(rows) && err == nil; i++ {
 		err = e.Encode(rows[i])
@@ -118,7 +118,8 @@ func member(raw json.RawMessage, path string) string {
 // starts a cell there, whatever the quoting.
 var formulaStart = regexp.MustCompile(`(^|;)([ "]*[-=+@])`)
 
-// noFormula keeps untrusted text from being a formula or a terminal control sequence.
+// noFormula keeps untrusted text from being a formula or a terminal control sequence. The
+// console's format.js has the same rule, and a test compares them.
 func noFormula(text string) string {
 	return formulaStart.ReplaceAllString(escape([]byte(text), false), "$1'$2")
 }

@@ -65,8 +65,24 @@ export const hoursAgo = (hours) => new Date(Date.now() - hours * HOUR).toISOStri
 /** Quotes a word for a POSIX shell. @param {string} w */
 export const shell = (w) => (/^[\w@%+=:,./-]+$/.test(w) ? w : `'${w.replaceAll("'", "'\\''")}'`);
 
-/** Cells that a spreadsheet would run get a leading apostrophe. @param {(string | number | undefined)[][]} rows */
+/** Spells a character that is not printable as Go does, such as \n or \u202e. @param {string} character */
+function spelled(character) {
+  const code = character.codePointAt(0) ?? 0;
+  if (code >= 7 && code <= 13) return `\\${"abtnvfr"[code - 7]}`;
+  const hex = (/** @type {number} */ digits) => code.toString(16).padStart(digits, "0");
+  if (code < 0x80) return `\\x${hex(2)}`;
+  return code <= 0xffff ? `\\u${hex(4)}` : `\\U${hex(8)}`;
+}
+
+/**
+ * Keeps a cell from being a formula, also for a spreadsheet that starts a cell at each semicolon, whatever the quoting.
+ * The commands have the same rule, and a test in internal/cli compares them.
+ * @param {string} text
+ */
+const noFormula = (text) => text.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, spelled).replace(/(^|;)([ "]*[-=+@])/g, "$1'$2");
+
+/** @param {(string | number | undefined)[][]} rows */
 export function csv(rows) {
-  const quote = (/** @type {string} */ text) => `"${(/^\s*[=+\-@]/.test(text) ? "'" : "") + text.replaceAll('"', '""')}"`;
+  const quote = (/** @type {string} */ text) => `"${noFormula(text).replaceAll('"', '""')}"`;
   return rows.map((row) => row.map((cell) => quote(String(cell ?? ""))).join(",") + "\r\n").join("");
 }
