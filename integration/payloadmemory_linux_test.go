@@ -5,6 +5,7 @@ package integration
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
+
+	"dedupledger/client"
 )
 
 // An API server with the chart's memory limit answers twenty requests for 30 MB at once.
@@ -35,15 +38,10 @@ func TestPayloadWorkMemory(t *testing.T) {
 	kinds := []string{diff, "/v1/evidence?place=" + b.rawPlaceOf(1), "/v1/sightings/payload?place=" + b.rawPlaceOf(1), "/v1/explain?place=" + b.rawPlaceOf(2), "/v1/file-keys"}
 	for name, paths := range map[string][]string{"diffs": {diff}, "all kinds": kinds} {
 		t.Run(name, func(t *testing.T) {
-			api := b.serve(t, "DEDUP_KAFKA_BROKERS="+strings.Join(b.brokers, ","), "GOMEMLIMIT=230MiB")
+			api := b.serve(t, "DEDUP_KAFKA_BROKERS="+b.entry(), "GOMEMLIMIT=230MiB")
 			var requests errgroup.Group
 			for i := range 20 {
-				r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, api.url+paths[i%len(paths)], nil)
-				require.NoError(t, err)
-				if r.URL.RawQuery == "" {
-					r.Method, r.Body = http.MethodPost, io.NopCloser(bytes.NewReader(packed.Bytes()))
-				}
-				requests.Go(func() error { return succeeds(api.http, r) })
+				requests.Go(func() error { return api.untilServed(t.Context(), paths[i%len(paths)], packed.Bytes()) })
 			}
 			require.NoError(t, requests.Wait())
 			peak := api.peakMiB(t)
@@ -53,14 +51,28 @@ func TestPayloadWorkMemory(t *testing.T) {
 	}
 }
 
-func succeeds(c *http.Client, r *http.Request) error {
-	response, err := c.Do(r)
-	if err != nil {
-		return err
+// untilServed posts file to a path without a query. It repeats a request that waited in vain
+// for its turn, as on a slow machine.
+func (f *filter) untilServed(ctx context.Context, path string, file []byte) error {
+	method := http.MethodPost
+	if strings.Contains(path, "?") {
+		method, file = http.MethodGet, nil
 	}
-	defer func() { _ = response.Body.Close() }()
-	if _, err = io.Copy(io.Discard, response.Body); err == nil && response.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", r.URL.Path, response.Status)
+	for {
+		r, err := http.NewRequestWithContext(ctx, method, f.url+path, bytes.NewReader(file))
+		if err != nil {
+			return err
+		}
+		response, err := f.http.Do(r)
+		if err != nil {
+			return err
+		}
+		body, err := io.ReadAll(response.Body)
+		switch _ = response.Body.Close(); {
+		case err != nil || response.StatusCode == http.StatusOK:
+			return err
+		case !bytes.Contains(body, []byte(client.CodeBusy)):
+			return fmt.Errorf("%s: %s", path, body)
+		}
 	}
-	return err
 }

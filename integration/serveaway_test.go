@@ -66,7 +66,7 @@ func TestServeWithoutPostgres(t *testing.T) {
 func TestStatusPageOutlastsPostgresWithoutRedis(t *testing.T) {
 	t.Parallel()
 	pg := ownPostgres(t)
-	f := newBundle(t, setup{Postgres: pg}).serve(t, "DEDUP_REDIS_ADDRS=", "DEDUP_KAFKA_BROKERS=")
+	f := newBundle(t, setup{Postgres: pg}).serve(t, "DEDUP_REDIS_ADDRS=", "DEDUP_REDIS_USERNAME=", "DEDUP_REDIS_PASSWORD=", "DEDUP_KAFKA_BROKERS=")
 	f.awaitLog(t, "reverse proxy")
 	require.NoError(t, pg.Stop(t.Context()))
 	f.awaitMetric(t, "dedup_ledger_blocked_seconds", nil, func(s float64) bool { return s > 0 })

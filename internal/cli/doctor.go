@@ -18,8 +18,8 @@ func newDoctor(p *program) *cobra.Command {
 		Use:   "doctor",
 		Short: "diagnose the deployment and suggest fixes",
 		Long: "Checks Kafka, topics, ACLs, PostgreSQL, Redis, clocks, the consumer group, raw partition positions,\n" +
-			"lag, month partitions and cache mismatches. Prints ok, warn or FAIL for each check, with a fix.\n" +
-			"Exits with 1 if a check fails.\n\n" +
+			"lag, month partitions, cache mismatches and the identity provider. Prints ok, warn or FAIL for each\n" +
+			"check, with a fix. Exits with 1 if a check fails.\n\n" +
 			"It changes nothing: its test transactions in Kafka and PostgreSQL are aborted, and its test keys\n" +
 			"in Redis removed. Only a small test object stays in the archive's bucket. You can run it while the\n" +
 			"filter runs, with the filter's credentials.",
