@@ -25,7 +25,7 @@ func (b *bundle) resendDuringRecovery(t *testing.T, f *filter, first, resends []
 	rows := ask[int](t, b, `select count(*) from dedup_ledger`)
 	until(t, "Redis has the entries", func(ctx context.Context) (bool, error) {
 		keys, err := cache.Keys(ctx, b.redisPrefix+"*").Result()
-		return len(withoutPartitions(keys)) >= rows, err
+		return len(keys) >= rows, err
 	})
 	end := b.openTransaction(t, b.duplicates, 0)
 	lose()
@@ -41,8 +41,7 @@ func (b *bundle) resendDuringRecovery(t *testing.T, f *filter, first, resends []
 
 func (b *bundle) startForRestore(t *testing.T, pg *devservices.Postgres) (f *filter, restore func()) {
 	t.Helper()
-	f = b.start(t, 0, oneSession, patientRedis, "DEDUP_LOG_LEVEL=debug")
-	f.awaitLog(t, "needed=false") // the restore itself must bring the lookups back
+	f = b.start(t, 0, oneSession, patientRedis)
 	backup := b.copyData(t, pg)
 	return f, func() { b.putBack(t, pg, backup) }
 }

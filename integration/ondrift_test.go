@@ -89,7 +89,7 @@ func TestCorrectionSurvivesRestore(t *testing.T) {
 	defer cache.Close()
 	until(t, "Redis has the entries", func(ctx context.Context) (bool, error) {
 		keys, err := cache.Keys(ctx, b.redisPrefix+"*").Result()
-		return len(withoutPartitions(keys)) >= 3, err
+		return len(keys) >= 3, err
 	})
 
 	end := b.openTransaction(t, b.duplicates, 0) // it delays the recovery of partition 0

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"net"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,18 +39,11 @@ func redisClient(t *testing.T, addr string) *redis.Client {
 	return c
 }
 
-func listsPartitions(key string) bool { return strings.HasSuffix(key, ":partitions") }
-
-func withoutPartitions(keys []string) []string { return slices.DeleteFunc(keys, listsPartitions) }
-
 // facts are the bundle's keys in Redis and what is left of their lives.
 func (b *bundle) facts(ctx context.Context, c *redis.Client) (map[string]time.Duration, error) {
 	left := map[string]time.Duration{}
 	keys := c.Scan(ctx, 0, b.redisPrefix+"*", 1000).Iterator()
 	for keys.Next(ctx) {
-		if listsPartitions(keys.Val()) {
-			continue
-		}
 		d, err := c.PTTL(ctx, keys.Val()).Result()
 		if err != nil {
 			return nil, err

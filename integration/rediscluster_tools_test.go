@@ -39,7 +39,7 @@ func (c redisCluster) awaitKeys(t *testing.T, n int) {
 		sum := 0
 		for _, node := range c.nodes {
 			keys, err := node.Keys(ctx, "*").Result()
-			if keys = withoutPartitions(keys); len(keys) == 0 {
+			if len(keys) == 0 {
 				return false, err
 			}
 			sum += len(keys)

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"context"
-	"errors"
 	"time"
 )
 
@@ -19,21 +18,6 @@ type CacheLookup interface {
 	// Lookup returns the keys that have an entry, within a bounded time. With an error
 	// the result may be incomplete.
 	Lookup(ctx context.Context, keys []Key) ([]CachedOrigin, error)
-}
-
-// PartitionCache is an optional part of a cache. With it, the filter can tell that PostgreSQL
-// lacks none of the cached records without looking up each.
-type PartitionCache interface {
-	// NotePartitions adds to the set of partitions that may have entries, and returns the set.
-	NotePartitions(ctx context.Context, add []Partition) ([]Partition, error)
-}
-
-// NotePartitions implements PartitionCache.
-func (t *Tiers) NotePartitions(ctx context.Context, add []Partition) ([]Partition, error) {
-	if cache, ok := t.cfg.Hot.(PartitionCache); ok {
-		return cache.NotePartitions(ctx, add)
-	}
-	return nil, errors.ErrUnsupported
 }
 
 // Lookup implements CacheLookup. It finds nothing if the cache has no such method.

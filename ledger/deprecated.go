@@ -1,5 +1,10 @@
 package ledger
 
+import (
+	"context"
+	"errors"
+)
+
 // Fact is the former name of [CacheEntry].
 //
 // Deprecated: Use CacheEntry.
@@ -185,4 +190,23 @@ func (h *HotCaller) Graves() int {
 // Deprecated: Use DroppedTombstones.
 func (h *HotCaller) GravesDropped() int64 {
 	return h.DroppedTombstones()
+}
+
+// PartitionCache is an optional part of a cache that lists the partitions with entries.
+//
+// Deprecated: The filter needs no such list. It looks up every batch with [CacheLookup].
+type PartitionCache interface {
+	// NotePartitions adds to the set of partitions that may have entries, and returns the set.
+	// After an error, the caller must look up its keys.
+	NotePartitions(ctx context.Context, add []Partition) ([]Partition, error)
+}
+
+// NotePartitions returns errors.ErrUnsupported unless the cache keeps such a list.
+//
+// Deprecated: Use [Tiers.Lookup].
+func (t *Tiers) NotePartitions(ctx context.Context, add []Partition) ([]Partition, error) {
+	if cache, ok := t.cfg.Hot.(PartitionCache); ok {
+		return cache.NotePartitions(ctx, add)
+	}
+	return nil, errors.ErrUnsupported
 }

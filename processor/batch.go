@@ -51,7 +51,6 @@ type batch struct {
 	// passed is each partition's part.passed after the poll. A later poll moves that on.
 	passed   map[*part]ledger.Position
 	decoding *decoding // in the background
-	complete string    // the complete server, until a chunk is answered by another
 
 	clock                                  ledger.Clock // from the first answer, so cache entries never outlive their rows
 	polled, decoded, registered, committed time.Time

@@ -1,5 +1,12 @@
 package processor
 
+import (
+	"context"
+
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
 // Again is the former name of [Evaluator].
 //
 // Deprecated: Use [Evaluator].
@@ -34,3 +41,20 @@ type Rights = Privileges
 //
 // Deprecated: Use [Snapshot.State].
 func (p *Snapshot) Stand() PartitionState { return p.State() }
+
+// SyncedLister is an optional part of Positions.
+//
+// Deprecated: The processor does not call it. It looks up every batch in the cache.
+type SyncedLister interface {
+	// SyncedPartitions lists the partitions that have a position. server is the server's ID if
+	// no position awaits a recovery, and otherwise "".
+	SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error)
+}
+
+// VersionedKeyer is an optional part of Keyer.
+//
+// Deprecated: The processor does not call it. It looks up every batch in the cache.
+type VersionedKeyer interface {
+	// Version returns the ledger's key version.
+	Version() msgkey.Version
+}

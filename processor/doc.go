@@ -17,7 +17,6 @@
 //	fencing.go    keeping stale sessions from writing
 //	recovery.go   restoring lost ledger rows from the output topics
 //	cachecheck.go detecting lost rows with the cache (ARCHITECTURE §9)
-//	complete.go   when that is not needed
 //	failure.go    retries and their log lines
 //
 // The package imports no database driver. It reaches the ledger through the

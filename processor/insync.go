@@ -90,7 +90,6 @@ func (s *session) markInSync(ctx context.Context) {
 		return
 	}
 	s.inSyncRetry = time.Time{}
-	s.proc.complete.noteStarted(ps)
 	s.at("positions vouched for")
 	var lost []*part
 	for _, p := range ps {

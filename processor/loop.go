@@ -259,7 +259,7 @@ func (s *session) judge(owned context.Context, b *batch) error {
 	if s.ahead != nil {
 		s.decodeInBackground(owned, s.ahead)
 	}
-	cached := s.lookUpIfNeeded(owned, b)
+	cached := s.startLookup(owned, b)
 	defer cached()
 	if err := s.checkAliases(owned, b, cached); err != nil {
 		return err

@@ -40,7 +40,6 @@ type Processor struct {
 	budget        *fetchbudget.Budget    // shared by sessions and recoveries
 	serverChanges atomic.Int64           // counts changes of server, and failures to read it
 	server        atomic.Pointer[string] // latest PostgreSQL server ID; nil until known
-	complete      completeness
 
 	recoveries chan struct{} // semaphore of size maxRecoveries
 	broadcast  broadcast     // fires when PostgreSQL is available again
@@ -59,7 +58,6 @@ func New(cfg Config) *Processor {
 	cfg.Log = summarizeOutages(cfg.Log, cfg.OutageLogged)
 	p := &Processor{cfg: cfg, names: newNames(), warned: map[string]bool{}, recoveries: make(chan struct{}, maxRecoveries)}
 	p.budget = cmp.Or(cfg.FetchBudget, fetchbudget.New(fetchbudget.Default))
-	p.complete.changed, p.complete.started = make(chan struct{}, 1), map[ledger.Partition]bool{}
 	p.slot.Store(int64(cfg.Slot))
 	for range cfg.Sessions {
 		p.states = append(p.states, &sessionState{})
@@ -95,7 +93,6 @@ func (p *Processor) runSessions(ctx, work context.Context) error {
 	go func() { watch <- p.watch(ctx) }()
 	var watchers sync.WaitGroup
 	watchers.Go(func() { p.watchServer(ctx) })
-	watchers.Go(func() { p.watchComplete(ctx) })
 	err := p.waitAll(g, watch, done)
 	done()
 	watchers.Wait()

@@ -64,9 +64,6 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	if b.clock.Local.IsZero() {
 		b.clock = ledger.Clock{Postgres: a.Now, Local: began}
 	}
-	if a.Server != b.complete {
-		b.complete = ""
-	}
 	for i, p := range parts {
 		p.took(c.Advances[i], a.Seqs[i])
 	}

@@ -44,18 +44,6 @@ var controls = []control{
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
 	{
-		name:    "a batch is not looked up although another server registered it",
-		file:    "processor/register.go",
-		changes: []change{{`a.Server != b.complete {`, `false {`}},
-		in:      unit, test: "TestBatchIsLookedUpUnlessACompleteServerRegisteredIt", says: `replaced meanwhile`,
-	},
-	{
-		name:    "a server counts as complete although it lost a position",
-		file:    "processor/complete.go",
-		changes: []change{{`len(cached) != len(stored)`, `len(cached) < len(stored)`}},
-		in:      unit, test: "TestServerIsCompleteOnlyWithEveryCachedPartition", says: `Should be empty`,
-	},
-	{
 		name:    "buffered records outlive a pause and a seek",
 		file:    "processor/fair.go",
 		changes: []change{{`return r.topicPartition == w })`, `return false })`}},

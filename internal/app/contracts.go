@@ -1,6 +1,7 @@
 package app
 
 import (
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
@@ -12,8 +13,19 @@ import (
 var (
 	_ processor.ScopeLocks     = (*cold.Ledger)(nil)
 	_ processor.PositionLister = (*cold.Ledger)(nil)
+	_ processor.RuleHistory    = rules.Keyer{}
 	_ ledger.CacheLookup       = (*ledger.Tiers)(nil)
 	_ ledger.CacheLookup       = (*hot.Hot)(nil)
 	_ ledger.LiveReader        = (*hot.Hot)(nil)
 	_ ledger.AttemptCache      = (*hot.Hot)(nil)
+)
+
+// Released programs may still make these assertions.
+//
+//nolint:staticcheck // deprecated, but promised
+var (
+	_ processor.VersionedKeyer = rules.Keyer{}
+	_ processor.SyncedLister   = (*cold.Ledger)(nil)
+	_ ledger.PartitionCache    = (*ledger.Tiers)(nil)
+	_ ledger.PartitionCache    = (*hot.Hot)(nil)
 )

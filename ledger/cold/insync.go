@@ -33,6 +33,8 @@ from this, dedup_position p`
 
 // SyncedPartitions lists the partitions that have a position. server is the server's ID if all
 // are in sync with Kafka, and otherwise "".
+//
+// Deprecated: The filter does not need the list. Use [Ledger.Server] for the ID.
 func (l *Ledger) SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error) {
 	var topic uuid.UUID
 	var partition int32
