@@ -108,6 +108,7 @@ func (s *session) turn(stop, work context.Context) error {
 	s.wake()
 	s.resumeUnlocked(work)
 	s.resumeDecodable(work)
+	starting := len(s.waiting()) > 0
 	if err := s.resolveStarts(work); err != nil {
 		s.postpone(err)
 		if err := fatalOnly(err); err != nil {
@@ -120,6 +121,9 @@ func (s *session) turn(stop, work context.Context) error {
 	s.verifyBlocked(work)
 	s.saveBlocked(work)
 	s.markInSync(work)
+	if starting { // in a backlog, the next turn is seconds away
+		s.state.note(s.parts, s.joined)
+	}
 	b, err := s.poll(stop)
 	if err != nil {
 		return err
