@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"fmt"
+	"math/bits"
 	"strconv"
 	"strings"
 	"testing"
@@ -82,4 +84,33 @@ func TestRunOfRejectedRecords(t *testing.T) {
 			b.checkStopped(t)
 		})
 	}
+}
+
+// These records are so near the limit that only the broker can judge them, so each is found by
+// halving. The other partitions must not be committed in batches as small as the halves.
+func TestHalvingLeavesOtherPartitionsFullBatches(t *testing.T) {
+	t.Parallel()
+	const limit, perPartition, refused = 100_000, 3000, 6
+	b := newBundle(t, setup{Partitions: 3})
+	b.setMaxMessageBytes(t, b.clean[0], limit)
+	nearLimit := append(noise(limit*104/100), make([]byte, limit)...)
+	var messages []message
+	for p := range int32(3) {
+		for i := range perPartition {
+			m := keyed(fmt.Sprintf("tenant%d:rest", p), strconv.Itoa(i), []byte("x"))
+			if i%1500 == 700 {
+				m = keyed(fmt.Sprintf("tenant%d:rest", p), strconv.Itoa(i), nearLimit)
+				m.Want.Code = "output.rejected"
+			}
+			messages = append(messages, sentTo(0, p, m))
+		}
+	}
+	b.produce(t, messages...)
+	f := b.start(t, 0, oneSession)
+	b.check(t)
+	require.Equal(t, map[string]int{"NEW": len(messages) - refused, "INVALID": refused}, b.statuses(t))
+	batches, err := f.metric(t.Context(), "dedup_batch_records_count")
+	require.NoError(t, err)
+	t.Logf("%.0f batches", batches)
+	require.Less(t, batches, float64(refused*2*bits.Len(uint(len(messages)))), "a halving commits one batch and aborts one")
 }

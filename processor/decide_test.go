@@ -64,31 +64,6 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestNarrowing(t *testing.T) {
-	t.Parallel()
-	p, q := &part{}, &part{}
-	items := func(p *part, offsets ...int64) []item {
-		var is []item
-		for _, o := range offsets {
-			is = append(is, item{part: p, reg: &ledger.Registration{Origin: ledger.Origin{Offset: o}}})
-		}
-		return is
-	}
-	var n narrowing
-	require.Equal(t, 2000, n.limit(2000))
-	n.failed(&batch{items: append(items(p, 0, 1, 2), items(q, 5)...)})
-	require.Equal(t, 2, n.limit(2000))
-	n.committed(&batch{items: items(p, 0, 1)})
-	require.Equal(t, 2, n.limit(2000), "the fault may still lie ahead")
-	n.failed(&batch{items: items(p, 2)})
-	require.Equal(t, 1, n.limit(2000))
-	n.committed(&batch{items: items(p, 2)})
-	require.Equal(t, 2000, n.limit(2000), "all of the suspected stretch has passed")
-	n.failed(&batch{items: items(q, 5, 6)})
-	n.forget(q)
-	require.Equal(t, 2000, n.limit(2000), "a partition that went elsewhere holds nobody up")
-}
-
 func TestOmits(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -56,13 +56,16 @@ func (q *buffer) size(limits batchLimits) (weights map[topicPartition]int, weigh
 }
 
 // take moves each partition's share to f. A share is never too small for one record.
-func (q *buffer) take(f *fetched, limits batchLimits) {
+func (q *buffer) take(f *fetched, limits batchLimits, narrow *narrowing) {
 	weights, _, _ := q.size(limits)
+	if n := narrow.choose(weights); n > 0 {
+		limits = batchLimits{total: n, each: n}
+	}
 	each, left, taken := limits.share(weights), limits.total, map[topicPartition]int{}
 	var rest []fetchedRun
 	for _, run := range q.runs {
 		w, n := run.topicPartition, len(run.records)
-		if room := min(each-taken[w], left); room <= 0 {
+		if room := min(each-taken[w], left); room <= 0 || weights[w] == 0 {
 			n = 0
 		} else if weight := limits.weight(run); weight > room {
 			n = max(1, n*room/weight)
@@ -110,8 +113,8 @@ func (s batchLimits) share(weights map[topicPartition]int) int {
 	return s.each
 }
 
-// pollFairly is poll for a backlog.
-func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes int64, idle, batchWait time.Duration) *fetched {
+// pollFairly is poll for a backlog, and for the search for a rejected record.
+func (c *client) pollFairly(ctx context.Context, limits batchLimits, narrow *narrowing, maxBytes int64, idle, batchWait time.Duration) *fetched {
 	f, until := &fetched{}, time.Now().Add(batchWait)
 	for polls := 0; !f.closed; polls++ {
 		_, weight, bytes := c.buffer.size(limits)
@@ -134,7 +137,7 @@ func (c *client) pollFairly(ctx context.Context, limits batchLimits, maxBytes in
 			break
 		}
 	}
-	c.buffer.take(f, limits)
+	c.buffer.take(f, limits, narrow)
 	c.throttle(limits)
 	c.notePoll(f, false)
 	return f

@@ -45,7 +45,7 @@ func TestBufferKeepsOrderAndLimits(t *testing.T) {
 		}
 		var f fetched
 		limits, before := batchLimits{total: 1 + rng.IntN(20), each: 1 + rng.IntN(10), recordBytes: rng.Int64N(3)}, takenTo
-		q.take(&f, limits)
+		q.take(&f, limits, &narrowing{})
 		require.LessOrEqual(t, f.records, limits.total)
 		require.Equal(t, len(q.runs) > 0, f.backlog)
 		for _, run := range f.runs {
@@ -66,7 +66,7 @@ func TestLargeRecordsCountAsSeveral(t *testing.T) {
 	for size, want := range map[int]int{usualRecord / 2: shortRun, 100 * usualRecord: shortRun / 100, 1000 * usualRecord: 1} {
 		run := fetchedRun{records: slices.Repeat([]*kgo.Record{{Value: make([]byte, size)}}, 1000), bytes: int64(1000 * size)}
 		q, f := buffer{runs: []fetchedRun{run}}, &fetched{}
-		q.take(f, batchSize(0, 1, 0))
+		q.take(f, batchSize(0, 1, 0), &narrowing{})
 		require.Equal(t, want, f.records, size)
 	}
 }

@@ -24,55 +24,6 @@ type rejection struct {
 	reference bool // dead-letter rejected it too: drop the value and use the current time
 }
 
-// narrowing bisects a batch to find the record that made a broker reject it. The
-// records are fetched again and committed in order, in smaller transactions, until
-// the failed range is done.
-type narrowing struct {
-	size     int
-	suspects map[*part]ledger.Position // end of the failed range
-	// rejectedAt is when a broker last rejected a batch; zero once caught up.
-	rejectedAt time.Time
-}
-
-// limit is how many records the next poll may take.
-func (n *narrowing) limit(full int) int {
-	if n.size == 0 {
-		return full
-	}
-	return min(n.size, full)
-}
-
-// failed narrows to half of a batch that was refused.
-func (n *narrowing) failed(b *batch) {
-	n.size = max(1, len(b.items)/2)
-	n.suspects, n.rejectedAt = b.ends(), time.Now()
-}
-
-// committed restores the full batch size once the failed range is committed.
-func (n *narrowing) committed(b *batch) {
-	if n.rejectedAt.IsZero() {
-		return
-	}
-	caughtUp := true
-	for p, end := range b.ends() {
-		caughtUp = caughtUp && end.Offset+1 >= p.logEnd // a transaction marker may follow
-		if suspect, ok := n.suspects[p]; ok && !end.Less(suspect) {
-			n.forget(p)
-		}
-	}
-	if caughtUp && n.size == 0 {
-		n.rejectedAt = time.Time{}
-	}
-}
-
-// forget removes a partition from the search.
-func (n *narrowing) forget(p *part) {
-	delete(n.suspects, p)
-	if len(n.suspects) == 0 {
-		n.size = 0
-	}
-}
-
 // isolate handles a transaction that failed because of a record. The batch is then
 // redelivered.
 func (s *session) isolate(ctx context.Context, b *batch, cause error) error {
