@@ -114,7 +114,7 @@ type Config struct {
 	PayloadCopies int64 // how many SEEN, and how many DRIFT, copies per row keep their payload
 	BatchRecords  int   // 0 follows the load
 	ChunkRecords  int   // likewise
-	Parallel      int   // chunks that a session may register at once; 0 means 1
+	Parallel      int   // cores that a session decodes with; above 1, it also judges a batch while another commits
 	BatchWait     time.Duration
 	StallExit     time.Duration
 	ShutdownGrace time.Duration

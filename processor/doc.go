@@ -8,7 +8,6 @@
 //	processor.go  session supervision and the watchdog
 //	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §4)
 //	fair.go       dividing a backlog's batches among the partitions
-//	chunks.go     registering independent chunks at once
 //	commit.go     a batch's transaction and its outcome
 //	overlap.go    judging and decoding the next batches meanwhile
 //	session.go    the Kafka client and its transactions

@@ -120,7 +120,7 @@ func (s *session) screenOnce(ctx context.Context, b *batch) (rejected bool, err 
 		it := &b.items[i]
 		if _, stale := s.rejected[it.res.Entry.Origin]; stale && it.verdict != ledger.Invalid {
 			// Its original was just rejected, so it may be NEW now.
-			if err := s.registerChunks(ctx, b, []chunk{{from: i, to: i + 1}}); err != nil {
+			if err := s.registerChunk(ctx, b, i, i+1); err != nil {
 				return false, err
 			}
 			s.decide(b.items[i : i+1])

@@ -51,10 +51,6 @@ type session struct {
 	live     time.Time // when a partition without a backlog last had records
 	livePart *part     // that partition
 
-	// registering guards the session and its partitions while chunks are registered. It is
-	// released only to wait for the ledger.
-	registering sync.Mutex
-
 	joined bool // the first assignment has arrived
 
 	backgroundCtx context.Context //nolint:containedctx // bounds the goroutines that this session starts

@@ -1,6 +1,8 @@
 package processor
 
 import (
+	"context"
+	"errors"
 	"strings"
 	"testing"
 
@@ -45,4 +47,33 @@ func TestAttemptOf(t *testing.T) {
 		require.Equal(t, want, got, "%.20q", value)
 	}
 	require.Empty(t, attemptOf(topics.Input{}, nil))
+}
+
+// failsFirst is a Registrar that fails its first chunk, and counts them all.
+type failsFirst struct {
+	Registrar
+
+	chunks int
+}
+
+var errFirstChunk = errors.New("unavailable")
+
+func (r *failsFirst) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
+	if r.chunks++; r.chunks == 1 {
+		return nil, errFirstChunk
+	}
+	return &ledger.Answer{Seqs: make([]int64, len(c.Advances))}, nil
+}
+
+func TestNoChunkFollowsAFailedOne(t *testing.T) {
+	t.Parallel()
+	b, p, registrar := &batch{}, &part{}, &failsFirst{}
+	b.reset(4)
+	for range 4 {
+		b.add(p, &kgo.Record{})
+	}
+	s := &session{cfg: &Config{ChunkRecords: 2, Ledger: Ledger{Registrar: registrar}}}
+	err := s.register(t.Context(), b)
+	require.Equal(t, 1, registrar.chunks, "a partition's later records were registered without the earlier ones")
+	require.ErrorIs(t, err, errFirstChunk)
 }

@@ -81,7 +81,7 @@ func (l *lane) start(slot int) *process {
 			kgo.RetryBackoffFn(func(tries int) time.Duration { return min(5*time.Millisecond<<min(tries, 10), 500*time.Millisecond) }),
 		},
 	}
-	if l.rng.IntN(2) == 0 { // chunks at once, and batches so small that they overlap
+	if l.rng.IntN(2) == 0 { // batches so small that they overlap
 		cfg.Parallel, cfg.BatchRecords = 4, []int{2, chunkRecords + 2, 40}[l.rng.IntN(3)]
 	}
 	if !attach(&cfg, p.step) {

@@ -50,15 +50,9 @@ var controls = []control{
 		in:      unit, test: "TestLiveRecordsOvertakeABacklog", says: `outputs did not come`,
 	},
 	{
-		name:    "chunks of one scope are registered at once",
-		file:    "processor/chunks.go",
-		changes: []change{{`byScope[scope] = n`, `delete(byScope, scope)`}},
-		in:      unit, test: "TestChunksKeepThePollOrderOfEachPartitionAndScope", says: `Should be true`,
-	},
-	{
 		name:    "a chunk is registered after an earlier one of its partition failed",
-		file:    "processor/chunks.go",
-		changes: []change{{`for r.err == nil && slices.Contains`, `for slices.Contains`}},
+		file:    "processor/register.go",
+		changes: []change{{"from, to); err != nil {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to", "from, to); err != nil && to == len(b.items) {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to"}},
 		in:      unit, test: "TestNoChunkFollowsAFailedOne", says: `without the earlier ones`,
 	},
 	{

@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/internal/monitor"
@@ -93,7 +92,7 @@ func (a *app) processorConfig() processor.Config {
 		Static: c.Processor.StaticMembership, Rebalance: c.Kafka.RebalanceTimeout, Transaction: c.Kafka.TransactionTimeout,
 		Session: c.Kafka.SessionTimeout, FetchMax: c.Kafka.FetchMax, FetchBudget: a.fetchBudget, Compression: c.Kafka.Compression,
 		MaxRecord: c.Topics.MaxRecordBytes, PayloadCopies: int64(c.Duplicates.PayloadCopies), BatchRecords: c.Processor.BatchRecords, ChunkRecords: c.Processor.ChunkRecords,
-		Parallel: parallelChunks(c), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
+		Parallel: max(1, filterCores/c.Sessions()), BatchWait: c.Processor.BatchWait, StallExit: c.Processor.StallExit, ShutdownGrace: c.Processor.ShutdownGrace,
 		Counters: a.verdicts, Router: e.Router, Input: e.Input, Keyer: e.Keyer, Values: e.Values, OnBatch: a.trace.Batch, Fix: doctor.Fix,
 		Ledger: processor.Ledger{
 			ID: a.cold.ID(), Registrar: registrar{a.tiers, a.cold}, Positions: a.cold, Rights: a.cold, Memory: a.tiers,
@@ -103,10 +102,8 @@ func (a *app) processorConfig() processor.Config {
 	}
 }
 
-// parallelChunks shares four statements among the sessions, and leaves two connections for other work.
-func parallelChunks(c *config.Config) int {
-	return max(1, min(4, c.Postgres.Pool.Max-2)/c.Sessions())
-}
+// filterCores are shared among the sessions. More than two sessions keep them busy with one batch each.
+const filterCores = 4
 
 // logStop logs when ctx ends, since the current batch may take the whole grace
 // period. The returned function waits for that line.

@@ -259,14 +259,11 @@ func (c *Config) Router() (*topics.Router, error) {
 	return r.WithFixedScopes(slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic), c.Topics.Scopes)
 }
 
-// Sessions returns the number of client sessions. One commits the fewest transactions. With fixed
-// scopes a second one pays: a topic's chunks all need one lock, and it queues the next for it.
+// Sessions returns the number of client sessions. With two, one uses PostgreSQL while the other
+// polls or produces. Each needs a connection, and other work needs two.
 func (c *Config) Sessions() int {
-	switch {
-	case c.Processor.Sessions > 0:
+	if c.Processor.Sessions > 0 {
 		return c.Processor.Sessions
-	case slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic):
-		return 2
 	}
-	return 1
+	return max(1, min(2, c.Postgres.Pool.Max-2))
 }

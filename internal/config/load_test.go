@@ -311,12 +311,12 @@ func TestSearchURL(t *testing.T) {
 	require.Equal(t, "postgres://dedup_read:own@replica/dedup", url.Reveal())
 }
 
-func TestSessionsFollowTheScopeUnlessSet(t *testing.T) {
+func TestSessionsFollowThePoolUnlessSet(t *testing.T) {
 	t.Parallel()
 	c := config.Default()
-	require.Equal(t, 1, c.Sessions())
-	c.Topics.ScopeFrom = []string{"topic"}
 	require.Equal(t, 2, c.Sessions())
-	c.Processor.Sessions = 1
+	c.Postgres.Pool.Max = 3
 	require.Equal(t, 1, c.Sessions())
+	c.Processor.Sessions = 4
+	require.Equal(t, 4, c.Sessions())
 }

@@ -84,7 +84,7 @@ func meanings() map[string]string {
 		"schema_registry.tls.key_file":  "Private key of the client certificate",
 
 		"processor.enabled":           "`false` makes `dedup run` act as `dedup serve`: API and console, without the filter",
-		"processor.sessions":          "Kafka client sessions per process, up to 64. `0`: one, or two with `topics.scope_from: [topic]`. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle",
+		"processor.sessions":          "Kafka client sessions per process, up to 64. `0`: two, or one if `postgres.pool.max` is 3. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle",
 		"processor.slot":              "Unique process number in transactional and static member IDs, `<group>-<slot>-<i>`. `auto` takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or `$ordinal` for a StatefulSet's host name suffix (`dedup-7` is 7). `auto` is rejected behind PgBouncer in transaction mode ([operations](operations.md#several-processes))",
 		"processor.static_membership": "Keep partitions across a restart. If `false`, every stop leaves the group ([deploy](deploy.md#scale-in-scale-out-restart))",
 		"processor.batch_records":     "Maximum records per Kafka transaction, up to 10000. `0`: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB",
