@@ -11,7 +11,10 @@ import (
 )
 
 const (
-	lockWait    = 500 * time.Millisecond // how long a locked scope may delay a whole batch
+	// How long a locked scope may delay a whole batch; see lockWaitAfter.
+	minLockWait = 500 * time.Millisecond
+	maxLockWait = 8 * time.Second
+
 	lockRecheck = 250 * time.Millisecond
 	lockRetry   = time.Minute // a waiting partition is retried, and logged, this often
 )
@@ -31,6 +34,19 @@ var errScopeLocked = errors.New("a ledger scope is locked")
 type lockedScopes struct {
 	holders map[string]string
 	checked time.Time
+	took    time.Duration // the session's last statement, with its wait for locks
+}
+
+// lockWaitAfter returns at least twice the time that the last statement took. Where commits are
+// slow, as with a distant standby, each session holds a busy scope's lock that long, and a fixed
+// wait would make the others drop batch after batch. The ledger prepares a statement for each
+// value, so there are few.
+func lockWaitAfter(took time.Duration) time.Duration {
+	wait := minLockWait
+	for wait < 2*took && wait < maxLockWait {
+		wait *= 2
+	}
+	return wait
 }
 
 // sendUnlessLocked registers a chunk of b. If one of its scopes stays locked, it
@@ -43,14 +59,15 @@ func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chun
 	if s.pauseLocked(b) {
 		return nil, errScopeLocked
 	}
-	c.LockWait = lockWait
+	c.LockWait = lockWaitAfter(s.locked.took)
+	defer func(began time.Time) { s.locked.took = time.Since(began) }(time.Now())
 	a, err := s.cfg.Ledger.Registrar.Register(ctx, c)
 	if !errors.Is(err, ledger.ErrLocked) {
 		return a, err
 	}
 	if holders, err := locks.LockedScopes(ctx, ledgerScopes(c)); err == nil && len(holders) > 0 {
 		maps.Copy(holders, s.locked.holders)
-		s.locked = lockedScopes{holders, time.Now()}
+		s.locked.holders, s.locked.checked = holders, time.Now()
 		s.pauseLocked(b)
 		return nil, errScopeLocked
 	}
