@@ -9,8 +9,7 @@ import (
 
 // A fetch response has thousands of records of each partition with a backlog, and the client
 // fetches again only once all are polled. So the session polls whole responses, buffers them, and
-// gives each partition an equal share of a batch. Live records then overtake a backlog, and a
-// batch has chunks that can be registered at once.
+// gives each partition an equal share of a batch. Live records then overtake a backlog.
 const (
 	// A partition with more than its share is paused while this many records are buffered (see
 	// batchLimits.weight). Once resumed, it waits for the pending fetch of the other partitions,

@@ -24,38 +24,43 @@ const (
 	finalListTimeout = 2 * time.Second // limit for listing output end offsets at shutdown
 )
 
-// session is one loop with its own client, group member and transactional id.
+// session is one loop with its own client, group member and transactional ID. Only the loop's
+// goroutine touches a field, unless its comment names another.
 type session struct {
-	proc  *Processor
-	cfg   *Config
-	m     *metrics
-	state *sessionState
-	log   *slog.Logger
-	index int
+	// These never change, and any goroutine may use them.
+	proc      *Processor
+	cfg       *Config
+	m         *metrics
+	state     *sessionState // has its own lock
+	log       *slog.Logger
+	index     int
+	kafka     *client             // see its fields
+	recovered chan recoveryResult // from the recoveries to the loop
 
-	kafka  *client
+	backgroundCtx context.Context //nolint:containedctx // bounds the goroutines that the loop starts
+	background    sync.WaitGroup
+
 	layout *topics.Layout
-	routes map[string]*topics.Route   // by raw topic
+	routes map[string]*topics.Route   // by raw topic; the decoders read it, so it changes only between batches
 	build  map[string]*topics.Builder // by raw topic
 	ids    map[string]ledger.TopicID  // the topic IDs that this client consumes
 	parts  map[topicPartition]*part
-	arena  topics.Arena // holds the outputs of one batch
-
-	batches             [inFlight]batch // only the first is used without a backlog
-	committing          *transaction    // in the background; nil between turns
-	ahead               *batch          // polled behind the one that is judged; nil between turns
-	overlapSince        time.Time
-	serverChangesAtTurn int64
-
-	decoders []decoder
-	live     time.Time // when a partition without a backlog last had records
-	livePart *part     // that partition
-
 	joined bool // the first assignment has arrived
 
-	backgroundCtx context.Context //nolint:containedctx // bounds the goroutines that this session starts
-	background    sync.WaitGroup
-	recovered     chan recoveryResult
+	// The commit's goroutine owns the transaction, its batch and the arena until it closes
+	// committing.ended.
+	committing *transaction    // nil between turns
+	batches    [inFlight]batch // only the first is used without a backlog
+	arena      topics.Arena    // holds the outputs of one batch
+
+	// The goroutines that decode a batch own it and the decoders until awaitDecoding returns.
+	ahead    *batch // polled behind the one that is judged; nil between turns
+	decoders []decoder
+
+	overlapSince        time.Time
+	serverChangesAtTurn int64
+	live                time.Time // when a partition without a backlog last had records
+	livePart            *part     // that partition
 
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed
 	narrow   narrowing

@@ -9,6 +9,8 @@ import (
 
 // In a backlog, a session has three batches in flight: one commits, the next is judged,
 // and a third is decoded. If any step fails, every batch that is not committed is dropped.
+// The third matters where one partition has the backlog, so that no other session fills
+// PostgreSQL's idle time.
 const inFlight = 3
 
 const (
@@ -44,12 +46,19 @@ func (s *session) processAll(stop, work context.Context, b *batch) error {
 	}
 }
 
-// mayPollBehind reports whether another batch may be polled before b has committed. With more
-// than two sessions Parallel is 1, and they overlap each other instead. All batches must fit in
-// the memory of one.
+// mayPollBehind reports whether another batch may be polled before b has committed.
 func (s *session) mayPollBehind(stop context.Context, b *batch) bool {
-	return s.cfg.Parallel > 1 && b.backlog && b.bytes <= s.kafka.budget.Share()/inFlight &&
-		s.narrow.rejectedAt.IsZero() && stop.Err() == nil && !s.turnIsDue()
+	switch {
+	case s.cfg.Parallel <= 1: // many sessions overlap each other instead
+		return false
+	case !b.backlog: // no record waits
+		return false
+	case b.bytes > s.kafka.budget.Share()/inFlight: // the batches would not fit in the session's memory
+		return false
+	case !s.narrow.rejectedAt.IsZero(): // this commit may well fail
+		return false
+	}
+	return stop.Err() == nil && !s.turnIsDue()
 }
 
 // turnIsDue reports whether the loop has other work than batches.
@@ -82,7 +91,8 @@ func (s *session) nextBatch(stop context.Context) (b *batch, err error) {
 		b, err = s.pollBehind(stop, s.committing.b, overlapPoll)
 	}
 	// Where batches follow the load, live traffic should not wait for a third.
-	if b != nil && (s.cfg.BatchRecords > 0 || time.Since(s.live) >= liveFor) && s.mayPollBehind(stop, b) {
+	liveTraffic := s.cfg.BatchRecords == 0 && time.Since(s.live) < liveFor
+	if b != nil && !liveTraffic && s.mayPollBehind(stop, b) {
 		s.ahead, err = s.pollBehind(stop, b, time.Millisecond)
 	}
 	return b, err

@@ -30,8 +30,9 @@ func (p phase) String() string {
 	return [...]string{"none", "pending", "learning", "held", "running"}[p]
 }
 
-// part is a session's state for one raw partition. Only the session's goroutine
-// uses it; client callbacks queue events instead.
+// part is a session's state for one raw partition. Only the session's loop touches it:
+// client callbacks queue events, a recovery works on a copy, and the decoders and a commit in the
+// background use a *part only as a map key.
 type part struct {
 	topicPartition
 	id    ledger.Partition

@@ -21,26 +21,31 @@ import (
 
 // client is a session's Kafka client and the events queued by its callbacks.
 type client struct {
+	// Any goroutine may use these.
 	faultPoints
-	gts         *kgo.GroupTransactSession
-	adm         *kadm.Client
-	abort       func()        // fails the requests in flight
-	instance    *string       // nil unless membership is static
-	deliver     time.Duration // timeout for producing a batch
-	produced    time.Time     // when the last transaction finished producing
-	polled      time.Time     // when the last batch was polled
-	lastRecords int           // how many records it had
-	behind      bool          // it left records at the broker or in buffer
-	quiet       bool          // it was small and left nothing behind
-	commitTime  time.Duration // how long the last transaction took to end
-	offsets     int           // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
+	gts      *kgo.GroupTransactSession
+	adm      *kadm.Client
+	abort    func()        // fails the requests in flight
+	instance *string       // nil unless membership is static
+	deliver  time.Duration // timeout for producing a batch
+	late     laterequest.Guard
+	budget   *fetchbudget.Budget
+	codec    kgo.Compressor // nil without compression
 
-	buffer buffer
-	late   laterequest.Guard
-	budget *fetchbudget.Budget
-	codec  kgo.Compressor         // nil without compression
-	limits map[string]topicLimits // of output topics; read after a rejection
+	// Only the session's loop touches these.
+	buffer      buffer
+	polled      time.Time // when the last batch was polled
+	lastRecords int       // how many records it had
+	behind      bool      // it left records at the broker or in buffer
+	quiet       bool      // it was small and left nothing behind
+	offsets     int       // partition count of __consumer_offsets; 0 if not fetched, -1 if denied
 
+	// A commit in the background owns these. It sets commitTime only after the loop's poll.
+	produced   time.Time              // when the last transaction finished producing
+	commitTime time.Duration          // how long it took to end
+	limits     map[string]topicLimits // of output topics; read after a rejection
+
+	// franz-go's callbacks share the rest with the loop.
 	mu     sync.Mutex
 	events []event                 // in arrival order
 	dirty  bool                    // a revoke or loss would make the next End abort
