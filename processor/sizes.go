@@ -11,7 +11,8 @@ import (
 // less per record, but whoever else wants the session or the scope lock waits for them.
 const (
 	shortBatch = 2000
-	longBatch  = 10_000 // for all sessions of a process together
+	longBatch  = 10_000
+	allBatches = 16_000 // one of each session together, to bound the memory
 	shortRun   = 500    // of one partition
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
@@ -49,7 +50,7 @@ func batchSize(configured, sessions int, sinceLive time.Duration) batchLimits {
 	case sinceLive < liveFor:
 		return batchLimits{shortBatch, shortRun, usualRecord}
 	}
-	n := max(shortBatch, longBatch/sessions)
+	n := max(shortBatch, min(longBatch, allBatches/sessions))
 	return batchLimits{n, n, usualRecord}
 }
 
