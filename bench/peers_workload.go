@@ -30,6 +30,7 @@ type workload struct {
 	resends int64 // in every ten records
 	scopes  int64
 	topics  int32 // that share the partitions, each with all scopes; 0 means one
+	spread  bool  // each scope is on every partition, instead of that of its record key
 	extract bool  // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
 	alone   bool    // only builds of the filter run
@@ -42,6 +43,7 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: baseWorkload, records: base, size: valueSize, resends: 1, scopes: scopes},
 		{name: killWorkload, records: kill, size: valueSize, resends: 1, scopes: scopes, kills: 3},
 		{name: "hub", records: base, size: valueSize, resends: 1, scopes: 24, topics: 2},
+		{name: "spread", records: other, size: valueSize, resends: 1, scopes: 24, topics: 2, spread: true, alone: true},
 		{name: "edifact", records: other, size: 2048, resends: 1, scopes: scopes, extract: true},
 		{name: "resends", records: other, size: valueSize, resends: 9, scopes: scopes},
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
@@ -59,6 +61,9 @@ func (w workload) String() string {
 	}
 	if w.topics > 1 {
 		spread += fmt.Sprintf(", each on %d topics", w.topics)
+	}
+	if w.spread {
+		spread += " and all their partitions"
 	}
 	if w.extract {
 		key = "key extracted from EDIFACT"
@@ -100,7 +105,7 @@ func (w workload) numbers() iter.Seq[int64] {
 	}
 }
 
-// record builds message n, partitioned by its scope.
+// record builds message n. Its record key is its scope.
 func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	if w.format != "" {
 		return w.order(n)
@@ -111,6 +116,9 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 		r.Key = fmt.Appendf(nil, "tenant%d:edifact", n%w.scopes)
 	}
 	r.Partition = topics.Partition(r.Key, 0, 0, w.partitions())
+	if w.spread {
+		r.Partition = int32(n / w.scopes % int64(w.partitions())) //nolint:gosec // below the partition count
+	}
 	if !w.extract {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: fmt.Appendf(nil, "order-%013d", n)}}
 	}
