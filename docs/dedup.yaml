@@ -89,7 +89,7 @@ schema_registry:
     key_file: ""                          # Private key of the client certificate
 processor:
   enabled: true                           # false makes dedup run act as dedup serve: API and console, without the filter
-  sessions: 0                             # Kafka client sessions per process, up to 64. 0: one, or two with topics.scope_from: [topic]. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle
+  sessions: 0                             # Kafka client sessions per process, up to 64. 0: two, or one if postgres.pool.max is 3. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle
   slot: auto                              # Unique process number in transactional and static member IDs, <group>-<slot>-<i>. auto takes the lowest free one with an advisory lock. Otherwise 0 to 9999, or $ordinal for a StatefulSet's host name suffix (dedup-7 is 7). auto is rejected behind PgBouncer in transaction mode
   static_membership: true                 # Keep partitions across a restart. If false, every stop leaves the group
   batch_records: 0                        # Maximum records per Kafka transaction, up to 10000. 0: 2000 beside live traffic, and up to 10000 for a backlog, or fewer if they exceed 1 KiB
