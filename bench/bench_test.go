@@ -17,6 +17,14 @@ import (
 	"dedupledger/topics"
 )
 
+func TestLargeLedgerGetsWhatDoctorAsksFor(t *testing.T) {
+	t.Parallel()
+	settings := func(o options) []string { return (&stage{o: &o}).postgresMemory()[:2] }
+	require.Equal(t, []string{"shared_buffers=1GB", "max_wal_size=8192MB"}, settings(options{}))
+	require.Equal(t, []string{"shared_buffers=5GB", "max_wal_size=17166MB"}, settings(options{rows: 100_000_000, months: 1}))
+	require.Equal(t, "shared_buffers=2GB", settings(options{rows: 100_000_000, months: 1, buffers: "2GB"})[0])
+}
+
 func TestMessagesAreWhatIsSaid(t *testing.T) {
 	t.Parallel()
 	set, err := rules.New(nil, true)
@@ -131,7 +139,7 @@ func TestOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parse([]string{"-messages", "50000", "-repeat", "1", "-phases", "filter,copy"}, io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, &options{messages: 50_000, repeat: 1, sessions: 1, months: 1, rate: 2000, away: time.Minute, only: []string{"filter", "copy"}, output: "text"}, o)
+	require.Equal(t, &options{messages: 50_000, repeat: 1, sessions: 2, months: 1, rate: 2000, away: time.Minute, only: []string{"filter", "copy"}, output: "text"}, o)
 	for _, args := range [][]string{
 		{"-messages", "10"},
 		{"-repeat", "0"},

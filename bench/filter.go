@@ -76,7 +76,7 @@ func (s *stage) prepareFor(ctx context.Context, name, pattern string, count int,
 			"topics.raw": `'^raw-ingest\.(` + pattern + `)$'`, "topics.clean": rig.ID(name).Clean("$1"),
 		},
 	}
-	if s.o.sessions > 1 {
+	if s.o.sessions != defaultSessions {
 		c.Settings["processor.sessions"] = strconv.Itoa(s.o.sessions)
 	}
 	set.program = rig.Program{Path: s.binary, Config: set.config}

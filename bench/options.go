@@ -18,7 +18,7 @@ const (
 	valueSize  = traffic.ValueSize
 	batch      = 2000 // records per poll and transaction of the copy
 
-	defaultSessions = 1 // leaves processor.sessions unset
+	defaultSessions = 2 // leaves processor.sessions unset
 )
 
 type options struct {
@@ -30,7 +30,7 @@ type options struct {
 	replay   bool          // measure dedup replay instead
 	rows     int64         // measure the filter on a ledger of this size instead
 	months   int64         // that hold those rows
-	buffers  string        // shared_buffers; "" is 1GB
+	buffers  string        // shared_buffers; "" follows -rows
 	rate     int           // of messages that come during phase outage, a second
 	away     time.Duration // PostgreSQL, in phase outage
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
@@ -53,7 +53,7 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
 	f.Int64Var(&o.rows, "rows", 0, "measure only the filter on a ledger with this many `rows`, against an empty one")
 	f.Int64Var(&o.months, "months", 1, "with -rows: the number of `months`, up to the current one, that hold them")
-	f.StringVar(&o.buffers, "buffers", "", "PostgreSQL's shared_buffers, a `size` (default 1GB)")
+	f.StringVar(&o.buffers, "buffers", "", "PostgreSQL's shared_buffers, a `size` (default: what dedup doctor asks for)")
 	f.StringVar(&o.profile, "profile", "", "run the filter inside this process and write its CPU profile to `FILE`, its allocations to FILE.allocs")
 	f.IntVar(&o.rate, "rate", 2000, "phase outage: `messages` a second that come all along; fewer than are filtered")
 	f.DurationVar(&o.away, "away", time.Minute, "phase outage: for how `long` PostgreSQL is stopped")

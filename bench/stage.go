@@ -16,6 +16,7 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/doctor"
 	"dedupledger/internal/rig"
 )
 
@@ -92,8 +93,17 @@ func (s *stage) startPostgres(ctx context.Context) error {
 	return nil
 }
 
+// keyIndexPerRow is in bytes, with room for the steps in which a hash index grows.
+const keyIndexPerRow = 36
+
+// postgresMemory returns what dedup doctor asks for with a ledger of -rows rows.
 func (s *stage) postgresMemory() []string {
-	return []string{"shared_buffers=" + cmp.Or(s.o.buffers, "1GB"), "wal_buffers=64MB"}
+	month := keyIndexPerRow * s.o.rows / max(1, s.o.months)
+	server := doctor.Server{LargerKeyIndex: month, KeyIndexes: month * min(2, s.o.months)}
+	return []string{
+		"shared_buffers=" + cmp.Or(s.o.buffers, fmt.Sprint(server.EnoughBuffers()>>30, "GB")),
+		fmt.Sprint("max_wal_size=", server.LeastWAL()>>20, "MB"), "wal_buffers=64MB",
+	}
 }
 
 func (s *stage) close() error {

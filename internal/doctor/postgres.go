@@ -87,8 +87,7 @@ func (s *Server) Judge() (fs Findings) {
 		fs.add(Fail, areaPostgres, set("autovacuum", "on"), "autovacuum is off: dead rows accumulate, and transaction ID wraparound can stop PostgreSQL")
 	}
 	s.judgeConnection(&fs)
-	// After each checkpoint, a backlog logs nearly every page of the key index.
-	if least := max(leastWAL, walPerIndexByte*s.LargerKeyIndex); s.MaxWAL < least {
+	if least := s.LeastWAL(); s.MaxWAL < least {
 		fs.add(Warn, areaPostgres, set("max_wal_size", fmt.Sprintf("%dGB", (least-1)>>30+1)), "max_wal_size %s: a small WAL forces frequent checkpoints and more full-page writes", bytes(s.MaxWAL))
 	}
 	if s.CheckpointSeconds < leastCheckpoint {
@@ -111,10 +110,18 @@ func (s *Server) Judge() (fs Findings) {
 	return fs
 }
 
+// LeastWAL is the max_wal_size to ask for, in bytes. After each checkpoint, a backlog logs nearly
+// every page of the key index.
+func (s *Server) LeastWAL() int64 { return max(leastWAL, walPerIndexByte*s.LargerKeyIndex) }
+
+// EnoughBuffers is the shared_buffers to ask for, in bytes: whole gigabytes, with room for the key
+// indexes to grow.
+func (s *Server) EnoughBuffers() int64 { return ((s.KeyIndexes+s.KeyIndexes/4)>>30 + 1) << 30 }
+
 func (s *Server) judgeIndexes(fs *Findings) {
 	switch {
 	case s.SharedBuffers < s.KeyIndexes:
-		fs.add(Warn, areaPostgres, fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", (s.KeyIndexes+s.KeyIndexes/4)>>30+1),
+		fs.add(Warn, areaPostgres, fmt.Sprintf("set the parameter shared_buffers to at least %dGB, and restart PostgreSQL", s.EnoughBuffers()>>30),
 			"shared_buffers %s: each new key reads the key indexes of this month and the last, which have %s", bytes(s.SharedBuffers), bytes(s.KeyIndexes))
 	case s.SharedBuffers < leastSharedBuffers:
 		fs.add(Warn, areaPostgres, "set the parameter shared_buffers to a quarter of the machine's memory, and restart PostgreSQL",
