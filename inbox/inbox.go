@@ -54,13 +54,17 @@ var (
 	ErrAgeTooShort = errors.New("inbox: the purge age is shorter than a topic's retention")
 )
 
-// The types of package marks.
 type (
+	// HandlerError gives a failure the code that its dead letter will carry.
 	HandlerError = marks.HandlerError
-	PanicError   = marks.PanicError
-	SQLTx        = marks.SQLTx
-	Stamp        = marks.Stamp
-	Row          = marks.Row
+	// PanicError reports a handler that panicked.
+	PanicError = marks.PanicError
+	// SQLTx is an open database/sql transaction on PostgreSQL.
+	SQLTx = marks.SQLTx
+	// Stamp orders the events of one entity.
+	Stamp = marks.Stamp
+	// Row is a row for [UpsertIfNewer].
+	Row = marks.Row
 )
 
 // HandleSQL is [marks.HandleSQL]: [Inbox.Handle] inside the caller's database/sql transaction.
