@@ -121,7 +121,7 @@ func TestJudgeGaps(t *testing.T) {
 
 func TestJudgeSpread(t *testing.T) {
 	t.Parallel()
-	requireOne(t, (&Spread{}).Judge(), "ok order every duplicate of the last 7 days arrived on the same partition as its original", "")
+	requireOne(t, (&Spread{}).Judge(), "ok order no duplicate of the last 7 days arrived on another partition of its original's topic; copies on other topics were not compared", "")
 	s := Spread{Repeats: 2, First: Row{Scope: "acme:as2", Key: "hdr:1"}, Were: 3, Are: 7}
 	fs := s.Judge()
 	require.Equal(t, Warn, fs[0].Level)

@@ -63,7 +63,7 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 // Judge warns of inconsistent partitioning, which affects ordering but no verdict.
 func (s *Spread) Judge() (fs Findings) {
 	if s.Repeats == 0 {
-		return fs.orOK(areaOrder, "every duplicate of the last 7 days arrived on the same partition as its original")
+		return fs.orOK(areaOrder, "no duplicate of the last 7 days arrived on another partition of its original's topic; copies on other topics were not compared")
 	}
 	n := counted(s.Repeats, "duplicate")
 	if s.Repeats >= maxSpread {
