@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -154,6 +155,18 @@ func TestMigrateWithoutPostgres(t *testing.T) {
 		require.Contains(t, o.stderr, "dedup: ")
 		require.NotContains(t, o.stderr, "hunter2")
 	}
+}
+
+func TestInterruptedMigrationSaysWhatToDo(t *testing.T) {
+	t.Parallel()
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	var out bytes.Buffer
+	code := execute(ctx, &program{
+		args: []string{"migrate", "up"}, environ: []string{"DEDUP_POSTGRES_URL=postgres://dedup@127.0.0.1:1/dedup"}, stdout: &out, stderr: &out,
+	})
+	require.Equal(t, exitFailed, code)
+	require.Contains(t, out.String(), "migrate up again")
 }
 
 func TestTopicsEnsure(t *testing.T) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"io"
 	"time"
 
@@ -64,6 +65,9 @@ func newMigrateUp(p *program) *cobra.Command {
 			err = migrations.Up(c.Context(), url.Reveal(), migrations.Options{
 				LockTimeout: lockTimeout, Retries: lockRetries, Logger: p.logger(cfg),
 			})
+			if err != nil && c.Context().Err() != nil { // the driver's text lists each request that was cancelled
+				return errors.New("interrupted; run dedup migrate up again to finish")
+			}
 			if err == nil && !p.quiet {
 				p.note("the schema is version %d", migrations.Version())
 			}
