@@ -61,6 +61,30 @@ func TestRejectionsStayUntilSomeoneDealsWithThem(t *testing.T) {
 	require.Equal(t, 1, f.rejectedGauge())
 }
 
+func TestBulkRetryLeavesWhatWasPartlyAccepted(t *testing.T) {
+	t.Parallel()
+	f := setupReceipts(t, outbox.X12)
+	twoGroups := f.store("a", x12Order("", ""))
+	codes := map[string]string{twoGroups: "997.r"}
+	for _, code := range []string{"997.r", "997.p", "999.p.5", "997.partial", "contrl.partial"} {
+		codes[f.store("a", x12Order(""))] = code
+	}
+	f.drain(nil)
+	for key, code := range codes {
+		f.ack(key, code)
+	}
+	retried := func(r outbox.Rejections) int64 {
+		r.Partner = "a"
+		n, err := outbox.RetryRejected(t.Context(), f.pool, r)
+		require.NoError(t, err)
+		return n
+	}
+	require.EqualValues(t, 1, retried(outbox.Rejections{}))
+	require.Equal(t, "rejected 997.r", f.verdict(twoGroups))
+	require.EqualValues(t, 1, retried(outbox.Rejections{Code: "997.PARTIAL"}))
+	require.EqualValues(t, 1, retried(outbox.Rejections{Key: twoGroups}))
+}
+
 func TestProcessingErrorIsRetried(t *testing.T) {
 	t.Parallel()
 	a := as2Agreement()

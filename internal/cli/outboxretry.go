@@ -91,7 +91,8 @@ func (o *outboxCommands) retryRejected(ctx context.Context, pool *pgxpool.Pool, 
 	if err := o.report("retried", n); err != nil || n >= selected {
 		return err
 	}
-	return fmt.Errorf("%d were not retried because later messages have their keys; put them under new intentions and dismiss them", selected-n)
+	return fmt.Errorf("%d were not retried, because the partner may have accepted a part or later messages have their keys; "+
+		"see dedup outbox list --status rejected, put what is missing under new intentions, and dismiss them", selected-n)
 }
 
 func (o *outboxCommands) dismiss() *cobra.Command {
@@ -105,6 +106,9 @@ func (o *outboxCommands) dismiss() *cobra.Command {
 			r := flags.selection(args)
 			if r.Key == "" && !flags.all {
 				return usage(c, errors.New("give a KEY or --rejected"))
+			}
+			if _, err := outbox.GetAgreement(c.Context(), pool, r.Partner); err != nil {
+				return err
 			}
 			n, err := outbox.Dismiss(c.Context(), pool, r)
 			if err != nil || n == 0 {
