@@ -35,9 +35,16 @@ func TestBulkDismissalOfAUserWithUnequalRoles(t *testing.T) {
 		f.check(t, "gw", tenant+":as4", "k", shaTwo)
 	}
 	env := []string{"DEDUP_SERVER=" + f.url, "DEDUP_TOKEN_FILE=" + tokenFile}
-	require.Regexp(t, `\b1 of them .* operate`, b.try(t, env, "dismiss", "--kind", "drift", "--dry-run").stderr)
+	r := b.try(t, env, "dismiss", "--kind", "drift", "--dry-run")
+	require.Equal(t, 1, r.code)
+	require.Regexp(t, `\b1 of them .* operate`, r.stderr)
 
-	r := b.try(t, env, "dismiss", "--kind", "drift", "--reason", "test")
+	r = b.try(t, env, "dismiss", "--tenant", "beta", "--reason", "test")
+	require.Equal(t, 1, r.code)
+	require.NotContains(t, r.stderr, "same command")
+	f.awaitLog(t, "operate for only some of their tenants")
+
+	r = b.try(t, env, "dismiss", "--kind", "drift", "--reason", "test")
 	require.Equal(t, []any{1, "dismissed 1\n"}, []any{r.code, r.stdout})
 	require.Regexp(t, `left open: 1\b.* operate`, r.stderr)
 	require.Equal(t, "acme:as4", ask[string](t, b, `select string_agg(scope, ' ') from dedup_action where kind = 'dismiss'`), "nothing that the preview lacked")

@@ -32,7 +32,9 @@ func (s *server) admit(role auth.Role) func(huma.Context, func(huma.Context)) {
 		x.route = hc.Operation().Path
 		c, problem := s.authenticate(r)
 		if problem == nil {
-			x.client = *c.For(role)
+			if x.client = *c.For(role); !c.Is(role) {
+				x.partialRole = role
+			}
 			problem = s.authorize(&x.client, role, hc)
 		}
 		if problem != nil {
@@ -68,7 +70,8 @@ func (s *server) authenticate(r *http.Request) (auth.Client, *Problem) {
 	case errors.Is(err, auth.ErrAuthInvalid):
 		requestInfoOf(r.Context()).refusal = err.Error()
 		return c, newProblem(client.CodeAuthInvalid, "")
-	case errors.Is(err, auth.ErrProvider): // logged once, by the provider
+	case errors.Is(err, auth.ErrProvider):
+		requestInfoOf(r.Context()).refusal = err.Error()
 		return c, newProblem(client.CodeStarting, "The server cannot reach the identity provider to check this token.")
 	default:
 		s.log.ErrorContext(r.Context(), "Authentication is unavailable", "request_id", requestInfoOf(r.Context()).id, "error", err)

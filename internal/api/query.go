@@ -152,11 +152,11 @@ func (s *server) queryProblem(ctx context.Context, err error) *Problem {
 	case errors.Is(err, ledger.ErrTimeout):
 		return newProblem(client.CodeSearchTimeout, "Narrow the dates (since, until), or search by a full key or hash.")
 	case errors.Is(err, ledger.ErrForbidden):
-		return newProblem(client.CodeScopeForbidden, "The client has no access to this tenant.")
+		return newProblem(client.CodeScopeForbidden, "The client has no access to this tenant."+requestInfoOf(ctx).roleHint())
 	case errors.Is(err, ledger.ErrQuery):
 		return newProblem(client.CodeQueryMalformed, "The parameters cannot be combined, or the cursor belongs to another query.")
 	case errors.Is(err, ledger.ErrNotFound):
-		return newProblem(client.CodeNotFound, "The ledger has no matching entry that this client may see.")
+		return newProblem(client.CodeNotFound, "The ledger has no matching entry that this client may see."+requestInfoOf(ctx).roleHint())
 	}
 	s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
 	return newProblem(client.CodeLedgerUnavailable, "PostgreSQL is unavailable. Retry the request.")

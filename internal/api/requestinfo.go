@@ -19,8 +19,17 @@ type requestInfo struct {
 	traceparent string // W3C Trace Context, or ""
 	route       string // "" if no endpoint matched
 	client      auth.Client
-	refusal     string // why authentication failed or the role is missing, or ""
+	refusal     string    // why authentication failed or the role is missing, or ""
+	partialRole auth.Role // the route's role, if the user has it for only some of their tenants
 	header      http.Header
+}
+
+// roleHint tells a user why they cannot act on something that they can see. It is a sentence, or "".
+func (x *requestInfo) roleHint() string {
+	if x.partialRole == "" {
+		return ""
+	}
+	return " You have the role " + string(x.partialRole) + " for only some of your tenants."
 }
 
 type requestInfoKey struct{}
@@ -81,8 +90,13 @@ func (s *server) observe(ctx context.Context, x *requestInfo, o Observed) {
 		"request_id", x.id, "traceparent", x.traceparent,
 		"method", o.Method, "route", x.route, "client", x.client.Name, "status", o.Status, "seconds", o.Took.Seconds(),
 	}
-	if x.refusal != "" {
+	switch {
+	case x.refusal != "":
 		details = append(details, "cause", x.refusal)
+	case o.Status == http.StatusForbidden && x.partialRole != "":
+		details = append(details, "cause", "the user has the role "+string(x.partialRole)+" for only some of their tenants")
+	case o.Status == http.StatusForbidden && x.client.Name != "":
+		details = append(details, "cause", "the request needs a tenant or role that the tokens file does not give")
 	}
 	s.log.Log(ctx, level, "Handled a request", details...)
 }

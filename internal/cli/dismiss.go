@@ -104,6 +104,9 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	total := client.DismissMatchingResponse{More: true}
 	for total.More {
 		done, err := server.DismissMatching(c.Context(), req)
+		if err != nil && total.Dismissed == 0 {
+			return err
+		}
 		if err != nil {
 			return fmt.Errorf("stopped after %d items; the same command dismisses the rest: %w", total.Dismissed, err)
 		}
@@ -134,10 +137,10 @@ func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *cl
 		fmt.Fprintln(w)
 		return errors.Join(err, printGroups(w, counts.Partners))
 	}, groupColumns, rowsOf(slices.Concat(counts.Reasons, counts.Partners))...)
-	c.PrintErrf("dry run: nothing was changed; %s would be dismissed (partners: %d), except any that are queued to be sent. Add --until %s to leave later ones open\n",
+	c.PrintErrf("dry run: nothing was changed; %s match (partners: %d). Any that are queued to be sent would stay open. Add --until %s to leave later ones open\n",
 		describeCounts(counts), counts.PartnerCount, counts.Until)
 	if counts.Forbidden > 0 {
-		c.PrintErrf("%d of them would stay open: you lack the role operate for their tenants\n", counts.Forbidden)
+		err = errors.Join(err, fmt.Errorf("%d of them would not be dismissed: you lack the role operate for their tenants", counts.Forbidden))
 	}
 	return err
 }
