@@ -117,7 +117,7 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 	}
 	r.Partition = topics.Partition(r.Key, 0, 0, w.partitions())
 	if w.spread {
-		r.Partition = int32(n / w.scopes % int64(w.partitions())) //nolint:gosec // below the partition count
+		r.Partition = int32(n / w.scopes % int64(w.partitions()))
 	}
 	if !w.extract {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: fmt.Appendf(nil, "order-%013d", n)}}

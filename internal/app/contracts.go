@@ -20,9 +20,7 @@ var (
 	_ ledger.AttemptCache      = (*hot.Hot)(nil)
 )
 
-// Released programs may still make these assertions.
-//
-//nolint:staticcheck // deprecated, but promised
+// These interfaces are deprecated, but released programs may still assert them.
 var (
 	_ processor.VersionedKeyer = rules.Keyer{}
 	_ processor.SyncedLister   = (*cold.Ledger)(nil)

@@ -13,12 +13,23 @@ import (
 // that a Config uses by default.
 type ID string
 
-func (id ID) Raw(name string) string   { return "raw-ingest." + string(id) + "." + name }
+// Raw returns the name of a raw topic.
+func (id ID) Raw(name string) string { return "raw-ingest." + string(id) + "." + name }
+
+// Clean returns the clean topic of that raw topic.
 func (id ID) Clean(name string) string { return "clean." + string(id) + "." + name }
-func (id ID) Duplicates() string       { return "duplicates." + string(id) }
-func (id ID) DeadLetter() string       { return "dead-letter." + string(id) }
-func (id ID) Group() string            { return "dedup-" + string(id) }
-func (id ID) RedisPrefix() string      { return "dedup:" + string(id) + ":" }
+
+// Duplicates returns the duplicates topic.
+func (id ID) Duplicates() string { return "duplicates." + string(id) }
+
+// DeadLetter returns the dead-letter topic.
+func (id ID) DeadLetter() string { return "dead-letter." + string(id) }
+
+// Group returns the consumer group.
+func (id ID) Group() string { return "dedup-" + string(id) }
+
+// RedisPrefix returns the prefix of the keys in Redis.
+func (id ID) RedisPrefix() string { return "dedup:" + string(id) + ":" }
 
 // Settings maps "section.key" to a value in YAML, such as "postgres.pool" to "{max: 4}".
 type Settings map[string]string

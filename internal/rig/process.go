@@ -99,7 +99,7 @@ func (p *Process) Get(ctx context.Context, path string) (code int, body string, 
 	if err != nil {
 		return 0, "", err
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		return 0, "", fmt.Errorf("reading %s: %w", path, err)
@@ -171,5 +171,5 @@ func UsageOf(pid int) (Usage, error) {
 	if status.VmRSS == 0 {
 		return Usage{}, fmt.Errorf("process %d has ended", pid)
 	}
-	return Usage{time.Duration(stat.CPUTime() * float64(time.Second)), int64(status.VmRSS), int64(status.VmHWM), files}, nil
+	return Usage{time.Duration(stat.CPUTime() * float64(time.Second)), int64(status.VmRSS), int64(status.VmHWM), files}, nil //nolint:gosec // sizes in bytes
 }

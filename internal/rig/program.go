@@ -16,7 +16,7 @@ import (
 // Build compiles this checkout's dedup to path.
 func Build(ctx context.Context, path string, flags ...string) error {
 	args := slices.Concat([]string{"build", "-buildvcs=false", "-o", path}, flags, []string{"dedupledger/cmd/dedup"})
-	if out, err := exec.CommandContext(ctx, "go", args...).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(ctx, "go", args...).CombinedOutput(); err != nil { //nolint:gosec // the caller's build flags
 		return fmt.Errorf("building dedup: %w\n%s", err, out)
 	}
 	return nil
@@ -50,7 +50,7 @@ func (p Program) arguments(args []string) []string {
 
 // Cmd prepares a command for a caller that connects its streams.
 func (p Program) Cmd(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, p.Path, p.arguments(args)...)
+	cmd := exec.CommandContext(ctx, p.Path, p.arguments(args)...) //nolint:gosec // the program under test
 	cmd.Env = Environ(p.Env)
 	return cmd
 }
