@@ -8,9 +8,9 @@ import (
 )
 
 // TestPortIsKept: nobody else gets a port that was taken here, although nobody
-// listens there yet.
+// listens there yet. It is not parallel: a child that another test forks keeps a copy of
+// FreePort's listener until its exec, and the port looks taken meanwhile.
 func TestPortIsKept(t *testing.T) {
-	t.Parallel()
 	port, err := FreePort()
 	require.NoError(t, err)
 	require.False(t, portTaken(port))
