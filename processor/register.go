@@ -128,3 +128,4 @@ func beforeTakeover(regs []ledger.Registration) int {
 	}
 	return len(regs)
 }
+

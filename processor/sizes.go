@@ -11,8 +11,7 @@ import (
 // less per record, but whoever else wants the session or the scope lock waits for them.
 const (
 	shortBatch = 2000
-	longBatch  = 10_000
-	allBatches = 16_000 // one of each session together, to bound the memory
+	longBatch  = 10_000 // for all sessions of a process together
 	shortRun   = 500    // of one partition
 	shortChunk = 500
 	longChunk  = ledger.MaxKafkaChunk
@@ -50,7 +49,7 @@ func batchSize(configured, sessions int, sinceLive time.Duration) batchLimits {
 	case sinceLive < liveFor:
 		return batchLimits{shortBatch, shortRun, usualRecord}
 	}
-	n := max(shortBatch, min(longBatch, allBatches/sessions))
+	n := max(shortBatch, longBatch/sessions)
 	return batchLimits{n, n, usualRecord}
 }
 

@@ -24,7 +24,7 @@ func TestBatchesAreShortBesideLiveTraffic(t *testing.T) {
 	require.False(t, s.live.IsZero())
 	require.Equal(t, batchLimits{shortBatch, shortRun, usualRecord}, batchSize(0, 1, liveFor-1))
 	require.Equal(t, batchLimits{longBatch, longBatch, usualRecord}, batchSize(0, 1, liveFor))
-	require.Equal(t, allBatches/2, batchSize(0, 2, liveFor).total)
+	require.Equal(t, longBatch/2, batchSize(0, 2, liveFor).total)
 	require.Equal(t, shortBatch, batchSize(0, 64, liveFor).total)
 	require.Equal(t, batchLimits{9000, 9000, 0}, batchSize(9000, 1, 0), "a setting wins")
 	fetch(neighbour, 100, 9000)
