@@ -128,4 +128,3 @@ func beforeTakeover(regs []ledger.Registration) int {
 	}
 	return len(regs)
 }
-
