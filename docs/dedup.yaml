@@ -180,4 +180,4 @@ flows: []
   # - {match: '*:as2*', extractors: [header, auto, as2]}
   # - {match: '*:as4*', extractors: [header, auto, as4]}
   # - {match: '*:peppol*', extractors: [header, auto], aliases: [sbdh]}
-  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: body, hash_ignore: [], window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, on_drift: review, sellers: [vat, reg, id, ep, tax], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false, xml_paths: [], key_headers: [], invoice_date: day}
+  # - {match: '*:*', mode: enforce, entry: auto, extractors: [header, auto], aliases: [], namespace: "", hash: body, hash_ignore: [], window: 30d, ttl_max: 400d, lenient: false, with_date: false, durability: strict, payload: full, on_drift: review, window_clock: ledger, purge_after: never, sellers: [vat, reg, id, ep, tax], scheme: format, cxml_order: false, message_level: interchange, json_pointers: [], file_pattern: "", oftp1: false, xml_paths: [], key_headers: [], invoice_date: day}

@@ -64,7 +64,8 @@ type Registration struct {
 	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
 	Both            bool      // entry: both; the record may use either ingress
 	OnDrift         OnDrift   // an API request is never passed
-	RecordTime      time.Time // timestamp of the Kafka record, or zero. It is stored and decides nothing
+	RecordTime      time.Time // timestamp of the Kafka record, or zero
+	RecordClock     bool      // window_clock: record; RecordTime then decides which window the record is in
 }
 
 // Entry is the ledger row that a registration found or created.

@@ -30,6 +30,8 @@ type Keyed struct {
 	NoPayload bool
 	// OnDrift says what becomes of the record if its key is known with another payload.
 	OnDrift OnDrift
+	// RecordClock measures the window by the records' timestamps (window_clock: record).
+	RecordClock bool
 
 	// Previous is the result under earlier key rules, if it has other keys that may still
 	// be live. It may have a Previous of its own.

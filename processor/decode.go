@@ -188,6 +188,7 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 // applyKeyed copies the result of key extraction into r, except for the keys.
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
 	r.HashMode, r.CanonicalSHA256, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.OnDrift
+	r.RecordClock = keyed.RecordClock
 	if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
 		r.Both, r.Attempt = true, attemptOf(input, rec.Headers)
 	}

@@ -40,6 +40,7 @@ func (c *checker) compile() compiled {
 	c.oneOf("mode", c.rule.Mode, ModeEnforce, ModeObserve)
 	c.oneOf("payload", c.rule.Payload, PayloadFull, PayloadNone)
 	c.oneOf("on_drift", c.rule.OnDrift, OnDriftReview, OnDriftDrop, OnDriftPass)
+	c.oneOf("window_clock", c.rule.WindowClock, ClockLedger, ClockRecord)
 	c.hash()
 	c.options()
 	c.oneOf("entry", c.rule.Entry, EntryAuto, EntryKafka, EntryAPI, EntryBoth)

@@ -15,6 +15,9 @@ type Flow struct {
 	Extractors, Aliases []string
 	// Entry is the allowed ingress. Durability selects the store behind API responses.
 	Entry, Durability string
+	// RecordClock is window_clock: record. PurgeAfter is zero if the flow's rows are never purged.
+	RecordClock bool
+	PurgeAfter  time.Duration
 
 	set     *Set
 	chain   msgkey.Chain   // of Extractors

@@ -55,6 +55,7 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	keyed := ledger.Keyed{
 		Key:      ledger.Key{Scope: d.LedgerScope, Key: found.Key, Window: d.Window},
 		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, OnDrift: d.OnDrift, Both: flow.Entry == EntryBoth,
+		RecordClock: flow.RecordClock,
 	}
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()

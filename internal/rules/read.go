@@ -40,7 +40,7 @@ func entriesOf(texts []Text) []setting.Entry {
 func ruleKeys() []string {
 	return []string{
 		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "hash_ignore", "window", "ttl_max",
-		"lenient", "with_date", "durability", "payload", "on_drift",
+		"lenient", "with_date", "durability", "payload", "on_drift", "window_clock", "purge_after",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
 		"key_headers", "invoice_date",
 	}
@@ -66,6 +66,9 @@ func (r *Rule) readers() map[string]reader {
 		"durability":  into(&r.Durability, setting.Written.AsText),
 		"payload":     into(&r.Payload, setting.Written.AsText),
 		"on_drift":    into(&r.OnDrift, setting.Written.AsText),
+
+		"window_clock": into(&r.WindowClock, setting.Written.AsText),
+		"purge_after":  into(&r.PurgeAfter, asPurgeAfter),
 
 		"sellers":       into(&r.Sellers, setting.Written.AsList),
 		"scheme":        into(&r.Scheme, setting.Written.AsText),

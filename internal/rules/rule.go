@@ -74,6 +74,9 @@ type Rule struct {
 	Payload    Setting[string]        // full
 	OnDrift    Setting[string]        // review
 
+	WindowClock Setting[string]        // ledger
+	PurgeAfter  Setting[time.Duration] // 0, which is never
+
 	// Extractor options; see msgkey.Options.
 	Sellers      Setting[[]string] // kinds of seller identifiers, in order
 	Scheme       Setting[string]   // format
@@ -157,6 +160,9 @@ func defaults(v msgkey.Version) Rule {
 		Durability: builtin(DurabilityStrict),
 		Payload:    builtin(PayloadFull),
 		OnDrift:    builtin(OnDriftReview),
+
+		WindowClock: builtin(ClockLedger),
+		PurgeAfter:  builtin(time.Duration(0)),
 
 		Sellers:      builtin(sellers(v)),
 		Scheme:       builtin(SchemeFormat),

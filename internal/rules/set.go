@@ -147,7 +147,7 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 func (s *Set) resolve(scope string) *Flow {
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
 	chain, aliases, known, with, hash := unset, unset, false, noOptions(), hashRules{unset, unset}
-	entry, durability := unset, unset
+	entry, durability, windows := unset, unset, windowRules{unset, unset}
 	for i := range s.rules {
 		r := &s.rules[i]
 		if i < len(s.rules)-1 && !r.match.match(scope) {
@@ -166,6 +166,7 @@ func (s *Set) resolve(scope string) *Flow {
 		hash.take(i, &r.Rule)
 		first(&entry, i, r.Entry.Set)
 		first(&durability, i, r.Durability.Set)
+		windows.take(i, &r.Rule)
 		with.take(i, &r.Rule)
 		f.chosen.take(i, &r.Rule)
 	}
@@ -174,6 +175,7 @@ func (s *Set) resolve(scope string) *Flow {
 	}
 	f.Extractors, f.Aliases = s.rules[chain].Extractors.Value, s.rules[aliases].Aliases.Value
 	f.Entry, f.Durability = s.rules[entry].Entry.Value, s.rules[durability].Durability.Value
+	windows.apply(f, s.rules)
 	f.with = with.of(s.rules)
 	f.with.Version = s.version
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
