@@ -1,5 +1,10 @@
 package client
 
+import (
+	"cmp"
+	"strings"
+)
+
 // DiffAuto is the value of the parameter original of GET /v1/diff that selects the record's
 // own original.
 const DiffAuto = "auto"
@@ -13,8 +18,44 @@ type Diff struct {
 	Rows     []DiffRow    `json:"rows" nullable:"false"`
 	Notes    []string     `json:"notes,omitempty" nullable:"false" doc:"what the rows leave out, and why"`
 
+	Changes     []FieldChange `json:"changes,omitempty" nullable:"false" doc:"the first 100 changed fields outside the envelope: bank accounts, then totals, then the rest"`
+	ChangeCount int           `json:"changeCount,omitempty" doc:"the number of all changed fields"`
+
 	Summary    string `json:"summary,omitempty" doc:"the change in one line; absent without an original"`
 	Incomplete bool   `json:"incomplete,omitempty" doc:"the original is missing, or a payload is binary, too large or cut short"`
+}
+
+// Values of FieldChange.Kind.
+const (
+	FieldChanged = "changed"
+	FieldAdded   = "added"
+	FieldRemoved = "removed"
+	FieldMoved   = "moved" // equal, but in another place
+)
+
+// FieldChange is a field that differs between two documents. Long texts are cut, and invisible
+// characters are spelled out.
+type FieldChange struct {
+	_ struct{} `additionalProperties:"true"`
+
+	Kind        string `json:"kind" enum:"changed,added,removed,moved"`
+	Name        string `json:"name" example:"PayableAmount" doc:"for people; the wording may change between releases"`
+	Where       string `json:"where,omitempty" example:"LegalMonetaryTotal" doc:"the parts of the document that hold the field"`
+	Old         string `json:"old,omitempty"`
+	New         string `json:"new,omitempty"`
+	BankAccount bool   `json:"bankAccount,omitempty" doc:"the field is part of a bank account, or an IBAN in its text has changed"`
+}
+
+// String gives the change in one line, such as PayableAmount 1687.40 → 1787.40.
+func (c FieldChange) String() string {
+	text := c.Name + " " + cmp.Or(c.Old, "(empty)") + " → " + cmp.Or(c.New, "(empty)")
+	if c.Kind != FieldChanged {
+		text = strings.TrimSpace(c.Kind + " " + c.Name + " " + c.Old + c.New)
+	}
+	if c.BankAccount {
+		return "Bank account changed: " + text
+	}
+	return text
 }
 
 // DiffPayload describes one side of a Diff.

@@ -49,6 +49,7 @@ func TestDiffAndEvidenceOutlastRaw(t *testing.T) {
 	requireDiff := func(original, resent string, args ...string) {
 		t.Helper()
 		out := b.command(t, env, append([]string{"diff", drift}, args...)...)
+		require.Regexp(t, `^PayableAmount 1190.00 → 1490.00`, out)
 		require.Contains(t, out, "--- "+original+" ")
 		require.Contains(t, out, "+++ "+resent+" ")
 		require.Regexp(t, `\n- .*>1190.00<.*\n\+ .*>1490.00<`, out)

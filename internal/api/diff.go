@@ -30,7 +30,7 @@ func (s *server) diffRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "diff", Method: http.MethodGet, Path: "/v1/diff", Middlewares: s.readsRecords(s.work.requests),
 		Summary:     "Show a payload as lines, or compare two",
-		Description: "EDI is split into segments; XML and JSON are indented. An expired raw record is read from the output topics and verified by its hash. Each payload read is recorded as an audit event of kind payload.",
+		Description: "A comparison lists the changed fields, and then the lines. EDI is split into segments; XML and JSON are indented. An expired raw record is read from the output topics and verified by its hash. Each payload read is recorded as an audit event of kind payload.",
 	}, auth.RolePayload, s.diff, http.StatusNotFound, http.StatusGone, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -57,7 +57,7 @@ func (s *server) diff(ctx context.Context, in *diffInput) (*diffOutput, error) {
 	var result diff.Result
 	if first != nil {
 		result = diff.Compare(first, second)
-		d.Summary = result.Summary()
+		d.Summary, d.Changes, d.ChangeCount = result.Summary(), result.Changes, result.ChangeCount
 	} else {
 		result = diff.Show(second)
 	}

@@ -17,7 +17,8 @@ func newDiff(p *program) *cobra.Command {
 		Use:   "diff PLACE [ORIGINAL]",
 		Short: "show how a duplicate differs from its original",
 		Long: "Compares the record at PLACE with the original that it duplicates, or with the record at ORIGINAL. Both\n" +
-			"are topic/partition/offset. Expired raw records are read from the output topics. Needs the role payload;\n" +
+			"are topic/partition/offset. It lists the changed fields, a bank account first, and then the lines; csv and\n" +
+			"jsonl have only the lines. Expired raw records are read from the output topics. Needs the role payload;\n" +
 			"each read is audited. Exits with 1 if the comparison is missing or cut short, not if the payloads differ.",
 		Example:     "  dedup diff duplicates/3/1290",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
@@ -94,6 +95,7 @@ func writeDiff(w io.Writer, d *client.Diff, lines []diffLine) error {
 		return nil
 	}
 	var b strings.Builder
+	writeChanges(&b, d)
 	fmt.Fprintf(&b, "--- %s  %d bytes  sha256 %s\n", d.Original.From, d.Original.Size, d.Original.SHA256)
 	fmt.Fprintf(&b, "+++ %s  %d bytes  sha256 %s\n", d.Copy.From, d.Copy.Size, d.Copy.SHA256)
 	marks := map[string]string{"same": " ", "removed": "-", "added": "+", "omitted": "@@ "}
@@ -102,4 +104,19 @@ func writeDiff(w io.Writer, d *client.Diff, lines []diffLine) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+func writeChanges(b *strings.Builder, d *client.Diff) {
+	for _, change := range d.Changes {
+		if b.WriteString(change.String()); change.Where != "" {
+			b.WriteString("  (" + change.Where + ")")
+		}
+		b.WriteString("\n")
+	}
+	if d.ChangeCount > len(d.Changes) {
+		fmt.Fprintf(b, "Only the first %d of %d changed fields are listed.\n", len(d.Changes), d.ChangeCount)
+	}
+	if d.ChangeCount > 0 {
+		b.WriteString("\n")
+	}
 }

@@ -1,4 +1,4 @@
-// Package diff formats payloads for reading and compares them line by line.
+// Package diff formats payloads for reading and compares them, by field and by line.
 package diff
 
 import (
@@ -14,16 +14,20 @@ import (
 const (
 	maxBytes     = 1 << 20 // per payload
 	maxRows      = 2000
-	contextLines = 10 // equal lines on each side of a change
+	contextLines = 3 // equal lines on each side of a change
 )
 
 const (
 	identical = "The payloads are identical."
-	asJSON    = "Avro is shown as JSON."
+	avroNote  = "Avro is shown as JSON."
 )
 
 // Result is a payload as rows, or two side by side.
 type Result struct {
+	Changes     []client.FieldChange // the first of ChangeCount
+	ChangeCount int
+	finding     string // the note that stands for the changes if there are none
+
 	Rows  []client.DiffRow
 	Notes []string // what the rows leave out
 	// Incomplete means that the rows may lack content or changes.
@@ -33,19 +37,19 @@ type Result struct {
 // Show returns the rows of one document.
 func Show(d *Document) Result {
 	if d.why != "" {
-		return refusal("The payload "+d.why+". Download it to read it.").noting(d.avro, asJSON)
+		return refusal("The payload "+d.why+". Download it to read it.").noting(d.avro, avroNote)
 	}
 	var rows []client.DiffRow
 	text := lines(d.text)
 	for i := range min(len(text), maxRows+1) {
 		rows = append(rows, client.DiffRow{Copy: line(text, i)})
 	}
-	return truncate(rows).noting(d.packed, "This is the document inside the payload's container.").noting(d.avro, asJSON)
+	return truncate(rows).noting(d.packed, "This is the document inside the payload's container.").noting(d.avro, avroNote)
 }
 
 // Compare returns two documents side by side.
 func Compare(original, resent *Document) Result {
-	return compare(original, resent).noting(original.avro || resent.avro, asJSON)
+	return compare(original, resent).noting(original.avro || resent.avro, avroNote)
 }
 
 func compare(original, resent *Document) Result {
@@ -56,28 +60,68 @@ func compare(original, resent *Document) Result {
 	case resent.why != "":
 		return refusal("The copy " + resent.why + advice)
 	}
-	t := table{a: lines(original.text), b: lines(resent.text)}
+	a, b := original.text, resent.text
+	unwrapped := original.envelopes != resent.envelopes || (original.encoded || resent.encoded) && original.inner != resent.inner
+	if unwrapped {
+		a, b = original.inner, resent.inner
+	}
+	rows, linesDiffer := compareLines(a, b)
+	r := truncate(rows).
+		noting(original.packed || resent.packed, "Only the documents inside are compared, not PDF pages, signatures or compression.").
+		noting(unwrapped, "Only the documents inside the envelopes are compared.")
+	if r.compareFields(original.inner, resent.inner); r.ChangeCount == 0 && r.finding == "" {
+		r.finding = sameFields(original, resent, linesDiffer)
+	}
+	return r.noting(r.finding != "", r.finding)
+}
+
+func compareLines(a, b string) (rows []client.DiffRow, differ bool) {
+	t := table{a: lines(a), b: lines(b)}
 	changes := lcs.DiffLines(t.a, t.b)
 	for _, change := range changes {
-		t.addEqual(change.Start)
+		t.addEqual(change.Start, contextLines)
 		t.addChanged(change.End, change.ReplEnd)
 	}
-	t.addEqual(len(t.a))
-	packed := original.packed || resent.packed
-	r := truncate(t.rows).noting(packed, "Only the documents inside are compared, not PDF pages, signatures or compression.")
+	t.addEqual(len(t.a), 0)
+	return t.rows, len(changes) > 0
+}
+
+// compareFields falls back to lines if either document cannot be split into fields.
+func (r *Result) compareFields(original, resent string) {
+	if original == resent {
+		return
+	}
+	a, b := parse(original), parse(resent)
+	if a == nil || b == nil {
+		if a, b = lineTree(format(original)), lineTree(format(resent)); a.full() || b.full() {
+			r.finding, r.Incomplete = "The documents have too many fields to list the changes. Bank accounts were not checked.", true
+			return
+		}
+	}
+	if a.kind() == b.kind() {
+		r.Changes, r.ChangeCount = changedFields(a, b)
+		return
+	}
+	r.Changes = changedAccounts(a, b)
+	r.ChangeCount = len(r.Changes)
+	r.finding = fmt.Sprintf("The documents have different formats, %s and %s. Of their fields, only IBANs are compared.", a.kind(), b.kind())
+}
+
+// sameFields says how payloads differ whose fields are equal.
+func sameFields(original, resent *Document, linesDiffer bool) string {
 	switch {
 	case original.payload == resent.payload:
-		r.Notes = append(r.Notes, identical)
+		return identical
 	case original.decoded == resent.decoded:
-		r.Notes = append(r.Notes, "The payloads differ only in their schema or encoding.")
+		return "The payloads differ only in their schema or encoding."
 	case original.content == resent.content:
-		r.Notes = append(r.Notes, "The payloads differ only in their containers.")
-	case len(changes) == 0 && packed:
-		r.Notes = append(r.Notes, "The documents differ only in white space, line endings or character encoding.")
-	case len(changes) == 0:
-		r.Notes = append(r.Notes, "The payloads differ only in white space, line endings or character encoding.")
+		return "The payloads differ only in their containers."
+	case linesDiffer || original.envelopes+resent.envelopes != "":
+		return "No field has changed: only the envelope or the formatting differs."
+	case original.packed || resent.packed:
+		return "The documents differ only in white space, line endings or character encoding."
 	}
-	return r
+	return "The payloads differ only in white space, line endings or character encoding."
 }
 
 func (r Result) noting(applies bool, note string) Result {
@@ -87,15 +131,16 @@ func (r Result) noting(applies bool, note string) Result {
 	return r
 }
 
-func refusal(note string) Result { return Result{Notes: []string{note}, Incomplete: true} }
+func refusal(note string) Result {
+	return Result{Notes: []string{note}, finding: note, Incomplete: true}
+}
 
 func truncate(all []client.DiffRow) Result {
 	if len(all) <= maxRows {
 		return Result{Rows: all}
 	}
-	r := refusal(fmt.Sprintf("Only the first %d rows are shown. Download the payload to see the rest.", maxRows))
-	r.Rows = all[:maxRows]
-	return r
+	note := fmt.Sprintf("Only the first %d rows are shown. Download the payload to see the rest.", maxRows)
+	return Result{Rows: all[:maxRows], Notes: []string{note}, Incomplete: true}
 }
 
 func line(text []string, i int) *client.DiffLine {
@@ -109,11 +154,15 @@ type table struct {
 	rows []client.DiffRow
 }
 
-func (t *table) addEqual(end int) {
-	for start := t.i; t.i < end && len(t.rows) <= maxRows; t.i, t.j = t.i+1, t.j+1 {
-		if n := end - contextLines - t.i; t.i == start+contextLines && n > 1 {
+// addEqual shows the lines that follow a change, and the last few before end.
+func (t *table) addEqual(end, last int) {
+	first := t.i + min(len(t.rows), 1)*contextLines
+	for ; t.i < end && len(t.rows) <= maxRows; t.i, t.j = t.i+1, t.j+1 {
+		if n := end - last - t.i; t.i == first && n > 1 {
 			t.rows = append(t.rows, client.DiffRow{Omitted: n})
-			t.i, t.j = t.i+n, t.j+n
+			if t.i, t.j = t.i+n, t.j+n; t.i == end {
+				return
+			}
 		}
 		t.rows = append(t.rows, client.DiffRow{Original: line(t.a, t.i), Copy: line(t.b, t.j)})
 	}

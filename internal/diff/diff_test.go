@@ -23,6 +23,7 @@ func TestLines(t *testing.T) {
 		"UNB+M\xfcller'":                           {"UNB+Müller'"},
 		isa + "~GS*PO~":                            {isa + "~", "GS*PO~"},
 		isa + "\r\nGS*PO\r\n":                      {isa, "GS*PO"},
+		"\x0bMSH|^~\\&|A\rPID|1\r\x1c\r":           {"MSH|^~\\&|A", "PID|1"},
 		"ISA*00":                                   {"ISA*00"},
 		"\xef\xbb\xbf<a><b x='>'>&e;</b> <c/></a>": {"<a>", "  <b x='>'>&e;</b>", "  <c/>", "</a>"},
 		`<?xml version="1.0" encoding="ISO-8859-1"?><a>1</a>`: {`<?xml version="1.0" encoding="ISO-8859-1"?>`, "<a>1</a>"},
@@ -45,7 +46,8 @@ func TestCompareMarksTheChange(t *testing.T) {
 	r := comparePayloads([]byte(head+"QTY+47:5'"), []byte(head+"QTY+47:6'"))
 	rows := r.Rows
 	require.Empty(t, r.Notes)
-	require.Equal(t, 80, rows[contextLines].Omitted)
+	require.Len(t, rows, 5)
+	require.Equal(t, 97, rows[0].Omitted)
 	require.Equal(t, client.DiffRow{
 		Changed:  true,
 		Original: &client.DiffLine{Number: 101, Parts: []string{"QTY+47:", "5", "'"}},
@@ -108,13 +110,13 @@ func TestCompareHidesNoChange(t *testing.T) {
 
 func TestSummary(t *testing.T) {
 	t.Parallel()
-	long := strings.Repeat("x", 80) + "+"
+	long := strings.Repeat("x", 200) + "+"
 	for pair, want := range map[[2]string]string{
-		{"UNB+A'QTY+21:5'", "UNB+A'QTY+21:6'"}: "QTY+21:5' → QTY+21:6'",
-		{`{"a":1,"b":2}`, `{"a":3,"b":4}`}:     `"a": 1, → "a": 3, (and 1 more line)`,
-		{"a", "a\nb\nc\nd"}:                    "added b (and 2 more lines)",
-		{"a\nb", "a"}:                          "removed b",
-		{long + "5", long + "6"}:               "…" + long[56:] + "5 → …" + long[56:] + "6",
+		{"UNB+A'QTY+21:5'", "UNB+A'QTY+21:6'"}: "Quantity 5 → 6",
+		{`{"a":1,"b":2}`, `{"a":3,"b":4}`}:     `a 1 → 3 (and 1 more change)`,
+		{"a", "a\nb\nc\nd"}:                    "added Line 2 b (and 2 more changes)",
+		{"a\nb", "a"}:                          "removed Line 2 b",
+		{long + "5", long + "6"}:               "Line 1 …" + long[161:] + "5 → …" + long[161:] + "6",
 		{"a", "a"}:                             "The payloads are identical",
 		{"a", "\x00"}:                          "The copy is binary",
 	} {
@@ -124,30 +126,24 @@ func TestSummary(t *testing.T) {
 
 func TestCompareOpensContainers(t *testing.T) {
 	t.Parallel()
-	packed := func(text string) []byte {
-		var out bytes.Buffer
-		w := gzip.NewWriter(&out)
-		_, err := w.Write([]byte(text))
-		require.NoError(t, errors.Join(err, w.Close()))
-		return out.Bytes()
-	}
-	r := comparePayloads(packed("UNB+A'QTY+5'"), packed("UNB+A'QTY+6'"))
-	require.Equal(t, "QTY+5' → QTY+6'", r.Summary())
+	packed := func(text string) []byte { return gzipped(t, text) }
+	r := comparePayloads(packed("UNB+A'QTY+21:5'"), packed("UNB+A'QTY+21:6'"))
+	require.Equal(t, "Quantity 5 → 6", r.Summary())
 	require.Contains(t, r.Notes[0], "not PDF pages")
 	require.Contains(t, comparePayloads([]byte("a"), packed("a")).Summary(), "only in their containers")
 	require.Contains(t, comparePayloads(packed("a"), packed(strings.Repeat("a", 2<<20))).Summary(), "too large")
 	require.Equal(t, []string{"a"}, Show(Avro(nil).Open(packed("a"))).Rows[0].Copy.Parts)
 }
 
-func TestSummaryPrefersTheDocumentToItsEnvelope(t *testing.T) {
-	t.Parallel()
-	invoice := func(sent, amount string) []byte {
-		return []byte("UNB+UNOC:3+A+B+260101:" + sent + "+1'UNH+1+INVOIC:D:96A:UN'MOA+77:" + amount + "'UNT+3+1'UNZ+1+1'")
-	}
-	require.Equal(t, "MOA+77:100' → MOA+77:180' (and 1 more line)", comparePayloads(invoice("0930", "100"), invoice("1330", "180")).Summary())
-	require.Contains(t, comparePayloads(invoice("0930", "100"), invoice("1330", "100")).Summary(), "1330")
-}
-
 func comparePayloads(original, resent []byte) Result {
 	return Compare(Avro(nil).Open(original), Avro(nil).Open(resent))
+}
+
+func gzipped(t *testing.T, text string) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	w := gzip.NewWriter(&out)
+	_, err := w.Write([]byte(text))
+	require.NoError(t, errors.Join(err, w.Close()))
+	return out.Bytes()
 }

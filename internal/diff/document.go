@@ -10,10 +10,13 @@ import (
 // A nil Avro decodes nothing.
 type Avro func(payload []byte) []byte
 
-// Document is what a comparison needs of a payload. Its size is bounded by maxBytes, so the
+// Document is what a comparison needs of a payload. Its size is bounded by twice maxBytes, so the
 // payload can be freed before the next one is read.
 type Document struct {
 	text         string
+	inner        string // the text without its envelopes
+	envelopes    string // their names
+	encoded      bool   // text does not show inner
 	why          string // it cannot be shown
 	avro, packed bool
 	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
@@ -36,11 +39,21 @@ func (a Avro) Open(payload []byte) *Document {
 	case opened.Content != nil:
 		content, d.packed = opened.Content, true
 	}
-	if d.text, d.why = readable(content); d.why == "" {
+	d.text, d.why = readable(content)
+	d.inner = d.text
+	if w := unwrap(content); w.envelopes != "" {
+		if inner, why := readable(w.content); why == "" {
+			d.inner, d.envelopes, d.encoded = inner, w.envelopes, w.encoded || d.why != ""
+		}
+	}
+	if d.encoded && d.why != "" {
+		d.text, d.why = d.inner, ""
+	}
+	if d.why == "" {
 		d.payload, d.decoded, d.content = sha256.Sum256(payload), sha256.Sum256(decoded), sha256.Sum256(content)
 	}
 	return d
 }
 
-// Text returns the document as the comparison reads it, or false if it is binary or too large.
-func (d *Document) Text() (string, bool) { return d.text, d.why == "" }
+// Text returns the document without its envelopes, or false if it is binary or too large.
+func (d *Document) Text() (string, bool) { return d.inner, d.why == "" }

@@ -12,31 +12,15 @@ import (
 const (
 	space     = " \t\r\n"
 	maxIndent = 20 // levels; deeper nesting would multiply the size
-	noRelease = -1
 )
 
-// Format splits EDI into segments and indents XML and JSON. It changes only white
+// format splits EDI into segments and indents XML and JSON. It changes only white
 // space. Anything else, or malformed, keeps its own lines.
-func Format(text string) []string {
+func format(text string) []string {
 	body := strings.TrimLeft(text, space)
-	head := []rune(body[:min(len(body), 256)])
-	switch {
-	case strings.HasPrefix(body, "UNA") && len(head) > 8:
-		release := head[6]
-		if release == ' ' {
-			release = noRelease
-		}
-		return segments(body, head[8], release)
-	case strings.HasPrefix(body, "UNB+"):
-		return segments(body, '\'', '?')
-	case strings.HasPrefix(body, "UNB\x1d"): // the defaults of syntax level B
-		return segments(body, '\x1c', noRelease)
-	case strings.HasPrefix(body, "ISA") && len(head) > 3:
-		// The terminator follows the one-character ISA16.
-		fields := strings.SplitN(string(head), string(head[3]), 17)
-		if last := []rune(fields[len(fields)-1]); len(fields) == 17 && len(last) > 1 {
-			return segments(body, last[1], noRelease)
-		}
+	switch s, isEDI := separatorsOf(body); {
+	case isEDI:
+		return s.segments(body)
 	case strings.HasPrefix(body, "<"):
 		if all, ok := indentXML(body); ok {
 			return all
@@ -52,28 +36,6 @@ func Format(text string) []string {
 func splitLines(text string) (all []string) {
 	for l := range strings.Lines(text) {
 		all = append(all, strings.TrimRight(l, "\r\n"))
-	}
-	return all
-}
-
-// segments also drops line breaks, which some senders insert every 80 characters.
-func segments(text string, terminator, release rune) (all []string) {
-	var b strings.Builder
-	released := false
-	for _, r := range text {
-		if r != '\r' && r != '\n' {
-			b.WriteRune(r)
-		} else if r != terminator {
-			continue
-		}
-		if r == terminator && !released {
-			all = append(all, b.String())
-			b.Reset()
-		}
-		released = r == release && !released
-	}
-	if b.Len() > 0 {
-		all = append(all, b.String())
 	}
 	return all
 }
@@ -103,9 +65,7 @@ func indentJSON(text string) (all []string, ok bool) {
 // indentXML copies each token's source text, so entities and prefixes stay as written.
 // An element without children stays on one line.
 func indentXML(text string) (all []string, ok bool) {
-	d := xml.NewDecoder(strings.NewReader(text))
-	d.Strict = false
-	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil } // already decoded
+	d := newXMLDecoder(text)
 	var out strings.Builder
 	depth, leaf := 0, false
 	for {

@@ -17,7 +17,7 @@ const maxLine = 500
 
 // lines formats a document's text.
 func lines(text string) (all []string) {
-	for _, l := range Format(text) {
+	for _, l := range format(text) {
 		if l == "" {
 			all = append(all, "")
 		}

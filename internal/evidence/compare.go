@@ -9,17 +9,13 @@ import (
 	"dedupledger/internal/diff"
 )
 
-const (
-	// maxComparisons bounds the payloads that one page reads.
-	maxComparisons = 10
-	contextLines   = 2 // equal lines on each side of a change
-)
+// maxComparisons bounds the payloads that one page reads.
+const maxComparisons = 10
 
 // comparison shows how one version differs from an accepted one.
 type comparison struct {
 	Original, Copy *arrival
-	Rows           []client.DiffRow
-	Notes          []string
+	diff.Result
 }
 
 func (v *version) content(s *Source) (*diff.Document, string) {
@@ -67,24 +63,11 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	if result.Incomplete {
 		p.Missing = append(p.Missing, fmt.Sprintf("The comparison of copy %d with copy %d is not complete. %s", c.Number, c.original.Number, strings.Join(notes, " ")))
 	}
-	p.Comparisons = append(p.Comparisons, comparison{c.original, c, aroundChanges(result.Rows), notes})
-}
-
-// aroundChanges omits more of the equal lines than a screen needs to.
-func aroundChanges(rows []client.DiffRow) (kept []client.DiffRow) {
-	changed := func(row client.DiffRow) bool { return row.Changed }
-	if !slices.ContainsFunc(rows, changed) {
-		return nil
+	if result.Notes = notes; !slices.ContainsFunc(result.Rows, func(row client.DiffRow) bool { return row.Changed }) {
+		result.Rows = nil
 	}
-	for i, row := range rows {
-		switch last := len(kept) - 1; {
-		case row.Omitted == 0 && slices.ContainsFunc(rows[max(0, i-contextLines):min(len(rows), i+contextLines+1)], changed):
-			kept = append(kept, row)
-		case last >= 0 && kept[last].Omitted > 0:
-			kept[last].Omitted += max(row.Omitted, 1)
-		default:
-			kept = append(kept, client.DiffRow{Omitted: max(row.Omitted, 1)})
-		}
+	if len(result.Changes) > 0 && result.Changes[0].BankAccount {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("Copy %d names another bank account than copy %d.", c.Number, c.original.Number))
 	}
-	return kept
+	p.Comparisons = append(p.Comparisons, comparison{c.original, c, result})
 }

@@ -37,8 +37,8 @@ func contentFacts(document *diff.Document) (facts []fact) {
 	case !ok:
 	case strings.HasPrefix(head, "<"):
 		found.readXML(head)
-	case strings.HasPrefix(head, "UNA"), strings.HasPrefix(head, "UNB"), strings.HasPrefix(head, "ISA"):
-		found.readEDI(diff.Format(head))
+	default:
+		found.readEDI(head)
 	}
 	for _, name := range []string{documentNumber, documentDate, seller, buyer} {
 		if all := found[name]; len(all) > maxValues {
@@ -100,62 +100,19 @@ func (v values) readXML(text string) {
 	}
 }
 
-// syntax holds an interchange's separators. A missing one is 0.
-type syntax struct{ component, element, release, terminator rune }
-
-// syntaxOf reads the first segment.
-func syntaxOf(first []rune) syntax {
-	switch tag := string(first[:min(3, len(first))]); {
-	case tag == "UNA" && len(first) >= 9:
-		s := syntax{first[3], first[4], first[6], first[8]}
-		if s.release == ' ' {
-			s.release = 0
-		}
-		return s
-	case tag == "ISA" && len(first) > 5:
-		s := syntax{element: first[3]}
-		if first[len(first)-2] != s.element { // otherwise a line break ends the segments
-			s.terminator = first[len(first)-1]
-		}
-		return s
-	}
-	return syntax{':', '+', '?', '\''}
-}
-
-// elements returns the first component of a segment's first elements.
-func (s syntax) elements(segment string) (e [5]string) {
-	n, released, later := 0, false, false
-	for _, r := range strings.TrimLeft(segment, " \t") {
-		switch {
-		case !released && r == s.element:
-			n, later = n+1, false
-		case !released && (r == s.component || r == s.terminator):
-			later = true
-		case !released && r == s.release:
-			released = true
-			continue
-		case n < len(e) && !later && len(e[n]) <= 4*maxValueRunes:
-			e[n] += string(r)
-		}
-		released = false
-	}
-	return e
-}
-
 // readEDI reads EDIFACT or X12 segments.
-func (v values) readEDI(segments []string) {
-	s := syntaxOf([]rune(segments[0]))
+func (v values) readEDI(text string) {
 	parties := map[string]string{"SE": seller, "SU": seller, "BY": buyer}
-	for _, segment := range segments {
-		switch e := s.elements(segment); {
-		case e[0] == "BGM", e[0] == "BIG", e[0] == "BSN":
-			v.add(documentNumber, e[2])
-		case e[0] == "BEG":
-			v.add(documentNumber, e[3])
-		case e[0] == "NAD" && parties[e[1]] != "":
-			v.add(parties[e[1]], cmp.Or(e[4], e[3])+" "+e[2])
-		case e[0] == "N1" && parties[e[1]] != "":
-			v.add(parties[e[1]], e[2]+" "+e[4])
+	for segment := range diff.Segments(text) {
+		switch e, tag := segment.Element, segment.Element(0); {
+		case tag == "BGM", tag == "BIG", tag == "BSN":
+			v.add(documentNumber, e(2))
+		case tag == "BEG":
+			v.add(documentNumber, e(3))
+		case tag == "NAD" && parties[e(1)] != "":
+			v.add(parties[e(1)], cmp.Or(e(4), e(3))+" "+e(2))
+		case tag == "N1" && parties[e(1)] != "":
+			v.add(parties[e(1)], e(2)+" "+e(4))
 		}
 	}
 }

@@ -35,6 +35,7 @@ type Source struct {
 // page is the template's data.
 type page struct {
 	Title, Summary string
+	Warnings       []string
 	Facts          []fact
 	Copies         []*arrival
 	Versions       []*version

@@ -1,0 +1,113 @@
+package diff
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// bankName matches the XML elements and JSON members that hold an account or its bank: by
+// word, as in payee_iban, or by the names of UBL, CII, ISO 20022, FatturaPA, KSeF and IDoc.
+var bankName = regexp.MustCompile(`(?i:(^|[^a-z])(iban|bban|bic|swift|bsb|bank)([^a-z]|$))|(^|[^a-zA-Z])(iban|bic|swift|bank)[A-Z]|(Iban|IBAN|Bic|BIC|Swift|SWIFT|Bank)([^a-z]|$)` +
+	`|(?i:bank.?(account|code|detail)|account.?(number|no$|holder)|routing.?(number|no$)|sort.?code|Financial(Account|Institution))` +
+	`|^((Cdtr|Dbtr)(Acct|Agt)|ABI|CAB|IstitutoFinanziario|RachunekBankowy.*|NrRB.*|E1EDK28)$`)
+
+// bankSegment matches EDIFACT's FII, the references to accounts and banks of both standards, and
+// the parties that X12 calls a bank.
+var bankSegment = regexp.MustCompile(`^(FII(\+.*)?|RFF\+(PB|PY|RR|RT)|(REF|N9)\*(01|02|PB|PY|RR|RT)|N1\*(BK|RB))$`)
+
+// bankElements are those of X12's BPR that name the two accounts.
+var bankElements = strings.Fields("6 7 8 9 12 13 14 15")
+
+// inBankAccount reports whether the last step of a path is part of a bank account.
+func inBankAccount(path []step) bool {
+	for i, s := range path {
+		switch {
+		case s.kind == segment && s.name == "BPR":
+			return i+1 < len(path) && slices.Contains(bankElements, path[i+1].name)
+		case s.kind == segment:
+			return bankSegment.MatchString(s.name)
+		case s.isBank():
+			return true
+		}
+	}
+	return false
+}
+
+// holdsAccount reports whether there is a bank account at the end of a path, or below it.
+func holdsAccount(path []step) bool {
+	n := path[len(path)-1]
+	return inBankAccount(path) || len(ibans(n.value)) > 0 ||
+		slices.ContainsFunc(n.children, func(child *node) bool { return holdsAccount(append(path, step{node: child})) })
+}
+
+// isBank also knows cXML, which writes <IdReference domain="accountID" identifier="…"/>.
+func (n *node) isBank() bool {
+	if n.name == "IdReference" {
+		return slices.ContainsFunc(n.children, func(a *node) bool {
+			return a.name == "domain" && slices.Contains([]string{"accountID", "bankAccountID", "bankRoutingID", "abaRoutingNumber", "ibanID", "swiftID"}, a.value)
+		})
+	}
+	return len(n.name) <= maxName && bankName.MatchString(n.name)
+}
+
+const minIBAN, maxIBAN = 15, 34
+
+// ibans finds the IBANs with a right checksum in a text, also those written in groups or in lower case.
+func ibans(text string) (all []string) {
+	for i := 0; i+minIBAN <= len(text); i++ {
+		if isLetter(text[i]) && isLetter(text[i+1]) && isDigit(text[i+2]) && isDigit(text[i+3]) && (i == 0 || !isDigit(text[i-1])) {
+			if iban := ibanAt(text[i:]); iban != "" {
+				all = append(all, iban)
+			}
+		}
+	}
+	return all
+}
+
+// ibanAt returns the shortest IBAN that starts a text and ends with a word.
+func ibanAt(text string) string {
+	var iban []byte
+	for i := 0; i <= len(text) && len(iban) <= maxIBAN; i++ {
+		if i < len(text) && (isLetter(text[i]) || isDigit(text[i])) {
+			iban = append(iban, text[i])
+			continue
+		}
+		if len(iban) >= minIBAN && remainder(string(iban[4:])+string(iban[:4])) == 1 {
+			return strings.ToUpper(string(iban))
+		}
+		if i+1 >= len(text) || text[i] != ' ' && text[i] != '-' || len(iban)%4 != 0 || text[i+1] == text[i] {
+			break
+		}
+	}
+	return ""
+}
+
+// remainder is the check of ISO 7064, mod 97-10.
+func remainder(text string) (r int) {
+	for _, c := range []byte(strings.ToUpper(text)) {
+		if isDigit(c) {
+			r = (r*10 + int(c-'0')) % 97
+		} else {
+			r = (r*100 + int(c-'A') + 10) % 97
+		}
+	}
+	return r
+}
+
+func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
+func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
+
+// accountsOf returns a document's distinct IBANs, sorted.
+func accountsOf(root *node) (all []string) {
+	var walk func(n *node)
+	walk = func(n *node) {
+		all = append(all, ibans(n.value)...)
+		for _, c := range n.children {
+			walk(c)
+		}
+	}
+	walk(root)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
