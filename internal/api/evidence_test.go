@@ -49,7 +49,7 @@ func TestDiffFindsTheOriginal(t *testing.T) {
 	b, kafka, recorder := withDrift(t)
 	const path = "/v1/diff?place=raw-ingest.as2/3/2&original=auto"
 	a := b.get(t, path)
-	require.Equal(t, "amount 5 → amount 6", a.body["summary"], a.raw)
+	require.Equal(t, "Line 1 amount 5 → amount 6", a.body["summary"], a.raw)
 	require.Equal(t, "clean.as2/3/9", a.body["original"].(map[string]any)["from"])
 	require.NotContains(t, a.body, "incomplete")
 	require.Len(t, recorder.acts, 2)
