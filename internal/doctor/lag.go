@@ -129,7 +129,9 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 			fs.add(OK, areaLag, "", "%s: no lag; %s", b.Topic, left)
 			continue
 		}
-		if b.Retention > 0 {
+		if b.Retention == forever {
+			left = "its records do not expire" + b.Caveat
+		} else if b.Retention > 0 {
 			left = fmt.Sprintf("retention %s leaves %s until unread records are deleted", days(b.Retention), days(max(0, b.Retention-b.Oldest))) + b.Caveat
 		}
 		text := fmt.Sprintf("%s: %s behind in %s, the oldest at most %s old; %s", b.Topic, counted(int(b.Records), "offset"), counted(b.Behind, "partition"), days(b.Oldest), left)

@@ -98,14 +98,14 @@ func JudgeWindows(w Window, raw map[string]time.Duration, fallback time.Duration
 // RawRetentions returns the readable retentions of raw topics. Unlimited is the
 // largest duration.
 func RawRetentions(r *topics.Report, isRaw func(string) bool) map[string]time.Duration {
-	const forever = time.Duration(1<<63 - 1)
 	all := map[string]time.Duration{}
 	for topic, settings := range r.Settings {
 		ms, err := strconv.ParseInt(settings["retention.ms"], 10, 64)
 		if err != nil || !isRaw(topic) {
 			continue
 		}
-		if ms < 0 || ms > int64(forever/time.Millisecond) {
+		// Compaction alone keeps the last record of each key, however old.
+		if settings["cleanup.policy"] == "compact" || ms < 0 || ms > int64(forever/time.Millisecond) {
 			all[topic] = forever
 			continue
 		}
@@ -114,11 +114,14 @@ func RawRetentions(r *topics.Report, isRaw func(string) bool) map[string]time.Du
 	return all
 }
 
+// forever is the retention of a topic without a time limit.
+const forever = time.Duration(1<<63 - 1)
+
 // days formats a duration as 3d, 2d4h or 90m.
 func days(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
-	case d == 1<<63-1:
+	case d == forever:
 		return "no limit"
 	case d >= day:
 		text := fmt.Sprintf("%dd", d/day)
