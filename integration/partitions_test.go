@@ -75,9 +75,9 @@ func TestPartitionsGrowOutputsFirst(t *testing.T) {
 	b.checkStopped(t)
 }
 
-// TestPartitionsGrowRawFirst: the wrong order. Outputs go by record key until the
-// clean topic has grown too; the log has the command, once; nothing is lost or
-// doubled.
+// TestPartitionsGrowRawFirst: the wrong order. The new partitions' outputs go by record
+// key until the clean topic has grown too; the log has the command, once; nothing is
+// lost or doubled.
 func TestPartitionsGrowRawFirst(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
@@ -115,12 +115,17 @@ func TestPartitionsGrowRawFirst(t *testing.T) {
 }
 
 // goneByKey: the clean records of raw partitions from the nth on, where clean has
-// no partition of that number, lie in one partition for each record key.
+// no partition of that number, lie in one partition for each record key. The others
+// stay in their partitions.
 func (b *bundle) goneByKey(t *testing.T, from int32) {
 	t.Helper()
 	of := map[string]int32{}
 	for _, out := range b.observeOnly(t).Outputs {
-		if out.Kind != invariants.Clean || out.Origin.Partition < from {
+		if out.Kind != invariants.Clean {
+			continue
+		}
+		if out.Origin.Partition < from {
+			require.Equal(t, out.Origin.Partition, out.Record.Partition, "%s in %s", out.Origin, out)
 			continue
 		}
 		key := string(out.Record.Key)

@@ -145,7 +145,7 @@ func (s *session) warnCounts(was *topics.Layout, route *topics.Route) {
 		if route.Fixed() && small == route.Raw { // more partitions would move the keys of its other consumers
 			repair = "see dedup topics check"
 		}
-		s.log.Warn("the clean and raw topics have different partition counts: outputs are partitioned by record key, so order is preserved only per key",
+		s.log.Warn("the clean and raw topics have different partition counts: some outputs may be partitioned by record key, so only order per key is certain",
 			"topic", route.Raw, "partitions", raw, "clean", route.Clean, "clean_partitions", clean,
 			"repair", repair)
 	})

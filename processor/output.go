@@ -17,6 +17,9 @@ func (s *session) outputs(b *batch) []*kgo.Record {
 	for i := range b.items {
 		outs[i] = s.output(&b.items[i])
 	}
+	for first, run := range runs(b.items) {
+		s.keepPartition(run[0].part, outs[first:first+len(run)])
+	}
 	return outs
 }
 

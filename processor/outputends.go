@@ -5,12 +5,15 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // outputPartitions returns the partitions that may receive a raw partition's
-// outputs: the same number if the counts match, otherwise all.
+// outputs: the same number if the counts match, otherwise all, even if it keeps its
+// partition in clean.
 func (s *session) outputPartitions(p *part) []topicPartition {
 	var ps []topicPartition
 	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
@@ -61,7 +64,29 @@ func (o outputBounds) of(p *part) ledger.Outputs {
 	}
 	o.s.counts(p).addTo(outs)
 	o.s.bind(p, outs)
+	p.carryKept(outs, o.s.routes[p.topic].Clean)
 	return outs
+}
+
+// keepPartition applies topics.KeepsPartition to a raw partition's outputs.
+func (s *session) keepPartition(p *part, outs []*kgo.Record) {
+	clean := s.routes[p.topic].Clean
+	count := s.layout.Count(clean)
+	if count == s.layout.Count(p.topic) || p.partition >= count || !topics.KeepsPartition(p.outs, p.topic, clean) {
+		return
+	}
+	for _, out := range outs {
+		if out.Topic == clean {
+			out.Partition = p.partition
+		}
+	}
+}
+
+// carryKept keeps the row's choice of the clean partition in outs, which will replace the row's.
+func (p *part) carryKept(outs ledger.Outputs, clean string) {
+	if p.row != nil {
+		topics.CarryKept(p.row.Outputs, outs, p.topic, clean)
+	}
 }
 
 // bind ties output offsets to the topics that exist now.

@@ -263,6 +263,7 @@ func (w *recovery) ends(r *outputReader) ledger.Outputs {
 	for topic, id := range w.ids {
 		outs.Bind(topic, id)
 	}
+	w.p.carryKept(outs, w.clean)
 	return outs
 }
 

@@ -194,7 +194,7 @@ func (c *comparison) partitions(raw, clean *topicState) {
 		repair = fmt.Sprintf("if the filter has not written to %s and nobody needs its records, delete it and run dedup topics ensure; leave %s as it is", clean.name, raw.name)
 	}
 	c.add(clean, repair,
-		"%d partitions, %s has %d: messages are partitioned by key, so order is preserved only per key",
+		"%d partitions, %s has %d: some messages may be partitioned by key, so only order per key is certain",
 		clean.partitions, raw.name, raw.partitions)
 }
 
@@ -207,7 +207,8 @@ func (c *comparison) backlog(raw, clean *topicState) {
 	}
 }
 
-// fewer compares a shared output with the raw topic that has the most partitions.
+// fewer compares a shared output with the raw topic that has the most partitions. It is only a
+// note, because no consumer of clean is affected.
 func (c *comparison) fewer(out *topicState, raws map[string]*topicState) {
 	var most *topicState
 	for _, name := range out.raw {
@@ -218,8 +219,8 @@ func (c *comparison) fewer(out *topicState, raws map[string]*topicState) {
 	if most == nil || most.partitions <= out.partitions {
 		return
 	}
-	c.add(out, GrowCommand([]string{c.plan.Bootstrap}, out.name, most.partitions),
-		"%d partitions, fewer than the %d of %s: messages are partitioned by key, so order is preserved only per key",
+	c.note(out, GrowCommand([]string{c.plan.Bootstrap}, out.name, most.partitions),
+		"%d partitions, fewer than the %d of %s: its records are spread by key, so a recovery has more partitions to read",
 		out.partitions, most.partitions, most.name)
 }
 

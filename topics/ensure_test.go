@@ -190,14 +190,14 @@ func TestEnsureReportsMismatches(t *testing.T) {
 		"clean.as2 message.timestamp.after.max.ms 3600000 < 7200000 of raw-ingest.as2 | " + set("clean.as2", "message.timestamp.after.max.ms=9223372036854775807"),
 		"duplicates cleanup.policy=compact | " + set("duplicates", "cleanup.policy=delete"),
 		"duplicates min.insync.replicas 1 < 2 at replication 3 | " + set("duplicates", "min.insync.replicas=2"),
-		"duplicates 1 partitions | " + fmt.Sprintf(grow, "duplicates", 12),
 		"dead-letter min.insync.replicas 2 > replication 1 | " + set("dead-letter", "min.insync.replicas=1"),
 		"dead-letter message.timestamp.type=LogAppendTime | " + set("dead-letter", "message.timestamp.type=CreateTime"),
 		"dead-letter message.timestamp.before.max.ms 1 | " + set("dead-letter", "message.timestamp.before.max.ms=9223372036854775807"),
-		"dead-letter 1 partitions | " + fmt.Sprintf(grow, "dead-letter", 12),
 		"clean.b 4 partitions | " + fmt.Sprintf(grow, "raw-ingest.b", 4),
 		"raw-ingest.b cleanup.policy=compact | " + set("raw-ingest.b", "cleanup.policy=delete"),
 	}, got)
+	require.Len(t, report.Notes, 2)
+	require.Equal(t, []string{fmt.Sprintf(grow, "duplicates", 12), fmt.Sprintf(grow, "dead-letter", 12)}, []string{report.Notes[0].Repair, report.Notes[1].Repair})
 
 	var text strings.Builder
 	require.NoError(t, report.Print(&text))

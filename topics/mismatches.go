@@ -25,7 +25,7 @@ func (l *Layout) Mismatches(ctx context.Context, adm *kadm.Client, brokers []str
 		}
 		c.size(out)
 	}
-	return c.found, err
+	return append(c.notes, c.found...), err
 }
 
 // pairs returns the raw topics by name and their existing outputs, sorted.

@@ -1,12 +1,14 @@
 package topics
 
+import "dedupledger/ledger"
+
 // Partition returns the output partition of a raw record.
 //
 // With equal partition counts it is the raw partition. That preserves order, and a
 // dead session's open transaction delays only its own partitions. Otherwise the
 // key is hashed as by Kafka's default partitioner, so a scope stays in one
 // partition. A record without a key is mapped by its raw partition, so redelivery
-// is deterministic.
+// is deterministic. In clean, [KeepsPartition] takes precedence.
 func Partition(key []byte, rawPartition, rawCount, outCount int32) int32 {
 	switch {
 	case rawCount == outCount || outCount < 1:
@@ -15,6 +17,28 @@ func Partition(key []byte, rawPartition, rawCount, outCount int32) int32 {
 		return rawPartition % outCount
 	default:
 		return int32(murmur2(key)&0x7fffffff) % outCount
+	}
+}
+
+// outputKept is the key, in a position's outputs of the clean topic, that remembers
+// equal partition counts after they have changed.
+const outputKept int32 = -4
+
+// KeepsPartition reports whether a raw partition's records go to the clean partition of the
+// same number whatever the counts are. stored are the outputs of its position.
+//
+// That holds once the counts have been equal. The producer's partitioner is unknown, so
+// hashing after a change would move keys that stayed in their raw partition. A partition
+// that has always been hashed goes on that way, for the same reason.
+func KeepsPartition(stored ledger.Outputs, raw, clean string) bool {
+	count := stored[clean][ledger.OutputCount]
+	return stored[clean][outputKept] > 0 || count > 0 && count == stored[raw][ledger.OutputCount]
+}
+
+// CarryKept makes KeepsPartition true for outs if it is for stored.
+func CarryKept(stored, outs ledger.Outputs, raw, clean string) {
+	if outs[clean] != nil && KeepsPartition(stored, raw, clean) && !KeepsPartition(outs, raw, clean) {
+		outs[clean][outputKept] = 1
 	}
 }
 

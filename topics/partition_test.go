@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
@@ -14,6 +15,27 @@ func TestPartition(t *testing.T) {
 	require.EqualValues(t, 7, topics.Partition([]byte("acme:as2"), 7, 12, 12), "equal counts: the record's own")
 	require.EqualValues(t, 7, topics.Partition(nil, 7, 12, 12))
 	require.EqualValues(t, 1, topics.Partition(nil, 7, 12, 3), "no key: by raw partition, the same at every redelivery")
+}
+
+func TestKeepsPartition(t *testing.T) {
+	t.Parallel()
+	counts := func(raw, clean int64) ledger.Outputs {
+		return ledger.Outputs{"raw": {ledger.OutputCount: raw}, "clean": {ledger.OutputCount: clean}}
+	}
+	for name, c := range map[string]struct {
+		stored ledger.Outputs
+		keeps  bool
+	}{
+		"equal counts":                 {counts(3, 3), true},
+		"hashed by an earlier release": {counts(4, 3), false},
+		"a row without counts":         {ledger.Outputs{"clean": {0: 7}}, false},
+	} {
+		for _, next := range []ledger.Outputs{counts(6, 3), counts(6, 12)} {
+			topics.CarryKept(c.stored, next, "raw", "clean")
+			require.Equal(t, c.keeps, topics.KeepsPartition(next, "raw", "clean"), name)
+			c.stored = next
+		}
+	}
 }
 
 // An independent producer with Kafka's default partitioner must put a key where
