@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/client"
 	"dedupledger/topics"
 )
 
@@ -58,6 +59,15 @@ func TestKeysStayWhenTheSourceGrows(t *testing.T) {
 	e.verdicts(t, e.send(t, slices.Concat(orders(1, 5), orders(2, 5))...)...)
 	require.Equal(t, id, ask[int](t, e.bundle, `select count(*) from dedup_ledger`), "recovery finds every output")
 
+	id = 0
+	changed := e.send(t, orders(1, 6)...)
+	e.verdicts(t, changed...)
+	e.awaitSQL(t, `select max(w_offset) = 40 from dedup_position`)
+	for _, at := range changed[:3] {
+		require.Equal(t, client.StateReleased, e.resent(t, "release", at).State)
+	}
+	actDone[client.Replay](t, e.operated, "replay", "--topic", e.source, "--offsets", "1:0-7")
+
 	stayed := 0
 	for _, out := range e.committed(t, e.output) {
 		if rawAddressOf(t, out).Partition == 1 {
@@ -65,7 +75,7 @@ func TestKeysStayWhenTheSourceGrows(t *testing.T) {
 			require.EqualValues(t, 1, out.Partition, "key %s from %s", out.Key, rawAddressOf(t, out))
 		}
 	}
-	require.Equal(t, 32, stayed)
+	require.Equal(t, 32+3+8, stayed)
 }
 
 func rawAddressOf(t *testing.T, out *kgo.Record) topics.RecordAddress {

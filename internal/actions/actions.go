@@ -32,6 +32,7 @@ type Store interface {
 	ledger.Recorder
 	ID() uuid.UUID
 	Erasures(ctx context.Context) (state.Erasures, error)
+	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
 	Snapshot(ctx context.Context, q state.Query) (*state.Snapshot, error)
 	Apply(ctx context.Context, r *state.Receipts) (bool, error)
 	Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (bool, error)

@@ -215,7 +215,7 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 }
 
 func (j *judge) send(raw, out *kgo.Record) {
-	j.to.address(out, raw.Partition, j.to.rawCount)
+	j.to.address(out, raw.Partition)
 	j.outs = append(j.outs, out)
 }
 

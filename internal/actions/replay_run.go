@@ -185,9 +185,13 @@ func (s *Service) read(ctx context.Context, r state.Replay, released releases, t
 	if err != nil {
 		return err
 	}
+	way, err := s.route(ctx, to, topic, l)
+	if err != nil {
+		return err
+	}
 	j := &judge{
 		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released, erased: erased,
-		to: route{to, l.Count(topic)}, emit: emit, batch: batch, emitted: time.Now(),
+		to: way, emit: emit, batch: batch, emitted: time.Now(),
 	}
 	if err := j.takeAll(ctx); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -158,10 +159,34 @@ func (s *Service) target(ctx context.Context, topic string) (*target, error) {
 	return t, nil
 }
 
+// route is the way from a raw topic to a target.
+type route struct {
+	*target
+	rawCount int32
+	kept     []int32 // the raw partitions that keep their number; see topics.KeepsPartition
+}
+
+func (s *Service) route(ctx context.Context, to *target, raw string, l *topics.Layout) (route, error) {
+	r := route{target: to, rawCount: l.Count(raw)}
+	if to == nil || to.partitions == r.rawCount {
+		return r, nil
+	}
+	id, _ := l.ID(raw)
+	positions, err := s.cfg.Store.PartitionStates(ctx)
+	for i := range positions {
+		if p := &positions[i]; p.Partition.Topic == id && topics.KeepsPartition(p.Outputs, raw, to.name) {
+			r.kept = append(r.kept, p.Partition.Partition)
+		}
+	}
+	return r, err
+}
+
 // address directs rec to the partition that the filter would choose.
-func (t *target) address(rec *kgo.Record, rawPartition, rawCount int32) {
-	rec.Topic = t.name
-	rec.Partition = topics.Partition(rec.Key, rawPartition, rawCount, t.partitions) % t.partitions
+func (t *route) address(rec *kgo.Record, rawPartition int32) {
+	rec.Topic, rec.Partition = t.name, rawPartition
+	if rawPartition >= t.partitions || !slices.Contains(t.kept, rawPartition) {
+		rec.Partition = topics.Partition(rec.Key, rawPartition, t.rawCount, t.partitions) % t.partitions
+	}
 	if rec.Timestamp.Before(t.oldest) {
 		rec.Timestamp = time.Now()
 	}

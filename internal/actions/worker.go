@@ -155,12 +155,6 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 	})
 }
 
-// route is a target with the partition count of the raw topic that feeds it.
-type route struct {
-	*target
-	rawCount int32
-}
-
 // load builds the record of a queued resend. routes caches topic metadata.
 func (s *Service) load(ctx context.Context, r *state.Resend, routes map[[2]string]route) (*kgo.Record, error) {
 	h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
@@ -184,10 +178,12 @@ func (s *Service) load(ctx context.Context, r *state.Resend, routes map[[2]strin
 		if to.target, err = s.target(ctx, r.To.Topic); err != nil {
 			return nil, err
 		}
-		to.rawCount = l.Count(r.Raw.Topic)
+		if to, err = s.route(ctx, to.target, r.Raw.Topic, l); err != nil {
+			return nil, err
+		}
 		routes[names] = to
 	}
-	to.address(rec, r.Raw.Partition, to.rawCount)
+	to.address(rec, r.Raw.Partition)
 	r.ToTopicID = to.id
 	return rec, nil
 }
