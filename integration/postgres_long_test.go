@@ -102,9 +102,9 @@ func TestIsolationOfTheDatabase(t *testing.T) {
 			}
 			b.produce(t, batch...)
 			b.check(t)
-			b.requireRefusal(t, "dedup_register_5", level)
+			b.requireRefusal(t, "dedup_register_6", level)
 			b.requireRefusal(t, "dedup_reject_3", level)
-			b.requireRefusal(t, "dedup_learn_5", level)
+			b.requireRefusal(t, "dedup_learn_6", level)
 			f.term(t)
 			g.term(t)
 			b.checkStopped(t)

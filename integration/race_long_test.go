@@ -14,7 +14,7 @@ import (
 func TestRaceControl(t *testing.T) {
 	t.Parallel()
 	r, rng := newRace(t), seeded(t)
-	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_takeover_2'::regproc)`)
+	text := ask[string](t, r.b, `select pg_get_functiondef('dedup_takeover_3'::regproc)`)
 	const own = "and d.origin_client || '/' || d.origin_attempt = x.attempt"
 	require.Equal(t, 1, strings.Count(text, own))
 	r.b.asOwner(t, strings.Replace(text, own, "", 1))

@@ -18,6 +18,7 @@ func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry
 		}
 		if sameRow(&entries[j], &f) {
 			f.Inserted = f.Inserted || entries[j].Inserted
+			f.Succeeds = f.Succeeds || entries[j].Succeeds
 			f.RetryCount = max(f.RetryCount, entries[j].RetryCount)
 		}
 		entries[j] = f
@@ -27,7 +28,7 @@ func CacheEntriesOf(registrations []Registration, results []Result) []CacheEntry
 			continue // the record has no row
 		}
 		f := cacheEntryOf(&results[i])
-		f.Both = registrations[i].Both
+		f.Both, f.RecordClock = registrations[i].Both, registrations[i].RecordClock
 		if registrations[i].Attempt != "" {
 			f.Inserted = false // the row taken over may be cached; that is no mismatch
 		}
@@ -62,6 +63,7 @@ func cacheEntryOf(r *Result) CacheEntry {
 		ExpiresAt:     r.Entry.ExpiresAt,
 		RetryCount:    max(r.Entry.RetryCount, r.Repeat),
 		Inserted:      r.Inserted && !r.Orphan, // a cached orphan is no mismatch
+		Succeeds:      r.Succeeds,
 	}
 }
 

@@ -23,6 +23,9 @@ type CacheEntry struct {
 	Both   bool // registered under entry: both, so it may replace an API entry
 	// Sole means that the key has no earlier row, whose attempt would still be owed its NEW.
 	Sole bool
+	// RecordClock keeps the entry for a while after it expires, because a lagging copy is still
+	// its duplicate. Succeeds is as in Result, and rules out a mismatch.
+	RecordClock, Succeeds bool
 }
 
 // CacheMismatch is a live cache entry for a key that PostgreSQL had no row for, which

@@ -77,8 +77,11 @@ type Entry struct {
 	HashMode        string
 	FirstSeenAt     time.Time // UTC, PostgreSQL's clock
 	ExpiresAt       time.Time
-	RetryCount      int64 // duplicates so far, SEEN and DRIFT alike
-	DriftCount      int64
+	// WindowEnd is the end of a window on the records' clock, which may precede FirstSeenAt. It
+	// is zero on the ledger's clock, and in the result of a duplicate.
+	WindowEnd  time.Time
+	RetryCount int64 // duplicates so far, SEEN and DRIFT alike
+	DriftCount int64
 	// FactID is the row's dedup-id if it came from the cache, whose origins have no client.
 	// Otherwise it is zero.
 	FactID uuid.UUID
@@ -119,6 +122,9 @@ type Result struct {
 	Inserted bool  // made by this record in this call
 	Orphan   bool  // this call closed an orphaned row of the key
 	Repeat   int64 // number of duplicates including this one; 0 for the first and its redelivery
+	// Succeeds marks a row on the records' clock that may have been inserted while an earlier
+	// row of its key is cached as live.
+	Succeeds bool
 	// Copy is the record's ordinal among the row's duplicates with the same verdict. Like
 	// Repeat, it is stable on redelivery if its event is stored (sightings.keep_per_key).
 	Copy int64

@@ -77,6 +77,7 @@ type RecoveredOutput struct {
 	SourceService string
 	FirstSeenAt   time.Time // of the row; zero for INVALID
 	ExpiresAt     time.Time
+	WindowEnd     time.Time // as in Entry
 	Timestamp     time.Time // of the output record
 	RecordTime    time.Time // of the raw record; zero if unknown
 

@@ -54,7 +54,7 @@ type batch struct {
 
 	clock                                  ledger.Clock // from the first answer, so cache entries never outlive their rows
 	polled, decoded, registered, committed time.Time
-	aliases                                bool // a record had several keys when it was decoded
+	checkFirst                             bool // a record has several keys or window_clock: record; see checkAliases
 	confirmed                              bool // the commit is known to have succeeded
 }
 

@@ -31,9 +31,10 @@ func (h cacheHit) agrees() bool {
 
 // checkAliases compares a batch that has aliases with the cache before it is registered.
 // Such a record stays NEW while it owns any of its keys, so registering it again would
-// correct nothing.
+// correct nothing. The same goes for window_clock: record, where a record without a lost
+// original starts a window at another time, and where the cached row is often not the original.
 func (s *session) checkAliases(ctx context.Context, b *batch, cached func() []cacheHit) error {
-	if !b.aliases {
+	if !b.checkFirst {
 		return nil
 	}
 	_, err := s.verifyOrigins(ctx, cached())
@@ -43,7 +44,7 @@ func (s *session) checkAliases(ctx context.Context, b *batch, cached func() []ca
 // checkCache compares the verdicts of any other batch with the cache, which may know rows
 // that PostgreSQL lost (ARCHITECTURE §9).
 func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cacheHit) error {
-	if b.aliases {
+	if b.checkFirst {
 		return nil
 	}
 	conflicts := slices.DeleteFunc(cached(), cacheHit.agrees)

@@ -51,7 +51,7 @@ func (b *batch) cacheEntries() []ledger.CacheEntry {
 			key := correctionKey(it)
 			entries = append(entries, ledger.CacheEntry{
 				Scope: key.Scope, Key: key.Key, Origin: it.reg.Origin, PayloadSHA256: it.reg.PayloadSHA256, HashMode: it.reg.HashMode,
-				FirstSeenAt: it.res.Entry.FirstSeenAt, ExpiresAt: it.res.Entry.ExpiresAt,
+				FirstSeenAt: it.res.Entry.FirstSeenAt, ExpiresAt: it.res.Entry.ExpiresAt, RecordClock: it.reg.RecordClock,
 			})
 		}
 	}

@@ -86,7 +86,7 @@ func (s *session) decodeShares(ctx context.Context, b *batch, d *decoding, decod
 	}
 	share(0)
 	others.Wait()
-	b.aliases = slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 })
+	b.checkFirst = slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 || it.reg.RecordClock })
 	s.m.stage("decode", time.Since(began))
 }
 

@@ -348,7 +348,7 @@ func (w *recovery) recordOf(o *topics.Output, at ledger.Position) ledger.Recover
 			Gate: ledger.IngressKafka, Topic: w.p.id.Topic, Partition: w.p.partition, Epoch: at.Epoch, Offset: at.Offset,
 		},
 		Account: ledger.UnreadableScope, Reason: o.Reason, Bytes: o.Bytes, PayloadSHA256: o.PayloadSHA256,
-		SourceService: o.SourceService, FirstSeenAt: o.FirstSeenAt, ExpiresAt: o.ExpiresAt,
+		SourceService: o.SourceService, FirstSeenAt: o.FirstSeenAt, ExpiresAt: o.ExpiresAt, WindowEnd: o.WindowEnd,
 	}
 	if o.Scope != (topics.Scope{}) {
 		l.Account = o.Scope.String()

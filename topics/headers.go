@@ -21,7 +21,8 @@ const (
 	HeaderTopicID     = "dedup-topic-id" // of the raw topic; in clean, HeaderID is derived from it
 	HeaderFirstSeenAt = "dedup-first-seen-at"
 	HeaderExpiresAt   = "dedup-expires-at"
-	HeaderFirstOrigin = "dedup-first-origin" // of the accepted record, on duplicates
+	HeaderWindow      = "dedup-record-window" // start/end of a NEW record's window under window_clock: record
+	HeaderFirstOrigin = "dedup-first-origin"  // of the accepted record, on duplicates
 	HeaderFirstID     = "dedup-first-id"
 	HeaderFirstSHA256 = "dedup-first-payload-sha256"
 	HeaderSHA256      = "dedup-payload-sha256" // of the raw bytes, lower-case hex

@@ -42,10 +42,12 @@ type Output struct {
 	PayloadSHA256 [32]byte
 	FirstSeenAt   time.Time // of the row, UTC; zero for INVALID
 	ExpiresAt     time.Time
-	SourceService string
-	Bytes         int64  // size of the raw value; 0 if unknown
-	Reference     bool   // the value is not the payload
-	ReplayID      string // set on replayed copies, which recovery skips
+	// WindowStart and WindowEnd are set for a NEW under window_clock: record.
+	WindowStart, WindowEnd time.Time
+	SourceService          string
+	Bytes                  int64  // size of the raw value; 0 if unknown
+	Reference              bool   // the value is not the payload
+	ReplayID               string // set on replayed copies, which recovery skips
 }
 
 // ReadOutput parses the filter's headers, using the last of each name. Headers may
@@ -139,6 +141,7 @@ func (r *headerReader) readJudged(o *Output) {
 	if !o.ExpiresAt.After(o.FirstSeenAt) {
 		r.fail(HeaderExpiresAt, "after "+HeaderFirstSeenAt)
 	}
+	o.WindowStart, o.WindowEnd = r.recordWindow()
 	o.ID = r.id(o.Verdict == ledger.New)
 }
 

@@ -111,14 +111,17 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Reason != "" {
 		ours++
 	}
-	own := in.Topic
+	own, timed := in.Topic, 0
+	if f.Verdict == ledger.New && !f.Entry.WindowEnd.IsZero() {
+		ours, timed = ours+1, len(HeaderWindow)+2*timeLength+1
+	}
 	if len(f.Aliases) > 0 || f.Matched != "" {
 		ours += 2
-		if len(own) > uuidLength && cleanNames+cleanFixed+len(own)+len(f.Key)+len(f.Scope)+len(f.Reason)+aliasesLength(f)+matchedLength(f) > maxOurHeaders {
+		if len(own) > uuidLength && cleanNames+cleanFixed+timed+len(own)+len(f.Key)+len(f.Scope)+len(f.Reason)+aliasesLength(f)+matchedLength(f) > maxOurHeaders {
 			own = f.Origin.Topic.String()
 		}
 	}
-	w := b.newHeaderWriter(in, f, ours, cleanFixed+len(own))
+	w := b.newHeaderWriter(in, f, ours, cleanFixed+timed+len(own))
 	w.optional(HeaderKey, f.Key)
 	w.text(HeaderScope, f.Scope)
 	id := f.Origin.ID()
@@ -127,6 +130,9 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.address(HeaderOrigin, own, f.Origin)
 	if f.Verdict != ledger.Invalid && f.Reason != ledger.ReasonTombstone {
 		w.window(&f.Entry, &b.cleanWindow)
+	}
+	if timed > 0 {
+		w.recordWindow(in, &f.Entry)
 	}
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.optional(HeaderReason, f.Reason)

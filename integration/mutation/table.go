@@ -611,7 +611,7 @@ const (
 	},
 	{
 		name: "a repeat's alias registered although one of its keys is another's",
-		file: "migrations/current/dedup_insert_rows_2.sql",
+		file: "migrations/current/dedup_insert_rows_3.sql",
 		changes: []change{{
 			`where v_new[l.line]`, `where v_new[l.nth]`,
 		}},
@@ -741,7 +741,7 @@ const (
 	},
 	{
 		name:    "any record takes over what a caller has registered",
-		file:    "migrations/current/dedup_takeover_2.sql",
+		file:    "migrations/current/dedup_takeover_3.sql",
 		changes: []change{{`          and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;`, `          and d.origin_gate = 2;`}},
 		in:      cold, test: "TestTakeover", says: `Not equal`,
 	},

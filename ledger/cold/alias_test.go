@@ -341,7 +341,7 @@ func TestAliasControls(t *testing.T) {
 		run                func(b *bundle) string
 	}{
 		"keys registered although one is another's": {
-			"dedup_insert_rows_2", "where v_new[l.line]", "where v_new[l.nth]",
+			"dedup_insert_rows_3", "where v_new[l.line]", "where v_new[l.nth]",
 			"a1>p2 p1 p2", func(b *bundle) string {
 				b.session(1, 0).run(as(0, "x", "p1"), as(1, "x", "p1", "a1"), as(2, "x", "p2", "a1"))
 				return b.one(liveRows)
@@ -352,7 +352,7 @@ func TestAliasControls(t *testing.T) {
 			"2 closed, 0 live; NEW NEW", (*bundle).rejectAliased,
 		},
 		"aliases not learned": {
-			"dedup_learn_5", "if k_line[v_a] = i and not v_known then", "if false then",
+			"dedup_learn_6", "if k_line[v_a] = i and not v_known then", "if false then",
 			"a1>p1 p1; 2/1; SEEN alias", (*bundle).learnAliased,
 		},
 	} {

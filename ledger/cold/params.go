@@ -11,15 +11,15 @@ import (
 	"dedupledger/ledger"
 )
 
-// params are the arguments that dedup_register_5 and dedup_call_3 share.
+// params are the arguments that dedup_register_6 and dedup_call_3 share.
 func (k *chunk) params(keep int) (*params, error) {
-	p := &params{values: make([][]byte, 0, registerArgs+1), oids: make([]uint32, 0, registerArgs+1)}
+	p := &params{values: make([][]byte, 0, registerArgs+3), oids: make([]uint32, 0, registerArgs+3)}
 	p.int2(int16(k.Gate))
 	p.int4(int32(keep)) //nolint:gosec // a small setting
 	p.array(pgtype.TextArrayOID, textArray(k.scopes))
 	entry, both := k.entries()
 	p.sparse(pgtype.TextArrayOID, entry, both)
-	p.array(pgtype.Int4ArrayOID, k.windows())
+	p.array(pgtype.Int4ArrayOID, k.windows(false))
 	if err := k.addAdvances(p); err != nil {
 		return nil, err
 	}
@@ -37,19 +37,36 @@ func textArray(all []string) *array {
 	return a
 }
 
-// windows returns the longest window per scope.
-func (k *chunk) windows() *array {
-	longest := make([]time.Duration, len(k.scopes))
+// windows returns the longest window of each scope on one clock, and 0 for the others. A scope
+// is on the records' clock if any of its records is.
+func (k *chunk) windows(recordClock bool) *array {
+	longest, timed := make([]time.Duration, len(k.scopes)), make([]bool, len(k.scopes))
 	for i, scope := range k.scope {
-		if scope > 0 {
-			longest[scope-1] = max(longest[scope-1], k.Registrations[i].Keys[0].Window)
+		if r := &k.Registrations[i]; scope > 0 {
+			longest[scope-1] = max(longest[scope-1], r.Keys[0].Window)
+			timed[scope-1] = timed[scope-1] || r.RecordClock && !k.calls
 		}
 	}
 	all := int4s(len(longest))
-	for _, window := range longest {
+	for i, window := range longest {
+		if timed[i] != recordClock {
+			window = 0
+		}
 		all.int32(seconds(window))
 	}
 	return all
+}
+
+// addClocks says which scopes and records have window_clock: record, or adds nulls if none has.
+func (k *chunk) addClocks(p *params) {
+	clocks, some := newArray(pgtype.BoolOID, len(k.Registrations), 1), false
+	for i := range k.Registrations {
+		timed := k.Registrations[i].RecordClock && k.keyed(i)
+		clocks.bool(timed)
+		some = some || timed
+	}
+	p.sparse(pgtype.Int4ArrayOID, k.windows(true), some)
+	p.sparse(pgtype.BoolArrayOID, clocks, some)
 }
 
 // addAdvances adds an array of dedup_advance_1.

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_5", "seq, d_epoch, d_offset", 36)
+var learn = newFunction("dedup_learn_6", "seq, d_epoch, d_offset", 37)
 
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
@@ -60,6 +60,11 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p.array(pgtype.TextArrayOID, textArray(recoveryScopes(batch.Learned)))
 	addRecovered(p, batch.Learned)
 	addGaps(p, batch.Gaps)
+	ends := times(len(batch.Learned))
+	for i := range batch.Learned {
+		ends.time(batch.Learned[i].WindowEnd)
+	}
+	p.array(pgtype.TimestamptzArrayOID, ends)
 	return p, nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// registerArgs is the number of parameters that dedup_register_5 and dedup_call_3 share.
+// registerArgs is the number of parameters that dedup_register_6 and dedup_call_3 share.
 const registerArgs = 9
 
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
@@ -20,7 +20,7 @@ const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newFunction("dedup_register_5", registerAnswer+", dedup_server_1()", registerArgs+1)
+var register = newFunction("dedup_register_6", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+3)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -40,9 +40,15 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 			return nil, err
 		}
 		k.addTimes(p)
+		k.addClocks(p)
 		var a answer
 		var server string
-		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) { a.read(r); r.scan(&server) })
+		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) {
+			a.read(r)
+			r.scan(&server)
+			r.scan(&a.firsts)
+			r.scan(&a.ends)
+		})
 		k.release()
 		if err != nil {
 			return nil, err
@@ -60,7 +66,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// answer is the result of dedup_register_5.
+// answer is the result of dedup_register_6.
 type answer struct {
 	now           time.Time
 	seqs          []int64
@@ -68,7 +74,8 @@ type answer struct {
 	refusedLines  []int32
 	orphans       []int32
 	matches       []match
-	rows          []ledger.Entry // as before the chunk
+	rows          []ledger.Entry       // as before the chunk
+	firsts, ends  []pgtype.Timestamptz // per record; nil if all are on the ledger's clock
 }
 
 func (a *answer) read(r *row) {
@@ -141,10 +148,14 @@ func (a *answer) results(k *chunk) (out *ledger.Answer, again []numbered) {
 			case n.res.Repeat > 0:
 				again = append(again, n)
 			}
+			if a.ends != nil && n.res.Entry.Origin == n.reg.Origin {
+				n.res.Entry.WindowEnd = a.ends[i].Time.UTC()
+			}
 			repeat++
 		default:
 			out.Results[i].Inserted = true
 			inserted(&out.Results[i].Entry, &k.Registrations[i], a.now)
+			a.onRecordClock(&out.Results[i], i)
 		}
 	}
 	for _, line := range a.orphans {
@@ -166,6 +177,7 @@ func (a *answer) row(k *chunk, i, repeat int, rows map[int32]*ledger.Entry, resu
 		row.Scope = k.Registrations[i].Keys[0].Scope
 	} else {
 		row = new(results[head-1].Entry) // a copy: the head's own answer stays as it is
+		row.WindowEnd = time.Time{}
 	}
 	rows[head] = row
 	return row
@@ -179,4 +191,23 @@ func inserted(e *ledger.Entry, r *ledger.Registration, now time.Time) {
 	if r.HashMode != ledger.HashRaw {
 		e.CanonicalSHA256 = r.CanonicalSHA256
 	}
+}
+
+// onRecordClock gives an inserted row the times that dedup_insert_rows_3 has given it.
+func (a *answer) onRecordClock(res *ledger.Result, i int) {
+	if a.ends == nil {
+		return
+	}
+	e := &res.Entry
+	first, window := a.firsts[i].Time.UTC(), e.ExpiresAt.Sub(e.FirstSeenAt)
+	e.FirstSeenAt, e.ExpiresAt = first, first.Add(window)
+	if a.ends[i].InfinityModifier != pgtype.Finite {
+		return
+	}
+	e.WindowEnd, e.ExpiresAt = a.ends[i].Time.UTC(), first.Add(time.Microsecond)
+	live := e.WindowEnd.After(e.ExpiresAt)
+	if live {
+		e.ExpiresAt = e.WindowEnd
+	}
+	res.Succeeds = !live || first.After(a.now)
 }

@@ -57,6 +57,7 @@ type rec struct {
 	canon   string
 	onDrift ledger.OnDrift
 	time    time.Time
+	timed   bool // window_clock: record
 }
 
 func (s *session) registration(r rec) ledger.Registration {
@@ -72,7 +73,7 @@ func (s *session) registration(r rec) ledger.Registration {
 		},
 		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
-		SourceService: "gateway", OnDrift: r.onDrift, RecordTime: r.time,
+		SourceService: "gateway", OnDrift: r.onDrift, RecordTime: r.time, RecordClock: r.timed,
 	}
 	if r.mode != "" {
 		reg.HashMode, reg.CanonicalSHA256 = r.mode, sha256.Sum256([]byte(r.canon))

@@ -17,11 +17,12 @@ const (
 	compactSize = 44
 )
 
-// fitsCompact reports whether format 2 can hold an entry's origin and times exactly.
+// fitsCompact reports whether format 2 can hold an entry's origin and times exactly. On the
+// records' clock it rounds the expiry down, which only sends a lookup to PostgreSQL sooner.
 func fitsCompact(f *ledger.CacheEntry) bool {
 	window := f.ExpiresAt.Sub(f.FirstSeenAt)
 	return f.Origin.Gate == ledger.IngressKafka && f.Origin.Partition >= 0 && f.Origin.Partition <= math.MaxUint16 &&
-		window >= 0 && window%time.Second == 0 && window/time.Second <= math.MaxUint32 &&
+		window >= 0 && (window%time.Second == 0 || f.RecordClock) && window/time.Second <= math.MaxUint32 &&
 		f.FirstSeenAt.UnixMicro() >= 0 && f.ExpiresAt.UnixMicro() <= maxMicros
 }
 

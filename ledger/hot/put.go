@@ -20,6 +20,8 @@ const (
 	// horizon is the largest plausible clock skew after a failover. Entries dated later are
 	// treated as foreign.
 	horizon = time.Hour
+	// recordLinger covers a failover and the recovery after it; see ledger.CacheEntry.RecordClock.
+	recordLinger = 15 * time.Minute
 )
 
 // write is an encoded cache entry.
@@ -105,6 +107,9 @@ func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Durati
 // reduces the cap, so a delayed entry cannot outlive a tombstone.
 func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) int64 {
 	left := f.ExpiresAt.Sub(now.Postgres)
+	if f.RecordClock {
+		left = max(left, 0) + recordLinger
+	}
 	if limit > 0 {
 		left = min(left, limit)
 	}
@@ -189,7 +194,7 @@ func (r *run) fail(n int, err error) {
 // compare records a mismatch if another origin's entry was live when PostgreSQL had no
 // row. A newer entry is no mismatch: its write merely overtook ours.
 func (r *run) compare(now *ledger.CacheEntry, value string) {
-	if !now.Inserted || now.Closed {
+	if !now.Inserted || now.Closed || now.Succeeds {
 		return
 	}
 	was, ours := decode([]byte(value))

@@ -1,4 +1,4 @@
--- Registers a batch of API requests. It wraps dedup_register_5, which documents the shared
+-- Registers a batch of API requests. It wraps dedup_register_6, which documents the shared
 -- parameters and results. A request's origin is (client, attempt).
 --
 --   l_named  per line: the client chose the attempt ID, so it may retry with it
@@ -33,6 +33,6 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_5(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null);
+    from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null);
 end
 $$;

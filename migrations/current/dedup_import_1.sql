@@ -113,11 +113,11 @@ begin
     end loop;
 
     if not p_dry and 1 = any(states) then
-        -- Raise max_window first, or lookups would miss the longer row.
-        update dedup_scope s set max_window = x.win
+        -- Raise max_window first, or lookups would miss the longer row. For ledger_until, see dedup_record_clock_1.
+        update dedup_scope s set max_window = greatest(s.max_window, x.win), ledger_until = null
         from (select y.scope, max(y.win) win
               from (select unnest(l_scope) scope, unnest(l_window) win, unnest(states) state) y where y.state = 1 group by 1) x
-        where s.scope = x.scope and s.max_window < x.win;
+        where s.scope = x.scope and (s.max_window < x.win or s.ledger_until is not null);
         insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, scope, key, payload_sha256, hash_mode,
                                   flow, origin_client)
         select x.h, x.first, x.first, x.first + make_interval(secs => x.win), 3, x.scope, x.key, x.payload, 'raw', x.flow, p_client

@@ -1,5 +1,5 @@
 -- Returns the latest live row of each distinct key. Liveness is tested first, or a closed
--- row would hide a live one. p_windows comes from dedup_lock_scopes_1.
+-- row would hide a live one. p_windows comes from dedup_lock_scopes_1; a scope with null is left out.
 create or replace function dedup_live_rows_1(p_at timestamptz, p_lines dedup_line_1[], p_windows integer[]) returns dedup_row_1[]
 language plpgsql volatile
 as $$
@@ -16,7 +16,7 @@ declare
     v_rows  dedup_row_1[] := '{}';
 begin
     for v_long, v_from in
-        select w > c_short, p_at - make_interval(secs => max(w)) - interval '1 hour' from unnest(p_windows) w group by 1
+        select w > c_short, p_at - make_interval(secs => max(w)) - interval '1 hour' from unnest(p_windows) w where w is not null group by 1
     loop
         select array_agg(l.nth), array_agg(l.h) into v_nth, v_h
         from unnest(p_lines) l where l.head = l.nth and (p_windows[l.scope_nth] > c_short) = v_long;

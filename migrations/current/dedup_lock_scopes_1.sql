@@ -3,7 +3,7 @@
 --   p_gate     ingress: 1 Kafka, 2 API; 3 neither checks nor sets a scope's ingress
 --   p_scopes   ledger scopes, distinct and sorted by byte
 --   p_entry    per scope: 'both' if either ingress may write to it
---   p_windows  per scope: the longest window about to be inserted, in seconds
+--   p_windows  per scope: the longest window about to be inserted on the ledger's clock, in seconds
 --   refused    indexes of the scopes that belong to the other ingress; the caller must stop
 --   windows    per scope: how far back a lookup must go, in seconds
 --
@@ -17,6 +17,7 @@ declare
     v_gate   constant smallint := nullif(p_gate, 3);
     v_locked text[];
     v_gates  smallint[];
+    v_timed  boolean[];
 begin
     -- An older snapshot would hide the previous lock holder's rows: one key would be NEW twice.
     if current_setting('transaction_isolation') <> 'read committed' then
@@ -39,8 +40,9 @@ begin
         insert into dedup_scope (scope, gate) select s, v_gate from unnest(p_scopes) s order by s collate "C" on conflict do nothing;
     end if;
 
-    select array_agg(x.scope::text), array_agg(x.gate), array_agg(x.max_window) into v_locked, v_gates, windows
-    from (select s.scope, s.gate, s.max_window from dedup_scope s where s.scope = any(p_scopes) order by s.scope
+    select array_agg(x.scope::text), array_agg(x.gate), array_agg(x.max_window), array_agg(x.ledger_until is not null)
+    into v_locked, v_gates, windows, v_timed
+    from (select s.scope, s.gate, s.max_window, s.ledger_until from dedup_scope s where s.scope = any(p_scopes) order by s.scope
           for no key update /* the scope lock */) x;
     if coalesce(cardinality(v_locked), 0) < cardinality(p_scopes) then
         raise exception 'a scope vanished before it was locked' using errcode = 'serialization_failure';
@@ -56,11 +58,12 @@ begin
         end if;
     end if;
 
-    -- Raise max_window before the insert, or later lookups would miss the longer row.
+    -- Raise max_window before the insert, or later lookups would miss the longer row. Likewise
+    -- reset ledger_until; see dedup_record_clock_1.
     for i in 1 .. cardinality(p_scopes) loop
-        if p_windows[i] > windows[i] or v_gates[i] is null and v_gate is not null then
+        if p_windows[i] > windows[i] or v_gates[i] is null and v_gate is not null or v_timed[i] and p_windows[i] > 0 then
             windows[i] := greatest(windows[i], p_windows[i]);
-            update dedup_scope s set max_window = windows[i], gate = coalesce(s.gate, v_gate) where s.scope = p_scopes[i];
+            update dedup_scope s set max_window = windows[i], gate = coalesce(s.gate, v_gate), ledger_until = null where s.scope = p_scopes[i];
         end if;
     end loop;
 end

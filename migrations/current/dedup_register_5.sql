@@ -1,26 +1,4 @@
--- Registers one chunk of records and advances the positions of their partitions.
--- It is called as one autocommit statement, so no lock is held while PostgreSQL
--- waits for a client. Redelivered records are judged again but counted once.
---
---   p_gate, p_scopes, p_entry, p_windows  see dedup_lock_scopes_1
---   p_keep          duplicate events to keep per row
---   p_advances      the raw partitions, sorted by topic ID and partition
---   p_totals        the records and bytes per tenant:flow
---   p_lines         the records, then their aliases. The reason of a line with a key is
---                   its flow's on_drift; see dedup_on_drift_1.
---   p_takeovers     see dedup_takeover_2; null if there are none
---   p_times         per record: its timestamp, or -infinity if unknown; null if all are.
---                   Null elements would make each subscript scan the array.
---
---   at              the registration time
---   seqs            new sequence number per partition
---   refused_scopes  scopes that belong to the other ingress
---   refused_lines   lines that an output topic rejected earlier. After either refusal
---                   nothing is registered: the caller marks those records INVALID
---                   and calls again.
---   orphans         lines that closed a row whose record lies in a gap
---   verdicts        in line order. A line without one was inserted and is NEW.
---   stored          the rows that the verdicts refer to
+-- Kept for release 0.3.0: dedup_register_6 with every window on the ledger's clock.
 create or replace function dedup_register_5(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
     p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], p_times timestamptz[],
@@ -28,91 +6,10 @@ create or replace function dedup_register_5(
     out orphans integer[], out verdicts dedup_verdict_1[], out stored dedup_row_1[]
 )
 language plpgsql volatile
--- The steps inherit these settings. Each statement is planned once, as index probes,
--- and keeps that plan while the tables grow from empty.
 set search_path = pg_catalog, public, pg_temp
-set plan_cache_mode = force_generic_plan
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_mergejoin = off
-set enable_hashjoin = off
-set enable_memoize = off
-set jit = off
 as $$
-declare
-    v_windows     integer[];
-    v_redelivered boolean[];
-    v_expired     dedup_row_1[];
-    v_matches     dedup_match_1[];
-    v_moved       dedup_left_2[];
-    v_aliases     boolean := p_lines[cardinality(p_lines)].alias_of is not null;
-    v_orphaned    boolean;
 begin
-    select * into refused_scopes, v_windows from dedup_lock_scopes_1(p_gate, p_scopes, p_entry, p_windows);
-    if cardinality(refused_scopes) > 0 then
-        return;
-    end if;
-    -- Read once, after the locks: a writer never dates its rows before those it waited for.
-    at := clock_timestamp();
-    if cardinality(p_advances) > 0 then
-        select * into seqs, v_redelivered from dedup_lock_positions_1(p_advances, p_lines);
-    end if;
-    if to_regclass('public.dedup_ledger' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null
-       or to_regclass('public.dedup_sighting' || to_char(at at time zone 'UTC', '_YYYY_MM')) is null then
-        perform dedup_months_1(3);
-    end if;
-
-    if v_redelivered is not null then
-        select * into refused_lines, v_expired from dedup_redelivery_1(at, p_lines, v_redelivered);
-        -- A rejected correction has no row that says so, only its event.
-        refused_lines := refused_lines || array(
-            select l.line from unnest(p_lines) l
-            where l.nth = l.line and v_redelivered[l.nth] and l.reason = 'correction' and exists (
-                select from dedup_sighting s
-                where (s.origin_topic, s.origin_partition, s.origin_offset, s.origin_epoch) = (l.topic, l.partition, l."offset", l.epoch)
-                  and s.state is not null and s.reason = 'output.rejected' offset 0));
-        if cardinality(refused_lines) > 0 then
-            return;
-        end if;
-    end if;
-    if p_takeovers is not null then
-        perform dedup_takeover_2(at, p_lines, v_windows, p_takeovers);
-    end if;
-
-    stored := dedup_live_rows_1(at, p_lines, v_windows);
-    if cardinality(stored) > 0 then
-        select v_aliases or bool_or(x.aliases), bool_or(exists (select from dedup_gap g where g.topic_id = x.topic))
-        into v_aliases, v_orphaned
-        from (select r.topic, bool_or(r.alias_of is not null) as aliases from unnest(stored) r group by r.topic) x;
-    end if;
-    if v_orphaned then
-        select * into stored, orphans from dedup_close_orphans_1(at, p_lines, v_expired, stored);
-    end if;
-    if v_aliases or cardinality(v_expired) > 0 then
-        select * into stored, v_matches from dedup_match_aliases_1(p_gate, p_lines, v_redelivered, stored, v_expired);
-    else
-        v_matches := dedup_match_keys_1(p_lines, stored);
-    end if;
-    verdicts := dedup_judge_1(p_gate, at, p_lines, v_redelivered, stored, v_matches);
-    if cardinality(verdicts) > 0 then
-        verdicts := dedup_on_drift_1(p_gate, p_lines, verdicts);
-    end if;
-    if v_redelivered is not null then
-        select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
-        verdicts := dedup_demote_2(at, p_lines, p_times, verdicts);
-        perform dedup_update_drifts_1(at, p_lines, p_times, verdicts);
-    end if;
-
-    perform dedup_insert_rows_2(p_gate, at, p_lines, p_times, verdicts);
-    if cardinality(verdicts) > 0 then
-        perform dedup_store_duplicates_2(p_gate, p_keep, at, p_lines, p_times, stored, verdicts);
-    end if;
-    if v_moved is not null then
-        perform dedup_uncount_1(p_lines, v_moved);
-    end if;
-    perform dedup_count_1(at, p_totals, p_lines, v_redelivered, verdicts);
-    if cardinality(p_advances) > 0 then
-        perform dedup_advance_positions_1(at, p_advances);
-    end if;
+    select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
+    from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, p_times, null, null);
 end
 $$;

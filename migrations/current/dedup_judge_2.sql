@@ -1,7 +1,8 @@
 -- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
--- A Kafka tombstone gets none, so it is counted as NEW.
-create or replace function dedup_judge_1(
-    p_gate smallint, p_at timestamptz, p_lines dedup_line_1[], p_redelivered boolean[], p_stored dedup_row_1[], p_matches dedup_match_1[]
+-- A Kafka tombstone gets none, so it is counted as NEW. For p_firsts, see dedup_record_windows_1.
+create or replace function dedup_judge_2(
+    p_gate smallint, p_at timestamptz, p_firsts timestamptz[], p_lines dedup_line_1[], p_redelivered boolean[],
+    p_stored dedup_row_1[], p_matches dedup_match_1[]
 ) returns dedup_verdict_1[]
 language plpgsql volatile
 as $$
@@ -20,7 +21,7 @@ begin
         r := p_stored[m.hit];
         if m.hit = 0 and m.head is not null then -- the row that the head is about to insert
             v_head := p_lines[m.head];
-            r := row(m.head, null, p_at, null, 0, 0, p_gate, v_head.topic, v_head.partition, v_head.epoch, v_head."offset",
+            r := row(m.head, null, coalesce(p_firsts[m.head], p_at), null, 0, 0, p_gate, v_head.topic, v_head.partition, v_head.epoch, v_head."offset",
                      v_head.client, v_head.attempt, v_head.payload, v_head.canonical, v_head.mode, v_head.key, null)::dedup_row_1;
         end if;
         v_status := case

@@ -1,0 +1,53 @@
+-- Returns, for each key of a record on the records' clock, the first row that ends after the
+-- record's time. A redelivered record keeps its own row, or the one that its event names.
+-- Parameters are as for dedup_record_windows_1.
+--
+--   stored  the rows, in the order of p_lines
+--   ends    per row: the end of its window; -infinity for a kept original, which no other outranks
+--   covers  per row: the record is its duplicate or its origin; see rules.Window.Original
+--   same    per row: the first index of the same row
+create or replace function dedup_window_rows_1(
+    p_at timestamptz, p_since timestamptz, p_windows integer[], p_lines dedup_line_1[], p_starts timestamptz[], p_redelivered boolean[],
+    out stored dedup_row_1[], out ends timestamptz[], out covers boolean[], out same integer[]
+)
+language plpgsql volatile
+as $$
+declare
+    v_until constant timestamptz := dedup_horizon_1(p_at);
+    v_kept  timestamptz[]; -- per line: first_seen_at of the row that it keeps
+begin
+    if p_redelivered is not null then
+        v_kept := array(
+            select (select d.first_seen_at
+                    from dedup_ledger d,
+                         lateral (select (d.origin_offset, d.origin_epoch, d.origin_partition, d.origin_topic)
+                                         is not distinct from (l."offset", l.epoch, l.partition, l.topic) as own) o
+                    where p_redelivered[l.nth] and d.h + 0 = l.h and d.window_end is not null and d.first_seen_at >= p_since
+                      and d.closed_at is null and (d.key, d.scope) is not distinct from (l.key, l.scope)
+                      and (o.own or d.first_seen_at = (
+                          select s.row_first_seen_at from dedup_sighting s
+                          where s.scope = l.scope and s.key = coalesce(l.alias_of, l.key) and coalesce(s.matched, s.key) = l.key and s.status <> 'INVALID'
+                            and (s.origin_offset, s.origin_epoch, s.origin_partition, s.origin_topic) = (l."offset", l.epoch, l.partition, l.topic)
+                          limit 1))
+                    order by o.own desc limit 1)
+            from unnest(p_lines) l);
+    end if;
+    -- h + 0 and IS NOT DISTINCT FROM leave the planner only the index dedup_ledger_windows.
+    select array_agg(x.stored order by l.nth),
+           array_agg(case when v_kept[l.nth] is not null and ((x.stored)."offset", (x.stored).partition, (x.stored).topic)
+                               is distinct from (l."offset", l.partition, l.topic) then '-infinity' else x.window_end end order by l.nth),
+           array_agg(v_kept[l.nth] is not null or x.start < p_starts[l.line] + make_interval(secs => l.seconds)
+                     or ((x.stored).topic, (x.stored).partition) is not distinct from (l.topic, l.partition) order by l.nth)
+    into stored, ends, covers
+    from unnest(p_lines) l,
+         lateral (select dedup_as_row_1(l.nth, d.ctid, d) as stored, d.window_end, dedup_window_start_1(d.record_time, d.first_seen_at) as start
+                  from dedup_ledger d
+                  where d.h + 0 = l.h and d.window_end > case when v_kept[l.nth] is null then p_starts[l.line] else '-infinity' end
+                    and d.first_seen_at >= p_since and d.first_seen_at < v_until
+                    and d.closed_at is null and (d.key, d.scope) is not distinct from (l.key, l.scope)
+                    and (v_kept[l.nth] = d.first_seen_at) is not false
+                  order by d.window_end limit 1) x
+    where p_windows[l.scope_nth] > 0;
+    same := array(select min(r.ordinality) over (partition by r.place, r.first_seen_at) from unnest(stored) with ordinality r order by r.ordinality);
+end
+$$;
