@@ -26,6 +26,11 @@ func (a *app) awaitKafka(ctx context.Context, r *topics.Router) error {
 	}
 	a.cleanup.onStop("kafka", func(context.Context) error { cl.Close(); return nil })
 	checker := monitor.NewACLChecker(cl, a.Config, r, func() int { return int(a.number.Load()) })
+	newTopics := &monitor.NewTopics{Filtered: a.cold.FilteredTopics, Interval: rulesInterval}
+	newTopics.Refresh(ctx)
+	a.background(ctx, "new topics", newTopics.Run)
+	checker.IsNew = newTopics.IsNew
+	a.ready.SetNewTopics(newTopics.IsNew, checker.OnlyNewTopicsLackACLs)
 	var found error
 	err = a.ready.Retry(ctx, a.Log, "kafka", func(ctx context.Context) error {
 		if err := checker.RequireRawTopic(ctx, a.Config.Kafka, a.Log); err != nil {

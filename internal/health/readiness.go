@@ -22,7 +22,8 @@ type Readiness struct {
 	redis            func() string
 	kafka            func() (why string, refused bool)
 	openTransactions func() []string // open transactions that block raw partitions
-	api              *apiState       // nil unless the process serves only the API
+	newTopics        newTopics
+	api              *apiState // nil unless the process serves only the API
 }
 
 // ForFilter returns the readiness of a process that runs the filter.
@@ -116,7 +117,8 @@ type blockedReport struct {
 	Why       string `json:"why"`
 }
 
-// report is ready only if every assigned partition can make progress. Refused Kafka
+// report is ready only if every assigned partition can make progress, new topics aside.
+// Refused Kafka
 // connections count even while older ones work, so that operators can act in time.
 // Redis and failed Kafka pings do not count: the API works without either.
 // The caller holds the mutex.
@@ -152,7 +154,8 @@ func (r *Readiness) report() (report, bool) {
 	if st.Failing > 0 {
 		out.Failing = fmt.Sprintf("for %s (%s)", st.Failing.Round(time.Second), st.FailingWhy)
 	}
-	ready := !refused && r.missingACLs == "" && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && len(st.Held) == 0 && len(st.Waiting) == 0 && len(out.Pinned) == 0 && len(st.Strangers) == 0
+	ready := !refused && !r.lacksACLs() && st.Failing == 0 && st.Sessions > 0 && st.Joining == 0 && st.Blocked == 0 && !r.newTopics.othersStand(&st) && len(out.Pinned) == 0 && len(st.Strangers) == 0
+	r.newTopics.wasReady = r.newTopics.wasReady || ready
 	if !ready {
 		out.Status = "not ready"
 	}

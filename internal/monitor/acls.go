@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,6 +23,9 @@ import (
 
 // ACLChecker finds the Kafka ACLs that the filter needs and lacks.
 type ACLChecker struct {
+	IsNew func(raw string) bool // see NewTopics; may be nil
+
+	onlyNew  atomic.Bool
 	cl       *kgo.Client
 	adm      *kadm.Client
 	router   *topics.Router
@@ -55,17 +59,21 @@ func (r *ACLChecker) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if missing = append(missing, member...); len(missing) == 0 {
+	missing = append(missing, member...)
+	r.onlyNew.Store(!slices.ContainsFunc(missing, func(x acl.Entry) bool { return !r.onlyForNewTopics(x) }))
+	if len(missing) == 0 {
 		return nil
 	}
 	return &acl.MissingError{Principal: r.who, Rights: missing}
 }
 
-// Fatal returns err if it must fail the start. ACLs missing only on per-tenant or
-// per-flow topics do not, or one tenant would block all others.
+// Fatal returns err if it must fail the start. ACLs missing only on per-tenant, per-flow
+// or new topics do not, or one tenant would block all others.
 func (r *ACLChecker) Fatal(err error) error {
 	lacking, ok := errors.AsType[*acl.MissingError](err)
-	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Entry) bool { return x.Resource != acl.Topic || !r.scopes[x.Name.Text] }) {
+	if ok && !slices.ContainsFunc(lacking.Rights, func(x acl.Entry) bool {
+		return x.Resource != acl.Topic || !r.scopes[x.Name.Text] && !r.onlyForNewTopics(x)
+	}) {
 		return nil
 	}
 	return err
