@@ -133,11 +133,11 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 
 	said := b.try(t, nil, "init", topic, "--key=/id")
 	require.Zero(t, said.code, said.stderr+said.stdout)
-	require.Regexp(t, `(?s)dedup config activate.*once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
+	require.NotContains(t, said.stderr+said.stdout, "dedup config activate")
+	require.Regexp(t, `(?s)once the group is empty.*--reset-offsets.*dedup run`, said.stderr)
 	written := b.configText(t)
 	require.Equal(t, 2, b.try(t, nil, "init", topic, "--key=content").code)
 	require.Equal(t, 2, b.try(t, nil, "init", hub, "--key=content").code)
-	b.command(t, nil, "config", "activate")
 	f.term(t)
 
 	// What the printed kafka-consumer-groups.sh does.

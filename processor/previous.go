@@ -3,10 +3,14 @@ package processor
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // PayloadFinder looks up keys without registering them.
@@ -38,6 +42,10 @@ func (s *session) ledgerScopeOf(o *topics.Output) string {
 // row. An alias would not do: it would also match the distinct documents that those rules
 // confused.
 //
+// A content key or a wrong key is no evidence of a resend, because distinct events can have
+// the same payload. It counts only where the current key would agree: the bytes are identical,
+// and that key comes from the value alone.
+//
 // The lookup needs no lock, because an activation fences the filters that make such keys.
 // If the row ends before the registration, the record is NEW under its previous key, and
 // its copies find that row in the same way.
@@ -46,33 +54,33 @@ func (s *session) usePreviousKeys(ctx context.Context, b *batch) error {
 		return nil
 	}
 	c, err := s.previousKeys(ctx, b)
-	if err != nil || len(c.regs) == 0 {
+	if err != nil || len(c.of) == 0 {
 		return err
 	}
 	if _, err := s.verifyOrigins(ctx, s.startLookup(ctx, c.asBatch())()); err != nil {
 		return err // PostgreSQL has lost the row of such a key
 	}
-	found, err := s.cfg.Ledger.Previous.SamePayload(ctx, c.regs)
+	found, err := s.cfg.Ledger.Previous.SamePayload(ctx, c.lookups)
 	if err != nil {
 		return err
 	}
 	slices.Sort(found)
 	for _, i := range slices.Backward(found) { // so the newest rules win
-		it := c.of[i].item
-		*it.reg, it.observe, it.noPayload = c.regs[i], c.of[i].observe, c.of[i].noPayload
+		of := &c.of[i]
+		*of.item.reg, of.item.observe, of.item.noPayload = of.reg, of.observe, of.noPayload
 	}
 	return nil
 }
 
 // previousKeys returns the registrations that the batch would have under replaced rules.
 func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, error) {
-	c := &candidates{}
+	c := &candidates{routes: s.routes, current: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: s.cfg.Values}}
 	for i := range b.items {
 		it := &b.items[i]
 		for keyed := it.previous; keyed != nil; keyed = keyed.Previous {
 			r := *it.reg
 			applyKeyed(&r, keyed, s.cfg.Input, it.rec)
-			c.add(it, &r, keyed)
+			c.add(ctx, it, &r, keyed, false)
 		}
 	}
 	history, ok := s.cfg.Keyer.(RuleHistory)
@@ -94,7 +102,7 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 			if err != nil {
 				return nil, err
 			}
-			c.add(it, &r, &keyed)
+			c.add(ctx, it, &r, &keyed, rules.Wrong != nil && rules.Wrong(r.Account))
 		}
 	}
 	return c, nil
@@ -102,24 +110,58 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 
 // candidates are registrations that items may get in place of their own.
 type candidates struct {
-	regs []ledger.Registration
-	of   []candidate // parallel to regs
+	lookups []ledger.Registration // what must be live with the same payload
+	of      []candidate           // parallel to lookups
+
+	current decoder
+	routes  map[string]*topics.Route
 }
 
 type candidate struct {
 	item               *item
+	reg                ledger.Registration
 	observe, noPayload bool
 }
 
 // add skips a registration without a key, one that the item's own covers, and one of
 // another tenant, whose rows must not hold back this tenant's record.
-func (c *candidates) add(it *item, r *ledger.Registration, keyed *ledger.Keyed) {
+func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
 	otherTenant := it.reg.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(it.reg.Account)
 	if r.Reason != "" || otherTenant || covers(it.reg.Keys, keyed) {
 		return
 	}
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
-	c.regs, c.of = append(c.regs, *r), append(c.of, candidate{it, keyed.Observe, keyed.NoPayload})
+	lookUp := func(keys []ledger.Key, hashMode string) {
+		lookup := *r
+		lookup.Keys, lookup.HashMode = keys, hashMode
+		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload})
+	}
+	sound := slices.DeleteFunc(slices.Clone(r.Keys), func(k ledger.Key) bool {
+		return wrong || strings.HasPrefix(k.Key, msgkey.Content+":") && !hasKey(it.reg.Keys, k.Key)
+	})
+	if len(sound) > 0 {
+		lookUp(sound, r.HashMode)
+	}
+	if len(sound) < len(r.Keys) && c.keyedByValue(ctx, it) {
+		lookUp(r.Keys, ledger.HashRaw)
+	}
+}
+
+// keyedByValue reports whether the current rules find one of the item's keys without its
+// headers and record key.
+func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
+	route := c.routes[it.rec.Topic]
+	scope, err := c.current.scope(it.rec, route)
+	if err != nil {
+		return false
+	}
+	keyed, err := c.current.key(ctx, &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value}, scope.Scope, route.Fixed())
+	return err == nil && keyed.Code == "" &&
+		slices.ContainsFunc(appendKeys(nil, keyed.Key, keyed.Aliases), func(k ledger.Key) bool { return hasKey(it.reg.Keys, k.Key) })
+}
+
+func hasKey(keys []ledger.Key, key string) bool {
+	return slices.ContainsFunc(keys, func(k ledger.Key) bool { return k.Key == key })
 }
 
 // covers reports whether keys have the primary key of keyed, and all its aliases.
@@ -127,19 +169,14 @@ func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
 	if len(keys) == 0 || keys[0].Scope != keyed.Key.Scope || keys[0].Key != keyed.Key.Key {
 		return false
 	}
-	for _, alias := range keyed.Aliases {
-		if !slices.ContainsFunc(keys, func(k ledger.Key) bool { return k.Key == alias }) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(keyed.Aliases, func(alias string) bool { return !hasKey(keys, alias) })
 }
 
 // asBatch returns the candidates as items, for the cache lookup.
 func (c *candidates) asBatch() *batch {
-	items := make([]item, len(c.regs))
+	items := make([]item, len(c.of))
 	for i := range items {
-		items[i] = item{part: c.of[i].item.part, reg: &c.regs[i]}
+		items[i] = item{part: c.of[i].item.part, reg: &c.lookups[i]}
 	}
 	return &batch{items: items}
 }

@@ -14,4 +14,7 @@ type EarlierRules struct {
 	// Differ reports whether they can give the records of a tenant:flow other keys than
 	// the current rules.
 	Differ func(scope string) bool
+	// Wrong reports whether an operator has declared their keys of a tenant:flow wrong. It
+	// may be nil.
+	Wrong func(scope string) bool
 }

@@ -42,6 +42,7 @@ func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (do
 		},
 		ProbeLedger: func(ctx context.Context) error { return cold.Probe(ctx, c) },
 		ActiveRules: cold.QueryRules,
+		Used:        cold.QueryUsed,
 		OpenArchive: archiveStore,
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			cfg := hotConfig(o.Config, ledgerID, log)

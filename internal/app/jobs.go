@@ -94,7 +94,7 @@ func (a *app) watcher() *rollout.Watcher {
 		},
 	}
 	if a.component == componentFilter {
-		w.Restore = a.journal.Restore
+		w.Restore, w.Adder = a.journal.Restore, a.cold
 	}
 	return w
 }

@@ -8,6 +8,7 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/rollout"
+	"dedupledger/internal/rules"
 )
 
 func newConfigActivate(p *program) *cobra.Command {
@@ -21,15 +22,22 @@ func newConfigActivate(p *program) *cobra.Command {
 			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
 			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
 			"resend with the same payload stays SEEN. Filters with the old rules stop at once.\n" +
-			"The change is recorded in dedup_action, and repeating it has no effect.\n\n" +
+			"The change is recorded in dedup_action, and repeating it has no effect. A change that only adds\n" +
+			"topics needs no activation: the first filter with the new configuration does it.\n\n" +
+			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
+			"pass. --wrong-keys says the same of other replaced keys, also after their activation.\n\n" +
 			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
 			"Needs postgres.url and the key rules. With kafka.brokers it also writes the receipt that keeps the\n" +
 			"activation across a restore of PostgreSQL; otherwise a running filter does.",
-		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml",
-		Args:    arguments(cobra.NoArgs),
+		Example: "  dedup config activate --dry-run -c /etc/dedup.yaml\n  dedup config activate --reason 'as4 flow gets invoice keys' -c /etc/dedup.yaml\n" +
+			"  dedup config activate --wrong-keys default:orders --reason 'the customer ID is no event ID'",
+		Args: arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if len(o.Reason) > longReason {
 				return usage(c, fmt.Errorf("--reason has %d bytes: write at most %d", len(o.Reason), longReason))
+			}
+			if _, err := rules.MatchScopes(o.WrongKeys...); err != nil {
+				return usage(c, fmt.Errorf("--wrong-keys %w", err))
 			}
 			if strings.TrimSpace(o.Reason) == "" {
 				o.Reason = "dedup config activate"
@@ -56,6 +64,7 @@ func newConfigActivate(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
+	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of this tenant:flow `GLOB` wrong, so that they hold back no distinct record; repeatable")
 	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules in one window")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c

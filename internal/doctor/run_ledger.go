@@ -69,8 +69,16 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	if err := AskRules(ctx, p.conn, r); err != nil {
 		return err
 	}
-	if r.Outdated = ours.Outdated(&active); r.Outdated {
-		// Connections are named after the latest version, but their processes follow the ledger.
+	adds, _, err := ours.Adds(ctx, &active, func(ctx context.Context, topics, scopes []string) ([]string, error) {
+		return p.tiers.Used(ctx, p.conn, topics, scopes)
+	})
+	if err != nil {
+		return err
+	}
+	stored, _ := rules.ParseKeyRules(active.Text) // Mismatch reports unreadable rules
+	r.Adds, r.Extended, r.Outdated = !adds.Empty(), !stored.Added().Empty(), ours.Outdated(&active)
+	if r.Refused == "" && r.Ours != r.Active {
+		// Connections are named after the configuration, but their processes follow the ledger.
 		r.Processes[r.Active] += r.Processes[r.Ours]
 		delete(r.Processes, r.Ours)
 		r.Ours = r.Active

@@ -23,6 +23,8 @@ type ActivateOptions struct {
 	DryRun bool
 	// Force accepts that duplicates can pass.
 	Force bool
+	// WrongKeys are globs of the scopes whose keys under all replaced rules are wrong.
+	WrongKeys []string
 	// Say receives progress messages.
 	Say func(format string, args ...any)
 }
@@ -46,7 +48,11 @@ type Activation struct {
 	// KeyVersion and WasKeyVersion are set if the ledger moves to another key version.
 	KeyVersion    int `json:"keyVersion,omitempty"`
 	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
-	dryRun        bool
+	// Added is set if the change only adds these topics, so that running filters go on.
+	Added rules.Additions `json:"added,omitzero"`
+	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
+	WrongKeys []string `json:"wrongKeys,omitempty"`
+	dryRun    bool
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -59,13 +65,19 @@ type LostGroup struct {
 	Why    string `json:"why"`
 }
 
+// Adder is the part of the ledger that adding topics uses.
+type Adder interface {
+	Used(ctx context.Context, topics, scopes []string) ([]string, error)
+	ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error
+}
+
 // Activator is the part of the ledger that Activate uses.
 type Activator interface {
+	Adder
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
 	LatestExpiry(ctx context.Context) (time.Time, error)
 	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
-	ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error
 }
 
 // Activate counts the live keys that ours would miss and, unless this is a dry
@@ -76,11 +88,18 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, fmt.Errorf("reading the active rules: %w", err)
 	}
 	out := &Activation{Fingerprint: ours.Fingerprint, Was: active.Fingerprint, dryRun: o.DryRun}
-	if active.Fingerprint == ours.Fingerprint {
+	if active.Fingerprint == ours.Fingerprint && len(o.WrongKeys) == 0 {
 		return out, nil // already active
 	}
 	c, err := newChange(ours, &active, o.Force)
 	if err != nil {
+		return nil, err
+	}
+	if history := c.was.History(time.Now()); active.Fingerprint == ours.Fingerprint && !declaresMore(history, o.WrongKeys) {
+		return out, nil // no replaced key is left to declare wrong
+	}
+	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
+	if out.Added, err = c.keepAdded(ctx, l, &active); err != nil {
 		return nil, err
 	}
 	if c.set != nil {
@@ -94,6 +113,9 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, fmt.Errorf("counting live keys: %w", err)
 	}
 	out.count(set, c.set, keys)
+	if err := c.warnOfResends(keys, out.Groups); err != nil {
+		return nil, err
+	}
 	expiry, err := l.LatestExpiry(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("reading the longest window: %w", err)
@@ -101,15 +123,20 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if _, err := out.plan(c, time.Now(), expiry); err != nil || o.DryRun {
 		return out, err
 	}
-	err = l.ReplaceRules(ctx, active, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
-		stored, err := out.plan(c, now, expiry)
-		return ledger.Action{Actor: o.Actor, Kind: "config.activate", Place: ours.Fingerprint, Reason: o.Reason, Detail: out}, stored, err
-	})
-	if err != nil {
+	if err := out.store(ctx, l, c, &active, o.Actor, o.Reason); err != nil {
 		return nil, fmt.Errorf("activating the rules: %w", err)
 	}
-	out.Activated = true
 	return out, nil
+}
+
+// store replaces the active rules, with a as the audit event's detail.
+func (a *Activation) store(ctx context.Context, l Adder, c *change, active *ledger.Rules, actor, reason string) error {
+	err := l.ReplaceRules(ctx, *active, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
+		stored, err := a.plan(c, now, expiry)
+		return ledger.Action{Actor: actor, Kind: "config.activate", Place: a.Fingerprint, Reason: reason, Detail: a}, stored, err
+	})
+	a.Activated = err == nil
+	return err
 }
 
 // plan returns the rules to store, and notes which replaced rules the filter will look up.
@@ -125,7 +152,7 @@ func (a *Activation) plan(c *change, now, expiry time.Time) (ledger.Rules, error
 	if was, _ := c.was.Version(); c.was != nil && was < msgkey.Newest {
 		a.KeyVersion, a.WasKeyVersion = int(msgkey.Newest), int(was)
 	}
-	a.Warnings = slices.Concat(c.risks, c.limits())
+	a.Warnings = slices.Concat(c.risks, c.resends, c.limits())
 	stored, err := encodeRules(definition)
 	return stored.rules(), err
 }
@@ -157,7 +184,7 @@ const shownGroups = 20
 
 // Print writes the result as text.
 func (a *Activation) Print(w io.Writer) error {
-	if a.Was == a.Fingerprint {
+	if a.Was == a.Fingerprint && len(a.WrongKeys) == 0 {
 		_, err := fmt.Fprintf(w, "the rules of this configuration (fingerprint %s) are the active ones\n", a.Fingerprint)
 		return err
 	}
@@ -189,9 +216,14 @@ func (a *Activation) Print(w io.Writer) error {
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
 	a.printLookup(t)
-	if a.dryRun {
+	switch {
+	case a.dryRun:
 		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")
-	} else {
+	case a.Was == a.Fingerprint:
+		_, _ = fmt.Fprintln(t, "active now; running filters follow at once")
+	case !a.Added.Empty():
+		_, _ = fmt.Fprintln(t, "active now; running filters go on, and filter the added topics once they are restarted with this configuration")
+	default:
 		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, and processes with these rules start")
 	}
 	return t.Flush()
@@ -204,7 +236,7 @@ func (a *Activation) printLookup(w io.Writer) {
 			_, _ = fmt.Fprintln(w, "The default hash mode changes from raw to body.")
 		}
 	}
-	if a.Replaced > 0 {
+	if a.Replaced > 0 && a.Added.Empty() {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d of at most %d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
 			"If the hash mode changes too, only identical bytes are the same payload: a resend with a new envelope time is NEW.\n",

@@ -1,11 +1,15 @@
 package rollout
 
 import (
+	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
 	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // listedScopes returns the scopes that topics.scopes gives.
@@ -17,12 +21,83 @@ func listedScopes(m rules.KeyRules) (scopes []string) {
 	return scopes
 }
 
-// apartFrom returns a fingerprint of what decides the keys of all other scopes. A rule with a
-// namespace stays in, because recovery needs to know when it began to apply.
-func apartFrom(m rules.KeyRules, scopes []string) string {
-	return slices.DeleteFunc(slices.Clone(m), func(r rules.KeyRule) bool {
-		return r.Set[rules.Scopes] != nil || slices.Contains(scopes, r.Match) && r.Set["namespace"] == nil
-	}).Fingerprint()
+// UsedFunc returns those of the raw topics that have been filtered, and those of the ledger
+// scopes that have had a key.
+type UsedFunc func(ctx context.Context, topics, scopes []string) ([]string, error)
+
+// differsInTopics returns the active rules if m only adds topics to them, lacks some that were
+// added, or both. Otherwise it returns nil.
+func (m *KeyRules) differsInTopics(active *ledger.Rules) rules.KeyRules {
+	theirs, err := rules.ParseKeyRules(active.Text)
+	if err != nil || theirs.Fingerprint() != active.Fingerprint || !m.definition.DifferOnlyInTopics(theirs) {
+		return nil
+	}
+	ours := m.definition.Beyond(theirs)
+	// A process that does not list such a topic would filter it too, with another scope.
+	for _, topic := range ours.With(theirs.Beyond(m.definition)).TopicNames() {
+		if m.matchesPattern(topic) {
+			return nil
+		}
+	}
+	listed, byName := listedScopes(m.definition), slices.Contains(m.definition.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
+	if !byName && slices.ContainsFunc(ours.Scopes, func(scope string) bool { return !slices.Contains(listed, scope) }) {
+		return nil // the rule of a flow, not of a topic
+	}
+	return theirs
+}
+
+func (m *KeyRules) matchesPattern(topic string) bool {
+	raw, _ := regexp.MatchString(m.rawPattern, topic) // the pattern was validated
+	return raw
+}
+
+// Adds returns the topics and rules that a filter with m adds to the active rules by itself,
+// because they alter no key. It returns none for any other change. used names the topics and
+// scopes that rule it out although nothing else changes.
+func (m *KeyRules) Adds(ctx context.Context, active *ledger.Rules, isUsed UsedFunc) (a rules.Additions, used []string, err error) {
+	theirs := m.differsInTopics(active)
+	if a = m.definition.Beyond(theirs); theirs == nil || a.Empty() {
+		return rules.Additions{}, nil, nil
+	}
+	if used, err = isUsed(ctx, a.TopicNames(), theirs.LedgerScopesOf(a.Scopes)); err != nil || len(used) > 0 {
+		return rules.Additions{}, used, err
+	}
+	return a, nil, nil
+}
+
+// addTopics extends the active rules by the topics that ours adds, if that is its only
+// change. It removes nothing, so processes that add different topics do not undo each
+// other's change. It fences the filters and keeps the replaced rules like any activation, which
+// covers a key that they register after the check.
+func addTopics(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (added rules.Additions, err error) {
+	added, used, err := ours.Adds(ctx, active, l.Used)
+	if len(used) > 0 {
+		err = fmt.Errorf("the ledger already has records of %s, whose keys could change", someOf(used))
+	}
+	if added.Empty() {
+		return added, err
+	}
+	extended := *ours
+	c, err := newChange(&extended, active, false)
+	if err != nil {
+		return added, err
+	}
+	extended.definition, c.added = ours.definition.Extend(c.was), c.was.Added().With(added)
+	extended.Fingerprint = extended.definition.Fingerprint()
+	out := &Activation{Fingerprint: extended.Fingerprint, Was: active.Fingerprint, Added: added}
+	return added, out.store(ctx, l, c, active, "dedup run", "the configuration adds topics and alters no key")
+}
+
+// keepAdded lets running filters go on after an activation by hand that only adds topics.
+func (c *change) keepAdded(ctx context.Context, l Adder, active *ledger.Rules) (added rules.Additions, err error) {
+	if c.ours.differsInTopics(active) == nil || !c.was.Beyond(c.ours.definition).Empty() {
+		return added, nil
+	}
+	added, used, err := c.ours.Adds(ctx, active, l.Used)
+	if len(used) == 0 {
+		c.added = c.was.Added().With(added)
+	}
+	return added, err
 }
 
 // standIn returns the index of a set in history that makes it needless to keep was, or -1.
@@ -31,23 +106,17 @@ func apartFrom(m rules.KeyRules, scopes []string) string {
 // keyed those, since records can name any scope, but so does every set that differs from was
 // only in other listed scopes. Adding any number of topics therefore keeps one set.
 func standIn(history []rules.Replaced, was, ours rules.KeyRules) int {
-	before := listedScopes(was)
-	added := slices.DeleteFunc(listedScopes(ours), func(scope string) bool { return slices.Contains(before, scope) })
-	if apartFrom(was, nil) != apartFrom(ours, added) {
+	before := append(listedScopes(was), was.Added().Scopes...)
+	added := slices.DeleteFunc(append(listedScopes(ours), ours.Added().Scopes...), func(scope string) bool { return slices.Contains(before, scope) })
+	if was.ApartFrom(nil) != ours.ApartFrom(added) {
 		return -1
 	}
-	common := apartFrom(was, before)
-	return slices.IndexFunc(history, func(r rules.Replaced) bool { return apartFrom(r.Rules, before) == common })
+	common := was.ApartFrom(before)
+	return slices.IndexFunc(history, func(r rules.Replaced) bool { return r.Rules.ApartFrom(before) == common })
 }
 
 // movesRecords reports whether the change of topics.scopes gives a filtered topic another scope.
 func (c *change) movesRecords() bool {
-	was, is := c.was.Outside(rules.Scopes), c.ours.definition.Outside(rules.Scopes)
-	for _, item := range is {
-		topic, _, _ := strings.Cut(item, "=")
-		if raw, _ := regexp.MatchString(c.ours.rawPattern, topic); raw && !slices.Contains(was, item) { // the pattern was validated
-			return true
-		}
-	}
-	return slices.ContainsFunc(was, func(item string) bool { return !slices.Contains(is, item) })
+	added, removed := c.ours.definition.Beyond(c.was), c.was.Beyond(c.ours.definition)
+	return len(removed.Topics) > 0 || slices.ContainsFunc(added.TopicNames(), c.ours.matchesPattern)
 }

@@ -29,6 +29,10 @@ type change struct {
 	set   *rules.Set     // of was; nil if the ledger has no readable rules
 	force bool
 	risks []string // accepted by force
+
+	added   rules.Additions // to be listed in the new rules
+	wrong   []string        // globs of the scopes whose old keys are wrong
+	resends []string        // warnings of resends that replaced keys do not hold
 }
 
 // newChange reads the rules that are to be replaced.
@@ -87,7 +91,7 @@ func (c *change) stored(now, expiry time.Time) (rules.KeyRules, error) {
 		return c.ours.definition, nil
 	}
 	for history := c.history(now, expiry); ; history = history[:len(history)-1] {
-		all := c.ours.definition.WithHistory(history)
+		all := c.ours.definition.WithAdded(c.added).WithHistory(history)
 		text, err := json.Marshal(all)
 		if err != nil || len(history) == 0 || distinct(history, c.ours.Fingerprint) <= maxReplaced && len(text) <= maxStoredBytes {
 			return all, err
@@ -104,12 +108,15 @@ func (c *change) stored(now, expiry time.Time) (rules.KeyRules, error) {
 // history returns the replaced rules after this change, newest first.
 func (c *change) history(now, expiry time.Time) []rules.Replaced {
 	history, until := c.was.History(now), expiry.Add(clockMargin).Truncate(time.Second)
-	i := standIn(history, c.was, c.ours.definition)
-	if i < 0 {
-		return slices.Insert(history, 0, rules.Replaced{Rules: c.was.WithHistory(nil), At: now, Until: until})
-	}
-	if until.After(history[i].Until) {
+	switch i := standIn(history, c.was, c.ours.definition.WithAdded(c.added)); {
+	case c.was.Fingerprint() == c.ours.Fingerprint: // it only declares keys wrong
+	case i < 0:
+		history = slices.Insert(history, 0, rules.Replaced{Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), At: now, Until: until})
+	case until.After(history[i].Until):
 		history[i].Until = until
+	}
+	for i := range history {
+		history[i] = history[i].WithWrong(c.wrong)
 	}
 	return history
 }

@@ -60,7 +60,7 @@ func (m *KeyRules) rules() ledger.Rules {
 }
 
 // Mismatch explains how m differs from the active rules, or returns "". An older key
-// version is no mismatch, because the process can follow it.
+// version or an added topic is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	switch {
 	case m.matches(active):
@@ -85,11 +85,20 @@ func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 
 const howToActivate = "preview the change with `dedup config activate --dry-run` and apply it with `dedup config activate`"
 
-// advice never suggests activating rules that this process saw being replaced: that would
-// undo the change. After a restore the active rules can be older than the followed ones.
+// replacedBy reports whether this process saw its rules being replaced. After a restore the
+// active rules can be older than the followed ones.
+func (m *KeyRules) replacedBy(active *ledger.Rules) bool {
+	since := m.followed.Load().Since
+	return !since.IsZero() && active.Since.After(since)
+}
+
+// advice never suggests activating replaced rules: that would undo the change.
 func (m *KeyRules) advice(active *ledger.Rules) string {
-	if since := m.followed.Load().Since; !since.IsZero() && active.Since.After(since) {
+	switch {
+	case m.replacedBy(active):
 		return "The rules of this process were replaced: restart it with the new configuration"
+	case m.differsInTopics(active) != nil:
+		return "The first `dedup run` with this configuration adds its topics, unless the ledger already has records of them. In that case, " + howToActivate
 	}
 	return "If this configuration is outdated, use the one that was activated. Only if it is meant to replace the active rules, " + howToActivate
 }

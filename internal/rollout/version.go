@@ -18,7 +18,7 @@ type following struct {
 	until time.Time // when the first of its replaced rules ends; zero if it has none
 }
 
-// InUse returns the fingerprint of the key version that this process follows.
+// InUse returns the fingerprint of the rules that this process follows.
 func (m *KeyRules) InUse() string { return m.followed.Load().Fingerprint }
 
 // Outdated reports whether the active rules are these under an older key version.
@@ -26,8 +26,15 @@ func (m *KeyRules) Outdated(active *ledger.Rules) bool {
 	return slices.ContainsFunc(m.older, func(o KeyRules) bool { return o.Fingerprint == active.Fingerprint })
 }
 
+// matches reports whether the active rules are these, perhaps under an older key version or
+// with added topics.
 func (m *KeyRules) matches(active *ledger.Rules) bool {
-	return active.Fingerprint == m.Fingerprint || m.Outdated(active)
+	if was := m.followed.Load(); active.Fingerprint == m.Fingerprint || m.Outdated(active) ||
+		active.Fingerprint == was.Fingerprint && bytes.Equal(active.Text, was.Text) {
+		return true
+	}
+	theirs := m.differsInTopics(active)
+	return theirs != nil && m.definition.Beyond(theirs).Empty()
 }
 
 // Follow gives the rule set the ledger's key version and replaced rules, if the active

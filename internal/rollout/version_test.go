@@ -3,6 +3,7 @@ package rollout
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,13 +23,25 @@ type memory struct {
 	active  ledger.Rules
 	now     time.Time
 	filters map[string]int // by fingerprint
+	used    []string       // topics and ledger scopes
+	live    []ledger.LiveKeys
 }
 
 func ledgerWith(active ledger.Rules) *memory { return &memory{active: active, now: time.Now()} }
 
 func (l *memory) ActiveRules(context.Context) (ledger.Rules, error) { return l.active, nil }
 
-func (*memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, error) { return nil, nil }
+func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, error) {
+	return l.live, nil
+}
+
+func (l *memory) Used(_ context.Context, topics, scopes []string) ([]string, error) {
+	return slices.DeleteFunc(slices.Concat(topics, scopes), func(name string) bool { return !slices.Contains(l.used, name) }), nil
+}
+
+func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {
+	return l.active, nil
+}
 
 func (l *memory) LatestExpiry(context.Context) (time.Time, error) { return l.now.Add(day), nil }
 
@@ -48,10 +61,10 @@ func (l *memory) ReplaceRules(_ context.Context, _ ledger.Rules, build func(now,
 	return err
 }
 
-func (l *memory) activate(t *testing.T, config string, force bool) (*Activation, error) {
+func (l *memory) activate(t *testing.T, config string, force bool, wrong ...string) (*Activation, error) {
 	t.Helper()
 	_, set, m := configured(t, config)
-	return Activate(t.Context(), l, set, &m, ActivateOptions{Force: force})
+	return Activate(t.Context(), l, set, &m, ActivateOptions{Force: force, WrongKeys: wrong})
 }
 
 func (l *memory) mustActivate(t *testing.T, configs ...string) {

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -27,6 +28,8 @@ type Watcher struct {
 	Retry func(ctx context.Context, query func(context.Context) error) error
 	// Restore, if set, repeats an activation that a restore of PostgreSQL has lost.
 	Restore func(ctx context.Context) error
+	// Adder, if set, lets Await activate added topics. It needs Restore.
+	Adder Adder
 }
 
 // checks counts the calls of Check. Rules that a poll read before the latest call may be
@@ -93,17 +96,20 @@ func (w *Watcher) follow(active *ledger.Rules) error {
 	case w.Rules.Outdated(active):
 		w.Log.Warn("following the ledger's key version, which opens no PDF, .p7m or gzip and compares raw bytes by default; "+
 			"`dedup config activate` moves it to the latest", "key_version", version, "fingerprint", is)
+	case is != w.Rules.Fingerprint:
+		w.Log.Info("following the active key rules, which have added topics that this configuration lacks", "fingerprint", is)
 	default:
 		w.Log.Info("following the ledger's key version", "key_version", version, "fingerprint", is)
 	}
 	return nil
 }
 
-// Await blocks until this process's rules are active; on an empty ledger it
-// activates them. It passes each change of the mismatch to changed ("" for none),
+// Await blocks until this process's rules are active; it activates them on an empty ledger,
+// or if they only add topics. It passes each change of the mismatch to changed ("" for none),
 // and logs it after the words in consequence.
 func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mismatch string)) error {
 	matches := w.comparer(consequence, changed)
+	add := w.adder()
 	for {
 		var active ledger.Rules
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
@@ -112,12 +118,42 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 			})
 			return err
 		})
+		if err == nil && add(ctx, &active) {
+			continue
+		}
 		if err != nil || matches(&active) {
 			return err
 		}
 		if !w.sleep(ctx) {
 			return ctx.Err()
 		}
+	}
+}
+
+// adder returns a function that adds this process's new topics to the active rules, and reports
+// whether those have changed. It logs each cause of failure once.
+func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
+	logged := ""
+	return func(ctx context.Context, active *ledger.Rules) bool {
+		if w.Adder == nil || w.Rules.matches(active) || w.Rules.replacedBy(active) {
+			return false
+		}
+		var added rules.Additions
+		err := w.Restore(ctx) // otherwise this activation would overrule one that a restore has lost
+		if err == nil {
+			added, err = addTopics(ctx, w.Adder, w.Rules, active)
+		}
+		switch {
+		case errors.Is(err, ledger.ErrRulesChanged):
+			return true
+		case err != nil && err.Error() != logged && ctx.Err() == nil && w.Rules.differsInTopics(active) != nil:
+			logged = err.Error()
+			w.Log.Warn("the added topics were not activated", "error", err)
+		case err == nil && !added.Empty():
+			w.Log.Info("activated the added topics; no existing key changes", "topics", added.TopicNames(), "scopes", added.Scopes)
+			return true
+		}
+		return false
 	}
 }
 

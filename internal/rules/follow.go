@@ -25,11 +25,11 @@ type replacedSet struct {
 // Follow switches the set to the key version of a ledger's active rules, and to the
 // replaced rules whose keys may be live at now.
 func (s *Set) Follow(active KeyRules, now time.Time) error {
-	version, err := active.Version()
+	inUse, err := s.withAddedScopes(active)
 	if err != nil {
 		return err
 	}
-	f := &followed{set: s.At(version)}
+	f := &followed{set: inUse}
 	distinct := []string{active.Fingerprint()}
 	for _, r := range active.History(now) {
 		fingerprint := r.Rules.Fingerprint()
@@ -37,11 +37,15 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		if err != nil {
 			return fmt.Errorf("compiling the replaced key rules %s: %w", fingerprint, err)
 		}
+		wrong, err := MatchScopes(r.Wrong...)
+		if err != nil {
+			return fmt.Errorf("reading the wrong keys of the replaced rules %s: %w", fingerprint, err)
+		}
 		f.replaced = append(f.replaced, replacedSet{set, r.At})
 		if !slices.Contains(distinct, fingerprint) {
 			distinct = append(distinct, fingerprint)
 			f.earlier = append(f.earlier, topics.EarlierRules{
-				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Differ: differ(r.Rules, active),
+				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Differ: differ(r.Rules, active), Wrong: wrong,
 			})
 		}
 	}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +14,27 @@ type Replaced struct {
 	Rules KeyRules  `json:"rules"`
 	At    time.Time `json:"at"`    // when they were replaced; zero if unknown
 	Until time.Time `json:"until"` // when the last of their keys has expired
+	// Wrong has globs of the scopes whose keys an operator has declared wrong.
+	Wrong []string `json:"wrong,omitempty"`
+}
+
+// WithWrong returns a copy whose keys are also wrong in these scopes.
+func (r Replaced) WithWrong(globs []string) Replaced {
+	r.Wrong = union(r.Wrong, globs)
+	return r
+}
+
+// MatchScopes returns a test of whether a tenant:flow matches one of the globs.
+func MatchScopes(patterns ...string) (func(scope string) bool, error) {
+	var all glob
+	for _, pattern := range patterns {
+		g, err := compileGlob(pattern, scopeOctets)
+		if err != nil {
+			return nil, fmt.Errorf("%.100q: %w", pattern, err)
+		}
+		all = append(all, g...)
+	}
+	return all.match, nil
 }
 
 // History returns the replaced rules whose keys may be live at now, newest first.

@@ -43,6 +43,8 @@ type KeyRule struct {
 	// instead: the end of the same rules under version 1.
 	Replaced      []Replaced `json:"replaced,omitempty"`
 	PreviousUntil time.Time  `json:"previousUntil,omitzero"`
+	// Added is also set only there.
+	Added Additions `json:"added,omitzero"`
 }
 
 // KeyRules returns outside followed by the key-determining settings of each rule.

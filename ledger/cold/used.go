@@ -1,0 +1,40 @@
+package cold
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+)
+
+const usedSQL = `
+select topic::text from dedup_position where topic = any($1::text[]) and retired_at is null
+union
+select scope::text from dedup_scope where scope = any($2::text[]) and max_window > 0
+order by 1`
+
+// Used returns those of the raw topics that a filter has started, and those of the ledger
+// scopes that have ever had a key.
+func (l *Ledger) Used(ctx context.Context, topics, scopes []string) ([]string, error) {
+	rows, _ := l.pool.Query(ctx, usedSQL, topics, scopes) // CollectRows returns the error
+	used, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil {
+		return nil, l.failed(ctx, "checking which topics are in use", err)
+	}
+	return used, nil
+}
+
+// QueryUsed is Used over a connection from Connect.
+func QueryUsed(ctx context.Context, conn *pgx.Conn, topics, scopes []string) ([]string, error) {
+	rows, _ := conn.Query(ctx, usedSQL, topics, scopes) // CollectRows returns the error
+	return pgx.CollectRows(rows, pgx.RowTo[string])
+}
+
+// FilteredTopics returns the raw topics that a filter has started.
+func (l *Ledger) FilteredTopics(ctx context.Context) ([]string, error) {
+	rows, _ := l.pool.Query(ctx, `select distinct topic::text from dedup_position where retired_at is null`) // CollectRows returns the error
+	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	if err != nil {
+		return nil, l.failed(ctx, "listing the filtered topics", err)
+	}
+	return names, nil
+}
