@@ -3,15 +3,21 @@ package cli
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
+	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/config"
+	"dedupledger/internal/health"
 	"dedupledger/topics/msgkey"
 )
 
@@ -30,21 +36,54 @@ type apiClient struct {
 // the fields that a newer server adds.
 func (a *apiClient) response() json.RawMessage { return a.transport.body.Bytes() }
 
-// client builds an API client from the flags and the environment.
+// client builds an API client from the flags, the environment and the configuration.
 func (p *program) client(c *cobra.Command) (*apiClient, error) {
-	server := p.orVariable(p.server, "DEDUP_SERVER")
-	if server == "" {
-		server = standardServer
+	server, next, err := p.findServer()
+	if err != nil {
+		return nil, usage(c, err)
 	}
-	t := &transport{}
+	t, tokenFile := &transport{next: next}, p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE")
+	switch actor := strings.TrimSpace(p.orVariable("", "DEDUP_ACTOR")); {
+	case actor == "":
+	case tokenFile == "" && !auth.PrintableName(actor):
+		return nil, usage(c, errors.New("DEDUP_ACTOR: write a name of at most 200 bytes, without control characters"))
+	case tokenFile == "":
+		t.actor = actor
+	case c.Flags().Lookup("reason") != nil:
+		p.progress("the audit log records the token's name, not DEDUP_ACTOR")
+	}
 	api, err := client.New(server, client.Options{
-		TokenFile: p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE"), UserAgent: "dedup/" + p.version,
-		Transport: t, Tries: 1, Timeout: callTimeout,
+		TokenFile: tokenFile, UserAgent: "dedup/" + p.version, Transport: t, Tries: 1, Timeout: callTimeout,
 	})
 	if err != nil {
 		return nil, usage(c, err)
 	}
 	return &apiClient{api, t}, nil
+}
+
+// findServer returns the API's URL and the way to it. A configuration that cannot be read is an
+// error, because the default port may belong to another installation.
+func (p *program) findServer() (string, http.RoundTripper, error) {
+	if server := p.orVariable(p.server, "DEDUP_SERVER"); server != "" {
+		return server, http.DefaultTransport, nil
+	}
+	file := p.file()
+	if p.skipsLocalFile() {
+		file = localFile
+	}
+	if _, set := p.lookup("DEDUP_HTTP_LISTEN"); file == "" && !set {
+		return standardServer, http.DefaultTransport, nil
+	}
+	const instead = "name the server with --server or DEDUP_SERVER"
+	cfg, _, err := config.Load(file, p.environ, "http.ops_listen") // has a default, so no setting is required
+	if err != nil {
+		return "", nil, errors.New("cannot find the server in the configuration; " + instead + ", or correct it:\n" + err.Error())
+	}
+	if cfg.HTTP.Listen == "" {
+		return "", nil, errors.New("http.listen is empty, so this configuration serves no API; " + instead)
+	}
+	next, err := health.LocalTransport(cfg)
+	return health.LocalURL(cfg.HTTP.Listen, cfg.HTTP.TLS.Enabled()), next, err
 }
 
 // orVariable returns flag, or the environment variable if flag is empty.
@@ -57,10 +96,18 @@ func (p *program) orVariable(flag, name string) string {
 }
 
 // transport keeps the last response body, and adds advice to connection errors.
-type transport struct{ body *bytes.Buffer }
+type transport struct {
+	next  http.RoundTripper
+	actor string // for a server without tokens
+	body  *bytes.Buffer
+}
 
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := http.DefaultTransport.RoundTrip(r)
+	if t.actor != "" {
+		r = r.Clone(r.Context())
+		r.Header.Set(auth.ActorHeader, url.PathEscape(t.actor))
+	}
+	response, err := t.next.RoundTrip(r)
 	if err != nil {
 		return nil, fmt.Errorf("%w; start `dedup run`, or check --server or DEDUP_SERVER", err)
 	}

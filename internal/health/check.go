@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"time"
 
@@ -55,50 +57,61 @@ func Check(ctx context.Context, c *config.Config) error {
 	return nil
 }
 
-// checkClient pins the configured certificate, which may neither name loopback nor have
-// a known CA.
 func checkClient(c *config.Config) (*http.Client, error) {
-	transport := &http.Transport{}
-	if c.HTTP.TLS.Enabled() && c.HTTP.OpsListen == "" {
-		ours, err := c.HTTP.TLS.Config()
-		if err != nil {
-			return nil, err
-		}
-		transport.TLSClientConfig = &tls.Config{
-			MinVersion:         tls.VersionTLS12,
-			InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does
-			VerifyConnection: func(s tls.ConnectionState) error {
-				if !bytes.Equal(s.PeerCertificates[0].Raw, ours.Certificates[0].Certificate[0]) {
-					return errors.New("its certificate does not match http.tls.cert_file")
-				}
-				return nil
-			},
-		}
+	if c.HTTP.OpsListen != "" {
+		return &http.Client{Transport: &http.Transport{}}, nil
 	}
-	return &http.Client{Transport: transport}, nil
+	transport, err := LocalTransport(c)
+	return &http.Client{Transport: transport}, err
 }
 
-// readyURL returns the URL of /readyz, using loopback for a wildcard address.
-func readyURL(c *config.Config) (string, error) {
-	scheme, listen := "http", c.HTTP.OpsListen
-	if listen == "" {
-		listen = c.HTTP.Listen
-		if c.HTTP.TLS.Enabled() {
-			scheme = "https"
-		}
+// LocalTransport connects to http.listen. It pins the configured certificate, which may
+// neither name loopback nor have a known CA.
+func LocalTransport(c *config.Config) (*http.Transport, error) {
+	if !c.HTTP.TLS.Enabled() {
+		return &http.Transport{}, nil
 	}
-	if listen == "" {
-		return "", errors.New("http.listen is empty: this process does not serve /readyz; set it, for example to 127.0.0.1:8080")
-	}
-	host, port, err := net.SplitHostPort(listen)
+	text, err := os.ReadFile(c.HTTP.TLS.CertFile) // the caller may not be allowed to read the key
 	if err != nil {
-		return "", fmt.Errorf("http.listen %q: %w", listen, err)
+		return nil, fmt.Errorf("http.tls.cert_file: %w", err)
 	}
+	ours, rest := pem.Decode(text)
+	for ours != nil && ours.Type != "CERTIFICATE" {
+		ours, rest = pem.Decode(rest)
+	}
+	return &http.Transport{TLSClientConfig: &tls.Config{
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does
+		VerifyConnection: func(s tls.ConnectionState) error {
+			if ours == nil || !bytes.Equal(s.PeerCertificates[0].Raw, ours.Bytes) {
+				return errors.New("its certificate does not match http.tls.cert_file")
+			}
+			return nil
+		},
+	}}, nil
+}
+
+func readyURL(c *config.Config) (string, error) {
+	switch {
+	case c.HTTP.OpsListen != "":
+		return LocalURL(c.HTTP.OpsListen, false) + "/readyz", nil
+	case c.HTTP.Listen != "":
+		return LocalURL(c.HTTP.Listen, c.HTTP.TLS.Enabled()) + "/readyz", nil
+	}
+	return "", errors.New("http.listen is empty: this process does not serve /readyz; set it, for example to 127.0.0.1:8080")
+}
+
+// LocalURL returns the URL of a validated listen address, using loopback for a wildcard.
+func LocalURL(listen string, secure bool) string {
+	host, port, _ := net.SplitHostPort(listen)
 	switch host {
 	case "", "0.0.0.0":
 		host = "127.0.0.1"
 	case "::":
 		host = "::1"
 	}
-	return scheme + "://" + net.JoinHostPort(host, port) + "/readyz", nil
+	if secure {
+		return "https://" + net.JoinHostPort(host, port)
+	}
+	return "http://" + net.JoinHostPort(host, port)
 }

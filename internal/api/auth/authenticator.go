@@ -5,14 +5,23 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"dedupledger/internal/rules"
 )
 
 // LocalName is the client name when there is no tokens file.
 const LocalName = "local"
+
+// ActorHeader names the operator for the audit log, percent-encoded. It counts only without a
+// tokens file, where a caller has every right and no other identity.
+const ActorHeader = "Dedup-Actor"
+
+// PrintableName reports whether text may name a person in the audit log.
+func PrintableName(text string) bool { return utf8.ValidString(text) && printableName(text) }
 
 // maxPerson limits the user name from a proxy, in bytes.
 const maxPerson = 200
@@ -97,7 +106,11 @@ func loopback(r *http.Request, from netip.Addr) (Client, error) {
 		return Client{}, ErrAuthUnset
 	}
 	all, err := rules.NewTenants("*")
-	return Client{Name: LocalName, Tenants: all, Roles: Roles()}, err
+	c := Client{Name: LocalName, Tenants: all, Roles: Roles()}
+	if actor, _ := url.PathUnescape(r.Header.Get(ActorHeader)); PrintableName(actor) { // empty after an error
+		c.Person = actor
+	}
+	return c, err
 }
 
 // peer returns the remote address, or the zero Addr.
