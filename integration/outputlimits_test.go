@@ -79,7 +79,7 @@ func TestRunOfRejectedRecords(t *testing.T) {
 			t.Logf("%.0f rejected records a second", float64(c.records)/time.Since(began).Seconds())
 			b.check(t)
 			require.Equal(t, map[string]int{"NEW": 2, "INVALID": c.records}, b.statuses(t))
-			require.Less(t, strings.Count(f.text(t), "partition starts"), 10, "each abort restarts the partition")
+			require.Less(t, strings.Count(f.text(t), "msg=filtering"), 10, "each abort restarts the partition")
 			f.term(t)
 			b.checkStopped(t)
 		})

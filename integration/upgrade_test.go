@@ -184,8 +184,7 @@ func TestUpgradeReadsRedisEntriesOfRecords(t *testing.T) {
 		old.term(t)
 
 		current := b.start(t, 0, oneSession, patientRedis)
-		current.awaitLog(t, "partition=0 offset=")
-		current.awaitLog(t, "partition=1 offset=")
+		current.awaitPartitions(t, 2)
 		end := b.openTransaction(t, b.duplicates, 0)
 		b.putBack(t, pg, backup)
 		b.produce(t, in(1, distinctOrders("a", 10)...)...)

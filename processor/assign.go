@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"dedupledger/ledger"
@@ -274,7 +275,11 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 	p.seq, p.decided, p.saved = 0, at, at
 	s.preparedAt = unprepared // an activation since the last check had no row to fence
 	s.at("row made")
-	s.log.Info("new position", "topic", p.topic, "partition", p.partition, "offset", at.Offset, "epoch", at.Epoch)
+	level := slog.LevelDebug
+	if at.Offset > logStart.Offset { // earlier records are left out
+		level = slog.LevelInfo
+	}
+	s.log.Log(ctx, level, "new position", "topic", p.topic, "partition", p.partition, "offset", at.Offset, "epoch", at.Epoch)
 	s.logFormer(ctx, key)
 	switch st.kind {
 	case openRecover:
@@ -312,16 +317,26 @@ func (s *session) startAt(ctx context.Context, p *part, at ledger.Position, b bo
 		if next.Offset >= logEnd.Offset {
 			p.unread = fetchFailure{} // no record is left that could be unreadable
 		}
-		s.log.Log(ctx, levelOfStart(p), "partition starts", "topic", p.topic, "partition", p.partition, "offset", next.Offset, "epoch", next.Epoch)
+		s.log.Debug("partition starts", "topic", p.topic, "partition", p.partition, "offset", next.Offset, "epoch", next.Epoch)
 	}
 }
 
-// levelOfStart demotes the periodic retries of an unreadable partition to DEBUG.
-func levelOfStart(p *part) slog.Level {
-	if p.unread.blocked {
-		return slog.LevelDebug
+// logStarts logs one line once no partition is about to start. The periodic retries of an
+// unreadable partition are left out.
+func (s *session) logStarts(started []*part) {
+	var all []*part
+	for _, p := range s.parts {
+		switch p.phase {
+		case pending, recovering:
+			return
+		case running:
+			all = append(all, p)
+		case blocked:
+		}
 	}
-	return slog.LevelInfo
+	if slices.ContainsFunc(started, func(p *part) bool { return !p.unread.blocked }) {
+		s.log.Info("filtering", "topics", topicNames(all), "partitions", len(all))
+	}
 }
 
 // afterTruncation returns where to resume from a committed position. An unclean
@@ -383,6 +398,7 @@ func (s *session) seekStarted(ps []*part) {
 	}
 	if len(started) > 0 {
 		s.kafka.seek(started)
+		s.logStarts(started)
 	}
 	s.m.partitions(s.index, s.parts)
 }

@@ -92,7 +92,7 @@ func (s *session) passLogStart(ctx context.Context, p *part, at ledger.Position,
 	}
 	p.saved, p.decided = p.saved.Max(to), p.decided.Max(to)
 	p.start(to, cloneOutputs(outs))
-	s.log.Info("partition starts", "topic", p.topic, "partition", p.partition, "offset", to.Offset, "epoch", to.Epoch)
+	s.log.Debug("partition starts", "topic", p.topic, "partition", p.partition, "offset", to.Offset, "epoch", to.Epoch)
 }
 
 // saveBlocked marks newly blocked partitions in their rows, which lets admin

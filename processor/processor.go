@@ -215,7 +215,7 @@ func (p *Processor) runSession(stop, work context.Context, i int) (opened bool, 
 		parts: map[topicPartition]*part{}, recovered: make(chan recoveryResult),
 		rejected: map[ledger.Origin]rejection{}, decoders: newDecoders(&p.cfg),
 	}
-	p.cfg.Log.Info("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", p.maxBatch())
+	p.cfg.Log.Debug("session open", "session", i, "transactional_id", p.transactionalID(i), "max_batch_bytes", p.maxBatch())
 	err = p.runLoop(stop, work, s)
 	s.leave()
 	if err == nil && p.leaves(stop) {

@@ -148,7 +148,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err != nil {
 		return nil, err
 	}
-	a.Log.Info("starting", "version", a.Version, "http", addr.http, "ops", addr.ops, "group", a.Config.Kafka.Group, "slot", a.Config.Processor.Slot)
+	a.Log.Info("starting", "version", a.Version, "http", addr.http, "ops", addr.ops, "group", a.Config.Kafka.Group)
 	if err := a.readSlot(); err != nil {
 		return nil, err
 	}

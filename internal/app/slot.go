@@ -83,6 +83,6 @@ func (a *app) takeSlot(ctx context.Context) error {
 		return err
 	}
 	a.slot.Number = slot
-	a.Log.Info("slot taken", "slot", slot)
+	a.Log.Debug("slot taken", "slot", slot)
 	return nil
 }
