@@ -50,6 +50,11 @@ func (b *bundle) requireFiltered(t *testing.T, topic string, accepted, seen int)
 	require.Equal(t, want, countStatuses(b.awaitPlainOutputs(t, topic, accepted+seen)))
 }
 
+func (b *bundle) awaitDuplicates(t *testing.T, n int) {
+	t.Helper()
+	until(t, fmt.Sprint(n, " duplicates"), func(context.Context) (bool, error) { return len(b.committedIn(t, b.duplicates)) == n, nil })
+}
+
 func TestAnAddedTopicNeedsNoActivation(t *testing.T) {
 	t.Parallel()
 	b := newOpenHub(t)
@@ -65,7 +70,7 @@ func TestAnAddedTopicNeedsNoActivation(t *testing.T) {
 
 	t.Log("the old process goes on, and gives the new scope the active rules' keys")
 	b.produce(t, order("acme:edi", "1", 5), message{Key: "shop:orders", Value: orderWithID(1).Value})
-	until(t, "both are held", func(context.Context) (bool, error) { return len(b.committedIn(t, b.duplicates)) == 3, nil })
+	b.awaitDuplicates(t, 3)
 	require.Len(t, b.committedIn(t, b.clean[0]), 1)
 	require.NotContains(t, old.child.Log(), "stopping the filter")
 	old.term(t)
@@ -90,9 +95,17 @@ func TestANewTopicWithoutItsOutputLeavesTheFilterReady(t *testing.T) {
 	b.createTopic(t, stray, nil)
 	b.raw = append(b.raw, stray)
 	f = b.launch(t, 0, oneSession)
-	until(t, "the filter is ready and names the topic", func(ctx context.Context) (bool, error) {
-		code, body, _ := f.get(ctx, "/readyz")
-		return code == http.StatusOK && strings.Contains(body, `"held":[{"partition":"`+stray), nil
-	})
+	f.awaitReadyBeside(t, `"held":[{"partition":"`+stray)
 	f.term(t)
+}
+
+// awaitReadyBeside waits until the filter is ready although /readyz reports a fault.
+func (f *filter) awaitReadyBeside(t *testing.T, fault string) (said string) {
+	t.Helper()
+	until(t, "the filter is ready and says "+fault, func(ctx context.Context) (bool, error) {
+		var code int
+		code, said, _ = f.get(ctx, "/readyz")
+		return code == http.StatusOK && strings.Contains(said, fault), nil
+	})
+	return said
 }

@@ -40,7 +40,7 @@ func TestTenantFromTopic(t *testing.T) {
 	k := b.track(t)
 	k.awaitCount(t, flows)
 	k.client.Close()
-	said := f.awaitHeld(t, b.raw[loose]+"/0", "topics")
+	said := f.awaitReadyBeside(t, `"held":[{"partition":"`+b.raw[loose]+`/0","reason":"topics"`)
 	require.Contains(t, said, "does not match topics.tenant_from_topic")
 	require.Contains(t, said, b.raw[loose])
 	b.nothingCameOf(t, []place{b.books()[flows].Place})

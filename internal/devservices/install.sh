@@ -73,6 +73,8 @@ if [ -n "$tools" ]; then
 	have git || need git git
 fi
 
+[ -z "$long" ] || have kcat || need kcat kcat # for the README's examples
+
 if [ -n "$missing" ]; then
 	if [ "$(id -u)" != 0 ] || ! have apt-get; then
 		echo "The tests need programs that are not installed. Install them with one of:"
