@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -90,7 +91,11 @@ func TestHelp(t *testing.T) {
 		require.Equal(t, exitDone, o.code)
 		require.Empty(t, o.stderr)
 		require.True(t, strings.HasPrefix(o.stdout, "dedup - Kafka duplicate filter and message ledger\n\n"+
-			"Usage: dedup [global flags] COMMAND [flags] [arguments]\n\nRun\n"))
+			"Usage: dedup [global flags] COMMAND [flags] [arguments]\n\nEveryday commands\n"))
+		require.Len(t, regexp.MustCompile(`(?m)^  [a-z]+  .*\[[SHL]\]$`).FindAllString(o.stdout, -1), 10)
+		for _, c := range newCommands(&program{}) {
+			require.Regexp(t, `(?m)^  ([A-Z].* )?`+c.Name()+`\b`, o.stdout)
+		}
 	}
 }
 
@@ -98,7 +103,7 @@ func TestHelp(t *testing.T) {
 // help has an example that begins with its very name.
 func TestEveryCommandIsExplained(t *testing.T) {
 	t.Parallel()
-	help := call{}.run(t, "--help").stdout
+	help := call{}.run(t, "--help-all").stdout
 	var visit func(c *cobra.Command)
 	visit = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

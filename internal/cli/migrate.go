@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"io"
+	"regexp"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -125,12 +126,14 @@ func (p *program) printStates(states []migrations.State) error {
 }
 
 func newMigratePlan(p *program) *cobra.Command {
-	return &cobra.Command{
+	var functions bool
+	c := &cobra.Command{
 		Use:   "plan",
 		Short: "print the pending SQL and its locks without running it",
 		Long: "Prints the SQL that `dedup migrate up` would run. A comment above each statement lists its locks,\n" +
 			"whom they block, and the tables it scans or rewrites. Do not apply this SQL by hand: up also records\n" +
-			"the schema version, and a schema without that record is not recognized.",
+			"the schema version, and a schema without that record is not recognized.\n\n" +
+			"SQL functions are only named, because installing them blocks nothing. -o json has all statements.",
 		Example: "  dedup migrate plan -c /etc/dedup.yaml > plan.sql",
 		Args:    arguments(cobra.NoArgs),
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -142,8 +145,38 @@ func newMigratePlan(p *program) *cobra.Command {
 			if err != nil {
 				return app.ExplainPostgres(cfg.Postgres, err)
 			}
-			return p.print(plannedOf(planned), func(w io.Writer) error { return migrations.WritePlan(w, planned) })
+			return p.print(plannedOf(planned), func(w io.Writer) error {
+				if !functions {
+					nameFunctions(planned)
+				}
+				return migrations.WritePlan(w, planned)
+			})
 		},
+	}
+	c.Flags().BoolVar(&functions, "functions", false, "print the source of the SQL functions too")
+	return c
+}
+
+// functionSource matches a statement that defines a function, after its comments.
+var functionSource = regexp.MustCompile(`(?i)^(?:\s*--.*\n)*\s*create (?:or replace )?function (\w+)`)
+
+// nameFunctions replaces the definitions of functions that touch no table by their names.
+func nameFunctions(planned []migrations.Planned) {
+	for i, m := range planned {
+		var kept []migrations.Statement
+		named := -1 // the index in kept of the list of names
+		for _, s := range m.Statements {
+			match := functionSource.FindStringSubmatch(s.SQL)
+			if match == nil || len(s.Locks)+len(s.Scans)+len(s.Rewrites) > 0 {
+				kept = append(kept, s)
+				continue
+			}
+			if named < 0 {
+				named, kept = len(kept), append(kept, migrations.Statement{SQL: "-- Installs these functions; --functions prints their source:"})
+			}
+			kept[named].SQL += "\n--   " + match[1]
+		}
+		planned[i].Statements = kept
 	}
 }
 

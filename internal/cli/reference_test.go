@@ -23,7 +23,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	var page strings.Builder
 	fmt.Fprintf(&page, "# Command reference\n\nGenerated from the help texts by `%s`.\n\n", referenceCommand)
-	fmt.Fprintf(&page, "```help\n%s```\n", call{}.run(t, "--help").stdout)
+	fmt.Fprintf(&page, "```help\n%s```\n", call{}.run(t, "--help-all").stdout)
 	writeReference(&page, newRoot(&program{}))
 	if *updateReference {
 		require.NoError(t, os.WriteFile(referenceFile, []byte(page.String()), 0o600))

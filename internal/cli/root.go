@@ -88,13 +88,14 @@ func newRoot(p *program) *cobra.Command {
 	flags := root.PersistentFlags()
 	flags.SortFlags = false
 	flags.StringVarP(&p.configFile, "config", "c", "", "configuration `FILE` (DEDUP_CONFIG); ./dedup.yaml is used if required settings are missing")
-	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER, default "+standardServer+")")
+	flags.StringVar(&p.server, "server", "", "`URL` of the API for commands marked [H] (DEDUP_SERVER; default: the configuration's http.listen, or "+standardServer+")")
 	flags.StringVar(&p.tokenFile, "token-file", "", "`FILE` containing the API token (DEDUP_TOKEN_FILE)")
 	flags.StringVarP(&p.output, "output", "o", outputTable, "output `FORMAT`: table or json; [H] commands also take jsonl and csv, and explain html; topics tail takes table or jsonl")
 	flags.BoolVarP(&p.quiet, "quiet", "q", false, "print only warnings and errors to stderr")
 	flags.BoolVarP(&p.verbose, "verbose", "v", false, "log at debug level")
 	flags.BoolP("help", "h", false, "show a command's description, flags and examples")
 	root.Flags().BoolVar(&p.showVersion, "version", false, "print the version")
+	root.Flags().Bool(helpAll, false, "describe every command")
 	root.SetFlagErrorFunc(usage)
 	root.PersistentPreRunE = func(c *cobra.Command, _ []string) error {
 		if can := formatsOf(c); !slices.Contains(can, p.output) {
@@ -156,8 +157,11 @@ func noArguments(c *cobra.Command, args []string) error {
 	return usage(c, errors.New(text))
 }
 
-// withoutCommand handles `dedup` and `dedup --version`.
+// withoutCommand handles `dedup`, `dedup --help-all` and `dedup --version`.
 func (p *program) withoutCommand(c *cobra.Command, args []string) error {
+	if c.Flags().Changed(helpAll) {
+		return c.Help()
+	}
 	if !p.showVersion {
 		return needsCommand(c, args)
 	}
@@ -179,7 +183,8 @@ func needsCommand(c *cobra.Command, _ []string) error {
 const helpTail = `
 [S] connects to Kafka, Redis or PostgreSQL; configure it with --config or environment variables
     (DEDUP_KAFKA_BROKERS, ...). If these lack a required setting, it reads ./dedup.yaml.
-[H] calls the HTTP API of 'dedup run' or 'dedup serve' at --server.
+[H] calls the HTTP API of 'dedup run' or 'dedup serve' at --server, or else at http.listen of the
+    configuration (--config, DEDUP_CONFIG or ./dedup.yaml).
 [L] runs locally and needs no service.
 
 Data goes to stdout, everything else to stderr.
@@ -191,20 +196,48 @@ With 'check --exit-code': 0 NEW, 3 SEEN, 4 DRIFT.
 // sectionNotes holds the notes printed after help section titles.
 var sectionNotes = map[string]string{underAct: " (audited and safe to repeat; give --reason, preview with --dry-run)"}
 
-// writeHelp prints the top-level help, with the commands grouped by purpose.
+// helpAll is the flag for the second level of the help.
+const helpAll = "help-all"
+
+// everyday lists the commands that the help leads with.
+func everyday() []string {
+	return []string{"try", "init", "run", "doctor", "status", "search", "explain", "review", "release", "redrive"}
+}
+
+// writeHelp prints the top-level help. It describes the everyday commands and names the others
+// by purpose, or with --help-all describes them all.
 func writeHelp(w io.Writer, root *cobra.Command, commands []*cobra.Command) error {
 	var b strings.Builder
+	describe := func(c *cobra.Command) { fmt.Fprintf(&b, "  %-11s %-64s %s\n", c.Name(), c.Short, c.Annotations[opens]) }
+	all := root.Flags().Changed(helpAll)
 	fmt.Fprintf(&b, "dedup - %s\n\nUsage: %s\n", root.Short, root.Use)
+	if !all {
+		b.WriteString("\nEveryday commands\n")
+		for _, name := range everyday() {
+			describe(commands[slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name })])
+		}
+		b.WriteString("\nMore commands; 'dedup --help-all' describes them\n")
+	}
 	for _, group := range []string{underRun, underAsk, underAct, underKeep, underAlso} {
-		fmt.Fprintf(&b, "\n%s\n", group+sectionNotes[group])
+		if all {
+			fmt.Fprintf(&b, "\n%s\n", group+sectionNotes[group])
+		}
+		var others []string
 		for _, c := range commands {
-			if c.Annotations[heading] == group {
-				fmt.Fprintf(&b, "  %-11s %-64s %s\n", c.Name(), c.Short, c.Annotations[opens])
+			switch {
+			case c.Annotations[heading] != group:
+			case all:
+				describe(c)
+			case !slices.Contains(everyday(), c.Name()):
+				others = append(others, c.Name())
 			}
+		}
+		if len(others) > 0 {
+			fmt.Fprintf(&b, "  %-11s %s\n", group+":", strings.Join(others, ", "))
 		}
 	}
 	fmt.Fprintf(&b, "\nGlobal flags\n%s", root.PersistentFlags().FlagUsages())
-	fmt.Fprintf(&b, "      --version           print the version\n%s", helpTail)
+	fmt.Fprintf(&b, "      --help-all          describe every command\n      --version           print the version\n%s", helpTail)
 	_, err := io.WriteString(w, b.String())
 	return err
 }

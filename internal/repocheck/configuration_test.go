@@ -111,7 +111,7 @@ var tables = regexp.MustCompile(`(?s)(<!-- keys ([a-z_ ]+) -->\n).*?(<!-- /keys 
 // how often each got one.
 func fillTables(page string, keys []config.Key) (made string, shown map[string]int) {
 	shown = map[string]int{}
-	return tables.ReplaceAllStringFunc(page, func(table string) string {
+	return tables.ReplaceAllStringFunc(fillCommon(page, keys), func(table string) string {
 		m := tables.FindStringSubmatch(table)
 		rows := "| key | default | meaning |\n| --- | --- | --- |\n"
 		for _, k := range keys {
@@ -132,6 +132,9 @@ func row(k config.Key) string {
 		standard = " must be set "
 	case defaultText(k) != "":
 		standard = " `" + defaultText(k) + "` "
+	}
+	if isTuning(k.Path) {
+		k.Meaning = "*Tuning.* " + k.Meaning
 	}
 	return "| `" + k.Path + "` |" + standard + "| " + k.Meaning + " |\n"
 }
