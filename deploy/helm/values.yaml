@@ -39,6 +39,7 @@ secrets:
   searchAccessKey: {name: "", key: access-key} # a read-only S3 key for the API
   searchSecretKey: {name: "", key: secret-key}
 
+# A published chart names its published image here.
 image:
   repository: dedup-ledger
   tag: "" # the chart's appVersion
@@ -49,6 +50,7 @@ image:
 filter:
   replicas: 2
   shutdownGraceSeconds: 25 # to finish the current batch
+  extraContainers: []
   resources:
     requests: {cpu: 500m, memory: 256Mi}
     limits: {memory: 1Gi}
@@ -58,6 +60,7 @@ api:
   enabled: true
   replicas: 2
   shutdownDelaySeconds: 10 # must exceed the time until load balancers drop a stopping pod
+  extraContainers: []
   resources:
     requests: {cpu: 250m, memory: 128Mi}
     limits: {memory: 256Mi}
@@ -67,12 +70,18 @@ api:
 ingress:
   enabled: false
   host: ""
+  path: / # the controller must strip any other prefix, which an annotation usually asks for
+  pathType: Prefix
   className: ""
   tlsSecret: ""
   annotations: {}
 
-# The migration, topics and months jobs.
+# The migration, topics, activation and months jobs.
 jobs:
+  # Runs `dedup config activate` before each upgrade and rollback, so that a change of key
+  # rules needs no command. Adding a topic does not need it (docs/deploy.md).
+  activate: false
+  migrationDeadlineSeconds: 3600 # also raise helm's --timeout
   monthsSchedule: "17 1 * * *" # UTC; daily, so that a failed run is retried
   resources:
     requests: {cpu: 50m, memory: 64Mi}
@@ -108,9 +117,11 @@ networkPolicy:
         matchLabels: {dedup-ledger/calls: "true"}
   extraEgress: [] # for a proxy, an advertised port, or a Service with another target port
 
-# For cloud identities. The accounts are NAME and NAME-topics, and for the owner's jobs
-# NAME-owner and NAME-migrate.
+# For cloud identities. The chart creates the accounts NAME, NAME-topics and NAME-activate,
+# and for the owner's jobs NAME-owner and NAME-migrate.
 serviceAccount:
+  name: "" # an existing account to use in place of all these
+  ownerName: "" # another existing one for the owner's jobs
   annotations: {}
   ownerAnnotations: {}
 
@@ -119,6 +130,8 @@ pods:
   labels: {}
   annotations: {}
   env: [] # a DEDUP_ variable overrides the setting in the owner's jobs too
+  envFrom: [] # likewise, as in [{secretRef: {name: dedup-env}}]; a change needs a restart
+  initContainers: [] # with restartPolicy: Always, a sidecar that also serves the jobs
   volumes: []
   volumeMounts: []
   nodeSelector: {}

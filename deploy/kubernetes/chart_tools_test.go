@@ -53,6 +53,7 @@ func TestChartVariants(t *testing.T) {
 		"Amazon S3":       {threeAddresses, policy + "archive.enabled=true,archive.verify=false,config.archive.s3.bucket=audit"},
 		"MSK":             {threeAddresses, policy + "config.kafka.sasl.mechanism=AWS_MSK_IAM,config.kafka.tls.enabled=true"},
 		"RDS":             {threeAddresses, policy + "config.postgres.aws_iam=true,secrets.postgresCA.name=rds"},
+		"activation":      {threeAddresses, policy + "jobs.activate=true"},
 		"longer stops":    {threeAddresses, "--set=filter.shutdownGraceSeconds=90,api.shutdownDelaySeconds=60,api.resources.limits.memory=200Mi"},
 	} {
 		require.Empty(t, render(t, args...).faults(t), name)
@@ -180,18 +181,23 @@ func TestPackagedChartHasRulesAndDashboard(t *testing.T) {
 func TestChartRefuses(t *testing.T) {
 	t.Parallel()
 	for value, says := range map[string]string{
-		"filter.replica=3":                     "replica",
-		"api.replicas=two":                     "/api/replicas",
-		"config.kafka.sasl.mechanisms=PLAIN":   "mechanisms",
-		"config.redis.addrs=redis:6379":        "/config/redis/addrs",
-		"config.postgres.url=":                 "set config.kafka.brokers",
-		"config.processor.shutdown_grace=60s":  "use filter.shutdownGraceSeconds",
-		"ingress.enabled=true,ingress.host=a":  "secrets.tokens",
-		"ingress.host=https://a":               "without scheme",
-		"config.kafka.brokers={kafka-1}":       "config.kafka.brokers: write each address as host:port",
-		"config.redis.addrs={a:1,redis}":       "config.redis.addrs: write each address as host:port",
-		"config.flows[0].window=30":            "config.flows.0.window=30",
-		"secrets.kafkaPassword.name=a":         "needs config.kafka.sasl.mechanism",
+		"filter.replica=3":                                     "replica",
+		"api.replicas=two":                                     "/api/replicas",
+		"config.kafka.sasl.mechanisms=PLAIN":                   "mechanisms",
+		"config.redis.addrs=redis:6379":                        "/config/redis/addrs",
+		"config.postgres.url=":                                 "set config.kafka.brokers",
+		"config.processor.shutdown_grace=60s":                  "use filter.shutdownGraceSeconds",
+		"ingress.enabled=true,ingress.host=a":                  "secrets.tokens",
+		"ingress.host=https://a":                               "without scheme",
+		"config.kafka.brokers={kafka-1}":                       "config.kafka.brokers: write each address as host:port",
+		"config.redis.addrs={a:1,redis}":                       "config.redis.addrs: write each address as host:port",
+		"config.flows[0].window=30":                            "config.flows.0.window=30",
+		"secrets.kafkaPassword.name=a":                         "needs config.kafka.sasl.mechanism",
+		"ingress.path=dedup":                                   "must start with /",
+		"jobs.migrationDeadlineSeconds=0":                      "at least 1",
+		"serviceAccount.name=a,serviceAccount.annotations.b=c": "existing account",
+		"config.postgres.url=,pods.envFrom[0].secretRef.name=a,postgresOwnerURL=postgres://o@db/d": "would override",
+		"config.postgres.url=,pods.envFrom[0].secretRef.name=a,networkPolicy.enabled=true":         "extraEgress",
 		"archive.enabled=true":                 "config.archive.s3.bucket",
 		"secrets.postgresOwnerPassword.name=a": "needs postgresOwnerURL",
 	} {

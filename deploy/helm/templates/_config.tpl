@@ -104,8 +104,10 @@ data:
 {{- define "dedup.role" -}}
 {{- $account := .root.Values.serviceAccount -}}
 {{ include "dedup.configObject" . }}
+{{- if not (include "dedup.existingAccount" .) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
 {{ include "dedup.metadata" (merge (dict "annotations" (eq .role "owner" | ternary $account.ownerAnnotations $account.annotations)) .) }}
+{{- end }}
 {{- end }}

@@ -1,20 +1,22 @@
 {{/*
-A Job that runs before an install or upgrade. Takes root, component, role, weight and args.
+A Job that runs before an install or upgrade. Takes root, component, role, weight and args,
+and optionally env, deadline, and rollback to run it before a rollback too.
 Hooks run before the release's objects exist or change, so each brings its own.
 */}}
 {{- define "dedup.setupJob" -}}
 {{- $ := .root -}}
 {{- $own := print "-" .component -}}
-{{- $pod := dict "root" $ "component" .component "role" .role "suffix" $own "resources" $.Values.jobs.resources -}}
+{{- $pod := dict "root" $ "component" .component "role" .role "suffix" $own "resources" $.Values.jobs.resources "env" .env -}}
+{{- $hook := dict "root" $ "role" .role "suffix" $own "hook" -1 "rollback" .rollback -}}
 {{- if $.Values.plain -}}
   {{- $_ := set $pod "suffix" (eq .role "owner" | ternary "-owner" "") -}}
 {{- else -}}
-{{ include "dedup.role" (dict "root" $ "role" .role "suffix" $own "hook" -1) }}
+{{ include "dedup.role" $hook }}
 ---
 {{- if $.Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-{{ include "dedup.metadata" (dict "root" $ "suffix" $own "hook" -1) }}
+{{ include "dedup.metadata" $hook }}
 spec:
   podSelector:
     matchLabels: {{ include "dedup.labels" (list $ .component) }}
@@ -25,10 +27,10 @@ spec:
 {{ end -}}
 apiVersion: batch/v1
 kind: Job
-{{ include "dedup.metadata" (dict "root" $ "suffix" $own "hook" .weight) }}
+{{ include "dedup.metadata" (set $hook "hook" .weight) }}
 spec:
   backoffLimit: 10
-  activeDeadlineSeconds: 3600
+  activeDeadlineSeconds: {{ .deadline | default 3600 | int }}
   template: {{- include "dedup.pod" $pod | nindent 4 }}
       containers: {{- include "dedup.container" (list $pod .component .args) | nindent 8 }}
 {{- end }}

@@ -3,6 +3,12 @@
 {{ .Values.fullnameOverride | default .Release.Name | trunc 44 | trimSuffix "-" }}
 {{- end }}
 
+{{/* The existing service account of a role, or nothing. Takes root and role. */}}
+{{- define "dedup.existingAccount" -}}
+{{- $account := .root.Values.serviceAccount -}}
+{{ eq .role "app" | ternary $account.name ($account.ownerName | default $account.name) }}
+{{- end }}
+
 {{/* The labels of a component, or of the release for "". Takes (list $ COMPONENT). */}}
 {{- define "dedup.labels" -}}
 {{- $ := index . 0 -}}
@@ -11,7 +17,7 @@
 {{- with index . 1 }}, app.kubernetes.io/component: {{ . }}{{ end }}}
 {{- end }}
 
-{{/* Takes root, and optionally suffix, component, labels, annotations and hook (a weight). */}}
+{{/* Takes root, and optionally suffix, component, labels, annotations, hook (a weight) and rollback. */}}
 {{- define "dedup.metadata" -}}
 {{- $labels := include "dedup.labels" (list .root .component) | fromYaml -}}
 {{- $annotations := deepCopy (.annotations | default dict) -}}
@@ -19,7 +25,7 @@
   {{- $_ := set $labels "helm.sh/chart" (printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace "+" "_") -}}
   {{- $_ = set $labels "app.kubernetes.io/managed-by" .root.Release.Service -}}
   {{- with .hook -}}
-    {{- $_ = set $annotations "helm.sh/hook" "pre-install,pre-upgrade" -}}
+    {{- $_ = set $annotations "helm.sh/hook" (print "pre-install,pre-upgrade" (empty $.rollback | ternary "" ",pre-rollback")) -}}
     {{- $_ = set $annotations "helm.sh/hook-weight" (toString .) -}}
     {{- $_ = set $annotations "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" -}}
   {{- end -}}

@@ -1,6 +1,7 @@
 {{/*
 What all pod templates share. Takes root, component, role, suffix (of the role's objects) and
-optionally account (another suffix for the service account). The caller adds its containers to the spec.
+optionally account (another suffix for the service account) and init (a last init container).
+The caller adds its containers to the spec.
 */}}
 {{- define "dedup.pod" -}}
 {{- $ := .root -}}
@@ -21,7 +22,7 @@ metadata:
   annotations: {{- include "dedup.strings" . | nindent 4 }}
   {{- end }}
 spec:
-  serviceAccountName: {{ include "dedup.name" $ }}{{ .account | default .suffix }}
+  serviceAccountName: {{ with include "dedup.existingAccount" . }}{{ quote . }}{{ else }}{{ include "dedup.name" $ }}{{ .account | default .suffix }}{{ end }}
   automountServiceAccountToken: false
   enableServiceLinks: false # injected variables would look like misspelt settings
   {{- range $key, $value := pick $pods "securityContext" "tolerations" "affinity" "priorityClassName" }}
@@ -45,6 +46,11 @@ spec:
         matchLabels: {{ $labels }}
   {{- else }}
   restartPolicy: {{ eq .role "admin" | ternary "Never" "OnFailure" }}
+  {{- end }}
+  {{- if or $pods.initContainers .init }}
+  initContainers:
+    {{- with $pods.initContainers }}{{ toYaml . | nindent 4 }}{{ end }}
+    {{- with .init }}{{ nindent 4 . }}{{ end }}
   {{- end }}
   volumes:
     - name: config
@@ -118,6 +124,9 @@ spec:
     - {name: {{ $name }}, value: {{ quote $value }}}
     {{- end }}
     {{- with $v.pods.env }}{{ toYaml . | nindent 4 }}{{ end }}
+  {{- with $v.pods.envFrom }}
+  envFrom: {{- toYaml . | nindent 4 }}
+  {{- end }}
   resources: {{- toYaml $pod.resources | nindent 4 }}
   securityContext:
     allowPrivilegeEscalation: false

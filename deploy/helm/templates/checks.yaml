@@ -1,7 +1,23 @@
 {{/* Combinations of values that values.schema.json cannot explain. Renders nothing. */}}
 {{- $v := .Values -}}
 {{- if not (and (dig "kafka" "brokers" "" $v.config) (dig "postgres" "url" "" $v.config)) -}}
-  {{- fail "set config.kafka.brokers and config.postgres.url" -}}
+  {{- if not $v.pods.envFrom -}}
+    {{- fail "set config.kafka.brokers and config.postgres.url, or give their variables in pods.envFrom" -}}
+  {{- else if or $v.postgresOwnerURL $v.secrets.postgresCA.name | and (not $v.config.postgres.url) -}}
+    {{- fail "postgresOwnerURL and secrets.postgresCA need config.postgres.url: DEDUP_POSTGRES_URL would override them" -}}
+  {{- else if and $v.networkPolicy.enabled (not $v.networkPolicy.extraEgress) -}}
+    {{- fail "the network policy cannot see addresses in pods.envFrom: open their ports in networkPolicy.extraEgress" -}}
+  {{- end -}}
+{{- end -}}
+{{- $account := $v.serviceAccount -}}
+{{- if or (and $account.name $account.annotations) (and (or $account.name $account.ownerName) $account.ownerAnnotations) -}}
+  {{- fail "serviceAccount: the chart cannot annotate an existing account; annotate it yourself" -}}
+{{- end -}}
+{{- if not $v.jobs.migrationDeadlineSeconds -}}
+  {{- fail "jobs.migrationDeadlineSeconds must be at least 1" -}}
+{{- end -}}
+{{- if not (and (hasPrefix "/" $v.ingress.path) (has $v.ingress.pathType (list "Prefix" "ImplementationSpecific"))) -}}
+  {{- fail "ingress.path must start with /, and ingress.pathType must be Prefix or ImplementationSpecific" -}}
 {{- end -}}
 {{- range $path, $addresses := dict "kafka.brokers" $v.config.kafka.brokers "redis.addrs" (dig "redis" "addrs" list $v.config) -}}
   {{- range $addresses -}}

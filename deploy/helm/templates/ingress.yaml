@@ -15,8 +15,8 @@ spec:
     - host: {{ quote $i.host }}
       http:
         paths:
-          - path: /
-            pathType: Prefix
+          - path: {{ quote $i.path }}
+            pathType: {{ $i.pathType }}
             backend:
               service: {name: {{ include "dedup.name" . }}-serve, port: {name: http}}
 {{- end }}

@@ -24,4 +24,5 @@ spec:
             {{- end }}
             - {name: ops, containerPort: 9090}
           {{- include "dedup.probes" . | nindent 10 }}
+        {{- with .Values.api.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
 {{- end }}

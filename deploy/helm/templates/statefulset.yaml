@@ -19,3 +19,4 @@ spec:
           ports:
             - {name: ops, containerPort: 9090}
           {{- include "dedup.probes" . | nindent 10 }}
+        {{- with .Values.filter.extraContainers }}{{ toYaml . | nindent 8 }}{{ end }}
