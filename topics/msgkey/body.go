@@ -12,6 +12,9 @@ const smallForm = 2 << 10
 // bodySum hashes the business content of a message.
 func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
 	b := bodyHasher{mode: &m, budget: maxBodyUnpacked, kept: msg.kept}
+	if sum, ok := b.enclosedSum(msg.Enclosed); ok {
+		return sum, true
+	}
 	p := bodyPayload(msg.Value)
 	var contentType []byte
 	if p.format == FormatMIME || p.format == Unknown {
@@ -42,7 +45,7 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 	case p.utf16:
 		return [sha256.Size]byte{}, false
 	case p.format == FormatXML:
-		return sumOf(b.kept, len(p.data), func(w *bufio.Writer) bool { return writeXML(w, p.data, b.mode.ignored, true) })
+		return b.xmlSum(p.data, &sbdhCheck{})
 	case p.format == FormatJSON:
 		return sumOf(b.kept, len(p.data), func(w *bufio.Writer) bool { return writeJSON(w, p.data, b.kept.memo(), b.mode.ignored, false) })
 	case p.format == FormatMIME, p.format == Unknown:
@@ -53,30 +56,50 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 	}
 }
 
+func (b *bodyHasher) xmlSum(data []byte, header *sbdhCheck) ([sha256.Size]byte, bool) {
+	sum, ok := sumOf(b.kept, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, b.mode.ignored, header) })
+	return header.finish().onto(sum), ok
+}
+
+// enclosedSum hashes XML from Peppol's BinaryContent as if it stood in the envelope itself.
+func (b *bodyHasher) enclosedSum(inner *Message) (sum [sha256.Size]byte, ok bool) {
+	if inner == nil || inner.sbdh == nil {
+		return sum, false
+	}
+	p, header := bodyPayload(inner.Value), *inner.sbdh
+	if p.format != FormatXML || p.utf16 {
+		return sum, false
+	}
+	header.remarks, header.endpoints = slices.Clone(header.remarks), nil
+	sum, ok = b.xmlSum(p.data, &header)
+	return inner.withSupplements(sum), ok
+}
+
 // segmentsSum hashes a format that consists of segments or records.
 func segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
 	var small [smallForm]byte
 	form := slices.Grow(small[:0], len(p.data)+len(p.format)+8)
 	form = append(append(form, p.format...), 0)
+	var r remarks
 	switch p.format {
 	case FormatEDIFACT:
-		form, ok = edifactBody(form, p.data)
+		form, r, ok = edifactBody(form, p.data)
 	case FormatTradacoms:
-		form, ok = tradacomsBody(form, p.data)
+		form, r, ok = tradacomsBody(form, p.data)
 	case FormatX12:
-		form, ok = x12Body(form, p.data)
+		form, r, ok = x12Body(form, p.data)
 	case FormatHL7:
-		form, ok = hl7Body(form, p.data)
+		form, r, ok = hl7Body(form, p.data)
 	case formatIDoc:
 		form, ok = idocBody(form, p.data)
 	case formatVDA:
-		form, ok = vdaBody(form, p.data)
+		form, r, ok = vdaBody(form, p.data)
 	default:
 	}
 	if !ok {
 		return sum, false
 	}
-	return sha256.Sum256(form), true
+	return r.onto(sha256.Sum256(form)), true
 }
 
 // opaqueSum hashes content that has no form. The prefix keeps it apart from all forms.

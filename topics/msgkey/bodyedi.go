@@ -60,30 +60,37 @@ type interchange struct {
 	tradacoms  bool
 	comma      bool // is the decimal mark
 	repetition byte
-	segments   int
+	begun      bool // the first segment has ended
 	content    bool // the interchange holds something
 
 	header    [256]byte // the start of the UNB, which the form does not keep
 	headerLen int
+
+	check edifactCheck
 }
 
-func edifactBody(form, data []byte) ([]byte, bool) {
+func edifactBody(form, data []byte) ([]byte, remarks, bool) {
 	s, rest, code := readUNA(data)
 	if code != "" {
-		return nil, false
+		return nil, nil, false
 	}
 	if _, code = s.openUNB(rest); code != "" {
-		return nil, false
+		return nil, nil, false
 	}
 	x := interchange{service: s, repetition: '*'}
 	if s.advised {
 		x.comma, x.repetition = data[5] == ',', data[7]
 	}
+	start := len(form)
 	form, ok := x.rewrite(form, rest)
-	if ok && !onlyASCII(form) {
+	if !ok {
+		return nil, nil, false
+	}
+	x.check.repertoire(form[start:])
+	if !onlyASCII(form) {
 		form = x.appendCharset(form)
 	}
-	return form, ok
+	return form, x.check.finish(), true
 }
 
 func (x *interchange) unb() []byte { return x.header[:x.headerLen] }
@@ -108,9 +115,10 @@ func onlyASCII(data []byte) bool {
 	return all&0x8080808080808080 == 0
 }
 
-func tradacomsBody(form, data []byte) ([]byte, bool) {
+func tradacomsBody(form, data []byte) ([]byte, remarks, bool) {
 	x := interchange{service: levelA(), tradacoms: true}
-	return x.rewrite(form, data)
+	form, ok := x.rewrite(form, data)
+	return form, x.check.finish(), ok
 }
 
 func (x *interchange) compile() {
@@ -164,6 +172,7 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 			break
 		}
 		room[i], done = formTerminator, i+1
+		x.check.segments++
 		if done == len(data) || data[done] == 'U' || data[done] == 'B' || data[done] <= ' ' || data[done] == terminator {
 			break
 		}
@@ -172,7 +181,8 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 	return form[:len(form)+done], x.skipBlanks(data[done:])
 }
 
-// finish accepts a last segment without its terminator only if it is the trailer.
+// finish accepts a last segment without its terminator only if it is the trailer. For the
+// remarks that is no trailer.
 func (x *interchange) finish(form []byte, start int) ([]byte, bool) {
 	last := bytes.TrimRight(form[start:], trailingBlanks)
 	if len(last) > 0 && (!hasPrefix(last, "UNZ\x1D") && !hasPrefix(last, "END=") || !fits(last, 2)) {
@@ -186,25 +196,30 @@ func (x *interchange) finish(form []byte, start int) ([]byte, bool) {
 func (x *interchange) endSegment(form []byte, start int) ([]byte, bool) {
 	segment := form[start:]
 	kept := segment
-	switch x.segments++; {
+	x.check.segments++
+	switch {
 	case x.tradacoms:
+		x.check.tradacoms(segment)
 		kept = tradacomsContent(segment)
 	case hasPrefix(segment, "BGM\x1D"):
 		kept = bgmContent(segment)
 	case len(segment) < 3 || segment[0] != 'U':
-	case x.segments == 1:
+	case !x.begun:
+		x.check.edifact(segment, nil)
 		x.readSyntax(elementOf(segment, unbSyntax))
 		x.headerLen = copy(x.header[:], segment)
 		kept = edifactContent(segment, nil)
 	case opensInterchange([3]byte(segment)), hasPrefix(segment, "UNO"):
 		return nil, false
 	default:
+		x.check.edifact(segment, x.unb())
 		kept = edifactContent(segment, x.unb())
 	}
 	if x.comma {
 		swapDecimalMarks(kept)
 	}
-	x.content = x.content || x.segments > 1 && len(kept) > 0 && !hasPrefix(kept, "UNG")
+	x.content = x.content || x.begun && len(kept) > 0 && !hasPrefix(kept, "UNG")
+	x.begun = true
 	return closeSegment(form, start, kept), true
 }
 

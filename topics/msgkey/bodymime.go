@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"io"
+	"unicode/utf8"
 )
 
 const (
@@ -80,8 +81,7 @@ func appendText(sums, text []byte) []byte {
 // appendContent appends the hash of a part, unless it holds no document.
 func (b *bodyHasher) appendContent(sums []byte, p part) ([]byte, bool) {
 	contentType := headerField(p.header, HeaderContentType)
-	switch mediaType(contentType) {
-	case "application/pkcs7-signature", "application/x-pkcs7-signature", "application/pgp-signature":
+	if isSignature(contentType) {
 		return sums, true
 	}
 	content, ok := b.contentOf(p)
@@ -95,9 +95,26 @@ func (b *bodyHasher) appendContent(sums []byte, p part) ([]byte, bool) {
 	case inner.format == FormatXML && !inner.utf16 && isBareEnvelope(inner.data):
 		return sums, true
 	default:
-		sum = opaqueSum(content)
+		sum = charsetRemarks(contentType, content).onto(opaqueSum(content))
 	}
 	return append(sums, sum[:]...), true
+}
+
+func isSignature(contentType []byte) bool {
+	switch mediaType(contentType) {
+	case "application/pkcs7-signature", "application/x-pkcs7-signature", "application/pgp-signature":
+		return true
+	}
+	return false
+}
+
+// charsetRemarks records the declared character set of text that depends on it.
+func charsetRemarks(contentType, content []byte) (r remarks) {
+	set := bytes.ToLower(parameter(head(contentType, maxMIMEHeader), "charset"))
+	if len(set) > 0 && !onlyASCII(content) && (string(set) != "utf-8" || !utf8.Valid(content)) {
+		r.add("charset", 0, set)
+	}
+	return r
 }
 
 // contentOf removes a part's transfer encoding and gzip. What only begins like gzip counts

@@ -3,13 +3,15 @@ package msgkey
 import "bytes"
 
 // x12Body appends the transaction sets of an interchange. It gives up where x12Form does.
-func x12Body(form, data []byte) ([]byte, bool) {
+func x12Body(form, data []byte) ([]byte, remarks, bool) {
 	whole := unwrap(data)
 	table := asData
 	h, rest, ok := readSeparators(whole, &table)
 	if !ok {
-		return nil, false
+		return nil, nil, false
 	}
+	var check x12Check
+	check.isa(whole[:len(whole)-len(rest)], &h)
 	if h.usage != 'P' {
 		form = append(appendData(form, h.usage), formTerminator)
 	}
@@ -18,15 +20,18 @@ func x12Body(form, data []byte) ([]byte, bool) {
 			rest = rest[1:]
 		}
 		if len(rest) == 0 || rest[0] < ' ' && len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
-			return form, content
+			return form, check.finish(), content
 		}
 		raw := h.binaryEnd(rest)
 		segment, behind := h.cut(rest)
 		if hasPrefix(rest, "ISA") || raw > 0 && len(whole) != len(data) || behind == nil && !h.is(segment, "IEA") {
-			return nil, false
+			return nil, nil, false
 		}
 		start := len(form)
 		form = appendX12Segment(form, segment, raw, &h, &table)
+		if behind != nil {
+			check.segment(form[start:])
+		}
 		kept := x12Content(form[start:])
 		content = content || len(kept) > 0 && !hasPrefix(kept, "GS\x1D")
 		form, rest = closeSegment(form, start, kept), behind

@@ -86,6 +86,17 @@ func (o Options) NewChain(names ...string) (Chain, error) {
 	return Chain{steps: steps, with: with}, nil
 }
 
+// AsAlias returns the chain for finding aliases. There, document also reads X12 without a
+// document number, and skips acknowledgements. As a primary extractor it must not: such
+// records are stored under the key of the next one.
+func (c Chain) AsAlias() Chain {
+	if c.with != nil {
+		with := *c.with
+		with.alias, c.with = true, &with
+	}
+	return c
+}
+
 // Extract returns the first key. From version 2, a broken payload ends the chain. Without
 // a key it returns the code of the first extractor that recognized its format (a blank
 // dedup-key and an empty payload count), or KeyNotFound.

@@ -58,9 +58,10 @@ func (all *documents) add(d *businessDocument) bool {
 
 // fromDocument extracts document:{sender}/{recipient}/{type}/{number}/{year}/{function}, the
 // group's own parties and the test indicator. If one message has no number there is no key,
-// because two interchanges could differ in that message alone.
+// because two interchanges could differ in that message alone. An alias makes an exception
+// for acknowledgements, which translators add to whatever they send next.
 func fromDocument(_ *Message, p payload, with *settings) (Found, Code, bool) {
-	var read func([]byte, bool) (documents, bool)
+	var read func([]byte, *settings) (documents, bool)
 	var interchange Found
 	var code Code
 	envelope := settings{Options: Options{Version: with.Version, Lenient: with.Lenient}}
@@ -79,7 +80,7 @@ func fromDocument(_ *Message, p payload, with *settings) (Found, Code, bool) {
 	if code != "" {
 		return Found{}, code, true
 	}
-	all, numbered := read(p.data, with.Lenient)
+	all, numbered := read(p.data, with)
 	if !numbered || len(all) == 0 {
 		return Found{}, DocumentMissingNumber, true
 	}

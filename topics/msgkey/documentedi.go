@@ -7,7 +7,7 @@ import (
 )
 
 // edifactDocuments reads UNG, UNH, BGM and DTM of each message of a checked interchange.
-func edifactDocuments(data []byte, _ bool) (all documents, numbered bool) {
+func edifactDocuments(data []byte, with *settings) (all documents, numbered bool) {
 	s, data, _ := readUNA(data)
 	unb := data
 	data, _ = s.openUNB(data)
@@ -28,7 +28,8 @@ func edifactDocuments(data []byte, _ bool) (all documents, numbered bool) {
 		}
 		d := businessDocument{group: current}
 		d.kind = s.valueAt(data[:end+1], 2, 0)
-		if data = s.readHeading(data[end+1:], &d); !all.add(&d) {
+		data = s.readHeading(data[end+1:], &d)
+		if !all.add(&d) && (!with.alias || d.kind != "CONTRL") {
 			return nil, false
 		}
 	}
@@ -151,12 +152,14 @@ var x12Headings = map[string]x12Heading{
 }
 
 // x12Documents reads GS, ST and the next segment of each transaction set of a checked interchange.
-func x12Documents(data []byte, lenient bool) (all documents, numbered bool) {
+func x12Documents(data []byte, with *settings) (all documents, numbered bool) {
 	read := readISA
-	if lenient {
+	if with.Lenient {
 		read = readLooseISA
 	}
+	whole := data
 	h, data, _ := read(data)
+	var table *translation // made for the first set that needs it
 	next := func() (segment []byte) {
 		segment, data = h.cut(bytes.TrimLeft(data, outerBlanks))
 		return segment
@@ -168,7 +171,18 @@ func x12Documents(data []byte, lenient bool) (all documents, numbered bool) {
 			gs := head(segment, maxDocumentHeader)
 			current = group{h.field(gs, gsSender), h.field(gs, gsReceiver)}.within(group{string(h.sender), string(h.receiver)})
 		case h.is(segment, "ST"):
+			body := data
 			d := h.document(segment, next())
+			if with.alias && (d.kind == "997" || d.kind == "999") {
+				continue
+			}
+			if at, once := x12Unique[d.kind]; with.alias && once && d.number == "" {
+				if table == nil {
+					table = separatorsOf(whole)
+				}
+				d = businessDocument{kind: d.kind, function: "00"}
+				data = h.readUnique(body, at, table, &d)
+			}
 			if d.group = current; !all.add(&d) {
 				return nil, false
 			}

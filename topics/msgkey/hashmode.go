@@ -107,8 +107,9 @@ func (m Mode) named() Mode {
 }
 
 // String is the mode as it is stored beside its hash, with its version: edi/1.
-// The form of a version never changes, since hashes of two forms must never be
-// compared. Raw has no version. Ignored paths add a digest: body/1-0123456789abcdef.
+// A version may come to tell more payloads apart, never fewer: a stored hash must not
+// equal that of another payload. Raw has no version. Ignored paths add a digest:
+// body/1-0123456789abcdef.
 func (m Mode) String() string { return cmp.Or(m.stored, HashRaw) }
 
 // Canonical returns the SHA-256 of the canonical form. ok is false in raw mode and for
@@ -116,11 +117,14 @@ func (m Mode) String() string { return cmp.Or(m.stored, HashRaw) }
 func (m Mode) Canonical(msg *Message) (sum [sha256.Size]byte, ok bool) {
 	switch {
 	case m.name == HashBody:
-		return m.bodySum(msg)
-	case m.write == nil:
-		return sum, false
+		sum, ok = m.bodySum(msg)
+	case m.write != nil:
+		sum, ok = sumOf(msg.kept, len(msg.Value), func(w *bufio.Writer) bool { return m.write(m, w, msg) })
 	}
-	return sumOf(msg.kept, len(msg.Value), func(w *bufio.Writer) bool { return m.write(m, w, msg) })
+	if !ok {
+		return [sha256.Size]byte{}, false
+	}
+	return msg.withSupplements(sum), true
 }
 
 // formHasher is SHA-256 behind a buffer.

@@ -218,10 +218,17 @@ func (v *invoice) setType(code []byte) {
 	if v.kind == kindInvoice && v.with.v3() {
 		v.kind = seriesOf(code)
 	}
-	switch string(code) {
-	case "261", "389", "471", "473", "500", "501", "502", "527":
+	if isSelfBilled(code) {
 		v.selfBilled = v.with.v2()
 	}
+}
+
+func isSelfBilled(code []byte) bool {
+	switch string(code) {
+	case "261", "389", "471", "473", "500", "501", "502", "527":
+		return true
+	}
+	return false
 }
 
 // seriesOf returns the kind of a type that is no credit note. Debit notes, pro forma and

@@ -1,5 +1,7 @@
 package msgkey
 
+import "crypto/sha256"
+
 // Message is what extractors read of a record.
 type Message struct {
 	Value []byte // nil is Kafka's null
@@ -10,8 +12,15 @@ type Message struct {
 	// Container is the record's value if Value was taken out of it, as out of gzip. Keys
 	// that hash the payload hash this. The mode body then reads content of any format.
 	Container []byte
+	// Supplements is a digest of what else in Container counts, such as the further
+	// attachments of a PDF. It is part of every canonical hash.
+	Supplements []byte
+	// Enclosed is the result of Unwrap, if the caller has opened its containers. The mode
+	// body then hashes the XML in Peppol's BinaryContent, and not its base64.
+	Enclosed *Message
 
-	kept *buffers // nil until Reset
+	sbdh *sbdhCheck // the header of the envelope that Unwrap took Value from
+	kept *buffers   // nil until Reset
 }
 
 // buffers are what a Message keeps from one record to the next.
@@ -37,6 +46,10 @@ func (b *buffers) memo() *jsonMemo {
 		return nil
 	}
 	return &b.json
+}
+
+func (m *Message) withSupplements(sum [sha256.Size]byte) [sha256.Size]byte {
+	return extend(sum, "supplements", m.Supplements)
 }
 
 // raw is the record's value.

@@ -132,6 +132,7 @@ type settings struct {
 	// globalFirst ranks a party's identifiers without a scheme last. A configured order is
 	// followed as it is, because it may rely on them to tell branches apart.
 	globalFirst bool
+	alias       bool // see Chain.AsAlias
 }
 
 func (o Options) compile() (*settings, error) {

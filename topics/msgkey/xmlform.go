@@ -14,12 +14,12 @@ import (
 // and what is not well-formed, is not read.
 func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
 	p := clean(msg.Value)
-	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, m.ignored, false)
+	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, m.ignored, nil)
 }
 
-// writeXML writes the form without the ignored paths and, if asked, without envelopes.
-func writeXML(b *bufio.Writer, data []byte, skip ignored, envelopes bool) bool {
-	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: skip, envelopes: envelopes}}
+// writeXML writes the form without the ignored paths and, with a header to check, without envelopes.
+func writeXML(b *bufio.Writer, data []byte, skip ignored, header *sbdhCheck) bool {
+	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: skip, envelopes: header != nil}, header: header}
 	return c.read(data) && c.content
 }
 
@@ -31,13 +31,16 @@ const (
 )
 
 func (c *canonicalXML) read(data []byte) bool {
-	w := newWalker(data, []step{{from: document, local: "*", to: firstOwn}}, XMLNotWellFormed)
+	w := newWalker(data, c.header.steps(), XMLNotWellFormed)
 	w.external, w.form = true, c
 	c.budget = namespaceFactor*int64(len(data)) + namespaceAllowance
 	for {
-		at, _, code := w.next()
+		at, ended, code := w.next()
 		if code != "" || at == nowhere {
 			return code == "" && c.budget >= 0
+		}
+		if c.header != nil {
+			c.header.take(w, at, ended)
 		}
 	}
 }
@@ -47,10 +50,11 @@ type canonicalXML struct {
 	*bufio.Writer
 	xmlSelection
 
-	budget   int64     // bytes of namespace names that may still be handled
-	rendered []binding // namespace declarations written and in scope, innermost last
-	levels   []int     // how many were, before each open element
-	used     [][]byte  // prefixes of the element in work
+	header   *sbdhCheck // may be nil
+	budget   int64      // bytes of namespace names that may still be handled
+	rendered []binding  // namespace declarations written and in scope, innermost last
+	levels   []int      // how many were, before each open element
+	used     [][]byte   // prefixes of the element in work
 	attrs    []canonicalAttribute
 	ended    bool // the root element has
 }
