@@ -16,23 +16,30 @@ const (
 	berConstructed = 0x20
 	berLongTag     = 0x1F
 	berIndefinite  = 0x80
+
+	signedDataLevel = 3    // of the fields of SignedData
+	cmsCertificates = 0xA0 // the tag of one of them
 )
 
 // definite copies the one BER element of data with every length written out. The PKCS #7
 // library needs this guard: it recurses without a limit, which ends the process, takes
 // quadratic time for indefinite lengths, and ignores a second file after the first.
-func definite(data []byte) ([]byte, msgkey.Code) {
+//
+// The copy has no certificates. Nothing here needs them, and the library refuses a file for
+// one that Go does not parse, as with a Brainpool key or a negative serial number.
+func definite(data []byte) (der []byte, certified bool, code msgkey.Code) {
 	c := berCopier{out: make([]byte, 0, len(data)+64)}
 	rest, code := c.element(data, 0)
 	if code == "" && !isPadding(rest) {
 		code = msgkey.P7MBroken
 	}
-	return c.out, code
+	return c.out, c.certified, code
 }
 
 type berCopier struct {
-	out      []byte
-	elements int
+	out       []byte
+	elements  int
+	certified bool // there were certificates
 }
 
 func (c *berCopier) element(data []byte, level int) (rest []byte, code msgkey.Code) {
@@ -58,6 +65,9 @@ func (c *berCopier) element(data []byte, level int) (rest []byte, code msgkey.Co
 			inner, code = c.element(inner, level+1)
 		}
 		rest = rest[length:]
+	}
+	if level == signedDataLevel && data[0] == cmsCertificates {
+		c.certified, c.out = c.certified || len(c.out) > start, c.out[:start]
 	}
 	c.out = slices.Insert(c.out, start, berLength(len(c.out)-start)...)
 	return rest, code

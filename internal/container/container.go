@@ -24,6 +24,9 @@ type Opened struct {
 	// Refused means that another copy may give a document. A transport key must not stand in
 	// then, or both copies would pass.
 	Refused bool
+	// Attachments is a digest of the other files in a PDF, and Pages one of its pages. Each is
+	// nil if there is nothing that counts.
+	Attachments, Pages []byte
 }
 
 // Open unpacks a value. The result is zero for one that is no container.
@@ -32,24 +35,27 @@ func Open(value []byte) Opened {
 	if open == nil {
 		return Opened{}
 	}
-	b := budget{unpacked: maxUnpacked, packed: 2*len(value) + 1<<20}
-	var reached []byte
+	b := newBudget(value)
+	var reached Opened
 	for range maxNesting {
-		o := open(value, &b)
+		o := open(value, b)
+		o.Attachments, o.Pages = append(reached.Attachments, o.Attachments...), append(reached.Pages, o.Pages...)
 		if o.Code != "" {
-			o.Content = reached
+			o.Content = reached.Content
 			return o
 		}
 		if open = openerOf(o.Content); open == nil {
 			return o
 		}
-		value, reached = o.Content, o.Content
+		value, reached = o.Content, o
 	}
 	return refused(msgkey.ContainerTooDeep)
 }
 
-// Is reports whether Open would try to unpack a value.
-func Is(value []byte) bool { return openerOf(value) != nil }
+// Is reports whether Unpack may try to unpack a value.
+func Is(value []byte) bool {
+	return openerOf(value) != nil || bytes.Contains(value, []byte("BinaryContent")) || msgkey.Sniff(value) == msgkey.FormatMIME
+}
 
 func refused(code msgkey.Code) Opened { return Opened{Code: code, Refused: true} }
 
@@ -102,6 +108,10 @@ type budget struct {
 	// packed bounds the input of decompression by the record's size. Deflate can be slow
 	// without any output, and a small outer gzip could hold much of that.
 	packed int
+}
+
+func newBudget(value []byte) *budget {
+	return &budget{unpacked: maxUnpacked, packed: 2*len(value) + 1<<20}
 }
 
 // charge accounts for compressed input.

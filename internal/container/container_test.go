@@ -55,7 +55,9 @@ func containersOfTheInvoice() map[string]string {
 func TestOpen(t *testing.T) {
 	t.Parallel()
 	for name, value := range containersOfTheInvoice() {
-		require.Equal(t, Opened{Content: []byte(invoice)}, Open([]byte(value)), name)
+		o := Open([]byte(value))
+		require.Equal(t, name == "other attachments", o.Attachments != nil, name)
+		require.Equal(t, Opened{Content: []byte(invoice), Attachments: o.Attachments}, o, name)
 	}
 	for _, value := range []string{"", "0", "0123456789", invoice, "MSH|^~\\&|LAB|NORTH|HUB||202611020930", "-----BEGIN CERTIFICATE-----", smimeHeader + "\ncompressed"} {
 		require.Zero(t, Open([]byte(value)), value)
@@ -207,8 +209,8 @@ func FuzzDefinite(f *testing.F) {
 	f.Add([]byte(signedInChunks("a", "bc")))
 	f.Add([]byte(signed(invoice)))
 	f.Fuzz(func(t *testing.T, value []byte) {
-		if out, code := definite(value); code == "" {
-			again, code := definite(out)
+		if out, _, code := definite(value); code == "" {
+			again, _, code := definite(out)
 			require.Empty(t, code)
 			require.Equal(t, out, again)
 		}

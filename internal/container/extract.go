@@ -10,13 +10,35 @@ import (
 const Since = msgkey.Version3
 
 // Unpack replaces the value of m by its content, if it is a container that has any. Then
-// aliases and hashes see the document too.
+// aliases and hashes see the document too. A document in an envelope becomes m.Enclosed.
 func Unpack(m *msgkey.Message) Opened {
-	o := Open(m.Value)
-	if o.Content != nil {
-		m.Value, m.Container = o.Content, m.Value
+	o := unpack(m)
+	if m.Enclosed = m.Unwrap(); m.Enclosed != nil {
+		unpack(m.Enclosed)
 	}
 	return o
+}
+
+func unpack(m *msgkey.Message) Opened {
+	o := Open(m.Value)
+	if o.Content == nil {
+		return o
+	}
+	if m.Container == nil {
+		m.Container = m.Value
+	}
+	m.Value, m.Supplements = o.Content, slices.Concat(o.Attachments, o.Pages)
+	return o
+}
+
+// EnclosedKey returns the key that the document in the envelope of m would have by itself.
+// m must be unpacked.
+func EnclosedKey(chain msgkey.Chain, m *msgkey.Message) (msgkey.Found, bool) {
+	if m.Enclosed == nil {
+		return msgkey.Found{}, false
+	}
+	found, code := chain.Extract(m.Enclosed)
+	return found, code == "" && readsDocuments(found.Extractor)
 }
 
 // Extract unpacks m and runs the chain, whose extractors are names.

@@ -40,7 +40,7 @@ func openP7M(value []byte, _ *budget) (o Opened) {
 	if string(cmsType(value)) != cmsSigned {
 		return Opened{Code: msgkey.P7MEncrypted} // the usual form of AS2, whose key is in its headers
 	}
-	der, code := definite(value)
+	der, certified, code := definite(value)
 	if code != "" {
 		return refused(code)
 	}
@@ -51,7 +51,7 @@ func openP7M(value []byte, _ *budget) (o Opened) {
 	}()
 	signed, err := pkcs7.Parse(der)
 	switch {
-	case err != nil, len(signed.Content) == 0 && len(signed.Signers) == 0 && len(signed.Certificates) == 0:
+	case err != nil, len(signed.Content) == 0 && len(signed.Signers) == 0 && !certified:
 		return refused(msgkey.P7MBroken)
 	case len(signed.Content) == 0:
 		return Opened{Code: msgkey.P7MDetached}

@@ -36,16 +36,19 @@ func openPDF(value []byte, b *budget) Opened {
 	if !isComplete(data) {
 		return refused(msgkey.PDFBroken)
 	}
-	if joinedPDF.Match(data) { // the offsets of the last file would be read in the first
-		return Opened{Code: msgkey.PDFBroken, Refused: mayHaveAttachment(data)}
-	}
 	f := pdfFile{data: data, budget: b, lexed: maxLexed}
-	invoice, code := f.invoice()
+	if joinedPDF.Match(data) { // the offsets of the last file would be read in the first
+		return Opened{Code: msgkey.PDFBroken, Refused: f.mayHaveAttachment()}
+	}
+	var found invoices
+	invoice, code := f.invoice(&found)
 	if code == "" {
-		return Opened{Content: invoice}
+		o := Opened{Content: invoice}
+		o.Attachments, o.Pages = f.supplementsOf(found.catalog, found.streams, invoice)
+		return o
 	}
 	// Viewers repair much that is not read here. Without an attachment nothing is missed.
-	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && mayHaveAttachment(data)}
+	return Opened{Code: code, Refused: code != msgkey.PDFNoInvoice && f.mayHaveAttachment()}
 }
 
 // isComplete reports that data ends with a revision, and not within the next one.
@@ -62,12 +65,15 @@ func isComplete(data []byte) bool {
 
 // mayHaveAttachment looks for the dictionary of an embedded file's stream, which is never
 // compressed or encrypted.
-func mayHaveAttachment(data []byte) bool {
-	return slices.ContainsFunc([]string{"/EmbeddedFile", "#2Fxml", "#2fxml"}, func(mark string) bool { return bytes.Contains(data, []byte(mark)) })
+func (f *pdfFile) mayHaveAttachment() bool {
+	if f.marked == nil {
+		f.marked = new(slices.ContainsFunc([]string{"/EmbeddedFile", "#2Fxml", "#2fxml"}, func(mark string) bool { return bytes.Contains(f.data, []byte(mark)) }))
+	}
+	return *f.marked
 }
 
 // invoice returns the attached XML. The library reports most errors by a panic.
-func (f *pdfFile) invoice() (xml []byte, code msgkey.Code) {
+func (f *pdfFile) invoice(found *invoices) (xml []byte, code msgkey.Code) {
 	defer func() {
 		if recover() != nil {
 			xml, code = nil, msgkey.PDFBroken
@@ -76,17 +82,12 @@ func (f *pdfFile) invoice() (xml []byte, code msgkey.Code) {
 			xml, code = nil, msgkey.ContainerTooComplex
 		}
 	}()
-	catalog, code := f.catalog()
-	if code != "" {
+	if found.catalog, code = f.catalog(); code != "" {
 		return nil, code
 	}
-	var found invoices
-	found.addTree(catalog.Key("Names").Key("EmbeddedFiles"), 0)
+	eachEmbedded(found.catalog.Key("Names").Key("EmbeddedFiles"), 0, found.add)
 	if len(found.streams) == 0 {
-		associated := catalog.Key("AF")
-		for i := range associated.Len() {
-			found.add(associated.Index(i), "")
-		}
+		eachAssociated(found.catalog, found.add)
 	}
 	return f.only(found.streams)
 }
@@ -137,18 +138,26 @@ func newerSyntax(a, b []byte, attachments int) []byte {
 
 // invoices collects the attachments of the best rank.
 type invoices struct {
+	catalog pdf.Value
 	rank    int
 	streams []pdf.Value
 }
 
-// addTree visits a name tree. The limit on what the library reads ends a cycle.
-func (v *invoices) addTree(node pdf.Value, depth int) {
+// eachEmbedded visits a name tree. The limit on what the library reads ends a cycle.
+func eachEmbedded(node pdf.Value, depth int, add func(spec pdf.Value, listed string)) {
 	names, kids := node.Key("Names"), node.Key("Kids")
 	for i := 0; i+1 < names.Len(); i += 2 {
-		v.add(names.Index(i+1), names.Index(i).Text())
+		add(names.Index(i+1), names.Index(i).Text())
 	}
 	for i := 0; i < kids.Len() && depth < maxTreeDepth; i++ {
-		v.addTree(kids.Index(i), depth+1)
+		eachEmbedded(kids.Index(i), depth+1, add)
+	}
+}
+
+func eachAssociated(catalog pdf.Value, add func(spec pdf.Value, listed string)) {
+	associated := catalog.Key("AF")
+	for i := range associated.Len() {
+		add(associated.Index(i), "")
 	}
 }
 
@@ -161,10 +170,13 @@ func (v *invoices) add(spec pdf.Value, listed string) {
 	if rank < v.rank {
 		v.streams = nil
 	}
+	v.rank, v.streams = rank, append(v.streams, streamOf(spec))
+}
+
+func streamOf(spec pdf.Value) pdf.Value {
 	files := spec.Key("EF")
-	stream := files.Key("F")
-	if stream.IsNull() {
-		stream = files.Key("UF")
+	if stream := files.Key("F"); !stream.IsNull() {
+		return stream
 	}
-	v.rank, v.streams = rank, append(v.streams, stream)
+	return files.Key("UF")
 }

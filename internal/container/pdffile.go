@@ -14,7 +14,6 @@ import (
 const (
 	maxLexed   = 4 << 20  // bytes that the library may read, besides tables and streams
 	lexerSlack = 64 << 10 // for reading a dictionary again
-	maxColumns = 64       // of a predictor, which only tables of objects use
 	pdfHeader  = "%PDF-1.7\n"
 )
 
@@ -26,6 +25,8 @@ const (
 // Then all that it does takes reads, and those are counted.
 type pdfFile struct {
 	data    []byte
+	opened  []byte // what the library was given last
+	marked  *bool  // see mayHaveAttachment
 	budget  *budget
 	lexed   int // bytes that the library may still read
 	objects []location
@@ -78,6 +79,7 @@ func (f *pdfFile) open(body []byte, objects []location, wanted []int) pdf.Value 
 		body = fmt.Appendf(body, "%d %d R ", number, objects[number].generation)
 	}
 	body = fmt.Appendf(body, "]>>%100s\nstartxref\n%d\n%%%%EOF", "", start) // the library reads the last 100 bytes
+	f.opened = body
 	defer f.allow(len(body) - start)()
 	r, err := pdf.NewReader(counted{bytes.NewReader(body), &f.lexed}, int64(len(body)))
 	if err != nil {
@@ -112,36 +114,6 @@ func (c counted) ReadAt(p []byte, at int64) (int, error) {
 		return 0, errLimit
 	}
 	return n, err
-}
-
-// content unpacks a stream.
-func (f *pdfFile) content(stream pdf.Value) ([]byte, msgkey.Code) {
-	length, filter := stream.Key("Length").Int64(), stream.Key("Filter")
-	if stream.Kind() != pdf.Stream || length < 0 || length > int64(len(f.data)) || !isBounded(filter, stream.Key("DecodeParms")) {
-		return nil, msgkey.PDFBroken
-	}
-	if !filter.IsNull() {
-		if code := f.budget.charge(int(length)); code != "" {
-			return nil, code
-		}
-	}
-	defer f.allow(int(length))()
-	var content bytes.Buffer
-	code := f.budget.unpack(&content, stream.Reader(), msgkey.PDFBroken)
-	return content.Bytes(), code
-}
-
-// isBounded refuses filters whose work or memory the limits would not see.
-func isBounded(filter, parameters pdf.Value) bool {
-	if filter.Len() > 2 || filter.Len() == 2 && filter.Index(0).Name() != "ASCII85Decode" {
-		return false
-	}
-	for _, p := range [...]pdf.Value{parameters, parameters.Index(0), parameters.Index(1)} {
-		if columns := p.Key("Columns").Int64(); columns < 0 || columns > maxColumns || columns == 0 && !p.Key("Predictor").IsNull() {
-			return false
-		}
-	}
-	return true
 }
 
 // unpackObjects appends the objects of all object streams to body as plain ones.
