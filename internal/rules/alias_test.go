@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // An interchange of which gateways tell a transport id too.
@@ -98,5 +99,6 @@ func TestNoAllocationForAliases(t *testing.T) { //nolint:paralleltest // counts 
 	}
 	require.InDelta(t, allocs(), allocs("match=acme:other aliases=[as2]"), 0)
 	f, _ := newSet(t, true, "match=acme:other aliases=[as2]").Flow("acme:edi")
-	require.Zero(t, testing.AllocsPerRun(100, func() { f.aliasKeys(nil, "", true) }))
+	m := &msgkey.Message{Value: value}
+	require.Zero(t, testing.AllocsPerRun(100, func() { f.aliasKeys(m, ledger.Key{}, true) }))
 }

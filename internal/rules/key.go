@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"slices"
 	"strings"
 	"sync"
 
@@ -64,7 +63,7 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 			keyed.Key.Scope = flow.Decide(keyed.Key.Key).LedgerScope
 		}
 	}
-	keyed.Aliases = flow.aliasKeys(m, keyed.Key.Key, d.WithDate)
+	keyed.Aliases = flow.aliasKeys(m, keyed.Key, d.WithDate)
 	// A payload that the mode cannot parse keeps only its raw hash.
 	if sum, ok := flow.hash.Canonical(m); ok {
 		keyed.HashMode, keyed.CanonicalSHA256 = flow.hash.String(), sum
@@ -94,25 +93,6 @@ func (k Keyer) Try(s topics.Scope, value []byte, header func(name string, back i
 		t.Aliases = append(t.Aliases, flow.aliases[i].Attempts(&m)...)
 	}
 	return t
-}
-
-// aliasKeys returns the distinct alias keys in order. Extraction failures are ignored,
-// since the record already has a primary key.
-func (f *Flow) aliasKeys(m *msgkey.Message, primary string, dated bool) (keys []string) {
-	for i := range f.aliases {
-		found, code := f.aliases[i].Extract(m)
-		if code != "" {
-			continue
-		}
-		key := found.Key
-		if dated { // or a reused control number would match as an alias
-			key = found.KeyWithDate()
-		}
-		if key != primary && !slices.Contains(keys, key) {
-			keys = append(keys, key)
-		}
-	}
-	return keys
 }
 
 // Version returns the key version in use.

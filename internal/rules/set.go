@@ -197,7 +197,7 @@ func (f *Flow) compileChains() *chains {
 	c.key, _ = f.with.NewChain(f.Extractors...)
 	for _, name := range f.Aliases {
 		alone, _ := f.with.NewChain(name)
-		c.aliases = append(c.aliases, alone)
+		c.aliases = append(c.aliases, alone.AsAlias())
 	}
 	return c
 }
