@@ -100,7 +100,7 @@ type sbdhCheck struct {
 	remarks
 
 	present bool
-	peppol bool // whose values are mandatory
+	peppol  bool   // whose values are mandatory
 	leaf    bool   // no element has ended since the last one opened
 	scope   string // Type of the open Scope
 	stated  [len(sbdhRepeated)]string
