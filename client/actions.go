@@ -9,6 +9,12 @@ const (
 	StateReopened = "reopened"
 )
 
+// StateNone is the ExpectState of a copy that has no review item.
+const StateNone = "none"
+
+// CodeActionStale is the Problem.Code of an action whose item no longer has the expected state.
+const CodeActionStale = "action.stale"
+
 // CodeActionUnavailable is the Problem.Code of an action that lacks a topic or an ACL.
 const CodeActionUnavailable = "action.unavailable"
 
@@ -16,9 +22,11 @@ const CodeActionUnavailable = "action.unavailable"
 type ReleaseRequest struct {
 	Places       []string `json:"places" minItems:"1" maxItems:"100" nullable:"false" doc:"topic/partition/offset of records in duplicates, or of their raw records"`
 	ExpectSHA256 string   `json:"expectSha256,omitempty" nullable:"true" pattern:"^[0-9a-fA-F]{64}$" doc:"release only a copy with this payload hash"`
-	Again        bool     `json:"again,omitempty" nullable:"true" doc:"release it even if this payload was released for its key before; once per reason"`
+	Again        bool     `json:"again,omitempty" nullable:"true" doc:"release it even if this payload has gone to clean for its message; once per reason"`
 	Reason       string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"corrected invoice"`
 	DryRun       bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
+
+	ExpectState string `json:"expectState,omitempty" nullable:"true" enum:"open,dismissed,released,redriven,none" doc:"the state in which the caller saw each item; if it has changed, the result is action.stale"`
 }
 
 // RedriveRequest is the body of POST /v1/redrive. It has either Places or ReasonCode.
@@ -32,7 +40,8 @@ type RedriveRequest struct {
 	Reason     string   `json:"reason" minLength:"1" maxLength:"1000" pattern:"^[^\\x00-\\x1f\\x7f]*$" example:"rule added"`
 	DryRun     bool     `json:"dryRun,omitempty" nullable:"true" doc:"report the result without writing anything"`
 
-	WriteToSource bool `json:"writeToSource,omitempty" nullable:"true" doc:"also append to a topic with a fixed scope, whose other consumers get the record again; a compacted one is always refused"`
+	WriteToSource bool   `json:"writeToSource,omitempty" nullable:"true" doc:"also append to a topic with a fixed scope, whose other consumers get the record again; a compacted one is always refused"`
+	ExpectState   string `json:"expectState,omitempty" nullable:"true" enum:"open,dismissed,released,redriven,none" doc:"the state in which the caller saw each item; if it has changed, the result is action.stale"`
 }
 
 // ResendResult is the result of releasing or redriving one record.
@@ -49,7 +58,8 @@ type ResendResult struct {
 	Verdict string   `json:"verdict,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"of a redriven record"`
 	Problem *Problem `json:"problem,omitempty"`
 
-	Repeated bool `json:"repeated,omitempty" doc:"an earlier request had queued or sent the record, or released a copy with the same payload, so this one changed nothing"`
+	Repeated    bool  `json:"repeated,omitempty" doc:"an earlier request had queued or sent the record, or released a copy with the same payload, so this one changed nothing"`
+	DeliveredAt *Time `json:"deliveredAt,omitempty" doc:"with a problem: when this payload went to clean. Only again sends it once more"`
 }
 
 // ResendResponse has one result per record, in request order.

@@ -12,6 +12,8 @@ const (
 	OutcomeDropped    = "dropped"
 	OutcomeDeadLetter = "dead_letter"
 	OutcomeRedriven   = "redriven"
+	OutcomeObserved   = "observed"
+	OutcomeDelivered  = "delivered"
 )
 
 // Describe says in plain words what became of the copy. It returns "" for a server that
@@ -31,13 +33,17 @@ func (s *Sighting) Describe() string {
 	case OutcomeCorrection:
 		return "passed on as a correction"
 	case OutcomeLost:
-		return "a correction that was never delivered"
+		return "meant to be passed on, but never delivered"
 	case OutcomeDropped:
 		return "changed, held without review"
 	case OutcomeDeadLetter:
 		return "rejected as invalid"
 	case OutcomeRedriven:
 		return "rejected, then filtered again"
+	case OutcomeObserved:
+		return "passed on in observe mode"
+	case OutcomeDelivered:
+		return "closed, an equal copy was passed on"
 	default:
 		return s.Outcome
 	}

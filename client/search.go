@@ -78,7 +78,7 @@ type Sighting struct {
 	Flow           string `json:"flow"`
 	Status         string `json:"status" enum:"SEEN,DRIFT,INVALID"`
 	State          string `json:"state,omitempty" enum:"open,released,dismissed,redriven" doc:"review state; absent without a review item"`
-	Outcome        string `json:"outcome,omitempty" enum:"duplicate,review,queued,dismissed,released,correction,lost,dropped,dead_letter,redriven" doc:"what became of it. queued: its release or redrive is under way. correction: sent to clean by on_drift: pass. lost: a correction whose record lies in a gap"`
+	Outcome        string `json:"outcome,omitempty" enum:"duplicate,review,queued,dismissed,released,correction,lost,dropped,dead_letter,redriven,observed,delivered" doc:"what became of it. observed: observe mode sent it to clean. delivered: its item was closed because an equal payload went to clean. queued: its release or redrive is under way. correction: sent to clean by on_drift: pass. lost: a correction or observed copy whose record lies in a gap"`
 	Action         string `json:"action,omitempty" doc:"ID of the audit event that closed the review"`
 	Reason         string `json:"reason,omitempty" doc:"reason code"`
 	PayloadSHA256  string `json:"payloadSha256"`
@@ -88,6 +88,9 @@ type Sighting struct {
 	Matched        string `json:"matched,omitempty" doc:"the matching key, if an alias was involved"`
 	Origin         Origin `json:"origin"`
 	Place          string `json:"place" doc:"record address, for explain and dismiss"`
+
+	Aliases     []string `json:"aliases,omitempty" doc:"the other keys of a DRIFT"`
+	DeliveredAt *Time    `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
 }
 
 // RetryLoop is a key with many duplicates.

@@ -1,6 +1,9 @@
 package ledger
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 // RecordAddress identifies a record in a raw topic, or an API request.
 type RecordAddress struct {
@@ -20,6 +23,7 @@ type Dismissal struct {
 	Actor, Reason string
 	DryRun        bool // return the result without writing
 	Place         RecordAddress
+	Attribute     bool // set Dismissed.By
 }
 
 // Values of Dismissed.State.
@@ -48,6 +52,14 @@ type Dismissed struct {
 	Action     int64 // in dedup_action; 0 where nothing was done
 	What       string
 	Scope, Key string // empty for a gap
+	By         Author // of Action, on request
+}
+
+// Author is who took an audited action, why and when.
+type Author struct {
+	Actor  string    `json:"actor"`
+	Reason string    `json:"reason"`
+	At     time.Time `json:"at"`
 }
 
 // Dismisser closes review items. It returns ErrNotFound both for a missing item and for

@@ -63,6 +63,7 @@ type Registration struct {
 	SourceService   string    // at most 40 characters of valid UTF-8 without NUL, or ""
 	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
 	Both            bool      // entry: both; the record may use either ingress
+	Observe         bool      // it goes to clean whatever its verdict (mode: observe)
 	OnDrift         OnDrift   // an API request is never passed
 	RecordTime      time.Time // timestamp of the Kafka record, or zero
 	RecordClock     bool      // window_clock: record; RecordTime then decides which window the record is in
@@ -131,7 +132,7 @@ type Result struct {
 	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
 	// Entry is then empty and the record is INVALID.
 	Refused string
-	// Drift is ReasonCorrection, ReasonRepeated or ReasonDropped if one applies, otherwise "".
+	// Drift is ReasonCorrection, ReasonRepeated, ReasonDropped or ReasonReverted if one applies, otherwise "".
 	Drift string
 }
 

@@ -69,8 +69,9 @@ type RecoveredOutput struct {
 	Origin        Origin
 	Account       string
 	Key           Key      // Window unused; empty for an INVALID without a key
-	Aliases       []string // further keys of a NEW, in Key's scope
+	Aliases       []string // further keys, in Key's scope
 	Matched       string   // as Result.Matched
+	Observed      bool     // observe mode sent it to clean
 	Reason        string
 	Bytes         int64
 	PayloadSHA256 [32]byte

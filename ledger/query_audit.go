@@ -48,9 +48,12 @@ type Sighting struct {
 	Matched        string    // as Result.Matched
 	NameReused     bool      // as Found.NameReused
 	RecordTime     time.Time // as Found.RecordTime
-	Forwarded      Forwarded // of a correction
+	Forwarded      Forwarded // of a correction or an observed copy
 	Released       bool      // an operator released it, although it had no review item
 	Queued         bool      // the item is open, but its release or redrive is under way
+	Aliases        []string  // of a DRIFT; releases up to 0.3.0 stored none
+	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
+	ReleasedAt     time.Time // of this copy's first release, or zero
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.

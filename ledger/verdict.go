@@ -37,9 +37,13 @@ const ReasonAlias = "alias"
 // Reason codes of a DRIFT that opens no review item. They replace any other reason.
 const (
 	ReasonCorrection = "correction"     // it goes to clean (on_drift: pass)
-	ReasonRepeated   = "drift.repeated" // an equal payload is a correction, has a review item or was released
+	ReasonRepeated   = "drift.repeated" // an equal payload was delivered or has a review item
 	ReasonDropped    = "drift.dropped"  // on_drift: drop
 )
+
+// ReasonReverted marks a DRIFT that goes back to an earlier version of its document, in a new
+// envelope. It may equal the row's payload.
+const ReasonReverted = "drift.reverted"
 
 // IsCorrection reports whether a verdict and its reason send a changed payload to clean.
 func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason == ReasonCorrection }
@@ -47,8 +51,8 @@ func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason =
 // JudgeResult returns the verdict for a registration's result.
 func JudgeResult(r *Registration, res *Result) (v Verdict, reason string) {
 	v, reason = Judge(r, &res.Entry)
-	if v == Drift && res.Drift != "" {
-		return v, res.Drift
+	if v != New && res.Drift != "" {
+		return Drift, res.Drift
 	}
 	if reason == "" && v != New && res.Matched != "" {
 		reason = ReasonAlias

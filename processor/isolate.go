@@ -62,8 +62,13 @@ func (s *session) reject(ctx context.Context, b *batch, it *item, cause error) e
 		s.cacheTombstone(b, it)
 	case it.observed():
 		// The ledger has already counted it as INVALID. Clean rejected it, so it goes to
-		// dead-letter.
+		// dead-letter and needs a review item.
 		s.at("observed record refused")
+		keyless := *it.reg // as its event is stored
+		keyless.Keys = nil
+		if err := s.cfg.Ledger.Registrar.Reject(ctx, it.part.token, &keyless, reasonOutputRejected); err != nil {
+			return err
+		}
 	default:
 		s.at("reference chosen")
 		r = rejection{reason: it.reason, reference: true}

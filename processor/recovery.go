@@ -334,6 +334,7 @@ func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, 
 	}
 	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
 	t := recoveredOutput{origin: at, clean: rec.Topic == w.clean, legacy: legacy, recovered: w.recordOf(&o, at)}
+	t.recovered.Observed = t.clean && o.Verdict != ledger.New && !ledger.IsCorrection(o.Verdict, o.Reason)
 	t.recovered.Timestamp, t.recovered.RecordTime = rec.Timestamp, o.RawTime(rec)
 	if (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && o.Key != "" && !o.Reference && !w.l.probe {
 		w.hashes.fill(ctx, &t.recovered, rec, o.Scope)

@@ -25,6 +25,7 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	}
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
+		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != reasonTooLarge
 	}
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {

@@ -39,10 +39,9 @@ type Store interface {
 	Enqueue(ctx context.Context, rs []state.Resend) error
 	FailResend(ctx context.Context, id uuid.UUID, code, why string) error
 	CloseReviews(ctx context.Context) error
-	CloseReviewsAgain(ctx context.Context, again ...uuid.UUID) error
 	RawTopics(ctx context.Context, at state.Address) ([]state.RawTopic, error)
 	HeldByAPI(ctx context.Context, k ledger.Key) (bool, error)
-	Passed(ctx context.Context, k ledger.Key, first time.Time, r *ledger.Registration) (bool, error)
+	Held(ctx context.Context, r *state.Resend, step string) (state.Held, error)
 	ReleaseWindow(ctx context.Context, topic uuid.UUID, r *state.Resend) (first, expires time.Time, err error)
 	DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error

@@ -65,6 +65,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	}
 	if h.Kind == topics.KindDuplicates {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
+		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
 	}
 }
 
@@ -97,7 +98,7 @@ func (s *Service) prepare(ctx context.Context, h *held, r *state.Resend) (*kgo.R
 	if raw == nil {
 		raw = h.Record.Record
 	}
-	if err := s.refusePassed(ctx, h, raw, r); err != nil {
+	if err := s.addDocument(raw, r); err != nil {
 		return nil, err
 	}
 	return topics.Released(h.Record.Record, raw.Value, r.ID), nil

@@ -3,8 +3,11 @@ package actions
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -37,18 +40,64 @@ func (h *held) resendID(r *state.Resend) uuid.UUID {
 	return h.id()
 }
 
-// refusePassed refuses to release a payload that on_drift: pass has sent to clean. payload
-// is the raw record or the held copy.
-func (s *Service) refusePassed(ctx context.Context, h *held, payload *kgo.Record, r *state.Resend) error {
-	if r.Again || h.out.Verdict != ledger.Drift {
+// addDocument sets the keys and hashes of a release. payload is the raw record or the held copy.
+func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
+	reg := s.cfg.Decoder(r.Raw.Topic)(payload, ledger.Origin{})
+	if reg.Reason == topics.CodeRegistryUnavailable {
+		return errNoSchema()
+	}
+	if r.Document = nil; len(reg.Keys) == 0 { // the rules have changed
 		return nil
 	}
-	reg := s.cfg.Decoder(r.Raw.Topic)(payload, ledger.Origin{})
-	passed, err := s.cfg.Store.Passed(ctx, ledger.Key{Scope: r.Scope, Key: cmp.Or(h.out.Matched, r.Key)}, r.FirstSeenAt, &reg)
-	if passed {
-		return refuse(client.CodeActionConflict, "this payload went to clean as a correction; release --again sends it once more")
+	_, flow, _ := strings.Cut(reg.Account, ":")
+	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
+	for _, k := range reg.Keys {
+		r.Document.Keys = append(r.Document.Keys, k.Key)
 	}
-	return err
+	if reg.HashMode != ledger.HashRaw {
+		r.Document.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
+	}
+	return nil
+}
+
+// consult refuses r if its item has changed, or if it would deliver a payload a second time.
+func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
+	held, err := s.cfg.Store.Held(ctx, r, step)
+	if err != nil {
+		return time.Time{}, err
+	}
+	r.RowKey, r.RegisteredAt = held.RowKey, held.RegisteredAt.UTC()
+	if r.ExpectState != "" && r.ExpectState != cmp.Or(held.State, client.StateNone) {
+		return held.DeliveredAt, Stale(held.State, held.By)
+	}
+	if held.How == "" {
+		return time.Time{}, nil
+	}
+	how := map[string]string{"original": "as a NEW record", "correction": "as a correction", "observed": "in observe mode", "release": "by a release"}[held.How]
+	return held.DeliveredAt, refuse(client.CodeActionConflict, "this payload went to clean %s at %s; release --again sends it once more",
+		how, held.DeliveredAt.UTC().Format(time.RFC3339))
+}
+
+// Stale refuses an action whose author saw another state of the item than the one that by has set.
+func Stale(itemState string, by ledger.Author) *RefusedError {
+	detail := fmt.Sprintf("the item's state is %s now", cmp.Or(itemState, client.StateNone))
+	if by.Actor != "" {
+		detail = fmt.Sprintf("the item was %s by %s", itemState, by.Actor)
+		if !by.At.IsZero() {
+			detail += " at " + by.At.UTC().Format(time.RFC3339)
+		}
+		detail += ": " + by.Reason
+	}
+	return &RefusedError{Code: client.CodeActionStale, Detail: detail}
+}
+
+// forestalled refuses r if its author expected an undecided item, and other is somebody else's action.
+func forestalled(r *state.Resend, other *state.ResendStatus) error {
+	done := map[string]string{state.KindRelease: client.StateReleased, state.KindRedrive: client.StateRedriven}[r.Kind]
+	if r.ExpectState == "" || r.ExpectState == done || other.Actor == r.Actor && other.Reason == r.Reason {
+		return nil
+	}
+	return Stale(done, ledger.Author{Actor: other.Actor, Reason: other.Reason, At: other.SentAt})
 }
 
 // covers reports whether other already releases what r would: the same payload as a copy of
@@ -57,6 +106,8 @@ func (s *Service) refusePassed(ctx context.Context, h *held, payload *kgo.Record
 func covers(other *state.ResendStatus, r *state.Resend) bool {
 	switch {
 	case r.Kind != state.KindRelease, other.Kind != state.KindRelease, r.Again, r.ID == uuid.Nil, other.ID == r.ID, other.SHA256 != r.SHA256:
+		return false
+	case r.Reverts && other.Key != r.Key: // another version has replaced that payload
 		return false
 	case other.Original != "":
 		return other.Original == r.Original

@@ -27,10 +27,11 @@ type Request struct {
 	Tenants ledger.Tenants
 	Places  []string
 	SHA256  string        // the payload hash that each record must have, if set
-	Again   bool          // release a payload that was released before
+	Again   bool          // release a payload that has gone to clean
 	Wait    time.Duration // for the commits
 
-	WriteToSource bool // redrive to a topic with a fixed scope
+	ExpectState   string // of each record's review item, if set
+	WriteToSource bool   // redrive to a topic with a fixed scope
 }
 
 func (q *Request) maySee(scope string) bool {
@@ -40,10 +41,11 @@ func (q *Request) maySee(scope string) bool {
 // Item is the outcome for one place. State is empty if the record was not queued.
 type Item struct {
 	state.ResendStatus
-	Err      error
-	Repeated bool // an earlier request had queued or sent the record, or a copy with its payload
-	asked    state.Resend
-	at       topics.RecordAddress
+	Err         error
+	Repeated    bool      // an earlier request had queued or sent the record, or a copy with its payload
+	DeliveredAt time.Time // if Err says that the payload has gone to clean
+	asked       state.Resend
+	at          topics.RecordAddress
 }
 
 // Done reports whether the record's output is committed.
@@ -65,11 +67,8 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 	if q.DryRun {
 		return items, nil
 	}
-	var repeated []uuid.UUID
 	for i := range items {
-		if it := &items[i]; it.Repeated {
-			repeated = append(repeated, it.ID)
-		} else if it.Err == nil {
+		if it := &items[i]; it.Err == nil && !it.Repeated {
 			it.State = state.Queued
 		}
 	}
@@ -88,7 +87,7 @@ func (s *Service) Resend(ctx context.Context, q *Request) ([]Item, error) {
 			return nil, err
 		}
 	}
-	return items, s.cfg.Store.CloseReviewsAgain(ctx, repeated...)
+	return items, s.cfg.Store.CloseReviews(ctx)
 }
 
 func (s *Service) plan(ctx context.Context, q *Request) []Item {
@@ -97,7 +96,7 @@ func (s *Service) plan(ctx context.Context, q *Request) []Item {
 	items := make([]Item, len(q.Places))
 	for i, place := range q.Places {
 		it := &items[i]
-		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again}
+		it.Resend = state.Resend{Kind: q.Kind, Actor: q.Actor, Reason: q.Reason, Place: place, Again: q.Again, ExpectState: q.ExpectState}
 		var err error
 		if strings.HasPrefix(place, "api:") {
 			it.Err = refuse(client.CodeQueryMalformed, "an API request has no record to send; reopen its key instead")
@@ -146,6 +145,14 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		it.ID = uuid.Nil
 		return refuse(client.CodeActionConflict, "the payload's SHA-256 is %s, not the expected one", it.SHA256)
 	}
+	if err != nil {
+		return err
+	}
+	step := state.StepAsk
+	if q.DryRun {
+		step = state.StepLook
+	}
+	it.DeliveredAt, err = s.consult(ctx, &it.Resend, step)
 	return err
 }
 
@@ -163,6 +170,8 @@ func (s *Service) refresh(ctx context.Context, items []Item, states ...string) e
 		it := &items[i]
 		switch stored := standIn(snap.Resends, &it.asked); {
 		case stored == nil || !slices.Contains(states, stored.State):
+		case stored.State != state.Failed && forestalled(&it.asked, stored) != nil:
+			it.Err = forestalled(&it.asked, stored)
 		case stored.State != state.Failed:
 			it.ResendStatus, it.Err, it.Repeated = *stored, nil, it.Repeated || stored.ID != it.asked.ID
 		case it.Err == nil:

@@ -137,6 +137,8 @@ func (p *sender) resend(ctx context.Context, all []state.ResendStatus, ids []uui
 			err = refuse(client.CodeActionConflict, "this payload was already released to %s", topics.RecordAddress(all[n].To))
 		} else if slices.ContainsFunc(receipts, func(x receipt) bool { return covers(&state.ResendStatus{Resend: *x.Resend}, r) }) {
 			continue // the next round knows whether this transaction committed
+		} else if err == nil {
+			_, err = p.consult(ctx, r, state.StepSend)
 		}
 		if err == nil {
 			recs, receipts, size = append(recs, rec), append(receipts, receipt{Resend: r}), size+len(rec.Value)

@@ -69,31 +69,8 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		Action: idText(x.Action), Reason: x.Reason, PayloadSHA256: hex.EncodeToString(x.PayloadSHA256[:]),
 		SourceService: x.SourceService, RowKey: x.RowKey, RowFirstSeenAt: optional(x.RowFirstSeenAt), Matched: x.Matched,
 		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
-		RecordTime: optional(x.RecordTime), Outcome: outcomeOf(x),
+		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, DeliveredAt: optional(x.DeliveredAt()),
 	}
-}
-
-// outcomeOf says what became of a duplicate or invalid message.
-func outcomeOf(x *ledger.Sighting) string {
-	switch correction := ledger.IsCorrection(x.Verdict, x.Reason); {
-	case correction && x.Forwarded == ledger.ForwardedNever:
-		return client.OutcomeLost
-	case correction:
-		return client.OutcomeCorrection
-	case x.Released:
-		return client.OutcomeReleased
-	case x.Queued:
-		return client.OutcomeQueued
-	case x.State != "" && x.State != ledger.ActOpen:
-		return x.State // released, dismissed or redriven
-	case x.Verdict == ledger.Invalid:
-		return client.OutcomeDeadLetter
-	case x.State == ledger.ActOpen:
-		return client.OutcomeReview
-	case x.Reason == ledger.ReasonDropped:
-		return client.OutcomeDropped
-	}
-	return client.OutcomeDuplicate
 }
 
 // idText formats an audit event ID; 0 becomes "".

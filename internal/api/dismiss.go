@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
+	"dedupledger/internal/actions"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/records"
 	"dedupledger/ledger"
@@ -41,10 +43,11 @@ func (s *server) dismiss(ctx context.Context, in *dismissInput) (*dismissOutput,
 	c := clientOf(ctx)
 	o := readObject(in.RawBody, "body")
 	var places []string
-	d := ledger.Dismissal{Tenants: c, Actor: actor(c)}
+	var expected string
+	d := ledger.Dismissal{Tenants: c, Actor: actor(c), Attribute: true}
 	if o.members != nil {
-		o.allowOnly("places", "reason", "dryRun")
-		places = o.places()
+		o.allowOnly("places", "reason", "dryRun", "expectState")
+		places, expected = o.places(), o.expectState()
 		d.Reason, d.DryRun = o.reason(), o.boolean("dryRun")
 	}
 	if p := o.problem(); p != nil {
@@ -52,7 +55,7 @@ func (s *server) dismiss(ctx context.Context, in *dismissInput) (*dismissOutput,
 	}
 	out := &dismissOutput{client.DismissResponse{Items: make([]client.DismissResult, len(places))}}
 	for i, text := range places {
-		out.Body.Items[i] = s.dismissOne(ctx, d, text)
+		out.Body.Items[i] = s.dismissOne(ctx, d, text, expected)
 		if !d.DryRun {
 			s.countAction(ActDismiss, out.Body.Items[i].Problem)
 		}
@@ -100,7 +103,7 @@ func (o *object) reason() string {
 	return strings.TrimSpace(text)
 }
 
-func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text string) client.DismissResult {
+func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text, expected string) client.DismissResult {
 	place, problem := parsePlace(text, "place")
 	if problem != nil {
 		return client.DismissResult{Place: excerpt(text), Problem: problem}
@@ -115,6 +118,11 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text string
 		return client.DismissResult{Place: text, Problem: s.queryProblem(ctx, err)}
 	}
 	item := client.DismissResult{Place: text, State: done.State, Action: idText(done.Action), What: done.What, Scope: done.Scope, Key: done.Key}
+	// Only an open item is ever dismissed, so after any other finding nothing has changed.
+	if own := done.State == ledger.ActDismissed && done.By.Actor == d.Actor && done.By.Reason == d.Reason; done.Action != 0 && !own && expected != "" && expected != done.State {
+		item.State, item.Problem = "", s.actionProblem(ctx, actions.Stale(done.State, done.By))
+		return item
+	}
 	switch done.State {
 	case ledger.ActDismissed, ledger.ActOpen:
 	case ledger.ActAmbiguous:
@@ -122,7 +130,7 @@ func (s *server) dismissOne(ctx context.Context, d ledger.Dismissal, text string
 	case ledger.ActQueued:
 		item = client.DismissResult{Place: text, Problem: newProblem(client.CodeActionConflict, "The item's release or redrive is queued and cannot be taken back.")}
 	default:
-		item.State, item.Problem = "", newProblem(client.CodeActionConflict, "The item was already "+done.State+" by another action.")
+		item.State, item.Problem = "", newProblem(client.CodeActionConflict, "The item was already "+done.State+" by "+cmp.Or(done.By.Actor, "observe mode")+".")
 	}
 	return item
 }

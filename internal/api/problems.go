@@ -43,6 +43,8 @@ func kindOf(code string) kind {
 		return kind{http.StatusConflict, "Another client or attempt registered the key"}
 	case client.CodeActionConflict:
 		return kind{http.StatusConflict, "The request conflicts with another action"}
+	case client.CodeActionStale:
+		return kind{http.StatusConflict, "The item has changed"}
 	case client.CodeActionUnavailable:
 		return kind{http.StatusServiceUnavailable, "The action lacks a topic or a permission"}
 	case client.CodePayloadExpired:

@@ -70,10 +70,18 @@ func (o *object) optional(member string, limit int) string {
 	return text
 }
 
+func (o *object) expectState() string {
+	text, given := o.text("expectState")
+	if given && !slices.Contains([]string{ledger.ActOpen, ledger.ActDismissed, ledger.ActReleased, ledger.ActRedriven, client.StateNone}, text) {
+		o.addError(client.CodeQueryMalformed, "expectState", "must be open, dismissed, released, redriven or none", excerpt(text))
+	}
+	return text
+}
+
 func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again"), Places: o.places()}
-	q.Again = o.boolean("again")
+	q := &actions.Request{Kind: state.KindRelease, Operator: o.operator(clientOf(ctx), "places", "expectSha256", "again", "expectState"), Places: o.places()}
+	q.Again, q.ExpectState = o.boolean("again"), o.expectState()
 	hash, given := o.text("expectSha256")
 	if p := o.problem(); p != nil {
 		return nil, p
@@ -87,8 +95,8 @@ func (s *server) release(ctx context.Context, in *actionBody) (*resendOutput, er
 
 func (s *server) redrive(ctx context.Context, in *actionBody) (*resendOutput, error) {
 	o := readObject(in.RawBody, "body")
-	q := &actions.Request{Kind: state.KindRedrive, Operator: o.operator(clientOf(ctx), "places", "reasonCode", "tenant", "since", "until", "cursor", "writeToSource")}
-	q.WriteToSource = o.boolean("writeToSource")
+	q := &actions.Request{Kind: state.KindRedrive, Operator: o.operator(clientOf(ctx), "places", "reasonCode", "tenant", "since", "until", "cursor", "writeToSource", "expectState")}
+	q.WriteToSource, q.ExpectState = o.boolean("writeToSource"), o.expectState()
 	open := &ledger.SightingsQuery{
 		Verdict: ledger.Invalid, State: ledger.ActOpen, Reason: o.optional("reasonCode", 64),
 		Page: ledger.Page{Limit: maxPlaces, Cursor: o.optional("cursor", 6000)},
@@ -152,7 +160,7 @@ func (s *server) resend(ctx context.Context, q *actions.Request, cursor string) 
 		if it.Err == nil {
 			*r = resendResult(it)
 		} else {
-			r.Problem = s.actionProblem(ctx, it.Err)
+			r.Problem, r.DeliveredAt = s.actionProblem(ctx, it.Err), optional(it.DeliveredAt)
 		}
 		r.Place = placeText(q.Places[i])
 		switch {

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
@@ -69,6 +70,12 @@ func (r *record) sighting() *ledger.Sighting {
 		SeenAt: r.time("seen_at"), Scope: r.text("scope"), Key: r.text("key"), Flow: r.text("flow"), State: r.text("state"),
 		Action: r.value("action").Int64(), Reason: r.text("reason"), SourceService: r.text("source_service"), Origin: r.origin(),
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
+	}
+	if s.Aliases, s.DeliveredAs = strings.Fields(r.text("aliases")), r.text("delivered_as"); len(s.Aliases) == 0 {
+		s.Aliases = nil
+	}
+	if s.DeliveredAs == ledger.DeliveredObserved {
+		s.State = "" // it never had a review item
 	}
 	for _, v := range []ledger.Verdict{ledger.Seen, ledger.Drift, ledger.Invalid} {
 		if r.is("status", v.String()) {

@@ -35,6 +35,7 @@ func newDismiss(p *program) *cobra.Command {
 		RunE:        d.run,
 	}
 	d.filter.add(c, p)
+	d.addExpect(c)
 	d.add(c)
 	return c
 }
@@ -48,6 +49,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("requires at least 1 arg(s), or a filter such as --partner or --reason-code"))
 	case len(places) > 0 && len(q) > 0:
 		return usage(c, errors.New("give either places or a filter"))
+	case len(places) == 0 && d.expect != "" && d.expect != client.StateOpen:
+		return usage(c, errors.New("a filter selects only open items; --expect-state needs places"))
 	case d.reason == "" && !d.dry:
 		return usage(c, errors.New("--reason is required"))
 	}
@@ -58,7 +61,7 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 	if len(places) == 0 {
 		return d.matching(c, server, q)
 	}
-	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry})
+	answer, err := server.Dismiss(c.Context(), &client.DismissRequest{Places: places, Reason: d.why(), DryRun: d.dry, ExpectState: d.expect})
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ type redriveCommand struct {
 func newRedrive(p *program) *cobra.Command {
 	r := &redriveCommand{resendCommand: resendCommand{p: p}}
 	r.byPlace = func(places []string) resendCall {
-		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry, WriteToSource: r.toSource})
+		return redriveCall(&client.RedriveRequest{Places: places, Reason: r.why(), DryRun: r.dry, WriteToSource: r.toSource, ExpectState: r.expect})
 	}
 	c := &cobra.Command{
 		Use:   "redrive (PLACE... | --reason-code CODE) --reason WHY",
@@ -45,6 +45,7 @@ func newRedrive(p *program) *cobra.Command {
 	c.Flags().Lookup("since").Usage = sinceUsage + " (default: no limit)"
 	c.Flags().StringVar(&r.rate, "rate", "200/s", "maximum average `RATE` of records")
 	c.Flags().BoolVar(&r.toSource, "write-to-source", false, "also append to a topic with a fixed scope; its other consumers get the record again")
+	r.addExpect(c)
 	r.add(c)
 	return c
 }
@@ -72,7 +73,7 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 		return usage(c, errors.New("give either places, or --reason-code with --tenant, --since and --until as needed"))
 	}
 	q := client.RedriveRequest{ReasonCode: r.code, Tenant: r.tenant, Since: times.Get("since"), Until: times.Get("until"), Reason: r.why(), DryRun: r.dry}
-	q.WriteToSource = r.toSource
+	q.WriteToSource, q.ExpectState = r.toSource, r.expect
 	for {
 		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
 			return r.finish(c, err)

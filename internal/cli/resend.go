@@ -27,6 +27,12 @@ const (
 type actionFlags struct {
 	reason string
 	dry    bool
+	expect string
+}
+
+// addExpect is for the actions on review items.
+func (f *actionFlags) addExpect(c *cobra.Command) {
+	c.Flags().StringVar(&f.expect, "expect-state", "", "fail if somebody has changed an item's `STATE` since you saw it; usually open")
 }
 
 func (f *actionFlags) add(c *cobra.Command) {
@@ -163,22 +169,24 @@ func newRelease(p *program) *cobra.Command {
 	r := &resendCommand{p: p}
 	r.byPlace = func(places []string) resendCall {
 		return func(ctx context.Context, server *apiClient) (*client.ResendResponse, error) {
-			return server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Again: again, Reason: r.why(), DryRun: r.dry})
+			return server.Release(ctx, &client.ReleaseRequest{Places: places, ExpectSHA256: sha256, Again: again, ExpectState: r.expect, Reason: r.why(), DryRun: r.dry})
 		}
 	}
 	c := &cobra.Command{
 		Use:   "release PLACE... --reason WHY",
 		Short: "send a held duplicate to clean, once",
-		Long: "Sends a SEEN or DRIFT record to clean with status RELEASED and its own dedup-id. PLACE is its\n" +
-			"topic/partition/offset in duplicates or in the raw topic. The key's window is unchanged. Safe to\n" +
-			"repeat. Needs the API and the filter; `dedup run` has both.",
+		Long: "Sends a held record to clean with status RELEASED and its own dedup-id. PLACE is its\n" +
+			"topic/partition/offset in duplicates or in the raw topic. A payload that has gone to clean, such as\n" +
+			"that of a SEEN record, needs --again. The key's window is unchanged. Safe to repeat.\n" +
+			"Needs the API and the filter; `dedup run` has both.",
 		Example:     "  dedup release duplicates/3/1294 --reason 'INC-88: corrected invoice'",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE:        r.places,
 	}
 	c.Flags().StringVar(&sha256, "sha256", "", "fail unless the payload has this `HASH`")
-	c.Flags().BoolVar(&again, "again", false, "send it even if this payload was released for its key before; once per reason")
+	c.Flags().BoolVar(&again, "again", false, "send it even if this payload has gone to clean; once per reason")
+	r.addExpect(c)
 	r.add(c)
 	return c
 }

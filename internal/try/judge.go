@@ -121,7 +121,7 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 	})
 }
 
-// onDrift returns what dedup_on_drift_1 does for a changed payload, except that it keeps no
+// onDrift returns what dedup_on_drift_2 does for a changed payload, except that it keeps no
 // review items.
 func (j *judge) onDrift(found *row, r *ledger.Registration) string {
 	switch v, reason := ledger.Judge(r, &j.result.Entry); {

@@ -94,16 +94,9 @@ func (s ActionStore) Enqueue(ctx context.Context, rs []state.Resend) error {
 	return s.run(ctx, "queueing records", enqueueSQL, rs)
 }
 
-const failResendSQL = `
-with r as (update dedup_resend set state = 'failed', doc = doc || $1::jsonb
-           where id = ($1::jsonb->>'id')::uuid and state = 'queued' returning doc)
-insert into dedup_action (actor, kind, scope, key, place, reason, detail)
-select doc->>'actor', doc->>'kind', doc->>'scope', doc->>'key', doc->>'place', doc->>'reason',
-       jsonb_build_object('outcome', 'failed', 'code', doc->'code', 'error', doc->'error') from r`
-
 // FailResend takes a resend off the queue and audits the failure.
 func (s ActionStore) FailResend(ctx context.Context, id uuid.UUID, code, why string) error {
-	return s.run(ctx, "recording a failed action", failResendSQL, map[string]any{"id": id, "code": code, "error": why})
+	return s.run(ctx, "recording a failed action", `select dedup_resend_failed_1($1::jsonb)`, map[string]any{"id": id, "code": code, "error": why})
 }
 
 // Apply stores receipts. It returns false if the applied offset is not r.From.

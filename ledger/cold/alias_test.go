@@ -39,9 +39,9 @@ var aliasCases = []struct {
 		"a9>p3 p1 p3",
 	},
 	{
-		"both are known, by two rows: that of the primary key says the verdict",
-		[]rec{as(0, "x", "p1"), as(1, "y", "p2", "a2"), as(2, "y", "p1", "a2"), as(3, "y", "p3", "a2", "p1"), as(4, "y", "p4", "p1", "a2")},
-		[]string{"NEW", "NEW", "DRIFT p1", "SEEN alias p2 by a2", "DRIFT alias p1 by p1"},
+		"both are known, by two rows: the one with the equal payload says the verdict, or else that of the primary key",
+		[]rec{as(0, "x", "p1"), as(1, "y", "p2", "a2"), as(2, "y", "p1", "a2"), as(3, "y", "p3", "a2", "p1"), as(4, "z", "p4", "p1", "a2")},
+		[]string{"NEW", "NEW", "SEEN alias p2 by a2", "SEEN alias p2 by a2", "DRIFT alias p1 by p1"},
 		"a2>p2 p1 p2",
 	},
 	{

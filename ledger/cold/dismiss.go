@@ -35,12 +35,6 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 	if err != nil {
 		return nil, err
 	}
-	switch queued, err := l.queuedAt(ctx, d, scopes, topics); {
-	case err != nil:
-		return nil, err
-	case queued:
-		return &ledger.Dismissed{State: ledger.ActQueued}, nil
-	}
 	var state string
 	var action *int64
 	var what, scope, key *string
@@ -59,20 +53,11 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 	if action != nil {
 		answer.Action = *action
 	}
-	return answer, nil
-}
-
-// A release that is queued after this check follows the dismissal, which is allowed.
-const queuedAtSQL = `
-select exists (select from dedup_sighting d
-               where d.origin_topic = any($1::text[]::uuid[]) and d.origin_partition = $2 and d.origin_offset = $3
-                 and d.state in ('open', 'dismissed') and ($4::text[] is null or d.scope = any($4)) and ` + query.Queued + `)`
-
-func (l *Ledger) queuedAt(ctx context.Context, d *ledger.Dismissal, scopes []string, topics uuid.UUIDs) (queued bool, err error) {
-	if err := l.pool.QueryRow(ctx, queuedAtSQL, topics.Strings(), d.Place.Partition, d.Place.Offset, scopes).Scan(&queued); err != nil {
-		return false, l.failed(ctx, "looking for a queued release", err)
+	if action == nil || !d.Attribute {
+		return answer, nil
 	}
-	return queued, nil
+	by := &answer.By
+	return answer, ActionStore{l}.read(ctx, attempt, `select actor, reason, at from dedup_action where id = $1`, []any{*action}, &by.Actor, &by.Reason, &by.At)
 }
 
 func text(t *string) string {

@@ -29,8 +29,8 @@ type counts map[*ledger.Entry][]numbered
 
 // add judges a duplicate of a row, and keeps one that was counted in this chunk.
 func (c counts) add(n numbered, row *ledger.Entry, counted bool) (kept bool) {
-	verdict, _ := ledger.Judge(n.reg, row)
 	n.res.Entry = *row
+	verdict, _ := ledger.JudgeResult(n.reg, n.res)
 	if verdict == ledger.New {
 		return false
 	}
@@ -57,14 +57,14 @@ func (c counts) number() {
 		slices.SortStableFunc(all, func(a, b numbered) int { return compareOrigins(&a.reg.Origin, &b.reg.Origin) })
 		retry, drift := row.RetryCount-int64(len(all)), row.DriftCount
 		for _, n := range all {
-			if v, _ := ledger.Judge(n.reg, row); v == ledger.Drift {
+			if v, _ := ledger.JudgeResult(n.reg, n.res); v == ledger.Drift {
 				drift--
 			}
 		}
 		for _, n := range all {
 			retry++
 			n.res.Repeat, n.res.Copy = retry, retry-drift
-			if v, _ := ledger.Judge(n.reg, row); v == ledger.Drift {
+			if v, _ := ledger.JudgeResult(n.reg, n.res); v == ledger.Drift {
 				drift++
 				n.res.Copy = drift
 			}
@@ -79,17 +79,16 @@ func compareOrigins(a, b *ledger.Origin) int {
 }
 
 // numberSQL finds each duplicate's event and counts the row's events up to it. The lower
-// time bound prunes months.
+// time bound prunes months, and $10 spares a key with many corrections the count.
 const numberSQL = `
 select x.i, n.repeat, n.copy
 from (select generate_subscripts($1::text[], 1) i, unnest($1::text[]) scope, unnest($2::text[]) key, unnest($3::timestamptz[]) first,
              unnest($4::text[]::uuid[]) topic, unnest($5::integer[]) partition, unnest($6::integer[]) epoch, unnest($7::bigint[]) o,
-             unnest($8::text[]) row_key) x,
-     lateral (select s.seen_at, s.status from dedup_sighting s
-              where s.scope = x.scope and s.key = x.key and coalesce(s.row_key, s.key) = x.row_key
-                and s.row_first_seen_at = x.first and s.seen_at >= x.first - interval '1 hour'
-                and s.origin_topic = x.topic and s.origin_partition = x.partition and s.origin_epoch = x.epoch and s.origin_offset = x.o
-              limit 1) own,
+             unnest($8::text[]) row_key, unnest($9::bytea[]) payload) x,
+     lateral (select e.seen_at, e.status
+              from dedup_event_of_1(x.scope, x.key, x.payload, x.topic, x.partition, x.epoch, x.o) e, dedup_sighting s
+              where s.ctid = e.place and s.seen_at = e.seen_at and coalesce(e.row_key, e.key) = x.row_key and e.row_first_seen_at = x.first
+                and coalesce(s.retry_number, 0) <= $10 offset 0) own,
      lateral (select count(*) repeat, count(*) filter (where r.status = own.status) copy
               from (select s.* from dedup_sighting s
                     where s.scope = x.scope and s.key = x.row_key and s.row_key is null
@@ -115,16 +114,17 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		of              []string // pgx cannot encode uuid[] without a statement description
 		partitions, eps []int32
 		offsets         []int64
+		payloads        [][]byte
 	)
 	for _, n := range again {
 		o := &n.reg.Origin
 		scopes, keys = append(scopes, n.reg.Keys[0].Scope), append(keys, n.reg.Keys[0].Key)
-		rowKeys = append(rowKeys, n.res.Entry.Key)
+		rowKeys, payloads = append(rowKeys, n.res.Entry.Key), append(payloads, n.reg.PayloadSHA256[:])
 		firsts, of = append(firsts, n.res.Entry.FirstSeenAt), append(of, uuid.UUID(o.Topic).String())
 		partitions, eps, offsets = append(partitions, o.Partition), append(eps, o.Epoch), append(offsets, o.Offset)
 	}
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		rows, err := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys)
+		rows, err := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk)
 		if err != nil {
 			return fmt.Errorf("querying: %w", err)
 		}

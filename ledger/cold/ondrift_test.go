@@ -85,7 +85,8 @@ func TestChangedOnDrift(t *testing.T) {
 	require.Equal(t, "null", b.eventsWhere("state is not null"))
 	require.Equal(t, []string{reviewed}, s.run(copiesOf(ledger.DriftReview, 4, "b1")...))
 	b.exec(`insert into dedup_resend (id, state, doc) select gen_random_uuid(), 'queued', jsonb_build_object(
-		'kind', 'release', 'scope', scope, 'key', key, 'sha256', encode(sha256('e1'), 'hex'), 'firstSeenAt', first_seen_at) from dedup_ledger`)
+		'kind', 'release', 'scope', scope, 'key', key, 'sha256', encode(sha256('e1'), 'hex'), 'firstSeenAt', first_seen_at,
+		'rawTopicId', origin_topic, 'raw', '{"partition": 0, "offset": 3}'::jsonb) from dedup_ledger`)
 	require.Equal(t, []string{repeated, correction, correction, repeated}, s.pass(5, "b1 c2 d1 e2"), "an item or a release stands")
 
 	s = s.take()

@@ -13,7 +13,7 @@ import (
 
 // params are the arguments that dedup_register_6 and dedup_call_3 share.
 func (k *chunk) params(keep int) (*params, error) {
-	p := &params{values: make([][]byte, 0, registerArgs+3), oids: make([]uint32, 0, registerArgs+3)}
+	p := &params{values: make([][]byte, 0, registerArgs+5), oids: make([]uint32, 0, registerArgs+5)}
 	p.int2(int16(k.Gate))
 	p.int4(int32(keep)) //nolint:gosec // a small setting
 	p.array(pgtype.TextArrayOID, textArray(k.scopes))
@@ -67,6 +67,17 @@ func (k *chunk) addClocks(p *params) {
 	}
 	p.sparse(pgtype.Int4ArrayOID, k.windows(true), some)
 	p.sparse(pgtype.BoolArrayOID, clocks, some)
+}
+
+// addObserved says which records observe mode sends to clean, or adds null if it sends none.
+func (k *chunk) addObserved(p *params) {
+	observed, some := newArray(pgtype.BoolOID, len(k.Registrations), 1), false
+	for i := range k.Registrations {
+		sent := k.Registrations[i].Observe && k.refused[i] != codeOutputRejected
+		observed.bool(sent)
+		some = some || sent
+	}
+	p.sparse(pgtype.BoolArrayOID, observed, some)
 }
 
 // addAdvances adds an array of dedup_advance_1.

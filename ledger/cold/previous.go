@@ -22,8 +22,7 @@ lateral (select from dedup_ledger d
                     then coalesce(d.alias_of, d.key) = x.primary_key
                     else d.closed_at is null and d.expires_at > now() end
            and (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical
-                or exists (select from dedup_equal_drifts_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical) e
-                           where e.reason = 'correction' or e.state = 'released'))
+                or exists (select from dedup_delivered_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical)))
          limit 1) live`
 
 // SamePayload returns the indexes of the registrations that have a live key with an equal

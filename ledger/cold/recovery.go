@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_6", "seq, d_epoch, d_offset", 37)
+var learn = newFunction("dedup_learn_6", "seq, d_epoch, d_offset", 38)
 
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
@@ -60,11 +60,13 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p.array(pgtype.TextArrayOID, textArray(recoveryScopes(batch.Learned)))
 	addRecovered(p, batch.Learned)
 	addGaps(p, batch.Gaps)
-	ends := times(len(batch.Learned))
+	ends, observed := times(len(batch.Learned)), newArray(pgtype.BoolOID, len(batch.Learned), 1)
 	for i := range batch.Learned {
 		ends.time(batch.Learned[i].WindowEnd)
+		observed.bool(batch.Learned[i].Observed)
 	}
 	p.array(pgtype.TimestamptzArrayOID, ends)
+	p.array(pgtype.BoolArrayOID, observed)
 	return p, nil
 }
 

@@ -16,11 +16,11 @@ const registerArgs = 9
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
 // 1 KB per field until the whole array is sent, which is 10 MB for a chunk of duplicates.
 const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
-	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) then v.reason end))
+	array(select record_send((v.line, v.head, v.hit, v.adds, v.matched, case when not dedup_reviewed_1(v.reason) or v.reason = 'drift.reverted' then v.reason end))
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newFunction("dedup_register_6", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+3)
+var register = newFunction("dedup_register_6", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+5)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -41,6 +41,8 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		}
 		k.addTimes(p)
 		k.addClocks(p)
+		k.addObserved(p)
+		p.bool(true) // p_reverts
 		var a answer
 		var server string
 		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) {

@@ -46,24 +46,11 @@ func (s ActionStore) HeldByAPI(ctx context.Context, k ledger.Key) (held bool, er
 	return held, err
 }
 
-// The scope lock waits for a registration that has not seen the queued release.
-const (
-	lockScopeSQL = `select from dedup_scope s where s.scope = $1 for share`
-	passedSQL    = `
-select exists (
-    select from dedup_ledger d, dedup_equal_drifts_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, $5, $6, $7) e
-    where d.scope = $1 and d.key = $2 and d.h = $3 and d.first_seen_at = $4 and e.reason = 'correction')`
-)
-
-// Passed reports whether the payload of r is a correction of the row that had key k from
-// the time first.
-func (s ActionStore) Passed(ctx context.Context, k ledger.Key, first time.Time, r *ledger.Registration) (passed bool, err error) {
-	if err := s.read(ctx, "waiting for registrations", lockScopeSQL, []any{k.Scope}); err != nil {
-		return false, err
-	}
-	args := []any{k.Scope, k.Key, k.Digest(), first, r.PayloadSHA256[:], r.HashMode, r.CanonicalSHA256[:]}
-	err = s.read(ctx, "looking up corrections", passedSQL, args, &passed)
-	return passed, err
+// Held compares a release or redrive with the ledger at one of its steps.
+func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (held state.Held, err error) {
+	const sql = `select dedup_resend_1($1::jsonb->'resend', $1::jsonb->>'step')`
+	err = s.run(ctx, "looking up deliveries", sql, map[string]any{"resend": r, "step": step}, &held)
+	return held, err
 }
 
 // The record's event names its row. Without an event it is the key's last row before the release.
@@ -84,58 +71,12 @@ func (s ActionStore) ReleaseWindow(ctx context.Context, topic uuid.UUID, r *stat
 	return first, expires, err
 }
 
-// After a restore, a receipt can be back before recovery has rebuilt the record's event.
-// The event exists once the decided offset has passed the record.
-//
-// A receipt of release 0.2.0 has no topic ID. Among topics of one name, the payload hash and,
-// for a release, the tenant and key select its event.
-//
-// A release also closes the items of the row's other copies with that payload.
-const closeReviewsSQL = `
-with due as (
-    select r.id, r.action, r.doc, p.topic_id, p.partition, (r.doc#>>'{raw,offset}')::bigint o,
-           decode(r.doc->>'sha256', 'hex') payload, r.doc->>'kind' = 'release' released
-    from dedup_resend r
-    join dedup_position p on p.partition = (r.doc#>>'{raw,partition}')::integer
-        and coalesce(p.topic_id = (r.doc->>'rawTopicId')::uuid, p.topic = r.doc#>>'{raw,topic}')
-    where r.state = 'sent' and (not r.reviewed or r.id = any($1::text[]::uuid[])) and p.d_offset > (r.doc#>>'{raw,offset}')::bigint
-    limit 5000 for no key update of r skip locked
-), own as (
-    select due.*, e.scope is not null as found, coalesce(e.scope, due.doc->>'scope') as scope, coalesce(e.row_key, e.key, due.doc->>'key') as key,
-           coalesce(e.row_first_seen_at, (due.doc->>'firstSeenAt')::timestamptz) as first
-    from due left join lateral (
-        select * from (select * from dedup_sighting s
-                       where s.origin_topic = due.topic_id and s.origin_partition = due.partition and s.origin_offset = due.o and s.state is not null
-                       union all
-                       select * from dedup_sighting s where due.released and s.scope = due.doc->>'scope' and s.key = due.doc->>'key') s
-        where (s.origin_topic, s.origin_partition, s.origin_offset, s.payload_sha256) = (due.topic_id, due.partition, due.o, due.payload)
-          and (due.doc ? 'rawTopicId' or not due.released
-               or (split_part(s.scope, ':', 1), s.key) = (split_part(due.doc->>'scope', ':', 1), due.doc->>'key'))
-        limit 1) e on true
-), closed as (
-    update dedup_sighting s set state = case when own.released then 'released' else 'redriven' end, action = own.action
-    from own
-    where own.found and s.origin_topic = own.topic_id and s.origin_partition = own.partition and s.origin_offset = own.o
-      and s.state in ('open', 'dismissed') and s.payload_sha256 = own.payload
-), copies as (
-    update dedup_sighting s set state = 'released', action = own.action
-    from own
-    where own.released and s.scope = own.scope and (s.key = own.key and s.row_key is null or s.row_key = own.key)
-      and s.row_first_seen_at = own.first and s.payload_sha256 = own.payload and s.status = 'DRIFT' and s.state in ('open', 'dismissed')
-      and (s.origin_topic, s.origin_partition, s.origin_offset) is distinct from (own.topic_id, own.partition, own.o)
-)
-update dedup_resend r set reviewed = true from due where r.id = due.id and not r.reviewed`
-
 // CloseReviews takes the records that were sent off the review list.
-func (s ActionStore) CloseReviews(ctx context.Context) error { return s.CloseReviewsAgain(ctx) }
-
-// CloseReviewsAgain is CloseReviews, and does so once more for
-// the resends named, whose copies may have opened items since.
-func (s ActionStore) CloseReviewsAgain(ctx context.Context, again ...uuid.UUID) error {
-	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout) // safe to cancel: it is repeated
-	defer cancel()
-	if _, err := s.pool.Exec(ctx, closeReviewsSQL, uuid.UUIDs(again).Strings()); err != nil {
-		return s.failed(ctx, "closing review items", err)
+func (s ActionStore) CloseReviews(ctx context.Context) error {
+	for handled := 1; handled > 0; {
+		if err := s.read(ctx, "closing review items", `select dedup_close_sent_1()`, nil, &handled); err != nil {
+			return err
+		}
 	}
 	return nil
 }

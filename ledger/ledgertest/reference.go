@@ -147,7 +147,7 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 		return ledger.Invalid
 	}
 	r.ingress[k.Scope] = gate
-	row, by := r.meet(reg.Keys, now)
+	row, by := r.meet(reg, now)
 	if own := r.made[reg.Origin]; own != nil && !fresh {
 		row, by = own, own.Key // also when its window has ended: copies may have been SEEN of it
 	} else if was := r.counted[reg.Origin]; !fresh && was != nil && was.verdict != ledger.New && now.Before(was.row.ExpiresAt) {
@@ -172,15 +172,22 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	return v
 }
 
-// meet is the first live row that one of the keys has, and that key: of the
-// primary key, then of the aliases in their order.
-func (r *Reference) meet(keys []ledger.Key, now time.Time) (*ledger.Entry, string) {
-	for _, k := range keys {
-		if row := r.rows[[2]string{k.Scope, k.Key}]; row != nil && now.Before(row.ExpiresAt) {
+// meet is the first live row that one of the keys has, and that key: of the primary key,
+// then of the aliases in their order. A row with an equal payload comes before the others.
+func (r *Reference) meet(reg *ledger.Registration, now time.Time) (first *ledger.Entry, by string) {
+	for _, k := range reg.Keys {
+		row := r.rows[[2]string{k.Scope, k.Key}]
+		if row == nil || !now.Before(row.ExpiresAt) {
+			continue
+		}
+		if v, _ := ledger.Judge(reg, row); v != ledger.Drift {
 			return row, k.Key
 		}
+		if first == nil {
+			first, by = row, k.Key
+		}
 	}
-	return nil, ""
+	return first, by
 }
 
 // insert makes the row of a record under all its keys.

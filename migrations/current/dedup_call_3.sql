@@ -33,6 +33,6 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null);
+    from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null, null, false);
 end
 $$;

@@ -18,9 +18,7 @@ begin
                         and (d.origin_offset, d.origin_epoch, d.origin_partition, d.origin_topic) = (l."offset", l.epoch, l.partition, l.topic)) own
         where not v.fresh and not v.adds and v.status in ('SEEN', 'DRIFT') and own.first_seen_at is not null
     loop
-        continue when exists (
-            select from dedup_sighting s where s.scope = x.scope and s.key = x.key
-              and (s.origin_offset, s.origin_epoch, s.origin_partition, s.origin_topic) = (x."offset", x.epoch, x.partition, x.topic));
+        continue when exists (select from dedup_event_of_1(x.scope, x.key, x.payload, x.topic, x.partition, x.epoch, x."offset"));
         p_verdicts[x.ordinality].adds := true;
         insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, status, state, reason,
                                     origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset,

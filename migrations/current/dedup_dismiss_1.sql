@@ -12,8 +12,8 @@
 -- contains the offset is dismissed.
 --
 --   state       'dismissed' (now or earlier), 'open' (dry run), 'released' or
---               'redriven' (by another action), 'ambiguous' (several topics of that
---               name match) or 'none'
+--               'redriven' (by another action), 'queued' (about to be sent), 'ambiguous'
+--               (several topics of that name match) or 'none'
 --   action      ID of the audit event
 --   what        'drift', 'dead_letter' or 'gap'
 --   scope, key  of the item
@@ -82,6 +82,16 @@ begin
         return;
     elsif v_topics > 1 then
         state := 'ambiguous';
+        action := null;
+        return;
+    elsif state is distinct from 'released' and state is distinct from 'redriven' and exists (
+        -- After the row locks, for which dedup_resend_1 waits: a sender sees this dismissal, or this sees its request.
+        select from dedup_sighting s, lateral (select r.* from dedup_resend r where r.doc->>'sha256' = encode(s.payload_sha256, 'hex') offset 0) r
+        where s.origin_topic = any(p_topics) and s.origin_partition = p_partition and s.origin_offset = p_offset and s.state is not null
+          and (r.doc#>>'{raw,partition}')::integer = p_partition and (r.doc#>>'{raw,offset}')::bigint = p_offset
+          and coalesce((r.doc->>'rawTopicId')::uuid = s.origin_topic, true) and (r.state = 'queued' or r.state = 'sent' and not r.reviewed))
+    then
+        state := 'queued';
         action := null;
         return;
     elsif v_open = 0 then

@@ -27,11 +27,9 @@ begin
                       union all
                       select case when l.key = coalesce(s.matched, s.key) then 2 else 3 end,
                              case when l.alias_of is not null or r.alias_of is not null then l.key end
-                      from (select e.* from dedup_sighting e
-                            where p_redelivered[l.nth] and e.scope = l.scope and e.key = coalesce(l.alias_of, l.key) and e.status in ('SEEN', 'DRIFT')
-                              and (e.origin_offset, e.origin_epoch, e.origin_partition, e.origin_topic) = (l."offset", l.epoch, l.partition, l.topic)
-                            limit 1) s
-                      where s.row_first_seen_at = r.first_seen_at and coalesce(s.row_key, s.key) = r.key
+                      from dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload, l.topic, l.partition, l.epoch, l."offset") s
+                      where p_redelivered[l.nth] and s.status in ('SEEN', 'DRIFT')
+                        and s.row_first_seen_at = r.first_seen_at and coalesce(s.row_key, s.key) = r.key
                       offset 0) x
         where p_hit[l.head] > 0
         order by l.line, x.rank, l.nth);

@@ -19,10 +19,11 @@
 --   l_first, l_expires       the row's window; null for INVALID
 --   l_matched                the matching key, unless it is the primary key of both
 --   l_mode, l_canonical      hash mode and canonical hash of a NEW or DRIFT, from its payload; or null
+--   l_observed               observe mode sent it to clean; the array may be null
 --   l_time                   the raw record's timestamp, or null
 --   l_end                    window_end of a NEW, or null on the ledger's clock
 --
---   k_line, k_h, k_key       aliases of NEW outputs, in line order
+--   k_line, k_h, k_key       aliases of the outputs, in line order
 --   g_*                      raw ranges without an output, recorded as gaps
 --
 -- Returns the position's seq, d_epoch and d_offset. Raises DL001 and DL002.
@@ -35,6 +36,7 @@ create or replace function dedup_learn_6(
     l_payload bytea[], l_source text[], l_first timestamptz[], l_expires timestamptz[],
     l_matched text[], l_mode text[], l_canonical bytea[], l_time timestamptz[], k_line integer[], k_h bigint[], k_key text[],
     g_from_epoch integer[], g_from_offset bigint[], g_to_epoch integer[], g_to_offset bigint[], l_end timestamptz[],
+    l_observed boolean[],
     out seq bigint, out d_epoch integer, out d_offset bigint
 )
 language plpgsql volatile
@@ -183,29 +185,42 @@ begin
             -- The record is in clean, so it replaces an uncommitted correction that was
             -- registered after the loss.
             update dedup_sighting s set reason = 'drift.repeated'
-            from dedup_equal_drifts_1(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
+            from dedup_equal_drifts_2(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
                  join dedup_position p on p.topic_id = e.topic and p.partition = e.partition
-            where s.ctid = e.place and s.seen_at = e.seen_at and e.reason = 'correction' and (e.epoch, e."offset") >= (p.w_epoch, p.w_offset);
+            where s.ctid = e.place and s.seen_at = e.seen_at and e.reason = 'correction' and (e.epoch, e."offset") >= (p.w_epoch, p.w_offset)
+              and (e.topic, e.partition) <> (p_topic, p_partition); -- here, the payload can pass again after another version
         end if;
         if v_passed and v_counted then
             update dedup_sighting s set reason = l_reason[i], state = null
-            from dedup_equal_drifts_1(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
+            from dedup_equal_drifts_2(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
             where s.ctid = e.place and s.seen_at = e.seen_at
               and (e.topic, e.partition, e.epoch, e."offset") = (p_topic, p_partition, l_epoch[i], l_offset[i]);
             continue when found;
         end if;
-        if v_kept <= p_keep or v_passed or l_status[i] = 'DRIFT' and dedup_reviewed_1(l_reason[i]) and (
-            select k.room > 0 and l_payload[i] <> all(k.hashes) from dedup_drifts_1(l_scope[i], v_row_key, v_first) k)
+        if v_kept <= p_keep or v_passed or l_status[i] = 'DRIFT' and (
+            l_reason[i] = 'drift.reverted' or l_observed[i] and l_reason[i] is distinct from 'drift.repeated'
+            or dedup_reviewed_1(l_reason[i]) and dedup_drifts_2(l_scope[i], v_row_key, v_first) > 0 and not exists (
+                select from dedup_equal_drifts_2(l_scope[i], v_row_key, v_first, l_payload[i], null, null) e where dedup_reviewed_1(e.reason)))
         then
             insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                        scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode)
+                                        scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode,
+                                        aliases, delivered_as)
             values (v_now, case when v_kept > 0 then v_first else l_first[i] end, nullif(v_row_key, l_key[i]), l_matched[i],
                     l_offset[i], p_partition, l_epoch[i], 1, p_topic,
                     coalesce(l_scope[i], v_account), l_key[i], l_status[i],
-                    case when l_status[i] <> 'SEEN' then 'open' end, l_reason[i], l_payload[i], l_source[i], split_part(v_account, ':', 2),
-                    l_time[i], l_canonical[i], case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end);
+                    case when l_status[i] = 'SEEN' then null when l_observed[i] then 'released' else 'open' end, l_reason[i],
+                    l_payload[i], l_source[i], split_part(v_account, ':', 2),
+                    l_time[i], l_canonical[i], case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end,
+                    case when l_status[i] = 'DRIFT' then (select string_agg(k.key, ' ') from unnest(k_line, k_key) k (line, key) where k.line = i) end,
+                    case when l_observed[i] then 'observed' end);
         end if;
     end loop;
+    -- Each key of the outputs in clean, as a line with the fields that dedup_close_items_1 reads.
+    perform dedup_close_items_1(array(
+        select row(null, k.i, null, null, null, null, l_offset[k.i], null, null, p_partition, p_topic, l_account[k.i], l_scope[k.i], k.key,
+                   l_payload[k.i], l_mode[k.i], l_canonical[k.i], null, null, null, null, nullif(l_key[k.i], k.key))::dedup_line_1
+        from (select generate_subscripts(l_key, 1), unnest(l_key) union all select unnest(k_line), unnest(k_key)) k (i, key)
+        where l_status[k.i] = 'NEW' or l_reason[k.i] = 'correction' or l_observed[k.i]), null, null);
     insert into dedup_gap (found_at, topic_id, partition, from_epoch, from_offset, to_epoch, to_offset, kind)
     select v_now, p_topic, p_partition, g.*, 'no_output'
     from unnest(g_from_epoch, g_from_offset, g_to_epoch, g_to_offset) g

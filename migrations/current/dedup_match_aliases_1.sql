@@ -6,7 +6,10 @@
 --     C (p2) is NEW
 --
 -- A record gets its expired row, or else its earlier match, or else the row of its first
--- known key: the primary key, then the aliases in order.
+-- known key: the primary key, then the aliases in order. A later key takes precedence if only
+-- its message has the record's payload, as when a known invoice reuses another's control number.
+--
+-- Only keys that are stored or occur twice are visited; a record without such a key is NEW.
 create or replace function dedup_match_aliases_1(
     p_gate smallint, p_lines dedup_line_1[], p_redelivered boolean[], p_live dedup_row_1[], p_expired dedup_row_1[],
     out stored dedup_row_1[], out matches dedup_match_1[]
@@ -14,45 +17,54 @@ create or replace function dedup_match_aliases_1(
 language plpgsql volatile
 as $$
 declare
-    v_records constant integer := (select max(l.line) from unnest(p_lines) l);
     v_hit     integer[] := array_fill(0, array[cardinality(p_lines)]); -- per head: its live row
     v_taker   integer[] := v_hit; -- per head: the line that inserts it
     v_same    integer[];          -- per row: the first index of the same primary row
     v_first   integer[];          -- per row: the first line that matched it
     v_earlier dedup_match_1[];    -- per line
-    v_alias   integer := v_records + 1;
-    v_keys    integer[];
+    v_keys    integer[];          -- of a line, as indexes into p_lines
+    v_heads   integer[];
+    i         integer;
     k         integer;
+    l         dedup_line_1;
     m         dedup_match_1;
+    c         dedup_match_1;
 begin
     matches := '{}';
     stored := dedup_primary_rows_1(p_lines, p_live || p_expired);
-    v_same := array(select min(r.ordinality) over (partition by r.place, r.first_seen_at) from unnest(stored) with ordinality r order by r.ordinality);
-    for i in 1 .. cardinality(p_live) loop
-        v_hit[stored[i].nth] := i;
+    v_same := array(select min(s.ordinality) over (partition by s.place, s.first_seen_at) from unnest(stored) with ordinality s order by s.ordinality);
+    for n in 1 .. cardinality(p_live) loop
+        v_hit[stored[n].nth] := n;
     end loop;
-    foreach m in array dedup_earlier_matches_1(p_gate, p_lines, p_redelivered, stored, v_hit) loop
-        v_earlier[m.line] := m;
-    end loop;
-    for i in cardinality(p_live) + 1 .. cardinality(stored) loop
-        v_earlier[stored[i].nth] := row(stored[i].nth, null, i, null)::dedup_match_1;
+    if p_redelivered is not null then
+        foreach m in array dedup_earlier_matches_1(p_gate, p_lines, p_redelivered, stored, v_hit) loop
+            v_earlier[m.line] := m;
+        end loop;
+    end if;
+    for n in cardinality(p_live) + 1 .. cardinality(stored) loop
+        v_earlier[stored[n].nth] := row(stored[n].nth, null, n, null)::dedup_match_1;
     end loop;
 
-    for i in 1 .. v_records loop
-        v_keys := array[i];
-        while p_lines[v_alias].line = i loop
-            v_keys := v_keys || v_alias;
-            v_alias := v_alias + 1;
-        end loop;
+    for i, v_keys, v_heads in
+        select p_lines[x.nth].line, array_agg(x.nth order by x.nth), array_agg(p_lines[x.nth].head order by x.nth)
+        from (select unnest(array[y.nth, y.head]) from unnest(p_lines) y where y.head is distinct from y.nth
+              union select s.nth from unnest(stored) s) x (nth)
+        where x.nth is not null group by 1 order by 1
+    loop
         m := coalesce(v_earlier[i], row(i, null, 0, null)::dedup_match_1);
-        foreach k in array v_keys loop
-            if m.hit = 0 and v_hit[p_lines[k].head] + v_taker[p_lines[k].head] > 0 then
-                m.hit := v_hit[p_lines[k].head];
-                m.head := v_taker[p_lines[k].head];
-                if k > i or stored[m.hit].alias_of is not null or p_lines[m.head].head <> p_lines[i].head then
-                    m.matched := p_lines[k].key;
-                end if;
-                exit;
+        for n in 1 .. case when m.hit = 0 then cardinality(v_keys) else 0 end loop
+            k := v_heads[n];
+            continue when k is null or v_hit[k] + v_taker[k] = 0;
+            c := row(i, v_taker[k], v_hit[k], null);
+            if m.head is not null then
+                continue when m.head = c.head and v_same[m.hit] is not distinct from v_same[c.hit];
+                l := p_lines[i];
+                exit when dedup_has_payload_1(l, stored[m.hit], p_lines[m.head]);
+                continue when not dedup_has_payload_1(l, stored[c.hit], p_lines[c.head]);
+            end if;
+            m := c;
+            if v_keys[n] > i or stored[m.hit].alias_of is not null or p_lines[m.head].head <> k then
+                m.matched := p_lines[v_keys[n]].key;
             end if;
         end loop;
         if m.hit > 0 then
@@ -60,11 +72,11 @@ begin
             m.head := coalesce(v_first[m.hit], i);
             v_first[m.hit] := m.head;
         end if;
-        if m.head is not null or p_lines[i].head is null then
+        if m.head is not null or v_heads[1] is null then
             matches := matches || m;
         else
-            foreach k in array v_keys loop
-                v_taker[p_lines[k].head] := i;
+            foreach k in array v_heads loop
+                v_taker[k] := i;
             end loop;
         end if;
     end loop;

@@ -19,12 +19,8 @@ begin
     end loop;
     for e in
         select l.line, l.account, l.bytes, x.*
-        from unnest(p_lines) l,
-             lateral (select s.ctid as place, s.seen_at, s.status, s.row_first_seen_at, s.row_key, s.key from dedup_sighting s
-                      where s.scope = l.scope and s.key = l.key
-                        and (s.origin_offset, s.origin_epoch, s.origin_partition, s.origin_topic) = (l."offset", l.epoch, l.partition, l.topic)
-                      limit 1) x
-        where l.nth = l.line and p_redelivered[l.nth]
+        from unnest(p_lines) l, dedup_event_of_1(l.scope, l.key, l.payload, l.topic, l.partition, l.epoch, l."offset") x
+        where l.nth = l.line and l.key is not null and l.scope is not null and p_redelivered[l.nth]
     loop
         v := verdicts[v_index[e.line]];
         continue when (e.row_first_seen_at, e.row_key) is not distinct from (coalesce(v.row_first, p_at), v.row_key);

@@ -10,7 +10,6 @@ create or replace function dedup_other_documents_1(p_lines dedup_line_1[], p_ver
 language plpgsql volatile
 as $$
 declare
-    c_envelopes constant text[] := '{as2,as4,edifact,oftp2,sbdh,x12}';
     v_other     boolean[] := array_fill(false, array[cardinality(p_lines)]);
     v_aliases   integer[] := array_fill(0, array[cardinality(p_lines)]); -- per line: its first alias
     v           dedup_verdict_1;
@@ -25,12 +24,12 @@ begin
     end loop;
     foreach v in array p_verdicts loop
         continue when v.status <> 'DRIFT' or p_lines[v.line].reason is null;
-        v_other[v.line] := v.row_key is not null and coalesce(split_part(v.matched, ':', 1) = any(c_envelopes), false);
+        v_other[v.line] := v.row_key is not null and coalesce(dedup_envelope_1(v.matched), false);
         i := v_aliases[v.line];
         while p_lines[i].line = v.line and not v_other[v.line] loop
             a := p_lines[i];
             i := i + 1;
-            continue when a.key = v.matched or split_part(a.key, ':', 1) = any(c_envelopes);
+            continue when a.key = v.matched or dedup_envelope_1(a.key);
             if v.hit > 0 then
                 v_known := exists (select from dedup_ledger d
                                    where d.h = a.h and d.first_seen_at = v.row_first and d.key = a.key and d.scope = a.scope

@@ -25,10 +25,17 @@ begin
         end if;
     end if;
 
+    perform dedup_lock_scopes_1(3::smallint, array_agg(x.scope order by x.scope), null, array_agg(x.seconds order by x.scope))
+    from (select (d#>>'{document,scope}') collate "C" as scope, max((d#>>'{document,seconds}')::integer) as seconds
+          from jsonb_array_elements(p_batch->'resends') d where d ? 'registeredAt' group by 1) x
+    having count(*) > 0;
     for v_doc in select jsonb_array_elements(p_batch->'resends') loop
         insert into dedup_resend as r (id, state, doc) values ((v_doc->>'id')::uuid, 'sent', v_doc)
         on conflict (id) do update set state = 'sent', doc = excluded.doc where r.state <> 'sent';
         continue when not found;
+        if v_doc ? 'registeredAt' then -- PostgreSQL may have lost the rows with the request
+            perform dedup_release_keys_1(v_doc, (v_doc->>'registeredAt')::timestamptz);
+        end if;
         insert into dedup_action (at, actor, kind, scope, key, place, reason, detail)
         values ((v_doc->>'sentAt')::timestamptz, v_doc->>'actor', v_doc->>'kind', v_doc->>'scope', v_doc->>'key', v_doc->>'place', v_doc->>'reason',
                 jsonb_build_object('outcome', 'done', 'payloadSha256', v_doc->'sha256',

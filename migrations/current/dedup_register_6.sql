@@ -7,12 +7,14 @@
 --   p_advances      the raw partitions, sorted by topic ID and partition
 --   p_totals        the records and bytes per tenant:flow
 --   p_lines         the records, then their aliases. The reason of a line with a key is
---                   its flow's on_drift; see dedup_on_drift_1.
+--                   its flow's on_drift; see dedup_on_drift_2.
 --   p_takeovers     see dedup_takeover_3; null if there are none
 --   p_times         per record: its timestamp, or -infinity if unknown; null if all are.
 --                   Null elements would make each subscript scan the array.
 --   p_record_windows, p_clocks  see dedup_record_clock_1; null if no record has window_clock:
 --                   record. A scope that has one has 0 in p_windows.
+--   p_observed      per record: it goes to clean whatever its verdict; null if none does
+--   p_reverts       the caller understands a DRIFT whose payload equals the row's; see dedup_on_drift_2
 --
 --   at              the registration time
 --   seqs            new sequence number per partition
@@ -27,7 +29,7 @@
 create or replace function dedup_register_6(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
     p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], p_times timestamptz[],
-    p_record_windows integer[], p_clocks boolean[],
+    p_record_windows integer[], p_clocks boolean[], p_observed boolean[], p_reverts boolean,
     out at timestamptz, out seqs bigint[], out refused_scopes integer[], out refused_lines integer[],
     out orphans integer[], out verdicts dedup_verdict_1[], out stored dedup_row_1[], out firsts timestamptz[], out ends timestamptz[]
 )
@@ -118,17 +120,20 @@ begin
     end if;
     verdicts := dedup_judge_2(p_gate, at, firsts, p_lines, v_redelivered, stored, v_matches);
     if cardinality(verdicts) > 0 then
-        verdicts := dedup_on_drift_1(p_gate, p_lines, verdicts);
+        verdicts := dedup_on_drift_2(p_gate, p_lines, stored, verdicts, p_observed, p_reverts);
     end if;
     if v_redelivered is not null then
         select * into verdicts, v_moved from dedup_move_events_1(at, p_lines, v_redelivered, verdicts);
         verdicts := dedup_demote_2(at, p_lines, p_times, verdicts);
-        perform dedup_update_drifts_1(at, p_lines, p_times, verdicts);
+        perform dedup_update_drifts_2(at, p_lines, p_times, verdicts, p_observed);
     end if;
 
     perform dedup_insert_rows_3(p_gate, at, firsts, ends, p_lines, p_times, verdicts);
     if cardinality(verdicts) > 0 then
-        perform dedup_store_duplicates_2(p_gate, p_keep, at, p_lines, p_times, stored, verdicts);
+        perform dedup_store_duplicates_3(p_gate, p_keep, at, p_lines, p_times, stored, verdicts, p_observed);
+    end if;
+    if p_gate = 1 then
+        perform dedup_close_items_1(p_lines, verdicts, p_observed);
     end if;
     if v_moved is not null then
         perform dedup_uncount_1(p_lines, v_moved);

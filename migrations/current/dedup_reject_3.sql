@@ -71,17 +71,14 @@ begin
     end if;
 
     if v_was is null then
-        select d.ctid as place, d.seen_at, d.status, d.row_first_seen_at, coalesce(d.row_key, d.key) as row_key into v_seen from dedup_sighting d
-        where d.scope = coalesce(p_scope, p_account) and d.key is not distinct from p_key
-          and d.origin_offset = p_offset and d.origin_epoch = p_epoch
-          and d.origin_partition = p_partition and d.origin_topic = p_topic
-        limit 1;
+        select e.place, e.seen_at, e.status, e.delivered_as, e.row_first_seen_at, coalesce(e.row_key, e.key) as row_key into v_seen
+        from dedup_event_of_1(coalesce(p_scope, p_account), p_key, p_payload, p_topic, p_partition, p_epoch, p_offset) e;
         if found then
+            update dedup_sighting d set status = 'INVALID', state = 'open', reason = p_reason, delivered_as = null
+            where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at and (d.status <> 'INVALID' or d.delivered_as = 'observed');
             if v_seen.status = 'INVALID' then
                 return;
             end if;
-            update dedup_sighting d set status = 'INVALID', state = 'open', reason = p_reason
-            where d.ctid = v_seen.place and d.seen_at = v_seen.seen_at;
             v_was := v_seen.status;
             v_hour := date_trunc('hour', v_seen.seen_at, 'UTC');
             update dedup_ledger d

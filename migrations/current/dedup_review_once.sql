@@ -11,22 +11,13 @@ set search_path = pg_catalog, public, pg_temp
 set plan_cache_mode = force_generic_plan
 set enable_seqscan = off
 as $$
-declare
-    v_key constant text := coalesce(new.row_key, new.key);
 begin
-    if not dedup_reviewed_1(new.reason) then
-        new.state := null;
-    elsif exists (
-        select from (select s.* from dedup_sighting s where s.scope = new.scope and s.key = v_key and s.row_key is null
-                     union all
-                     select s.* from dedup_sighting s where s.scope = new.scope and s.row_key = v_key
-                     offset 0) e
-        where e.row_first_seen_at = new.row_first_seen_at and e.payload_sha256 = new.payload_sha256 and e.status = 'DRIFT' and e.state is not null
-          and (e.origin_gate = 1 or new.origin_gate <> 1)
-          and not exists (select from dedup_gap g
-                          where g.topic_id = e.origin_topic and g.partition = e.origin_partition
-                            and (g.from_epoch, g.from_offset) <= (e.origin_epoch, e.origin_offset)
-                            and (e.origin_epoch, e.origin_offset) < (g.to_epoch, g.to_offset)))
+    -- A change back has the payload of an earlier item, and needs one of its own.
+    if not dedup_reviewed_1(new.reason) or new.reason is distinct from 'drift.reverted' and exists (
+        select from dedup_equal_drifts_2(new.scope, coalesce(new.row_key, new.key), new.row_first_seen_at, new.payload_sha256, null, null) e
+        where e.state is not null and (e.gate = 1 or new.origin_gate <> 1)
+          and (e.seen_at, e.topic, e.partition, e.epoch, e."offset", tg_op)
+              is distinct from (new.seen_at, new.origin_topic, new.origin_partition, new.origin_epoch, new.origin_offset, 'UPDATE'))
     then
         new.state := null;
     end if;

@@ -1,5 +1,5 @@
 -- Lowers the counters of the rows that lost a duplicate in dedup_move_events_1. This
--- changes their ctids, so it must follow dedup_store_duplicates_2.
+-- changes their ctids, so it must follow dedup_store_duplicates_3.
 create or replace function dedup_uncount_1(p_lines dedup_line_1[], p_moved dedup_left_2[]) returns void
 language plpgsql volatile
 as $$

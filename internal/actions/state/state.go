@@ -53,10 +53,45 @@ type Resend struct {
 	ExpiresAt   time.Time `json:"expiresAt,omitzero"`
 	Again       bool      `json:"again,omitempty"` // release it even if its payload was released before
 
+	// Release 0.3.0 wrote none of these.
+	ExpectState  string    `json:"expectState,omitempty"` // of the review item, as the actor saw it
+	Matched      string    `json:"matched,omitempty"`     // as the header dedup-matched
+	RowKey       string    `json:"rowKey,omitempty"`      // primary key of the accepted message
+	Document     *Document `json:"document,omitempty"`
+	RegisteredAt time.Time `json:"registeredAt,omitzero"` // of the rows that Document got, if it is another document
+	Reverts      bool      `json:"-"`                     // the copy was held as ledger.ReasonReverted
+
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`
 	ToTopicID uuid.UUID `json:"toTopicId"`
 	SentAt    time.Time `json:"sentAt"`
+}
+
+// Document is a released record under the rules of the time of its release.
+type Document struct {
+	Scope     string   `json:"scope"` // ledger scope
+	Flow      string   `json:"flow"`
+	Keys      []string `json:"keys"`
+	Seconds   int64    `json:"seconds"` // of the window
+	Mode      string   `json:"mode"`
+	Canonical string   `json:"canonical,omitempty"`
+}
+
+// Steps at which a resend is compared with the ledger; see dedup_resend_1.
+const (
+	StepLook = "look"
+	StepAsk  = "ask"
+	StepSend = "send"
+)
+
+// Held is what the ledger knows about the record of a resend.
+type Held struct {
+	State        string        `json:"state"` // of its review item, or ""
+	By           ledger.Author `json:"by"`    // that set State
+	RowKey       string        `json:"rowKey"`
+	How          string        `json:"how"` // its payload went to clean as: original, correction, observed or release; or ""
+	DeliveredAt  time.Time     `json:"deliveredAt"`
+	RegisteredAt time.Time     `json:"registeredAt"`
 }
 
 // RawTopic is a raw topic in which the filter has decided an address.

@@ -3,6 +3,7 @@ package query
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -11,7 +12,7 @@ import (
 
 // The releases and redrives r of the event d. A receipt of release 0.2.0 has no topic ID.
 const resendsOfEvent = `
-    select from dedup_resend r
+    select (r.doc->>'sentAt')::timestamptz from dedup_resend r
     where r.doc->>'sha256' = encode(d.payload_sha256, 'hex')
       and (r.doc#>>'{raw,partition}')::integer = d.origin_partition and (r.doc#>>'{raw,offset}')::bigint = d.origin_offset
       and (r.doc->>'rawTopicId')::uuid is not distinct from case when r.doc ? 'rawTopicId' then d.origin_topic end`
@@ -21,16 +22,16 @@ const Queued = `exists (` + resendsOfEvent + ` and (r.state = 'queued' or r.stat
 
 // $1 to $5 describe events.
 const resentSQL = `
-select exists (` + resendsOfEvent + ` and r.state = 'sent' and r.doc->>'kind' = 'release'
-                 and (r.doc ? 'rawTopicId' or r.doc#>>'{raw,topic}' = d.topic) offset 0), ` + Queued + `
+select (` + resendsOfEvent + ` and r.state = 'sent' and r.doc->>'kind' = 'release'
+                 and (r.doc ? 'rawTopicId' or r.doc#>>'{raw,topic}' = d.topic) order by 1 limit 1), ` + Queued + `
 from unnest($1::bytea[], $2::uuid[], $3::integer[], $4::bigint[], $5::text[])
      with ordinality d (payload_sha256, origin_topic, origin_partition, origin_offset, topic, n) order by d.n`
 
-// markResent adds what events do not show: that a duplicate without a review item was
-// released, and that an open item is about to be sent.
+// markResent adds what events do not show: when a duplicate was released,
+// and that an open item is about to be sent.
 func markResent(ctx context.Context, q snapshot, events []*ledger.Sighting) error {
 	events = slices.DeleteFunc(slices.Clone(events), func(x *ledger.Sighting) bool {
-		return x.Origin.Gate != ledger.IngressKafka || x.State != "" && x.State != ledger.ActOpen
+		return x.Origin.Gate != ledger.IngressKafka || x.State == ledger.ActDismissed || x.State == ledger.ActRedriven
 	})
 	n := len(events)
 	if n == 0 {
@@ -40,10 +41,15 @@ func markResent(ctx context.Context, q snapshot, events []*ledger.Sighting) erro
 	for i, x := range events {
 		hashes[i], ids[i], partitions[i], offsets[i], names[i] = x.PayloadSHA256[:], x.Origin.Topic, x.Origin.Partition, x.Origin.Offset, x.Topic
 	}
-	all, err := collect(ctx, q, pgx.RowToStructByPos[struct{ Released, Queued bool }], resentSQL, hashes, ids, partitions, offsets, names)
+	type resent struct {
+		ReleasedAt *time.Time
+		Queued     bool
+	}
+	all, err := collect(ctx, q, pgx.RowToStructByPos[resent], resentSQL, hashes, ids, partitions, offsets, names)
 	for i, r := range all {
 		x := events[i]
-		x.Released, x.Queued = x.State == "" && r.Released, x.State == ledger.ActOpen && r.Queued
+		x.ReleasedAt = orZero(r.ReleasedAt)
+		x.Released, x.Queued = x.State == "" && r.ReleasedAt != nil, x.State == ledger.ActOpen && r.Queued
 	}
 	return err
 }

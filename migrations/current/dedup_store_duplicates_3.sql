@@ -1,9 +1,12 @@
 -- Adds duplicates to the counters of stored rows, and inserts the events of duplicates and
 -- INVALID records. A row keeps p_keep events, and after that one per DRIFT payload that
--- needs review or is a correction.
-create or replace function dedup_store_duplicates_2(
+-- needs review or goes to clean.
+--
+--   p_observed  see dedup_register_6. An observed DRIFT or INVALID record needs no review, so its
+--               event is closed from the start.
+create or replace function dedup_store_duplicates_3(
     p_gate smallint, p_keep integer, p_at timestamptz, p_lines dedup_line_1[], p_times timestamptz[],
-    p_stored dedup_row_1[], p_verdicts dedup_verdict_1[]
+    p_stored dedup_row_1[], p_verdicts dedup_verdict_1[], p_observed boolean[]
 ) returns void
 language plpgsql volatile
 as $$
@@ -13,8 +16,9 @@ declare
     v_drifts boolean;
     v_full   record;
     v_review integer[];
+    v_keys   text[];
 begin
-    select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT' and dedup_reviewed_1(v.reason))
+    select min(v.row_first), max(v.row_first), bool_or(v.status = 'DRIFT')
     into v_from, v_to, v_drifts from unnest(p_verdicts) v where v.adds;
 
     -- By ctid: nobody updates these rows without the scope lock. The range prunes months.
@@ -25,35 +29,39 @@ begin
     where d.ctid = x.place and d.first_seen_at = x.row_first and d.first_seen_at between v_from and v_to;
 
     if v_drifts then
+        v_keys := dedup_aliases_1(p_lines);
         for v_full in
             select v.head, v.row_first, coalesce(p_stored[v.hit].key, p_lines[v.head].key) as key
             from unnest(p_verdicts) v where v.adds group by v.head, v.hit, v.row_first
-            having bool_or(v.status = 'DRIFT') and count(*) + coalesce(p_stored[v.hit].retry_count, 0) > p_keep
+            having bool_or(v.status = 'DRIFT' and dedup_reviewed_1(v.reason)) and count(*) + coalesce(p_stored[v.hit].retry_count, 0) > p_keep
         loop
             v_review := v_review || array(
-                select x.line
-                from (select min(v.line) as line, row_number() over (order by min(v.line)) <= min(k.room) as fits
-                      from dedup_drifts_1(p_lines[v_full.head].scope, v_full.key, v_full.row_first) k, unnest(p_verdicts) v
-                      where k.room > 0 and v.head = v_full.head and v.fresh and v.status = 'DRIFT' and dedup_reviewed_1(v.reason)
-                        and p_lines[v.line].payload <> all(k.hashes)
-                      group by p_lines[v.line].payload) x
-                where x.fits);
+                select min(v.line) from unnest(p_verdicts) v
+                where v.head = v_full.head and v.fresh and v.status = 'DRIFT' and dedup_reviewed_1(v.reason)
+                  and not exists (select from dedup_equal_drifts_2(p_lines[v.line].scope, v_full.key, v_full.row_first, p_lines[v.line].payload, null, null) e
+                                  where dedup_reviewed_1(e.reason) offset 0)
+                group by p_lines[v.line].payload order by 1
+                limit dedup_drifts_2(p_lines[v_full.head].scope, v_full.key, v_full.row_first));
         end loop;
     end if;
 
     -- The ordinal includes the events that this chunk moved to the row.
     insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, status, state, reason,
                                 origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, origin_client, origin_attempt,
-                                scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode, retry_number)
-    select p_at, v.row_first, v.row_key, v.matched, v.status, case when v.status <> 'SEEN' then 'open' end, v.reason,
+                                scope, key, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode, retry_number,
+                                aliases, delivered_as)
+    select p_at, v.row_first, v.row_key, v.matched, v.status, case when v.status = 'SEEN' then null when v.observed then 'released' else 'open' end, v.reason,
            p_gate, l.topic, l.partition, l.epoch, l."offset", l.client, l.attempt,
            coalesce(l.scope, l.account), l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'),
            case when v.status = 'DRIFT' then l.canonical end, case when v.status = 'DRIFT' then l.mode end,
-           case when v.adds then v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) end
-    from (select x.*, row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
+           case when v.adds then v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) end,
+           case when v.status = 'DRIFT' then v_keys[v.line] end, case when v.observed then 'observed' end
+    from (select x.*, p_observed[x.line] and x.reason is distinct from 'correction' as observed,
+                 row_number() over (partition by x.head order by x.line rows unbounded preceding) as ordinal
           from unnest(p_verdicts) x where x.adds or x.status = 'INVALID') v,
          lateral (select (p_lines[v.line]).*) l
     where v.fresh and (v.ordinal + coalesce(p_stored[v.hit].retry_count, 0) <= p_keep or v.status = 'INVALID'
-                       or v.reason = 'correction' or v.line = any(v_review));
+                       or v.reason in ('correction', 'drift.reverted') or v.line = any(v_review)
+                       or v.observed and v.status = 'DRIFT' and v.reason is distinct from 'drift.repeated');
 end
 $$;

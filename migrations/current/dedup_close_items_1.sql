@@ -1,0 +1,37 @@
+-- Closes the open review items whose payload a chunk sends to clean, as after a reopen or a window's end.
+-- The record must share a key with the item. After a change of key rules it need only be of the same
+-- flow, unless both keys are IDs that the sender gave beside the payload.
+--
+--   p_verdicts, p_observed  as in dedup_register_6
+create or replace function dedup_close_items_1(p_lines dedup_line_1[], p_verdicts dedup_verdict_1[], p_observed boolean[]) returns void
+language plpgsql volatile
+as $$
+declare
+    c_most   constant integer := cardinality(p_lines);
+    v_hashes bytea[];
+    v        record;
+begin
+    -- Usually there are fewer items than lines, and reading them all is cheaper than a lookup for each line.
+    v_hashes := array(select coalesce(s.canonical_sha256, s.payload_sha256) from dedup_sighting s where s.state like 'open' and s.status = 'DRIFT' limit c_most);
+    if cardinality(v_hashes) = 0 then
+        return;
+    end if;
+    for v in
+        select distinct on (s.seen_at, s.ctid) s.ctid as place, s.seen_at, concat_ws('/', l.topic, l.partition, l."offset") as raw
+        from (select l.* from unnest(p_lines) l
+              where (cardinality(v_hashes) = c_most or l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)))
+                and l.scope is not null and (l.line in (select x.line from unnest(p_verdicts) x where x.status <> 'NEW' and x.reason is distinct from 'correction'
+                                                          and p_observed[x.line] is not true)) is not true offset 0) l,
+             lateral (select s.ctid, s.* from dedup_sighting s
+                      where coalesce(s.canonical_sha256, s.payload_sha256) = any(array[l.payload, l.canonical]) and s.state like 'open' and s.status = 'DRIFT'
+                      offset 0) s
+        where split_part(s.scope, ':', 1) = split_part(l.scope, ':', 1) and (s.payload_sha256 = l.payload or s.hash_mode = l.mode)
+          and (s.scope = l.scope and l.key = any(string_to_array(concat_ws(' ', s.key, s.row_key, s.aliases), ' '))
+               or s.flow = split_part(l.account, ':', 2) and s.seen_at < (select m.rules_at from dedup_meta m)
+                  and (s.key = l.key or not array[split_part(s.key, ':', 1), split_part(coalesce(l.alias_of, l.key), ':', 1)]
+                                            <@ array['ce', 'hdr', 'headers', 'record_key', 'rest']))
+    loop
+        perform dedup_close_item_1(v.place, v.seen_at, v.raw);
+    end loop;
+end
+$$;

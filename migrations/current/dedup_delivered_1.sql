@@ -1,0 +1,27 @@
+-- Returns when a payload, or an equal one, has gone to clean for a message. This is the one answer to that
+-- question. A record that is decided or queued counts, because a redelivery or the next sender sends it.
+-- The planner inlines it.
+--
+--   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
+--   how                      original, correction, observed or release
+--   id, queued               of a release
+--   raw                      the record's address; for an original or an event it has the topic ID
+create or replace function dedup_delivered_1(p_scope text, p_key text, p_first timestamptz, p_payload bytea, p_mode text, p_canonical bytea)
+returns table (how text, at timestamptz, id uuid, queued boolean, raw text)
+language sql stable
+as $$
+    select 'original', d.first_seen_at, null::uuid, false,
+           coalesce(d.origin_attempt::text, concat_ws('/', d.origin_topic, d.origin_partition, d.origin_offset))
+    from public.dedup_ledger d
+    where d.h = public.dedup_digest_1(p_scope, p_key) and d.first_seen_at = p_first and d.key = p_key and d.scope = p_scope
+      and (d.payload_sha256 = p_payload or d.hash_mode = p_mode and d.canonical_sha256 = p_canonical)
+      and (d.origin_gate = 1 or d.origin_gate = 3 and d.origin_client = 'release') and coalesce(d.closed_by, 'reopened') = 'reopened'
+      and not exists (select from public.dedup_in_gap_1(d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset))
+    union all
+    select coalesce(e.delivered_as, e.reason), e.seen_at, null, false, concat_ws('/', e.topic, e.partition, e."offset")
+    from public.dedup_equal_drifts_2(p_scope, p_key, p_first, p_payload, p_mode, p_canonical) e
+    where e.reason = 'correction' or e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated'
+    union all
+    select 'release', r.at, r.id, r.queued, r.raw from public.dedup_releases_1(p_scope, p_key, p_first) r
+    where r.payload = p_payload or r.mode = p_mode and r.canonical = p_canonical
+$$;

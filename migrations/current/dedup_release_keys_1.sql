@@ -1,0 +1,51 @@
+-- Registers a released copy that is another document than its original, or its next envelope would be NEW:
+--
+--     invoice 2 reuses the control number of invoice 1, is held and is released
+--     it is resent under a new control number, and no row has its alias
+--
+-- The copy's free keys get rows like those of an import, whose client is 'release' and whose attempt is the
+-- raw address. Returns their first_seen_at, also if an earlier call made them, or null. The caller holds the
+-- scope lock.
+--
+--   p_doc  state.Resend
+create or replace function dedup_release_keys_1(p_doc jsonb, p_at timestamptz) returns timestamptz
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set enable_seqscan = off
+as $$
+declare
+    v_scope constant text := p_doc#>>'{document,scope}';
+    v_raw   constant text := right(concat_ws('/', p_doc#>>'{raw,topic}', p_doc#>>'{raw,partition}', p_doc#>>'{raw,offset}'), 200);
+    v_free  text[];
+    v_other boolean;
+    v_made  timestamptz;
+    v_ended timestamptz;
+begin
+    select min(x.made), array_agg(k.key order by k.n) filter (where x.taken is not true),
+           bool_or(x.taken is not true and case when k.n > 1 then not dedup_envelope_1(k.key) else dedup_envelope_1(p_doc->>'matched') end)
+    into v_made, v_free, v_other
+    from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n),
+         lateral (select bool_or(d.closed_at is null and d.expires_at > p_at or d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz) as taken,
+                         min(d.first_seen_at) filter (where (d.origin_client, d.origin_attempt) = ('release', v_raw) and d.closed_by is distinct from 'withdrawn'
+                                                        and d.payload_sha256 = decode(p_doc->>'sha256', 'hex')) as made
+                  from dedup_ledger d where d.h = dedup_digest_1(v_scope, k.key) and d.scope = v_scope and d.key = k.key) x;
+    if v_made is not null or v_other is not true or exists (
+        select from dedup_decision d where d.kind = 'tenant.erase' and d.doc->>'place' = split_part(v_scope, ':', 1) and (d.doc->>'at')::timestamptz > p_at)
+    then
+        return v_made;
+    end if;
+    -- After a restore, a reopen may have been repeated before this receipt.
+    select min(a.at) into v_ended from dedup_action a
+    where a.scope = v_scope and a.key = v_free[1] and a.kind = 'reopen' and (a.detail->>'firstSeenAt')::timestamptz = p_at;
+    if to_regclass('public.dedup_ledger' || to_char(p_at at time zone 'UTC', '_YYYY_MM')) is null then
+        perform dedup_month_1(p_at);
+    end if;
+    insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt,
+                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by)
+    select dedup_digest_1(v_scope, k), p_at, p_at, p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer), 3, 'release', v_raw,
+           v_scope, k, nullif(v_free[1], k), decode(p_doc->>'sha256', 'hex'), decode(p_doc#>>'{document,canonical}', 'hex'),
+           p_doc#>>'{document,mode}', p_doc#>>'{document,flow}', v_ended, case when v_ended is not null then 'reopened' end
+    from unnest(v_free) k;
+    return p_at;
+end
+$$;

@@ -1,0 +1,74 @@
+-- Looks at what a release or redrive would send: the state of its review item, and whether the payload
+-- has gone to clean. A request calls it before it is queued, and the sender again before it sends.
+--
+--   p_doc   state.Resend
+--   p_step  'look' changes nothing. 'ask' also closes an item whose payload was delivered.
+--           'send' also waits for registrations and dismissals, and registers another document's keys.
+--
+-- Returns state.Held.
+create or replace function dedup_resend_1(p_doc jsonb, p_step text) returns jsonb
+language plpgsql volatile
+set search_path = pg_catalog, public, pg_temp
+set enable_seqscan = off
+set enable_bitmapscan = off
+set jit = off
+as $$
+declare
+    v_scope   constant text := p_doc->>'scope';
+    v_own     constant text := concat_ws('/', p_doc#>>'{raw,topic}', p_doc#>>'{raw,partition}', p_doc#>>'{raw,offset}');
+    v_first   constant timestamptz := p_doc->>'firstSeenAt';
+    v_matched constant text := coalesce(p_doc->>'matched', p_doc->>'key');
+    v_release constant boolean := p_doc->>'kind' = 'release';
+    v_queued  constant timestamptz := (select r.queued_at from dedup_resend r where r.id = (p_doc->>'id')::uuid and r.state = 'queued');
+    v_row_key text;
+    v_held    jsonb;
+    e         record;
+    d         record;
+begin
+    if p_step = 'send' and v_release then
+        perform dedup_lock_scopes_1(3::smallint, array_agg(x.scope order by x.scope), null, array_agg(x.seconds order by x.scope))
+        from (select s collate "C" as scope, max(w) as seconds
+              from unnest(array[v_scope, p_doc#>>'{document,scope}'], array[0, (p_doc#>>'{document,seconds}')::integer]) u (s, w)
+              where s is not null group by 1) x;
+    end if;
+    if p_step = 'send' then
+        perform from dedup_sighting s, dedup_event_sent_1(p_doc) x where s.ctid = x.place and s.seen_at = x.seen_at for share of s;
+    end if;
+    select x.* into e from dedup_event_sent_1(p_doc) x;
+    v_held := jsonb_build_object('state', e.state, 'by', (
+        select jsonb_build_object('actor', a.actor, 'reason', a.reason, 'at', a.at) from dedup_action a where a.id = e.action));
+    if not v_release then
+        return v_held;
+    end if;
+
+    v_row_key := coalesce(e.row_key, e.key, (
+        select coalesce(l.alias_of, l.key) from dedup_ledger l
+        where l.h = dedup_digest_1(v_scope, v_matched) and l.first_seen_at = v_first and l.scope = v_scope and l.key = v_matched limit 1), v_matched);
+    v_held := v_held || jsonb_build_object('rowKey', v_row_key);
+    -- The copy's own message, and those that its keys have had since. A window that ended earlier does not
+    -- count, because this message has replaced what was delivered in it. Nor does what a change back replaces.
+    select x.* into d
+    from (select v_scope as scope, v_row_key as key, v_first as first
+          union
+          select l.scope, coalesce(l.alias_of, l.key), l.first_seen_at
+          from (select v_scope, k from unnest(array[p_doc->>'key', v_row_key]) k
+                union select p_doc#>>'{document,scope}', jsonb_array_elements_text(p_doc#>'{document,keys}')) k (scope, key),
+               lateral (select l.* from dedup_ledger l where l.h = dedup_digest_1(k.scope, k.key) and l.scope = k.scope and l.key = k.key offset 0) l
+          where l.first_seen_at >= v_first or least(l.closed_at, l.expires_at) > coalesce(e.seen_at, v_first)) m,
+         dedup_delivered_1(m.scope, m.key, m.first, decode(p_doc->>'sha256', 'hex'), p_doc#>>'{document,mode}', decode(p_doc#>>'{document,canonical}', 'hex')) x
+    where x.id is distinct from (p_doc->>'id')::uuid and not (x.how = 'original' and x.raw = v_own)
+      and (not x.queued or v_queued is null or (x.at, x.id) < (v_queued, (p_doc->>'id')::uuid))
+      and (e.reason is distinct from 'drift.reverted' or x.at > e.seen_at)
+    order by x.queued, x.at desc limit 1;
+    if found and not p_doc ? 'again' then
+        if p_step <> 'look' and not d.queued and e.state = 'open' then
+            perform dedup_close_item_1(e.place, e.seen_at, d.raw);
+        end if;
+        return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
+    end if;
+    if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(e.state, 'none'), true) then
+        v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys_1(p_doc, clock_timestamp()));
+    end if;
+    return v_held;
+end
+$$;
