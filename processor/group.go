@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -210,6 +211,9 @@ const (
 //	a raw topic gets another partition
 //	the new client sees that partition from the start, and gets the old assignment
 //
+// Likewise a static member that returns without a topic, as in a rollback, gets that topic's
+// partitions again.
+//
 // Every session watches, because only the leader's rejoin is sure to start a rebalance.
 func (s *session) watchAssignment(ctx context.Context) {
 	wait, before := assignmentRecheck, false
@@ -235,8 +239,8 @@ func (s *session) watchAssignment(ctx context.Context) {
 	}
 }
 
-// unassigned returns the partitions of the group's topics that no member has. It returns
-// none unless the group is stable.
+// unassigned returns the partitions of the group's topics that no member consumes. It
+// returns none unless the group is stable.
 func (c *client) unassigned(ctx context.Context, group string) (missing []topicPartition, stable bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, assignmentEvery)
 	defer cancel()
@@ -262,7 +266,24 @@ func (c *client) unassigned(ctx context.Context, group string) (missing []topicP
 			missing = append(missing, topicPartition{p.Topic, p.Partition})
 		}
 	})
-	return missing, true, nil
+	return append(missing, unsubscribed(g.Members)...), true, nil
+}
+
+// unsubscribed returns the partitions that members have although they did not ask for the topic.
+func unsubscribed(members []kadm.DescribedGroupMember) (stale []topicPartition) {
+	for _, m := range members {
+		join, joined := m.Join.AsConsumer()
+		assignment, assigned := m.Assigned.AsConsumer()
+		if !joined || !assigned {
+			continue
+		}
+		for _, t := range assignment.Topics {
+			if len(t.Partitions) > 0 && !slices.Contains(join.Topics, t.Topic) {
+				stale = append(stale, topicPartition{t.Topic, t.Partitions[0]})
+			}
+		}
+	}
+	return stale
 }
 
 // onOffsetsFetched notes the assigned partitions whose offsets the client could not fetch.
