@@ -97,8 +97,8 @@ func (h *hub) probes() []string {
 func (h *hub) actionProbes() map[string]string {
 	const dry = `,"reason":"r","dryRun":true}`
 	return map[string]string{
-		`POST /v1/release {"places":["` + h.raw[0] + `/0/1","` + h.duplicates + `/0/0"]` + dry: `^200 .*acme.*acme`,
-		`POST /v1/redrive {"places":["` + h.raw[0] + `/0/3","` + h.deadLetter + `/0/0"]` + dry: `^200 .*no_unz.*no_unz`,
+		`POST /v1/release {"places":["` + h.raw[0] + `/0/1","` + h.duplicates + `/0/0"],"again":true` + dry: `^200 .*acme.*acme`,
+		`POST /v1/redrive {"places":["` + h.raw[0] + `/0/3","` + h.deadLetter + `/0/0"]` + dry:              `^200 .*no_unz.*no_unz`,
 
 		`POST /v1/redrive {"reasonCode":"edifact.no_unz"` + dry:                  `^200 .*no_unz`,
 		`POST /v1/reopen {"scope":"acme:as4","key":"k"` + dry:                    `^200 .*acme`,

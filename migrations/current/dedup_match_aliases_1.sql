@@ -22,8 +22,11 @@ declare
     v_same    integer[];          -- per row: the first index of the same primary row
     v_first   integer[];          -- per row: the first line that matched it
     v_earlier dedup_match_1[];    -- per line
-    v_keys    integer[];          -- of a line, as indexes into p_lines
+    v_keys    integer[];          -- the visited keys, as indexes into p_lines
+    v_lines   integer[];          -- per visited key
     v_heads   integer[];
+    v_from    integer;            -- the visited keys of line i
+    v_to      integer := 0;
     i         integer;
     k         integer;
     l         dedup_line_1;
@@ -45,14 +48,21 @@ begin
         v_earlier[stored[n].nth] := row(stored[n].nth, null, n, null)::dedup_match_1;
     end loop;
 
-    for i, v_keys, v_heads in
-        select p_lines[x.nth].line, array_agg(x.nth order by x.nth), array_agg(p_lines[x.nth].head order by x.nth)
-        from (select unnest(array[y.nth, y.head]) from unnest(p_lines) y where y.head is distinct from y.nth
-              union select s.nth from unnest(stored) s) x (nth)
-        where x.nth is not null group by 1 order by 1
-    loop
+    -- Not a loop over the query: its cursor would flatten p_lines, and each subscript would scan them.
+    select array_agg(x.nth order by x.line, x.nth), array_agg(x.line order by x.line, x.nth), array_agg(x.head order by x.line, x.nth)
+    into v_keys, v_lines, v_heads
+    from (select u.nth, p_lines[u.nth].line, p_lines[u.nth].head
+          from (select unnest(array[y.nth, y.head]) from (select (z).nth, (z).head from (select unnest(p_lines) as z) a offset 0) y where y.head is distinct from y.nth
+                union select s.nth from unnest(stored) s) u (nth)
+          where u.nth is not null offset 0) x;
+    while v_to < cardinality(v_keys) loop
+        v_from := v_to + 1;
+        i := v_lines[v_from];
+        while v_lines[v_to + 1] = i loop
+            v_to := v_to + 1;
+        end loop;
         m := coalesce(v_earlier[i], row(i, null, 0, null)::dedup_match_1);
-        for n in 1 .. case when m.hit = 0 then cardinality(v_keys) else 0 end loop
+        for n in v_from .. case when m.hit = 0 then v_to else 0 end loop
             k := v_heads[n];
             continue when k is null or v_hit[k] + v_taker[k] = 0;
             c := row(i, v_taker[k], v_hit[k], null);
@@ -72,10 +82,10 @@ begin
             m.head := coalesce(v_first[m.hit], i);
             v_first[m.hit] := m.head;
         end if;
-        if m.head is not null or v_heads[1] is null then
+        if m.head is not null or v_heads[v_from] is null then
             matches := matches || m;
         else
-            foreach k in array v_heads loop
+            foreach k in array v_heads[v_from : v_to] loop
                 v_taker[k] := i;
             end loop;
         end if;

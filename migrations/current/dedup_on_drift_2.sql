@@ -39,10 +39,10 @@ declare
     v_items   bytea[] := '{}';
 begin
     for v in
-        select x.*, p_reverts and x.matched <> p_lines[x.line].key and not dedup_envelope_1(x.matched) as by_alias
-        from unnest(p_verdicts) with ordinality x
+        select x.* from unnest(p_verdicts) with ordinality x
         where x.status = 'DRIFT' or p_reverts and x.status = 'SEEN' and x.matched is not null
-          and (p_stored[x.hit].drift_count > 0 or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
+          and (x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
+               or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
     loop
         l := p_lines[v.line];
         v_key := coalesce(v.row_key, l.key);
@@ -61,7 +61,7 @@ begin
             where (d.how = 'release' or e.found) and d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
 
         v_since := null;
-        if v_known and v.by_alias and v.fresh and e.resent is not true then
+        if v_known and p_reverts and v.fresh and v.matched <> l.key and not dedup_envelope_1(v.matched) and e.resent is not true then
             v_since := dedup_reverts_1(p_lines, v.line, v_key, v.row_first, v.matched, v_last[v.head]);
         end if;
         continue when v.status = 'SEEN' and v_since is null and e.own is not true;
