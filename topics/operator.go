@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -87,7 +88,7 @@ func replayed(out *kgo.Record, id uuid.UUID, replayID string, newID bool) *kgo.R
 }
 
 // operator creates or checks the operator topic. The filter works without it, so a missing
-// ACL or a wrong setting is only a note.
+// topic or ACL is only a note: the actions that need it say so.
 func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error {
 	name := p.Router.Operator()
 	have, err := FetchLayout(ctx, adm, name)
@@ -113,14 +114,27 @@ func (r *Report) operator(ctx context.Context, adm *kadm.Client, p *Plan) error 
 		c := &comparison{plan: p}
 		c.election(t)
 		r.Notes = append(r.Notes, c.found...)
-		if policy, known := t.settings[cfgCleanup]; known && policy != "compact" {
-			r.Operator = &Mismatch{
-				Topic: name, Repair: c.set(t, cfgCleanup, "compact"),
-				Text: fmt.Sprintf("%s=%s: receipts expire, so an action could be repeated after a PostgreSQL restore", cfgCleanup, policy),
-			}
-		}
+		r.operatorCleanup(c, t)
 	}
 	return r.noteRefusal(name, err)
+}
+
+// operatorCleanup reports settings under which Kafka deletes receipts as a mismatch.
+func (r *Report) operatorCleanup(c *comparison, t *topicState) {
+	policy, known := t.settings[cfgCleanup]
+	if !known || !strings.Contains(policy, "delete") {
+		return
+	}
+	m := Mismatch{Topic: t.name, Repair: c.set(t, cfgCleanup, "compact")}
+	if t.settings[cfgRetention] == "-1" && t.settings[cfgKeepBytes] == "-1" {
+		if !strings.Contains(policy, "compact") {
+			m.Text = cfgCleanup + "=delete: receipts are kept, but also those that name an erased tenant's keys"
+			r.Notes = append(r.Notes, m)
+		}
+		return
+	}
+	m.Text = fmt.Sprintf("%s=%s: receipts expire, so a PostgreSQL restore could repeat a release, or undo a reopen, activation or erasure", cfgCleanup, policy)
+	r.Mismatches = append(r.Mismatches, m)
 }
 
 const operatorNeeded = "release, redrive and replay need this topic, and without it a restore undoes activations, reopens and erasures: "

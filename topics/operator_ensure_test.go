@@ -56,3 +56,30 @@ func TestOperatorTopicWhileABrokerIsDown(t *testing.T) {
 	require.Empty(t, report.Created, "no weaker topic is created")
 	require.Contains(t, report.Operator.Repair, "topics.create.replication")
 }
+
+func TestOperatorTopicMustKeepItsReceipts(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		policy, ms, bytes string
+		mismatches        int
+	}{
+		{"compact", "1000", "1000", 0},
+		{"delete", "604800000", "-1", 1},
+		{"compact,delete", "604800000", "-1", 1},
+		{"delete", "-1", "1073741824", 1},
+		{"delete", "-1", "-1", 0},
+	} {
+		_, adm := newCluster(t, 1)
+		plan := lackingOperator(t, adm, 1)
+		plan.Create.Replication, plan.CheckOnly = 1, true
+		_, err := adm.CreateTopic(t.Context(), 1, 1, map[string]*string{"cleanup.policy": &c.policy, "retention.ms": &c.ms, "retention.bytes": &c.bytes}, plan.Router.Operator())
+		require.NoError(t, err)
+		report, err := topics.Ensure(t.Context(), adm, plan)
+		require.NoError(t, err)
+		require.Len(t, report.Mismatches, c.mismatches, c)
+		for _, m := range report.Mismatches {
+			require.Equal(t, plan.Router.Operator(), m.Topic)
+			require.Contains(t, m.Repair, "cleanup.policy=compact")
+		}
+	}
+}
