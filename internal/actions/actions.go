@@ -20,6 +20,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/installation"
 	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -30,7 +31,6 @@ import (
 // Store is PostgreSQL. cold.ActionStore documents the methods.
 type Store interface {
 	ledger.Recorder
-	ID() uuid.UUID
 	Erasures(ctx context.Context) (state.Erasures, error)
 	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
 	Snapshot(ctx context.Context, q state.Query) (*state.Snapshot, error)
@@ -58,6 +58,7 @@ type Config struct {
 	Kafka     []kgo.Opt // brokers and security
 	Principal acl.Principal
 	Group     string // the filter's; it prefixes the transactional IDs
+	Signature installation.Signature
 	Router    *topics.Router
 	MaxRecord int64
 	Budget    *fetchbudget.Budget

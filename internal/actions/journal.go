@@ -10,14 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/installation"
 	"dedupledger/topics/acl"
 )
 
-// receipt is a record of the operator topic. Installations may share that topic. A
-// receipt is ours if the ledger or the group matches, because either can be replaced.
+// receipt is a record of the operator topic.
 type receipt struct {
-	Ledger uuid.UUID     `json:"ledger"`
-	Group  string        `json:"group"`
+	installation.Signature
 	Resend *state.Resend `json:"resend,omitempty"`
 	Replay *state.Replay `json:"replay,omitempty"`
 }
@@ -27,7 +26,7 @@ const receiptBatch = 500
 
 // record encodes a receipt. Compaction keeps the last one of each action.
 func (s *Service) record(r receipt) (*kgo.Record, error) {
-	r.Ledger, r.Group = s.cfg.Store.ID(), s.cfg.Group
+	r.Signature = s.cfg.Signature
 	value, err := json.Marshal(r)
 	if err != nil {
 		return nil, fmt.Errorf("encoding a receipt: %w", err)
@@ -88,7 +87,7 @@ func (s *Service) copyReceipts(ctx context.Context, topic uuid.UUID, log state.R
 			case rec.Value == nil: // a tombstone
 			case err != nil:
 				s.cfg.Log.Warn("skipping a record of the operator topic that is not a receipt", "topic", rec.Topic, "offset", rec.Offset)
-			case r.Ledger != s.cfg.Store.ID() && r.Group != s.cfg.Group:
+			case !s.cfg.Signature.Owns(r.Signature):
 			case r.Resend != nil:
 				batch.Resends = append(batch.Resends, *r.Resend)
 			case r.Replay != nil:

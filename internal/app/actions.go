@@ -11,6 +11,7 @@ import (
 	"dedupledger/internal/actions"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/installation"
 	"dedupledger/internal/rollout"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
@@ -19,14 +20,14 @@ import (
 )
 
 // newActions needs a set that is on the ledger's key version.
-func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {
+func newActions(cfg *config.Config, set *rules.Set, l *cold.Ledger, home *installation.Home, budget *fetchbudget.Budget, log *slog.Logger, opts ...kgo.Opt) (*actions.Service, error) {
 	evaluator, err := NewEvaluator(cfg, set)
 	if err != nil {
 		return nil, err
 	}
 	return actions.New(actions.Config{
 		Store: cold.ActionStore{Ledger: l}, Kafka: append(clients.KafkaOptions(cfg.Kafka), opts...), Principal: clients.Principal(cfg.Kafka),
-		Group: cfg.Kafka.Group, Router: evaluator.Router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
+		Group: cfg.Kafka.Group, Signature: home.Signature(cfg.Kafka.Group), Router: evaluator.Router, MaxRecord: cfg.Topics.MaxRecordBytes, Transaction: cfg.Kafka.TransactionTimeout,
 		Budget: budget, Decoder: evaluator.Decoder, LedgerScope: rules.NewKeyer(set).LedgerScopeAt, Log: log.With("component", "actions"),
 	})
 }
@@ -37,7 +38,7 @@ func (a *app) openActions(ctx context.Context, set *rules.Set) (err error) {
 	if len(a.Config.Kafka.Brokers) == 0 {
 		return nil
 	}
-	if a.actions, err = newActions(a.Config, set, a.cold, a.fetchBudget, a.Log, a.ClientOptions...); err != nil {
+	if a.actions, err = newActions(a.Config, set, a.cold, a.home, a.fetchBudget, a.Log, a.ClientOptions...); err != nil {
 		return err
 	}
 	a.cleanup.onStop("actions", func(context.Context) error { a.actions.Close(); return nil })
@@ -52,13 +53,13 @@ const replayBudget = 16 << 20
 
 // OpenActions connects to Kafka and PostgreSQL for `dedup replay`.
 func OpenActions(ctx context.Context, cfg *config.Config, log *slog.Logger) (s *actions.Service, end func(), err error) {
-	l, err := openLedger(ctx, cfg, "dedup replay", log)
+	l, home, err := openAdmitted(ctx, cfg, "dedup replay", reachesTopics, log)
 	if err != nil {
 		return nil, nil, err
 	}
 	set, err := rulesOfLedger(ctx, cfg, l)
 	if err == nil {
-		s, err = newActions(cfg, set, l, fetchbudget.New(replayBudget), log)
+		s, err = newActions(cfg, set, l, home, fetchbudget.New(replayBudget), log)
 	}
 	if err != nil {
 		l.Close()

@@ -18,6 +18,7 @@ import (
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/decisions"
 	"dedupledger/internal/health"
+	"dedupledger/internal/installation"
 	"dedupledger/internal/monitor"
 	"dedupledger/internal/rollout"
 	"dedupledger/internal/tracing"
@@ -58,6 +59,7 @@ type app struct {
 
 	actions *actions.Service // nil without Kafka
 	journal *decisions.Journal
+	home    *installation.Home
 
 	cleanup     cleanup
 	ready       *health.Readiness

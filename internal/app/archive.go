@@ -9,6 +9,7 @@ import (
 	"dedupledger/internal/archive"
 	"dedupledger/internal/archive/store"
 	"dedupledger/internal/config"
+	"dedupledger/internal/installation"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
@@ -92,12 +93,15 @@ func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o 
 		o.Evict = func(context.Context, []ledger.Key) error { return nil }
 		return a.EraseTenant(ctx, o)
 	}
-	id, err := a.LedgerID(ctx)
+	home, err := installation.Read(ctx, a.Conn)
+	if err == nil && !o.DryRun {
+		err = home.Check()
+	}
 	if err != nil {
 		return nil, err
 	}
 	hot.RouteLibraryLog(log)
-	c := hotConfig(cfg, id, log)
+	c := hotConfig(cfg, home.Cache.String(), log)
 	c.Timeout = evictTimeout
 	h, err := hot.Open(c)
 	if err != nil {

@@ -66,7 +66,7 @@ func OpenSettle(ctx context.Context, cfg *config.Config, log *slog.Logger) (stor
 	if err != nil {
 		return nil, nil, fmt.Errorf("compiling the topic names: %w", err)
 	}
-	c, err := openLedger(ctx, cfg, "dedup settle", log)
+	c, _, err := openAdmitted(ctx, cfg, "dedup settle", reachesOffsets, log)
 	if err != nil {
 		return nil, nil, err
 	}

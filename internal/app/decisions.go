@@ -10,17 +10,18 @@ import (
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/decisions"
+	"dedupledger/internal/installation"
 	"dedupledger/ledger/cold"
 )
 
 // newJournal returns a journal that uses Kafka if it may and brokers are configured.
-func newJournal(cfg *config.Config, l *cold.Ledger, log *slog.Logger, mayWrite bool, opts ...kgo.Opt) (*decisions.Journal, error) {
+func newJournal(cfg *config.Config, l *cold.Ledger, home *installation.Home, log *slog.Logger, mayWrite bool, opts ...kgo.Opt) (*decisions.Journal, error) {
 	router, err := cfg.Router()
 	if err != nil {
 		return nil, fmt.Errorf("compiling the topic names: %w", err)
 	}
 	c := decisions.Config{
-		Store: cold.ActionStore{Ledger: l}, Topic: router.Operator(), Group: cfg.Kafka.Group,
+		Store: cold.ActionStore{Ledger: l}, Topic: router.Operator(), Signature: home.Signature(cfg.Kafka.Group),
 		Principal: clients.Principal(cfg.Kafka), Log: log.With("component", "decisions"),
 	}
 	if mayWrite && len(cfg.Kafka.Brokers) > 0 {
@@ -32,7 +33,7 @@ func newJournal(cfg *config.Config, l *cold.Ledger, log *slog.Logger, mayWrite b
 // openJournal sets a.journal. `dedup serve` never writes to Kafka.
 func (a *app) openJournal(ctx context.Context) (err error) {
 	filters := a.component == componentFilter
-	if a.journal, err = newJournal(a.Config, a.cold, a.Log, filters, a.ClientOptions...); err != nil {
+	if a.journal, err = newJournal(a.Config, a.cold, a.home, a.Log, filters, a.ClientOptions...); err != nil {
 		return err
 	}
 	a.cleanup.onStop("decisions", func(context.Context) error { a.journal.Close(); return nil })
@@ -56,7 +57,7 @@ func (a *app) Prepare(ctx context.Context) error {
 func RepeatLostDecisions(ctx context.Context, cfg *config.Config, log *slog.Logger) (warning string) {
 	err := withJournal(ctx, cfg, log, func(j *decisions.Journal) error { return j.CatchUp(ctx) })
 	if err != nil {
-		return "If PostgreSQL was just restored, it may still lack activations since the backup: " + err.Error()
+		return "If PostgreSQL was just restored, it may still lack the decisions since the backup: " + err.Error()
 	}
 	return ""
 }
@@ -72,12 +73,12 @@ func ProtectDecisions(ctx context.Context, cfg *config.Config, log *slog.Logger)
 }
 
 func withJournal(ctx context.Context, cfg *config.Config, log *slog.Logger, do func(*decisions.Journal) error) error {
-	l, err := openLedger(ctx, cfg, "dedup receipts", log)
+	l, home, err := openAdmitted(ctx, cfg, "dedup receipts", reachesNothing, log)
 	if err != nil {
 		return err
 	}
 	defer l.Close()
-	j, err := newJournal(cfg, l, log, true)
+	j, err := newJournal(cfg, l, home, log, true)
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"dedupledger/migrations"
 )
 
-// openCold waits for PostgreSQL. A wrong schema or login fails the start.
+// openCold waits for PostgreSQL. A wrong schema or login fails the start, and so does a copy.
 func (a *app) openCold(ctx context.Context, name string) error {
 	c := a.Config.Postgres
 	err := a.ready.Retry(ctx, a.Log, "postgres", func(ctx context.Context) error {
@@ -24,7 +24,7 @@ func (a *app) openCold(ctx context.Context, name string) error {
 		return err
 	}
 	a.cleanup.onStop("postgres", func(context.Context) error { a.cold.Close(); return nil })
-	return nil
+	return a.admit(ctx)
 }
 
 func coldConfig(cfg *config.Config, name string, log *slog.Logger) cold.Config {

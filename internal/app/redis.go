@@ -33,7 +33,7 @@ func (a *app) openHot() error {
 		a.metrics = monitor.NewTierMetrics(a.reg, func() bool { return false })
 		return nil
 	}
-	h, err := hot.Open(hotConfig(a.Config, a.cold.ID().String(), a.Log))
+	h, err := hot.Open(hotConfig(a.Config, a.home.Cache.String(), a.Log))
 	if err != nil {
 		return fmt.Errorf("preparing redis: %w", err)
 	}

@@ -29,7 +29,7 @@ var ErrNoScope = errors.New("no scope of the ledger matches; write TENANT:FLOW, 
 // Warm caches the live rows of the matching ledger scopes (all if match is nil). The
 // caller sets o.Rate and o.Say.
 func Warm(ctx context.Context, cfg *config.Config, match func(string) bool, o *warm.Order, log *slog.Logger) (*warm.Report, error) {
-	l, err := openLedger(ctx, cfg, "dedup warm", log)
+	l, home, err := openAdmitted(ctx, cfg, "dedup warm", reachesRedis, log)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func Warm(ctx context.Context, cfg *config.Config, match func(string) bool, o *w
 	if o.Scopes, err = matching(ctx, l, match); err != nil {
 		return nil, err
 	}
-	to, err := openCacheWriter(cfg, l.ID().String(), log)
+	to, err := openCacheWriter(cfg, home.Cache.String(), log)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ type AdoptedManifest struct {
 // Adopt makes this database the archive's only writer, and enters everything that the
 // archive holds in its catalog. The previous writer can no longer write.
 func (a *Archive) Adopt(ctx context.Context, o *Change) (*Adoption, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	v, err := a.survey(ctx)
@@ -51,6 +51,13 @@ func (a *Archive) Adopt(ctx context.Context, o *Change) (*Adoption, error) {
 		return nil, fmt.Errorf("%s holds no archive: check the archive settings", a.Store)
 	}
 	c, err := v.readStored(ctx)
+	if err == nil {
+		ledger := v.custody.Ledger
+		if ledger == "" && len(c) > 0 { // release 0.2.0 wrote no custody records
+			ledger = c[len(c)-1].Ledger
+		}
+		err = v.checkNoCopy(ctx, ledger)
+	}
 	if err == nil {
 		err = a.CheckPersistent()
 	}
@@ -90,15 +97,19 @@ func (v *inventory) readStored(ctx context.Context) (c chain, err error) {
 	return v.readChain(ctx)
 }
 
-// A hold in either place stays. An erasure that PostgreSQL does not know may have been undone.
-const adoptTenantSQL = `insert into dedup_tenant as t (tenant, held, erased_at, kept_archive, erasing) values ($1, $2, $3, $4, $3::timestamptz is not null)
-on conflict (tenant) do update set held = t.held or $2, erased_at = greatest(t.erased_at, $3),
-    erasing = t.erasing or coalesce($3 > coalesce(t.erased_at, '-infinity'), false),
-    kept_archive = case when $3 > coalesce(t.erased_at, '-infinity') then $4 else t.kept_archive end`
+// A hold in either place stays. An erasure that PostgreSQL does not know may have been
+// undone, unless it was taken back.
+const adoptTenantSQL = `insert into dedup_tenant as t (tenant, held, holds, erased_at, kept_archive, erasing)
+select $1, $2, coalesce($5::text[], '{}'), at, $4 and at is not null, at is not null
+from (select case when not dedup_reinstated_1($1, $3) then $3::timestamptz end) erased(at)
+on conflict (tenant) do update set held = t.held or $2, holds = array(select distinct unnest(` + holdsSQL + ` || excluded.holds)),
+    erased_at = greatest(t.erased_at, excluded.erased_at),
+    erasing = t.erasing or coalesce(excluded.erased_at > coalesce(t.erased_at, '-infinity'), false),
+    kept_archive = case when excluded.erased_at > coalesce(t.erased_at, '-infinity') then $4 else t.kept_archive end`
 
 func (a *Archive) adoptTenants(ctx context.Context, tenants []tenantState) error {
 	for _, t := range tenants {
-		if err := a.exec(ctx, adoptTenantSQL, t.Tenant, t.Held, t.ErasedAt, t.KeptArchive); err != nil {
+		if err := a.exec(ctx, adoptTenantSQL, t.Tenant, t.Held, t.ErasedAt, t.KeptArchive, t.Holds); err != nil {
 			return err
 		}
 	}

@@ -61,7 +61,8 @@ func (a *Archive) lock(ctx context.Context) error {
 	return a.exec(ctx, sessionSQL)
 }
 
-func (a *Archive) lockAsOwner(ctx context.Context) error {
+// LockAsOwner requires the schema's owner, and takes the archive lock until the session ends.
+func (a *Archive) LockAsOwner(ctx context.Context) error {
 	var role, owner string
 	var owns bool
 	err := a.Conn.QueryRow(ctx, `select current_user, pg_get_userbyid(relowner), pg_has_role(relowner, 'usage')

@@ -16,12 +16,6 @@ const (
 	stateErasure  = "erasure"
 )
 
-// LedgerID returns the ID of the connected ledger.
-func (a *Archive) LedgerID(ctx context.Context) (id string, err error) {
-	err = a.Conn.QueryRow(ctx, "select ledger_id::text from dedup_meta").Scan(&id)
-	return id, err
-}
-
 const markArchivedSQL = `update dedup_archive set state = 'archived'
 where state = 'exported' and to_regclass('dedup_ledger_' || replace(month, '-', '_')) is null`
 

@@ -39,6 +39,7 @@ type tenantState struct {
 	Held        bool       `json:"held,omitempty"`
 	ErasedAt    *time.Time `json:"erasedAt,omitempty"`
 	KeptArchive bool       `json:"keptArchive,omitempty"`
+	Holds       []string   `json:"holds,omitempty"` // their names; release 0.3.0 wrote none
 }
 
 // amendment is what happened to a manifest's files later. Files are named by their position.
@@ -106,7 +107,7 @@ func (v *inventory) writeCustody(ctx context.Context, changes map[int]amendment)
 	}
 	maps.Copy(c.Amended, v.custody.Amended)
 	maps.Copy(c.Amended, changes)
-	c.Tenants, err = collect(ctx, v.Conn, pgx.RowToStructByPos[tenantState], "select tenant, held, erased_at, kept_archive from dedup_tenant order by 1")
+	c.Tenants, err = collect(ctx, v.Conn, pgx.RowToStructByPos[tenantState], "select tenant, held, erased_at, kept_archive, "+holdsSQL+" from dedup_tenant t order by 1")
 	if err != nil {
 		return err
 	}

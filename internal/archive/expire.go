@@ -25,7 +25,7 @@ type Expiry struct {
 // Expire deletes the archived months whose retention has ended. The error names the tenants
 // that had to be kept.
 func (a *Archive) Expire(ctx context.Context, o *Change) ([]Expiry, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	v, err := a.open(ctx)

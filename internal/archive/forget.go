@@ -24,7 +24,7 @@ type Loss struct {
 // Forget gives up what is missing or damaged in the store, so that runs continue. It deletes
 // no object, and never gives up one that is intact.
 func (a *Archive) Forget(ctx context.Context, o *Change) (*Loss, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	v, err := a.surveyIfPresent(ctx)

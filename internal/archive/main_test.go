@@ -115,7 +115,7 @@ func (f *fixture) erase(keepArchive bool) (*Erasure, error) {
 
 func (f *fixture) hold(release bool) *Hold {
 	f.t.Helper()
-	h, err := f.HoldTenant(f.t.Context(), &TenantOptions{Tenant: "acme"}, release)
+	h, err := f.HoldTenant(f.t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme"}, Release: release})
 	require.NoError(f.t, err)
 	return h
 }

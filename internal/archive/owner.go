@@ -8,11 +8,14 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/installation"
 )
 
 // ErrNotOwner means that this database may not write to the archive until it adopts it.
-var ErrNotOwner = errors.New("if this is the production database, check `dedup archive adopt --dry-run` and adopt the archive")
+var ErrNotOwner = errors.New("if this is the production database, check `dedup archive adopt --dry-run` and adopt the archive; if it is a staging copy, run `dedup copy declare`")
 
 const adviceOnLoss = "restore it from a backup, or give it up with `dedup archive forget`"
 
@@ -60,7 +63,45 @@ func (a *Archive) open(ctx context.Context) (*inventory, error) {
 	if err == nil {
 		err = v.checkServer(ctx)
 	}
+	if err == nil && v.unused() {
+		err = v.checkFirstUse(ctx)
+	}
 	return v, err
+}
+
+// errNotFirst keeps a copy from taking an archive that its original has yet to write to.
+var errNotFirst = errors.New("the archive is empty, but not this database's")
+
+func (v *inventory) checkFirstUse(ctx context.Context) error {
+	home, err := installation.Read(ctx, v.Conn)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(home.TheirArchives, v.Store.String()) {
+		return fmt.Errorf("%w: %w", errNotFirst, v.ofOriginal())
+	}
+	if err := home.Check(); err != nil {
+		return fmt.Errorf("%w: %w", errNotFirst, err)
+	}
+	return nil
+}
+
+func (v *inventory) ofOriginal() error {
+	return fmt.Errorf("%w, and %s belongs to its original: give it another archive.s3.prefix or archive.dir", installation.ErrCopy, v.Store)
+}
+
+// checkNoCopy refuses a database that is known to be a copy of the archive's ledger.
+func (v *inventory) checkNoCopy(ctx context.Context, ledger string) error {
+	home, err := installation.Read(ctx, v.Conn)
+	switch {
+	case err != nil:
+		return err
+	case slices.ContainsFunc(home.Originals, func(id uuid.UUID) bool { return id.String() == ledger }):
+		return v.ofOriginal()
+	case home.Beside:
+		return home.Check()
+	}
+	return nil
 }
 
 func (v *inventory) check(ctx context.Context) error {
@@ -81,6 +122,9 @@ func (v *inventory) check(ctx context.Context) error {
 		}
 	}
 	if ledger != "" && ledger != v.self.Ledger {
+		if err := v.checkNoCopy(ctx, ledger); err != nil {
+			return err
+		}
 		return fmt.Errorf("%s is the archive of another ledger (%q): use a different prefix or directory. If that ledger was lost: %w", v.Store, ledger, ErrNotOwner)
 	}
 	return v.checkOwner(ctx)

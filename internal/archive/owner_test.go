@@ -85,7 +85,7 @@ func TestCopiedDatabaseMayNotWrite(t *testing.T) {
 	_, expire := staging.Expire(t.Context(), &Change{})
 	_, repair := staging.Repair(t.Context(), &Change{})
 	_, forget := staging.Forget(t.Context(), &Change{Force: true})
-	_, hold := staging.HoldTenant(t.Context(), &TenantOptions{Tenant: "acme-eu"}, false)
+	_, hold := staging.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme-eu"}})
 	for _, err := range []error{expire, repair, forget, hold} {
 		require.ErrorIs(t, err, ErrNotOwner)
 	}

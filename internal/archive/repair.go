@@ -25,7 +25,7 @@ type Repairs struct {
 // Repair restores what follows from the manifests and files: the catalog, the indexes and
 // Object Lock.
 func (a *Archive) Repair(ctx context.Context, o *Change) (*Repairs, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	v, err := a.open(ctx)

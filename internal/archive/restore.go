@@ -38,7 +38,7 @@ type Restored struct {
 // thawOnly is set, it loads the month into the dedup_restored tables, which affect no verdict.
 func (a *Archive) Restore(ctx context.Context, month Month, thawOnly bool) (*Restored, error) {
 	if !thawOnly {
-		if err := a.lockAsOwner(ctx); err != nil {
+		if err := a.LockAsOwner(ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -19,7 +19,7 @@ func TestHoldPreventsErasure(t *testing.T) {
 	f := newFixture(t).fill(april, 12)
 	f.run(RunOptions{})
 	restored := f.fill(march, 12).copy()
-	_, err := f.HoldTenant(t.Context(), &TenantOptions{Tenant: "Acme"}, false)
+	_, err := f.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "Acme"}})
 	require.ErrorContains(t, err, "nothing is stored")
 	f.hold(false)
 	restored.adopt() // the hold outlives a restore
@@ -34,7 +34,7 @@ func TestHoldPreventsErasure(t *testing.T) {
 
 	f.hold(true)
 	require.Equal(t, "{begun,done}", f.audits("tenant.release"))
-	_, err = f.HoldTenant(t.Context(), &TenantOptions{Tenant: "acme"}, true)
+	_, err = f.HoldTenant(t.Context(), &HoldOptions{TenantOptions: TenantOptions{Tenant: "acme"}, Release: true})
 	require.ErrorContains(t, err, "has not put acme on hold")
 	_, err = f.erase(false)
 	require.NoError(t, err)

@@ -57,7 +57,7 @@ func (a *Archive) Run(ctx context.Context, o RunOptions) ([]Outcome, error) {
 }
 
 func (a *Archive) prepareRun(ctx context.Context, o RunOptions) (v *inventory, months []Due, err error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, nil, err
 	}
 	if err := a.CheckPersistent(); err != nil {

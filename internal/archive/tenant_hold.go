@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,34 +12,48 @@ import (
 	"dedupledger/internal/archive/store"
 )
 
+// HoldOptions select what HoldTenant does.
+type HoldOptions struct {
+	TenantOptions
+	Release bool
+	// Name tells a tenant's holds apart. A new hold's default is its reason; a release
+	// needs none if there is only one.
+	Name string
+}
+
 // Hold is the result of HoldTenant.
 type Hold struct {
-	Tenant string `json:"tenant"`
-	DryRun bool   `json:"dryRun"`
-	Held   bool   `json:"held"`
+	Tenant string   `json:"tenant"`
+	DryRun bool     `json:"dryRun"`
+	Name   string   `json:"name"`
+	Held   bool     `json:"held"`  // afterwards, by any hold
+	Holds  []string `json:"holds"` // their names
 	// Files are the object versions whose S3 legal hold was set or removed. Without Object
 	// Lock there are none, and the hold binds only this program.
 	Files int `json:"files"`
+	// ErasureWaits means that a restore undid an erasure, which filters repeat unless Held.
+	ErasureWaits bool `json:"erasureWaits"`
 }
 
-// HoldTenant puts a tenant under a legal hold, or releases it. While it is held, nothing of
+// holdsSQL is the holds of the row t of dedup_tenant. Release 0.3.0 changes only the flag.
+const holdsSQL = `case when not t.held then '{}' when t.holds = '{}' then '{unnamed}' else t.holds end`
+
+// HoldTenant adds a legal hold to a tenant, or releases one. While it has any, nothing of
 // it is erased, expired or purged.
-func (a *Archive) HoldTenant(ctx context.Context, o *TenantOptions, release bool) (*Hold, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+func (a *Archive) HoldTenant(ctx context.Context, o *HoldOptions) (*Hold, error) {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
-	if err := a.checkHoldable(ctx, o, release); err != nil {
+	h, err := a.planHold(ctx, o)
+	if err != nil {
 		return nil, err
 	}
-	h := &Hold{Tenant: o.Tenant, DryRun: o.DryRun, Held: !release}
 	v, openErr := a.openIfUsable(ctx, o.Tenant)
-	if o.DryRun || release && openErr != nil {
+	if o.DryRun || o.Release && openErr != nil {
 		return h, openErr
 	}
-	set := func() error {
-		return a.exec(ctx, "insert into dedup_tenant (tenant, held) values ($1, $2) on conflict (tenant) do update set held = $2", o.Tenant, h.Held)
-	}
-	if release { // PostgreSQL last, so that an interrupted release can be repeated
+	set := func() error { return a.storeHolds(ctx, o, h) }
+	if o.Release { // PostgreSQL last, so that an interrupted release can be repeated
 		return h, a.audited(ctx, "tenant.release", o.Tenant, o.Reason, h, func() error { return v.applyHold(ctx, h, set) })
 	}
 	return h, a.audited(ctx, "tenant.hold", o.Tenant, o.Reason, h, func() error {
@@ -52,23 +67,46 @@ func (a *Archive) HoldTenant(ctx context.Context, o *TenantOptions, release bool
 	})
 }
 
-// checkHoldable catches a mistyped name, which would protect nothing.
-func (a *Archive) checkHoldable(ctx context.Context, o *TenantOptions, release bool) error {
-	if err := CheckTenant(o.Tenant); err != nil {
+// storeHolds then waits for the scope locks, under which a deletion may have begun before.
+func (a *Archive) storeHolds(ctx context.Context, o *HoldOptions, h *Hold) error {
+	err := a.exec(ctx, "insert into dedup_tenant (tenant, held, holds) values ($1, $2, $3) on conflict (tenant) do update set held = $2, holds = $3", o.Tenant, h.Held, h.Holds)
+	if err != nil || o.Release {
 		return err
 	}
-	var held, known bool
-	err := a.Conn.QueryRow(ctx, `select coalesce((select held from dedup_tenant where tenant = $1), false), exists (select from dedup_scope where `+o.where()+`)
-		or exists (select from dedup_archive_file where tenant = $1) or exists (select from dedup_ledger where `+o.where()+`)`, o.Tenant).Scan(&held, &known)
+	return a.exec(ctx, "select from dedup_scope where "+o.where()+" order by scope for no key update")
+}
+
+// planHold catches a mistyped name, which would protect nothing, and an ambiguous release.
+func (a *Archive) planHold(ctx context.Context, o *HoldOptions) (*Hold, error) {
+	if err := CheckTenant(o.Tenant); err != nil {
+		return nil, err
+	}
+	h := &Hold{Tenant: o.Tenant, DryRun: o.DryRun, Name: o.Name}
+	var known bool
+	err := a.Conn.QueryRow(ctx, `select coalesce((select `+holdsSQL+` from dedup_tenant t where tenant = $1), '{}'), exists (select from dedup_scope where `+o.where()+`)
+		or exists (select from dedup_archive_file where tenant = $1) or exists (select from dedup_ledger where `+o.where()+`),
+		exists (select from dedup_decision where erase_table is not null and doc->>'place' = $1)`, o.Tenant).Scan(&h.Holds, &known, &h.ErasureWaits)
 	switch {
 	case err != nil:
-		return err
-	case release && !held:
-		return fmt.Errorf("`dedup tenant hold` has not put %s on hold", o.Tenant)
-	case !held && !known:
-		return fmt.Errorf("nothing is stored about the tenant %s; names are case-sensitive", o.Tenant)
+		return nil, err
+	case len(h.Holds) == 0 && o.Release:
+		return nil, fmt.Errorf("`dedup tenant hold` has not put %s on hold", o.Tenant)
+	case len(h.Holds) == 0 && !known && !h.ErasureWaits:
+		return nil, fmt.Errorf("nothing is stored about the tenant %s; names are case-sensitive", o.Tenant)
+	case !o.Release:
+		if h.Name = cmp.Or(o.Name, o.Reason, "unnamed"); !slices.Contains(h.Holds, h.Name) {
+			h.Holds = append(h.Holds, h.Name)
+		}
+	case o.Name == "" && len(h.Holds) == 1:
+		h.Name, h.Holds = h.Holds[0], []string{}
+	case !slices.Contains(h.Holds, o.Name):
+		return nil, fmt.Errorf("the holds of %s are %q, and none was released: choose one with --name", o.Tenant, h.Holds)
+	default:
+		h.Holds = slices.DeleteFunc(h.Holds, func(name string) bool { return name == o.Name })
 	}
-	return nil
+	slices.Sort(h.Holds)
+	h.Held = len(h.Holds) > 0
+	return h, nil
 }
 
 // applyHold changes the files, then PostgreSQL, then the custody record. v may be nil.

@@ -1,7 +1,9 @@
 package archive
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,7 +23,7 @@ type erasurePlan struct {
 }
 
 func (a *Archive) planErasure(ctx context.Context, o *EraseOptions) (*erasurePlan, error) {
-	if err := a.lockAsOwner(ctx); err != nil {
+	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	d, err := a.countTenant(ctx, &o.TenantOptions)
@@ -82,7 +84,7 @@ func (a *Archive) checkErasable(ctx context.Context, o *EraseOptions, e *Erasure
 	return nil
 }
 
-// openIfUsable returns nil if there is no archive, or only an empty directory that will vanish.
+// openIfUsable returns nil if there is no archive, or only an empty one that will vanish or is another database's.
 func (a *Archive) openIfUsable(ctx context.Context, tenant string) (*inventory, error) {
 	if a.Store == nil {
 		listed, err := a.inCatalog(ctx, tenant)
@@ -92,6 +94,9 @@ func (a *Archive) openIfUsable(ctx context.Context, tenant string) (*inventory, 
 		return nil, err
 	}
 	v, err := a.open(ctx)
+	if errors.Is(err, errNotFirst) {
+		return nil, nil
+	}
 	if err != nil || v.unused() && a.CheckPersistent() != nil {
 		return nil, err
 	}
@@ -103,7 +108,7 @@ const atStakeSQL = `select count(*) filter (where closed_at is null and expires_
 count(*) filter (where first_seen_at >= ($2 || '-01Z')::timestamptz) + (
     select coalesce(sum(row_count), 0)::bigint from dedup_archive join dedup_archive_file using (sequence)
     where tenant = $1 and kind = 'ledger' and state = 'archived' and (month >= $2 or retain_until > now())),
-exists (select from dedup_tenant where tenant = $1 and held)
+dedup_held_1($1)
 from dedup_ledger where `
 
 func (a *Archive) countAtStake(ctx context.Context, o *EraseOptions, e *Erasure) error {
@@ -134,6 +139,10 @@ func (a *Archive) planArchiving(ctx context.Context, o *EraseOptions, p *erasure
 	}
 	if err := a.CheckPersistent(); err != nil {
 		return err
+	}
+	if p.inventory == nil { // open says why
+		_, err := a.open(ctx)
+		return cmp.Or(err, errNotFirst)
 	}
 	if err := p.inventory.preflight(ctx, o.DryRun); err != nil {
 		return err
@@ -199,7 +208,7 @@ func (a *Archive) erasableFiles(ctx context.Context, e *Erasure) (free []store.V
 }
 
 // returnedSQL lists the tenants whose erasure a restore has undone in the two tables.
-const returnedSQL = `select tenant, erased_at, kept_archive from dedup_tenant where erasing and tenant in (
+const returnedSQL = `select tenant, erased_at, kept_archive, held from dedup_tenant where erasing and tenant in (
     select t.tenant from %s d join dedup_tenant t on t.erasing and t.tenant = split_part(d.scope, ':', 1) and d.first_seen_at <= t.erased_at union
     select t.tenant from %s d join dedup_tenant t on t.erasing and t.tenant = split_part(d.scope, ':', 1) and d.seen_at <= t.erased_at) order by 1`
 
@@ -208,6 +217,7 @@ type UndoneErasure struct {
 	Tenant      string    `json:"tenant"`
 	At          time.Time `json:"at"`
 	KeptArchive bool      `json:"keptArchive"`
+	Held        bool      `json:"held"` // it cannot be repeated yet
 }
 
 func (u UndoneErasure) String() string {
@@ -215,7 +225,12 @@ func (u UndoneErasure) String() string {
 	if u.KeptArchive {
 		command += " --keep-archive"
 	}
-	return fmt.Sprintf("%s was erased on %s, and a restore brought rows back: repeat `%s`", u.Tenant, u.At.UTC().Format(time.DateOnly), command)
+	var after string
+	if u.Held {
+		after = " once its legal hold is released"
+	}
+	return fmt.Sprintf("%s was erased on %s, and a restore brought rows back: if that was a mistake, run `dedup tenant reinstate %[1]s`; otherwise repeat `%[3]s`%s",
+		u.Tenant, u.At.UTC().Format(time.DateOnly), command, after)
 }
 
 func (a *Archive) undoneErasures(ctx context.Context, table func(kind string) string) ([]UndoneErasure, error) {

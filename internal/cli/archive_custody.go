@@ -65,7 +65,7 @@ func newArchiveAdopt(p *program) *cobra.Command {
 		})}
 		for _, u := range r.Undone {
 			if o.DryRun {
-				p.note("The tenant %s after adopting.", u)
+				p.note("After adopting: the tenant %s.", u)
 				continue
 			}
 			failures = append(failures, fmt.Errorf("the archive is adopted, but the tenant %s", u))

@@ -67,6 +67,7 @@ func newCommands(p *program) []*cobra.Command {
 		newMonths(p),
 		newArchive(p),
 		newTenant(p),
+		newCopy(p),
 		newWarm(p),
 		newRepair(p),
 		newDemo(p),

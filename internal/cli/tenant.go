@@ -18,7 +18,7 @@ import (
 
 func newTenant(p *program) *cobra.Command {
 	c := &cobra.Command{
-		Use:         "tenant export|erase|hold",
+		Use:         "tenant export|erase|hold|reinstate",
 		Short:       "export, erase or hold a tenant's data",
 		Long:        "Exports, erases or protects what PostgreSQL, Redis and the archive store about one tenant.",
 		Example:     "  dedup tenant erase acme --dry-run",
@@ -28,7 +28,7 @@ func newTenant(p *program) *cobra.Command {
 
 		DisableFlagsInUseLine: true,
 	}
-	c.AddCommand(newTenantExport(p), newTenantErase(p), newTenantHold(p))
+	c.AddCommand(newTenantExport(p), newTenantErase(p), newTenantHold(p), newTenantReinstate(p))
 	return c
 }
 

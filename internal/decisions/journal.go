@@ -1,4 +1,4 @@
-// Package decisions keeps activations, reopens and erasures across a restore of PostgreSQL.
+// Package decisions keeps activations, reopens, erasures and reinstatements across a restore of PostgreSQL.
 //
 // A trigger stores each decision in dedup_decision. From there its receipt is written to
 // the operator topic. On a new PostgreSQL server, a filter repeats the decisions that the
@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -18,18 +19,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/installation"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
 
 // Store is PostgreSQL. cold.ActionStore documents the methods.
 type Store interface {
-	ID() uuid.UUID
 	Server(ctx context.Context) (string, error)
 	FilteredBy(ctx context.Context, group string) (bool, error)
 	DecisionOffset(ctx context.Context, topic uuid.UUID) (int64, error)
 	RepeatDecisions(ctx context.Context, d *state.Decisions) (int, error)
 	ContinueErasure(ctx context.Context) (string, error)
+	HeldErasures(ctx context.Context) ([]string, error)
 	UnwrittenDecisions(ctx context.Context, to string) ([]state.UnwrittenDecision, error)
 	MarkWritten(ctx context.Context, to string, written []state.UnwrittenDecision) error
 }
@@ -40,7 +42,7 @@ type Config struct {
 	// Kafka holds brokers and security. Without it, Protect waits for a filter to write receipts.
 	Kafka     []kgo.Opt
 	Topic     string
-	Group     string
+	Signature installation.Signature
 	Principal acl.Principal
 	Log       *slog.Logger
 }
@@ -52,12 +54,13 @@ type Journal struct {
 
 	restoring  chan struct{} // a lock that a context can interrupt; it guards restoredOn
 	restoredOn string        // the PostgreSQL server that lacks no decision
+
+	reported atomic.Pointer[[]string] // the tenants whose erasure is known to wait for a hold
 }
 
 // receipt is a record of the operator topic, beside those of package actions.
 type receipt struct {
-	Ledger   uuid.UUID       `json:"ledger"`
-	Group    string          `json:"group"`
+	installation.Signature
 	Decision *state.Decision `json:"decision"`
 }
 
@@ -108,7 +111,7 @@ func (j *Journal) topicID(ctx context.Context, op acl.Operation) (uuid.UUID, err
 
 // place names where receipts are written. After a recreated topic or a renamed group, all
 // are written again.
-func (j *Journal) place(topic uuid.UUID) string { return topic.String() + "/" + j.cfg.Group }
+func (j *Journal) place(topic uuid.UUID) string { return topic.String() + "/" + j.cfg.Signature.Group }
 
 const (
 	pollInterval  = time.Second

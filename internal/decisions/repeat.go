@@ -1,10 +1,12 @@
 package decisions
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,7 +58,7 @@ func (j *Journal) CatchUp(ctx context.Context) error {
 	if j.client == nil {
 		return nil
 	}
-	if filtered, err := j.cfg.Store.FilteredBy(ctx, j.cfg.Group); err != nil || filtered {
+	if filtered, err := j.cfg.Store.FilteredBy(ctx, j.cfg.Signature.Group); err != nil || filtered {
 		return err
 	}
 	asking, cancel := context.WithTimeout(ctx, protectWait)
@@ -93,7 +95,7 @@ func (j *Journal) repeat(ctx context.Context, until time.Time) error {
 		case err != nil:
 			return err
 		case table == "":
-			return unusable
+			return cmp.Or(j.reportHeld(ctx), unusable)
 		case table != logged:
 			logged = table
 			j.cfg.Log.Info("repeating the erasure of a tenant", "table", table)
@@ -102,6 +104,22 @@ func (j *Journal) repeat(ctx context.Context, until time.Time) error {
 			return errUnfinished
 		}
 	}
+}
+
+// reportHeld logs once that an erasure waits. Run takes it up when the hold has ended.
+func (j *Journal) reportHeld(ctx context.Context) error {
+	tenants, err := j.cfg.Store.HeldErasures(ctx)
+	if err != nil {
+		return err
+	}
+	known := j.reported.Swap(&tenants)
+	for _, tenant := range tenants {
+		if known == nil || !slices.Contains(*known, tenant) {
+			j.cfg.Log.Warn("a restore undid the erasure of a tenant, and a legal hold keeps it from being repeated; "+
+				"release the hold, or take the erasure back with `dedup tenant reinstate`", "tenant", tenant)
+		}
+	}
+	return nil
 }
 
 func expired(until time.Time) bool { return !until.IsZero() && time.Now().After(until) }
@@ -159,16 +177,15 @@ func (j *Journal) bounds(ctx context.Context) (kafkarange.Range, error) {
 	return kafkarange.Range{Topic: j.cfg.Topic, From: starts[j.cfg.Topic][0].Offset, To: ends[j.cfg.Topic][0].Offset}, nil
 }
 
-// decode returns the decisions of this group. The ledger ID is not enough, because a copy
-// of the database has the same one.
+// decode returns the decisions of this installation.
 func (j *Journal) decode(records []*kgo.Record) (all []state.Decision) {
 	for _, rec := range records {
 		var r receipt
-		if json.Unmarshal(rec.Value, &r) != nil || r.Decision == nil || r.Group != j.cfg.Group {
+		if json.Unmarshal(rec.Value, &r) != nil || r.Decision == nil || !j.cfg.Signature.Owns(r.Signature) {
 			continue
 		}
 		d := r.Decision
-		d.Foreign = d.Foreign || r.Ledger != j.cfg.Store.ID()
+		d.Foreign = d.Foreign || r.Ledger != j.cfg.Signature.Ledger
 		switch {
 		case !valid(d) || strings.Contains(string(rec.Value), `\u0000`):
 			j.cfg.Log.Warn("skipping a malformed receipt", "topic", rec.Topic, "offset", rec.Offset)
@@ -190,9 +207,9 @@ func valid(d *state.Decision) bool {
 		return d.Place != "" && len(d.Place) <= 64 && len(d.Rules) > 0
 	case state.KindReopen:
 		return d.Place == "" && d.Scope != "" && d.Key != "" && d.FirstSeenAt.Year() >= 1970
-	case state.KindErase:
+	case state.KindErase, state.KindReinstate:
 		_, err := topics.ParseScope(d.Place + ":flow")
-		return err == nil
+		return err == nil && (d.Kind == state.KindErase || d.FirstSeenAt.Year() >= 1970)
 	}
 	return false
 }

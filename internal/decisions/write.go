@@ -16,7 +16,7 @@ import (
 
 // errNotFiltered keeps a command on a copy of the database from writing a receipt, which
 // the filters would then apply to the original.
-var errNotFiltered = errors.New("no filter has run on this database since PostgreSQL started. If it is a copy, nothing needs doing; otherwise the next filter writes the receipt")
+var errNotFiltered = errors.New("no filter has run on this database since PostgreSQL started. If it is a staging copy, run `dedup copy declare` once; otherwise the next filter writes the receipt")
 
 // protectWait is how long Protect waits for Kafka, and then for a filter.
 const protectWait = 3 * time.Second
@@ -70,7 +70,7 @@ func (j *Journal) Flush(ctx context.Context) {
 
 // write is writeAll, unless the database may be a copy.
 func (j *Journal) write(ctx context.Context) error {
-	if filtered, err := j.cfg.Store.FilteredBy(ctx, j.cfg.Group); err != nil {
+	if filtered, err := j.cfg.Store.FilteredBy(ctx, j.cfg.Signature.Group); err != nil {
 		return err
 	} else if !filtered {
 		return errNotFiltered
@@ -109,11 +109,11 @@ func (j *Journal) produce(ctx context.Context, all []state.UnwrittenDecision) (w
 	defer cl.Close()
 	records, of := make([]*kgo.Record, len(all)), map[*kgo.Record]state.UnwrittenDecision{}
 	for i, d := range all {
-		records[i] = &kgo.Record{Topic: j.cfg.Topic, Key: fmt.Appendf(nil, "%s/%s/%s", j.cfg.Group, d.Kind, d.ID)}
+		records[i] = &kgo.Record{Topic: j.cfg.Topic, Key: fmt.Appendf(nil, "%s/%s/%s", j.cfg.Signature.Group, d.Kind, d.ID)}
 		if of[records[i]] = d; d.Receipt == nil {
 			continue // a tombstone
 		}
-		if records[i].Value, err = json.Marshal(receipt{j.cfg.Store.ID(), j.cfg.Group, d.Receipt}); err != nil {
+		if records[i].Value, err = json.Marshal(receipt{j.cfg.Signature, d.Receipt}); err != nil {
 			return nil, fmt.Errorf("encoding a receipt: %w", err)
 		}
 	}

@@ -71,23 +71,33 @@ func (s ActionStore) FilteredBy(ctx context.Context, group string) (filtered boo
 	return filtered, err
 }
 
+// HeldErasures returns the tenants whose repeated erasure waits for a legal hold.
+func (s ActionStore) HeldErasures(ctx context.Context) (tenants []string, err error) {
+	err = s.ask(ctx, "reading erasures", &tenants,
+		`select coalesce(jsonb_agg(distinct doc->>'place'), '[]') from dedup_decision where erase_table is not null and dedup_held_1(doc->>'place')`)
+	return tenants, err
+}
+
+// With $1, an erasure does not count while a hold keeps its repetition from starting.
 const erasuresSQL = `
 select coalesce(jsonb_object_agg(tenant, at), '{}') from (
-    select doc->>'place' tenant, max(doc->>'at') at from dedup_decision where kind = 'tenant.erase' group by 1) e`
+    select doc->>'place' tenant, max(doc->>'at') at from dedup_decision
+    where kind = 'tenant.erase' and doc is not null and not ($1 and erase_table is not distinct from '' and dedup_held_1(doc->>'place')) group by 1) e`
 
 // Erasures returns the erased tenants.
 func (s ActionStore) Erasures(ctx context.Context) (erased state.Erasures, err error) {
-	err = s.ask(ctx, "reading erasures", &erased, erasuresSQL)
+	err = s.ask(ctx, "reading erasures", &erased, erasuresSQL, false)
 	return erased, err
 }
 
 // withoutErased drops the outputs from before their tenant's erasure, which Kafka keeps
-// until its retention ends.
+// until its retention ends. A held tenant keeps them: its erasure may be taken back.
 func (l *Ledger) withoutErased(ctx context.Context, outputs []ledger.RecoveredOutput) ([]ledger.RecoveredOutput, error) {
 	if len(outputs) == 0 {
 		return nil, nil
 	}
-	erased, err := ActionStore{l}.Erasures(ctx)
+	var erased state.Erasures
+	err := l.ask(ctx, "reading erasures", &erased, erasuresSQL, true)
 	if err != nil || len(erased) == 0 {
 		return outputs, err
 	}

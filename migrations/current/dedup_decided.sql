@@ -9,7 +9,14 @@ begin
     insert into dedup_decision (id, kind, doc)
     select (d->>'id')::uuid, new.kind, d from dedup_decision_of_1(new) d where d is not null
     on conflict do nothing;
-    if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' then
+    if new.kind in ('tenant.erase', 'tenant.reinstate') then
+        -- Their receipts can arrive in either order.
+        update dedup_decision d set doc = null, written_to = '', erase_table = null, erase_page = 0
+        where d.kind = 'tenant.erase' and d.doc->>'place' = new.place and dedup_reinstated_1(new.place, (d.doc->>'at')::timestamptz);
+        update dedup_tenant t set erased_at = null, erasing = false, kept_archive = false
+        where t.tenant = new.place and dedup_reinstated_1(t.tenant, t.erased_at);
+    end if;
+    if new.kind = 'tenant.erase' and new.detail->>'state' = 'done' and not dedup_reinstated_1(new.place, new.at) then
         -- These receipts name the tenant's keys, and its erasure makes them needless.
         update dedup_decision d set doc = null, written_to = ''
         where d.kind = 'reopen' and split_part(d.doc->>'scope', ':', 1) = new.place and (d.doc->>'at')::timestamptz <= new.at;

@@ -2,7 +2,7 @@
 -- tenant had before that erasure from up to 512 pages of one table. Runs with the
 -- owner's privileges, because the filter's role may not delete ledger rows.
 --
--- Returns the table, or null if no erasure is scheduled.
+-- Returns the table, or null if no erasure is scheduled but those that wait for a legal hold.
 create or replace function dedup_erase_1() returns text
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
@@ -17,7 +17,8 @@ declare
     v_pages bigint;
     v_page  bigint;
 begin
-    select * into v_due from dedup_decision d where d.erase_table is not null order by d.id limit 1 for no key update;
+    select * into v_due from dedup_decision d where d.erase_table is not null and not dedup_held_1(d.doc->>'place')
+    order by d.id limit 1 for no key update;
     if not found then
         return null;
     end if;
@@ -25,6 +26,9 @@ begin
     v_high := (v_due.doc->>'place') || ';';
     v_at := v_due.doc->>'at';
     perform from dedup_scope s where s.scope >= v_low and s.scope < v_high order by s.scope for no key update;
+    if dedup_held_1(v_due.doc->>'place') then -- set during the wait for those locks
+        return 'dedup_scope';
+    end if;
 
     -- The pattern also finds detached partitions and months restored from the archive.
     select c.relname, pg_relation_size(c.oid) / current_setting('block_size')::integer into v_table, v_pages from pg_class c

@@ -6,7 +6,7 @@ language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
 as $$
 begin
-    if exists (select from dedup_tenant t where t.tenant = new.place and t.held) then
+    if dedup_held_1(new.place) then
         raise exception 'the tenant % is on hold', new.place;
     end if;
     if exists (select from dedup_archive_owner o where o.database_id not in ('', dedup_database_1()))

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: e2545737b99cb7aa
+-- functions: c46f683ffc5c36ac
 
 -- `dedup migrate up` installs migrations/current after the last migration, in a transaction of
 -- its own. This column holds the schema version of the program that last did so.

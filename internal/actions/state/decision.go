@@ -11,8 +11,9 @@ import (
 
 // Kinds of decision besides KindReopen, as in dedup_action.
 const (
-	KindActivate = "config.activate"
-	KindErase    = "tenant.erase"
+	KindActivate  = "config.activate"
+	KindErase     = "tenant.erase"
+	KindReinstate = "tenant.reinstate"
 )
 
 // Decision is the receipt of an operator's decision that changes verdicts.
@@ -27,7 +28,7 @@ type Decision struct {
 	Place string          `json:"place,omitempty"` // the fingerprint of an activation; the tenant of an erasure
 	Rules json.RawMessage `json:"rules,omitempty"`
 
-	// The row that a reopen closed.
+	// The row that a reopen closed. A reinstatement takes back the erasures after FirstSeenAt.
 	Scope       string    `json:"scope,omitempty"`
 	Key         string    `json:"key,omitempty"`
 	FirstSeenAt time.Time `json:"firstSeenAt,omitzero"`

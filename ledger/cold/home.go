@@ -1,0 +1,32 @@
+package cold
+
+import (
+	"context"
+	"encoding/json"
+
+	"dedupledger/internal/installation"
+)
+
+// Home describes whose installation the database is, for a caller that reaches it at these addresses.
+func (s ActionStore) Home(ctx context.Context, addresses []string) (*installation.Home, error) {
+	h := new(installation.Home)
+	if err := s.ask(ctx, "reading whose installation this database is", h, `select dedup_home_1(to_jsonb($1::text[]))`, addresses); err != nil {
+		return nil, err
+	}
+	return h, nil
+}
+
+// ClaimHome records the database as the ledger's home.
+func (s ActionStore) ClaimHome(ctx context.Context, c *installation.Claim) error {
+	var done bool
+	doc, err := json.Marshal(c)
+	if err != nil {
+		return err
+	}
+	return s.ask(ctx, "recording the ledger's home", &done, `select true from dedup_claim_home_1($1::text::jsonb)`, string(doc))
+}
+
+// MarkCopy keeps a database that is not the home from taking over later.
+func (s ActionStore) MarkCopy(ctx context.Context, addresses []string) error {
+	return s.run(ctx, "marking the database as a copy", `select dedup_mark_copy_1($1::jsonb)`, addresses)
+}
