@@ -49,7 +49,11 @@ func TestDecisionsKnowWhatWasDelivered(t *testing.T) {
 	o.resent(t, "release", at[2].String())
 	require.Empty(t, o.openItems(t))
 	o.refused(t, "--again", "release", at[1].String())
-	o.feed(t, invoiceIn(2, "10", "78", "10"), invoiceIn(3, "10", "77", "10"))
+	o.f.term(t)
+	o.asOwner(t, `delete from dedup_resend; delete from dedup_journal; delete from dedup_ledger where origin_client = 'release'`) // a restore
+	o.produce(t, in(0, invoiceIn(2, "10", "78", "10"), invoiceIn(3, "10", "77", "10"))...)
+	o.f = o.start(t, 0)
+	o.awaitOutputs(t)
 	require.Equal(t, 5, inClean())
 
 	// One reviewer dismisses what another still sees as open.

@@ -56,3 +56,33 @@ func TestUpgradeKeepsReviewItemsUsable(t *testing.T) {
 	require.Equal(t, third.To, o.resent(t, "release", at[5].String()).To)
 	require.Equal(t, clean, o.cleanValues(t))
 }
+
+// Release 0.3.0 left the items of delivered payloads open, and stored no keys with a release.
+func TestUpgradeKnowsEarlierDeliveries(t *testing.T) {
+	t.Parallel()
+	o := withOperatorTopic(t, newBundle(t, setup{Partitions: 1, Unprepared: true, Flows: deliveredSetup.Flows}))
+	o.grant(t)
+	o.releasedCommand(t, released.V030, []string{"DEDUP_POSTGRES_URL=" + o.db.OwnerURL}, "migrate", "up")
+	o.releasedCommand(t, released.V030, nil, "topics", "ensure", o.raw[0])
+	o.f = o.startReleased(t, released.V030, 0)
+	keyed := o.feed(t, versions("acme:x", "k", "a", "b", "c")...)
+	o.awaitSQL(t, `select bool_and(w_offset = d_offset) from dedup_position`)
+	actDone[client.Reopening](t, o, "reopen", "acme:x", "k")
+	o.feed(t, versions("acme:x", "k", "b")...)
+	at := o.feed(t, invoiceIn(1, "08", "77", "10"), invoiceIn(2, "08", "77", "20"), invoiceIn(2, "09", "77", "20"))
+	o.resent(t, "release", at[2].String())
+	require.Len(t, o.openItems(t), 3)
+
+	o.upgrade(t)
+	o.feed(t, invoiceIn(3, "10", "77", "10"))
+	require.Len(t, o.openItems(t), 3, "the running release would misread a change back")
+	o.f.term(t)
+	o.f = o.start(t, 0)
+	o.awaitSQL(t, `select bool_and(doc ? 'rowKey') from dedup_resend`)
+	o.refused(t, "--again", "release", at[1].String())
+	o.refused(t, "--again", "release", keyed[1].String())
+	back := o.feed(t, invoiceIn(4, "11", "77", "10"))[0]
+	require.ElementsMatch(t, []string{keyed[2].String(), back.String()}, o.openItems(t))
+	o.resent(t, "release", keyed[2].String(), back.String())
+	require.Len(t, o.committed(t, o.clean[0]), 6)
+}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -31,6 +32,7 @@ import (
 // Store is PostgreSQL. cold.ActionStore documents the methods.
 type Store interface {
 	ledger.Recorder
+	Server(ctx context.Context) (string, error)
 	Erasures(ctx context.Context) (state.Erasures, error)
 	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
 	Snapshot(ctx context.Context, q state.Query) (*state.Snapshot, error)
@@ -77,6 +79,8 @@ type Service struct {
 	records *records.Reader
 	queued  chan struct{} // wakes this process's worker
 	scans   chan struct{} // limits the topic scans of API requests
+
+	restoredOn atomic.Pointer[string] // the PostgreSQL server for which Restore has succeeded
 }
 
 // kafkaTimeout limits one exchange with Kafka.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -23,6 +24,9 @@ type receipt struct {
 
 // receiptBatch is the number of receipts per statement.
 const receiptBatch = 500
+
+// restoreSlice is how long one call of Restore works. The next goes on from there.
+const restoreSlice = 5 * time.Second
 
 // record encodes a receipt. Compaction keeps the last one of each action.
 func (s *Service) record(r receipt) (*kgo.Record, error) {
@@ -74,6 +78,22 @@ func (s *Service) current(ctx context.Context, q state.Query) (*state.Snapshot, 
 		}
 	}
 	return snap, nil
+}
+
+// Restore copies the receipts that the current PostgreSQL server lacks. The filter waits for
+// that, or a resend of a released payload could pass after a restore.
+func (s *Service) Restore(ctx context.Context) error {
+	server, err := s.cfg.Store.Server(ctx)
+	if known := s.restoredOn.Load(); err != nil || known != nil && *known == server {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, restoreSlice)
+	defer cancel()
+	if _, err := s.current(ctx, state.Query{}); err != nil && !isRefused(err) { // without the topic or its ACLs, nothing was sent
+		return fmt.Errorf("reading the receipts of releases: %w", err)
+	}
+	s.restoredOn.Store(&server)
+	return nil
 }
 
 // copyReceipts returns errStop if the applied offset changed meanwhile.

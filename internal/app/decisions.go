@@ -43,9 +43,12 @@ func (a *app) openJournal(ctx context.Context) (err error) {
 	return nil
 }
 
-// Prepare repeats lost decisions and switches to the key rules that are active then.
+// Prepare repeats lost decisions and releases, and switches to the key rules that are active then.
 func (a *app) Prepare(ctx context.Context) error {
 	if err := a.journal.Restore(ctx); err != nil {
+		return err
+	}
+	if err := a.actions.Restore(ctx); err != nil {
 		return err
 	}
 	a.journal.Flush(ctx)

@@ -30,7 +30,8 @@ begin
                                                         and d.payload_sha256 = decode(p_doc->>'sha256', 'hex')) as made
                   from dedup_ledger d where d.h = dedup_digest_1(v_scope, k.key) and d.scope = v_scope and d.key = k.key) x;
     if v_made is not null or v_other is not true or exists (
-        select from dedup_decision d where d.kind = 'tenant.erase' and d.doc->>'place' = split_part(v_scope, ':', 1) and (d.doc->>'at')::timestamptz > p_at)
+        select from dedup_decision d where d.kind = 'tenant.erase' and d.doc->>'place' = split_part(v_scope, ':', 1) and (d.doc->>'at')::timestamptz > p_at
+          and not dedup_reinstated_1(d.doc->>'place', (d.doc->>'at')::timestamptz))
     then
         return v_made;
     end if;
