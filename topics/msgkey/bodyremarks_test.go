@@ -65,7 +65,7 @@ func TestRepairOfAnEnvelopeChangesTheBodyHash(t *testing.T) {
 			{"9930:de2", "9930:de3"}, {">0088:1<", ">0088:3<"}, {">0088:1<", ">9930:de2<", "9930:de2", "0088:1"}, {"9930:de2", ""}, {"iso6523-actorid-upis", "GLN"},
 			{">urn:i<", ">urn:o<"}, {">2.1<", ">2.0<"}, {">Invoice<", ">Order<"}, {"##urn:c", "##urn:d"}, {"Identifier>urn:p", "Identifier>urn:q"},
 			{"busdox-docid-qns", "busdox"}, {"2026-11-02T09:30:00Z", "02.11.2026"}, {">1.0<", ">2.0<"}, {"COUNTRY_C1", "BRANCH"},
-			{">i-1<", "><"}, {"<Standard>urn:i</Standard>", ""},
+			{">i-1<", "><"}, {">DE<", "><"}, {"</BusinessScope>", "<Scope><Type>MLS_TO</Type></Scope></BusinessScope>"}, {"<Standard>urn:i</Standard>", ""},
 		},
 		"Content-Type: text/csv; charset=iso-8859-2\r\n\r\n\xA3": {{"8859-2", "8859-1"}},
 	} {

@@ -101,6 +101,7 @@ type sbdhCheck struct {
 
 	present bool
 	peppol  bool   // whose values are mandatory
+	country bool   // is stated
 	leaf    bool   // no element has ended since the last one opened
 	scope   string // Type of the open Scope
 	stated  [len(sbdhRepeated)]string
@@ -180,6 +181,9 @@ func (c *sbdhCheck) headerValue(parent, name string, value []byte) {
 	if parent == "Scope" {
 		if name == "Type" {
 			c.scope = string(head(value, 4*maxCode))
+			if c.scope != "DOCUMENTID" && c.scope != "PROCESSID" && c.scope != "COUNTRY_C1" {
+				c.add("Scope", 0, value)
+			}
 			return
 		}
 		parent = c.scope
@@ -188,6 +192,8 @@ func (c *sbdhCheck) headerValue(parent, name string, value []byte) {
 	switch i := slices.Index(sbdhRepeated[:], path); {
 	case i >= 0 && c.stated[i] == "":
 		c.stated[i] = string(value)
+	case path == "COUNTRY_C1/InstanceIdentifier": // only Peppol's statistics read it
+		c.country = len(value) == len("DE")
 	case name == "CreationDateAndTime":
 		c.unless(datePattern(string(head(value, len("CCYY-MM-DDThh:mm:ss"))), "dddd-dd-ddTdd:dd:dd"), "time", 0)
 	case len(value) == 0 && c.peppol, len(value) > 0 && !describesTransmission(parent, name, string(value)):
@@ -205,7 +211,7 @@ func describesTransmission(parent, name, value string) bool {
 	case "PROCESSID":
 		return value == "cenbii-procid-ubl"
 	}
-	return parent == "ContactInformation" || parent == "COUNTRY_C1" // for Peppol's statistics
+	return parent == "ContactInformation"
 }
 
 func (c *sbdhCheck) finish() remarks {
@@ -229,5 +235,6 @@ func (c *sbdhCheck) finish() remarks {
 			c.add(sbdhRepeated[i], 0, []byte(stated))
 		}
 	}
+	c.unless(c.country || !c.peppol, "COUNTRY_C1", 0)
 	return c.remarks
 }
