@@ -69,7 +69,11 @@ func compare(original, resent *Document) Result {
 	r := truncate(rows).
 		noting(original.packed || resent.packed, "Only the documents inside are compared, not PDF pages, signatures or compression.").
 		noting(unwrapped, "Only the documents inside the envelopes are compared.")
-	if r.compareFields(original.inner, resent.inner); r.ChangeCount == 0 && r.finding == "" {
+	r.compareFields(original.inner, resent.inner)
+	if original.supplements != resent.supplements {
+		r.finding = strings.TrimSpace("The PDF's pages or attachments differ, and may show another bank account" + advice + " " + r.finding)
+	}
+	if r.ChangeCount == 0 && r.finding == "" {
 		r.finding = sameFields(original, resent, linesDiffer)
 	}
 	return r.noting(r.finding != "", r.finding)
@@ -116,6 +120,8 @@ func sameFields(original, resent *Document, linesDiffer bool) string {
 		return "The payloads differ only in their schema or encoding."
 	case original.content == resent.content:
 		return "The payloads differ only in their containers."
+	case original.body != resent.body && (linesDiffer || original.envelopes+resent.envelopes != ""):
+		return "No field has changed: only the envelope or the formatting differs. If the first copy was rejected, this may be its repair."
 	case linesDiffer || original.envelopes+resent.envelopes != "":
 		return "No field has changed: only the envelope or the formatting differs."
 	case original.packed || resent.packed:

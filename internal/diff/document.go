@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 
 	"dedupledger/internal/container"
+	"dedupledger/topics/msgkey"
 )
 
 // Avro returns the JSON form of a payload, or nil if that is not Avro with a known schema.
@@ -21,6 +22,9 @@ type Document struct {
 	avro, packed bool
 	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
 	payload, decoded, content [sha256.Size]byte
+	// The hash of the mode body, and the digest of a PDF's attachments and pages, which count for it.
+	body        [sha256.Size]byte
+	supplements string
 }
 
 // Open decodes and unpacks a payload.
@@ -31,13 +35,16 @@ func (a Avro) Open(payload []byte) *Document {
 			decoded, d.avro = text, true
 		}
 	}
-	content := decoded
-	switch opened := container.Open(decoded); {
+	content, m := decoded, &msgkey.Message{Value: decoded}
+	switch opened := container.Unpack(m); {
 	case opened.Code != "":
 		d.why = "is binary, a container without a readable document (" + string(opened.Code) + ")"
 		return d
 	case opened.Content != nil:
 		content, d.packed = opened.Content, true
+	}
+	if d.supplements = string(m.Supplements); m.Enclosed != nil {
+		d.supplements += string(m.Enclosed.Supplements)
 	}
 	d.text, d.why = readable(content)
 	d.inner = d.text
@@ -51,6 +58,8 @@ func (a Avro) Open(payload []byte) *Document {
 	}
 	if d.why == "" {
 		d.payload, d.decoded, d.content = sha256.Sum256(payload), sha256.Sum256(decoded), sha256.Sum256(content)
+		body, _ := msgkey.NewMode(msgkey.HashBody) // a known name
+		d.body, _ = body.Canonical(m)
 	}
 	return d
 }
