@@ -15,6 +15,7 @@
 //	assign.go     applying that rule to assigned partitions
 //	fencing.go    keeping stale sessions from writing
 //	recovery.go   restoring lost ledger rows from the output topics
+//	stale.go      holding a scope back until its partitions have recovered
 //	cachecheck.go detecting lost rows with the cache (ARCHITECTURE §9)
 //	failure.go    retries and their log lines
 //

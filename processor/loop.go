@@ -73,6 +73,7 @@ type session struct {
 	inSyncRetry time.Time // earliest retry of markInSync
 	preparedAt  int64     // Processor.serverChanges when the ledger was last prepared
 	stalls      stalls
+	stale       staleSet
 }
 
 // run loops until stop ends or an error requires a new session. work outlives stop
@@ -122,6 +123,7 @@ func (s *session) turn(stop, work context.Context) error {
 	s.verifyBlocked(work)
 	s.saveBlocked(work)
 	s.markInSync(work)
+	s.awaitStale(work)
 	if starting { // in a backlog, the next turn is seconds away
 		s.state.note(s.parts, s.joined)
 	}
@@ -264,6 +266,9 @@ func (s *session) judge(owned context.Context, b *batch) error {
 	if s.ahead != nil {
 		s.decodeInBackground(owned, s.ahead)
 	}
+	if err := s.checkStale(owned, b); err != nil {
+		return err
+	}
 	cached := s.startLookup(owned, b)
 	defer cached()
 	if err := s.checkAliases(owned, b, cached); err != nil {
@@ -305,7 +310,7 @@ func (s *session) noteRegistered(b *batch) {
 
 func (s *session) anyPending() bool {
 	for _, p := range s.parts {
-		if p.phase == pending {
+		if p.phase == pending || p.phase == running && p.wait != nil {
 			return true
 		}
 	}

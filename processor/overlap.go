@@ -68,7 +68,7 @@ func (s *session) turnIsDue() bool {
 		if p.phase == pending {
 			return true
 		}
-		if p.phase != running || p.inSyncOn == "" {
+		if p.phase != running || p.inSyncOn == "" || p.wait != nil {
 			limit = overlapWaiting
 		}
 	}

@@ -80,6 +80,7 @@ type part struct {
 	backlog bool  // that fetch ended before logEnd
 
 	awaits []ledger.Origin // lost records of other partitions that the next batch repeats
+	wait   *recoveryWait   // set while stale partitions keep it from being fetched
 
 	probed *probe // whether a partition without a row has outputs; nil until that is known
 

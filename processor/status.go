@@ -17,7 +17,7 @@ type Status struct {
 	Joining    int                // sessions that await their first assignment
 	Running    []string           // raw partitions consumed, as topic/partition
 	Waiting    []string           // pending or recovering
-	Stuck      []BlockedPartition // those in Waiting that await an overdue transaction
+	Stuck      []BlockedPartition // those that await an overdue transaction or the recovery of others
 	Held       []BlockedPartition // blocked partitions
 	Strangers  []string           // raw partitions that members other than filters have, described
 	Blocked    time.Duration      // how long PostgreSQL has been unavailable or denying access, or 0
@@ -216,6 +216,9 @@ func (st *sessionState) addTo(out *Status, now time.Time) {
 		switch p.phase {
 		case running:
 			out.Running = append(out.Running, p.name)
+			if p.reason == waitsRecovery {
+				out.Stuck = append(out.Stuck, BlockedPartition{p.name, p.reason, p.why})
+			}
 		case blocked:
 			out.Held = append(out.Held, BlockedPartition{p.name, p.reason, p.why})
 		case pending, recovering:

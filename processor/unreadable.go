@@ -80,5 +80,8 @@ func (p *part) seen() (ph phase, reason, why string) {
 	if p.phase == pending && p.lockedScope != "" {
 		return running, "", "" // one tenant's lock must not take the API out of service
 	}
+	if p.phase == running && p.wait != nil && p.wait.why != "" {
+		return running, waitsRecovery, p.wait.why // likewise
+	}
 	return p.phase, p.reason, p.why
 }

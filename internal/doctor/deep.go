@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -46,14 +47,16 @@ type Beginner interface {
 }
 
 // The scan pages by ctid, because no key orders all rows. Each row is checked for a
-// later row of the same key that starts before it ends. Two overlaps are legal: a row
-// closed by recovery with the true first row, and an ended row with a later import,
-// since each system accepted the message once. An alias row is always in the same
-// month as its primary row, which may be closed but is never dropped before it.
-const deepSQL = `
+// later row of the same key that starts before it ends. Two overlaps are legal: an ended
+// row with a later import, since each system accepted the message once, and a row that a
+// recovery closed before its record reached clean. That record is still uncommitted, lies in
+// a gap, or has the event of a duplicate. An alias row is always in the same month as its
+// primary row, which may be closed but is never dropped before it.
+func deepSQL() string {
+	return `
 with page as (
 	select l.ctid, l.tableoid, l.h, l.scope, l.key, l.first_seen_at, least(l.closed_at, l.expires_at) as ends,
-		l.closed_by is not distinct from 'learned' as gave_way, l.origin_gate,
+		l.closed_by, l.origin_gate,
 		l.alias_of, l.origin_topic, l.origin_partition, l.origin_epoch, l.origin_offset
 	from dedup_ledger l
 	where l.first_seen_at >= $1 and l.first_seen_at < $2 and l.ctid >= $3::text::tid and l.ctid < $4::text::tid
@@ -66,12 +69,12 @@ with page as (
 		select o.first_seen_at from dedup_ledger o
 		where o.h = p.h and o.scope = p.scope and o.key = p.key
 		  and o.first_seen_at >= p.first_seen_at and o.first_seen_at < p.ends
-		  and least(o.closed_at, o.expires_at) > o.first_seen_at and o.closed_by is distinct from 'learned'
+		  and least(o.closed_at, o.expires_at) > o.first_seen_at and (o.closed_by is distinct from 'learned' or ` + strings.ReplaceAll(deliveredSQL, "ROW", "o") + `)
 		  and (o.first_seen_at > p.first_seen_at or o.ctid > p.ctid)
 		  and not (o.origin_gate = 3 and p.origin_gate <> 3 and p.ends <= clock_timestamp())
 		order by o.first_seen_at limit 1
 	) o on true
-	where not p.gave_way
+	where p.closed_by is distinct from 'learned' or ` + strings.ReplaceAll(deliveredSQL, "ROW", "p") + `
 ), alone as (
 	select p.scope, p.key, p.first_seen_at from page p
 	where p.alias_of is not null and not exists (
@@ -89,6 +92,24 @@ union all select 5, (select count(*) from alone), '', '', null, null
 union all (select 3, 0, scope, key, first_seen_at, null from digests limit $5)
 union all (select 4, 0, scope, key, first_seen_at, second from twice limit $5)
 union all (select 6, 0, scope, key, first_seen_at, null from alone limit $5)`
+}
+
+// deliveredSQL is true if the sender of ROW, which a recovery closed, got NEW: an API caller, or
+// a record whose output was committed.
+const deliveredSQL = `(ROW.origin_gate = 2 or exists (
+		select from dedup_position w
+		where w.topic_id = ROW.origin_topic and w.partition = ROW.origin_partition
+		  and (ROW.origin_epoch, ROW.origin_offset) < (w.w_epoch, w.w_offset)
+		  and not exists (
+			select from dedup_gap g
+			where g.topic_id = w.topic_id and g.partition = w.partition
+			  and (g.from_epoch, g.from_offset) <= (ROW.origin_epoch, ROW.origin_offset)
+			  and (ROW.origin_epoch, ROW.origin_offset) < (g.to_epoch, g.to_offset))
+		  and not exists (
+			select from dedup_sighting s
+			where s.scope = ROW.scope and s.key = coalesce(ROW.alias_of, ROW.key)
+			  and (s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset)
+			    = (ROW.origin_topic, ROW.origin_partition, ROW.origin_epoch, ROW.origin_offset))))`
 
 const deepMonthsSQL = `
 select i.inhrelid::regclass::text, pg_relation_size(i.inhrelid) / current_setting('block_size')::bigint
@@ -167,7 +188,7 @@ func (d *Deep) month(ctx context.Context, q Beginner, m *deepMonth, p *progress)
 		if page+deepPages >= m.pages {
 			end = "(4294967294,0)" // it may have grown since it was measured
 		}
-		rows, err := tx.Query(ctx, deepSQL, m.from, m.to, fmt.Sprintf("(%d,0)", page), end, deepShown)
+		rows, err := tx.Query(ctx, deepSQL(), m.from, m.to, fmt.Sprintf("(%d,0)", page), end, deepShown)
 		if err != nil {
 			return err
 		}

@@ -23,34 +23,56 @@ func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 	return server, nil
 }
 
-// As in dedup_behind_1, nobody recovers a retired or recreated topic.
-const syncedSQL = `
-with this as materialized (select dedup_server_1() as server)
-select this.server, p.topic_id, p.partition, p.known_by is not distinct from this.server or p.retired_at is not null
+// As in dedup_behind_1, nobody recovers a retired or recreated topic. An empty table gives one
+// row without a position.
+const inSyncSQL = `
+with this (server) as materialized (` + serverSQL + `)
+select this.server, p.topic_id, coalesce(p.partition, 0), p.known_by is not distinct from this.server or p.retired_at is not null
        or exists (select from dedup_position q
                   where q.topic = p.topic and q.partition = p.partition and q.topic_id <> p.topic_id and q.updated_at > p.updated_at)
-from this, dedup_position p`
+from this left join dedup_position p on true`
+
+// PositionsInSync returns the server ID, and for each position whether it is in sync with Kafka
+// on that server.
+func (l *Ledger) PositionsInSync(ctx context.Context) (server string, inSync map[ledger.Partition]bool, err error) {
+	var topic *uuid.UUID
+	var partition int32
+	var is bool
+	inSync = map[ledger.Partition]bool{}
+	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
+		rows, _ := conn.Query(sent, inSyncSQL) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&server, &topic, &partition, &is}, func() error {
+			if topic != nil {
+				inSync[ledger.Partition{Topic: ledger.TopicID(*topic), Partition: partition}] = is
+			}
+			return nil
+		})
+		return err
+	})
+	if err == nil && server == "" {
+		err = pgx.ErrNoRows
+	}
+	if err != nil {
+		return "", nil, l.failed(ctx, "listing the positions in sync", err)
+	}
+	return server, inSync, nil
+}
 
 // SyncedPartitions lists the partitions that have a position. server is the server's ID if all
 // are in sync with Kafka, and otherwise "".
 //
-// Deprecated: The filter does not need the list. Use [Ledger.Server] for the ID.
+// Deprecated: Use [Ledger.PositionsInSync].
 func (l *Ledger) SyncedPartitions(ctx context.Context) (server string, all []ledger.Partition, err error) {
-	var topic uuid.UUID
-	var partition int32
-	var synced, stale bool
-	rows, _ := l.pool.Query(ctx, syncedSQL) // ForEachRow returns the error
-	_, err = pgx.ForEachRow(rows, []any{&server, &topic, &partition, &synced}, func() error {
-		all, stale = append(all, ledger.Partition{Topic: ledger.TopicID(topic), Partition: partition}), stale || !synced
-		return nil
-	})
-	if err != nil {
-		return "", nil, classify("listing the positions in sync", err)
+	server, inSync, err := l.PositionsInSync(ctx)
+	for id, is := range inSync {
+		if all = append(all, id); !is {
+			server = ""
+		}
 	}
-	if stale {
-		return "", all, nil
+	if len(all) == 0 {
+		server = ""
 	}
-	return server, all, nil
+	return server, all, err
 }
 
 // Fenced like flushSQL.

@@ -1,0 +1,91 @@
+//go:build long
+
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Each of two processes has lost keys whose resends the other one holds.
+func TestProcessesRecoverForEachOther(t *testing.T) {
+	t.Parallel()
+	const partitions, each = 4, 150
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: partitions})
+	first, second := b.start(t, 0, withoutRedis()...), b.start(t, 1, withoutRedis()...)
+	backup := b.copyData(t, pg)
+	send := func(shift int) {
+		for p := range partitions {
+			b.produce(t, in((p+shift)%partitions, distinctOrders(string(rune('a'+p)), each)...)...)
+		}
+	}
+	send(0)
+	b.awaitDrained(t)
+	first.term(t)
+	second.term(t)
+	b.putBack(t, pg, backup)
+	send(1)
+	b.launch(t, 0, withoutRedis()...)
+	b.launch(t, 1, withoutRedis()...)
+	b.awaitDrained(t)
+	b.requireClean(t, partitions*each)
+}
+
+// The filter keeps running, and partition 1 has lost nothing, so its fencing token stays valid.
+func TestRunningFilterWaitsForRecoveryWithoutRedis(t *testing.T) {
+	t.Parallel()
+	for name, flows := range map[string]string{
+		"one key": "", "aliases": `- {match: "acme:edifact", extractors: [header], aliases: [edifact]}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Flows: flows})
+			orders := func(primary string) []message {
+				all := distinctOrders("a", 50)
+				for i := 0; flows != "" && i < len(all); i++ {
+					all[i] = withHeader(all[i], "dedup-key", append([]byte(primary), byte('A'+i/10), byte('0'+i%10)))
+				}
+				return all
+			}
+			f := b.start(t, 0, withoutRedis()...)
+			backup := b.copyData(t, pg)
+			b.produce(t, orders("first")...)
+			b.awaitDrained(t)
+			end := b.openTransaction(t, b.duplicates, 0)
+			b.putBack(t, pg, backup)
+			b.produce(t, in(1, orders("second")...)...)
+			b.awaitWaitOrClean(t, f, 50)
+			end(kgo.TryAbort)
+			b.awaitDrained(t)
+			b.requireClean(t, 50)
+			require.Contains(t, b.try(t, withoutRedis(), "doctor", "--deep").stdout, "no key was accepted twice")
+		})
+	}
+}
+
+// With its marks forged, partition 0 does not look stale, and the resends pass.
+func TestDoctorFindsKeysThatRecoveryFoundDelivered(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	f := b.start(t, 0, withoutRedis()...)
+	backup := b.copyData(t, pg)
+	b.produce(t, distinctOrders("a", 12)...)
+	b.awaitDrained(t)
+	f.term(t)
+	b.putBack(t, pg, backup)
+	b.asOwner(t, `create function forge() returns trigger language plpgsql as $$ begin new.known_by := public.dedup_server_1(); return new; end $$;
+		create trigger forge before update on dedup_position for each row execute function forge();
+		update dedup_position set seq = seq`)
+	end := b.openTransaction(t, b.duplicates, 0)
+	b.produce(t, in(1, distinctOrders("a", 12)...)...)
+	b.launch(t, 0, withoutRedis()...)
+	b.awaitSQL(t, `select w_offset = 12 from dedup_position where partition = 1`)
+	end(kgo.TryAbort)
+	b.awaitDrained(t)
+	b.requireClean(t, 24)
+	said := b.try(t, withoutRedis(), "doctor", "--deep")
+	require.Equal(t, 1, said.code)
+	require.Contains(t, said.stdout, "and 2 more that were accepted twice")
+}

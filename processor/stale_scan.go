@@ -1,0 +1,180 @@
+package processor
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// Where records name their scope, a stale partition may feed any. If it does not recover soon, the
+// session reads the scopes of its doubtful records from the raw topic, so that all others go on.
+
+const (
+	// stalePatience is how long a stale partition may make no progress before it is scanned.
+	stalePatience = 10 * time.Second
+	// maxScannedScopes bounds memory. With more, the partition may feed any scope.
+	maxScannedScopes = 10_000
+)
+
+type scopesFound map[topics.Scope]bool
+
+// scopeScan runs on its own goroutine, which owns fed and err until it closes done.
+type scopeScan struct {
+	cancel func()
+	done   chan struct{}
+	fed    map[string]scopesFound // by tenant; nil if unknown, empty if nothing was lost
+	err    error
+}
+
+// narrowStale follows the progress of the stale partitions, and scans those that make none.
+func (s *session) narrowStale(ctx context.Context) error {
+	if len(s.stale.parts) == 0 {
+		return nil
+	}
+	all, err := s.listPositions(ctx)
+	if err != nil {
+		return err
+	}
+	var due []*stalePartition
+	room := maxRecoveries // each scan needs a client too
+	for id, sp := range s.stale.parts {
+		sp.follow(all[id], s.parts[sp.topicPartition])
+		s.takeScan(sp)
+		stalled := sp.held != "" || time.Since(sp.moved) >= stalePatience
+		switch {
+		case sp.scan != nil:
+			room--
+		case sp.fed != nil && len(sp.fed) == 0:
+			delete(s.stale.parts, id)
+		case stalled && sp.row != nil && sp.row.Group != s.cfg.Group: // its topic may be on another cluster
+			s.log.Warn("a partition of another group is not recovered; if PostgreSQL lost its records, their resends can be NEW. "+
+				"If the topic is no longer consumed, run dedup topics retire", "topic", sp.topic, "partition", sp.partition, "group", sp.row.Group)
+			delete(s.stale.parts, id)
+		case stalled && !sp.scanned && time.Now().After(sp.rescan):
+			due = append(due, sp)
+		}
+	}
+	for _, sp := range due[:min(len(due), room)] {
+		s.startScan(sp)
+	}
+	return nil
+}
+
+// follow takes the partition's state from its row, and from the session if it owns the partition.
+func (sp *stalePartition) follow(row *ledger.PartitionState, own *part) {
+	sp.held = ""
+	if row != nil {
+		if sp.row != nil && sp.row.D != row.D {
+			sp.moved = time.Now()
+		}
+		sp.row, sp.held = &row.PositionRow, row.Held
+	}
+	if own != nil && own.phase == blocked {
+		sp.held = own.reason
+	}
+}
+
+func (s *session) startScan(sp *stalePartition) {
+	ctx, cancel := context.WithCancel(s.backgroundCtx)
+	scan, copied := &scopeScan{cancel: cancel, done: make(chan struct{})}, *sp
+	sp.scan = scan
+	s.background.Go(func() {
+		defer close(scan.done)
+		defer cancel()
+		scan.fed, scan.err = s.scanScopes(ctx, &copied)
+	})
+}
+
+// takeScan applies the result of a finished scan.
+func (s *session) takeScan(sp *stalePartition) {
+	if sp.scan == nil {
+		return
+	}
+	select {
+	case <-sp.scan.done:
+	default:
+		return
+	}
+	if err := sp.scan.err; err != nil {
+		s.log.Debug("reading the scopes of a stale partition failed", "topic", sp.topic, "partition", sp.partition, "error", err)
+	}
+	sp.fed, sp.scanned, sp.rescan, sp.scan = sp.scan.fed, sp.scan.err == nil, time.Now().Add(stalePatience), nil
+}
+
+// scanScopes returns the scopes of the records that PostgreSQL may lack, or nil if retention has
+// deleted some of those records.
+func (s *session) scanScopes(ctx context.Context, sp *stalePartition) (map[string]scopesFound, error) {
+	p := &part{topicPartition: sp.topicPartition, id: sp.id}
+	offsets, err := s.groupOffsets(ctx, []*part{p})
+	if err != nil {
+		return nil, err
+	}
+	g, stable := offsets[p]
+	if !stable {
+		return nil, errors.New("a transaction is open on its offset")
+	}
+	b, err := s.rawBounds(ctx, []*part{p})
+	if err != nil {
+		return nil, err
+	}
+	logStart, logEnd, err := b.of(p)
+	if err != nil {
+		return nil, err
+	}
+	from, to := sp.doubtful(g, logEnd.Offset)
+	switch {
+	case from >= to:
+		return map[string]scopesFound{}, nil
+	case from < logStart.Offset, to > logEnd.Offset, sp.route.Fixed():
+		return nil, nil //nolint:nilnil // the route is all that is known
+	}
+	return s.readScopes(ctx, sp, from, to)
+}
+
+// doubtful returns the offsets of the records that may be in clean and not in PostgreSQL. Unless
+// the partition is blocked, its owner may yet commit a batch that the former server registered.
+func (sp *stalePartition) doubtful(g groupOffset, logEnd int64) (from, to int64) {
+	exact := g.ours && sp.held != ""
+	switch {
+	case sp.row == nil && !g.ours, exact && decideStart(g, sp.row).kind == startAt:
+		return 0, 0
+	case sp.row != nil:
+		from = sp.row.W.Offset
+	}
+	if exact {
+		return from, g.at.Offset
+	}
+	return from, logEnd
+}
+
+func (s *session) readScopes(ctx context.Context, sp *stalePartition, from, to int64) (map[string]scopesFound, error) {
+	r, err := s.proc.openRanges(sp.span(from, to))
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	fed, count, d := map[string]scopesFound{}, 0, decoder{input: s.cfg.Input}
+	for !r.Done() {
+		records, err := r.Poll(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, rec := range records {
+			scope, err := d.scope(rec, &sp.route)
+			if err != nil || fed[scope.Tenant][scope.Scope] { // a record without a scope has no key
+				continue
+			}
+			if count++; count > maxScannedScopes {
+				return nil, nil //nolint:nilnil // too many to keep
+			}
+			if fed[scope.Tenant] == nil {
+				fed[scope.Tenant] = scopesFound{}
+			}
+			fed[scope.Tenant][scope.Scope] = true
+		}
+	}
+	return fed, nil
+}
