@@ -14,6 +14,9 @@ var (
 	ErrUnavailable = errors.New("ledger: unavailable")
 	// ErrLocked means that a lock was not granted within Chunk.LockWait. Nothing was written.
 	ErrLocked = errors.New("ledger: a lock is held by another transaction")
+	// ErrTimedOut accompanies ErrUnavailable if PostgreSQL cancelled the statement, normally at
+	// its statement_timeout. Nothing was written, and a smaller statement may succeed.
+	ErrTimedOut = errors.New("the statement took too long")
 	// ErrNotWritten accompanies ErrUnavailable if the statement was never sent or was rolled back.
 	ErrNotWritten = errors.New("nothing was written")
 	// ErrRejected is a data error (SQLSTATE class 22, 23502, 23514). Bisect the chunk to find the record.

@@ -17,6 +17,7 @@
 //	recovery.go   restoring lost ledger rows from the output topics
 //	stale.go      holding a scope back until its partitions have recovered
 //	cachecheck.go detecting lost rows with the cache (ARCHITECTURE §9)
+//	timeout.go    smaller statements after one has timed out
 //	failure.go    retries and their log lines
 //
 // The package imports no database driver. It reaches the ledger through the

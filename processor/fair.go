@@ -64,7 +64,7 @@ func (q *buffer) take(f *fetched, limits batchLimits, narrow *narrowing) {
 	var rest []fetchedRun
 	for _, run := range q.runs {
 		w, n := run.topicPartition, len(run.records)
-		if room := min(each-taken[w], left); room <= 0 || weights[w] == 0 {
+		if room := min(narrow.paces.limit(w, each)-taken[w], left); room <= 0 || weights[w] == 0 {
 			n = 0
 		} else if weight := limits.weight(run); weight > room {
 			n = max(1, n*room/weight)

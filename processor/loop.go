@@ -294,7 +294,7 @@ func (s *session) notRegistered(stop context.Context, err error) error {
 	if errors.Is(err, context.Canceled) {
 		return nil // revoked meanwhile: its new owner reads it
 	}
-	if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) || errors.Is(err, errAwaitsSchema) {
+	if errors.Is(err, errAwaitsRecovery) || errors.Is(err, errScopeLocked) || errors.Is(err, errAwaitsSchema) || errors.Is(err, errTimedOut) {
 		return nil
 	}
 	s.afterFailure(stop, "registering a batch", err)

@@ -16,6 +16,8 @@ type narrowing struct {
 	suspects map[topicPartition]suspect
 	// rejectedAt is when a broker last rejected a batch; zero once caught up.
 	rejectedAt time.Time
+	// paces narrow batches for another reason; see timeout.go.
+	paces paces
 }
 
 // suspect is a partition that had records in a rejected batch.

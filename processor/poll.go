@@ -27,7 +27,8 @@ func (s *session) poll(stop context.Context) (*batch, error) {
 // fetch returns the records of the next batch.
 func (s *session) fetch(stop context.Context, maxBytes int64, idle, batchWait time.Duration) *fetched {
 	limits := batchSize(s.cfg.BatchRecords, s.cfg.Sessions, time.Since(s.live))
-	if s.kafka.behind || len(s.narrow.suspects) > 0 {
+	limits.each = s.locked.fill(limits)
+	if s.narrow.paces.active() || s.kafka.behind || len(s.narrow.suspects) > 0 {
 		return s.kafka.pollFairly(stop, limits, &s.narrow, maxBytes, idle, batchWait)
 	}
 	return s.kafka.poll(stop, limits.total, maxBytes, idle, batchWait)

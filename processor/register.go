@@ -32,6 +32,7 @@ func (s *session) register(ctx context.Context, b *batch) error {
 			return err
 		}
 		to := from + chunkSize(s.cfg.ChunkRecords, b.regs[from:])
+		to = from + s.narrow.paces.chunk(b.items[from:to])
 		to = from + beforeTakeover(b.regs[from:to])
 		if err := s.registerChunk(ctx, b, from, to); err != nil {
 			return err
@@ -52,6 +53,9 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	a, err := s.sendUnlessLocked(ctx, b, c)
 	switch {
 	case err == nil:
+		s.narrow.paces.registered(parts[0].topicPartition, len(items), s.locked.took)
+	case errors.Is(err, ledger.ErrTimedOut):
+		return s.timedOut(c, items, s.locked.took)
 	case !errors.Is(err, ledger.ErrRejected):
 		return err
 	case len(items) > 1:

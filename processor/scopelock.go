@@ -14,6 +14,8 @@ const (
 	// How long a locked scope may delay a whole batch; see lockWaitAfter.
 	minLockWait = 500 * time.Millisecond
 	maxLockWait = 8 * time.Second
+	// After so many waits, a busy scope delays the session's other scopes no longer.
+	maxLockTries = 6
 
 	lockRecheck = 250 * time.Millisecond
 	lockRetry   = time.Minute // a waiting partition is retried, and logged, this often
@@ -49,29 +51,56 @@ func lockWaitAfter(took time.Duration) time.Duration {
 	return wait
 }
 
-// sendUnlessLocked registers a chunk of b. If one of its scopes stays locked, it
-// pauses the partitions that need the scope and returns errScopeLocked.
+// fill returns the limit for one partition's records in a batch. Where commits are slow, a turn
+// with the scope lock costs the same for a few records as for many. A session with one partition
+// then fills its statement too, or more filters would register less than one.
+func (l *lockedScopes) fill(limits batchLimits) int {
+	if l.took < minLockWait {
+		return limits.each
+	}
+	return limits.total
+}
+
+// sendUnlessLocked registers a chunk of b. A scope whose lock changes hands is only busy, and the
+// chunk queues again: dropping the batch would cost several more commits. If one transaction keeps
+// the lock from one wait through the next, the partitions that need the scope are paused and the
+// error is errScopeLocked.
 func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
 	locks, ok := s.cfg.Ledger.Positions.(ScopeLocks)
 	if !ok {
-		return s.cfg.Ledger.Registrar.Register(ctx, c)
+		return s.send(ctx, c)
 	}
 	if s.pauseLocked(b) {
 		return nil, errScopeLocked
 	}
 	c.LockWait = lockWaitAfter(s.locked.took)
+	var before map[string]string
+	for try := 1; ; try++ {
+		a, err := s.send(ctx, c)
+		if !errors.Is(err, ledger.ErrLocked) {
+			return a, err
+		}
+		holders, err := locks.LockedScopes(ctx, ledgerScopes(c))
+		if err != nil || len(holders) == 0 {
+			c.LockWait = 0 // the lock is gone, or is not a scope's
+			return s.send(ctx, c)
+		}
+		stuck := maps.Clone(holders)
+		maps.DeleteFunc(stuck, func(scope, holder string) bool { return before[scope] != holder && try < maxLockTries })
+		if len(stuck) > 0 {
+			maps.Copy(stuck, s.locked.holders)
+			s.locked.holders, s.locked.checked = stuck, time.Now()
+			s.pauseLocked(b)
+			return nil, errScopeLocked
+		}
+		before, c.LockWait = holders, min(2*c.LockWait, maxLockWait)
+	}
+}
+
+// send runs one statement and notes how long it took.
+func (s *session) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
+	s.state.moved()
 	defer func(began time.Time) { s.locked.took = time.Since(began) }(time.Now())
-	a, err := s.cfg.Ledger.Registrar.Register(ctx, c)
-	if !errors.Is(err, ledger.ErrLocked) {
-		return a, err
-	}
-	if holders, err := locks.LockedScopes(ctx, ledgerScopes(c)); err == nil && len(holders) > 0 {
-		maps.Copy(holders, s.locked.holders)
-		s.locked.holders, s.locked.checked = holders, time.Now()
-		s.pauseLocked(b)
-		return nil, errScopeLocked
-	}
-	c.LockWait = 0 // the lock is gone, or is not a scope's
 	return s.cfg.Ledger.Registrar.Register(ctx, c)
 }
 

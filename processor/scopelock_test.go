@@ -18,3 +18,10 @@ func TestLockWaitFollowsTheLastStatement(t *testing.T) {
 		require.Equal(t, want, lockWaitAfter(took), took)
 	}
 }
+
+func TestSlowCommitsFillAStatementFromOnePartition(t *testing.T) {
+	t.Parallel()
+	live := batchSize(0, 2, 0)
+	require.Equal(t, shortRun, (&lockedScopes{took: 40 * time.Millisecond}).fill(live))
+	require.Equal(t, longChunk, (&lockedScopes{took: 700 * time.Millisecond}).fill(live))
+}

@@ -88,6 +88,8 @@ func kind(err error) error {
 	switch code {
 	case codeClaimLost:
 		return ledger.ErrFenced
+	case codeCanceled:
+		return fmt.Errorf("%w: %w", ledger.ErrUnavailable, ledger.ErrTimedOut)
 	case codeBehind:
 		return ledger.ErrBehind
 	case codeCheckViolation:
