@@ -54,6 +54,9 @@ func bench(ctx context.Context, o *options) (err error) {
 	if o.replay {
 		return s.runReplay(ctx)
 	}
+	if o.commit > 0 {
+		return s.runSlowCommits(ctx)
+	}
 	if o.rows > 0 {
 		return s.runLarge(ctx)
 	}

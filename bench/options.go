@@ -33,6 +33,9 @@ type options struct {
 	buffers  string        // shared_buffers; "" follows -rows
 	rate     int           // of messages that come during phase outage, a second
 	away     time.Duration // PostgreSQL, in phase outage
+	commit   time.Duration // measure one filter against several with commits this slow instead
+	filters  int           // that many
+	program  string        // "": built from the checkout
 	profile  string        // file of the CPU profile; its allocations go to FILE.allocs
 }
 
@@ -53,6 +56,9 @@ func parse(args []string, w io.Writer) (*options, error) {
 	f.BoolVar(&o.replay, "replay", false, "measure only dedup replay, over a tenth of the messages and over all")
 	f.Int64Var(&o.rows, "rows", 0, "measure only the filter on a ledger with this many `rows`, against an empty one")
 	f.Int64Var(&o.months, "months", 1, "with -rows: the number of `months`, up to the current one, that hold them")
+	f.DurationVar(&o.commit, "slow-commits", 0, "measure only one filter against -filters on one scope, while each commit takes this `long`")
+	f.IntVar(&o.filters, "filters", 3, "with -slow-commits: the `number` of filters")
+	f.StringVar(&o.program, "program", "", "measure this `file`, such as a release, instead of the checkout")
 	f.StringVar(&o.buffers, "buffers", "", "PostgreSQL's shared_buffers, a `size` (default: what dedup doctor asks for)")
 	f.StringVar(&o.profile, "profile", "", "run the filter inside this process and write its CPU profile to `FILE`, its allocations to FILE.allocs")
 	f.IntVar(&o.rate, "rate", 2000, "phase outage: `messages` a second that come all along; fewer than are filtered")
@@ -77,6 +83,8 @@ func (o *options) check(rest []string) error {
 		return fmt.Errorf("-messages %d: at least %d, or start and end outweigh the rest", o.messages, 10*batch)
 	case o.rows < 0 || o.months < 1:
 		return fmt.Errorf("-rows %d -months %d: at least 0 rows and 1 month", o.rows, o.months)
+	case o.commit < 0 || o.filters < 2 || o.filters*o.sessions > scopes && o.commit > 0:
+		return fmt.Errorf("-slow-commits %s -filters %d: a positive time, and at least 2 filters with at most %d sessions in all", o.commit, o.filters, scopes)
 	case o.repeat < 1:
 		return fmt.Errorf("-repeat %d: at least 1", o.repeat)
 	case o.rate < 1:

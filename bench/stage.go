@@ -52,10 +52,12 @@ func newStage(ctx context.Context, o *options) (s *stage, err error) {
 	if s.self, err = os.Executable(); err != nil {
 		return s, fmt.Errorf("finding this program: %w", err)
 	}
-	say("building the filter")
-	s.binary = filepath.Join(s.dir, "dedup")
-	if err := rig.Build(ctx, s.binary); err != nil {
-		return s, err
+	if s.binary = o.program; s.binary == "" {
+		say("building the filter")
+		s.binary = filepath.Join(s.dir, "dedup")
+		if err := rig.Build(ctx, s.binary); err != nil {
+			return s, err
+		}
 	}
 	if s.services, err = devservices.Start(ctx, devservices.Options{Progress: func(what string) { say("%s", what) }}); err != nil {
 		return s, err
