@@ -274,6 +274,7 @@ func Codes() []Code {
 		TradacomsBadSTX, TradacomsNoEND, TradacomsMultipleTransmissions, VDANoTrailer, VDAMultipleTransmissions,
 		HL7MissingControlID, HL7Truncated, HL7MultipleMessages,
 		RecordKeyMissing, RecordKeyEmpty, RecordKeyTooLong, HeadersMissing, HeadersEmpty, HeadersTooLong,
+		DebeziumNoEnvelope, DebeziumNoRecordKey,
 		FatturaPAMultipleInvoices, VDAMissingNumber, DocumentMissingNumber,
 	}
 }

@@ -220,6 +220,12 @@ var formats = []extractor{
 		shape:  shape(fullField, fullField, `(`+documentSet+`\d+/[^/]*/[0-9a-f]{32}|[^/]*/[^/]+/(\d{4})?/`+onePart+`(/from:[^/]+)?(/to:[^/]+)?)(/`+onePart+`)?`),
 		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"}, moreFields: "party of the group",
 	},
+	{
+		name: Debezium, since: Version3, read: fromDebezium, onError: tryNext, sender: noSender,
+		format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON,
+		shape:  shape(`[a-z]`, `[0-9a-f]{32}`),
+		fields: []string{"operation", "hash of the record key and the change"},
+	},
 }
 
 // byScheme indexes formats.

@@ -36,6 +36,7 @@ func keysByScheme(t *testing.T) map[string][]msgkey.Found {
 	add(latest, msgkey.Content, &msgkey.Message{Value: []byte("any")})
 	record := message(nil, map[string]string{msgkey.HeaderRecordKey: "k", "id": "1"})
 	add(msgkey.Options{}, msgkey.RecordKey, record)
+	add(msgkey.Options{}, msgkey.Debezium, &msgkey.Message{Value: []byte(rowChange), Header: record.Header})
 	add(msgkey.Options{KeyHeaders: []string{"id"}}, msgkey.Headers, record)
 	for _, c := range version3Cases() {
 		add(msgkey.Options{Version: msgkey.Version3}, msgkey.Auto, &msgkey.Message{Value: []byte(c.value)})
