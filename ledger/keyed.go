@@ -15,6 +15,10 @@ type Keyed struct {
 	Key  Key
 	Code string // reason code where no key was found; Key is zero then
 
+	// Unkeyed lets the record pass although Code is set (on_missing_key: pass). Key then has
+	// a scope and a window, and the filter completes it with UnkeyedKey.
+	Unkeyed bool
+
 	// Aliases are the record's other canonical keys. They share Key's scope and window.
 	Aliases []string
 

@@ -1,8 +1,18 @@
 package ledger
 
-// ReasonTombstone marks a Kafka record with a null value on a topic with a fixed scope.
-// It is NEW and counted as such, but it has no key and neither reads nor changes a row.
-const ReasonTombstone = "tombstone"
+// Reason codes of Kafka records with a null value and no key in their headers. They have no
+// row, and the ledger only counts them.
+const (
+	// ReasonTombstone is NEW. It needs a topic with a fixed scope.
+	ReasonTombstone = "tombstone"
+	// ReasonHeldTombstone is SEEN. In a change stream, it repeats the delete event before it.
+	ReasonHeldTombstone = "tombstone.held"
+)
 
 // IsTombstone reports whether the record passes without a key; see [ReasonTombstone].
 func (r *Registration) IsTombstone() bool { return len(r.Keys) == 0 && r.Reason == ReasonTombstone }
+
+// IsHeldTombstone reports whether the record is held without a key; see [ReasonHeldTombstone].
+func (r *Registration) IsHeldTombstone() bool {
+	return len(r.Keys) == 0 && r.Reason == ReasonHeldTombstone
+}

@@ -17,13 +17,20 @@ func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
 	if r.IsTombstone() {
 		return ledger.New, r.Reason
 	}
+	if r.IsHeldTombstone() {
+		return ledger.Seen, r.Reason
+	}
 	if len(r.Keys) == 0 {
 		return ledger.Invalid, r.Reason
 	}
 	if res.Refused != "" {
 		return ledger.Invalid, res.Refused
 	}
-	return ledger.JudgeResult(r, res)
+	v, reason := ledger.JudgeResult(r, res)
+	if v == ledger.New && r.IsUnkeyed() {
+		reason = ledger.Unkeyed
+	}
+	return v, reason
 }
 
 // observes reports whether observe mode redirects a record to clean. Only records

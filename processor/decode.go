@@ -6,6 +6,7 @@ import (
 	"errors"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // Reason codes of INVALID records, in addition to those of package msgkey.
@@ -176,13 +178,25 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
 		keyed.Observe = d.keyer.Observes(topics.Scope{Tenant: tenant, Flow: scope.Flow})
-	case rec.Value == nil && route.Fixed():
-		r.Reason = ledger.ReasonTombstone
 	default:
 		keyed, err = d.key(ctx, rec, scope.Scope, route.Fixed())
+		if rec.Value == nil && route.Fixed() && isTombstone(&keyed) {
+			keyed = ledger.Keyed{Code: ledger.ReasonTombstone, HashMode: ledger.HashRaw}
+		} else if keyed.Unkeyed {
+			keyed.Key.Key, keyed.Code = ledger.UnkeyedKey(o), ""
+		}
 		applyKeyed(r, &keyed, d.input, rec)
 	}
 	return keyed, err
+}
+
+// isTombstone reports whether a null value deletes its record key and passes. With a key in
+// its headers it is an event without data, such as a binary CloudEvent.
+func isTombstone(keyed *ledger.Keyed) bool {
+	if keyed.Code != "" {
+		return keyed.Code != ledger.ReasonHeldTombstone
+	}
+	return strings.HasPrefix(keyed.Key.Key, msgkey.RecordKey+":")
 }
 
 // applyKeyed copies the result of key extraction into r, except for the keys.

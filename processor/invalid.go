@@ -75,7 +75,7 @@ func (v *invalidTopics) add(topic string, items []item, now time.Time) (reason s
 		if items[i].verdict == ledger.Invalid {
 			t.reasons[items[i].reason]++
 		}
-		if items[i].reason != ledger.ReasonTombstone { // it passes under any rules
+		if r := items[i].reason; r != ledger.ReasonTombstone && r != ledger.ReasonHeldTombstone { // they say nothing about the rules
 			t.records++
 		}
 	}

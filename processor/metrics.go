@@ -19,6 +19,7 @@ type metrics struct {
 	messages       *Counters
 	invalid        *prometheus.CounterVec
 	observed       *prometheus.CounterVec
+	unkeyed        *prometheus.CounterVec
 	bytes          *prometheus.CounterVec
 	endToEnd       *prometheus.HistogramVec
 	stages         *prometheus.HistogramVec
@@ -48,6 +49,7 @@ func newMetrics(p *Processor) *metrics {
 		messages:       p.cfg.Counters,
 		invalid:        f.counter("dedup_invalid_total", "INVALID records by reason code.", "code"),
 		observed:       f.counter("dedup_observed_messages_total", "Duplicate or INVALID records sent to clean because their flow is in observe mode.", "status"),
+		unkeyed:        f.counter("dedup_unkeyed_records_total", "Records without an ID that passed unfiltered (on_missing_key: pass).", "topic"),
 		bytes:          f.counter("dedup_bytes_total", "Bytes of record values.", "direction"),
 		endToEnd:       f.histogram("dedup_end_to_end_seconds", "Time from a raw record's timestamp to its commit.", prometheus.ExponentialBuckets(0.005, 2, 16), "topic"),
 		stages:         f.histogram("dedup_batch_seconds", "Batch processing time by stage.", prometheus.ExponentialBuckets(0.001, 2, 14), "stage"),
@@ -112,7 +114,7 @@ func invalidCodes() []string {
 
 // rawTopic creates a topic's series at 0 when its first partition is assigned.
 func (m *metrics) rawTopic(topic string) {
-	for _, c := range []*prometheus.CounterVec{m.foreignTotal, m.recoveredTotal, m.belowTotal, m.gapTotal, m.orphansTotal} {
+	for _, c := range []*prometheus.CounterVec{m.foreignTotal, m.recoveredTotal, m.belowTotal, m.gapTotal, m.orphansTotal, m.unkeyed} {
 		c.WithLabelValues(topic)
 	}
 	m.endToEnd.WithLabelValues(topic)
@@ -170,6 +172,8 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 		it := &b.items[i]
 		if it.verdict == ledger.Invalid {
 			m.invalid.WithLabelValues(it.reason).Inc()
+		} else if it.reason == ledger.Unkeyed {
+			m.unkeyed.WithLabelValues(it.rec.Topic).Inc()
 		}
 		switch {
 		case it.observed():

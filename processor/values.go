@@ -50,7 +50,7 @@ func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, 
 	decoded := namesSchema(rec.Value) && !namesSchema(value)
 	switch {
 	case code != "" && blamesValue(keyed.Code):
-		keyed.Code = code
+		keyed.Code, keyed.Unkeyed = code, false // the ID may be in the value
 	case decoded && keyed.Code == "" && keyed.HashMode == ledger.HashRaw:
 		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(value)
 	}
@@ -61,7 +61,7 @@ func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, 
 func blamesValue(code string) bool {
 	family, _, _ := strings.Cut(code, ".")
 	return code == topics.CodeKeyNotFound || code == string(msgkey.PayloadAvro) || code == string(msgkey.EmptyPayload) ||
-		family == msgkey.JSON || family == msgkey.CE
+		family == msgkey.JSON || family == msgkey.CE || family == msgkey.Debezium
 }
 
 // value returns what the extractors read. If that is a value that names a schema, code says

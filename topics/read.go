@@ -78,6 +78,8 @@ func ReadOutput(rec *kgo.Record) (Output, error) {
 		r.readInvalid(&o)
 	case o.Verdict == ledger.New && o.Reason == ledger.ReasonTombstone:
 		o.Scope, o.ID = r.scope(), r.id(true)
+	case o.Verdict == ledger.Seen && o.Reason == ledger.ReasonHeldTombstone:
+		o.Scope, o.ID = r.scope(), r.id(false)
 	default:
 		r.readJudged(&o)
 	}

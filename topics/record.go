@@ -128,7 +128,7 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.uuid(HeaderID, id)
 	w.text(HeaderStatus, f.Verdict.String())
 	w.address(HeaderOrigin, own, f.Origin)
-	if f.Verdict != ledger.Invalid && f.Reason != ledger.ReasonTombstone {
+	if f.Verdict != ledger.Invalid && f.Reason != ledger.ReasonTombstone && f.Reason != ledger.ReasonHeldTombstone {
 		w.window(&f.Entry, &b.cleanWindow)
 	}
 	if timed > 0 {
@@ -144,6 +144,9 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 // Duplicate builds the audit copy of a duplicate, with details of the first
 // record. With Omit it has no value and carries HeaderPayload.
 func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
+	if f.Reason == ledger.ReasonHeldTombstone { // it has no key, and so no first record
+		return b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), b.rowlessHeaders(in, f, ledger.Seen).headers)
+	}
 	own, first := in.Topic, ""
 	if f.Entry.Origin.Gate == ledger.IngressKafka {
 		first = b.name(f.Entry.Origin.Topic)
@@ -193,7 +196,7 @@ func (b *Builder) DeadLetter(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Reason == CodeRecordTooLarge {
 		return b.Reference(in, f, time.Time{})
 	}
-	w := b.deadHeaders(in, f)
+	w := b.rowlessHeaders(in, f, ledger.Invalid)
 	w.input(in)
 	return b.record(in, b.dead(f), w.headers)
 }
@@ -219,7 +222,7 @@ func (b *Builder) Reference(in *kgo.Record, f *Decision, at time.Time) *kgo.Reco
 	if !at.IsZero() {
 		bare.Timestamp = at
 	}
-	w := b.deadHeaders(&bare, f)
+	w := b.rowlessHeaders(&bare, f, ledger.Invalid)
 	w.without(PayloadReference, len(in.Value))
 	if !at.IsZero() {
 		w.number(HeaderTimestamp, max(RecordTime(in).UnixMilli(), -1))
@@ -234,11 +237,11 @@ func (b *Builder) dead(f *Decision) target {
 	return b.target(b.deadLetter, b.route.DeadLetter, f.Scope)
 }
 
-func (b *Builder) deadHeaders(in *kgo.Record, f *Decision) headerWriter {
+func (b *Builder) rowlessHeaders(in *kgo.Record, f *Decision, v ledger.Verdict) headerWriter {
 	w := b.newHeaderWriter(in, f, 10, widest(in))
 	w.optional(HeaderKey, f.Key)
 	w.optional(HeaderScope, f.Scope)
-	w.text(HeaderStatus, ledger.Invalid.String())
+	w.text(HeaderStatus, v.String())
 	w.address(HeaderOrigin, in.Topic, f.Origin)
 	w.uuid(HeaderTopicID, uuid.UUID(f.Origin.Topic))
 	w.hash(HeaderSHA256, &f.PayloadSHA256)

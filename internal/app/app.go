@@ -189,6 +189,9 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	rollout.WarnShortWindow(a.Log, a.Config, set)
 	rollout.RegisterWindows(a.reg, set)
 	rollout.WarnObserving(a.Log, a.reg, set)
+	for _, w := range set.Unreachable() {
+		a.Log.Warn("a flow setting does not do what it says", "problem", w.Error())
+	}
 	return func(reg prometheus.Registerer, leaving <-chan struct{}) *processor.Processor {
 		c := a.processorConfig()
 		c.Registry, c.Leaving = reg, leaving

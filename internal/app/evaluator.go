@@ -38,7 +38,7 @@ type avroValues struct {
 // Decodes selects the flows that read JSON fields. Elsewhere a leading zero byte may be EDI in UTF-16.
 func (v avroValues) Decodes(s topics.Scope) bool {
 	flow, known := v.set.Flow(s.String())
-	return known && slices.Contains(flow.Extractors, msgkey.JSON)
+	return known && (slices.Contains(flow.Extractors, msgkey.JSON) || flow.ReadsChanges())
 }
 
 // avroAsJSON returns nil unless the payload is Avro and the registry soon names its schema.

@@ -28,6 +28,9 @@ func Advice(code string) string {
 		msgkey.PayloadZip:          "The payload is a zip archive. Unpack it into one record per file" + orElse,
 		msgkey.PayloadAvro:         "The payload is Avro, or other binary data in a Schema Registry frame. Set schema_registry.url and give the flow the json extractor, or convert it to JSON" + orElse,
 
+		msgkey.DebeziumNoEnvelope:  "The value is not Debezium's envelope with op and source. A flattened record has no identity: filter the topic first and flatten afterwards.",
+		msgkey.DebeziumNoRecordKey: "The table has no primary key, so equal rows cannot be told from copies. Set message.key.columns in the connector, or on_missing_key: pass.",
+
 		topics.CodeAvroNoRegistry:    "The value names a schema of a Schema Registry. For Avro, set schema_registry.url." + otherKey,
 		topics.CodeAvroUnknownSchema: "The registry does not know the value's schema ID. Check that schema_registry.url is the one that the producer uses.",
 		topics.CodeAvroBadSchema:     "The value's schema, or one that it refers to, is invalid or missing in the registry." + otherKey,

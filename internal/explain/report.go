@@ -109,6 +109,8 @@ func (p *Report) verdict(now time.Time, windows Windows) string {
 		return describeNew(p.Row, p.before(), now, windows)
 	case p.Today != nil && p.Today.Reason == ledger.ReasonTombstone:
 		return origin(&p.Origin, p.Topic, false) + " is a tombstone: it goes to the clean topic as NEW and changes no row."
+	case p.Today != nil && p.Today.Reason == ledger.ReasonHeldTombstone:
+		return origin(&p.Origin, p.Topic, false) + " is a tombstone of a change stream: it is held as SEEN, because the delete event before it says the same."
 	}
 	text := "The ledger has no entry for " + origin(&p.Origin, p.Topic, false) +
 		": it is not decided yet, it was only counted (sightings.keep_per_key), or it lies in a gap"

@@ -42,6 +42,7 @@ func (c *checker) compile() compiled {
 	c.oneOf("on_drift", c.rule.OnDrift, OnDriftReview, OnDriftDrop, OnDriftPass)
 	c.oneOf("window_clock", c.rule.WindowClock, ClockLedger, ClockRecord)
 	c.hash()
+	c.oneOf("on_missing_key", c.rule.OnMissingKey, OnMissingKeyInvalid, OnMissingKeyPass)
 	c.options()
 	c.oneOf("entry", c.rule.Entry, EntryAuto, EntryKafka, EntryAPI, EntryBoth)
 	c.durability()

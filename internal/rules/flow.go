@@ -18,6 +18,10 @@ type Flow struct {
 	// RecordClock is window_clock: record. PurgeAfter is zero if the flow's rows are never purged.
 	RecordClock bool
 	PurgeAfter  time.Duration
+	// HashIgnore has the paths that the hash leaves out. It is read-only.
+	HashIgnore []string
+	// PassesUnkeyed sends records without the ID to clean (on_missing_key: pass).
+	PassesUnkeyed bool
 
 	set     *Set
 	chain   msgkey.Chain   // of Extractors

@@ -26,6 +26,9 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 	if was != nil && was.version < s.version {
 		s = s.At(was.version) // most keys are the same in the new version
 	}
+	if k.Scheme == ledger.Unkeyed {
+		return Found, "" // no other record has such a key, so there is nothing to lose
+	}
 	tenant, _, _ := strings.Cut(k.Scope, ":")
 	scope := tenant + ":" + k.Flow
 	flow, known := s.Flow(scope)

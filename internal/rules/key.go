@@ -48,14 +48,10 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 	m.Reset(value, header)
 	found, code := flow.extract(m)
 	if code != "" {
-		return ledger.Keyed{Code: string(code), HashMode: ledger.HashRaw, Observe: flow.Observes()}
+		return flow.withoutKey(m, code)
 	}
 	d := flow.Decide(found.FullKey())
-	keyed := ledger.Keyed{
-		Key:      ledger.Key{Scope: d.LedgerScope, Key: found.Key, Window: d.Window},
-		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, OnDrift: d.OnDrift, Both: flow.Entry == EntryBoth,
-		RecordClock: flow.RecordClock,
-	}
+	keyed := flow.keyedAs(found.Key, &d)
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()
 		// Recovery and the API know only this key, and the date may have made it a hashed one.
@@ -64,11 +60,17 @@ func (s *Set) key(of topics.Scope, value []byte, header func(name string, back i
 		}
 	}
 	keyed.Aliases = flow.aliasKeys(m, keyed.Key, d.WithDate)
-	// A payload that the mode cannot parse keeps only its raw hash.
-	if sum, ok := flow.hash.Canonical(m); ok {
-		keyed.HashMode, keyed.CanonicalSHA256 = flow.hash.String(), sum
-	}
+	flow.addHash(&keyed, m, found.Extractor)
 	return keyed
+}
+
+// keyedAs returns a key with the settings that were decided for it.
+func (f *Flow) keyedAs(key string, d *Decision) ledger.Keyed {
+	return ledger.Keyed{
+		Key:      ledger.Key{Scope: d.LedgerScope, Key: key, Window: d.Window},
+		HashMode: ledger.HashRaw, Observe: d.Observe, NoPayload: d.NoPayload, OnDrift: d.OnDrift, Both: f.Entry == EntryBoth,
+		RecordClock: f.RecordClock,
+	}
 }
 
 // Tried records every extraction attempt on a message, for diagnostics.

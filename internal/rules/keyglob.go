@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
@@ -22,9 +23,9 @@ type keyShapes struct {
 
 func newKeyShapes() *keyShapes {
 	k := &keyShapes{}
-	for _, scheme := range append(msgkey.Names(), explicitScheme, SchemeInvoice) {
+	for _, scheme := range append(msgkey.Names(), explicitScheme, SchemeInvoice, ledger.Unkeyed) {
 		shape := msgkey.Shape(scheme)
-		if scheme == explicitScheme {
+		if scheme == explicitScheme || scheme == ledger.Unkeyed {
 			shape = `[^/:]+`
 		}
 		if shape == "" {

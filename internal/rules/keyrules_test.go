@@ -50,7 +50,7 @@ func TestFingerprintIsOfWhatMakesKeys(t *testing.T) {
 	require.NotEqual(t, base.Fingerprint(), newSet(t, false, "match=acme:* extractors=[header edifact]", "match=acme:* key=edifact:40/* with_date=true").KeyRules().Fingerprint())
 	require.Regexp(t, "^[0-9a-f]{16}$", base.Fingerprint())
 	// A setting of which nobody has thought whether it makes keys.
-	others := strings.Fields("match key mode entry hash hash_ignore window ttl_max durability payload on_drift window_clock purge_after")
+	others := strings.Fields("match key mode entry hash hash_ignore window ttl_max durability payload on_drift window_clock purge_after on_missing_key")
 	require.ElementsMatch(t, ruleKeys(), append(others, keySettings()...))
 }
 

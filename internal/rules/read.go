@@ -42,7 +42,7 @@ func ruleKeys() []string {
 		"match", "key", "mode", "entry", "extractors", "aliases", "namespace", "hash", "hash_ignore", "window", "ttl_max",
 		"lenient", "with_date", "durability", "payload", "on_drift", "window_clock", "purge_after",
 		"sellers", "scheme", "cxml_order", "message_level", "json_pointers", "file_pattern", "oftp1", "xml_paths",
-		"key_headers", "invoice_date",
+		"key_headers", "invoice_date", "on_missing_key",
 	}
 }
 
@@ -80,6 +80,8 @@ func (r *Rule) readers() map[string]reader {
 		"oftp1":         into(&r.OFTP1, setting.Written.AsBool),
 		"key_headers":   into(&r.KeyHeaders, setting.Written.AsList),
 		"invoice_date":  into(&r.InvoiceDate, setting.Written.AsText),
+
+		"on_missing_key": into(&r.OnMissingKey, setting.Written.AsText),
 	}
 }
 

@@ -77,6 +77,8 @@ type Rule struct {
 	WindowClock Setting[string]        // ledger
 	PurgeAfter  Setting[time.Duration] // 0, which is never
 
+	OnMissingKey Setting[string] // invalid
+
 	// Extractor options; see msgkey.Options.
 	Sellers      Setting[[]string] // kinds of seller identifiers, in order
 	Scheme       Setting[string]   // format
@@ -163,6 +165,8 @@ func defaults(v msgkey.Version) Rule {
 
 		WindowClock: builtin(ClockLedger),
 		PurgeAfter:  builtin(time.Duration(0)),
+
+		OnMissingKey: builtin(OnMissingKeyInvalid),
 
 		Sellers:      builtin(sellers(v)),
 		Scheme:       builtin(SchemeFormat),

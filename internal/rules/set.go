@@ -147,7 +147,7 @@ func (s *Set) flowOf(scope []byte) (*Flow, bool) {
 func (s *Set) resolve(scope string) *Flow {
 	f := &Flow{set: s, scope: scope, keyed: newBitset(len(s.rules)), hashed: newBitset(len(s.rules)), chosen: noneChosen()}
 	chain, aliases, known, with, hash := unset, unset, false, noOptions(), hashRules{unset, unset}
-	entry, durability, windows := unset, unset, windowRules{unset, unset}
+	entry, durability, missing, windows := unset, unset, unset, windowRules{unset, unset}
 	for i := range s.rules {
 		r := &s.rules[i]
 		if i < len(s.rules)-1 && !r.match.match(scope) {
@@ -167,6 +167,7 @@ func (s *Set) resolve(scope string) *Flow {
 		first(&entry, i, r.Entry.Set)
 		first(&durability, i, r.Durability.Set)
 		windows.take(i, &r.Rule)
+		first(&missing, i, r.OnMissingKey.Set)
 		with.take(i, &r.Rule)
 		f.chosen.take(i, &r.Rule)
 	}
@@ -181,6 +182,8 @@ func (s *Set) resolve(scope string) *Flow {
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
 	f.chain, f.aliases = shared.key, shared.aliases
 	f.hash = hash.of(s.rules).For(s.version)
+	f.HashIgnore = s.rules[hash.ignore].HashIgnore.Value
+	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
 	return f
 }

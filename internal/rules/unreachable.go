@@ -38,6 +38,7 @@ func (s *Set) Unreachable() (warnings setting.Problems) {
 		}
 		warnings = append(warnings, r.deadExtractors()...)
 		warnings = append(warnings, r.deadIgnores()...)
+		warnings = append(warnings, s.deadSettings(r)...)
 		if j := slices.IndexFunc(s.rules[:i], r.shadowedBy); j >= 0 {
 			warn("match", r.Match, fmt.Sprintf("has no effect: %s comes first and sets the same settings; put this rule before it", s.rules[j].Path))
 		}

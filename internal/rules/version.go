@@ -27,7 +27,7 @@ func (s *Set) NeedsVersion3() (needs []string) {
 	for i := range s.own {
 		r := &s.own[i]
 		for _, name := range slices.Concat(r.Extractors.Value, r.Aliases.Value) {
-			if slices.Contains([]string{msgkey.Document, msgkey.RecordKey, msgkey.Headers}, name) {
+			if slices.Contains([]string{msgkey.Document, msgkey.RecordKey, msgkey.Headers, msgkey.Debezium}, name) {
 				needs = append(needs, "the extractor "+name)
 			}
 		}

@@ -139,11 +139,14 @@ type verdictLookup struct {
 	closed []bool
 }
 
-// passTombstones decides the committed tombstones that left no row or event: they went to clean.
+// passTombstones decides the committed tombstones that left no row or event: they went to
+// clean, unless the flow holds them.
 func (v *verdictLookup) passTombstones() {
 	for i := range v.regs {
 		if r := &v.regs[i]; !v.closed[i] && r.IsTombstone() {
 			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.New, Account: r.Account}, true
+		} else if !v.closed[i] && r.IsHeldTombstone() {
+			v.found[i], v.closed[i] = state.Verdict{Verdict: ledger.Seen}, true
 		}
 	}
 }

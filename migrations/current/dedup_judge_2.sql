@@ -1,5 +1,6 @@
 -- Gives each match its verdict, as ledger.JudgeResult does. It reads no table.
--- A Kafka tombstone gets none, so it is counted as NEW. For p_firsts, see dedup_record_windows_1.
+-- A Kafka tombstone gets none, so it is counted as NEW; a held one is SEEN without a row.
+-- For p_firsts, see dedup_record_windows_1.
 create or replace function dedup_judge_2(
     p_gate smallint, p_at timestamptz, p_firsts timestamptz[], p_lines dedup_line_1[], p_redelivered boolean[],
     p_stored dedup_row_1[], p_matches dedup_match_1[]
@@ -25,6 +26,7 @@ begin
                      v_head.client, v_head.attempt, v_head.payload, v_head.canonical, v_head.mode, v_head.key, null)::dedup_row_1;
         end if;
         v_status := case
+            when m.head is null and l.reason = 'tombstone.held' then 'SEEN'
             when m.head is null then 'INVALID'
             when (r."offset", r.epoch, r.partition, r.topic, r.gate, r.client, r.attempt)
                  is not distinct from (l."offset", l.epoch, l.partition, l.topic, p_gate, l.client, l.attempt) then 'NEW'
@@ -38,7 +40,7 @@ begin
             when v_status = 'DRIFT' and l.mode <> 'raw' then 'hash.' || l.mode
             when m.matched is not null then 'alias' end;
         v_verdicts := v_verdicts || row(
-            m.line, m.head, m.hit, p_redelivered[m.line] is not true and v_status in ('SEEN', 'DRIFT'), m.matched,
+            m.line, m.head, m.hit, p_redelivered[m.line] is not true and m.head is not null and v_status <> 'NEW', m.matched,
             p_redelivered[m.line] is not true, v_status, v_reason, r.first_seen_at, nullif(r.key, l.key))::dedup_verdict_1;
     end loop;
     return v_verdicts;

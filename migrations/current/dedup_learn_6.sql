@@ -153,7 +153,7 @@ begin
             perform dedup_account_1(v_account, date_trunc('hour', coalesce(case when l_status[i] = 'NEW' then l_first[i] end, v_now), 'UTC'),
                                     l_status[i], 1, l_bytes[i]);
         end if;
-        continue when l_status[i] = 'NEW' or v_counted and not v_passed;
+        continue when l_status[i] = 'NEW' or l_status[i] = 'SEEN' and l_key[i] is null or v_counted and not v_passed;
 
         v_kept := 0;
         v_row_key := null;

@@ -19,7 +19,8 @@ begin
     end loop;
     for e in
         select l.line, l.account, l.bytes, x.*
-        from unnest(p_lines) l, dedup_event_of_1(l.scope, l.key, l.payload, l.topic, l.partition, l.epoch, l."offset") x
+        -- An unkeyed record may have been INVALID before on_missing_key: pass. A redrive would send it again.
+        from unnest(p_lines) l, dedup_event_of_1(l.scope, case when l.key not like 'unkeyed:%' then l.key end, l.payload, l.topic, l.partition, l.epoch, l."offset") x
         where l.nth = l.line and l.key is not null and l.scope is not null and p_redelivered[l.nth]
     loop
         v := verdicts[v_index[e.line]];
