@@ -28,6 +28,7 @@ const transcript = `dedup {version} demo. Everything runs on this machine, in a 
 1. What it does                                                     sent as key   verdict   went to
    invoice interchange 77001                                        acme:edifact  NEW       clean.demo/0/0
    the same bytes again (partner got no receipt)                    acme:edifact  SEEN      duplicates/0/{n}  duplicate 1 of {time}
+   the same invoice as interchange 77003                            acme:edifact  SEEN      duplicates/0/{n}  duplicate 2 of {time}
    77001 again, but quantity 5 is now 6                             acme:edifact  DRIFT     duplicates/0/{n}  {hash} -> {hash}
    77002, cut off in transit: no UNZ                                acme:edifact  INVALID   dead-letter/0/{n} edifact.no_unz
    77001 from another tenant                                        beta:edifact  NEW       clean.demo/2/0

@@ -70,6 +70,11 @@ func orders(sender, control string, quantity int) []byte {
 	)
 }
 
+// renumbered is an EDIFACT interchange that a partner sends again under another control reference.
+func renumbered(interchange []byte, was, is string) []byte {
+	return []byte(strings.ReplaceAll(string(interchange), "+"+was+"'", "+"+is+"'"))
+}
+
 // cut is an interchange that lost its end in transit, the UNZ segment.
 func cut(interchange []byte) []byte {
 	return interchange[:strings.LastIndex(string(interchange), "UNZ+")]

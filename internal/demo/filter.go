@@ -54,6 +54,7 @@ http: {search_timeout: 1m}
 redis: {addrs: [%q]}
 postgres: {url: %q}
 archive: {enabled: true, dir: %q, allow_ephemeral: true, postgres_url: %q}
+flows: [{match: "*:*", aliases: [document]}]
 `, e.KafkaAddr, group, sessions, slot, e.RedisAddr, e.Database.AppURL, f.archive, e.Database.OwnerURL)
 	if err := os.WriteFile(f.config, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the filter's configuration: %w", err)

@@ -27,6 +27,7 @@ func examples() []example {
 	return []example{
 		{message{acme.scope, acme.partition, key, first, ledger.New}, "invoice interchange 77001"},
 		{message{acme.scope, acme.partition, key, first, ledger.Seen}, "the same bytes again (partner got no receipt)"},
+		{message{acme.scope, acme.partition, edifactKey(gln(0), "77003"), renumbered(first, firstControl, "77003"), ledger.Seen}, "the same invoice as interchange 77003"},
 		{message{acme.scope, acme.partition, key, invoice(gln(0), firstControl, 6), ledger.Drift}, "77001 again, but quantity 5 is now 6"},
 		{message{acme.scope, acme.partition, "", cut(invoice(gln(0), "77002", 5)), ledger.Invalid}, "77002, cut off in transit: no UNZ"},
 		{message{beta.scope, beta.partition, key, first, ledger.New}, "77001 from another tenant"},
@@ -48,7 +49,7 @@ func (d *demo) whatItDoes(ctx context.Context) error {
 		d.line("   %s", d.exampleLine(e, i))
 	}
 	t := d.broker.tracker.count(0)
-	if !t.is(2, 1, 1, 1) {
+	if !t.is(2, 2, 1, 1) {
 		d.line("   %s", d.verdict(false))
 		d.explain(t.faults)
 	}
