@@ -46,7 +46,7 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	}
 	f := flag.NewFlagSet(peersCommand, flag.ContinueOnError)
 	f.SetOutput(w)
-	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, hub, topic, avro and flood")
+	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, hub, topic, avro, debezium and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
 	subset(f, "workloads", &workloadNames)
@@ -123,7 +123,7 @@ func runPeers(ctx context.Context, args []string) (err error) {
 			return fmt.Errorf("workload %s: %w", w.name, err)
 		}
 		printTable(os.Stdout, w, results[w.name])
-		failures = append(failures, w.compareWithBase(os.Stdout, results[baseWorkload], results[w.name]), w.checkMemory(results[w.name]))
+		failures = append(failures, w.checkTarget(os.Stdout, results), w.checkMemory(results[w.name]))
 		for _, r := range results[w.name] {
 			if r.err != nil {
 				failures = append(failures, fmt.Errorf("%s failed in workload %s", r.name, w.name))
@@ -158,7 +158,7 @@ func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]lane
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if !w.alone || !l.peer {
+		if (!w.alone || !l.peer) && (w.format != formatDebezium || l.name != releaseLane) { // 0.3.0 lacks that extractor
 			results = append(results, laneResult{lane: l})
 		}
 	}

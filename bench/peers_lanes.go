@@ -11,7 +11,10 @@ import (
 	"dedupledger/internal/compat/released"
 )
 
-const filterLane = "filter"
+const (
+	filterLane  = "filter"
+	releaseLane = "release"
+)
 
 // lane is one of the compared programs.
 type lane struct {
@@ -26,7 +29,7 @@ func allLanes() []lane {
 		{"bento", "Bento, tuned", true, (*trial).bentoJob},
 		{"streams", "Kafka Streams, default", true, (*trial).streamsJob},
 		{"streams-tuned", "Kafka Streams, tuned", true, (*trial).tunedStreamsJob},
-		{"release", "dedup-ledger " + released.Last().Version, false, (*trial).releaseJob},
+		{releaseLane, "dedup-ledger " + released.Last().Version, false, (*trial).releaseJob},
 	}
 }
 
@@ -69,12 +72,9 @@ func (t *trial) filterJob(ctx context.Context) (*job, error) {
 	}
 	outputs := outputsOf(name, t.id)
 	clean := t.load.topicNames(outputs[0])
-	var env []string
-	stop := func() {}
-	if t.load.format != "" {
-		if env, stop, err = t.load.fixScope(set.config); err != nil {
-			return nil, err
-		}
+	env, stop, err := t.load.configure(set.config)
+	if err != nil {
+		return nil, err
 	}
 	return &job{
 		program: t.binary, args: []string{"run", "-c", set.config}, env: append(env, "DEDUP_REDIS_ADDRS="+t.cache),

@@ -44,6 +44,16 @@ func TestOrdersFillAllPartitions(t *testing.T) {
 	require.Len(t, used, partitions)
 }
 
+func TestChangesAreResentWithAnotherTime(t *testing.T) {
+	t.Parallel()
+	for _, n := range []int64{0, 99_999_999} {
+		value := workload{size: valueSize, format: formatDebezium}.change(n).Value
+		require.Len(t, value, valueSize)
+		require.Equal(t, n, numberOf(value))
+		require.NotEqual(t, value, restarted(value))
+	}
+}
+
 func TestTallyFindsEachDefect(t *testing.T) {
 	t.Parallel()
 	w, flows := workload{size: valueSize, scopes: scopes}, traffic.Flows()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -19,6 +20,8 @@ import (
 const (
 	formatJSON = "JSON"
 	formatAvro = "Avro"
+
+	formatDebezium = "Debezium"
 )
 
 const (
@@ -63,15 +66,43 @@ func (w workload) order(n int64) *kgo.Record {
 	return &kgo.Record{Key: key, Value: value, Partition: topics.Partition(key, 0, 0, partitions)}
 }
 
-// fixScope makes a filter take the scope from the topic and the key from /id. stop ends the
-// registry of an Avro workload.
-func (w workload) fixScope(config string) (env []string, stop func(), err error) {
+// change builds message n as an update of a PostgreSQL row, without a schema. Its note gives
+// it the workload's size.
+func (w workload) change(n int64) *kgo.Record {
+	const envelope = `{"before":null,"source":{"version":"3.7.1.Final","connector":"postgresql","name":"shop","ts_ms":%[1]d,"snapshot":"false",` +
+		`"db":"shop","sequence":"[\"%[2]d\",\"%[2]d\"]","ts_us":%[1]d000,"ts_ns":%[1]d000000,"schema":"public","table":"orders","txId":%[3]d,"lsn":%[2]d,` +
+		`"xmin":null},"transaction":null,"op":"u","ts_ms":%[1]d,"ts_us":%[1]d000,"ts_ns":%[1]d000000,"after":{"id":%[4]d,"note":"%[5]s","ref":"B%[6]d"}}`
+	build := func(note string) []byte {
+		return fmt.Appendf(nil, envelope, 1_750_000_000_000+n, 24_000_000+200*n, 700+n, n%customers, note, n)
+	}
+	key := fmt.Appendf(nil, `{"id":%d}`, n%customers)
+	value := build(strings.Repeat("leave at the gate ", w.size/10)[:w.size-len(build(""))])
+	return &kgo.Record{Key: key, Value: value, Partition: topics.Partition(key, 0, 0, partitions)}
+}
+
+// restarted gives a change a later processing time, as a restarted connector does.
+func restarted(change []byte) []byte {
+	return bytes.Replace(change, []byte(`"op":"u","ts_ms":175`), []byte(`"op":"u","ts_ms":176`), 1)
+}
+
+// configure adds the workload's rule to a filter's configuration. stop ends the registry of
+// an Avro workload.
+func (w workload) configure(config string) (env []string, stop func(), err error) {
+	rule := "extractors: [json], json_pointers: [/id]"
+	env = []string{"DEDUP_TOPICS_SCOPE_FROM=topic"}
+	switch {
+	case w.alias:
+		rule, env = "aliases: [document]", nil
+	case w.format == formatDebezium:
+		rule = "extractors: [debezium]"
+	case w.format == "":
+		return nil, func() {}, nil
+	}
 	text, err := os.ReadFile(config)
 	if err != nil {
 		return nil, nil, err
 	}
-	text = append(text, `flows: [{match: "*:*", extractors: [json], json_pointers: [/id]}]`...)
-	env, err = []string{"DEDUP_TOPICS_SCOPE_FROM=topic"}, os.WriteFile(config, text, 0o600)
+	err = os.WriteFile(config, fmt.Appendf(text, `flows: [{match: "*:*", %s}]`, rule), 0o600)
 	if err != nil || w.format != formatAvro {
 		return env, func() {}, err
 	}
@@ -80,17 +111,17 @@ func (w workload) fixScope(config string) (env []string, stop func(), err error)
 	return append(env, "DEDUP_SCHEMA_REGISTRY_URL="+registry.URL()), registry.Close, nil
 }
 
-// compareWithBase prints the filter's rate as a share of the base workload's, and fails
-// below the workload's target.
-func (w workload) compareWithBase(out io.Writer, base, results []laneResult) error {
-	was, is := resultOf(base, filterLane), resultOf(results, filterLane)
-	if w.target == 0 || was == nil || is == nil {
+// checkTarget prints the filter's rate as a share of another workload's, and fails below the
+// target. results are by workload.
+func (w workload) checkTarget(out io.Writer, results map[string][]laneResult) error {
+	was, is := resultOf(results[w.against], filterLane), resultOf(results[w.name], filterLane)
+	if was == nil || is == nil {
 		return nil
 	}
 	share := median(is.rates()) / median(was.rates())
-	fmt.Fprintf(out, "\n%.2f of the base workload; the target is %.1f\n", share, w.target)
+	fmt.Fprintf(out, "\n%.2f of the workload %s; the target is %g\n", share, w.against, w.target)
 	if share < w.target {
-		return fmt.Errorf("workload %s reached %.2f of the base workload, below %.1f", w.name, share, w.target)
+		return fmt.Errorf("workload %s reached %.2f of the workload %s, below %g", w.name, share, w.against, w.target)
 	}
 	return nil
 }

@@ -35,7 +35,9 @@ type workload struct {
 	kills   int64
 	alone   bool    // only builds of the filter run
 	format  string  // of a topic with a fixed scope, whose key is a field of the value
-	target  float64 // the least share of the base workload's rate
+	alias   bool    // the flows have aliases: [document]
+	target  float64 // the least share of another workload's rate
+	against string  // that workload
 }
 
 func allWorkloads(base, kill, other int64) []workload {
@@ -49,8 +51,10 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
 		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
-		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, target: 0.8},
-		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro, target: 0.7},
+		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, target: 0.8, against: baseWorkload},
+		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro, target: 0.7, against: baseWorkload},
+		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium, target: 0.6, against: "topic"},
+		{name: "documents", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, alias: true, target: 0.75, against: "edifact"},
 	}
 }
 
@@ -68,8 +72,14 @@ func (w workload) String() string {
 	if w.extract {
 		key = "key extracted from EDIFACT"
 	}
+	if w.alias {
+		key += ", the document's number as an alias"
+	}
 	if w.format != "" {
 		spread, key = "one scope on all partitions", "key in a field, encoded as "+w.format
+	}
+	if w.format == formatDebezium {
+		key = "key from a Debezium change event"
 	}
 	return fmt.Sprintf("%s records of %d B, %d %% resends, %s, %s", thousands(float64(w.records)), w.size, 10*w.resends, spread, key)
 }
@@ -107,6 +117,9 @@ func (w workload) numbers() iter.Seq[int64] {
 
 // record builds message n. Its record key is its scope.
 func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
+	if w.format == formatDebezium {
+		return w.change(n)
+	}
 	if w.format != "" {
 		return w.order(n)
 	}
@@ -150,6 +163,8 @@ func (s *stage) fillWorkload(ctx context.Context, w workload) (sums []uint32, er
 		r.Topic = raw[rng.IntN(len(raw))]
 		if n == int64(len(sums)) {
 			sums = append(sums, checksum(r))
+		} else if w.format == formatDebezium {
+			r.Value = restarted(r.Value)
 		}
 		s.client.Produce(ctx, r, first.Promise())
 	}
