@@ -3,10 +3,13 @@ package integration
 import (
 	"net/url"
 	"os"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // initArguments removes the bundle's configuration and returns the start of a
@@ -26,6 +29,13 @@ func (b *bundle) configText(t *testing.T) string {
 	text, err := os.ReadFile(b.config)
 	require.NoError(t, err)
 	return string(text)
+}
+
+// hubOrder is an order with the alias that it has under the rules that init writes.
+func hubOrder(control string, quantity int) message {
+	m := order("acme:edifact", control, quantity)
+	m.Want.Aliases = []string{"document:4098765000014:14/4012345000023:14/ORDERS:220/PO" + control + "/2026/9"}
+	return m
 }
 
 func TestInitThenRun(t *testing.T) {
@@ -52,13 +62,13 @@ func TestInitThenRun(t *testing.T) {
 	require.True(t, ask[bool](t, b, `select to_regclass('dedup_ledger') is null`))
 
 	first := run(0, "created topic "+b.clean[0], owner)
-	require.Contains(t, first.stdout, "no synchronous standby")
-	require.NotRegexp(t, `repair:|witness|exact|no member`, first.stdout+first.stderr)
+	require.Contains(t, first.stdout, "PostgreSQL's durability")
+	require.NotRegexp(t, `repair:|witness|exact|no member|slot|fingerprint|postgres:`, first.stdout+first.stderr)
 	written := b.configText(t)
 	require.NotContains(t, written, "dedup_owner")
 	f := b.start(t, 0)
 	f.awaitLog(t, f.url+"/")
-	b.produce(t, order("acme:edifact", "1", 5))
+	b.produce(t, hubOrder("1", 5))
 	b.check(t)
 
 	// Repeats beside the running filter, with and without the owner.
@@ -66,10 +76,42 @@ func TestInitThenRun(t *testing.T) {
 	require.Contains(t, b.command(t, nil, "init", "-o", "json"), `"failures": 0`)
 	run(2, "has another value for kafka.group;", "--set=kafka.group=other")
 	require.Equal(t, written, b.configText(t))
-	b.produce(t, order("acme:edifact", "1", 5))
+	b.produce(t, hubOrder("1", 5))
 	b.check(t)
 	require.Equal(t, map[string]int{"NEW": 1, "SEEN": 1}, b.statuses(t))
 	f.term(t)
+}
+
+func TestANewHubKnowsDocumentsByTheirNumber(t *testing.T) {
+	t.Parallel()
+	b, flags := newPlainBundle(t)
+	readme, err := os.ReadFile("../README.md")
+	require.NoError(t, err)
+	invoice := regexp.MustCompile(`UNB\+[^"]+INV-1[^"]+`).FindString(string(readme))
+	topic := b.id + ".edi"
+	b.raw, b.clean = []string{topic}, []string{"clean." + topic}
+	args := slices.Concat([]string{"init", topic, "--set=topics.raw=^(" + topic + ")$"}, flags)
+	b.command(t, nil, args...)
+	f := b.start(t, 0)
+	for _, control := range []string{"77001", "77002"} {
+		b.sendPlain(t, topic, &kgo.Record{Key: []byte("acme:edi"), Value: []byte(strings.ReplaceAll(invoice, "77001", control))})
+	}
+	outputs := b.awaitPlainOutputs(t, topic, 2)
+	require.Equal(t, []string{"NEW", "SEEN"}, []string{outputs[0].status, outputs[1].status})
+	require.Contains(t, b.command(t, nil, "search", "INV-1", "--server", f.url), "INV-1")
+	f.term(t)
+
+	// A new file for a ledger in use gets that ledger's rules, with or without the alias.
+	again := func() string {
+		require.NoError(t, os.Remove(b.config))
+		b.command(t, nil, args...)
+		return b.configText(t)
+	}
+	without, _, found := strings.Cut(again(), "flows:")
+	require.True(t, found)
+	require.NoError(t, os.WriteFile(b.config, []byte(without), 0o600))
+	b.command(t, nil, "config", "activate", "--force")
+	require.Equal(t, without, again())
 }
 
 func TestInitWithOneRoleAndUnpreparedStatements(t *testing.T) {
@@ -85,7 +127,7 @@ func TestInitWithOneRoleAndUnpreparedStatements(t *testing.T) {
 		"DEDUP_POSTGRES_URL=" + u.String(), "DEDUP_POSTGRES_STATEMENT_CACHE=false",
 	}, b.initArguments(t)...)
 	f := b.start(t, 0, "DEDUP_PROCESSOR_SLOT=auto")
-	b.produce(t, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), cutOrder("acme:edifact", "2"))
+	b.produce(t, hubOrder("1", 5), hubOrder("1", 6), cutOrder("acme:edifact", "2"))
 	b.check(t)
 	require.Equal(t, "NEW", f.check(t, "", "acme:api", "order-77", shaOne).verdict())
 	require.Contains(t, b.command(t, nil, "search", "order-77", "--tenant", "acme", "--server", f.url), "order-77")

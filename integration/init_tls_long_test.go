@@ -48,7 +48,7 @@ func TestInitWithTLSAndLogins(t *testing.T) {
 	require.Equal(t, os.FileMode(0o600), info.Mode())
 
 	f := b.start(t, 0)
-	b.produce(t, order("acme:edifact", "1", 5))
+	b.produce(t, hubOrder("1", 5))
 	b.check(t)
 	f.term(t)
 }

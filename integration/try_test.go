@@ -53,7 +53,7 @@ func readRecipes(t *testing.T) (recipes []*recipe) {
 		}
 		recipes = append(recipes, r)
 	}
-	require.Len(t, recipes, 5)
+	require.Len(t, recipes, 6)
 	return recipes
 }
 

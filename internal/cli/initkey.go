@@ -129,6 +129,9 @@ func (i *initCommand) checkKey(ctx context.Context, topic string) error {
 
 // describeTopics only informs, so a failure is a warning.
 func (i *initCommand) describeTopics(ctx context.Context, admin *kadm.Client, report *topics.Report) {
+	if len(i.keyed) > 0 && len(i.addition.Rules) > 0 {
+		i.progress("%s", i.addition.Rules[0].Describe())
+	}
 	for _, topic := range i.keyed {
 		if slices.ContainsFunc(report.Created, func(t topics.NewTopic) bool { return t.Name == topic }) {
 			i.note("warning: %s did not exist and was created; check its spelling", topic)

@@ -38,6 +38,7 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer kafka.Close()
+	i.progress("connecting to the services")
 	var plan topics.Plan
 	var pending bool
 	if err := errors.Join(
@@ -55,7 +56,9 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 			return err
 		}
 	}
-	i.progress("the schema is up to date")
+	if err := i.addDocuments(ctx); err != nil {
+		return err
+	}
 	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
 	for _, t := range report.Created {
 		i.progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
@@ -79,6 +82,31 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 	return i.finish(ctx)
 }
 
+// detail is progress that only --verbose shows.
+func (i *initCommand) detail(format string, args ...any) {
+	if i.verbose {
+		i.progress(format, args...)
+	}
+}
+
+// addDocuments gives a hub's new configuration its aliases.
+func (i *initCommand) addDocuments(ctx context.Context) error {
+	if i.unsaved == nil || len(i.keyed) > 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	active, err := app.ActiveRules(ctx, i.cfg)
+	if err != nil {
+		return err
+	}
+	added, err := i.addition.AddDocuments(i.cfg, active)
+	if added {
+		i.progress("a document that is resent under a new control number will be held too (aliases: [document])")
+	}
+	return err
+}
+
 // probeOptional checks the services that are configured, of those that need not be.
 func (i *initCommand) probeOptional(ctx context.Context) (err error) {
 	if len(i.cfg.Redis.Addrs) > 0 {
@@ -91,7 +119,7 @@ func (i *initCommand) probeOptional(ctx context.Context) (err error) {
 }
 
 func (i *initCommand) probe(ctx context.Context, service string, check func(context.Context) error) error {
-	i.progress("connecting to %s", service)
+	i.detail("connecting to %s", service)
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	if err := check(ctx); err != nil {
@@ -221,7 +249,8 @@ func (i *initCommand) save() error {
 
 // finish runs the doctor and names the next step.
 func (i *initCommand) finish(ctx context.Context) error {
-	found, err := app.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.progress})
+	i.progress("checking the setup")
+	found, err := app.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail})
 	if err != nil {
 		return err
 	}

@@ -80,6 +80,11 @@ func (t *tryCommand) configure(topic string) (*try.Options, error) {
 	if err := t.loadWithFlags(); err != nil {
 		return nil, err
 	}
+	if set, err := t.cfg.Rules(); err == nil {
+		for _, w := range set.Unreachable() {
+			t.note("warning: %s", w.Error())
+		}
+	}
 	if err := setup.ForTry(t.cfg, topic, rule, t.file() != ""); err != nil {
 		return nil, err
 	}
@@ -164,13 +169,13 @@ func changelogWarnings(ctx context.Context, cfg *config.Config, o *try.Options, 
 		return nil
 	}
 	scope, fixed := router.FixedScope(o.Topic)
-	c := doctor.Changelog{Topic: o.Topic, Policy: "compact", Sampled: true, RepeatsRecordKey: r.RepeatsRecordKey}
+	c := doctor.Changelog{Topic: o.Topic, Settings: map[string]string{"cleanup.policy": "compact"}, Sampled: true, RepeatsRecordKey: r.RepeatsRecordKey}
 	if c.Flow, _ = set.Flow(scope.String()); !fixed || len(c.Judge()) == 0 {
 		return nil
 	}
 	var err error
-	if c.Policy, err = o.CleanupPolicy(ctx); err != nil {
-		return []string{fmt.Sprintf("could not check whether %s is compacted, where this key would hold back updates: %s", o.Topic, err)}
+	if c.Settings, err = o.Settings(ctx); err != nil {
+		return []string{fmt.Sprintf("could not check whether %s is compacted, where this key can lose updates: %s", o.Topic, err)}
 	}
 	for _, f := range c.Judge() {
 		warnings = append(warnings, f.Text+"; "+f.Repair)

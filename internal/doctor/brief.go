@@ -7,14 +7,18 @@ import (
 )
 
 // PrintBrief writes the report for someone who is about to start the filter: failures in
-// full, and one line per warning. details is the command that prints the rest. keyInDoubt
+// full, and one line per warning. Warnings about PostgreSQL's settings, which every stock
+// server gets, share one line. details is the command that prints the rest. keyInDoubt
 // says that the caller has warned of a topic's key.
 func (fs Findings) PrintBrief(w io.Writer, details string, keyInDoubt bool) error {
 	var b, warnings strings.Builder
+	server := false
 	for i := range fs {
 		switch f := &fs[i]; {
 		case f.Level == Fail:
 			b.WriteString(f.lines())
+		case f.Level == Warn && f.Area == areaPostgres:
+			server = true
 		case f.Level == Warn && f.Repair != startFilter:
 			fmt.Fprintf(&warnings, "  %s: %s\n", f.label(), f.fact())
 		}
@@ -27,6 +31,9 @@ func (fs Findings) PrintBrief(w io.Writer, details string, keyInDoubt bool) erro
 	}
 	if warnings.Len() > 0 { // without a count, because doctor's includes that no filter runs yet
 		fmt.Fprintf(&b, "Review these warnings before production; `%s` has the details:\n%s", details, &warnings)
+	}
+	if server {
+		fmt.Fprintf(&b, "Before production, see what `%s` says about PostgreSQL's durability and speed.\n", details)
 	}
 	return write(w, b.String())
 }

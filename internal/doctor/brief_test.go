@@ -25,10 +25,7 @@ func TestBriefReport(t *testing.T) {
 	require.Equal(t, 1, strings.Count(brief(t, notStarted), "\n"), "the filter is not expected to run yet")
 
 	text := brief(t, stock.Judge(), notStarted, (&CacheMismatches{}).Judge(nil))
-	require.Equal(t, 4, strings.Count(text, "\n  postgres: "), text)
-	for _, want := range []string{"ready", "dedup doctor", "max_wal_size", "checkpoint_timeout", "shared_buffers", "no synchronous standby"} {
-		require.Contains(t, text, want)
-	}
+	require.Regexp(t, `^.*ready.*\n.*dedup doctor.*PostgreSQL.*\n$`, text)
 
 	stock.Fsync = false
 	text = brief(t, stock.Judge(), Findings{{Level: Warn, Area: areaTopics, Text: "dedup-operator: cleanup.policy=delete: receipts expire"}})

@@ -32,22 +32,36 @@ func TestChangelogs(t *testing.T) {
 		want               string
 	}{
 		{"record_key", "review", true, true, "keyed by the record key"},
-		{"record_key", "pass", true, true, ""},
+		{"record_key", "pass", true, true, "keyed by the record key"},
+		{"header", "pass", true, true, "repeats the record key"},
+		{"debezium", "review", true, false, "removes a delete event"},
 		{"content", "pass", true, false, "keyed by content"},
 		{"header", "review", true, true, "repeats the record key"},
 		{"header", "review", true, false, ""},
 		{"header", "drop", false, false, "if its key names an entity"},
 		{"ce", "review", false, false, ""},
 	} {
-		log := Changelog{Topic: "t", Policy: "compact,delete", Flow: flowWith(t, c.extractor, c.onDrift), Sampled: c.sampled, RepeatsRecordKey: c.repeats}
+		log := Changelog{Topic: "t", Settings: map[string]string{"cleanup.policy": "compact,delete"}, Flow: flowWith(t, c.extractor, c.onDrift), Sampled: c.sampled, RepeatsRecordKey: c.repeats}
 		if c.want == "" {
 			require.Empty(t, log.Judge(), c)
 		} else {
 			require.Contains(t, log.Judge()[0].Text, c.want)
+			require.NotContains(t, log.Judge()[0].Repair, "on_drift")
 		}
-		log.Policy = "delete"
+		log.Settings["cleanup.policy"] = "delete"
 		require.Empty(t, log.Judge())
 	}
+}
+
+func TestTheOldDebeziumRecipeIsToldTheNewOne(t *testing.T) {
+	t.Parallel()
+	log := Changelog{Topic: "t", Flow: flowWith(t, "record_key", "pass")}
+	require.Empty(t, log.Judge())
+	log.Flow.HashIgnore = []string{"/payload/ts_ms", "/payload/source/sequence"}
+	require.Contains(t, log.Judge()[0].Repair, "extractors: [debezium]")
+
+	log = Changelog{Flow: flowWith(t, "debezium", "review"), Settings: map[string]string{"cleanup.policy": "compact", "min.compaction.lag.ms": "604800000"}}
+	require.Empty(t, log.Judge())
 }
 
 func TestRedriveAdviceNamesTheWriteToASource(t *testing.T) {

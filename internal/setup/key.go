@@ -16,9 +16,10 @@ const (
 	KeyHeader      = "header:" // followed by a name
 	KeyCloudEvents = "cloudevents"
 	KeyContent     = "content"
+	KeyDebezium    = "debezium"
 )
 
-const keyForms = "a JSON pointer such as /id, record-key, header:NAME, cloudevents or content"
+const keyForms = "a JSON pointer such as /id, record-key, header:NAME, cloudevents, debezium or content"
 
 // Key is what --key says: an extractor and the fields that it reads.
 type Key struct {
@@ -94,6 +95,8 @@ func parseKeyPart(part string) (extractor, field string, err error) {
 		return msgkey.RecordKey, "", nil
 	case word == KeyCloudEvents, word == "cloudevent", word == msgkey.CE:
 		return msgkey.CE, "", nil
+	case word == KeyDebezium:
+		return msgkey.Debezium, "", nil
 	case word == KeyContent:
 		return msgkey.Content, "", nil
 	}

@@ -71,6 +71,7 @@ func (a *Addition) Add(c *config.Config, topic string, r Rule, inUse bool) error
 			return err
 		}
 	}
+	r.forNewTopic(c, r.Match)
 	a.Rules = append(a.Rules, r)
 	return r.AddTo(c)
 }
@@ -97,6 +98,9 @@ func ForTry(c *config.Config, topic string, r Rule, inUse bool) error {
 			Raw: `^dedup-try\.raw\.(.+)$`, Clean: unused + "clean.$1", Duplicates: unused + "duplicates", DeadLetter: unused + "dead-letter", Operator: unused + "operator",
 		}
 		c.Topics.Scopes = map[string]string{topic: topics.TopicScope(topic).String()}
+		if r.Key.Extractor != "" {
+			r.forNewTopic(c, c.Topics.Scopes[topic])
+		}
 	}
 	if r.Key.Extractor == "" && r.Window == 0 {
 		return nil

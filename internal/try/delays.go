@@ -17,14 +17,14 @@ func windows() [roundWindows]time.Duration {
 	}
 }
 
-// Delays says how long after the original the duplicates came, by record timestamps.
+// Delays says how long after the first record of a key its repeats came, by record timestamps.
 type Delays struct {
 	Within         []Within `json:"within"`
 	LongestSeconds float64  `json:"longestSeconds"`
 	// Window would catch every duplicate. It is empty if the longest allowed window would not.
 	Window string `json:"window,omitempty"`
-	// PastWindow counts duplicates that came after their rule's window. The filter catches them
-	// in a backlog, because it uses its own clock, but not as they arrive.
+	// PastWindow counts repeats that came after their rule's window. They are NEW, except in a
+	// backlog under window_clock: ledger.
 	PastWindow int64 `json:"pastWindow"`
 }
 

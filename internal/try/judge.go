@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -43,7 +44,7 @@ type judge struct {
 type verdict struct {
 	ledger.Verdict
 	reason, key string
-	pastWindow  time.Duration // the window, if this duplicate came after it
+	pastWindow  time.Duration // the window, if this repeat of a key came after it
 }
 
 func newJudge(r Rules) *judge {
@@ -57,12 +58,14 @@ func newJudge(r Rules) *judge {
 // decode extracts a batch's keys and hashes in parallel, which is most of the work.
 func (j *judge) decode(ctx context.Context, batch []*kgo.Record) error {
 	j.batch = slices.Grow(j.batch[:0], len(batch))[:len(batch)]
+	j.memory.now = time.Now().Truncate(time.Millisecond)
 	var g errgroup.Group
 	for n, d := range j.decoders {
 		g.Go(func() (err error) {
 			for i := n * len(batch) / len(j.decoders); i < (n+1)*len(batch)/len(j.decoders) && err == nil; i++ {
 				origin := ledger.Origin{Gate: ledger.IngressKafka, Partition: batch[i].Partition, Offset: batch[i].Offset}
 				j.batch[i], err = d.Registration(ctx, batch[i], origin)
+				j.batch[i].RecordTime = topics.RecordTime(batch[i])
 			}
 			return err
 		})
@@ -73,14 +76,18 @@ func (j *judge) decode(ctx context.Context, batch []*kgo.Record) error {
 // grows reports whether the ith record of the batch may need more memory.
 func (j *judge) grows(i int) bool {
 	r := &j.batch[i]
-	found, _ := j.memory.find(r.Keys)
+	found, _ := j.memory.find(r, r.Keys)
 	return len(r.Keys) > 0 && (found == nil || r.OnDrift == ledger.DriftPass)
 }
 
 // judge registers and counts the ith record of the batch.
 func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	r := &j.batch[i]
-	found, nth := j.memory.find(r.Keys)
+	found, nth := j.memory.find(r, r.Keys)
+	var first *row // of the key, in whichever window
+	if len(r.Keys) > 0 {
+		first = j.memory.first(&r.Keys[nth])
+	}
 	j.result = ledger.Result{}
 	switch {
 	case found != nil:
@@ -100,7 +107,10 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 		v.key = r.Keys[nth].Key
 	}
 	if found != nil {
-		v.pastWindow = j.tally.duplicate(found, &r.Keys[nth], rec, v.Verdict)
+		j.tally.duplicate(first, &r.Keys[nth], rec, v.Verdict)
+	}
+	if first != nil {
+		v.pastWindow = j.tally.repeat(first, r, rec, v.Verdict)
 	}
 	j.tally.count(&v, rec)
 	return v
@@ -116,7 +126,7 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 		return true
 	}
 	return slices.ContainsFunc(r.Keys[1:], func(alias ledger.Key) bool {
-		of, _ := j.memory.find([]ledger.Key{alias})
+		of, _ := j.memory.find(r, []ledger.Key{alias})
 		return of != found && !ofEnvelope(alias.Key)
 	})
 }

@@ -4,7 +4,10 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"slices"
+	"sort"
+	"time"
 
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -19,6 +22,9 @@ type row struct {
 	payload, canonical uint64
 	first, last        int64  // the extreme timestamps of the copies, in milliseconds
 	duplicates, drift  uint32 // as in ledger.Entry
+	start              int64  // of its window under window_clock: record, in milliseconds
+	seconds            uint32 // the window's length
+	partition          int32
 	mode               uint32 // index in memory.modes
 	primary            uint32 // the primary key's short digest, which tells it from the aliases
 }
@@ -26,32 +32,80 @@ type row struct {
 // pageRows is the size of a page. One growing slice would need twice the memory while it is copied.
 const pageRows = 1 << 14
 
-// memory is a ledger in which no key expires. It matches keys as dedup_match_aliases_1 does.
+// memory is a ledger. It matches keys as dedup_match_aliases_1 does. Under window_clock: ledger
+// no key expires, because a first run filters the records within moments.
 type memory struct {
-	seeds [2]maphash.Seed
-	keys  map[digest]uint32 // primary keys and aliases, with the number of their row; and corrections
-	pages [][]row
-	rows  uint32
-	modes []string
+	seeds   [2]maphash.Seed
+	keys    map[digest]uint32   // primary keys and aliases, with the number of their first row; and corrections
+	windows map[digest][]uint32 // all rows of a key that has several, by the end of their windows
+	later   int                 // how many of those are not a key's first
+	pages   [][]row
+	rows    uint32
+	modes   []string
+	now     time.Time // when the records are filtered
 }
 
 func newMemory() *memory {
-	return &memory{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, keys: map[digest]uint32{}}
+	return &memory{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, keys: map[digest]uint32{}, windows: map[digest][]uint32{}}
 }
+
+// size is what Options.MaxKeys limits.
+func (m *memory) size() int { return len(m.keys) + m.later + len(m.windows) }
+
+func (m *memory) row(n uint32) *row { return &m.pages[n/pageRows][n%pageRows] }
 
 func (m *memory) digest(k *ledger.Key) digest {
 	text := [2]string{k.Scope, k.Key}
 	return digest{maphash.Comparable(m.seeds[0], text), maphash.Comparable(m.seeds[1], text)}
 }
 
-// find returns the row of the first known key and that key's index, or nil.
-func (m *memory) find(keys []ledger.Key) (*row, int) {
+// find returns the row that the first of r's keys to have one matches, and that key's index,
+// or nil.
+func (m *memory) find(r *ledger.Registration, keys []ledger.Key) (*row, int) {
 	for i := range keys {
-		if n, known := m.keys[m.digest(&keys[i])]; known {
-			return &m.pages[n/pageRows][n%pageRows], i
+		d := m.digest(&keys[i])
+		n, known := m.keys[d]
+		if known && r.RecordClock {
+			rows := m.rowsOf(d)
+			var at int
+			if at, known = m.place(r, rows); known {
+				n = rows[at]
+			}
+		}
+		if known {
+			return m.row(n), i
 		}
 	}
 	return nil, 0
+}
+
+// first returns the row of a key's first NEW record, or nil.
+func (m *memory) first(k *ledger.Key) *row {
+	if n, known := m.keys[m.digest(k)]; known {
+		return m.row(n)
+	}
+	return nil
+}
+
+func (m *memory) rowsOf(known digest) []uint32 {
+	if rows := m.windows[known]; rows != nil {
+		return rows
+	}
+	return []uint32{m.keys[known]}
+}
+
+// place is rules.Window.Original for the rows of a key.
+func (m *memory) place(r *ledger.Registration, rows []uint32) (i int, duplicate bool) {
+	w := rules.WindowOf(r, m.now)
+	if i = sort.Search(len(rows), func(n int) bool { return m.row(rows[n]).window().End.After(w.Start) }); i < len(rows) {
+		_, duplicate = w.Original([]rules.Window{m.row(rows[i]).window()})
+	}
+	return i, duplicate
+}
+
+func (r *row) window() rules.Window {
+	start := time.UnixMilli(r.start)
+	return rules.Window{Start: start, End: start.Add(time.Duration(r.seconds) * time.Second), Partition: ledger.Partition{Partition: r.partition}}
 }
 
 // insert gives all keys of a NEW record one row.
@@ -63,12 +117,22 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	if mode < 0 {
 		mode, m.modes = len(m.modes), append(m.modes, r.HashMode)
 	}
-	made := &m.pages[m.rows/pageRows][m.rows%pageRows]
+	made := m.row(m.rows)
 	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at}
 	made.mode = uint32(mode) //nolint:gosec // at most one mode per rule
+	made.start, made.partition = rules.WindowOf(r, m.now).Start.UnixMilli(), r.Origin.Partition
+	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {
 		d := m.digest(&r.Keys[i])
-		m.keys[d], made.primary = m.rows, d.short()
+		made.primary = d.short()
+		if _, known := m.keys[d]; !known {
+			m.keys[d] = m.rows
+			continue
+		}
+		rows := m.rowsOf(d)
+		place, _ := m.place(r, rows)
+		m.windows[d] = slices.Insert(rows, place, m.rows)
+		m.later++
 	}
 	m.rows++
 }

@@ -90,7 +90,7 @@ func (d *Delays) write(t table.Table, span time.Duration) {
 	if d == nil {
 		return
 	}
-	line(t, "\nDuplicates by time since the original")
+	line(t, "\nRepeats by time since the first record of their key")
 	for _, w := range d.Within {
 		t.Row("  within "+w.Window, w.Duplicates)
 	}
@@ -104,7 +104,7 @@ func (d *Delays) write(t table.Table, span time.Duration) {
 		line(t, "The records span only %s, so later resends cannot show. Allow a margin.", secondsText(span.Seconds()))
 	}
 	if d.PastWindow > 0 {
-		line(t, "%d came after the configured window. The filter catches them in a backlog, but not as they arrive.", d.PastWindow)
+		line(t, "%d came after the configured window, so they should pass as new messages.", d.PastWindow)
 	}
 }
 

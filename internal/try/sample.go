@@ -33,6 +33,7 @@ type sample struct {
 	records, bytes int
 	payloads       map[uint64]bool
 	fields         map[string]*field // by the argument of --key
+	changes        changeStream
 }
 
 // field holds one candidate's values.
@@ -56,12 +57,15 @@ func (s *sample) add(rec *kgo.Record, document []byte) {
 	s.payloads[payload] = true
 	note := func(key, value string) { s.note(key, value, payload) }
 	note(setup.KeyRecord, string(rec.Key))
-	header := func(name string, back int) ([]byte, bool) { return topics.Nth(rec.Headers, name, back) }
-	if chain, err := msgkey.NewChain(msgkey.CE); err == nil {
-		if found, code := chain.Extract(&msgkey.Message{Value: rec.Value, Header: header}); code == "" {
-			note(setup.KeyCloudEvents, found.Key)
-		}
+	header := func(name string, back int) ([]byte, bool) { return topics.Input{}.Lookup(rec, name, back) }
+	extract := func(key, extractor string) bool {
+		chain, _ := msgkey.Options{Version: msgkey.Newest}.NewChain(extractor) // it needs no options
+		found, code := chain.Extract(&msgkey.Message{Value: document, Header: header})
+		note(key, found.Key)
+		return code == ""
 	}
+	isChange := extract(setup.KeyDebezium, msgkey.Debezium)
+	extract(setup.KeyCloudEvents, msgkey.CE)
 	for _, h := range slices.Backward(rec.Headers) { // the filter reads the last of a name
 		if name := strings.ToLower(h.Key); typable(name) && !topics.Ours(name) {
 			note(setup.KeyHeader+name, string(h.Value))
@@ -69,7 +73,9 @@ func (s *sample) add(rec *kgo.Record, document []byte) {
 	}
 	if len(document) <= maxDocument {
 		s.bytes += len(document)
-		walk("", parse(document), 0, note)
+		root := parse(document)
+		s.changes.add(root, isChange)
+		walk("", root, 0, note)
 	}
 }
 

@@ -19,6 +19,7 @@ type tally struct {
 	reasons  []Reason // few: the codes are a fixed set
 	repeated []repeated
 	delays   histogram
+	heldLate int64 // records past their window that window_clock: ledger holds in a backlog
 }
 
 // repeated is one of the rows with the most duplicates.
@@ -47,19 +48,30 @@ func (t *tally) count(v *verdict, rec *kgo.Record) {
 	t.reasons = append(t.reasons, Reason{Code: v.reason, Verdict: name, Records: 1, Example: address(rec).String(), Advice: advice(v.reason)})
 }
 
-// duplicate counts a copy on its original's row. It returns the window if the copy came after it.
-func (t *tally) duplicate(r *row, key *ledger.Key, rec *kgo.Record, v ledger.Verdict) (pastWindow time.Duration) {
+// duplicate counts a copy on the first row of its key.
+func (t *tally) duplicate(r *row, key *ledger.Key, rec *kgo.Record, v ledger.Verdict) {
 	if r.duplicates++; v == ledger.Drift {
 		r.drift++
 	}
 	t.rank(r, key, rec)
-	if ms, known := r.delay(rec.Timestamp.UnixMilli()); known {
-		if ms >= key.Window.Milliseconds() {
-			pastWindow = key.Window
-		}
-		t.delays.add(ms, pastWindow > 0)
+}
+
+// repeat notes how long after its key's first record a record came. It returns the window if
+// the record is NEW because of it, or would be if it were filtered as it arrived.
+func (t *tally) repeat(first *row, r *ledger.Registration, rec *kgo.Record, v ledger.Verdict) (pastWindow time.Duration) {
+	ms, known := first.delay(rec.Timestamp.UnixMilli())
+	if !known {
+		return 0
 	}
-	return pastWindow
+	window := r.Keys[0].Window
+	late := v == ledger.New || !r.RecordClock && ms >= window.Milliseconds()
+	if t.delays.add(ms, late); !late {
+		return 0
+	}
+	if v != ledger.New {
+		t.heldLate++
+	}
+	return window
 }
 
 // rank keeps the rows with the most duplicates. The list is exact, because counts grow by one.

@@ -49,24 +49,23 @@ func (o *Options) ranges(ctx context.Context) ([]kafkarange.Range, error) {
 	return ranges, nil
 }
 
-// CleanupPolicy returns the topic's cleanup.policy.
-func (o *Options) CleanupPolicy(ctx context.Context) (string, error) {
+// Settings returns the topic's configuration.
+func (o *Options) Settings(ctx context.Context) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	admin, err := kadm.NewOptClient(o.Client...)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	defer admin.Close()
 	configs, err := admin.DescribeTopicConfigs(ctx, o.Topic)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	topic, err := configs.On(o.Topic, nil)
+	settings := map[string]string{}
 	for _, c := range topic.Configs {
-		if c.Key == "cleanup.policy" {
-			return c.MaybeValue(), nil
-		}
+		settings[c.Key] = c.MaybeValue()
 	}
-	return "", cmp.Or(err, topic.Err)
+	return settings, cmp.Or(err, topic.Err)
 }

@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
 )
 
 // trial is the state of one run.
@@ -23,6 +25,7 @@ type trial struct {
 	oldest, newest time.Time
 	partitions     []Partition
 	likeness       likeness
+	keyedByChange  bool // a key came from the extractor debezium
 }
 
 func newTrial(o *Options) *trial {
@@ -49,6 +52,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		}
 		current := t.judges[0].judge(i, rec)
 		t.likeness.add(current.key, rec.Key)
+		t.keyedByChange = t.keyedByChange || strings.HasPrefix(current.key, msgkey.Debezium+":")
 		if t.o.Against != nil {
 			t.changes.add(rec, current, t.judges[1].judge(i, rec))
 		}
@@ -61,7 +65,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 func (t *trial) room(i int) error {
 	keys := 0
 	for _, j := range t.judges {
-		keys += len(j.memory.keys)
+		keys += j.memory.size()
 	}
 	limit := cmp.Or(t.o.MaxKeys, MaxKeys)
 	if keys < limit || !slices.ContainsFunc(t.judges, func(j *judge) bool { return j.grows(i) }) {
@@ -100,6 +104,8 @@ func (t *trial) report(stopped error) *Report {
 		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
 	}
 	r.warnOfCoarseKey()
+	r.warnOfUnkeyed()
+	r.warnOfBacklog(t.judges[0].tally.heldLate)
 	if !t.o.Suggest {
 		r.adviseOnChosenKey()
 	}
@@ -111,5 +117,6 @@ func (t *trial) report(stopped error) *Report {
 	} else if t.o.Suggest || 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records {
 		r.Sampled, r.Suggestions = t.sample.records, t.sample.suggestions()
 	}
+	r.adviseOnChanges(t.sample, t.keyedByChange)
 	return r
 }

@@ -41,9 +41,6 @@ func rulesOf(t testing.TB, key string, more ...string) Rules {
 	}
 	flow, problems := rules.Read("flows[0]", setting.Place{}, entries)
 	require.Empty(t, problems)
-	if len(more) > 0 {
-		cfg.Flows = []rules.Rule{flow}
-	}
 	var rule setup.Rule
 	var err error
 	if key != "" {
@@ -51,6 +48,7 @@ func rulesOf(t testing.TB, key string, more ...string) Rules {
 		require.NoError(t, err)
 	}
 	require.NoError(t, setup.ForTry(cfg, topic, rule, false))
+	cfg.Flows = append([]rules.Rule{flow}, cfg.Flows...)
 	set, err1 := cfg.Rules()
 	router, err2 := cfg.Router()
 	require.NoError(t, errors.Join(err1, err2))
@@ -86,7 +84,7 @@ func TestVerdictsReasonsAndDelays(t *testing.T) {
 	t.Parallel()
 	tombstone := record(0, "a", "")
 	tombstone.Value = nil
-	r := judged(t, &Options{Rules: rulesOf(t, "/id", "window=1h")},
+	r := judged(t, &Options{Rules: rulesOf(t, "/id", "window=1h", "window_clock=ledger")},
 		record(time.Minute, "a", `{"id":1}`), record(90*time.Second, "b", `{"id":1}`), tombstone,
 		record(2*time.Hour, "a", `{"id":1,"n":2}`), record(0, "a", `{"id":1}`), // older than the original
 		record(0, "a", `{"id":2}`), record(0, "a", `{"id":2}`), record(0, "a", `{"no":3}`))
@@ -101,7 +99,7 @@ func TestNoWindowIsSuggestedBeyondTheLongest(t *testing.T) {
 	t.Parallel()
 	undated := record(0, "a", "x")
 	undated.Timestamp = time.UnixMilli(-1)
-	r := judged(t, &Options{Rules: rulesOf(t, "record-key")}, record(0, "a", "x"), undated, record(rules.MaxWindow, "a", "x"))
+	r := judged(t, &Options{Rules: rulesOf(t, "record-key", "window_clock=ledger")}, record(0, "a", "x"), undated, record(rules.MaxWindow, "a", "x"))
 	require.Equal(t, &Delays{Within: []Within{}, LongestSeconds: rules.MaxWindow.Seconds(), PastWindow: 1}, r.Delays)
 	require.Equal(t, epoch(), r.Oldest)
 }

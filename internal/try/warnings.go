@@ -57,3 +57,20 @@ func (r *Report) warnOfCoarseKey() {
 			"choose an event ID, or add a field such as a version", held, r.Records, r.Topic))
 	}
 }
+
+// warnOfUnkeyed warns if nine of ten records pass without an ID, as under a mistyped key.
+func (r *Report) warnOfUnkeyed() {
+	for _, reason := range r.Reasons {
+		if reason.Code == ledger.Unkeyed && 10*reason.Records >= 9*r.Records {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %d records of %s lack the ID and would pass unfiltered; check the key", reason.Records, r.Records, r.Topic))
+		}
+	}
+}
+
+// warnOfBacklog warns of records that are held only because a backlog is filtered at once.
+func (r *Report) warnOfBacklog(held int64) {
+	if held > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%d records of %s came after their window, but a backlog is filtered at once, so they would be held as duplicates; "+
+			"set window_clock: record to measure the window by the records' timestamps", held, r.Topic))
+	}
+}

@@ -1,0 +1,73 @@
+package try
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func nullValue(key string, headers ...string) *kgo.Record {
+	rec := record(0, key, "")
+	rec.Value = nil
+	for i := 0; i < len(headers); i += 2 {
+		rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: headers[i], Value: []byte(headers[i+1])})
+	}
+	return rec
+}
+
+func TestAChangeStreamIsRecognised(t *testing.T) {
+	t.Parallel()
+	var records []*kgo.Record
+	for sent := range 2 { // the connector restarts
+		for lsn, door := range []string{"shut", "open", "shut"} {
+			records = append(records, record(0, "1", fmt.Sprintf(`{"op":"u","after":{"door":%q},"source":{"lsn":%d},"ts_ms":%d}`, door, lsn, sent)))
+		}
+		records = append(records, nullValue("1"))
+	}
+	r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
+	require.Equal(t, []Suggestion{{Key: "debezium", Present: 6, Distinct: 3, Changed: 3}}, r.Suggestions)
+	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/source/lsn")}, records...).Warnings[0], "--key debezium")
+
+	r = judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...)
+	require.Equal(t, Verdicts{New: 3, Seen: 5}, r.Verdicts)
+	require.Equal(t, "tombstone.held", r.Reasons[0].Code)
+	require.Empty(t, r.Warnings)
+}
+
+func TestFlattenedChangesHaveNoIdentity(t *testing.T) {
+	t.Parallel()
+	for _, format := range []string{`{"id":%d,"__deleted":"false"}`, `{"schema":{"name":"shop.public.doors.Value"},"payload":{"id":%d}}`} {
+		records := []*kgo.Record{record(0, "1", fmt.Sprintf(format, 1)), record(0, "2", fmt.Sprintf(format, 2))}
+		r := judged(t, &Options{Rules: rulesOf(t, ""), Suggest: true}, records...)
+		require.Empty(t, r.Suggestions)
+		require.Contains(t, r.Warnings[0], "no identity")
+		require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "debezium")}, records...).Reasons[0].Advice, "no identity")
+	}
+}
+
+func TestAKeyInAHeaderComesBeforeANullValue(t *testing.T) {
+	t.Parallel()
+	event := func() *kgo.Record {
+		return nullValue("k", "ce_specversion", "1.0", "ce_source", "/shop", "ce_id", "7", "dedup-key", "7")
+	}
+	for key, want := range map[string]Verdicts{
+		"cloudevents": {New: 3, Seen: 2}, "header:ce_id": {New: 3, Seen: 2}, "": {New: 3, Seen: 2},
+		"record-key": {New: 5}, "/id": {New: 5}, "content": {New: 5},
+	} {
+		require.Equal(t, want, judged(t, &Options{Rules: rulesOf(t, key)}, event(), event(), event(), nullValue("k"), nullValue("k")).Verdicts, key)
+	}
+}
+
+func TestRecordsWithoutTheIDAreCounted(t *testing.T) {
+	t.Parallel()
+	records := func() []*kgo.Record {
+		return []*kgo.Record{record(0, "", `{"id":1}`), record(0, "", `{"id":1}`), record(0, "", `{}`), record(0, "", `{}`)}
+	}
+	r := judged(t, &Options{Rules: rulesOf(t, "/id", "on_missing_key=pass")}, records()...)
+	require.Equal(t, Verdicts{New: 3, Seen: 1}, r.Verdicts)
+	require.Equal(t, []any{"unkeyed", int64(2)}, []any{r.Reasons[0].Code, r.Reasons[0].Records})
+	require.Empty(t, r.Warnings)
+	require.Contains(t, judged(t, &Options{Rules: rulesOf(t, "/Id", "on_missing_key=pass")}, records()...).Warnings[0], "4 of 4")
+}
