@@ -90,8 +90,10 @@ test-tools: services example-dependencies $(NPM) ## run the tests that need Chro
 	@$(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
 
 .PHONY: test-slow
-test-slow: $(NPM) ## run the tests with the build tag long
+test-slow: ## run the tests with the build tag long
 	@internal/devservices/install.sh --long
+	@$(MAKE) --no-print-directory example-dependencies
+	examples/node/build-kafka.sh
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
 
 # make test-matrix ARGS=3.9.1 runs one row.
@@ -153,7 +155,6 @@ examples/java/target: examples/java/pom.xml
 .PHONY: example-dependencies
 example-dependencies: $(NPM) $(PYTHON)/installed examples/java/target
 	npm run --silent build
-	examples/node/build-kafka.sh
 
 # The schemathesis hooks are older than these checks.
 .PHONY: lint-python

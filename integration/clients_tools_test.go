@@ -4,41 +4,11 @@ package integration
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/outbox"
 )
-
-// inRepository returns the absolute path of a file in the repository.
-func inRepository(t *testing.T, path string) string {
-	t.Helper()
-	abs, err := filepath.Abs(filepath.Join("..", path))
-	require.NoError(t, err)
-	return abs
-}
-
-// pythonTool returns a program of the virtual environment that `make test-tools` fills.
-func pythonTool(t *testing.T, name string) string {
-	t.Helper()
-	return inRepository(t, ".services/python/bin/"+name)
-}
-
-// runIn runs a command that must succeed and returns its standard output.
-func runIn(t *testing.T, dir string, env []string, command ...string) string {
-	t.Helper()
-	c := exec.CommandContext(t.Context(), command[0], command[1:]...)
-	var stderr strings.Builder
-	c.Dir, c.Env, c.Stderr = dir, append(os.Environ(), env...), &stderr
-	out, err := c.Output()
-	require.NoError(t, err, "%s\n%s\n%s", command, out, &stderr)
-	return strings.TrimSpace(string(out))
-}
 
 // serveClients starts an API server and returns the environment of its clients.
 func serveClients(t *testing.T) []string {
@@ -50,40 +20,16 @@ func serveClients(t *testing.T) []string {
 
 func TestTypeScriptPackage(t *testing.T) {
 	t.Parallel()
-	dir, source := t.TempDir(), inRepository(t, "clients/typescript")
-	archive := runIn(t, dir, nil, "npm", "pack", "--silent", source)
-	runIn(t, dir, nil, "npm", "install", "--offline", "--no-audit", "--prefix", ".", archive)
-	for _, file := range []string{"dist/index.d.ts", "README.md"} {
-		require.FileExists(t, filepath.Join(dir, "node_modules/dedup-ledger-client", file))
-	}
-	runIn(t, dir, nil, "cmp", inRepository(t, "LICENSE"), "node_modules/dedup-ledger-client/LICENSE")
-	for _, module := range []string{"pg", "kafkajs", "@confluentinc", "typescript", "@types"} {
-		require.NoError(t, os.Symlink(inRepository(t, "node_modules/"+module), filepath.Join(dir, "node_modules", module)))
-	}
-	require.NoError(t, os.CopyFS(dir, os.DirFS(filepath.Join(source, "test"))))
+	dir := installTypeScript(t)
 	noServices := func(*testing.T) []string { return nil }
 	for name, environment := range map[string]func(*testing.T) []string{
 		"package": serveClients, "database": outboxAndBrokers, "patience": noServices, "types": noServices,
-		"runner-confluent": outboxAndBrokers, "runner-kafkajs": outboxAndBrokers,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file, client, _ := strings.Cut(name, "-")
-			require.Contains(t, runIn(t, dir, append(environment(t), "CLIENT="+client), "node", "--test-reporter=tap", file+".test.mjs"), "# fail 0")
+			require.Contains(t, runIn(t, dir, environment(t), "node", "--test-reporter=tap", name+".test.mjs"), "# fail 0")
 		})
 	}
-}
-
-// outboxAndBrokers returns the environment of a service with its own database.
-func outboxAndBrokers(t *testing.T) []string {
-	t.Helper()
-	b := newBundle(t, setup{Partitions: 1})
-	pool, err := pgxpool.New(t.Context(), b.db.OwnerURL)
-	require.NoError(t, err)
-	defer pool.Close()
-	require.NoError(t, outbox.Migrate(t.Context(), pool))
-	require.NoError(t, outbox.SetAgreement(t.Context(), pool, outbox.Agreement{Partner: "globex", Envelope: outbox.EDIFACT}))
-	return []string{"DATABASE_URL=" + b.db.OwnerURL, "BROKERS=" + strings.Join(b.brokers, ",")}
 }
 
 func TestGeneratedPythonClient(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build tools
+//go:build long
 
 package integration
 
@@ -17,6 +17,17 @@ import (
 	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
 )
+
+func TestTypeScriptRunner(t *testing.T) {
+	t.Parallel()
+	dir := installTypeScript(t)
+	for _, client := range []string{"confluent", "kafkajs"} {
+		t.Run(client, func(t *testing.T) {
+			t.Parallel()
+			require.Contains(t, runIn(t, dir, append(outboxAndBrokers(t), "CLIENT="+client), "node", "--test-reporter=tap", "runner.test.mjs"), "# fail 0")
+		})
+	}
+}
 
 // TestExamples follows examples/README.md: both senders, the relay, the filter with its
 // default compression, and the four consumers.
