@@ -34,10 +34,8 @@ func (m *KeyRules) differsInTopics(active *ledger.Rules) rules.KeyRules {
 	}
 	ours := m.definition.Beyond(theirs)
 	// A process that does not list such a topic would filter it too, with another scope.
-	for _, topic := range ours.With(theirs.Beyond(m.definition)).TopicNames() {
-		if m.matchesPattern(topic) {
-			return nil
-		}
+	if slices.ContainsFunc(ours.With(theirs.Beyond(m.definition)).TopicNames(), m.matchesPattern) {
+		return nil
 	}
 	listed, byName := listedScopes(m.definition), slices.Contains(m.definition.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
 	if !byName && slices.ContainsFunc(ours.Scopes, func(scope string) bool { return !slices.Contains(listed, scope) }) {
