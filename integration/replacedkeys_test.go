@@ -30,6 +30,7 @@ func TestAReplacedKeyHoldsNothingThatTheNewKeyTellsApart(t *testing.T) {
 		b.verdictsOf(t, doorEvent("doors", 1), doorEvent("doors", 2), doorEvent("bells", 1), doorEvent("bells", 2), doorEvent("rooms", 1)))
 	f.term(t)
 
+	tried := old.try(t, nil, "try", b.raw[0], "--against", changed.config)
 	said := changed.command(t, nil, "config", "activate")
 	f = changed.start(t, 0, oneSession)
 	var fifty []message
@@ -40,6 +41,7 @@ func TestAReplacedKeyHoldsNothingThatTheNewKeyTellsApart(t *testing.T) {
 	require.Regexp(t, `warning: .*acme:doors.*can pass`, said)
 	require.Equal(t, []string{"SEEN", "SEEN", "SEEN"}, b.verdictsOf(t, fifty[0], doorEvent("rooms", 2), doorEvent("bells", 3)),
 		"by the new key; by a key from the same value; by an old key that nobody has declared wrong")
+	require.Regexp(t, `warning: 1 of .*--wrong-keys acme:bells`, tried.stderr)
 
 	require.Equal(t, 1, changed.try(t, nil, "config", "activate", "--wrong-keys", "acme:bels").code)
 	require.Regexp(t, `warning: .*acme:bells.*can pass`, changed.command(t, nil, "config", "activate", "--wrong-keys", "acme:bells"))

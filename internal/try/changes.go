@@ -39,11 +39,14 @@ type Side struct {
 	Key     string `json:"key,omitempty"`
 	// PastWindow is the window, if the record is NEW only because it came after it.
 	PastWindow string `json:"pastWindow,omitempty"`
+	// HeldByOldKey is set if the record stays SEEN while a key from before the activation is live.
+	HeldByOldKey bool `json:"heldByOldKey,omitempty"`
 }
 
 type changes struct {
-	counts [ledger.Invalid + 1][ledger.Invalid + 1]int64
-	listed []Change
+	counts     [ledger.Invalid + 1][ledger.Invalid + 1]int64
+	listed     []Change
+	transition transition
 }
 
 // live is the verdict of a filter that gets the record when it is produced. A comparison uses
@@ -62,13 +65,16 @@ func (v *verdict) side() Side {
 	return Side{Verdict: v.String(), Reason: v.reason, Key: v.key}
 }
 
-func (c *changes) add(rec *kgo.Record, from, to verdict) {
+func (c *changes) add(rec *kgo.Record, scope string, from, to verdict) {
+	held := c.transition.add(scope, &from, &to)
 	if from.live() == to.live() {
 		return
 	}
 	c.counts[from.live()][to.live()]++
 	if len(c.listed) < maxChanges {
-		c.listed = append(c.listed, Change{Address: address(rec).String(), From: from.side(), To: to.side()})
+		change := Change{Address: address(rec).String(), From: from.side(), To: to.side()}
+		change.To.HeldByOldKey = held
+		c.listed = append(c.listed, change)
 	}
 }
 

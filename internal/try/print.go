@@ -161,5 +161,8 @@ func (s *Side) text() string {
 	if s.PastWindow != "" {
 		text += " (after the window of " + s.PastWindow + ")"
 	}
+	if s.HeldByOldKey {
+		text += " (SEEN while the old key is live)"
+	}
 	return text
 }

@@ -54,7 +54,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		t.likeness.add(current.key, rec.Key)
 		t.keyedByChange = t.keyedByChange || strings.HasPrefix(current.key, msgkey.Debezium+":")
 		if t.o.Against != nil {
-			t.changes.add(rec, current, t.judges[1].judge(i, rec))
+			t.changes.add(rec, t.judges[0].batch[i].Account, current, t.judges[1].judge(i, rec))
 		}
 		t.count(rec)
 	}
@@ -114,6 +114,7 @@ func (t *trial) report(stopped error) *Report {
 	}
 	if t.o.Against != nil {
 		r.Against = t.changes.report(t.judges[1].tally.report())
+		r.Warnings = append(r.Warnings, t.changes.transition.warnings()...)
 	} else if t.o.Suggest || 2*t.judges[0].tally.verdicts[ledger.Invalid] > t.records {
 		r.Sampled, r.Suggestions = t.sample.records, t.sample.suggestions()
 	}
