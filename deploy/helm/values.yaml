@@ -91,7 +91,7 @@ jobs:
 archive:
   enabled: false
   schedule: "47 3 * * *"
-  verify: true # reads every file after each run, and fails if one is in Glacier
+  verify: true # reads every file after each run, except those in Glacier
   resources: # also of admin jobs
     requests: {cpu: "1", memory: 256Mi}
     limits: {memory: 512Mi}

@@ -81,7 +81,7 @@ func TestSecretsReachTheirPods(t *testing.T) {
 	for _, c := range m.pod("dedup-archive").containers() {
 		steps = append(steps, strings.Join(c.Args, " "))
 	}
-	require.Equal(t, []string{"archive run", "archive verify"}, steps)
+	require.Equal(t, []string{"archive run", "archive verify --skip-frozen"}, steps)
 }
 
 func TestPasswordsStayOutOfConfigMaps(t *testing.T) {

@@ -231,6 +231,10 @@ func s3Glacier(t *testing.T, b *bucket) {
 	requireLookUp(t, s, "hdr:6", 0, "2019-03 frozen")
 	requireLookUp(t, s, "hdr:never-sent", 0, "")
 	require.Contains(t, b.problems(), "2019-03 is in Glacier")
+	v, err := b.Verify(t.Context(), "", strings.Repeat("0", 64))
+	require.NoError(t, err)
+	require.Equal(t, 9, v.SkipFrozen())
+	require.Len(t, v.Problems, 1, "only the unknown head")
 	for range 2 {
 		require.Equal(t, &Restored{Month: march, Files: 10, Thawing: 9, Tables: map[string]int64{}}, b.restore())
 	}

@@ -71,6 +71,19 @@ func (r *Verification) problem(format string, args ...any) {
 	r.Problems = append(r.Problems, fmt.Sprintf(format, args...))
 }
 
+func frozenProblem(m Month) string {
+	return fmt.Sprintf("%s is in Glacier and was not verified: thaw it with `dedup archive restore --month %[1]s`", m)
+}
+
+// SkipFrozen accepts that files in Glacier exist but were not read, and returns their number.
+func (r *Verification) SkipFrozen() (files int) {
+	for _, m := range r.Months {
+		files += m.Frozen
+		r.Problems = slices.DeleteFunc(r.Problems, func(p string) bool { return p == frozenProblem(m.Month) })
+	}
+	return files
+}
+
 func (v *inventory) verifyChain(ctx context.Context, c chain, heads []string, r *Verification) error {
 	online, err := v.onlineMonths(ctx)
 	if err != nil {
@@ -154,7 +167,7 @@ func (v *inventory) verifyExport(ctx context.Context, m *manifest, r *Verificati
 		return nil
 	})
 	if result.Frozen > 0 {
-		r.problem("%s is in Glacier and was not verified: thaw it with `dedup archive restore --month %[1]s`", m.Month)
+		r.problem("%s", frozenProblem(m.Month))
 	}
 	if unprotected != nil {
 		r.problem("%d files of %s are not protected; for example, %v", result.Unlocked, m.Month, unprotected)

@@ -147,10 +147,11 @@ func newArchiveVerify(p *program) *cobra.Command {
 		Use:   "verify",
 		Short: "detect changed, missing or swapped files",
 		Long: "Checks the chain of manifests, the catalog, and each file's hash and Object Lock. Exits with 1 on a\n" +
-			"problem, or if a file is in Glacier.",
+			"problem, or if a file is in Glacier and --skip-frozen is not given.",
 		Example: "  dedup archive verify --month 2019-03",
 	}
 	heads := c.Flags().StringArray("head", nil, "a head `HASH` saved from an earlier run, which the chain must still contain")
+	skipFrozen := c.Flags().Bool("skip-frozen", false, "of a file in Glacier, check only that it exists")
 	return withMonth(c, func(c *cobra.Command, month archive.Month) error {
 		for i, head := range *heads {
 			(*heads)[i] = strings.ToLower(strings.TrimSpace(head))
@@ -163,6 +164,11 @@ func newArchiveVerify(p *program) *cobra.Command {
 		})
 		if err != nil {
 			return err
+		}
+		if *skipFrozen {
+			if n := v.SkipFrozen(); n > 0 {
+				p.progress("%d files in Glacier exist; their hashes and Object Locks were not checked", n)
+			}
 		}
 		err = p.print(v, func(w io.Writer) error {
 			t := table.New(w, "month", "intact", "damaged", "frozen", "expired", "unlocked", "forgotten")

@@ -3,7 +3,7 @@
 {{- $run := include "dedup.container" (list $pod "archive" "archive, run") -}}
 {{- if .Values.archive.verify -}}
   {{- $_ := set $pod "init" $run -}}
-  {{- $run = include "dedup.container" (list $pod "verify" "archive, verify") -}}
+  {{- $run = include "dedup.container" (list $pod "verify" "archive, verify, --skip-frozen") -}}
 {{- end -}}
 {{ include "dedup.cronJob" (list $pod .Values.archive.schedule) }}
           containers: {{- nindent 12 $run }}
