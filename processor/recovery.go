@@ -270,7 +270,7 @@ func (w *recovery) ends(r *outputReader) ledger.Outputs {
 // save writes a recovery batch to the ledger.
 func (w *recovery) save(ctx context.Context, to ledger.Position, seq int64, outs ledger.Outputs) error {
 	w.at("lesson laid out")
-	newSeq, d, err := w.s.cfg.Ledger.Positions.Learn(ctx, &ledger.RecoveryBatch{
+	newSeq, d, err := w.learn(ctx, &ledger.RecoveryBatch{
 		Partition: w.p.id, Claim: w.p.token, Learned: w.batch, To: to, Seq: seq, Outputs: outs, Gaps: w.gaps,
 		KnownSeq: w.seq, KnownD: w.decided,
 	})
