@@ -59,7 +59,7 @@ func (h *HotCaller) Withdraw(ctx context.Context, w Withdrawal) (*Entry, error) 
 // invalidate writes or queues the tombstone of a closed row.
 func (h *HotCaller) invalidate(ctx context.Context, e *Entry) error {
 	if h.cfg.Tombs == nil {
-		return nil
+		return h.outdate(ctx, e)
 	}
 	f := CacheEntry{
 		Scope: e.Scope, Key: e.Key, Origin: e.Origin, PayloadSHA256: e.PayloadSHA256, HashMode: e.HashMode,

@@ -55,7 +55,7 @@ func (h *HotCaller) Reopen(ctx context.Context, store Reopener, r *Reopening) (*
 	}
 	for i := range done.Rows {
 		// Only API entries decide verdicts. Others mislead a lookup until the retry succeeds.
-		if err := h.invalidate(ctx, &done.Rows[i]); err != nil && done.Rows[i].Origin.Gate == IngressAPI {
+		if err := h.invalidate(ctx, &done.Rows[i]); err != nil && (done.Rows[i].Origin.Gate == IngressAPI || h.cfg.Tombs == nil) {
 			return nil, err
 		}
 	}

@@ -89,8 +89,10 @@ func (a *app) runArchive(ctx context.Context, log *slog.Logger) (outcomes []arch
 // EraseTenant runs `dedup tenant erase`.
 func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o *archive.EraseOptions, log *slog.Logger) (*archive.Erasure, error) {
 	if len(cfg.Redis.Addrs) == 0 {
-		log.Warn("redis.addrs is not set, so no cache entry is erased; if the running processes use Redis, set it here too")
-		o.Evict = func(context.Context, []ledger.Key) error { return nil }
+		log.Warn("redis.addrs is not set, so cache entries stop answering but are not erased; if the running processes use Redis, set it here too")
+		o.Evict = func(ctx context.Context, keys []ledger.Key) error {
+			return cold.OutdateCacheIn(ctx, a.Conn, keys[0].Scope)
+		}
 		return a.EraseTenant(ctx, o)
 	}
 	home, err := installation.Read(ctx, a.Conn)

@@ -58,6 +58,7 @@ func (a *app) watchRedis(ctx context.Context) {
 	if a.hot == nil {
 		return
 	}
+	a.watchOutdatedCache(ctx)
 	stats := func(ctx context.Context) (monitor.RedisStats, error) {
 		s, err := a.hot.Stats(ctx)
 		if err != nil {

@@ -62,6 +62,7 @@ func (c *Caller) Lookup(ctx context.Context, keys []ledger.LiveKey, fresh bool) 
 // Start builds the registration path. Its shutdown steps flush the duplicates that
 // Redis answered, so they must run before the tiers close.
 func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
+	outdater, _ := o.Store.(ledger.CacheOutdater)
 	o.Store = fairStore{o.Store, fair.NewLimiter(o.Config.Postgres.Pool.Max)}
 	log := o.Log.With("component", "api")
 	var counter ledger.Repeater = o.Store
@@ -75,7 +76,7 @@ func Start(ctx context.Context, o *Options) (*Caller, *Undelivered) {
 	o.OnStop("repeats that Redis answered", repeats.Close)
 	h := ledger.NewHotCaller(ledger.HotCallerConfig{
 		Next: ledger.NewBatcher(ledger.BatcherConfig{Next: &measuredCaller{next: o.Store, observe: o.Observe}, Timeout: o.Config.HTTP.CallTimeout}),
-		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Confirm: o.Tiers.Confirm,
+		Hot:  o.Cache, Repeats: repeats, Drain: drain, Withdraw: o.Store, Tombs: o.Cache, Outdate: outdater, Confirm: o.Tiers.Confirm,
 		Observe: func(took time.Duration, _, _ int, err error) { o.Observe(ledger.TierHot, took, err) },
 	})
 	o.OnStop("tombstone retry queue", h.Close)

@@ -39,6 +39,7 @@ func needs() (privileges, objects []string) {
 		{"select insert update", "dedup_replay"},
 		{"select insert update", "dedup_journal"},
 		{"select insert update", "dedup_lease"},
+		{"select insert update", "dedup_outdated_cache"},
 		{"select insert update", "dedup_decision"},
 		{"select insert update delete", "dedup_day"},
 		{"select insert update delete", "dedup_sum_day"},

@@ -7,9 +7,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// Recall gets one format 1 entry per key in one round trip. Misses, foreign values, tombstones
-// and keys on failed nodes give a zero entry. It returns an error only if every read
-// failed.
+// Recall gets one format 1 entry per key in one round trip. Misses, foreign values, tombstones,
+// outdated entries and keys on failed nodes give a zero entry. It returns an error only if every
+// read failed.
 //
 // Entries may be stale: compare ExpiresAt with PostgreSQL's clock. Origins are in Short form.
 func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntry, error) {
@@ -23,7 +23,7 @@ func (h *Hot) Recall(ctx context.Context, keys []ledger.Key) ([]ledger.CacheEntr
 	}
 	entries := make([]ledger.CacheEntry, len(keys))
 	for i, value := range values {
-		if f, ours := decode([]byte(value)); ours && !f.Closed {
+		if f, ours := decode([]byte(value)); ours && h.answers(keys[i].Scope, &f) {
 			f.Scope, f.Key = keys[i].Scope, keys[i].Key
 			entries[i] = f
 		}

@@ -13,6 +13,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
+
+	"dedupledger/ledger"
 )
 
 const (
@@ -70,6 +72,8 @@ type Hot struct {
 	noMGet  atomic.Bool // the server has refused MGET
 	prefix  string
 	compact bool
+
+	outdated atomic.Pointer[ledger.OutdatedCache] // nil: no entry is
 
 	redirect *redirector // nil unless Redis may turn out to be a Cluster
 

@@ -26,7 +26,7 @@ func (h *Hot) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.LiveRow
 		}
 		f, ours := newest(full, values[2*i+1])
 		switch {
-		case !ours, f.Closed:
+		case !ours, !h.answers(keys[i].Scope, &f):
 			continue
 		case f.Origin.Gate == ledger.IngressKafka:
 			f.ID = f.Origin.ID()

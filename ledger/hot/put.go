@@ -198,7 +198,7 @@ func (r *run) compare(now *ledger.CacheEntry, value string) {
 		return
 	}
 	was, ours := decode([]byte(value))
-	if !ours || was.Closed || was.Origin == Short(now.Origin) {
+	if !ours || !r.hot.answers(now.Scope, &was) || was.Origin == Short(now.Origin) {
 		return
 	}
 	if was.FirstSeenAt.After(now.FirstSeenAt) || !was.ExpiresAt.After(now.FirstSeenAt) {

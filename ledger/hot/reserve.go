@@ -40,7 +40,7 @@ func (h *Hot) Bid(ctx context.Context, reservations []ledger.Reservation) []ledg
 			results[i].Err = fmt.Errorf("reserve a key in Redis: %w", err)
 			continue
 		}
-		results[i] = parseReservation(&reservations[i], calls[i].keys[1], reply)
+		results[i] = h.parseReservation(&reservations[i], calls[i].keys[1], reply)
 	}
 	h.circuit.done(ctx, probe, outcome.verdict(len(reservations)))
 	return results
@@ -57,7 +57,7 @@ func (h *Hot) invocationOf(b *ledger.Reservation) invocation {
 }
 
 // parseReservation parses the reply of reserveSource.
-func parseReservation(b *ledger.Reservation, stream, reply string) ledger.ReservationResult {
+func (h *Hot) parseReservation(b *ledger.Reservation, stream, reply string) ledger.ReservationResult {
 	if id, won := strings.CutPrefix(reply, "+"); won {
 		return ledger.ReservationResult{Ticket: ledger.StreamEntryID{Stream: stream, ID: id}}
 	}
@@ -69,7 +69,7 @@ func parseReservation(b *ledger.Reservation, stream, reply string) ledger.Reserv
 	if row, is := decodeClaim(value); is && row.Scope == b.Row.Scope && row.Key == b.Row.Key {
 		a.Queued, value = &row, value[:valueSize]
 	}
-	if f, ours := decode([]byte(value)); ours && !f.Closed {
+	if f, ours := decode([]byte(value)); ours && h.answers(b.Row.Scope, &f) {
 		f.Scope, f.Key = b.Row.Scope, b.Row.Key
 		a.Fact, a.Own = f, f.Origin == Short(b.Row.Origin)
 	}
