@@ -373,7 +373,8 @@ func (c *campaign) doctor(ctx context.Context) error {
 }
 
 // ailments are what the doctor finds that must not be. After PostgreSQL has lost
-// commits keys can have been accepted twice, which it rightly tells.
+// commits, a row whose short window ended before its recovery can overlap another. lawTwo judges
+// what reached clean.
 func ailments(said string, lost bool) (bad []string) {
 	for line := range strings.Lines(said) {
 		line = strings.TrimSpace(line)

@@ -17,7 +17,6 @@ type verdict struct {
 	records, gone, unread   int
 	byStatus                map[string]int
 	lost, doubled, wrong    int
-	across                  int // keys that doubled across raw partitions after PostgreSQL lost commits
 	witnesses               int64
 	gaps, open, overlapping int
 	replaced                int // of overlapping: recovery closed one of the rows
@@ -98,30 +97,11 @@ func (c *campaign) lawOne(o *invariants.Observation, v *verdict) {
 	v.faults = append(v.faults, invariants.LawOne(o)...)
 }
 
-// lawTwo is held over everything, or per raw partition where PostgreSQL has lost
-// commits: then a key can double across partitions, and that is counted.
+// lawTwo also holds across raw partitions after PostgreSQL has lost commits, with or without Redis.
 func (c *campaign) lawTwo(o *invariants.Observation, v *verdict) {
 	faults := invariants.LawTwo(o)
-	if c.losses == 0 {
-		v.doubled += len(faults)
-		v.faults = append(v.faults, faults...)
-		return
-	}
-	byPartition := map[invariants.Place][]*invariants.Output{}
-	for _, out := range o.Outputs {
-		at := invariants.Place{Topic: out.Origin.Topic, Partition: out.Origin.Partition}
-		byPartition[at] = append(byPartition[at], out)
-	}
-	within := 0
-	for _, outs := range byPartition {
-		part := *o
-		part.Outputs = outs
-		found := invariants.LawTwo(&part)
-		within += len(found)
-		v.faults = append(v.faults, found...)
-	}
-	v.doubled += within
-	v.across = len(faults) - within
+	v.doubled += len(faults)
+	v.faults = append(v.faults, faults...)
 }
 
 // askDatabase looks for what only the ledger's tables tell: rows of one key that

@@ -78,19 +78,7 @@ func TestVerdictCounts(t *testing.T) {
 	v = counted(&campaign{}, both)
 	require.Equal(t, 1, v.doubled)
 	require.ErrorContains(t, v.err(), "within one window")
-	// Where PostgreSQL lost commits that is counted apart, across partitions only.
-	v = counted(&campaign{losses: 1}, both)
-	require.NoError(t, v.err())
-	require.Equal(t, 1, v.across)
-	for _, p := range []int32{0, 1} {
-		both.Outputs[p].Origin.Partition = 0
-		both.Sent[invariants.Place{Topic: "raw", Offset: int64(p)}] = both.Sent[both.Outputs[p].Origin]
-		both.Outputs[p].Origin.Offset = int64(p)
-	}
-	delete(both.Sent, invariants.Place{Topic: "raw", Partition: 1})
-	v = counted(&campaign{losses: 1}, both)
-	require.Equal(t, 1, v.doubled, "within a partition it is never allowed")
-	require.Error(t, v.err())
+	require.Equal(t, 1, counted(&campaign{losses: 1}, both).doubled, "lost commits are no excuse")
 }
 
 // TestOpenTransactionIsFound: one that somebody has left open ends the campaign

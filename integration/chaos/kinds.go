@@ -13,8 +13,7 @@ type kind struct {
 	name string
 	what string
 	do   func(ctx context.Context, c *campaign, rng *rand.Rand) (since time.Time, err error)
-	// loses: PostgreSQL forgets commits, so that keys may double across raw
-	// partitions (ARCHITECTURE §2, law 2).
+	// loses: PostgreSQL forgets commits, which the filters must recover.
 	loses bool
 	// waits: what follows must not come before all partitions go on, because what
 	// the fault leaves in PostgreSQL must outlast it.
@@ -50,6 +49,8 @@ func kinds() []kind {
 		{name: "pg-async", what: "failover to a standby that lacks the tail", do: failoverAsync, loses: true},
 		{name: "pg-restore", what: "PostgreSQL restored from a copy older than Kafka's offsets", do: restorePostgres, loses: true},
 		{name: "pg-latency", what: "latency to PostgreSQL", do: slowPostgres},
+		{name: "pg-slow-commits", what: "commits take 0.7 s and keep their locks", do: slowCommits, waits: true},
+		{name: "pg-copy", what: "a tenant is erased on a pg_dump copy with the same group, operator topic and Redis", do: operateOnCopy, waits: true},
 		{name: "hole-kafka", what: "black hole to all brokers, of one filter, or to one broker, of all", do: holeKafka},
 		{name: "hole-pg", what: "black hole to PostgreSQL, of one filter or of all", do: holePostgres},
 		{name: "hole-redis", what: "black hole to Redis, of all filters", do: holeRedis, redis: true, sentinel: true},

@@ -59,8 +59,8 @@ func (c *campaign) report(v *verdict) {
 		v.records, v.gone, v.unread, c.traffic.aborted)
 	fmt.Fprintf(c.out, "NEW %d, SEEN %d, DRIFT %d, INVALID %d\n", v.byStatus["NEW"], v.byStatus["SEEN"], v.byStatus["DRIFT"], v.byStatus["INVALID"])
 	fmt.Fprintf(c.out, "lost %d, doubled %d, wrong %d; transactions left open %d\n", v.lost, v.doubled, v.wrong, v.open)
-	fmt.Fprintf(c.out, "PostgreSQL lost commits %d times: doubled across raw partitions %d, witnesses in Redis %d, overlapping rows %d (%d closed by recovery), ranges without an output %d\n",
-		c.losses, v.across, v.witnesses, v.overlapping, v.replaced, v.gaps)
+	fmt.Fprintf(c.out, "PostgreSQL lost commits %d times: witnesses in Redis %d, overlapping rows %d (%d closed by recovery), ranges without an output %d\n",
+		c.losses, v.witnesses, v.overlapping, v.replaced, v.gaps)
 }
 
 // middle are the median and the maximum.

@@ -31,6 +31,7 @@ type campaign struct {
 	out     io.Writer
 	logs    string        // directory for the trace of each job, or ""
 	shorten time.Duration // per failed sequence
+	noRedis bool
 }
 
 func (c *campaign) hire(ctx context.Context, services *devservices.Services, program string, workers int) error {
@@ -49,6 +50,7 @@ func (c *campaign) hire(ctx context.Context, services *devservices.Services, pro
 func (c *campaign) execute(ctx context.Context, q sequence, trace io.Writer) result {
 	w := <-c.idle
 	defer func() { c.idle <- w }()
+	w.noRedis = c.noRedis
 	return w.execute(ctx, q, trace)
 }
 

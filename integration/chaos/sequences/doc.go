@@ -3,6 +3,7 @@
 //
 //	make sequences SEED=1 COUNT=200
 //	make sequences RELEASE=0.2.0 RUN='backup; send acme/keyed1 0; restore; start'
+//	make sequences ARGS=-no-redis
 //
 // The flag -h lists the options and operations. The exit code is 1 if a sequence failed.
 // A failing sequence is printed shortened, in the form that RUN takes.
@@ -19,6 +20,8 @@
 // Every raw record has one output, with the verdict that model.go gives. Releases, redrives
 // and replays send what model_actions.go gives, and each held payload has one review item.
 // Old rows are listed once, online or archived, until they are erased (model_custody.go).
+// No release sends a payload that has reached clean, without --again or a reopen since. Nothing
+// that is done on a copy of the database changes a verdict, and slow commits drop no batch.
 // A gap, a blocked partition or a failed command excuses only the records that it concerns.
 // So does a documented limit, which the model cites. The summary counts all of these.
 //

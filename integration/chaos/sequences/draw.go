@@ -70,6 +70,22 @@ func withCustody(seed uint64, q sequence) sequence {
 	return mixed
 }
 
+// withHazards puts an operation on a copy of the database into every fourth seed, and slow
+// commits into every eighth. Both take long, so they are drawn apart and only once.
+func withHazards(seed uint64, q sequence) sequence {
+	name, has := map[uint64]string{1: "copy", 5: "copy", 2: "slow"}[seed%8]
+	if !has {
+		return q
+	}
+	rng := rand.New(rand.NewPCG(seed, 2))
+	o, _ := operationNamed(name)
+	added := step{operation: o}
+	if o.variants != nil {
+		added.variant = pick(rng, o.variants)
+	}
+	return slices.Insert(slices.Clone(q), len(q)-rng.IntN(len(q)/2+1), added)
+}
+
 type drawing struct {
 	rng      *rand.Rand
 	messages []message

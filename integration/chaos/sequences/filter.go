@@ -78,6 +78,8 @@ func (r *run) settle(ctx context.Context) error {
 // them again. It normally repeats a lost activation by itself.
 const rulesPatience = 6 * time.Second
 
+const rulesInactive = "reported: key rules are not active"
+
 func (r *run) await(ctx context.Context) error {
 	var body []byte
 	rulesMatched := time.Now()
@@ -98,7 +100,7 @@ func (r *run) await(ctx context.Context) error {
 		if state.Starting["rules"] == "" {
 			rulesMatched = time.Now()
 		} else if time.Since(rulesMatched) > rulesPatience {
-			r.model.counts["reported: key rules are not active"]++
+			r.model.counts[rulesInactive]++
 			rulesMatched = time.Now()
 			_, err := r.mustSucceed(ctx, []string{"config", "activate"})
 			return false, err

@@ -44,6 +44,7 @@ func parse() *options {
 	flag.StringVar(&o.run, "run", "", "run this `sequence` instead of drawing any")
 	flag.StringVar(&o.release, "release", "", "test this released `version`, from 0.2.0 on, instead of the working tree")
 	flag.StringVar(&o.program, "program", "", "test this `file` instead of the working tree")
+	flag.BoolVar(&o.campaign.noRedis, "no-redis", false, "run the filters without Redis")
 	flag.StringVar(&o.campaign.logs, "logs", "", "write each sequence's outputs, commands and filter log to this `directory`")
 	flag.DurationVar(&o.campaign.shorten, "shorten", 3*time.Minute, "time to spend on shortening each failed sequence")
 	flag.Usage = func() {
@@ -69,6 +70,9 @@ func (o *options) jobs() (jobs []*job, err error) {
 		q := draw(seed, o.steps)
 		if o.release == "" {
 			q = withCustody(seed, q)
+		}
+		if o.release != released.V020.Version {
+			q = withHazards(seed, q)
 		}
 		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: q})
 	}

@@ -56,6 +56,8 @@ type record struct {
 	out      *output // the filter's
 	releases []*output
 	redriven bool
+	// The model's times of its verdict, and of its last arrival in clean other than a replay, or 0.
+	judged, delivered int
 
 	rawGone, outGone bool
 	skipped          bool // a reset moved the group's offset past it before it was read
@@ -96,13 +98,23 @@ type model struct {
 	positions, savedPositions map[partition]bool
 	custody                   custody
 	counts                    map[string]int // for the summary
+
+	clock   int
+	renewed map[message]int // when it was last reopened or erased
 }
 
 func newModel() *model {
 	return &model{
 		entries: map[key]*entry{}, deleted: map[string]bool{}, positions: map[partition]bool{}, counts: map[string]int{},
+		renewed: map[message]int{},
 		custody: custody{held: map[string]bool{}, keptArchive: map[string]bool{}},
 	}
+}
+
+// tick returns the next of the times that order events.
+func (m *model) tick() int {
+	m.clock++
+	return m.clock
 }
 
 func (m *model) where(match func(*record) bool) (found []*record) {
@@ -245,7 +257,9 @@ func (m *model) take(o *output) error {
 		if r.out != nil && r.out.status == statusNew && o.status != statusNew {
 			o.id = r.out.id // earlier duplicates name it
 		}
-		r.out = o
+		if r.out, r.judged = o, m.tick(); o.status == statusNew {
+			r.delivered = r.judged
+		}
 		r.outGone, r.saved, r.lost, r.erased, r.unmarked, r.forgotten = false, false, false, false, false, false
 		m.counts["verdict "+o.status]++
 		return nil

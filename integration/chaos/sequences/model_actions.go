@@ -6,6 +6,7 @@ import "slices"
 
 // reopen ends the window of the key that the output names.
 func (m *model) reopen(o *output) {
+	m.renewed[o.of.message] = m.tick()
 	for k, e := range m.entries {
 		if k.message == o.of.message && slices.ContainsFunc(e.accepted, func(r *record) bool { return r.out.key == o.key }) {
 			e.live, e.unsure = nil, false
@@ -20,7 +21,7 @@ func (m *model) erase(tenant string) {
 		}
 	}
 	for _, r := range m.where(func(r *record) bool { return r.message.tenant == tenant && r.out != nil }) {
-		r.erased = true
+		r.erased, m.renewed[r.message] = true, m.tick()
 	}
 }
 
@@ -38,21 +39,33 @@ func (m *model) released(r *record) bool {
 	return m.last(func(x *record) bool { return len(x.releases) > 0 && (x == r || identical(x, r)) }) != nil
 }
 
-// release checks what a release of r sent: that copy, once per key, window and payload.
-func (m *model) release(r *record, succeeded bool, sent []*output) error {
-	for _, o := range sent {
-		switch {
+// deliveredSince returns a record that brought the payload of r to clean after a time, or nil.
+func (m *model) deliveredSince(r *record, since int) *record {
+	return m.last(func(x *record) bool { return x.message == r.message && x.revision == r.revision && x.delivered > since })
+}
+
+// delivery returns the record that has brought the payload of r to clean in the message's
+// present window, or nil.
+func (m *model) delivery(r *record) *record { return m.deliveredSince(r, m.renewed[r.message]) }
+
+// release checks what a release of r sent: that copy, once per key, window and payload. Without
+// again, no payload reaches clean twice unless its message was reopened or erased in between.
+func (m *model) release(r *record, again, succeeded bool, sent []*output) error {
+	for i, o := range sent {
+		switch first := m.delivery(r); {
 		case o.of != r || o.status != statusReleased || o.role != clean:
 			return violated("wrong release", "releasing %s sent %s as %s to %s", r, o.of, o.status, o.role)
-		case m.released(r):
+		case i > 0, !again && m.released(r):
 			return violated("released twice", "the payload of %s had been released before", r)
+		case !again && first != nil && !first.excused:
+			return violated("delivered twice", "%s was released, although %s had brought its payload to clean", r, first)
 		case m.last(func(x *record) bool { return x.out != nil && x.out.id == o.id }) != nil:
 			return violated("wrong release", "%s was released with the dedup-id of an accepted record", r)
 		}
-		r.releases = append(r.releases, o)
+		r.releases, r.delivered = append(r.releases, o), m.tick()
 		m.counts["released"]++
 	}
-	if succeeded && !m.released(r) {
+	if succeeded && len(sent) == 0 && (again || !m.released(r) && m.deliveredSince(r, 0) == nil) {
 		return violated("not released", "the release of %s succeeded and sent nothing", r)
 	}
 	return nil
@@ -63,7 +76,8 @@ func (m *model) needsReview(r *record) bool {
 	if r.is(statusInvalid) {
 		return !r.redriven && !r.excused && !r.erased
 	}
-	return r.is(statusDrift) && !m.released(r) && !r.excused && !r.erased
+	closed := m.released(r) || m.deliveredSince(r, min(r.judged, m.renewed[r.message])) != nil
+	return r.is(statusDrift) && !closed && !r.excused && !r.erased
 }
 
 // redrive checks the copies that a redrive of all the tenant's dead letters appended to raw.

@@ -72,10 +72,11 @@ func TestModelFindsLossesAndFalseReports(t *testing.T) {
 
 	held, err := filtered(m, 1, 1, statusSeen, first)
 	require.NoError(t, err)
-	requireViolation(t, "not released", m.release(held, true, nil))
+	requireViolation(t, "not released", m.release(held, true, true, nil))
 	sent := []*output{{of: held, role: clean, status: statusReleased, id: "released"}}
-	require.NoError(t, m.release(held, true, sent))
-	requireViolation(t, "released twice", m.release(held, true, sent))
+	requireViolation(t, "delivered twice", m.release(held, false, true, sent))
+	require.NoError(t, m.release(held, true, true, sent))
+	requireViolation(t, "released twice", m.release(held, false, true, sent))
 
 	m.reopen(first.out)
 	_, err = filtered(m, 1, 1, statusSeen, first)

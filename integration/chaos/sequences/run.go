@@ -40,7 +40,7 @@ type run struct {
 	timeline, backupTimeline int
 	deletedRaw               []string // IDs of deleted raw topics
 	replayed                 string   // ID of the last complete replay
-	commands                 int
+	commands, copies         int
 
 	archiving bool // an archive is configured
 	restored  bool // since the archive was last adopted
@@ -121,18 +121,26 @@ func (r *run) dedup() rig.Program {
 }
 
 func (r *run) configure() error {
+	c := r.config()
+	return errors.Join(r.addArchive(c.Settings), c.Write(r.configFile()))
+}
+
+func (r *run) config() rig.Config {
 	c := rig.Config{
-		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers, Redis: []string{r.services.RedisAddr},
+		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers,
 		Postgres: r.database.AppURL, Partitions: 1, Flows: ruleSets[r.model.rules],
 		Settings: rig.Settings{
 			"kafka.group": r.id, "topics.raw": "'^" + r.id + `\.raw$'`, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
 			"topics.duplicates": r.id + ".duplicates", "topics.dead_letter": r.id + ".dead-letter", "topics.max_record_bytes": "64KiB",
 			"processor.sessions": "1", "processor.slot": "0", "processor.static_membership": "false", "processor.batch_wait": "1ms",
-			"postgres.pool": "{max: 4}", "redis.timeout": "2s",
-			"redis.ttl_cap": "15m", // entries expire by themselves soon after the run
+			"postgres.pool": "{max: 4}",
 		},
 	}
-	return errors.Join(r.addArchive(c.Settings), c.Write(r.configFile()))
+	if !r.noRedis {
+		c.Redis, c.Settings["redis.timeout"] = []string{r.services.RedisAddr}, "2s"
+		c.Settings["redis.ttl_cap"] = "15m" // entries expire by themselves soon after the run
+	}
+	return c
 }
 
 // reply is what a command printed, and whether it exited with 0.

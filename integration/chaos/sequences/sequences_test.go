@@ -36,6 +36,7 @@ func TestShortSequences(t *testing.T) {
 	jobs := []*job{
 		actions, custody,
 		written(t, "replaced rules", "send acme/dated1 0; activate rules; send acme/dated1 1; send acme/strict1 0; activate rules; send acme/strict1 0"),
+		written(t, "delivered while held", "send acme/keyed1 0; correct acme/keyed1 0; reopen acme/keyed1; resend acme/keyed1 0; release acme/keyed1 raw"),
 		// The backup is older than the raw partition's position.
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
 		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
@@ -56,8 +57,8 @@ func TestPrintedSequencesParse(t *testing.T) {
 	t.Parallel()
 	drawn := map[string]bool{}
 	for seed := range uint64(200) {
-		q := withCustody(seed, draw(seed, 20))
-		require.Equal(t, q.String(), withCustody(seed, draw(seed, 20)).String())
+		q := withHazards(seed, withCustody(seed, draw(seed, 20)))
+		require.Equal(t, q.String(), withHazards(seed, withCustody(seed, draw(seed, 20))).String())
 		require.Equal(t, q.String(), written(t, "", q.String()).sequence.String())
 		for _, s := range q {
 			drawn[s.operation.name] = true

@@ -19,6 +19,9 @@ func (r *run) act(ctx context.Context, args ...string) (succeeded bool, sent []*
 	return said.succeeded, sent, err
 }
 
+// again is the variant of a release that takes a raw address and --again.
+const again = "again"
+
 // release releases the message's latest held copy that has an address of the chosen kind.
 func (r *run) release(ctx context.Context, s step) error {
 	if err := r.settle(ctx); err != nil {
@@ -28,7 +31,11 @@ func (r *run) release(ctx context.Context, s step) error {
 	if err != nil {
 		return err
 	}
-	if t := r.kafka.topics[s.variant]; t != nil {
+	role, flags := s.variant, []string(nil)
+	if role == again {
+		role, flags = raw, []string{"--again"}
+	}
+	if t := r.kafka.topics[role]; t != nil {
 		clear(places)
 		for _, x := range r.model.where((*record).held) {
 			for _, at := range []address{x.at, x.out.at} {
@@ -42,11 +49,11 @@ func (r *run) release(ctx context.Context, s step) error {
 	if held == nil {
 		return nil
 	}
-	succeeded, sent, err := r.act(ctx, "release", places[held])
+	succeeded, sent, err := r.act(ctx, append([]string{"release", places[held]}, flags...)...)
 	if err != nil {
 		return err
 	}
-	return r.model.release(held, succeeded, sent)
+	return r.model.release(held, s.variant == again, succeeded, sent)
 }
 
 // reopen reopens the key that the message's latest output names.
@@ -115,17 +122,17 @@ func (r *run) replay(ctx context.Context, s step) error {
 	if r.model.last(func(x *record) bool { return x.at.topic == t.id }) == nil {
 		return nil // an empty range is bad usage
 	}
-	again := s.variant == "again" && r.replayed != ""
-	if again {
+	repeats := s.variant == again && r.replayed != ""
+	if repeats {
 		id = r.replayed
 	}
 	succeeded, sent, err := r.act(ctx, "replay", "--topic", t.name, "--since", "2020-01-01", "--id", id)
 	switch {
 	case err != nil:
 		return err
-	case again && len(sent) > 0:
+	case repeats && len(sent) > 0:
 		return violated("replayed twice", "%s sent %s again", id, sent[0].of)
-	case again:
+	case repeats:
 		return nil
 	case succeeded:
 		r.replayed = id

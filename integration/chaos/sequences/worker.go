@@ -18,6 +18,7 @@ type worker struct {
 	database *devservices.Database
 	migrated string // a copy of the server with an empty ledger
 	listen   string // the filter's address
+	noRedis  bool
 }
 
 func newWorker(ctx context.Context, services *devservices.Services, program string) (*worker, error) {

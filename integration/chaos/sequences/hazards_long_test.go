@@ -1,0 +1,32 @@
+//go:build long
+
+package main
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/integration/program"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
+)
+
+func TestHazardsWithoutRedis(t *testing.T) {
+	t.Parallel()
+	path, err := program.Path()
+	require.NoError(t, err)
+	services, err := devservices.Start(t.Context(), devservices.Options{Connect: docker.Connect})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, services.Close()) })
+	c := campaign{out: t.Output(), noRedis: true}
+	require.NoError(t, c.hire(t.Context(), services, path, 2))
+	copies := written(t, "copies", "send acme/keyed1 0; copy acme; copy activate")
+	again := written(t, "again", "send acme/keyed1 0; resend acme/keyed1 0; release acme/keyed1 raw; release acme/keyed1 again")
+	require.NoError(t, c.conduct(t.Context(), []*job{
+		copies, again, written(t, "slow", "slow"),
+		written(t, "restore", "start; backup; send acme/keyed1 0; restore; resend acme/keyed1 1 unread; start"),
+	}))
+	require.Equal(t, 2, copies.counts["copies, refused until declared: true"])
+	require.Equal(t, 1, again.counts["released"])
+}
