@@ -55,8 +55,7 @@ func AskRedis(ctx context.Context, r Redis, addr string) (Findings, Reading) {
 
 // withoutRedis says what an installation without Redis lacks. It is a choice, not a fault.
 func withoutRedis() (fs Findings) {
-	fs.add(OK, areaRedis, "", "not configured (redis.addrs). Missing protection: if PostgreSQL loses commits in a failover or restore, "+
-		"a resend that arrives before they are recovered can pass again. Missing speed: the API asks PostgreSQL for every duplicate, "+
+	fs.add(OK, areaRedis, "", "not configured (redis.addrs). The filter does not need it. The API asks PostgreSQL for every duplicate, "+
 		"answers nothing while PostgreSQL is down, and has no durability: fast")
 	return fs
 }
