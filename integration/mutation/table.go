@@ -259,12 +259,11 @@ var controls = []control{
 		name: `the origin rule replaced by a "seen" flag`,
 		file: "processor/decide.go",
 		changes: []change{{
-			`	return ledger.JudgeResult(r, res)`,
+			`	v, reason := ledger.JudgeResult(r, res)`,
 			`	v, reason := ledger.JudgeResult(r, res)
 	if v == ledger.New && !res.Inserted {
 		v = ledger.Seen
-	}
-	return v, reason`,
+	}`,
 		}},
 		in: integration, test: "TestInABatch/killed,_registered", says: `law 3: no copy of`,
 	},
@@ -664,7 +663,7 @@ const (
 	{
 		name:    "an import does not lengthen the look-back",
 		file:    "migrations/current/dedup_import_1.sql",
-		changes: []change{{`where s.scope = x.scope and s.max_window < x.win;`, `where s.scope = x.scope and s.max_window < x.win and false;`}},
+		changes: []change{{`max_window = greatest(s.max_window, x.win)`, `max_window = s.max_window`}},
 		in:      cold, test: "TestImport", says: `t1:as2 0 -`,
 	},
 	{
