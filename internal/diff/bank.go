@@ -19,26 +19,24 @@ var bankSegment = regexp.MustCompile(`^(FII(\+.*)?|RFF\+(PB|PY|RR|RT)|(REF|N9)\*
 // bankElements are those of X12's BPR that name the two accounts.
 var bankElements = strings.Fields("6 7 8 9 12 13 14 15")
 
-// inBankAccount reports whether the last step of a path is part of a bank account.
-func inBankAccount(path []step) bool {
-	for i, s := range path {
-		switch {
-		case s.kind == segment && s.name == "BPR":
-			return i+1 < len(path) && slices.Contains(bankElements, path[i+1].name)
-		case s.kind == segment:
-			return bankSegment.MatchString(s.name)
-		case s.isBank():
-			return true
-		}
+// below returns the step to a child, which knows whether it is part of a bank account.
+func (s step) below(child step) step {
+	switch {
+	case s.bank:
+		child.bank = true
+	case child.kind == segment:
+		child.bank = bankSegment.MatchString(child.name)
+	case s.kind == segment:
+		child.bank = s.name == "BPR" && slices.Contains(bankElements, child.name)
+	default:
+		child.bank = child.isBank()
 	}
-	return false
+	return child
 }
 
-// holdsAccount reports whether there is a bank account at the end of a path, or below it.
-func holdsAccount(path []step) bool {
-	n := path[len(path)-1]
-	return inBankAccount(path) || len(ibans(n.value)) > 0 ||
-		slices.ContainsFunc(n.children, func(child *node) bool { return holdsAccount(append(path, step{node: child})) })
+// holdsAccount reports whether there is a bank account at a step, or below it.
+func (s step) holdsAccount() bool {
+	return s.bank || len(ibans(s.value)) > 0 || slices.ContainsFunc(s.children, func(n *node) bool { return s.below(step{node: n}).holdsAccount() })
 }
 
 // isBank also knows cXML, which writes <IdReference domain="accountID" identifier="…"/>.
@@ -53,11 +51,16 @@ func (n *node) isBank() bool {
 
 const minIBAN, maxIBAN = 15, 34
 
+// ibanCountries keep other numbers, of which one in 97 has a right checksum, from raising an alarm.
+const ibanCountries = "AD AE AL AT AZ BA BE BG BH BI BR BY CH CR CY CZ DE DJ DK DO EE EG ES FI FK FO FR GB GE GI GL GR GT HN HR HU IE IL IQ IS IT " +
+	"JO KW KZ LB LC LI LT LU LV LY MC MD ME MK MN MR MT MU NI NL NO OM PK PL PS PT QA RO RS RU SA SC SD SE SI SK SM SO ST SV TL TN TR UA VA VG XK YE"
+
 // ibans finds the IBANs with a right checksum in a text, also those written in groups or in lower case.
 func ibans(text string) (all []string) {
 	for i := 0; i+minIBAN <= len(text); i++ {
-		if isLetter(text[i]) && isLetter(text[i+1]) && isDigit(text[i+2]) && isDigit(text[i+3]) && (i == 0 || !isDigit(text[i-1])) {
-			if iban := ibanAt(text[i:]); iban != "" {
+		startsWord := i == 0 || !isLetter(text[i-1]) && !isDigit(text[i-1]) || strings.HasSuffix(text[:i], "IBAN")
+		if startsWord && isLetter(text[i]) && isLetter(text[i+1]) && isDigit(text[i+2]) && isDigit(text[i+3]) {
+			if iban := ibanAt(text[i:]); iban != "" && strings.Contains(ibanCountries, iban[:2]) {
 				all = append(all, iban)
 			}
 		}
@@ -73,8 +76,9 @@ func ibanAt(text string) string {
 			iban = append(iban, text[i])
 			continue
 		}
-		if len(iban) >= minIBAN && remainder(string(iban[4:])+string(iban[:4])) == 1 {
-			return strings.ToUpper(string(iban))
+		// Mixed case is an attachment in base64.
+		if s := string(iban); len(s) >= minIBAN && (s == strings.ToUpper(s) || s == strings.ToLower(s)) && remainder(s[4:]+s[:4]) == 1 {
+			return strings.ToUpper(s)
 		}
 		if i+1 >= len(text) || text[i] != ' ' && text[i] != '-' || len(iban)%4 != 0 || text[i+1] == text[i] {
 			break

@@ -67,10 +67,11 @@ func compare(original, resent *Document) Result {
 	}
 	rows, linesDiffer := compareLines(a, b)
 	r := truncate(rows).
-		noting(original.packed || resent.packed, "Only the documents inside are compared, not PDF pages, signatures or compression.").
+		noting(original.packed || resent.packed, "Only the documents inside are shown, not PDF pages, signatures or compression.").
 		noting(unwrapped, "Only the documents inside the envelopes are compared.")
 	r.compareFields(original.inner, resent.inner)
-	if original.supplements != resent.supplements {
+	if others := original.pdf.changesTo(resent.pdf); others != nil {
+		r.Changes, r.ChangeCount = append(r.Changes[:min(len(r.Changes), maxChanges-len(others))], others...), r.ChangeCount+len(others)
 		r.finding = strings.TrimSpace("The PDF's pages or attachments differ, and may show another bank account" + advice + " " + r.finding)
 	}
 	if r.ChangeCount == 0 && r.finding == "" {

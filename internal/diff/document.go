@@ -1,8 +1,11 @@
 package diff
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"fmt"
 
+	"dedupledger/client"
 	"dedupledger/internal/container"
 	"dedupledger/topics/msgkey"
 )
@@ -20,11 +23,10 @@ type Document struct {
 	encoded      bool   // text does not show inner
 	why          string // it cannot be shown
 	avro, packed bool
+	pdf          supplements
 	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
 	payload, decoded, content [sha256.Size]byte
-	// The hash of the mode body, and the digest of a PDF's attachments and pages, which count for it.
-	body        [sha256.Size]byte
-	supplements string
+	body                      [sha256.Size]byte // the hash of the mode body
 }
 
 // Open decodes and unpacks a payload.
@@ -41,16 +43,14 @@ func (a Avro) Open(payload []byte) *Document {
 		d.why = "is binary, a container without a readable document (" + string(opened.Code) + ")"
 		return d
 	case opened.Content != nil:
-		content, d.packed = opened.Content, true
-	}
-	if d.supplements = string(m.Supplements); m.Enclosed != nil {
-		d.supplements += string(m.Enclosed.Supplements)
+		content, d.packed, d.pdf = opened.Content, true, supplementsOf(opened)
 	}
 	d.text, d.why = readable(content)
 	d.inner = d.text
 	if w := unwrap(content); w.envelopes != "" {
 		if inner, why := readable(w.content); why == "" {
 			d.inner, d.envelopes, d.encoded = inner, w.envelopes, w.encoded || d.why != ""
+			d.pdf, d.packed = cmp.Or(w.pdf, d.pdf), d.packed || w.packed
 		}
 	}
 	if d.encoded && d.why != "" {
@@ -66,3 +66,26 @@ func (a Avro) Open(payload []byte) *Document {
 
 // Text returns the document without its envelopes, or false if it is binary or too large.
 func (d *Document) Text() (string, bool) { return d.inner, d.why == "" }
+
+// supplements are short checksums of what counts in a PDF beside its XML. Each is "" if there is nothing.
+type supplements struct{ pages, attachments string }
+
+func supplementsOf(o container.Opened) supplements {
+	short := func(digest []byte) string {
+		if len(digest) == 0 {
+			return ""
+		}
+		return fmt.Sprintf("checksum %.6x", sha256.Sum256(digest))
+	}
+	return supplements{short(o.Pages), short(o.Attachments)}
+}
+
+func (a supplements) changesTo(b supplements) (all []client.FieldChange) {
+	for _, c := range []client.FieldChange{{Name: "PDF pages", Old: a.pages, New: b.pages}, {Name: "PDF attachments", Old: a.attachments, New: b.attachments}} {
+		if c.Old != c.New {
+			c.Kind, c.Where = kindOf(c.Old != "", c.New != ""), "open both files to see the change"
+			all = append(all, c)
+		}
+	}
+	return all
+}

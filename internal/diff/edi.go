@@ -81,11 +81,24 @@ type component struct {
 type Segment []component
 
 // Element returns the first component of an element. Element 0 is the tag.
-func (s Segment) Element(n int) string {
-	if i := slices.IndexFunc(s, func(c component) bool { return c.element == n && c.repetition == 1 && c.position == 1 }); i >= 0 {
-		return s[i].value
+func (s Segment) Element(n int) string { return s.Component(n, 1) }
+
+// Component returns a component of an element's first repetition.
+func (s Segment) Component(n, position int) string {
+	if all := s.Components(n); position <= len(all) {
+		return all[position-1]
 	}
 	return ""
+}
+
+// Components returns an element's first repetition, without empty components at its end.
+func (s Segment) Components(n int) (all []string) {
+	for _, c := range s {
+		if c.element == n && c.repetition == 1 {
+			all = append(append(all, make([]string, c.position-1-len(all))...), c.value)
+		}
+	}
+	return all
 }
 
 // Segments yields nothing unless text is EDIFACT, X12 or HL7.

@@ -28,6 +28,8 @@ type wrapped struct {
 	content   []byte
 	envelopes string // their names
 	encoded   bool   // the payload does not show the document's text
+	packed    bool
+	pdf       supplements
 }
 
 // unwrap takes a document out of MIME, SOAP and a Standard Business Document. An envelope
@@ -36,12 +38,14 @@ func unwrap(content []byte) wrapped {
 	w := wrapped{content: content}
 	for i := 0; i < maxEnvelopes && len(w.content) <= maxWrapped; i++ {
 		name, inner := openEnvelope(w.content)
-		if opened := container.Open(inner); opened.Code != "" || len(bytes.TrimSpace(inner)) == 0 {
+		opened := container.Open(inner)
+		if opened.Code != "" || len(bytes.TrimSpace(inner)) == 0 {
 			break
-		} else if opened.Content != nil {
-			inner = opened.Content
 		}
-		w = wrapped{inner, w.envelopes + name, w.encoded || !bytes.Contains(w.content, inner)}
+		if opened.Content != nil {
+			inner, w.packed, w.pdf = opened.Content, true, supplementsOf(opened)
+		}
+		w.content, w.envelopes, w.encoded = inner, w.envelopes+name, w.encoded || !bytes.Contains(w.content, inner)
 	}
 	return w
 }

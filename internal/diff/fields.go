@@ -24,7 +24,8 @@ const (
 // step is a node on the way to a field.
 type step struct {
 	*node
-	nth int // among the siblings of its name, from 1; 0 if it is the only one in both documents
+	nth  int // among the siblings of its name, from 1; 0 if it is the only one in both documents
+	bank bool
 }
 
 // comparison collects the changed fields of two trees.
@@ -141,7 +142,7 @@ func numbered(a, b []*node) (stepsA, stepsB []step) {
 		steps, counts := make([]step, len(nodes)), map[string]int{}
 		for i, n := range nodes {
 			counts[n.name]++
-			steps[i], repeated[n.name] = step{n, counts[n.name]}, repeated[n.name] || counts[n.name] > 1
+			steps[i], repeated[n.name] = step{node: n, nth: counts[n.name]}, repeated[n.name] || counts[n.name] > 1
 		}
 		return steps
 	}
@@ -183,10 +184,20 @@ func (c *comparison) children(a, b []*node) {
 	}
 }
 
+func (c *comparison) enter(s step) step {
+	parent := step{node: &node{}}
+	if len(c.path) > 0 {
+		parent = c.path[len(c.path)-1]
+	}
+	c.path = append(c.path, parent.below(s))
+	return c.path[len(c.path)-1]
+}
+
+func (c *comparison) leave() { c.path = c.path[:len(c.path)-1] }
+
 func (c *comparison) moved(s step) {
-	c.path = append(c.path, s)
-	c.report(client.FieldMoved, "", "", holdsAccount(c.path))
-	c.path = c.path[:len(c.path)-1]
+	defer c.leave()
+	c.report(client.FieldMoved, "", "", c.enter(s).holdsAccount())
 }
 
 func (c *comparison) compare(p pair) {
@@ -196,7 +207,8 @@ func (c *comparison) compare(p pair) {
 	} else if a == nil {
 		a = &node{}
 	}
-	c.path = append(c.path, at)
+	at = c.enter(at)
+	defer c.leave()
 	before, after := a.value, b.value
 	leaves := len(a.children)+len(b.children) == 0
 	if before == after && leaves {
@@ -204,10 +216,9 @@ func (c *comparison) compare(p pair) {
 	}
 	if before != after || leaves {
 		kind := kindOf(p.a.node != nil, p.b.node != nil)
-		c.report(kind, before, after, !slices.Equal(ibans(before), ibans(after)))
+		c.report(kind, before, after, at.bank || !slices.Equal(ibans(before), ibans(after)))
 	}
 	c.children(a.children, b.children)
-	c.path = c.path[:len(c.path)-1]
 }
 
 // literal tells apart JSON values with the same text, such as 1 and "1".
@@ -241,7 +252,7 @@ func (c *comparison) report(kind, before, after string, isBank bool) {
 	if len(c.ranked[rankBank]) == maxChanges {
 		return
 	}
-	if isBank || inBankAccount(c.path) {
+	if isBank {
 		rank = rankBank
 	} else if isTotal(c.syntax, c.path) {
 		rank = rankTotal

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/container"
 )
 
 const (
@@ -95,6 +97,13 @@ func TestBankAccountNames(t *testing.T) {
 	}
 }
 
+func TestAttachmentIsNoBankAccount(t *testing.T) {
+	t.Parallel()
+	attachment := make([]byte, 700_000)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(attachment)
+	require.Empty(t, ibans(base64.StdEncoding.EncodeToString(attachment)))
+}
+
 func TestWrappedDocumentIsComparedWithItsBareCopy(t *testing.T) {
 	t.Parallel()
 	const soap = `<s:Envelope xmlns:s="http://www.w3.org/2003/05/soap-envelope"><s:Header><MessageId>ID</MessageId></s:Header><s:Body>%s</s:Body></s:Envelope>`
@@ -125,6 +134,13 @@ func TestWrappedDocumentIsComparedWithItsBareCopy(t *testing.T) {
 		require.Contains(t, comparePayloads([]byte(wrap(ubl)), []byte(ubl)).Summary(), "only the envelope", name)
 	}
 	require.Equal(t, []string{"added Extra 1"}, listed(ubl, sbd(ubl+"<Extra>1</Extra>")), "what travels beside the document is content")
+}
+
+func TestChangedPagesOfAPDFAreListed(t *testing.T) {
+	t.Parallel()
+	first, second := Avro(nil).Open([]byte(ubl)), Avro(nil).Open([]byte(ubl))
+	first.pdf, second.pdf = supplementsOf(container.Opened{Pages: []byte{1}}), supplementsOf(container.Opened{Pages: []byte{2}, Attachments: []byte{3}})
+	require.Regexp(t, `^PDF pages checksum \w+ → checksum \w+ \(and 1 more`, Compare(first, second).Summary())
 }
 
 func TestOtherFormatComparesOnlyIBANs(t *testing.T) {

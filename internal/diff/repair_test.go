@@ -31,5 +31,5 @@ func TestAnotherAttachmentIsNamed(t *testing.T) {
 		}
 		return fmt.Appendf(nil, "%s%strailer\n<</Size 4/Root 1 0 R>>\nstartxref\n%d\n%%%%EOF\n", pdf, table, len(pdf))
 	}
-	require.Contains(t, comparePayloads(with("8"), with("9")).Summary(), "attachments differ")
+	require.Contains(t, comparePayloads(with("8"), with("9")).Summary(), "PDF attachments")
 }
