@@ -27,6 +27,11 @@ type Sentence struct {
 type RecordExplanation struct {
 	_ struct{} `additionalProperties:"true"`
 
+	Summary  string `json:"summary,omitempty" doc:"the recorded verdict and what became of the copy, for a reader who does not know Kafka"`
+	Decision string `json:"decision,omitempty" doc:"who closed its review item, when and why"`
+	Partner  string `json:"partner,omitempty" doc:"as in the review queue"`
+	Document string `json:"document,omitempty" doc:"as in the review queue"`
+
 	Words        []string      `json:"words" nullable:"false" doc:"the recorded verdict and its reason, then the result under the current rules"`
 	Status       string        `json:"status,omitempty" enum:"NEW,SEEN,DRIFT,INVALID" doc:"recorded verdict, if any"`
 	Reason       string        `json:"reason,omitempty" doc:"reason code"`

@@ -90,7 +90,7 @@ func TestExplainByPlace(t *testing.T) {
 	for n, verdict := range verdicts {
 		said := explain(b.rawPlaceOf(n))
 		require.True(t, strings.HasPrefix(said, verdict), said)
-		require.Contains(t, said, b.rawPlaceOf(n)+" (epoch 0)")
+		require.Contains(t, said, b.rawPlaceOf(n)+" ")
 		require.Contains(t, said, "Under the current rules it is "+verdict)
 		require.Contains(t, said, ", as recorded.")
 		said = explain(copies[n])

@@ -34,6 +34,7 @@ type Sighting struct {
 	SeenAt         time.Time
 	Scope          string // ledger scope; without a key, the record's scope or UnreadableScope
 	Key            string // "" where an INVALID had none
+	Sender         string // of an INVALID without a key, if it was readable
 	Flow           string
 	Verdict        Verdict
 	State          string // of the review: open, released, dismissed, redriven; "" for a SEEN or a DRIFT with a known payload

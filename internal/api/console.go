@@ -8,6 +8,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -20,6 +21,7 @@ type Console struct {
 
 	Archived      func(context.Context) ([]client.ArchivedMonth, error)
 	Reviews       Reviews
+	Trail         func(context.Context, []ledger.Event) (*review.Trail, error) // optional
 	LoopThreshold int64
 }
 

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/evidence"
 	"dedupledger/internal/explain"
@@ -19,6 +21,7 @@ import (
 
 const (
 	maxEvidenceEvents = 10 * ledger.MaxPage
+	maxRedrives       = 20 // of one dead letter
 	// evidenceTime is shared by all payloads of one page.
 	evidenceTime = 30 * time.Second
 )
@@ -49,7 +52,7 @@ func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutpu
 	if records.EndTurn(ctx); problem != nil {
 		return nil, problem
 	}
-	if err := loadEvents(ctx, ask, source); err != nil {
+	if err := s.loadEvents(ctx, ask, source); err != nil {
 		return nil, ask.qualify(s.queryProblem(ctx, err))
 	}
 	for _, m := range ask.skipped() {
@@ -57,7 +60,7 @@ func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutpu
 	}
 	reading, cancel := context.WithTimeout(ctx, evidenceTime)
 	defer cancel()
-	source.Reader, source.Now, source.Avro = actor(c), time.Now(), s.avro(reading)
+	source.Reader, source.SeesReplays, source.Now, source.Avro = actor(c), c.AllTenants(), time.Now(), s.avro(reading)
 	source.Content = func(a *explain.Arrival) ([]byte, string) { return s.evidenceContent(reading, a, source.Events) }
 	html, complete, err := evidence.Write(source)
 	return &evidenceOutput{
@@ -79,14 +82,37 @@ func (s *server) evidenceSubject(ctx context.Context, in *explainInput, ask requ
 	if problem != nil {
 		return nil, problem
 	}
-	if x := report.Sighting; report.Key == "" && x != nil {
+	report = s.followRedrives(ctx, *in, ask, report)
+	if x := report.Sighting; x != nil && (report.Key == "" || x.Key == "" && x.State != client.StateRedriven) {
 		return &evidence.Source{Scope: x.Scope, Events: []ledger.Event{{At: x.SeenAt, Sighting: x}}}, nil
 	}
 	return &evidence.Source{Scope: report.Scope, Key: report.Key}, nil
 }
 
+// followRedrives returns the report on the record as which a dead letter was last checked, as far
+// as the filter has decided those and the caller may see them.
+func (s *server) followRedrives(ctx context.Context, in explainInput, ask requestQuerier, report *explain.Report) *explain.Report {
+	for range maxRedrives {
+		x := report.Sighting
+		if x == nil || x.State != client.StateRedriven {
+			break
+		}
+		var sent struct{ To string }
+		if a, err := ask.Action(ctx, clientOf(ctx), x.Action); err != nil || json.Unmarshal(a.Detail, &sent) != nil {
+			break
+		}
+		in.Place = sent.To
+		next, problem := s.inspect(ctx, &in, ask)
+		if problem != nil || next.Row == nil && next.Sighting == nil {
+			break
+		}
+		report = next
+	}
+	return report
+}
+
 // loadEvents reads the history of a key, or of the message whose alias it is.
-func loadEvents(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
+func (s *server) loadEvents(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {
 	err := loadHistory(ctx, ask, source)
 	var primary string
 	for _, e := range source.Events {
@@ -104,7 +130,29 @@ func loadEvents(ctx context.Context, ask ledger.Querier, source *evidence.Source
 	case len(source.Events) == 0:
 		return ledger.ErrNotFound
 	}
+	if err := s.loadTrail(ctx, source); err != nil {
+		return err
+	}
 	return loadDecisions(ctx, ask, source)
+}
+
+// loadTrail adds the dead letters from which copies were redriven. They had no key, or another.
+func (s *server) loadTrail(ctx context.Context, source *evidence.Source) error {
+	if s.cfg.Console.Trail == nil {
+		return nil
+	}
+	trail, err := s.cfg.Console.Trail(ctx, source.Events)
+	if err != nil {
+		return err
+	}
+	source.Trail = *trail
+	for i := range trail.Redrives {
+		x := &trail.Redrives[i].Rejected
+		if !slices.ContainsFunc(source.Events, func(e ledger.Event) bool { return e.Sighting != nil && e.Sighting.Origin == x.Origin }) {
+			source.Events = append(source.Events, ledger.Event{At: x.SeenAt, Sighting: x})
+		}
+	}
+	return nil
 }
 
 func loadHistory(ctx context.Context, ask ledger.Querier, source *evidence.Source) error {

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -117,6 +119,13 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 		return nil, problem
 	}
 	out := &explainOutput{client.Explanation{Scope: report.Scope, Key: report.Key, Items: []client.Sentence{}, Complete: true, Place: s.describeRecord(in.Place, report)}}
+	if x := report.Sighting; x != nil && x.Action != 0 {
+		if a, err := ask.Action(ctx, clientOf(ctx), x.Action); err == nil {
+			out.Body.Place.Decision = explain.Decision(a)
+		} else if !errors.Is(err, ledger.ErrNotFound) {
+			return nil, s.queryProblem(ctx, err)
+		}
+	}
 	out.Body.SkippedMonths = ask.skipped()
 	if report.History != nil {
 		s.describeEvents(&out.Body, report.History)
@@ -127,7 +136,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 func (s *server) describeRecord(place string, q *explain.Report) *client.RecordExplanation {
 	verdict, reason := q.Verdict()
 	out := &client.RecordExplanation{Place: place, Copy: q.Copy, Reason: reason, Words: q.Words(time.Now(), explain.WindowsOf(s.cfg.Flows.Set))}
-	if verdict != 0 {
+	if out.Summary = q.Summary(); verdict != 0 {
 		out.Status = verdict.String()
 	}
 	if q.Origin.Gate != 0 {
@@ -136,11 +145,11 @@ func (s *server) describeRecord(place string, q *explain.Report) *client.RecordE
 	}
 	if q.Row != nil {
 		r := s.registrationOf(q.Row)
-		out.Registration = &r
+		out.Registration, out.Partner, out.Document = &r, review.Partner(q.Key, q.Row.Flow), review.Document(q.Key)
 	}
 	if q.Sighting != nil {
 		x := sightingOf(q.Sighting)
-		out.Sighting = &x
+		out.Sighting, out.Partner, out.Document = &x, review.PartnerOf(q.Sighting), review.DocumentOf(q.Sighting)
 	}
 	if t := q.Today; t != nil {
 		out.Today = &client.Evaluation{

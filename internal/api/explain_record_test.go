@@ -89,7 +89,7 @@ func TestExplainARawPlace(t *testing.T) {
 	out, words := ask("1")
 	require.Equal(t, []any{"NEW", "raw-ingest.as2/3/1"}, []any{out["status"], out["place"]})
 	require.Equal(t, []any{"NEW", false}, today(out))
-	require.Contains(t, words, "NEW: the ledger has no registration of this key in acme:as4 before it; raw-ingest.as2/3/1 (epoch 2) registered it")
+	require.Contains(t, words, "NEW: the ledger has no registration of this key in acme:as4 before it; raw-ingest.as2/3/1 registered it")
 	require.Contains(t, words, "Its clean record is committed.\nUnder the current rules it is NEW, with the key hdr:1@x, as recorded.")
 	q := b.ask.asked[0].(*ledger.AtQuery)
 	require.Equal(t, []ledger.Key{{Scope: "acme:as4", Key: "hdr:1@x", Window: rules.DefaultWindow}}, q.Keys)
@@ -98,7 +98,7 @@ func TestExplainARawPlace(t *testing.T) {
 	b.recorded(nil, []ledger.Sighting{*repeat(2, ledger.Seen, "one", row)}, first)
 	out, words = ask("2")
 	require.Equal(t, []any{"SEEN", false}, today(out))
-	require.Contains(t, words, "SEEN: raw-ingest.as2/3/2 (epoch 2) is a duplicate of raw-ingest.as2/3/1 (epoch 2)")
+	require.Contains(t, words, "SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1")
 	b.recorded(nil, []ledger.Sighting{*repeat(3, ledger.Drift, "two", row)}, first)
 	out, words = ask("3")
 	require.Equal(t, []any{"DRIFT", false}, today(out))
@@ -110,7 +110,7 @@ func TestExplainARawPlace(t *testing.T) {
 	out, words = ask("4")
 	require.Equal(t, []any{"INVALID", "key.not_found"}, []any{out["status"], out["reason"]})
 	require.Equal(t, []any{"INVALID", false}, today(out))
-	require.Contains(t, words, "INVALID key.not_found: raw-ingest.as2/3/4 (epoch 2) was not accepted; open.")
+	require.Contains(t, words, "INVALID key.not_found: raw-ingest.as2/3/4 was not accepted. It awaits a decision.")
 	require.Contains(t, words, "Extractor results: header: ")
 
 	// The control: what is recorded and what the rules say now are compared.
@@ -126,7 +126,7 @@ func TestExplainARawPlace(t *testing.T) {
 	out, words = ask("2")
 	require.NotContains(t, out, "status")
 	require.Equal(t, []any{"NEW", false}, today(out))
-	require.Contains(t, words, "The ledger has no entry for raw-ingest.as2/3/2 (epoch 2)")
+	require.Contains(t, words, "The ledger has no entry for raw-ingest.as2/3/2")
 
 	// Of another topic that had the name.
 	other := *row

@@ -30,7 +30,7 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, []any{"acme:shared", "hdr:1@x", ledger.MaxPage}, []any{q.Scope, q.Key, q.Limit})
 	require.Equal(t, []any{"acme:shared", "hdr:1@x", true}, []any{a.body["scope"], a.body["key"], a.body["complete"]})
 	require.Len(t, items(a), 3)
-	require.Contains(t, first(a)["words"], "NEW: the ledger has no registration of this key in acme:shared before it; raw-ingest.as2/3/9223372036854775806 (epoch 2)")
+	require.Contains(t, first(a)["words"], "NEW: the ledger has no registration of this key in acme:shared before it; raw-ingest.as2/3/9223372036854775806")
 	require.Contains(t, items(a)[1].(map[string]any)["words"], "DRIFT: the call gw/sqs/1")
 	require.Contains(t, a.body["next"], "The next copy is")
 

@@ -96,7 +96,7 @@ func (s *server) reviewPage(ctx context.Context, q *review.ItemsQuery) (*reviewO
 		if x.Verdict != ledger.Seen {
 			summary = review.Advise(cmp.Or(x.Reason, review.Changed)).Summary
 		}
-		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.Partner(x.Key, x.Flow), Document: review.Document(x.Key), Summary: summary}
+		page.Items[i] = client.ReviewItem{Sighting: sightingOf(x), Partner: review.PartnerOf(x), Document: review.DocumentOf(x), Summary: summary}
 	}
 	return &reviewOutput{page}, nil
 }

@@ -12,7 +12,7 @@ import (
 // maxComparisons bounds the payloads that one page reads.
 const maxComparisons = 10
 
-// comparison shows how one version differs from an accepted one.
+// comparison shows how one version differs from the one that was delivered before it.
 type comparison struct {
 	Original, Copy *arrival
 	diff.Result
@@ -29,13 +29,13 @@ func (v *version) content(s *Source) (*diff.Document, string) {
 func (p *page) compare(s *Source) {
 	done := map[[2]*version]bool{}
 	for _, c := range p.Copies {
-		if c.original == nil && c.Result == "Changed" {
+		if c.before == nil && c.Result == "Changed" {
 			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared, because its accepted copy is not listed.", c.Number))
 		}
-		if c.original == nil || c.original.Version == c.Version || done[[2]*version{c.original.Version, c.Version}] {
+		if c.before == nil || c.before.Version == c.Version || done[[2]*version{c.before.Version, c.Version}] {
 			continue
 		}
-		if done[[2]*version{c.original.Version, c.Version}] = true; len(done) <= maxComparisons {
+		if done[[2]*version{c.before.Version, c.Version}] = true; len(done) <= maxComparisons {
 			p.compareWithOriginal(s, c)
 		}
 	}
@@ -46,11 +46,11 @@ func (p *page) compare(s *Source) {
 
 func (p *page) compareWithOriginal(s *Source, c *arrival) {
 	var documents [2]*diff.Document
-	for i, side := range []*arrival{c.original, c} {
+	for i, side := range []*arrival{c.before, c} {
 		var why string
 		if documents[i], why = side.Version.content(s); why != "" {
 			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ.",
-				c.Number, c.original.Number, side.Number, why))
+				c.Number, c.before.Number, side.Number, why))
 			return
 		}
 	}
@@ -61,13 +61,13 @@ func (p *page) compareWithOriginal(s *Source, c *arrival) {
 		notes = append(notes, strings.ReplaceAll(note, "payload", "file"))
 	}
 	if result.Incomplete {
-		p.Missing = append(p.Missing, fmt.Sprintf("The comparison of copy %d with copy %d is not complete. %s", c.Number, c.original.Number, strings.Join(notes, " ")))
+		p.Missing = append(p.Missing, fmt.Sprintf("The comparison of copy %d with copy %d is not complete. %s", c.Number, c.before.Number, strings.Join(notes, " ")))
 	}
 	if result.Notes = notes; !slices.ContainsFunc(result.Rows, func(row client.DiffRow) bool { return row.Changed }) {
 		result.Rows = nil
 	}
 	if len(result.Changes) > 0 && result.Changes[0].BankAccount {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("Copy %d names another bank account than copy %d.", c.Number, c.original.Number))
+		p.Warnings = append(p.Warnings, fmt.Sprintf("Copy %d names another bank account than copy %d.", c.Number, c.before.Number))
 	}
-	p.Comparisons = append(p.Comparisons, comparison{c.original, c, result})
+	p.Comparisons = append(p.Comparisons, comparison{c.before, c, result})
 }

@@ -22,7 +22,9 @@ type arrival struct {
 	Version             *version
 
 	event    *ledger.Event
-	original *arrival // the accepted copy to compare it with, or nil
+	original *arrival // the accepted copy, or nil
+	before   *arrival // the delivered copy to compare it with, or nil
+	redriven bool     // a later row of the table is the same arrival
 }
 
 // version is the content of all copies with one hash.
@@ -51,11 +53,36 @@ func (p *page) listCopies(s *Source) {
 			c.Through = e.Sighting.SourceService
 			c.Result, c.Detail = describeRepeat(e.Sighting, c.original)
 		}
+		c.before = c.original
+		if e.Sighting != nil && e.Sighting.Verdict == ledger.Drift {
+			c.before = cmp.Or(p.copyOf(explain.Predecessor(a, s.Events)), c.original)
+		}
+		p.linkRedrive(s, c, a.Origin)
 		p.Copies = append(p.Copies, c)
 	}
 	p.summarize(s)
 	if slices.ContainsFunc(p.Copies, func(c *arrival) bool { return c.Received == "" }) {
 		p.Unknown = append(p.Unknown, "Where the time of receipt is unknown, the copy was reported by another system, or checked before this time was recorded.")
+	}
+}
+
+func (p *page) copyOf(e *ledger.Event) *arrival {
+	if i := slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event == e }); i >= 0 {
+		return p.Copies[i]
+	}
+	return nil
+}
+
+// linkRedrive gives a redriven record the time at which its file arrived. Its own timestamp is that of the redrive.
+func (p *page) linkRedrive(s *Source, c *arrival, o ledger.Origin) {
+	for i := range s.Trail.Redrives {
+		r := &s.Trail.Redrives[i]
+		for _, first := range p.Copies {
+			if x := first.event.Sighting; r.As == o && x != nil && x.Origin == r.Rejected.Origin {
+				first.redriven, c.Received = true, first.Received
+				c.Detail = fmt.Sprintf("This is copy %d, checked again. %s", first.Number, c.Detail)
+			}
+		}
 	}
 }
 
@@ -102,7 +129,7 @@ func originalOf(a *explain.Arrival, accepted []*arrival) *arrival {
 
 // summarize takes the number of duplicates from the rows, because only the first are stored.
 func (p *page) summarize(s *Source) {
-	var accepted, same, changed, rejected, unlisted int64
+	var accepted, same, changed, rejected, redriven, unlisted int64
 	var last time.Time
 	for _, c := range p.Copies {
 		r, x := c.event.Row, c.event.Sighting
@@ -115,6 +142,8 @@ func (p *page) summarize(s *Source) {
 			same += max(listed-drifts, r.RetryCount-r.DriftCount)
 			changed += max(drifts, r.DriftCount)
 			unlisted, last = unlisted+max(0, r.RetryCount-listed), r.LastSeenAt
+		case c.redriven:
+			redriven++
 		case x.Verdict == ledger.Invalid:
 			rejected++
 		case c.original != nil: // counted with its row
@@ -140,6 +169,9 @@ func (p *page) summarize(s *Source) {
 	p.Summary = "No copy of this message is on record."
 	if len(parts) > 0 {
 		p.Summary = "This message arrived " + atLeast + count(accepted+same+changed+rejected, "time", "times") + ": " + strings.Join(parts, ", ") + "."
+	}
+	if redriven > 0 {
+		p.Summary += " It was rejected " + count(redriven, "time", "times") + " and checked again."
 	}
 	if unlisted > 0 && !s.Truncated {
 		p.Unknown = append(p.Unknown, fmt.Sprintf("%s counted but not recorded singly. The last copy was checked at %s.", count(unlisted, "further copy was", "further copies were"), formatTime(last)))

@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/internal/diff"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -24,6 +25,9 @@ type Source struct {
 	Events     []ledger.Event // oldest first
 	Truncated  bool           // later events exist
 	Unsearched []string       // archived months, such as 2026-11
+	Trail      review.Trail   // its rejected copies are among Events
+	// SeesReplays shows who ran a replay, and why. One may concern several tenants.
+	SeesReplays bool
 	// Content returns a payload, or a plain reason why it is missing. It is called once per hash.
 	// The payload is dropped before the next call.
 	Content func(*explain.Arrival) (payload []byte, why string)

@@ -140,7 +140,7 @@ func TestParties(t *testing.T) {
 	for key, want := range map[string]string{
 		"ubl:cn/vat:DE1/RE%2F7/2026-11-02": "[{Document type Credit note} {Issuer VAT DE1} {Document number RE/7} {Document date 2026-11-02}]",
 		"edifact:M%FCller/B/7/T":           "[{Sender Müller} {Recipient B} {Transmission number 7}]",
-		"document:A/B/set:2/1,2/ab":        "[{Sender A} {Recipient B}]",
+		"document:A/B/set:2/1:2/ab":        "[{Sender A} {Recipient B} {Document number 1; 2}]",
 		"as2:A/cut~9f":                     "[{Sender A}]",
 		"cxml:1@x/T":                       "[{Message ID 1@x}]",
 		"json:1/2":                         "[]",

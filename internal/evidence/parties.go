@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -64,27 +65,35 @@ func keyFacts(key string) (facts []fact) {
 		values = values[:len(values)-1]
 	case scheme == msgkey.CXML && len(values) < len(names): // the second field would be the test flag
 		values = values[:1]
-	case scheme == msgkey.Document && len(values) > 3 && strings.HasPrefix(values[2], "set:"):
-		names = []string{sender, recipient}
+	case scheme == msgkey.Document && len(values) > 3:
+		if values[3] = strings.Join(review.DocumentNumbers(key), "; "); strings.HasPrefix(values[2], "set:") {
+			values[2] = ""
+		}
+		values[2], _, _ = strings.Cut(values[2], ":")
 	}
 	for i, value := range values[:min(len(values), len(names))] {
 		if names[i] == documentType {
-			value = cmp.Or(map[string]string{"inv": "Invoice", "cn": "Credit note"}[value], value)
+			value = cmp.Or(map[string]string{"inv": "Invoice", "cn": "Credit note", "INVOIC": "Invoice", "810": "Invoice", "ORDERS": "Order", "850": "Order"}[value], value)
 		}
 		if number, is := strings.CutPrefix(value, "vat:"); is && names[i] == issuer {
 			value = "VAT " + number
 		}
-		if text, err := url.PathUnescape(value); err == nil {
-			value = text
-		}
-		if !utf8.ValidString(value) {
-			value, _ = charmap.ISO8859_1.NewDecoder().String(value) // every byte is valid
-		}
 		if value != "" {
-			facts = append(facts, fact{names[i], value})
+			facts = append(facts, fact{names[i], decoded(value)})
 		}
 	}
 	return facts
+}
+
+// decoded returns a key's field as the partner wrote it.
+func decoded(field string) string {
+	if text, err := url.PathUnescape(field); err == nil {
+		field = text
+	}
+	if !utf8.ValidString(field) {
+		field, _ = charmap.ISO8859_1.NewDecoder().String(field) // every byte is valid
+	}
+	return field
 }
 
 // describe names the document and its parties, as its first accepted copy does.
@@ -96,17 +105,26 @@ func (p *page) describe(s *Source) {
 		}
 		return ""
 	}
-	why := "the identifier and the content name none in a known form"
-	if len(p.Copies) > 0 {
-		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
-		document, missing := c.Version.content(s)
-		for _, f := range contentFacts(document) {
+	addNew := func(facts []fact) {
+		for _, f := range facts {
 			if value(f.Name) == "" {
 				p.Facts = append(p.Facts, f)
 			}
 		}
+	}
+	for _, alias := range s.Trail.Aliases {
+		addNew(keyFacts(alias))
+	}
+	why := "the identifier and the content name none in a known form"
+	if len(p.Copies) > 0 {
+		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
+		document, missing := c.Version.content(s)
+		addNew(contentFacts(document))
+		if x := c.event.Sighting; x != nil && x.Sender != "" {
+			addNew([]fact{{sender, decoded(x.Sender)}})
+		}
 		why = cmp.Or(missing, why)
-		p.Facts = append(p.Facts, fact{"Account", ledger.Tenant(s.Scope)}, fact{"Channel", c.Version.first.Scope.Flow})
+		p.Facts = append(p.Facts, fact{"Account", strings.Trim(ledger.Tenant(s.Scope), "?")}, fact{"Channel", c.Version.first.Scope.Flow})
 	}
 	var unknown []string
 	if value(sender)+value(issuer)+value(seller)+value("Supplier") == "" {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/client"
+	"dedupledger/internal/explain"
 	"dedupledger/ledger"
 )
 
@@ -17,10 +19,12 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	switch {
 	case r.Origin.Gate == ledger.IngressAPI:
 		detail = r.Origin.Client + " asked and was told that it is new."
+	case r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient:
+		detail = "It was held as a copy of another message, and then passed on by decision."
 	case r.Origin.Gate != ledger.IngressKafka:
 		detail = "Imported from an earlier system."
 	default:
-		detail = delivery(r.Forwarded)
+		detail = explain.Delivery(r.Forwarded)
 	}
 	switch {
 	case r.ClosedBy == ledger.ClosedDoubled:
@@ -35,19 +39,6 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	return "Accepted", detail
 }
 
-func delivery(f ledger.Forwarded) string {
-	switch f {
-	case ledger.ForwardedCommitted:
-		return "Passed on."
-	case ledger.ForwardedPending:
-		return "Not yet confirmed as passed on."
-	case ledger.ForwardedNever:
-		return "Never passed on, because of a fault."
-	default:
-		return "Whether it was passed on is unknown."
-	}
-}
-
 func whyClosed(code string) string {
 	return cmp.Or(map[string]string{
 		"output.rejected": "it could not be passed on",
@@ -58,8 +49,6 @@ func whyClosed(code string) string {
 	}[code], code)
 }
 
-// describeRepeat does not say that a duplicate was held back: the ledger does not record whether
-// its flow was only observed.
 func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail string) {
 	of := "an accepted copy of " + formatTime(x.RowFirstSeenAt) + ", which is not listed"
 	if original != nil {
@@ -67,7 +56,9 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	}
 	switch {
 	case x.Verdict == ledger.Invalid:
-		result, detail = "Rejected", "It could not be checked (code "+x.Reason+")."
+		result, detail = "Rejected", explain.Rejection(x.Reason)
+	case x.Reason == ledger.ReasonReverted:
+		result, detail = "Changed", "It takes a change back, to the content of "+of+"."
 	case x.Verdict == ledger.Drift:
 		result, detail = "Changed", "The content differs from "+of+"."
 	case original == nil:
@@ -80,31 +71,17 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	if x.Key != "" && x.RowKey != "" && x.Key != x.RowKey {
 		detail += " It came as " + x.Key + " and was recognised by another identifier."
 	}
-	return result, detail + fate(x)
-}
-
-func fate(x *ledger.Sighting) string {
-	switch {
-	case x.State == "open":
-		return " Awaits a decision."
-	case x.State == "released":
-		return " Passed on by decision."
-	case x.State == "dismissed":
-		return " Set aside by decision."
-	case x.State == "redriven":
-		return " Submitted for a new check by decision."
-	case x.Reason == ledger.ReasonCorrection:
-		return " A correction, by rule. " + delivery(x.Forwarded)
-	case x.Reason == ledger.ReasonDropped:
-		return " Set aside by rule."
-	case x.Verdict == ledger.Drift:
-		return " Not reviewed on its own."
-	}
-	return ""
+	return result, strings.TrimSpace(detail + " " + explain.Fate(x))
 }
 
 // decision is a row of the table of decisions.
-type decision struct{ At, Actor, What, Reason string }
+type decision struct {
+	at                  time.Time
+	Actor, What, Reason string
+}
+
+// At is the time for the page.
+func (d decision) At() string { return formatTime(d.at) }
 
 // listDecisions leaves out reads of the content, which decide nothing.
 func (p *page) listDecisions(s *Source) {
@@ -112,9 +89,11 @@ func (p *page) listDecisions(s *Source) {
 	for _, e := range s.Events {
 		if a := e.Act; a != nil && a.Kind != "payload" {
 			listed[a.ID] = true
-			p.Decisions = append(p.Decisions, decision{formatTime(a.At), a.Actor, p.describeDecision(a), a.Reason})
+			p.Decisions = append(p.Decisions, decision{a.At, a.Actor, p.describeDecision(a), a.Reason})
 		}
 	}
+	p.listReplays(s)
+	slices.SortStableFunc(p.Decisions, func(a, b decision) int { return a.at.Compare(b.at) })
 	for _, c := range p.Copies {
 		if x := c.event.Sighting; x != nil && x.State != "" && x.State != "open" && !listed[x.Action] {
 			p.Missing = append(p.Missing, fmt.Sprintf("Who decided on copy %d, and why, is not available to this reader.", c.Number))
@@ -124,13 +103,18 @@ func (p *page) listDecisions(s *Source) {
 
 func (p *page) describeDecision(a *ledger.AuditEvent) string {
 	what := "a copy"
-	if i := slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Sighting != nil && c.event.Sighting.Action == a.ID }); i >= 0 {
-		what = fmt.Sprint("copy ", p.Copies[i].Number)
+	for _, c := range p.Copies {
+		// A release also closes the items of equal copies, which it does not send.
+		if x := c.event.Sighting; x != nil && x.Action == a.ID && (a.Kind != "release" || x.Outcome() != client.OutcomeDelivered) {
+			what = fmt.Sprint("copy ", c.Number)
+			break
+		}
 	}
 	text := cmp.Or(map[string]string{
 		"release": "Pass on " + what,
 		"dismiss": "Set aside " + what,
 		"redrive": "Check " + what + " again",
+		"close":   "Close the review of " + what,
 		"reopen":  "Accept the next copy as new",
 	}[a.Kind], a.Kind)
 	if outcome := (&client.Action{Detail: a.Detail}).Outcome(); outcome != "done" {

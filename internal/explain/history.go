@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 	"time"
 
 	"dedupledger/client"
@@ -148,7 +148,7 @@ func describeClosed(row *ledger.Found) string {
 func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
-		return "INVALID " + x.Reason + ": " + from + " was not accepted" + review(x) + "." + stamp(&x.Origin, x.RecordTime)
+		return "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
 	}
 	text := x.Verdict.String() + ": " + from + " is a duplicate of "
 	row := comparedWith(x, before)
@@ -160,7 +160,7 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	if x.Matched != "" {
 		text += "; found by the key " + x.Matched
 	}
-	return text + review(x) + "." + stamp(&x.Origin, x.RecordTime)
+	return text + ending(x)
 }
 
 // stamp gives a Kafka record's own time. All other times are those of processing.
@@ -196,26 +196,9 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 	return "payload " + shortHash(&x.PayloadSHA256) + " counts as " + shortHash(&row.PayloadSHA256) + " of the first (hash " + row.HashMode + ")"
 }
 
-func review(x *ledger.Sighting) string {
-	switch {
-	case x.Forwarded == ledger.ForwardedNever:
-		return "; it is a correction that will never reach the clean topic"
-	case ledger.IsCorrection(x.Verdict, x.Reason):
-		return "; passed to clean as a correction (on_drift: pass)"
-	case x.Released:
-		return "; released"
-	case x.Queued:
-		return "; queued to be sent"
-	case x.Reason == ledger.ReasonDropped:
-		return "; held without review (on_drift: drop)"
-	case x.Reason == ledger.ReasonRepeated:
-		return "; an equal payload was passed, released or has a review item"
-	case x.State == "":
-		return ""
-	case x.Action != 0:
-		return "; " + x.State + " by action " + strconv.FormatInt(x.Action, 10)
-	}
-	return "; " + x.State
+// ending closes the sentence about a copy, and says what became of it.
+func ending(x *ledger.Sighting) string {
+	return strings.TrimSuffix(". "+Fate(x), " ") + stamp(&x.Origin, x.RecordTime)
 }
 
 func describeAction(a *ledger.AuditEvent) string {
@@ -238,10 +221,13 @@ func origin(o *ledger.Origin, topic string, nameReused bool) string {
 		if topic == "" || nameReused {
 			topic = o.Topic.String()
 		}
-		return fmt.Sprintf("%s/%d/%d (epoch %d)", topic, o.Partition, o.Offset, o.Epoch)
+		return fmt.Sprintf("%s/%d/%d", topic, o.Partition, o.Offset)
 	case ledger.IngressAPI:
 		return "the call " + o.Client + "/" + o.Attempt
 	default:
+		if o.Client == ledger.ReleaseClient {
+			return "the release of " + o.Attempt
+		}
 		return "the import " + o.Client
 	}
 }

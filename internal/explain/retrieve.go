@@ -89,7 +89,25 @@ func identical(a *Arrival, events []ledger.Event) (copies []records.Arrival) {
 	return copies
 }
 
-// Original returns the payload with which the ledger compared a duplicate.
+// Predecessor returns the version that the receiver had when a duplicate was checked: the last
+// changed copy that was delivered before it, or else the row's own. It is nil without that row.
+func Predecessor(a *Arrival, events []ledger.Event) (last *ledger.Event) {
+	var delivered time.Time
+	for i := range events {
+		switch r, x := events[i].Row, events[i].Sighting; {
+		case r != nil && r.FirstSeenAt.Equal(a.OriginalAt) && last == nil:
+			last = &events[i]
+		case x == nil || a.Verdict != ledger.Drift || x.Verdict != ledger.Drift || x.Reason == ledger.ReasonAlias || !x.RowFirstSeenAt.Equal(a.OriginalAt):
+		case x.Origin == a.Origin:
+			return last
+		case x.PayloadSHA256 != a.SHA256 && !x.DeliveredAt().IsZero() && !x.DeliveredAt().After(a.DecidedAt) && !x.DeliveredAt().Before(delivered):
+			last, delivered = &events[i], x.DeliveredAt()
+		}
+	}
+	return last
+}
+
+// Original returns the payload of a duplicate's Predecessor.
 func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, duplicate *Payload) (*Payload, error) {
 	a := duplicate.arrival
 	if a == nil {
@@ -108,10 +126,8 @@ func (in *Inspector) Original(ctx context.Context, tenants ledger.Tenants, dupli
 	if err != nil {
 		return nil, err
 	}
-	for i := range events {
-		if r := events[i].Row; r != nil && r.FirstSeenAt.Equal(a.OriginalAt) {
-			return in.Retrieve(ctx, ArrivalOf(&events[i]), events)
-		}
+	if e := Predecessor(a, events); e != nil {
+		return in.Retrieve(ctx, ArrivalOf(e), events)
 	}
 	return nil, NotFoundError("Its ledger row was archived or removed.")
 }

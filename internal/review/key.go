@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
@@ -33,13 +34,52 @@ const FlowPartner = "flow/"
 // Partner returns the key's sender, or else the flow that the message arrived on.
 func Partner(key, flow string) string { return cmp.Or(Sender(key), FlowPartner+flow) }
 
+// PartnerOf also knows the sender of a dead letter that has no key.
+func PartnerOf(x *ledger.Sighting) string { return cmp.Or(x.Sender, Partner(x.Key, x.Flow)) }
+
 // Document returns a key's document or control number. For a key without such a field it
 // returns everything after the scheme.
 func Document(key string) string {
+	if numbers := DocumentNumbers(key); numbers != nil {
+		return strings.Join(numbers, "%2C%20")
+	}
 	scheme, rest, _ := strings.Cut(key, ":")
 	fields := strings.Split(rest, "/")
 	if n := layouts[scheme].Number; n > 0 && n <= len(fields) {
 		return cmp.Or(fields[n-1], rest)
 	}
 	return rest
+}
+
+// DocumentOf prefers a copy's document number to the control number in its key.
+func DocumentOf(x *ledger.Sighting) string {
+	for _, key := range slices.Concat([]string{x.Key}, x.Aliases, []string{x.Matched}) {
+		if DocumentNumbers(key) != nil {
+			return Document(key)
+		}
+	}
+	return Document(x.Key)
+}
+
+// DocumentNumbers returns the numbers of the business documents that a key names, percent-encoded.
+// A transport's key names none.
+func DocumentNumbers(key string) []string {
+	scheme, rest, _ := strings.Cut(key, ":")
+	fields := strings.Split(rest, "/")
+	n := layouts[scheme].Number
+	if n == 0 || n >= len(fields) || fields[n-1] == "" {
+		return nil
+	}
+	switch numbers := strings.Split(fields[n-1], ":"); scheme {
+	case msgkey.Document:
+		if strings.HasPrefix(fields[n-2], "set:") {
+			return numbers
+		}
+		if numbers[0] != "" {
+			return numbers[:1] // a version may follow
+		}
+	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
+		return fields[n-1 : n]
+	}
+	return nil
 }

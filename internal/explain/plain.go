@@ -1,0 +1,91 @@
+package explain
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"dedupledger/client"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+)
+
+// The sentences of this file are for a clerk, who knows invoices but neither Kafka nor the ledger.
+
+// Fate says what became of a copy, or "" for a duplicate about which there is nothing to add.
+func Fate(x *ledger.Sighting) string {
+	switch outcome := x.Outcome(); {
+	case outcome == client.OutcomeCorrection:
+		return "It is a correction, by rule. " + Delivery(x.Forwarded)
+	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
+		return "An earlier copy has the same content, so this one needs no decision."
+	case outcome == client.OutcomeDuplicate && x.Verdict == ledger.Drift:
+		return "It is not reviewed on its own."
+	default:
+		return map[string]string{
+			client.OutcomeReview:     "It awaits a decision.",
+			client.OutcomeDeadLetter: "It awaits a decision.",
+			client.OutcomeQueued:     "It was decided, and is about to be sent.",
+			client.OutcomeReleased:   "It was passed on by decision.",
+			client.OutcomeDismissed:  "It was set aside by decision.",
+			client.OutcomeDropped:    "It was set aside by rule.",
+			client.OutcomeRedriven:   "It was submitted for a new check by decision.",
+			client.OutcomeLost:       "It is a correction, by rule. " + Delivery(ledger.ForwardedNever),
+			client.OutcomeObserved:   "It was passed on, because this flow is only observed.",
+			client.OutcomeDelivered:  "Another copy with the same content was passed on, so this one needs no decision.",
+		}[outcome]
+	}
+}
+
+// Delivery says whether an accepted copy has reached the clean topic.
+func Delivery(f ledger.Forwarded) string {
+	switch f {
+	case ledger.ForwardedCommitted:
+		return "Passed on."
+	case ledger.ForwardedPending:
+		return "Not yet confirmed as passed on."
+	case ledger.ForwardedNever:
+		return "Never passed on, because of a fault."
+	default:
+		return "Whether it was passed on is unknown."
+	}
+}
+
+// Rejection says why a dead letter could not be checked.
+func Rejection(reason string) string {
+	return "It could not be checked. " + review.Advise(reason).Summary + "."
+}
+
+// Summary explains the recorded verdict, or returns "" if there is none.
+func (p *Report) Summary() string {
+	x := p.Sighting
+	switch {
+	case x == nil && p.Row == nil:
+		return ""
+	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
+		return "No earlier copy counted, so this one was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded)
+	case x == nil:
+		return "No earlier copy counted, so this one was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
+	case x.Verdict == ledger.Invalid && x.Outcome() == client.OutcomeDeadLetter:
+		return Rejection(x.Reason) + " " + review.Advise(x.Reason).Action
+	case x.Verdict == ledger.Invalid:
+		return Rejection(x.Reason) + " " + Fate(x)
+	}
+	difference := "This copy has the same content."
+	if x.Verdict == ledger.Drift {
+		difference = cmp.Or(map[string]string{
+			ledger.ReasonAlias:         "This copy is recognized by another of its numbers, and its file differs.",
+			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
+			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
+		}[x.Reason], "This copy differs from it.")
+	}
+	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x))
+}
+
+// Decision says who closed a review item, when and why.
+func Decision(a *ledger.AuditEvent) string {
+	verb := cmp.Or(map[string]string{"release": "Released", "dismiss": "Dismissed", "redrive": "Sent for a new check"}[a.Kind], "Closed")
+	return verb + " by " + a.Actor + " on " + plainTime(a.At) + ": " + a.Reason
+}
+
+func plainTime(t time.Time) string { return t.UTC().Format("2006-01-02 at 15:04 UTC") }
