@@ -210,10 +210,10 @@ test("drop a file, open the diff, release", async () => {
   await page.locator("h1 .released").waitFor();
   await second.fill("dialog [name=reason]", "in another tab");
   await second.locator("dialog").getByRole("button", { name: "Release" }).click();
-  await second.getByText("Already requested, and not sent again: 1 item.").waitFor();
+  await second.getByText(/Already decided, so nothing was done/).waitFor();
   await second.close();
   await click("Release again");
-  await page.getByLabel("even if this payload was released before").check();
+  await page.getByLabel("although this content has been delivered").check();
   assert.match(await click("Dry run"), /--again.*1 item passed/s);
   await click("Close");
 });

@@ -43,7 +43,7 @@ test("every page fits a wide and a narrow window", async () => {
     await open(path);
     if (name === "review") {
       await page.getByRole("button", { name: "Show changes" }).click();
-      await page.locator(".change code").nth(3).waitFor();
+      await page.locator(".field-change").nth(3).waitFor();
     }
     tooWide.push(...(await photograph(page, name)));
   }
@@ -59,7 +59,7 @@ test("every page fits a wide and a narrow window", async () => {
 test("a row names partner, document and change, and the navigation counts", async () => {
   await open("/");
   await page.getByRole("link", { name: "Review 512" }).click();
-  await page.locator("tr.current .change code").waitFor();
+  await page.locator("tr.current .field-change").waitFor();
   assert.match(await page.locator("tr.current").innerText(), /80001\s+4098765000100:14.*Quantity 5 → 6/s);
   assert.match(await page.getByLabel("Queue").innerText(), /Drifts\s+500\s+Dead letters\s+12/);
   assert.match(await page.getByLabel("By reason").innerText(), /Release a correction.*500/s);
@@ -84,7 +84,7 @@ test("20 of 500 items are reviewed by keyboard", async () => {
   async function decide(n) {
     await page.keyboard.press(n % 5 ? "d" : "r");
     await page.locator("dialog [name=reason]:focus").waitFor();
-    if (n === 1 || n === 5) await page.keyboard.type("by keyboard"); // later dialogs offer it again
+    if (n === 1 || n % 5 === 0) await page.keyboard.type("by keyboard"); // later dismissals offer it again
     await page.keyboard.press("Enter");
   }
   await open("/review");

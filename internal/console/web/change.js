@@ -1,8 +1,23 @@
 import { get } from "./api.js";
 import { fill, h } from "./dom.js";
+import { counted, number } from "./format.js";
+import { table } from "./table.js";
+import { notice } from "./ui.js";
 
-/** Summaries by record and hash. Each read is audited, so none is repeated. @type {Map<string, Child>} */
+const IN_A_ROW = 3;
+
+/** What changed, by record and hash. Each read is audited, so the queue repeats none. @type {Map<string, Api["Diff"]>} */
 const known = new Map();
+
+/** @param {{place?: string, payloadSha256?: string}} item */
+const idOf = ({ place, payloadSha256 }) => `${place} ${payloadSha256}`;
+
+/** @param {string} place @param {boolean} compare with its original */
+export async function readDiff(place, compare) {
+  const d = await get("/v1/diff", { place, original: compare && "auto" });
+  if (compare) known.set(idOf({ place, payloadSha256: d.copy.sha256 }), { ...d, rows: [] });
+  return d;
+}
 
 /** @type {WeakMap<Element, () => Promise<void>>} */
 const loaders = new WeakMap();
@@ -20,21 +35,58 @@ const observer = new IntersectionObserver((entries) => {
 /** Whether the list may read payloads. A link from elsewhere must not cause audit events. @param {Api["Identity"]} me */
 export const readsPayloads = (me) => me.roles.includes("payload") && Boolean(history.state);
 
-/** One line on why an item is held. A drift's difference is read when its row comes into sight. @param {Api["Identity"]} me @param {Api["ReviewItem"]} item */
-export function changeOf(me, { place, status, origin, payloadSha256, summary }) {
-  const id = `${place} ${payloadSha256}`;
+/** @param {string | undefined} value @param {"old" | "new"} side @param {string} absent */
+const valueOf = (value, side, absent) => (value ? h("bdi", `value ${side}`, value) : h("em", "muted", absent));
+
+/** @param {Api["FieldChange"]} c */
+const oldOf = (c) => c.kind !== "moved" && valueOf(c.old, "old", c.kind === "added" ? "absent" : "empty");
+
+/** @param {Api["FieldChange"]} c */
+const newOf = (c) => valueOf(c.new, "new", c.kind === "changed" ? "empty" : c.kind);
+
+/** @param {Api["FieldChange"]} c */
+const nameOf = (c) => [c.bankAccount && [h("span", "badge FAIL", "Bank account"), " "], h("bdi", "name", c.name)];
+
+/** Warns of changed bank accounts among the items whose changes were read. @param {{place?: string, payloadSha256?: string}[]} items */
+export function bankWarning(items) {
+  const n = items.filter((item) => known.get(idOf(item))?.changes?.[0].bankAccount).length;
+  const text = items.length === 1 ? "The bank account has changed. " : `The bank account has changed in ${counted(n, "item")}. `;
+  return n > 0 && h("div", "notice FAIL", h("div", {}, h("strong", {}, text), "This is how invoice fraud works. Before you release it, confirm the account with the partner at a phone number that you already have."));
+}
+
+/** All listed changes. @param {Api["Diff"]} d */
+export function changeTable({ changes = [], changeCount = 0 }) {
+  /** @type {Column<Api["FieldChange"]>[]} */
+  const columns = [
+    { name: "Field", kind: "wide", cell: (c) => [nameOf(c), h("small", {}, h("bdi", {}, c.where))] },
+    { name: "Before", cell: oldOf },
+    { name: "This copy", cell: newOf },
+  ];
+  return changes.length > 0 && [
+    h("div", { className: "changes", tabIndex: 0 }, table(columns, changes)),
+    changeCount > changes.length && notice("warn", `Only the first ${changes.length} of ${number(changeCount)} changed fields are listed. Bank accounts come first.`),
+  ];
+}
+
+/** @param {Api["Diff"]} d @param {string} reason */
+function firstChanges({ changes = [], changeCount = 0, summary, notes }, reason) {
+  if (changes.length === 0) return summary ? h("span", "field-change", summary) : [reason, h("small", {}, notes?.join(" "))];
+  const lines = changes.slice(0, IN_A_ROW).map((c) => h("div", { className: "field-change", title: c.where ?? "" }, nameOf(c), " ", c.kind !== "moved" && [oldOf(c), " → "], newOf(c)));
+  return [lines, changeCount > IN_A_ROW && h("small", {}, `and ${counted(changeCount - IN_A_ROW, "more change")}`)];
+}
+
+/** Why an item is held. A drift's changes are read when its row comes into sight. @param {Api["Identity"]} me @param {Api["ReviewItem"]} item */
+export function changeOf(me, item) {
   const cell = h("div", "change");
-  const show = (text = known.get(id)) => fill(cell, typeof text === "string" ? h("code", { title: text }, text) : (text ?? summary));
+  const show = (d = known.get(idOf(item))) => fill(cell, d ? firstChanges(d, item.summary) : item.summary);
   show();
-  if (status !== "DRIFT" || origin.gate !== "kafka" || !readsPayloads(me) || known.has(id)) return cell;
+  if (item.status !== "DRIFT" || item.origin.gate !== "kafka" || !readsPayloads(me) || known.has(idOf(item))) return cell;
   loaders.set(cell, async () => {
-    if (known.has(id)) return show();
     try {
-      const d = await get("/v1/diff", { place, original: "auto" });
-      known.set(id, d.summary ?? h("span", {}, summary, h("small", {}, d.notes?.join(" "))));
+      if (!known.has(idOf(item))) await readDiff(item.place, true);
       show();
     } catch (error) {
-      fill(cell, summary, h("small", {}, error instanceof Error && error.message));
+      fill(cell, item.summary, h("small", {}, error instanceof Error && error.message));
     }
   });
   observer.observe(cell);

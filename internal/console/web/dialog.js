@@ -1,5 +1,6 @@
 import { fill, formValues, h } from "./dom.js";
 import { shell } from "./format.js";
+import { forgetKeys } from "./keys.js";
 import { refresh } from "./navigation.js";
 import { button, failure, field, form, loading } from "./ui.js";
 
@@ -13,7 +14,9 @@ import { button, failure, field, form, loading } from "./ui.js";
  * @property {string} title
  * @property {string} effect
  * @property {string} verb on the confirming button
+ * @property {Child} [subject] what it acts on
  * @property {Child} [fields]
+ * @property {boolean} [irreversible] it needs a reason of its own, and an Enter typed while it is in sight
  * @property {boolean} [noDryRun]
  * @property {(values: Record<string, string>) => string[]} command arguments of the equivalent dedup command
  * @property {(attempt: Attempt) => Promise<Child>} send
@@ -26,13 +29,15 @@ const stay = (event) => event.preventDefault();
 /** Asks for a reason, runs an action and shows its result. @param {Action} action */
 export function confirm(action) {
   const [command, result] = [h("pre", { tabIndex: 0 }), h("div", { className: "result", ariaLive: "polite" })];
-  const lastReason = `reason ${action.verb}`; // kept by actions that move on by themselves
-  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*", value: (action.then && sessionStorage.getItem(lastReason)) || "" });
+  const lastReason = `reason ${action.verb}`;
+  const keepsReason = Boolean(action.then) && !action.irreversible;
+  const reason = field("Reason, for the audit log", { name: "reason", required: true, maxLength: 1000, pattern: ".*\\S.*", value: (keepsReason && sessionStorage.getItem(lastReason)) || "" });
   const inputs = h("fieldset", "fields", action.fields, reason);
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
-  const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), inputs, command, result, h("footer", {}, close, buttons));
+  const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), action.subject, inputs, command, result, h("footer", {}, close, buttons));
   const dialog = h("dialog", { ariaLabel: action.title }, body);
+  dialog.toggleAttribute("data-irreversible", Boolean(action.irreversible));
   let attempted = false;
 
   /** @param {Child} progress */
@@ -46,15 +51,17 @@ export function confirm(action) {
     const values = formValues(body);
     attempted ||= !dryRun;
     inputs.disabled = buttons.disabled = true;
+    dialog.toggleAttribute("data-moving", !dryRun && Boolean(action.then));
     report(loading("Working…"));
     if (!dryRun) addEventListener("beforeunload", stay);
     report(await action.send({ values, common: { reason: values.reason ?? "dry run", dryRun }, report }).catch(failure));
     removeEventListener("beforeunload", stay);
     const done = !dryRun && !result.querySelector("[role=alert]");
     inputs.disabled = buttons.disabled = buttons.hidden = done;
-    if (done) close.focus();
-    if (!done || !action.then || !dialog.open || result.querySelector(".INVALID")) return;
-    sessionStorage.setItem(lastReason, values.reason);
+    delete dialog.dataset.moving;
+    if (!dryRun) close.focus();
+    if (!done || !action.then || !dialog.open || result.querySelector(".INVALID")) return void forgetKeys();
+    if (keepsReason) sessionStorage.setItem(lastReason, values.reason);
     dialog.remove();
     action.then();
   }

@@ -1,14 +1,15 @@
-import { get, request } from "./api.js";
+import { request } from "./api.js";
+import { bankWarning, changeTable, readDiff } from "./change.js";
 import { fill, h, icon, save } from "./dom.js";
 import { bytes, counted } from "./format.js";
-import { button, code, failure, notice } from "./ui.js";
+import { button, card, code, failure, notice } from "./ui.js";
 
 /**
- * Shows a payload, and for a drift its original beside it.
+ * Shows a payload. For a drift it lists the changed fields, and then shows the original beside it.
  * @param {string} place @param {string | undefined} sha256 in the ledger @param {boolean} compare
  */
 export async function diff(place, sha256, compare) {
-  const d = await get("/v1/diff", { place, original: compare && "auto" });
+  const d = await readDiff(place, compare);
   const errors = h("div");
   if (sha256 && sha256 !== d.copy.sha256) {
     errors.append(notice("FAIL", `The record now at ${place} is not the one in the ledger. Its topic may have been recreated.`));
@@ -21,12 +22,15 @@ export async function diff(place, sha256, compare) {
     return h("div", "side", h("strong", {}, name), about, button([icon("download"), "Download"], fetchFile, "small quiet"));
   }
 
-  const heads = [d.original && head("Original", d.original), head(d.original ? "This copy" : "This record", d.copy)];
+  const heads = [d.original && head("Before", d.original), head(d.original ? "This copy" : "This record", d.copy)];
   const rows = d.rows.map((row) => {
     if (row.omitted) return h("div", "omitted", counted(row.omitted, "unchanged line"));
     return [d.original && line(row.original, row.changed ? "removed" : "same"), line(row.copy, row.changed ? "added" : "")];
   });
-  return [errors, d.notes?.map((note) => notice("warn", note)), h("div", d.original ? "diff split" : "diff", heads, rows)];
+  const notes = d.notes?.map((note) => notice(d.incomplete ? "warn" : "info", note));
+  const text = h("div", d.original ? "diff split" : "diff", heads, rows);
+  if (!d.original) return card("Payload", [errors, notes, text]);
+  return [card("What changed", [errors, bankWarning([{ place, payloadSha256: d.copy.sha256 }]), changeTable(d), notes]), card("Text", text)];
 }
 
 /** @param {Api["DiffLine"] | undefined} text @param {string} kind */

@@ -34,6 +34,15 @@ export function partnerName(partner) {
   return partner.startsWith("flow/") ? `Unnamed on ${partner.slice(5)}` : decoded(partner);
 }
 
+/** @param {{document?: string, partner?: string}} message */
+export const messageName = ({ document, partner = "" }) => `${decoded(document) || "A message"} from ${partnerName(partner)}`;
+
+/** @param {string | undefined} scope */
+export const scopeName = (scope) => (scope === "?:?" ? "No tenant or flow" : scope);
+
+/** @param {string | undefined} tenant */
+export const tenantName = (tenant) => (tenant === "?" ? "No tenant" : tenant);
+
 /** @param {number} part @param {number} whole */
 export function percent(part, whole) {
   const share = whole ? (100 * part) / whole : 0;

@@ -1,6 +1,7 @@
 import { get, request } from "./api.js";
 import { fill, h, icon } from "./dom.js";
 import { atLeast } from "./format.js";
+import { pressKey } from "./keys.js";
 import { poll } from "./live.js";
 import { currentPath, currentQuery, go, openFile, url } from "./navigation.js";
 import { actions } from "./pages/actions.js";
@@ -74,17 +75,6 @@ function followLink(event) {
   if (!(a instanceof HTMLAnchorElement) || a.target || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();
   go(a.href);
-}
-
-/** `/` focuses the search box. Other keys press the button that names them. @param {KeyboardEvent} event */
-function pressKey(event) {
-  const typing = event.target instanceof HTMLInputElement && event.target.type !== "checkbox";
-  if (typing || event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
-  const target = event.key === "/" ? document.querySelector("input") : document.querySelector(`.actionbar:not([hidden]) [aria-keyshortcuts="${CSS.escape(event.key)}"]`);
-  if (!(target instanceof HTMLElement)) return;
-  event.preventDefault();
-  if (event.key === "/") target.focus();
-  else target.click();
 }
 
 /** @param {DragEvent} event */

@@ -1,11 +1,13 @@
 import { describe, get, post } from "./api.js";
+import { bankWarning } from "./change.js";
 import { confirm, flags } from "./dialog.js";
 import { h } from "./dom.js";
-import { counted, number, partnerName } from "./format.js";
+import { counted, messageName, number, partnerName, tenantName } from "./format.js";
 import { badge, button, code, field, later, loading, notice, shortcut, time } from "./ui.js";
 
-/** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, problem?: Api["Problem"]}} Outcome */
+/** @typedef {{place: string, state?: string, to?: string, verdict?: string, repeated?: boolean, deliveredAt?: string, problem?: Api["Problem"]}} Outcome */
 /** @typedef {import("./dialog.js").Attempt} Attempt */
+/** @typedef {{place?: string, state?: string, status?: string, outcome?: string, payloadSha256?: string, origin?: Api["Origin"], partner?: string, document?: string}} Item as the page shows it */
 /** @typedef {keyof typeof operations} Operation */
 
 const BATCH = 100; // the API's limit
@@ -16,22 +18,37 @@ export const operations = {
   dismiss: { verb: "Dismiss", effect: "Closes the review. Nothing is sent." },
 };
 
-/** @param {Operation} name @param {string[]} places @param {string} [expectSha256] @param {() => unknown} [then] */
-export function operate(name, places, expectSha256, then) {
+/** Whether a copy's content has reached clean, as far as the page knows. @param {Item} item */
+const delivered = (item) => item.state === "released" || item.outcome === "released" || item.status === "SEEN";
+
+/**
+ * Acts on items that are all in one state. The server refuses an item that has left it since the page was drawn.
+ * @param {Operation} name @param {Item[]} items @param {() => unknown} [then]
+ */
+export function operate(name, items, then) {
+  const [first] = items;
+  const places = items.flatMap((item) => item.place ?? []);
+  const expectState = first.payloadSha256 && (first.state ?? "none"); // a gap has no payload
+  const expectSha256 = name === "release" && items.length === 1 ? first.payloadSha256 : undefined;
+  const again = field("Send it although this content has been delivered before", { type: "checkbox", name: "again" });
+  again.hidden = !items.some(delivered);
   confirm({
     ...operations[name],
     then,
     title: `${operations[name].verb} ${counted(places.length, "item")}`,
-    fields: name === "release" && field("Send it even if this payload was released before", { type: "checkbox", name: "again" }),
-    command: ({ again }) => [name, ...places, ...flags({ sha256: expectSha256 }), ...(again ? ["--again"] : [])],
+    irreversible: name === "release",
+    subject: [items.length === 1 && first.partner && h("strong", "about", messageName(first)), name === "release" && bankWarning(items)],
+    fields: name === "release" && again,
+    command: (values) => [name, ...places, ...flags({ sha256: expectSha256, "expect-state": expectState }), ...(values.again ? ["--again"] : [])],
     async send({ common, ...rest }) {
       const attempt = { ...rest, common: { ...common, ...(rest.values.again && { again: true }) } };
       /** @type {Outcome[]} */
       const all = [];
       for (let i = 0; i < places.length && attempt.report(loading(`${i} of ${places.length} done…`)); i += BATCH) {
-        const { items } = await post(`/v1/${name}`, { places: places.slice(i, i + BATCH), expectSha256, ...attempt.common });
-        all.push(...(await follow(name, items, attempt)));
+        const answer = await post(`/v1/${name}`, { places: places.slice(i, i + BATCH), expectSha256, expectState, ...attempt.common });
+        all.push(...(await follow(name, answer.items, attempt)));
       }
+      if (all.some((item) => item.problem && item.deliveredAt)) again.hidden = false;
       return summary(all, attempt);
     },
   });
@@ -76,7 +93,7 @@ function preview({ drifts, deadLetters, capped, forbidden = 0, partners = [], re
     notice("warn", h("strong", {}, `${capped ? "More than " : ""}${counted(drifts + deadLetters, "item")}`), ` of ${counted(partnerCount, "partner")}`),
     forbidden > 0 && notice("warn", `${number(forbidden)} of them will stay open: you lack the role operate for their tenants.`),
     h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Reasons" }, reasons.map((g) => row(g.summary, g.count))),
-    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${g.tenant})`, g.count))),
+    h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Partners" }, partners.map((g) => row(`${partnerName(g.partner ?? "")} (${tenantName(g.tenant)})`, g.count))),
   ];
 }
 
@@ -115,6 +132,7 @@ async function follow(name, items, { common, report }) {
 /** @param {Outcome[]} all @param {Attempt} attempt */
 function summary(all, { common }) {
   const failed = all.filter((item) => item.problem);
+  const stale = failed.filter((item) => item.problem?.code === "action.stale").length;
   const earlier = all.filter((item) => !item.problem && item.repeated);
   const passed = all.filter((item) => !item.problem && !item.repeated);
   const total = counted(passed.length, "item");
@@ -122,7 +140,8 @@ function summary(all, { common }) {
     h("li", {}, code(place), problem ? describe(problem) : [badge(state), badge(verdict), to && code(`→ ${to}`)]),
   );
   return [
-    failed.length > 0 && notice("FAIL", `${counted(failed.length, "item")} failed.`),
+    stale > 0 && notice("FAIL", `Already decided, so nothing was done: ${counted(stale, "item")}.`),
+    failed.length > stale && notice("FAIL", `${counted(failed.length - stale, "item")} failed.`),
     earlier.length > 0 && notice("info", `Already requested, and not sent again: ${counted(earlier.length, "item")}.`),
     common.dryRun ? notice("info", `Dry run: ${total} passed. Nothing was changed.`) : (passed.length > 0 || all.length === 0) && notice("ok", `Done: ${total}.`),
     h("ul", { className: "outcomes", tabIndex: 0, ariaLabel: "Results" }, rows),
@@ -146,16 +165,15 @@ export function reopen(scope, key) {
 
 /**
  * The operations that apply to a held record.
- * @param {Api["Identity"]} me @param {Api["SightingItem"]} sighting @param {boolean} small for a table row, without keys @param {() => unknown} [then]
+ * @param {Api["Identity"]} me @param {Item} item @param {boolean} small for a table row, without keys @param {() => unknown} [then]
  */
-export function operationButtons(me, { place, state, status, origin, payloadSha256, outcome }, small, then) {
-  if (!me.roles.includes("operate") || (state && state !== "open" && state !== "released") || ["correction", "lost", "queued"].includes(outcome ?? "")) return null;
-  const name = status === "INVALID" ? "redrive" : "release";
+export function operationButtons(me, item, small, then) {
+  if (!me.roles.includes("operate") || ["correction", "lost", "queued", "observed", "dismissed", "redriven"].includes(item.outcome ?? "")) return null;
+  const name = item.status === "INVALID" ? "redrive" : "release";
   /** @param {string} text @param {() => unknown} onclick @param {string} kind */
   const make = (text, onclick, kind) => (small ? button(text, onclick, "small") : shortcut(text, text[0].toLowerCase(), onclick, kind));
-  const send = () => operate(name, [place], name === "release" ? payloadSha256 : undefined, then);
   return [
-    state === "open" && make("Dismiss", () => operate("dismiss", [place], undefined, then), ""),
-    origin.gate === "kafka" && make(operations[name].verb + (state === "released" ? " again" : ""), send, state === "released" ? "" : "primary"),
+    item.state === "open" && make("Dismiss", () => operate("dismiss", [item], then), ""),
+    item.origin?.gate === "kafka" && make(operations[name].verb + (delivered(item) ? " again" : ""), () => operate(name, [item], then), delivered(item) ? "" : "primary"),
   ];
 }

@@ -77,6 +77,8 @@ const outcomes = {
   queued: "Queued to be sent",
   dismissed: "Dismissed",
   released: "Released to clean",
+  observed: "Sent to clean, because the flow is only observed",
+  delivered: "Closed, because the same content was sent to clean",
   correction: "Sent to clean as a correction",
   dropped: "Dropped by the flow's rule",
   dead_letter: "Dead letter, waiting for review",
@@ -99,6 +101,13 @@ export const recordLink = (place) => place && link(url("/review", { place }), co
 /** Named values; empty ones are left out. @param {Record<string, Child>} values */
 export const facts = (values) =>
   h("dl", "facts", Object.entries(values).map(([name, value]) => value && h("div", {}, h("dt", {}, name), h("dd", {}, value))));
+
+/** The explanation for an engineer, folded away. @param {string[]} sentences @param {boolean} open @param {Child} [more] */
+export const technical = (sentences, open, more) =>
+  h("details", { className: "technical", open }, h("summary", {}, "Technical details"), h("div", { className: "prose", tabIndex: 0 }, sentences.map((words) => h("p", {}, words))), more);
+
+/** A dead letter's code, by which it is redriven. The codes of duplicates say nothing to a reviewer. @param {{status?: string, reason?: string}} copy */
+export const reasonCode = ({ status, reason }) => status === "INVALID" && code(reason);
 
 /** @param {string} name for screen readers @param {[label: Child, href: string, current: boolean][]} all */
 export const tabs = (name, all) =>

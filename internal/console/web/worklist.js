@@ -2,9 +2,10 @@ import { fill, h } from "./dom.js";
 import { number } from "./format.js";
 import { currentQuery, refresh, remember } from "./navigation.js";
 import { operate, operations } from "./operations.js";
+import { positionOf } from "./queue.js";
 import { shortcut } from "./ui.js";
 
-/** @typedef {{place?: string, payloadSha256?: string}} Item */
+/** @typedef {import("./operations.js").Item} Item */
 
 /**
  * Gives a table a current row, a selection and a bar that acts on either. The URL holds the
@@ -67,9 +68,9 @@ export function worklist(me, names, ...more) {
 
   /** @param {import("./operations.js").Operation} name */
   function act(name) {
-    const { place, payloadSha256 } = items[current];
-    if (chosen.size > 0) operate(name, [...chosen]);
-    else if (place) operate(name, [place], name === "release" ? payloadSha256 : undefined, refresh); // the next item takes this row
+    mark(current);
+    if (chosen.size > 0) operate(name, items.filter((item) => chosen.has(item.place ?? "")));
+    else if (items[current].place) operate(name, [items[current]], refresh); // the next item takes this row
   }
 
   /** Call it after each drawing. @param {Item[]} drawn @param {HTMLElement} [element] that holds their table */
@@ -79,8 +80,7 @@ export function worklist(me, names, ...more) {
     [items, table] = [drawn, element];
     const places = new Set(items.map((item) => item.place));
     for (const place of chosen) if (!places.has(place)) chosen.delete(place);
-    const found = items.findIndex((item) => item.place === at);
-    current = Math.max(0, found < 0 ? Math.min(Number(row) - 1 || 0, items.length - 1) : found);
+    current = Math.max(0, Math.min(positionOf(items, at, row), items.length - 1));
     rows().forEach((tr, i) => ["click", "focusin"].forEach((type) => tr.addEventListener(type, () => mark(i))));
     update();
     if (items.length > 0 && row && (first || hadFocus)) setTimeout(() => table?.isConnected && move(current, first ? "center" : "nearest"));

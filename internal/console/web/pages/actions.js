@@ -1,5 +1,6 @@
 import { get } from "../api.js";
 import { h } from "../dom.js";
+import { scopeName } from "../format.js";
 import { live } from "../live.js";
 import { here } from "../navigation.js";
 import { listing } from "../table.js";
@@ -17,7 +18,7 @@ const columns = [
   { name: "Action", value: (a) => a.kind, cell: (a) => [h("strong", {}, a.kind), a.kind === "replay" && h("small", {}, code(detail(a).id))] },
   { name: "Scope", kind: "csv", value: (a) => a.scope },
   { name: "Key", kind: "csv", value: (a) => a.key },
-  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, a.scope, a.scope && a.place && " · ", code(a.place))] },
+  { name: "Subject", kind: "wide", cell: (a) => [messageLink(a), h("small", {}, scopeName(a.scope), a.scope && a.place && " · ", code(a.place))] },
   ...partyColumns((/** @type {Api["ActItem"]} */ a) => a),
   { name: "Record", kind: "csv", value: (a) => a.place },
   { name: "Reason", kind: "wide", value: (a) => a.reason, cell: (a) => [a.reason, h("small", {}, detail(a).error)] },
@@ -26,12 +27,13 @@ const columns = [
 
 /** @param {View} view */
 export async function actions(view) {
-  const { tenant, actor, kind, except } = view.query;
+  const { tenant, actor, kind, reads } = view.query;
+  const except = !reads && kind !== "payload" && "payload"; // working the queue reads a payload for each row
   const mayReplay = view.me.allTenants && view.me.roles.includes("operate");
   const none = empty("actions", "No actions", "Every release, dismissal, replay and payload read is recorded here.");
   const source = (cursor = "") => get("/v1/actions", { tenant, actor, kind, except, cursor });
   const log = live(15, source, (first) => listing("actions", source, columns, none, { first }));
-  const shown = tabs("Entries", [["All", here({ except: "" }), !except], ["Without payload reads", here({ except: "payload" }), Boolean(except)]]);
+  const shown = tabs("Entries", [["Without payload reads", here({ reads: "" }), Boolean(except)], ["All", here({ reads: "show" }), !except]]);
   return [
     heading("Actions", "Who did what, and why", mayReplay && button("New replay", startReplay, "primary")),
     view.me.allTenants && card("Replays", replays(mayReplay)),

@@ -1,7 +1,7 @@
 import { get, upload } from "../api.js";
 import { countsOf, stack, VERDICTS } from "../chart.js";
 import { h } from "../dom.js";
-import { bytes, hoursAgo, percent } from "../format.js";
+import { bytes, hoursAgo, percent, scopeName } from "../format.js";
 import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { lagTable, STATUS_SECONDS } from "../status.js";
@@ -40,7 +40,7 @@ export async function flowTable({ scopes, windows }) {
   const verdicts = VERDICTS.map((v) => ({ name: v.toUpperCase(), kind: "number", value: (s) => s[v].count }));
   /** @type {Column<Api["HourItem"]>[]} */
   const columns = [
-    { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? "Malformed record key" : link(url("/flows", { scope }), scope)) },
+    { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? scopeName(scope) : link(url("/flows", { scope }), scope)) },
     { name: "Processed", kind: "number", value: (s) => s.in.count },
     ...verdicts,
     { name: "Duplicates", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },

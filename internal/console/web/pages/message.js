@@ -6,7 +6,7 @@ import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { operationButtons, reopen } from "../operations.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, time, timeFacts } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, technical, time, timeFacts } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
@@ -33,7 +33,7 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
       explanation?.next && notice("info", explanation.next),
       row && card("Accepted copy", details(row)),
       card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),
-      explanation?.items[0] && card("Explanation", h("div", { className: "prose", tabIndex: 0 }, explanation.items.map((item) => h("p", {}, item.words)))),
+      explanation?.items[0] && h("section", "card", technical(explanation.items.map((item) => item.words), false)),
     ];
   });
 }
@@ -52,7 +52,7 @@ function details(row) {
     "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
     "dedup-id": code(row.id),
     "SHA-256": code(row.payloadSha256),
-    [`Canonical hash (${row.hashMode})`]: code(row.canonicalSha256),
+    "Hash of the content": code(row.canonicalSha256),
   });
 }
 
@@ -88,7 +88,7 @@ function describe({ registration, sighting, action }) {
     sighting ? what[sighting.status] : "Accepted as the first copy",
     source && `from ${source}`,
     sighting?.matched && `matched by ${sighting.matched}`,
-    sighting?.reason,
+    sighting?.status === "INVALID" && sighting.reason,
     sighting && outcome(sighting).toLowerCase(),
   ];
   return parts.filter(Boolean).join(", ");

@@ -1,7 +1,7 @@
 import { get } from "../api.js";
 import { barChart, countsOf, periodsOf, rangeOf, sparkline, swatch, totalOf, VERDICTS } from "../chart.js";
 import { h } from "../dom.js";
-import { atLeast, bytes, decoded, duration, hoursAgo, number, partnerName, percent } from "../format.js";
+import { atLeast, bytes, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
@@ -55,7 +55,7 @@ function charts(totals, hours) {
 function openItems([{ items }, counts]) {
   if (items.length === 0) return empty("ok", "Nothing to review", "Changed duplicates and dead letters appear here.");
   const rows = items.map((s) => {
-    const about = h("div", {}, s.document ? `${decoded(s.document)} from ${partnerName(s.partner)}` : s.summary, h("small", {}, `${s.scope} · processed `, time(s.seenAt)));
+    const about = h("div", {}, s.document ? messageName(s) : s.summary, h("small", {}, `${scopeName(s.scope)} · processed `, time(s.seenAt)));
     return link(url("/review", { place: s.place }), [about, badge(s.status)], "item");
   });
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];

@@ -1,7 +1,7 @@
 import { get } from "../api.js";
 import { barChart, miniChart, periodsOf, rangeOf, swatch } from "../chart.js";
 import { h } from "../dom.js";
-import { decoded, number, partnerName } from "../format.js";
+import { decoded, number, partnerName, scopeName, tenantName } from "../format.js";
 import { live } from "../live.js";
 import { here, url } from "../navigation.js";
 import { listing, loaded } from "../table.js";
@@ -38,7 +38,7 @@ function ranking(first, source, range) {
   /** @type {Column<Api["Partner"]>[]} */
   const columns = [
     { name: "Tenant", kind: "csv", value: (p) => p.tenant },
-    { name: "Partner", kind: "wide", value: (p) => partnerName(p.partner), cell: (p) => [open(p), h("small", {}, p.tenant)] },
+    { name: "Partner", kind: "wide", value: (p) => partnerName(p.partner), cell: (p) => [open(p), h("small", {}, tenantName(p.tenant))] },
     { name: "Resends", kind: "number", value: (p) => p.resends, cell: (p) => h("span", { title: p.estimated ? ESTIMATE : "" }, p.estimated && "≈ ", number(p.resends)) },
     { name: "Drifts", kind: "number", value: (p) => p.drifts },
     { name: "Dead letters", kind: "number", value: (p) => p.deadLetters },
@@ -58,7 +58,7 @@ function onePartner({ query: { tenant, flow, status } }, partner, range, load) {
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(s.key ? url("/m", { scope: s.scope, key: s.key }) : url("/review", { place: s.place }), decoded(s.document) || code(s.place), "document") },
     { name: "Verdict", value: (s) => s.status, cell: (s) => badge(s.status) },
     { name: "What happened", kind: "wide", value: (s) => `${s.summary}. ${outcome(s)}`, cell: (s) => [s.summary, h("small", {}, outcome(s))] },
-    { name: "Scope", value: (s) => s.scope },
+    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope) },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     ...partyColumns((/** @type {Api["ReviewItem"]} */ s) => s),
     { name: "Key", kind: "csv", value: (s) => s.key },

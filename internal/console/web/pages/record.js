@@ -3,12 +3,14 @@ import { archiveNotices } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
-import { atLeast, decoded, number, partnerName } from "../format.js";
-import { replace, url } from "../navigation.js";
+import { atLeast, messageName, number, scopeName } from "../format.js";
+import { poll } from "../live.js";
+import { currentQuery, refresh, remember, replace, url } from "../navigation.js";
 import { operationButtons } from "../operations.js";
-import { contextOf, filterOf, itemUrl, loadQueue } from "../queue.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, later, messageLink, shortcut, timeFacts } from "../ui.js";
+import { contextOf, filterOf, itemUrl, loadQueue, positionOf } from "../queue.js";
+import { badge, button, card, code, empty, evidenceLink, facts, failure, heading, later, messageLink, notice, shortcut, technical, timeFacts } from "../ui.js";
 
+const SECONDS = 10;
 const titles = { NEW: "First copy", SEEN: "Identical resend", DRIFT: "Changed resend", INVALID: "Dead letter" };
 
 /** One record with its verdict and payload. @param {View} view @param {string} place */
@@ -16,54 +18,79 @@ export async function record({ me, query }, place) {
   const { archive } = query;
   const [explanation, queue] = await Promise.all([get("/v1/explain", { place, archive }), query.row ? neighbours(query, place) : undefined]);
   const r = explanation.place;
-  if (!r) return null;
-  const stored = r.sighting ?? r.registration;
-  const details = facts({
-    Scope: explanation.scope,
-    ...timeFacts(stored?.recordTime, r.sighting?.seenAt ?? r.registration?.firstSeenAt),
-    Source: stored?.sourceService,
-    Reason: code(r.reason),
-    Record: code(place),
-    "SHA-256": code(stored?.payloadSha256),
-  });
-  const item = queue?.item;
+  if (!r || currentQuery().place !== place) return null;
+  if (query.open) remember({ open: "" }); // from now on it stays, whoever decides it
   const back = () => replace(url("/review", queue ? { ...contextOf(query), at: place, row: queue.row } : { queue: r.status === "INVALID" && "invalid" }));
+  if (queue && query.open && !queue.found) { // another reviewer was faster
+    setTimeout(queue.next ?? back);
+    return later(new Promise(() => {}));
+  }
+  const stored = r.sighting ?? r.registration;
+  const item = r.sighting && { ...r.sighting, partner: r.partner, document: r.document };
   const bar = h(
     "div",
     { className: "actionbar", role: "group", ariaLabel: "Review actions" },
     queue && h("strong", {}, queue.position),
     h("div", "tools moves", shortcut("Review queue", "u", back, "quiet"), queue && [shortcut("Previous", "k", queue.previous, "quiet"), shortcut("Next", "j", queue.next, "quiet")]),
-    h("div", "tools", r.sighting && operationButtons(me, r.sighting, false, queue && (queue.next ?? back))),
+    h("div", "tools", item && operationButtons(me, item, false, queue && (queue.next ?? back))),
   );
+  if (item?.state === "open") watch(bar, item);
+  const parts = [payload(me, r), why(explanation, r, archive)];
   return [
     heading(
-      [r.status ? titles[r.status] : "Record", badge(r.status), badge(r.sighting?.outcome === "queued" ? "queued" : r.sighting?.state)],
-      [item && h("span", "about", decoded(item.document) && `${decoded(item.document)} from `, partnerName(item.partner)), messageLink(explanation, archive) || code(place)],
+      [r.status ? titles[r.status] : "Record", badge(r.status), badge(["queued", "observed", "delivered"].find((name) => name === item?.outcome) ?? item?.state)],
+      r.partner ? h("span", "about", messageName(r)) : code(place),
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
-    h("div", "worklist", h("div", "cards", card("Payload", payload(me, r)), card("Why this verdict", [h("div", { className: "prose", tabIndex: 0 }, r.words.map((words) => h("p", {}, words))), details])), bar),
+    r.decision && notice("info", r.decision),
+    h("div", "worklist", h("div", "cards", r.status === "INVALID" ? parts.reverse() : parts), bar),
   ];
+}
+
+/** @param {Api["Explanation"]} explanation @param {Api["PlaceExplained"]} r @param {string} [archive] */
+function why(explanation, r, archive) {
+  const stored = r.sighting ?? r.registration;
+  return card("Why this verdict", [
+    r.summary && h("div", "prose", h("p", {}, r.summary)),
+    facts({
+      ...timeFacts(stored?.recordTime, r.sighting?.seenAt ?? r.registration?.firstSeenAt),
+      Flow: scopeName(explanation.scope || r.sighting?.scope),
+      "Came through": stored?.sourceService,
+      "All copies": messageLink(explanation, archive),
+    }),
+    technical(r.words, !r.summary, facts({ Reason: code(r.reason), Record: code(r.place), "SHA-256": code(stored?.payloadSha256) })),
+  ]);
+}
+
+/** Draws the page again once someone else has decided the item. @param {Element} bar @param {Api["SightingItem"]} item */
+function watch(bar, { place, outcome }) {
+  async function check() {
+    if (!bar.isConnected) return;
+    const { place: now } = await get("/v1/explain", { place });
+    if (bar.isConnected && now?.sighting?.outcome !== outcome && !document.querySelector("dialog[open]")) refresh();
+  }
+  poll(bar, SECONDS, check, () => {}); // an action checks the state itself
 }
 
 /** An item's place in the queue that the URL describes. If it was closed meanwhile, its row has the next one. @param {View["query"]} query @param {string} place */
 async function neighbours(query, place) {
   const [{ items }, counts] = await Promise.all([loadQueue(query), get("/v1/review/counts", filterOf(query))]);
-  const found = items.findIndex((item) => item.place === place);
-  const index = found < 0 ? Math.min(Number(query.row) - 1 || 0, items.length) : found;
-  const open = (/** @type {number} */ i) => items[i] && (() => replace(itemUrl(query, items[i].place, i)));
+  const index = positionOf(items, place, query.row);
+  const found = items.at(index)?.place === place;
+  const open = (/** @type {number} */ i) => items[i] && (() => replace(itemUrl(query, items[i].place, i, true)));
   const total = atLeast(counts.drifts + counts.deadLetters, counts.capped);
-  const position = found < 0 ? `${total} open` : `${number(found + 1)} of ${total}`;
-  return { item: items.at(found < 0 ? items.length : found), row: index + 1, position, previous: open(index - 1), next: open(found < 0 ? index : index + 1) };
+  const position = found ? `${number(index + 1)} of ${total}` : `${total} open`;
+  return { found, row: index + 1, position, previous: open(index - 1), next: open(found ? index + 1 : index) };
 }
 
 /** @param {Api["Identity"]} me @param {Api["PlaceExplained"]} r */
 function payload(me, r) {
-  if (r.origin?.gate === "api") return empty("info", "No payload", "An API registration carries only a hash.");
-  if (!me.roles.includes("payload")) return empty("lock", "The payload is hidden", "Reading it requires the role payload.");
-  const show = () => later(diff(r.place, (r.sighting ?? r.registration)?.payloadSha256, r.sighting?.status === "DRIFT"));
+  if (r.origin?.gate === "api") return card("Payload", empty("info", "No payload", "An API registration carries only a hash."));
+  if (!me.roles.includes("payload")) return card("Payload", empty("lock", "The payload is hidden", "Reading it requires the role payload."));
+  const show = () => later(diff(r.place, (r.sighting ?? r.registration)?.payloadSha256, r.sighting?.status === "DRIFT").catch((error) => card("Payload", failure(error))));
   if (readsPayloads(me)) return show();
-  const slot = h("div");
-  fill(slot, empty("lock", "Reading a payload is recorded in the audit log", button("Show payload", () => fill(slot, show()))));
+  const slot = h("div", "slot");
+  fill(slot, card("Payload", empty("lock", "Reading a payload is recorded in the audit log", button("Show payload", () => fill(slot, show())))));
   return slot;
 }

@@ -1,13 +1,13 @@
 import { get } from "../api.js";
 import { changeOf, readsPayloads } from "../change.js";
 import { h } from "../dom.js";
-import { atLeast, counted, decoded, number, partnerName } from "../format.js";
+import { atLeast, counted, decoded, number, partnerName, scopeName, tenantName } from "../format.js";
 import { live } from "../live.js";
 import { currentQuery, go, here, url } from "../navigation.js";
 import { dismissMatching, redriveAll } from "../operations.js";
 import { filterOf, itemUrl, loadQueue, sourceOf } from "../queue.js";
 import { listing } from "../table.js";
-import { button, card, code, empty, filters, heading, link, outcome, tabs, time, timeColumns } from "../ui.js";
+import { button, card, code, empty, filters, heading, link, outcome, reasonCode, tabs, time, timeColumns } from "../ui.js";
 import { worklist } from "../worklist.js";
 import { record } from "./record.js";
 
@@ -23,7 +23,7 @@ export async function review(view) {
   return [
     heading("Review", "Held messages that need a decision"),
     h("div", "heading", live(SECONDS, () => get("/v1/review/counts", { ...filterOf(view.query), status: "", reason: "" }), (c) => queueTabs(view, c)), !showsGaps && filters(view, fields)),
-    showsGaps ? gaps(view) : [live(SECONDS, () => get("/v1/review/counts", { ...filterOf(view.query), groups: true }), groups), items(view)],
+    showsGaps ? gaps(view) : [live(SECONDS, () => get("/v1/review/counts", { ...filterOf(view.query), groups: true }), (c) => groups(c, filterOf(view.query).status)), items(view)],
   ];
 }
 
@@ -35,12 +35,12 @@ function queueTabs({ me, query: { queue = "drift", tenant, flow, partner } }, co
   return tabs("Queue", me.allTenants ? [...all, tab("gaps", "Gaps", number(counts.gaps))] : all);
 }
 
-/** @param {Api["ReviewCounts"]} counts */
-function groups({ partners = [], reasons = [], partnerCount = 0 }) {
+/** @param {Api["ReviewCounts"]} counts @param {string} status */
+function groups({ partners = [], reasons = [], partnerCount = 0 }, status) {
   /** @param {Params} filter @param {number} count @param {...Child} text */
   const row = (filter, count, ...text) => link(here({ ...filter, ...fromStart }), [h("div", {}, text), h("span", "count", number(count))], "item");
-  const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${g.tenant} · ${g.summary}`)));
-  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", code(g.reason), h("small", {}, g.advice)));
+  const byPartner = partners.map((g) => row({ tenant: g.tenant === "?" ? "" : g.tenant, partner: g.partner }, g.count, partnerName(g.partner ?? ""), h("small", { title: g.advice }, `${tenantName(g.tenant)} · ${g.summary}`)));
+  const byReason = reasons.map((g) => row({ reason: g.reason }, g.count, g.summary, " ", reasonCode({ status, reason: g.reason }), h("small", {}, g.advice)));
   const shown = partnerCount > partners.length ? `The largest ${partners.length} of ${number(partnerCount)}` : counted(partnerCount, "partner");
   return partnerCount > 0 && h("div", "pair groups", card("By partner", h("div", "bounded", byPartner), h("span", "muted", shown)), card("By reason", h("div", "bounded", byReason)));
 }
@@ -59,7 +59,7 @@ function items({ me, query }) {
   const columns = [
     ...work.columns,
     { name: "Document", value: (s) => decoded(s.document), cell: (s) => link(itemUrl(query, s.place, rows.indexOf(s)), decoded(s.document) || code(s.place), "document") },
-    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, s.scope)] },
+    { name: "Partner", value: (s) => partnerName(s.partner), cell: (s) => [partnerName(s.partner), h("small", {}, scopeName(s.scope))] },
     { name: drift ? "Change" : "Problem", kind: "wide", value: (s) => s.summary, cell: (s) => [changeOf(me, s), s.outcome === "queued" && h("small", "warn", outcome(s)), !drift && h("small", {}, code(s.reason))] },
     ...timeColumns((/** @type {Api["ReviewItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: "Tenant", kind: "csv", value: (s) => s.scope.split(":")[0] },

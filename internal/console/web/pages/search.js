@@ -1,10 +1,10 @@
 import { get, upload } from "../api.js";
 import { archiveNotices } from "../archive.js";
 import { fill, h } from "../dom.js";
-import { HOUR } from "../format.js";
+import { HOUR, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, recordLink, time, timeColumns } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, time, timeColumns } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
@@ -136,11 +136,11 @@ function columns(archive, fileSha256) {
 function copyColumns(archive, fileSha256) {
   return [
     { name: "Key", kind: "wide", value: (s) => s.key, cell: (s) => [messageLink(s, archive) || "No key", match(s, fileSha256)] },
-    { name: "Scope", value: (s) => s.scope },
+    { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope) },
     ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
     ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
     { name: "Verdict", value: (s) => s.status, cell: (s) => badge(s.status) },
-    { name: "What became of it", value: outcome, cell: (s) => [link(url("/review", { place: s.place, archive }), outcome(s)), h("small", {}, code(s.reason))] },
+    { name: "What became of it", value: outcome, cell: (s) => [link(url("/review", { place: s.place, archive }), outcome(s)), h("small", {}, reasonCode(s))] },
     { name: "Reason", kind: "csv", value: (s) => s.reason },
     { name: "Record", kind: "csv", value: (s) => s.place },
     { name: "SHA-256", kind: "csv", value: (s) => s.payloadSha256 },
