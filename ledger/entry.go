@@ -56,6 +56,7 @@ type Registration struct {
 	// scope and with one window. Empty: the record is INVALID and Reason says why.
 	Keys            []Key
 	Reason          string // reason code of an INVALID
+	Sender          string // of an INVALID without a key, if it is readable; encoded like a key's field
 	Bytes           int64  // size of the record's value
 	PayloadSHA256   [32]byte
 	CanonicalSHA256 [32]byte  // of HashMode; unset where HashMode is HashRaw

@@ -73,6 +73,7 @@ type RecoveredOutput struct {
 	Matched       string   // as Result.Matched
 	Observed      bool     // observe mode sent it to clean
 	Reason        string
+	Sender        string // as in Registration
 	Bytes         int64
 	PayloadSHA256 [32]byte
 	SourceService string

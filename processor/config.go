@@ -70,6 +70,16 @@ type Cache interface {
 	Confirm(entries []ledger.CacheEntry, now ledger.Clock)
 }
 
+// SenderReader names the sender of a record without a key, in at most 200 ASCII characters, or returns "".
+type SenderReader func(value []byte, header func(name string, back int) ([]byte, bool)) string
+
+func (read SenderReader) of(input topics.Input, rec *kgo.Record) string {
+	if read == nil {
+		return ""
+	}
+	return read(rec.Value, func(name string, back int) ([]byte, bool) { return input.Lookup(rec, name, back) })
+}
+
 // Keyer finds a record's key by the flow's rule.
 type Keyer interface {
 	// Key returns the key in its ledger scope, or a reason code, with the flow's
@@ -125,6 +135,7 @@ type Config struct {
 	Input    topics.Input
 	Ledger   Ledger
 	Keyer    Keyer
+	Sender   SenderReader    // may be nil
 	Values   ValueDecoder    // nil without a Schema Registry
 	Slots    Slots           // assigns the process number; nil uses Slot
 	Leaving  <-chan struct{} // close it to leave the group at shutdown; may be nil

@@ -120,6 +120,8 @@ func (s *session) decodeRun(ctx context.Context, d *decoder, run []item, keys []
 		it.observe, it.noPayload, it.previous = keyed.Observe, keyed.NoPayload, keyed.Previous
 		if it.reg.Reason == "" {
 			it.reg.Keys = appendKeys(keys[i:i:i+1], keyed.Key, keyed.Aliases)
+		} else if !it.reg.IsTombstone() {
+			it.reg.Sender = s.cfg.Sender.of(d.input, it.rec)
 		}
 	}
 	return nil

@@ -336,6 +336,9 @@ func (w *recovery) keep(ctx context.Context, rec *kgo.Record) (recoveredOutput, 
 	t := recoveredOutput{origin: at, clean: rec.Topic == w.clean, legacy: legacy, recovered: w.recordOf(&o, at)}
 	t.recovered.Observed = t.clean && o.Verdict != ledger.New && !ledger.IsCorrection(o.Verdict, o.Reason)
 	t.recovered.Timestamp, t.recovered.RecordTime = rec.Timestamp, o.RawTime(rec)
+	if o.Verdict == ledger.Invalid && o.Key == "" && !w.l.probe {
+		t.recovered.Sender = w.s.cfg.Sender.of(w.s.cfg.Input, rec)
+	}
 	if (o.Verdict == ledger.New || o.Verdict == ledger.Drift) && o.Key != "" && !o.Reference && !w.l.probe {
 		w.hashes.fill(ctx, &t.recovered, rec, o.Scope)
 	}

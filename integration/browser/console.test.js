@@ -129,7 +129,7 @@ test("search says what became of each copy, and when it was received", async () 
 });
 
 test("the partners page leads from the worst partner to its loop", async () => {
-  assert.match(await open("/partners"), /4098765000014:14\s+acme\s+20\s+1\s+0\s+1\s.*Unnamed on rest/s);
+  assert.match(await open("/partners"), /4098765000014:14\s+acme\s+20\s+1\s+1\s+1\s.*Unnamed on rest/s);
   await click("4098765000014:14", "link");
   await page.getByLabel("Loops").getByRole("link", { name: "77001" }).click();
   assert.match(await text(), /Accepted as the first copy/);

@@ -74,6 +74,7 @@ func (r *record) sighting() *ledger.Sighting {
 	if s.Aliases, s.DeliveredAs = strings.Fields(r.text("aliases")), r.text("delivered_as"); len(s.Aliases) == 0 {
 		s.Aliases = nil
 	}
+	s.Sender = r.text("sender")
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item
 	}

@@ -195,7 +195,11 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.textIf(len(r.Keys) > 0, key.Key) // the event of a refused record names its key
 	c.raw(pgtype.ByteaOID, r.PayloadSHA256[:])
 	c.text(r.HashMode)
-	c.rawIf(r.HashMode != ledger.HashRaw, pgtype.ByteaOID, r.CanonicalSHA256[:])
+	if r.Sender != "" { // it has no canonical hash, and the type of a line cannot grow
+		c.raw(pgtype.ByteaOID, []byte(r.Sender))
+	} else {
+		c.rawIf(r.HashMode != ledger.HashRaw, pgtype.ByteaOID, r.CanonicalSHA256[:])
+	}
 	c.optional(r.SourceService)
 	c.textIf(!kafka, r.Origin.Client)
 	c.textIf(!kafka, r.Origin.Attempt)

@@ -73,7 +73,10 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 func addCanonical(p *params, recovered []ledger.RecoveredOutput) {
 	mode, canonical := texts(len(recovered)), byteas(len(recovered))
 	for i := range recovered {
-		if o := &recovered[i]; o.HashMode == "" || o.HashMode == ledger.HashRaw {
+		if o := &recovered[i]; o.Sender != "" { // as in a line of a chunk
+			mode.null()
+			canonical.raw([]byte(o.Sender))
+		} else if o.HashMode == "" || o.HashMode == ledger.HashRaw {
 			mode.null()
 			canonical.null()
 		} else {

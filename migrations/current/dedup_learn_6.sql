@@ -204,15 +204,16 @@ begin
         then
             insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
                                         scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode,
-                                        aliases, delivered_as)
+                                        aliases, delivered_as, sender)
             values (v_now, case when v_kept > 0 then v_first else l_first[i] end, nullif(v_row_key, l_key[i]), l_matched[i],
                     l_offset[i], p_partition, l_epoch[i], 1, p_topic,
                     coalesce(l_scope[i], v_account), l_key[i], l_status[i],
                     case when l_status[i] = 'SEEN' then null when l_observed[i] then 'released' else 'open' end, l_reason[i],
                     l_payload[i], l_source[i], split_part(v_account, ':', 2),
-                    l_time[i], l_canonical[i], case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end,
+                    l_time[i], case when l_key[i] is not null then l_canonical[i] end, case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end,
                     case when l_status[i] = 'DRIFT' then (select string_agg(k.key, ' ') from unnest(k_line, k_key) k (line, key) where k.line = i) end,
-                    case when l_observed[i] then 'observed' end);
+                    case when l_observed[i] then 'observed' end,
+                    case when l_key[i] is null then encode(l_canonical[i], 'escape') end); -- see dedup_store_duplicates_3
         end if;
     end loop;
     -- Each key of the outputs in clean, as a line with the fields that dedup_close_items_1 reads.

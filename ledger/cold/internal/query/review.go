@@ -12,10 +12,10 @@ import (
 	"dedupledger/ledger"
 )
 
-// PartnerSQL is review.Partner for the event d.
+// PartnerSQL is review.PartnerOf for the event d.
 var PartnerSQL = fmt.Sprintf(`coalesce(nullif(case
     when split_part(d.key, ':', 1) in ('%s') and strpos(d.key, '/') > 0 then substr(split_part(d.key, '/', 1), strpos(d.key, ':') + 1)
-    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), '%s' || d.flow)`,
+    when split_part(d.key, ':', 1) in ('%s') and d.key like '%%/%%/%%' then split_part(d.key, '/', 2) end, ''), d.sender, '%s' || d.flow)`,
 	strings.Join(review.SchemesWithSender(1), "', '"), strings.Join(review.SchemesWithSender(2), "', '"), review.FlowPartner)
 
 const reasonSQL = `coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end)`
