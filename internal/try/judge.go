@@ -83,7 +83,7 @@ func (j *judge) grows(i int) bool {
 // judge registers and counts the ith record of the batch.
 func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	r := &j.batch[i]
-	found, nth := j.memory.find(r, r.Keys)
+	found, nth := j.match(r)
 	var first *row // of the key, in whichever window
 	if len(r.Keys) > 0 {
 		first = j.memory.first(&r.Keys[nth])
@@ -96,7 +96,7 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 			j.result.Matched = r.Keys[nth].Key
 		}
 		if r.OnDrift != ledger.DriftReview && !j.otherDocument(found, r, nth) {
-			j.result.Drift = j.onDrift(found, r)
+			j.result.Drift = j.onDrift(found, r, nth)
 		}
 	case len(r.Keys) > 0:
 		j.memory.insert(r, rec.Timestamp.UnixMilli())
@@ -116,12 +116,28 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	return v
 }
 
+// match returns the row of the first known key, and that key's index. A later key takes
+// precedence if only its message has the record's payload.
+func (j *judge) match(r *ledger.Registration) (found *row, nth int) {
+	if found, nth = j.memory.find(r, r.Keys); found == nil || nth == len(r.Keys)-1 || j.memory.hasPayload(found, r) {
+		return found, nth
+	}
+	for i := nth + 1; i < len(r.Keys); i++ {
+		if other, _ := j.memory.find(r, r.Keys[i:i+1]); other != nil && j.memory.hasPayload(other, r) {
+			return other, i
+		}
+	}
+	return found, nth
+}
+
+// ofEnvelope is dedup_envelope_1.
+func ofEnvelope(key string) bool {
+	scheme, _, _ := strings.Cut(key, ":")
+	return slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.EDIFACT, msgkey.OFTP2, msgkey.SBDH, msgkey.X12}, scheme)
+}
+
 // otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
 func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
-	ofEnvelope := func(key string) bool {
-		scheme, _, _ := strings.Cut(key, ":")
-		return slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.EDIFACT, msgkey.OFTP2, msgkey.SBDH, msgkey.X12}, scheme)
-	}
 	if j.result.Matched != "" && ofEnvelope(r.Keys[nth].Key) {
 		return true
 	}
@@ -133,8 +149,11 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 
 // onDrift returns what dedup_on_drift_2 does for a changed payload, except that it keeps no
 // review items.
-func (j *judge) onDrift(found *row, r *ledger.Registration) string {
+func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) string {
+	inNewEnvelope := r.OnDrift == ledger.DriftPass && nth > 0 && !ofEnvelope(r.Keys[nth].Key) && j.memory.note(versionOf(found, r, r.Keys[0].Key))
 	switch v, reason := ledger.Judge(r, &j.result.Entry); {
+	case inNewEnvelope && j.memory.revert(found, r):
+		return ledger.ReasonCorrection
 	case v != ledger.Drift:
 		return ""
 	case r.OnDrift == ledger.DriftDrop:

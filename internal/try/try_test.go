@@ -109,9 +109,23 @@ func TestAliases(t *testing.T) {
 	t.Parallel()
 	r := judged(t, &Options{Rules: rulesOf(t, "record-key", "aliases=[content]")},
 		record(0, "p1", "a1"), record(0, "p2", "a1"), record(0, "p2", "a2"), record(0, "p1", "a2"), record(0, "p1", "a1"))
-	require.Equal(t, Verdicts{New: 2, Seen: 2, Drift: 1}, r.Verdicts)
-	require.Contains(t, r.Reasons, Reason{ledger.ReasonAlias, "SEEN", 1, "orders/0/1", advice(ledger.ReasonAlias)})
-	require.Len(t, r.Repeated, 1, "duplicates count on the original's row")
+	require.Equal(t, Verdicts{New: 2, Seen: 3}, r.Verdicts)
+	require.Contains(t, r.Reasons, Reason{ledger.ReasonAlias, "SEEN", 2, "orders/0/1", advice(ledger.ReasonAlias)})
+	require.Len(t, r.Repeated, 2, "duplicates count on the original's row")
+}
+
+func TestDocumentsThatComeBack(t *testing.T) {
+	t.Parallel()
+	order := func(control, number, quantity int) *kgo.Record {
+		return record(0, "", fmt.Sprintf("UNB+UNOC:3+A+B+261102:0930+%d'UNH+1+ORDERS:D:96A:UN'BGM+220+%d'QTY+21:%d'UNT+4+1'UNZ+1+%[1]d'", control, number, quantity))
+	}
+	r := judged(t, &Options{Rules: rulesOf(t, "", "aliases=[document]")}, order(1, 7, 20), order(2, 8, 20), order(2, 7, 20))
+	require.Equal(t, Verdicts{New: 2, Seen: 1}, r.Verdicts, "a known order under another's control number")
+
+	r = judged(t, &Options{Rules: rulesOf(t, "", "aliases=[document]", "on_drift=pass")},
+		order(1, 7, 20), order(2, 7, 10), order(1, 7, 20), order(3, 7, 20), order(2, 7, 10), order(4, 7, 20))
+	require.Equal(t, Verdicts{New: 1, Seen: 2, Drift: 3}, r.Verdicts)
+	require.Contains(t, r.Reasons, Reason{ledger.ReasonCorrection, "DRIFT", 2, "orders/0/1", advice(ledger.ReasonCorrection)})
 }
 
 func TestOnDrift(t *testing.T) {
