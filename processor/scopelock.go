@@ -51,14 +51,15 @@ func lockWaitAfter(took time.Duration) time.Duration {
 	return wait
 }
 
-// fill returns the limit for one partition's records in a batch. Where commits are slow, a turn
-// with the scope lock costs the same for a few records as for many. A session with one partition
-// then fills its statement too, or more filters would register less than one.
-func (l *lockedScopes) fill(limits batchLimits) int {
-	if l.took < minLockWait {
-		return limits.each
+// fill adapts the limits of a batch to slow commits, where a turn with the scope lock costs the
+// same for a few records as for many. A batch is then a number of full statements, also from a
+// single partition. Otherwise more filters would register less than one.
+func (l *lockedScopes) fill(limits batchLimits) batchLimits {
+	if l.took >= minLockWait && limits.total >= longChunk {
+		limits.total -= limits.total % longChunk
+		limits.each = limits.total
 	}
-	return limits.total
+	return limits
 }
 
 // sendUnlessLocked registers a chunk of b. A scope whose lock changes hands is only busy, and the

@@ -19,9 +19,12 @@ func TestLockWaitFollowsTheLastStatement(t *testing.T) {
 	}
 }
 
-func TestSlowCommitsFillAStatementFromOnePartition(t *testing.T) {
+func TestSlowCommitsGetFullStatements(t *testing.T) {
 	t.Parallel()
-	live := batchSize(0, 2, 0)
-	require.Equal(t, shortRun, (&lockedScopes{took: 40 * time.Millisecond}).fill(live))
-	require.Equal(t, longChunk, (&lockedScopes{took: 700 * time.Millisecond}).fill(live))
+	quick, slow := &lockedScopes{took: 40 * time.Millisecond}, &lockedScopes{took: 700 * time.Millisecond}
+	live, backlog, configured := batchSize(0, 2, 0), batchSize(0, 2, time.Hour), batchSize(50, 2, 0)
+	require.Equal(t, live, quick.fill(live))
+	require.Equal(t, batchLimits{longChunk, longChunk, usualRecord}, slow.fill(live))
+	require.Equal(t, batchLimits{2 * longChunk, 2 * longChunk, usualRecord}, slow.fill(backlog))
+	require.Equal(t, configured, slow.fill(configured))
 }
