@@ -27,8 +27,13 @@ func slowCommits(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, e
 	held := hold(ctx, d)
 	dropped := c.lockedOut() - before
 	c.note("%s, %d partitions set aside", d.Round(time.Second), dropped)
-	// After another fault, a lock may really be stuck. On a busy machine, a commit may look so.
-	if !c.mixed && dropped > partitions {
+	// After another fault, a lock may really be stuck. And until a session has seen a slow commit, a
+	// holder that queues for a second scope looks stuck, so each partition may be set aside once.
+	allowed := 0
+	for _, name := range c.s.raw {
+		allowed += c.s.width(name)
+	}
+	if !c.mixed && dropped > allowed {
 		c.unsettled = append(c.unsettled, fmt.Errorf("under slow commits, partitions were set aside %d times for a lock that was not stuck", dropped))
 	}
 	_, err = db.Exec(ctx, hazard.FastCommits)
