@@ -153,7 +153,9 @@ type reply struct {
 func (r *run) command(ctx context.Context, args ...string) (reply, error) {
 	r.commands++
 	cmd := r.dedup().Cmd(ctx, args...)
-	if args[0] != "archive" || args[1] == "adopt" { // the others are not audited
+	if args[0] == "tenant" && args[1] == "hold" { // the reason names the hold, and the model has one per tenant
+		cmd.Args = append(cmd.Args, "--reason", "the case")
+	} else if args[0] != "archive" || args[1] == "adopt" { // the others are not audited
 		cmd.Args = append(cmd.Args, "--reason", fmt.Sprint("command ", r.commands))
 	}
 	if args[0] == "tenant" {
