@@ -56,8 +56,12 @@ func TestFailoverAndRestoreOfRelease030(t *testing.T) {
 	s.resent(t, "release", rehearsed.String())
 	s.releasedCommand(t, released.V030, owner(s.bundle), "tenant", "erase", "acme", "--live", "--reason", "rehearsal")
 	s.f.term(t)
+	for _, why := range []string{"court order", "tax audit"} {
+		o.releasedCommand(t, released.V030, owner(b), "tenant", "hold", "acme", "--reason", why)
+	}
 
 	o.upgrade(t)
+	require.Contains(t, o.runAsOwner(t, "tenant", "hold", "acme", "--release", "--name", "court order"), "tax audit")
 	o.f.term(t)
 	o.f = o.start(t, 0, oneSession)
 	o.awaitSQL(t, `select bool_and(replay_lsn >= pg_current_wal_flush_lsn()) from pg_stat_replication`)
@@ -82,4 +86,11 @@ func TestFailoverAndRestoreOfRelease030(t *testing.T) {
 	require.True(t, o.resent(t, "release", changed.String()).Repeated, "its own receipt applies")
 	require.False(t, o.resent(t, "release", o.feed(t, order("acme:edifact", "2", 6))[0].String()).Repeated, "the copy's does not")
 	o.requireClean(t, 8)
+
+	s = o.stagingOn(t, restore("declared")) // the recipe, from a dump of the release
+	s.upgrade(t)
+	s.launch(t, 0, oneSession).requireRefused(t, "dedup copy declare")
+	s.runAsOwner(t, "copy", "declare")
+	s.f = s.start(t, 0, oneSession)
+	require.Equal(t, []string{"SEEN", "SEEN"}, s.verdictsOf(t, in(0, kept, erased)...), "production's receipts do not apply")
 }
