@@ -13,6 +13,7 @@ type Explanation struct {
 	Place *RecordExplanation `json:"place,omitempty" doc:"present if the request named a place"`
 
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
+	PurgedUntil   *Time          `json:"purgedUntil,omitempty" doc:"present if purge_after has deleted entries that the response might have had, up to this time"`
 }
 
 // Sentence describes one event of a key.

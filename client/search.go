@@ -13,6 +13,7 @@ type SearchRange struct {
 	Keys       []string `json:"keys,omitempty" nullable:"false" doc:"the keys or hash that a registration search looked for, in words"`
 
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
+	PurgedUntil   *Time          `json:"purgedUntil,omitempty" doc:"present if purge_after has deleted entries that the response might have had, up to this time"`
 }
 
 // Origin identifies the Kafka record, API request or import that carried a message.
@@ -139,4 +140,5 @@ type HistoryPage struct {
 	Next  *string        `json:"next" nullable:"true"`
 
 	SkippedMonths []SkippedMonth `json:"skippedMonths,omitempty" nullable:"false" doc:"archived months that the response leaves out"`
+	PurgedUntil   *Time          `json:"purgedUntil,omitempty" doc:"present if purge_after has deleted entries that the response might have had, up to this time"`
 }

@@ -28,13 +28,15 @@ begin
         grant select, insert, update on dedup_resend, dedup_replay, dedup_journal, dedup_lease, dedup_decision to dedup_app;
         grant select, update on dedup_watch to dedup_app;
         grant select, insert, update on dedup_outdated_cache to dedup_app;
+        grant select on dedup_purged to dedup_app;
+        grant select, insert, update on dedup_caught_up to dedup_app;
         -- Everything but the ledger's id.
         grant select, update (fingerprint, rules, rules_at, witness_kafka, witness_api, witness_last_at, witness_last) on dedup_meta to dedup_app;
     end if;
     if to_regrole('dedup_read') is not null then
         grant usage on schema public to dedup_read;
         grant select on dedup_resend, dedup_replay, dedup_journal, dedup_lease, dedup_day, dedup_decision to dedup_read;
-        grant select on dedup_sum_day, dedup_sum_partner, dedup_sum_key, dedup_sum_change, dedup_outdated_cache, dedup_bloom to dedup_read;
+        grant select on dedup_sum_day, dedup_sum_partner, dedup_sum_key, dedup_sum_change, dedup_outdated_cache, dedup_bloom, dedup_purged, dedup_caught_up to dedup_read;
         grant select on dedup_archive, dedup_archive_file, dedup_archive_change, dedup_archive_owner, dedup_tenant, dedup_home to dedup_read;
         grant select on dedup_migration, dedup_ledger, dedup_ledger_v, dedup_sighting, dedup_hour, dedup_scope,
                         dedup_position, dedup_gap, dedup_action, dedup_watch, dedup_flush, dedup_meta to dedup_read;

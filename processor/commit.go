@@ -126,6 +126,7 @@ func (s *session) confirm(t *transaction) {
 	s.narrow.committed(b)
 	s.m.committed(s.index, b, outs)
 	s.noteInvalid(b)
+	s.noteWindowLag(b)
 	s.m.lagCollector.done(b)
 	s.state.committed()
 	s.log.Debug("batch committed", "records", len(b.items), "partitions", len(ends),

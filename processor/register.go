@@ -20,12 +20,12 @@ const reasonLedgerRejected = "ledger.rejected"
 // register registers the batch in chunks, in poll order. After an error nothing may be produced;
 // redelivery gives the same verdicts.
 func (s *session) register(ctx context.Context, b *batch) error {
-	if err := s.usePreviousKeys(ctx, b); err != nil {
-		return err
-	}
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
 		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != reasonTooLarge
+	}
+	if err := s.usePreviousKeys(ctx, b); err != nil {
+		return err
 	}
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {

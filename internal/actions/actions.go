@@ -48,6 +48,7 @@ type Store interface {
 	DeadLetters(ctx context.Context, q *ledger.SightingsQuery) (places []string, next string, err error)
 	StartReplay(ctx context.Context, r *state.Replay, rate int, background bool) error
 	StopReplay(ctx context.Context, id, outcome, why, actor, reason string) error
+	Purged(ctx context.Context) ([]ledger.Purged, error)
 	Verdicts(ctx context.Context, regs []ledger.Registration, since time.Time) ([]state.Verdict, error)
 }
 

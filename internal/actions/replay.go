@@ -148,6 +148,9 @@ func (s *Service) planReplay(ctx context.Context, r *state.Replay, sel *selectio
 	}
 	skipDeleted(r, logs)
 	r.Ranges = slices.DeleteFunc(r.Ranges, func(x state.Range) bool { return !unread(x) })
+	if err := s.requireUnpurged(ctx, r, sel); err != nil {
+		return err
+	}
 	return s.requireRecords(ctx, r, sel)
 }
 

@@ -78,6 +78,9 @@ func (j *judge) takeAll(ctx context.Context) error {
 // take looks up the verdicts of one poll and emits its outputs.
 func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Registration, scanned []state.Range) error {
 	verdicts, err := j.verdicts(ctx, recs, regs)
+	if err == nil { // after the lookup, because the purge may be running
+		err = j.requireUnpurged(ctx, j.replay, j.sel)
+	}
 	if err != nil {
 		return err
 	}

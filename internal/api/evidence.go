@@ -47,13 +47,16 @@ func (s *server) evidenceRoute() {
 }
 
 func (s *server) evidence(ctx context.Context, in *explainInput) (*evidenceOutput, error) {
-	c, ask := clientOf(ctx), s.querier(in.ArchiveInput)
+	c, ask := clientOf(ctx), s.querier(ctx, in.ArchiveInput, in.Scope)
 	source, problem := s.evidenceSubject(ctx, in, ask)
 	if records.EndTurn(ctx); problem != nil {
 		return nil, problem
 	}
 	if err := s.loadEvents(ctx, ask, source); err != nil {
 		return nil, ask.qualify(s.queryProblem(ctx, err))
+	}
+	if until := ask.purged(); until != nil {
+		source.PurgedUntil = time.Time(*until)
 	}
 	for _, m := range ask.skipped() {
 		source.Unsearched = append(source.Unsearched, m.Month)

@@ -66,7 +66,7 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
@@ -75,6 +75,7 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 		return nil, ask.qualify(s.queryProblem(ctx, ledger.ErrNotFound))
 	}
 	out := &explainOutput{client.Explanation{Scope: key.Scope, Key: key.Key, Items: []client.Sentence{}, SkippedMonths: ask.skipped()}}
+	out.Body.PurgedUntil = ask.purged()
 	s.describeEvents(&out.Body, a)
 	return out, nil
 }
@@ -113,7 +114,7 @@ func (s *server) inspect(ctx context.Context, in *explainInput, ask requestQueri
 }
 
 func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOutput, error) {
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	report, problem := s.inspect(ctx, in, ask)
 	if problem != nil {
 		return nil, problem
@@ -126,7 +127,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	out.Body.SkippedMonths = ask.skipped()
+	out.Body.SkippedMonths, out.Body.PurgedUntil = ask.skipped(), ask.purged()
 	if report.History != nil {
 		s.describeEvents(&out.Body, report.History)
 	}

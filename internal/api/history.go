@@ -38,12 +38,13 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Span: span, Page: in.page()})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)
 	}
 	out := &historyOutput{client.HistoryPage{Scope: key.Scope, Key: key.Key, Items: []client.HistoryEvent{}, Next: next(a.Next), SkippedMonths: ask.skipped()}}
+	out.Body.PurgedUntil = ask.purged()
 	for _, e := range a.Events {
 		out.Body.Items = append(out.Body.Items, s.eventOf(&e))
 	}

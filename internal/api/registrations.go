@@ -55,7 +55,7 @@ func (s *server) registrations(ctx context.Context, in *registrationsInput) (*re
 		return nil, err
 	}
 	defer release()
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.Registrations(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)

@@ -33,7 +33,8 @@ type Config struct {
 	Withdraw ledger.Withdrawer
 	Lookup   func(ctx context.Context, keys []ledger.LiveKey, fresh bool) ([]ledger.LiveRow, error)
 	Ask      ledger.Querier
-	Archive  Archive // nil: only Ask is queried
+	Archive  Archive                                        // nil: only Ask is queried
+	Purged   func(context.Context) ([]ledger.Purged, error) // optional
 	Dismiss  ledger.Dismisser
 	Record   ledger.Recorder
 	Records  Records                        // nil without Kafka

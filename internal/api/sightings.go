@@ -55,7 +55,7 @@ func (s *server) sightings(ctx context.Context, in *sightingsInput) (*sightingsO
 		return nil, problem
 	}
 	q := &ledger.SightingsQuery{Tenants: tenants, Scope: scope, Page: in.page()}
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	var keys, notCovered []string
 	if in.MessageInput != (MessageInput{}) {
 		var search *ledger.RegistrationsQuery
@@ -116,7 +116,7 @@ func (s *server) loops(ctx context.Context, in *sightingsInput, q *ledger.LoopsQ
 	if q.MinRepeats == 0 {
 		q.MinRepeats = defaultRepeats
 	}
-	ask := s.querier(in.ArchiveInput)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.Loops(ctx, q)
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)

@@ -186,6 +186,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.awaitKafka(ctx, a.evaluator.Router); err != nil {
 		return nil, err
 	}
+	a.startPurge(ctx, set)
 	rollout.WarnShortWindow(a.Log, a.Config, set)
 	rollout.RegisterWindows(a.reg, set)
 	rollout.WarnObserving(a.Log, a.reg, set)

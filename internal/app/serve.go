@@ -69,6 +69,7 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openAPI(ctx, authenticator, set); err != nil {
 		return err
 	}
+	a.startPurge(ctx, set)
 	a.ready.APIStarted(a.redisTrouble)
 	return nil
 }

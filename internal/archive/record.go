@@ -58,7 +58,7 @@ func (r *record) found() *ledger.Found {
 		AliasOf: r.text("alias_of"), SourceService: r.text("source_service"), Flow: r.text("flow"), RecordTime: r.time("record_time"),
 	}
 	f.Scope, f.Key, f.HashMode, f.Origin = r.text("scope"), r.text("key"), r.text("hash_mode"), r.origin()
-	f.FirstSeenAt, f.ExpiresAt = r.time("first_seen_at"), r.time("expires_at")
+	f.FirstSeenAt, f.ExpiresAt, f.WindowEnd = r.time("first_seen_at"), r.time("expires_at"), r.time("window_end")
 	f.RetryCount, f.DriftCount = r.value("retry_count").Int64(), r.value("drift_count").Int64()
 	copy(f.PayloadSHA256[:], r.bytes("payload_sha256"))
 	copy(f.CanonicalSHA256[:], r.bytes("canonical_sha256"))

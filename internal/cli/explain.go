@@ -140,6 +140,7 @@ func newExplain(p *program) *cobra.Command {
 			if !answer.Complete {
 				p.note("There are more than 500 events; these are the first.")
 			}
+			p.notePurged(answer.PurgedUntil)
 			return p.noteSkipped(answer.SkippedMonths)
 		},
 	}

@@ -37,6 +37,7 @@ type page[T any] struct {
 		Keys       []string `json:"keys,omitempty"`
 
 		SkippedMonths []client.SkippedMonth `json:"skippedMonths,omitempty"`
+		PurgedUntil   *client.Time          `json:"purgedUntil,omitempty"`
 	} `json:"searched,omitzero"`
 
 	// Of a search for registrations.
@@ -138,6 +139,7 @@ func (l *listing[T]) take(answer *page[T]) error {
 	slices.Sort(answer.Searched.NotCovered)
 	answer.Searched.NotCovered = slices.Compact(answer.Searched.NotCovered)
 	answer.Searched.SkippedMonths = mergeSkipped(answer.Searched.SkippedMonths, l.all.Searched.SkippedMonths)
+	answer.Searched.PurgedUntil = cmp.Or(answer.Searched.PurgedUntil, l.all.Searched.PurgedUntil)
 	answer.Searched.Keys = slices.Compact(slices.Sorted(slices.Values(append(answer.Searched.Keys, l.all.Searched.Keys...))))
 	l.found = l.found || l.suffices != nil && slices.ContainsFunc(items, func(k kept[T]) bool { return l.suffices(&k.read) })
 	l.all.Next, l.all.Searched = answer.Next, answer.Searched
@@ -197,6 +199,7 @@ func (l *listing[T]) tellRest(p *program) error {
 		p.note("%s is not covered: its scan timed out or gave way to a busy filter. Try --thorough with --since and --until, or a whole key, hash or file. "+
 			"For key prefixes, set months.prefix_index: all", month)
 	}
+	p.notePurged(l.all.Searched.PurgedUntil)
 	if err := p.noteSkipped(l.all.Searched.SkippedMonths); err != nil {
 		return err
 	}

@@ -47,3 +47,9 @@ func (p *program) noteSkipped(skipped []client.SkippedMonth) error {
 	}
 	return nil
 }
+
+func (p *program) notePurged(until *client.Time) {
+	if until != nil {
+		p.note("Entries up to %s may be missing: purge_after has deleted them.", until)
+	}
+}

@@ -70,6 +70,7 @@ with page as (
 		where o.h = p.h and o.scope = p.scope and o.key = p.key
 		  and o.first_seen_at >= p.first_seen_at and o.first_seen_at < p.ends
 		  and least(o.closed_at, o.expires_at) > o.first_seen_at and (o.closed_by is distinct from 'learned' or ` + strings.ReplaceAll(deliveredSQL, "ROW", "o") + `)
+		  and (o.window_end <= o.first_seen_at) is not true -- over before it was filtered
 		  and (o.first_seen_at > p.first_seen_at or o.ctid > p.ctid)
 		  and not (o.origin_gate = 3 and p.origin_gate <> 3 and p.ends <= clock_timestamp())
 		order by o.first_seen_at limit 1

@@ -139,7 +139,7 @@ func JudgeBacklog(all []Backlog, shortest time.Duration) (fs Findings) {
 		case b.Retention > 0 && b.Oldest > b.Retention/2:
 			fs.add(Fail, areaLag, "raise retention.ms of the topic until the filter has caught up", "%s", text)
 		case shortest > 0 && b.Oldest > shortest/2:
-			fs.add(Warn, areaLag, "", "%s. Older than half the shortest window (%s): a resend is NEW again if its window ends before it is processed", text, days(shortest))
+			fs.add(Warn, areaLag, useRecordClock, "%s. Older than half the shortest window (%s): verdicts may differ from live ones, so that a resend is NEW again or a new message SEEN", text, days(shortest))
 		default:
 			fs.add(OK, areaLag, "", "%s", text)
 		}

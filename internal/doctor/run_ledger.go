@@ -152,8 +152,7 @@ func (p *checker) checkPositions(ctx context.Context) {
 	}
 	var shortest time.Duration
 	if set, err := p.Config.Rules(); err == nil {
-		w, _ := set.Windows()
-		shortest = w.Value
+		shortest = set.ShortestOnLedgerClock().Value
 	}
 	p.add(JudgeBacklog(backlog, shortest))
 }
@@ -180,6 +179,7 @@ func (p *checker) checkLedger(ctx context.Context) {
 		p.add(m.Judge(p.Config.Months.Ahead))
 	}
 	p.checkMonthIndexes(ctx)
+	p.checkWindows(ctx)
 	if fs, err := MostlyInvalid(ctx, p.conn, p.router); err != nil {
 		p.failed(areaRecords, "", err)
 	} else {

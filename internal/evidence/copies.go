@@ -163,7 +163,7 @@ func (p *page) summarize(s *Source) {
 		}
 	}
 	atLeast := ""
-	if s.Truncated || len(s.Unsearched) > 0 {
+	if s.Truncated || len(s.Unsearched) > 0 || !s.PurgedUntil.IsZero() {
 		atLeast = "at least "
 	}
 	p.Summary = "No copy of this message is on record."

@@ -28,6 +28,8 @@ type Source struct {
 	Trail      review.Trail   // its rejected copies are among Events
 	// SeesReplays shows who ran a replay, and why. One may concern several tenants.
 	SeesReplays bool
+	// PurgedUntil is zero if the flow was never purged.
+	PurgedUntil time.Time
 	// Content returns a payload, or a plain reason why it is missing. It is called once per hash.
 	// The payload is dropped before the next call.
 	Content func(*explain.Arrival) (payload []byte, why string)
@@ -70,6 +72,9 @@ func Write(s *Source) (html []byte, complete bool, err error) {
 	p.listDecisions(s)
 	if s.Truncated {
 		p.Missing = append(p.Missing, fmt.Sprintf("Only the first %d events are listed. There may be later copies and decisions.", len(s.Events)))
+	}
+	if !s.PurgedUntil.IsZero() {
+		p.Missing = append(p.Missing, "Copies up to "+formatTime(s.PurgedUntil)+" UTC may have been purged from the ledger (purge_after).")
 	}
 	if len(s.Unsearched) > 0 {
 		p.Missing = append(p.Missing, "These archived months were not searched and may hold further copies: "+strings.Join(s.Unsearched, ", ")+".")

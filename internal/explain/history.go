@@ -2,6 +2,7 @@ package explain
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"slices"
@@ -44,7 +45,15 @@ func WindowsOf(set *rules.Set) Windows {
 	}
 }
 
-func windowOf(row *ledger.Found) time.Duration { return row.ExpiresAt.Sub(row.FirstSeenAt) }
+func windowOf(row *ledger.Found) time.Duration {
+	if !row.WindowEnd.IsZero() && row.RecordTime.UnixMilli() > 0 && row.RecordTime.Before(row.FirstSeenAt) {
+		return row.WindowEnd.Sub(row.RecordTime).Round(time.Second)
+	}
+	return endOf(row).Sub(row.FirstSeenAt).Round(time.Second)
+}
+
+// endOf returns the end of a row's window on the clock that measures it.
+func endOf(row *ledger.Found) time.Time { return cmp.Or(row.WindowEnd, row.ExpiresAt) }
 
 // History explains each event of a key. events must be oldest first.
 func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
@@ -72,8 +81,9 @@ func History(events []ledger.Event, now time.Time, windows Windows) []Sentence {
 func Next(events []ledger.Event, now time.Time) string {
 	var last *ledger.Found
 	for i := range events {
-		if events[i].Row != nil && events[i].Row.ClosedBy != ledger.ClosedDoubled {
-			last = events[i].Row
+		// A backlog's windows can be filtered in any order.
+		if row := events[i].Row; row != nil && row.ClosedBy != ledger.ClosedDoubled && (last == nil || row.WindowEnd.IsZero() || !last.Live(now) || row.Live(now)) {
+			last = row
 		}
 	}
 	switch {
@@ -82,12 +92,12 @@ func Next(events []ledger.Event, now time.Time) string {
 	case !last.ClosedAt.IsZero():
 		return "The next copy is NEW: the window was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt) + "."
 	case !last.Live(now):
-		return "The next copy is NEW: the window ended at " + formatTime(last.ExpiresAt) + "."
+		return "The next copy is NEW: the window ended at " + formatTime(endOf(last)) + "."
 	}
 	if last.Forwarded == ledger.ForwardedNever {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
-	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(last.ExpiresAt) +
+	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
 		": SEEN with the same payload, DRIFT with another."
 }
 
@@ -111,7 +121,9 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	default:
 		text += " ended at "
 	}
-	text += formatTime(row.ExpiresAt)
+	if text += formatTime(endOf(row)); !row.WindowEnd.IsZero() {
+		text += " by the records' timestamps"
+	}
 	if row.RetryCount > 0 {
 		text += fmt.Sprintf("; duplicates so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
@@ -126,10 +138,12 @@ func whyNew(row *ledger.Found, before []ledger.Event) string {
 			continue
 		case !last.ClosedAt.IsZero() && !last.ClosedAt.After(row.FirstSeenAt):
 			return "the previous registration in " + row.Scope + " was closed by " + last.ClosedBy + " at " + formatTime(last.ClosedAt)
+		case !row.WindowEnd.IsZero() && last.WindowEnd.After(row.WindowEnd):
+			return "its timestamp is a whole window before that of the previous registration in " + row.Scope
 		case last.ExpiresAt.After(row.FirstSeenAt):
 			return "the previous registration in " + row.Scope + " dates from " + formatTime(last.FirstSeenAt)
 		default:
-			return "the window of the previous registration in " + row.Scope + " ended at " + formatTime(last.ExpiresAt)
+			return "the window of the previous registration in " + row.Scope + " ended at " + formatTime(endOf(last))
 		}
 	}
 	return "the ledger has no registration of this key in " + row.Scope + " before it"

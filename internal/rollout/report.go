@@ -56,7 +56,7 @@ func WarnObserving(log *slog.Logger, reg prometheus.Registerer, set *rules.Set) 
 // WarnShortWindow warns if a resend can be NEW again while its original is still in
 // the raw topic.
 func WarnShortWindow(log *slog.Logger, c *config.Config, set *rules.Set) {
-	shortest, _ := set.Windows()
+	shortest := set.ShortestOnLedgerClock()
 	if r := c.Topics.Create.RawRetention; shortest.Set && shortest.Value < r {
 		log.Warn("the shortest window is below raw retention", "window", shortest.Value, "rule", shortest.At, "raw_retention", r)
 	}

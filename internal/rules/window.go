@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"sort"
+	"strings"
 	"time"
 
 	"dedupledger/internal/setting"
@@ -61,6 +62,36 @@ func (w *windowRules) apply(f *Flow, rules []compiled) {
 func (s *Set) Purges() bool {
 	for i := range s.rules {
 		if s.rules[i].PurgeAfter.Value > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// ShortestOnLedgerClock returns the shortest window that may run on the ledger's clock. It is
+// unset if every flow has window_clock: record.
+func (s *Set) ShortestOnLedgerClock() (shortest Setting[time.Duration]) {
+	for i := range s.rules {
+		r := &s.rules[i]
+		if r.Window.Set && (!shortest.Set || r.Window.Value < shortest.Value) && !s.onRecordClock(r) {
+			shortest = r.Window
+		}
+		if r.Window.Set && r.Match.Value == "*:*" && !r.keyed {
+			break // nothing gets past this rule
+		}
+	}
+	return shortest
+}
+
+// onRecordClock reports whether every flow that r matches surely has window_clock: record.
+func (s *Set) onRecordClock(r *compiled) bool {
+	exact := r.Match.Set && !strings.ContainsAny(r.Match.Value, "*?{")
+	for i := range s.rules {
+		switch o := &s.rules[i]; {
+		case !o.WindowClock.Set:
+		case o.WindowClock.Value == ClockLedger && o.match.overlaps(r.match):
+			return false
+		case o.WindowClock.Value == ClockRecord && (o.Match.Value == r.Match.Value || o.Match.Value == "*:*" || exact && o.match.match(r.Match.Value)):
 			return true
 		}
 	}

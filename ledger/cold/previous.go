@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
 )
@@ -12,15 +13,17 @@ import (
 const samePayloadSQL = `
 select distinct x.i
 from unnest($1::integer[], $2::bigint[], $3::text[], $4::text[], $5::bytea[], $6::text[], $7::bytea[],
-            $8::text[], $9::uuid[], $10::integer[], $11::integer[], $12::bigint[])
-         x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o)
+            $8::text[], $9::uuid[], $10::integer[], $11::integer[], $12::bigint[], $13::timestamptz[])
+         x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o, stamp)
 join dedup_scope s on s.scope = x.scope,
 lateral (select from dedup_ledger d
          where d.h = x.h and d.key = x.key and d.scope = x.scope
-           and d.first_seen_at >= now() - make_interval(secs => s.max_window) - interval '1 hour'
+           and d.first_seen_at >= dedup_window_start_1(x.stamp, now()) - make_interval(secs => s.max_window) - interval '1 hour'
            and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
                     then coalesce(d.alias_of, d.key) = x.primary_key
-                    else d.closed_at is null and d.expires_at > now() end
+                    else d.closed_at is null and case when x.stamp is null then d.expires_at
+                         else coalesce(d.window_end, dedup_window_end_1(d.record_time, d.first_seen_at, d.expires_at)) end
+                         > dedup_window_start_1(x.stamp, now()) end
            and (d.payload_sha256 = x.payload or d.hash_mode = x.mode and d.canonical_sha256 = x.canonical
                 or exists (select from dedup_delivered_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, x.payload, x.mode, x.canonical)))
          limit 1) live`
@@ -41,6 +44,7 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 		topics               [][16]byte
 		partitions, epochs   []int32
 		offsets              []int64
+		stamps               []pgtype.Timestamptz // null on the ledger's clock
 	)
 	for i := range regs {
 		r := &regs[i]
@@ -50,10 +54,11 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 			payloads, canonicals = append(payloads, r.PayloadSHA256[:]), append(canonicals, r.CanonicalSHA256[:])
 			primaries, topics = append(primaries, r.Keys[0].Key), append(topics, r.Origin.Topic)
 			partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
+			stamps = append(stamps, pgtype.Timestamptz{Time: storable(r.RecordTime), Valid: r.RecordClock})
 		}
 	}
 	rows, _ := l.pool.Query(ctx, samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals,
-		primaries, topics, partitions, epochs, offsets) // CollectRows returns the error
+		primaries, topics, partitions, epochs, offsets, stamps) // CollectRows returns the error
 	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	if err != nil {
 		return nil, l.failed(ctx, "looking up keys of replaced rules", err)

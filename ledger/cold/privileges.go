@@ -46,6 +46,8 @@ func needs() (privileges, objects []string) {
 		{"select insert update", "dedup_sum_partner"},
 		{"select insert update", "dedup_sum_key"},
 		{"select delete", "dedup_sum_change"},
+		{"select", "dedup_purged"},
+		{"select insert update", "dedup_caught_up"},
 	} {
 		for p := range strings.FieldsSeq(n.privileges) {
 			privileges, objects = append(privileges, p), append(objects, n.object)

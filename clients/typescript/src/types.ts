@@ -88,8 +88,8 @@ export interface Registration extends Entry {
 export interface SearchPage {
   items: Registration[];
   next: string | null;
-  /** Check `notCovered` and `skippedMonths` before trusting an empty result. */
-  searched: { since: string; until: string; archive: boolean; notCovered: string[]; skippedMonths?: SkippedMonth[] };
+  /** Check `notCovered`, `skippedMonths` and `purgedUntil` before trusting an empty result. */
+  searched: { since: string; until: string; archive: boolean; notCovered: string[]; skippedMonths?: SkippedMonth[]; purgedUntil?: string };
 }
 
 /** An archived month that a search leaves out. */

@@ -16,3 +16,8 @@ export function archiveNotices(skipped) {
     return named && notice(reason === "excluded" ? "info" : "warn", `Archived months not searched: ${named}. `, text);
   });
 }
+
+/** Says that purge_after has deleted entries that a result might have had. @param {string} [until] */
+export function purgeNotice(until) {
+  return until && notice("info", `Entries up to ${until} may be missing: `, code("purge_after"), " has deleted them.");
+}

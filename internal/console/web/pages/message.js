@@ -1,5 +1,5 @@
 import { get } from "../api.js";
-import { archiveNotices } from "../archive.js";
+import { archiveNotices, purgeNotice } from "../archive.js";
 import { h } from "../dom.js";
 import { number } from "../format.js";
 import { live } from "../live.js";
@@ -30,6 +30,7 @@ export async function message({ me, query: { scope, key, archive, reads } }) {
     return [
       heading(keyText(first.key), `Message in ${first.scope}`, tools),
       archiveNotices(first.skippedMonths),
+      purgeNotice(first.purgedUntil),
       explanation?.next && notice("info", explanation.next),
       row && card("Accepted copy", details(row)),
       card("Timeline", h("div", "timeline", timeline), link(url("/m", { scope, key, archive, reads: !reads && "show" }), reads ? "Hide payload reads" : "Show payload reads")),

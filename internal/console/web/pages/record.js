@@ -1,5 +1,5 @@
 import { get } from "../api.js";
-import { archiveNotices } from "../archive.js";
+import { archiveNotices, purgeNotice } from "../archive.js";
 import { readsPayloads } from "../change.js";
 import { diff } from "../diff.js";
 import { fill, h } from "../dom.js";
@@ -43,6 +43,7 @@ export async function record({ me, query }, place) {
       stored && evidenceLink({ place, archive }),
     ),
     archiveNotices(explanation.skippedMonths),
+    purgeNotice(explanation.purgedUntil),
     r.decision && notice("info", r.decision),
     h("div", "worklist", h("div", "cards", r.status === "INVALID" ? parts.reverse() : parts), bar),
   ];

@@ -1,5 +1,5 @@
 import { get, upload } from "../api.js";
-import { archiveNotices } from "../archive.js";
+import { archiveNotices, purgeNotice } from "../archive.js";
 import { fill, h } from "../dom.js";
 import { HOUR, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
@@ -109,6 +109,7 @@ function describeCoverage(searched, mayTryHarder) {
     h("p", "coverage", `Searched for ${keys} from `, time(since), " to ", time(until), archive ? ", including the archive." : "."),
     unfinished && notice("warn", `The search did not finish ${unfinished}. `, advice),
     archiveNotices(searched.flatMap((s) => s.skippedMonths ?? [])),
+    purgeNotice(searched.find((s) => s.purgedUntil)?.purgedUntil),
   ];
 }
 

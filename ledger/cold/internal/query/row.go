@@ -22,7 +22,7 @@ const originColumns = `d.origin_gate, d.origin_topic, coalesce(d.origin_partitio
 
 const rowColumns = `
 select d.scope, d.key, d.first_seen_at, d.last_seen_at, d.expires_at, d.closed_at, coalesce(d.closed_by, ''), d.retry_count, d.drift_count,
-       d.payload_sha256, d.canonical_sha256, d.hash_mode, coalesce(d.source_service, ''), d.flow, coalesce(d.alias_of, ''), d.record_time,
+       d.payload_sha256, d.canonical_sha256, d.hash_mode, coalesce(d.source_service, ''), d.flow, coalesce(d.alias_of, ''), d.record_time, d.window_end,
        ` + originColumns + `, ` + tie
 
 // found is a row with its tie-breaker.
@@ -33,17 +33,17 @@ type found struct {
 
 func readFound(r pgx.CollectableRow) (f found, err error) {
 	var o originRead
-	var closed, stamped *time.Time
+	var closed, stamped, end *time.Time
 	var payload, canonical []byte
 	err = r.Scan(append(append([]any{
 		&f.Scope, &f.Key, &f.FirstSeenAt, &f.LastSeenAt, &f.ExpiresAt, &closed, &f.ClosedBy, &f.RetryCount, &f.DriftCount,
-		&payload, &canonical, &f.HashMode, &f.SourceService, &f.Flow, &f.AliasOf, &stamped,
+		&payload, &canonical, &f.HashMode, &f.SourceService, &f.Flow, &f.AliasOf, &stamped, &end,
 	}, o.into()...), &f.tie)...)
 	if err != nil {
 		return f, fmt.Errorf("reading a row: %w", err)
 	}
 	f.FirstSeenAt, f.LastSeenAt, f.ExpiresAt = f.FirstSeenAt.UTC(), f.LastSeenAt.UTC(), f.ExpiresAt.UTC()
-	f.ClosedAt, f.RecordTime = orZero(closed), orZero(stamped)
+	f.ClosedAt, f.RecordTime, f.WindowEnd = orZero(closed), orZero(stamped), orZero(end)
 	copy(f.PayloadSHA256[:], payload)
 	copy(f.CanonicalSHA256[:], canonical)
 	f.Origin = o.origin()

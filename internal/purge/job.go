@@ -1,0 +1,167 @@
+// Package purge deletes rows and events whose flows set purge_after (docs/windows.md).
+//
+// It sweeps the tables page by page, because an index on the expiry would slow every
+// registration. dedup_purge_1 decides what must stay.
+package purge
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/internal/purge/sweep"
+	"dedupledger/internal/rules"
+)
+
+const (
+	stepPages = 32 // about 800 rows, so that a scope is locked for milliseconds
+	leaseName = "purge"
+	leaseTime = 30 * time.Second
+	// After a step the job rests this many times as long, unless it has deleted something and
+	// no filter has a backlog. Then it rests as long as the step took.
+	restFactor = 12
+)
+
+// Store is the ledger; see cold.PurgeStore.
+type Store interface {
+	Lease(ctx context.Context, name string, holder uuid.UUID, ttl time.Duration) (bool, error)
+	Horizon(ctx context.Context) (now, horizon time.Time, err error)
+	Accounts(ctx context.Context) ([]string, error)
+	PrepareMonths(ctx context.Context) error
+	Tables(ctx context.Context) ([]sweep.Table, error)
+	Purge(ctx context.Context, t sweep.Table, page, pages int64, after map[string]int64) (sweep.Step, error)
+	Shrink(ctx context.Context, t sweep.Table) error
+}
+
+// Job purges in one process at a time.
+type Job struct {
+	store   Store
+	rules   *rules.Set
+	log     *slog.Logger
+	holder  uuid.UUID
+	leased  time.Time
+	deleted *prometheus.CounterVec
+	delay   prometheus.Gauge
+}
+
+// NewJob registers the job's metrics.
+func NewJob(store Store, set *rules.Set, reg prometheus.Registerer, log *slog.Logger) *Job {
+	j := &Job{
+		store: store, rules: set, log: log, holder: uuid.New(),
+		deleted: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_purged_total", Help: "Ledger rows and events that purge_after has deleted."}, []string{"kind"}),
+		delay:   prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_purge_delay_seconds", Help: "How long lag has held back the purge."}),
+	}
+	j.count(sweep.Step{})
+	reg.MustRegister(j.deleted, j.delay)
+	return j
+}
+
+// Interval is the time between sweeps: a quarter of the shortest purge_after, from a second to an hour.
+func Interval(set *rules.Set) time.Duration {
+	interval := time.Hour
+	for _, r := range set.Rules() {
+		if after := r.PurgeAfter.Value; after > 0 {
+			interval = min(interval, after/4)
+		}
+	}
+	return max(interval, time.Second)
+}
+
+// Run sweeps until ctx ends. It starts at once, while a new ledger is still small.
+func (j *Job) Run(ctx context.Context) {
+	interval := Interval(j.rules)
+	for running := true; running; running = rest(ctx, interval) {
+		if err := j.Sweep(ctx); err != nil && ctx.Err() == nil {
+			j.log.Warn("the purge failed and will be tried again", "error", err, "in", interval.String())
+		}
+	}
+}
+
+// Sweep goes through all tables once, unless another process is doing so.
+func (j *Job) Sweep(ctx context.Context) error {
+	if err := j.store.PrepareMonths(ctx); err != nil {
+		return err
+	}
+	now, horizon, err := j.store.Horizon(ctx)
+	if err != nil {
+		return err
+	}
+	if horizon.Unix() > 0 {
+		j.delay.Set(now.Sub(horizon).Seconds())
+	}
+	after, err := j.flows(ctx)
+	if err != nil || len(after) == 0 {
+		return err
+	}
+	tables, err := j.store.Tables(ctx)
+	defer j.release(ctx)
+	for _, t := range tables {
+		if held, err := j.sweepTable(ctx, t, after); err != nil || !held {
+			return err
+		}
+	}
+	return err
+}
+
+// flows returns purge_after in seconds for each flow that sets it.
+func (j *Job) flows(ctx context.Context) (map[string]int64, error) {
+	accounts, err := j.store.Accounts(ctx)
+	after := map[string]int64{}
+	for _, account := range accounts {
+		if flow, known := j.rules.Flow(account); known && flow.PurgeAfter > 0 {
+			after[account] = int64(flow.PurgeAfter / time.Second)
+		}
+	}
+	return after, err
+}
+
+func (j *Job) sweepTable(ctx context.Context, t sweep.Table, after map[string]int64) (held bool, err error) {
+	for page := int64(0); page < t.Pages; page += stepPages {
+		if time.Since(j.leased) > leaseTime/3 {
+			if held, err := j.store.Lease(ctx, leaseName, j.holder, leaseTime); err != nil || !held {
+				return false, err
+			}
+			j.leased = time.Now()
+		}
+		began := time.Now()
+		step, err := j.store.Purge(ctx, t, page, stepPages, after)
+		if err != nil {
+			return false, err
+		}
+		j.count(step)
+		took := time.Since(began)
+		if step.Backlog || step.Rows+step.Events == 0 {
+			took *= restFactor
+		}
+		if !rest(ctx, took) {
+			return false, context.Cause(ctx)
+		}
+	}
+	return true, j.store.Shrink(ctx, t)
+}
+
+// release ends the lease, so that a restarted process need not wait for it.
+func (j *Job) release(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+	defer cancel()
+	_, _ = j.store.Lease(ctx, leaseName, j.holder, 0) // otherwise it expires
+	j.leased = time.Time{}
+}
+
+func (j *Job) count(s sweep.Step) {
+	j.deleted.WithLabelValues("row").Add(float64(s.Rows))
+	j.deleted.WithLabelValues("event").Add(float64(s.Events))
+}
+
+// rest returns false if ctx ends first.
+func rest(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
