@@ -57,6 +57,9 @@ func bench(ctx context.Context, o *options) (err error) {
 	if o.commit > 0 {
 		return s.runSlowCommits(ctx)
 	}
+	if o.windows {
+		return s.runWindows(ctx)
+	}
 	if o.rows > 0 {
 		return s.runLarge(ctx)
 	}
