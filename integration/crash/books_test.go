@@ -33,6 +33,14 @@ type outcome struct {
 	value string // of the raw record
 }
 
+// window is that of a NEW, on its flow's clock.
+func (o *outcome) window() (start, end time.Time) {
+	if o.WindowEnd.IsZero() {
+		return o.FirstSeenAt, o.ExpiresAt
+	}
+	return o.WindowStart, o.WindowEnd
+}
+
 type account struct {
 	scope  string
 	status ledger.Verdict
@@ -108,7 +116,7 @@ func (b *books) judge(r *kgo.Record, o *outcome, m *message) error {
 		}
 		return b.accept(o, m)
 	default:
-		if m.code != "" || r.Topic != m.unless(clean, "duplicates") || string(r.Value) != m.value {
+		if m.code != "" || isReport(m.scope) && o.Verdict == ledger.Drift || r.Topic != m.unless(clean, "duplicates") || string(r.Value) != m.value {
 			return fmt.Errorf("wrong: %s: %s, wanted code %q", at, o.Verdict, m.code)
 		}
 	}
@@ -126,7 +134,8 @@ func (m *message) unless(clean, topic string) string {
 
 // accept is law 2, for each of its keys.
 func (b *books) accept(o *outcome, m *message) error {
-	if got, want := o.ExpiresAt.Sub(o.FirstSeenAt), windowOf(m.key); got != want {
+	start, end := o.window()
+	if got, want := end.Sub(start), windowOf(m.key); got != want {
 		return fmt.Errorf("wrong: %s: window %s, wanted %s", o.of, got, want)
 	}
 	if want := m.keys()[1:]; !slices.Equal(o.Aliases, prefixed(want)) {
@@ -135,7 +144,7 @@ func (b *books) accept(o *outcome, m *message) error {
 	for _, key := range m.keys() {
 		k := scopedKey{m.scope, key}
 		for _, other := range b.accepted[k] {
-			if o.FirstSeenAt.Before(other.ExpiresAt) && other.FirstSeenAt.Before(o.ExpiresAt) {
+			if from, to := other.window(); start.Before(to) && from.Before(end) {
 				return fmt.Errorf("doubled: law 2: %s and %s are both in clean for %s %s, first seen %s and %s", other.of, o.of, k.scope, k.key,
 					other.FirstSeenAt.Format(time.TimeOnly), o.FirstSeenAt.Format(time.TimeOnly))
 			}
@@ -200,6 +209,9 @@ func (b *books) of(scopes ...string) map[account]tally {
 func (b *books) sums() (inClean map[uuid.UUID]bool, wasRefused, perhapsRepeats, repeats, changed int64) {
 	inClean = map[uuid.UUID]bool{}
 	for at, o := range b.outs {
+		if isReport(b.sent[at].scope) {
+			continue
+		}
 		switch o.Verdict {
 		case ledger.New:
 			inClean[o.ID] = true

@@ -43,8 +43,9 @@ type lane struct {
 	router  *topics.Router
 	traps   traps
 	scopes  []string
-	learns  bool // PostgreSQL is put back now and then
-	emptied bool // outputs were deleted
+	learns  bool      // PostgreSQL is put back now and then
+	settled time.Time // when every record last had its output
+	emptied bool      // outputs were deleted
 
 	rngMu sync.Mutex
 	rng   *rand.Rand
@@ -64,7 +65,7 @@ type lane struct {
 func (w *world) lane(ctx context.Context, n int, seed uint64, learns bool) (l *lane, err error) {
 	l = &lane{
 		world: w, n: n, ctx: ctx, log: w.log.With("lane", n), rng: rand.New(rand.NewPCG(seed, uint64(n))),
-		scopes: []string{fmt.Sprintf("lane%d:as2", n), fmt.Sprintf("lane%d:as4", n), fmt.Sprintf("lane%d:%s", n, watched)}, learns: learns,
+		scopes: []string{fmt.Sprintf("lane%d:as2", n), fmt.Sprintf("lane%d:as4", n), fmt.Sprintf("lane%d:%s", n, watched)}, learns: learns, settled: time.Now(),
 		ids: map[string]ledger.TopicID{}, books: newBooks(), next: map[[2]any]int64{}, lastOut: map[[2]any]int64{},
 	}
 	if l.cluster, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(partitions, "duplicates", "dead-letter")); err != nil {
@@ -187,6 +188,9 @@ func (l *lane) ensure() {
 			select {
 			case <-(*p).over:
 				l.gone(*p)
+				if err := l.purgeReports(); err != nil && l.ctx.Err() == nil {
+					l.report(err)
+				}
 				*p = l.start(slot)
 			default:
 			}
@@ -207,6 +211,7 @@ func (l *lane) settle(what string) error {
 	for {
 		l.ensure()
 		if l.books.missing() == 0 {
+			l.settled = time.Now()
 			return nil
 		}
 		l.read(ctx, 20*time.Millisecond)

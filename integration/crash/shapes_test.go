@@ -39,7 +39,8 @@ type message struct {
 	scope, key string // key "": it has none
 	aliases    string // a blank between two
 	value      string
-	code       string // why it is INVALID, or ""
+	code       string    // why it is INVALID, or ""
+	time       time.Time // zero: when it is sent
 }
 
 // keyer takes the key from a header, so that no rules are needed. Keys that begin
@@ -57,7 +58,7 @@ func (k keyer) Key(s topics.Scope, _ []byte, header func(string, int) ([]byte, b
 	return ledger.Keyed{
 		Key:      ledger.Key{Scope: s.String(), Key: keyPrefix + string(v), Window: windowOf(string(v))},
 		Aliases:  aliasesOf(header),
-		HashMode: ledger.HashRaw, Observe: k.Observes(s),
+		HashMode: ledger.HashRaw, Observe: k.Observes(s), RecordClock: s.Flow == "as4" || s.Flow == reportsFlow,
 	}
 }
 
@@ -89,11 +90,14 @@ func windowOf(key string) time.Duration {
 	if strings.HasPrefix(key, shortKey) {
 		return shortWindow
 	}
+	if strings.HasPrefix(key, reportKey) {
+		return reportWindow
+	}
 	return longWindow
 }
 
 func (m *message) record(topic string) *kgo.Record {
-	r := &kgo.Record{Topic: topic, Partition: m.partition, Key: []byte(m.scope), Value: []byte(m.value)}
+	r := &kgo.Record{Topic: topic, Partition: m.partition, Key: []byte(m.scope), Value: []byte(m.value), Timestamp: m.time}
 	if m.key != "" {
 		r.Headers = []kgo.RecordHeader{{Key: topics.HeaderKey, Value: []byte(m.key)}, {Key: aliasHeader, Value: []byte(m.aliases)}}
 	}
@@ -106,7 +110,7 @@ func (m *message) keys() []string { return append([]string{m.key}, strings.Field
 // shapes are what can be in a batch, by name.
 var shapes = []string{
 	"one record", "several of one key", "duplicates", "DRIFT", "INVALID", "several chunks", "mixed partitions", "window over",
-	"empty", "redelivered", "aliases", "aliases of those before", oversize, reference, rejectedShape,
+	"empty", "redelivered", "aliases", "aliases of those before", oversize, reference, rejectedShape, reportsShape,
 }
 
 const (
@@ -177,6 +181,8 @@ func (l *lane) batch(shape string) (ms []message) {
 		for i := range 3 {
 			ms = append(ms, message{scope: l.scopes[0], key: shortKey + fmt.Sprint(i), value: "of a window", partition: l.part(i)})
 		}
+	case reportsShape:
+		ms = l.reports()
 	case oversize:
 		m := l.fresh()
 		small := m

@@ -69,7 +69,7 @@ func (o *options) jobs() (jobs []*job, err error) {
 	for seed := o.seed; len(jobs) < o.count; seed++ {
 		q := draw(seed, o.steps)
 		if o.release == "" {
-			q = withCustody(seed, q)
+			q = withRecordClock(seed, withCustody(seed, q))
 		}
 		if o.release != released.V020.Version {
 			q = withHazards(seed, q)

@@ -25,6 +25,7 @@ func operations() []operation {
 	topics := []string{raw, raw, clean, clean, duplicates, deadLetter}
 	return []operation{
 		{name: "version1", do: (*run).useVersion1},
+		{name: "clock", variants: []string{"record", "ledger"}, do: (*run).clock},
 		{name: "send", weight: 7, message: true, partition: true, variants: delivery, do: (*run).send},
 		{name: "resend", weight: 3, message: true, partition: true, variants: delivery, do: (*run).send},
 		{name: "correct", weight: 4, message: true, partition: true, variants: delivery, do: (*run).send},

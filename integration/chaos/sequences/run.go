@@ -42,8 +42,9 @@ type run struct {
 	replayed                 string   // ID of the last complete replay
 	commands, copies         int
 
-	archiving bool // an archive is configured
-	restored  bool // since the archive was last adopted
+	recordClock bool // see withClock
+	archiving   bool // an archive is configured
+	restored    bool // since the archive was last adopted
 }
 
 // result is the outcome of a run. err is a *violation, or a failure of the run itself.
@@ -128,7 +129,7 @@ func (r *run) configure() error {
 func (r *run) config() rig.Config {
 	c := rig.Config{
 		ID: rig.ID(r.id), Brokers: r.services.KafkaBrokers,
-		Postgres: r.database.AppURL, Partitions: 1, Flows: ruleSets[r.model.rules],
+		Postgres: r.database.AppURL, Partitions: 1, Flows: r.withClock(ruleSets[r.model.rules]),
 		Settings: rig.Settings{
 			"kafka.group": r.id, "topics.raw": "'^" + r.id + `\.raw$'`, "topics.clean": r.id + ".clean", "topics.operator": r.id + ".operator",
 			"topics.duplicates": r.id + ".duplicates", "topics.dead_letter": r.id + ".dead-letter", "topics.max_record_bytes": "64KiB",
