@@ -159,6 +159,6 @@ func TestPurgeWaitsForLagAndIsReported(t *testing.T) {
 	o.requireClean(t, 1)
 	server := []string{"DEDUP_SERVER=" + o.f.url}
 	require.Contains(t, o.try(t, server, "search", "hdr:device-1", "--scope", "acme:reports").stderr, "purge_after")
-	require.Contains(t, o.try(t, server, "explain", "hdr:device-1", "--scope", "acme:reports").stderr, "purge_after")
+	require.Contains(t, o.try(t, server, "explain", "acme:reports", "hdr:device-1").stderr, "purge_after")
 	require.NotContains(t, o.try(t, server, "search", "hdr:device-1", "--scope", "beta:reports").stderr, "purge_after")
 }
