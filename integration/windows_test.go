@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/try"
 	"dedupledger/topics"
 )
 
@@ -67,13 +69,16 @@ func TestLagChangesNoVerdictUnderTheRecordClock(t *testing.T) {
 	live.requireClean(t, 480)
 	want := live.verdictsByAddress(t)
 	require.NotContains(t, f.text(t), "verdicts may differ")
-	require.NotContains(t, live.try(t, nil, "doctor", "--deep").stdout, "FAIL  deep")
 
 	backlog := newBundle(t, setup{Partitions: 3, Flows: recordClockRule})
 	sendDay(backlog, func(int) {})
+	var tried try.Report
+	require.NoError(t, json.Unmarshal([]byte(backlog.command(t, nil, "try", backlog.raw[0], "-o", "json")), &tried))
+	require.Equal(t, try.Verdicts{New: 480, Seen: 48}, tried.Verdicts)
 	backlog.start(t, 0)
 	backlog.awaitDrained(t)
 	require.Equal(t, want, backlog.verdictsByAddress(t))
+	require.Regexp(t, `ok +deep`, backlog.try(t, nil, "doctor", "--deep").stdout)
 
 	killed := newBundle(t, setup{Partitions: 3, Flows: recordClockRule})
 	sendDay(killed, func(int) {})
