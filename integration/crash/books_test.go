@@ -33,6 +33,12 @@ type outcome struct {
 	value string // of the raw record
 }
 
+// changesBack reports a DRIFT with the original's payload: under an alias, it follows another
+// version that observe mode has sent to clean.
+func (o *outcome) changesBack(m *message) bool {
+	return o.Matched != "" && strings.HasSuffix(m.scope, ":"+watched) && (o.Reason == ledger.ReasonReverted || o.Reason == ledger.ReasonRepeated)
+}
+
 // window is that of a NEW, on its flow's clock.
 func (o *outcome) window() (start, end time.Time) {
 	if o.WindowEnd.IsZero() {
@@ -189,8 +195,8 @@ func (b *books) repeats() (faults []error) {
 		i := slices.IndexFunc(accepted, func(c *outcome) bool { return c.FirstSeenAt.Equal(o.FirstSeenAt) })
 		if i < 0 {
 			faults = append(faults, fmt.Errorf("wrong: %s is %s of a row of %s, which is not in clean", at, o.Verdict, o.FirstSeenAt))
-		} else if (accepted[i].value == m.value) != (o.Verdict == ledger.Seen) {
-			faults = append(faults, fmt.Errorf("wrong: %s is %s of %s", at, o.Verdict, accepted[i].of))
+		} else if (accepted[i].value == m.value) != (o.Verdict == ledger.Seen) && !o.changesBack(&m) {
+			faults = append(faults, fmt.Errorf("wrong: %s of %s is %s %s of %s", at, m.scope, o.Verdict, o.Reason, accepted[i].of))
 		}
 	}
 	return faults

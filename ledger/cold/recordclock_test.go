@@ -58,6 +58,9 @@ func TestRecordClockFollowsTheModel(t *testing.T) {
 						minute[p] += rng.IntN(4 + 4*p)
 						r := stamped(base, s.d.Offset+int64(i), minute[p]-rng.IntN(3)*rng.IntN(70))[0]
 						r.key, r.payload = fmt.Sprint("k", rng.IntN(4)), fmt.Sprint(rng.IntN(2))
+						if seed%2 == 1 { // of several matching keys, one with an equal payload would win
+							r.payload = "0"
+						}
 						if seed%2 == 1 && rng.IntN(2) == 0 {
 							r.aliases = []string{fmt.Sprint("a", rng.IntN(3))}
 						}
