@@ -15,11 +15,12 @@ import (
 
 // startPurge starts the purge if a flow sets purge_after. A filter also reports its group's lag.
 func (a *app) startPurge(ctx context.Context, set *rules.Set) {
+	store, log := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: a.cold}}, a.Log.With("component", "purge")
+	job := purge.NewJob(store, set, a.reg, log) // its metrics exist in any case
 	if !set.Purges() {
 		return
 	}
-	store, log := cold.PurgeStore{ActionStore: cold.ActionStore{Ledger: a.cold}}, a.Log.With("component", "purge")
-	a.background(ctx, "purge", purge.NewJob(store, set, a.reg, log).Run)
+	a.background(ctx, "purge", job.Run)
 	if a.component != componentFilter {
 		return
 	}
