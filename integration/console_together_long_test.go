@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,9 @@ func changedDocuments() (all []message) {
 	pair("acme:edi", x12Invoice, edit(x12Invoice, "1402", "1630", "4.25", "4.75", "5100", "5700"))
 	pair("acme:lab", labResult, edit(labResult, "0930", "1015", "4.1", "5.8", "|P\r", "|F\r"))
 	pair("acme:shop", webOrder, edit(webOrder, "Bonn", "Cologne"))
+	for i := len(all) - 2; i < len(all); i++ {
+		all[i] = withHeader(all[i], "content-type", []byte("application/cloudevents+json"))
+	}
 	var lines string
 	for i := range 3000 {
 		lines += fmt.Sprintf("LIN+%d++40008621%05d:SRS'QTY+47:20'", i+1, i)
@@ -64,8 +68,10 @@ func TestTwoReviewers(t *testing.T) {
 - {match: "acme:lab", extractors: [hl7]}
 - {match: "acme:shop", extractors: [ce]}`}), true).bundle
 	f := b.start(t, 0, "DEDUP_HTTP_TOKENS_FILE="+writeTokens(t, "", tokenEntry("maria", "m", `["*"]`, allRoles), tokenEntry("jonas", "j", `["*"]`, allRoles)))
-	b.produce(t, changedDocuments()...)
-	b.awaitOutputs(t)
+	for pair := range slices.Chunk(changedDocuments(), 2) { // the queue sorts one batch by flow
+		b.produce(t, pair...)
+		b.awaitOutputs(t)
+	}
 
 	fixture, err := json.Marshal(map[string]string{"server": f.url})
 	require.NoError(t, err)

@@ -36,7 +36,7 @@ export function confirm(action) {
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
   const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), action.subject, inputs, command, result, h("footer", {}, close, buttons));
-  const dialog = h("dialog", { ariaLabel: action.title }, body);
+  const dialog = h("dialog", { ariaLabel: action.title, tabIndex: -1 }, body);
   dialog.toggleAttribute("data-irreversible", Boolean(action.irreversible));
   let attempted = false;
 
@@ -50,6 +50,7 @@ export function confirm(action) {
   async function run(dryRun) {
     const values = formValues(body);
     attempted ||= !dryRun;
+    dialog.focus(); // a disabled input would swallow the next key
     inputs.disabled = buttons.disabled = true;
     dialog.toggleAttribute("data-moving", !dryRun && Boolean(action.then));
     report(loading("Working…"));
