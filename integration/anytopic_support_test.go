@@ -46,6 +46,7 @@ const (
 type existing struct {
 	*operated
 	source, output string
+	registry       *srfake.Registry
 	registryDown   atomic.Bool
 }
 
@@ -54,6 +55,7 @@ func withExistingTopic(t *testing.T, b *bundle, settings map[string]string) *exi
 	t.Helper()
 	e := &existing{source: b.id + ".orders", output: "clean." + b.id + ".orders"}
 	registry := srfake.New()
+	e.registry = registry
 	t.Cleanup(registry.Close)
 	registry.SeedSchema("orders-value", 1, 1, sr.Schema{Schema: orderV1})
 	registry.SeedSchema("orders-value", 2, 2, sr.Schema{Schema: orderV2})
@@ -74,7 +76,7 @@ func withExistingTopic(t *testing.T, b *bundle, settings map[string]string) *exi
 
 	text, err := os.ReadFile(b.config)
 	require.NoError(t, err)
-	config := regexp.MustCompile(`(?m)^redis: .*$`).ReplaceAllLiteralString(string(text), "schema_registry: {url: '"+registry.URL()+"'}")
+	config := regexp.MustCompile(`(?m)^redis: .*$`).ReplaceAllLiteralString(string(text), "schema_registry: {url: '"+registry.URL()+"', unknown_wait: 2s}")
 	config = strings.Replace(config, "topics:\n", "topics:\n  scopes: {"+e.source+": 'shop:orders'}\n", 1)
 	require.NoError(t, os.WriteFile(b.config, []byte(config), 0o600))
 	e.operated = operate(t, b, true)

@@ -31,7 +31,7 @@ func (a *Evaluator) Topic(topic string) *TopicEvaluator {
 	if err != nil {
 		route = &topics.Route{Raw: topic}
 	}
-	return &TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: a.Values, maxRecord: a.MaxRecord}, route}
+	return &TopicEvaluator{decoder{input: a.Input, keyer: a.Keyer, values: valuesOf(a.Values, topic, true), maxRecord: a.MaxRecord}, route}
 }
 
 // Registration builds the registration for a raw record. Its Account is
@@ -53,8 +53,8 @@ func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o le
 // It is valid until the next call.
 func (t *TopicEvaluator) Value(ctx context.Context, rec *kgo.Record) ([]byte, error) {
 	scope, _ := t.decoder.scope(rec, t.route) // a malformed scope matches no flow
-	value, _, err := t.decoder.value(ctx, rec, scope.Scope, t.route.Fixed())
-	return value, err
+	value, err := t.decoder.value(ctx, rec, scope.Scope, t.route.Fixed())
+	return value.bytes, err
 }
 
 // Registration is [TopicEvaluator.Registration] for one record. In place of an error, the

@@ -49,8 +49,8 @@ type part struct {
 	lacks acl.List
 	// lockedScope is the ledger scope that a pending partition waits for, or "".
 	lockedScope string
-	// undecoded is the start of the value whose schema a blocked partition waits for.
-	undecoded []byte
+	// undecoded names the schema that a blocked partition waits for.
+	undecoded *framed
 
 	token ledger.FencingToken
 	// inSyncOn is the PostgreSQL server ID on which the row was marked in sync under

@@ -27,6 +27,9 @@ func (s *session) register(ctx context.Context, b *batch) error {
 	if err := s.usePreviousKeys(ctx, b); err != nil {
 		return err
 	}
+	if err := s.awaitForgottenSchemas(ctx, b); err != nil {
+		return err
+	}
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {
 			return err

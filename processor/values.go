@@ -3,8 +3,11 @@ package processor
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
 	"errors"
-	"slices"
+	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -26,9 +29,57 @@ type ValueDecoder interface {
 	AppendJSON(ctx context.Context, dst, value []byte) (json []byte, code string, err error)
 }
 
-// namesSchema reports whether a value starts like the registry's wire format: a zero
-// byte and a schema ID of four bytes.
-func namesSchema(value []byte) bool { return len(value) >= 5 && value[0] == 0 }
+// BodyDecoder is an optional part of ValueDecoder. Without it, only a schema ID of four bytes at
+// the start of a value is read, and the topic plays no part in finding the schema.
+type BodyDecoder interface {
+	// AppendBodyJSON is AppendJSON for the results of topics.SchemaOf on a record of a raw topic.
+	AppendBodyJSON(ctx context.Context, dst []byte, topic string, ref topics.SchemaRef, body []byte) (json []byte, code string, err error)
+}
+
+// AcceptedFinder is an optional part of PayloadFinder; see awaitForgottenSchemas.
+type AcceptedFinder interface {
+	// Accepted returns the indexes of the records that are registered as NEW or as a correction.
+	Accepted(ctx context.Context, regs []ledger.Registration) ([]int, error)
+}
+
+// framed is a value that names a schema.
+type framed struct {
+	topic string // the raw topic
+	ref   topics.SchemaRef
+	body  []byte
+}
+
+func (f *framed) appendJSON(ctx context.Context, values ValueDecoder, dst []byte) (json []byte, code string, err error) {
+	if bodies, ok := values.(BodyDecoder); ok {
+		return bodies.AppendBodyJSON(ctx, dst, f.topic, f.ref, f.body)
+	}
+	if f.ref.Kind != topics.SchemaID || f.ref.ID > math.MaxUint32 {
+		return dst, topics.CodeAvroUnknownSchema, nil
+	}
+	return values.AppendJSON(ctx, dst, append(binary.BigEndian.AppendUint32([]byte{0}, uint32(f.ref.ID)), f.body...))
+}
+
+// topicValues decodes records and their outputs with the schemas of one raw topic.
+type topicValues struct {
+	ValueDecoder
+	raw    string
+	noWait bool // report an unknown schema at once, as commands do
+}
+
+func valuesOf(values ValueDecoder, raw string, noWait bool) ValueDecoder {
+	if values == nil {
+		return nil
+	}
+	return topicValues{values, raw, noWait}
+}
+
+func (v topicValues) AppendBodyJSON(ctx context.Context, dst []byte, _ string, ref topics.SchemaRef, body []byte) (json []byte, code string, err error) {
+	json, code, err = (&framed{v.raw, ref, body}).appendJSON(ctx, v.ValueDecoder, dst)
+	if v.noWait && errors.Is(err, topics.ErrSchemaPending) {
+		return dst, topics.CodeAvroUnknownSchema, nil
+	}
+	return json, code, err
+}
 
 // hashDecoded is the hash mode of a decoded value whose flow has no canonical form for it.
 // Unlike the raw hash, it leaves the schema ID out.
@@ -42,19 +93,34 @@ const (
 // key applies the flow's rules to a record. A value that cannot be decoded is taken as it
 // is, because the key may come from the record key or a header.
 func (d *decoder) key(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (ledger.Keyed, error) {
-	value, code, err := d.value(ctx, rec, scope, fixed)
+	v, err := d.value(ctx, rec, scope, fixed)
 	if err != nil {
 		return ledger.Keyed{HashMode: ledger.HashRaw}, err
 	}
-	keyed := d.keyer.Key(scope, value, func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) })
-	decoded := namesSchema(rec.Value) && !namesSchema(value)
+	header := func(name string, back int) ([]byte, bool) { return d.input.Lookup(rec, name, back) }
+	keyed := d.keyer.Key(scope, v.bytes, header)
 	switch {
-	case code != "" && blamesValue(keyed.Code):
-		keyed.Code, keyed.Unkeyed = code, false // the ID may be in the value
-	case decoded && keyed.Code == "" && keyed.HashMode == ledger.HashRaw:
-		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(value)
+	case v.code != "" && blamesValue(keyed.Code) && !json.Valid(v.bytes):
+		keyed.Code, keyed.Unkeyed = v.code, false // the ID may be in the value
+	case v.decoded && keyed.Code == "" && keyed.HashMode == ledger.HashRaw:
+		keyed.HashMode, keyed.CanonicalSHA256 = hashDecoded, sha256.Sum256(v.bytes)
+	}
+	if v.onceOpaque {
+		addPrevious(&keyed, d.keyer.Key(scope, rec.Value, header))
 	}
 	return keyed, nil
+}
+
+// addPrevious lets a resend find the key that a release gave its original without decoding it,
+// as the extractor content does.
+func addPrevious(keyed *ledger.Keyed, opaque ledger.Keyed) {
+	if opaque.Code != "" || opaque.Key == keyed.Key {
+		return
+	}
+	for keyed.Previous != nil {
+		keyed = keyed.Previous
+	}
+	keyed.Previous = new(opaque)
 }
 
 // blamesValue reports whether a reason code may be due to a value that was not decoded.
@@ -64,34 +130,47 @@ func blamesValue(code string) bool {
 		family == msgkey.JSON || family == msgkey.CE || family == msgkey.Debezium
 }
 
-// value returns what the extractors read. If that is a value that names a schema, code says
-// why it was not decoded.
-func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (value []byte, code string, err error) {
-	switch {
-	case len(rec.Value) == 0, rec.Value[0] != 0, !fixed && (d.values == nil || !d.values.Decodes(scope)):
-		return rec.Value, "", nil
-	case !namesSchema(rec.Value) && d.values == nil:
-		return rec.Value, "", nil
-	case !namesSchema(rec.Value):
-		return rec.Value, topics.CodeAvroTruncated, nil
-	case d.values == nil:
-		return rec.Value, topics.CodeAvroNoRegistry, nil
+// readValue is what the extractors read.
+type readValue struct {
+	bytes      []byte
+	code       string // why a value that names a schema was not decoded
+	decoded    bool
+	onceOpaque bool // it was decoded, and release 0.3.0 could not do that
+}
+
+func (d *decoder) value(ctx context.Context, rec *kgo.Record, scope topics.Scope, fixed bool) (readValue, error) {
+	asIs := readValue{bytes: rec.Value}
+	if len(rec.Value) == 0 || !fixed && d.values == nil {
+		return asIs, nil
 	}
-	json, code, err := d.appendJSON(ctx, rec.Value)
+	ref, body, named := topics.SchemaOf(rec)
+	switch {
+	case !named && (rec.Value[0] != 0 || d.values == nil), !fixed && !d.values.Decodes(scope):
+		return asIs, nil
+	case !named:
+		asIs.code = topics.CodeAvroTruncated
+		return asIs, nil
+	case d.values == nil:
+		asIs.code = topics.CodeAvroNoRegistry
+		return asIs, nil
+	}
+	text, code, err := d.appendJSON(ctx, &framed{rec.Topic, ref, body})
 	switch {
 	case err != nil:
-		return nil, "", &schemaError{err, rec.Value}
+		return readValue{}, &schemaError{err, framed{topic: rec.Topic, ref: ref}}
 	case code != "":
-		return rec.Value, code, nil
-	case cap(json) <= maxJSONKept:
-		d.json = json
+		asIs.code = code
+		return asIs, nil
+	case cap(text) <= maxJSONKept:
+		d.json = text
 	}
-	return json, "", nil
+	const shortPrefix = 5 // a zero byte and an ID of four
+	return readValue{bytes: text, decoded: true, onceOpaque: len(rec.Value)-len(body) != shortPrefix}, nil
 }
 
 // appendJSON first asks without waiting, which spares each record with a known schema a timer.
-func (d *decoder) appendJSON(ctx context.Context, value []byte) (json []byte, code string, err error) {
-	if json, code, err = d.values.AppendJSON(d.impatient(ctx), d.json[:0], value); err == nil {
+func (d *decoder) appendJSON(ctx context.Context, f *framed) (json []byte, code string, err error) {
+	if json, code, err = f.appendJSON(d.impatient(ctx), d.values, d.json[:0]); err == nil {
 		return json, code, nil
 	}
 	if d.patience > 0 {
@@ -99,7 +178,7 @@ func (d *decoder) appendJSON(ctx context.Context, value []byte) (json []byte, co
 		ctx, cancel = context.WithTimeout(ctx, d.patience)
 		defer cancel()
 	}
-	return d.values.AppendJSON(ctx, d.json[:0], value)
+	return f.appendJSON(ctx, d.values, d.json[:0])
 }
 
 // impatient returns a context that has ended.
@@ -119,17 +198,17 @@ const blockedRegistry = "schema_registry"
 // wait for a schema.
 var errAwaitsSchema = errors.New("a schema is not available")
 
-// schemaError is a ValueDecoder's error, with the value that caused it.
+// schemaError is a ValueDecoder's error, with the schema that it is about.
 type schemaError struct {
 	error
-	value []byte
+	of framed // without a body
 }
 
 func (e *schemaError) Unwrap() error { return e.error }
 
 // awaitSchema blocks a partition until resumeDecodable finds its value decodable.
 func (s *session) awaitSchema(p *part, e *schemaError) {
-	p.undecoded = slices.Clone(e.value[:5]) // enough to request the schema
+	p.undecoded = &e.of
 	s.narrow.forget(p)
 	s.block(p, blockedRegistry, e.Error())
 	s.kafka.pause([]*part{p})
@@ -142,7 +221,7 @@ func (s *session) resumeDecodable(ctx context.Context) {
 		if p.undecoded == nil {
 			continue
 		}
-		_, _, err := s.cfg.Values.AppendJSON(s.decoders[0].impatient(ctx), nil, p.undecoded)
+		_, _, err := p.undecoded.appendJSON(s.decoders[0].impatient(ctx), s.cfg.Values, nil)
 		switch {
 		case err == nil:
 			s.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)
@@ -153,4 +232,41 @@ func (s *session) resumeDecodable(ctx context.Context) {
 			p.again = time.Now().Add(blockedWait)
 		}
 	}
+}
+
+// awaitForgottenSchemas blocks the partitions whose redelivered records would lose their verdict:
+//
+//	A is decoded and registered as NEW, and the filter crashes before the commit
+//	the next filter asks a registry that lacks A's schema, and A goes to dead-letter
+//	A's row makes every resend a duplicate of a record that is not in clean
+func (s *session) awaitForgottenSchemas(ctx context.Context, b *batch) error {
+	finder, ok := s.cfg.Ledger.Previous.(AcceptedFinder)
+	if !ok || s.cfg.Values == nil {
+		return nil
+	}
+	var items []*item
+	var regs []ledger.Registration
+	for i := range b.items {
+		it := &b.items[i]
+		lacksSchema := it.reg.Reason == topics.CodeAvroUnknownSchema || it.reg.Reason == topics.CodeAvroBadSchema
+		if lacksSchema && it.reg.Origin.At().Less(it.part.decided) {
+			items, regs = append(items, it), append(regs, *it.reg)
+		}
+	}
+	if len(regs) == 0 {
+		return nil
+	}
+	accepted, err := finder.Accepted(ctx, regs)
+	for _, i := range accepted {
+		it := items[i]
+		if err = errAwaitsSchema; it.part.phase == blocked {
+			continue
+		}
+		ref, _, _ := topics.SchemaOf(it.rec)
+		s.narrow.forget(it.part)
+		s.block(it.part, blockedRegistry, fmt.Sprintf("%s was accepted with schema %s, which the Schema Registry now lacks: "+
+			"restore the schema, or give the record up with dedup skip", s.addressOf(it), ref))
+		s.kafka.pause([]*part{it.part})
+	}
+	return err
 }

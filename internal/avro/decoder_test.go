@@ -132,14 +132,14 @@ func TestLoginAndTLS(t *testing.T) {
 func TestTheCacheIsBounded(t *testing.T) {
 	t.Parallel()
 	d := NewDecoder(nil)
-	d.keep(0, &schema{size: 1})
-	for id := range uint32(3 * maxSchemas) {
-		d.keep(1+id, &schema{code: topics.CodeAvroUnknownSchema, until: time.Now()})
+	d.keep(name{}, &schema{size: 1})
+	for id := range uint64(3 * maxSchemas) {
+		d.keep(name{ref: topics.SchemaRef{ID: 1 + id}}, &schema{code: topics.CodeAvroUnknownSchema, until: time.Now()})
 		require.LessOrEqual(t, len(d.schemas), maxSchemas)
 	}
-	require.Contains(t, d.schemas, uint32(0), "unknown IDs displace no schema")
-	for id := range uint32(100) {
-		d.keep(1<<20+id, &schema{size: maxSchemaText})
+	require.Contains(t, d.schemas, name{}, "unknown IDs displace no schema")
+	for id := range uint64(100) {
+		d.keep(name{ref: topics.SchemaRef{ID: 1<<20 + id}}, &schema{size: maxSchemaText})
 		require.LessOrEqual(t, d.size, maxSchemaBytes)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/twmb/avro"
@@ -33,26 +34,50 @@ func (r *Registry) url() string { return r.URL.Reveal() } // validated to hold n
 // errUnusable marks a schema that the registry has, but that cannot be used.
 var errUnusable = errors.New("the schema cannot be used")
 
-var errNoSchema = errors.New("the answer has no schema")
+var (
+	errNoSchema    = errors.New("the answer has no schema")
+	errUnknown     = errors.New("the registry lacks the schema")
+	errNoReference = errors.New("the registry lacks a referenced schema")
+)
 
-// Check makes one request, to find a wrong address, certificate or login.
-func (r *Registry) Check(ctx context.Context) error { return r.fetch(ctx, 1).err }
+// Check finds a wrong address, certificate or login. It passes a login that may read only
+// some subjects.
+func (r *Registry) Check(ctx context.Context) error {
+	client, err := r.client()
+	if err != nil {
+		return r.explain(err)
+	}
+	_, err = r.lookUp(ctx, client, name{ref: topics.SchemaRef{ID: 1}})
+	if forbidden(err) {
+		if _, err = client.Subjects(ctx); forbidden(err) {
+			_, err = client.SupportedTypes(ctx)
+		}
+	}
+	if err == nil || errors.Is(err, errUnknown) {
+		return nil
+	}
+	return r.explain(err)
+}
 
 // fetch asks for a schema. Only the registry's own word that an ID is unknown becomes a
 // reason code; a proxy's 404 is a failure like any other.
-func (r *Registry) fetch(ctx context.Context, id int) *schema {
+func (r *Registry) fetch(ctx context.Context, n name) *schema {
 	client, err := r.client()
 	if err != nil {
 		return &schema{err: r.explain(err)}
 	}
-	found, err := client.SchemaByID(ctx, id)
+	found, err := r.lookUp(ctx, client, n)
+	if forbidden(err) && n.topic != "" {
+		if mayRead(ctx, client, n.subject()) {
+			return &schema{code: topics.CodeAvroUnknownSchema, missing: true}
+		}
+		return &schema{err: fmt.Errorf("%w; it needs Read on the subject %s", r.explain(err), n.subject())}
+	}
 	switch {
-	case notFound(err, sr.ErrSchemaNotFound):
-		return &schema{code: topics.CodeAvroUnknownSchema}
+	case errors.Is(err, errUnknown):
+		return &schema{code: topics.CodeAvroUnknownSchema, missing: true}
 	case err != nil:
 		return &schema{err: r.explain(err)}
-	case found.Schema == "":
-		return &schema{err: r.explain(errNoSchema)}
 	case found.Type == sr.TypeProtobuf:
 		return &schema{code: topics.CodeProtobuf}
 	case found.Type == sr.TypeJSON:
@@ -60,15 +85,58 @@ func (r *Registry) fetch(ctx context.Context, id int) *schema {
 	}
 	p := parser{client: client, met: map[sr.SchemaReference]bool{}}
 	parsed, err := p.parse(ctx, &found)
-	if err != nil && !errors.Is(err, errUnusable) {
-		return &schema{err: r.explain(err)}
-	}
-	if err == nil {
+	switch {
+	case err == nil:
 		if root, err := compile(parsed); err == nil {
 			return &schema{root: root, size: p.size}
 		}
+	case errors.Is(err, errNoReference):
+		return &schema{code: topics.CodeAvroBadSchema, missing: true}
+	case !errors.Is(err, errUnusable):
+		return &schema{err: r.explain(err)}
 	}
 	return &schema{code: topics.CodeAvroBadSchema}
+}
+
+// lookUp sends the subject with an ID, as Confluent's clients do. IDs repeat across contexts, and
+// the registry prefers the context in which that subject has the ID.
+func (r *Registry) lookUp(ctx context.Context, client *sr.Client, n name) (found sr.SubjectSchema, err error) {
+	switch {
+	case r.isGlobalID(n.ref):
+		return r.byGlobalID(ctx, n.ref)
+	case n.ref.Kind == topics.SchemaGUID:
+		found, err = client.SchemaByGUID(ctx, n.ref.String())
+	default:
+		err = client.Do(sr.WithParams(ctx, sr.Subject(n.subject())), http.MethodGet, "/schemas/ids/"+n.ref.String(), nil, &found)
+	}
+	switch {
+	case notFound(err, sr.ErrSchemaNotFound), notFound(err, sr.ErrSubjectNotFound): // the second is Apicurio's
+		return found, errUnknown
+	case err == nil && found.Schema.Schema == "":
+		return found, errNoSchema
+	}
+	return found, err
+}
+
+func forbidden(err error) bool {
+	answer, ok := errors.AsType[*sr.ResponseError](err)
+	return ok && answer.StatusCode == http.StatusForbidden
+}
+
+// mayRead tells an unknown ID from a missing right, for both of which Redpanda answers 403. A
+// login that may read a subject may read all of its IDs.
+func mayRead(ctx context.Context, client *sr.Client, subject string) bool {
+	_, err := client.SchemaByVersion(ctx, subject, -1)
+	return err == nil || notFound(err, sr.ErrSubjectNotFound)
+}
+
+// inContextOf qualifies a reference's subject with the context of the subject that refers to it.
+func inContextOf(parent, subject string) string {
+	schemaContext, _, qualified := strings.Cut(strings.TrimPrefix(parent, ":."), ":")
+	if !qualified || !strings.HasPrefix(parent, ":.") || strings.HasPrefix(subject, ":.") {
+		return subject
+	}
+	return ":." + schemaContext + ":" + subject
 }
 
 // parser parses a schema after those that it refers to.
@@ -79,28 +147,29 @@ type parser struct {
 	size   int
 }
 
-func (p *parser) parse(ctx context.Context, s *sr.Schema) (*avro.Schema, error) {
-	if p.size += len(s.Schema); p.size > maxSchemaText || len(p.met) > maxReferences {
+func (p *parser) parse(ctx context.Context, s *sr.SubjectSchema) (*avro.Schema, error) {
+	if p.size += len(s.Schema.Schema); p.size > maxSchemaText || len(p.met) > maxReferences {
 		return nil, errUnusable
 	}
 	for _, ref := range s.References {
-		if ref.Name = ""; p.met[ref] {
+		if ref.Name, ref.Subject = "", inContextOf(s.Subject, ref.Subject); p.met[ref] {
 			continue
 		}
 		p.met[ref] = true
 		// Records outlive the soft deletion of their schema's versions.
 		other, err := p.client.SchemaByVersion(sr.WithParams(ctx, sr.ShowDeleted), ref.Subject, ref.Version)
 		if notFound(err, sr.ErrSubjectNotFound) || notFound(err, sr.ErrVersionNotFound) {
-			return nil, errUnusable
+			return nil, errNoReference
 		}
 		if err == nil {
-			_, err = p.parse(ctx, &other.Schema)
+			other.Subject = ref.Subject
+			_, err = p.parse(ctx, &other)
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	parsed, err := p.types.Parse(s.Schema, avro.WithLaxNames(nil))
+	parsed, err := p.types.Parse(s.Schema.Schema, avro.WithLaxNames(nil))
 	if err != nil {
 		return nil, errors.Join(errUnusable, err)
 	}
@@ -113,7 +182,7 @@ func notFound(err error, what *sr.Error) bool {
 }
 
 // client rereads the password and the TLS files. Schemas are fetched too rarely to keep connections.
-func (r *Registry) client() (*sr.Client, error) {
+func (r *Registry) client(more ...sr.ClientOpt) (*sr.Client, error) {
 	password, err := r.Password.Reveal()
 	if err != nil {
 		return nil, err
@@ -131,7 +200,7 @@ func (r *Registry) client() (*sr.Client, error) {
 	if r.Username != "" {
 		opts = append(opts, sr.BasicAuth(r.Username, password))
 	}
-	return sr.NewClient(opts...)
+	return sr.NewClient(append(opts, more...)...)
 }
 
 // boundedBodies limits the responses, which package sr reads whole.

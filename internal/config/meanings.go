@@ -76,6 +76,8 @@ func meanings() map[string]string {
 		"topics.create.dead_letter_retention": "Retention of new dead-letter topics, at least the raw retention",
 
 		"schema_registry.url":           "Schema Registry for Avro values, `http://` or `https://`",
+		"schema_registry.unknown_wait":  "How long a partition waits for a schema that the registry lacks, before its records are INVALID",
+		"schema_registry.long_ids":      "What Apicurio's 8-byte IDs at the start of a value are, as in the producer's `apicurio.registry.use-id`",
 		"schema_registry.username":      "User or API key for basic authentication",
 		"schema_registry.password":      "Its password or secret",
 		"schema_registry.password_file": "File containing the password, instead of `schema_registry.password`",

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/url"
 	"strings"
+	"time"
 
 	"dedupledger/internal/connect"
 	"dedupledger/internal/setting"
@@ -15,6 +16,9 @@ type SchemaRegistry struct {
 	Username string
 	Password connect.Password
 	TLS      connect.TLS // an https URL enables it
+	// UnknownWait is how long an unknown schema counts as an outage.
+	UnknownWait time.Duration
+	LongIDs     string // what Apicurio's IDs of 8 bytes are: global or content
 }
 
 func (r *SchemaRegistry) keys() []key {
@@ -26,6 +30,8 @@ func (r *SchemaRegistry) keys() []key {
 		text("schema_registry.tls.ca_file", &r.TLS.CAFile, "", anything),
 		text("schema_registry.tls.cert_file", &r.TLS.CertFile, "", anything),
 		text("schema_registry.tls.key_file", &r.TLS.KeyFile, "", anything),
+		duration("schema_registry.unknown_wait", &r.UnknownWait, "30s", time.Second, time.Hour),
+		choice("schema_registry.long_ids", &r.LongIDs, "global", "global", "content"),
 	}
 }
 
