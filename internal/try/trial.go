@@ -25,6 +25,7 @@ type trial struct {
 	oldest, newest time.Time
 	partitions     []Partition
 	likeness       likeness
+	schemaKeys     schemaKeys
 	keyedByChange  bool // a key came from the extractor debezium
 }
 
@@ -52,6 +53,7 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		}
 		current := t.judges[0].judge(i, rec)
 		t.likeness.add(current.key, rec.Key)
+		t.schemaKeys.add(current.key, rec.Key)
 		t.keyedByChange = t.keyedByChange || strings.HasPrefix(current.key, msgkey.Debezium+":")
 		if t.o.Against != nil {
 			t.changes.add(rec, t.judges[0].batch[i].Account, current, t.judges[1].judge(i, rec))
@@ -104,6 +106,7 @@ func (t *trial) report(stopped error) *Report {
 		Outcome: t.judges[0].tally.report(), Warnings: []string{}, Partitions: t.partitions, RepeatsRecordKey: t.likeness.nearlyAll(),
 	}
 	r.warnOfCoarseKey()
+	t.schemaKeys.warn(r)
 	r.warnOfUnkeyed()
 	r.warnOfBacklog(t.judges[0].tally.heldLate)
 	if !t.o.Suggest {

@@ -8,7 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // likeness counts the sampled keys that repeat their record key.
@@ -72,5 +76,23 @@ func (r *Report) warnOfBacklog(held int64) {
 	if held > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%d records of %s came after their window, but a backlog is filtered at once, so they would be held as duplicates; "+
 			"set window_clock: record to measure the window by the records' timestamps", held, r.Topic))
+	}
+}
+
+// schemaKeys counts the message keys that are a record key with a schema ID in it.
+type schemaKeys int
+
+func (n *schemaKeys) add(key string, recordKey []byte) {
+	const long = 8 // Kafka's LongSerializer also starts with zeros
+	ref, body, named := topics.SchemaOf(&kgo.Record{Value: recordKey})
+	if named && len(body) > 0 && len(recordKey) != long && ref.ID > 0 && ref.ID < 1<<24 && strings.HasPrefix(key, msgkey.RecordKey+":") {
+		*n++
+	}
+}
+
+func (n *schemaKeys) warn(r *Report) {
+	if 2*int64(*n) > r.Records {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the record keys of %s start with a schema ID, so a resend under a new key schema would be NEW; "+
+			"take the key from a field of the value, or from a header", r.Topic))
 	}
 }

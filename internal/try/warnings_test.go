@@ -62,6 +62,15 @@ func TestACoarseKeyIsWarnedOf(t *testing.T) {
 	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/shop", "on_drift=pass")}, records...).Warnings)
 }
 
+func TestASchemaIDInTheRecordKeyIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	const avroKey = "\x00\x00\x00\x00\x08\x08c-17"
+	for recordKey, warnings := range map[string]int{avroKey: 1, "c-17": 0, "\x00\x00\x00\x11": 0, "\x00\x00\x01\x90\x00\x00\x00\x11": 0} {
+		require.Len(t, judged(t, &Options{Rules: rulesOf(t, "record-key")}, record(0, recordKey, `{"id":1}`)).Warnings, warnings, "%q", recordKey)
+	}
+	require.Empty(t, judged(t, &Options{Rules: rulesOf(t, "/id")}, record(0, avroKey, `{"id":1}`)).Warnings)
+}
+
 func TestAGivenKeyIsNotAskedFor(t *testing.T) {
 	t.Parallel()
 	for key, asks := range map[string]bool{"": true, "cloudevents": false, "/id": false} {
