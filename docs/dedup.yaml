@@ -87,6 +87,8 @@ schema_registry:
     ca_file: ""                           # CA of the registry's certificate. Empty uses the system's CAs
     cert_file: ""                         # Client certificate and chain for mutual TLS
     key_file: ""                          # Private key of the client certificate
+  unknown_wait: 30s                       # How long a partition waits for a schema that the registry lacks, before its records are INVALID
+  long_ids: global                        # What Apicurio's 8-byte IDs at the start of a value are, as in the producer's apicurio.registry.use-id
 processor:
   enabled: true                           # false makes dedup run act as dedup serve: API and console, without the filter
   sessions: 0                             # Kafka client sessions per process, up to 64. 0: two, or one if postgres.pool.max is 3. Each commits its own transactions. Sessions in the group beyond the number of raw partitions stay idle
