@@ -278,11 +278,17 @@ func FuzzBody(f *testing.F) {
 	for _, sample := range bodySamples() {
 		f.Add([]byte(plainOf(sample)))
 	}
+	for _, sample := range []string{usualX12, twoMessages, hl7Batch, peppolMessage, x12Sets("17", claimPayment)} {
+		f.Add([]byte(sample))
+	}
+	alias := chain3(f, msgkey.Options{Lenient: true}, msgkey.Document).AsAlias()
 	f.Add([]byte("UNA>|,! ~UNB|UNOC>4|A|B|1|1~UNH|1|A~X|1,5*2!~~UNZ|1|1"))
 	f.Add([]byte(edited(plainOf(bodyX12), "TDS", "BIN*2*~*~BDS*A*1*~~TDS")))
 	body, paths, c14n := ignoring(f, "body"), ignoring(f, "body", "/*/ID", "/lines/*", "/*/*/@currency"), ignoring(f, "c14n")
 	f.Fuzz(func(t *testing.T, value []byte) {
 		before, m := string(value), &msgkey.Message{Value: value}
+		alias.Extract(m)
+		m.Enclosed = m.Unwrap()
 		paths.Canonical(m)
 		sum, ok := body.Canonical(m)
 		require.Equal(t, before, string(value))
