@@ -273,7 +273,7 @@ func (l half) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, er
 			continue
 		}
 		for _, k := range r.Keys {
-			if row, _ := l.meet([]ledger.Key{k}, a.Now); row == nil {
+			if row, _ := l.meet(&ledger.Registration{Keys: []ledger.Key{k}}, a.Now); row == nil {
 				r.Keys = []ledger.Key{k}
 				l.insert(&r, a.Now)
 			}
@@ -300,7 +300,7 @@ func (l backwards) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answe
 			continue
 		}
 		for _, k := range r.Keys {
-			if row, by := l.meet([]ledger.Key{k}, a.Now); row != nil && row.Origin != r.Origin {
+			if row, by := l.meet(&ledger.Registration{Keys: []ledger.Key{k}}, a.Now); row != nil && row.Origin != r.Origin {
 				res.Entry, res.Matched = *row, by
 			}
 		}
