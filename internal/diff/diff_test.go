@@ -23,7 +23,6 @@ func TestLines(t *testing.T) {
 		"UNB+M\xfcller'":                           {"UNB+Müller'"},
 		isa + "~GS*PO~":                            {isa + "~", "GS*PO~"},
 		isa + "\r\nGS*PO\r\n":                      {isa, "GS*PO"},
-		"\x0bMSH|^~\\&|A\rPID|1\r\x1c\r":           {"MSH|^~\\&|A", "PID|1"},
 		"ISA*00":                                   {"ISA*00"},
 		"\xef\xbb\xbf<a><b x='>'>&e;</b> <c/></a>": {"<a>", "  <b x='>'>&e;</b>", "  <c/>", "</a>"},
 		`<?xml version="1.0" encoding="ISO-8859-1"?><a>1</a>`: {`<?xml version="1.0" encoding="ISO-8859-1"?>`, "<a>1</a>"},
@@ -32,6 +31,8 @@ func TestLines(t *testing.T) {
 		"\xff\xfea\x00\n\x00b\x00":        {"a", "b"},
 		"a\u202eb\n\nc":                   {"a⟨U+202E⟩b", "", "c"},
 		"":                                nil,
+
+		"\x0bMSH|^~\\&|A\rPID|1\r\x1c\r": {"MSH|^~\\&|A", "PID|1"},
 	} {
 		text, why := readable([]byte(payload))
 		got := lines(text)

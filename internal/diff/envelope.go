@@ -144,7 +144,7 @@ func onlyPart(body io.Reader, boundary string) (document []byte) {
 	for range maxParts {
 		part, err := parts.NextPart()
 		if err != nil {
-			return onlyIf(err == io.EOF, document) //nolint:errorlint // a wrapped EOF means a truncated body
+			return onlyIf(err == io.EOF, document) // a wrapped EOF means a truncated body
 		}
 		content := entity(part.Header, part)
 		if strings.Contains(part.Header.Get("Content-Type"), "pkcs7-signature") || isEmptyEnvelope(content) {

@@ -88,11 +88,11 @@ func TestChangedFields(t *testing.T) {
 
 func TestBankAccountNames(t *testing.T) {
 	t.Parallel()
-	for _, name := range strings.Fields("IBAN iban payee_iban payeeIban ibanCode IBANID BICID BICFI bank_name accountNumber routing_number sort-code " +
+	for name := range strings.FieldsSeq("IBAN iban payee_iban payeeIban ibanCode IBANID BICID BICFI bank_name accountNumber routing_number sort-code " +
 		"PayeePartyCreditorFinancialAccount CdtrAcct NrRB RachunekBankowy E1EDK28 CAB") {
 		require.True(t, (&node{name: name}).isBank(), name)
 	}
-	for _, name := range strings.Fields("cubic CubicMeters Taliban AccountingCost AccountingSupplierParty embankment Cabin CustomerAssignedAccountID") {
+	for name := range strings.FieldsSeq("cubic CubicMeters Taliban AccountingCost AccountingSupplierParty embankment Cabin CustomerAssignedAccountID") {
 		require.False(t, (&node{name: name}).isBank(), name)
 	}
 }

@@ -82,10 +82,10 @@ func describe(s syntax, path []step) (name, where string) {
 func describeElement(s syntax, path []step, outer []string) (name, where string) {
 	seg, position := path[len(path)-2], path[len(path)-1].name
 	cited := shorten(seg.name, maxName)
-	switch tag := grammars[s].tag(cited); {
-	case s == asHL7:
+	switch tag := grammars[s].tag(cited); s {
+	case asHL7:
 		cited += "-" + position
-	case s == asX12:
+	case asX12:
 		element, part, composite := strings.Cut(position, ".")
 		if position = fmt.Sprintf("%s%02s", tag, element); composite {
 			position += "-" + part

@@ -67,7 +67,7 @@ func (p *Report) Summary() string {
 	case x == nil:
 		return "No earlier copy counted, so this one was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
 	case x.Verdict == ledger.Invalid && x.Outcome() == client.OutcomeDeadLetter:
-		return Rejection(x.Reason) + " " + review.Advise(x.Reason).Action
+		return Rejection(x.Reason) + " " + strings.ReplaceAll(review.Advise(x.Reason).Action, " these", " this one") // the advice is for a group
 	case x.Verdict == ledger.Invalid:
 		return Rejection(x.Reason) + " " + Fate(x)
 	}

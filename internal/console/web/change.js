@@ -51,7 +51,7 @@ const nameOf = (c) => [c.bankAccount && [h("span", "badge FAIL", "Bank account")
 export function bankWarning(items) {
   const n = items.filter((item) => known.get(idOf(item))?.changes?.[0].bankAccount).length;
   const text = items.length === 1 ? "The bank account has changed. " : `The bank account has changed in ${counted(n, "item")}. `;
-  return n > 0 && h("div", "notice FAIL", h("div", {}, h("strong", {}, text), "This is how invoice fraud works. Before you release it, confirm the account with the partner at a phone number that you already have."));
+  return n > 0 && h("div", "notice FAIL", h("div", {}, h("strong", {}, text), "This may be invoice fraud. Before you release it, confirm the account with the partner at a phone number that you already have."));
 }
 
 /** All listed changes. @param {Api["Diff"]} d */
