@@ -21,18 +21,18 @@ func (o *Outcome) adviseOnChosenKey() {
 
 // advice says what a reason code means, in the terms of the flags where they are the remedy.
 func advice(code string) string {
-	const orPass = " To let such records pass, set on_missing_key: pass."
+	const letThrough = " To let such records pass, set on_missing_key: pass."
 	switch code {
 	case string(msgkey.KeyNotFound):
 		return "No built-in rule knows this format. Say what identifies a record with --key."
 	case string(msgkey.JSONPointerNotFound):
-		return "The field is missing. Check its spelling and case; a nested one is written /order/id." + orPass
+		return "The field is missing. Check its spelling and case; a nested one is written /order/id." + letThrough
 	case string(msgkey.JSONNotScalar):
-		return "The field is null, an object or an array. Point --key at a string or number." + orPass
+		return "The field is null, an object or an array. Point --key at a string or number." + letThrough
 	case string(msgkey.JSONEmptyValue), string(msgkey.EmptyPayload):
 		return "The field or the whole value is empty."
 	case string(msgkey.HeadersMissing), string(msgkey.HeadersEmpty), string(msgkey.RecordKeyMissing), string(msgkey.RecordKeyEmpty):
-		return "The record lacks this header or record key. Choose a --key that every record has." + orPass
+		return "The record lacks this header or record key. Choose a --key that every record has." + letThrough
 	case string(msgkey.JSONNotJSON):
 		return "The value is not JSON. Use --key record-key, header:NAME or content."
 	case topics.CodeAvroNoRegistry:

@@ -11,7 +11,7 @@ import (
 func nullValue(key string, headers ...string) *kgo.Record {
 	rec := record(0, key, "")
 	rec.Value = nil
-	for i := 0; i < len(headers); i += 2 {
+	for i := 0; i+1 < len(headers); i += 2 {
 		rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: headers[i], Value: []byte(headers[i+1])})
 	}
 	return rec
