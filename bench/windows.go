@@ -46,9 +46,12 @@ func (s *stage) runWindows(ctx context.Context) error {
 		}
 	}
 	middle := func(i int) float64 { return slices.Sorted(slices.Values(rates[i]))[s.o.repeat/2] }
-	for i := 0; i < len(lanes); i += 2 {
-		fmt.Fprintf(os.Stdout, "%-22s %7.0f records/s\n%-22s %7.0f records/s  %.2f of that\n",
-			lanes[i].name, middle(i), lanes[i+1].name, middle(i+1), middle(i+1)/middle(i))
+	for i, lane := range lanes {
+		ratio := ""
+		if i%2 == 1 {
+			ratio = fmt.Sprintf("  %.2f of that", middle(i)/middle(i-1))
+		}
+		fmt.Fprintf(os.Stdout, "%-22s %7.0f records/s%s\n", lane.name, middle(i), ratio)
 	}
 	return nil
 }
@@ -62,7 +65,7 @@ func (s *stage) measureWindows(ctx context.Context, lane windowLane, name string
 	defer s.drop(ctx, set.db)
 	text, err := os.ReadFile(set.config)
 	if err == nil {
-		err = os.WriteFile(set.config, fmt.Appendf(text, "flows: [{match: \"*:*\", %s}]\n", lane.settings), 0o600) //nolint:gosec // the benchmark's own file
+		err = os.WriteFile(set.config, fmt.Appendf(text, "flows: [{match: \"*:*\", %s}]\n", lane.settings), 0o600)
 	}
 	if err == nil && lane.expired {
 		err = addExpiredRows(ctx, set, lane.purges, s.o.messages)
