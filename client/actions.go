@@ -59,7 +59,7 @@ type ResendResult struct {
 	Problem *Problem `json:"problem,omitempty"`
 
 	Repeated    bool  `json:"repeated,omitempty" doc:"an earlier request had queued or sent the record, or released a copy with the same payload, so this one changed nothing"`
-	DeliveredAt *Time `json:"deliveredAt,omitempty" doc:"with a problem: when this payload went to clean. Only again sends it once more"`
+	DeliveredAt *Time `json:"deliveredAt,omitempty" doc:"with a problem: when this payload or a newer version went to clean, or the key was reopened. Only again sends it"`
 }
 
 // ResendResponse has one result per record, in request order.

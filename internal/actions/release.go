@@ -60,7 +60,7 @@ func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
 	return nil
 }
 
-// consult refuses r if its item has changed, or if it would deliver a payload a second time.
+// consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
 func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
 	held, err := s.cfg.Store.Held(ctx, r, step)
 	if err != nil {
@@ -73,9 +73,17 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 	if held.How == "" {
 		return time.Time{}, nil
 	}
-	how := map[string]string{"original": "as a NEW record", "correction": "as a correction", "observed": "in observe mode", "release": "by a release"}[held.How]
-	return held.DeliveredAt, refuse(client.CodeActionConflict, "this payload went to clean %s at %s; release --again sends it once more",
-		how, held.DeliveredAt.UTC().Format(time.RFC3339))
+	const once, anyway = "; release --again sends it once more", "; if this copy must go to clean anyway, use release --again"
+	text := map[string]string{
+		"original":   "this payload went to clean as a NEW record at %s" + once,
+		"correction": "this payload went to clean as a correction at %s" + once,
+		"observed":   "this payload went to clean in observe mode at %s" + once,
+		"release":    "this payload went to clean by a release at %s" + once,
+		"later":      "the partner sent a newer version of this document at %s, which the consumer has and this copy would replace" + anyway,
+		"document":   "this document went to clean with other content at %s, in another envelope" + anyway,
+		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,
+	}[held.How]
+	return held.DeliveredAt, &RefusedError{client.CodeActionConflict, fmt.Sprintf(text, held.DeliveredAt.UTC().Format(time.RFC3339))}
 }
 
 // Stale refuses an action whose author saw another state of the item than the one that by has set.

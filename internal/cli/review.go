@@ -125,7 +125,7 @@ func (r *reviewCommand) list(c *cobra.Command, q url.Values) error {
 		fetch: pagesOf((*client.Client).Review), limit: r.limit, head: []string{"SEEN AT", "SCOPE", "PARTNER", "DOCUMENT", "STATUS", "PLACE", "SUMMARY"},
 		row: func(x *client.ReviewItem) []string {
 			state := x.State
-			if x.Outcome == client.OutcomeQueued {
+			if x.Outcome == client.OutcomeQueued || x.Outcome == client.OutcomeDelivered || x.Outcome == client.OutcomeObserved {
 				state = x.Outcome
 			}
 			return []string{x.SeenAt.String(), x.Scope, x.Partner, x.Document, strings.TrimSpace(x.Status + " " + state), x.Place, summary(x)}

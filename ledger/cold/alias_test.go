@@ -78,8 +78,8 @@ var aliasCases = []struct {
 func (s *session) told(a *ledger.Answer, records ...rec) []string {
 	s.b.Helper()
 	out := s.verdicts(a, records...)
-	for i := range out {
-		if r := &a.Results[i]; r.Refused == "" && r.Entry.Origin != s.registration(records[i]).Origin {
+	for i, record := range records {
+		if r := &a.Results[i]; r.Refused == "" && r.Entry.Origin != s.registration(record).Origin {
 			out[i] += " " + r.Entry.Key
 			if r.Matched != "" {
 				out[i] += " by " + r.Matched

@@ -210,9 +210,9 @@ func TestChangeBackAfterAReleaseIsReviewed(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	s := b.session(1, 0)
-	all := interchanges(ledger.DriftReview, 0, "1/A=20 2/A=10 3/A=20 4/A=20 5/A=20 6/A=10")
-	require.Equal(t, []string{"NEW", reviewed, seenByAlias}, s.run(all[:3]...))
-	require.Empty(t, b.release(s.releaseOf(all[1], "document:A")))
+	all := interchanges(ledger.DriftReview, 0, "1/A=20 2/A=20 3/A=10 4/A=20 5/A=20 6/A=10")
+	require.Equal(t, []string{"NEW", seenByAlias, reviewed}, s.run(all[:3]...))
+	require.Empty(t, b.release(s.releaseOf(all[2], "document:A")))
 	for range 2 {
 		require.Equal(t, []string{reverted, repeated}, s.run(all[3:5]...))
 		require.Equal(t, "0/3", b.openItems())
@@ -221,6 +221,30 @@ func TestChangeBackAfterAReleaseIsReviewed(t *testing.T) {
 	require.Empty(t, b.release(s.releaseOf(all[3], "document:A")))
 	require.Equal(t, []string{reverted}, s.run(all[5]))
 	require.Equal(t, "0/5", b.openItems())
+}
+
+func TestOutdatedVersionIsNotReleased(t *testing.T) {
+	t.Parallel()
+	for sent, want := range map[string]string{ // the second record is released, after the fourth if that is held
+		"1/A=20 2/A=10 3/A=20":       "later",
+		"1/A=20 2/A=10 1/A=20":       "",
+		"1/A=20 2/A=10 3/A=5":        "",
+		"1/A=20 2/A=10 1/A=20 3/A=5": "later",
+		"1/A=20 1/B=10 2/B=99":       "document",
+		"1/A=20 1/A=10 2/B=99":       "",
+		"1/A=20 1/A=10":              "reopened",
+	} {
+		b := setup(t)
+		s, all := b.session(1, 0), interchanges(ledger.DriftReview, 0, sent)
+		results := s.register(all...).Results
+		if len(all) == 4 {
+			require.Empty(t, b.release(s.releaseOf(all[3], results[3].Matched)))
+		} else if want == "reopened" {
+			b.endWindows()
+		}
+		require.Equal(t, want, b.release(s.releaseOf(all[1], results[1].Matched)), sent)
+		require.Equal(t, want != "", strings.Contains(b.openItems(), "0/1"), sent)
+	}
 }
 
 func TestObservedCopiesAreDelivered(t *testing.T) {

@@ -66,6 +66,10 @@ begin
         end if;
         return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
     end if;
+    select x.* into d from dedup_superseded_1(p_doc, v_row_key, e.seen_at) x;
+    if found and not p_doc ? 'again' then
+        return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
+    end if;
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(e.state, 'none'), true) then
         v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys_1(p_doc, clock_timestamp()));
     end if;

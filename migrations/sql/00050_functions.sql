@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: be4eb7beb6b247c6
+-- functions: 26e57403dfd8b111
 
 -- `dedup migrate up` installs migrations/current after the last migration, in a transaction of
 -- its own. This column holds the schema version of the program that last did so.

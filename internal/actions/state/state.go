@@ -89,7 +89,7 @@ type Held struct {
 	State        string        `json:"state"` // of its review item, or ""
 	By           ledger.Author `json:"by"`    // that set State
 	RowKey       string        `json:"rowKey"`
-	How          string        `json:"how"` // its payload went to clean as: original, correction, observed or release; or ""
+	How          string        `json:"how"` // what stands against a release, from dedup_delivered_1 or dedup_superseded_1; or ""
 	DeliveredAt  time.Time     `json:"deliveredAt"`
 	RegisteredAt time.Time     `json:"registeredAt"`
 }

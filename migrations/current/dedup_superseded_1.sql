@@ -1,0 +1,42 @@
+-- Says why releasing a payload that never went to clean would still harm the consumer, or returns no row.
+--
+--   later     a newer version of the document was delivered, or the partner went back to the delivered one
+--   document  the copy is another document than its original, and that document was delivered with other content
+--   reopened  the key was reopened for a resend, which would pass as well
+--
+--   p_doc               state.Resend
+--   p_key               the primary key of the copy's row
+--   p_seen_at           of the copy's event, or null
+create or replace function dedup_superseded_1(p_doc jsonb, p_key text, p_seen_at timestamptz) returns table (how text, at timestamptz)
+language plpgsql stable
+set search_path = pg_catalog, public, pg_temp
+set enable_seqscan = off
+as $$
+declare
+    v_scope     constant text := p_doc->>'scope';
+    v_first     constant timestamptz := p_doc->>'firstSeenAt';
+    v_documents constant text[] := array(
+        select k.key from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n) where k.n > 1 and not dedup_envelope_1(k.key));
+begin
+    return query
+    select 'later', s.seen_at from dedup_sighting s
+    where cardinality(v_documents) > 0 and s.scope = v_scope and s.row_key = p_key and s.row_first_seen_at = v_first and s.matched = any(v_documents)
+      and (s.seen_at, s.origin_offset) > (p_seen_at, (p_doc#>>'{raw,offset}')::bigint) and s.key <> p_doc->>'key'
+      and (s.reason = 'correction' or s.state = 'released' or s.status = 'SEEN' and not exists ( -- in a new envelope
+              select from dedup_sighting r
+              where r.scope = v_scope and r.key = s.key and (r.seen_at, r.origin_offset) < (p_seen_at, (p_doc#>>'{raw,offset}')::bigint)))
+    union all
+    select 'document', d.first_seen_at
+    from unnest(v_documents) k, lateral (select d.* from dedup_ledger d where d.h = dedup_digest_1(v_scope, k) and d.scope = v_scope and d.key = k offset 0) d
+    where d.closed_at is null and d.expires_at > now() and coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
+      and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
+      and not exists (select from dedup_ledger o where o.h = d.h and o.first_seen_at = v_first and o.key = k and o.alias_of = p_key)
+    union all
+    select 'reopened', max(d.closed_at) from dedup_ledger d
+    where d.h = dedup_digest_1(v_scope, p_key) and d.scope = v_scope and d.key = p_key and d.first_seen_at >= v_first
+    having bool_and(d.closed_by is not distinct from 'reopened' and d.expires_at > now()) and not exists (
+        select from unnest(v_documents) k, dedup_ledger o
+        where o.h = dedup_digest_1(v_scope, k) and o.scope = v_scope and o.key = k and o.first_seen_at > v_first)
+    limit 1;
+end
+$$;
