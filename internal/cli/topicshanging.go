@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/admin"
+	"dedupledger/internal/app"
 	"dedupledger/internal/connect/clients"
 )
 
@@ -25,7 +27,10 @@ func newTopicsHanging(p *program) *cobra.Command {
 			"waits.\n\n" +
 			"--end commits or aborts each one as its coordinator decided. Never use kafka-transactions.sh for\n" +
 			"this: it can only abort, which loses committed records. The filter may keep running.\n\n" +
-			"Exits with 1 if a hanging transaction remains. Needs kafka.brokers and kafka.group.",
+			"If Kafka no longer has a decision, the command looks for the commit in the ledger. If that has none,\n" +
+			"it prints what to assume.\n\n" +
+			"Exits with 1 if a hanging transaction remains. Needs kafka.brokers and kafka.group, and for a lost\n" +
+			"decision postgres.url.",
 		Example: "  dedup topics hanging -c /etc/dedup.yaml\n  dedup topics hanging --end -c /etc/dedup.yaml",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -48,7 +53,12 @@ func newTopicsHanging(p *program) *cobra.Command {
 			report := hangingReport{Group: o.Group, Transactions: []hangingTransaction{}}
 			var failed error
 			for i := range all {
+				var advice string
+				if all[i].Decision == admin.Unknown {
+					all[i].Decision, advice = adviseHanging(p.recordedOutcome(c.Context(), &all[i]))
+				}
 				t := hangingOf(&all[i])
+				t.Advice = advice
 				if end && failed == nil {
 					if all[i].Decision == admin.Unknown {
 						all[i].Decision = assumed
@@ -71,8 +81,38 @@ func newTopicsHanging(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&end, "end", false, "write the missing transaction markers; needs ALTER on the cluster")
-	c.Flags().StringVar(&assume, "assume", "", "with --end: the `DECISION` (committed or aborted) to use if Kafka no longer has it")
+	c.Flags().StringVar(&assume, "assume", "", "with --end: the `DECISION` (committed or aborted) to use if neither Kafka nor the ledger has it")
 	return c
+}
+
+// recordedOutcome connects to PostgreSQL only when it is needed, so that the command works
+// without it otherwise.
+func (p *program) recordedOutcome(ctx context.Context, t *admin.Transaction) (admin.Decision, error) {
+	cfg, err := p.load("kafka.brokers", "postgres.url")
+	if err != nil {
+		return admin.Unknown, err
+	}
+	stores, end, err := app.OpenSettle(ctx, cfg, p.logger(cfg))
+	if err != nil {
+		return admin.Unknown, err
+	}
+	defer end()
+	return stores.RecordedOutcome(ctx, t)
+}
+
+// adviseHanging takes only a recorded commit as the decision. An abort is left to the operator.
+func adviseHanging(recorded admin.Decision, err error) (decision admin.Decision, advice string) {
+	const lost = "Kafka no longer has the decision"
+	switch {
+	case err != nil:
+		return admin.Unknown, fmt.Sprintf("%s, and the ledger could not be compared: %v", lost, err)
+	case recorded == admin.Committed:
+		return admin.Committed, lost + ", but the filter has recorded the commit."
+	case recorded == admin.Aborted:
+		return admin.Unknown, lost + ", and the filter has recorded no commit. Run: dedup topics hanging --end --assume aborted"
+	default:
+		return admin.Unknown, lost + ", and the ledger cannot tell. See docs/runbook.md#hanging"
+	}
 }
 
 func readAssumed(c *cobra.Command, end bool, text string) (admin.Decision, error) {
@@ -103,6 +143,7 @@ type hangingTransaction struct {
 	Decision string                `json:"decision"`
 	Ended    bool                  `json:"ended"`
 	Places   []admin.OpenPartition `json:"places"`
+	Advice   string                `json:"advice,omitempty"`
 }
 
 func hangingOf(t *admin.Transaction) hangingTransaction {
@@ -123,6 +164,9 @@ func (r hangingReport) Print(w io.Writer) error {
 		fmt.Fprintf(&b, "%s  %s, producer %d, epoch %d: decided %s\n", state, t.ID, t.Producer, t.Epoch, t.Decision)
 		for _, at := range t.Places {
 			fmt.Fprintf(&b, "       %s/%d from offset %d\n", at.Topic, at.Partition, at.From)
+		}
+		if t.Advice != "" {
+			fmt.Fprintf(&b, "       %s\n", t.Advice)
 		}
 	}
 	if _, err := io.WriteString(w, b.String()); err != nil {
