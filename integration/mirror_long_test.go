@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// mirrorOnOneBroker completes the runbook's MirrorMaker settings.
+// mirrorOnOneBroker completes the documented MirrorMaker settings.
 const mirrorOnOneBroker = `
 clusters = old, new
 old.bootstrap.servers = %s
@@ -39,11 +39,11 @@ offset.storage.partitions = 1
 status.storage.partitions = 1
 `
 
-func runbookMirrorSettings(t *testing.T) string {
+func documentedMirrorSettings(t *testing.T) string {
 	t.Helper()
-	runbook, err := os.ReadFile("../docs/runbook.md")
+	page, err := os.ReadFile("../docs/restore.md")
 	require.NoError(t, err)
-	_, rest, found := strings.Cut(string(runbook), "```properties\n")
+	_, rest, found := strings.Cut(string(page), "```properties\n")
 	require.True(t, found)
 	settings, _, _ := strings.Cut(rest, "```")
 	return settings
@@ -56,7 +56,7 @@ func TestFailoverWithMirrorMaker(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, target.Close()) })
 	sources := []*bundle{newBundle(t, setup{Partitions: 2}), newBundle(t, setup{Partitions: 2})}
 	settings := fmt.Sprintf(mirrorOnOneBroker, strings.Join(sources[0].brokers, ","), target.Addr(), sources[0].id+"|"+sources[1].id)
-	mirror, err := shared.services.StartMirrorMaker(runbookMirrorSettings(t)+settings, "new")
+	mirror, err := shared.services.StartMirrorMaker(documentedMirrorSettings(t)+settings, "new")
 	require.NoError(t, err)
 	t.Cleanup(func() {
 		require.NoError(t, mirror.Kill())
