@@ -249,11 +249,26 @@ func (p *progress) moved(table string, pages int64, d *Deep) {
 	p.say("deep: %s, %d%% of all months, %d rows, %d overlapping", table, 100*p.done/max(p.total, 1), d.Rows, d.Overlaps)
 }
 
+// repair closes the later row, but only while the earlier one still holds back resends.
+func (o Overlap) repair() string {
+	const tell = "tell the consumer's owner that the later one is a duplicate"
+	if o.Second.Equal(o.FirstSeen) { // the statement could not tell the rows apart
+		return "tell the consumer's owner that one of them is a duplicate"
+	}
+	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
+	live := func(at time.Time) string {
+		return fmt.Sprintf("scope = %s and key = %s and first_seen_at = '%s' and closed_at is null and expires_at > now()",
+			quote(o.Scope), quote(o.Key), at.Format(time.RFC3339Nano))
+	}
+	return tell + ", and run as the schema owner: update dedup_ledger set closed_at = clock_timestamp(), closed_by = 'accepted twice' where " +
+		live(o.Second) + " and exists (select from dedup_ledger where " + live(o.FirstSeen) + ");"
+}
+
 // Judge reports overlapping rows, wrong digests and aliases without a primary row.
 func (d *Deep) Judge() (fs Findings) {
 	const repair = "docs/operations.md#doctor"
 	for _, o := range d.Overlapping {
-		fs.add(Fail, areaDeep, repair, "%s %s was accepted twice within its window, at %s and at %s", o.Scope, o.Key, o.FirstSeen.Format(time.RFC3339Nano), o.Second.Format(time.RFC3339Nano))
+		fs.add(Fail, areaDeep, o.repair(), "%s %s was accepted twice within its window, at %s and at %s", o.Scope, o.Key, o.FirstSeen.Format(time.RFC3339Nano), o.Second.Format(time.RFC3339Nano))
 	}
 	if more := d.Overlaps - int64(len(d.Overlapping)); more > 0 {
 		fs.add(Fail, areaDeep, repair, "and %d more that were accepted twice", more)

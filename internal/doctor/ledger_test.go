@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -144,4 +145,16 @@ func TestJudgeDeep(t *testing.T) {
 		"FAIL deep acme:as2 hdr:1, first seen 2026-11-30T12:00:00Z, is the alias of a key that has no row: its record was only partly registered",
 		"FAIL deep and 2 more aliases of keys without a row",
 	}, texts)
+}
+
+func TestDeepPrintsTheStatementForADoubledKey(t *testing.T) {
+	t.Parallel()
+	at := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
+	row := Row{"acme:as2", "hdr:o'1", at}
+	d := Deep{Overlaps: 2, Overlapping: []Overlap{{row, at.Add(time.Microsecond)}, {row, at}}}
+	_, repairs := lines(d.Judge())
+	closed, kept, _ := strings.Cut(repairs[0], " and exists ")
+	require.Contains(t, closed, "key = 'hdr:o''1' and first_seen_at = '2026-11-30T12:00:00.000001Z'")
+	require.Contains(t, kept, "first_seen_at = '2026-11-30T12:00:00Z' and closed_at is null and expires_at > now()")
+	require.NotContains(t, repairs[1], "update", "it would close both rows")
 }
