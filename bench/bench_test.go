@@ -139,7 +139,7 @@ func TestOptions(t *testing.T) {
 	t.Parallel()
 	o, err := parse([]string{"-messages", "50000", "-repeat", "1", "-phases", "filter,copy"}, io.Discard)
 	require.NoError(t, err)
-	require.Equal(t, &options{messages: 50_000, repeat: 1, sessions: 2, months: 1, rate: 2000, away: time.Minute, only: []string{"filter", "copy"}, output: "text"}, o)
+	require.Equal(t, &options{messages: 50_000, repeat: 1, sessions: 2, filters: 3, months: 1, rate: 2000, away: time.Minute, only: []string{"filter", "copy"}, output: "text"}, o)
 	for _, args := range [][]string{
 		{"-messages", "10"},
 		{"-repeat", "0"},

@@ -38,6 +38,9 @@ func TestSearchSaysWhatBecameOfEachCopy(t *testing.T) {
 
 	copies := o.csv(t, o.f, "search", first.Want.Key, "--copies", "--scope", "acme:edifact")
 	require.ElementsMatch(t, []string{"released", "duplicate"}, copies["outcome"])
+	require.NotContains(t, o.try(t, o.f.server(), "search", first.Want.Key, "--copies").stderr, "only counted")
+	o.asOwner(t, `update dedup_ledger set retry_count = 129`)
+	require.Contains(t, o.try(t, o.f.server(), "search", first.Want.Key, "--copies").stderr, "only 2 of 129")
 	row := o.csv(t, o.f, "search", first.Want.Key)
 	require.Equal(t, []string{"acme"}, row["tenant"])
 	require.Contains(t, first.Want.Key, "edifact:"+row["partner"][0]+"/")

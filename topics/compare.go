@@ -194,7 +194,8 @@ func (c *comparison) partitions(raw, clean *topicState) {
 		repair = fmt.Sprintf("if the filter has not written to %s and nobody needs its records, delete it and run dedup topics ensure; leave %s as it is", clean.name, raw.name)
 	}
 	c.add(clean, repair,
-		"%d partitions, %s has %d: some messages may be partitioned by key, so only order per key is certain",
+		"%d partitions, %s has %d: some messages may be partitioned by key, so only order per key is certain. "+
+			"Growing either topic moves some keys, so let consumers catch up first",
 		clean.partitions, raw.name, raw.partitions)
 }
 

@@ -83,9 +83,7 @@ func (f *searchFlags) run(c *cobra.Command, p *program, key string) error {
 		return listOpenItems(f.limit, inFlow).run(c, p, queries...)
 	}
 	if f.copies {
-		list := listCopies(f.limit, inFlow, len(queries) > 1)
-		list.advice = f.advice(key, len(queries))
-		return list.run(c, p, queries...)
+		return listAllCopies(c, p, listCopies(f.limit, inFlow, len(queries) > 1), f.advice(key, len(queries)), queries)
 	}
 	list := listRegistrations(f.limit, inFlow, len(queries) > 1)
 	whole, _ := msgkey.Explicit([]byte(key))
