@@ -20,7 +20,7 @@ func TestReviewByCommand(t *testing.T) {
 	say := func(args ...string) string { return o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, args...) }
 
 	const partner = "4098765000014:14"
-	require.Equal(t, "tenant,partner,resends,drifts,deadLetters,loops,estimated\nacme,"+partner+",30,2,0,1,true\nacme,flow/edifact,0,0,1,0,false\n",
+	require.Equal(t, "tenant,partner,resends,drifts,deadLetters,loops,estimated\nacme,"+partner+",30,2,1,1,true\n",
 		say("report", "--by", "partner", "-o", "csv"))
 	require.Regexp(t, `acme:edifact +32 +edifact:`+partner, say("report", "--partner", partner))
 	require.Regexp(t, partner+` +77001 +DRIFT open +`+o.rawPlaceOf(31), say("review", "--kind", "drift"))
@@ -29,11 +29,11 @@ func TestReviewByCommand(t *testing.T) {
 	require.Contains(t, say("review", "--closed", "--partner", partner), "Resend with the same content")
 
 	const open = `select count(*) from dedup_sighting where state = 'open'`
-	require.Regexp(t, `2 +acme +`+partner, say("dismiss", "--partner", partner, "--dry-run"))
+	require.Regexp(t, `3 +acme +`+partner, say("dismiss", "--partner", partner, "--dry-run"))
 	o.refused(t, "--partner is empty", "dismiss", "--tenant", "acme", "--partner", "")
 	require.Equal(t, 3, ask[int](t, o.bundle, open))
-	require.Equal(t, int64(2), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner).Dismissed)
-	require.Equal(t, 1, ask[int](t, o.bundle, open))
+	require.Equal(t, int64(3), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner).Dismissed)
+	require.Zero(t, ask[int](t, o.bundle, open))
 	single := actDone[client.DismissResponse](t, o, "dismiss", o.rawPlaceOf(31))
 	require.Equal(t, o.rawPlaceOf(31), ask[string](t, o.bundle, `select place from dedup_action where id = $1::text::bigint`, single.Action))
 

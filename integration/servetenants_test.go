@@ -143,7 +143,7 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 	require.Equal(t, was, ask[string](t, h.bundle, state))
 
 	for _, probe := range h.probes() {
-		want := `(?s)^200 .*(acme|UNB\+)`
+		want := `(?s)^200 .*(acme|UNB\+|NAD\+)`
 		if strings.HasPrefix(probe, "POST /v1/lookup") {
 			want = `^200 .*"found":true`
 		}

@@ -16,7 +16,7 @@ func meanings() map[string]string {
 		"http.default_tenant":          "Tenant assumed when a client with several tenants gives only a flow (`as4`). A client with one tenant gets its own",
 		"http.user_header":             "Header in which a trusted proxy names the user for the audit log, such as `X-Forwarded-User`",
 		"http.trusted_proxies":         "Addresses and networks allowed to set `http.user_header`",
-		"http.oidc.issuer":             "OpenID Connect provider for [single sign-on](sign-in.md), exactly as in its tokens' `iss`",
+		"http.oidc.issuer":             "OpenID Connect provider for [single sign-on](serve.md#add-a-tenant-with-sign-in), exactly as in its tokens' `iss`",
 		"http.oidc.ca_file":            "CA of the provider, if not a system CA",
 		"http.oidc.client_id":          "This server's client ID at the provider",
 		"http.oidc.client_secret":      "Its secret; none for a public client",

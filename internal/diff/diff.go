@@ -122,7 +122,7 @@ func sameFields(original, resent *Document, linesDiffer bool) string {
 	case original.content == resent.content:
 		return "The payloads differ only in their containers."
 	case original.body != resent.body && (linesDiffer || original.envelopes+resent.envelopes != ""):
-		return "Possibly a repair of a rejected copy. No field has changed: only the envelope or the formatting differs."
+		return "Possibly a repair of a rejected copy: no field has changed, only the envelope or the formatting differs."
 	case linesDiffer || original.envelopes+resent.envelopes != "":
 		return "No field has changed: only the envelope or the formatting differs."
 	case original.packed || resent.packed:

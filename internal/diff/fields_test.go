@@ -81,7 +81,7 @@ func TestChangedFields(t *testing.T) {
 		resent := edited(c.original, c.edits...)
 		require.Equal(t, c.want, listed(c.original, resent), resent)
 		if c.want == nil {
-			require.Regexp(t, "No field has changed|only in white space", comparePayloads([]byte(c.original), []byte(resent)).Summary())
+			require.Regexp(t, "[Nn]o field has changed|only in white space", comparePayloads([]byte(c.original), []byte(resent)).Summary())
 		}
 	}
 }

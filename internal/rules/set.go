@@ -108,14 +108,15 @@ func (s *Set) Observing() []Rule {
 	return out
 }
 
-// Windows returns the shortest and longest window that a record can get.
+// Windows returns the shortest and longest window that a record can get. The shortest leaves out
+// rules that also set the records' clock, because lag does not affect them.
 func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 	for i := range s.rules {
 		r := &s.rules[i]
 		if !r.Window.Set {
 			continue
 		}
-		if !shortest.Set || r.Window.Value < shortest.Value {
+		if r.WindowClock.Value != ClockRecord && (!shortest.Set || r.Window.Value < shortest.Value) {
 			shortest = r.Window
 		}
 		if r.Window.Value > longest.Value {

@@ -57,8 +57,8 @@ func TestPrintedSequencesParse(t *testing.T) {
 	t.Parallel()
 	drawn := map[string]bool{}
 	for seed := range uint64(200) {
-		q := withHazards(seed, withCustody(seed, draw(seed, 20)))
-		require.Equal(t, q.String(), withHazards(seed, withCustody(seed, draw(seed, 20))).String())
+		q := withHazards(seed, withRecordClock(seed, withCustody(seed, draw(seed, 20))))
+		require.Equal(t, q.String(), withHazards(seed, withRecordClock(seed, withCustody(seed, draw(seed, 20)))).String())
 		require.Equal(t, q.String(), written(t, "", q.String()).sequence.String())
 		for _, s := range q {
 			drawn[s.operation.name] = true
