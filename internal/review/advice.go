@@ -25,7 +25,7 @@ var advices = []struct {
 	{codes(`hash\..*`), Advice{"Same number, different content", "Release a correction, and dismiss the rest. If a partner reuses its numbers, ask an administrator to shorten the flow's window."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Release it if the partner has taken its change back, and dismiss it if it is a late resend of the first version."}},
 	{codes(`correction|drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},
-	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and send the messages again, or configure a default scope and redrive these."}},
+	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and resend them. If the topic has only one flow, name it in topics.scopes and redrive these."}},
 	{codes(`scope\.tenant_mismatch`), Advice{"The tenant is not the raw topic's", "Send the messages to their tenant's topic, then dismiss these."}},
 	{codes(`scope\.fed_by_api`), Advice{"The flow accepts only API registrations", "Set entry: both for the flow, then redrive these."}},
 	{codes(`flow\.unknown`), Advice{"No rule matches the flow", "Add a rule for the flow, then redrive these."}},

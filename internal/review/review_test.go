@@ -55,7 +55,7 @@ func TestAdvice(t *testing.T) {
 	for code, want := range map[string]string{
 		review.Changed: "hash mode", "edifact.no_unz": "complete file", "x12.isa_truncated": "complete file", "flow.unknown": "Add a rule",
 		"scope.tenant_mismatch": "tenant's topic", "x12.iea_mismatch": "lenient", "hl7.multiple_messages": "Split", "later.code": "dedup key",
-		"hash.body/1": "Release a correction", "hash.not_comparable": "hash mode have ended",
+		"hash.body/1": "Release a correction", "hash.not_comparable": "hash mode have ended", "scope.malformed": "topics.scopes",
 	} {
 		require.Contains(t, review.Advise(code).Action, want, code)
 	}
