@@ -13,7 +13,6 @@ import (
 // TestBetweenRegistrationAndCommit: 500 records are registered by a statement that
 // takes very long, and meanwhile the filter is told to stop, or loses a partition
 // to another.
-// Fault cards: F04, F14.
 func TestBetweenRegistrationAndCommit(t *testing.T) {
 	t.Parallel()
 	t.Run("told to stop", func(t *testing.T) {

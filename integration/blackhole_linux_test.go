@@ -58,7 +58,6 @@ func (d *detour) each(t *testing.T, listener bool, do func(fd int) error) {
 // first those that are open, and the filter goes on by itself with new ones; then
 // all of them, and it goes on when that heals. Nothing is lost or doubled, and it
 // is the same process.
-// Fault card: F03.
 func TestPostgresSwallowed(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)

@@ -28,7 +28,6 @@ func (b *bundle) requireBothHashes(t *testing.T, nth, first int) {
 // TestSameIDOtherBytes: one id comes again with one digit changed, with other
 // line ends, with its JSON keys in another order, and as it was. With hash: raw only the
 // last is a duplicate; of the others nothing is lost, and the ledger shows them as open.
-// Fault card: F17.
 func TestSameIDOtherBytes(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "*:*", hash: raw}`})
@@ -78,7 +77,6 @@ func interchange(sender, receiver string, counter, quantity int, window time.Dur
 // the same number; it wraps from 999999999 to 1, and is set back within the
 // window with new contents, which are told as changed and not thrown away; and
 // when the window has passed the number is new.
-// Fault card: F23.
 func TestControlNumbers(t *testing.T) {
 	t.Parallel()
 	const window = time.Second
@@ -106,7 +104,6 @@ func TestControlNumbers(t *testing.T) {
 
 // TestOneSecondApart: without Redis and over both sides of a month's end, where a
 // unique index would have to contain the time.
-// Fault card: F05.
 func TestOneSecondApart(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2, Redis: "127.0.0.1:1", Flows: `- {match: "acme:long", window: 400d}`})

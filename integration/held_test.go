@@ -124,7 +124,6 @@ func TestOutputsGone(t *testing.T) {
 // TestLogStartBeyondThePosition: retention has taken raw records that were never
 // read. A gap with exact ends is recorded, told once and counted, and the
 // partition goes on behind it, once more after a kill.
-// Fault card: F12.
 func TestLogStartBeyondThePosition(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})

@@ -10,7 +10,6 @@ import (
 
 // TestKilledTenTimes: kill -9 at random moments: while it starts, joins, learns,
 // registers or commits.
-// Fault card: F16.
 func TestKilledTenTimes(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)
@@ -40,7 +39,6 @@ func TestKilledTenTimes(t *testing.T) {
 
 // TestProcessesComeAndGo: 2, 3, 1. Members are static: the partitions of one
 // that left go over when its session times out.
-// Fault card: F04.
 func TestProcessesComeAndGo(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)

@@ -110,7 +110,6 @@ func (k *tracker) follow(t *testing.T, within time.Duration) {
 
 // TestStoppedUnderLoad: SIGTERM finishes the batch in hand, exits with 0 and
 // leaves nothing decided but uncommitted.
-// Fault card: F04.
 func TestStoppedUnderLoad(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)

@@ -9,7 +9,6 @@ import (
 // TestInABatch: what becomes of a batch whose filter is killed or frozen between
 // its registration and its commit. The tests share a broker that can stop a
 // filter at a moment.
-// Fault cards: F16, F24.
 func TestInABatch(t *testing.T) {
 	t.Parallel()
 	k := proxiedKafka(t)

@@ -16,7 +16,6 @@ import (
 
 // TestPostgresDownTwentySeconds: the filter stands still, says so, and goes on
 // by itself; nothing is lost, nothing passes meanwhile.
-// Fault card: F03.
 func TestPostgresDownTwentySeconds(t *testing.T) {
 	t.Parallel()
 	for _, way := range []struct {
@@ -60,7 +59,6 @@ func TestPostgresDownTwentySeconds(t *testing.T) {
 
 // TestConnectionsKilled: every connection of the filter is cut again and again
 // in the middle of its work.
-// Fault card: F03.
 func TestConnectionsKilled(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)

@@ -84,7 +84,7 @@ func (b *bundle) requireRefusal(t *testing.T, function, level string) {
 	require.Contains(t, refused.Message, level)
 }
 
-// TestMonthMissing: F06. The partitions of this month are made on demand.
+// TestMonthMissing: the partitions of this month are made on demand.
 func TestMonthMissing(t *testing.T) {
 	t.Parallel()
 	rng := seeded(t)

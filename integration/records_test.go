@@ -10,9 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestOneKeyThreeTimesInOnePoll: F07. The first by offset is clean, the second
+// TestOneKeyThreeTimesInOnePoll: the first by offset is clean, the second
 // SEEN, the one with other bytes DRIFT; one row, two sightings.
-// Fault card: F17.
 func TestOneKeyThreeTimesInOnePoll(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
@@ -35,7 +34,6 @@ func TestOneKeyThreeTimesInOnePoll(t *testing.T) {
 
 // TestScopesThatCannotBeRead: every one is a dead letter with its payload, and
 // the good ones between them flow.
-// Fault card: F08.
 func TestScopesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
@@ -59,7 +57,7 @@ func TestScopesThatCannotBeRead(t *testing.T) {
 	b.checkStopped(t)
 }
 
-// TestOddKeys: F08 and F18. Blank keys are no keys; any other byte is encoded;
+// TestOddKeys: blank keys are no keys; any other byte is encoded;
 // words that look empty are keys like others.
 func TestOddKeys(t *testing.T) {
 	t.Parallel()
@@ -98,7 +96,7 @@ func TestOddKeys(t *testing.T) {
 	b.checkStopped(t)
 }
 
-// TestOddHeaders: F11. The last dedup-key counts, in any case; empty names, nil
+// TestOddHeaders: the last dedup-key counts, in any case; empty names, nil
 // values and repeats of foreign headers pass as they came.
 func TestOddHeaders(t *testing.T) {
 	t.Parallel()
@@ -130,7 +128,6 @@ func TestOddHeaders(t *testing.T) {
 
 // TestSourceService: NUL and broken UTF-8 become U+FFFD in the tables, cut to 40
 // characters; the header itself passes untouched.
-// Fault card: F08.
 func TestSourceService(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1})
@@ -165,7 +162,6 @@ func TestSourceService(t *testing.T) {
 
 // TestTwoTenantsOneKey: tenants do not see each other; flows of one tenant do
 // only where a rule gives them one namespace.
-// Fault card: F20.
 func TestTwoTenantsOneKey(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Flows: `- {match: "shared:*", namespace: hub}`})
@@ -186,7 +182,6 @@ func TestTwoTenantsOneKey(t *testing.T) {
 
 // TestWindowExpiryThenReuse: a window counts from the first acceptance, a resend
 // does not prolong it, and behind its end the key is free.
-// Fault card: F23.
 func TestWindowExpiryThenReuse(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:short", window: 1s}

@@ -16,7 +16,6 @@ import (
 // TestRedisFull: Redis is full, may evict nothing and refuses every write, while
 // it still answers what is only read. New messages are NEW, resends of facts that
 // it has and of those that it could not take are SEEN.
-// Fault card: F01.
 func TestRedisFull(t *testing.T) {
 	t.Parallel()
 	server, c := ownRedis(t)
@@ -78,7 +77,6 @@ func replicaOf(t *testing.T, c *redis.Client, primary *devservices.Redis) {
 // and takes the primary's name, and the old primary becomes its replica with the
 // connections that it had: those are answered READONLY for as long as they live.
 // Verdicts stay right, and facts come again without a restart.
-// Fault cards: F02, F03.
 func TestRedisPromotedBehindItsName(t *testing.T) {
 	t.Parallel()
 	first, a := ownRedis(t)
@@ -112,7 +110,6 @@ func TestRedisPromotedBehindItsName(t *testing.T) {
 
 // TestRedisMayEvict: the start says that the policy evicts, Redis evicts, which a
 // metric shows, and a resend is SEEN all the same.
-// Fault card: F02.
 func TestRedisMayEvict(t *testing.T) {
 	t.Parallel()
 	server, c := ownRedis(t)

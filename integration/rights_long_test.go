@@ -17,7 +17,6 @@ import (
 // TestEachRightMissingAtTheStart: without any single right of the table the start
 // ends with the sentence and the line that grants it, and consumes nothing; with
 // all of them it runs. So the table is the least.
-// Fault card: F15.
 func TestEachRightMissingAtTheStart(t *testing.T) {
 	t.Parallel()
 	b := restrictedBundle(t, setup{Partitions: 1})
@@ -47,7 +46,7 @@ func TestEachRightMissingAtTheStart(t *testing.T) {
 	b.checkStopped(t)
 }
 
-// TestRightTakenAwayAndGranted: F15. A right is taken away while the filter runs
+// TestRightTakenAwayAndGranted: a right is taken away while the filter runs
 // and given back. What needs it waits, uncommitted and not seen, readiness is red
 // with the sentence; what does not goes on; nothing is lost or doubled, and the
 // process is the same.

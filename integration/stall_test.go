@@ -20,7 +20,6 @@ import (
 // and does not end it. What lies behind it cannot be read, and lag looks normal:
 // readiness and a metric tell the partition. The other goes on, and this one when
 // the transaction is resolved.
-// Fault card: F13.
 func TestHangingTransactionOnRaw(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2})
@@ -47,7 +46,6 @@ func TestHangingTransactionOnRaw(t *testing.T) {
 
 // TestDeletedRawTopic: a raw topic is deleted and stays so. It is given up after a
 // while without burning the processor, and others go on all the time.
-// Fault card: F13.
 func TestDeletedRawTopic(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Topics: []string{"goes", "stays"}, Partitions: 2})
@@ -112,7 +110,6 @@ func (b *bundle) produceAlone(t *testing.T, messages ...message) {
 // it are filtered, though they come with the same fetch; then the partition is
 // held and says which offset it is, and stays so while it is tried again; others go
 // on. When the log is mended it goes on by itself, with nothing lost.
-// Fault card: F13.
 func TestDamagedBatch(t *testing.T) {
 	t.Parallel()
 	k, err := shared.services.StartKafka(t.Context(), devservices.KafkaOptions{Restricted: true}) // native

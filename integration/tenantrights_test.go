@@ -17,7 +17,6 @@ import (
 // missing at the start, and taken away while the filter runs. Its records wait,
 // uncommitted; readiness is red with the line that grants it; the other tenant's
 // flow. Once that line is run, the same process goes on.
-// Fault card: F15.
 func TestRightOnATenantsTopic(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -8,7 +8,6 @@ import (
 
 // TestKilledBehindACommitAnsweredWithAnError: the same, and the filter is killed
 // before it has asked.
-// Fault card: F16.
 func TestKilledBehindACommitAnsweredWithAnError(t *testing.T) {
 	t.Parallel()
 	k := proxiedKafka(t)

@@ -33,7 +33,6 @@ func (d damaging) Read(b []byte) (int, error) {
 
 // A batch cannot be read. The records before it come with the same fetch and are
 // filtered; then the partition is held, and goes on when the batch is whole again.
-// Fault card: F13.
 func TestUnreadableBatch(t *testing.T) {
 	t.Parallel()
 	b := setupWith(t, []kgo.Opt{kgo.ProducerBatchCompression(kgo.NoCompression())})
@@ -61,7 +60,6 @@ func TestUnreadableBatch(t *testing.T) {
 // A session is given a partition of a topic that was made again after its client
 // had learned the topic's id, and never had one of it before: the client asks for
 // a topic that no broker has. It is rebuilt, not held as unreadable for ever.
-// Fault card: F13.
 func TestTopicMadeAgainBeforeItsFirstPartition(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

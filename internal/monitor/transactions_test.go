@@ -18,7 +18,6 @@ func at(zero, one int64) kadm.ListedOffsets {
 
 // Only a last stable offset that stays, with records behind it, is pinned: not a
 // partition at rest, nor one under transactions that end.
-// Fault card: F13.
 func TestPinned(t *testing.T) {
 	t.Parallel()
 	p, clock := newStalls(), time.Now()

@@ -16,7 +16,6 @@ import (
 	"dedupledger/ledger/cold"
 )
 
-// Fault card: F07.
 func TestCopiesInOneChunk(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -139,7 +138,6 @@ func TestTheDigestIsThatOfTheColumn(t *testing.T) {
 }
 
 // DRIFT in SQL is that of ledger.Judge, whatever modes and hashes meet.
-// Fault card: F17.
 func TestDriftIsAsJudged(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -237,7 +235,6 @@ func TestGate(t *testing.T) {
 	}
 }
 
-// Fault card: F08.
 func TestDataErrorsAreRejected(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -259,7 +256,6 @@ func TestDataErrorsAreRejected(t *testing.T) {
 	require.Equal(t, "0", b.one(`select count(*) from dedup_scope`))
 }
 
-// Fault card: F06.
 func TestAMissingMonthIsMadeOnDemand(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -279,7 +275,6 @@ func TestAMissingMonthIsMadeOnDemand(t *testing.T) {
 
 // A month that was detached is not made again and takes no row. Nothing is wrong
 // with the records.
-// Fault card: F06.
 func TestADetachedMonthIsNoVerdict(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

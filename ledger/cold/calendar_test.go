@@ -32,7 +32,6 @@ func (b *bundle) setClock(at time.Time) {
 
 // The clock passes midnight before the first of a month whose partitions nobody
 // has made: its first records make them, and keys of the second before are known.
-// Fault card: F06.
 func TestTheFirstOfAMonthThatIsNotThere(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -62,7 +61,6 @@ func TestTheFirstOfAMonthThatIsNotThere(t *testing.T) {
 }
 
 // Several processes make months at once, while records are registered.
-// Fault card: F06.
 func TestMonthsAtOnce(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -91,7 +89,6 @@ func TestMonthsAtOnce(t *testing.T) {
 // Somebody detaches an old month as docs/tables.md says, and is interrupted: the
 // month is neither in nor out. Records are registered and months made meanwhile,
 // another detach is refused, and FINALIZE ends it.
-// Fault card: F06.
 func TestInterruptedDetach(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
@@ -158,7 +155,6 @@ func (b *bundle) held(q string) pgx.Tx {
 
 // Counters, offsets and what has a sequence pass 2^31, and duplicates take no
 // number of a sequence.
-// Fault card: F09.
 func TestNothingEndsAtTwoBillion(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

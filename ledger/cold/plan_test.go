@@ -22,7 +22,6 @@ const registerOne = `select dedup_register_5(1::smallint, 100, array[$1], null, 
 
 // A lookup probes the months that the windows of its scopes reach, but not the empty
 // months ahead: counted by what PostgreSQL did, not by what it planned.
-// Fault card: F05.
 func TestTheLookBackTouchesOnlyItsMonths(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

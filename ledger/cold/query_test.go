@@ -161,7 +161,6 @@ func TestPages(t *testing.T) {
 }
 
 // The dates decide which months are opened, and an index serves each look-up there.
-// Fault card: F10.
 func TestPlansOpenOnlyTheMonthsOfTheDates(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -103,8 +103,8 @@ func TestRealForeignTypes(t *testing.T) {
 	require.Positive(t, raw.PTTL(t.Context(), key).Val())
 }
 
-// F01: OOM in a pipeline is an error of the commands it hit, and no answer.
-func TestF01RealRedisFull(t *testing.T) {
+// OOM in a pipeline is an error of the commands it hit, and no answer.
+func TestRealRedisFull(t *testing.T) {
 	t.Parallel()
 	addr := realRedis(t).Addr()
 	h, raw := open(t, addr, nil), rawClient(t, addr)
@@ -124,8 +124,8 @@ func TestF01RealRedisFull(t *testing.T) {
 	requireStored(t, h, next)
 }
 
-// F02: Redis forgets without an error.
-func TestF02RealRedisEmptied(t *testing.T) {
+// Redis forgets without an error.
+func TestRealRedisEmptied(t *testing.T) {
 	t.Parallel()
 	addr := realRedis(t).Addr()
 	h, raw := open(t, addr, nil), rawClient(t, addr)
@@ -145,9 +145,9 @@ func TestF02RealRedisEmptied(t *testing.T) {
 	require.Zero(t, stats.EvictedKeys)
 }
 
-// F03: after stop, restart and freeze the same client works again, the circuit
+// After stop, restart and freeze the same client works again, the circuit
 // opens meanwhile, and it is logged once each way.
-func TestF03RealRedisComesBack(t *testing.T) {
+func TestRealRedisComesBack(t *testing.T) {
 	t.Parallel()
 	r := realRedis(t)
 	var log lines
@@ -182,8 +182,8 @@ func TestF03RealRedisComesBack(t *testing.T) {
 	require.Equal(t, []string{warn, info, warn, info, warn, info}, log.all())
 }
 
-// F03: the server is made a replica and a primary again under the same address.
-func TestF03RealRedisReadOnlyForAWhile(t *testing.T) {
+// The server is made a replica and a primary again under the same address.
+func TestRealRedisReadOnlyForAWhile(t *testing.T) {
 	t.Parallel()
 	r, other := realRedis(t), realRedis(t)
 	h, raw := open(t, r.Addr(), nil), rawClient(t, r.Addr())
@@ -199,8 +199,8 @@ func TestF03RealRedisReadOnlyForAWhile(t *testing.T) {
 	requireStored(t, h, f)
 }
 
-// F04: the caller goes away in the middle; nothing of it counts against Redis.
-func TestF04RealContextCancelled(t *testing.T) {
+// The caller goes away in the middle; nothing of it counts against Redis.
+func TestRealContextCancelled(t *testing.T) {
 	t.Parallel()
 	h := open(t, realRedis(t).Addr(), func(c *Config) { c.Circuit.Errors = 1 })
 	now := clock()

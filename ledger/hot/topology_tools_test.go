@@ -83,7 +83,6 @@ func TestRealCluster(t *testing.T) {
 	requireQueued(t, h, 200) // a claim and its stream share a slot
 }
 
-// Fault card: F02.
 func TestRealSentinel(t *testing.T) {
 	t.Parallel()
 	host, port, _ := strings.Cut(realRedis(t).Addr(), ":")

@@ -59,7 +59,6 @@ func (l seenFlag) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer
 // Negative control of law 4 on real services: with facts trusted, a Redis that
 // holds facts of old rows, or other rows' facts, makes wrong verdicts, and the
 // same suite says so.
-// Fault card: F02.
 func TestNegativeControlFactTrusted(t *testing.T) {
 	t.Parallel()
 	for name, kind := range map[string]func() mischief{
@@ -79,7 +78,6 @@ func TestNegativeControlFactTrusted(t *testing.T) {
 	}
 }
 
-// Fault card: F16.
 func TestNegativeControlSeenFlag(t *testing.T) {
 	t.Parallel()
 	l, _ := openTiers(t, func(*testing.T, *cold.Ledger) memory { return memory{} })

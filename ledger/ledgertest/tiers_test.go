@@ -213,7 +213,6 @@ func TestTwoTiersRedisUp(t *testing.T) {
 	require.Positive(t, stats.Remembered)
 }
 
-// Fault card: F01.
 func TestTwoTiersRedisDown(t *testing.T) {
 	t.Parallel()
 	var l *twoTiers
@@ -231,7 +230,6 @@ func TestTwoTiersRedisDown(t *testing.T) {
 	require.Positive(t, l.Stats().Failed)
 }
 
-// Fault card: F02.
 func TestTwoTiersRedisEmptied(t *testing.T) {
 	t.Parallel()
 	var l *twoTiers
@@ -244,7 +242,6 @@ func TestTwoTiersRedisEmptied(t *testing.T) {
 	require.Empty(t, l.Stats().Witnesses)
 }
 
-// Fault card: F02.
 func TestTwoTiersRedisStale(t *testing.T) {
 	t.Parallel()
 	load().Exercise(t, func(t *testing.T) ledgertest.Ledger {

@@ -84,7 +84,6 @@ func (c headCase) key(t testing.TB) string {
 
 // TestHeadIdentifyingOctets changes each octet of what identifies a message;
 // brackets and quotes around it are no part of it.
-// Fault card: F23.
 func TestHeadIdentifyingOctets(t *testing.T) {
 	t.Parallel()
 	for _, c := range headCases() {
@@ -162,7 +161,6 @@ func TestHeadSameKey(t *testing.T) {
 
 // TestHeadKeysAreInjective draws fields over an alphabet that is rich in
 // separators: no two messages share a key.
-// Fault card: F08.
 func TestHeadKeysAreInjective(t *testing.T) {
 	t.Parallel()
 	requireHeadKeysInjective(t, 2_000)
