@@ -24,7 +24,8 @@ type progress struct {
 // RecordedOutcome compares the first record of t on each partition with the filter's
 // progress, for a transaction whose decision Kafka has lost. It returns Committed if the
 // filter is past one of them, Aborted if it is past none, and Unknown if none can be
-// compared. Only Committed is a proof: the filter may have died before it recorded a commit.
+// compared. Neither is a proof: the filter may have died before it recorded a commit, or have
+// committed the records again after an abort.
 func (s *Stores) RecordedOutcome(ctx context.Context, t *Transaction) (Decision, error) {
 	known, err := s.knownProgress(ctx)
 	if err != nil {

@@ -27,8 +27,8 @@ func newTopicsHanging(p *program) *cobra.Command {
 			"waits.\n\n" +
 			"--end commits or aborts each one as its coordinator decided. Never use kafka-transactions.sh for\n" +
 			"this: it can only abort, which loses committed records. The filter may keep running.\n\n" +
-			"If Kafka no longer has a decision, the command looks for the commit in the ledger. If that has none,\n" +
-			"it prints what to assume.\n\n" +
+			"If Kafka no longer has a decision, the command looks for the commit in the ledger and prints\n" +
+			"what to assume.\n\n" +
 			"Exits with 1 if a hanging transaction remains. Needs kafka.brokers and kafka.group, and for a lost\n" +
 			"decision postgres.url.",
 		Example: "  dedup topics hanging -c /etc/dedup.yaml\n  dedup topics hanging --end -c /etc/dedup.yaml",
@@ -55,7 +55,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 			for i := range all {
 				var advice string
 				if all[i].Decision == admin.Unknown {
-					all[i].Decision, advice = adviseHanging(p.recordedOutcome(c.Context(), &all[i]))
+					advice = adviseHanging(p.recordedOutcome(c.Context(), &all[i]))
 				}
 				t := hangingOf(&all[i])
 				t.Advice = advice
@@ -81,7 +81,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVar(&end, "end", false, "write the missing transaction markers; needs ALTER on the cluster")
-	c.Flags().StringVar(&assume, "assume", "", "with --end: the `DECISION` (committed or aborted) to use if neither Kafka nor the ledger has it")
+	c.Flags().StringVar(&assume, "assume", "", "with --end: the `DECISION` (committed or aborted) to use if Kafka no longer has it")
 	return c
 }
 
@@ -100,18 +100,19 @@ func (p *program) recordedOutcome(ctx context.Context, t *admin.Transaction) (ad
 	return stores.RecordedOutcome(ctx, t)
 }
 
-// adviseHanging takes only a recorded commit as the decision. An abort is left to the operator.
-func adviseHanging(recorded admin.Decision, err error) (decision admin.Decision, advice string) {
+// adviseHanging leaves the decision to the operator. It cannot be undone, and the ledger is no
+// proof: after an abort, a later transaction may have committed the same records.
+func adviseHanging(recorded admin.Decision, err error) string {
 	const lost = "Kafka no longer has the decision"
 	switch {
 	case err != nil:
-		return admin.Unknown, fmt.Sprintf("%s, and the ledger could not be compared: %v", lost, err)
+		return fmt.Sprintf("%s, and the ledger could not be compared: %v", lost, err)
 	case recorded == admin.Committed:
-		return admin.Committed, lost + ", but the filter has recorded the commit."
+		return lost + ", but the filter has recorded the commit. Run: dedup topics hanging --end --assume committed"
 	case recorded == admin.Aborted:
-		return admin.Unknown, lost + ", and the filter has recorded no commit. Run: dedup topics hanging --end --assume aborted"
+		return lost + ", and the filter has recorded no commit. Run: dedup topics hanging --end --assume aborted"
 	default:
-		return admin.Unknown, lost + ", and the ledger cannot tell. See docs/runbook.md#hanging"
+		return lost + ", and the ledger cannot tell. See docs/runbook.md#hanging"
 	}
 }
 

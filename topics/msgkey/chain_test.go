@@ -86,7 +86,7 @@ func TestAttemptsShowsEveryExtractor(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, []string{"header", "auto", "edifact", "x12", "ubl", "cii", "sbdh", "as4", "as2", "oftp2", "sftp", "rest", "json", "ce", "cxml", "fatturapa", "ksef", "idoc", "tradacoms", "vda", "hl7", "xml", "content", "record_key", "headers", "document"}, msgkey.Names())
+	require.Equal(t, []string{"header", "auto", "edifact", "x12", "ubl", "cii", "sbdh", "as4", "as2", "oftp2", "sftp", "rest", "json", "ce", "cxml", "fatturapa", "ksef", "idoc", "tradacoms", "vda", "hl7", "xml", "content", "record_key", "headers", "document", "debezium"}, msgkey.Names())
 	_, err := msgkey.NewChain("header", "swift")
 	var unknown *msgkey.UnknownError
 	require.ErrorAs(t, err, &unknown)

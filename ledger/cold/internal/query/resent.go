@@ -12,7 +12,7 @@ import (
 
 // The releases and redrives r of the event d. A receipt of release 0.2.0 has no topic ID.
 const resendsOfEvent = `
-    select (r.doc->>'sentAt')::timestamptz from dedup_resend r
+    select coalesce((r.doc->>'sentAt')::timestamptz, r.queued_at) from dedup_resend r
     where r.doc->>'sha256' = encode(d.payload_sha256, 'hex')
       and (r.doc#>>'{raw,partition}')::integer = d.origin_partition and (r.doc#>>'{raw,offset}')::bigint = d.origin_offset
       and (r.doc->>'rawTopicId')::uuid is not distinct from case when r.doc ? 'rawTopicId' then d.origin_topic end`
