@@ -25,10 +25,9 @@ begin
                     where p_redelivered[l.nth] and d.h + 0 = l.h and d.window_end is not null and d.first_seen_at >= p_since
                       and d.closed_at is null and (d.key, d.scope) is not distinct from (l.key, l.scope)
                       and (o.own or d.first_seen_at = (
-                          select s.row_first_seen_at from dedup_sighting s
-                          where s.scope = l.scope and s.key = coalesce(l.alias_of, l.key) and coalesce(s.matched, s.key) = l.key and s.status <> 'INVALID'
-                            and (s.origin_offset, s.origin_epoch, s.origin_partition, s.origin_topic) = (l."offset", l.epoch, l.partition, l.topic)
-                          limit 1))
+                          select s.row_first_seen_at
+                          from dedup_event_of_1(l.scope, coalesce(l.alias_of, l.key), l.payload, l.topic, l.partition, l.epoch, l."offset") s
+                          where coalesce(s.matched, s.key) = l.key and s.status <> 'INVALID'))
                     order by o.own desc limit 1)
             from unnest(p_lines) l);
     end if;
