@@ -90,8 +90,8 @@ type Sighting struct {
 	Origin         Origin `json:"origin"`
 	Place          string `json:"place" doc:"record address, for explain and dismiss"`
 
-	Aliases     []string `json:"aliases,omitempty" doc:"the other keys of a DRIFT"`
-	DeliveredAt *Time    `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
+	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
+	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
 }
 
 // RetryLoop is a key with many duplicates.

@@ -47,6 +47,6 @@ func TestRecordsWithoutAKeyOfTheirOwnAfterARestore(t *testing.T) {
 	require.Contains(t, e.command(t, nil, "explain", at[3], "--server", e.f.url), "unkeyed:")
 	require.Regexp(t, `(?s)unkeyed:\w+-.*unkeyed:\w+-`, e.command(t, nil, "search", "unkeyed:*", "--server", e.f.url))
 	replay := actDone[client.Replay](t, e.operated, "replay", "--topic", e.source, "--offsets", "1:0-7")
-	require.EqualValues(t, []int64{4, 4, 0}, []int64{replay.Counts.New, replay.Counts.Seen, replay.Counts.Unjudged})
+	require.Equal(t, []int64{4, 4, 0}, []int64{replay.Counts.New, replay.Counts.Seen, replay.Counts.Unjudged})
 	require.Len(t, e.committed(t, e.output), 8)
 }

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/assert" //nolint:depguard // require.EventuallyWithT takes its CollectT
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/devservices"

@@ -52,7 +52,7 @@ type Sighting struct {
 	Forwarded      Forwarded // of a correction or an observed copy
 	Released       bool      // an operator released it, although it had no review item
 	Queued         bool      // the item is open, but its release or redrive is under way
-	Aliases        []string  // of a DRIFT; releases up to 0.3.0 stored none
+	Aliases        string    // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
 }

@@ -2,7 +2,6 @@ package archive
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
@@ -71,10 +70,7 @@ func (r *record) sighting() *ledger.Sighting {
 		Action: r.value("action").Int64(), Reason: r.text("reason"), SourceService: r.text("source_service"), Origin: r.origin(),
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
 	}
-	if s.Aliases, s.DeliveredAs = strings.Fields(r.text("aliases")), r.text("delivered_as"); len(s.Aliases) == 0 {
-		s.Aliases = nil
-	}
-	s.Sender = r.text("sender")
+	s.Aliases, s.DeliveredAs = r.text("aliases"), r.text("delivered_as")
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item
 	}

@@ -260,7 +260,7 @@ func (o Overlap) repair() string {
 		return fmt.Sprintf("scope = %s and key = %s and first_seen_at = '%s' and closed_at is null and expires_at > now()",
 			quote(o.Scope), quote(o.Key), at.Format(time.RFC3339Nano))
 	}
-	return tell + ", and run as the schema owner: update dedup_ledger set closed_at = clock_timestamp(), closed_by = 'accepted twice' where " +
+	return tell + ". The finding stays as a record of that. If both rows are still live, run as the schema owner: update dedup_ledger set closed_at = clock_timestamp(), closed_by = 'accepted twice' where " +
 		live(o.Second) + " and exists (select from dedup_ledger where " + live(o.FirstSeen) + ");"
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/client"
@@ -57,7 +58,7 @@ func hasRead(r *state.Replay, o ledger.Origin) bool {
 
 func keysOf(s *Source, e *ledger.Event) []string {
 	if x := e.Sighting; x != nil {
-		return append([]string{s.Key, x.Key}, x.Aliases...)
+		return append([]string{s.Key, x.Key}, strings.Fields(x.Aliases)...)
 	}
 	return append([]string{s.Key}, s.Trail.Aliases...)
 }

@@ -42,7 +42,7 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 func whyClosed(code string) string {
 	return cmp.Or(map[string]string{
 		"output.rejected": "it could not be passed on",
-		"learned":         "an earlier acceptance was found after a restore",
+		"learned":         "another acceptance was found after a restore",
 		"orphan":          "it was lost before it was passed on",
 		"withdrawn":       "it was withdrawn",
 		"reopened":        "an operator allowed another copy",

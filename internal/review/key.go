@@ -53,7 +53,7 @@ func Document(key string) string {
 
 // DocumentOf prefers a copy's document number to the control number in its key.
 func DocumentOf(x *ledger.Sighting) string {
-	for _, key := range slices.Concat([]string{x.Key}, x.Aliases, []string{x.Matched}) {
+	for _, key := range slices.Concat([]string{x.Key}, strings.Fields(x.Aliases), []string{x.Matched}) {
 		if DocumentNumbers(key) != nil {
 			return Document(key)
 		}

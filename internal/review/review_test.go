@@ -65,11 +65,11 @@ func TestDocumentNumberComesFromAnAlias(t *testing.T) {
 	t.Parallel()
 	const control = "edifact:A/B/77"
 	for want, x := range map[string]ledger.Sighting{
-		"77":         {Key: control, Aliases: []string{"as2:A/1@x"}},
-		"INV-1":      {Key: control, Aliases: []string{"as2:A/1@x", "document:A/B/INVOIC:380/INV-1:2/2026/9"}, Matched: "document:A/B/INVOIC:380/OTHER/2026/9"},
+		"77":         {Key: control, Aliases: "as2:A/1@x"},
+		"INV-1":      {Key: control, Aliases: "as2:A/1@x document:A/B/INVOIC:380/INV-1:2/2026/9", Matched: "document:A/B/INVOIC:380/OTHER/2026/9"},
 		"INV-2":      {Key: control, Matched: "document:A/B/INVOIC:380/INV-2/2026/9"},
-		"R1%2C%20R2": {Key: control, Aliases: []string{"document:A/B/set:2/R1:R2/ab"}},
-		"RE-3":       {Key: "sbdh:A/1", Aliases: []string{"ubl:inv/vat:DE1/RE-3/2026-11-02"}},
+		"R1%2C%20R2": {Key: control, Aliases: "document:A/B/set:2/R1:R2/ab"},
+		"RE-3":       {Key: "sbdh:A/1", Aliases: "ubl:inv/vat:DE1/RE-3/2026-11-02"},
 	} {
 		require.Equal(t, want, review.DocumentOf(&x))
 	}

@@ -65,3 +65,27 @@ func AskRules(ctx context.Context, conn *pgx.Conn) (ledger.Rules, error) {
 func AskStandby(ctx context.Context, conn Querier) (Standby, error) {
 	return QueryStandby(ctx, conn)
 }
+
+// CloseReviewsAgain is [ActionStore.CloseReviews].
+//
+// Deprecated: Copies of a released payload no longer open review items.
+func (s ActionStore) CloseReviewsAgain(ctx context.Context, _ ...uuid.UUID) error {
+	return s.CloseReviews(ctx)
+}
+
+// Passed reports whether the payload of r is a correction of the row that had key k from
+// the time first.
+//
+// Deprecated: Use [ActionStore.Held], which knows every kind of delivery.
+func (s ActionStore) Passed(ctx context.Context, k ledger.Key, first time.Time, r *ledger.Registration) (passed bool, err error) {
+	const sql = `
+select exists (
+    select from dedup_ledger d, dedup_delivered_1(d.scope, coalesce(d.alias_of, d.key), d.first_seen_at, $5, $6, $7) e
+    where d.scope = $1 and d.key = $2 and d.h = $3 and d.first_seen_at = $4 and e.how = 'correction')`
+	if err := s.read(ctx, "waiting for registrations", `select from dedup_scope s where s.scope = $1 for share`, []any{k.Scope}); err != nil {
+		return false, err
+	}
+	args := []any{k.Scope, k.Key, k.Digest(), first, r.PayloadSHA256[:], r.HashMode, r.CanonicalSHA256[:]}
+	err = s.read(ctx, "looking up corrections", sql, args, &passed)
+	return passed, err
+}

@@ -16,7 +16,7 @@ const shownState = `case when d.delivered_as is distinct from 'observed' then d.
 const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
-       d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, string_to_array(d.aliases, ' '), coalesce(d.delivered_as, ''),
+       d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
        coalesce(d.sender, ''), ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
