@@ -74,11 +74,8 @@ func continueArchive(t *testing.T, r released.Release) {
 	t.Log("the catalog is lost and adopted")
 	b.asOwner(t, "delete from dedup_archive_file; delete from dedup_archive")
 	require.Contains(t, b.try(t, env, "archive", "list").stderr, "the list is incomplete")
-	manifests := "6"
-	if r == released.V020 {
-		manifests = "7" // its export of 2019-04 was replaced
-	}
-	require.Regexp(t, "adopted +"+manifests+" manifests", current("archive", "adopt", "--reason", "restored"))
+	// The release's export of 2019-04 was replaced, because the tables have gained columns.
+	require.Regexp(t, "adopted +7 manifests", current("archive", "adopt", "--reason", "restored"))
 	require.Regexp(t, "0 +0 +0", current("archive", "repair"))
 	require.Regexp(t, "files +0", current("archive", "forget", "--dry-run"))
 	current("archive", "verify", "--head", head)
