@@ -12,6 +12,8 @@ def main(brokers: str, group: str, topic: str, limit: int) -> None:
         "group.id": group,
         "isolation.level": "read_committed",
         "auto.offset.reset": "earliest",
+        # Otherwise close() commits past prefetched records that a transaction marker follows.
+        "enable.auto.offset.store": False,
     }
     with closing(Consumer(settings)) as consumer:
         consumer.subscribe([topic])
@@ -21,6 +23,7 @@ def main(brokers: str, group: str, topic: str, limit: int) -> None:
             if message.error():
                 raise KafkaException(message.error())
             print((message.value() or b"").decode())
+            consumer.store_offsets(message)
             limit -= 1
 
 

@@ -85,7 +85,8 @@ func printMove(w io.Writer, r *movegroup.Report, back bool) error {
 	for _, o := range r.Offsets {
 		t.Row(o.Topic, o.Partition, o.Offset, o.End)
 	}
-	next := fmt.Sprintf("Start the consumers of group %q on %s, with isolation.level=read_committed.", r.Group, r.Offsets[0].Topic)
+	next := fmt.Sprintf("Start the consumers of group %q on %s, with isolation.level=read_committed.\n"+
+		"Consumers built on librdkafka also need enable.auto.offset.store=false, or they can skip records when they close; see docs/read.md.", r.Group, r.Offsets[0].Topic)
 	if back {
 		next = fmt.Sprintf("Start the consumers of group %q on the raw topic. They will get duplicates again.", r.Group)
 	}
