@@ -64,6 +64,7 @@ type Registration struct {
 	SourceService   string    // at most 40 characters of valid UTF-8 without NUL, or ""
 	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
 	Both            bool      // entry: both; the record may use either ingress
+	HashRevised     bool      // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
 	Observe         bool      // it goes to clean whatever its verdict (mode: observe)
 	OnDrift         OnDrift   // an API request is never passed
 	RecordTime      time.Time // timestamp of the Kafka record, or zero

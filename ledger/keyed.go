@@ -22,7 +22,8 @@ type Keyed struct {
 	// Aliases are the record's other canonical keys. They share Key's scope and window.
 	Aliases []string
 
-	// HashMode and CanonicalSHA256 are as in Registration.
+	// HashMode, CanonicalSHA256 and HashRevised are as in Registration.
+	HashRevised     bool
 	HashMode        string
 	CanonicalSHA256 [32]byte
 

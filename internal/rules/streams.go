@@ -59,7 +59,7 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string)
 	if !ok {
 		return
 	}
-	keyed.HashMode, keyed.CanonicalSHA256 = f.hash.String(), sum
+	keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised = f.hash.String(), sum, m.HashRevised()
 	if len(f.HashIgnore) > 0 && (extractor == msgkey.Content || slices.Contains(f.Aliases, msgkey.Content)) {
 		addContentAlias(keyed, m)
 	}

@@ -106,6 +106,8 @@ func (k *chunk) reason(i int) string {
 		return k.refused[i]
 	case len(r.Keys) == 0:
 		return r.Reason
+	case r.OnDrift == ledger.DriftPass && r.HashRevised:
+		return "correction.revised" // see dedup_on_drift_2
 	case r.OnDrift == ledger.DriftPass:
 		return ledger.ReasonCorrection
 	case r.OnDrift == ledger.DriftDrop:

@@ -261,3 +261,14 @@ func TestKafkaTombstoneIsOnlyCounted(t *testing.T) {
 	}
 	require.Equal(t, "t1:as2 INVALID 1, t1:as2 NEW 2, t1:as2 SEEN 1", b.hours())
 }
+
+func TestRevisedHashCorrectsNoRowOfTheLastRelease(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, all := b.session(1, 0), copiesOf(ledger.DriftPass, 0, "a1 b1 c1 d1")
+	all[1].revised, all[2].revised = true, true
+	require.Equal(t, []string{"NEW", correction}, s.run(all[:2]...))
+	b.exec(`update dedup_meta set hashes_revised_at = clock_timestamp()`)
+	require.Equal(t, []string{reviewed, correction}, s.run(all[2:]...))
+	require.Equal(t, []string{correction, reviewed}, s.take().run(all[1:3]...), "a redelivery")
+}

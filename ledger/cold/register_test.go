@@ -57,6 +57,7 @@ type rec struct {
 	canon   string
 	onDrift ledger.OnDrift
 	observe bool
+	revised bool
 	time    time.Time
 	timed   bool // window_clock: record
 }
@@ -74,7 +75,7 @@ func (s *session) registration(r rec) ledger.Registration {
 		},
 		Account: r.scope, Bytes: int64(len(r.payload)), Reason: r.reason,
 		PayloadSHA256: sha256.Sum256([]byte(r.payload)), HashMode: ledger.HashRaw,
-		SourceService: "gateway", OnDrift: r.onDrift, Observe: r.observe, RecordTime: r.time, RecordClock: r.timed,
+		SourceService: "gateway", OnDrift: r.onDrift, Observe: r.observe, HashRevised: r.revised, RecordTime: r.time, RecordClock: r.timed,
 	}
 	if r.mode != "" {
 		reg.HashMode, reg.CanonicalSHA256 = r.mode, sha256.Sum256([]byte(r.canon))

@@ -1,6 +1,7 @@
 -- Applies on_drift: returns the verdicts with the reason codes that say what becomes of each
 -- DRIFT. A line's reason is the code that its flow gives a new payload, or null for review.
--- Another document under a known key always goes to review.
+-- Another document under a known key always goes to review. So does a line with the reason
+-- correction.revised if release 0.3.0 stored its row: the hashes may differ for a mere resend.
 --
 --   correction      goes to clean. Its event is the only record of that, so it is always stored.
 --   drift.repeated  an equal payload was delivered or has a review item
@@ -71,6 +72,8 @@ begin
         end if;
         if v_other[v.line] then
             l.reason := null;
+        elsif l.reason = 'correction.revised' then
+            l.reason := case when v.row_first > (select m.hashes_revised_at from dedup_meta m) then 'correction' end;
         end if;
         v_reason := case
             when e.own_correction then 'correction'

@@ -12,6 +12,7 @@ const smallForm = 2 << 10
 // bodySum hashes the business content of a message.
 func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
 	b := bodyHasher{mode: &m, budget: maxBodyUnpacked, kept: msg.kept}
+	defer func() { msg.remarked = b.remarked }()
 	if sum, ok := b.enclosedSum(msg.Enclosed); ok {
 		return sum, true
 	}
@@ -33,10 +34,17 @@ func bodyPayload(value []byte) payload {
 
 // bodyHasher holds the limits that the nested parts of one message share.
 type bodyHasher struct {
-	mode   *Mode
-	budget int // bytes that may still be unpacked
-	depth  int // of MIME in MIME
-	kept   *buffers
+	mode     *Mode
+	budget   int // bytes that may still be unpacked
+	depth    int // of MIME in MIME
+	kept     *buffers
+	remarked bool
+}
+
+// with mixes remarks into a hash, and notes whether there were any.
+func (b *bodyHasher) with(r remarks, sum [sha256.Size]byte) [sha256.Size]byte {
+	b.remarked = b.remarked || len(r) > 0
+	return extend(sum, "remarks", r)
 }
 
 // sum reports false for a payload that it cannot read, or that is only an envelope.
@@ -52,13 +60,13 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 		b.kept = nil // parts may share a buffer, so a slice does not identify its content
 		return b.mimeSum(contentType, p)
 	default:
-		return segmentsSum(p)
+		return b.segmentsSum(p)
 	}
 }
 
 func (b *bodyHasher) xmlSum(data []byte, header *sbdhCheck) ([sha256.Size]byte, bool) {
 	sum, ok := sumOf(b.kept, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, b.mode.ignored, header) })
-	return header.finish().onto(sum), ok
+	return b.with(header.finish(), sum), ok
 }
 
 // enclosedSum hashes XML from Peppol's BinaryContent as if it stood in the envelope itself.
@@ -76,7 +84,7 @@ func (b *bodyHasher) enclosedSum(inner *Message) (sum [sha256.Size]byte, ok bool
 }
 
 // segmentsSum hashes a format that consists of segments or records.
-func segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
+func (b *bodyHasher) segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
 	var small [smallForm]byte
 	form := slices.Grow(small[:0], len(p.data)+len(p.format)+8)
 	form = append(append(form, p.format...), 0)
@@ -99,7 +107,7 @@ func segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
 	if !ok {
 		return sum, false
 	}
-	return r.onto(sha256.Sum256(form)), true
+	return b.with(r, sha256.Sum256(form)), true
 }
 
 // opaqueSum hashes content that has no form. The prefix keeps it apart from all forms.

@@ -95,7 +95,7 @@ func (b *bodyHasher) appendContent(sums []byte, p part) ([]byte, bool) {
 	case inner.format == FormatXML && !inner.utf16 && isBareEnvelope(inner.data):
 		return sums, true
 	default:
-		sum = charsetRemarks(contentType, content).onto(opaqueSum(content))
+		sum = b.with(charsetRemarks(contentType, content), opaqueSum(content))
 	}
 	return append(sums, sum[:]...), true
 }

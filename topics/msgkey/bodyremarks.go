@@ -40,8 +40,6 @@ func (r *remarks) count(name string, at int, value []byte, want int) {
 	}
 }
 
-func (r remarks) onto(sum [sha256.Size]byte) [sha256.Size]byte { return extend(sum, "remarks", r) }
-
 // extend mixes more into a hash. Without more, the hash stays the one that ledgers store.
 func extend(sum [sha256.Size]byte, label string, more []byte) [sha256.Size]byte {
 	if len(more) == 0 {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/topics/msgkey"
 )
 
 const (
@@ -171,4 +173,16 @@ func TestSoundEnvelopesKeepTheirHashes(t *testing.T) {
 		sums = append(sums, fmt.Sprintf("%x", sum[:4]))
 	}
 	require.Equal(t, []string{"04c00f87", "77afe913", "a0792ec7", "be6a5f0a"}, sums)
+}
+
+func TestARevisedHashSaysSo(t *testing.T) {
+	t.Parallel()
+	body, err := msgkey.NewMode(msgkey.HashBody)
+	require.NoError(t, err)
+	for count, want := range map[int]bool{3: false, 8: true} {
+		m := &msgkey.Message{Value: fmt.Appendf(nil, "UNB+UNOC:3+A+B+261102:0930+1'UNH+1+INVOIC:D:96A:UN'BGM+380+42'UNT+%d+1'UNZ+1+1'", count)}
+		_, ok := body.Canonical(m)
+		require.True(t, ok)
+		require.Equal(t, want, m.HashRevised())
+	}
 }

@@ -21,6 +21,14 @@ type Message struct {
 
 	sbdh *sbdhCheck // the header of the envelope that Unwrap took Value from
 	kept *buffers   // nil until Reset
+
+	remarked bool // the last body hash had remarks
+}
+
+// HashRevised reports whether release 0.3.0 may have given the message another canonical hash
+// than the last call of Mode.Canonical.
+func (m *Message) HashRevised() bool {
+	return m.remarked || len(m.Supplements) > 0 || m.Enclosed != nil
 }
 
 // buffers are what a Message keeps from one record to the next.
