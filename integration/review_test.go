@@ -24,16 +24,16 @@ func TestReviewByCommand(t *testing.T) {
 		say("report", "--by", "partner", "-o", "csv"))
 	require.Regexp(t, `acme:edifact +32 +edifact:`+partner, say("report", "--partner", partner))
 	require.Regexp(t, partner+` +77001 +DRIFT open +`+o.rawPlaceOf(31), say("review", "--kind", "drift"))
-	require.Regexp(t, `(?s)2 .* Same key.*1 +edifact.no_unz +The file ends`, say("review", "--by", "reason"))
-	require.Contains(t, say("review", "--changes"), "QTY+21:7")
+	require.Regexp(t, `(?s)2 .* Same number.*1 +edifact.no_unz +The file ends`, say("review", "--by", "reason"))
+	require.Contains(t, say("review", "--changes"), "Quantity 5 → 7")
 	require.Contains(t, say("review", "--closed", "--partner", partner), "Resend with the same content")
 
 	const open = `select count(*) from dedup_sighting where state = 'open'`
 	require.Regexp(t, `3 +acme +`+partner, say("dismiss", "--partner", partner, "--dry-run"))
 	o.refused(t, "--partner is empty", "dismiss", "--tenant", "acme", "--partner", "")
 	require.Equal(t, 3, ask[int](t, o.bundle, open))
-	require.Equal(t, int64(3), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner).Dismissed)
-	require.Zero(t, ask[int](t, o.bundle, open))
+	require.Equal(t, int64(2), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner, "--kind", "drift").Dismissed)
+	require.Equal(t, 1, ask[int](t, o.bundle, open))
 	single := actDone[client.DismissResponse](t, o, "dismiss", o.rawPlaceOf(31))
 	require.Equal(t, o.rawPlaceOf(31), ask[string](t, o.bundle, `select place from dedup_action where id = $1::text::bigint`, single.Action))
 
