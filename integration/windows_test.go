@@ -54,7 +54,7 @@ func (b *bundle) verdictsByAddress(t *testing.T) (all []string) {
 
 func TestLagChangesNoVerdictUnderTheRecordClock(t *testing.T) {
 	t.Parallel()
-	since := time.Now().Add(-4 * 24 * time.Hour).Truncate(time.Second)
+	since := time.Now().Add(-30 * time.Hour).Truncate(time.Second) // within the topics' retention
 	sendDay := func(b *bundle, afterHour func(hour int)) {
 		for hour := range 24 {
 			b.copyIn(t, b.hourlyReports(since, hour), false)
