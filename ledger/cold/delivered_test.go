@@ -139,6 +139,28 @@ func TestRecoveredRecordClosesItsItem(t *testing.T) {
 	require.Equal(t, "null", b.openItems())
 }
 
+func TestEarlierDeliveryClosesNoItem(t *testing.T) {
+	t.Parallel()
+	for _, partition := range []int32{0, 1} { // of the item
+		b := setup(t)
+		s, first := b.session(1, 0), ago(time.Minute)
+		all := interchanges(ledger.DriftReview, 0, "1/A=20 2/A=10 3/A=20")
+		item := s
+		if partition > 0 {
+			item = b.session(1, partition)
+		}
+		back := item.recovered(ledger.Drift, all[2], ledger.ReasonReverted, first)
+		back.Matched, back.Aliases = "document:A", all[2].aliases
+		if original := s.recovered(ledger.New, all[0], "", first); partition == 0 {
+			s.learn(3, 0, original, back)
+		} else {
+			item.learn(3, 0, back)
+			s.learn(1, 0, original)
+		}
+		require.Equal(t, fmt.Sprint(partition, "/2"), b.openItems())
+	}
+}
+
 func TestReleaseCoversEqualCopies(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 6dbfd0e5daea4c40
+-- functions: dc327e0137635c1c
 
 -- `dedup migrate up` installs migrations/current after the last migration, in a transaction of
 -- its own. This column holds the schema version of the program that last did so.
