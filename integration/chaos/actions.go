@@ -59,12 +59,14 @@ func act(ctx context.Context, c *campaign, rng *rand.Rand) (time.Time, error) {
 	var operators errgroup.Group
 	for range 2 {
 		for path, body := range map[string]any{
-			"/v1/release": client.ReleaseRequest{Places: place(replayed), Reason: id},
 			"/v1/redrive": client.RedriveRequest{Places: place(replayed + 1), Reason: id},
 			"/v1/reopen":  client.ReopenRequest{Scope: actionScope, Key: first.Want.Key, Reason: id},
 		} {
 			operators.Go(func() error { return insist(ctx, func() error { return c.post(ctx, path, body) }) })
 		}
+		operators.Go(func() error {
+			return insist(ctx, func() error { return c.release(ctx, client.ReleaseRequest{Places: place(replayed), Reason: id}) })
+		})
 		operators.Go(func() error {
 			return insist(ctx, func() error { _, err := c.s.command(ctx, nil, replay...); return err })
 		})
@@ -129,6 +131,18 @@ func insist(ctx context.Context, do func() error) error {
 		func(context.Context) error { return retry.RetryableError(do()) })
 }
 
+// release confirms with again if the reopen came first, as the refusal advises.
+func (c *campaign) release(ctx context.Context, q client.ReleaseRequest) error {
+	err := c.post(ctx, "/v1/release", q)
+	if errors.Is(err, errConflict) {
+		q.Again = true
+		return c.post(ctx, "/v1/release", q)
+	}
+	return err
+}
+
+var errConflict = errors.New(client.CodeActionConflict)
+
 // post asks any filter, and fails unless the action is done.
 func (c *campaign) post(ctx context.Context, path string, body any) error {
 	all := c.crew.all()
@@ -143,7 +157,10 @@ func (c *campaign) post(ctx context.Context, path string, body any) error {
 	if err := api.Post(ctx, path, body, &answer); err != nil || len(answer.Items) == 0 {
 		return err
 	}
-	if it := answer.Items[0]; it.Problem != nil || it.State == client.StateQueued {
+	switch it := answer.Items[0]; {
+	case it.Problem != nil && it.Problem.Code == client.CodeActionConflict:
+		return fmt.Errorf("%s: %w: %s", path, errConflict, it.Problem.Detail)
+	case it.Problem != nil || it.State == client.StateQueued:
 		return fmt.Errorf("%s: %s %v", path, it.State, it.Problem) //nolint:errorlint // it may be nil
 	}
 	return nil
