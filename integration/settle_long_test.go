@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -13,7 +14,10 @@ import (
 // but the operator: it comes again, or it does not.
 func TestRepairByWord(t *testing.T) {
 	t.Parallel()
-	for word, came := range map[string]string{"committed": "", "aborted": "NEW"} {
+	for word, c := range map[string]struct {
+		first  string // the output of the first record
+		second int    // outputs of the second, a duplicate
+	}{"committed": {"", 0}, "aborted": {"NEW", 1}, "committed --resume-at 1": {"", 1}} {
 		t.Run(word, func(t *testing.T) {
 			t.Parallel()
 			b := newBundle(t, setup{Partitions: 2, NoTopics: true})
@@ -30,13 +34,18 @@ func TestRepairByWord(t *testing.T) {
 			b.act(t, 0, "cannot tell whether records 0..1 have outputs", env, "repair", "--dry-run")
 			b.act(t, 1, "use --assume committed", env, "repair", raw+"/0")
 			require.Empty(t, b.acts(t))
-			b.act(t, 0, "", env, "repair", raw+"/0", "--assume", word)
-			b.act(t, 0, "already done", env, "repair", raw+"/0", "--assume", word)
+			b.act(t, 1, "past the log end", env, "repair", raw+"/0", "--assume", "committed", "--resume-at", "3")
+			b.act(t, 2, "needs one partition", env, "repair", raw, "--assume", "committed", "--resume-at", "1")
+			repair := strings.Fields("repair " + raw + "/0 --assume " + word)
+			b.asOwner(t, `update dedup_position set held_claim = gen_random_uuid() where partition = 0`) // as during the filter's next check
+			b.act(t, 0, "count", env, repair...)
+			b.act(t, 0, "already done", env, repair...)
 			require.Equal(t, "maria repair "+raw+"/0 "+reason, b.acts(t))
 			f.awaitReady(t)
 			b.produce(t, in0(order("acme:edifact", "1", 5)))
 			b.awaitOutputAt(t, 0, 2, "SEEN")
-			require.Equal(t, came, b.of(t, 0, 0))
+			require.Equal(t, c.first, b.of(t, 0, 0))
+			require.Len(t, b.committedIn(t, b.duplicates+".gamma"), c.second)
 			f.term(t)
 			require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`))
 		})

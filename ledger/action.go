@@ -15,6 +15,8 @@ type PartitionState struct {
 	Held, HeldWhy string
 	Retired       bool
 	UpdatedAt     time.Time
+	// LastHeld is the latest reason, also while a session checks again or after it went on.
+	LastHeld string
 }
 
 // Action is an operator action to record in dedup_action. Detail is stored as JSON.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"time"
@@ -206,8 +207,8 @@ func (c *campaign) settleHeld(ctx context.Context, words map[string]int) error {
 		if err != nil {
 			return err
 		}
-		words[word]++
-		if err := c.operate(ctx, "repair", fmt.Sprintf("%s/%d", h.at.Topic, h.at.Partition), "--assume", word); err != nil {
+		words[word[0]]++
+		if err := c.operate(ctx, append([]string{"repair", fmt.Sprintf("%s/%d", h.at.Topic, h.at.Partition), "--assume"}, word...)...); err != nil {
 			return err
 		}
 	}
@@ -224,12 +225,11 @@ func (s spot) before(o spot) bool {
 	return s.epoch < o.epoch || s.epoch == o.epoch && s.offset < o.offset
 }
 
-// word is the truth about what was decided behind W: committed, where each record
-// before D has its output, else aborted. A session commits all of a batch or
-// nothing, and its W comes before the next one's D.
-func (c *campaign) word(topic string, partition int32, w, d spot) (string, error) {
+// word is the truth about what was decided behind W, as the arguments of --assume. In a backlog,
+// the range up to D can hold a committed batch and then one that was only registered.
+func (c *campaign) word(topic string, partition int32, w, d spot) ([]string, error) {
 	now := c.tail.gens.now(topic, partition)
-	with, without := 0, 0
+	lastWith, firstWithout := int64(-1), int64(math.MaxInt64)
 	c.tail.mu.Lock()
 	defer c.tail.mu.Unlock()
 	for _, r := range c.tail.kept {
@@ -238,17 +238,18 @@ func (c *campaign) word(topic string, partition int32, w, d spot) (string, error
 			continue
 		}
 		if c.tail.done[r.place] > 0 {
-			with++
+			lastWith = max(lastWith, at.offset)
 		} else {
-			without++
+			firstWithout = min(firstWithout, at.offset)
 		}
 	}
 	switch {
-	case with > 0 && without > 0:
-		return "", fmt.Errorf("of what was decided in %s/%d from %v to %v %d records have an output and %d have none", topic, partition, w, d, with, without)
-	case without > 0:
-		return "aborted", nil
-	default:
-		return "committed", nil
+	case firstWithout == math.MaxInt64:
+		return []string{"committed"}, nil
+	case lastWith < 0:
+		return []string{"aborted"}, nil
+	case lastWith < firstWithout:
+		return []string{"committed", "--resume-at", fmt.Sprint(firstWithout)}, nil
 	}
+	return nil, fmt.Errorf("in %s/%d, record %d has an output although the earlier %d has none", topic, partition, lastWith, firstWithout)
 }

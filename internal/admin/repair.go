@@ -3,6 +3,10 @@ package admin
 import (
 	"context"
 	"fmt"
+	"time"
+
+	"github.com/sethvargo/go-retry"
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -16,12 +20,35 @@ const heldOutputsGone = "outputs_gone"
 type Terms struct {
 	Assume    Assumption // outcome of records whose outputs are gone
 	AcceptGap bool       // continue without unrecoverable records
+	ResumeAt  *int64     // with AssumeCommitted: the first record that was not committed
 }
 
 // Repair unblocks partitions whose outputs were deleted. topic "" and partition -1 select
 // all. It stores where recovery starts and what is assumed committed. The filter resumes
 // within 10 seconds, or at its next start.
 func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
+	return retry.DoValue(ctx, retry.WithMaxDuration(recheckWait, retry.NewConstant(recheckWait/200)), func(ctx context.Context) (*Report, error) {
+		return s.repairHeld(ctx, o, topic, partition, t)
+	})
+}
+
+// recheckWait is how long Repair waits for a filter that is checking a blocked partition again.
+const recheckWait = 30 * time.Second
+
+// requireSettled fails with a retryable error if the partition only seems unblocked: every
+// 10 seconds its session takes a new token, and records the block again a moment later.
+func (s *Stores) requireSettled(ctx context.Context, state ledger.PartitionState) error {
+	if state.LastHeld != heldOutputsGone {
+		return nil
+	}
+	g, err := s.offset(ctx, state.Group, state)
+	if err != nil || g.ours && !g.ledgerLostCommits(state) {
+		return err
+	}
+	return retry.RetryableError(refuse(state, "it was blocked, and no filter has finished checking it again: try again while a filter runs"))
+}
+
+func (s *Stores) repairHeld(ctx context.Context, o Order, topic string, partition int32, t Terms) (*Report, error) {
 	return s.apply(ctx, "repair", o, func(ctx context.Context) (*plan, error) {
 		all, err := s.Ledger.PartitionStates(ctx)
 		if err != nil {
@@ -32,6 +59,9 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 			return nil, err
 		}
 		p := &plan{place: "*", detail: map[string]any{"assume": string(t.Assume), "acceptGap": t.AcceptGap}}
+		if t.ResumeAt != nil {
+			p.detail["resumeAt"] = *t.ResumeAt
+		}
 		if topic != "" {
 			p.place = topic
 		}
@@ -45,6 +75,9 @@ func (s *Stores) Repair(ctx context.Context, o Order, topic string, partition in
 			}
 			rows++
 			if state.Held == "" {
+				if err := s.requireSettled(ctx, state); err != nil {
+					return nil, err
+				}
 				continue
 			}
 			if state.Held != heldOutputsGone {
@@ -73,7 +106,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	if err != nil {
 		return err
 	}
-	start, _, err := s.bounds(ctx, state)
+	start, end, err := s.bounds(ctx, state)
 	if err != nil {
 		return err
 	}
@@ -86,12 +119,19 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	switch {
 	case g.ours && t.Assume == AssumeAborted:
 		return refuse(state, "the group's offset proves that everything up to %d is committed: write --assume committed, or leave it out", g.at.Offset)
+	case g.ours && t.ResumeAt != nil && *t.ResumeAt != g.at.Offset:
+		return refuse(state, "the group's offset proves that exactly the records before %d are committed: leave out --resume-at", g.at.Offset)
 	case g.ours:
 		if !t.AcceptGap {
 			need = fmt.Sprintf("%s are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
 				recordRange(state.W.Offset, g.at.Offset), state.HeldWhy)
 		}
 		p.report(state, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
+	case t.ResumeAt != nil:
+		if c.To, err = s.resumeAt(ctx, state, t, start, end); err != nil {
+			return err
+		}
+		p.report(state, "the records before %d count as committed; resumes there or after the last remaining output", *t.ResumeAt)
 	case t.Assume == AssumeCommitted:
 		c.To = &state.D
 		p.report(state, "everything decided, up to %d, counts as committed; resumes at %d or after the last remaining output", state.D.Offset, state.D.Offset)
@@ -100,8 +140,9 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	case t.Assume == AssumeAborted:
 		p.report(state, "records decided from %d on count as aborted; reprocessing starts after the last remaining output", state.W.Offset)
 	default:
-		need = fmt.Sprintf("cannot tell whether %s have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed)",
-			recordRange(state.W.Offset, state.D.Offset), state.HeldWhy)
+		need = fmt.Sprintf("cannot tell whether %s have outputs (%s): use --assume committed (not reprocessed; lost if they were not committed) or --assume aborted (reprocessed; duplicated if they were committed). "+
+			"--assume committed resumes at %d; if consumers have fewer or more records than that, as after a restore, add --resume-at with the first offset that they lack",
+			recordRange(state.W.Offset, state.D.Offset), state.HeldWhy, state.D.Offset)
 	}
 	switch {
 	case need == "":
@@ -112,6 +153,21 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 		return refuse(state, "%s", need)
 	}
 	return nil
+}
+
+// resumeAt returns the position that the operator names. The decided offset is no answer if a
+// session had committed one batch and only registered the next, or if a restore has set it back.
+func (s *Stores) resumeAt(ctx context.Context, state ledger.PartitionState, t Terms, start, end kadm.ListedOffset) (*ledger.Position, error) {
+	switch to := *t.ResumeAt; {
+	case to > end.Offset:
+		return nil, refuse(state, "--resume-at %d is past the log end offset %d", to, end.Offset)
+	case to < state.W.Offset:
+		return nil, refuse(state, "--resume-at %d: the ledger knows that the records before %d are committed", to, state.W.Offset)
+	case to < start.Offset && !t.AcceptGap:
+		return nil, refuse(state, "%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(to, start.Offset))
+	}
+	at, err := s.resolve(ctx, state, *t.ResumeAt, start, end)
+	return &at, err
 }
 
 // recordRange names the offsets before end. After a restore the ledger may know no end.
