@@ -58,6 +58,28 @@ func TestRestoreToBeforeTheRawTopic(t *testing.T) {
 	}
 }
 
+// Retention has also deleted the first output, so its key cannot be recovered.
+func TestRestoreToBeforeTheRawTopicReportsExpiredOutputs(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 1})
+	backup := b.copyData(t, pg)
+	b.produce(t, distinctOrders("a", 3)...)
+	f := b.start(t, 0, oneSession)
+	b.awaitDrained(t)
+	f.term(t)
+	b.vacate(t)
+	b.deleteRecords(t, b.clean[0], 0, 1)
+	b.deleteRecords(t, b.raw[0], 0, 1)
+	b.putBack(t, pg, backup)
+	b.deleteOffsets(t)
+
+	b.launch(t, 0, oneSession).awaitHeld(t, b.raw[0]+"/0", "outputs_gone")
+	b.awaitSQL(t, `select held_claim = claim from dedup_position`)
+	b.act(t, 0, "after the last remaining output", nil, "repair", b.raw[0], "--assume", "committed")
+	b.awaitSQL(t, `select w_offset = 3 from dedup_position`)
+	b.requireClean(t, 2)
+}
+
 // A new ledger, group and clean topic start afresh: duplicates alone do not show that the
 // records between them have outputs.
 func TestOldDuplicatesSkipNoRecord(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 // to before the topic's creation loses the row, and a reset then erases the group's marker.
 type probe struct {
 	filtered bool
-	starts   ledger.Outputs   // log start offsets of the outputs
+	starts   ledger.Outputs   // where recovery reads the outputs from
 	first    *ledger.Position // the earliest raw record from which on the outputs are complete, if any
 }
 
@@ -41,6 +41,16 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 	}
 	defer w.close(r)
 	next, skipped := w.logStart, false
+	var held int64 // the raw records before it are known to be duplicates or dead letters
+	// If clean may have lost earlier records, recovery must ask for them. The partition then
+	// blocks until an operator accepts that their resends are NEW.
+	needsAllOfClean := func(before int64) {
+		for n := range starts[w.clean] {
+			if n >= 0 && held < before && !cleanIsWhole {
+				starts[w.clean][n] = 0
+			}
+		}
+	}
 	for {
 		t, ok, err := r.next(ctx)
 		if ok && found.first == nil && (t.clean || cleanIsWhole) {
@@ -54,14 +64,19 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 				w.s.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
 					"topic", w.p.topic, "partition", w.p.partition)
 			}
+			needsAllOfClean(w.logStart)
 			return found, nil
 		case t.clean:
 			found.filtered = true
+			needsAllOfClean(t.origin.Offset)
 			return found, nil
 		case !skipped && t.origin.Offset > next:
 			if skipped, err = w.hasRecords(ctx, next, t.origin.Offset); err != nil {
 				return nil, err
 			}
+		}
+		if t.origin.Offset == held {
+			held++
 		}
 		next, found.filtered = max(next, t.origin.Offset+1), !skipped
 	}
