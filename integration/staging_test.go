@@ -139,6 +139,23 @@ func TestDeclaredCopyLeavesProductionAlone(t *testing.T) {
 	o.requireClean(t, 4)
 }
 
+// The staging file kept production's archive section.
+func TestOwnerURLOfAnotherDatabaseIsRefused(t *testing.T) {
+	t.Parallel()
+	o, _ := production(t)
+	s := o.stagingOn(t, o.copyDatabase(t, "staging"))
+	mixed := []string{"DEDUP_ARCHIVE_POSTGRES_URL=" + o.db.OwnerURL}
+	for _, command := range []string{"tenant erase acme --live --reason test", "copy declare --force --reason test", "tenant hold acme --reason test", "doctor"} {
+		r := s.try(t, mixed, strings.Fields(command)...)
+		require.Equal(t, 1, r.code, command)
+		require.Contains(t, r.stdout+r.stderr, "lead to different databases")
+	}
+	require.Zero(t, o.sumOf(t, `select count(*) from dedup_action`))
+
+	pooled := strings.Replace(o.db.OwnerURL, "127.0.0.1", "localhost", 1)
+	o.command(t, []string{"DEDUP_ARCHIVE_POSTGRES_URL=" + pooled}, "tenant", "hold", "acme", "--reason", "test")
+}
+
 // Without positions, nothing tells a copy from a restore. It runs, with a cache of its own.
 func TestCopiedAPIServerDoesNotShareTheCache(t *testing.T) {
 	t.Parallel()

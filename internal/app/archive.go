@@ -52,18 +52,21 @@ func withArchive(ctx context.Context, cfg *config.Config, servers *cold.Servers,
 	if err != nil {
 		return err
 	}
-	cfg = cfg.ForArchiving()
-	c := commandConfig(cfg, "dedup archive", log)
+	owner := cfg.ForArchiving()
+	c := commandConfig(owner, "dedup archive", log)
 	c.NoStatementCache = false // the connection is direct
 	c.Servers = servers
 	conn, err := cold.Connect(ctx, c)
 	if err != nil {
-		return ExplainPostgres(cfg.Postgres, err)
+		return ExplainPostgres(owner.Postgres, err)
 	}
 	defer func() {
 		_ = conn.Close(context.WithoutCancel(ctx))
 		<-conn.PgConn().CleanupDone() // an interrupted statement is canceled in the background
 	}()
+	if err := checkOwnerURL(ctx, conn, cfg, log); err != nil {
+		return err
+	}
 	if err := migrations.Check(ctx, conn); err != nil {
 		return err
 	}

@@ -44,6 +44,9 @@ func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (do
 		ActiveRules: cold.QueryRules,
 		Used:        cold.QueryUsed,
 		OpenArchive: archiveStore,
+		CheckOwnerURL: func(ctx context.Context, conn *pgx.Conn) error {
+			return checkOwnerURL(ctx, conn, o.Config.ForArchiving(), log)
+		},
 		OpenRedis: func(ledgerID string) (doctor.Redis, error) {
 			cfg := hotConfig(o.Config, ledgerID, log)
 			h, err := hot.Open(cfg)

@@ -29,6 +29,9 @@ func (p *checker) checkArchive(ctx context.Context) {
 }
 
 func (p *checker) askArchive(ctx context.Context) (fs Findings, err error) {
+	if err := p.tiers.CheckOwnerURL(ctx, p.conn); err != nil {
+		return nil, err
+	}
 	c := &p.Config.Archive
 	due, err := archive.DueMonths(ctx, p.conn, p.Config.Months.Keep)
 	if err != nil {

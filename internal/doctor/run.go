@@ -44,6 +44,8 @@ type Tiers struct {
 	Months      func(context.Context) ([]ledger.Month, error)
 	OpenArchive func(*config.Archive) (store.Store, error)
 	OpenRedis   func(ledgerID string) (Redis, error)
+
+	CheckOwnerURL func(context.Context, *pgx.Conn) error // fails if archive.postgres_url is another database
 }
 
 // checker holds the state of one run. An unreachable service yields one finding, and
