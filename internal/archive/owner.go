@@ -90,7 +90,7 @@ func (v *inventory) ofOriginal() error {
 	return fmt.Errorf("%w, and %s belongs to its original: give it another archive.s3.prefix or archive.dir", installation.ErrCopy, v.Store)
 }
 
-// checkNoCopy refuses a database that is known to be a copy of the archive's ledger.
+// checkNoCopy refuses a declared copy of the archive's ledger, and a database whose original may be running.
 func (v *inventory) checkNoCopy(ctx context.Context, ledger string) error {
 	home, err := installation.Read(ctx, v.Conn)
 	switch {
@@ -98,10 +98,8 @@ func (v *inventory) checkNoCopy(ctx context.Context, ledger string) error {
 		return err
 	case slices.ContainsFunc(home.Originals, func(id uuid.UUID) bool { return id.String() == ledger }):
 		return v.ofOriginal()
-	case home.Beside:
-		return home.Check()
 	}
-	return nil
+	return home.CheckAlone(ctx)
 }
 
 func (v *inventory) check(ctx context.Context) error {

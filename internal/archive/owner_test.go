@@ -2,6 +2,7 @@ package archive
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -9,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/archive/store"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/installation"
 )
 
 func (f *fixture) runError(o RunOptions) error {
@@ -100,6 +103,29 @@ func TestCopiedDatabaseMayNotWrite(t *testing.T) {
 	_, err = staging.Forget(t.Context(), &Change{Force: true})
 	require.NoError(t, err)
 	staging.archivesWhole()
+}
+
+func TestCopyBesideItsOriginalMayNotAdopt(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t).fill(april, 12)
+	f.run(RunOptions{})
+	setHome := func(on *fixture, address string) {
+		_, err := on.db.Exec(t.Context(), "update dedup_home set addresses = array[$1]", address)
+		require.NoError(t, err)
+	}
+	_, err := f.db.Exec(t.Context(), "update dedup_home set database_id = dedup_database_1(), server_id = dedup_server_1()")
+	require.NoError(t, err)
+	setHome(f, installation.Addresses(&f.Conn.Config().Config)[0])
+	staging := f.fill(march, 12).copy()
+
+	_, err = staging.Adopt(t.Context(), &Change{Reason: "test"})
+	require.ErrorContains(t, err, "dedup copy declare")
+	f.archivesWhole()
+
+	stopped, err := devservices.FreePort()
+	require.NoError(t, err)
+	setHome(staging, fmt.Sprintf("127.0.0.1:%d/dedup", stopped))
+	staging.adopt()
 }
 
 func TestPreviousWriterLearnsOfTheAdoption(t *testing.T) {

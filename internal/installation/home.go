@@ -113,3 +113,13 @@ func (h *Home) Check() error {
 	}
 	return fmt.Errorf("%w, and no API server has run on it since. %s; otherwise start one, or run `dedup copy promote`", ErrUndecided, adviceDeclare)
 }
+
+// CheckAlone is Check for a command that a restore may need before any process has taken over.
+// It also accepts a database that is at the home's address, or whose home no longer answers.
+func (h *Home) CheckAlone(ctx context.Context) error {
+	err := h.Check()
+	if errors.Is(err, ErrUndecided) && (h.KnownAddress || !answers(ctx, h.Addresses)) {
+		return nil
+	}
+	return err
+}
