@@ -120,6 +120,7 @@ func TestFastRedisLoses(t *testing.T) {
 		require.Equal(t, 1, live[key], "one live row: %s", key)
 	}
 	require.True(t, ask[bool](t, b, `select sum(count) = (select count(*) from dedup_ledger) from dedup_hour where status = 'NEW'`))
+	require.Contains(t, b.try(t, nil, "doctor", "--deep").stdout, "accepted twice in a fast flow")
 	t.Logf("%d keys, each sent again %d keys later; NEW twice: %d by FLUSHALL, %d by the failover; PostgreSQL: %d live rows, %d closed as fast.doubled, 0 missing",
 		len(r.news), resendAfter, flushed, twice-flushed, len(live), ask[int](t, b, `select count(*) from dedup_ledger where closed_by = 'fast.doubled'`))
 }

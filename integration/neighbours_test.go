@@ -75,6 +75,7 @@ func TestLockedScopeStopsOnlyItsPartitions(t *testing.T) {
 	f.awaitReady(t)
 	f.awaitMetric(t, "dedup_oldest_unprocessed_seconds", []string{`partition="0"`}, func(age float64) bool { return age > 0 })
 	require.Equal(t, map[string]int{"NEW": 6}, b.statuses(t))
+	require.Regexp(t, `locked:edifact.*\s+repair: .*pg_terminate_backend\(`+strconv.Itoa(int(holder.PgConn().PID())), b.try(t, nil, "doctor").stdout)
 
 	_, err = holder.Exec(t.Context(), "rollback")
 	require.NoError(t, err)

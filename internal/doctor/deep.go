@@ -26,6 +26,10 @@ type Deep struct {
 	Overlapping                    []Overlap // examples
 	Digests                        []Row     // examples of rows with a wrong digest
 	Aliases                        []Row     // examples of aliases without a primary row
+
+	// Keys that Redis accepted again in a fast flow. Their rows are closed, so they overlap nothing.
+	Fast     int64
+	FastRows []Row
 }
 
 // Row identifies a ledger row.
@@ -90,6 +94,8 @@ select 0, (select count(*) from page), '', '', null::timestamptz, null::timestam
 union all select 1, (select count(*) from digests), '', '', null, null
 union all select 2, (select count(*) from twice), '', '', null, null
 union all select 5, (select count(*) from alone), '', '', null, null
+union all select 7, (select count(*) from page where closed_by = 'fast.doubled'), '', '', null, null
+union all (select 8, 0, scope, key, first_seen_at, null from page where closed_by = 'fast.doubled' limit $5)
 union all (select 3, 0, scope, key, first_seen_at, null from digests limit $5)
 union all (select 4, 0, scope, key, first_seen_at, second from twice limit $5)
 union all (select 6, 0, scope, key, first_seen_at, null from alone limit $5)`
@@ -225,12 +231,17 @@ func (d *Deep) take(rows pgx.Rows) error {
 			d.Alone += n
 		case 6:
 			d.Aliases = append(d.Aliases, r)
+		case 7:
+			d.Fast += n
+		case 8:
+			d.FastRows = append(d.FastRows, r)
 		}
 		return nil
 	})
 	d.Digests = slices.Clip(d.Digests[:min(len(d.Digests), deepShown)])
 	d.Overlapping = slices.Clip(d.Overlapping[:min(len(d.Overlapping), deepShown)])
 	d.Aliases = slices.Clip(d.Aliases[:min(len(d.Aliases), deepShown)])
+	d.FastRows = slices.Clip(d.FastRows[max(len(d.FastRows)-deepShown, 0):]) // the latest, which an alert is about
 	return err
 }
 
@@ -272,6 +283,14 @@ func (d *Deep) Judge() (fs Findings) {
 	}
 	if more := d.Overlaps - int64(len(d.Overlapping)); more > 0 {
 		fs.add(Fail, areaDeep, repair, "and %d more that were accepted twice", more)
+	}
+	const tell = "tell the flow's owner that this message was processed twice"
+	for _, r := range d.FastRows {
+		fs.add(Warn, areaDeep, tell, "%s %s was accepted twice in a fast flow, the second time at %s", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))
+	}
+	if more := d.Fast - int64(len(d.FastRows)); more > 0 {
+		fs.add(Warn, areaDeep, "list them all: select scope, key, origin, first_seen_at from dedup_ledger_v where closed_by = 'fast.doubled'",
+			"and %d more that were accepted twice in fast flows", more)
 	}
 	for _, r := range d.Digests {
 		fs.add(Fail, areaDeep, repair, "the digest of %s %s, first seen %s, is wrong: its duplicates will not be detected", r.Scope, r.Key, r.FirstSeen.Format(time.RFC3339Nano))

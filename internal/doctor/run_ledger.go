@@ -178,6 +178,11 @@ func (p *checker) checkLedger(ctx context.Context) {
 	} else {
 		p.add(m.Judge(p.Config.Months.Ahead))
 	}
+	if fs, err := askScopeLocks(ctx, p.conn); err != nil {
+		p.failed(areaPostgres, "", err)
+	} else {
+		p.add(fs)
+	}
 	p.checkMonthIndexes(ctx)
 	p.checkWindows(ctx)
 	if fs, err := MostlyInvalid(ctx, p.conn, p.router); err != nil {
