@@ -49,6 +49,10 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	require.Equal(t, "api", a.body["id"], a.body)
 
 	require.Contains(t, o.act(t, "redrive", "--reason-code", "key.not_found", "--dry-run").stderr, "102 of 102 records can be sent")
+	for _, action := range []string{"redrive", "dismiss"} {
+		require.Equal(t, 2, o.act(t, action, "--reason-code", "key.notfound").code, action)
+		require.Zero(t, o.act(t, action, "--reason-code", "x12.no_iea").code, action)
+	}
 	redriven := actDone[client.ResendResponse](t, o, "redrive", "--reason-code", "key.not_found", "--tenant", "acme").Items
 	require.Len(t, redriven, 102)
 	require.Contains(t, o.act(t, "redrive", redriven[0].Place, "--dry-run").stderr, "0 of 1 records can be sent")

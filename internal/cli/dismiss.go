@@ -97,6 +97,11 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	if err != nil {
 		return err
 	}
+	if len(counts.Reasons) == 0 {
+		if err := checkReasonCode(c, d.filter.code); err != nil {
+			return err
+		}
+	}
 	if d.dry {
 		return d.preview(c, server, counts)
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -112,6 +113,8 @@ func newExplain(p *program) *cobra.Command {
 					return usage(c, fmt.Errorf("%q: expected a PLACE, such as duplicates/3/1290 or api:client/attempt, or SCOPE and KEY", args[0]))
 				}
 				q.Set("place", args[0])
+			} else if c.Flags().Changed("since") || c.Flags().Changed("until") {
+				return usage(c, errors.New("--since and --until apply only to a PLACE; with SCOPE and KEY, all months in PostgreSQL are searched"))
 			} else {
 				q.Set("scope", args[0])
 				q.Set("key", keyArgument(args[1]))

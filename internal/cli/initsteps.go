@@ -156,7 +156,7 @@ func (i *initCommand) planTopics(ctx context.Context, kafka *kgo.Client, raw []s
 	for _, name := range raw {
 		if !router.IsRaw(name) && setup.CheckTopic(name) == nil {
 			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
-				"To filter it as it is, give --key; `dedup try %[1]s` suggests one", name, router.Pattern())
+				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/rule-changes.md#add-a-hub-topic", name, router.Pattern())
 		}
 	}
 	plan := planOf(i.cfg, router, raw)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/client"
 	"dedupledger/internal/app"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
@@ -74,6 +75,7 @@ func (p *program) exit(err error) int {
 		usage    *usageError
 		bare     bareError
 		problems setting.Problems
+		refused  *client.Error
 	)
 	switch {
 	case err == nil:
@@ -91,6 +93,9 @@ func (p *program) exit(err error) int {
 			return exitFailed
 		}
 		return exitUsage
+	case errors.As(err, &refused) && refused.Code == client.CodeAuthMissing:
+		p.note("dedup: %s\nName a file with your token in --token-file or DEDUP_TOKEN_FILE.", err)
+		return exitFailed
 	case errors.As(err, &usage):
 		p.note("dedup: %s\nSee '%s --help'.", usage, usage.command)
 		return exitUsage

@@ -76,6 +76,9 @@ func (r *redriveCommand) run(c *cobra.Command, places []string) error {
 	q.WriteToSource, q.ExpectState = r.toSource, r.expect
 	for {
 		if q.Cursor, err = r.post(c, redriveCall(&q)); err != nil || q.Cursor == "" {
+			if err == nil && len(r.all.Items) == 0 {
+				err = checkReasonCode(c, r.code)
+			}
 			return r.finish(c, err)
 		}
 		r.p.progress("%d dead letters so far", len(r.all.Items))

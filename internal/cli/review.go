@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,9 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/table"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // reviewFlags select open items, for `dedup review` and `dedup dismiss`.
@@ -45,6 +49,19 @@ func (f *reviewFlags) query(c *cobra.Command) (url.Values, error) {
 	}
 	q := nonEmptyValues(map[string]string{"tenant": f.tenant, "flow": f.flow, "partner": f.partner, "status": strings.ToUpper(f.kind), "reason": f.code})
 	return q, f.span.into(c, q, time.Now())
+}
+
+// checkReasonCode explains an empty result by a misspelt code. It is not called earlier,
+// because a newer server may have codes that this program lacks.
+func checkReasonCode(c *cobra.Command, code string) error {
+	known := slices.Concat(topics.ValueCodes(), []string{
+		"", topics.CodeScopeMalformed, topics.CodeTenantMismatch, topics.CodeFedByAPI, topics.CodeFlowUnknown, topics.CodeRecordTooLarge,
+		topics.CodeOutputRejected, topics.CodeLedgerRejected, ledger.ReasonAlias, ledger.ReasonReverted,
+	})
+	if slices.Contains(known, code) || slices.Contains(msgkey.Codes(), msgkey.Code(code)) || strings.HasPrefix(code, "hash.") {
+		return nil
+	}
+	return usage(c, fmt.Errorf("--reason-code %q: no open item can have this code; dedup review --by reason lists those in use", code))
 }
 
 func nonEmptyValues(params map[string]string) url.Values {

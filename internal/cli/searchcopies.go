@@ -43,9 +43,12 @@ func listAllCopies(c *cobra.Command, p *program, list *listing[client.Sighting],
 			counted, shown = counted+r.RetryCount, shown+n
 		}
 	}
-	if counted > 0 {
-		c.PrintErrf("only %d of %d duplicates are listed: the others are outside the time range, or beyond sightings.keep_per_key and only counted. "+
-			"The duplicates topic has them all\n", shown, counted)
+	switch {
+	case counted == 0:
+		return nil
+	case byKey.Has("since") || byKey.Has("until"):
+		c.PrintErrf("only %d of %d duplicates are listed: the others are outside the time range, or beyond sightings.keep_per_key and only counted\n", shown, counted)
+		return nil
 	}
-	return nil
+	return fmt.Errorf("only %d of %d duplicates are listed: the others are beyond sightings.keep_per_key and only counted. The duplicates topic has them all", shown, counted)
 }

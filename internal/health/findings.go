@@ -54,8 +54,11 @@ func Merge(installation client.Findings, own []client.Finding, postgres string) 
 
 // service adds a /readyz member, which is "ok" or describes a problem.
 func (fs *findings) service(area, state, level string) {
-	if state == "ok" {
+	switch state {
+	case "ok":
 		level, state = client.LevelOK, "Connected"
+	case NoRedis:
+		level, state = client.LevelOK, "Not configured"
 	}
 	fs.add(level, area, state)
 }

@@ -35,6 +35,13 @@ func TestFindings(t *testing.T) {
 	}, areas)
 }
 
+func TestRunningWithoutRedisIsNoWarning(t *testing.T) {
+	t.Parallel()
+	r := ForFilter()
+	r.FilterStarted(recoveringFilter{}, func() string { return NoRedis }, func() (string, bool) { return "", false })
+	require.Contains(t, r.Findings(prometheus.NewRegistry()), client.Finding{Level: client.LevelOK, Area: "Redis", Text: "Not configured"})
+}
+
 func TestFindingsOfAFilterWithReplacedRules(t *testing.T) {
 	t.Parallel()
 	r := ForFilter()

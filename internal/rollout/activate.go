@@ -200,7 +200,7 @@ func (a *Activation) Print(w io.Writer) error {
 	_, _ = fmt.Fprintf(t, "%d live keys: %d will not be found by these rules, %d may get a different key\n", a.Live, a.Lost, a.Unsure)
 	lookedUp := a.Replaced > 0 && len(a.Warnings) == 0
 	if lookedUp && len(a.Groups) > 0 {
-		_, _ = fmt.Fprintln(t, "The replaced rules still find them, so a resend with the same payload stays SEEN.")
+		_, _ = fmt.Fprintln(t, "The filter also looks them up under the replaced rules, so a resend with the same payload stays SEEN.")
 	}
 	for _, g := range a.Groups[:min(len(a.Groups), shownGroups)] {
 		if lookedUp && g.Fate == "lost" {
