@@ -46,7 +46,7 @@ func (b *bundle) intoNew(name string, from, to int) (messages []message) {
 	return messages
 }
 
-// TestPartitionsGrowOutputsFirst: the order of docs/operations.md. The filter runs
+// TestPartitionsGrowOutputsFirst: the order of docs/topics.md. The filter runs
 // under load all the time, and what was written to new raw partitions before it
 // knew of them is filtered from the first record. One session: another one that
 // joins between the two steps would see counts that differ.

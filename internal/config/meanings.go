@@ -61,7 +61,7 @@ func meanings() map[string]string {
 		"topics.raw":                          "Topics to filter: an RE2 expression, anchored at both ends, that matches no output topic",
 		"topics.operator":                     "Compacted topic for the receipts of operator actions",
 		"topics.clean":                        "Clean topic name. `$1` or `${1}` inserts a group of `topics.raw`",
-		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](operations.md#topics-per-tenant))",
+		"topics.duplicates":                   "Duplicates topic name, or a template with `$1`, `{tenant}` and `{flow}` ([topics per tenant](topics.md#topics-per-tenant))",
 		"topics.dead_letter":                  "Dead-letter topic name or template. `{tenant}` and `{flow}` are `unknown` if the scope is invalid",
 		"topics.scope_from":                   "Where to read `tenant:flow`: `key` (record key), `header` (`dedup-scope`) or both in order. The first non-empty source is used, even if invalid. With `[topic]`, a topic's scope is `default:TOPIC`",
 		"topics.scopes":                       "Topics to filter besides `topics.raw`, each with its fixed scope: `{orders: \"shop:orders\"}`. The topic's name stands for `$1`",
@@ -118,7 +118,7 @@ func meanings() map[string]string {
 
 		"postgres.url":                   "Connection URL: `postgres://dedup_app@db:5432/dedup`. With standbys add `?target_session_attrs=read-write`. For TLS use `sslmode`, `sslrootcert`, `sslcert` and `sslkey`; the default mode `prefer` verifies no certificate",
 		"postgres.password_file":         "File containing the password, instead of one in the URL",
-		"postgres.aws_iam":               "Log in with [RDS IAM tokens](stores.md#amazon-rds) instead of a password",
+		"postgres.aws_iam":               "Log in with [RDS IAM tokens](platforms.md#amazon-rds) instead of a password",
 		"postgres.aws_iam_hosts":         "The RDS endpoint behind each custom host name or tunnel, as `host` or `host:port`: `{db.example.com: hub.c1.eu-west-1.rds.amazonaws.com}`",
 		"postgres.search_url":            "URL of a replica for searches. Defaults to `postgres.url`; its password defaults to `postgres.password_file`",
 		"postgres.pool.max":              "Pool size, at least `processor.sessions` + 2. `processor.slot: auto` uses one more connection",
@@ -128,7 +128,7 @@ func meanings() map[string]string {
 		"postgres.statement_cache":       "Cache prepared statements. Set `false` behind PgBouncer in transaction mode",
 		"postgres.lock_timeout":          "Wait for a ledger scope's lock before retrying. Must be below `postgres.statement_timeout`",
 		"postgres.statement_timeout":     "Time limit for a statement before it is retried",
-		"postgres.require_sync_standby":  "Start only with synchronous replication configured, and wait for a standby to attach. `dedup_app` needs `pg_read_all_stats` ([operations](operations.md#synchronous-standby))",
+		"postgres.require_sync_standby":  "Start only with synchronous replication configured, and wait for a standby to attach. `dedup_app` needs `pg_read_all_stats` ([operations](restore.md#synchronous-standby))",
 
 		"months.ahead":              "Month partitions to create in advance",
 		"months.keep":               "Months that must stay online; must cover the longest window. Older ones are dropped only once [archived](archive.md)",
@@ -154,7 +154,7 @@ func meanings() map[string]string {
 		"archive.keep":               "[Retention](archive.md#retention) of archived months and hourly counts. Whole years count from the end of the calendar year",
 		"archive.postgres_url":       "URL of the schema's owner, with its own password or `passfile`. Defaults to `postgres.url`",
 		"metrics.scopes":             "Maximum tenant/flow pairs in `dedup_scope_messages_total`. Pairs that a process meets later count as `other`. `0` disables the metric",
-		"otel.endpoint":              "URL of an OTLP/HTTP receiver for [traces](tracing.md), such as `http://collector:4318`. Unset disables tracing",
+		"otel.endpoint":              "URL of an OTLP/HTTP receiver for [traces](metrics.md#tracing), such as `http://collector:4318`. Unset disables tracing",
 		"otel.sample_ratio":          "Fraction of batches, and of requests without `traceparent`, to trace: 0 to 1",
 		"builtin_rules":              "Apply the built-in rules after yours. If `false`, records of a flow without a rule are INVALID `flow.unknown`",
 	}

@@ -23,7 +23,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 			fs.add(Warn, areaPositions, "run dedup doctor again in a moment; if it stays: dedup topics hanging", "%s: an open transaction holds the group's offset", part)
 		}
 		if part.Row != nil && part.Row.Group == p.Group && part.Next.Offset < part.Start && !part.Stand.Learns && !part.Open {
-			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/operations.md#records-without-an-output", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
+			fs.add(Fail, areaPositions, "raise retention.ms of the topic; docs/runbook.md#gap", "%s: records %d..%d were deleted before they were read; the filter resumes at %d and records a gap",
 				part, part.Next.Offset, part.Start-1, part.Start)
 		}
 		if part.isForeign() && part.Stand.Gone == "" { // otherwise reported as blocked

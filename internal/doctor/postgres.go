@@ -163,7 +163,7 @@ func (s *Server) judgeStandby(fs *Findings) {
 	if s.Required {
 		level = Fail // postgres.require_sync_standby: the filter does not start
 	}
-	const consequence = "a failover may lose the last commits (the filter recovers its own from the outputs; docs/operations.md#synchronous-standby)"
+	const consequence = "a failover may lose the last commits (the filter recovers its own from the outputs; docs/restore.md#synchronous-standby)"
 	switch {
 	case s.SynchronousNames == "" || s.SynchronousCommit == "local":
 		fs.add(level, areaPostgres, "attach a standby and name it in synchronous_standby_names", "no synchronous standby: %s", consequence)

@@ -73,7 +73,7 @@ func (r *Rules) Judge() (fs Findings) {
 		fs.add(OK, areaRules, "", "fingerprint %s is active, and on %d of %s", r.Ours, r.Processes[r.Ours], processes(all))
 	}
 	if r.Outdated {
-		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/key-versions.md)",
+		fs.add(Warn, areaRules, "upgrade all processes, then run dedup config activate (docs/rule-changes.md#key-versions)",
 			"the ledger uses key version %d, which opens no PDF, .p7m or gzip, compares raw bytes by default and gives some distinct documents one key", r.Version)
 	}
 	for _, fingerprint := range slices.Sorted(maps.Keys(r.Processes)) {

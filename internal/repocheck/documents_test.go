@@ -242,7 +242,7 @@ func TestCitedTestsExist(t *testing.T) {
 }
 
 // TestComplete: metrics.md has every metric and tables.md every table and cause
-// of closing; message-keys.md, api.md and read.md have every code.
+// of closing; message-keys.md, api-reference.md and records.md have every code.
 func TestComplete(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -254,9 +254,9 @@ func TestComplete(t *testing.T) {
 		{"docs/metrics.md", ".go", "", regexp.MustCompile(`"(dedup_[a-z_]+[a-z])", "|Name: "(dedup_[a-z_]+)"`)},
 		{"docs/tables.md", ".sql", "migrations/sql/", regexp.MustCompile(`(?m)^create (?:table|view) (dedup_[a-z0-9_]+)`)},
 		{"docs/tables.md", ".sql", "migrations/current/", regexp.MustCompile(`closed_by = '([a-z._]+)'`)},
-		{"docs/read.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
+		{"docs/records.md", ".go", "topics/doc.go", regexp.MustCompile(`= "([a-z]+\.[a-z_]+)"`)},
 		{"docs/message-keys.md", ".go", "topics/msgkey/codes.go", regexp.MustCompile(`Code = "([a-z0-9]+[._][a-z_]+)"`)},
-		{"docs/api.md", ".go", "client/codes.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
+		{"docs/api-reference.md", ".go", "client/codes.go", regexp.MustCompile(`= "([a-z0-9_]+\.[a-z_]+)"`)},
 	} {
 		text, err := os.ReadFile(filepath.Join(root, c.page))
 		require.NoError(t, err)
