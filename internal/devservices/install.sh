@@ -180,3 +180,4 @@ fi
 
 fetch_jars libs kafka_2.13
 [ -z "$tools" ] || fetch_jars mirror connect-mirror
+[ -z "$long" ] || fetch_jars tools kafka-tools
