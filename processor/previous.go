@@ -148,14 +148,17 @@ func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, 
 }
 
 // keyedByValue reports whether the current rules find one of the item's keys without its
-// headers and record key.
+// headers and record key. A header that names the value's schema is part of the value.
 func (c *candidates) keyedByValue(ctx context.Context, it *item) bool {
 	route := c.routes[it.rec.Topic]
 	scope, err := c.current.scope(it.rec, route)
 	if err != nil {
 		return false
 	}
-	keyed, err := c.current.key(ctx, &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value}, scope.Scope, route.Fixed())
+	schema := slices.DeleteFunc(slices.Clone(it.rec.Headers), func(h kgo.RecordHeader) bool {
+		return h.Key != "__value_schema_id" && !strings.HasPrefix(h.Key, "apicurio.value.")
+	})
+	keyed, err := c.current.key(ctx, &kgo.Record{Topic: it.rec.Topic, Value: it.rec.Value, Headers: schema}, scope.Scope, route.Fixed())
 	return err == nil && keyed.Code == "" &&
 		slices.ContainsFunc(appendKeys(nil, keyed.Key, keyed.Aliases), func(k ledger.Key) bool { return hasKey(it.reg.Keys, k.Key) })
 }
