@@ -141,7 +141,7 @@ func TestTwoLiveRowsFailEvenAfterLostCommits(t *testing.T) {
 }
 
 // TestWordIsTheTruth: what an operator says of a partition whose outputs are gone
-// is what the reader has seen, and where neither word is true it says none.
+// is what the reader has seen, with an offset if only a part was delivered.
 func TestWordIsTheTruth(t *testing.T) {
 	t.Parallel()
 	at := func(offset int64) invariants.Place { return invariants.Place{Topic: "raw", Offset: offset} }
@@ -152,13 +152,17 @@ func TestWordIsTheTruth(t *testing.T) {
 	for d, want := range map[int64]string{1: "committed", 2: "committed"} {
 		word, err := c.word("raw", 0, spot{2, 0}, spot{2, d})
 		require.NoError(t, err)
-		require.Equal(t, want, word)
+		require.Equal(t, []string{want}, word)
 	}
 	word, err := c.word("raw", 0, spot{2, 2}, spot{2, 4})
 	require.NoError(t, err)
-	require.Equal(t, "aborted", word)
+	require.Equal(t, []string{"aborted"}, word)
+	word, err = c.word("raw", 0, spot{2, 1}, spot{2, 4})
+	require.NoError(t, err)
+	require.Equal(t, []string{"committed", "--resume-at", "2"}, word)
+	c.tail.done[at(3)] = 1
 	_, err = c.word("raw", 0, spot{2, 1}, spot{2, 4})
-	require.ErrorContains(t, err, "1 records have an output and 2 have none")
+	require.ErrorContains(t, err, "record 3 has an output although the earlier 2 has none")
 }
 
 // TestAilments: what the doctor finds must not be, but what PostgreSQL's loss
