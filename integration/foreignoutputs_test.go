@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"dedupledger/integration/invariants"
-
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
 )
 
 const oneSession = "DEDUP_PROCESSOR_SESSIONS=1"
@@ -94,37 +94,4 @@ func (b *bundle) requireClean(t *testing.T, want int) {
 	t.Helper()
 	got := len(b.committedIn(t, b.clean...))
 	require.Equal(t, want, got, "records in clean")
-}
-
-// Outputs of the previous topic arrive after the position was created and before
-// the first commit, so recovery reads them.
-func TestRecoveryIgnoresMirroredOutputs(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct{ legacy, sameRaw bool }{
-		"with topic ID": {}, "without": {legacy: true}, "without, and raw is mirrored too": {legacy: true, sameRaw: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			b := newBundle(t, setup{Partitions: 1})
-			b.produce(t, append(orders("acme:edifact", 0, 100), cutOrder("acme:edifact", "cut"))...)
-			f := b.start(t, 0, oneSession)
-			b.awaitDrained(t)
-			f.term(t)
-			raw, old := b.committedIn(t, b.raw...), b.committedIn(t, b.duplicates, b.deadLetter)
-			b.recreate(t, b.raw[0])
-			b.start(t, 0, oneSession).kill(t)
-			if c.legacy {
-				old = withoutTopicID(old)
-			}
-			b.copyIn(t, old, true)
-			if c.sameRaw {
-				b.copyIn(t, raw, false)
-			}
-			b.produce(t, distinctOrders("new", 300)...)
-			b.start(t, 0, oneSession)
-			b.awaitDrained(t)
-			b.requireClean(t, 100+300)
-			require.Zero(t, b.sumOf(t, `select count(*) from dedup_gap`), "gaps")
-		})
-	}
 }

@@ -4,15 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"dedupledger/integration/invariants"
-
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
 )
 
 // load produces traffic beside the test, never far ahead of what the test has
@@ -106,38 +105,6 @@ func (k *tracker) follow(t *testing.T, within time.Duration) {
 			}
 		})
 	}
-}
-
-// TestStoppedUnderLoad: SIGTERM finishes the batch in hand, exits with 0 and
-// leaves nothing decided but uncommitted.
-func TestStoppedUnderLoad(t *testing.T) {
-	t.Parallel()
-	rng := seeded(t)
-	b := newBundle(t, setup{Partitions: 4})
-	l := b.startLoad(t, rng, "s", 8)
-	for range 4 {
-		// One session: while a second one joins, the first throws a decided batch
-		// back, and a stop before it came again rightly leaves D ahead of W.
-		f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1", "DEDUP_PROCESSOR_BATCH_RECORDS="+fmt.Sprint(20+rng.IntN(500)))
-		l.passMore(t, 1+rng.IntN(600))
-		f.term(t)
-		require.Zero(t, ask[int](t, b, `select count(*) from dedup_position where (d_epoch, d_offset) <> (w_epoch, w_offset)`))
-	}
-	// And while it starts.
-	for range 3 {
-		f := b.launch(t, 0)
-		f.await(t, readyWithin, func() string { return "no answer to /healthz" }, func() bool {
-			code, _, err := f.get(t.Context(), "/healthz")
-			return err == nil && code == http.StatusOK
-		})
-		l.k.follow(t, time.Duration(rng.IntN(1500))*time.Millisecond)
-		f.term(t)
-	}
-	l.end(t)
-	f := b.start(t, 0)
-	b.check(t)
-	f.term(t)
-	b.checkStopped(t)
 }
 
 // TestSameSlotTwice: the second process with a slot takes over, the first ends

@@ -63,3 +63,61 @@ func TestDynamicMembersLeave(t *testing.T) {
 	f.term(t)
 	b.checkStopped(t)
 }
+
+// TestRestartStays: a process that is stopped and started again has its slot and
+// its partitions; the other sees no rebalance, and no member leaves meanwhile.
+func TestRestartStays(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 4})
+	f, g := b.start(t, 0, auto...), b.start(t, 1, auto...)
+	awaitPlaces(t, 4, f, g)
+	l := b.startLoad(t, rng, "r", 8)
+	l.passMore(t, 300)
+	mine, other, undisturbed, members := f.awaitPlace(t, 4), g.awaitPlace(t, 4), g.rebalances(t), b.instances(t)
+	f.term(t)
+	stopped := time.Now()
+	require.Equal(t, members, b.instances(t), "a stop that is half a restart leaves nothing")
+	f = b.launch(t, 0, auto...)
+	f.awaitPartitions(t, 4)
+	t.Logf("%s after its stop the process has its partitions again", time.Since(stopped).Round(time.Millisecond))
+	l.passMore(t, 300)
+	require.Equal(t, mine, f.awaitPlace(t, 4))
+	require.Equal(t, other, g.awaitPlace(t, 4))
+	require.Equal(t, members, b.instances(t))
+	require.InDelta(t, undisturbed, g.rebalances(t), 0, "rebalances that the other saw")
+	l.end(t)
+	b.produce(t, b.markers("last")...)
+	b.check(t)
+	f.term(t)
+	g.term(t)
+	b.checkStopped(t)
+}
+
+// TestScaleInLeaves: told so beforehand, a stopped process leaves the group, and
+// the other has its partitions although the session timeout is far away.
+func TestScaleInLeaves(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 4})
+	f, g := b.start(t, 0, auto...), b.start(t, 1, auto...)
+	f.awaitPartitions(t, 4)
+	g.awaitPartitions(t, 4)
+	l := b.startLoad(t, rng, "i", 8)
+	l.passMore(t, 300)
+	b.leave(t, g)
+	l.passMore(t, 300) // it works on until it is stopped
+	g.awaitPartitions(t, 4)
+	g.term(t)
+	stopped := time.Now()
+	f.awaitPartitions(t, 8)
+	t.Logf("%s after the stop the other process has all partitions (session timeout 5 m)", time.Since(stopped).Round(time.Millisecond))
+	require.Equal(t, map[string]int{b.group + "-0-0": 4, b.group + "-0-1": 4}, b.instances(t))
+	require.Contains(t, g.text(t), "left the group")
+	l.passMore(t, 300)
+	l.end(t)
+	b.produce(t, b.markers("last")...)
+	b.check(t)
+	f.term(t)
+	b.checkStopped(t)
+}

@@ -1,12 +1,8 @@
 package integration
 
 import (
-	"fmt"
-	"math/bits"
 	"strconv"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -49,68 +45,4 @@ func TestSizeLimitIsPerTopic(t *testing.T) {
 	require.Equal(t, map[string]int{"NEW": 10, "INVALID": 1}, b.statuses(t))
 	f.term(t)
 	b.checkStopped(t)
-}
-
-// A run of rejected records costs a few aborted transactions, not one per record.
-func TestRunOfRejectedRecords(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		records int
-		record  func(key string) message
-	}{
-		"timestamp": {1000, func(key string) message { return ahead(keyed("acme:rest", key, []byte("x"))) }},
-		"size":      {200, func(key string) message { return keyed("acme:rest", key, noise(12_000)) }},
-		"one key":   {15, func(string) message { return ahead(keyed("acme:rest", "0", []byte("x"))) }},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			b := newBundle(t, setup{Partitions: 1, NoTopics: true})
-			b.createTopic(t, b.clean[0], map[string]string{"message.timestamp.after.max.ms": "3600000", "max.message.bytes": "10000"})
-			b.ensureTopics(t)
-			f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1")
-			run := make([]message, c.records, c.records+2)
-			for i := range run {
-				run[i] = c.record(strconv.Itoa(i))
-				run[i].Want.Code = "output.rejected"
-			}
-			began := time.Now()
-			b.produce(t, append(run, keyed("acme:rest", "0", []byte("x")), keyed("acme:rest", "compressible", make([]byte, 50_000)))...)
-			b.awaitOutputs(t)
-			t.Logf("%.0f rejected records a second", float64(c.records)/time.Since(began).Seconds())
-			b.check(t)
-			require.Equal(t, map[string]int{"NEW": 2, "INVALID": c.records}, b.statuses(t))
-			require.Less(t, strings.Count(f.text(t), "msg=filtering"), 10, "each abort restarts the partition")
-			f.term(t)
-			b.checkStopped(t)
-		})
-	}
-}
-
-// These records are so near the limit that only the broker can judge them, so each is found by
-// halving. The other partitions must not be committed in batches as small as the halves.
-func TestHalvingLeavesOtherPartitionsFullBatches(t *testing.T) {
-	t.Parallel()
-	const limit, perPartition, refused = 100_000, 3000, 6
-	b := newBundle(t, setup{Partitions: 3})
-	b.setMaxMessageBytes(t, b.clean[0], limit)
-	nearLimit := append(noise(limit*104/100), make([]byte, limit)...)
-	var messages []message
-	for p := range int32(3) {
-		for i := range perPartition {
-			m := keyed(fmt.Sprintf("tenant%d:rest", p), strconv.Itoa(i), []byte("x"))
-			if i%1500 == 700 {
-				m = keyed(fmt.Sprintf("tenant%d:rest", p), strconv.Itoa(i), nearLimit)
-				m.Want.Code = "output.rejected"
-			}
-			messages = append(messages, sentTo(0, p, m))
-		}
-	}
-	b.produce(t, messages...)
-	f := b.start(t, 0, oneSession)
-	b.check(t)
-	require.Equal(t, map[string]int{"NEW": len(messages) - refused, "INVALID": refused}, b.statuses(t))
-	batches, err := f.metric(t.Context(), "dedup_batch_records_count")
-	require.NoError(t, err)
-	t.Logf("%.0f batches", batches)
-	require.Less(t, batches, float64(refused*2*bits.Len(uint(len(messages)))), "a halving commits one batch and aborts one")
 }

@@ -5,6 +5,7 @@ package integration
 import (
 	"context"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -70,4 +71,20 @@ func TestRuleChangesUnderLoad(t *testing.T) {
 	for _, f := range filters {
 		f.term(t)
 	}
+}
+
+// The backup has neither the activation nor the rows of either rules.
+func TestRestoreKeepsTheKeysOfReplacedRules(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 1, Flows: plainKeys}, func(t *testing.T, o *operated, backUp func() func()) {
+		restore := backUp()
+		before, after := in0(order("acme:edi", "1", 5)), in0(order("acme:edi", "2", 5))
+		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, before))
+		o.changeRules(t, plainKeys, movedKeys)
+		require.Equal(t, []string{"SEEN", "NEW"}, o.verdictsOf(t, before, after))
+		restore()
+		require.Equal(t, []string{"SEEN", "SEEN"}, o.verdictsOf(t, before, after))
+		rows := ask[string](t, o.bundle, `select string_agg(scope || ' ' || retry_count, ',' order by scope) from dedup_ledger`)
+		require.Equal(t, []string{"acme:b2b 1", "acme:edi 2"}, strings.Split(rows, ","))
+	})
 }

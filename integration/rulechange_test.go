@@ -3,7 +3,6 @@ package integration
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -106,20 +105,4 @@ func TestReleaseAfterAChangeOfNamespace(t *testing.T) {
 	o.awaitSQL(t, `select state = 'released' from dedup_sighting where status = 'DRIFT'`)
 	require.Equal(t, "acme:edi", ask[string](t, o.bundle, `select doc->>'scope' from dedup_resend`))
 	require.Equal(t, []string{"DRIFT"}, o.verdictsOf(t, changed), "its payload is in clean")
-}
-
-// The backup has neither the activation nor the rows of either rules.
-func TestRestoreKeepsTheKeysOfReplacedRules(t *testing.T) {
-	t.Parallel()
-	forRestores(t, setup{Partitions: 1, Flows: plainKeys}, func(t *testing.T, o *operated, backUp func() func()) {
-		restore := backUp()
-		before, after := in0(order("acme:edi", "1", 5)), in0(order("acme:edi", "2", 5))
-		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, before))
-		o.changeRules(t, plainKeys, movedKeys)
-		require.Equal(t, []string{"SEEN", "NEW"}, o.verdictsOf(t, before, after))
-		restore()
-		require.Equal(t, []string{"SEEN", "SEEN"}, o.verdictsOf(t, before, after))
-		rows := ask[string](t, o.bundle, `select string_agg(scope || ' ' || retry_count, ',' order by scope) from dedup_ledger`)
-		require.Equal(t, []string{"acme:b2b 1", "acme:edi 2"}, strings.Split(rows, ","))
-	})
 }

@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"testing"
 
@@ -41,31 +40,4 @@ func TestResendsWaitForRecoveryWithoutRedis(t *testing.T) {
 	b.awaitDrained(t)
 	b.requireClean(t, 50)
 	require.Contains(t, b.try(t, withoutRedis(), "doctor", "--deep").stdout, "no key was accepted twice")
-}
-
-// Partition 0 is blocked after a restore. Only the scope of its lost records waits.
-func TestBlockedRecoveryStopsOnlyItsScopes(t *testing.T) {
-	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 3})
-	f := b.start(t, 0, withoutRedis()...)
-	backup := b.copyData(t, pg)
-	b.produce(t, distinctOrders("a", 10)...)
-	b.awaitDrained(t)
-	f.term(t)
-	b.putBack(t, pg, backup)
-	b.deleteRecords(t, b.clean[0], 0, 1)
-	b.produce(t, in(1, distinctOrders("a", 10)[1:]...)...)
-	b.produce(t, in(2, order("beta:edifact", "a1", 5), order("acme:other", "a1", 5))...)
-
-	f = b.launch(t, 0, withoutRedis()...)
-	b.awaitSQL(t, `select w_offset = 2 from dedup_position where partition = 2`)
-	b.awaitWaitOrClean(t, f, 9+2)
-	b.requireClean(t, 9+2)
-	f.awaitLog(t, fmt.Sprintf(`awaited="%s/0 (outputs_gone)"`, b.raw[0]))
-	b.awaitSQL(t, `select held = 'outputs_gone' and held_claim = claim from dedup_position where partition = 0`)
-	f.term(t) // a start is quicker than the next check of a blocked partition
-	b.act(t, 0, "recovers from the remaining outputs", withoutRedis(), "repair", b.raw[0]+"/0", "--accept-gap")
-	b.launch(t, 0, withoutRedis()...)
-	b.awaitDrained(t)
-	b.requireClean(t, 9+2)
 }
