@@ -90,7 +90,7 @@ func programs(t *testing.T) string {
 		"transactions": "org.apache.kafka.tools.TransactionsCommand", "consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 	} {
 		script := fmt.Sprintf("#!/bin/sh\nexec java -Dorg.slf4j.simpleLogger.defaultLogLevel=error -cp '%[1]s/libs/*:%[1]s/tools/*' %s \"$@\"\n", jars, class)
-		require.NoError(t, os.WriteFile(filepath.Join(folder, "kafka-"+name+".sh"), []byte(script), 0o700)) //nolint:gosec // a script
+		require.NoError(t, os.WriteFile(filepath.Join(folder, "kafka-"+name+".sh"), []byte(script), 0o700))
 	}
 	return folder
 }
