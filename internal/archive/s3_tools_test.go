@@ -253,7 +253,7 @@ func TestDuckDBRunsTheDocumentedQuery(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/tables.md")
 	require.NoError(t, err)
-	query := regexp.MustCompile("(?s)```sql\n(.*?unhex\\('(\\w+)'.*?)```").FindStringSubmatch(string(page))
+	query := regexp.MustCompile("(?s)```sql\n([^`]*?unhex\\('(\\w+)'.*?)```").FindStringSubmatch(string(page))
 	f := newFixture(t).fill(march, 3000).fill(april, 12)
 	f.sql("update dedup_ledger_2019_03 set payload_sha256 = decode($1, 'hex') where key = 'hdr:6'", query[2])
 	f.run(RunOptions{KeepOnline: true})
