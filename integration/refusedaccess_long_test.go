@@ -11,11 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/pki"
-
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/pki"
 )
 
 // TestAccessRefused: each way in which a store refuses us ends the start with one
@@ -128,4 +128,38 @@ func TestReauthentication(t *testing.T) {
 	b.check(t)
 	f.term(t)
 	b.checkStopped(t)
+}
+
+// TestSecuredCommands: every command that connects takes TLS and its login.
+func TestSecuredCommands(t *testing.T) {
+	t.Parallel()
+	s := startSecured(t)
+	b := newBundle(t, setup{Kafka: s.kafka.Addr(), Redis: s.redis.Addr(), Postgres: s.postgres.Postgres, Unprepared: true})
+	s.setPasswords(t)
+	cert, key := s.pairFiles(t, "owner", pki.Leaf{Name: devservices.RoleOwner})
+	url, err := devservices.SecureURL(b.db.AppURL, devservices.RoleOwner, "sslmode", "verify-full", "sslrootcert", s.file("ca.crt"), "sslcert", cert, "sslkey", key)
+	require.NoError(t, err)
+	owner := []string{"DEDUP_POSTGRES_URL=" + url, "DEDUP_POSTGRES_PASSWORD_FILE=" + s.file("postgres")}
+	b.command(t, owner, "migrate", "up")
+	require.Contains(t, b.command(t, owner, "migrate", "status"), "applied")
+	b.command(t, s.kafkaEnv(), append([]string{"topics", "ensure"}, b.raw...)...)
+
+	r := b.try(t, append(owner, "DEDUP_POSTGRES_PASSWORD_FILE="+s.file("redis")), "migrate", "up")
+	require.Equal(t, 1, r.code)
+	require.Contains(t, r.stderr, "PostgreSQL refuses the login")
+	r = b.try(t, append(s.kafkaEnv(), "DEDUP_KAFKA_SASL_PASSWORD_FILE="+s.file("redis")), "topics", "ensure")
+	require.Equal(t, 1, r.code)
+	require.Contains(t, r.stderr, `Kafka refuses the login of "dedup" by SCRAM-SHA-512`)
+
+	for mechanism, user := range map[string]string{"PLAIN": "plain", "SCRAM-SHA-256": "short"} {
+		s.write(t, user, []byte(extraPassword))
+		b.command(t, append(s.kafkaEnv(), "DEDUP_KAFKA_SASL_MECHANISM="+mechanism, "DEDUP_KAFKA_SASL_USERNAME="+user,
+			"DEDUP_KAFKA_SASL_PASSWORD_FILE="+s.file(user)), "topics", "ensure")
+	}
+	f := b.start(t, 0, s.env(t, b)...)
+	b.produce(t, orders("acme:edifact", 0, 20)...)
+	b.check(t)
+	f.term(t)
+	b.checkStopped(t)
+	s.requireNoSecret(t, f)
 }

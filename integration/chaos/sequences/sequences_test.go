@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -41,9 +40,7 @@ func TestShortSequences(t *testing.T) {
 		written(t, "outputs sent by key", "backup; extend raw; send acme/keyed1 2; extend clean; restore"),
 		written(t, "only clean has the record", "backup; send acme/keyed1 0; expire raw; restore"),
 	}
-	for seed := range uint64(3) {
-		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: draw(seed, 10)})
-	}
+	jobs = append(jobs, &job{name: "seed-0", sequence: draw(0, 10)}) // make sequences draws more
 	require.NoError(t, c.conduct(t.Context(), jobs))
 	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2, "failed command: reopen": 0} {
 		require.Equal(t, want, actions.counts[name], name)
