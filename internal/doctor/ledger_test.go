@@ -105,7 +105,7 @@ func TestJudgeWitnesses(t *testing.T) {
 	requireOne(t, (&CacheMismatches{Now: now}).Judge(name), "ok witness no mismatches between Redis and PostgreSQL", "")
 	at, last := now.Add(-time.Hour), "kafka:id-1/3/7/8804 seen 2026-11-30T10:00:00Z"
 	w := CacheMismatches{Kafka: 2, API: 1, LastAt: &at, Last: &last, Now: now}
-	requireOne(t, w.Judge(name), "warn witness Redis had cache entries for 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: PostgreSQL may have lost commits. See docs/runbook.md#redis-down", "")
+	requireOne(t, w.Judge(name), "warn witness Redis had cache entries for 3 messages without a row in PostgreSQL, last raw-ingest.as2/3/8804 at 2026-11-30T11:00:00Z: PostgreSQL may have lost commits. See docs/runbook.md#forgot", "")
 	at = now.AddDate(0, -2, 0)
 	requireOne(t, w.Judge(name), "ok witness 3 cached keys without a row in PostgreSQL, none recently, the last at 2026-09-30T12:00:00Z", "")
 }
