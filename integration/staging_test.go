@@ -2,6 +2,7 @@ package integration
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -150,6 +151,12 @@ func TestOwnerURLOfAnotherDatabaseIsRefused(t *testing.T) {
 		require.Equal(t, 1, r.code, command)
 		require.Contains(t, r.stdout+r.stderr, "lead to different databases")
 	}
+	stopped, err := devservices.FreePort()
+	require.NoError(t, err)
+	down := "DEDUP_POSTGRES_URL=postgres://dedup_app@127.0.0.1:" + strconv.Itoa(stopped) + "/" + o.db.Name
+	r := s.try(t, append(mixed, down), "tenant", "erase", "acme", "--live", "--reason", "test")
+	require.Equal(t, 1, r.code, "staging's server is down, and its database has production's name")
+	require.Contains(t, r.stderr, "dedup: cannot check")
 	require.Zero(t, o.sumOf(t, `select count(*) from dedup_action`))
 
 	pooled := strings.Replace(o.db.OwnerURL, "127.0.0.1", "localhost", 1)

@@ -91,6 +91,9 @@ func (a *app) runArchive(ctx context.Context, log *slog.Logger) (outcomes []arch
 
 // EraseTenant runs `dedup tenant erase`.
 func EraseTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o *archive.EraseOptions, log *slog.Logger) (*archive.Erasure, error) {
+	if err := requireOneDatabase(ctx, a.Conn, cfg, log); err != nil {
+		return nil, err
+	}
 	if len(cfg.Redis.Addrs) == 0 {
 		log.Warn("redis.addrs is not set, so cache entries stop answering but are not erased; if the running processes use Redis, set it here too")
 		o.Evict = func(ctx context.Context, keys []ledger.Key) error {

@@ -17,10 +17,24 @@ import (
 
 const compareTimeout = 10 * time.Second
 
-// checkOwnerURL fails unless postgres.url and archive.postgres_url lead to one database. A
+// errURLsUnchecked means that the two URLs have one database name, and one cannot be reached.
+var errURLsUnchecked = errors.New("cannot check that postgres.url and archive.postgres_url lead to one database")
+
+// checkOwnerURL is requireOneDatabase for all but an erasure, and only warns if it cannot check.
+// A job may have only one of the logins, and a pooler then explains the other address.
+func checkOwnerURL(ctx context.Context, conn *pgx.Conn, other *config.Config, log *slog.Logger) error {
+	err := requireOneDatabase(ctx, conn, other, log)
+	if errors.Is(err, errURLsUnchecked) {
+		log.Warn("going on with archive.postgres_url", "error", err)
+		return nil
+	}
+	return err
+}
+
+// requireOneDatabase fails unless postgres.url and archive.postgres_url lead to one database. A
 // staging file that kept production's archive section would otherwise erase tenants in
 // production. conn is open to one of them, and other has the second as its postgres.url.
-func checkOwnerURL(ctx context.Context, conn *pgx.Conn, other *config.Config, log *slog.Logger) error {
+func requireOneDatabase(ctx context.Context, conn *pgx.Conn, other *config.Config, log *slog.Logger) error {
 	if other.Archive.PostgresURL.Empty() {
 		return nil
 	}
@@ -36,9 +50,7 @@ func checkOwnerURL(ctx context.Context, conn *pgx.Conn, other *config.Config, lo
 	defer cancel()
 	second, err := cold.Connect(ctx, commandConfig(other, "dedup archive", log))
 	if err != nil && parsed.Database == conn.Config().Database {
-		// A job may have only one of the logins, and a pooler explains the other address.
-		log.Warn("cannot check that postgres.url and archive.postgres_url lead to one database", "error", err)
-		return nil
+		return fmt.Errorf("%w: %w", errURLsUnchecked, err)
 	}
 	var here, there string
 	if err == nil {
