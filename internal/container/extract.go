@@ -71,5 +71,5 @@ func Attempts(chain msgkey.Chain, m *msgkey.Message) []msgkey.Attempt {
 }
 
 func readsDocuments(extractor string) bool {
-	return extractor == msgkey.Auto || extractor == msgkey.Document || slices.Contains(msgkey.Sniffed(), extractor)
+	return slices.Contains(append(msgkey.Sniffed(), msgkey.Auto, msgkey.Document, msgkey.Debezium), extractor)
 }

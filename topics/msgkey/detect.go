@@ -261,7 +261,7 @@ func narrow(value []byte) (data []byte, ok bool) {
 func Sniffed() []string {
 	var names []string
 	for _, x := range extractors {
-		if x.format != Unknown {
+		if x.format != Unknown && !x.onlyNamed {
 			names = append(names, x.name)
 		}
 	}
@@ -272,7 +272,7 @@ func Sniffed() []string {
 func sniffedExtractors(v Version) (sniffed []extractor) {
 	for _, x := range extractors {
 		switch {
-		case x.since > v:
+		case x.since > v, x.onlyNamed:
 		case x.format != Unknown:
 			sniffed = append(sniffed, x)
 		case x.name == AS4:

@@ -42,6 +42,7 @@ type extractor struct {
 	name         string  // also the scheme of its keys and the prefix of its codes
 	since        Version // zero: all versions
 	format, also Format  // the formats it reads; Unknown: it is called for any payload
+	onlyNamed    bool    // auto does not try it
 	utf16        Code    // its code for undecoded UTF-16
 	absent       Code    // its code for other formats
 	// read returns a key or a code, and whether it recognized its format. Only then can
@@ -221,7 +222,7 @@ var formats = []extractor{
 		fields: []string{"sender", "recipient", "document type", "document number", "year", "function"}, moreFields: "party of the group",
 	},
 	{
-		name: Debezium, since: Version3, read: fromDebezium, onError: tryNext, sender: noSender,
+		name: Debezium, since: Version3, read: fromDebezium, onError: tryNext, sender: noSender, onlyNamed: true,
 		format: FormatJSON, utf16: JSONNotJSON, absent: JSONNotJSON,
 		shape:  shape(`[a-z]`, `[0-9a-f]{32}`),
 		fields: []string{"operation", "hash of the record key and the change"},
