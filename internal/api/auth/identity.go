@@ -119,6 +119,9 @@ func (p *Provider) identityOf(has claims, tokenSet *TokenSet, userInfoErr error)
 	case len(missing) > 0:
 		id.gap = fmt.Sprintf("the provider sent none of the claims %q", missing)
 	}
+	if groups := has.values("groups"); id.Claims == nil && groups != nil {
+		id.gap = strings.TrimSuffix(fmt.Sprintf("the user's groups are %.500s; %s", fmt.Sprintf("%q", groups), id.gap), "; ")
+	}
 	return id
 }
 

@@ -131,7 +131,7 @@ func TestEntraRefusalsNameTheirCause(t *testing.T) {
 		require.Contains(t, b.log.String(), "app roles")
 		require.Contains(t, b.user(t, overage).WhyNot(RoleRead), "app roles")
 	}
-	require.NotContains(t, b.user(t, jwt.MapClaims{"groups": "sales"}).WhyNot(RoleRead), "groups")
+	require.Contains(t, b.user(t, jwt.MapClaims{"groups": "sales\n"}).WhyNot(RoleRead), `["sales\n"]`)
 	require.Contains(t, b.user(t, jwt.MapClaims{"groups": absent}).WhyNot(RoleRead), `"groups"`)
 }
 
