@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/url"
+	"strconv"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -104,14 +106,36 @@ func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach,
 	return l, h, nil
 }
 
+// Installation returns the settings that tell whether a server runs with this configuration.
+// Hosts are left out, because a command may bypass the server's pooler.
+func Installation(cfg *config.Config) url.Values {
+	settings := url.Values{"http.tokens_file": {strconv.FormatBool(cfg.HTTP.TokensFile != "")}}
+	if len(cfg.Kafka.Brokers) > 0 {
+		settings.Set("kafka.group", cfg.Kafka.Group)
+	}
+	if pg, err := pgconn.ParseConfig(cfg.Postgres.URL.Reveal()); err == nil && !cfg.Postgres.URL.Empty() && pg.Database != "" {
+		settings.Set("database", pg.Database)
+	}
+	return settings
+}
+
 // ChangeHome runs installation.Declare or installation.Promote as the schema's owner.
-func ChangeHome(ctx context.Context, a *archive.Archive, o *installation.Order,
+func ChangeHome(ctx context.Context, cfg *config.Config, a *archive.Archive, o *installation.Order,
 	change func(context.Context, *pgx.Conn, *installation.Order) (*installation.Change, error),
 ) (*installation.Change, error) {
 	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	o.Actor = a.Actor
+	o.Members = func(ctx context.Context, group string) (int, error) {
+		if len(cfg.Kafka.Brokers) == 0 {
+			return 0, errors.New("kafka.brokers is not set")
+		}
+		theirs := kafkaView{config: cfg.Kafka}
+		theirs.config.Group = group
+		g, err := theirs.Group(ctx)
+		return g.Members, err
+	}
 	return change(ctx, a.Conn, o)
 }
 

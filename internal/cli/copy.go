@@ -46,13 +46,17 @@ func newCopyDeclare(p *program) *cobra.Command {
 }
 
 func newCopyPromote(p *program) *cobra.Command {
-	return changeHome(&cobra.Command{
+	var o installation.Order
+	c := &cobra.Command{
 		Use:   "promote",
 		Short: "let a refused database replace its original",
 		Long: "Lets this database use the original's receipts, offsets and cache entries. A failover or restore needs\n" +
-			"this only if a process asks for it. Stop the original's processes first. Needs the schema owner.",
+			"this only if a process asks for it. It fails while the original's filters are running, because two\n" +
+			"databases would each accept the same message. Needs the schema owner and kafka.brokers.",
 		Example: "  dedup copy promote --reason 'INC-73: restored to a new server'",
-	}, p, &installation.Order{}, installation.Promote, "promoted")
+	}
+	c.Flags().BoolVar(&o.Force, "force", false, "promote without checking that the original's processes have stopped")
+	return changeHome(c, p, &o, installation.Promote, "promoted")
 }
 
 // changeHome completes a command that changes whose installation the database is.
@@ -66,8 +70,8 @@ func changeHome(c *cobra.Command, p *program, o *installation.Order,
 		if err := checkReason(c, o.Reason, o.DryRun); err != nil {
 			return err
 		}
-		r, err := onArchive(c, p, func(_ *config.Config, a *archive.Archive) (*installation.Change, error) {
-			return app.ChangeHome(c.Context(), a, o, do)
+		r, err := onArchive(c, p, func(cfg *config.Config, a *archive.Archive) (*installation.Change, error) {
+			return app.ChangeHome(c.Context(), cfg, a, o, do)
 		})
 		if err != nil {
 			return err

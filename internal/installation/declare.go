@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -13,7 +14,11 @@ import (
 type Order struct {
 	Actor, Reason string
 	DryRun        bool
-	Force         bool // lets Declare change a database that looks like the home
+	// Force lets Declare change a database that looks like the home, and Promote one whose
+	// original may be at work.
+	Force bool
+	// Members counts the members of a consumer group.
+	Members func(ctx context.Context, group string) (int, error)
 }
 
 // Change is the result of Declare and Promote.
@@ -84,17 +89,50 @@ func Declare(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 	})
 }
 
-// Promote makes this database the home, whatever speaks against it.
+// Promote makes this database the home, unless its original is still at work.
 func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 	return change(ctx, conn, "copy.promote", o, func(h *Home, c *Change) error {
 		if h.Here && len(h.Originals) > 0 {
 			return errors.New("this database was declared a copy, so it cannot replace its original: restore a backup of the original")
+		}
+		if !h.Here && !h.KnownAddress && !o.Force {
+			if err := requireStopped(ctx, conn, h, o); err != nil {
+				return err
+			}
 		}
 		c.Changed = !h.Here
 		_, err := conn.Exec(ctx, "select dedup_claim_home_1($1::jsonb)",
 			Claim{Ledger: h.Ledger, Cache: h.Cache, Addresses: Addresses(&conn.Config().Config), TakeOver: true})
 		return err
 	})
+}
+
+// requireStopped fails while processes work on the original. Filters on two databases would
+// share the partitions, and each would forward its own copy of a message.
+func requireStopped(ctx context.Context, conn *pgx.Conn, h *Home, o *Order) error {
+	const stop = "two databases would each accept the same message. Stop the original's processes, and repeat this command"
+	var groups []string
+	for _, t := range h.filtered() {
+		groups = append(groups, t.Group)
+	}
+	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+		switch n, err := o.Members(ctx, group); {
+		case err != nil:
+			return fmt.Errorf("cannot check that the original's filters have stopped: %w. If they have, add --force", err)
+		case n > 0:
+			return fmt.Errorf("the original's filters are running in the group %s, and %s. A killed filter stays in its group for kafka.session_timeout", group, stop)
+		}
+	}
+	// API servers are in no group. They can be seen if the original is on this server.
+	rows, _ := conn.Query(ctx, `select distinct datname::text from pg_stat_activity where application_name like 'dedup%' and datname is not null`) // CollectRows returns the error
+	databases, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	server := conn.Config().Config
+	for _, server.Database = range databases {
+		if slices.ContainsFunc(Addresses(&server), func(address string) bool { return slices.Contains(h.Addresses, address) }) {
+			return fmt.Errorf("processes are connected to the original database %s, and %s", server.Database, stop)
+		}
+	}
+	return err
 }
 
 // change runs do and its audit event in one transaction, which a dry run rolls back.

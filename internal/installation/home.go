@@ -92,7 +92,7 @@ var (
 
 const (
 	adviceDeclare = "If it is a staging copy, run `dedup copy declare`"
-	advice        = adviceDeclare + "; if it replaces the original, run `dedup copy promote` (docs/restore.md#copies)"
+	advice        = adviceDeclare + "; if it replaces the original, stop the original's processes and run `dedup copy promote` (docs/restore.md#copies)"
 )
 
 func refuse(format string, args ...any) error {
