@@ -32,6 +32,7 @@ const (
 	CodeInternal           = "internal"
 	CodeLedgerUnavailable  = "ledger.unavailable"
 	CodeBehindKafka        = "ledger.behind_kafka"
+	CodeOtherInstallation  = "server.other_installation"
 	CodeBusy               = "server.busy"
 	CodeStarting           = "starting"
 	CodeSearchTimeout      = "search.timeout"

@@ -121,6 +121,15 @@ func TestDeclaredCopyLeavesProductionAlone(t *testing.T) {
 	s.launch(t, 0, oneSession, "DEDUP_KAFKA_GROUP="+o.group).requireRefused(t, o.group)
 	s.launch(t, 0, oneSession, "DEDUP_TOPICS_DUPLICATES="+o.duplicates).requireRefused(t, o.duplicates)
 
+	// The staging file kept production's port.
+	samePort := "DEDUP_HTTP_LISTEN=" + strings.TrimPrefix(o.f.url, "http://")
+	r := s.try(t, []string{samePort}, "release", changed.String(), "--reason", "rehearsal")
+	require.Equal(t, 1, r.code, r.stdout)
+	require.Contains(t, r.stderr, "another database")
+	require.Contains(t, o.try(t, []string{samePort, "DEDUP_KAFKA_GROUP=another"}, "review").stderr, "another kafka.group")
+	require.Contains(t, o.try(t, []string{samePort, "DEDUP_HTTP_TOKENS_FILE=" + o.config, "DEDUP_TOKEN_FILE=" + o.file(t, "token", "secret")}, "review").stderr, "another http.tokens_file")
+	require.Contains(t, o.try(t, []string{samePort}, "review").stdout, changed.String())
+
 	s.f = s.start(t, 0, oneSession)
 	require.Equal(t, []string{"SEEN", "DRIFT"}, s.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 7))...), "the copy knows the keys")
 	rehearsed := s.feed(t, order("acme:edifact", "2", 5), order("acme:edifact", "2", 6))[1]

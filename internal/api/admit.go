@@ -3,8 +3,10 @@ package api
 import (
 	"context"
 	"errors"
+	"maps"
 	"mime"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -90,7 +92,29 @@ func (s *server) authorize(c *auth.Client, role auth.Role, hc huma.Context) *Pro
 	if p := checkQuery(hc.URL().RawQuery); p != nil {
 		return p
 	}
+	if p := s.checkInstallation(hc.Header(InstallationHeader)); p != nil {
+		return p
+	}
 	return checkMediaType(hc)
+}
+
+// InstallationHeader carries settings of the caller's configuration, encoded like a query. A
+// command sends it if it took the server's address from that configuration, because a staging
+// file that kept production's http.listen would otherwise release records in production.
+const InstallationHeader = "Dedup-Installation"
+
+func (s *server) checkInstallation(header string) *Problem {
+	if header == "" {
+		return nil
+	}
+	expected, _ := url.ParseQuery(header) // it returns the pairs that it can read
+	for _, name := range slices.Sorted(maps.Keys(s.cfg.Installation)) {
+		if expected.Has(name) && expected.Get(name) != s.cfg.Installation.Get(name) {
+			return newProblem(client.CodeOtherInstallation, "The server at http.listen runs with another "+name+" than this configuration has. "+
+				"Restart it if you changed its file, give each installation its own http.listen, or name the server with --server.")
+		}
+	}
+	return nil
 }
 
 // checkMediaType requires the endpoint's Content-Type. This stops cross-site requests: a web page

@@ -43,6 +43,8 @@ func kindOf(code string) kind {
 		return kind{http.StatusConflict, "Another client or attempt registered the key"}
 	case client.CodeActionConflict:
 		return kind{http.StatusConflict, "The request conflicts with another action"}
+	case client.CodeOtherInstallation:
+		return kind{http.StatusConflict, "The server belongs to another installation"}
 	case client.CodeActionStale:
 		return kind{http.StatusConflict, "The item has changed"}
 	case client.CodeActionUnavailable:

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -44,6 +45,8 @@ type Config struct {
 	Flows    explain.Flows
 	Console  Console
 	LedgerID uuid.UUID // namespace of the ids of API registrations
+	// Installation holds the settings that a request can ask for with InstallationHeader.
+	Installation url.Values
 
 	Undelivered *register.Undelivered // optional
 

@@ -102,7 +102,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 	handler := api.New(api.Config{
 		Auth: authenticator, Rules: rules.NewKeyer(set), Ledger: calls, Withdraw: calls, Undelivered: undelivered, LedgerID: a.cold.ID(), Archive: archived,
 		Ask: a.cold, Dismiss: a.cold, Record: a.cold, Acted: monitor.ActionMetrics(a.reg), Records: a.records(router), Kind: router.Kind,
-		Purged:  a.cold.Purged,
+		Purged: a.cold.Purged, Installation: Installation(a.Config),
 		Judge:   a.evaluator,
 		Avro:    a.avroAsJSON,
 		Flows:   explain.Flows{Set: set, Input: input},

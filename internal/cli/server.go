@@ -15,9 +15,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/api"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/app"
 	"dedupledger/internal/config"
 	"dedupledger/internal/health"
+	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
 
@@ -38,11 +41,11 @@ func (a *apiClient) response() json.RawMessage { return a.transport.body.Bytes()
 
 // client builds an API client from the flags, the environment and the configuration.
 func (p *program) client(c *cobra.Command) (*apiClient, error) {
-	server, next, err := p.findServer()
+	server, t, err := p.findServer()
 	if err != nil {
 		return nil, usage(c, err)
 	}
-	t, tokenFile := &transport{next: next}, p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE")
+	tokenFile := p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE")
 	switch actor := strings.TrimSpace(p.orVariable("", "DEDUP_ACTOR")); {
 	case actor == "":
 	case tokenFile == "" && !auth.PrintableName(actor):
@@ -52,27 +55,27 @@ func (p *program) client(c *cobra.Command) (*apiClient, error) {
 	case c.Flags().Lookup("reason") != nil:
 		p.progress("the audit log records the token's name, not DEDUP_ACTOR")
 	}
-	api, err := client.New(server, client.Options{
+	calls, err := client.New(server, client.Options{
 		TokenFile: tokenFile, UserAgent: "dedup/" + p.version, Transport: t, Tries: 1, Timeout: callTimeout,
 	})
 	if err != nil {
 		return nil, usage(c, err)
 	}
-	return &apiClient{api, t}, nil
+	return &apiClient{calls, t}, nil
 }
 
 // findServer returns the API's URL and the way to it. A configuration that cannot be read is an
 // error, because the default port may belong to another installation.
-func (p *program) findServer() (string, http.RoundTripper, error) {
+func (p *program) findServer() (string, *transport, error) {
 	if server := p.orVariable(p.server, "DEDUP_SERVER"); server != "" {
-		return server, http.DefaultTransport, nil
+		return server, &transport{next: http.DefaultTransport}, nil
 	}
 	file := p.file()
 	if p.skipsLocalFile() {
 		file = localFile
 	}
 	if _, set := p.lookup("DEDUP_HTTP_LISTEN"); file == "" && !set {
-		return standardServer, http.DefaultTransport, nil
+		return standardServer, &transport{next: http.DefaultTransport}, nil
 	}
 	const instead = "name the server with --server or DEDUP_SERVER"
 	cfg, _, err := config.Load(file, p.environ, "http.ops_listen") // has a default, so no setting is required
@@ -82,8 +85,16 @@ func (p *program) findServer() (string, http.RoundTripper, error) {
 	if cfg.HTTP.Listen == "" {
 		return "", nil, errors.New("http.listen is empty, so this configuration serves no API; " + instead)
 	}
+	expected := app.Installation(cfg)
+	if cfg.Places["kafka.group"] == (setting.Place{}) { // the server may get its group from a variable
+		expected.Del("kafka.group")
+	}
+	// A server that was not restarted with its first tokens file would give this token every right.
+	if cfg.HTTP.TokensFile == "" || p.orVariable(p.tokenFile, "DEDUP_TOKEN_FILE") == "" {
+		expected.Del("http.tokens_file")
+	}
 	next, err := health.LocalTransport(cfg)
-	return health.LocalURL(cfg.HTTP.Listen, cfg.HTTP.TLS.Enabled()), next, err
+	return health.LocalURL(cfg.HTTP.Listen, cfg.HTTP.TLS.Enabled()), &transport{next: next, installation: expected.Encode()}, err
 }
 
 // orVariable returns flag, or the environment variable if flag is empty.
@@ -97,14 +108,18 @@ func (p *program) orVariable(flag, name string) string {
 
 // transport keeps the last response body, and adds advice to connection errors.
 type transport struct {
-	next  http.RoundTripper
-	actor string // for a server without tokens
-	body  *bytes.Buffer
+	next         http.RoundTripper
+	actor        string // for a server without tokens
+	installation string // see api.InstallationHeader
+	body         *bytes.Buffer
 }
 
 func (t *transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	if t.installation != "" {
+		r.Header.Set(api.InstallationHeader, t.installation)
+	}
 	if t.actor != "" {
-		r = r.Clone(r.Context())
 		r.Header.Set(auth.ActorHeader, url.PathEscape(t.actor))
 	}
 	response, err := t.next.RoundTrip(r)
