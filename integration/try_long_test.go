@@ -156,4 +156,10 @@ func TestInitAddsATopicBesideARunningHub(t *testing.T) {
 	require.Equal(t, map[string]int{"NEW": 1, "SEEN": 1, "DRIFT": 0, "INVALID": 0}, countStatuses(b.awaitPlainOutputs(t, topic, 2)))
 	until(t, "the hub's resend is held", func(context.Context) (bool, error) { return len(b.committedIn(t, b.duplicates)) == 2, nil })
 	f.term(t)
+
+	omitted := topic + " is no longer filtered"
+	b.writeConfig(t, setup{})
+	require.NotContains(t, b.try(t, nil, "doctor").stdout, omitted, "no record waits")
+	b.sendPlain(t, topic, &kgo.Record{Value: []byte(`{"id":2}`)})
+	require.Contains(t, b.try(t, nil, "doctor").stdout, omitted)
 }

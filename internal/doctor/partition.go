@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -47,11 +48,18 @@ type Stray struct {
 	Open  int // partitions with decided records that are not known to be committed
 }
 
+// Omitted is a topic that the group has filtered, and that the configuration leaves out.
+type Omitted struct {
+	Topic   string
+	Waiting int64 // offsets
+}
+
 // Positions is the state of all raw partitions.
 type Positions struct {
 	Group      string
 	Partitions []Partition // by topic and number
 	Strays     []Stray
+	Omitted    []Omitted
 	Open       []Transaction
 }
 
@@ -98,6 +106,9 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 		return nil, err
 	}
 	out := &Positions{Group: s.Group, Strays: s.deleted(ctx, snap.strays())}
+	if out.Omitted, err = s.omitted(ctx, snap); err != nil {
+		return nil, err
+	}
 	for _, topic := range snap.raws() {
 		id, _ := snap.layout.ID(topic)
 		for n := range snap.layout.Count(topic) {
@@ -274,6 +285,29 @@ func (s *Stores) deleted(ctx context.Context, strays []Stray) []Stray {
 		listed, err := s.Kafka.ListTopics(ctx, stray.Topic)
 		return err == nil && ledger.TopicID(listed[stray.Topic].ID).String() == stray.ID
 	})
+}
+
+// omitted returns the topics that have left the configuration while their producers go on.
+func (s *Stores) omitted(ctx context.Context, snap *snapshot) (all []Omitted, err error) {
+	for _, topic := range slices.Compact(slices.Sorted(maps.Values(snap.names))) {
+		if s.Router.IsRaw(topic) || len(snap.offsets[topic]) == 0 {
+			continue
+		}
+		ends, err := s.Kafka.ListCommittedOffsets(ctx, topic)
+		if err != nil {
+			return nil, fmt.Errorf("listing the log of %s: %w", topic, err)
+		}
+		o := Omitted{Topic: topic}
+		ends.Each(func(end kadm.ListedOffset) {
+			if end.Err == nil {
+				o.Waiting += max(0, end.Offset-max(0, snap.offsets[topic][end.Partition].At))
+			}
+		})
+		if o.Waiting > 0 {
+			all = append(all, o)
+		}
+	}
+	return all, nil
 }
 
 // strays returns the positions whose topic ID is not that of a raw topic.

@@ -51,6 +51,10 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		}
 		fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
 	}
+	for _, o := range p.Omitted {
+		fs.add(Warn, areaPositions, "list it in topics.scopes or match it with topics.raw; to give it up, see docs/rule-changes.md#remove-a-topic",
+			"%s is no longer filtered, because this configuration leaves it out: up to %s waiting", o.Topic, counted(int(o.Waiting), "record"))
+	}
 	for _, t := range p.Open {
 		if age := now.Sub(time.UnixMilli(t.Since)); age > transactionTimeout+time.Minute {
 			fs.add(Fail, areaPositions, "dedup topics hanging", "transaction %s is open for %s, longer than kafka.transaction_timeout: it blocks read_committed consumers", t.ID, days(age))

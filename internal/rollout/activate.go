@@ -52,7 +52,9 @@ type Activation struct {
 	Added rules.Additions `json:"added,omitzero"`
 	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
-	dryRun    bool
+	// Omitted are the topics that have been filtered, and that this configuration leaves out.
+	Omitted []string `json:"omittedTopics,omitempty"`
+	dryRun  bool
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -77,6 +79,7 @@ type Activator interface {
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
 	LatestExpiry(ctx context.Context) (time.Time, error)
+	FilteredTopics(ctx context.Context) ([]string, error)
 	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
 }
 
@@ -102,6 +105,10 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 	if out.Added, err = c.keepAdded(ctx, l, &active); err != nil {
 		return nil, err
 	}
+	if c.filtered, err = l.FilteredTopics(ctx); err != nil {
+		return nil, err
+	}
+	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.filtered)), ours.reads)
 	if c.set != nil {
 		out.Differences, _ = ours.differences(&active) // newChange has read them
 	}
@@ -216,6 +223,9 @@ func (a *Activation) Print(w io.Writer) error {
 			"Keys sent in dedup-key are always found. Rules with `key` were not evaluated per key.")
 	}
 	a.printLookup(t)
+	if len(a.Omitted) > 0 {
+		_, _ = fmt.Fprintf(t, "warning: this configuration will not filter %s; to keep a topic, list it in topics.scopes or match it with topics.raw\n", someOf(a.Omitted))
+	}
 	switch {
 	case a.dryRun:
 		_, _ = fmt.Fprintln(t, "dry run: nothing was changed")

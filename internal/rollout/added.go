@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -19,6 +20,16 @@ func listedScopes(m rules.KeyRules) (scopes []string) {
 		scopes = append(scopes, scope)
 	}
 	return scopes
+}
+
+// listedScope returns the scope that topics.scopes gives a topic, or "".
+func listedScope(m rules.KeyRules, topic string) string {
+	for _, item := range m.Outside(rules.Scopes) {
+		if scope, is := strings.CutPrefix(item, topic+"="); is {
+			return scope
+		}
+	}
+	return ""
 }
 
 // UsedFunc returns those of the raw topics that have been filtered, and those of the ledger
@@ -47,6 +58,11 @@ func (m *KeyRules) differsInTopics(active *ledger.Rules) rules.KeyRules {
 func (m *KeyRules) matchesPattern(topic string) bool {
 	raw, _ := regexp.MatchString(m.rawPattern, topic) // the pattern was validated
 	return raw
+}
+
+// reads reports whether a filter with m reads the topic.
+func (m *KeyRules) reads(topic string) bool {
+	return m.matchesPattern(topic) || listedScope(m.definition, topic) != ""
 }
 
 // Adds returns the topics and rules that a filter with m adds to the active rules by itself,
@@ -111,6 +127,15 @@ func standIn(history []rules.Replaced, was, ours rules.KeyRules) int {
 	}
 	common := was.ApartFrom(before)
 	return slices.IndexFunc(history, func(r rules.Replaced) bool { return r.Rules.ApartFrom(before) == common })
+}
+
+// keepsFixedScopes reports whether every filtered topic had a fixed scope, and is now listed
+// with the same one.
+func (c *change) keepsFixedScopes() bool {
+	byName := slices.Contains(c.was.Outside(rules.ScopeFrom), topics.ScopeFromTopic) && c.was.Outside(rules.TenantFromTopic) == nil
+	return byName && len(c.filtered) > 0 && !slices.ContainsFunc(c.filtered, func(topic string) bool {
+		return listedScope(c.ours.definition, topic) != cmp.Or(listedScope(c.was, topic), topics.TopicScope(topic).String())
+	})
 }
 
 // movesRecords reports whether the change of topics.scopes gives a filtered topic another scope.

@@ -180,3 +180,27 @@ func TestWrongKeysAreDeclaredInAllReplacedRules(t *testing.T) {
 		require.False(t, e.Wrong("shop:b"))
 	}
 }
+
+func TestActivationNamesTheTopicsThatItLeavesOut(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		scopes  string
+		omitted []string
+		moves   bool
+	}{
+		{"{orders: 'default:orders', doors: 'default:doors'}", nil, false},
+		{"{orders: 'default:orders', doors: 'acme:doors'}", nil, true},
+		{"{doors: 'default:doors'}", []string{"orders"}, true},
+	} {
+		_, _, first := configured(t, "topics: {raw: '^(orders|doors)$', scope_from: [topic]}")
+		l := ledgerWith(first.rules())
+		l.filtered = []string{"orders", "doors"}
+		a, err := l.activate(t, "topics: {scopes: "+c.scopes+"}", false)
+		require.NoError(t, err)
+		require.ElementsMatch(t, c.omitted, a.Omitted, c.scopes)
+		require.Equal(t, c.moves, len(a.Warnings) > 0, c.scopes)
+		var text strings.Builder
+		require.NoError(t, a.Print(&text))
+		require.Equal(t, c.omitted != nil, strings.Contains(text.String(), "will not filter orders"))
+	}
+}

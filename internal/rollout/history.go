@@ -30,9 +30,10 @@ type change struct {
 	force bool
 	risks []string // accepted by force
 
-	added   rules.Additions // to be listed in the new rules
-	wrong   []string        // globs of the scopes whose old keys are wrong
-	resends []string        // warnings of resends that replaced keys do not hold
+	filtered []string        // the raw topics that have positions
+	added    rules.Additions // to be listed in the new rules
+	wrong    []string        // globs of the scopes whose old keys are wrong
+	resends  []string        // warnings of resends that replaced keys do not hold
 }
 
 // newChange reads the rules that are to be replaced.
@@ -138,7 +139,7 @@ func (c *change) limits() (limits []string) {
 	}
 	was, is := c.was.Outside(rules.ScopeFrom), c.ours.definition.Outside(rules.ScopeFrom)
 	switch {
-	case slices.Equal(was, is):
+	case slices.Equal(was, is), c.keepsFixedScopes():
 	case slices.Contains(slices.Concat(was, is), topics.ScopeFromTopic):
 		limits = append(limits, "topics.scope_from changes to or from topic: a record that gets another scope is not looked up in its old one")
 	default:

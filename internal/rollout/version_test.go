@@ -20,11 +20,12 @@ const day = 24 * time.Hour
 
 // memory is a ledger whose longest window is a day. Each activation takes a minute.
 type memory struct {
-	active  ledger.Rules
-	now     time.Time
-	filters map[string]int // by fingerprint
-	used    []string       // topics and ledger scopes
-	live    []ledger.LiveKeys
+	active   ledger.Rules
+	now      time.Time
+	filters  map[string]int // by fingerprint
+	used     []string       // topics and ledger scopes
+	live     []ledger.LiveKeys
+	filtered []string
 }
 
 func ledgerWith(active ledger.Rules) *memory { return &memory{active: active, now: time.Now()} }
@@ -34,6 +35,8 @@ func (l *memory) ActiveRules(context.Context) (ledger.Rules, error) { return l.a
 func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, error) {
 	return l.live, nil
 }
+
+func (l *memory) FilteredTopics(context.Context) ([]string, error) { return l.filtered, nil }
 
 func (l *memory) Used(_ context.Context, topics, scopes []string) ([]string, error) {
 	return slices.DeleteFunc(slices.Concat(topics, scopes), func(name string) bool { return !slices.Contains(l.used, name) }), nil
