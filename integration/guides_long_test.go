@@ -150,9 +150,8 @@ func existingTopic(term *terminal) {
 	term.says("released", "dedup release doors/0/1 --reason 'another event'")
 	term.delivered("clean.doors", 2)
 
-	term.write("dedup.yaml", regexp.MustCompile(`(?m)^  (raw|scope_from|scopes):.*\n(    .*\n)*`).ReplaceAllString(term.read("new.yaml"), ""),
-		"\ntopics:\n", "\ntopics:\n  scopes: {orders: 'default:orders', payments: 'default:payments', doors: 'default:doors'}\n")
-	term.run("dedup topics ensure raw-ingest.edi && dedup config activate")
+	term.write("dedup.yaml", term.read("new.yaml"))
+	term.followAll("dedup init raw-ingest.edi", "dedup config activate --reason 'add the hub'")
 	term.start("dedup run")
 	term.saveInvoice()
 	term.run(produceEDI + "invoice.edi")
@@ -160,6 +159,14 @@ func existingTopic(term *terminal) {
 	term.drained()
 	term.delivered("clean.edi", 1)
 	term.delivered("clean.orders", 4)
+
+	term.stop()
+	term.sendPlain(t, "orders", orderWithID(1))
+	term.write("dedup.yaml", regexp.MustCompile(`(?m)^ +orders: .*\n`).ReplaceAllString(term.read("dedup.yaml"), ""))
+	term.says("warning: this configuration will not filter orders; …", "dedup config activate")
+	term.await("exit 0", "dedup doctor | grep 'orders is no longer filtered' ; echo exit $?")
+	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group dedup-ledger --topic orders --delete-offsets")
+	require.NotContains(t, term.run("dedup doctor"), "no longer filtered")
 }
 
 func dailyActions(term *terminal) {
@@ -395,10 +402,10 @@ func restoreAndStaging(term *terminal) {
 	term.backUp()
 	term.followAll("createdb -O dedup_owner staging", "pg_restore -d staging")
 	_, flows, _ := strings.Cut(term.read("dedup.yaml"), "\nflows:")
-	term.write("staging.yaml", term.page.yaml[0]+"flows:"+flows, "s3: {bucket: edi-audit, prefix: staging/}", "dir: "+term.t.TempDir(), "topics:\n", "topics:\n  create: {replication: 1}\n")
-	term.followAll("dedup copy declare", "dedup topics ensure")
 	address := freeAddress(term.t)
-	staging := term.background(address, term.find("dedup run").line, "dedup run", "DEDUP_HTTP_LISTEN="+address+" dedup run")
+	term.write("staging.yaml", term.page.yaml[0]+"flows:"+flows, "127.0.0.1:8081", address, "s3: {bucket: edi-audit, prefix: staging/}", "dir: "+term.t.TempDir(), "topics:\n", "topics:\n  create: {replication: 1}\n")
+	term.followAll("dedup copy declare", "dedup topics ensure")
+	staging := term.background(address, term.find("dedup run").line)
 	term.ready(staging)
 	require.NoError(term.t, staging.Terminate(term.t.Context()))
 	term.run("dedup tenant erase acme --live --reason rehearsal -c staging.yaml && dedup copy declare --force --reason again -c staging.yaml")

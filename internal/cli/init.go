@@ -31,6 +31,7 @@ type initCommand struct {
 	unsaved setup.Settings // nil if the file exists
 
 	keyed    []string       // the topics of --key
+	added    []string       // those, or the raw topics that are named for an existing file
 	addition setup.Addition // what they add to the configuration
 
 	keyInDoubt bool     // the records of a topic do not fit its key
@@ -97,6 +98,10 @@ func (i *initCommand) configure(names []string) error {
 	}
 	if err != nil {
 		return err
+	}
+	if i.added = i.keyed; len(i.keyed) == 0 && i.unsaved == nil {
+		i.added = names
+		i.addition.AddHubTopics(i.cfg, names)
 	}
 	return i.addTopics(rule)
 }

@@ -240,9 +240,9 @@ func (i *initCommand) save() error {
 	default:
 		backup, err := i.addition.Extend(i.path, i.environ)
 		if err != nil {
-			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.keyed, ", "), i.path, err)
+			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.path, err)
 		}
-		i.progress("added %s to %s; the old file is %s", strings.Join(i.keyed, ", "), i.path, backup)
+		i.progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.path, backup)
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (i *initCommand) finish(ctx context.Context) error {
 	}
 	// An added topic changes the key rules. Activating them would stop the running filters,
 	// so the operator chooses the moment.
-	extended := i.unsaved == nil && len(i.addition.Rules) > 0
+	extended := i.unsaved == nil && len(i.addition.Rules)+len(i.addition.Removed) > 0
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.path+" have changed and are not active yet"

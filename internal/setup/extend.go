@@ -78,6 +78,10 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 	for _, topic := range slices.Sorted(maps.Keys(a.Scopes)) {
 		*descend(root, "topics", "scopes", topic) = *scalar(a.Scopes[topic])
 	}
+	for _, path := range a.Removed {
+		section, name, _ := strings.Cut(path, ".")
+		remove(descend(root, section), name)
+	}
 	addRules(root, a.Rules)
 	return encode(&document)
 }
@@ -97,6 +101,15 @@ func descend(n *yaml.Node, path ...string) *yaml.Node {
 	value := &yaml.Node{}
 	n.Content = append(n.Content, scalar(name), value)
 	return descend(value, rest...)
+}
+
+func remove(mapping *yaml.Node, name string) {
+	for i := 0; i+1 < len(mapping.Content); i += 2 {
+		if yamlfile.Resolved(mapping.Content[i]).Value == name {
+			mapping.Content = slices.Delete(mapping.Content, i, i+2)
+			return
+		}
+	}
 }
 
 // as prepares a node for new children. Null becomes an empty collection, and an alias a copy.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"dedupledger/internal/config"
@@ -38,11 +39,58 @@ func (s Settings) OnlyTopics(names []string, environment Settings) {
 	s["topics.raw"], s["topics.scope_from"] = "^("+strings.Join(quoted, "|")+")$", topics.ScopeFromTopic
 }
 
-// Addition is what a configuration lacks to filter some topics by a key.
+// onlyNames matches the patterns that OnlyTopics writes.
+var onlyNames = regexp.MustCompile(`^\^\(((?:[\w|-]|\\\.)+)\)\$$`)
+
+// AddHubTopics undoes OnlyTopics, in c and in a, if names are raw topics under the defaults.
+// The topics of --key move to topics.scopes, and keep their scopes and outputs. It leaves any
+// other configuration alone.
+func (a *Addition) AddHubTopics(c *config.Config, names []string) {
+	removed := []string{"topics.raw", "topics.scope_from"}
+	keyed := onlyNames.FindStringSubmatch(c.Topics.Names.Raw)
+	before, err := c.Router()
+	if err != nil || keyed == nil || !slices.Contains(c.Topics.ScopeFrom, topics.ScopeFromTopic) || c.Topics.Names.TenantFromTopic != "" ||
+		slices.ContainsFunc(removed, func(path string) bool { return c.Places[path].Line == 0 }) { // set by a variable
+		return
+	}
+	hub := *c
+	defaults, _, err := config.Load("", nil, "topics.raw") // has a default, so no setting is required
+	if err != nil {
+		return
+	}
+	hub.Topics.Names.Raw, hub.Topics.ScopeFrom = defaults.Topics.Names.Raw, defaults.Topics.ScopeFrom
+	moved := map[string]string{}
+	for topic := range strings.SplitSeq(strings.ReplaceAll(keyed[1], `\`, ""), "|") {
+		scope, _ := before.FixedScope(topic)
+		moved[topic], hub.Topics.Scopes = scope.String(), with(hub.Topics.Scopes, topic, scope.String())
+	}
+	after, err := hub.Router()
+	if err != nil || !slices.ContainsFunc(names, func(name string) bool { return after.IsRaw(name) && !before.IsRaw(name) }) {
+		return
+	}
+	for topic := range hub.Topics.Scopes {
+		if !slices.Equal(outputs(before, topic), outputs(after, topic)) {
+			return
+		}
+	}
+	c.Topics, a.Scopes, a.Removed = hub.Topics, moved, removed
+}
+
+// outputs returns the outputs of a topic that has a fixed scope.
+func outputs(r *topics.Router, topic string) []string {
+	route, err := r.Route(topic)
+	if err != nil {
+		return nil
+	}
+	return append(route.Known(), route.Of(route.Scope)...)
+}
+
+// Addition is what a configuration lacks to filter some more topics.
 type Addition struct {
 	Settings Settings          // scalars only
 	Scopes   map[string]string // entries of topics.scopes
 	Rules    []Rule
+	Removed  []string // settings that return to their defaults
 }
 
 // Empty reports whether the configuration lacked nothing.

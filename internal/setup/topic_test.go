@@ -126,3 +126,37 @@ func TestATopicIsAddedToAnyFile(t *testing.T) {
 		require.ErrorContains(t, again.Add(after, "duplicates", rule, true), "own output")
 	}
 }
+
+func TestAHubTopicIsAddedToTheFileOfKeyedTopics(t *testing.T) {
+	t.Parallel()
+	rule, names := Rule{Key: Key{"json", []string{"/id"}}}, []string{"shop.orders", "a-b_c"}
+	s, first := Settings{}, Addition{}
+	s.OnlyTopics(names, nil)
+	cfg, _, err := config.Load("", append(services(), s.Environ()...))
+	require.NoError(t, err)
+	for _, name := range names {
+		require.NoError(t, first.Add(cfg, name, rule, false))
+	}
+	file := filepath.Join(t.TempDir(), "dedup.yaml")
+	require.NoError(t, s.Write(file, first.Rules...))
+
+	var a Addition
+	a.AddHubTopics(cfg, []string{"raw-ingest.edi"})
+	require.True(t, a.Empty(), "variables set the pattern")
+	for _, named := range [][]string{nil, {"shop.orders"}, {"payments"}} {
+		a.AddHubTopics(load(t, file), named)
+		require.True(t, a.Empty(), named)
+	}
+	a.AddHubTopics(load(t, file), []string{"raw-ingest.edi"})
+	_, err = a.Extend(file, services())
+	require.NoError(t, err)
+	cfg = load(t, file)
+	for _, name := range names {
+		requireFiltered(t, cfg, name, rule)
+	}
+	router, err := cfg.Router()
+	require.NoError(t, err)
+	route, err := router.Route("raw-ingest.edi")
+	require.NoError(t, err)
+	require.Equal(t, []any{"clean.edi", false}, []any{route.Clean, route.Fixed()})
+}
