@@ -32,7 +32,7 @@ func checkKinds(flag string, kinds ...string) error {
 }
 
 func newActions(p *program) *cobra.Command {
-	var actor, kind string
+	var tenant, actor, kind string
 	var except []string
 	var span spanFlags
 	list := listing[client.Action]{
@@ -58,7 +58,7 @@ func newActions(p *program) *cobra.Command {
 				return usage(c, err)
 			}
 			q := url.Values{}
-			for name, text := range map[string]string{"actor": actor, "kind": kind, "except": strings.Join(except, ",")} {
+			for name, text := range map[string]string{"tenant": tenant, "actor": actor, "kind": kind, "except": strings.Join(except, ",")} {
 				if text != "" {
 					q.Set(name, text)
 				}
@@ -70,6 +70,7 @@ func newActions(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().SortFlags = false
+	c.Flags().StringVar(&tenant, "tenant", "", "only actions on the messages of this `TENANT`")
 	c.Flags().StringVar(&actor, "actor", "", "only actions by this `PERSON` or client")
 	c.Flags().StringVar(&kind, "kind", "", "only actions of this `KIND`, such as dismiss")
 	c.Flags().StringSliceVar(&except, "except", nil, "leave out actions of these `KINDS`, such as payload,dismiss")

@@ -105,6 +105,14 @@ func newConfigShow(p *program) *cobra.Command {
 	return c
 }
 
+// explainFlows is explain for a question about a flow. The defaults are nobody's rules, so it
+// reads the local file wherever `dedup run` would.
+func (p *program) explainFlows() (*config.Effective, error) {
+	_, _, err := config.Load(p.file(), p.environ)
+	p.fallBackToLocalFile(err)
+	return p.explain()
+}
+
 // explain loads the configuration for display, requiring no setting.
 func (p *program) explain() (*config.Effective, error) {
 	p.noteLocalFile()

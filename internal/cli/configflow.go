@@ -37,7 +37,7 @@ func newConfigFlow(p *program) *cobra.Command {
 					asked = key // a full key, as globs see it
 				}
 			}
-			e, err := p.explain()
+			e, err := p.explainFlows()
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 
 // flowExtractor returns an extraction function that applies a flow's rules.
 func (p *program) flowExtractor(f *keyFlags, header headerFunc) (func([]byte) *client.KeyReport, error) {
-	e, err := p.explain()
+	e, err := p.explainFlows()
 	if err != nil {
 		return nil, err
 	}

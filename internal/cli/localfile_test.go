@@ -32,6 +32,11 @@ func TestLocalFile(t *testing.T) {
 	require.NotContains(t, o.stdout, "group: local")
 	require.Contains(t, o.stderr, "not read")
 
+	require.NoError(t, os.WriteFile(localFile, []byte(services+"flows: [{match: 'a:b', window: 17d, extractors: [content]}]\n"), 0o600))
+	require.Contains(t, call{}.run(t, "config", "flow", "a:b").stdout, "17d")
+	require.Contains(t, call{}.run(t, "key", "--scope", "a:b", localFile).stdout, "content:sha256:")
+	require.NotContains(t, call{environ: all}.run(t, "config", "flow", "a:b").stdout, "17d")
+
 	// A named file is never replaced or completed.
 	require.NoError(t, os.WriteFile("other.yaml", []byte("log: {level: debug}\n"), 0o600))
 	for _, o := range []outcome{call{}.run(t, "config", "check", "-c", "other.yaml"), call{environ: []string{"DEDUP_CONFIG=other.yaml"}}.run(t, "config", "check")} {

@@ -122,9 +122,7 @@ func (p *program) progress(format string, args ...any) {
 // named, it reads the local file.
 func (p *program) load(required ...string) (*config.Config, error) {
 	c, warnings, err := config.Load(p.file(), p.environ, required...)
-	if problems, _ := errors.AsType[setting.Problems](err); problems.Incomplete() && p.skipsLocalFile() {
-		p.progress("using ./%s", localFile)
-		p.configFile = localFile
+	if p.fallBackToLocalFile(err) {
 		c, warnings, err = config.Load(localFile, p.environ, required...)
 	}
 	p.noteLocalFile()
@@ -150,6 +148,16 @@ const localFile = "dedup.yaml"
 func (p *program) skipsLocalFile() bool {
 	_, err := os.Stat(localFile)
 	return p.file() == "" && err == nil
+}
+
+// fallBackToLocalFile selects the local file if loading without it has missed a required setting.
+func (p *program) fallBackToLocalFile(err error) bool {
+	if problems, _ := errors.AsType[setting.Problems](err); !problems.Incomplete() || !p.skipsLocalFile() {
+		return false
+	}
+	p.progress("using ./%s", localFile)
+	p.configFile = localFile
+	return true
 }
 
 // noteLocalFile tells the user of a command that can do without the local file.
