@@ -103,6 +103,9 @@ func (p *page) listDecisions(s *Source) {
 
 func (p *page) describeDecision(a *ledger.AuditEvent) string {
 	what := "a copy"
+	if a.Place != "" { // a failed decision has closed no item
+		what = "the copy at " + a.Place
+	}
 	for _, c := range p.Copies {
 		// A release also closes the items of equal copies, which it does not send.
 		if x := c.event.Sighting; x != nil && x.Action == a.ID && (a.Kind != "release" || x.Outcome() != client.OutcomeDelivered) {
