@@ -70,7 +70,7 @@ func (l *lane) start(slot int) *process {
 		Brokers: l.cluster.ListenAddrs(), Group: group, Slot: slot, Sessions: 1, Static: true, Leaving: p.leave,
 		Rebalance: 4 * time.Second, Transaction: transactionTimeout, Session: 10 * time.Second,
 		FetchMax: 16 << 20, Compression: "none", MaxRecord: maxRecord, PayloadCopies: 1000, BatchRecords: 40, ChunkRecords: chunkRecords,
-		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.rng.IntN(2)) * 2 * time.Second,
+		BatchWait: 2 * time.Millisecond, StallExit: stallExit, ShutdownGrace: time.Duration(l.number(2)) * 2 * time.Second,
 		Router: l.router, Keyer: keyer{},
 		Ledger:   processor.Ledger{ID: l.world.cold.ID(), Registrar: registrar{p.tiers, led}, Positions: led, Memory: p.tiers},
 		Log:      l.log.With("process", slot),
@@ -81,8 +81,8 @@ func (l *lane) start(slot int) *process {
 			kgo.RetryBackoffFn(func(tries int) time.Duration { return min(5*time.Millisecond<<min(tries, 10), 500*time.Millisecond) }),
 		},
 	}
-	if l.rng.IntN(2) == 0 { // batches so small that they overlap
-		cfg.Parallel, cfg.BatchRecords = 4, []int{2, chunkRecords + 2, 40}[l.rng.IntN(3)]
+	if l.number(2) == 0 { // batches so small that they overlap
+		cfg.Parallel, cfg.BatchRecords = 4, []int{2, chunkRecords + 2, 40}[l.number(3)]
 	}
 	if !attach(&cfg, p.step) {
 		l.report(errors.New("this program has no fault points: build it with -tags " + tag))
