@@ -163,7 +163,7 @@ func existingTopic(term *terminal) {
 	term.stop()
 	term.sendPlain(t, "orders", orderWithID(1))
 	term.write("dedup.yaml", regexp.MustCompile(`(?m)^ +orders: .*\n`).ReplaceAllString(term.read("dedup.yaml"), ""))
-	term.says("warning: this configuration will not filter orders; …", "dedup config activate")
+	term.says("this configuration will not filter orders", "dedup config activate")
 	term.await("exit 0", "dedup doctor | grep 'orders is no longer filtered' ; echo exit $?")
 	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group dedup-ledger --topic orders --delete-offsets")
 	require.NotContains(t, term.run("dedup doctor"), "no longer filtered")
