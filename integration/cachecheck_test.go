@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/internal/devservices"
-
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/devservices"
 )
 
 const patientRedis = "DEDUP_REDIS_TIMEOUT=5s"
@@ -30,13 +30,25 @@ func (b *bundle) resendDuringRecovery(t *testing.T, f *filter, first, resends []
 	end := b.openTransaction(t, b.duplicates, 0)
 	lose()
 	b.produce(t, in(1, resends...)...)
-	until(t, "partition 1 waits or commits", func(context.Context) (bool, error) {
-		return strings.Contains(f.text(t), "waiting for their recovery") || len(b.committedIn(t, b.clean...)) > len(first), nil
-	})
+	b.awaitCacheCheck(t, f, len(first))
 	end(kgo.TryAbort)
 	b.awaitDrained(t)
 	b.requireClean(t, len(first))
 	require.Equal(t, len(first), ask[int](t, b, `select sum(count)::int from dedup_hour where status = 'NEW'`))
+}
+
+// awaitCacheCheck waits until partition 1 waits because of Redis, or clean grows. The wait for
+// stale partitions comes first, so it hides partition 0 from that, as a lost position would.
+func (b *bundle) awaitCacheCheck(t *testing.T, f *filter, clean int) {
+	t.Helper()
+	waitsOrCommits := func(why string) {
+		until(t, "partition 1 waits or commits: "+why, func(context.Context) (bool, error) {
+			return strings.Contains(f.text(t), why) || len(b.committedIn(t, b.clean...)) > clean, nil
+		})
+	}
+	waitsOrCommits("waiting for their recovery")
+	b.asOwner(t, `update dedup_position set known_by = dedup_server_1()`)
+	waitsOrCommits("Redis knows records")
 }
 
 func (b *bundle) startForRestore(t *testing.T, pg *devservices.Postgres) (f *filter, restore func()) {
@@ -44,14 +56,6 @@ func (b *bundle) startForRestore(t *testing.T, pg *devservices.Postgres) (f *fil
 	f = b.start(t, 0, oneSession, patientRedis)
 	backup := b.copyData(t, pg)
 	return f, func() { b.putBack(t, pg, backup) }
-}
-
-func TestCachePreventsDoublesAfterRestore(t *testing.T) {
-	t.Parallel()
-	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
-	f, restore := b.startForRestore(t, pg)
-	b.resendDuringRecovery(t, f, distinctOrders("a", 50), distinctOrders("a", 50), restore)
-	b.check(t)
 }
 
 // The positions are intact, so there is nothing to recover and PostgreSQL's NEW stands.

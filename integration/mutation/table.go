@@ -191,10 +191,13 @@ var controls = []control{
 		in: rulesOf, test: "TestHash", says: `expected: |Not equal`,
 	},
 	{
-		name:    "each identical copy released",
-		file:    "internal/actions/worker.go",
-		changes: []change{{`s.State == state.Sent && covers(&s, r)`, `s.State == state.Failed && covers(&s, r)`}},
-		in:      integration, test: "TestRetriedCorrectionIsReviewedAndReleasedOnce", says: `actual +: "a x b b"`,
+		name: "each identical copy released",
+		file: "internal/actions/worker.go",
+		changes: []change{
+			{`s.State == state.Sent && covers(&s, r)`, `s.State == state.Failed && covers(&s, r)`},
+			{`_, err = p.consult(ctx, r, state.StepSend)`, `_ = p.consult`}, // the ledger's record of deliveries would refuse it too
+		},
+		in: integration, test: "TestRetriedCorrectionIsReviewedAndReleasedOnce", says: `actual +: "a x b b"`,
 	},
 	{
 		name: "mode: observe taken as enforce",
@@ -209,6 +212,12 @@ var controls = []control{
 		file:    "processor/compacted.go",
 		changes: []change{{`if len(missing) == 0 {`, `if len(missing) >= 0 {`}},
 		in:      integration, test: "TestCompactionRemovesAnUncommittedOriginal", says: `actual +: "SEEN"`,
+	},
+	{
+		name:    "verdicts not compared with the cache",
+		file:    "processor/cachecheck.go",
+		changes: []change{{`if len(conflicts) == 0 {`, `if len(conflicts) >= 0 {`}},
+		in:      integration, test: "TestCachePreventsDoublesAfterRestore", says: `records in clean`,
 	},
 	{
 		name:    "corrections not compared with the cache",
