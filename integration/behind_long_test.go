@@ -78,3 +78,17 @@ func TestCallsWhileAPartitionIsHeld(t *testing.T) {
 	s.act(t, 0, "recovers from the remaining outputs", nil, "repair", s.raw[0], "--accept-gap")
 	require.Equal(t, map[string]int{"SEEN": 3, "NEW": 3}, s.awaitVerdicts(t), "the one partition's are known, the other's are the gap")
 }
+
+// TestCallsWhilePostgresIsBehind: PostgreSQL is put back while the filter runs and
+// nothing comes. What Kafka has committed is NEW to no caller: they wait until the
+// filter, which notices by itself, has learned.
+func TestCallsWhilePostgresIsBehind(t *testing.T) {
+	t.Parallel()
+	s := newBehind(t)
+	s.putBack(t, s.pg, s.copied)
+	require.Equal(t, map[string]int{"SEEN": 6}, s.awaitVerdicts(t))
+	require.Equal(t, "NEW", s.ask(t, "acme:both", "another").verdict())
+	s.filter.awaitMetric(t, "dedup_learned_records_total", nil, func(v float64) bool { return v >= 6 })
+	s.filter.term(t)
+	s.api.term(t)
+}

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"testing"
 
-	"dedupledger/internal/devservices"
-
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/devservices"
 )
 
 // behind is a flow that both gates feed, a filter and a server of the API, on a
@@ -79,18 +79,4 @@ func (s *behind) awaitVerdicts(t *testing.T) (verdicts map[string]int) {
 		})
 	}
 	return verdicts
-}
-
-// TestCallsWhilePostgresIsBehind: PostgreSQL is put back while the filter runs and
-// nothing comes. What Kafka has committed is NEW to no caller: they wait until the
-// filter, which notices by itself, has learned.
-func TestCallsWhilePostgresIsBehind(t *testing.T) {
-	t.Parallel()
-	s := newBehind(t)
-	s.putBack(t, s.pg, s.copied)
-	require.Equal(t, map[string]int{"SEEN": 6}, s.awaitVerdicts(t))
-	require.Equal(t, "NEW", s.ask(t, "acme:both", "another").verdict())
-	s.filter.awaitMetric(t, "dedup_learned_records_total", nil, func(v float64) bool { return v >= 6 })
-	s.filter.term(t)
-	s.api.term(t)
 }

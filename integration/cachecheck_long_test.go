@@ -19,3 +19,11 @@ func TestCachePreventsDoublesThroughAliases(t *testing.T) {
 	}
 	b.resendDuringRecovery(t, f, send("first"), send("second"), restore)
 }
+
+func TestCachePreventsDoublesAfterRestore(t *testing.T) {
+	t.Parallel()
+	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})
+	f, restore := b.startForRestore(t, pg)
+	b.resendDuringRecovery(t, f, distinctOrders("a", 50), distinctOrders("a", 50), restore)
+	b.check(t)
+}

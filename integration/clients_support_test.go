@@ -68,3 +68,11 @@ func outboxAndBrokers(t *testing.T) []string {
 	require.NoError(t, outbox.SetAgreement(t.Context(), pool, outbox.Agreement{Partner: "globex", Envelope: outbox.EDIFACT}))
 	return []string{"DATABASE_URL=" + b.db.OwnerURL, "BROKERS=" + strings.Join(b.brokers, ",")}
 }
+
+// serveClients starts an API server and returns the environment of its clients.
+func serveClients(t *testing.T) []string {
+	t.Helper()
+	b := newBundle(t, setup{})
+	f := b.serve(t, "DEDUP_HTTP_TOKENS_FILE="+writeTokens(t, "", tokenEntry("gateway", "s3cret", "[acme]", "[register, read]")))
+	return []string{"DEDUP_SERVER=" + f.url, "DEDUP_TOKEN=s3cret", "DATABASE_URL=" + b.db.OwnerURL}
+}

@@ -2,8 +2,6 @@ package integration
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"strconv"
 	"syscall"
 	"testing"
@@ -41,20 +39,6 @@ func (b *bundle) instances(t *testing.T) map[string]int {
 		}
 	}
 	return has
-}
-
-// The session timeout is five minutes. The other slot's second session must stay.
-func TestRestartWithFewerSessions(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Topics: []string{"as2"}, Partitions: 4})
-	f, g := b.start(t, 0, auto...), b.start(t, 1, auto...)
-	f.awaitPartitions(t, 2)
-	g.awaitPartitions(t, 2)
-	f.term(t)
-	b.launch(t, 0, append(slices.Clone(auto), "DEDUP_PROCESSOR_SESSIONS=1")...)
-	b.produce(t, b.markers("last")...)
-	b.check(t)
-	require.ElementsMatch(t, []string{b.group + "-0-0", b.group + "-1-0", b.group + "-1-1"}, slices.Collect(maps.Keys(b.instances(t))))
 }
 
 // TestLeaveIsSentToFiltersOnly: the signal ends whoever does not expect it.

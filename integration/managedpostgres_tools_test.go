@@ -4,7 +4,6 @@ package integration
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -13,14 +12,6 @@ import (
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
 )
-
-func psqlScript(t *testing.T, url, script string) {
-	t.Helper()
-	c := exec.CommandContext(t.Context(), "psql", "--no-psqlrc", "-v", "ON_ERROR_STOP=1", url)
-	c.Stdin = strings.NewReader(script)
-	out, err := c.CombinedOutput()
-	require.NoError(t, err, string(out))
-}
 
 // The deployment guide's SQL, run by an administrator who is no superuser. As on Azure,
 // schema public does not belong to the database's owner.

@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"context"
 	"strconv"
 	"strings"
 	"testing"
@@ -26,4 +27,46 @@ func TestSlowCommitsAreNoStuckLock(t *testing.T) {
 	b.produce(t, messages...)
 	b.check(t)
 	require.LessOrEqual(t, strings.Count(f.text(t), "a ledger scope is locked"), sessions, "each session may need one attempt to learn the pace")
+}
+
+func TestDeadLetterOfAMistypedTenant(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 1, NoTopics: true})
+	env := b.byTenant(t, "acme")
+	b.command(t, env, "topics", "ensure", b.raw[0], "--scope", "acme")
+	f := b.start(t, 0, env...)
+	b.produce(t, cutOrder("amce:edifact", "1"), cutOrder("acme:edifact", "2"), order("acme:edifact", "3", 5))
+	b.check(t)
+	require.Equal(t, b.deadLetter+".unknown", b.outputOf(t, 0).Record.Topic)
+	require.Equal(t, b.deadLetter+".acme", b.outputOf(t, 1).Record.Topic)
+	f.term(t)
+	b.checkStopped(t)
+}
+
+func TestDeletedCleanTopicLeavesTheAPIOpen(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Partitions: 3, Flows: `- {match: "beta:both", entry: both}`})
+	f := b.start(t, 0)
+	b.produce(t, sentTo(0, 0, order("acme:edifact", "1", 5)))
+	b.awaitOutputs(t)
+	f.term(t)
+	_, err := b.admin.DeleteTopic(t.Context(), b.clean[0])
+	require.NoError(t, err)
+	// Partition 0 has a group offset, 1 has only a waiting record, and 2 is empty.
+	b.produce(t, sentTo(0, 0, order("acme:edifact", "2", 5)), sentTo(0, 1, order("acme:edifact", "3", 5)))
+	const restart = `update dedup_position set known_by = 'an earlier server'`
+	b.asOwner(t, restart)
+	f = b.launch(t, 0)
+	f.awaitHeld(t, b.raw[0]+"/0", "topics")
+	until(t, "a verdict for another tenant", func(context.Context) (bool, error) {
+		return f.check(t, "", "beta:both", "k", shaOne).verdict() == "NEW", nil
+	})
+	f.term(t)
+
+	// A position that did lose a commit still closes the API.
+	b.asOwner(t, restart+`, seq = 0, d_offset = 0, w_offset = 0`)
+	f = b.launch(t, 0)
+	f.awaitLog(t, "PostgreSQL may lack committed records of a blocked partition")
+	b.awaitSQL(t, `select count(*) = 2 from dedup_position where known_by = dedup_server_1()`)
+	require.Equal(t, "ledger.behind_kafka", f.check(t, "", "beta:both", "k2", shaOne).verdict())
 }

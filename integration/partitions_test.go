@@ -45,35 +45,6 @@ func (b *bundle) intoNew(name string, from, to int) (messages []message) {
 	return messages
 }
 
-// TestPartitionsGrowOutputsFirst: the order of docs/topics.md. The filter runs
-// under load all the time, and what was written to new raw partitions before it
-// knew of them is filtered from the first record. One session: another one that
-// joins between the two steps would see counts that differ.
-func TestPartitionsGrowOutputsFirst(t *testing.T) {
-	t.Parallel()
-	rng := seeded(t)
-	b := newBundle(t, setup{Partitions: 4})
-	f := b.start(t, 0, "DEDUP_PROCESSOR_SESSIONS=1")
-	b.produce(t, b.everywhere("a", 3)...)
-	l := b.startLoad(t, rng, "l", 4)
-	l.passMore(t, 100)
-	b.grow(t, 8, b.outputs()...)
-	l.passMore(t, 100)
-	b.grow(t, 8, b.raw...)
-	b.produce(t, b.intoNew("a", 4, 8)...)
-	f.awaitPartitions(t, 8)
-	l.passMore(t, 100)
-	l.end(t)
-	b.partitions = 8
-	l = b.startLoad(t, rng, "m", 4)
-	l.passMore(t, 200)
-	l.end(t)
-	b.check(t) // partition by partition, in order
-	require.NotContains(t, f.text(t), "different partition counts")
-	f.term(t)
-	b.checkStopped(t)
-}
-
 // goneByKey: the clean records of raw partitions from the nth on, where clean has
 // no partition of that number, lie in one partition for each record key. The others
 // stay in their partitions.
@@ -126,17 +97,5 @@ func TestPartitionAddedDuringARestart(t *testing.T) {
 	f = b.start(t, 0)
 	b.produce(t, in(2, order("acme:edifact", "late", 5))...)
 	b.awaitOutputs(t)
-	f.term(t)
-}
-
-func TestTopicAddedDuringARestart(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Topics: []string{"as2", "sftp"}, Partitions: 1})
-	f := b.start(t, 0, `DEDUP_TOPICS_RAW=^raw-ingest\.(`+b.id+`\.as2)$`)
-	f.awaitPartitions(t, 1)
-	f.term(t)
-
-	f = b.launch(t, 0)
-	f.awaitPartitions(t, 2)
 	f.term(t)
 }

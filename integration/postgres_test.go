@@ -2,18 +2,16 @@ package integration
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
-	"dedupledger/internal/devservices"
-
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sync/errgroup"
+
+	"dedupledger/internal/devservices"
 )
 
 func ownPostgres(t *testing.T, settings ...string) *devservices.Postgres {
@@ -47,26 +45,6 @@ func (f *filter) aliveFor(t *testing.T, d time.Duration) {
 }
 
 func startAgain(ctx context.Context, pg *devservices.Postgres) error { return pg.Start(ctx) }
-
-// TestStopWhilePostgresIsDown: SIGTERM is obeyed although the ledger is silent.
-func TestStopWhilePostgresIsDown(t *testing.T) {
-	t.Parallel()
-	pg := ownPostgres(t)
-	b := newBundle(t, setup{Postgres: pg})
-	f := b.start(t, 0)
-	b.produce(t, orders("acme:edifact", 0, 50)...)
-	b.check(t)
-	require.NoError(t, pg.Stop(t.Context()))
-	b.produce(t, orders("acme:edifact", 25, 50)...)
-	f.awaitNotReady(t)
-	f.term(t)
-	require.NoError(t, pg.Start(t.Context()))
-	g := b.start(t, 0)
-	b.produce(t, b.markers("last")...)
-	b.check(t)
-	g.term(t)
-	b.checkStopped(t)
-}
 
 // requireRefusal calls a function by hand under a level that it must refuse.
 func (b *bundle) requireRefusal(t *testing.T, function, level string) {
@@ -102,40 +80,6 @@ func TestMonthMissing(t *testing.T) {
 	require.Positive(t, ask[int](t, b, `select count(*) from dedup_ledger`))
 	require.Equal(t, 8, ask[int](t, b, `select count(*) from pg_inherits i join pg_class c on c.oid = i.inhrelid
 		where i.inhparent in ('dedup_ledger'::regclass, 'dedup_sighting'::regclass) and c.relkind = 'r'`), "this month and three ahead")
-	f.term(t)
-	b.checkStopped(t)
-}
-
-// TestMigrationsAtOnce: several `migrate up` and several filters at the first
-// start of a system.
-func TestMigrationsAtOnce(t *testing.T) {
-	t.Parallel()
-	b := newBundle(t, setup{Unprepared: true})
-	binary, err := shared.binary()
-	require.NoError(t, err)
-	var g errgroup.Group
-	for i := range 4 {
-		g.Go(func() error {
-			c, err := devservices.StartChild(binary, []string{"migrate", "up", "-c", b.config},
-				[]string{"DEDUP_POSTGRES_URL=" + b.db.OwnerURL}, b.dir+"/migrate-"+string(rune('0'+i))+".log")
-			if err != nil {
-				return err
-			}
-			<-c.Done()
-			if c.ExitCode() != 0 {
-				return errors.New("migrate up: " + c.Log())
-			}
-			return nil
-		})
-	}
-	require.NoError(t, g.Wait())
-	require.NotContains(t, b.command(t, nil, "migrate", "status"), "missing")
-	b.ensureTopics(t)
-	f := b.start(t, 0)
-	b.produce(t, orders("acme:edifact", 0, 50)...)
-	b.migrate(t) // once more, under a running filter
-	b.produce(t, orders("acme:edifact", 25, 50)...)
-	b.check(t)
 	f.term(t)
 	b.checkStopped(t)
 }

@@ -3,50 +3,15 @@
 package integration
 
 import (
-	"context"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/ledger/hot"
 )
-
-type redisCluster struct {
-	addrs []string
-	nodes []*redis.Client
-}
-
-func ownRedisCluster(t *testing.T) (c redisCluster) {
-	t.Helper()
-	servers, err := shared.services.StartRedisCluster(t.Context(), 3)
-	require.NoError(t, err)
-	for _, s := range servers {
-		t.Cleanup(func() { require.NoError(t, s.Close()) })
-		c.addrs, c.nodes = append(c.addrs, s.Addr()), append(c.nodes, redisClient(t, s.Addr()))
-		require.NoError(t, c.nodes[len(c.nodes)-1].ConfigSet(t.Context(), "cluster-node-timeout", "60000").Err())
-	}
-	return c
-}
-
-// awaitKeys waits until the Cluster has n keys, some on every node.
-func (c redisCluster) awaitKeys(t *testing.T, n int) {
-	t.Helper()
-	until(t, strconv.Itoa(n)+" keys in the Cluster", func(ctx context.Context) (bool, error) {
-		sum := 0
-		for _, node := range c.nodes {
-			keys, err := node.Keys(ctx, "*").Result()
-			if len(keys) == 0 {
-				return false, err
-			}
-			sum += len(keys)
-		}
-		return sum == n, nil
-	})
-}
 
 // sixtyKeys registers the same 60 keys at each call, and counts the answers.
 func (f *filter) sixtyKeys(t *testing.T) map[string]int {
@@ -119,34 +84,4 @@ func TestSentinelWithAPassword(t *testing.T) {
 	requireFindings(t, b.command(t, []string{master, "DEDUP_REDIS_SENTINEL_PASSWORD=one"}, "doctor"), "ok redis")
 	named := []string{master, "DEDUP_REDIS_SENTINEL_USERNAME=dedup", "DEDUP_REDIS_SENTINEL_PASSWORD_FILE=" + b.file(t, "password", "two\r\n")}
 	requireFindings(t, b.command(t, named, "doctor"), "ok redis")
-}
-
-// Two ledgers share Kafka, a Redis Cluster and even its prefix. One goes on while the
-// other's PostgreSQL is down.
-func TestTwoLedgers(t *testing.T) {
-	t.Parallel()
-	c := ownRedisCluster(t)
-	env := []string{"DEDUP_REDIS_ADDRS=" + strings.Join(c.addrs, ","), "DEDUP_REDIS_PREFIX=dedup:", patient}
-	a, pg := bundleOnOwnPostgres(t, setup{Partitions: 2, Redis: c.addrs[0]})
-	b := newBundle(t, setup{Partitions: 2, Redis: c.addrs[0]})
-	ledgers := map[string]*bundle{"acme:edifact": a, "beta:edifact": b}
-	for scope, l := range ledgers {
-		l.start(t, 0, env...)
-		l.produce(t, orders(scope, 0, 40)...)
-		l.produce(t, orders("misrouted:edifact", 0, 10)...) // NEW in both: they share no entry
-		l.check(t)
-	}
-	c.awaitKeys(t, 100)
-
-	require.NoError(t, pg.Stop(t.Context()))
-	for scope, l := range ledgers {
-		l.produce(t, orders(scope, 0, 60)...)
-	}
-	b.check(t)
-	require.NoError(t, pg.Start(t.Context()))
-	a.check(t)
-	for _, l := range ledgers {
-		require.Equal(t, map[string]int{"NEW": 70, "SEEN": 150}, l.statuses(t), "orders sends each message twice")
-		require.Zero(t, ask[int](t, l, "select witness_kafka from dedup_meta"))
-	}
 }

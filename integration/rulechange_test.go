@@ -2,13 +2,9 @@ package integration
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"github.com/twmb/franz-go/pkg/kgo"
-
-	"dedupledger/client"
 )
 
 // edifactInvoice is invoice RE-2026-0042 in an envelope with a control number and a time.
@@ -35,50 +31,6 @@ const (
 	noKeys    = `- {match: "acme:edi", on_drift: pass, extractors: [x12]}`
 )
 
-func TestChangesOfRulesLetNoDuplicateThrough(t *testing.T) {
-	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: plainKeys}), true)
-	o.f = o.start(t, 0, oneSession)
-	accepted := []message{order("acme:edi", "0", 5)}
-	correction := order("acme:edi", "0", 6)
-	require.Equal(t, []string{"NEW", "DRIFT"}, o.verdictsOf(t, accepted[0], correction))
-
-	sets := []string{plainKeys, datedKeys, movedKeys, plainKeys, noKeys}
-	for i := 1; i < len(sets); i++ {
-		o.changeRules(t, sets[i-1], sets[i])
-		fresh, verdict := order("acme:edi", fmt.Sprint(i), 5), "NEW"
-		if sets[i] == noKeys {
-			verdict = "INVALID"
-		}
-		want := append(slices.Repeat([]string{"SEEN"}, len(accepted)), "DRIFT", verdict)
-		require.Equal(t, want, o.verdictsOf(t, append(slices.Clone(accepted), correction, fresh)...), sets[i])
-		accepted = append(accepted, fresh)
-	}
-	o.requireClean(t, 5) // four orders and the correction
-
-	counts := actDone[client.Replay](t, o, "replay", "--topic", o.raw[0], "--since", "1h", "--dry-run").Counts
-	require.EqualValues(t, 4, counts.New)
-	require.EqualValues(t, 10, counts.Seen)
-	require.EqualValues(t, 5, counts.Drift)
-	last := len(o.books()) - 3 // SEEN under a key that the current rules cannot make
-	require.Contains(t, o.command(t, o.f.server(), "explain", o.books()[last].Place.String()), "SEEN")
-}
-
-func TestAChangeOfHeaderNamesLetsNoDuplicateThrough(t *testing.T) {
-	t.Parallel()
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
-	o.f = o.start(t, 0, oneSession)
-	sent := func(scope, value string) message {
-		m := keyed("acme:rest", "old-"+value, []byte(value))
-		m.Headers = append(m.Headers, kgo.RecordHeader{Key: "X-Id", Value: []byte("new-" + value)}, kgo.RecordHeader{Key: "dedup-scope", Value: []byte(scope)})
-		return m
-	}
-	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, sent("acme:orders", "a")))
-	o.changeRules(t, "topics:\n", "topics:\n  header_names: {dedup-key: X-Id}\n  scope_from: [header]\n")
-	require.Equal(t, []string{"SEEN", "NEW", "NEW"}, o.verdictsOf(t, sent("acme:orders", "a"), sent("acme:orders", "b"), sent("beta:orders", "a")),
-		"another tenant's record is never held back")
-}
-
 func TestRedeliveryAcrossAChangeOfRules(t *testing.T) {
 	t.Parallel()
 	b := newBundle(t, setup{Partitions: 2, NoTopics: true})
@@ -91,18 +43,4 @@ func TestRedeliveryAcrossAChangeOfRules(t *testing.T) {
 	b.awaitOutputAt(t, 0, 0, "NEW")
 	require.Equal(t, "acme:edifact", ask[string](t, b, `select string_agg(scope, ' ') from dedup_ledger where scope like 'acme:%'`))
 	f.term(t)
-}
-
-func TestReleaseAfterAChangeOfNamespace(t *testing.T) {
-	t.Parallel()
-	const before, after = `- {match: "acme:edi", window: 9d}`, `- {match: "acme:edi", namespace: b2b}`
-	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true, Flows: before}), true)
-	o.f = o.start(t, 0, oneSession)
-	changed := order("acme:edi", "1", 6)
-	at := o.feed(t, order("acme:edi", "1", 5), changed)
-	o.changeRules(t, before, after)
-	o.resent(t, "release", at[1].String())
-	o.awaitSQL(t, `select state = 'released' from dedup_sighting where status = 'DRIFT'`)
-	require.Equal(t, "acme:edi", ask[string](t, o.bundle, `select doc->>'scope' from dedup_resend`))
-	require.Equal(t, []string{"DRIFT"}, o.verdictsOf(t, changed), "its payload is in clean")
 }

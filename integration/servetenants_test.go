@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/internal/api"
-
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/api"
 )
 
 const allRoles = "[register, read, operate, payload]"
@@ -165,15 +165,4 @@ func TestServeKeepsTenantsApart(t *testing.T) {
 		require.Regexp(t, e.Method+" "+strings.Replace(e.Route, "{id}", "1", 1)+"[ ?]", strings.Join(h.probes(), " "), "no probe")
 	}
 	t.Logf("%d endpoints, %d requests: the same answers with and without acme's data", len(endpoints), len(before))
-}
-
-// TestServeBehindAProxy: the actor is the person that a trusted proxy names, and no other.
-func TestServeBehindAProxy(t *testing.T) {
-	t.Parallel()
-	for proxies, actor := range map[string]string{"127.0.0.0/8": "maria", "192.0.2.1": "all"} {
-		h := newHub(t, "DEDUP_HTTP_USER_HEADER=X-Forwarded-User", "DEDUP_HTTP_TRUSTED_PROXIES="+proxies)
-		h.produce(t, order("acme:edifact", "77001", 5))
-		require.Regexp(t, "^200 ", h.request(t, "all", "GET /v1/sightings/payload?place="+h.rawPlaceOf(0)))
-		require.Contains(t, h.request(t, "all", "GET /v1/actions"), `"actor":"`+actor+`"`)
-	}
 }

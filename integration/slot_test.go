@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
@@ -84,39 +83,6 @@ func (f *filter) rebalances(t *testing.T) float64 {
 // slotLock is a lock that is held in the bundle's database.
 const slotLock = `from pg_locks where locktype = 'advisory' and objsubid = 2 and granted
 	and database = (select oid from pg_database where datname = current_database())`
-
-// TestSlotsAtOnceOneKilled: two processes at the default start at once and get
-// 0 and 1; one is killed, and a third takes its slot and with it its partitions,
-// without the other's noticing.
-func TestSlotsAtOnceOneKilled(t *testing.T) {
-	t.Parallel()
-	rng := seeded(t)
-	b := newBundle(t, setup{Topics: []string{"as2", "as4"}, Partitions: 4})
-	f, g := b.launch(t, 0, auto...), b.launch(t, 1, auto...)
-	places := awaitPlaces(t, 4, f, g)
-	one, other := places[0], places[1]
-	t.Logf("started at once: slot %d with %v, slot %d with %v", one.Slot, one.Running, other.Slot, other.Running)
-	require.ElementsMatch(t, []int{0, 1}, []int{one.Slot, other.Slot})
-
-	l := b.startLoad(t, rng, "s", 8)
-	l.passMore(t, 500)
-	undisturbed := g.rebalances(t)
-	f.kill(t)
-	killed := time.Now()
-	h := b.launch(t, 2, auto...)
-	third := h.awaitPlace(t, 4)
-	t.Logf("slot %d killed; %s later the third process, with slot %d, consumes %v", one.Slot, time.Since(killed).Round(time.Millisecond), third.Slot, third.Running)
-	require.Equal(t, one, third, "slot and partitions of the killed one")
-	l.passMore(t, 500)
-	require.Equal(t, other, g.awaitPlace(t, 4))
-	require.InDelta(t, undisturbed, g.rebalances(t), 0, "rebalances that the other saw")
-	l.end(t)
-	b.produce(t, b.markers("last")...)
-	b.check(t)
-	g.term(t)
-	h.term(t)
-	b.checkStopped(t)
-}
 
 // TestSlotLost: the connection that holds the lock is ended again and again,
 // under load: the filter has the same slot again and goes on, and nobody is

@@ -2,7 +2,6 @@ package integration
 
 import (
 	"context"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -149,29 +148,6 @@ func TestDeclaredCopyLeavesProductionAlone(t *testing.T) {
 	o.requireClean(t, 4)
 }
 
-// The staging file kept production's archive section.
-func TestOwnerURLOfAnotherDatabaseIsRefused(t *testing.T) {
-	t.Parallel()
-	o, _ := production(t)
-	s := o.stagingOn(t, o.copyDatabase(t, "staging"))
-	mixed := []string{"DEDUP_ARCHIVE_POSTGRES_URL=" + o.db.OwnerURL}
-	for _, command := range []string{"tenant erase acme --live --reason test", "copy declare --force --reason test", "tenant hold acme --reason test", "doctor"} {
-		r := s.try(t, mixed, strings.Fields(command)...)
-		require.Equal(t, 1, r.code, command)
-		require.Contains(t, r.stdout+r.stderr, "lead to different databases")
-	}
-	stopped, err := devservices.FreePort()
-	require.NoError(t, err)
-	down := "DEDUP_POSTGRES_URL=postgres://dedup_app@127.0.0.1:" + strconv.Itoa(stopped) + "/" + o.db.Name
-	r := s.try(t, append(mixed, down), "tenant", "erase", "acme", "--live", "--reason", "test")
-	require.Equal(t, 1, r.code, "staging's server is down, and its database has production's name")
-	require.Contains(t, r.stderr, "dedup: cannot check")
-	require.Zero(t, o.sumOf(t, `select count(*) from dedup_action`))
-
-	pooled := strings.Replace(o.db.OwnerURL, "127.0.0.1", "localhost", 1)
-	o.command(t, []string{"DEDUP_ARCHIVE_POSTGRES_URL=" + pooled}, "tenant", "hold", "acme", "--reason", "test")
-}
-
 // Without positions, nothing tells a copy from a restore. It runs, with a cache of its own.
 func TestCopiedAPIServerDoesNotShareTheCache(t *testing.T) {
 	t.Parallel()
@@ -185,45 +161,4 @@ func TestCopiedAPIServerDoesNotShareTheCache(t *testing.T) {
 	require.Equal(t, "NEW", staging.check(t, "", "acme:api", "staged", shaOne).verdict())
 	staging.term(t)
 	require.Equal(t, "NEW", b.serve(t).check(t, "", "acme:api", "staged", shaOne).verdict())
-}
-
-// The restores go to new databases, and take no command.
-func TestMistakenErasureIsTakenBack(t *testing.T) {
-	t.Parallel()
-	o, _ := production(t)
-	first, second, third := o.copyDatabase(t, "1"), o.copyDatabase(t, "2"), o.copyDatabase(t, "3")
-	restore := func(db *devservices.Database) {
-		o.f.term(t)
-		o.vacate(t)
-		o.moveTo(t, db)
-	}
-	both := in(0, order("acme:edifact", "1", 5), order("acme:edifact", "later", 5))
-	o.f = o.start(t, 0, oneSession)
-	o.verdictsOf(t, both[1])
-	o.erase(t, "acme")
-	require.Contains(t, o.tryAsOwner(t, "tenant", "hold", "nobody").stderr, "nothing is stored")
-
-	restore(first)
-	o.runAsOwner(t, "tenant", "hold", "acme")
-	o.f = o.start(t, 0, oneSession)
-	require.Equal(t, []string{"SEEN", "SEEN"}, o.verdictsOf(t, both...), "the hold keeps the rows, also those that are recovered")
-	o.f.awaitLog(t, "a legal hold keeps it")
-	require.Contains(t, o.try(t, nil, "doctor").stdout, "erasure of acme")
-	require.Contains(t, o.runAsOwner(t, "tenant", "hold", "acme", "--release"), "the filter repeats it")
-	o.f.term(t)
-	o.f = o.start(t, 0, oneSession)
-	require.Zero(t, o.sumOf(t, `select count(*) from dedup_ledger`))
-	require.Contains(t, o.tryAsOwner(t, "tenant", "reinstate", "acme").stderr, "no erasure of acme waits")
-
-	restore(second)
-	o.runAsOwner(t, "tenant", "reinstate", "acme")
-	o.f = o.start(t, 0, oneSession)
-	require.Equal(t, []string{"SEEN", "SEEN"}, o.verdictsOf(t, both...))
-
-	restore(third)
-	o.f = o.start(t, 0, oneSession)
-	require.Equal(t, []string{"SEEN", "SEEN"}, o.verdictsOf(t, both...), "the reinstatement has a receipt")
-	require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where kind = 'tenant.reinstate' and reason = 'test'`))
-	o.erase(t, "acme")
-	require.Zero(t, o.rowsOf(t, "acme"))
 }

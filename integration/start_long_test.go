@@ -70,3 +70,89 @@ func TestPostgresCredentials(t *testing.T) {
 		require.NotContains(t, string(log), right)
 	}
 }
+
+// TestOutputTopicMissing: a raw topic waits for each of its three outputs, at
+// the start too, with the command that makes them; another raw topic goes on
+// meanwhile, and this one does by itself once they are there.
+func TestOutputTopicMissing(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Topics: []string{"waits", "flows"}, Partitions: 2, NoTopics: true})
+	b.createTopic(t, b.raw[0], nil)
+	f := b.launch(t, 0)
+	for _, name := range []string{b.clean[0], b.duplicates, b.deadLetter} {
+		said := f.awaitHeld(t, b.raw[0]+"/0", "topics")
+		require.Contains(t, said, name)
+		require.Contains(t, said, "create with: dedup topics ensure "+b.raw[0])
+		f.awaitMetric(t, "dedup_held_partitions", []string{`reason="topics"`, b.raw[0]}, func(n float64) bool { return n == 2 })
+		b.createTopic(t, name, nil)
+	}
+	f.awaitLog(t, "create with: dedup topics ensure "+b.raw[0])
+	f.awaitReady(t)
+	b.createTopic(t, b.clean[1], nil)
+	b.createTopic(t, b.raw[1], nil)
+	f.awaitPartitions(t, 4)
+	f.term(t)
+
+	b.deleteTopic(t, b.clean[0])
+	f = b.launch(t, 0)
+	require.Contains(t, f.awaitHeld(t, b.raw[0]+"/1", "topics"), b.clean[0])
+	held := orders("acme:edifact", 0, 5)
+	b.produce(t, held...)
+	flows := orders("acme:as2", 1, 5)
+	for i := range flows {
+		flows[i].Topic = 1
+	}
+	b.produce(t, flows...)
+	k := b.track(t)
+	k.awaitCount(t, len(flows))
+	k.client.Close()
+	b.createTopic(t, b.clean[0], nil)
+	f.awaitReady(t)
+	b.check(t)
+	f.term(t)
+	b.checkStopped(t)
+}
+
+// TestPostgresUnreachableAtStart: likewise; and SIGTERM ends the waiting.
+func TestPostgresUnreachableAtStart(t *testing.T) {
+	t.Parallel()
+	pg := ownPostgres(t)
+	b := newBundle(t, setup{Postgres: pg})
+	require.NoError(t, pg.Stop(t.Context()))
+	f := b.launch(t, 0)
+	f.awaitReason(t, `"postgres":`)
+	f.awaitLog(t, "waiting for postgres")
+	f.term(t)
+	f = b.launch(t, 0)
+	f.awaitReason(t, `"postgres":`)
+	require.NoError(t, pg.Start(t.Context()))
+	f.awaitReady(t)
+	b.produce(t, orders("acme:edifact", 0, 5)...)
+	b.check(t)
+	f.term(t)
+	b.checkStopped(t)
+}
+
+// TestNoRawTopicYet: the filter waits, says so, and takes up the topic when it
+// is made.
+func TestNoRawTopicYet(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{Topics: []string{"as2", "later"}, NoTopics: true})
+	f := b.launch(t, 0)
+	f.awaitReason(t, "no raw topic yet")
+	require.Equal(t, 200, must(f.get(t.Context(), "/healthz")))
+	f.awaitLog(t, "no raw topic yet")
+	b.command(t, nil, "topics", "ensure", b.raw[0])
+	f.awaitReady(t)
+	b.produce(t, orders("acme:edifact", 0, 5)...)
+	// And a second topic while it runs.
+	b.command(t, nil, "topics", "ensure", b.raw[1])
+	for _, m := range orders("acme:edifact", 3, 5) {
+		m.Topic = 1
+		b.produce(t, m)
+	}
+	b.check(t)
+	f.awaitPartitions(t, 2*b.partitions)
+	f.term(t)
+	b.checkStopped(t)
+}
