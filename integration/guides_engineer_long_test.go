@@ -1,0 +1,158 @@
+//go:build long
+
+package integration
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func quickStart(term *terminal) {
+	term.open("../README")
+	term.followAll("createdb", "dedup init raw", "dedup run", "echo", "kcat -P", "kcat -P")
+	require.NotRegexp(term.t, `slot|fingerprint|partition=`, term.filter.Log())
+	term.drained()
+	term.followAll("kcat -C", "dedup topics tail", "dedup search")
+
+	term.createTopic(term.t, "orders", nil)
+	term.sendPlain(term.t, "orders", orderWithID(1), orderWithID(1), orderWithID(2))
+	term.follow("dedup try")
+	require.NotContains(term.t, term.follow("dedup init orders"), "config activate")
+	term.follow("dedup run")
+	term.run(produceEDI + "invoice.edi")
+	term.drained()
+	term.delivered("clean.orders", 2)
+	term.delivered("clean.edi", 1)
+	term.delivered("duplicates", 3)
+}
+
+func tutorial(term *terminal) {
+	term.open("tutorial")
+	for len(term.page.blocks) > 0 {
+		line := term.page.blocks[0].line
+		if term.follow(line); strings.HasPrefix(line, "kcat -P") {
+			term.drained()
+		}
+	}
+	term.delivered("duplicates", 2)
+	term.delivered("clean.edi", 2)
+
+	term.open("read")
+	term.follow("dedup topics tail")
+	term.open("ingest")
+	term.follow("dedup key")
+	term.run("dedup key --scope acme:sftp invoice.edi -c dedup.yaml")
+}
+
+func existingTopic(term *terminal) {
+	t := term.t
+	term.run("createdb -U me dedup")
+	term.partitions = 1
+	for _, topic := range []string{"orders", "payments", "doors"} {
+		term.createTopic(t, topic, nil)
+	}
+	term.sendPlain(t, "orders", orderWithID(1), orderWithID(1), orderWithID(2), orderWithID(3), &kgo.Record{Value: []byte(`{"id":3,"n":2}`)}, orderWithID(4))
+	var read kadm.Offsets
+	read.AddOffset("orders", 0, 3, -1)
+	require.NoError(t, term.admin.CommitAllOffsets(t.Context(), "billing", read))
+
+	term.open("any-topic")
+	term.followAll("dedup try", "dedup init orders --key /id", "dedup run")
+	term.drained()
+	term.open("read")
+	term.follow("dedup topics move-group billing orders --dry-run")
+	term.open("any-topic")
+	term.follow("dedup topics move-group")
+	term.open("read")
+	term.follow("dedup topics move-group invoice-pipeline", "invoice-pipeline clean.as2", "billing clean.orders", "2026-11-28", "2001-01-01")
+	term.run("dedup topics move-group billing orders --back")
+
+	term.run("dedup init payments --key /id && dedup init doors --key /door")
+	term.start("dedup run")
+	opened := func(id int) *kgo.Record { return &kgo.Record{Value: fmt.Appendf(nil, `{"door":1,"event":%d}`, id)} }
+	term.sendPlain(t, "doors", opened(1), opened(2))
+	term.drained()
+	term.delivered("clean.doors", 1)
+	term.write("new.yaml", term.read("dedup.yaml"), "[/door]", "[/event]")
+	term.open("rule-changes")
+	term.followAll("dedup try doors", "dedup config activate -c new.yaml --wrong-keys")
+	term.start("dedup run -c new.yaml")
+	term.says("released", "dedup release doors/0/1 --reason 'another event'")
+	term.delivered("clean.doors", 2)
+
+	term.write("dedup.yaml", term.read("new.yaml"))
+	term.followAll("dedup init raw-ingest.edi", "dedup config activate --reason 'add the hub'")
+	term.start("dedup run")
+	term.saveInvoice()
+	term.run(produceEDI + "invoice.edi")
+	term.sendPlain(t, "orders", orderWithID(1))
+	term.drained()
+	term.delivered("clean.edi", 1)
+	term.delivered("clean.orders", 4)
+
+	term.stop()
+	term.sendPlain(t, "orders", orderWithID(1))
+	term.write("dedup.yaml", regexp.MustCompile(`(?m)^ +orders: .*\n`).ReplaceAllString(term.read("dedup.yaml"), ""))
+	term.says("this configuration will not filter orders", "dedup config activate")
+	term.await("exit 0", "dedup doctor | grep 'orders is no longer filtered' ; echo exit $?")
+	term.run("kafka-consumer-groups.sh --bootstrap-server kafka:9092 --group dedup-ledger --topic orders --delete-offsets")
+	require.NotContains(t, term.run("dedup doctor"), "no longer filtered")
+}
+
+func outboxAndInbox(term *terminal) {
+	term.run("createuser shop && createdb -O shop shop && export PGDATABASE=shop DEDUP_TOPICS_CREATE_REPLICATION=1")
+	term.open("outbox")
+	term.followAll("export", "dedup outbox migrate", "dedup topics ensure", "dedup outbox agree globex")
+	const order = "convert_to($$UNB+UNOC:3+ACME:14+GLOBEX:14+261102:0930+'UNH+1+ORDERS:D:96A:UN'UNT+2+1'UNZ+1+'$$, 'UTF8')"
+	put := term.page.blocks[1].line
+	relay := term.background("", term.find("dedup outbox relay").line)
+	term.follow("select", "$1", order)
+	term.await("sent", "dedup outbox list")
+	term.follow("dedup outbox list --partner globex")
+	require.NoError(term.t, relay.Terminate(term.t.Context()))
+	term.delivered("raw-ingest.edi", 1)
+
+	for _, n := range []string{"2", "3", "4", "5"} {
+		term.run("psql <<'END'\n"+put+"\nEND", "$1", order, "4711", n)
+	}
+	term.run("dedup outbox cancel globex 000000004")
+	metrics := freeAddress(term.t)
+	term.ready(term.background(metrics, "dedup outbox relay --listen :9464", ":9464", metrics))
+	const countPending = "echo $(dedup outbox list --status pending -o jsonl | wc -l) pending"
+	term.await("0 pending", countPending)
+	term.write("contrl.edi", "UNB+UNOC:3+GLOBEX:14+ACME:14+261102:1000+9'UNH+1+CONTRL:D:3:UN'UCI+000000001+ACME:14+GLOBEX:14+8'UNT+3+1'UNZ+1+9'")
+	term.says("applied", "dedup outbox ack --file contrl.edi")
+	term.run("dedup outbox ack globex 000000002 --reject contrl.4.13 && dedup outbox ack globex 000000003 --reject contrl.4.13")
+	term.followAll("dedup outbox list --partner globex --unconfirmed", "dedup outbox list --status rejected")
+	term.follow("dedup outbox retry", "4712", "0002")
+	term.follow("dedup outbox dismiss", "4713", "0003")
+	for _, command := range []string{
+		"ack globex 000000002 --reject mdn.unknown-trading-partner", "retry globex --rejected --code mdn.unknown-trading-partner",
+		"ack globex 000000002 --reject contrl.4.13", "dismiss globex --rejected", "ack globex 000000005 --reject abandoned",
+		"agreements", "list --status dead", "retry globex", "purge",
+	} {
+		term.await("0 pending", countPending)
+		term.run("dedup outbox " + command)
+	}
+	term.follow("dedup outbox agree initech --envelope")
+	term.follow("dedup outbox agree initech --url", "https://as2.initech.example/", "http://"+freeAddress(term.t)+"/")
+	term.follow("dedup outbox skip")
+
+	table, err := os.ReadFile("../inbox/migrations/00001_inbox.sql")
+	require.NoError(term.t, err)
+	term.write("inbox.sql", string(table))
+	term.run("psql -v ON_ERROR_STOP=1 -f inbox.sql")
+	term.open("inbox")
+	term.follow("insert", "$1", "'billing'", "$2", "'id-1'")
+	term.says("1", "psql -Atc 'select count(*) from dedup_inbox'")
+	term.createTopic(term.t, "clean.as2", nil)
+	term.createTopic(term.t, "billing.failed", nil)
+	term.compare("rewind", "billing clean.as2 0 0", term.follow("kafka-consumer-groups.sh"))
+	term.compare("rewind", "billing.retry billing.failed 0 0", term.follow("kafka-consumer-groups.sh"))
+}

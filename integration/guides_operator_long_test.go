@@ -1,0 +1,309 @@
+//go:build long
+
+package integration
+
+import (
+	"bytes"
+	"fmt"
+	"net/url"
+	"os"
+	"regexp"
+	"strings"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/oauth2/clientcredentials"
+)
+
+func dailyActions(term *terminal) {
+	term.install()
+	term.says(`"status":"ready"`, "curl -s http://127.0.0.1:8080/readyz")
+	term.run("dedup config flow acme:as2 -c dedup.yaml && dedup config check -c dedup.yaml && dedup config show")
+	term.send("order-1=a", "order-1=a", "order-1=b")
+	term.drained()
+	term.open("runbook")
+	term.followAll("export", "dedup doctor", "curl")
+	term.says("raw-ingest.as2/0/2", "dedup review")
+	term.run("dedup status && dedup review --by reason && dedup healthcheck -c dedup.yaml")
+	term.says("order-1", "dedup explain duplicates/3/1290", "3/1290", "0/0")
+	term.says("raw-ingest.as2/0/1", "dedup search order-1 --copies")
+
+	term.open("actions")
+	term.follow("dedup release raw-ingest.as2/0/2")
+	term.followExit(1, "dedup release raw-ingest.as2/0/1")
+	term.followAll("dedup replay", "dedup reopen")
+	term.says("INC-91", "dedup replay --list")
+	term.run("dedup release raw-ingest.as2/0/1 --again --reason 'INC-92'")
+	term.delivered("clean.as2", 5)
+
+	term.write("note", "no key in here")
+	term.run("for n in 1 2; do kcat -P -b localhost -t raw-ingest.as2 -p 1 -k acme:notes note; done")
+	term.run("dedup topics ensure raw-ingest.edi")
+	term.saveInvoice()
+	term.run(produceEDI + "invoice.edi")
+	term.drained()
+	term.says("key.not_found", "dedup topics tail dead-letter -v")
+	term.run("dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'")
+
+	term.write("new.yaml", term.read("dedup.yaml"), "\nflows:\n", "\nflows:\n  - {match: acme:notes, extractors: [content]}\n  - {match: acme:edi, with_date: true}\n")
+	term.open("rule-changes")
+	term.follow("dedup config activate --dry-run", "(new.yaml:19): with_date true is not among the active rules", "(new.yaml:")
+	term.run("dedup config activate -c new.yaml --reason 'why' && cp new.yaml dedup.yaml")
+	term.start("dedup run")
+	term.open("actions")
+	require.Contains(term.t, term.follow("dedup redrive", "flow.unknown", "key.not_found"), "NEW")
+	term.run(produceEDI + "invoice.edi")
+	term.drained()
+	term.delivered("clean.edi", 1)
+	term.says("config.activate", "dedup actions")
+}
+
+func upkeep(term *terminal) {
+	term.install()
+	term.open("operations")
+	term.follow("dedup doctor")
+	term.run("dedup doctor --acls && dedup migrate plan && dedup topics check && " + asOwner + "dedup months ensure && " + asOwner + "dedup migrate up")
+
+	now := strings.TrimSpace(term.run("date +%s"))
+	hash := strings.TrimSpace(term.run("printf a | sha256sum | cut -c1-64"))
+	term.write("legacy-as2.csv", fmt.Sprintf("scope,key,sha256,first_seen\nacme:as2,old,%[1]s,2020-01-02\nacme:as2,order-1,%[1]s,%s\n", hash, now))
+	term.open("import")
+	term.followAll("dedup import --dry-run", "dedup import legacy")
+	term.run("dedup warm")
+	term.send("order-1=a")
+	term.drained()
+	term.delivered("clean.as2", 0)
+	term.open("rare-cases")
+	term.follow("begin")
+	term.send("order-1=a")
+	term.drained()
+	term.delivered("clean.as2", 1)
+
+	term.run("kafka-configs.sh --bootstrap-server kafka-1:9092 --alter --entity-type topics --entity-name raw-ingest.as2 --add-config retention.ms=1209600000")
+	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --describe --under-min-isr-partitions")
+	term.run("kafka-topics.sh --bootstrap-server kafka-1:9092 --alter --topic clean.as2 --partitions 24")
+	term.run("export DEDUP_TOPICS_DUPLICATES='duplicates.{tenant}' DEDUP_TOPICS_DEAD_LETTER='dead-letter.{tenant}'")
+	term.open("topics")
+	require.Contains(term.t, term.follow("dedup topics ensure"), "duplicates.beta")
+	term.run("unset DEDUP_TOPICS_DUPLICATES DEDUP_TOPICS_DEAD_LETTER")
+
+	sender, err := kgo.NewClient(kgo.SeedBrokers(term.brokers...), kgo.TransactionalID("gateway"), kgo.TransactionTimeout(outputsWithin*5), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	require.NoError(term.t, err)
+	defer sender.Close()
+	require.NoError(term.t, sender.BeginTransaction())
+	open, err := sender.ProduceSync(term.t.Context(), &kgo.Record{Topic: "raw-ingest.as2"}).First()
+	require.NoError(term.t, err)
+	term.send("order-2=a")
+	term.open("runbook")
+	term.follow("kafka-transactions.sh --bootstrap-server kafka-1:9092 find-hanging")
+	term.follow("kafka-transactions.sh", "4711", fmt.Sprint(open.Offset))
+	term.await("order-2", "dedup topics tail clean.as2")
+}
+
+// withTokens follows the first step of the server's guide, and restarts the filter.
+func (term *terminal) withTokens(settings string) {
+	term.open("serve")
+	term.followAll("umask", "dedup token new admin", "head", "{ echo", "rm", "URL=", "export")
+	written := regexp.MustCompile(`(?m)^http:.*\n(  .*\n)*`) // for this terminal's DEDUP_HTTP_LISTEN
+	term.write("dedup.yaml", written.ReplaceAllString(term.read("dedup.yaml"), "")+settings)
+	term.start("dedup run")
+}
+
+func signIn(term *terminal) {
+	t := term.t
+	realm, err := os.ReadFile("testdata/keycloak-realm.json")
+	require.NoError(t, err)
+	realm = bytes.ReplaceAll(realm, []byte(`"username": "acme-user"`), []byte(`"id": "u-maria", "username": "maria"`))
+	keycloak, err := shared.services.StartKeycloak(t.Context(), bytes.ReplaceAll(realm, []byte("CONSOLE"), []byte("http://"+term.listen)))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, keycloak.Close()) }()
+	term.own = append(term.own, "https://sso.example.com/realms/hub", keycloak.Issuer(), "https://dedup.example.com", "http://"+term.listen)
+
+	term.install()
+	term.open("serve")
+	term.follow("openssl")
+	term.write("client-secret", "test-secret\n")
+	term.withTokens(term.page.yaml[0])
+	term.followAll("dedup config flow", "dedup token new acme-gateway")
+	term.write("tokens.yaml", term.read("tokens.yaml")+term.page.yaml[1])
+	term.follow("dedup doctor")
+	term.start("dedup run --no-api")
+	api := freeAddress(t)
+	term.ready(term.background(api, term.find("DEDUP_HTTP_LISTEN").line, "127.0.0.1:8081", api))
+
+	login := clientcredentials.Config{
+		ClientID: "dedup", ClientSecret: "test-secret", TokenURL: keycloak.Issuer() + "/protocol/openid-connect/token",
+		EndpointParams: url.Values{"grant_type": {"password"}, "username": {"maria"}, "password": {"test"}},
+	}
+	token, err := login.Token(t.Context())
+	require.NoError(t, err)
+	term.run("URL=http://" + api + " DEDUP_SERVER=$URL ACCESS_TOKEN=" + token.AccessToken)
+	term.follow("curl")
+
+	term.write("m.xml", "<order/>")
+	term.open("api")
+	term.compare("check-and-register", `"status":"NEW"`, term.follow("curl"))
+	term.says("SEEN", "dedup check --peek --scope acme:api --key 1@x --payload m.xml")
+}
+
+func audit(term *terminal) {
+	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
+	term.withTokens("http: {tokens_file: tokens.yaml}\n")
+	term.open("audit")
+	for name, said := range map[string]string{
+		"auditor": term.follow("dedup token new auditor"), "maria": term.run("dedup token new maria --tenants acme --roles read,operate"),
+	} {
+		secret, _, _ := strings.Cut(regexp.MustCompile(`(?m)^\S{32,}\n`).FindString(said), "\n")
+		term.write(name, secret)
+		term.write("tokens.yaml", term.read("tokens.yaml")+regexp.MustCompile(`(?m)^ *- \{.*\n`).FindString(said))
+	}
+	term.start("dedup run")
+	const invoice = "UNB+UNOC:3+NORDWIND:14+ACME:14+261102:0930+77001'UNH+1+INVOIC:D:96A:UN'BGM+380+INV-42+9'DTM+137:20261102:102'MOA+77:1687.40'UNT+5+1'UNZ+1+77001'"
+	for _, edits := range [][]string{nil, {":0930", ":1015"}, {"1687", "1787", "77001", "77002"}} {
+		term.write("invoice.edi", invoice, edits...)
+		term.run(produceEDI + "-p 0 invoice.edi")
+	}
+	term.drained()
+	term.run("DEDUP_TOKEN_FILE=maria dedup release raw-ingest.edi/0/2 --reason 'INC-88: corrected invoice' && cp auditor token")
+
+	term.follow("export", "https://dedup.example.com", "http://"+term.listen)
+	term.followAll("dedup search", "dedup explain raw")
+	term.compare("evidence.html", "This message arrived 3 times\n1787.40\nmaria", term.read("evidence.html"))
+	term.followAll("dedup actions", "dedup actions --since", "dedup explain acme:edi", "dedup report")
+	term.says("INC-88", "dedup actions --tenant acme")
+	require.NotContains(term.t, term.run("dedup actions --tenant globex"), "INC-88")
+	for _, search := range []string{"INV-42 --since 2024-01-01 --archive", "INV-42 --thorough", "--file invoice.edi"} {
+		term.says("raw-ingest.edi/0/2", "dedup search "+search)
+	}
+}
+
+// backUp filters one order, takes a backup, and filters another.
+func (term *terminal) backUp() {
+	term.send("order-1=a")
+	term.drained()
+	term.open("restore")
+	term.follow("pg_dump")
+	term.send("order-2=a")
+	term.drained()
+}
+
+// restore replaces the database by the backup.
+func (term *terminal) restore() {
+	term.stop()
+	term.run("pg_restore --clean --create -d postgres dump")
+}
+
+func restoreAndStaging(term *terminal) {
+	term.install()
+	term.backUp()
+	term.followAll("createdb -O dedup_owner staging", "pg_restore -d staging")
+	_, flows, _ := strings.Cut(term.read("dedup.yaml"), "\nflows:")
+	address := freeAddress(term.t)
+	term.write("staging.yaml", term.page.yaml[0]+"flows:"+flows, "127.0.0.1:8081", address, "s3: {bucket: edi-audit, prefix: staging/}", "dir: "+term.t.TempDir(), "topics:\n", "topics:\n  create: {replication: 1}\n")
+	term.followAll("dedup copy declare", "dedup topics ensure")
+	staging := term.background(address, term.find("dedup run").line, "dedup run", "env -u DEDUP_HTTP_LISTEN dedup run")
+	term.ready(staging)
+	require.NoError(term.t, staging.Terminate(term.t.Context()))
+	term.run("dedup tenant erase acme --live --reason rehearsal -c staging.yaml && dedup copy declare --force --reason again -c staging.yaml")
+
+	term.stop()
+	term.followAll("createdb -O dedup_owner dedup_restored", "pg_restore -d dedup_restored")
+	term.write("dedup.yaml", regexp.MustCompile(`(:\d+)/dedup\b`).ReplaceAllString(term.read("dedup.yaml"), "$1/dedup_restored"))
+	term.run("dedup migrate status")
+	term.start("dedup run")
+	term.send("order-1=a", "order-2=a")
+	term.drained()
+	term.follow("dedup doctor --deep")
+	term.delivered("clean.as2", 2)
+	term.run(asOwner+"dedup copy promote --reason 'it replaces the original'", "@db/dedup", term.local("@db/dedup_restored", nil))
+
+	term.stop()
+	term.run("dropdb dedup_restored && createdb -O dedup_owner dedup_restored")
+	term.run(asOwner+"dedup migrate up", "@db/dedup", term.local("@db/dedup_restored", nil))
+	term.follow("dedup topics adopt")
+	term.start("dedup run")
+	term.send("order-1=a", "order-3=a")
+	term.drained()
+	term.delivered("clean.as2", 3)
+}
+
+func rareRepairs(term *terminal) {
+	t := term.t
+	here := []string{"as2/3/8790", "as2/0/1", "as2/3", "as2/0", "8812", "1"}
+	term.install()
+	term.drained()
+	term.stop()
+	term.send("corrupt=a", "expired=a")
+	term.open("rare-cases")
+	term.follow("dedup skip", here...)
+	term.follow("dedup skip", here...)
+	term.deleteRecords(t, "raw-ingest.as2", 0, 2)
+	term.start("dedup run")
+	term.drained()
+	term.run("dedup dismiss raw-ingest.as2/3/8790 --reason 'INC-72: resent'", here...)
+	term.followAll("dedup topics hanging", "dedup topics hanging --end")
+	term.run("dedup topics hanging --end --assume committed && dedup topics hanging --end --assume aborted")
+
+	term.backUp()
+	term.takeOutputs(t, "clean.as2", 0)
+	term.restore()
+	term.launch("dedup run")
+	term.await("outputs_gone", "curl -s localhost:9090/readyz")
+	term.open("rare-cases")
+	term.await("are committed, but cannot all be recovered", "dedup repair raw-ingest.as2/0 --dry-run")
+	term.follow("dedup repair raw-ingest.as2/3 --accept-gap", here...)
+	term.drained()
+
+	term.restore()
+	_, err := term.admin.DeleteGroup(t.Context(), term.group)
+	require.NoError(t, err)
+	term.launch("dedup run")
+	term.await("outputs_gone", "curl -s localhost:9090/readyz")
+	term.await("cannot tell whether", "dedup repair raw-ingest.as2/0 --dry-run")
+	term.follow("dedup repair raw-ingest.as2/3 --assume", "as2/3", "as2/0", "8812", "4")
+	term.drained()
+	term.delivered("clean.as2", 0)
+
+	term.stop()
+	term.run("export DEDUP_KAFKA_GROUP=renamed")
+	term.follow("dedup topics adopt")
+	term.start("dedup run")
+	term.stop()
+	term.deleteTopic(t, "raw-ingest.as2")
+	term.run("dedup topics ensure raw-ingest.as2")
+	retire := regexp.MustCompile(`dedup topics retire \S+`).FindString(term.run("dedup doctor || true"))
+	term.run(retire + " --reason recreated")
+	term.start("dedup run")
+}
+
+func archiveAndErasure(term *terminal) {
+	term.install()
+	term.stop()
+	term.write("dedup.yaml", term.read("dedup.yaml")+
+		"archive: {dir: "+term.t.TempDir()+", allow_ephemeral: true, keep: 100y, postgres_url: 'postgres://dedup_owner@db/dedup'}\n")
+	term.db.OwnerURL = term.local("postgres://dedup_owner@db/dedup", nil)
+	term.addOldMonth(term.t, "2019-03")
+	term.start("dedup run")
+	term.open("archive")
+	term.followAll("dedup doctor", "dedup archive run --dry-run")
+	term.run("dedup archive run --keep-online --month 2026-11", "2026-11", "2019-03")
+	term.run("dedup archive run && dedup archive verify --skip-frozen")
+	term.run("dedup archive verify --head " + regexp.MustCompile(`[0-9a-f]{64}`).FindString(term.run("dedup archive verify")))
+	term.write("invoice.xml", "2019-03")
+	term.compare("search", "hdr:2019-03", term.follow("dedup search"))
+	term.followAll("dedup archive restore", "dedup tenant export", "dedup tenant erase")
+	term.run("dedup archive expire --reason yearly && dedup archive repair && dedup archive forget --dry-run")
+	term.run("dedup tenant hold acme --name 4711 --reason lawsuit")
+	term.exits(1, "dedup tenant erase acme --keep-archive --reason 'contract ended'")
+	term.run("dedup tenant hold acme --release --reason settled")
+
+	term.backUp()
+	term.run("dedup tenant erase acme --live --reason mistake")
+	term.restore()
+	term.follow("dedup tenant reinstate")
+	term.start("dedup run")
+	term.run("dedup archive adopt --dry-run && dedup archive adopt --reason restored")
+	term.send("order-1=a", "order-2=a")
+	term.drained()
+	term.delivered("clean.as2", 2)
+}
