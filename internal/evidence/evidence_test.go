@@ -76,7 +76,8 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 	x.State, x.Action = "released", 7
 	h.act(&ledger.AuditEvent{ID: 7, Action: ledger.Action{Actor: "maria", Kind: "release", Reason: "INC-88"}})
 	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "viewer", Kind: "payload"}})
-	page := h.write(t, true, "Document R1", "arrived 4 times: 1 accepted, 1 with the same content, 2 with different content",
+	h.act(&ledger.AuditEvent{ID: 9, Action: ledger.Action{Actor: "maria", Kind: "release", Place: "raw/0/1"}, Detail: []byte(`{"outcome":"failed"}`)})
+	page := h.write(t, true, "Pass on the copy at raw/0/1 (failed)", "Document R1", "arrived 4 times: 1 accepted, 1 with the same content, 2 with different content",
 		"2026-11-02 08:00:00", "2026-11-02 09:00:00", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
 	require.Equal(t, 2, h.reads, "one for each version")
 	require.NotContains(t, page, "viewer")
