@@ -19,17 +19,20 @@ func TestCopyWithProductionsSettingsIsRefusedForGood(t *testing.T) {
 	t.Parallel()
 	o, _ := production(t)
 	db := o.copyDatabase(t, "staging")
+	early := &bundle{db: o.copyDatabase(t, "early")}
+	early.asOwner(t, `delete from dedup_position`) // as in a backup from before the first filter
 	onCopy := expiresSoon(oneSession, "DEDUP_POSTGRES_URL="+db.AppURL)
 	o.f = o.start(t, 0, oneSession)
 	o.launch(t, 0, onCopy...).requireRefused(t, "the original's filters are running")
 	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, in0(order("acme:edifact", "2", 5))))
 	refused := func(why string, environ ...string) {
-		r := o.try(t, append(environ, "DEDUP_POSTGRES_URL="+db.OwnerURL), "copy", "promote", "--reason", "test")
+		r := o.try(t, append([]string{"DEDUP_POSTGRES_URL=" + db.OwnerURL}, environ...), "copy", "promote", "--reason", "test")
 		require.Equal(t, 1, r.code, r.stdout)
 		require.Contains(t, r.stderr, why)
 	}
 	refused("filters are running")
 	refused("filters are running", "DEDUP_KAFKA_GROUP=another")
+	refused("filters are running", "DEDUP_POSTGRES_URL="+early.db.OwnerURL)
 
 	o.f.term(t)
 	o.vacate(t)

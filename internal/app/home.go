@@ -127,6 +127,9 @@ func ChangeHome(ctx context.Context, cfg *config.Config, a *archive.Archive, o *
 		return nil, err
 	}
 	o.Actor = a.Actor
+	if len(cfg.Kafka.Brokers) > 0 {
+		o.Groups = []string{cfg.Kafka.Group}
+	}
 	o.Members = func(ctx context.Context, group string) (int, error) {
 		if len(cfg.Kafka.Brokers) == 0 {
 			return 0, errors.New("kafka.brokers is not set")

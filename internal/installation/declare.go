@@ -17,6 +17,8 @@ type Order struct {
 	// Force lets Declare change a database that looks like the home, and Promote one whose
 	// original may be at work.
 	Force bool
+	// Groups has the configured consumer group, which a backup may be too old to know.
+	Groups []string
 	// Members counts the members of a consumer group.
 	Members func(ctx context.Context, group string) (int, error)
 }
@@ -111,7 +113,7 @@ func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 // share the partitions, and each would forward its own copy of a message.
 func requireStopped(ctx context.Context, conn *pgx.Conn, h *Home, o *Order) error {
 	const stop = "two databases would each accept the same message. Stop the original's processes, and repeat this command"
-	var groups []string
+	groups := slices.Clone(o.Groups)
 	for _, t := range h.filtered() {
 		groups = append(groups, t.Group)
 	}
