@@ -20,7 +20,10 @@ func TestGuides(t *testing.T) {
 		"audit": audit, "outbox": outboxAndInbox, "restore": restoreAndStaging, "repairs": rareRepairs, "archive": archiveAndErasure,
 	}
 	var finished atomic.Int64
+	running := make(chan struct{}, 4) // each has a broker, and more of them starve each other on two cores
 	follow := func(t *testing.T, scenario func(*terminal)) {
+		running <- struct{}{}
+		t.Cleanup(func() { <-running })
 		term := newTerminal(t, log)
 		scenario(term)
 		term.stop()
