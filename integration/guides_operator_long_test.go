@@ -171,7 +171,7 @@ func audit(term *terminal) {
 	term.compare("evidence.html", "This message arrived 3 times\n1787.40\nmaria", term.read("evidence.html"))
 	term.followAll("dedup actions", "dedup actions --since", "dedup explain acme:edi", "dedup report")
 	term.says("INC-88", "dedup actions --tenant acme")
-	require.NotContains(term.t, term.run("dedup actions --tenant globex"), "INC-88")
+	term.exits(1, "dedup actions --tenant globex")
 	for _, search := range []string{"INV-42 --since 2024-01-01 --archive", "INV-42 --thorough", "--file invoice.edi"} {
 		term.says("raw-ingest.edi/0/2", "dedup search "+search)
 	}

@@ -113,11 +113,11 @@ func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 // share the partitions, and each would forward its own copy of a message.
 func requireStopped(ctx context.Context, conn *pgx.Conn, h *Home, o *Order) error {
 	const stop = "two databases would each accept the same message. Stop the original's processes, and repeat this command"
-	groups := slices.Clone(o.Groups)
+	var groups []string
 	for _, t := range h.filtered() {
 		groups = append(groups, t.Group)
 	}
-	for _, group := range slices.Compact(slices.Sorted(slices.Values(groups))) {
+	for _, group := range slices.Compact(append(groups, o.Groups...)) {
 		switch n, err := o.Members(ctx, group); {
 		case err != nil:
 			return fmt.Errorf("cannot check that the original's filters have stopped: %w. If they have, add --force", err)
