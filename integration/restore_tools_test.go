@@ -49,5 +49,6 @@ func TestCachePreventsDoublesAfterAsyncFailover(t *testing.T) {
 		require.NoError(t, standby.Start(t.Context()))
 		require.NoError(t, standby.Promote(t.Context()))
 		b.db.AdminURL = strings.Replace(b.db.AdminURL, primary.Addr(), standby.Addr(), 1)
+		b.db.OwnerURL = strings.Replace(b.db.OwnerURL, primary.Addr(), standby.Addr(), 1)
 	})
 }
