@@ -3,7 +3,7 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 30m # .ci/run lints beside the tests, at the lowest priority
   tests: true
   build-tags: [docker, faultpoints, long, schemathesis, tools]
   modules-download-mode: readonly
