@@ -79,9 +79,8 @@ func TestCallsWhileAPartitionIsHeld(t *testing.T) {
 	require.Equal(t, map[string]int{"SEEN": 3, "NEW": 3}, s.awaitVerdicts(t), "the one partition's are known, the other's are the gap")
 }
 
-// TestCallsWhilePostgresIsBehind: PostgreSQL is put back while the filter runs and
-// nothing comes. What Kafka has committed is NEW to no caller: they wait until the
-// filter, which notices by itself, has learned.
+// PostgreSQL is restored under an idle filter. API callers wait until the filter has
+// recovered the keys that Kafka has committed, so none of those is NEW.
 func TestCallsWhilePostgresIsBehind(t *testing.T) {
 	t.Parallel()
 	s := newBehind(t)

@@ -87,7 +87,8 @@ func existingTopic(term *terminal) {
 	term.delivered("clean.doors", 2)
 
 	term.write("dedup.yaml", term.read("new.yaml"))
-	term.followAll("dedup init raw-ingest.edi", "dedup config activate --reason 'add the hub'")
+	require.Contains(t, term.follow("dedup init raw-ingest.edi"), "every topic that matches")
+	term.follow("dedup config activate --reason 'add the hub'")
 	term.start("dedup run")
 	term.saveInvoice()
 	term.run(produceEDI + "invoice.edi")

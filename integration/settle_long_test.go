@@ -121,10 +121,9 @@ func TestRetire(t *testing.T) {
 	f.term(t)
 }
 
-// TestRepairWhatPostgresLost: PostgreSQL was put back, and of what it must learn
-// retention has taken a part. The group's offset proves that all of it is
-// committed: that may not be called aborted. What is left is learned; nothing
-// comes a second time.
+// PostgreSQL was restored, and retention has deleted some of the outputs that it must
+// recover. The group's offset proves that all were committed, so they cannot be assumed
+// aborted. The rest is recovered, and nothing is delivered twice.
 func TestRepairWhatPostgresLost(t *testing.T) {
 	t.Parallel()
 	b, pg := bundleOnOwnPostgres(t, setup{Partitions: 2})

@@ -243,6 +243,9 @@ func (i *initCommand) save() error {
 			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.path, err)
 		}
 		i.progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.path, backup)
+		if len(i.addition.Removed) > 0 {
+			i.note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
+		}
 	}
 	return nil
 }

@@ -79,10 +79,10 @@ func TestVouch(t *testing.T) {
 	}
 	no := []string{ledger.CodeBehindKafka}
 	lost := *s
-	for _, put := range []string{"seq = 0", "seq = 1, d_offset = 0", "d_offset = 1, timeline = 99"} {
-		b.exec(`update dedup_position set known_by = '', ` + put)
-		require.Equal(t, []ledger.Partition{s.key.Partition}, s.vouch(), put)
-		require.Equal(t, no, call(put), put)
+	for _, fault := range []string{"seq = 0", "seq = 1, d_offset = 0", "d_offset = 1, timeline = 99"} {
+		b.exec(`update dedup_position set known_by = '', ` + fault)
+		require.Equal(t, []ledger.Partition{s.key.Partition}, s.vouch(), fault)
+		require.Equal(t, no, call(fault), fault)
 	}
 	s = lost.take()
 	require.Equal(t, []ledger.Partition{s.key.Partition}, lost.vouch(), "another session's by now")
