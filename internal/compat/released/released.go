@@ -30,10 +30,11 @@ var (
 	V010 = Release{Version: "0.1.0", Commit: "63788fa8e189b93fa5c1dea4dbb53e17b49d9742", Schema: 19}
 	V020 = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
 	V030 = Release{Version: "0.3.0", Commit: "f03c545bd7e84df33602122769f857f4312bec6f", Schema: 49}
+	V040 = Release{Version: "0.4.0", Commit: "f1051eb2afca021d26b7934013f2f0350aa2a23e", Schema: 57}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030} }
+func All() []Release { return []Release{V010, V020, V030, V040} }
 
 // Last returns the newest release.
 func Last() Release {
