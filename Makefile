@@ -175,6 +175,10 @@ bench: services-if-needed ## measure the filter, then the API; with ARGS the fil
 	$(GO) run ./bench $(ARGS)
 	$(if $(ARGS),,$(GO) run ./bench/service)
 
+.PHONY: bench-compare
+bench-compare: services-if-needed ## compare this checkout's speed and verdicts with those of the commit BASE
+	$(GO) run ./bench compare -base '$(BASE)' $(ARGS)
+
 bin/peers/bento: bench/peers/go.sum bench/peers/bento/main.go
 	$(GO) build -C bench/peers -buildvcs=false -ldflags '-s -w' -o '$(abspath $@)' ./bento
 
