@@ -20,9 +20,9 @@ export CGO_ENABLED ?= 0
 WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
-test test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
+test test-full test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 # No test may ask a cloud's metadata service for credentials.
-test test-unit test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
+test test-unit test-full test-tools test-slow controls: export AWS_EC2_METADATA_DISABLED := true
 SUITE = env GO='$(GO)' PACKAGES='$(PACKAGES)' .ci/suite
 NPM := node_modules/.package-lock.json
 PYTHON := .services/python
@@ -88,6 +88,10 @@ test: servers ## run the unit tests and the quick tests on real Kafka, Redis and
 .PHONY: test-tools
 test-tools: services example-dependencies $(NPM) ## run the tests that need Chromium, promtool, Node, PgBouncer, Python or native servers
 	@$(WITH_SERVICES) $(SUITE) tools $(TESTFLAGS)
+
+.PHONY: test-full
+test-full: services example-dependencies $(NPM) ## run test-tools and the tests marked //suite:full, which make test leaves out
+	@$(WITH_SERVICES) $(SUITE) full $(TESTFLAGS)
 
 .PHONY: test-slow
 test-slow: ## run the tests with the build tag long
@@ -220,7 +224,7 @@ TestPostgresPutBackUnderARunningFilter|TestBrokerRestarts|TestCommitAnsweredWith
 docker-slice: ## run a slice of the tests with services in containers
 	$(GO) test -tags docker -count=1 ./internal/devservices/docker
 	DEDUP_TEST_SERVICES=docker $(WITH_SERVICES) \
-		$(GO) test -tags long -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
+		$(GO) test -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
 
 # Takes a Docker engine with Compose; a project, volumes and ports of its own.
 .PHONY: compose-check
