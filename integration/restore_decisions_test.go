@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"context"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -91,4 +93,136 @@ func TestRestoreKeepsAReopen(t *testing.T) {
 		require.Equal(t, []string{"SEEN", "SEEN", "NEW", "NEW"}, o.verdictsOf(t, again...))
 		o.refused(t, "already reopened", "reopen", "acme:rest", "a")
 	})
+}
+
+//suite:full
+func TestRestoreKeepsAnActivation(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 1, Flows: readsX12}, func(t *testing.T, o *operated, backUp func() func()) {
+		restore := backUp()
+		o.changeRules(t, readsX12, readsEDIFACT)
+		active := ask[string](t, o.bundle, `select fingerprint from dedup_meta`)
+		invoice := in0(order("acme:strict", "1", 5))
+		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+		restore()
+		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+		require.Equal(t, active, ask[string](t, o.bundle, `select fingerprint from dedup_meta`))
+		require.EqualValues(t, 1, o.sumOf(t, `select count(*) from dedup_action where kind = 'config.activate' and reason = 'test'`))
+	})
+}
+
+// Without the lost activation, nothing would say that the invoice has a key under other rules.
+//
+//suite:full
+func TestActivationBetweenARestoreAndTheFirstFilter(t *testing.T) {
+	t.Parallel()
+	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1, Flows: readsX12})
+	backup := o.copyData(t, pg)
+	o.changeRules(t, readsX12, readsEDIFACT)
+	invoice := in0(order("acme:strict", "1", 5))
+	require.Equal(t, []string{"NEW"}, o.verdictsOf(t, invoice))
+	o.f.term(t)
+	o.putBack(t, pg, backup)
+	o.edit(t, readsEDIFACT, readsX12)
+	o.command(t, nil, "config", "activate", "--reason", "back")
+	o.f = o.start(t, 0, oneSession)
+	require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, invoice))
+}
+
+//suite:full
+func TestRestoreKeepsAnErasure(t *testing.T) {
+	t.Parallel()
+	forRestores(t, setup{Partitions: 1}, func(t *testing.T, o *operated, backUp func() func()) {
+		traffic := func(name string) (all []message) {
+			for _, scope := range []string{"acme:edifact", "acme2:edifact"} {
+				all = append(all, in(0, order(scope, name, 5), order(scope, name, 6), cutOrder(scope, name))...)
+			}
+			return all
+		}
+		o.verdictsOf(t, append(traffic("1"), in0(keyed("acme:rest", "secret-key", []byte("x"))))...)
+		restore := backUp()
+		o.verdictsOf(t, traffic("2")...)
+		actDone[client.Reopening](t, o, "reopen", "acme:rest", "secret-key")
+		kept := o.rowsOf(t, "acme2")
+		require.NotContains(t, o.erase(t, "acme").stderr, "restore")
+		require.Equal(t, []string{"NEW"}, o.verdictsOf(t, in0(keyed("acme:rest", "later", []byte("x")))), "a new contract")
+
+		restore()
+		require.Equal(t, []string{"SEEN"}, o.verdictsOf(t, in0(keyed("acme:rest", "later", []byte("x")))))
+		require.Equal(t, "hdr:later", ask[string](t, o.bundle, `select string_agg(distinct coalesce(key, '?'), ' ')
+			from (select scope, key from dedup_ledger union all select scope, key from dedup_sighting) x where scope like 'acme:%'`))
+		require.EqualValues(t, 2, o.sumOf(t, `select sum(count)::bigint from dedup_hour where scope like 'acme:%'`))
+		require.GreaterOrEqual(t, o.rowsOf(t, "acme2"), kept)
+
+		compacted := map[string][]byte{}
+		for _, r := range o.committed(t, o.topic) {
+			compacted[string(r.Key)] = r.Value
+		}
+		for key, value := range compacted {
+			require.NotContains(t, key+string(value), "secret-key")
+		}
+	})
+}
+
+// No filter runs between the erasure and the restore, so the command writes the receipt.
+// The same command on a copy of the database must not.
+//
+//suite:full
+func TestOnlyTheFilteredDatabaseWritesReceipts(t *testing.T) {
+	t.Parallel()
+	o, pg := operateOnOwnPostgres(t, setup{Partitions: 1})
+	backup := o.copyData(t, pg)
+	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("beta:edifact", "1", 5))...)
+	o.f.term(t)
+	o.erase(t, "acme")
+
+	o.putBack(t, pg, backup) // for the command, a copy: no filter has seen it
+	require.Contains(t, o.erase(t, "beta").stderr, "restore")
+	require.Contains(t, o.try(t, nil, "doctor").stdout, "tenant.erase")
+	require.Len(t, o.committed(t, o.topic), 1)
+
+	o.putBack(t, pg, backup)
+	o.start(t, 0, oneSession)
+	o.awaitDrained(t)
+	require.Zero(t, o.rowsOf(t, "acme"))
+	require.NotZero(t, o.rowsOf(t, "beta"))
+}
+
+//suite:full
+func TestDecisionsWithoutTheOperatorTopic(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), false)
+	o.f = o.start(t, 0, oneSession)
+	o.verdictsOf(t, in0(keyed("acme:rest", "a", []byte("x"))))
+	require.Contains(t, actDone[client.Reopening](t, o, "reopen", "acme:rest", "a").Warning, o.topic)
+
+	awaitReceipt := func() {
+		until(t, "the receipt", func(context.Context) (bool, error) {
+			all := o.committed(t, o.topic)
+			return len(all) > 0 && strings.Contains(string(all[0].Value), "hdr:a"), nil
+		})
+	}
+	o.grant(t)
+	o.ensureTopics(t)
+	awaitReceipt()
+	o.recreate(t, o.topic)
+	awaitReceipt()
+}
+
+//suite:full
+func TestActionsSendNothingOfAnErasedTenant(t *testing.T) {
+	t.Parallel()
+	o := operate(t, newBundle(t, setup{Partitions: 1, NoTopics: true}), true)
+	o.f = o.start(t, 0, oneSession)
+	o.verdictsOf(t, in(0, order("acme:edifact", "1", 5), order("acme:edifact", "1", 6), order("acme:edifact", "1", 7), order("beta:edifact", "1", 5))...)
+	o.resent(t, "release", o.raw[0]+"/0/1")
+	o.erase(t, "acme")
+
+	o.refused(t, "was erased", "release", o.raw[0]+"/0/2")
+	r := o.act(t, "replay", "--topic", o.raw[0], "--offsets", "0:0-3", "--id", "R1")
+	require.Zero(t, r.code, r.stderr)
+	require.Contains(t, r.stdout+r.stderr, "erasure of acme")
+	sent := o.committed(t, o.clean[0])
+	require.Len(t, sent, 4)
+	require.Equal(t, "beta:edifact", string(sent[3].Key))
 }

@@ -1,4 +1,4 @@
-// TestConsoleSearchesTheArchive in ../archive_tools_test.go starts the server and runs this file.
+// TestConsoleSearchesTheArchive in ../command_archive_tools_test.go starts the server and runs this file.
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";

@@ -1,4 +1,4 @@
-// TestConsole in ../console_tools_test.go starts the server and runs this file. The tests run in order.
+// TestConsole in ../actions_console_tools_test.go starts the server and runs this file. The tests run in order.
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";

@@ -1,4 +1,4 @@
-// TestConsoleAtWork in ../console_long_test.go starts a filter and `dedup serve`, and runs this file. The tests run in order.
+// TestConsoleAtWork in ../actions_console_tools_test.go starts a filter and `dedup serve`, and runs this file. The tests run in order.
 import assert from "node:assert/strict";
 import { after, afterEach, test } from "node:test";
 import { violations } from "./axe.js";

@@ -1,4 +1,4 @@
-// TestKeycloak in ../signin_long_test.go starts Keycloak and the servers, and runs this file.
+// TestKeycloak in ../access_signin_long_test.go starts Keycloak and the servers, and runs this file.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { launch, settled } from "./chromium.js";

@@ -1,4 +1,4 @@
-// TestTwoReviewers in ../console_together_long_test.go starts a filter and runs this file. The tests run in order.
+// TestTwoReviewers in ../actions_console_tools_test.go starts a filter and runs this file. The tests run in order.
 import assert from "node:assert/strict";
 import { after, afterEach, test } from "node:test";
 import { violations } from "./axe.js";

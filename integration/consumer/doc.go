@@ -8,5 +8,5 @@
 // the filter.
 //
 //	go test ./integration/consumer -seed 100 -seeds 500
-//	go test -tags long ./integration/consumer -run Release -v
+//	go test -tags tools ./integration/consumer -run Release -v
 package consumer

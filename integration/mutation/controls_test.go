@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"go/build"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The controls are run by hand; that they still fit the product is tested always.
+// The mutants take too long for CI. It checks that they still fit the product, and runs their tests.
 func TestEveryControlFits(t *testing.T) {
 	t.Parallel()
 	for i := range controls {
@@ -25,24 +26,35 @@ func TestEveryControlFits(t *testing.T) {
 			require.NotEqual(t, string(text), broken)
 			require.NotPanics(t, func() { regexp.MustCompile(c.says) })
 			top, _, _ := strings.Cut(c.test, "/")
-			require.True(t, hasTest(t, c.in, top), "%s has no %s", c.in, top)
+			require.True(t, runsInCI(t, c.in, top), "%s has no %s that .ci/run runs", c.in, top)
 			require.NotContains(t, c.file, "migrations/sql/", "migrations/current replaces the functions there")
 		})
 	}
 }
 
-func hasTest(t *testing.T, in, test string) bool {
+// runsInCI reports whether a package has the test in a file without a build tag, or with the tag tools.
+func runsInCI(t *testing.T, in, test string) bool {
 	t.Helper()
+	ci := build.Default
+	ci.GOOS, ci.BuildTags = "linux", []string{"tools"}
 	files, err := filepath.Glob(filepath.Join("..", "..", in, "*_test.go"))
 	require.NoError(t, err)
 	for _, f := range files {
 		text, err := os.ReadFile(f)
 		require.NoError(t, err)
 		if strings.Contains(string(text), "func "+test+"(t *testing.T)") {
-			return true
+			built, err := ci.MatchFile(filepath.Split(f))
+			require.NoError(t, err)
+			return built
 		}
 	}
 	return false
+}
+
+func TestLongTestsDoNotRunInCI(t *testing.T) {
+	t.Parallel()
+	require.False(t, runsInCI(t, integration, "TestKeycloak"))
+	require.True(t, runsInCI(t, integration, "TestConsole"))
 }
 
 func TestJudge(t *testing.T) {

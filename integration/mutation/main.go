@@ -172,7 +172,7 @@ func (c *control) runTest(ctx context.Context, root, overlay string, timeout tim
 	for i := range parts {
 		parts[i] = "^" + regexp.QuoteMeta(parts[i]) + "$"
 	}
-	tags := "long,tools"
+	tags := "tools"
 	if c.in == crash {
 		tags += ",faultpoints"
 	}

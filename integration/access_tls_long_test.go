@@ -1,0 +1,41 @@
+//go:build long
+
+package integration
+
+import (
+	"os"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestConnectionsAge: connections to Kafka and PostgreSQL give way to new ones
+// all the time, and nobody notices: no session is built anew, no transaction
+// comes again.
+func TestConnectionsAge(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	b := newBundle(t, setup{})
+	f := b.start(t, 0, "DEDUP_KAFKA_CONNECTION_LIFETIME=1s", "DEDUP_POSTGRES_POOL_LIFETIME=1s", "DEDUP_PROCESSOR_BATCH_RECORDS=100")
+	l := b.startLoad(t, rng, "a", 8)
+	opened := func() float64 {
+		n, err := f.metric(t.Context(), "kafka_connects_total")
+		require.NoError(t, err)
+		return n
+	}
+	began := opened()
+	for opened() < began+60 {
+		l.passMore(t, 100)
+	}
+	l.end(t)
+	b.check(t)
+	rebuilt, err := f.metric(t.Context(), "dedup_session_rebuilds_total")
+	require.NoError(t, err)
+	require.Zero(t, rebuilt)
+	log, err := os.ReadFile(f.log)
+	require.NoError(t, err)
+	require.NotContains(t, string(log), "did not report a commit")
+	require.NotContains(t, string(log), "Kafka broker is unreachable")
+	f.term(t)
+	b.checkStopped(t)
+}

@@ -1,0 +1,41 @@
+//go:build tools
+
+package integration
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestSecretsRotated: under load every secret is replaced, on the servers and in
+// the files, in the order of docs/operations.md. Connections age and are cut. The
+// filter is never restarted, loses nothing and doubles nothing.
+func TestSecretsRotated(t *testing.T) {
+	t.Parallel()
+	rng := seeded(t)
+	s := startSecured(t)
+	b := s.bundle(t)
+	f := b.start(t, 0, append(s.env(t, b), patient, "DEDUP_REDIS_CIRCUIT_ERRORS=1", "DEDUP_REDIS_CIRCUIT_OPEN=200ms",
+		"DEDUP_KAFKA_CONNECTION_LIFETIME=1s", "DEDUP_POSTGRES_POOL_LIFETIME=1s", "DEDUP_PROCESSOR_BATCH_RECORDS=100")...)
+	facts := s.redisAdmin(t)
+	l := b.startLoad(t, rng, "r", 8)
+	l.passMore(t, 200)
+
+	s.rotateAuthority(t)
+	f.awaitReady(t)
+	l.passMore(t, 300)
+	s.rotatePasswords(t, f, l)
+	s.cut(t)
+	l.passMore(t, 300)
+
+	require.NoError(t, facts.FlushAll(t.Context()).Err())
+	l.passMore(t, 300)
+	b.awaitFacts(t, facts, 1)
+	f.awaitReady(t)
+	l.end(t)
+	b.check(t)
+	f.term(t)
+	b.checkStopped(t)
+	s.requireNoSecret(t, f)
+}

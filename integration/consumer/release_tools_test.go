@@ -1,0 +1,30 @@
+//go:build tools
+
+package consumer
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/compat/released"
+)
+
+// TestTheOracleFindsTheFaultsOfRelease030 shows that the oracle can fail. That release loses a
+// change back to an earlier order and the repair of an envelope, doubles a renumbered payment,
+// and lets a repeated tombstone delete a live row.
+func TestTheOracleFindsTheFaultsOfRelease030(t *testing.T) {
+	t.Parallel()
+	path, err := released.V030.Program(t.Context())
+	require.NoError(t, err)
+	const recipe = "extractors: [record_key], on_drift: pass, hash_ignore: [/ts_ms, /ts_us, /ts_ns, /source/sequence]"
+	byKind := map[string][]string{}
+	for _, d := range startHub(t, path, recipe).differences(t, *firstSeed, *seeds) {
+		byKind[d.kind] = append(byKind[d.kind], d.text)
+	}
+	for _, kind := range []string{"order", "repair", "invoice", "payment", "row"} {
+		require.NotEmpty(t, byKind[kind], kind)
+		t.Logf("%d like this: %s", len(byKind[kind]), byKind[kind][0])
+	}
+	require.Empty(t, byKind["inquiry"])
+}
