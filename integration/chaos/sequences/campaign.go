@@ -32,6 +32,7 @@ type campaign struct {
 	logs    string        // directory for the trace of each job, or ""
 	shorten time.Duration // per failed sequence
 	noRedis bool
+	steady  *steadyOptions // nil outside the steady mode
 }
 
 func (c *campaign) hire(ctx context.Context, services *devservices.Services, program string, workers int) error {
@@ -39,7 +40,7 @@ func (c *campaign) hire(ctx context.Context, services *devservices.Services, pro
 	var g errgroup.Group
 	for range workers {
 		g.Go(func() error {
-			w, err := newWorker(ctx, services, program)
+			w, err := newWorker(ctx, services, program, c.steady)
 			c.idle <- w
 			return err
 		})

@@ -4,6 +4,7 @@
 //	make sequences SEED=1 COUNT=200
 //	make sequences RELEASE=0.2.0 RUN='backup; send acme/keyed1 0; restore; start'
 //	make sequences ARGS=-no-redis
+//	make sequences ARGS=-steady
 //
 // The flag -h lists the options and operations. The exit code is 1 if a sequence failed.
 // A failing sequence is printed shortened, in the form that RUN takes.
@@ -26,4 +27,19 @@
 // So does a documented limit, which the model cites. The summary counts all of these.
 //
 // To add an operation, give it a row in operations.go and tell the model what it changes.
+//
+// # The steady mode
+//
+// With -steady, two filters run under traffic that never pauses, beside quiet and unused
+// partitions (steady_traffic.go). The steps are routine events (steady_events.go). Every record
+// must have one output with the right verdict. And after each event, with no command beyond the
+// manual's steps for that event (steady_law.go):
+//
+//   - every partition runs, and the ledger has no gap;
+//   - the API answers for a new flow;
+//   - the purge and the archive advance;
+//   - the ledger saves its offsets, and retention then deletes all before them (steady_retention.go);
+//   - no condition of an alert in deploy/prometheus stays true (steady_alerts.go).
+//
+// Sequences share Kafka and Redis, so these are not restarted. The campaign of make chaos does that.
 package main

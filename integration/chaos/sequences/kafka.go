@@ -46,14 +46,14 @@ type cluster struct {
 	topics  map[string]*topic // by role
 }
 
-func openCluster(ctx context.Context, brokers []string, id string) (*cluster, error) {
+func openCluster(ctx context.Context, brokers []string, id string, partitions map[string]int32) (*cluster, error) {
 	c := &cluster{brokers: brokers, group: id, topics: map[string]*topic{}}
 	if err := c.connect(); err != nil {
 		return nil, err
 	}
 	err := c.create(ctx, operator, 1)
-	for _, role := range []string{raw, clean, duplicates, deadLetter} {
-		err = errors.Join(err, c.create(ctx, role, firstPartitions))
+	for role, n := range partitions {
+		err = errors.Join(err, c.create(ctx, role, n))
 	}
 	return c, errors.Join(err, c.awaitTopics(ctx))
 }
@@ -124,9 +124,9 @@ func (c *cluster) recreate(ctx context.Context, role string) error {
 	return c.awaitTopics(ctx)
 }
 
-func (c *cluster) extend(ctx context.Context, roles ...string) error {
+func (c *cluster) extend(ctx context.Context, limit int32, roles ...string) error {
 	for _, role := range roles {
-		if t := c.topics[role]; t.partitions < maxPartitions {
+		if t := c.topics[role]; t.partitions < limit {
 			t.partitions++
 			done, err := c.admin.UpdatePartitions(ctx, int(t.partitions), t.name)
 			if err := errors.Join(err, done.Error()); err != nil {

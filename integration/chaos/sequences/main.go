@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -21,6 +22,8 @@ type options struct {
 	seed                   uint64
 	count, steps, parallel int
 	run, release, program  string
+	steady                 bool
+	patience               time.Duration
 	campaign               campaign
 }
 
@@ -39,7 +42,9 @@ func parse() *options {
 	o := &options{campaign: campaign{out: os.Stdout}}
 	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()%1_000_000), "the first seed")
 	flag.IntVar(&o.count, "count", 200, "sequences to draw, from consecutive seeds")
-	flag.IntVar(&o.steps, "steps", 20, "operations per sequence")
+	flag.IntVar(&o.steps, "steps", 0, "operations per sequence (default 20, or 4 with -steady)")
+	flag.BoolVar(&o.steady, "steady", false, "run routine events under constant traffic and retention; needs promtool and Git history")
+	flag.DurationVar(&o.patience, "patience", defaultPatience, "with -steady, how long the installation may take to work again")
 	flag.IntVar(&o.parallel, "parallel", 6, "sequences that run at once")
 	flag.StringVar(&o.run, "run", "", "run this `sequence` instead of drawing any")
 	flag.StringVar(&o.release, "release", "", "test this released `version`, from 0.2.0 on, instead of the working tree")
@@ -53,30 +58,45 @@ func parse() *options {
 		for _, op := range operations() {
 			fmt.Fprintln(os.Stderr, " ", op)
 		}
+		fmt.Fprintln(os.Stderr, "\nWith -steady:")
+		for _, op := range events() {
+			fmt.Fprintln(os.Stderr, " ", op)
+		}
 	}
 	flag.Parse()
 	return o
 }
 
 func (o *options) jobs() (jobs []*job, err error) {
-	if min(o.count, o.steps, o.parallel) < 1 {
+	known, steps := operations(), cmp.Or(o.steps, 20)
+	if o.steady {
+		known, steps = events(), cmp.Or(o.steps, steadySteps)
+	}
+	if min(o.count, steps, o.parallel) < 1 {
 		return nil, errors.New("-count, -steps and -parallel must be at least 1")
 	}
 	if o.run != "" {
-		q, err := parseSequence(o.run)
+		q, err := parseSequence(known, o.run)
 		return []*job{{name: "sequence", sequence: q}}, err
 	}
 	for seed := o.seed; len(jobs) < o.count; seed++ {
-		q := draw(seed, o.steps)
-		if o.release == "" {
-			q = withRecordClock(seed, withCustody(seed, q))
-		}
-		if o.release != released.V020.Version {
-			q = withHazards(seed, q)
-		}
-		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: q})
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: o.draw(seed, steps)})
 	}
 	return jobs, nil
+}
+
+func (o *options) draw(seed uint64, steps int) sequence {
+	if o.steady {
+		return drawEvents(seed, steps)
+	}
+	q := draw(seed, steps)
+	if o.release == "" {
+		q = withRecordClock(seed, withCustody(seed, q))
+	}
+	if o.release != released.V020.Version {
+		q = withHazards(seed, q)
+	}
+	return q
 }
 
 func (o *options) programPath(ctx context.Context) (string, error) {
@@ -90,6 +110,9 @@ func (o *options) programPath(ctx context.Context) (string, error) {
 	i := slices.IndexFunc(all, func(r released.Release) bool { return r.Version == o.release })
 	if i < 0 || all[i].Schema < released.V020.Schema {
 		return "", fmt.Errorf("-release %s: name a release from 0.2.0 on; the last is %s", o.release, released.Last().Version)
+	}
+	if o.steady && all[i].Schema < released.V040.Schema {
+		return "", fmt.Errorf("-release %s: -steady needs the purge, which came with 0.4.0", o.release)
 	}
 	return all[i].Program(ctx)
 }
@@ -107,6 +130,14 @@ func (o *options) conduct(ctx context.Context) (err error) {
 	path, err := o.programPath(ctx)
 	if err != nil {
 		return err
+	}
+	if o.steady {
+		if o.campaign.steady, err = newSteadyOptions(ctx, o.patience); err != nil {
+			return err
+		}
+		if o.release != "" { // the last release may be newer
+			o.campaign.steady.previous = path
+		}
 	}
 	services, err := devservices.Start(ctx, devservices.Options{Connect: docker.Connect})
 	if err != nil {

@@ -18,6 +18,7 @@ type operation struct {
 	variants []string
 	custody  bool // needs an archive
 	do       func(*run, context.Context, step) error
+	event    func(*steady, context.Context, step) error // in place of do, in the steady mode
 }
 
 func operations() []operation {
@@ -66,8 +67,9 @@ func tenantsWith(flag string) (variants []string) {
 	return variants
 }
 
-func operationNamed(name string) (operation, bool) {
-	all := operations()
+func operationNamed(name string) (operation, bool) { return findOperation(operations(), name) }
+
+func findOperation(all []operation, name string) (operation, bool) {
 	i := slices.IndexFunc(all, func(o operation) bool { return o.name == name })
 	if i < 0 {
 		return operation{}, false
@@ -127,13 +129,13 @@ func (q sequence) String() string {
 	return strings.Join(steps, "; ")
 }
 
-func parseSequence(text string) (q sequence, err error) {
+func parseSequence(all []operation, text string) (q sequence, err error) {
 	for part := range strings.SplitSeq(text, ";") {
 		words := strings.Fields(part)
 		if len(words) == 0 {
 			continue
 		}
-		o, known := operationNamed(words[0])
+		o, known := findOperation(all, words[0])
 		if !known {
 			return nil, fmt.Errorf("%q is no operation; -h lists them", words[0])
 		}

@@ -58,12 +58,24 @@ type result struct {
 // raw topic whose records Redis knows and PostgreSQL has lost.
 const stepLimit = (maxPartitions + 2) * time.Minute
 
+// mode is a way to run and judge a sequence: *run or *steady.
+type mode interface {
+	open(context.Context) error
+	take(context.Context, step) error
+	finish(context.Context) error
+	close(context.Context) error
+}
+
 // execute runs a sequence and describes each step to trace.
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
 	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}}
 	r.archiving = slices.ContainsFunc(q, step.needsArchive)
 	end.counts = r.model.counts
-	defer func() { end.err = errors.Join(end.err, r.close(context.WithoutCancel(ctx))) }()
+	var m mode = r
+	if w.steady != nil {
+		m = newSteady(r, q)
+	}
+	defer func() { end.err = errors.Join(end.err, m.close(context.WithoutCancel(ctx))) }()
 	limited := func(name string, do func(context.Context) error) {
 		ctx, cancel := context.WithTimeout(ctx, stepLimit)
 		defer cancel()
@@ -74,15 +86,17 @@ func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end 
 		}
 		r.note("%.1f s", time.Since(began).Seconds())
 	}
-	for limited("set-up", r.open); end.err == nil && end.steps < len(q); end.steps++ {
+	for limited("set-up", m.open); end.err == nil && end.steps < len(q); end.steps++ {
 		s := q[end.steps]
-		limited(s.String(), func(ctx context.Context) error { return s.operation.do(r, ctx, s) })
+		limited(s.String(), func(ctx context.Context) error { return m.take(ctx, s) })
 	}
 	if end.err == nil {
-		limited("final resends", r.finish)
+		limited("final resends", m.finish)
 	}
 	return end
 }
+
+func (r *run) take(ctx context.Context, s step) error { return s.operation.do(r, ctx, s) }
 
 func (r *run) note(format string, args ...any) { fmt.Fprintf(r.trace, "    "+format+"\n", args...) }
 
@@ -90,7 +104,8 @@ func (r *run) open(ctx context.Context) (err error) {
 	if r.dir, err = os.MkdirTemp("", r.id); err != nil {
 		return err
 	}
-	if r.kafka, err = openCluster(ctx, r.services.KafkaBrokers, r.id); err != nil {
+	partitions := map[string]int32{raw: firstPartitions, clean: firstPartitions, duplicates: firstPartitions, deadLetter: firstPartitions}
+	if r.kafka, err = openCluster(ctx, r.services.KafkaBrokers, r.id, partitions); err != nil {
 		return err
 	}
 	return errors.Join(r.configure(), r.postgres.RestoreData(ctx, r.migrated))

@@ -9,7 +9,7 @@ import (
 
 func written(t *testing.T, name, text string) *job {
 	t.Helper()
-	q, err := parseSequence(text)
+	q, err := parseSequence(operations(), text)
 	require.NoError(t, err)
 	return &job{name: name, sequence: q}
 }
@@ -27,7 +27,7 @@ func TestPrintedSequencesParse(t *testing.T) {
 	}
 	require.Len(t, drawn, len(operations()))
 	for _, text := range []string{"fly", "send", "send acme/keyed 0", "send acme/keyed1 -1", "reset", "backup twice"} {
-		_, err := parseSequence(text)
+		_, err := parseSequence(operations(), text)
 		require.ErrorContains(t, err, text)
 	}
 }

@@ -75,7 +75,7 @@ func (r *run) extend(ctx context.Context, s step) error {
 		return err
 	}
 	roles := []string{clean, duplicates, deadLetter, raw}
-	return r.kafka.extend(ctx, map[string][]string{"all": roles, raw: roles[1:], clean: roles[:1]}[s.variant]...)
+	return r.kafka.extend(ctx, maxPartitions, map[string][]string{"all": roles, raw: roles[1:], clean: roles[:1]}[s.variant]...)
 }
 
 func (r *run) expire(ctx context.Context, s step) error {

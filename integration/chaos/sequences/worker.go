@@ -19,16 +19,27 @@ type worker struct {
 	migrated string // a copy of the server with an empty ledger
 	listen   string // the filter's address
 	noRedis  bool
+
+	steady        *steadyOptions
+	beforeUpgrade string // like migrated, with the schema of steady.previous
 }
 
-func newWorker(ctx context.Context, services *devservices.Services, program string) (*worker, error) {
+// smallServer starts quickly. Copies are read from the page cache, so they need no fsync.
+func smallServer() []string {
+	return []string{"fsync=off", "shared_buffers=16MB", "max_connections=60", "autovacuum=off", "wal_retrieve_retry_interval=5s"}
+}
+
+func newWorker(ctx context.Context, services *devservices.Services, program string, steady *steadyOptions) (*worker, error) {
 	listen, err := rig.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
-	w := &worker{services: services, program: program, listen: listen}
-	// A small server starts quickly. Copies are read from the page cache, so they need no fsync.
-	if w.postgres, err = services.StartPostgres(ctx, "fsync=off", "shared_buffers=16MB", "max_connections=60", "autovacuum=off"); err != nil {
+	w := &worker{services: services, program: program, listen: listen, steady: steady}
+	start := services.StartPostgres
+	if steady != nil {
+		start = services.StartReplicable
+	}
+	if w.postgres, err = start(ctx, smallServer()...); err != nil {
 		return nil, err
 	}
 	if w.database, err = w.postgres.CreateDatabase(ctx, "dedup"); err != nil {
@@ -39,11 +50,21 @@ func newWorker(ctx context.Context, services *devservices.Services, program stri
 			return nil, err
 		}
 	}
-	if err := (rig.Program{Path: program}).Migrate(ctx, w.database.OwnerURL); err != nil {
-		return nil, err
+	if steady != nil {
+		if w.beforeUpgrade, err = w.migrate(ctx, steady.previous); err != nil {
+			return nil, err
+		}
 	}
-	w.migrated, err = w.copyData(ctx)
+	w.migrated, err = w.migrate(ctx, program)
 	return w, err
+}
+
+// migrate returns the path of a copy of the server with the program's schema.
+func (w *worker) migrate(ctx context.Context, program string) (string, error) {
+	if err := (rig.Program{Path: program}).Migrate(ctx, w.database.OwnerURL); err != nil {
+		return "", err
+	}
+	return w.copyData(ctx)
 }
 
 // copyData returns the path of a copy of the server.
