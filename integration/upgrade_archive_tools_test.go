@@ -34,7 +34,12 @@ func continueArchive(t *testing.T, r released.Release) {
 	b.addOldMonth(t, "2019-04")
 	old("archive", "run", "--keep-online")
 	head := regexp.MustCompile(`[0-9a-f]{64}`).FindString(old("archive", "verify"))
+	const columns = `select count(*) from information_schema.columns where table_name in ('dedup_ledger', 'dedup_sighting')`
+	before, manifests := ask[int](t, b, columns), "6"
 	b.upgrade(t)
+	if ask[int](t, b, columns) > before {
+		manifests = "7" // the release's export of 2019-04 will be replaced
+	}
 
 	t.Log("the current program verifies and continues it")
 	current("archive", "verify", "--head", head)
@@ -64,8 +69,7 @@ func continueArchive(t *testing.T, r released.Release) {
 	t.Log("the catalog is lost and adopted")
 	b.asOwner(t, "delete from dedup_archive_file; delete from dedup_archive")
 	require.Contains(t, b.try(t, env, "archive", "list").stderr, "the list is incomplete")
-	// The release's export of 2019-04 was replaced, because the tables have gained columns.
-	require.Regexp(t, "adopted +7 manifests", current("archive", "adopt", "--reason", "restored"))
+	require.Regexp(t, "adopted +"+manifests+" manifests", current("archive", "adopt", "--reason", "restored"))
 	require.Regexp(t, "0 +0 +0", current("archive", "repair"))
 	require.Regexp(t, "files +0", current("archive", "forget", "--dry-run"))
 	current("archive", "verify", "--head", head)
