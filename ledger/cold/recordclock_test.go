@@ -24,8 +24,10 @@ func stamped(base time.Time, offset int64, minutes ...int) (all []rec) {
 
 func lastWeek() time.Time { return time.Now().Add(-7 * 24 * time.Hour).Truncate(time.Millisecond) }
 
-// originalOf is the model: it returns the accepted record that r is a duplicate of, or r.
+// originalOf is the model: it returns the accepted record that r is a duplicate of, or r. Of several
+// matching keys the first decides, unless only a later one's record has the payload of r.
 func originalOf(accepted []*ledger.Registration, r *ledger.Registration) *ledger.Registration {
+	original := r
 	for _, key := range r.Keys {
 		var first *ledger.Registration
 		for _, a := range accepted {
@@ -34,10 +36,15 @@ func originalOf(accepted []*ledger.Registration, r *ledger.Registration) *ledger
 			}
 		}
 		if first != nil && (first.RecordTime.Sub(r.RecordTime) < key.Window || first.Origin.Partition == r.Origin.Partition) {
-			return first
+			if first.PayloadSHA256 == r.PayloadSHA256 {
+				return first
+			}
+			if original == r {
+				original = first
+			}
 		}
 	}
-	return r
+	return original
 }
 
 // Random records of three partitions, out of order and in chunks of any size, get the model's
@@ -58,9 +65,6 @@ func TestRecordClockFollowsTheModel(t *testing.T) {
 						minute[p] += rng.IntN(4 + 4*p)
 						r := stamped(base, s.d.Offset+int64(i), minute[p]-rng.IntN(3)*rng.IntN(70))[0]
 						r.key, r.payload = fmt.Sprint("k", rng.IntN(4)), fmt.Sprint(rng.IntN(2))
-						if seed%2 == 1 { // of several matching keys, one with an equal payload would win
-							r.payload = "0"
-						}
 						if seed%2 == 1 && rng.IntN(2) == 0 {
 							r.aliases = []string{fmt.Sprint("a", rng.IntN(3))}
 						}
