@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"context"
 	"math/rand/v2"
 	"slices"
 	"strconv"
@@ -73,6 +74,49 @@ func TestLargeRecordsCountAsSeveral(t *testing.T) {
 
 const floodRecords = 3 * fullBuffer
 
+// fetches lets the ledger wait for the broker, so that the order of records does not depend on
+// which of the two gets the CPU.
+type fetches struct {
+	mu       sync.Mutex
+	unpolled int
+	liveTo   int64 // the next offset of partition 1
+	changed  chan struct{}
+}
+
+func (f *fetches) OnFetchRecordBuffered(r *kgo.Record) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unpolled++; r.Topic == rawTopic && r.Partition == 1 {
+		f.liveTo = max(f.liveTo, r.Offset+1)
+	}
+	select {
+	case f.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (f *fetches) OnFetchRecordUnbuffered(*kgo.Record, bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.unpolled--
+}
+
+// await returns once the client has so many live records, or cannot fetch before the next poll.
+func (f *fetches) await(ctx context.Context, live int) {
+	for ctx.Err() == nil {
+		f.mu.Lock()
+		done := f.liveTo >= int64(live) || f.unpolled > 0
+		f.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-f.changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
 // neighbour sends a record to partition 1 whenever its previous one reaches the ledger, until
 // the whole backlog of partition 0 has.
 type neighbour struct {
@@ -83,6 +127,8 @@ type neighbour struct {
 	overtook int   // records that waited for less than a short batch of the backlog
 	live     chan struct{}
 	done     chan struct{}
+	fetches  fetches
+	running  bool // partition 1 has delivered a record since the last failure, so it is not paused
 }
 
 func (n *neighbour) send(b *bundle) {
@@ -108,8 +154,12 @@ func (n *neighbour) see(b *bundle, c *ledger.Chunk) {
 			if n.floodAt > 0 && n.floodAt-n.sentAt < shortBatch {
 				n.overtook++
 			}
+			n.running = true
 			n.send(b)
 		}
+	}
+	if n.running {
+		n.fetches.await(b.t.Context(), len(n.want)-floodRecords)
 	}
 }
 
@@ -137,19 +187,23 @@ func TestLiveRecordsOvertakeABacklog(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, n := setup(t), &neighbour{want: map[string]int{}, live: make(chan struct{}), done: make(chan struct{})}
+			n.fetches.changed = make(chan struct{}, 1)
 			flood := b.openFlood(n.want)
 			n.send(b)
 			var fail sync.Once
 			b.ledger.fail = func(c *ledger.Chunk) (err error) {
 				if c.Registrations[0].Origin.Offset >= failAt {
-					fail.Do(func() { err = ledger.ErrUnavailable })
+					fail.Do(func() { err, n.running = ledger.ErrUnavailable, false })
 				}
 				if err == nil {
 					n.see(b, c)
 				}
 				return err
 			}
-			b.start(func(c *Config) { c.BatchRecords, c.ChunkRecords = 0, 0 })
+			b.start(func(c *Config) {
+				c.BatchRecords, c.ChunkRecords = 0, 0
+				c.ClientOptions = append(c.ClientOptions, kgo.WithHooks(&n.fetches))
+			})
 			<-n.live
 			require.NoError(t, flood.EndTransaction(t.Context(), kgo.TryCommit))
 			<-n.done
