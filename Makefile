@@ -174,13 +174,18 @@ lint-go: ## check Go with gofmt and golangci-lint
 	@if golangci-lint version 2>/dev/null | grep -q 'version v\?2\.'; then golangci-lint run ./...; \
 		else $(GO) run $(GOLANGCI)@$(GOLANGCI_VERSION) run ./...; fi
 
+.PHONY: vulncheck
+vulncheck: ## look for known vulnerabilities in the Go code that is called; needs the internet
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
+
 .PHONY: bench
 bench: services-if-needed ## measure the filter, then the API; with ARGS the filter alone
 	$(GO) run ./bench $(ARGS)
 	$(if $(ARGS),,$(GO) run ./bench/service)
 
 .PHONY: bench-compare
-bench-compare: services-if-needed ## compare this checkout's speed and verdicts with those of the commit BASE
+bench-compare: export DEDUP_TEST_SERVICES ?= native
+bench-compare: services-if-needed ## compare the CPU per message of the working tree with BASE, a commit or release
 	$(GO) run ./bench compare -base '$(BASE)' $(ARGS)
 
 bin/peers/bento: bench/peers/go.sum bench/peers/bento/main.go
@@ -193,7 +198,7 @@ bin/peers/streams/FirstOnly.class: bench/peers/streams/FirstOnly.java bench/peer
 
 # The benchmark reports a peer that did not build, and measures the others.
 .PHONY: bench-peers
-bench-peers: services-if-needed ## compare the filter with Bento, Kafka Streams and the last release
+bench-peers: services-if-needed ## compare the filter with Bento and Kafka Streams
 	-@$(MAKE) --no-print-directory -k bin/peers/bento bin/peers/streams/FirstOnly.class
 	$(GO) run ./bench peers $(ARGS)
 

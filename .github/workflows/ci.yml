@@ -5,6 +5,11 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      part:
+        description: A part of make test-long, to run instead of the usual checks
+        type: string
+        default: ""
 
 permissions:
   contents: read
@@ -12,16 +17,19 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 75 # .ci/run may take 45, after the installation
     # As root on Debian, .ci/run installs the servers and tools that it needs.
     container:
-      image: golang:1.26.8-bookworm
+      image: buildpack-deps:bookworm
       options: --init
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the releases are built from Git history
           persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: .go-version
       - uses: actions/setup-node@v5 # Debian's is too old
         with:
           node-version: 22
@@ -31,4 +39,6 @@ jobs:
           init-shell: none
           generate-run-shell: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run "$PART"
+        env:
+          PART: ${{ inputs.part }}

@@ -1,5 +1,5 @@
-# For a tag such as v0.4.0 in the repository OWNER/NAME, publishes:
-#   the image    ghcr.io/OWNER/NAME:0.4.0
+# For a tag such as v0.5.0 in the repository OWNER/NAME, publishes:
+#   the image    ghcr.io/OWNER/NAME:0.5.0
 #   the chart    oci://ghcr.io/OWNER/NAME/charts/dedup-ledger
 #   the archives of `make dist`, as a GitHub release
 name: Release
@@ -15,8 +15,11 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  long:
+    uses: ./.github/workflows/long.yml
+
   publish:
-    needs: ci
+    needs: [ci, long]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
@@ -28,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.mod
+          go-version-file: .go-version
       - uses: azure/setup-helm@v4
       - uses: docker/setup-buildx-action@v3
 
