@@ -19,7 +19,7 @@ const markerPrefix = "dd1:"
 type Marker struct {
 	Ledger uuid.UUID
 	Topic  ledger.TopicID
-	Seq    int64
+	Seq    int64 // its upper bits count the ledger's takeovers
 	Offset int64
 }
 

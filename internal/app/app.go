@@ -60,6 +60,9 @@ type app struct {
 	actions *actions.Service // nil without Kafka
 	journal *decisions.Journal
 	home    *installation.Home
+	gate    *installation.Gate
+	// replaced ends the process, because another database has taken over.
+	replaced func()
 
 	cleanup     cleanup
 	ready       *health.Readiness
@@ -120,7 +123,9 @@ func Run(ctx context.Context, o Options) (err error) {
 	a := newApp(o, componentFilter)
 	a.refusals = monitor.NewRefusals(func(err error) error { return clients.ExplainKafka(o.Config.Kafka, err) }, o.Log)
 	defer a.stop(ctx, &err)
-	newProcessor, err := a.start(ctx)
+	work, end := a.untilReplaced(ctx)
+	defer end(&err)
+	newProcessor, err := a.start(work)
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil // stopped during startup
@@ -130,7 +135,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	defer a.delayShutdown(ctx)()
 	defer a.logStop(ctx)()
 	defer a.logLeaving()()
-	if err := a.filter(ctx, newProcessor); err != nil {
+	if err := a.filter(work, newProcessor); err != nil {
 		return fmt.Errorf("the filter ended: %w", err)
 	}
 	a.Log.Info("stopped")

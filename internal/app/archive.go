@@ -72,6 +72,13 @@ func withArchive(ctx context.Context, cfg *config.Config, servers *cold.Servers,
 	}
 	return do(&archive.Archive{
 		Conn: conn, Store: s, KeepOnline: cfg.Months.Keep, Retention: cfg.Archive.Keep, AllowEphemeral: cfg.Archive.AllowEphemeral, Actor: "archive job",
+		MayChange: func(ctx context.Context) error {
+			home, err := installation.Read(ctx, conn)
+			if err != nil {
+				return err
+			}
+			return refuseReplaced(ctx, cfg, home, log)
+		},
 	})
 }
 

@@ -29,11 +29,9 @@ func Activate(ctx context.Context, o rollout.ActivateOptions) (*rollout.Activati
 	if err != nil {
 		return nil, err
 	}
-	c := coldConfig(o.Config, "dedup config activate", slog.New(slog.DiscardHandler))
-	c.MaxConns, c.RequireSyncStandby = commandConns, false
-	l, err := cold.Open(ctx, c)
+	l, _, err := openAdmitted(ctx, o.Config, "dedup config activate", reachesNothing, slog.New(slog.DiscardHandler))
 	if err != nil {
-		return nil, ExplainPostgres(o.Config.Postgres, err)
+		return nil, err
 	}
 	defer l.Close()
 	out, err := rollout.Activate(ctx, l, set, &ours, o)
@@ -106,7 +104,7 @@ func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slo
 	if err != nil {
 		return nil, err
 	}
-	l, err := openLedger(ctx, cfg, "dedup import", log)
+	l, _, err := openAdmitted(ctx, cfg, "dedup import", reachesNothing, log)
 	if err != nil {
 		return nil, err
 	}

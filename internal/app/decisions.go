@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 
@@ -43,8 +44,15 @@ func (a *app) openJournal(ctx context.Context) (err error) {
 	return nil
 }
 
-// Prepare repeats lost decisions and releases, and switches to the key rules that are active then.
+// Prepare refuses a former home, repeats lost decisions and releases, and switches
+// to the key rules that are active then.
 func (a *app) Prepare(ctx context.Context) error {
+	if err := a.gate.Confirm(ctx, a.home); err != nil {
+		if errors.Is(err, installation.ErrReplaced) {
+			a.replaced()
+		}
+		return err
+	}
 	if err := a.journal.Restore(ctx); err != nil {
 		return err
 	}

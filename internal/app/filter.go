@@ -10,6 +10,7 @@ import (
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/doctor"
 	"dedupledger/internal/explain"
+	"dedupledger/internal/installation"
 	"dedupledger/internal/monitor"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
@@ -69,6 +70,9 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 		case <-a.Leaving:
 			leave()
 		case <-ctx.Done():
+			if errors.Is(context.Cause(ctx), installation.ErrReplaced) {
+				leave()
+			}
 		}
 	})
 	err := p.Run(ctx)

@@ -55,6 +55,15 @@ func (a *app) admit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m, err := openMarkers(a.Config.Kafka, a.ClientOptions...)
+	if err != nil {
+		return err
+	}
+	a.cleanup.onStop("offset markers", func(context.Context) error { m.Close(); return nil })
+	g.Newest, g.Remote = m.Newest, installation.Login(func() (string, error) {
+		secret, err := a.Config.Postgres.ConnString()
+		return secret.Reveal(), err
+	})
 	var h *installation.Home
 	err = a.ready.Retry(ctx, a.Log, "postgres", func(ctx context.Context) (err error) {
 		if h, err = g.Admit(ctx); h != nil && h.Ledger != a.cold.ID() {
@@ -62,14 +71,20 @@ func (a *app) admit(ctx context.Context) error {
 		}
 		return err
 	}, func(err error) bool {
-		return !errors.Is(err, installation.ErrCopy) && !errors.Is(err, ledger.ErrSchema) && !connect.Permanent(err)
+		return !errors.Is(err, installation.ErrCopy) && !errors.Is(err, installation.ErrReplaced) && !errors.Is(err, ledger.ErrSchema) && !connect.Permanent(err)
 	})
 	if err != nil {
 		return err
 	}
-	a.home = h
-	g.Record(ctx, h)
-	a.background(ctx, "home record", func(ctx context.Context) { g.Keep(ctx, h) })
+	a.home, a.gate = h, g
+	if err := g.Record(ctx, h); errors.Is(err, installation.ErrReplaced) { // Keep repeats it after other errors
+		return err
+	}
+	a.background(ctx, "home record", func(ctx context.Context) {
+		if g.Keep(ctx, h) {
+			a.replaced()
+		}
+	})
 	return nil
 }
 
@@ -83,7 +98,7 @@ const (
 	reachesTopics
 )
 
-// openAdmitted is openLedger, and refuses a copy that would change what its original reads.
+// openAdmitted is openLedger, and refuses a former home, and a copy that would change what its original reads.
 func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach, log *slog.Logger) (_ *cold.Ledger, h *installation.Home, err error) {
 	l, err := openLedger(ctx, cfg, name, log)
 	if err != nil {
@@ -92,6 +107,9 @@ func openAdmitted(ctx context.Context, cfg *config.Config, name string, r reach,
 	g, err := newGate(cfg, l, log, r >= reachesOffsets)
 	if err == nil {
 		h, err = g.Store.Home(ctx, g.Addresses)
+	}
+	if err == nil {
+		err = refuseReplaced(ctx, cfg, h, log)
 	}
 	if err == nil {
 		err = g.CheckApart(ctx, h)
@@ -123,10 +141,14 @@ func Installation(cfg *config.Config) url.Values {
 func ChangeHome(ctx context.Context, cfg *config.Config, a *archive.Archive, o *installation.Order,
 	change func(context.Context, *pgx.Conn, *installation.Order) (*installation.Change, error),
 ) (*installation.Change, error) {
+	a.MayChange = nil // these two are for a refused database
 	if err := a.LockAsOwner(ctx); err != nil {
 		return nil, err
 	}
 	o.Actor = a.Actor
+	o.ReadMarkers = func(ctx context.Context, h *installation.Home) {
+		readMarkers(ctx, cfg, h, slog.New(slog.DiscardHandler))
+	}
 	if len(cfg.Kafka.Brokers) > 0 {
 		o.Groups = []string{cfg.Kafka.Group}
 	}

@@ -17,7 +17,9 @@ func Serve(ctx context.Context, o Options) (err error) {
 	a.ready = health.ForAPI()
 	a.ready.RegisterBlockedMetric(a.reg)
 	defer a.stop(ctx, &err)
-	if err := a.startServe(ctx); err != nil {
+	work, end := a.untilReplaced(ctx)
+	defer end(&err)
+	if err := a.startServe(work); err != nil {
 		if ctx.Err() != nil {
 			return nil // stopped during startup
 		}
@@ -25,7 +27,7 @@ func Serve(ctx context.Context, o Options) (err error) {
 	}
 	a.Log.Info("serving", "fingerprint", a.keyRules.InUse())
 	wait := a.delayShutdown(ctx)
-	<-ctx.Done()
+	<-work.Done()
 	wait()
 	a.Log.Info("stopping: finishing in-flight requests")
 	return nil

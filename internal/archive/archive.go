@@ -38,6 +38,8 @@ type Archive struct {
 	Actor      string        // for the audit log
 	// AllowEphemeral is archive.allow_ephemeral.
 	AllowEphemeral bool
+	// MayChange, if set, can refuse every operation that needs the schema's owner.
+	MayChange func(context.Context) error
 	// Progress is never called concurrently. total is 0 if it is unknown.
 	Progress func(step string, done, total int64)
 }
@@ -72,6 +74,11 @@ func (a *Archive) LockAsOwner(ctx context.Context) error {
 	}
 	if !owns {
 		return fmt.Errorf("connected as %s, but this needs the schema's owner: connect as %s in archive.postgres_url or postgres.url", role, owner)
+	}
+	if a.MayChange != nil {
+		if err := a.MayChange(ctx); err != nil {
+			return err
+		}
 	}
 	return a.lock(ctx)
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrNotOwner means that this database may not write to the archive until it adopts it.
-var ErrNotOwner = errors.New("if this is the production database, check `dedup archive adopt --dry-run` and adopt the archive; if it is a staging copy, run `dedup copy declare`")
+var ErrNotOwner = errors.New("if this is the production database, check `dedup archive adopt --dry-run` and adopt the archive. " + installation.AdviceDeclare)
 
 const adviceOnLoss = "restore it from a backup, or give it up with `dedup archive forget`"
 
@@ -188,12 +188,14 @@ func (v *inventory) unknown() (names []string) {
 
 // checkServer refuses a physical copy. From within, that looks like a failover: only the
 // address differs, because a new primary takes over the name that runs already use.
+// At any address, a server counts if filters or API servers have followed the last writer to it.
 func (v *inventory) checkServer(ctx context.Context) error {
-	var server string
-	if err := v.Conn.QueryRow(ctx, "select dedup_server_1()").Scan(&server); err != nil {
+	const sameSQL = `select $1 = s or h.server_id = s and $1 = any(h.former_servers) from dedup_home h, dedup_server_1() s`
+	var same bool
+	if err := v.Conn.QueryRow(ctx, sameSQL, v.owner.Server).Scan(&same); err != nil {
 		return err
 	}
-	if v.owner.Server == "" || v.owner.Server == server || slices.ContainsFunc(v.addresses(), func(s string) bool { return slices.Contains(v.owner.Addresses, s) }) {
+	if v.owner.Server == "" || same || slices.ContainsFunc(v.addresses(), func(s string) bool { return slices.Contains(v.owner.Addresses, s) }) {
 		return nil
 	}
 	return fmt.Errorf("this server may be a copy: it is not the process that last wrote to %s, and not at %v. Connect there once, or, %w", v.Store, v.owner.Addresses, ErrNotOwner)

@@ -11,12 +11,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/installation"
 	"dedupledger/topics/acl"
 )
 
 // errNotFiltered keeps a command on a copy of the database from writing a receipt, which
 // the filters would then apply to the original.
-var errNotFiltered = errors.New("no filter has run on this database since PostgreSQL started. If it is a staging copy, run `dedup copy declare` once; otherwise the next filter writes the receipt")
+var errNotFiltered = errors.New("no filter has run on this database since PostgreSQL started. The next filter writes the receipt. " + installation.AdviceDeclare)
 
 // protectWait is how long Protect waits for Kafka, and then for a filter.
 const protectWait = 3 * time.Second

@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"dedupledger/internal/installation"
+	"dedupledger/internal/installation/generation"
 )
 
 const unwrittenSQL = `
@@ -38,9 +39,13 @@ func (p *checker) checkHome(ctx context.Context) {
 		p.failed("copies", "", err)
 		return
 	}
+	markers := generation.Markers{Kafka: p.adm, Group: p.Config.Kafka.Group}
+	if newest, err := markers.Newest(ctx, home.Ledger); err == nil { // checkPositions reports an error
+		home.Saw(newest)
+	}
 	if err := home.Check(); err != nil {
 		level := Warn
-		if home.Beside {
+		if home.Beside || home.Replaced() {
 			level = Fail
 		}
 		p.found.add(level, "copies", "docs/restore.md#copies", "%v", err)

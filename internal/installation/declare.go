@@ -21,6 +21,8 @@ type Order struct {
 	Groups []string
 	// Members counts the members of a consumer group.
 	Members func(ctx context.Context, group string) (int, error)
+	// ReadMarkers calls h.Saw with the generation in Kafka.
+	ReadMarkers func(ctx context.Context, h *Home)
 }
 
 // Change is the result of Declare and Promote.
@@ -54,7 +56,8 @@ select (select count(*) from resends) + (select count(*) from replays)`
 
 	// The retired positions tell the original's group and topics. Its archive stays its own.
 	declareSQL = `update dedup_home set originals = originals || (select ledger_id from dedup_meta), their_archives = their_archives || archives,
-    archives = '{}', addresses = '{}', cache_id = null, beside = false, copied_at = now(), database_id = dedup_database_1(), server_id = dedup_server_1();
+    archives = '{}', addresses = '{}', cache_id = null, beside = false, beside_mark = null, newest_generation = 0, former_servers = '{}',
+    copied_at = now(), database_id = dedup_database_1(), server_id = dedup_server_1();
 update dedup_meta set ledger_id = gen_random_uuid();
 update dedup_position set retired_at = coalesce(retired_at, now()), known_by = null, claim = gen_random_uuid();
 delete from dedup_archive_file;
@@ -70,7 +73,7 @@ func Declare(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 		if err := conn.QueryRow(ctx, inUseSQL).Scan(&filtered, &connected); err != nil {
 			return err
 		}
-		switch used := h.Here && (filtered || len(h.Addresses) > 0); {
+		switch used := (h.Here || h.Replaced()) && (filtered || len(h.Addresses) > 0); {
 		case h.Here && len(h.Originals) > 0 && !o.Force:
 			c.Original = h.Originals[len(h.Originals)-1]
 			return nil
@@ -94,6 +97,7 @@ func Declare(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 // Promote makes this database the home, unless its original is still at work.
 func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 	return change(ctx, conn, "copy.promote", o, func(h *Home, c *Change) error {
+		o.ReadMarkers(ctx, h)
 		if h.Here && len(h.Originals) > 0 {
 			return errors.New("this database was declared a copy, so it cannot replace its original: restore a backup of the original")
 		}
@@ -103,6 +107,9 @@ func Promote(ctx context.Context, conn *pgx.Conn, o *Order) (*Change, error) {
 			}
 		}
 		c.Changed = !h.Here
+		if _, err := conn.Exec(ctx, "select dedup_note_takeover_1($1, $2)", h.Ledger, h.Newest); err != nil {
+			return err
+		}
 		_, err := conn.Exec(ctx, "select dedup_claim_home_1($1::jsonb)",
 			Claim{Ledger: h.Ledger, Cache: h.Cache, Addresses: Addresses(&conn.Config().Config), TakeOver: true})
 		return err
@@ -126,7 +133,7 @@ func requireStopped(ctx context.Context, conn *pgx.Conn, h *Home, o *Order) erro
 		}
 	}
 	// API servers are in no group. They can be seen if the original is on this server.
-	rows, _ := conn.Query(ctx, `select distinct datname::text from pg_stat_activity where application_name like 'dedup%' and datname is not null`) // CollectRows returns the error
+	rows, _ := conn.Query(ctx, `select distinct datname::text from pg_stat_activity where application_name like 'dedup%' and datname <> current_database()`) // CollectRows returns the error
 	databases, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	server := conn.Config().Config
 	for _, server.Database = range databases {

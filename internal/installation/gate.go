@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -44,22 +44,50 @@ type Gate struct {
 	Linger time.Duration
 	Log    *slog.Logger
 
-	firstLook *Group
-	lookedAt  time.Time
+	// These are not needed for CheckApart.
+	Remote Remote
+	Newest func(ctx context.Context, ledger uuid.UUID) (int64, error) // the generation in Kafka
+
+	watch      watch
+	generation atomic.Int64 // in which the process works
 }
 
-// Admit returns the Home once a filter or API server may run. It takes over if the
-// database continues the home's work. Call it again after any error but ErrCopy.
+// Admit returns the Home once a filter or API server may run. It takes over if the database
+// continues the home's work. Call it again after any error but ErrCopy and ErrReplaced.
 func (g *Gate) Admit(ctx context.Context) (*Home, error) {
-	h, err := g.Store.Home(ctx, g.Addresses)
-	if err == nil {
-		err = g.CheckApart(ctx, h)
+	h, err := g.read(ctx)
+	if err != nil {
+		return nil, err
 	}
-	if err != nil || h.Here {
+	if h.Replaced() {
+		return h, ErrReplaced
+	}
+	if err = g.CheckApart(ctx, h); err == nil && !h.Here {
+		h, err = g.takeOver(ctx, h)
+	}
+	if err == nil {
+		g.generation.Store(h.Generation)
+	}
+	return h, err
+}
+
+// read returns the Home in the light of the group's offsets. Only a takeover waits for Kafka:
+// the API works without it, and a filter calls Confirm before it starts a partition.
+func (g *Gate) read(ctx context.Context) (*Home, error) {
+	h, err := g.Store.Home(ctx, g.Addresses)
+	if err != nil || h.Here && len(h.Topics) == 0 {
 		return h, err
 	}
+	if err := g.noteTakeover(ctx, h.Ledger, h.Generation); err != nil && !h.Here && !h.Replaced() && g.Kafka != nil {
+		return nil, err
+	}
+	return g.Store.Home(ctx, g.Addresses)
+}
+
+func (g *Gate) takeOver(ctx context.Context, h *Home) (*Home, error) {
 	cache := h.Cache
-	switch proven, err := g.continues(ctx, h); {
+	proven, err := g.continues(ctx, h)
+	switch {
 	case err != nil:
 		return h, err
 	case proven || h.KnownAddress:
@@ -72,10 +100,14 @@ func (g *Gate) Admit(ctx context.Context) (*Home, error) {
 		return h, err
 	}
 	g.Log.Warn("this database was restored or moved, and takes over the ledger", "former_addresses", h.Addresses, "keeps_cache", cache == h.Cache)
-	if h, err = g.Store.Home(ctx, g.Addresses); err == nil {
-		err = h.Check()
+	now, err := g.Store.Home(ctx, g.Addresses)
+	if err != nil {
+		return h, err
 	}
-	return h, err
+	if proven && now.Generation > h.Generation {
+		g.tellOriginal(ctx, h, now)
+	}
+	return now, now.Check()
 }
 
 // continues returns an error unless the database may take over. proven means that it reads
@@ -83,10 +115,16 @@ func (g *Gate) Admit(ctx context.Context) (*Home, error) {
 func (g *Gate) continues(ctx context.Context, h *Home) (proven bool, err error) {
 	filtered := h.filtered()
 	switch {
-	case h.Beside, g.Kafka == nil && len(filtered) > 0:
+	case g.Kafka == nil && h.Beside && h.Promoted: // a filter may lift the mark
+		return false, errNoFilter
+	case g.Kafka == nil && (h.Beside || h.outdated() || len(filtered) > 0):
 		return false, h.Check()
 	case g.Kafka == nil:
 		return false, nil
+	case h.Beside:
+		if err := g.reviewMark(ctx, h); err != nil {
+			return false, err
+		}
 	}
 	ours := slices.DeleteFunc(slices.Clone(filtered), func(t Topic) bool {
 		clean := g.Kafka.Clean(t.Name)
@@ -118,51 +156,6 @@ func (g *Gate) continues(ctx context.Context, h *Home) (proven bool, err error) 
 		return proven, err
 	}
 	return g.anyExists(ctx, ours)
-}
-
-// quiet is how long the group's offsets must stand still if the original does not answer.
-const quiet = 2 * time.Second
-
-// awaitOriginal returns nil once the group's members cannot be at work on another database.
-// After a failover, filters that still wait for the dead server stay members.
-func (g *Gate) awaitOriginal(ctx context.Context, h *Home, now *Group) error {
-	if now.Members == 0 || h.KnownAddress {
-		return nil
-	}
-	if g.firstLook == nil {
-		g.firstLook, g.lookedAt = now, time.Now()
-	}
-	waited := time.Since(g.lookedAt)
-	committing := now.Offsets != g.firstLook.Offsets
-	switch {
-	case waited >= quiet && !committing && !answers(ctx, h.Addresses):
-		return nil
-	case waited < g.Linger+quiet:
-		return fmt.Errorf("%w, and the group %s still has members: waiting until the original's filters have left it. %s", ErrUndecided, g.Group, adviceDeclare)
-	}
-	if err := g.Store.MarkCopy(ctx, g.Addresses); err != nil {
-		return err
-	}
-	if h, err := g.Store.Home(ctx, g.Addresses); err != nil || h.Here {
-		return err // the members are this database's own
-	}
-	return refuse("the original's filters are running in the group %s", g.Group)
-}
-
-// answers reports whether one of the addresses accepts connections, or none is known.
-func answers(ctx context.Context, addresses []string) bool {
-	dialer := net.Dialer{Timeout: quiet}
-	return len(addresses) == 0 || slices.ContainsFunc(addresses, func(address string) bool {
-		if strings.HasPrefix(address, "/") {
-			return true // a Unix socket of a machine that may not be this one
-		}
-		hostPort, _, _ := strings.Cut(address, "/")
-		conn, err := dialer.DialContext(ctx, "tcp", hostPort)
-		if err == nil {
-			_ = conn.Close()
-		}
-		return err == nil || ctx.Err() != nil
-	})
 }
 
 func (g *Gate) anyExists(ctx context.Context, topics []Topic) (bool, error) {
@@ -207,31 +200,4 @@ func (g *Gate) CheckApart(ctx context.Context, h *Home) error {
 	names := slices.Sorted(maps.Keys(shared))
 	return fmt.Errorf("%w, and its settings share %s with the original: give it its own kafka.group, topics.raw, topics.clean, "+
 		"topics.duplicates and topics.dead_letter (docs/restore.md#copies)", ErrCopy, strings.Join(names[:min(len(names), 5)], ", "))
-}
-
-// keepEvery is how soon a running process records a restart, failover or restore.
-const keepEvery = 5 * time.Second
-
-// Record notes that an admitted process uses this database. Whatever database of the same
-// ledger answers at its address later is the home too.
-func (g *Gate) Record(ctx context.Context, h *Home) {
-	ctx, cancel := context.WithTimeout(ctx, keepEvery)
-	defer cancel()
-	if err := g.Store.ClaimHome(ctx, &Claim{Ledger: h.Ledger, Cache: h.Cache, Addresses: g.Addresses, Archive: g.Archive}); err != nil {
-		g.Log.Debug("recording the ledger's home failed", "error", err) // others report the outage
-	}
-}
-
-// Keep calls Record until ctx ends.
-func (g *Gate) Keep(ctx context.Context, h *Home) {
-	tick := time.NewTicker(keepEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			g.Record(ctx, h)
-		}
-	}
 }

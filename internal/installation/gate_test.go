@@ -2,8 +2,8 @@ package installation
 
 import (
 	"context"
+	"errors"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -20,12 +20,30 @@ type world struct {
 	topicIDs      []uuid.UUID
 	prefix, clean string
 	filtered      bool
+	newest        int64
+	old           oldServer
+}
+
+// oldServer is at the home's address.
+type oldServer struct {
+	home Home
+	err  error
+	told bool
+}
+
+func (o *oldServer) Home(context.Context, string) (*Home, error)       { return &o.home, o.err }
+func (o *oldServer) NoteTakeover(context.Context, string, *Home) error { o.told = true; return nil }
+
+func (w *world) NoteTakeover(_ context.Context, _ uuid.UUID, generation int64) error {
+	w.home.Saw(generation)
+	return nil
 }
 
 func (w *world) Home(context.Context, []string) (*Home, error) { return new(w.home), nil }
 
 func (w *world) ClaimHome(_ context.Context, c *Claim) error {
 	w.home.Here, w.home.Cache = true, c.Cache
+	w.home.Generation = w.home.Newest + 1
 	return nil
 }
 
@@ -52,40 +70,63 @@ func moved() (*world, *Gate) {
 		home:  Home{Ledger: ledger, Cache: ledger, Topics: []Topic{{Name: "raw", ID: topic, Group: "dedup", Outputs: []string{"clean"}}}},
 		group: Group{Ledgers: map[string]uuid.UUID{"raw": ledger}}, topicIDs: []uuid.UUID{topic}, clean: "clean",
 	}
-	return w, &Gate{Store: w, Kafka: w, Group: "dedup", Redis: true, Linger: time.Minute, Log: slog.New(slog.DiscardHandler)}
+	w.home.Addresses, w.home.Database = []string{"old:5432/dedup"}, "one"
+	w.old.home = w.home
+	w.home.Server, w.old.home.Server = "new", "old"
+	return w, &Gate{
+		Store: w, Kafka: w, Group: "dedup", Redis: true, Linger: time.Minute, Log: slog.New(slog.DiscardHandler),
+		Remote: &w.old, Newest: func(context.Context, uuid.UUID) (int64, error) { return w.newest, nil },
+	}
+}
+
+func TestOnlyATakeoverInTheSameClusterTellsTheOriginal(t *testing.T) {
+	t.Parallel()
+	for _, mirror := range []bool{false, true} {
+		w, g := moved()
+		if mirror {
+			w.topicIDs = nil
+		}
+		_, err := g.Admit(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, !mirror, w.old.told)
+	}
 }
 
 func TestAdmit(t *testing.T) {
 	t.Parallel()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	require.NoError(t, err)
-	t.Cleanup(func() { _ = listener.Close() })
 	watched := func(d time.Duration, offsets int64) func(*world, *Gate) {
 		return func(w *world, g *Gate) {
-			w.group.Members, g.firstLook, g.lookedAt = 1, &Group{Offsets: offsets}, time.Now().Add(-d)
+			began := time.Now().Add(-d)
+			w.group.Members, g.watch = 1, watch{began, began, offsets}
 		}
 	}
 	facts := map[string]func(*world, *Gate){
-		"restore":       func(*world, *Gate) {},
-		"in-place":      func(w *world, _ *Gate) { w.home.KnownAddress = true },
-		"other-topics":  func(w *world, _ *Gate) { w.prefix = "staging." },
-		"other-clean":   func(w *world, _ *Gate) { w.clean = "staged" },
-		"own-group":     func(w *world, g *Gate) { g.Group, w.group = "staging", Group{} },
-		"other-kafka":   func(w *world, _ *Gate) { w.topicIDs, w.group = nil, Group{} },
-		"no-offsets":    func(w *world, _ *Gate) { w.group = Group{} },
-		"no-positions":  func(w *world, _ *Gate) { w.home.Topics = nil },
-		"serve":         func(_ *world, g *Gate) { g.Kafka = nil },
-		"fast":          func(_ *world, g *Gate) { g.Fast = true },
-		"members":       func(w *world, _ *Gate) { w.group.Members = 1 },
-		"idle-members":  watched(10*time.Second, 0),
-		"busy-members":  watched(10*time.Second, -1),
-		"members-stay":  watched(time.Hour, 0),
-		"old-server-up": func(w *world, _ *Gate) { w.home.Addresses = []string{listener.Addr().String() + "/dedup"} },
-		"old-server-gone": func(w *world, _ *Gate) {
-			w.home.Addresses = []string{"127.0.0.1:0/dedup"}
-		},
-		"0.3.0-filters": func(w *world, _ *Gate) { w.filtered = true },
-		"seen-beside":   func(w *world, _ *Gate) { w.home.Beside = true },
+		"restore":           func(*world, *Gate) {},
+		"in-place":          func(w *world, _ *Gate) { w.home.KnownAddress = true },
+		"other-topics":      func(w *world, _ *Gate) { w.prefix = "staging." },
+		"other-clean":       func(w *world, _ *Gate) { w.clean = "staged" },
+		"own-group":         func(w *world, g *Gate) { g.Group, w.group = "staging", Group{} },
+		"other-kafka":       func(w *world, _ *Gate) { w.topicIDs, w.group = nil, Group{} },
+		"no-offsets":        func(w *world, _ *Gate) { w.group = Group{} },
+		"no-positions":      func(w *world, _ *Gate) { w.home.Topics = nil },
+		"serve":             func(_ *world, g *Gate) { g.Kafka = nil },
+		"fast":              func(_ *world, g *Gate) { g.Fast = true },
+		"members":           func(w *world, _ *Gate) { w.group.Members = 1 },
+		"idle-members":      watched(10*time.Second, 0),
+		"busy-members":      watched(10*time.Second, -1),
+		"members-stay":      watched(time.Hour, 0),
+		"busy-members-stay": watched(time.Hour, -1),
+		"old-server-up":     func(*world, *Gate) {},
+		"old-server-gone":   func(w *world, _ *Gate) { w.old.err = ErrGone },
+		"login-refused":     func(w *world, _ *Gate) { w.old.err = errors.New("wrong password") },
+		"standby":           func(w *world, _ *Gate) { w.old.home.Server = "" },
+		"of-another":        func(w *world, _ *Gate) { w.old.home.Addresses = []string{"third:5432/dedup"} },
+		"promoted":          func(w *world, _ *Gate) { w.home.Promoted = true },
+		"marked":            func(w *world, _ *Gate) { w.home.Beside, w.home.Mark = true, uuid.New() },
+		"replicated":        func(w *world, _ *Gate) { w.old.home.Mark = w.home.Mark },
+		"moved-since":       func(w *world, _ *Gate) { w.newest = 1 },
+		"0.3.0-filters":     func(w *world, _ *Gate) { w.filtered = true },
+		"seen-beside":       func(w *world, _ *Gate) { w.home.Beside = true },
 		"declared": func(w *world, _ *Gate) {
 			h, id := &w.home, uuid.New()
 			h.Here, h.Originals, h.Ledger, h.Cache, h.Topics[0].Retired, h.Topics[0].Original = true, []uuid.UUID{h.Ledger}, id, id, true, true
@@ -101,6 +142,24 @@ func TestAdmit(t *testing.T) {
 		"in-place no-positions serve fast": "runs",
 		"members 0.3.0-filters":            "runs",
 		"idle-members old-server-gone":     "runs",
+
+		"promoted standby idle-members":            "runs",
+		"promoted standby busy-members":            "waits",
+		"promoted standby of-another idle-members": "waits",
+		"standby idle-members":                     "waits",
+		"promoted login-refused members-stay":      "waits",
+		"promoted login-refused busy-members-stay": "refused for good",
+		"login-refused members-stay":               "refused for good",
+		"promoted old-server-up members-stay":      "refused for good",
+		"promoted seen-beside standby":             "runs",
+		"promoted seen-beside old-server-gone":     "refused for good",
+		"promoted marked standby":                  "refused for good",
+		"promoted marked standby replicated":       "runs",
+
+		"moved-since":                              "runs",
+		"moved-since in-place members":             "waits",
+		"moved-since idle-members old-server-gone": "waits",
+		"moved-since no-positions serve":           "waits",
 
 		"other-kafka":        "runs with its own cache",
 		"no-positions serve": "runs with its own cache",
@@ -143,6 +202,8 @@ func TestAdmit(t *testing.T) {
 				return
 			}
 			require.ErrorIs(t, err, map[bool]error{true: ErrUndecided, false: ErrCopy}[want == "waits"])
+			require.NotRegexp(t, "copy declare.*(copy promote|start a filter)", err.Error(), "the irreversible command comes last")
+			require.False(t, w.old.told)
 			require.Equal(t, wasHere, w.home.Here)
 			require.Equal(t, want == "refused for good", w.home.Beside)
 		})

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/google/uuid"
+
 	"dedupledger/internal/installation"
 )
 
@@ -26,7 +28,13 @@ func (s ActionStore) ClaimHome(ctx context.Context, c *installation.Claim) error
 	return s.ask(ctx, "recording the ledger's home", &done, `select true from dedup_claim_home_1($1::text::jsonb)`, string(doc))
 }
 
+// NoteTakeover stores that another database has taken over the ledger in that generation.
+func (s ActionStore) NoteTakeover(ctx context.Context, ledgerID uuid.UUID, generation int64) error {
+	var done bool
+	return s.ask(ctx, "noting a takeover", &done, `select true from dedup_note_takeover_1($1::text::uuid, $2)`, ledgerID.String(), generation)
+}
+
 // MarkCopy keeps a database that is not the home from taking over later.
 func (s ActionStore) MarkCopy(ctx context.Context, addresses []string) error {
-	return s.run(ctx, "marking the database as a copy", `select dedup_mark_copy_1($1::jsonb)`, addresses)
+	return s.run(ctx, "marking the database as a copy", `select dedup_mark_copy_2($1::jsonb)`, addresses)
 }
