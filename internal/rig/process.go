@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"dedupledger/internal/devservices"
 )
@@ -162,14 +163,25 @@ func UsageOf(pid int) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
-	stat, statErr := proc.Stat()
+	cpu, cpuErr := CPUOf(pid)
 	files, filesErr := proc.FileDescriptorsLen()
 	status, err := proc.NewStatus()
-	if err := cmp.Or(statErr, filesErr, err); err != nil {
+	if err := cmp.Or(cpuErr, filesErr, err); err != nil {
 		return Usage{}, err
 	}
 	if status.VmRSS == 0 {
 		return Usage{}, fmt.Errorf("process %d has ended", pid)
 	}
-	return Usage{time.Duration(stat.CPUTime() * float64(time.Second)), int64(status.VmRSS), int64(status.VmHWM), files}, nil //nolint:gosec // sizes in bytes
+	return Usage{cpu, int64(status.VmRSS), int64(status.VmHWM), files}, nil //nolint:gosec // sizes in bytes
+}
+
+// CPUOf returns the CPU time of all threads of any user's process, on Linux. It reads the
+// process's clock, because /proc counts in steps of 10 ms.
+func CPUOf(pid int) (time.Duration, error) {
+	clock := int32(^pid<<3 | 2) //nolint:gosec // as clock_getcpuclockid(3) computes it; a PID has 22 bits
+	var t unix.Timespec
+	if err := unix.ClockGettime(clock, &t); err != nil {
+		return 0, fmt.Errorf("reading the CPU time of process %d: %w", pid, err)
+	}
+	return time.Duration(t.Nano()), nil
 }
