@@ -4,6 +4,7 @@
 //	go run ./bench -phases outage [-rate N] [-away D] [-messages N] [-repeat N]
 //	go run ./bench -rows 30000000 [-months N] [-buffers SIZE] [-messages N] [-repeat N]
 //	go run ./bench -replay [-messages N]
+//	go run ./bench compare -base COMMIT [-workloads LIST] [-rounds N] [-records N] (see README.md)
 //	go run ./bench peers [-workloads LIST] [-lanes LIST] (see peers/README.md)
 //
 // It fills a raw topic once, then in each repetition drains it with

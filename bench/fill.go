@@ -2,8 +2,11 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/rig"
@@ -61,8 +64,10 @@ func (s *stage) awaitTopic(ctx context.Context, name string, count int32) error 
 // dropTopics makes room; what is left is removed with the broker's folder.
 func (s *stage) dropTopics(ctx context.Context, names ...string) {
 	answers, err := s.admin.DeleteTopics(ctx, names...)
-	if err == nil {
-		err = answers.Error()
+	for _, a := range answers {
+		if !errors.Is(a.Err, kerr.UnknownTopicOrPartition) { // a run may end before it has made them
+			err = errors.Join(err, a.Err)
+		}
 	}
 	if err != nil {
 		say("topics were not removed: %v", err)

@@ -13,11 +13,8 @@ import (
 )
 
 // compareFlood times other tenants' messages while the filter works off one tenant's backlog.
-func (s *stage) compareFlood(ctx context.Context, o *peerOptions) error {
-	lanes, err := s.filterLanes(ctx)
-	if err != nil {
-		return err
-	}
+func (s *stage) compareFlood(ctx context.Context, o *peerOptions, others []build) error {
+	lanes := s.filterLanes(others)
 	for _, l := range lanes {
 		l.flood = o.flood
 	}
@@ -25,10 +22,9 @@ func (s *stage) compareFlood(ctx context.Context, o *peerOptions) error {
 		return err
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s, beside another tenant's backlog", latencyRate),
-		"Program", "p50, ms", "p99, ms", "p99 / 0.2.0")
+		"Program", "p50, ms", "p99, ms")
 	for _, l := range lanes {
-		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
-			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)))
+		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)))
 	}
 	return nil
 }

@@ -14,7 +14,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/compat/released"
 	"dedupledger/internal/rig"
 )
 
@@ -36,21 +35,13 @@ type latencyLane struct {
 
 func filterArgs(_ *stage, set *setting) []string { return []string{"run", "-c", set.config} }
 
-// filterLanes returns release 0.2.0, which the ratios refer to, this checkout and release 0.3.0.
-// A release has its default number of sessions.
-func (s *stage) filterLanes(ctx context.Context) ([]*latencyLane, error) {
-	release := func(r released.Release, sessions int) (*latencyLane, error) {
-		say("building release %s", r)
-		binary, err := r.Program(ctx)
-		env := []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(sessions)}
-		return &latencyLane{title: "release " + r.Version, binary: binary, sessions: sessions, args: filterArgs, env: env}, err
+// filterLanes returns the working tree and the other builds, all with the same number of sessions.
+func (s *stage) filterLanes(others []build) (lanes []*latencyLane) {
+	env := []string{"DEDUP_PROCESSOR_SESSIONS=" + strconv.Itoa(s.o.sessions)}
+	for _, b := range s.withWorkingTree(others) {
+		lanes = append(lanes, &latencyLane{title: b.name, binary: b.path, sessions: s.o.sessions, args: filterArgs, env: env})
 	}
-	older, err := release(released.V020, 4)
-	if err != nil {
-		return nil, err
-	}
-	newer, err := release(released.V030, 1)
-	return []*latencyLane{older, {title: "this checkout", binary: s.binary, sessions: s.o.sessions, args: filterArgs}, newer}, err
+	return lanes
 }
 
 // otherLanes returns Kafka Streams and a copy, which shows what Kafka's transactions cost.
@@ -69,16 +60,13 @@ func (s *stage) otherLanes(built string) []*latencyLane {
 }
 
 // compareLatency runs the lanes in turn.
-func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
-	lanes, err := s.filterLanes(ctx)
-	if err != nil {
-		return err
-	}
+func (s *stage) compareLatency(ctx context.Context, o *peerOptions, others []build) error {
+	lanes := s.filterLanes(others)
 	if slices.ContainsFunc(o.lanes, func(l lane) bool { return l.peer }) {
 		lanes = append(lanes, s.otherLanes(o.built)...)
 	}
 	// The broker's JIT compiler would take the CPU from whichever lane ran first.
-	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[1]
+	count, warm := traffic.Due(latencyRate, o.latencyFor), *lanes[0]
 	if err := s.sub("warm").timeLane(ctx, &warm, 2*count); err != nil {
 		return fmt.Errorf("warming up the broker: %w", err)
 	}
@@ -86,10 +74,9 @@ func (s *stage) compareLatency(ctx context.Context, o *peerOptions) error {
 		return err
 	}
 	printHead(os.Stdout, fmt.Sprintf("From produce to clean at %d messages/s for %s", latencyRate, o.latencyFor),
-		"Program", "p50, ms", "p99, ms", "p99 / 0.2.0", "Cores, with the servers")
+		"Program", "p50, ms", "p99, ms", "Cores, with the servers")
 	for _, l := range lanes {
-		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)),
-			fmt.Sprintf("%.2f", median(l.p99)/median(lanes[0].p99)), fmt.Sprintf("%.2f", median(l.cpu)))
+		printRow(os.Stdout, l.title, fmt.Sprintf("%.1f", median(l.p50)), fmt.Sprintf("%.1f", median(l.p99)), fmt.Sprintf("%.2f", median(l.cpu)))
 	}
 	return nil
 }

@@ -21,6 +21,9 @@ func start() int {
 	if len(os.Args) > 1 && os.Args[1] == peersCommand {
 		return exit(runPeers(ctx, os.Args[2:]))
 	}
+	if len(os.Args) > 1 && os.Args[1] == compareCommand {
+		return exit(runCompare(ctx, os.Args[2:]))
+	}
 	o, err := parse(os.Args[1:], os.Stderr)
 	if err != nil {
 		if errors.Is(err, flag.ErrHelp) {

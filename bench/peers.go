@@ -15,7 +15,7 @@ import (
 // peersCommand selects the comparison with Bento and Kafka Streams.
 const peersCommand = "peers"
 
-// These workloads compare the filter with its releases.
+// These workloads time single messages instead of a backlog.
 const (
 	latencyWorkload = "latency"
 	floodWorkload   = "flood"
@@ -24,6 +24,7 @@ const (
 type peerOptions struct {
 	workloads   []workload
 	lanes       []lane
+	also        []string // other builds, as findBuild takes them
 	repeat      int
 	sessions    int
 	killRecords int64
@@ -49,11 +50,10 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	base := f.Int64("messages", 1_000_000, "`records` of the workloads base, hub, topic, avro, debezium and flood")
 	kill := f.Int64("kill-messages", 200_000, "`records` of the kill workload")
 	other := f.Int64("other-messages", 300_000, "`records` of each other workload; large has a thirtieth")
-	subset(f, "workloads", &workloadNames)
-	subset(f, "lanes", &laneNames)
-	var builds []lane
-	f.Func("also", "another build of dedup to compare, as a `path`; may be repeated", func(path string) error {
-		builds = append(builds, buildLane(path, len(builds)))
+	subset(f, "workloads", workloadNames, &workloadNames)
+	subset(f, "lanes", laneNames, &laneNames)
+	f.Func("also", "another `build` of dedup to compare: "+buildNames+"; may be repeated", func(name string) error {
+		o.also = append(o.also, name)
 		return nil
 	})
 	f.IntVar(&o.repeat, "repeat", 3, "`runs` of each lane; kill runs once")
@@ -77,7 +77,6 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	o.killRecords = *kill
 	o.workloads = slices.DeleteFunc(allWorkloads(*base, *kill, *other), func(w workload) bool { return !slices.Contains(workloadNames, w.name) })
 	o.lanes = slices.DeleteFunc(allLanes(), func(l lane) bool { return !slices.Contains(laneNames, l.name) })
-	o.lanes = append(o.lanes, builds...)
 	o.latency = slices.Contains(workloadNames, latencyWorkload)
 	if slices.Contains(workloadNames, floodWorkload) {
 		o.flood = *base
@@ -85,10 +84,13 @@ func parsePeers(args []string, w io.Writer) (*peerOptions, error) {
 	return o, nil
 }
 
-// subset defines a flag that narrows a list of names.
-func subset(f *flag.FlagSet, name string, names *[]string) {
-	all := *names
-	f.Func(name, "a `list` out of "+strings.Join(all, ",")+" (default all)", func(list string) error {
+// subset defines a flag that chooses names out of all. Their present value is the default.
+func subset(f *flag.FlagSet, name string, all []string, names *[]string) {
+	usual := "all"
+	if len(*names) < len(all) {
+		usual = strings.Join(*names, ",")
+	}
+	f.Func(name, "a `list` out of "+strings.Join(all, ",")+" (default "+usual+")", func(list string) error {
 		*names = strings.Split(list, ",")
 		for _, n := range *names {
 			if !slices.Contains(all, n) {
@@ -109,21 +111,22 @@ func runPeers(ctx context.Context, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	s, err := newStage(ctx, &options{sessions: o.sessions})
+	s, builds, err := newStageWith(ctx, o.sessions, o.also)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
-	where := s.surroundings(ctx)
-	fmt.Printf("%s\n%s\npostgres: %s\n", where.Machine, where.Services, where.Postgres)
+	for n, b := range builds {
+		o.lanes = append(o.lanes, buildLane(b, n))
+	}
 	var failures []error
 	results := map[string][]laneResult{}
 	for _, w := range o.workloads {
-		if results[w.name], err = s.compare(ctx, o, w); err != nil {
+		if results[w.name], err = s.takeTurns(ctx, o, w); err != nil {
 			return fmt.Errorf("workload %s: %w", w.name, err)
 		}
 		printTable(os.Stdout, w, results[w.name])
-		failures = append(failures, w.checkTarget(os.Stdout, results), w.checkMemory(results[w.name]))
+		failures = append(failures, w.checkMemory(results[w.name]))
 		for _, r := range results[w.name] {
 			if r.err != nil {
 				failures = append(failures, fmt.Errorf("%s failed in workload %s", r.name, w.name))
@@ -134,17 +137,17 @@ func runPeers(ctx context.Context, args []string) (err error) {
 		}
 	}
 	if o.latency {
-		failures = append(failures, s.compareLatency(ctx, o))
+		failures = append(failures, s.compareLatency(ctx, o, builds))
 	}
 	if o.flood > 0 {
-		failures = append(failures, s.compareFlood(ctx, o))
+		failures = append(failures, s.compareFlood(ctx, o, builds))
 	}
 	return errors.Join(failures...)
 }
 
-// compare runs the lanes in turn on the same raw topics. Each repetition starts with
+// takeTurns runs the lanes in turn on the same raw topics. Each repetition starts with
 // another lane.
-func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]laneResult, error) {
+func (s *stage) takeTurns(ctx context.Context, o *peerOptions, w workload) ([]laneResult, error) {
 	s = s.sub(w.name)
 	defer s.dropTopics(context.WithoutCancel(ctx), w.topicNames(s.raw)...)
 	for _, name := range w.topicNames(s.raw) {
@@ -158,7 +161,7 @@ func (s *stage) compare(ctx context.Context, o *peerOptions, w workload) ([]lane
 	}
 	var results []laneResult
 	for _, l := range o.lanes {
-		if (!w.alone || !l.peer) && (w.format != formatDebezium || l.name != releaseLane) { // 0.3.0 lacks that extractor
+		if !w.alone || !l.peer {
 			results = append(results, laneResult{lane: l})
 		}
 	}

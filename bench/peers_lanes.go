@@ -7,14 +7,9 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-
-	"dedupledger/internal/compat/released"
 )
 
-const (
-	filterLane  = "filter"
-	releaseLane = "release"
-)
+const filterLane = "filter"
 
 // lane is one of the compared programs.
 type lane struct {
@@ -29,14 +24,13 @@ func allLanes() []lane {
 		{"bento", "Bento, tuned", true, (*trial).bentoJob},
 		{"streams", "Kafka Streams, default", true, (*trial).streamsJob},
 		{"streams-tuned", "Kafka Streams, tuned", true, (*trial).tunedStreamsJob},
-		{releaseLane, "dedup-ledger " + released.Last().Version, false, (*trial).releaseJob},
 	}
 }
 
 // buildLane is the nth build that the command line adds.
-func buildLane(path string, n int) lane {
-	return lane{name: "build" + strconv.Itoa(n+1), title: path, prepare: func(t *trial, ctx context.Context) (*job, error) {
-		return t.with(path).filterJob(ctx)
+func buildLane(b build, n int) lane {
+	return lane{name: "build" + strconv.Itoa(n+1), title: b.name, prepare: func(t *trial, ctx context.Context) (*job, error) {
+		return t.with(b.path).filterJob(ctx)
 	}}
 }
 
@@ -54,14 +48,6 @@ func (t *trial) with(binary string) *trial {
 	other, s := *t, *t.stage
 	s.binary, other.stage = binary, &s
 	return &other
-}
-
-func (t *trial) releaseJob(ctx context.Context) (*job, error) {
-	binary, err := released.Last().Program(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return t.with(binary).filterJob(ctx)
 }
 
 func (t *trial) filterJob(ctx context.Context) (*job, error) {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 
@@ -109,19 +108,4 @@ func (w workload) configure(config string) (env []string, stop func(), err error
 	registry := srfake.New()
 	registry.SeedSchema("orders-value", 1, 1, sr.Schema{Schema: orderSchema})
 	return append(env, "DEDUP_SCHEMA_REGISTRY_URL="+registry.URL()), registry.Close, nil
-}
-
-// checkTarget prints the filter's rate as a share of another workload's, and fails below the
-// target. results are by workload.
-func (w workload) checkTarget(out io.Writer, results map[string][]laneResult) error {
-	was, is := resultOf(results[w.against], filterLane), resultOf(results[w.name], filterLane)
-	if was == nil || is == nil {
-		return nil
-	}
-	share := median(is.rates()) / median(was.rates())
-	fmt.Fprintf(out, "\n%.2f of the workload %s; the target is %g\n", share, w.against, w.target)
-	if share < w.target {
-		return fmt.Errorf("workload %s reached %.2f of the workload %s, below %g", w.name, share, w.against, w.target)
-	}
-	return nil
 }

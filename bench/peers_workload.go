@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,9 @@ const (
 	baseWorkload = "base"
 	killWorkload = "kill"
 	resendReach  = 5000 // a resend repeats one of the last so many messages
+
+	syntaxX12 = "X12"
+	syntaxUBL = "UBL"
 )
 
 // workload describes the content of the raw topics.
@@ -33,11 +37,10 @@ type workload struct {
 	spread  bool  // each scope is on every partition, instead of that of its record key
 	extract bool  // there is no dedup-key header; the key is in the EDIFACT envelope
 	kills   int64
-	alone   bool    // only builds of the filter run
-	format  string  // of a topic with a fixed scope, whose key is a field of the value
-	alias   bool    // the flows have aliases: [document]
-	target  float64 // the least share of another workload's rate
-	against string  // that workload
+	alone   bool   // only builds of the filter run
+	format  string // of a topic with a fixed scope, whose key is a field of the value
+	alias   bool   // the flows have aliases: [document]
+	syntax  string // of a hub's documents, if it is not EDIFACT
 }
 
 func allWorkloads(base, kill, other int64) []workload {
@@ -51,10 +54,10 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "onescope", records: other, size: valueSize, resends: 1, scopes: 1},
 		{name: "scopes", records: other, size: valueSize, resends: 1, scopes: 10_000},
 		{name: "large", records: other / 30, size: 100_000, resends: 1, scopes: scopes, alone: true},
-		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON, target: 0.8, against: baseWorkload},
-		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro, target: 0.7, against: baseWorkload},
-		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium, target: 0.6, against: "topic"},
-		{name: "documents", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, alias: true, target: 0.75, against: "edifact"},
+		{name: "topic", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatJSON},
+		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro},
+		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium},
+		{name: "documents", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, alias: true},
 	}
 }
 
@@ -70,7 +73,7 @@ func (w workload) String() string {
 		spread += " and all their partitions"
 	}
 	if w.extract {
-		key = "key extracted from EDIFACT"
+		key = "key extracted from " + cmp.Or(w.syntax, "EDIFACT")
 	}
 	if w.alias {
 		key += ", the document's number as an alias"
@@ -124,7 +127,14 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 		return w.order(n)
 	}
 	flow := &flows[n%w.scopes%scopes]
-	r := &kgo.Record{Key: []byte(flow.Scope), Value: traffic.Interchange(flow, n, w.size)}
+	document := traffic.Interchange
+	switch w.syntax {
+	case syntaxX12:
+		document = traffic.X12
+	case syntaxUBL:
+		document = traffic.UBL
+	}
+	r := &kgo.Record{Key: []byte(flow.Scope), Value: document(flow, n, w.size)}
 	if w.scopes > scopes {
 		r.Key = fmt.Appendf(nil, "tenant%d:edifact", n%w.scopes)
 	}

@@ -70,7 +70,8 @@ func Interchange(f *Flow, n int64, size int) []byte {
 	b := make([]byte, 0, size)
 	b = fmt.Appendf(b, "UNA:+.? 'UNB+UNOC:3+%s:14+4012345000009:14+261129:1030+B%013d'", f.sender, n)
 	b = fmt.Appendf(b, "UNH+1+ORDERS:D:96A:UN:EAN008'BGM+220+%d+9'DTM+137:20261129:102'NAD+BY+%s::9'", n, f.sender)
-	tail := fmt.Sprintf("UNS+S'UNT+12+1'UNZ+1+B%013d'", n)
+	const trailer = "UNS+S'UNT+%d+1'UNZ+1+B%013d'"
+	tail, segments := fmt.Sprintf(trailer, size, n), 7 // no count is longer than size
 	const fill = "FTX+AAI+++"
 	random := mix(uint64(n))
 	for line := 1; ; line++ {
@@ -80,8 +81,9 @@ func Interchange(f *Flow, n int64, size int) []byte {
 		if len(b)+len(l)+len(fill)+1+len(tail) > size {
 			break
 		}
-		b = append(b, l...)
+		b, segments = append(b, l...), segments+3
 	}
+	tail = fmt.Sprintf(trailer, segments, n)
 	b = append(b, fill...)
 	for len(b)+1+len(tail) < size {
 		random = mix(random)
