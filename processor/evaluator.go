@@ -44,7 +44,7 @@ func (t *TopicEvaluator) Registration(ctx context.Context, rec *kgo.Record, o le
 	case err != nil:
 		r.Reason = topics.CodeRegistryUnavailable
 	case r.Reason == "":
-		r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
+		r.Keys, r.Observe = appendKeys(nil, keyed.Key, keyed.Aliases), keyed.Observe
 	}
 	return r, err
 }
