@@ -1,46 +1,53 @@
--- Rights, for the roles that exist, and the months ahead. Harmless when repeated.
+-- Rights, for the roles that exist, and the months ahead. It changes only what is missing, because
+-- every GRANT reaches the DDL audit log and makes running programs plan their statements again.
 -- plan: locks dedup_ledger, dedup_sighting SHARE UPDATE EXCLUSIVE
 do $$
 declare
-    v_function text;
+    v_command text;
 begin
     -- Two at once would be "tuple concurrently updated".
     perform pg_advisory_xact_lock(hashtext('dedup_grants'));
-    for v_function in
-        select p.oid::regprocedure::text from pg_proc p
-        where p.pronamespace = 'public'::regnamespace and p.proname ~ '^dedup_[a-z_]+_[0-9]+$'
-          and pg_has_role(current_user, p.proowner, 'usage')
+    for v_command in
+        with on_tables (role, privileges, objects) as (values
+            ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_meta'),
+            ('dedup_app', 'select insert', 'dedup_action dedup_gap'),
+            ('dedup_app', 'select insert update', 'dedup_ledger dedup_hour dedup_scope dedup_position dedup_sum_partner dedup_sum_key
+                dedup_resend dedup_replay dedup_journal dedup_lease dedup_decision dedup_outdated_cache dedup_caught_up'),
+            ('dedup_app', 'select insert update delete', 'dedup_sighting dedup_flush dedup_day dedup_sum_day'),
+            ('dedup_app', 'select update', 'dedup_watch'),
+            ('dedup_app', 'select delete', 'dedup_sum_change'),
+            ('dedup_app', 'update', 'dedup_gap.acknowledged_at dedup_gap.action dedup_meta.fingerprint dedup_meta.rules dedup_meta.rules_at
+                dedup_meta.witness_kafka dedup_meta.witness_api dedup_meta.witness_last_at dedup_meta.witness_last'),
+            ('dedup_read', 'select', 'dedup_resend dedup_replay dedup_journal dedup_lease dedup_day dedup_decision
+                dedup_sum_day dedup_sum_partner dedup_sum_key dedup_sum_change dedup_outdated_cache dedup_bloom dedup_purged dedup_caught_up
+                dedup_archive dedup_archive_file dedup_archive_change dedup_archive_owner dedup_tenant dedup_home
+                dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope
+                dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta')
+        ), functions as (
+            select p.oid::regprocedure as name, p.proacl from pg_proc p
+            where p.pronamespace = 'public'::regnamespace and p.proname ~ '^dedup_[a-z_]+_[0-9]+$'
+              and pg_has_role(current_user, p.proowner, 'usage')
+        ), wanted (role, privilege, target, acl) as (
+            select t.role, p, concat('(' || nullif(split_part(o, '.', 2), '') || ') ', 'on ', c.relname), case when o = c.relname then c.relacl else a.attacl end
+            from on_tables t cross join regexp_split_to_table(t.privileges, ' ') p cross join regexp_split_to_table(t.objects, '\s+') o
+            join pg_class c on c.oid = split_part(o, '.', 1)::regclass
+            left join pg_attribute a on a.attrelid = c.oid and a.attname = split_part(o, '.', 2)
+            union all
+            select 'dedup_app', 'execute', 'on function ' || f.name, f.proacl from functions f
+            union all
+            -- Without the grant option, PostgreSQL would only warn, on every run.
+            select r, 'usage', 'on schema public', n.nspacl from unnest(array['dedup_app', 'dedup_read']) r, pg_namespace n
+            where n.nspname = 'public' and has_schema_privilege(n.oid, 'usage with grant option')
+        )
+        select format('revoke all on function %s from public', f.name) from functions f where has_function_privilege('public', f.name, 'execute')
+        union all
+        (select format('grant %s %s to %I', string_agg(w.privilege, ', '), w.target, w.role) from wanted w
+         where to_regrole(w.role) is not null
+           and not exists (select from aclexplode(w.acl) a where a.grantee = to_regrole(w.role) and a.privilege_type = upper(w.privilege collate "C"))
+         group by w.role, w.target order by w.role, w.target)
     loop
-        execute format('revoke all on function %s from public', v_function);
-        if to_regrole('dedup_app') is not null then
-            execute format('grant execute on function %s to dedup_app', v_function);
-        end if;
+        execute v_command;
     end loop;
-    if to_regrole('dedup_app') is not null then
-        grant usage on schema public to dedup_app;
-        grant select on dedup_migration, dedup_ledger_v, dedup_archive, dedup_archive_file, dedup_archive_owner to dedup_app;
-        grant select, insert, update on dedup_ledger, dedup_hour, dedup_scope, dedup_position to dedup_app;
-        grant select, insert, update (acknowledged_at, action) on dedup_gap to dedup_app;
-        grant select, insert, update, delete on dedup_sighting, dedup_flush, dedup_day, dedup_sum_day to dedup_app;
-        grant select, insert, update on dedup_sum_partner, dedup_sum_key to dedup_app;
-        grant select, delete on dedup_sum_change to dedup_app;
-        grant select, insert on dedup_action to dedup_app;
-        grant select, insert, update on dedup_resend, dedup_replay, dedup_journal, dedup_lease, dedup_decision to dedup_app;
-        grant select, update on dedup_watch to dedup_app;
-        grant select, insert, update on dedup_outdated_cache to dedup_app;
-        grant select on dedup_purged to dedup_app;
-        grant select, insert, update on dedup_caught_up to dedup_app;
-        -- Everything but the ledger's id.
-        grant select, update (fingerprint, rules, rules_at, witness_kafka, witness_api, witness_last_at, witness_last) on dedup_meta to dedup_app;
-    end if;
-    if to_regrole('dedup_read') is not null then
-        grant usage on schema public to dedup_read;
-        grant select on dedup_resend, dedup_replay, dedup_journal, dedup_lease, dedup_day, dedup_decision to dedup_read;
-        grant select on dedup_sum_day, dedup_sum_partner, dedup_sum_key, dedup_sum_change, dedup_outdated_cache, dedup_bloom, dedup_purged, dedup_caught_up to dedup_read;
-        grant select on dedup_archive, dedup_archive_file, dedup_archive_change, dedup_archive_owner, dedup_tenant, dedup_home to dedup_read;
-        grant select on dedup_migration, dedup_ledger, dedup_ledger_v, dedup_sighting, dedup_hour, dedup_scope,
-                        dedup_position, dedup_gap, dedup_action, dedup_watch, dedup_flush, dedup_meta to dedup_read;
-    end if;
     perform dedup_months_1(3);
 end
 $$;
