@@ -388,6 +388,12 @@ var controls = []control{
 		in:      integration, test: "TestResetAfterStop/beyond", says: `law 1: .* has 0 outputs`,
 	},
 	{
+		name:    "a recovered row lacks the duplicates that were recovered before it",
+		file:    "migrations/current/dedup_learn_6.sql",
+		changes: []change{{`v_retries[i], v_drifts[i]);`, `0, 0);`}},
+		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
+	},
+	{
 		name: "W written before the commit",
 		file: "processor/partition.go",
 		changes: []change{{

@@ -63,6 +63,8 @@ declare
     v_matched  text;
     v_alias_of text;
     v_reopened timestamptz;
+    v_retries  bigint[];
+    v_drifts   bigint[];
     v_k        integer := coalesce(cardinality(k_line), 0);
     v_a        integer := 1;
 begin
@@ -97,6 +99,7 @@ begin
         perform dedup_months_1(3);
     end if;
 
+    select * into v_retries, v_drifts from dedup_early_duplicates_1(l_status, l_scope, l_key, l_first, k_line, k_key);
     for i in 1 .. coalesce(cardinality(l_status), 0) loop
         v_account := coalesce(l_account[i], '?:?');
 
@@ -125,10 +128,6 @@ begin
                     values (k_h[v_a], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
                             1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
                             v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i], l_end[i]);
-                    -- A DRIFT of another partition that was recovered first knew only this alias.
-                    update dedup_sighting s set row_key = nullif(l_key[i], s.key)
-                    where s.scope || ' ' || coalesce(s.row_key, s.key) = l_scope[i] || ' ' || k_key[v_a] and s.status like 'DRIFT'
-                      and s.row_first_seen_at = l_first[i];
                 end if;
                 v_a := v_a + 1;
             end loop;
@@ -140,10 +139,11 @@ begin
                 perform dedup_month_1(l_first[i]);
             end if;
             insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time, window_end)
-            values (l_h[i], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
+                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time, window_end,
+                                      retry_count, drift_count)
+            values (l_h[i], l_first[i], case when v_retries[i] > 0 then v_now else l_first[i] end, l_expires[i], l_offset[i], p_partition, l_epoch[i],
                     1, p_topic, l_scope[i], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
-                    v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i], l_end[i]);
+                    v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i], l_end[i], v_retries[i], v_drifts[i]);
         end if;
 
         -- Below D it was counted when it was decided. It may have become a correction later.
@@ -174,7 +174,7 @@ begin
             end if;
             if not found then
                 v_kept := 0;
-                v_row_key := case when l_status[i] = 'DRIFT' then v_matched end;
+                v_row_key := v_matched; -- until dedup_early_duplicates_1 knows the primary key
             elsif not v_counted then
                 update dedup_ledger d set retry_count = d.retry_count + 1, last_seen_at = v_now,
                        drift_count = d.drift_count + case when l_status[i] = 'DRIFT' then 1 else 0 end

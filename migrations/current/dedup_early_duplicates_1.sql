@@ -1,0 +1,37 @@
+-- Finds the duplicates that another partition recovered before their original. Returns how many
+-- each NEW output has, and how many of those are DRIFT, and moves their events from an alias to
+-- the primary key. The parameters are those of dedup_learn_6.
+--
+-- The row must count them, because dedup_on_drift_2 looks for a change back only after a DRIFT.
+create or replace function dedup_early_duplicates_1(
+    l_status text[], l_scope text[], l_key text[], l_first timestamptz[], k_line integer[], k_key text[],
+    out retries bigint[], out drifts bigint[]
+)
+language plpgsql volatile
+as $$
+declare
+    v record;
+begin
+    retries := array_fill(0, array[coalesce(cardinality(l_status), 0)]);
+    drifts := retries;
+    for v in
+        select k.lines[array_position(k.firsts, e.row_first_seen_at)] as line, k.key, e.place, e.seen_at, e.status
+        from (select l_scope[x.line] as scope, x.key, array_agg(x.line) as lines, array_agg(l_first[x.line]) as firsts
+              from (select o.line::integer, o.key from unnest(l_key) with ordinality o (key, line) union select * from unnest(k_line, k_key)) x
+              where l_status[x.line] = 'NEW'
+              group by 1, 2) k, -- a key with many windows is read once
+             lateral (select s.ctid as place, s.seen_at, s.status, s.row_first_seen_at from dedup_sighting s
+                      where s.scope = k.scope and s.key = k.key and s.row_key is null
+                      union all
+                      select s.ctid, s.seen_at, s.status, s.row_first_seen_at from dedup_sighting s
+                      where s.scope = k.scope and s.row_key = k.key offset 0) e
+        where e.row_first_seen_at = any(k.firsts) and e.status in ('SEEN', 'DRIFT')
+    loop
+        retries[v.line] := retries[v.line] + 1;
+        drifts[v.line] := drifts[v.line] + (v.status = 'DRIFT')::integer;
+        if v.key <> l_key[v.line] then
+            update dedup_sighting s set row_key = nullif(l_key[v.line], s.key) where s.ctid = v.place and s.seen_at = v.seen_at;
+        end if;
+    end loop;
+end
+$$;
