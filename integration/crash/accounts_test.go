@@ -17,8 +17,8 @@ import (
 var verdicts = map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid}
 
 // hours are the accounts of scopes in dedup_hour.
-func (w *world) hours(ctx context.Context, scopes ...string) (map[account]tally, error) {
-	rows, err := w.admin.Query(ctx, `select scope, status, sum(count)::bigint, sum(bytes)::bigint from dedup_hour
+func (l *lane) hours(ctx context.Context, scopes ...string) (map[account]tally, error) {
+	rows, err := l.admin.Query(ctx, `select scope, status, sum(count)::bigint, sum(bytes)::bigint from dedup_hour
 		where scope = any($1) group by 1, 2 having sum(count) <> 0 or sum(bytes) <> 0`, scopes)
 	if err != nil {
 		return nil, fmt.Errorf("reading accounts: %w", err)
@@ -41,7 +41,7 @@ func (w *world) hours(ctx context.Context, scopes ...string) (map[account]tally,
 // audit holds the accounts in PostgreSQL against the outputs. All that was sent
 // has its output now, so both are exact.
 func (l *lane) audit(ctx context.Context) error {
-	hours, err := l.world.hours(ctx, l.scopes...)
+	hours, err := l.hours(ctx, l.scopes...)
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (l *lane) audit(ctx context.Context) error {
 		return fmt.Errorf("wrong: accounts: dedup_hour has %v, outputs are %v", hours, want)
 	}
 	var sightings int64
-	if err := l.world.admin.QueryRow(ctx, `select count(*) from dedup_sighting where scope = any($1)`, l.scopes).Scan(&sightings); err != nil {
+	if err := l.admin.QueryRow(ctx, `select count(*) from dedup_sighting where scope = any($1)`, l.scopes).Scan(&sightings); err != nil {
 		return fmt.Errorf("counting sightings: %w", err)
 	}
 	want := int64(0)
@@ -99,7 +99,7 @@ func (l *lane) auditPositions(ctx context.Context) error {
 }
 
 func (l *lane) positions(ctx context.Context) (map[ledger.Partition]position, error) {
-	rows, err := l.world.admin.Query(ctx, `select topic_id, partition, w_offset, d_offset from dedup_position where topic_id = any($1)`, l.topicIDs())
+	rows, err := l.admin.Query(ctx, `select topic_id, partition, w_offset, d_offset from dedup_position`)
 	if err != nil {
 		return nil, fmt.Errorf("reading positions: %w", err)
 	}
@@ -118,13 +118,6 @@ func (l *lane) positions(ctx context.Context) (map[ledger.Partition]position, er
 	return all, nil
 }
 
-func (l *lane) topicIDs() (ids []uuid.UUID) {
-	for _, id := range l.ids {
-		ids = append(ids, uuid.UUID(id))
-	}
-	return ids
-}
-
 // auditRows, at the lane's end: who registered an open row is in clean, and who is
 // in clean has one; whoever clean refused has a closed one; there are as many
 // repeats as went to duplicates; and what Redis remembers of a key is in clean.
@@ -132,7 +125,7 @@ func (l *lane) topicIDs() (ids []uuid.UUID) {
 // record came again and registered anew.
 func (l *lane) auditRows(ctx context.Context) error {
 	open, closed := map[uuid.UUID]bool{}, map[uuid.UUID]bool{}
-	rows, err := l.world.admin.Query(ctx, `select origin_topic, origin_partition, origin_epoch, origin_offset, coalesce(closed_by, ''),
+	rows, err := l.admin.Query(ctx, `select origin_topic, origin_partition, origin_epoch, origin_offset, coalesce(closed_by, ''),
 		retry_count, drift_count from dedup_ledger where scope = any($1)`, l.scopes)
 	if err != nil {
 		return fmt.Errorf("reading rows: %w", err)
@@ -164,7 +157,7 @@ func (l *lane) auditRows(ctx context.Context) error {
 			len(open), len(closed), retries, drifts, len(inClean), wasRefused, repeats, changed)
 	}
 	for k, outs := range l.books.accepted {
-		f, found, err := l.world.hot.Get(ctx, k.scope, keyPrefix+k.key)
+		f, found, err := l.hot.Get(ctx, k.scope, keyPrefix+k.key)
 		if err != nil {
 			return fmt.Errorf("asking Redis: %w", err)
 		}
@@ -177,24 +170,25 @@ func (l *lane) auditRows(ctx context.Context) error {
 	return nil
 }
 
-// move replaces what a set of tables has of the lane by what another has: so what
+// move replaces what a set of tables has by what another has: so what
 // PostgreSQL knows is kept, and PostgreSQL is put back.
 func (l *lane) move(ctx context.Context, from, to string) error {
 	if err := l.empty(to); err != nil {
 		return err
 	}
-	err := pgx.BeginFunc(ctx, l.world.admin, func(tx pgx.Tx) error {
+	err := pgx.BeginFunc(ctx, l.admin, func(tx pgx.Tx) error {
 		for _, table := range tables {
-			where, of := l.own(table)
 			insert := "insert into " + to + "_" + table
 			if table == "gap" {
 				insert += " overriding system value"
 			}
-			if _, err := tx.Exec(ctx, insert+" select * from "+from+"_"+table+where, of); err != nil {
+			if _, err := tx.Exec(ctx, insert+" select * from "+from+"_"+table); err != nil {
 				return fmt.Errorf("filling %s_%s: %w", to, table, err)
 			}
 		}
-		return nil
+		// A restore gives PostgreSQL a new server ID, which makes every position stale.
+		_, err := tx.Exec(ctx, "update "+to+"_position set known_by = 'an earlier server'")
+		return err
 	})
 	if err != nil {
 		return fmt.Errorf("putting PostgreSQL back: %w", err)
@@ -202,21 +196,12 @@ func (l *lane) move(ctx context.Context, from, to string) error {
 	return nil
 }
 
-// empty makes a set of tables have nothing of the lane.
+// empty makes a set of tables have no rows.
 func (l *lane) empty(set string) error {
 	for _, table := range tables {
-		where, of := l.own(table)
-		if _, err := l.world.admin.Exec(l.ctx, "delete from "+set+"_"+table+where, of); err != nil {
+		if _, err := l.admin.Exec(l.ctx, "delete from "+set+"_"+table); err != nil {
 			return fmt.Errorf("emptying %s_%s: %w", set, table, err)
 		}
 	}
 	return nil
-}
-
-// own tells the rows of the lane in a table.
-func (l *lane) own(table string) (where string, of any) {
-	if table == "position" || table == "gap" {
-		return " where topic_id = any($1)", l.topicIDs()
-	}
-	return " where scope = any($1)", l.scopes
 }

@@ -4,13 +4,25 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"sync"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+	"dedupledger/ledger/hot"
 )
 
-// callee is the ledger as a process sees it: the real one, behind points at
-// which a call fails, hangs, or loses its answer.
-type callee struct{ p *process }
+// callee is PostgreSQL as a process sees it: the real ledger, behind points at which a call fails,
+// hangs, or loses its answer. Embedding keeps every optional interface visible to the filter.
+type callee struct {
+	*cold.Ledger
+	p *process
+}
+
+// cache is the same for Redis.
+type cache struct {
+	*hot.Hot
+	p *process
+}
 
 // registrar puts the tiers together as the program does.
 type registrar struct {
@@ -25,10 +37,13 @@ func (r registrar) Reject(ctx context.Context, c ledger.FencingToken, reg *ledge
 func unavailable(what string) error { return fmt.Errorf("crash: %s: %w", what, ledger.ErrUnavailable) }
 
 // call makes one, and what is to happen before and behind it.
-func (c *callee) call(ctx context.Context, name string, do func(context.Context) error) error {
-	p := c.p
+func (p *process) call(ctx context.Context, name string, do func(context.Context) error) error {
+	return p.callWith(ctx, name, p.following(), do)
+}
+
+// callWith also applies the fault that follows from the last step.
+func (p *process) callWith(ctx context.Context, name string, follows kind, do func(context.Context) error) error {
 	p.alive()
-	follows := p.following()
 	asked := p.lane.traps.pass(before + name)
 	switch {
 	case asked == die:
@@ -64,8 +79,8 @@ func (c *callee) call(ctx context.Context, name string, do func(context.Context)
 
 // Register is the one that decides.
 func (c *callee) Register(ctx context.Context, chunk *ledger.Chunk) (a *ledger.Answer, err error) {
-	err = c.call(ctx, "Register", func(ctx context.Context) (err error) {
-		a, err = c.p.lane.world.cold.Register(ctx, chunk)
+	err = c.p.call(ctx, "Register", func(ctx context.Context) (err error) {
+		a, err = c.Ledger.Register(ctx, chunk)
 		return err
 	})
 	if err != nil {
@@ -76,15 +91,15 @@ func (c *callee) Register(ctx context.Context, chunk *ledger.Chunk) (a *ledger.A
 
 // Reject closes a row.
 func (c *callee) Reject(ctx context.Context, claim ledger.FencingToken, r *ledger.Registration, reason string) error {
-	return c.call(ctx, "Reject", func(ctx context.Context) error {
-		return c.p.lane.world.cold.Reject(ctx, claim, r, reason)
+	return c.p.call(ctx, "Reject", func(ctx context.Context) error {
+		return c.Ledger.Reject(ctx, claim, r, reason)
 	})
 }
 
 // Claim writes a claim.
 func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken) (row ledger.PositionRow, found bool, err error) {
-	err = c.call(ctx, "Claim", func(ctx context.Context) (err error) {
-		row, found, err = c.p.lane.world.cold.Claim(ctx, k, claim)
+	err = c.p.call(ctx, "Claim", func(ctx context.Context) (err error) {
+		row, found, err = c.Ledger.Claim(ctx, k, claim)
 		return err
 	})
 	return row, found, err
@@ -92,8 +107,8 @@ func (c *callee) Claim(ctx context.Context, k ledger.PositionKey, claim ledger.F
 
 // OpenPosition makes a row.
 func (c *callee) OpenPosition(ctx context.Context, k ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (made bool, err error) {
-	err = c.call(ctx, "OpenPosition", func(ctx context.Context) (err error) {
-		made, err = c.p.lane.world.cold.OpenPosition(ctx, k, claim, start, out)
+	err = c.p.call(ctx, "OpenPosition", func(ctx context.Context) (err error) {
+		made, err = c.Ledger.OpenPosition(ctx, k, claim, start, out)
 		return err
 	})
 	return made, err
@@ -101,13 +116,13 @@ func (c *callee) OpenPosition(ctx context.Context, k ledger.PositionKey, claim l
 
 // Flush writes W.
 func (c *callee) Flush(ctx context.Context, as []ledger.Advance) error {
-	return c.call(ctx, "Flush", func(ctx context.Context) error { return c.p.lane.world.cold.Flush(ctx, as) })
+	return c.p.call(ctx, "Flush", func(ctx context.Context) error { return c.Ledger.Flush(ctx, as) })
 }
 
 // Learn takes a lesson.
 func (c *callee) Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
-	err = c.call(ctx, "Learn", func(ctx context.Context) (err error) {
-		seq, d, err = c.p.lane.world.cold.Learn(ctx, l)
+	err = c.p.call(ctx, "Learn", func(ctx context.Context) (err error) {
+		seq, d, err = c.Ledger.Learn(ctx, l)
 		return err
 	})
 	return seq, d, err
@@ -115,8 +130,8 @@ func (c *callee) Learn(ctx context.Context, l *ledger.RecoveryBatch) (seq int64,
 
 // RecordGap writes down what is gone.
 func (c *callee) RecordGap(ctx context.Context, now *ledger.Advance, g *ledger.Gap) (fresh bool, err error) {
-	err = c.call(ctx, "RecordGap", func(ctx context.Context) (err error) {
-		fresh, err = c.p.lane.world.cold.RecordGap(ctx, now, g)
+	err = c.p.call(ctx, "RecordGap", func(ctx context.Context) (err error) {
+		fresh, err = c.Ledger.RecordGap(ctx, now, g)
 		return err
 	})
 	return fresh, err
@@ -124,22 +139,17 @@ func (c *callee) RecordGap(ctx context.Context, now *ledger.Advance, g *ledger.G
 
 // Hold tells why a partition is not consumed.
 func (c *callee) Hold(ctx context.Context, p ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
-	err = c.call(ctx, "Hold", func(ctx context.Context) (err error) {
-		kept, err = c.p.lane.world.cold.Hold(ctx, p, claim, reason, why)
+	err = c.p.call(ctx, "Hold", func(ctx context.Context) (err error) {
+		kept, err = c.Ledger.Hold(ctx, p, claim, reason, why)
 		return err
 	})
 	return kept, err
 }
 
-// Server is asked beside the sessions.
-func (c *callee) Server(ctx context.Context) (server string, err error) {
-	return c.p.lane.world.cold.Server(ctx)
-}
-
 // Vouch says that nothing is missing.
 func (c *callee) Vouch(ctx context.Context, as []ledger.Advance) (server string, refused []ledger.Partition, err error) {
-	err = c.call(ctx, "Vouch", func(ctx context.Context) (err error) {
-		server, refused, err = c.p.lane.world.cold.Vouch(ctx, as)
+	err = c.p.call(ctx, "Vouch", func(ctx context.Context) (err error) {
+		server, refused, err = c.Ledger.Vouch(ctx, as)
 		return err
 	})
 	return server, refused, err
@@ -147,8 +157,8 @@ func (c *callee) Vouch(ctx context.Context, as []ledger.Advance) (server string,
 
 // Doubt says that something may be.
 func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
-	err = c.call(ctx, "Doubt", func(ctx context.Context) (err error) {
-		kept, err = c.p.lane.world.cold.Doubt(ctx, of, claim)
+	err = c.p.call(ctx, "Doubt", func(ctx context.Context) (err error) {
+		kept, err = c.Ledger.Doubt(ctx, of, claim)
 		return err
 	})
 	return kept, err
@@ -156,23 +166,60 @@ func (c *callee) Doubt(ctx context.Context, of ledger.Partition, claim ledger.Fe
 
 // Former looks for topics that are gone.
 func (c *callee) Former(ctx context.Context, k ledger.PositionKey) (former []ledger.PartitionState, err error) {
-	err = c.call(ctx, "Former", func(ctx context.Context) (err error) {
-		former, err = c.p.lane.world.cold.Former(ctx, k)
+	err = c.p.call(ctx, "Former", func(ctx context.Context) (err error) {
+		former, err = c.Ledger.Former(ctx, k)
 		return err
 	})
 	return former, err
 }
 
 // Remember tells Redis, from the tiers' own goroutine.
-func (c *callee) Remember(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) (ws []ledger.CacheMismatch, err error) {
-	err = c.call(ctx, "Remember", func(ctx context.Context) (err error) {
-		ws, err = c.p.lane.world.hot.Remember(ctx, now, facts)
+func (c *cache) Remember(ctx context.Context, now ledger.Clock, facts []ledger.CacheEntry) (ws []ledger.CacheMismatch, err error) {
+	err = c.p.call(ctx, "Remember", func(ctx context.Context) (err error) {
+		ws, err = c.Hot.Remember(ctx, now, facts)
 		return err
 	})
 	return ws, err
 }
 
-// Get asks Redis. Nothing of the filter does: a control that breaks it would.
-func (c *callee) Get(ctx context.Context, scope, key string) (ledger.CacheEntry, bool, error) {
-	return c.p.lane.world.hot.Get(ctx, scope, key)
+// query is call for a read. It leaves a step's fault to the next write, and returns even if the
+// process dies, because the session may be waiting for the caller's goroutine.
+func query[T any](ctx context.Context, p *process, name string, do func(context.Context) (T, error)) (answer T, err error) {
+	var got T
+	var running sync.WaitGroup
+	err = errDead
+	running.Go(func() {
+		err = p.callWith(ctx, name, 0, func(ctx context.Context) (err error) {
+			got, err = do(ctx)
+			return err
+		})
+	})
+	if running.Wait(); err != nil {
+		return answer, err
+	}
+	return got, nil
+}
+
+func (c *cache) Lookup(ctx context.Context, keys []ledger.Key) ([]ledger.CachedOrigin, error) {
+	return query(ctx, c.p, "Lookup", func(ctx context.Context) ([]ledger.CachedOrigin, error) { return c.Hot.Lookup(ctx, keys) })
+}
+
+func (c *callee) PartitionStates(ctx context.Context) ([]ledger.PartitionState, error) {
+	return query(ctx, c.p, "PartitionStates", c.Ledger.PartitionStates)
+}
+
+func (c *callee) PositionsInSync(ctx context.Context) (server string, inSync map[ledger.Partition]bool, err error) {
+	server, err = query(ctx, c.p, "PositionsInSync", func(ctx context.Context) (server string, err error) {
+		server, inSync, err = c.Ledger.PositionsInSync(ctx)
+		return server, err
+	})
+	return server, inSync, err
+}
+
+func (c *callee) LockedScopes(ctx context.Context, scopes []string) (map[string]string, error) {
+	return query(ctx, c.p, "LockedScopes", func(ctx context.Context) (map[string]string, error) { return c.Ledger.LockedScopes(ctx, scopes) })
+}
+
+func (c *callee) SamePayload(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+	return query(ctx, c.p, "SamePayload", func(ctx context.Context) ([]int, error) { return c.Ledger.SamePayload(ctx, regs) })
 }

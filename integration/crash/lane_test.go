@@ -29,8 +29,9 @@ const patience = 3 * time.Minute
 
 // lane is one broker with its topics and a filter on it that is broken again and
 // again. Lanes run beside each other and share PostgreSQL and Redis, each with
-// tenants of its own.
+// a ledger of its own.
 type lane struct {
+	stores
 	world   *world
 	n       int
 	ctx     context.Context //nolint:containedctx // the lane's life
@@ -67,6 +68,9 @@ func (w *world) lane(ctx context.Context, n int, seed uint64, learns bool) (l *l
 		world: w, n: n, ctx: ctx, log: w.log.With("lane", n), rng: rand.New(rand.NewPCG(seed, uint64(n))),
 		scopes: []string{fmt.Sprintf("lane%d:as2", n), fmt.Sprintf("lane%d:as4", n), fmt.Sprintf("lane%d:%s", n, watched)}, learns: learns, settled: time.Now(),
 		ids: map[string]ledger.TopicID{}, books: newBooks(), next: map[[2]any]int64{}, lastOut: map[[2]any]int64{},
+	}
+	if l.stores, err = w.openStores(context.WithoutCancel(ctx)); err != nil {
+		return nil, fmt.Errorf("opening the ledger: %w", err)
 	}
 	if l.cluster, err = kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(partitions, "duplicates", "dead-letter")); err != nil {
 		return nil, fmt.Errorf("starting a broker: %w", err)
@@ -132,6 +136,9 @@ func (l *lane) close() {
 	l.aborts.Close()
 	l.reader.Close()
 	l.cluster.Close()
+	if err := l.drop(context.WithoutCancel(l.ctx)); err != nil {
+		l.report(err)
+	}
 }
 
 // report keeps a fault of the filter, or of this test.

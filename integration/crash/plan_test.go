@@ -22,6 +22,7 @@ const (
 	atLoss     occasion = "when the membership is lost"
 	atGap      occasion = "when records were deleted unread"
 	atHold     occasion = "when a partition is held"
+	atLock     occasion = "when a scope is locked"
 	atRest     occasion = "when nothing comes"
 	atStop     occasion = "at a stop"
 	atLeave    occasion = "at a stop for good"
@@ -34,17 +35,19 @@ var occasions = map[occasion][]string{
 	onReject:  {"chunk halved", "record rejected"},
 	atStart: {
 		"session begins", "client made", "predecessor fenced", "told of partitions", "topics looked up", "group offsets read", "log bounds read",
-		"output ends read", "partition claimed", "partition placed", "positions vouched for", "offsets sought", "Claim", "Vouch",
+		"output ends read", "partition claimed", "partition placed", "positions vouched for", "offsets sought", "Claim", "Vouch", "PartitionStates",
 		"InitProducerID", "JoinGroup", "SyncGroup", "FindCoordinator", "Metadata", "ListOffsets", "OffsetFetch",
 	},
 	atOpening: {"row made", "OpenPosition", "Former", "OffsetForLeaderEpoch"},
 	onLearning: {
 		"lesson begins", "epochs asked", "output read back", "lesson laid out", "lesson answered", "lesson brought", "places written", "Learn", "Doubt", outputFetch,
+		"PositionsInSync",
 	},
 	atRevoke: {"told of a revoke", "revoke seen", "revoke flushed", "revoke cleared"},
 	atLoss:   {"told of a loss"},
 	atGap:    {"gap recorded", "RecordGap"},
 	atHold:   {"Hold"},
+	atLock:   {"LockedScopes"},
 	atRest:   {"nothing came", "positions gathered", "positions answered", "Flush"},
 	atStop:   {"stop begins", "stop done"},
 	atLeave:  {"group to be left", "group left", "LeaveGroup"},
@@ -78,13 +81,18 @@ func shapesOf(o occasion, name string) []string {
 		return slices.DeleteFunc(slices.Clone(shapes), func(s string) bool { return s == reference || s == oversize })
 	case atRevoke, atLoss, atGap, atHold, atStop, atLeave, atRest:
 		return []string{"one record", "duplicates", "several chunks", "mixed partitions", "empty", "window over"}
+	case atLock:
+		return []string{"duplicates", "several chunks", "mixed partitions"}
 	case inBatch, onRetry, atStart:
 	}
 	return shapes
 }
 
 // calls are the ledger's, each with a point before and one behind.
-var calls = []string{"Register", "Reject", "Claim", "OpenPosition", "Flush", "Learn", "RecordGap", "Hold", "Remember", "Former", "Vouch", "Doubt"}
+var calls = []string{
+	"Register", "Reject", "Claim", "OpenPosition", "Flush", "Learn", "RecordGap", "Hold", "Remember", "Former", "Vouch", "Doubt",
+	"Lookup", "PartitionStates", "PositionsInSync", "LockedScopes", "SamePayload",
+}
 
 // places lists all points with what can happen there: at a step everything, since
 // a call follows; before a call it cannot lose its answer yet, behind it it cannot

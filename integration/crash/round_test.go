@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -21,7 +22,7 @@ import (
 // come by a point still. Then it brings it there once more.
 func grace(o occasion) time.Duration {
 	switch o {
-	case atRest, atLoss, atHold:
+	case atRest, atLoss, atHold, atLock:
 		return 3 * time.Second
 	case atRevoke:
 		return 6 * time.Second
@@ -135,6 +136,8 @@ func (l *lane) provoke(r round, left []*trap) (err error) {
 		}
 	case atHold:
 		return l.provokeHold(r, left)
+	case atLock:
+		return l.provokeLock(r, left)
 	case atStop, atLeave:
 		l.ensure()
 		if err = l.ready(); err == nil {
@@ -226,7 +229,36 @@ func (l *lane) provokeLearning(r round, left []*trap) error {
 		return err
 	}
 	l.traps.arm(left...)
-	return l.sendEach()
+	return errors.Join(l.resendElsewhere(), l.sendEach())
+}
+
+// resendElsewhere repeats the latest messages, whose rows may be lost, on other partitions.
+// Those must wait for the recovery of the first.
+func (l *lane) resendElsewhere() error {
+	ms := slices.Clone(l.known[len(l.known)-partitions:])
+	for i := range ms {
+		ms[i].partition = (ms[i].partition + 1) % partitions
+	}
+	return l.send(rawTopic, ms)
+}
+
+// provokeLock holds the scope locks for longer than the filter takes to pause their partitions.
+func (l *lane) provokeLock(r round, left []*trap) error {
+	if err := l.ready(); err != nil {
+		return err
+	}
+	return pgx.BeginFunc(l.ctx, l.admin, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(l.ctx, `select from dedup_scope where scope = any($1) order by scope for no key update`, l.scopes); err != nil {
+			return fmt.Errorf("locking the scopes: %w", err)
+		}
+		l.traps.arm(left...)
+		err := l.sendShape(rawTopic, r.shape)
+		for end := time.Now().Add(grace(atLock)); time.Now().Before(end) && l.ctx.Err() == nil; {
+			l.ensure()
+			l.read(l.ctx, 20*time.Millisecond)
+		}
+		return err
+	})
 }
 
 // lessons are the points that are passed only where something is to be learned.

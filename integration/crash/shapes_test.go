@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/processor"
 	"dedupledger/topics"
 )
 
@@ -86,6 +87,26 @@ func (keyer) Observes(s topics.Scope) bool { return s.Flow == watched }
 // LedgerScope is the scope itself.
 func (keyer) LedgerScope(s topics.Scope, _ string) string { return s.String() }
 
+var _ processor.RuleHistory = keyer{}
+
+// EarlierRules makes the filter look for the keys of one flow under replaced rules too.
+func (keyer) EarlierRules() []topics.EarlierRules {
+	return []topics.EarlierRules{{Keyer: replacedKeyer{}, Differ: func(scope string) bool { return strings.HasSuffix(scope, ":as2") }}}
+}
+
+func (k keyer) LedgerScopeAt(s topics.Scope, key string, _ time.Time) string {
+	return k.LedgerScope(s, key)
+}
+
+// replacedKeyer makes keys that have no rows.
+type replacedKeyer struct{ keyer }
+
+func (k replacedKeyer) Key(s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+	keyed := k.keyer.Key(s, value, header)
+	keyed.Key.Key, keyed.Aliases = keyed.Key.Key+"/replaced", nil
+	return keyed
+}
+
 func windowOf(key string) time.Duration {
 	if strings.HasPrefix(key, shortKey) {
 		return shortWindow
@@ -131,17 +152,13 @@ func (l *lane) fresh() message {
 // part is a partition for the nth key.
 func (l *lane) part(n int) int32 { return int32(n % partitions) }
 
-// again is a copy of one that was sent before. Where PostgreSQL is put back a key
-// keeps its partition: another one that does not learn yet could take a copy for
-// the first (ARCHITECTURE §2, law 2).
+// again is a copy of one that was sent before.
 func (l *lane) again() message {
 	if len(l.known) == 0 {
 		return l.fresh()
 	}
 	m := l.known[len(l.known)-1-l.number(min(len(l.known), 50))]
-	if !l.learns {
-		m.partition = l.part(l.number(partitions))
-	}
+	m.partition = l.part(l.number(partitions))
 	return m
 }
 
@@ -172,9 +189,7 @@ func (l *lane) batch(shape string) (ms []message) {
 		for i := range 2 * partitions {
 			m := l.fresh()
 			ms = append(ms, m)
-			if !l.learns {
-				m.partition = l.part(i + 1)
-			}
+			m.partition = l.part(i + 1)
 			ms = append(ms, m)
 		}
 	case "window over":
@@ -229,9 +244,7 @@ func (l *lane) chain(m message) []message {
 		if changed {
 			n.value += " changed"
 		}
-		if !l.learns {
-			n.partition = l.part(l.number(partitions))
-		}
+		n.partition = l.part(l.number(partitions))
 		return n
 	}
 	l.keys++
@@ -243,15 +256,10 @@ func (l *lane) chain(m message) []message {
 	}
 }
 
-// invalid is a message that cannot be judged. Where PostgreSQL is put back its
-// scope can be read: the account of the others is not the lane's own.
+// invalid is a message that cannot be judged.
 func (l *lane) invalid() message {
 	m := l.fresh()
-	kinds := 3
-	if l.learns {
-		kinds = 2
-	}
-	switch l.number(kinds) {
+	switch l.number(3) {
 	case 0:
 		m.key, m.code = "", noKey
 	case 1:

@@ -2,18 +2,22 @@ package crash
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
+	"dedupledger/integration/ledgerdb"
 	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
@@ -24,11 +28,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // world is what the lanes share: a real PostgreSQL and a real Redis.
 type world struct {
-	cold  *cold.Ledger
-	hot   *hot.Hot
-	admin *pgxpool.Pool
-	log   *slog.Logger
-	table *table
+	template *ledgerdb.Template
+	redis    string // host:port
+	log      *slog.Logger
+	table    *table
 
 	mu     sync.Mutex
 	faults []error
@@ -69,33 +72,62 @@ func newWorld(t *testing.T) *world {
 	services, err := devservices.Start(ctx, devservices.Options{})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, services.Close()) })
-	db, err := services.CreateDatabase(ctx, fmt.Sprintf("dedup_crash_%d", os.Getpid()))
+	template, err := ledgerdb.NewTemplate(ctx, services, createSchema)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, db.Drop(ctx)) })
-	require.NoError(t, migrations.Up(ctx, db.OwnerURL, migrations.Options{}))
-	w := &world{table: newTable(), log: slog.New(slog.DiscardHandler)}
+	t.Cleanup(func() { require.NoError(t, template.Drop(ctx)) })
+	w := &world{template: template, redis: services.RedisAddr, table: newTable(), log: slog.New(slog.DiscardHandler)}
 	if to := os.Getenv("CRASH_LOG"); to != "" {
 		f, err := os.Create(to)
 		require.NoError(t, err)
 		t.Cleanup(func() { require.NoError(t, f.Close()) })
 		w.log = slog.New(slog.NewTextHandler(f, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	w.admin, err = pgxpool.New(ctx, db.AdminURL)
-	require.NoError(t, err)
-	t.Cleanup(w.admin.Close)
-	_, err = w.admin.Exec(ctx, poison)
-	require.NoError(t, err)
+	return w
+}
+
+func createSchema(ctx context.Context, url string) error {
+	if err := migrations.Up(ctx, url, migrations.Options{}); err != nil {
+		return err
+	}
+	conn, err := pgx.Connect(ctx, url)
+	if err != nil {
+		return err
+	}
+	statements := []string{poison}
 	for _, set := range []string{"kept", "later"} { // into which PostgreSQL is put back, and out of it
 		for _, table := range tables {
-			_, err = w.admin.Exec(ctx, fmt.Sprintf("create table %s_%s as select * from dedup_%s", set, table, table))
-			require.NoError(t, err)
+			statements = append(statements, fmt.Sprintf("create table %s_%s as select * from dedup_%s", set, table, table))
 		}
 	}
-	w.cold, err = cold.Open(ctx, cold.Config{URL: db.AppURL, MaxConns: maxLanes, KeepPerKey: 1_000_000})
-	require.NoError(t, err)
-	t.Cleanup(w.cold.Close)
-	w.hot, err = hot.Open(hot.Config{Addrs: []string{services.RedisAddr}, Prefix: "crash:" + uuid.NewString() + ":", LedgerID: w.cold.ID().String(), Timeout: 5 * time.Second, Compact: true})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, w.hot.Close()) })
-	return w
+	_, err = conn.Exec(ctx, strings.Join(statements, ";"))
+	return errors.Join(err, conn.Close(ctx))
+}
+
+// stores are one lane's ledger. In a shared one, a filter would take the other lanes' topics
+// for predecessors of its own.
+type stores struct {
+	db    *devservices.Database
+	cold  *cold.Ledger
+	hot   *hot.Hot
+	admin *pgxpool.Pool
+}
+
+func (w *world) openStores(ctx context.Context) (s stores, err error) {
+	if s.db, err = w.template.Copy(ctx, "dedup_crash_"+uuid.NewString()[:8]); err != nil {
+		return s, err
+	}
+	if s.admin, err = pgxpool.New(ctx, s.db.AdminURL); err != nil {
+		return s, err
+	}
+	if s.cold, err = cold.Open(ctx, cold.Config{URL: s.db.AppURL, MaxConns: 3, KeepPerKey: 1_000_000}); err != nil {
+		return s, err
+	}
+	s.hot, err = hot.Open(hot.Config{Addrs: []string{w.redis}, Prefix: "crash:", LedgerID: s.cold.ID().String(), Timeout: 5 * time.Second, Compact: true})
+	return s, err
+}
+
+func (s stores) drop(ctx context.Context) error {
+	s.cold.Close()
+	s.admin.Close()
+	return errors.Join(s.hot.Close(), s.db.Drop(ctx))
 }

@@ -13,6 +13,9 @@ import (
 var (
 	_ processor.ScopeLocks     = (*cold.Ledger)(nil)
 	_ processor.PositionLister = (*cold.Ledger)(nil)
+	_ processor.SyncReader     = (*cold.Ledger)(nil)
+	_ processor.AcceptedFinder = (*cold.Ledger)(nil)
+	_ processor.BodyDecoder    = avroValues{}
 	_ processor.RuleHistory    = rules.Keyer{}
 	_ ledger.CacheLookup       = (*ledger.Tiers)(nil)
 	_ ledger.CacheLookup       = (*hot.Hot)(nil)
