@@ -45,6 +45,10 @@ func TestSwitchoverAndBackWithRollingURLChange(t *testing.T) {
 	o.verdictsOf(t, in0(first))
 	for _, round := range []string{"there", "back"} {
 		o.switchOver(t, one, two)
+		if round == "back" { // as if a filter had started before the demotion
+			o.asOwner(t, `select dedup_mark_copy_2('[]')`)
+			(&bundle{db: o.at(two.Addr(), one.Addr())}).awaitSQL(t, `select beside from dedup_home`)
+		}
 		api := o.launchServe(t)
 		for slot, f := range filters {
 			f.kill(t)

@@ -61,4 +61,9 @@ func TestOldDatabaseIsRefusedAfterATakeover(t *testing.T) {
 	o.f = o.start(t, 0, oneSession)
 	filterAndStop("SEEN")
 	o.launch(t, 0, oneSession, "DEDUP_POSTGRES_URL="+backup.AppURL).requireRefused(t, wasReplaced)
+
+	o.moveTo(t, newBundle(t, setup{NoTopics: true}).db) // a new ledger inherits no takeover
+	o.runAsOwner(t, "topics", "adopt", o.raw[0])
+	o.f = o.start(t, 0, oneSession)
+	filterAndStop("SEEN")
 }

@@ -44,7 +44,7 @@ func (s *Stores) adoptOffsets(ctx context.Context, p *plan, topic string, id led
 			p.report(state, "taken over from ledger %s, but the offset was moved or mirrored: ALL RECORDS ARE PROCESSED AGAIN from the log start", m.Ledger)
 		}
 		p.detail["fromLedger"] = m.Ledger
-		m.Ledger = s.Ledger.ID()
+		m.Ledger, m.Seq = s.Ledger.ID(), min(m.Seq, 1) // the other ledger's takeovers are not this one's
 		o.Metadata = m.String()
 		p.offsets.Add(o.Offset)
 	}
