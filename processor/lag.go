@@ -84,13 +84,14 @@ func (a *lagCollector) done(b *batch) {
 	}
 }
 
-// idle resets the age of running partitions.
-func (a *lagCollector) idle(parts map[topicPartition]*part) {
+// settle resets the age of the running partitions in which no record waits. A commit that
+// reported an error and succeeded leaves one behind.
+func (a *lagCollector) settle(parts map[topicPartition]*part, idle bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for w, p := range parts {
-		if p.phase == running {
-			a.parts[w] = age{lag: a.parts[w].lag}
+		if lag := max(0, p.logEnd-p.committed.Offset); p.phase == running && (idle || lag == 0) {
+			a.parts[w] = age{lag: lag}
 		}
 	}
 }

@@ -93,47 +93,67 @@ func (l *Ledger) checkID(ctx context.Context) error {
 	return nil
 }
 
-// One statement per row, so a fenced partition blocks no other. The committed offset never
-// decreases, and carries the decided offset past control records.
+// Rows are locked in the order of dedup_lock_positions_1. The committed offset never decreases,
+// and carries the decided offset past control records.
 const flushSQL = `
+with mine as materialized (
+    select i.* from jsonb_to_recordset($1::text::jsonb) i (
+        nth integer, topic uuid, partition integer, claim uuid, seq bigint,
+        d_epoch integer, d_offset bigint, w_epoch integer, w_offset bigint, outputs jsonb)
+    join dedup_position p on p.topic_id = i.topic and p.partition = i.partition
+    where p.claim = i.claim and p.timeline = (select dedup_timeline_1())
+      and p.seq >= i.seq and (p.d_epoch, p.d_offset) >= (i.d_epoch, i.d_offset)
+    order by p.topic_id, p.partition for no key update of p)
 update dedup_position p
-set w_epoch = case when (p.w_epoch, p.w_offset) < ($4, $5) then $4 else p.w_epoch end,
-    w_offset = case when (p.w_epoch, p.w_offset) < ($4, $5) then $5 else p.w_offset end,
-    d_epoch = case when (p.d_epoch, p.d_offset) < ($4, $5) then $4 else p.d_epoch end,
-    d_offset = case when (p.d_epoch, p.d_offset) < ($4, $5) then $5 else p.d_offset end,
-    outputs = case when (p.w_epoch, p.w_offset) <= ($4, $5) then $6::jsonb else p.outputs end,
+set w_epoch = greatest(p.w_epoch, i.w_epoch),
+    w_offset = case when (p.w_epoch, p.w_offset) < (i.w_epoch, i.w_offset) then i.w_offset else p.w_offset end,
+    d_epoch = greatest(p.d_epoch, i.w_epoch),
+    d_offset = case when (p.d_epoch, p.d_offset) < (i.w_epoch, i.w_offset) then i.w_offset else p.d_offset end,
+    outputs = case when (p.w_epoch, p.w_offset) <= (i.w_epoch, i.w_offset) then i.outputs else p.outputs end,
     updated_at = clock_timestamp()
-where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = dedup_timeline_1()
-  and p.seq >= $7 and (p.d_epoch, p.d_offset) >= ($8, $9)`
+from mine i where p.topic_id = i.topic and p.partition = i.partition
+returning i.nth`
 
-// Flush writes each advance's committed offset and output end offsets. Fenced advances are
-// skipped and reported together as ledger.ErrFenced.
+// Flush writes each advance's committed offset and output end offsets, in one statement. Fenced
+// advances are skipped and reported together as ledger.ErrFenced.
 func (l *Ledger) Flush(ctx context.Context, advances []ledger.Advance) error {
-	var refused []error
-	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		for i := range advances {
-			applied, err := flush(sent, conn, &advances[i])
-			if err != nil {
-				return err
-			}
-			if !applied {
-				refused = append(refused, fmt.Errorf("writing the committed offset of partition %s: %w", advances[i].Partition, ledger.ErrFenced))
-			}
-		}
-		return nil
+	text, err := advancesText(advances)
+	if err != nil {
+		return err
+	}
+	applied := make([]bool, len(advances))
+	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
+		var nth int
+		rows, _ := conn.Query(sent, flushSQL, text) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&nth}, func() error { applied[nth] = true; return nil })
+		return err
 	})
 	if err != nil {
-		refused = append(refused, l.failed(ctx, "writing committed offsets", err))
+		return l.failed(ctx, "writing committed offsets", err)
+	}
+	var refused []error
+	for i := range advances {
+		if !applied[i] {
+			refused = append(refused, fmt.Errorf("writing the committed offset of partition %s: %w", advances[i].Partition, ledger.ErrFenced))
+		}
 	}
 	return errors.Join(refused...)
 }
 
-func flush(ctx context.Context, conn *pgxpool.Conn, a *ledger.Advance) (applied bool, err error) {
-	outputs, err := outputsText(a.Outputs)
-	if err != nil {
-		return false, err
+// advancesText returns the parameter of flushSQL.
+func advancesText(advances []ledger.Advance) (string, error) {
+	rows := make([]map[string]any, len(advances))
+	for i := range advances {
+		a := &advances[i]
+		outputs, err := outputsText(a.Outputs)
+		if err != nil {
+			return "", err
+		}
+		rows[i] = map[string]any{
+			"nth": i, "topic": uuid.UUID(a.Partition.Topic), "partition": a.Partition.Partition, "claim": uuid.UUID(a.Claim), "seq": a.Seq,
+			"d_epoch": a.D.Epoch, "d_offset": a.D.Offset, "w_epoch": a.W.Epoch, "w_offset": a.W.Offset, "outputs": json.RawMessage(outputs),
+		}
 	}
-	tag, err := conn.Exec(ctx, flushSQL, uuid.UUID(a.Partition.Topic), a.Partition.Partition, uuid.UUID(a.Claim),
-		a.W.Epoch, a.W.Offset, outputs, a.Seq, a.D.Epoch, a.D.Offset)
-	return tag.RowsAffected() > 0, err
+	text, err := json.Marshal(rows)
+	return string(text), err
 }
