@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -74,6 +75,39 @@ func (r *rawRecords) close() {
 	}
 }
 
+// checkDeleted fails if retention may have deleted keys that the recovery needs. Duplicates and
+// dead-letter are shared among raw topics, so a loss there counts only once a raw record turns out
+// to have no output.
+func (w *recovery) checkDeleted(r *outputReader) error {
+	if w.logEnd == 0 && w.decided.Offset == 0 && w.l.to.Offset == 0 {
+		return nil // the partition has never had a record
+	}
+	if w.deleted = r.gone(""); w.taken || w.truncated() { // missing outputs would go unnoticed
+		return w.deleted
+	}
+	return r.gone(w.clean)
+}
+
+// truncated reports whether an unclean election has cut the log below a known position.
+func (w *recovery) truncated() bool {
+	return slices.ContainsFunc([]ledger.Position{w.l.from, w.l.to, w.decided}, func(at ledger.Position) bool {
+		return at.Offset > w.logEnd || at.Offset > w.logStart && w.epochs.at(at.Offset-1) > at.Epoch
+	})
+}
+
+// checkTail fails if a raw record after the last output may have had a deleted one. Without the
+// group's offset, nothing else says whether that record is committed.
+func (w *recovery) checkTail(ctx context.Context) error {
+	if w.deleted == nil || w.last.Offset >= w.logEnd {
+		return nil
+	}
+	there, err := w.hasRecords(ctx, w.last.Offset, w.logEnd)
+	if there {
+		return w.deleted
+	}
+	return err
+}
+
 // checkGap records the range between two consecutive outputs as a gap if it
 // contains raw records. It does nothing after an operator has accepted the loss of
 // outputs (ledger.OutputsTaken), because a missing output then proves nothing.
@@ -84,6 +118,9 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 	there, err := w.hasRecords(ctx, from.Offset, to.Offset)
 	if err != nil {
 		return err
+	}
+	if there && w.deleted != nil {
+		return w.deleted
 	}
 	if _, countsKnown := w.l.outs[w.p.topic][ledger.OutputCount]; there && !countsKnown {
 		return errOutputsElsewhere

@@ -40,6 +40,9 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 		return nil, err
 	}
 	defer w.close(r)
+	if err := r.gone(""); err != nil { // retention has just moved a log start
+		return nil, err
+	}
 	next, skipped := w.logStart, false
 	var held int64 // the raw records before it are known to be duplicates or dead letters
 	// If clean may have lost earlier records, recovery must ask for them. The partition then

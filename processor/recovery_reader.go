@@ -32,6 +32,9 @@ type stream struct {
 	next    int64 // next offset to be seen, control records included
 	target  int64 // high watermark at the start of reading
 	waiting []recoveredOutput
+
+	stored int64  // the offset that reading should have started at
+	gone   string // describes the records after it that retention has deleted, or ""
 }
 
 func (st *stream) done() bool { return st.next >= st.target }
@@ -46,8 +49,8 @@ type outputReader struct {
 	keep    func(*kgo.Record) (recoveredOutput, bool)
 }
 
-// openReader starts at the offsets in begin, or 0 where absent. It returns
-// errOutputsGone if needed outputs were deleted.
+// openReader starts at the offsets in begin, or 0 where absent. If retention has passed
+// one, it starts at the log start; see gone.
 func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledger.Outputs, of []topicPartition, keep func(*kgo.Record) (recoveredOutput, bool)) (*outputReader, error) {
 	names := topicsOf(of)
 	first, err := adm.ListStartOffsets(ctx, names...)
@@ -67,15 +70,35 @@ func (p *Processor) openReader(ctx context.Context, adm *kadm.Client, begin ledg
 			return nil, fmt.Errorf("output %s/%d: the broker returned no offsets", w.topic, w.partition)
 		}
 		unread, gone := kafkarange.OutputsAfter(w.span(lo.Offset, hi.Offset), begin[w.topic][w.partition])
-		if gone != "" {
-			return nil, fmt.Errorf("%w: %s", errOutputsGone, gone)
-		}
-		r.streams[w], ranges = &stream{topicPartition: w, next: unread.From, target: unread.To}, append(ranges, unread)
+		r.streams[w] = &stream{topicPartition: w, next: unread.From, target: unread.To, stored: begin[w.topic][w.partition], gone: gone}
+		ranges = append(ranges, unread)
 	}
 	if r.log, err = p.openRanges(ranges...); err != nil {
 		return nil, fmt.Errorf("opening the reader of outputs: %w", err)
 	}
 	return r, nil
+}
+
+// gone returns errOutputsGone if retention has deleted unread records of the topic, or with ""
+// of any topic.
+func (r *outputReader) gone(topic string) error {
+	var what string
+	for _, st := range r.streams {
+		if topic == "" || st.topic == topic {
+			what = max(what, st.gone) // the same one each time
+		}
+	}
+	if what == "" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", errOutputsGone, what)
+}
+
+// dismissGone notes that the deleted records included no output of the raw partition.
+func (r *outputReader) dismissGone() {
+	for _, st := range r.streams {
+		st.gone = ""
+	}
 }
 
 func (w topicPartition) span(from, to int64) kafkarange.Range {
@@ -168,7 +191,9 @@ func (r *outputReader) ends() ledger.Outputs {
 			o[st.topic] = map[int32]int64{}
 		}
 		at := st.next
-		if len(st.waiting) > 0 {
+		if st.gone != "" { // a later recovery must see the loss too
+			at = st.stored
+		} else if len(st.waiting) > 0 {
 			at = st.waiting[0].at
 		}
 		o[st.topic][st.partition] = at

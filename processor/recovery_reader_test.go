@@ -1,6 +1,7 @@
 package processor
 
 import (
+	"cmp"
 	"context"
 	"testing"
 	"time"
@@ -83,7 +84,7 @@ func TestOnlyTheMarkerIsGone(t *testing.T) {
 		defer r.close()
 		_, there, err := r.next(t.Context())
 		require.False(t, there)
-		return r.ends(), err
+		return r.ends(), cmp.Or(err, r.gone(""))
 	}
 	outs, err := open(end.Offset - 1)
 	require.NoError(t, err, "the marker")

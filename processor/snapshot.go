@@ -13,6 +13,7 @@ type Snapshot struct {
 	Ledger    uuid.UUID
 	Partition ledger.Partition
 	Topic     string
+	Clean     string // its clean topic; if empty, every output counts as that
 	// Offset, Epoch and Metadata are the group's committed offset. Offset is -1 if
 	// there is none.
 	Offset   int64
@@ -53,16 +54,22 @@ func (p *Snapshot) State() PartitionState {
 	default: // consumed at once
 	}
 	if s.Learns {
-		s.Gone = p.gone(outs)
+		s.Gone = p.gone(outs, st)
 	}
 	return s
 }
 
-// gone describes the first needed output that retention has deleted.
-func (p *Snapshot) gone(outs ledger.Outputs) string {
+// gone describes the first needed output that retention has deleted. With an exact end of the
+// range, only a recovery can tell whether it needs deleted duplicates or dead letters.
+func (p *Snapshot) gone(outs ledger.Outputs, st start) string {
+	_, rawEnd, rawKnown := p.Log(p.Topic, p.Partition.Partition)
+	if rawKnown && rawEnd == 0 && st.kind == startVerify && p.Row.D.Offset == 0 {
+		return ""
+	}
+	onlyClean := p.Clean != "" && (st.kind != startVerify || rawKnown && rawEnd == st.from.Offset)
 	for _, w := range recoveryPartitions(topicPartition{p.Topic, p.Partition.Partition}, p.Counts, outs) {
 		start, end, known := p.Log(w.topic, w.partition)
-		if _, gone := kafkarange.OutputsAfter(w.span(start, end), outs[w.topic][w.partition]); known && gone != "" {
+		if _, gone := kafkarange.OutputsAfter(w.span(start, end), outs[w.topic][w.partition]); known && gone != "" && (w.topic == p.Clean || !onlyClean) {
 			return gone
 		}
 	}

@@ -236,7 +236,7 @@ func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id
 			p.Row.Outputs.Bind(output, now)
 		}
 	}
-	about := processor.Snapshot{Ledger: s.Ledger, Partition: id, Topic: topic, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
+	about := processor.Snapshot{Ledger: s.Ledger, Partition: id, Topic: topic, Clean: snap.routes[topic].Clean, Offset: -1, Row: p.Row, Counts: snap.counts(topic), Log: snap.log.bounds}
 	if o, ok := snap.offsets.Lookup(topic, id.Partition); ok {
 		switch {
 		case errors.Is(o.Err, kerr.UnstableOffsetCommit):

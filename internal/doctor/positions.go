@@ -31,7 +31,7 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 				part.judgeForeign(&fs, running)
 			}
 		}
-		if part.Stand.Ours && part.Stand.Learns && part.Stand.Gone == "" {
+		if part.Stand.Ours && part.Stand.Learns && part.Stand.Gone == "" && part.Reported.Reason != "outputs_gone" {
 			fs.add(Warn, areaPositions, "", "%s: Kafka has committed up to %d but PostgreSQL has not (failover or restore): the filter recovers %d..%d from the outputs automatically",
 				part, part.Stand.At.Offset, part.Stand.From.Offset, part.Stand.At.Offset-1)
 		}
