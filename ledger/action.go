@@ -17,6 +17,9 @@ type PartitionState struct {
 	UpdatedAt     time.Time
 	// LastHeld is the latest reason, also while a session checks again or after it went on.
 	LastHeld string
+	// Unfiltered is true if no filter is expected to advance or recover the position: its topic
+	// is retired, deleted, replaced or left out of its group's configuration.
+	Unfiltered bool
 }
 
 // Action is an operator action to record in dedup_action. Detail is stored as JSON.

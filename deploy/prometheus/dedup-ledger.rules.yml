@@ -180,6 +180,13 @@ groups:
           summary: "The ledger's month partitions cover only {{ $value }} more days"
           runbook: docs/runbook.md#months
 
+      - alert: DedupPurgeStalled
+        expr: max(dedup_purge_delay_seconds) > 6 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "The purge is more than 6 h behind, so the ledger grows"
+          runbook: docs/runbook.md#purge
+
       - alert: DedupArchiveBehind
         expr: max(dedup_archive_oldest_unarchived_seconds) > 7 * 86400
         labels: {severity: ticket}

@@ -335,6 +335,20 @@ tests:
               summary: "The ledger's month partitions cover only 34 more days"
               runbook: docs/runbook.md#months
 
+  - name: the purge has stopped
+    interval: 1m
+    input_series:
+      - {series: 'dedup_purge_delay_seconds{instance="a"}', values: '21600x5 25200x5'}
+    alert_rule_test:
+      - {alertname: DedupPurgeStalled, eval_time: 4m, exp_alerts: []}
+      - alertname: DedupPurgeStalled
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "The purge is more than 6 h behind, so the ledger grows"
+              runbook: docs/runbook.md#purge
+
   - name: a month is not archived
     interval: 1m
     input_series:

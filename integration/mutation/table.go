@@ -714,7 +714,7 @@ const (
 	{
 		name:    "only partitions that said so taken for behind",
 		file:    "migrations/current/dedup_behind_1.sql",
-		changes: []change{{`where (p.known_by < v_server or p.known_by > v_server) and p.retired_at`, `where p.known_by = '' and p.retired_at`}},
+		changes: []change{{`p where p.known_by < v_server or p.known_by > v_server`, `p where p.known_by = ''`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `actual +: map\[string\]int\{.*"NEW"`,
 	},
 	{

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"dedupledger/ledger"
+	"dedupledger/topics/consumergroup"
 )
 
 // Assumption is the outcome that the operator assumes when it cannot be determined.
@@ -17,16 +18,17 @@ const (
 	AssumeAborted   Assumption = "aborted"
 )
 
-// Retire closes the positions of a deleted topic. Messages registered from it without an
-// output become orphans, whose next copy is NEW.
+// Retire closes the positions of a topic that is deleted or no longer filtered. Messages
+// registered from it without an output become orphans, whose next copy is NEW.
 func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.TopicID, assume Assumption) (*Report, error) {
 	return s.apply(ctx, "retire", o, func(ctx context.Context) (*plan, error) {
 		names, err := s.topicNames(ctx)
 		if err != nil {
 			return nil, err
 		}
-		if name, there := names[id]; there {
-			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: only the ID of a deleted topic can be retired", id, name)
+		name, exists := names[id]
+		if exists && s.Router.IsRaw(name) {
+			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: first delete it, or take it out of the configuration", id, name)
 		}
 		all, err := s.Ledger.PartitionStates(ctx)
 		if err != nil {
@@ -45,8 +47,38 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions of topic id %s are retired", rows, id)}}
 			return p, nil
 		}
+		if exists {
+			if err := s.requireUnconsumed(ctx, all); err != nil {
+				return nil, err
+			}
+		}
 		return p, s.retireAll(ctx, p, all, names, assume)
 	})
+}
+
+// requireUnconsumed fails while a filter may still commit records of an existing topic. It raises
+// the committed offsets to those of the group.
+func (s *Stores) requireUnconsumed(ctx context.Context, states []ledger.PartitionState) error {
+	topic, group := states[0].Topic, states[0].Group
+	g, err := consumergroup.Describe(ctx, s.admin(), group)
+	switch {
+	case err != nil:
+		return err
+	case g.Rebalancing():
+		return fmt.Errorf("group %s is rebalancing, and may still consume %s: try again", group, topic)
+	case g.FilteredTopics()[topic]:
+		return fmt.Errorf("a filter of group %s still consumes %s: restart it without that topic; after a stop, wait for kafka.session_timeout", group, topic)
+	}
+	for i := range states {
+		offset, err := s.offset(ctx, group, states[i])
+		if err != nil {
+			return err
+		}
+		if offset.ours && !offset.ledgerLostCommits(states[i]) {
+			states[i].W = states[i].W.Max(offset.at)
+		}
+	}
+	return nil
 }
 
 func (s *Stores) retireAll(ctx context.Context, p *plan, states []ledger.PartitionState, existing map[ledger.TopicID]string, assume Assumption) (err error) {

@@ -16,6 +16,7 @@ var (
 	_ processor.SyncReader     = (*cold.Ledger)(nil)
 	_ processor.AcceptedFinder = (*cold.Ledger)(nil)
 	_ processor.BodyDecoder    = avroValues{}
+	_ processor.RemovalMarker  = (*cold.Ledger)(nil)
 	_ processor.RuleHistory    = rules.Keyer{}
 	_ ledger.CacheLookup       = (*ledger.Tiers)(nil)
 	_ ledger.CacheLookup       = (*hot.Hot)(nil)

@@ -17,11 +17,11 @@ func newTopicsRetire(p *program) *cobra.Command {
 	var assume string
 	c := &cobra.Command{
 		Use:   "retire RAW@TOPIC-ID",
-		Short: "close the positions of a deleted or recreated raw topic",
-		Long: "Closes the positions of a deleted topic, given by its ID from dedup_position.topic_id. Messages that\n" +
+		Short: "close the positions of a deleted, recreated or removed raw topic",
+		Long: "Closes the positions of a raw topic, given by its ID from dedup_position.topic_id. Messages that\n" +
 			"were registered but not committed are listed and recorded as a gap: their next copy is NEW.\n" +
-			"Committed messages stay registered. Fails if a topic with that ID exists. Needs kafka.brokers and\n" +
-			"postgres.url.",
+			"Committed messages stay registered. Fails if the topic exists and is still configured or consumed.\n" +
+			"Needs kafka.brokers and postgres.url.",
 		Example: "  dedup topics retire raw-ingest.as2@5f0c2b8e-3f0a-4b53-9c1e-0d7a64c1f2aa --reason 'moved to the new cluster' -c /etc/dedup.yaml",
 		Args:    arguments(cobra.ExactArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -48,12 +47,6 @@ type Stray struct {
 	Open  int // partitions with decided records that are not known to be committed
 }
 
-// Omitted is a topic that the group has filtered, and that the configuration leaves out.
-type Omitted struct {
-	Topic   string
-	Waiting int64 // offsets
-}
-
 // Positions is the state of all raw partitions.
 type Positions struct {
 	Group      string
@@ -81,6 +74,7 @@ type Stores struct {
 // snapshot is the state of all partitions. Group offsets are read before ledger rows,
 // so a row that trails them has really lost commits.
 type snapshot struct {
+	listed  kadm.TopicDetails
 	layout  *topics.Layout
 	routes  map[string]*topics.Route
 	offsets kadm.OffsetResponses
@@ -137,7 +131,7 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing topics: %w", err)
 	}
-	p := &snapshot{routes: map[string]*topics.Route{}}
+	p := &snapshot{listed: all, routes: map[string]*topics.Route{}}
 	var routes []*topics.Route
 	for _, name := range all.Names() {
 		if !s.Router.IsRaw(name) {
@@ -168,7 +162,7 @@ func (s *Stores) read(ctx context.Context) (*snapshot, error) {
 const rowsSQL = `
 select topic_id, partition, topic, group_name, seq, d_epoch, d_offset, w_epoch, w_offset, outputs::text,
 	case when held_claim = claim then coalesce(held, '') else '' end, case when held_claim = claim then coalesce(held_why, '') else '' end,
-	coalesce(known_by <> dedup_server_1(), false)
+	(topic_id, partition) in (select f.topic_id, f.partition from dedup_filtered_positions_1() f where f.known_by <> (select dedup_server_1()))
 from dedup_position where retired_at is null`
 
 func (p *snapshot) readRows(ctx context.Context, q Querier) error {
@@ -285,29 +279,6 @@ func (s *Stores) deleted(ctx context.Context, strays []Stray) []Stray {
 		listed, err := s.Kafka.ListTopics(ctx, stray.Topic)
 		return err == nil && ledger.TopicID(listed[stray.Topic].ID).String() == stray.ID
 	})
-}
-
-// omitted returns the topics that have left the configuration while their producers go on.
-func (s *Stores) omitted(ctx context.Context, snap *snapshot) (all []Omitted, err error) {
-	for _, topic := range slices.Compact(slices.Sorted(maps.Values(snap.names))) {
-		if s.Router.IsRaw(topic) || len(snap.offsets[topic]) == 0 {
-			continue
-		}
-		ends, err := s.Kafka.ListCommittedOffsets(ctx, topic)
-		if err != nil {
-			return nil, fmt.Errorf("listing the log of %s: %w", topic, err)
-		}
-		o := Omitted{Topic: topic}
-		ends.Each(func(end kadm.ListedOffset) {
-			if end.Err == nil {
-				o.Waiting += max(0, end.Offset-max(0, snap.offsets[topic][end.Partition].At))
-			}
-		})
-		if o.Waiting > 0 {
-			all = append(all, o)
-		}
-	}
-	return all, nil
 }
 
 // strays returns the positions whose topic ID is not that of a raw topic.

@@ -51,9 +51,8 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 		}
 		fs.add(level, areaPositions, fmt.Sprintf("dedup topics retire %s@%s --reason ...", s.Topic, s.ID), text, s.Topic, s.ID, counted(s.Count, "position"))
 	}
-	for _, o := range p.Omitted {
-		fs.add(Warn, areaPositions, "list it in topics.scopes or match it with topics.raw; to give it up, see docs/rule-changes.md#remove-a-topic",
-			"%s is no longer filtered, because this configuration leaves it out: up to %s waiting", o.Topic, counted(int(o.Waiting), "record"))
+	for i := range p.Omitted {
+		p.Omitted[i].judge(&fs)
 	}
 	for _, t := range p.Open {
 		if age := now.Sub(time.UnixMilli(t.Since)); age > transactionTimeout+time.Minute {
@@ -62,6 +61,8 @@ func (p *Positions) Judge(now time.Time, transactionTimeout time.Duration, runni
 	}
 	return fs.orOK(areaPositions, "%s consistent with Kafka", counted(len(p.Partitions), "partition"))
 }
+
+const unsyncedText = "API requests for scopes shared with Kafka get 503 ledger.behind_kafka: since PostgreSQL was restarted or restored, no filter has verified "
 
 // judgeUnsynced reports partitions that make API callers wait. A running filter marks
 // them in sync within a second.
@@ -78,7 +79,7 @@ func (p *Positions) judgeUnsynced(fs *Findings) {
 	}
 	if n > 0 {
 		fs.add(Warn, areaPositions, "start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment",
-			"API requests for scopes shared with Kafka get 503 ledger.behind_kafka: since PostgreSQL was restarted or restored, no filter has verified %s, such as %s",
+			unsyncedText+"%s, such as %s",
 			counted(n, "partition"), first)
 	}
 }

@@ -55,9 +55,8 @@ select exists (select from pg_index where pg_relation_size(indrelid) > 64 << 20
                and indexrelid = to_regclass('dedup_ledger' || to_char(now() at time zone 'UTC', '_YYYY_MM') || '_payload_bloom'))`
 
 	waitingSQL = `
-select distinct p.group_name from dedup_position p left join dedup_caught_up c using (group_name)
-where p.retired_at is null
-  and coalesce(c.caught_up_at, (select min(hour) from dedup_hour), now()) < now() - make_interval(secs => $1) order by 1`
+select distinct p.group_name from dedup_filtered_positions_1() p left join dedup_caught_up c using (group_name)
+where coalesce(c.caught_up_at, (select min(hour) from dedup_hour), now()) < now() - make_interval(secs => $1) order by 1`
 )
 
 // AskWindows reads recent events and hourly counts.
@@ -106,7 +105,7 @@ func (w *Windows) Judge(archived bool) (fs Findings) {
 			"verdicts may differ from live ones, and some of them may be new messages", firstFew(slices.Sorted(maps.Keys(w.Late))))
 	}
 	if len(w.Waiting) > 0 {
-		fs.add(Warn, areaGrowth, "run each group's filter with purge_after set, clear its lag, and retire deleted topics with dedup topics retire",
+		fs.add(Warn, areaGrowth, "run each group's filter with purge_after set, clear its lag, or retire its topics with dedup topics retire",
 			"nothing new is purged: group %s has not been seen without lag for %s", firstFew(w.Waiting), days(notableDelay))
 	}
 	if w.Bloom {

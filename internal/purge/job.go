@@ -43,6 +43,7 @@ type Job struct {
 	log     *slog.Logger
 	holder  uuid.UUID
 	leased  time.Time
+	reached time.Time // the horizon of the last whole sweep, on this clock; at first, the start
 	deleted *prometheus.CounterVec
 	delay   prometheus.Gauge
 }
@@ -50,9 +51,9 @@ type Job struct {
 // NewJob registers the job's metrics.
 func NewJob(store Store, set *rules.Set, reg prometheus.Registerer, log *slog.Logger) *Job {
 	j := &Job{
-		store: store, rules: set, log: log, holder: uuid.New(),
+		store: store, rules: set, log: log, holder: uuid.New(), reached: time.Now(),
 		deleted: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dedup_purged_total", Help: "Ledger rows and events that purge_after has deleted."}, []string{"kind"}),
-		delay:   prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_purge_delay_seconds", Help: "How long lag has held back the purge."}),
+		delay:   prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_purge_delay_seconds", Help: "How long lag or errors have held back the purge."}),
 	}
 	j.count(sweep.Step{})
 	reg.MustRegister(j.deleted, j.delay)
@@ -82,6 +83,8 @@ func (j *Job) Run(ctx context.Context) {
 
 // Sweep goes through all tables once, unless another process is doing so.
 func (j *Job) Sweep(ctx context.Context) error {
+	began := time.Now()
+	defer func() { j.delay.Set(began.Sub(j.reached).Seconds()) }()
 	if err := j.store.PrepareMonths(ctx); err != nil {
 		return err
 	}
@@ -89,9 +92,16 @@ func (j *Job) Sweep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if horizon.Unix() > 0 {
-		j.delay.Set(now.Sub(horizon).Seconds())
+	if err := j.sweepTables(ctx); err != nil {
+		return err
 	}
+	if horizon.Unix() > 0 { // otherwise a group has never caught up
+		j.reached = began.Add(horizon.Sub(now))
+	}
+	return nil
+}
+
+func (j *Job) sweepTables(ctx context.Context) error {
 	after, err := j.flows(ctx)
 	if err != nil || len(after) == 0 {
 		return err

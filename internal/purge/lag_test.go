@@ -71,4 +71,7 @@ func TestLagWatchReportsOnlyWhatIsCommitted(t *testing.T) {
 	p.states = append(p.states, ledger.PartitionState{Topic: "hidden", PositionRow: ledger.PositionRow{Group: "dedup"}})
 	require.ErrorContains(t, w.Check(t.Context()), "dedup topics retire")
 	require.EqualValues(t, 2, p.caughtUp)
+	p.states[1].Unfiltered = true
+	require.NoError(t, w.Check(t.Context()))
+	require.Greater(t, p.caughtUp, int64(2))
 }

@@ -75,7 +75,7 @@ func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Requ
 const awaitedSQL = `
 select string_agg(x.place, ' '), count(*) from (
     select p.topic || '/' || p.partition || coalesce(' (' || case when p.held_claim = p.claim then p.held end || ')', '') as place
-    from dedup_position p where p.known_by <> dedup_server_1() and p.retired_at is null order by p.topic, p.partition limit 10) x`
+    from dedup_filtered_positions_1() p where p.known_by <> dedup_server_1() order by p.topic, p.partition limit 10) x`
 
 // behindEvery rate-limits the warning about stale partitions.
 const behindEvery = time.Minute

@@ -23,13 +23,10 @@ func (l *Ledger) Server(ctx context.Context) (server string, err error) {
 	return server, nil
 }
 
-// As in dedup_behind_1, nobody recovers a retired or recreated topic. An empty table gives one
-// row without a position.
+// A position that nobody recovers counts as in sync. An empty table gives one row without a position.
 const inSyncSQL = `
 with this (server) as materialized (` + serverSQL + `)
-select this.server, p.topic_id, coalesce(p.partition, 0), p.known_by is not distinct from this.server or p.retired_at is not null
-       or exists (select from dedup_position q
-                  where q.topic = p.topic and q.partition = p.partition and q.topic_id <> p.topic_id and q.updated_at > p.updated_at)
+select this.server, p.topic_id, coalesce(p.partition, 0), p.known_by is not distinct from this.server or ` + unfilteredSQL + `
 from this left join dedup_position p on true`
 
 // PositionsInSync returns the server ID, and for each position whether it is in sync with Kafka

@@ -14,10 +14,10 @@ import (
 )
 
 // Writes the fencing token if the group owns the row; otherwise returns the owner from the
-// same snapshot.
+// same snapshot. A retired topic that is filtered again counts again.
 const claimSQL = `
 with mine as (
-    update dedup_position p set claim = $3, timeline = dedup_timeline_1(), topic = $4, updated_at = clock_timestamp()
+    update dedup_position p set claim = $3, timeline = dedup_timeline_1(), topic = $4, retired_at = null, updated_at = clock_timestamp()
     where p.topic_id = $1 and p.partition = $2 and p.group_name = $5
     returning p.group_name, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outputs::text)
 select * from mine

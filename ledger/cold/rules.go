@@ -72,7 +72,8 @@ const fenceFiltersSQL = `
 set local lock_timeout = '5s';
 lock table dedup_position in exclusive mode;
 with token as materialized (select gen_random_uuid() as claim)
-update dedup_position p set claim = t.claim, held_claim = case when p.held_claim = p.claim then t.claim end from token t`
+update dedup_position p set claim = t.claim, held_claim = case when p.held_claim = p.claim then t.claim end,
+    removed_claim = case when p.removed_claim = p.claim then t.claim end from token t`
 
 // The time tells apart two activations of one fingerprint, which differ in their history.
 const activateRulesSQL = `

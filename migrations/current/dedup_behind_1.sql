@@ -8,8 +8,7 @@
 --
 -- A position is in sync while its known_by equals dedup_server_1(). A restore
 -- changes that ID, so requests are refused before any filter has noticed, and until
--- the filter has recovered the missing rows and stored the new ID. Retired and
--- recreated topics are ignored: nobody recovers them.
+-- the filter has recovered the missing rows and stored the new ID.
 --
 -- Each query takes its own snapshot, so a registration that follows sees at least
 -- what this check saw.
@@ -27,11 +26,7 @@ begin
        and not exists (select from dedup_position p where p.known_by > v_server) then
         return null;
     end if;
-    if not exists (
-        select from dedup_position p
-        where (p.known_by < v_server or p.known_by > v_server) and p.retired_at is null
-          and not exists (select from dedup_position q
-                          where q.topic = p.topic and q.partition = p.partition and q.topic_id <> p.topic_id and q.updated_at > p.updated_at)) then
+    if not exists (select from dedup_filtered_positions_1() p where p.known_by < v_server or p.known_by > v_server) then
         return null;
     end if;
     return array(

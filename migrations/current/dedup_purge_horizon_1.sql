@@ -5,5 +5,5 @@ language sql stable
 set search_path = pg_catalog, public, pg_temp
 as $$
     select least(now(), min(coalesce(c.caught_up_at, 'epoch')))
-    from dedup_position p left join dedup_caught_up c using (group_name) where p.retired_at is null
+    from dedup_filtered_positions_1() p left join dedup_caught_up c using (group_name)
 $$;

@@ -28,6 +28,29 @@ var filterClient = regexp.MustCompile(`^dedup-ledger-.+-\d+-\d+$`)
 // IsFilter reports whether a member's client ID is that of a filter session.
 func IsFilter(clientID string) bool { return filterClient.MatchString(clientID) }
 
+// Rebalancing reports whether the members' topics and partitions are unsettled.
+func (g Group) Rebalancing() bool {
+	return g.State != "Stable" && g.State != "Empty" && g.State != dead
+}
+
+// FilteredTopics returns the topics that the group's filters have or ask for.
+func (g Group) FilteredTopics() map[string]bool {
+	all := map[string]bool{}
+	for _, m := range g.Members {
+		if !IsFilter(m.ClientID) {
+			continue
+		}
+		names := g.Assigned[m.MemberID].Topics()
+		if join, ok := m.Join.AsConsumer(); ok {
+			names = append(names, join.Topics...)
+		}
+		for _, name := range names {
+			all[name] = true
+		}
+	}
+	return all
+}
+
 // Describe describes a group. One member with the consumer protocol (KIP-848) converts the
 // whole group, and DescribeGroups then reports that it does not exist.
 func Describe(ctx context.Context, adm *kadm.Client, name string) (Group, error) {

@@ -1,0 +1,50 @@
+package purge
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+)
+
+// emptyStore has no flows.
+type emptyStore struct {
+	Store
+	horizon time.Time
+	err     error
+}
+
+func (*emptyStore) PrepareMonths(context.Context) error { return nil }
+
+func (s *emptyStore) Accounts(context.Context) ([]string, error) { return nil, s.err }
+
+func (s *emptyStore) Horizon(context.Context) (now, horizon time.Time, err error) {
+	return time.Now(), s.horizon, nil
+}
+
+func TestTheDelayGrowsWhateverStopsThePurge(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		store, start, reg := &emptyStore{}, time.Now(), prometheus.NewRegistry()
+		job := NewJob(store, nil, reg, slog.New(slog.DiscardHandler))
+		hoursBehind := func(horizon time.Time, err error) int {
+			<-time.After(time.Hour)
+			store.horizon, store.err = horizon, err
+			require.ErrorIs(t, job.Sweep(t.Context()), err)
+			metrics, err := reg.Gather()
+			require.NoError(t, err)
+			require.Equal(t, "dedup_purge_delay_seconds", metrics[0].GetName())
+			return int(metrics[0].GetMetric()[0].GetGauge().GetValue() / 3600)
+		}
+		require.Equal(t, 1, hoursBehind(time.Unix(0, 0), nil), "a group has never caught up")
+		require.Equal(t, 0, hoursBehind(start.Add(2*time.Hour), nil))
+		require.Equal(t, 1, hoursBehind(start.Add(2*time.Hour), nil), "lag")
+		require.Equal(t, 2, hoursBehind(start.Add(4*time.Hour), errors.New("timeout")))
+		require.Equal(t, 0, hoursBehind(start.Add(5*time.Hour), nil))
+	})
+}

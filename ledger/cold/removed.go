@@ -1,0 +1,31 @@
+package cold
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+
+	"dedupledger/ledger"
+)
+
+// unfilteredSQL is ledger.PartitionState.Unfiltered for the position p.
+const unfilteredSQL = `((p.topic_id, p.partition) not in (select f.topic_id, f.partition from dedup_filtered_positions_1() f) is true)`
+
+// It leaves updated_at alone, which says which of two topics of one name is the current one.
+const markRemovedSQL = `
+update dedup_position p
+set removed_claim = case when $4 then p.claim end,
+    w_epoch = greatest(p.w_epoch, $5),
+    w_offset = case when (p.w_epoch, p.w_offset) < ($5, $6) then $6 else p.w_offset end
+where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and (p.d_epoch, p.d_offset) >= ($5, $6)`
+
+// MarkRemoved stores whether the group has stopped consuming a partition, and raises its committed
+// offset to s.W. It does nothing if the fencing token has changed since s was read.
+func (l *Ledger) MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error {
+	_, err := l.pool.Exec(ctx, markRemovedSQL, uuid.UUID(s.Partition.Topic), s.Partition.Partition, uuid.UUID(s.Claim), removed, s.W.Epoch, s.W.Offset)
+	if err != nil {
+		return l.failed(ctx, fmt.Sprintf("storing whether partition %s is filtered", s.Partition), err)
+	}
+	return nil
+}

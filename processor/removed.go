@@ -1,0 +1,95 @@
+package processor
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+	"dedupledger/topics/consumergroup"
+)
+
+// RemovalMarker is an optional part of Positions. Without it, a topic that has left the
+// configuration holds back the purge and the API until it is retired.
+type RemovalMarker interface {
+	// MarkRemoved stores whether the group has stopped consuming a partition, and raises its
+	// committed offset to s.W, unless the fencing token has changed.
+	MarkRemoved(ctx context.Context, s *ledger.PartitionState, removed bool) error
+}
+
+// markRemoved tells the ledger which of the group's positions nobody advances any more. Each check
+// decides anew, so a mark from outdated metadata does not last.
+func (s *session) markRemoved(ctx context.Context, g consumergroup.Group, listed kadm.TopicDetails, states []ledger.PartitionState) error {
+	marker, ok := s.cfg.Ledger.Positions.(RemovalMarker)
+	if !ok || g.Rebalancing() {
+		return nil
+	}
+	states = slices.DeleteFunc(slices.Clone(states), func(row ledger.PartitionState) bool { return row.Retired || row.Group != s.cfg.Group })
+	consumed := g.FilteredTopics() // another process may have a newer or older configuration
+	wanted := func(topic string) bool { return consumed[topic] || s.cfg.Router.IsRaw(topic) }
+	deleted, err := s.deletedTopics(ctx, listed, states, wanted)
+	if err != nil {
+		return err
+	}
+	logged := map[ledger.TopicID]bool{}
+	for i := range states {
+		row, id := &states[i], states[i].Partition.Topic
+		removed := deleted[id] || !wanted(row.Topic)
+		if removed == row.Unfiltered || removed && !deleted[id] && !s.takeLastCommit(ctx, row) {
+			continue
+		}
+		if err := marker.MarkRemoved(ctx, row, removed); err != nil {
+			return err
+		}
+		if removed && !logged[id] {
+			logged[id] = true
+			s.log.Warn("a topic is no longer filtered; the purge and the API stop waiting for it", "topic", row.Topic, "deleted", deleted[id])
+		}
+	}
+	return nil
+}
+
+// deletedTopics returns the IDs of the wanted topics that no longer exist. The listing also omits a
+// topic that only lacks an ACL, so those that it omits are asked for by name.
+func (s *session) deletedTopics(ctx context.Context, listed kadm.TopicDetails, states []ledger.PartitionState, wanted func(string) bool) (map[ledger.TopicID]bool, error) {
+	unlisted := map[ledger.TopicID]string{}
+	for i := range states {
+		if row := &states[i]; wanted(row.Topic) && ledger.TopicID(listed[row.Topic].ID) != row.Partition.Topic {
+			unlisted[row.Partition.Topic] = row.Topic
+		}
+	}
+	layout, err := topics.FetchLayout(ctx, s.kafka.adm, slices.Compact(slices.Sorted(maps.Values(unlisted)))...)
+	if err != nil {
+		return nil, err
+	}
+	deleted := map[ledger.TopicID]bool{}
+	for id, name := range unlisted {
+		current, _ := layout.ID(name)
+		deleted[id] = current != id && !layout.Hidden(name)
+	}
+	return deleted, nil
+}
+
+// takeLastCommit raises row.W to the group's offset, which a killed filter has not saved. It
+// returns false while a transaction is open on that offset.
+func (s *session) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
+	p := &part{topicPartition: topicPartition{row.Topic, row.Partition.Partition}, id: row.Partition}
+	offsets, err := s.groupOffsets(ctx, []*part{p})
+	if err != nil { // the topic or its ACL may be gone; doctor reports a position that stays open
+		s.log.Debug("reading the offset of a removed partition failed", "topic", p.topic, "partition", p.partition, "error", err)
+		return true
+	}
+	g, stable := offsets[p]
+	switch st := decideStart(g, &row.PositionRow); st.kind {
+	case startAt:
+		row.W = st.at
+	case startRecover:
+		s.log.Error("PostgreSQL has lost records of a topic that is no longer filtered, so their resends are NEW; to recover them, filter the topic again",
+			"topic", p.topic, "partition", p.partition, "from_offset", st.from.Offset, "to_offset", st.at.Offset)
+	default: // the group's offset proves nothing
+	}
+	return stable
+}
