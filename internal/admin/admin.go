@@ -44,10 +44,12 @@ type Order struct {
 // Report is what was done, or would be.
 type Report struct {
 	DryRun bool `json:"dryRun"`
-	// Done is false where there was nothing left to do.
+	// Done is false if nothing was changed, or would be.
 	Done bool   `json:"done"`
 	Acts []Act  `json:"acts"`
 	Note string `json:"note,omitempty"`
+	// Blocked lists the partitions that a repair leaves blocked.
+	Blocked []string `json:"blocked,omitempty"`
 }
 
 // Act is the result for one partition.
@@ -80,6 +82,9 @@ func (r *Report) Print(w io.Writer) error {
 		}
 	}
 	switch {
+	case len(r.Blocked) > 0 && r.DryRun:
+		fmt.Fprintf(&b, "dry run: nothing was changed, and %s would stay blocked\n", strings.Join(r.Blocked, ", "))
+	case len(r.Blocked) > 0: // see Err
 	case !r.Done && r.Note == "":
 		b.WriteString("already done: nothing was changed\n")
 	case r.Note != "":
@@ -91,6 +96,14 @@ func (r *Report) Print(w io.Writer) error {
 	return err
 }
 
+// Err returns an error if the command did less than it was asked.
+func (r *Report) Err() error {
+	if len(r.Blocked) == 0 || r.DryRun {
+		return nil
+	}
+	return fmt.Errorf("still blocked: %s: dedup doctor prints the fix", strings.Join(r.Blocked, ", "))
+}
+
 // plan holds the changes that a command intends to make.
 type plan struct {
 	place   string
@@ -99,10 +112,17 @@ type plan struct {
 	offsets kadm.Offsets // group offsets to commit after the audit event is stored
 	detail  map[string]any
 	note    string
+	blocked []string
 }
 
 func (p *plan) report(state ledger.PartitionState, text string, args ...any) {
 	p.acts = append(p.acts, Act{Partition: partitionName(state), Text: fmt.Sprintf(text, args...)})
+}
+
+// leaveBlocked reports why a partition stays blocked.
+func (p *plan) leaveBlocked(state ledger.PartitionState, why string) {
+	p.report(state, "%s", why)
+	p.blocked = append(p.blocked, partitionName(state))
 }
 
 func partitionName(s ledger.PartitionState) string {
@@ -120,7 +140,7 @@ func (s *Stores) apply(ctx context.Context, kind string, o Order, buildPlan func
 		if err != nil {
 			return nil, err
 		}
-		r := &Report{DryRun: o.DryRun, Done: len(p.changes)+len(p.offsets) > 0, Acts: p.acts, Note: p.note}
+		r := &Report{DryRun: o.DryRun, Done: len(p.changes)+len(p.offsets) > 0, Acts: p.acts, Note: p.note, Blocked: p.blocked}
 		if o.DryRun || !r.Done {
 			return r, nil
 		}

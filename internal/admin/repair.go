@@ -73,7 +73,9 @@ func (s *Stores) repairHeld(ctx context.Context, o Order, topic string, partitio
 			if name, there := names[state.Partition.Topic]; !there || topic != "" && name != topic || partition >= 0 && state.Partition.Partition != partition {
 				continue
 			}
-			rows++
+			if rows++; state.Unfiltered && topic == "" {
+				continue
+			}
 			if state.Held == "" {
 				if err := s.requireSettled(ctx, state); err != nil {
 					return nil, err
@@ -81,7 +83,7 @@ func (s *Stores) repairHeld(ctx context.Context, o Order, topic string, partitio
 				continue
 			}
 			if state.Held != heldOutputsGone {
-				p.report(state, "blocked with reason %q, which repair does not handle: %s", state.Held, state.HeldWhy)
+				p.leaveBlocked(state, fmt.Sprintf("blocked with reason %q, which repair does not handle: %s", state.Held, state.HeldWhy))
 				continue
 			}
 			if err := s.repair(ctx, p, state, o, t); err != nil {
@@ -125,6 +127,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 		if !t.AcceptGap {
 			need = fmt.Sprintf("%s are committed, but cannot all be recovered (%s): use --accept-gap to continue without them; resends of keys missing from the ledger will be NEW",
 				recordRange(state.W.Offset, g.at.Offset), state.HeldWhy)
+			break
 		}
 		p.report(state, "recovers from the remaining outputs and resumes at %d", g.at.Offset)
 	case t.ResumeAt != nil:
@@ -148,7 +151,7 @@ func (s *Stores) repair(ctx context.Context, p *plan, state ledger.PartitionStat
 	case need == "":
 		p.changes = append(p.changes, c)
 	case o.DryRun:
-		p.report(state, "%s", need)
+		p.leaveBlocked(state, need)
 	default:
 		return refuse(state, "%s", need)
 	}

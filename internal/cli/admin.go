@@ -50,8 +50,7 @@ func (s *adminCommand) run(c *cobra.Command, do func(context.Context, *admin.Sto
 	if err != nil {
 		return app.ExplainSettle(cfg, err)
 	}
-	p := s.p
-	return p.print(report, report.Print)
+	return errors.Join(s.p.print(report, report.Print), report.Err())
 }
 
 // checkReason requires a reason except in a dry run.
