@@ -6,21 +6,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"dedupledger/integration/program"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
 )
 
 func TestHazardsWithoutRedis(t *testing.T) {
 	t.Parallel()
-	path, err := program.Path()
-	require.NoError(t, err)
-	services, err := devservices.Start(t.Context(), devservices.Options{Connect: docker.Connect})
-	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, services.Close()) })
-	c := campaign{out: t.Output(), noRedis: true}
-	require.NoError(t, c.hire(t.Context(), services, path, 2))
+	c := hired(t, campaign{noRedis: true}, 2)
 	copies := written(t, "copies", "send acme/keyed1 0; copy acme; copy activate")
 	again := written(t, "again", "send acme/keyed1 0; resend acme/keyed1 0; release acme/keyed1 raw; release acme/keyed1 again")
 	require.NoError(t, c.conduct(t.Context(), []*job{

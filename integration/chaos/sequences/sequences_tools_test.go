@@ -12,15 +12,21 @@ import (
 	"dedupledger/internal/devservices/docker"
 )
 
-func TestShortSequences(t *testing.T) {
-	t.Parallel()
+func hired(t *testing.T, c campaign, workers int) *campaign {
+	t.Helper()
 	path, err := program.Path()
 	require.NoError(t, err)
 	services, err := devservices.Start(t.Context(), devservices.Options{Connect: docker.Connect})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, services.Close()) })
-	c := campaign{out: t.Output()}
-	require.NoError(t, c.hire(t.Context(), services, path, 3))
+	c.out = t.Output()
+	require.NoError(t, c.hire(t.Context(), services, path, workers))
+	return &c
+}
+
+func TestShortSequences(t *testing.T) {
+	t.Parallel()
+	c := hired(t, campaign{}, 3)
 
 	// A failed command is an excuse, so this one shows that each action takes effect.
 	actions := written(t, "actions", "send acme/strict1 0; backup; activate rules; redrive acme; correct acme/strict1 1; "+

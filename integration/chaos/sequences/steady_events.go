@@ -90,9 +90,9 @@ func (s *steady) accepted(args ...string) clause {
 }
 
 // reject makes a partner send dead letters from now on, into partitions that the hub's outputs share.
-func (s *steady) reject(context.Context, step) error {
+func (s *steady) reject(ctx context.Context, _ step) error {
 	s.partners.rejecting.Store(true)
-	return nil
+	return s.require(ctx, s.outputsUpTo(s.consumer.last()+(steadyPartitions+1)*roundRecords))
 }
 
 func (s *steady) restartFilters(ctx context.Context, event step) (err error) {

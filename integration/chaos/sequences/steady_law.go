@@ -53,7 +53,7 @@ func (s *steady) checkLaw(ctx context.Context) error {
 	scrape := clause{"no metrics", func(ctx context.Context) error { return seen.add(ctx, s.alerts, s.filters) }}
 	quiet := clause{"alert", func(ctx context.Context) error { return s.alerts.evaluate(ctx, s.dir, &seen) }}
 	sent, retention := s.consumer.last(), s.retentionPasses()
-	if err := s.require(ctx, s.partitionsRun(), s.outputsUpTo(sent+twoRounds), s.apiAnswers(), s.purgePasses(sent), retention, scrape); err != nil {
+	if err := s.require(ctx, s.partitionsRun(), s.outputsUpTo(sent+2*roundRecords), s.apiAnswers(), s.purgePasses(sent), retention, scrape); err != nil {
 		return errors.Join(err, quiet.check(ctx))
 	}
 	if err := s.archiveMonth(ctx); err != nil {
@@ -61,9 +61,6 @@ func (s *steady) checkLaw(ctx context.Context) error {
 	}
 	return s.require(ctx, s.partitionsRun(), s.noGap(), retention, scrape, quiet)
 }
-
-// twoRounds is so many records that each busy partition has one.
-const twoRounds = 20
 
 func (s *steady) outputsUpTo(tag int) clause {
 	return clause{"no output", func(context.Context) error { return s.consumer.complete(tag) }}

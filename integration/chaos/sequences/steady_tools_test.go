@@ -3,10 +3,30 @@
 package main
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
+
+func TestSteadySequences(t *testing.T) {
+	t.Parallel()
+	options, err := newSteadyOptions(t.Context(), defaultPatience)
+	require.NoError(t, err)
+	var jobs []*job
+	for name, text := range map[string]string{
+		"quiet partition": "invoice replay; invoice transactional; filters kill",
+		"expired outputs": "reject; postgres failover; remove side; postgres restart",
+	} {
+		q, err := parseSequence(events(), text)
+		require.NoError(t, err)
+		jobs = append(jobs, &job{name: name, sequence: q})
+	}
+	for _, seed := range []uint64{2, 10} { // they begin with a switchover and an upgrade
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: drawEvents(seed, 3)})
+	}
+	require.NoError(t, hired(t, campaign{steady: options}, len(jobs)).conduct(t.Context(), jobs))
+}
 
 func TestAlertConditionsThatStayTrue(t *testing.T) {
 	t.Parallel()

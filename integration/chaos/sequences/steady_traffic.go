@@ -32,6 +32,9 @@ const (
 // sendEvery is well below the half second after which a filter's poll is empty.
 const sendEvery = 250 * time.Millisecond
 
+// roundRecords is the most that a round sends. Each busy partition gets at least one.
+const roundRecords = 10
+
 // partners produce the raw records, and tell the consumer what each must become.
 type partners struct {
 	kafka     *cluster
@@ -107,7 +110,7 @@ func (p *partners) sendRound(ctx context.Context) error {
 				records = append(records, p.record(side, n, p.fresh(purgedTenant), statusNew))
 			}
 		}
-		if p.rejecting.Load() && p.round%3 == 0 {
+		if p.rejecting.Load() {
 			records = append(records, p.record(side, int32(p.round%steadyPartitions), p.fresh(rejectedTenant), statusInvalid))
 		}
 	}
