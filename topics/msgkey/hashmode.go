@@ -107,8 +107,8 @@ func (m Mode) named() Mode {
 }
 
 // String is the mode as it is stored beside its hash, with its version: edi/1.
-// A version may come to tell more payloads apart, never fewer: a stored hash must not
-// equal that of another payload. Raw has no version. Ignored paths add a digest:
+// Any change of a hash needs a new version, or resends of stored messages would look
+// changed; internal/rules has the frozen hashes. Raw has no version. Ignored paths add a digest:
 // body/1-0123456789abcdef.
 func (m Mode) String() string { return cmp.Or(m.stored, HashRaw) }
 
