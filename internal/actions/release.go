@@ -56,13 +56,14 @@ func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
 	}
 	if reg.HashMode != ledger.HashRaw {
 		r.Document.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
+		r.Document.Compared, r.Document.Revised = map[string]*bool{}, reg.HashRevised
 	}
 	return nil
 }
 
 // consult refuses r if its item has changed, or if it would deliver a payload a second time or an outdated one.
 func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (deliveredAt time.Time, err error) {
-	held, err := s.cfg.Store.Held(ctx, r, step)
+	held, err := s.lookUp(ctx, r, step)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -79,6 +80,7 @@ func (s *Service) consult(ctx context.Context, r *state.Resend, step string) (de
 		"correction": "this payload went to clean as a correction at %s" + once,
 		"observed":   "this payload went to clean in observe mode at %s" + once,
 		"release":    "this payload went to clean by a release at %s" + once,
+		"unknown":    "this payload may have gone to clean at %s: that record was hashed under other rules and can no longer be read, so ask the receiver" + anyway,
 		"later":      "the partner sent a newer version of this document at %s, which the consumer has and this copy would replace" + anyway,
 		"document":   "this document went to clean with other content at %s, in another envelope" + anyway,
 		"reopened":   "the key was reopened at %s, so the partner's resend will pass too" + anyway,

@@ -21,7 +21,7 @@ var advices = []struct {
 }{
 	{codes(Changed), Advice{"Same number, but the file differs", "Release a correction, and dismiss a resend that only looks different. An administrator can set a hash mode for a partner that reformats its resends."}},
 	{codes(ledger.ReasonAlias), Advice{"Another document under a known transport ID", "Release it if it is a new document. If the partner reuses its transport IDs, remove the alias from the flow."}},
-	{codes(ledger.ReasonNotComparable), Advice{"The file differs, and the rules have changed since the first copy", "Compare the two. These end once the windows from before the change of hash mode have ended."}},
+	{codes(ledger.ReasonNotComparable), Advice{"The file differs, and the rules have changed since the first copy", "Compare the two. A release refuses a mere resend. These end once the windows from before the change of hash mode have ended."}},
 	{codes(`hash\..*`), Advice{"Same number, different content", "Release a correction, and dismiss the rest. If a partner reuses its numbers, ask an administrator to shorten the flow's window."}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Release it if the partner has taken its change back, and dismiss it if it is a late resend of the first version."}},
 	{codes(`correction|drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},

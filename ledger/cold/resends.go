@@ -48,8 +48,12 @@ func (s ActionStore) HeldByAPI(ctx context.Context, k ledger.Key) (held bool, er
 
 // Held compares a release or redrive with the ledger at one of its steps.
 func (s ActionStore) Held(ctx context.Context, r *state.Resend, step string) (held state.Held, err error) {
-	const sql = `select dedup_resend_1($1::jsonb->'resend', $1::jsonb->>'step')`
-	err = s.run(ctx, "looking up deliveries", sql, map[string]any{"resend": r, "step": step}, &held)
+	const sql = `select dedup_resend_1(($1::jsonb->'resend') || ($1::jsonb - 'resend' - 'step'), $1::jsonb->>'step')`
+	args := map[string]any{"resend": r, "step": step}
+	if d := r.Document; d != nil && d.Compared != nil {
+		args["compared"], args["revised"] = d.Compared, d.Revised
+	}
+	err = s.run(ctx, "looking up deliveries", sql, args, &held)
 	return held, err
 }
 

@@ -18,5 +18,6 @@ begin
         p_topic, p_partition, p_claim, p_seq, p_known_seq, p_known_d_epoch, p_known_d_offset, p_to_epoch, p_to_offset, p_outputs, p_keep, p_scopes,
         l_status, l_epoch, l_offset, l_account, l_scope, l_h, l_key, l_reason, l_bytes, l_payload, l_source, l_first, l_expires, l_matched, l_mode,
         l_canonical, l_time, k_line, k_h, k_key, g_from_epoch, g_from_offset, g_to_epoch, g_to_offset, null, null);
+    perform dedup_old_hashes_1();
 end
 $$;

@@ -31,6 +31,7 @@ declare
     v_reason  text;
     v_other   boolean[];
     v_known   boolean;
+    v_modes   text[];      -- of the row's releases; null until they are needed
     v_since   timestamptz; -- the delivery that this line reverts
     v_last    integer[];   -- per head: the chunk's last line that goes to clean
     -- The row and a hash: of this line, and of the chunk's earlier deliveries and items.
@@ -57,9 +58,15 @@ begin
         from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (l."offset", l.epoch, l.partition, l.topic) as own,
                      d.state is not null and d.delivered_as is distinct from 'observed' and (d.gate = 1 or p_gate <> 1) as item -- as in dedup_review_once
               from dedup_equal_drifts_2(l.scope, v_key, v.row_first, l.payload, l.mode, l.canonical) d) x;
-        v_known := v.status = 'SEEN' or v_hashes && v_passed or exists (
-            select from dedup_delivered_1(l.scope, v_key, v.row_first, l.payload, l.mode, l.canonical) d
-            where (d.how = 'release' or e.found) and d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
+        v_known := v.status = 'SEEN' or v_hashes && v_passed;
+        v_modes := null;
+        if not v_known and not e.found then
+            v_modes := array(select r.mode from dedup_releases_1(l.scope, v_key, v.row_first) r);
+        end if;
+        if not v_known and (e.found or cardinality(v_modes) > 0) then
+            v_known := exists (select from dedup_delivered_1(l.scope, v_key, v.row_first, l.payload, l.mode, l.canonical) d
+                               where d.raw <> concat_ws('/', l.topic, l.partition, l."offset"));
+        end if;
 
         v_since := null;
         if v_known and p_reverts and v.fresh and v.matched <> l.key and not dedup_envelope_1(v.matched) and e.resent is not true then
@@ -74,6 +81,12 @@ begin
             l.reason := null;
         elsif l.reason = 'correction.revised' then
             l.reason := case when v.row_first > (select m.hashes_revised_at from dedup_meta m) then 'correction' end;
+        end if;
+        if l.reason = 'correction' and v_modes is null and not v_known then
+            v_modes := array(select r.mode from dedup_releases_1(l.scope, v_key, v.row_first) r);
+        end if;
+        if l.reason = 'correction' and l.mode <> any(v_modes) then -- it may equal a released copy
+            l.reason := null;
         end if;
         v_reason := case
             when e.own_correction then 'correction'

@@ -11,5 +11,6 @@ as $$
 begin
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
     from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, p_times, null, null, null, false);
+    perform dedup_old_hashes_1();
 end
 $$;

@@ -1,7 +1,8 @@
 -- Looks at what a release or redrive would send: the state of its review item, and whether the payload
 -- has gone to clean. A request calls it before it is queued, and the sender again before it sends.
 --
---   p_doc   state.Resend
+--   p_doc   state.Resend. A caller that can read payloads adds 'compared' and 'revised' of state.Document,
+--           and calls again for as long as the result names a delivery to compare.
 --   p_step  'look' changes nothing. 'ask' also closes an item whose payload was delivered.
 --           'send' also waits for registrations and dismissals, and registers another document's keys.
 --
@@ -24,6 +25,7 @@ declare
     v_held    jsonb;
     e         record;
     d         record;
+    v_against record;
 begin
     if p_step = 'send' and v_release then
         perform dedup_lock_scopes_1(3::smallint, array_agg(x.scope order by x.scope), null, array_agg(x.seconds order by x.scope))
@@ -55,20 +57,35 @@ begin
                 union select p_doc#>>'{document,scope}', jsonb_array_elements_text(p_doc#>'{document,keys}')) k (scope, key),
                lateral (select l.* from dedup_ledger l where l.h = dedup_digest_1(k.scope, k.key) and l.scope = k.scope and l.key = k.key offset 0) l
           where l.first_seen_at >= v_first or least(l.closed_at, l.expires_at) > coalesce(e.seen_at, v_first)) m,
-         dedup_delivered_1(m.scope, m.key, m.first, decode(p_doc->>'sha256', 'hex'), p_doc#>>'{document,mode}', decode(p_doc#>>'{document,canonical}', 'hex')) x
+         lateral (select distinct on (y.how, y.raw, y.id) y.*
+                  from (select z.*, v.* from dedup_rehashed_1(m.scope, m.key, m.first, p_doc) v,
+                                             lateral (select * from dedup_delivered_1(m.scope, m.key, m.first, v.payload, null, null) offset 0) z
+                        union all
+                        select z.*, null, null, true, false from dedup_delivered_1(
+                            m.scope, m.key, m.first, decode(p_doc->>'sha256', 'hex'), p_doc#>>'{document,mode}', decode(p_doc#>>'{document,canonical}', 'hex')) z) y
+                  order by y.how, y.raw, y.id, y.payload nulls last) x
     where x.id is distinct from (p_doc->>'id')::uuid and not (x.how = 'original' and x.raw = v_own)
       and (not x.queued or v_queued is null or (x.at, x.id) < (v_queued, (p_doc->>'id')::uuid))
       and (e.reason is distinct from 'drift.reverted' or x.at > e.seen_at)
-    order by x.queued, x.at desc limit 1;
-    if found and not p_doc ? 'again' then
+      and (x.unread or x.equal is not false) and not p_doc ? 'again'
+    order by case when x.unread then 2 when x.equal then 1 else 3 end, x.queued, x.at desc limit 1;
+    if d.unread then
+        return v_held || jsonb_build_object('compare', jsonb_build_object(
+            'sha256', encode(d.payload, 'hex'), 'raw', d.raw, 'original', d.how = 'original', 'at', d.at, 'recordTime', d.record_time,
+            'topic', coalesce((select min(p.topic) from dedup_position p where p.topic_id::text = split_part(d.raw, '/', 1)), split_part(d.raw, '/', 1))));
+    end if;
+    if d.equal then
         if p_step <> 'look' and not d.queued and e.state = 'open' then
             perform dedup_close_item_1(e.place, e.seen_at, d.raw);
         end if;
         return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
     end if;
-    select x.* into d from dedup_superseded_1(p_doc, v_row_key, e.seen_at) x;
+    select x.* into v_against from dedup_superseded_1(p_doc, v_row_key, e.seen_at) x;
     if found and not p_doc ? 'again' then
-        return v_held || jsonb_build_object('how', d.how, 'deliveredAt', d.at);
+        return v_held || jsonb_build_object('how', v_against.how, 'deliveredAt', v_against.at);
+    end if;
+    if d.how is not null then
+        return v_held || jsonb_build_object('how', 'unknown', 'deliveredAt', d.at);
     end if;
     if p_step = 'send' and coalesce(p_doc->>'expectState' = coalesce(e.state, 'none'), true) then
         v_held := v_held || jsonb_build_object('registeredAt', dedup_release_keys_1(p_doc, clock_timestamp()));

@@ -75,6 +75,21 @@ type Document struct {
 	Seconds   int64    `json:"seconds"` // of the window
 	Mode      string   `json:"mode"`
 	Canonical string   `json:"canonical,omitempty"`
+
+	// Compared says, by their SHA-256, whether delivered payloads equal this one under these rules.
+	// An entry is nil if the payload is unreadable. Without the map, only stored hashes count.
+	Compared map[string]*bool `json:"-"`
+	Revised  bool             `json:"-"` // as ledger.Registration.HashRevised
+}
+
+// Delivery is a record that went to clean.
+type Delivery struct {
+	SHA256     string    `json:"sha256"`
+	Raw        string    `json:"raw"`   // its address, by topic ID or name
+	Topic      string    `json:"topic"` // the raw topic's name
+	Original   bool      `json:"original"`
+	At         time.Time `json:"at"`
+	RecordTime time.Time `json:"recordTime"`
 }
 
 // Steps at which a resend is compared with the ledger; see dedup_resend_1.
@@ -89,9 +104,10 @@ type Held struct {
 	State        string        `json:"state"` // of its review item, or ""
 	By           ledger.Author `json:"by"`    // that set State
 	RowKey       string        `json:"rowKey"`
-	How          string        `json:"how"` // what stands against a release, from dedup_delivered_1 or dedup_superseded_1; or ""
+	How          string        `json:"how"` // what stands against a release, from dedup_delivered_1 or dedup_superseded_1; "unknown"; or ""
 	DeliveredAt  time.Time     `json:"deliveredAt"`
 	RegisteredAt time.Time     `json:"registeredAt"`
+	Compare      *Delivery     `json:"compare"` // if set, there is no answer until it is in Document.Compared
 }
 
 // RawTopic is a raw topic in which the filter has decided an address.

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 0ab8c3f603ed3ebb
