@@ -157,6 +157,7 @@ func TestRemovedTopicHoldsNothingBack(t *testing.T) {
 	f = b.start(t, 0, without...)
 	b.awaitPurge(t)
 	b.awaitSQL(t, committed, b.raw[1], 1)
+	require.NotContains(t, f.text(t), "partition is blocked")
 	restartPostgres(t, pg)
 	until(t, "a new API flow gets a verdict", func(ctx context.Context) (bool, error) {
 		a, err := f.post(ctx, checkPath, "", map[string]any{"scope": "acme:new", "key": "k", "payloadSha256": shaOne})
