@@ -7,6 +7,7 @@ package purge
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -109,11 +110,17 @@ func (j *Job) sweepTables(ctx context.Context) error {
 	tables, err := j.store.Tables(ctx)
 	defer j.release(ctx)
 	for _, t := range tables {
-		if held, err := j.sweepTable(ctx, t, after); err != nil || !held {
+		if held, err := j.sweepTable(ctx, t, after); err != nil && !j.archived(ctx, t) || err == nil && !held {
 			return err
 		}
 	}
 	return err
+}
+
+// archived reports whether the archive has taken a month since it was listed.
+func (j *Job) archived(ctx context.Context, t sweep.Table) bool {
+	tables, err := j.store.Tables(ctx)
+	return err == nil && !slices.ContainsFunc(tables, func(left sweep.Table) bool { return left.Events == t.Events && left.Month.Equal(t.Month) })
 }
 
 // flows returns purge_after in seconds for each flow that sets it.

@@ -8,8 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/purge/sweep"
+	"dedupledger/internal/rules"
+	"dedupledger/internal/setting"
 )
 
 // emptyStore has no flows.
@@ -47,4 +52,47 @@ func TestTheDelayGrowsWhateverStopsThePurge(t *testing.T) {
 		require.Equal(t, 2, hoursBehind(start.Add(4*time.Hour), errors.New("timeout")))
 		require.Equal(t, 0, hoursBehind(start.Add(5*time.Hour), nil))
 	})
+}
+
+// twoMonths fails on its first month, which the archive may have dropped meanwhile.
+type twoMonths struct {
+	emptyStore
+	tables  []sweep.Table
+	dropped bool
+	swept   int
+}
+
+func (*twoMonths) Accounts(context.Context) ([]string, error) { return []string{"a:b"}, nil }
+
+func (s *twoMonths) Tables(context.Context) ([]sweep.Table, error) { return s.tables, nil }
+
+func (*twoMonths) Lease(context.Context, string, uuid.UUID, time.Duration) (bool, error) {
+	return true, nil
+}
+
+func (s *twoMonths) Shrink(_ context.Context, t sweep.Table) error {
+	if !t.Month.IsZero() {
+		s.swept++
+		return nil
+	}
+	if s.dropped {
+		s.tables = s.tables[1:]
+	}
+	return errors.New("no such table")
+}
+
+func TestASweepPassesAMonthThatWasJustArchived(t *testing.T) {
+	t.Parallel()
+	rule, _ := rules.Read("flows[0]", setting.Place{}, []setting.Entry{
+		{Name: "match", Value: setting.Written{Shape: setting.Scalar, Text: "*:*"}},
+		{Name: "purge_after", Value: setting.Written{Shape: setting.Scalar, Text: "1h"}},
+	})
+	set, err := rules.New([]rules.Rule{rule}, true)
+	require.NoError(t, err)
+	store := &twoMonths{tables: []sweep.Table{{}, {Month: time.Unix(0, 0)}}}
+	job := NewJob(store, set, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
+	require.Error(t, job.Sweep(t.Context()))
+	store.dropped = true
+	require.NoError(t, job.Sweep(t.Context()))
+	require.Equal(t, 1, store.swept)
 }
