@@ -61,9 +61,9 @@ func (in *Inspector) reevaluate(q *inspection) {
 		res.Entry, t.Against = row.Entry, true
 	}
 	if q.Sighting != nil {
-		res.Matched = q.Sighting.Matched
+		res.Matched, res.Drift = q.Sighting.Matched, recordedDrift(q.Sighting, q.reg, &res.Entry)
 		switch q.Sighting.Reason {
-		case ledger.CodeFedByAPI, reasonLedgerRejected, reasonOutputRejected:
+		case ledger.CodeFedByAPI, topics.CodeLedgerRejected, topics.CodeOutputRejected:
 			res.Refused = q.Sighting.Reason
 		}
 	}
@@ -90,11 +90,22 @@ func (in *Inspector) reevaluate(q *inspection) {
 	q.Today = t
 }
 
-// Reason codes for records that PostgreSQL or an output topic rejected.
-const (
-	reasonLedgerRejected = "ledger.rejected"
-	reasonOutputRejected = "output.rejected"
-)
+// recordedDrift returns ledger.Result.Drift for an event. It depends on the copies that came
+// before, so it is taken from the record unless the current rules could not have given it.
+func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Entry) string {
+	v, reason := ledger.Judge(reg, row)
+	switch {
+	case v == ledger.Seen && x.Matched == "": // only a change back equals its row, and that needs an alias
+		return ""
+	case x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted,
+		x.Reason == ledger.ReasonDropped && reg.OnDrift == ledger.DriftDrop,
+		x.Reason == ledger.ReasonCorrection && reg.OnDrift == ledger.DriftPass && reason != ledger.ReasonNotComparable:
+		return x.Reason
+	case v == ledger.Seen && (x.Reason == ledger.ReasonCorrection || x.Reason == ledger.ReasonDropped):
+		return ledger.ReasonReverted
+	}
+	return ""
+}
 
 func (q *inspection) comparedRow() *ledger.Found {
 	if q.Row != nil {
