@@ -4,7 +4,6 @@ import (
 	"context"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -12,7 +11,6 @@ import (
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // Decoder is the filter's code for the keys of one topic; see processor.TopicEvaluator.
@@ -77,7 +75,7 @@ func (j *judge) decode(ctx context.Context, batch []*kgo.Record) error {
 func (j *judge) grows(i int) bool {
 	r := &j.batch[i]
 	found, _ := j.memory.find(r, r.Keys)
-	return len(r.Keys) > 0 && (found == nil || r.OnDrift == ledger.DriftPass)
+	return len(r.Keys) > 0 && (found == nil || delivers(r))
 }
 
 // judge registers and counts the ith record of the batch.
@@ -95,9 +93,7 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 		if nth > 0 || found.primary != j.memory.digest(&r.Keys[0]).short() {
 			j.result.Matched = r.Keys[nth].Key
 		}
-		if r.OnDrift != ledger.DriftReview && !j.otherDocument(found, r, nth) {
-			j.result.Drift = j.onDrift(found, r, nth)
-		}
+		j.result.Drift = j.onDrift(found, r, nth)
 	case len(r.Keys) > 0:
 		j.memory.insert(r, rec.Timestamp.UnixMilli())
 		j.result.Entry.Origin, j.result.Inserted = r.Origin, true
@@ -128,41 +124,4 @@ func (j *judge) match(r *ledger.Registration) (found *row, nth int) {
 		}
 	}
 	return found, nth
-}
-
-// ofEnvelope is dedup_envelope_1.
-func ofEnvelope(key string) bool {
-	scheme, _, _ := strings.Cut(key, ":")
-	return slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.EDIFACT, msgkey.OFTP2, msgkey.SBDH, msgkey.X12}, scheme)
-}
-
-// otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
-func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
-	if j.result.Matched != "" && ofEnvelope(r.Keys[nth].Key) {
-		return true
-	}
-	return slices.ContainsFunc(r.Keys[1:], func(alias ledger.Key) bool {
-		of, _ := j.memory.find(r, []ledger.Key{alias})
-		return of != found && !ofEnvelope(alias.Key)
-	})
-}
-
-// onDrift returns what dedup_on_drift_2 does for a changed payload, except that it keeps no
-// review items.
-func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) string {
-	inNewEnvelope := r.OnDrift == ledger.DriftPass && nth > 0 && !ofEnvelope(r.Keys[nth].Key) && j.memory.note(versionOf(found, r, r.Keys[0].Key))
-	switch v, reason := ledger.Judge(r, &j.result.Entry); {
-	case inNewEnvelope && j.memory.revert(found, r):
-		return ledger.ReasonCorrection
-	case v != ledger.Drift:
-		return ""
-	case r.OnDrift == ledger.DriftDrop:
-		return ledger.ReasonDropped
-	case reason == ledger.ReasonNotComparable:
-		return ""
-	case j.memory.correct(found, r):
-		return ledger.ReasonCorrection
-	default:
-		return ledger.ReasonRepeated
-	}
 }

@@ -20,7 +20,7 @@ func (d digest) short() uint32 { return uint32(d[0] >> 32) }
 // A hash is compared only with those of its own key, so that is enough.
 type row struct {
 	payload, canonical uint64
-	corrected          uint64 // the hash of the last correction, or 0
+	corrected          uint64 // the hash of the last changed version that was delivered, or 0
 	first, last        int64  // the extreme timestamps of the copies, in milliseconds
 	duplicates, drift  uint32 // as in ledger.Entry
 	start              int64  // of its window under window_clock: record, in milliseconds
@@ -40,6 +40,7 @@ type memory struct {
 	keys    map[digest]uint32   // primary keys and aliases, with the number of their first row; and versions
 	windows map[digest][]uint32 // all rows of a key that has several, by the end of their windows
 	later   int                 // how many of those are not a key's first
+	items   map[digest]uint64   // versions that have a review item, with its raw hash
 	pages   [][]row
 	rows    uint32
 	modes   []string
@@ -47,7 +48,7 @@ type memory struct {
 }
 
 func newMemory() *memory {
-	return &memory{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, keys: map[digest]uint32{}, windows: map[digest][]uint32{}}
+	return &memory{seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, keys: map[digest]uint32{}, windows: map[digest][]uint32{}, items: map[digest]uint64{}}
 }
 
 // size is what Options.MaxKeys limits.
@@ -136,59 +137,6 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 		m.later++
 	}
 	m.rows++
-}
-
-// version is a payload of a row's message, in the envelope with a primary key or in any.
-type version struct {
-	of       *row
-	hash     [32]byte
-	envelope string
-}
-
-func versionOf(of *row, r *ledger.Registration, envelope string) version {
-	if r.HashMode == ledger.HashRaw {
-		return version{of, r.PayloadSHA256, envelope}
-	}
-	return version{of, r.CanonicalSHA256, envelope}
-}
-
-func (m *memory) digestOf(v version) digest {
-	return digest{maphash.Comparable(m.seeds[0], v), maphash.Comparable(m.seeds[1], v)}
-}
-
-// note remembers a version, and reports whether it is new.
-func (m *memory) note(v version) bool {
-	d := m.digestOf(v)
-	_, known := m.keys[d]
-	m.keys[d] = 0
-	return !known
-}
-
-// correct delivers a changed payload of a row if it is the first of its kind.
-func (m *memory) correct(of *row, r *ledger.Registration) bool {
-	v := versionOf(of, r, "")
-	if !m.note(v) {
-		return false
-	}
-	of.corrected = short(&v.hash)
-	return true
-}
-
-// revert delivers a payload again if another version has followed it.
-func (m *memory) revert(of *row, r *ledger.Registration) bool {
-	v := versionOf(of, r, "")
-	if of.corrected == 0 || of.corrected == short(&v.hash) || !m.hasPayload(of, r) {
-		return false
-	}
-	of.corrected = short(&v.hash)
-	return true
-}
-
-// hasPayload reports whether r's payload is the first or a delivered one of a row's message.
-func (m *memory) hasPayload(of *row, r *ledger.Registration) bool {
-	_, corrected := m.keys[m.digestOf(versionOf(of, r, ""))]
-	v, _ := ledger.Judge(r, new(m.entry(of, r)))
-	return corrected || v != ledger.Drift
 }
 
 // entry returns a row as the ledger would return it for r. Each hash is r's own if it begins

@@ -65,3 +65,10 @@ func Run(ctx context.Context, o *Options) (*Report, error) {
 	report.Limited = err == nil && slices.ContainsFunc(t.partitions, func(p Partition) bool { return p.To < p.End })
 	return report, err
 }
+
+// Records is Run for records that the caller has read, which it judges in their order.
+func Records(ctx context.Context, o *Options, records []*kgo.Record) (*Report, error) {
+	t := newTrial(o)
+	err := t.add(ctx, records)
+	return t.report(err), err
+}

@@ -68,9 +68,9 @@ func judged(t *testing.T, o *Options, records ...*kgo.Record) *Report {
 	for i, rec := range records {
 		rec.Offset = int64(i)
 	}
-	trial := newTrial(o)
-	require.NoError(t, trial.add(t.Context(), records))
-	return trial.report(nil)
+	report, err := Records(t.Context(), o, records)
+	require.NoError(t, err)
+	return report
 }
 
 func text(t *testing.T, r *Report) string {

@@ -1,0 +1,109 @@
+package try
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// maxItems bounds the review items that are remembered. Beyond it, a copy that the filter would
+// hold as drift.repeated has the reason of its first.
+const maxItems = 100_000
+
+// ofEnvelope is dedup_envelope_1.
+func ofEnvelope(key string) bool {
+	scheme, _, _ := strings.Cut(key, ":")
+	return slices.Contains([]string{msgkey.AS2, msgkey.AS4, msgkey.EDIFACT, msgkey.OFTP2, msgkey.SBDH, msgkey.X12}, scheme)
+}
+
+// delivers reports whether r's flow sends changed payloads to clean.
+func delivers(r *ledger.Registration) bool { return r.OnDrift == ledger.DriftPass || r.Observe }
+
+// otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
+func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
+	if j.result.Matched != "" && ofEnvelope(r.Keys[nth].Key) {
+		return true
+	}
+	return slices.ContainsFunc(r.Keys[1:], func(alias ledger.Key) bool {
+		of, _ := j.memory.find(r, []ledger.Key{alias})
+		return of != found && !ofEnvelope(alias.Key)
+	})
+}
+
+// reverts is dedup_reverts_1: r brings a delivered payload in a new envelope, after another version.
+func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
+	if nth == 0 || ofEnvelope(r.Keys[nth].Key) || !delivers(r) && of.corrected == 0 {
+		return false
+	}
+	v := versionOf(of, r, r.Keys[0].Key)
+	return m.note(v) && of.corrected != 0 && of.corrected != short(&v.hash) && m.hasPayload(of, r)
+}
+
+// onDrift returns ledger.Result.Drift as PostgreSQL would, and notes what becomes of the payload.
+// The cases in integration/verdicts keep the two alike.
+func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code string) {
+	m := j.memory
+	verdict, reason := ledger.Judge(r, &j.result.Entry)
+	reverts := m.reverts(found, r, nth)
+	if verdict != ledger.Drift && !reverts {
+		return ""
+	}
+	on, other, v := r.OnDrift, j.otherDocument(found, r, nth), versionOf(found, r, "")
+	if other {
+		on = ledger.DriftReview
+	}
+	switch bytes, inReview := m.items[m.digestOf(v)]; {
+	case !reverts && m.hasPayload(found, r), inReview && (reverts || on != ledger.DriftReview || bytes != short(&r.PayloadSHA256)):
+		return ledger.ReasonRepeated
+	case on == ledger.DriftDrop:
+		code = ledger.ReasonDropped
+	case on == ledger.DriftPass && (reverts || reason != ledger.ReasonNotComparable):
+		code = ledger.ReasonCorrection
+	case reverts:
+		code = ledger.ReasonReverted
+	}
+	if code == ledger.ReasonCorrection || r.Observe {
+		if m.note(v); !other {
+			found.corrected = short(&v.hash)
+		}
+	} else if code != ledger.ReasonDropped && len(m.items) < maxItems {
+		m.items[m.digestOf(v)] = short(&r.PayloadSHA256)
+	}
+	return code
+}
+
+// version is a payload of a row's message, in the envelope with a primary key or in any.
+type version struct {
+	of       *row
+	hash     [32]byte
+	envelope string
+}
+
+func versionOf(of *row, r *ledger.Registration, envelope string) version {
+	if r.HashMode == ledger.HashRaw {
+		return version{of, r.PayloadSHA256, envelope}
+	}
+	return version{of, r.CanonicalSHA256, envelope}
+}
+
+func (m *memory) digestOf(v version) digest {
+	return digest{maphash.Comparable(m.seeds[0], v), maphash.Comparable(m.seeds[1], v)}
+}
+
+// note remembers a version, and reports whether it is new.
+func (m *memory) note(v version) bool {
+	d := m.digestOf(v)
+	_, known := m.keys[d]
+	m.keys[d] = 0
+	return !known
+}
+
+// hasPayload reports whether r's payload is the first or a delivered one of a row's message.
+func (m *memory) hasPayload(of *row, r *ledger.Registration) bool {
+	_, corrected := m.keys[m.digestOf(versionOf(of, r, ""))]
+	v, _ := ledger.Judge(r, new(m.entry(of, r)))
+	return corrected || v != ledger.Drift
+}
