@@ -116,7 +116,7 @@ func (h *history) verdict(r *record, now time.Time, fresh bool) ledger.Verdict {
 	}
 	k := r.reg.Keys[0]
 	if refused := k.Scope == apiScope && r.reg.Origin.Gate == ledger.IngressKafka; refused || res.Refused != "" {
-		if !refused || res.Refused != reasonFedByAPI || res.Entry != (ledger.Entry{}) {
+		if !refused || res.Refused != ledger.CodeFedByAPI || res.Entry != (ledger.Entry{}) {
 			h.note("%s %s: answered %s in a scope where refused is %t", k.Scope, k.Key, describe(res), refused)
 		}
 		return ledger.Invalid

@@ -13,9 +13,6 @@ import (
 	"dedupledger/ledger"
 )
 
-// reasonFedByAPI is the reason code for a Kafka record in an API-fed scope.
-const reasonFedByAPI = "scope.fed_by_api"
-
 // Reference is the ledger of ARCHITECTURE §4 and §5 in memory, for tests only: simple
 // enough to be read against the design, and safe for concurrent use.
 type Reference struct {
@@ -27,6 +24,8 @@ type Reference struct {
 	made      map[ledger.Origin]*ledger.Entry   // by who made the row, while it is not closed
 	positions map[ledger.Partition]*refPosition //
 	counted   map[ledger.Origin]*refCounted     // makers of rows, and repeats that have a sighting
+	windows   map[[2]string][]*ledger.Entry     // like rows, on the records' clock: all, by the end of their windows
+	copies    map[*ledger.Entry]refCopies
 	accounts  Accounts
 }
 
@@ -55,6 +54,8 @@ func NewReference(clock func() time.Time) *Reference {
 		made:      map[ledger.Origin]*ledger.Entry{},
 		positions: map[ledger.Partition]*refPosition{},
 		counted:   map[ledger.Origin]*refCounted{},
+		windows:   map[[2]string][]*ledger.Entry{},
+		copies:    map[*ledger.Entry]refCopies{},
 		accounts:  Accounts{},
 	}
 }
@@ -77,12 +78,11 @@ func (r *Reference) Register(_ context.Context, c *ledger.Chunk) (*ledger.Answer
 		old, known := before[ledger.Partition{Topic: reg.Origin.Topic, Partition: reg.Origin.Partition}]
 		fresh := !known || !reg.Origin.At().Less(old)
 		res := &a.Results[i]
-		v := r.register(c.Gate, reg, a.Now, fresh, res)
+		v, row := r.register(c.Gate, reg, a.Now, fresh, res)
 		if fresh {
 			r.count(reg.Account, v, 1)
 		}
 		if res.Repeat > 0 {
-			row := r.rows[[2]string{res.Entry.Scope, res.Entry.Key}]
 			repeats[row] = append(repeats[row], numbered{reg.Origin, v, res})
 		}
 	}
@@ -137,14 +137,19 @@ func (r *Reference) advance(advances []ledger.Advance) (map[ledger.Partition]led
 }
 
 // register is one record: its row, found or made, and its verdict.
-func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now time.Time, fresh bool, out *ledger.Result) ledger.Verdict {
-	if len(reg.Keys) == 0 {
-		return ledger.Invalid
+func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now time.Time, fresh bool, out *ledger.Result) (ledger.Verdict, *ledger.Entry) {
+	switch {
+	case reg.IsTombstone():
+		return ledger.New, nil
+	case reg.IsHeldTombstone():
+		return ledger.Seen, nil
+	case len(reg.Keys) == 0:
+		return ledger.Invalid, nil
 	}
 	k := reg.Keys[0]
 	if g, known := r.ingress[k.Scope]; known && g != gate {
-		out.Refused = reasonFedByAPI
-		return ledger.Invalid
+		out.Refused = ledger.CodeFedByAPI
+		return ledger.Invalid, nil
 	}
 	r.ingress[k.Scope] = gate
 	row, by := r.meet(reg, now)
@@ -159,7 +164,8 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	if by != k.Key || by != row.Key {
 		out.Matched = by
 	}
-	v, _ := ledger.Judge(reg, row)
+	out.Entry, out.Drift = *row, r.onDrift(reg, row, by)
+	v, _ := ledger.JudgeResult(reg, out)
 	if fresh {
 		out.Repeat = r.first(reg, row, v)
 	} else {
@@ -168,19 +174,19 @@ func (r *Reference) register(gate ledger.Ingress, reg *ledger.Registration, now 
 	if s := r.counted[reg.Origin]; s != nil {
 		s.by = by
 	}
-	out.Entry = *row
-	return v
+	out.Entry = *row // with this record counted
+	return v, row
 }
 
 // meet is the first live row that one of the keys has, and that key: of the primary key,
-// then of the aliases in their order. A row with an equal payload comes before the others.
+// then of the aliases in their order. A row that has delivered an equal payload comes before the others.
 func (r *Reference) meet(reg *ledger.Registration, now time.Time) (first *ledger.Entry, by string) {
 	for _, k := range reg.Keys {
-		row := r.rows[[2]string{k.Scope, k.Key}]
-		if row == nil || !now.Before(row.ExpiresAt) {
+		row := r.live(reg, k, now)
+		if row == nil {
 			continue
 		}
-		if v, _ := ledger.Judge(reg, row); v != ledger.Drift {
+		if row.Origin == reg.Origin || r.copies[row].delivered(reg) {
 			return row, k.Key
 		}
 		if first == nil {
@@ -188,6 +194,32 @@ func (r *Reference) meet(reg *ledger.Registration, now time.Time) (first *ledger
 		}
 	}
 	return first, by
+}
+
+// live returns the row of a key that counts for a record, or nil.
+func (r *Reference) live(reg *ledger.Registration, k ledger.Key, now time.Time) *ledger.Entry {
+	if row := r.rows[[2]string{k.Scope, k.Key}]; !reg.RecordClock && row != nil && now.Before(row.ExpiresAt) {
+		return row
+	}
+	at, rows := recordTime(reg, now), r.windows[[2]string{k.Scope, k.Key}]
+	n := slices.IndexFunc(rows, func(row *ledger.Entry) bool { return row.WindowEnd.After(at) })
+	if n < 0 {
+		return nil
+	}
+	row := rows[n]
+	samePartition := row.Origin.Topic == reg.Origin.Topic && row.Origin.Partition == reg.Origin.Partition
+	if samePartition || recordTime(&r.copies[row][0].Registration, row.FirstSeenAt).Sub(at) < k.Window {
+		return row
+	}
+	return nil
+}
+
+// recordTime counts a missing or future timestamp as now.
+func recordTime(reg *ledger.Registration, now time.Time) time.Time {
+	if reg.RecordTime.UnixMilli() <= 0 || reg.RecordTime.After(now) {
+		return now
+	}
+	return reg.RecordTime
 }
 
 // insert makes the row of a record under all its keys.
@@ -199,9 +231,14 @@ func (r *Reference) insert(reg *ledger.Registration, now time.Time) *ledger.Entr
 		FirstSeenAt: now, ExpiresAt: now.Add(k.Window),
 	}
 	for _, k := range reg.Keys {
-		r.rows[[2]string{k.Scope, k.Key}] = row
+		name := [2]string{k.Scope, k.Key}
+		if r.rows[name] = row; reg.RecordClock {
+			row.WindowEnd = recordTime(reg, now).Add(k.Window)
+			r.windows[name] = append(r.windows[name], row)
+			slices.SortFunc(r.windows[name], func(a, b *ledger.Entry) int { return a.WindowEnd.Compare(b.WindowEnd) })
+		}
 	}
-	r.made[reg.Origin] = row
+	r.made[reg.Origin], r.copies[row] = row, refCopies{{Registration: *reg, delivered: true}}
 	return row
 }
 
