@@ -114,20 +114,6 @@ func TestAliases(t *testing.T) {
 	require.Len(t, r.Repeated, 2, "duplicates count on the original's row")
 }
 
-func TestDocumentsThatComeBack(t *testing.T) {
-	t.Parallel()
-	order := func(control, number, quantity int) *kgo.Record {
-		return record(0, "", fmt.Sprintf("UNB+UNOC:3+A+B+261102:0930+%d'UNH+1+ORDERS:D:96A:UN'BGM+220+%d'QTY+21:%d'UNT+4+1'UNZ+1+%[1]d'", control, number, quantity))
-	}
-	r := judged(t, &Options{Rules: rulesOf(t, "", "aliases=[document]")}, order(1, 7, 20), order(2, 8, 20), order(2, 7, 20))
-	require.Equal(t, Verdicts{New: 2, Seen: 1}, r.Verdicts, "a known order under another's control number")
-
-	r = judged(t, &Options{Rules: rulesOf(t, "", "aliases=[document]", "on_drift=pass")},
-		order(1, 7, 20), order(2, 7, 10), order(1, 7, 20), order(3, 7, 20), order(2, 7, 10), order(4, 7, 20))
-	require.Equal(t, Verdicts{New: 1, Seen: 2, Drift: 3}, r.Verdicts)
-	require.Contains(t, r.Reasons, Reason{ledger.ReasonCorrection, "DRIFT", 2, "orders/0/1", advice(ledger.ReasonCorrection)})
-}
-
 func TestOnDrift(t *testing.T) {
 	t.Parallel()
 	for setting, want := range map[string]map[string]int64{
@@ -143,19 +129,6 @@ func TestOnDrift(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 	}
-}
-
-func TestAnotherDocumentIsNoCorrection(t *testing.T) {
-	t.Parallel()
-	invoice := func(number, amount string) *kgo.Record {
-		return record(0, "a", "UNB+UNOC:3+A+B+261102:0930+7'UNH+1+INVOIC:D:96A:UN'BGM+380+"+number+"'MOA+77:"+amount+"'UNT+4+1'UNZ+1+7'")
-	}
-	r := judged(t, &Options{Rules: rulesOf(t, "", "on_drift=pass", "aliases=[document]")}, invoice("R1", "5"), invoice("R1", "6"), invoice("R2", "5"))
-	got := map[string]int64{}
-	for _, reason := range r.Reasons {
-		got[reason.Code] = reason.Records
-	}
-	require.Equal(t, map[string]int64{ledger.ReasonCorrection: 1, "hash.body/1": 1}, got)
 }
 
 func TestMostRepeatedKeysAreExact(t *testing.T) {

@@ -1,0 +1,151 @@
+package verdicts
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	rawTopic    = "raw"
+	opensReview = " +review"
+)
+
+type verdictCase struct {
+	title string
+	sends []send
+}
+
+// send is one record of a case.
+type send struct {
+	text   string // the line before its arrow
+	flow   string
+	record *kgo.Record
+	want   string
+}
+
+var (
+	sendLine    = regexp.MustCompile("^(send +(`[^`]*`|[^` ]+)(.*?)) +-> +((?:NEW|SEEN|DRIFT|INVALID)(?: [^ +]+)?(?: \\+review)?)$")
+	placeholder = regexp.MustCompile(`\$\{(\w+)=([^}]*)\}`)
+)
+
+func parseCases(text string) (cases []verdictCase, err error) {
+	var flow string
+	for n, line := range strings.Split(text, "\n") {
+		line = strings.TrimSpace(line)
+		switch word, rest, _ := strings.Cut(line, " "); {
+		case line == "" || line[0] == '#':
+		case word == "case":
+			cases, flow = append(cases, verdictCase{title: rest}), ""
+		case len(cases) == 0:
+			err = errors.New("expected: case TITLE")
+		case word == "flow":
+			flow = rest
+		default:
+			err = cases[len(cases)-1].add(line, flow)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", n+1, err)
+		}
+	}
+	if len(cases) == 0 || slices.ContainsFunc(cases, func(c verdictCase) bool { return len(c.sends) == 0 }) {
+		return nil, errors.New("a file needs a case, and a case needs a record")
+	}
+	return cases, nil
+}
+
+func (c *verdictCase) add(line, flow string) (err error) {
+	parts := sendLine.FindStringSubmatch(line)
+	if parts == nil {
+		return errors.New("expected: send PAYLOAD OPTIONS -> VERDICT [REASON] [+review]")
+	}
+	// Offsets run through the case. A partition may have holes.
+	rec := &kgo.Record{Topic: rawTopic, Offset: int64(len(c.sends)), Timestamp: time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)}
+	if rec.Value, err = readPayload(parts[2]); err != nil {
+		return err
+	}
+	for option := range strings.FieldsSeq(parts[3]) {
+		if err := setOption(rec, option); err != nil {
+			return fmt.Errorf("%s: %w", option, err)
+		}
+	}
+	if placeholder.Match(rec.Value) {
+		rec.Value = placeholder.ReplaceAll(rec.Value, []byte("$2"))
+	}
+	c.sends = append(c.sends, send{text: parts[1], flow: flow, record: rec, want: parts[4]})
+	return nil
+}
+
+func readPayload(word string) ([]byte, error) {
+	switch {
+	case word == "null":
+		return nil, nil
+	case word[0] == '`':
+		return []byte(strings.Trim(word, "`")), nil
+	}
+	return os.ReadFile(filepath.Join("testdata", word))
+}
+
+func setOption(rec *kgo.Record, option string) error {
+	switch name, value, ok := strings.Cut(option, "="); {
+	case !ok:
+		return errors.New("expected NAME=VALUE")
+	case name == "@key":
+		rec.Key = []byte(value)
+	case name == "@time":
+		after, err := time.ParseDuration(value)
+		rec.Timestamp = rec.Timestamp.Add(after)
+		return err
+	case name == "@partition":
+		n, err := strconv.ParseUint(value, 10, 8)
+		rec.Partition = int32(n)
+		return err
+	case strings.HasPrefix(name, "@"):
+		rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: name[1:], Value: []byte(value)})
+	default:
+		named := regexp.MustCompile(`\$\{` + regexp.QuoteMeta(name) + `=[^}]*\}`)
+		if !named.Match(rec.Value) {
+			return errors.New("the payload has no such placeholder")
+		}
+		rec.Value = named.ReplaceAllLiteral(rec.Value, []byte(value))
+	}
+	return nil
+}
+
+// with writes the case with these results, so that a failure is a difference of two texts.
+func (c *verdictCase) with(results []string) string {
+	var text strings.Builder
+	for i, s := range c.sends {
+		if i == 0 || s.flow != c.sends[i-1].flow {
+			fmt.Fprintln(&text, "flow", s.flow)
+		}
+		fmt.Fprintln(&text, s.text, "->", results[i])
+	}
+	return text.String()
+}
+
+func TestAMistypedCaseIsRefused(t *testing.T) {
+	t.Parallel()
+	for text, cause := range map[string]string{
+		"send null -> NEW":                        "line 1",
+		"case a":                                  "needs a record",
+		"case a\nsent null -> NEW":                "line 2",
+		"case a\nsend null":                       "VERDICT",
+		"case a\nsend absent.edi -> NEW":          "absent.edi",
+		"case a\nsend order.edi quantum=1 -> NEW": "placeholder",
+		"case a\nsend null @time=noon -> NEW":     "@time",
+	} {
+		_, err := parseCases(text)
+		require.ErrorContains(t, err, cause, text)
+	}
+}

@@ -1,0 +1,231 @@
+package verdicts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/explain"
+	"dedupledger/internal/records"
+	"dedupledger/internal/rules"
+	"dedupledger/internal/try"
+	"dedupledger/ledger"
+	"dedupledger/processor"
+	"dedupledger/topics"
+)
+
+// store is PostgreSQL or the reference ledger.
+type store interface {
+	Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error)
+	OpenPosition(ctx context.Context, key ledger.PositionKey, claim ledger.FencingToken, start ledger.Position, out ledger.Outputs) (bool, error)
+}
+
+// run is one pass of a case. Its own tenant and topic ID give it an empty ledger.
+type run struct {
+	t       *testing.T
+	sends   []send
+	store   store
+	topic   ledger.TopicID
+	token   ledger.FencingToken
+	flows   map[string]flow // by their settings
+	regs    []ledger.Registration
+	results []ledger.Result
+}
+
+type flow struct {
+	*processor.Evaluator
+	set *rules.Set
+}
+
+func newRun(t *testing.T, c *verdictCase, s store) *run {
+	t.Helper()
+	r := &run{
+		t: t, sends: c.sends, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
+		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)),
+	}
+	for i, s := range c.sends {
+		reg := r.flowOf(i).Registration(s.record, r.raw(int64(i)).Origin())
+		reg.RecordTime = topics.RecordTime(s.record)
+		r.regs = append(r.regs, reg)
+	}
+	for _, a := range r.advances(0, len(r.regs)) {
+		_, err := s.OpenPosition(t.Context(), ledger.PositionKey{Partition: a.Partition, Topic: r.topic.String(), Group: "dedup"}, r.token, ledger.Position{}, nil)
+		require.NoError(t, err)
+	}
+	return r
+}
+
+// flowOf returns the rules under which the ith record is sent.
+func (r *run) flowOf(i int) flow {
+	settings := r.sends[i].flow
+	if f, known := r.flows[settings]; known {
+		return f
+	}
+	path := filepath.Join(r.t.TempDir(), "dedup.yaml")
+	text := fmt.Appendf(nil, "topics: {scopes: {%s: '%s:in'}}\nflows: [{match: '*:*', %s}]", rawTopic, r.topic, settings)
+	require.NoError(r.t, os.WriteFile(path, text, 0o600))
+	cfg, _, err := config.Load(path, nil, "topics.scopes")
+	require.NoError(r.t, err)
+	set, err := cfg.Rules()
+	require.NoError(r.t, err)
+	router, err := cfg.Router()
+	require.NoError(r.t, err)
+	r.flows[settings] = flow{&processor.Evaluator{Router: router, Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
+	return r.flows[settings]
+}
+
+func (r *run) raw(offset int64) *records.Record {
+	return &records.Record{Record: r.sends[offset].record, TopicID: r.topic, Kind: topics.KindRaw}
+}
+
+// advances moves each partition past its records in [from, to), the last record's first.
+func (r *run) advances(from, to int) (all []ledger.Advance) {
+	moved := map[int32]bool{}
+	for i := to - 1; i >= from; i-- {
+		if o := r.regs[i].Origin; !moved[o.Partition] {
+			moved[o.Partition] = true
+			all = append(all, ledger.Advance{Partition: ledger.Partition{Topic: r.topic, Partition: o.Partition}, Claim: r.token, NewD: o.Next()})
+		}
+	}
+	return all
+}
+
+// register sends the records from an index on, in chunks of a size. A second call redelivers them.
+func (r *run) register(from, size int) *run {
+	for ; from < len(r.regs); from += size {
+		to := min(from+size, len(r.regs))
+		answer, err := r.store.Register(r.t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: r.advances(from, to), Registrations: r.regs[from:to]})
+		require.NoError(r.t, err)
+		copy(r.results[from:], answer.Results)
+	}
+	return r
+}
+
+// recoverFrom restores the first n records from the outputs that another run gave them.
+func (r *run) recoverFrom(lost *run, n int) *run {
+	outputs := map[int32][]ledger.RecoveredOutput{}
+	for i := range n {
+		r.results[i] = lost.results[i]
+		r.results[i].Entry.Origin.Topic = r.topic
+		outputs[r.regs[i].Origin.Partition] = append(outputs[r.regs[i].Origin.Partition], r.output(i))
+	}
+	for _, a := range r.advances(0, n) {
+		_, _, err := postgres.Learn(r.t.Context(), &ledger.RecoveryBatch{Partition: a.Partition, Claim: r.token, To: a.NewD, Learned: outputs[a.Partition.Partition]})
+		require.NoError(r.t, err)
+	}
+	return r
+}
+
+// output is what recovery reads from the output of the ith record.
+func (r *run) output(i int) ledger.RecoveredOutput {
+	reg, res := &r.regs[i], &r.results[i]
+	o := ledger.RecoveredOutput{
+		Origin: reg.Origin, Account: reg.Account, Bytes: reg.Bytes, PayloadSHA256: reg.PayloadSHA256, Matched: res.Matched,
+		FirstSeenAt: res.Entry.FirstSeenAt, ExpiresAt: res.Entry.ExpiresAt, WindowEnd: res.Entry.WindowEnd, Timestamp: reg.RecordTime, RecordTime: reg.RecordTime,
+	}
+	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)
+	o.Observed = reg.Observe && o.Verdict != ledger.New && !ledger.IsCorrection(o.Verdict, o.Reason)
+	if o.Verdict != ledger.Seen {
+		o.HashMode, o.CanonicalSHA256 = reg.HashMode, reg.CanonicalSHA256
+	}
+	for n, k := range reg.Keys {
+		if n == 0 {
+			o.Key = k
+		} else {
+			o.Aliases = append(o.Aliases, k.Key)
+		}
+	}
+	return o
+}
+
+func result(v ledger.Verdict, reason string) string {
+	return strings.TrimSpace(v.String() + " " + reason)
+}
+
+func (r *run) verdicts() (all []string) {
+	for i := range r.regs {
+		all = append(all, result(r.flowOf(i).Decide(&r.regs[i], &r.results[i])))
+	}
+	return all
+}
+
+// withItems returns the verdicts, marked where PostgreSQL has opened a review item.
+func (r *run) withItems() []string {
+	const items = `select array(select origin_offset from dedup_sighting
+		where origin_topic = $1 and state is not null and delivered_as is distinct from 'observed')`
+	var offsets []int64
+	require.NoError(r.t, pool.QueryRow(r.t.Context(), items, r.topic.String()).Scan(&offsets))
+	all := r.verdicts()
+	for _, offset := range offsets {
+		all[offset] += opensReview
+	}
+	return all
+}
+
+func (r *run) explained() (all []string) {
+	for i, s := range r.sends {
+		f := r.flowOf(i)
+		in := explain.Inspector{Ledger: postgres, Records: rawLog{run: r}, Evaluator: f, Rules: rules.NewKeyer(f.set), Flows: explain.Flows{Set: f.set}}
+		report, err := in.Inspect(r.t.Context(), everyone{}, ledger.RecordAddress{Topic: rawTopic, Partition: s.record.Partition, Offset: s.record.Offset}, ledger.Span{})
+		require.NoError(r.t, err)
+		today, recorded := result(report.Today.Verdict, report.Today.Reason), result(report.Verdict())
+		// A tombstone is only counted, and a row has no reason.
+		if report.Differs() || s.record.Value != nil && report.Row == nil && recorded != today {
+			today += ", but recorded as " + recorded
+		}
+		all = append(all, today)
+	}
+	return all
+}
+
+func (r *run) tried() (all []string) {
+	var batch []*kgo.Record
+	for _, s := range r.sends {
+		batch = append(batch, s.record)
+	}
+	_, err := try.Records(r.t.Context(), &try.Options{Topic: rawTopic, Rules: try.Rules{
+		NewDecoder: func() try.Decoder { return flowDecoder{r} },
+		Decide: func(reg *ledger.Registration, res *ledger.Result) (ledger.Verdict, string) {
+			v, reason := r.flowOf(len(all)).Decide(reg, res)
+			all = append(all, result(v, reason))
+			return v, reason
+		},
+	}}, batch)
+	require.NoError(r.t, err)
+	return all
+}
+
+// rawLog gives explain the case's records.
+type rawLog struct {
+	explain.Records
+	run *run
+}
+
+func (l rawLog) Read(_ context.Context, at topics.RecordAddress) (*records.Record, error) {
+	return l.run.raw(at.Offset), nil
+}
+
+// flowDecoder decodes each record under the settings of its line.
+type flowDecoder struct{ run *run }
+
+func (d flowDecoder) Registration(ctx context.Context, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+	return d.run.flowOf(int(rec.Offset)).Topic(rawTopic).Registration(ctx, rec, o)
+}
+
+func (d flowDecoder) Value(ctx context.Context, rec *kgo.Record) ([]byte, error) {
+	return d.run.flowOf(int(rec.Offset)).Topic(rawTopic).Value(ctx, rec)
+}
+
+type everyone struct{}
+
+func (everyone) AllTenants() bool           { return true }
+func (everyone) MayTenant(string) bool      { return true }
+func (everyone) OnlyTenant() (string, bool) { return "", false }
