@@ -22,8 +22,8 @@ func TestSteadySequences(t *testing.T) {
 		require.NoError(t, err)
 		jobs = append(jobs, &job{name: name, sequence: q})
 	}
-	for _, seed := range []uint64{2, 10} { // they begin with a switchover and an upgrade
-		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: drawEvents(seed, 3)})
+	for _, seed := range []uint64{2, 10} { // a switchover; an upgrade, a new topic and more partitions
+		jobs = append(jobs, &job{name: fmt.Sprint("seed-", seed), sequence: drawEvents(seed, steadySteps)})
 	}
 	require.NoError(t, hired(t, campaign{steady: options}, len(jobs)).conduct(t.Context(), jobs))
 }
