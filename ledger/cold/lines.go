@@ -99,21 +99,12 @@ func checkAliases(keys []ledger.Key) error {
 // keyed reports whether registration i needs a row.
 func (k *chunk) keyed(i int) bool { return len(k.Registrations[i].Keys) > 0 && k.refused[i] == "" }
 
-// reason is why registration i has no key or, if it has one, the code of a new DRIFT payload.
+// reason is why registration i gets no row, or "".
 func (k *chunk) reason(i int) string {
-	switch r := &k.Registrations[i]; {
-	case k.refused[i] != "":
-		return k.refused[i]
-	case len(r.Keys) == 0:
-		return r.Reason
-	case r.OnDrift == ledger.DriftPass && r.HashRevised:
-		return "correction.revised" // see dedup_on_drift_2
-	case r.OnDrift == ledger.DriftPass:
-		return ledger.ReasonCorrection
-	case r.OnDrift == ledger.DriftDrop:
-		return ledger.ReasonDropped
+	if k.keyed(i) {
+		return ""
 	}
-	return ""
+	return cmp.Or(k.refused[i], k.Registrations[i].Reason)
 }
 
 func (k *chunk) layScopes() {

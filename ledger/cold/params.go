@@ -11,9 +11,9 @@ import (
 	"dedupledger/ledger"
 )
 
-// params are the arguments that dedup_register_6 and dedup_call_3 share.
+// params are the arguments that dedup_register_7 and dedup_call_4 share.
 func (k *chunk) params(keep int) (*params, error) {
-	p := &params{values: make([][]byte, 0, registerArgs+5), oids: make([]uint32, 0, registerArgs+5)}
+	p := &params{values: make([][]byte, 0, registerArgs+7), oids: make([]uint32, 0, registerArgs+7)}
 	p.int2(int16(k.Gate))
 	p.int4(int32(keep)) //nolint:gosec // a small setting
 	p.array(pgtype.TextArrayOID, textArray(k.scopes))
@@ -78,6 +78,48 @@ func (k *chunk) addObserved(p *params) {
 		some = some || sent
 	}
 	p.sparse(pgtype.BoolArrayOID, observed, some)
+}
+
+// addOnDrift adds the on_drift of each record, or null if all are review.
+func (k *chunk) addOnDrift(p *params) {
+	if !k.some(func(r *ledger.Registration) bool { return r.OnDrift != ledger.DriftReview }) {
+		p.add(pgtype.TextArrayOID, nil)
+		return
+	}
+	all := texts(len(k.Registrations))
+	for i := range k.Registrations {
+		switch on := k.Registrations[i].OnDrift; {
+		case on == ledger.DriftPass && k.keyed(i):
+			all.text("pass")
+		case on == ledger.DriftDrop:
+			all.text("drop")
+		default:
+			all.text("review")
+		}
+	}
+	p.array(pgtype.TextArrayOID, all)
+}
+
+// addRevised adds HashRevised of each record, or null if it matters for none.
+func (k *chunk) addRevised(p *params) {
+	if !k.some(func(r *ledger.Registration) bool { return r.HashRevised && r.OnDrift == ledger.DriftPass }) {
+		p.add(pgtype.BoolArrayOID, nil)
+		return
+	}
+	all := newArray(pgtype.BoolOID, len(k.Registrations), 1)
+	for i := range k.Registrations {
+		all.bool(k.Registrations[i].HashRevised)
+	}
+	p.array(pgtype.BoolArrayOID, all)
+}
+
+func (k *chunk) some(has func(*ledger.Registration) bool) bool {
+	for i := range k.Registrations {
+		if has(&k.Registrations[i]) {
+			return true
+		}
+	}
+	return false
 }
 
 // addAdvances adds an array of dedup_advance_1.

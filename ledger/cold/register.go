@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// registerArgs is the number of parameters that dedup_register_6 and dedup_call_3 share.
+// registerArgs is the number of parameters that dedup_register_7 and dedup_call_4 share.
 const registerArgs = 9
 
 // record_send gives the bytes that PostgreSQL would send anyway. Left to itself, it keeps
@@ -20,7 +20,7 @@ const registerAnswer = `at, seqs, refused_scopes, refused_lines, orphans,
 	      from unnest(verdicts) v where v.head is not null) as matches,
 	array(select record_send(r) from (select unnest(stored) as r) x) as stored`
 
-var register = newFunction("dedup_register_6", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+5)
+var register = newFunction("dedup_register_7", registerAnswer+", dedup_server_1(), firsts, ends", registerArgs+7)
 
 // Register registers a chunk in one statement. Nothing is written on ledger.ErrFenced,
 // ErrRejected (bisect to find the record) or ErrSchema. After ErrUnavailable the outcome
@@ -43,6 +43,8 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 		k.addClocks(p)
 		k.addObserved(p)
 		p.bool(true) // p_reverts
+		k.addOnDrift(p)
+		k.addRevised(p)
 		var a answer
 		var server string
 		err = l.callWithin(ctx, c.LockWait, register, p, func(r *row) {
@@ -68,7 +70,7 @@ func (l *Ledger) Register(ctx context.Context, c *ledger.Chunk) (*ledger.Answer,
 	return nil, fmt.Errorf("registering a chunk: %w: records still rejected at the retry limit", ledger.ErrUnavailable)
 }
 
-// answer is the result of dedup_register_6.
+// answer is the result of dedup_register_7.
 type answer struct {
 	now           time.Time
 	seqs          []int64

@@ -13,16 +13,16 @@ import (
 
 // callFunction has three checks, each of which a null parameter turns off:
 //
-//   - $11, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
+//   - $12, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
 //     committed records. A separate check would race with a restore.
-//   - $12, see soleCheck.
-//   - $13, see callBeforeDeadline.
+//   - $13, see soleCheck.
+//   - $14, see callBeforeDeadline.
 var callFunction = function{
-	name: "dedup_call_3",
-	sql: `select ` + registerAnswer + `, retries, case when $12::bigint[] is not null then dedup_reused_1($3, $12) end
-		from dedup_call_3(case when $11::text[] is null then $1::smallint else dedup_caller_1($3, $11) end,
-		                  $2, $3, $4, $5, $6, $7, $8, $9, $10)
-		where $13::bigint is null or dedup_deadline_1($13)`,
+	name: "dedup_call_4",
+	sql: `select ` + registerAnswer + `, retries, case when $13::bigint[] is not null then dedup_reused_1($3, $13) end
+		from dedup_call_4(case when $12::text[] is null then $1::smallint else dedup_caller_1($3, $12) end,
+		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
+		where $14::bigint is null or dedup_deadline_1($14)`,
 }
 
 // Call registers API requests, usually in one statement. Retried attempts, refused scopes
@@ -101,6 +101,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 		return nil, err
 	}
 	p.array(pgtype.BoolArrayOID, named)
+	k.addOnDrift(p)
 	entries, mayBeBehind := k.callerEntries(calls, open)
 	p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
 	var sole soleCheck

@@ -1,9 +1,4 @@
--- Registers a batch of API requests. It wraps dedup_register_6, which documents the shared
--- parameters and results. A request's origin is (client, attempt).
---
---   l_named  per line: the client chose the attempt ID, so it may retry with it
---   retries  the original answers to retried attempts. If there are any, nothing is
---            registered, and the caller sends the other lines again.
+-- Kept for releases 0.3.0 and 0.4.0: dedup_call_4 with on_drift in the reasons of the lines.
 create or replace function dedup_call_3(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
     p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], l_named boolean[],
@@ -12,27 +7,11 @@ create or replace function dedup_call_3(
 )
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
-set plan_cache_mode = force_generic_plan
-set enable_seqscan = off
-set enable_bitmapscan = off
-set enable_mergejoin = off
-set enable_hashjoin = off
-set enable_memoize = off
-set jit = off
 as $$
 declare
-    v_windows integer[];
+    v_flows constant record := dedup_flows_of_1(p_lines);
 begin
-    if true = any(l_named) then
-        -- A retry is answered even if its scope now belongs to Kafka.
-        select s.windows into v_windows from dedup_lock_scopes_1(3::smallint, p_scopes, null, null) s;
-        at := clock_timestamp();
-        retries := dedup_retries_1(at, p_lines, v_windows, l_named);
-        if cardinality(retries) > 0 then
-            return;
-        end if;
-    end if;
-    select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_6(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null, null, false);
+    select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored, retries
+    from dedup_call_4(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, l_named, v_flows.on_drift);
 end
 $$;

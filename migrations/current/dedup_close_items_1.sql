@@ -2,7 +2,7 @@
 -- The record must share a key with the item. After a change of key rules it need only be of the same
 -- flow, unless both keys are IDs that the sender gave beside the payload.
 --
---   p_verdicts, p_observed  as in dedup_register_6
+--   p_verdicts, p_observed  as in dedup_register_7
 create or replace function dedup_close_items_1(p_lines dedup_line_1[], p_verdicts dedup_verdict_1[], p_observed boolean[]) returns void
 language plpgsql volatile
 as $$

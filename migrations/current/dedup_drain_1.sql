@@ -92,7 +92,7 @@ begin
                  unnest(l_attempt) attempt, unnest(states) state) x
     where x.state <> 2;
 
-    -- Same lock order as dedup_register_6.
+    -- Same lock order as dedup_register_7.
     insert into dedup_hour as d (scope, hour, status, count, bytes)
     select x.account, date_trunc('hour', x.first, 'UTC'), 'NEW', count(*), 0
     from (select unnest(l_account) account, unnest(v_begins) first, unnest(states) state) x

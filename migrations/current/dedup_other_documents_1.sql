@@ -23,7 +23,7 @@ begin
         v_aliases[p_lines[n].line] := n;
     end loop;
     foreach v in array p_verdicts loop
-        continue when v.status <> 'DRIFT' or p_lines[v.line].reason is null;
+        continue when v.status <> 'DRIFT';
         v_other[v.line] := v.row_key is not null and coalesce(dedup_envelope_1(v.matched), false);
         i := v_aliases[v.line];
         while p_lines[i].line = v.line and not v_other[v.line] loop

@@ -2,7 +2,7 @@
 -- INVALID records. A row keeps p_keep events, and after that one per DRIFT payload that
 -- needs review or goes to clean.
 --
---   p_observed  see dedup_register_6. An observed DRIFT or INVALID record needs no review, so its
+--   p_observed  see dedup_register_7. An observed DRIFT or INVALID record needs no review, so its
 --               event is closed from the start.
 create or replace function dedup_store_duplicates_3(
     p_gate smallint, p_keep integer, p_at timestamptz, p_lines dedup_line_1[], p_times timestamptz[],

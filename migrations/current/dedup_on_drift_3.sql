@@ -1,0 +1,97 @@
+-- Applies on_drift: gathers the facts about each DRIFT in poll order, and gives it the reason that
+-- dedup_drift_reason_1 decides on.
+--
+--   p_on_drift  per record: its flow's review, drop or pass; null if all are review
+--   p_revised   per record: release 0.3.0 may have hashed it otherwise; may be null
+--   p_observed  see dedup_register_7
+--   p_reverts   look for changes back, which can also turn a SEEN into a DRIFT:
+--
+--     order 1 says 20 under the control number 7, then 10 under 8, then 20 under 9
+--     the third matches only by its alias, and without it the consumer would keep 10
+create or replace function dedup_on_drift_3(
+    p_gate smallint, p_lines dedup_line_1[], p_stored dedup_row_1[], p_verdicts dedup_verdict_1[],
+    p_on_drift text[], p_revised boolean[], p_observed boolean[], p_reverts boolean
+) returns dedup_verdict_1[]
+language plpgsql volatile
+as $$
+declare
+    -- What the chunk's earlier lines did is not stored yet. A version is a row's head and a hash.
+    chunk_delivered bytea[] := '{}';
+    chunk_in_review bytea[] := '{}';
+    chunk_last      integer[];   -- per head: the last line that goes to clean
+    other_document  boolean[];   -- per line; null until it is needed
+
+    verdict         record;
+    this            dedup_line_1;
+    message_key     text;
+    versions        bytea[];     -- by the raw hash, then by the canonical one
+    copies          record;
+    release_modes   text[];      -- the hash modes of the message's releases; null until they are needed
+    delivered       boolean;
+    replaced_at     timestamptz; -- the delivery that this line takes back, or null
+    on_drift        text;
+    decision        text;
+begin
+    for verdict in
+        select x.* from unnest(p_verdicts) with ordinality x
+        where x.status = 'DRIFT' or p_reverts and x.status = 'SEEN' and x.matched is not null
+          and (x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
+               or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
+    loop
+        this := p_lines[verdict.line];
+        message_key := coalesce(verdict.row_key, this.key);
+        versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
+        select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
+
+        -- Has the payload gone to clean? Without an equal copy, only a release can have sent it.
+        delivered := verdict.status = 'SEEN' or versions && chunk_delivered;
+        release_modes := null;
+        if not delivered and not copies.exist then
+            release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
+        end if;
+        if not delivered and (copies.exist or cardinality(release_modes) > 0) then
+            delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
+                                 where d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
+        end if;
+
+        -- Does it come back in a new envelope, after another version?
+        replaced_at := null;
+        if delivered and p_reverts and verdict.fresh and verdict.matched <> this.key and not dedup_envelope_1(verdict.matched) and not copies.same_envelope then
+            replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, verdict.matched, chunk_last[verdict.head]);
+        end if;
+        continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own;
+
+        -- Does it need a person whatever the flow says? Another document does, and so does a
+        -- correction whose hash may differ from a delivered one only by how it was computed.
+        on_drift := coalesce(p_on_drift[verdict.line], 'review');
+        if other_document is null and on_drift <> 'review' then
+            other_document := dedup_other_documents_1(p_lines, array(select v from unnest(p_verdicts) v where p_on_drift[v.line] <> 'review'));
+        end if;
+        if on_drift = 'pass' and not delivered and release_modes is null then
+            release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
+        end if;
+        if other_document[verdict.line] or on_drift = 'pass' and this.mode <> any(release_modes) then
+            on_drift := 'review';
+        elsif on_drift = 'pass' and p_revised[verdict.line] then
+            on_drift := case when verdict.row_first > (select m.hashes_revised_at from dedup_meta m) then 'pass' else 'review' end;
+        end if;
+
+        decision := dedup_drift_reason_1(
+            p_difference => verdict.reason, p_on_drift => on_drift, p_decided_as => copies.decided_as,
+            p_delivered => delivered, p_changes_back => replaced_at is not null,
+            p_in_review => copies.item_at > coalesce(replaced_at, '-infinity') or versions && chunk_in_review,
+            p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
+            p_has_record => p_gate = 1);
+
+        p_verdicts[verdict.ordinality].status := 'DRIFT';
+        p_verdicts[verdict.ordinality].reason := decision;
+        if decision = 'correction' or p_observed[verdict.line] and decision is distinct from 'drift.repeated' then
+            chunk_delivered := chunk_delivered || versions;
+            chunk_last[verdict.head] := verdict.line;
+        elsif dedup_reviewed_1(decision) then
+            chunk_in_review := chunk_in_review || versions;
+        end if;
+    end loop;
+    return p_verdicts;
+end
+$$;

@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 16eb1d401855a214
