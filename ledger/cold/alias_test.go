@@ -352,7 +352,7 @@ func TestAliasControls(t *testing.T) {
 			"2 closed, 0 live; NEW NEW", (*bundle).rejectAliased,
 		},
 		"aliases not learned": {
-			"dedup_learn_6", "if k_line[v_a] = i and not v_known then", "if false then",
+			"dedup_learn_6", "while k_line[v_alias] = v_output.line loop", "while false loop",
 			"a1>p1 p1; 2/1; SEEN alias", (*bundle).learnAliased,
 		},
 	} {

@@ -52,21 +52,12 @@ declare
     v_now      timestamptz;
     v_position dedup_position;
     v_locked   integer;
-    v_account  text;
-    v_place    tid;
-    v_first    timestamptz;
-    v_kept     bigint;
-    v_row_key  text;
-    v_known    boolean;
-    v_counted  boolean;
-    v_passed   boolean;
-    v_matched  text;
-    v_alias_of text;
-    v_reopened timestamptz;
     v_retries  bigint[];
     v_drifts   bigint[];
-    v_k        integer := coalesce(cardinality(k_line), 0);
-    v_a        integer := 1;
+    v_output   dedup_output_1;
+    v_alias    integer := 1; -- the next index into k_line
+    v_restored boolean;
+    v_counted  boolean;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         raise exception 'dedup_learn_6 works under read committed only, not %', current_setting('transaction_isolation')
@@ -100,122 +91,34 @@ begin
     end if;
 
     select * into v_retries, v_drifts from dedup_early_duplicates_1(l_status, l_scope, l_key, l_first, k_line, k_key);
-    for i in 1 .. coalesce(cardinality(l_status), 0) loop
-        v_account := coalesce(l_account[i], '?:?');
-
-        if l_status[i] = 'NEW' and l_key[i] is not null then -- a Kafka tombstone has no key
-            v_known := exists (
-                select from dedup_ledger d
-                where d.h = l_h[i] and d.key = l_key[i] and d.scope = l_scope[i]
-                  and d.origin_offset = l_offset[i] and d.origin_epoch = l_epoch[i]
-                  and d.origin_partition = p_partition and d.origin_topic = p_topic);
-            -- A reopened row comes back closed, so it takes no key from the copy that followed it.
-            select min(a.at) into v_reopened from dedup_action a
-            where a.scope = l_scope[i] and a.key = l_key[i] and a.kind = 'reopen' and a.detail->>'outcome' = 'done'
-              and (a.detail->>'firstSeenAt')::timestamptz = l_first[i];
-            -- Treat each alias like the primary key below. Another record loses only the
-            -- conflicting key and keeps its others.
-            while v_a <= v_k and k_line[v_a] <= i loop
-                if k_line[v_a] = i and not v_known then
-                    if v_reopened is null then
-                        perform dedup_displace_1(v_now, l_scope[i], k_h[v_a], k_key[v_a], l_first[i], l_expires[i], l_time[i], l_end[i]);
-                    end if;
-                    if to_regclass('public.dedup_ledger' || to_char(l_first[i] at time zone 'UTC', '_YYYY_MM')) is null then
-                        perform dedup_month_1(l_first[i]);
-                    end if;
-                    insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                              origin_gate, origin_topic, scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time, window_end)
-                    values (k_h[v_a], l_first[i], l_first[i], l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                            1, p_topic, l_scope[i], k_key[v_a], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
-                            v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i], l_end[i]);
-                end if;
-                v_a := v_a + 1;
-            end loop;
-            continue when v_known;
-            if v_reopened is null then
-                perform dedup_displace_1(v_now, l_scope[i], l_h[i], l_key[i], l_first[i], l_expires[i], l_time[i], l_end[i]);
-            end if;
-            if to_regclass('public.dedup_ledger' || to_char(l_first[i] at time zone 'UTC', '_YYYY_MM')) is null then
-                perform dedup_month_1(l_first[i]);
-            end if;
-            insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_offset, origin_partition, origin_epoch,
-                                      origin_gate, origin_topic, scope, key, payload_sha256, canonical_sha256, hash_mode, source_service, flow, closed_at, closed_by, record_time, window_end,
-                                      retry_count, drift_count)
-            values (l_h[i], l_first[i], case when v_retries[i] > 0 then v_now else l_first[i] end, l_expires[i], l_offset[i], p_partition, l_epoch[i],
-                    1, p_topic, l_scope[i], l_key[i], l_payload[i], l_canonical[i], coalesce(l_mode[i], 'raw'), l_source[i], split_part(v_account, ':', 2),
-                    v_reopened, case when v_reopened is not null then 'reopened' end, l_time[i], l_end[i], v_retries[i], v_drifts[i]);
+    for v_output in
+        select x.line, p_topic, p_partition, x.epoch, x.at, x.status, x.reason, x.observed, coalesce(x.account, '?:?'), x.source, x.scope, x.key, x.h,
+               '{}'::text[], '{}'::bigint[], x.matched, x.bytes, x.payload, x.mode, x.canonical, x.first, x.expires, x.stamp, x.ends
+        from unnest(l_epoch, l_offset, l_status, l_reason, l_observed, l_account, l_source, l_scope, l_key, l_h,
+                    l_matched, l_bytes, l_payload, l_mode, l_canonical, l_first, l_expires, l_time, l_end) with ordinality
+             x (epoch, at, status, reason, observed, account, source, scope, key, h, matched, bytes, payload, mode, canonical, first, expires, stamp, ends, line)
+    loop
+        while k_line[v_alias] = v_output.line loop
+            v_output.aliases := v_output.aliases || k_key[v_alias];
+            v_output.alias_h := v_output.alias_h || k_h[v_alias];
+            v_alias := v_alias + 1;
+        end loop;
+        if v_output.status = 'NEW' and v_output.key is not null then -- a Kafka tombstone has no key
+            v_restored := dedup_learn_rows_1(v_now, v_output, v_retries[v_output.line], v_drifts[v_output.line]);
+            continue when not v_restored;
         end if;
-
-        -- Below D it was counted when it was decided. It may have become a correction later.
-        v_counted := (l_epoch[i], l_offset[i]) < (v_position.d_epoch, v_position.d_offset);
-        v_passed := l_status[i] = 'DRIFT' and l_reason[i] is not distinct from 'correction';
+        -- Below the decided offset it was counted. It may have become a correction since.
+        v_counted := (v_output.epoch, v_output."offset") < (v_position.d_epoch, v_position.d_offset);
         if not v_counted then
-            perform dedup_account_1(v_account, date_trunc('hour', coalesce(case when l_status[i] = 'NEW' then l_first[i] end, v_now), 'UTC'),
-                                    l_status[i], 1, l_bytes[i]);
+            perform dedup_account_1(v_output.account, date_trunc('hour', coalesce(case when v_output.status = 'NEW' then v_output.first_seen_at end, v_now), 'UTC'),
+                                    v_output.status, 1, v_output.bytes);
         end if;
-        continue when l_status[i] = 'NEW' or l_status[i] = 'SEEN' and l_key[i] is null or v_counted and not v_passed;
-
-        v_kept := 0;
-        v_row_key := null;
-        if l_status[i] in ('SEEN', 'DRIFT') then
-            v_matched := coalesce(l_matched[i], l_key[i]);
-            select d.ctid, d.first_seen_at, d.retry_count + 1, d.key, d.alias_of into v_place, v_first, v_kept, v_row_key, v_alias_of from dedup_ledger d
-            where d.h = case when v_matched = l_key[i] then l_h[i] else dedup_digest_1(l_scope[i], v_matched) end
-              and d.key = v_matched and d.scope = l_scope[i]
-              and d.first_seen_at = l_first[i]
-            order by d.closed_at is null desc limit 1;
-            if v_alias_of is not null then
-                -- Counted at the row of the primary key. Rows of one time and key
-                -- lie in one scope, so this is the one that the alias names.
-                select d.ctid, d.first_seen_at, d.retry_count + 1, d.key into v_place, v_first, v_kept, v_row_key from dedup_ledger d
-                where d.h = dedup_digest_1(l_scope[i], v_alias_of) and d.key = v_alias_of and d.scope = l_scope[i]
-                  and d.first_seen_at = l_first[i]
-                order by d.closed_at is null desc limit 1;
-            end if;
-            if not found then
-                v_kept := 0;
-                v_row_key := v_matched; -- until dedup_early_duplicates_1 knows the primary key
-            elsif not v_counted then
-                update dedup_ledger d set retry_count = d.retry_count + 1, last_seen_at = v_now,
-                       drift_count = d.drift_count + case when l_status[i] = 'DRIFT' then 1 else 0 end
-                where d.ctid = v_place and d.first_seen_at = v_first;
-            end if;
-        end if;
-        if v_passed then
-            -- The record is in clean, so it replaces an uncommitted correction that was
-            -- registered after the loss.
-            update dedup_sighting s set reason = 'drift.repeated'
-            from dedup_equal_drifts_2(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
-                 join dedup_position p on p.topic_id = e.topic and p.partition = e.partition
-            where s.ctid = e.place and s.seen_at = e.seen_at and e.reason = 'correction' and (e.epoch, e."offset") >= (p.w_epoch, p.w_offset)
-              and (e.topic, e.partition) <> (p_topic, p_partition); -- here, the payload can pass again after another version
-        end if;
-        if v_passed and v_counted then
-            update dedup_sighting s set reason = l_reason[i], state = null
-            from dedup_equal_drifts_2(l_scope[i], v_row_key, l_first[i], l_payload[i], l_mode[i], l_canonical[i]) e
-            where s.ctid = e.place and s.seen_at = e.seen_at
-              and (e.topic, e.partition, e.epoch, e."offset") = (p_topic, p_partition, l_epoch[i], l_offset[i]);
-            continue when found;
-        end if;
-        if v_kept <= p_keep or v_passed or l_status[i] = 'DRIFT' and (
-            l_reason[i] = 'drift.reverted' or l_observed[i] and l_reason[i] is distinct from 'drift.repeated'
-            or dedup_reviewed_1(l_reason[i]) and dedup_drifts_2(l_scope[i], v_row_key, v_first) > 0 and not exists (
-                select from dedup_equal_drifts_2(l_scope[i], v_row_key, v_first, l_payload[i], null, null) e where dedup_reviewed_1(e.reason)))
-        then
-            insert into dedup_sighting (seen_at, row_first_seen_at, row_key, matched, origin_offset, origin_partition, origin_epoch, origin_gate, origin_topic,
-                                        scope, key, status, state, reason, payload_sha256, source_service, flow, record_time, canonical_sha256, hash_mode,
-                                        aliases, delivered_as, sender)
-            values (v_now, case when v_kept > 0 then v_first else l_first[i] end, nullif(v_row_key, l_key[i]), l_matched[i],
-                    l_offset[i], p_partition, l_epoch[i], 1, p_topic,
-                    coalesce(l_scope[i], v_account), l_key[i], l_status[i],
-                    case when l_status[i] = 'SEEN' then null when l_observed[i] then 'released' else 'open' end, l_reason[i],
-                    l_payload[i], l_source[i], split_part(v_account, ':', 2),
-                    l_time[i], case when l_key[i] is not null then l_canonical[i] end, case when l_status[i] = 'DRIFT' then coalesce(l_mode[i], 'raw') end,
-                    case when l_status[i] = 'DRIFT' then (select string_agg(k.key, ' ') from unnest(k_line, k_key) k (line, key) where k.line = i) end,
-                    case when l_observed[i] then 'observed' end,
-                    case when l_key[i] is null then encode(l_canonical[i], 'escape') end); -- see dedup_store_duplicates_3
+        continue when v_output.status = 'NEW' or v_output.status = 'SEEN' and v_output.key is null;
+        if not v_counted or v_output.status = 'DRIFT' and v_output.reason = 'correction' then
+            perform dedup_learn_event_1(v_now, p_keep, v_output, v_counted);
         end if;
     end loop;
+
     -- Each key of the outputs in clean, as a line with the fields that dedup_close_items_1 reads.
     perform dedup_close_items_1(array(
         select row(null, k.i, null, null, null, null, l_offset[k.i], null, null, p_partition, p_topic, l_account[k.i], l_scope[k.i], k.key,

@@ -1,0 +1,54 @@
+-- A step of dedup_learn_6: restores the event of a SEEN, DRIFT or INVALID output, if
+-- dedup_store_duplicates_3 would have stored one.
+--
+--   p_counted  the ledger has decided the record before, so it may have an event
+create or replace function dedup_learn_event_1(p_now timestamptz, p_keep integer, p_output dedup_output_1, p_counted boolean) returns void
+language plpgsql volatile
+as $$
+declare
+    o             alias for p_output;
+    is_drift      constant boolean := o.status = 'DRIFT';
+    is_correction constant boolean := is_drift and o.reason is not distinct from 'correction';
+    message_key   text;
+    ordinal       bigint := 0;
+    needs_event   boolean;
+begin
+    if o.status <> 'INVALID' then
+        select * into message_key, ordinal from dedup_learn_duplicate_1(p_now, o, p_counted);
+    end if;
+    if is_correction then
+        -- The record is in clean, so it replaces an uncommitted correction that was registered after the loss.
+        update dedup_sighting s set reason = 'drift.repeated'
+        from dedup_equal_drifts_2(o.scope, message_key, o.first_seen_at, o.payload, o.mode, o.canonical) e
+             join dedup_position p on p.topic_id = e.topic and p.partition = e.partition
+        where s.ctid = e.place and s.seen_at = e.seen_at and e.reason = 'correction' and (e.epoch, e."offset") >= (p.w_epoch, p.w_offset)
+          and (e.topic, e.partition) <> (o.topic, o.partition); -- here, the payload can pass again after another version
+    end if;
+    if is_correction and p_counted then
+        update dedup_sighting s set reason = o.reason, state = null
+        from dedup_equal_drifts_2(o.scope, message_key, o.first_seen_at, o.payload, o.mode, o.canonical) e
+        where s.ctid = e.place and s.seen_at = e.seen_at and (e.topic, e.partition, e.epoch, e."offset") = (o.topic, o.partition, o.epoch, o."offset");
+        if found then
+            return;
+        end if;
+    end if;
+
+    needs_event := ordinal <= p_keep or is_correction
+        or is_drift and (o.reason = 'drift.reverted' or o.observed and o.reason is distinct from 'drift.repeated') is true;
+    if not needs_event and is_drift and dedup_reviewed_1(o.reason) then -- a payload's first copy, while there is room for items
+        needs_event := dedup_drifts_2(o.scope, message_key, o.first_seen_at) > 0 and not exists (
+            select from dedup_equal_drifts_2(o.scope, message_key, o.first_seen_at, o.payload, null, null) e where dedup_reviewed_1(e.reason));
+    end if;
+    if needs_event then
+        insert into dedup_sighting (seen_at, scope, key, row_first_seen_at, row_key, matched, status, reason,
+                                    origin_gate, origin_topic, origin_partition, origin_epoch, origin_offset, source_service, flow, record_time,
+                                    state, delivered_as, payload_sha256, canonical_sha256, hash_mode, aliases, sender)
+        values (p_now, coalesce(o.scope, o.account), o.key, o.first_seen_at, nullif(message_key, o.key), o.matched, o.status, o.reason,
+                1, o.topic, o.partition, o.epoch, o."offset", o.source, split_part(o.account, ':', 2), o.record_time,
+                case when o.status = 'SEEN' then null when o.observed then 'released' else 'open' end, case when o.observed then 'observed' end,
+                o.payload, case when o.key is not null then o.canonical end, case when is_drift then coalesce(o.mode, 'raw') end,
+                case when is_drift then nullif(array_to_string(o.aliases, ' '), '') end,
+                case when o.key is null then encode(o.canonical, 'escape') end); -- see dedup_store_duplicates_3
+    end if;
+end
+$$;
