@@ -59,6 +59,11 @@ begin
         if delivered and p_reverts and verdict.fresh and verdict.matched <> this.key and not dedup_envelope_1(verdict.matched) and not copies.same_envelope then
             replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, verdict.matched, chunk_last[verdict.head]);
         end if;
+        if replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events
+            perform from (select s.* from dedup_sighting s where s.scope = this.scope and s.key = this.key limit 200) s
+            where s.status = 'SEEN' and s.row_first_seen_at = verdict.row_first and s.row_key = message_key limit 1;
+            replaced_at := case when not found then replaced_at end;
+        end if;
         continue when verdict.status = 'SEEN' and replaced_at is null and not copies.own;
 
         -- Does it need a person whatever the flow says? Another document does, and so does a

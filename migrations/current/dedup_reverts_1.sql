@@ -1,5 +1,5 @@
 -- For a record whose payload was delivered before: returns when another version was delivered last,
--- or null if the consumer has this one or the record is a resend under a known primary key.
+-- or null if the consumer has this one or an earlier line has it under the same primary key.
 --
 --   p_key, p_first  the row that it matched
 --   p_document      the alias by which it did
@@ -22,9 +22,7 @@ begin
         return null;
     end if;
     if l.head <> l.line and exists (select from unnest(p_lines[l.head : l.line - 1]) x
-                                    where x.head = l.head and (x.payload = l.payload or x.mode = l.mode and x.canonical = l.canonical))
-       or exists (select from (select s.* from dedup_sighting s where s.scope = l.scope and s.key = l.key limit 200) s
-                  where s.status = 'SEEN' and s.row_first_seen_at = p_first and s.row_key = p_key) then
+                                    where x.head = l.head and (x.payload = l.payload or x.mode = l.mode and x.canonical = l.canonical)) then
         return null;
     end if;
     return d.at;

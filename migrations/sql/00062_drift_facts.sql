@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: a58799cde6a5c78a
+-- functions: a05112c56ce43c6d
 
 -- One committed output, as dedup_learn_6 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_1 as (
