@@ -114,7 +114,7 @@ begin
         exit when v_closed is null or p_clocks is null;
     end loop;
     if v_aliases or cardinality(v_expired) > 0 then
-        select * into stored, v_matches from dedup_match_aliases_1(p_gate, p_lines, v_redelivered, stored, v_expired);
+        select * into stored, v_matches from dedup_match_aliases_2(p_gate, p_lines, v_redelivered, stored, v_expired, p_on_drift, p_observed);
     else
         v_matches := dedup_match_keys_1(p_lines, stored);
     end if;

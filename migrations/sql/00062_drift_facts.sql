@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: a05112c56ce43c6d
+-- functions: 5f64780a1d5ff0f1
 
 -- One committed output, as dedup_learn_6 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_1 as (
