@@ -7,6 +7,7 @@
 --   decided_as       what that event binds the line to; see dedup_drift_reason_1
 --   same_envelope    one has the line's primary key
 --   item_at          when the last review item was opened, or null
+--   open_item_at     likewise, among those that are still open
 --   bytes_in_review  an item has the line's very bytes
 --
 -- A redelivered record keeps its correction or item, whatever on_drift is now:
@@ -14,12 +15,13 @@
 --     R is a correction and its batch is aborted; a copy on another partition is held
 --     on_drift changes; R is redelivered, and only R can still bring the payload to clean
 create or replace function dedup_equal_copies_1(p_gate smallint, p_line dedup_line_1, p_key text, p_first timestamptz)
-returns table (exist boolean, own boolean, decided_as text, same_envelope boolean, item_at timestamptz, bytes_in_review boolean)
+returns table (exist boolean, own boolean, decided_as text, same_envelope boolean, item_at timestamptz, open_item_at timestamptz, bytes_in_review boolean)
 language sql stable
 as $$
     select count(*) > 0, bool_or(e.own) is true,
            min(case when e.reason in ('correction', 'drift.reverted') then e.reason when e.item then 'difference' end) filter (where e.own),
-           bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item), bool_or(e.item and e.payload = p_line.payload) is true
+           bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item), max(e.seen_at) filter (where e.item and e.state = 'open'),
+           bool_or(e.item and e.payload = p_line.payload) is true
     from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,
                  d.state is not null and d.delivered_as is distinct from 'observed' and (d.gate = 1 or p_gate <> 1) as item -- as in dedup_review_once
           from public.dedup_equal_drifts_2(p_line.scope, p_key, p_first, p_line.payload, p_line.mode, p_line.canonical) d) e

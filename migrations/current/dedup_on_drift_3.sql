@@ -84,7 +84,8 @@ begin
         decision := dedup_drift_reason_1(
             p_difference => verdict.reason, p_on_drift => on_drift, p_decided_as => copies.decided_as,
             p_delivered => delivered, p_changes_back => replaced_at is not null,
-            p_in_review => copies.item_at > coalesce(replaced_at, '-infinity') or versions && chunk_in_review,
+            p_in_review => copies.item_at > coalesce(replaced_at, '-infinity') or versions && chunk_in_review
+                           or copies.open_item_at = replaced_at, -- the events of one chunk have one time
             p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
             p_has_record => p_gate = 1);
 

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 5f64780a1d5ff0f1
+-- functions: c9c8fd627069fb32
 
 -- One committed output, as dedup_learn_6 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_1 as (
