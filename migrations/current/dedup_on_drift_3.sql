@@ -18,7 +18,7 @@ declare
     -- What the chunk's earlier lines did is not stored yet. A version is a row's head and a hash.
     chunk_delivered bytea[] := '{}';
     chunk_in_review bytea[] := '{}';
-    chunk_last      integer[];   -- per head: the last line that goes to clean
+    chunk_last      integer[];   -- per head: the last line that delivers a version of its document
     other_document  boolean[];   -- per line; null until it is needed
 
     verdict         record;
@@ -69,8 +69,9 @@ begin
         -- Does it need a person whatever the flow says? Another document does, and so does a
         -- correction whose hash may differ from a delivered one only by how it was computed.
         on_drift := coalesce(p_on_drift[verdict.line], 'review');
-        if other_document is null and on_drift <> 'review' then
-            other_document := dedup_other_documents_1(p_lines, array(select v from unnest(p_verdicts) v where p_on_drift[v.line] <> 'review'));
+        if other_document is null and (on_drift <> 'review' or p_observed[verdict.line]) then
+            other_document := dedup_other_documents_1(
+                p_lines, array(select v from unnest(p_verdicts) v where p_on_drift[v.line] <> 'review' or p_observed[v.line]));
         end if;
         if on_drift = 'pass' and not delivered and release_modes is null then
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
@@ -93,7 +94,9 @@ begin
         p_verdicts[verdict.ordinality].reason := decision;
         if decision = 'correction' or p_observed[verdict.line] and decision is distinct from 'drift.repeated' then
             chunk_delivered := chunk_delivered || versions;
-            chunk_last[verdict.head] := verdict.line;
+            if decision = 'correction' or not other_document[verdict.line] then
+                chunk_last[verdict.head] := verdict.line;
+            end if;
         elsif dedup_reviewed_1(decision) then
             chunk_in_review := chunk_in_review || versions;
         end if;

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: c9c8fd627069fb32
+-- functions: 1520d6be108282ce
 
 -- One committed output, as dedup_learn_6 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_1 as (
