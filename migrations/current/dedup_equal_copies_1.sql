@@ -5,6 +5,7 @@
 --   exist            there is such an event
 --   own              one is the line's own, so the line is a redelivery
 --   decided_as       what that event binds the line to; see dedup_drift_reason_1
+--   observed_first   by that event, observe mode delivered the line as a new payload
 --   same_envelope    one has the line's primary key
 --   item_at          when the last review item was opened, or null
 --   open_item_at     likewise, among those that are still open
@@ -15,11 +16,15 @@
 --     R is a correction and its batch is aborted; a copy on another partition is held
 --     on_drift changes; R is redelivered, and only R can still bring the payload to clean
 create or replace function dedup_equal_copies_1(p_gate smallint, p_line dedup_line_1, p_key text, p_first timestamptz)
-returns table (exist boolean, own boolean, decided_as text, same_envelope boolean, item_at timestamptz, open_item_at timestamptz, bytes_in_review boolean)
+returns table (
+    exist boolean, own boolean, decided_as text, observed_first boolean,
+    same_envelope boolean, item_at timestamptz, open_item_at timestamptz, bytes_in_review boolean
+)
 language sql stable
 as $$
     select count(*) > 0, bool_or(e.own) is true,
            min(case when e.reason in ('correction', 'drift.reverted') then e.reason when e.item then 'difference' end) filter (where e.own),
+           bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true,
            bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item), max(e.seen_at) filter (where e.item and e.state = 'open'),
            bool_or(e.item and e.payload = p_line.payload) is true
     from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,

@@ -49,7 +49,8 @@ begin
         if not delivered and not copies.exist then
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
         end if;
-        if not delivered and (copies.exist or cardinality(release_modes) > 0) then
+        -- An observed first copy that is redelivered must not become the repeat of a later change back.
+        if not delivered and (copies.exist or cardinality(release_modes) > 0) and (copies.observed_first and p_observed[verdict.line]) is not true then
             delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
                                  where d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
         end if;

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 1520d6be108282ce
+-- functions: a09789520855d443
 
 -- One committed output, as dedup_learn_6 hands it to its steps. Its parameters describe the fields.
 create type dedup_output_1 as (
