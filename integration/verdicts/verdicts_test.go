@@ -3,7 +3,9 @@ package verdicts
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,6 +22,9 @@ import (
 )
 
 var (
+	firstSeed = flag.Uint64("seed", 1, "the first seed of the drawn cases")
+	seeds     = flag.Uint64("seeds", 10, "how many cases to draw")
+
 	postgres *cold.Ledger
 	pool     *pgxpool.Pool
 )
@@ -96,4 +101,30 @@ func (c *verdictCase) check(t *testing.T) {
 	reference := newRun(t, c, ledgertest.NewReference(time.Now))
 	agree("reference", verdicts, reference.register(0, all).verdicts())
 	agree("reference redelivered", verdicts, reference.register(0, all).verdicts())
+}
+
+// Few values, so that numbers and payloads meet in ways that nobody has written down.
+//
+//suite:full
+func TestDrawnCases(t *testing.T) {
+	t.Parallel()
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
+			flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
+			var c verdictCase
+			for range 10 {
+				require.NoError(t, c.add(fmt.Sprintf("send order.edi control=%d number=%s quantity=%s time=%s -> NEW",
+					1+random.IntN(5), oneOf("A", "A", "A", "B"), oneOf("10", "20", "30"), oneOf("0800", "0900")), flow))
+			}
+			results := newRun(t, &c, postgres).register(0, 1).withItems()
+			for i := range c.sends {
+				c.sends[i].want = results[i]
+			}
+			if c.check(t); t.Failed() {
+				t.Log("\n" + c.with(results))
+			}
+		})
+	}
 }
