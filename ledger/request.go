@@ -71,3 +71,6 @@ const (
 	CodeFedByKafka  = "scope.fed_by_kafka"
 	CodeBehindKafka = "ledger.behind_kafka"
 )
+
+// CodeOutputRejected is the reason code of a record that its output topic refused.
+const CodeOutputRejected = "output.rejected"

@@ -6,16 +6,18 @@
 // a [Decision]. All Kafka requests go through kadm.
 package topics
 
+import "dedupledger/ledger"
+
 // Reason codes for the dedup-reason header, in addition to those of package
 // msgkey. The set is fixed, so they are safe as metric labels.
 const (
 	CodeScopeMalformed = "scope.malformed"
 	CodeTenantMismatch = "scope.tenant_mismatch"
-	CodeFedByAPI       = "scope.fed_by_api"
+	CodeFedByAPI       = ledger.CodeFedByAPI
 	CodeFlowUnknown    = "flow.unknown"
 	CodeKeyNotFound    = "key.not_found"
 	CodeRecordTooLarge = "record.too_large"
-	CodeOutputRejected = "output.rejected"
+	CodeOutputRejected = ledger.CodeOutputRejected
 	CodeLedgerRejected = "ledger.rejected"
 )
 

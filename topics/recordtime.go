@@ -30,7 +30,7 @@ func (o *Output) RawTime(rec *kgo.Record) time.Time {
 		return o.WindowStart
 	case kept, rec.Attrs.TimestampType() > 0: // the broker's time of append
 		return time.Time{}
-	case o.Reference && o.Reason == "output.rejected": // up to release 0.2.0: the current time, without the header
+	case o.Reference && o.Reason == CodeOutputRejected: // up to release 0.2.0: the current time, without the header
 		return time.Time{}
 	}
 	return RecordTime(rec)

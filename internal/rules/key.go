@@ -10,7 +10,7 @@ import (
 )
 
 // FlowUnknown is the reason code for a record that no rule matches.
-const FlowUnknown = "flow.unknown"
+const FlowUnknown = topics.CodeFlowUnknown
 
 // Keyer extracts record keys according to the rules. It is safe for concurrent use.
 type Keyer struct{ set *Set }

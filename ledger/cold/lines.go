@@ -14,7 +14,7 @@ import (
 const (
 	codeFedByAPI       = ledger.CodeFedByAPI
 	codeFedByKafka     = ledger.CodeFedByKafka
-	codeOutputRejected = "output.rejected"
+	codeOutputRejected = ledger.CodeOutputRejected
 )
 
 // refusals are parallel to a chunk's registrations: the code that turns one

@@ -165,7 +165,7 @@ func (s sources) forwarded(o *ledger.Origin, closedBy string) ledger.Forwarded {
 // Values of closed_by for records that never reached the clean topic.
 const (
 	closedByOrphan = "orphan"
-	closedByOutput = "output.rejected"
+	closedByOutput = ledger.CodeOutputRejected
 )
 
 // finish adds the topic name and forwarding state to rows.
