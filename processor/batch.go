@@ -48,7 +48,7 @@ type batch struct {
 
 	bytes   int64 // of the records
 	backlog bool  // the poll left records behind
-	// passed is each partition's part.passed after the poll. A later poll moves that on.
+	// passed is each partition's Cursor.Passed after the poll. A later poll moves that on.
 	passed   map[*part]ledger.Position
 	decoding *decoding // in the background
 

@@ -64,7 +64,3 @@ func decideOpen(g groupOffset) start {
 		return start{kind: openAtStart}
 	}
 }
-
-// below reports whether a record is already committed, which happens only after
-// the client was reset to an older offset. Such records are skipped.
-func below(at, committed ledger.Position) bool { return at.Less(committed) }

@@ -53,9 +53,11 @@ func TestDecideStart(t *testing.T) {
 
 func TestBelow(t *testing.T) {
 	t.Parallel()
-	require.True(t, below(at(0, 4), at(0, 5)))
-	require.False(t, below(at(0, 5), at(0, 5)))
-	require.False(t, below(at(1, 0), at(0, 5)), "a newer epoch is a new history")
+	var p part
+	p.Commit(at(0, 5), nil)
+	require.True(t, p.IsCommitted(at(0, 4)))
+	require.False(t, p.IsCommitted(at(0, 5)))
+	require.False(t, p.IsCommitted(at(1, 0)), "a newer epoch is a new history")
 }
 
 func TestEpochAt(t *testing.T) {

@@ -1,4 +1,4 @@
-package processor
+package cursor
 
 import (
 	"testing"
@@ -24,8 +24,9 @@ func TestCutBefore(t *testing.T) {
 		"nothing decided ahead":                {next: at(1, 10), committed: at(1, 10), passed: at(1, 10), decided: at(1, 10), record: at(2, 9)},
 		"a marker of the later epoch was read": {next: at(1, 15), committed: at(1, 10), passed: at(2, 16), decided: at(1, 20), record: at(2, 16)},
 	} {
-		p := &part{next: c.next, committed: c.committed, passed: c.passed, decided: c.decided}
-		gone, cut := p.truncatedBefore(c.record)
+		p := &Cursor{next: c.next, committed: c.committed, passed: c.passed, decided: c.decided}
+		p.Fetched(c.record, false)
+		gone, cut := append(p.Gaps(), ledger.Range{})[0], len(p.Gaps()) > 0
 		require.Equal(t, c.gone, gone, name)
 		require.Equal(t, c.gone != ledger.Range{}, cut, name)
 	}
