@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // item is one polled record. Its registration and result point into the batch.
@@ -172,4 +173,9 @@ func (b *batch) chunk(from, to int) (*ledger.Chunk, []*part) {
 		c.Advances[n].NewD = c.Advances[n].NewD.Max(it.end())
 	}
 	return c, parts
+}
+
+// addressOf formats a record's address for logs.
+func addressOf(it *item) string {
+	return topics.RecordAddress{Topic: it.part.topic, Partition: it.part.partition, Offset: it.rec.Offset}.String()
 }

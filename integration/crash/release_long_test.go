@@ -19,7 +19,7 @@ func TestTheProgramHasNoFaultPoints(t *testing.T) {
 	t.Parallel()
 	names := steps(t)
 	require.Greater(t, len(names), 40)
-	looked := slices.Concat(names, []string{"processor.(*session).at", "processor.faultPoints.ask"})
+	looked := slices.Concat(names, []string{"processor.(*env).at", "processor.faultPoints.ask"})
 	found := func(flags ...string) (there []string) {
 		program := filepath.Join(t.TempDir(), "dedup")
 		args := append(append([]string{"build", "-trimpath"}, flags...), "-o", program, "./cmd/dedup")

@@ -39,13 +39,13 @@ var controls = []control{
 	},
 	{
 		name:    "a batch is committed although the one before it was not",
-		file:    "processor/loop.go",
+		file:    "processor/session.go",
 		changes: []change{{`s.awaitCommit(work); !done {`, `s.awaitCommit(work); !done && failed != nil {`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
 	{
 		name:    "buffered records outlive a pause and a seek",
-		file:    "processor/fair.go",
+		file:    "processor/client_fair.go",
 		changes: []change{{`return r.topicPartition == w })`, `return false })`}},
 		in:      unit, test: "TestLiveRecordsOvertakeABacklog", says: `outputs did not come`,
 	},
@@ -278,7 +278,7 @@ var controls = []control{
 	},
 	{
 		name: "offsets committed outside the transaction",
-		file: "processor/session.go",
+		file: "processor/client.go",
 		changes: []change{
 			{
 				`	first := kgo.AbortingFirstErrPromise(c.gts.Client())`,
@@ -454,13 +454,13 @@ var controls = []control{
 	},
 	{
 		name:    "the producer id is asked for with the first need",
-		file:    "processor/session.go",
+		file:    "processor/client.go",
 		changes: []change{{`if _, _, err := gts.Client().ProducerID(ctx); err != nil {`, `if err := ctx.Err(); err != nil {`}},
 		in:      unit, test: "TestASessionWithoutAPartitionEndsItsPredecessorsTransaction", says: `outputs did not come`,
 	},
 	{
 		name:    "the transactions of other groups count as abandoned",
-		file:    "processor/opentxn.go",
+		file:    "processor/client_opentxn.go",
 		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
 		in:      unit, test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
 	},
@@ -633,7 +633,7 @@ const (
 	},
 	{
 		name:    "raw topics looked for once in a minute",
-		file:    "processor/session.go",
+		file:    "processor/client.go",
 		changes: []change{{`kgo.MetadataMaxAge(20 * time.Second)`, `kgo.MetadataMaxAge(60 * time.Second)`}},
 		in:      unit, test: "TestANewRawTopicIsFoundWithDefaultSettings", says: `outputs did not come`,
 	},

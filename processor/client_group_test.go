@@ -50,7 +50,7 @@ func TestAStoppedSessionWaitsForTheOthers(t *testing.T) {
 		cancel()
 		stop := func() time.Duration {
 			began := time.Now()
-			require.NoError(t, p.runLoop(stopped, t.Context(), &session{proc: p, cfg: &p.cfg}))
+			require.NoError(t, p.runLoop(stopped, t.Context(), newSession(&env{proc: p, cfg: &p.cfg})))
 			return time.Since(began)
 		}
 		p.loops.Add(1)

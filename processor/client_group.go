@@ -301,48 +301,31 @@ func (c *client) onOffsetsFetched(_ context.Context, _ *kgo.Client, resp *kmsg.O
 	return nil
 }
 
-// checkDropped returns an error if the session needs a new client. franz-go reports a failed
-// offset fetch as one fetch error and then never fetches that partition, even after a seek.
-// The rebuild waits until the partition can start, so that a lasting cause stops no other.
-func (s *session) checkDropped() error {
-	s.kafka.mu.Lock()
-	defer s.kafka.mu.Unlock()
-	for w, err := range s.kafka.dropped {
-		// The response has no name for a topic ID that the client no longer knows.
-		if p := s.parts[w]; w.topic == "" || p != nil && p.phase == running {
-			return fmt.Errorf("the client could not fetch the offset of %s/%d: %w", w.topic, w.partition, err)
-		}
+// heartbeat checks this member and generation with the coordinator. A rebalance in
+// progress is not an error: members keep their partitions until it completes.
+func (c *client) heartbeat(ctx context.Context, group string) error {
+	req := kmsg.NewPtrHeartbeatRequest()
+	req.Group = group
+	req.MemberID, req.Generation = c.gts.Client().GroupMetadata()
+	req.InstanceID = c.instance
+	resp, err := req.RequestWith(ctx, c.gts.Client())
+	if err != nil {
+		return fmt.Errorf("sending a heartbeat: %w", err)
+	}
+	if err := kerr.ErrorForCode(resp.ErrorCode); !errors.Is(err, kerr.RebalanceInProgress) {
+		return err
 	}
 	return nil
 }
 
-// runLoop runs a session's loop. At shutdown it returns only when the other loops
-// have ended too, so that the client stays in the group until then. Otherwise:
-//
-//	a rebalance begins
-//	an idle session closes its client without rejoining or leaving
-//	another session's last commit waits for the rebalance timeout
-func (p *Processor) runLoop(stop, work context.Context, s *session) error {
-	p.loops.Add(1)
-	err := s.run(stop, work)
-	p.loops.Add(-1)
-	p.loopEnded.notify()
-	if err == nil {
-		p.awaitLoops(work)
-	}
-	return err
-}
-
-// awaitLoops waits, at most for the shutdown grace period, until no loop runs.
-func (p *Processor) awaitLoops(work context.Context) {
-	timeout := time.After(p.cfg.ShutdownGrace)
-	for ended := p.loopEnded.next(); p.loops.Load() > 0; ended = p.loopEnded.next() {
-		select {
-		case <-ended:
-		case <-work.Done():
-			return
-		case <-timeout:
-			return
+// has reports whether all the partitions are still assigned to the client.
+func (c *client) has(ps []*part) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range ps {
+		if !c.mine[p.topicPartition] {
+			return false
 		}
 	}
+	return true
 }
