@@ -91,7 +91,7 @@ func (w *recovery) checkDeleted(r *outputReader) error {
 // truncated reports whether an unclean election has cut the log below a known position.
 func (w *recovery) truncated() bool {
 	return slices.ContainsFunc([]ledger.Position{w.l.from, w.l.to, w.decided}, func(at ledger.Position) bool {
-		return at.Offset > w.logEnd || at.Offset > w.logStart && w.epochs.at(at.Offset-1) > at.Epoch
+		return at.Offset > w.logEnd || at.Offset > w.logStart && w.epochEnds.at(at.Offset-1) > at.Epoch
 	})
 }
 
@@ -127,8 +127,8 @@ func (w *recovery) checkGap(ctx context.Context, from, to ledger.Position) error
 	}
 	if there {
 		w.gaps = append(w.gaps, ledger.Range{From: from, To: to})
-		w.s.m.gap(w.p.topic, to.Offset-from.Offset)
-		w.s.log.Error("raw records have no output; recording a gap", "topic", w.p.topic, "partition", w.p.partition,
+		w.m.gap(w.p.topic, to.Offset-from.Offset)
+		w.log.Error("raw records have no output; recording a gap", "topic", w.p.topic, "partition", w.p.partition,
 			"from_offset", from.Offset, "to_offset", to.Offset)
 	}
 	return nil
@@ -152,7 +152,7 @@ func (w *recovery) readAllPartitions(ctx context.Context) (ledger.Outputs, error
 
 func (w *recovery) hasRecords(ctx context.Context, from, to int64) (there bool, err error) {
 	if w.raw == nil {
-		if w.raw, err = w.s.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, from); err != nil {
+		if w.raw, err = w.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, from); err != nil {
 			return false, err
 		}
 	}

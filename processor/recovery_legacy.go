@@ -55,7 +55,7 @@ func (w *recovery) readDigests(ctx context.Context, offset int64) (err error) {
 	c := &w.legacy
 	if c.raw == nil || offset < c.from || offset >= c.from+legacyWindow {
 		c.raw.close()
-		if c.raw, err = w.s.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, offset); err != nil {
+		if c.raw, err = w.proc.openRaw(w.p.topicPartition, w.logStart, w.logEnd, offset); err != nil {
 			return err
 		}
 		c.from, c.digests = offset, map[int64]rawDigest{}

@@ -64,7 +64,7 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 			return nil, err
 		case !ok:
 			if skipped || !found.filtered && !cleanIsWhole {
-				w.s.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
+				w.log.Warn("filtering a partition without a position as a new one; if clean has lost its earlier outputs, those records double",
 					"topic", w.p.topic, "partition", w.p.partition)
 			}
 			needsAllOfClean(w.logStart)
@@ -89,7 +89,7 @@ func (w *recovery) probe(ctx context.Context) (*probe, error) {
 // a row, nothing says that the outputs always went to the raw partition's number: they go by
 // key while the partition counts differ.
 func (w *recovery) outputStarts(ctx context.Context) (ledger.Outputs, error) {
-	listed, err := w.s.kafka.adm.ListStartOffsets(ctx, topicsOf(w.partitions)...)
+	listed, err := w.kafka.adm.ListStartOffsets(ctx, topicsOf(w.partitions)...)
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return nil, fmt.Errorf("listing output starts: %w", err)
 	}

@@ -77,7 +77,7 @@ func (s *session) deletedTopics(ctx context.Context, listed kadm.TopicDetails, s
 // returns false while a transaction is open on that offset.
 func (s *session) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
 	p := &part{topicPartition: topicPartition{row.Topic, row.Partition.Partition}, id: row.Partition}
-	offsets, err := s.groupOffsets(ctx, []*part{p})
+	offsets, err := s.cluster.groupOffsets(ctx, []*part{p})
 	if err != nil { // the topic or its ACL may be gone; doctor reports a position that stays open
 		s.log.Debug("reading the offset of a removed partition failed", "topic", p.topic, "partition", p.partition, "error", err)
 		return true

@@ -15,13 +15,18 @@ import (
 	"dedupledger/topics"
 )
 
+// cluster asks Kafka for offsets and leader epochs. It has no state, so any goroutine may use it.
+type cluster struct {
+	*env
+}
+
 // groupOffsets reads the group's committed offsets with RequireStable (KIP-447).
 // It omits partitions with an open transaction, whose offsets are about to change.
-func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]groupOffset, error) {
+func (c *cluster) groupOffsets(ctx context.Context, parts []*part) (map[*part]groupOffset, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.RequireStable = true
 	g := kmsg.NewOffsetFetchRequestGroup()
-	g.Group = s.cfg.Group
+	g.Group = c.cfg.Group
 	index := make(map[topicPartition]*part, len(parts))
 	byID := make(map[ledger.Partition]*part, len(parts))
 	byTopic := map[string]int{}
@@ -38,7 +43,7 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 		g.Topics[n].Partitions = append(g.Topics[n].Partitions, p.partition)
 	}
 	req.Groups = append(req.Groups, g)
-	resp, err := req.RequestWith(ctx, s.kafka.gts.Client())
+	resp, err := req.RequestWith(ctx, c.kafka.gts.Client())
 	if err != nil {
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
 	}
@@ -65,7 +70,7 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 			if err != nil {
 				return nil, fmt.Errorf("reading the group's offset of %s/%d: %w", p.topic, p.partition, err)
 			}
-			out[p] = s.judgeOffset(p, pr.Offset, pr.LeaderEpoch, pr.Metadata)
+			out[p] = c.judgeOffset(p, pr.Offset, pr.LeaderEpoch, pr.Metadata)
 		}
 	}
 	return out, nil
@@ -73,11 +78,11 @@ func (s *session) groupOffsets(ctx context.Context, parts []*part) (map[*part]gr
 
 // judgeOffset checks whether the filter committed this offset. A reset by another
 // tool erases the marker or leaves it naming a different offset.
-func (s *session) judgeOffset(p *part, offset int64, epoch int32, metadata *string) groupOffset {
+func (c *cluster) judgeOffset(p *part, offset int64, epoch int32, metadata *string) groupOffset {
 	if metadata == nil {
 		metadata = new(string)
 	}
-	return judgeOffset(s.cfg.Ledger.ID, p.id.Topic, offset, epoch, *metadata)
+	return judgeOffset(c.cfg.Ledger.ID, p.id.Topic, offset, epoch, *metadata)
 }
 
 func judgeOffset(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch int32, metadata string) groupOffset {
@@ -93,13 +98,13 @@ func judgeOffset(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch i
 // bounds are the log start and end of raw partitions.
 type bounds struct{ start, end kadm.ListedOffsets }
 
-func (s *session) rawBounds(ctx context.Context, parts []*part) (bounds, error) {
+func (c *cluster) rawBounds(ctx context.Context, parts []*part) (bounds, error) {
 	names := topicNames(parts)
-	start, err := s.kafka.adm.ListStartOffsets(ctx, names...)
+	start, err := c.kafka.adm.ListStartOffsets(ctx, names...)
 	if err != nil && !isPartial(err) {
 		return bounds{}, fmt.Errorf("listing log starts of %v: %w", names, err)
 	}
-	end, err := s.kafka.adm.ListEndOffsets(ctx, names...)
+	end, err := c.kafka.adm.ListEndOffsets(ctx, names...)
 	if err != nil && !isPartial(err) {
 		return bounds{}, fmt.Errorf("listing log ends of %v: %w", names, err)
 	}
@@ -138,7 +143,7 @@ func (b bounds) of(p *part) (start, end kadm.ListedOffset, err error) {
 
 // resolve clamps an offset into [log start, end] and gives it the epoch of the
 // record before it: no position is ever stored with an unknown epoch.
-func (s *session) resolve(ctx context.Context, p *part, offset int64, b bounds) (ledger.Position, error) {
+func (c *cluster) resolve(ctx context.Context, p *part, offset int64, b bounds) (ledger.Position, error) {
 	start, end, err := b.of(p)
 	if err != nil {
 		return ledger.Position{}, err
@@ -147,7 +152,7 @@ func (s *session) resolve(ctx context.Context, p *part, offset int64, b bounds) 
 	if start.Offset == end.Offset {
 		return ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}, nil
 	}
-	es, err := s.epochs(ctx, p, max(end.LeaderEpoch, start.LeaderEpoch, 0))
+	es, err := c.epochs(ctx, p, max(end.LeaderEpoch, start.LeaderEpoch, 0))
 	if err != nil {
 		return ledger.Position{}, err
 	}
@@ -170,10 +175,10 @@ func (es epochEnds) at(offset int64) int32 {
 }
 
 // epochs fetches the end offset of each epoch up to last, skipping empty epochs.
-func (s *session) epochs(ctx context.Context, p *part, last int32) (epochEnds, error) {
+func (c *cluster) epochs(ctx context.Context, p *part, last int32) (epochEnds, error) {
 	var es epochEnds
 	for e := last; e >= 0; {
-		end, known, err := s.epochEnd(ctx, p, e)
+		end, known, err := c.epochEnd(ctx, p, e)
 		if err != nil {
 			return nil, err
 		}
@@ -192,10 +197,10 @@ func (s *session) epochs(ctx context.Context, p *part, last int32) (epochEnds, e
 
 // epochEnd returns the end of the latest non-empty epoch at or before epoch
 // (OffsetForLeaderEpoch, KIP-320).
-func (s *session) epochEnd(ctx context.Context, p *part, epoch int32) (end ledger.Position, known bool, err error) {
+func (c *cluster) epochEnd(ctx context.Context, p *part, epoch int32) (end ledger.Position, known bool, err error) {
 	var req kadm.OffsetForLeaderEpochRequest
 	req.Add(p.topic, p.partition, epoch)
-	rs, err := s.kafka.adm.OffsetForLeaderEpoch(ctx, req)
+	rs, err := c.kafka.adm.OffsetForLeaderEpoch(ctx, req)
 	if err != nil {
 		return end, false, fmt.Errorf("fetching the leader epochs of %s/%d: %w", p.topic, p.partition, err)
 	}
