@@ -22,15 +22,15 @@ type RemovalMarker interface {
 
 // markRemoved tells the ledger which of the group's positions nobody advances any more. Each check
 // decides anew, so a mark from outdated metadata does not last.
-func (s *session) markRemoved(ctx context.Context, g consumergroup.Group, listed kadm.TopicDetails, states []ledger.PartitionState) error {
-	marker, ok := s.cfg.Ledger.Positions.(RemovalMarker)
+func (gm *groupMonitor) markRemoved(ctx context.Context, g consumergroup.Group, listed kadm.TopicDetails, states []ledger.PartitionState) error {
+	marker, ok := gm.cfg.Ledger.Positions.(RemovalMarker)
 	if !ok || g.Rebalancing() {
 		return nil
 	}
-	states = slices.DeleteFunc(slices.Clone(states), func(row ledger.PartitionState) bool { return row.Retired || row.Group != s.cfg.Group })
+	states = slices.DeleteFunc(slices.Clone(states), func(row ledger.PartitionState) bool { return row.Retired || row.Group != gm.cfg.Group })
 	consumed := g.FilteredTopics() // another process may have a newer or older configuration
-	wanted := func(topic string) bool { return consumed[topic] || s.cfg.Router.IsRaw(topic) }
-	deleted, err := s.deletedTopics(ctx, listed, states, wanted)
+	wanted := func(topic string) bool { return consumed[topic] || gm.cfg.Router.IsRaw(topic) }
+	deleted, err := gm.deletedTopics(ctx, listed, states, wanted)
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (s *session) markRemoved(ctx context.Context, g consumergroup.Group, listed
 	for i := range states {
 		row, id := &states[i], states[i].Partition.Topic
 		removed := deleted[id] || !wanted(row.Topic)
-		if removed == row.Unfiltered || removed && !deleted[id] && !s.takeLastCommit(ctx, row) {
+		if removed == row.Unfiltered || removed && !deleted[id] && !gm.takeLastCommit(ctx, row) {
 			continue
 		}
 		if err := marker.MarkRemoved(ctx, row, removed); err != nil {
@@ -46,7 +46,7 @@ func (s *session) markRemoved(ctx context.Context, g consumergroup.Group, listed
 		}
 		if removed && !logged[id] {
 			logged[id] = true
-			s.log.Warn("a topic is no longer filtered; the purge and the API stop waiting for it", "topic", row.Topic, "deleted", deleted[id])
+			gm.log.Warn("a topic is no longer filtered; the purge and the API stop waiting for it", "topic", row.Topic, "deleted", deleted[id])
 		}
 	}
 	return nil
@@ -54,14 +54,14 @@ func (s *session) markRemoved(ctx context.Context, g consumergroup.Group, listed
 
 // deletedTopics returns the IDs of the wanted topics that no longer exist. The listing also omits a
 // topic that only lacks an ACL, so those that it omits are asked for by name.
-func (s *session) deletedTopics(ctx context.Context, listed kadm.TopicDetails, states []ledger.PartitionState, wanted func(string) bool) (map[ledger.TopicID]bool, error) {
+func (gm *groupMonitor) deletedTopics(ctx context.Context, listed kadm.TopicDetails, states []ledger.PartitionState, wanted func(string) bool) (map[ledger.TopicID]bool, error) {
 	unlisted := map[ledger.TopicID]string{}
 	for i := range states {
 		if row := &states[i]; wanted(row.Topic) && ledger.TopicID(listed[row.Topic].ID) != row.Partition.Topic {
 			unlisted[row.Partition.Topic] = row.Topic
 		}
 	}
-	layout, err := topics.FetchLayout(ctx, s.kafka.adm, slices.Compact(slices.Sorted(maps.Values(unlisted)))...)
+	layout, err := topics.FetchLayout(ctx, gm.kafka.adm, slices.Compact(slices.Sorted(maps.Values(unlisted)))...)
 	if err != nil {
 		return nil, err
 	}
@@ -75,11 +75,11 @@ func (s *session) deletedTopics(ctx context.Context, listed kadm.TopicDetails, s
 
 // takeLastCommit raises row.W to the group's offset, which a killed filter has not saved. It
 // returns false while a transaction is open on that offset.
-func (s *session) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
+func (gm *groupMonitor) takeLastCommit(ctx context.Context, row *ledger.PartitionState) bool {
 	p := &part{topicPartition: topicPartition{row.Topic, row.Partition.Partition}, id: row.Partition}
-	offsets, err := s.cluster.groupOffsets(ctx, []*part{p})
+	offsets, err := gm.cluster.groupOffsets(ctx, []*part{p})
 	if err != nil { // the topic or its ACL may be gone; doctor reports a position that stays open
-		s.log.Debug("reading the offset of a removed partition failed", "topic", p.topic, "partition", p.partition, "error", err)
+		gm.log.Debug("reading the offset of a removed partition failed", "topic", p.topic, "partition", p.partition, "error", err)
 		return true
 	}
 	g, stable := offsets[p]
@@ -87,7 +87,7 @@ func (s *session) takeLastCommit(ctx context.Context, row *ledger.PartitionState
 	case startAt:
 		row.W = st.at
 	case startRecover:
-		s.log.Error("PostgreSQL has lost records of a topic that is no longer filtered, so their resends are NEW; to recover them, filter the topic again",
+		gm.log.Error("PostgreSQL has lost records of a topic that is no longer filtered, so their resends are NEW; to recover them, filter the topic again",
 			"topic", p.topic, "partition", p.partition, "from_offset", st.from.Offset, "to_offset", st.at.Offset)
 	default: // the group's offset proves nothing
 	}

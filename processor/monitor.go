@@ -15,6 +15,13 @@ import (
 	"dedupledger/topics/consumergroup"
 )
 
+// groupMonitor looks after the consumer group, mostly in the background: partitions that no filter
+// has, members and transactions that dead processes have left, and topics that are no longer filtered.
+type groupMonitor struct {
+	*env
+	cluster *cluster
+}
+
 const (
 	groupEvery   = 5 * time.Second
 	groupTimeout = 30 * time.Second
@@ -39,53 +46,53 @@ type backlog struct {
 
 // watchGroup starts a check in the background if one is due. Sessions take turns, so it
 // goes on while any has a client.
-func (s *session) watchGroup() {
-	w := &s.m.lagCollector.group
+func (gm *groupMonitor) watchGroup() {
+	w := &gm.m.lagCollector.group
 	if !w.begin(time.Now()) {
 		return
 	}
-	s.background.Go(func() {
+	gm.background.Go(func() {
 		defer w.end()
-		ctx, cancel := context.WithTimeout(s.backgroundCtx, groupTimeout)
+		ctx, cancel := context.WithTimeout(gm.backgroundCtx, groupTimeout)
 		defer cancel()
-		if err := s.checkGroup(ctx, w); err != nil {
-			s.log.Debug("checking for raw partitions that no filter consumes failed", "error", err)
+		if err := gm.checkGroup(ctx, w); err != nil {
+			gm.log.Debug("checking for raw partitions that no filter consumes failed", "error", err)
 		}
 	})
 }
 
-func (s *session) checkGroup(ctx context.Context, w *groupWatch) error {
+func (gm *groupMonitor) checkGroup(ctx context.Context, w *groupWatch) error {
 	// The rows are read first: a filter that joins later changes their fencing tokens.
 	var states []ledger.PartitionState
 	var unread error
-	lister, lists := s.cfg.Ledger.Positions.(PositionLister)
+	lister, lists := gm.cfg.Ledger.Positions.(PositionLister)
 	if lists {
 		states, unread = lister.PartitionStates(ctx)
 	}
-	g, err := consumergroup.Describe(ctx, s.kafka.adm, s.cfg.Group)
+	g, err := consumergroup.Describe(ctx, gm.kafka.adm, gm.cfg.Group)
 	if err != nil {
 		return err
 	}
-	filtered, taken := assignments(g, s.cfg.Router.IsRaw)
+	filtered, taken := assignments(g, gm.cfg.Router.IsRaw)
 	if w.setStrangers(taken) {
-		s.log.Warn("raw partitions are not filtered, because another consumer is in the filter's group; give it a group of its own", "group", s.cfg.Group, "partitions", taken)
+		gm.log.Warn("raw partitions are not filtered, because another consumer is in the filter's group; give it a group of its own", "group", gm.cfg.Group, "partitions", taken)
 	}
 	if !lists || unread != nil {
 		return unread
 	}
-	own := s.proc.Status()
+	own := gm.proc.Status()
 	for _, name := range own.Waiting {
 		delete(filtered, name)
 	}
 	for _, p := range own.Held {
 		delete(filtered, p.Partition)
 	}
-	all, err := s.kafka.adm.ListTopics(ctx)
+	all, err := gm.kafka.adm.ListTopics(ctx)
 	if err != nil {
 		return fmt.Errorf("listing topics: %w", err)
 	}
-	w.setBehind(s.partitionsBehind(ctx, all, filtered, states), time.Now())
-	return s.markRemoved(ctx, g, all, states)
+	w.setBehind(gm.partitionsBehind(ctx, all, filtered, states), time.Now())
+	return gm.markRemoved(ctx, g, all, states)
 }
 
 func (w *groupWatch) begin(now time.Time) bool {
@@ -137,10 +144,10 @@ func (w *groupWatch) setStrangers(taken []string) (first bool) {
 // partitionsBehind returns the committed offsets of the raw partitions that have later
 // records. They come from the ledger, because a stranger commits group offsets too. The
 // filtered partitions are left to their owners: a busy session saves its offsets late.
-func (s *session) partitionsBehind(ctx context.Context, all kadm.TopicDetails, filtered map[string]bool, states []ledger.PartitionState) map[topicPartition]int64 {
+func (gm *groupMonitor) partitionsBehind(ctx context.Context, all kadm.TopicDetails, filtered map[string]bool, states []ledger.PartitionState) map[topicPartition]int64 {
 	unfiltered := kadm.TopicsSet{}
 	all.EachPartition(func(p kadm.PartitionDetail) {
-		if s.cfg.Router.IsRaw(p.Topic) && !filtered[fmt.Sprintf("%s/%d", p.Topic, p.Partition)] {
+		if gm.cfg.Router.IsRaw(p.Topic) && !filtered[fmt.Sprintf("%s/%d", p.Topic, p.Partition)] {
 			unfiltered.Add(p.Topic, p.Partition)
 		}
 	})
@@ -148,8 +155,8 @@ func (s *session) partitionsBehind(ctx context.Context, all kadm.TopicDetails, f
 		return nil
 	}
 	// The answers are partial while a broker is down.
-	starts, _ := s.kafka.adm.ListStartOffsets(ctx, unfiltered.Topics()...)
-	ends, _ := s.kafka.adm.ListCommittedOffsets(ctx, unfiltered.Topics()...)
+	starts, _ := gm.kafka.adm.ListStartOffsets(ctx, unfiltered.Topics()...)
+	ends, _ := gm.kafka.adm.ListCommittedOffsets(ctx, unfiltered.Topics()...)
 	committed := behind(all, starts, ends, states)
 	maps.DeleteFunc(committed, func(p topicPartition, _ int64) bool { return !unfiltered.Lookup(p.topic, p.partition) })
 	return committed
