@@ -86,7 +86,7 @@ func TestABatchThatEndsAtAnotherToolsOffsetIsCommitted(t *testing.T) {
 	require.Contains(t, o.Metadata, "dd1:")
 }
 
-func assignment(t *testing.T, c *client, ps ...int32) {
+func encodedAssignment(t *testing.T, c *client, ps ...int32) {
 	t.Helper()
 	a := kmsg.NewConsumerMemberAssignment()
 	at := kmsg.NewConsumerMemberAssignmentTopic()
@@ -105,7 +105,7 @@ func TestAnAssignmentTellsAMissedRevoke(t *testing.T) {
 	require.NoError(t, err)
 	defer cl.Close()
 	c := &client{}
-	assignment(t, c, 0, 1, 2)
+	encodedAssignment(t, c, 0, 1, 2)
 	c.onAssigned(t.Context(), cl, map[string][]int32{rawTopic: {0, 1, 2}})
 	c.onRevoked(t.Context(), cl, map[string][]int32{rawTopic: {0}})
 	events, dirty, _ := c.take()
@@ -113,13 +113,13 @@ func TestAnAssignmentTellsAMissedRevoke(t *testing.T) {
 	require.Equal(t, event{topicPartition{rawTopic, 0}, false}, events[3])
 	require.True(t, dirty)
 
-	assignment(t, c, 1) // 2 is gone, and onRevoked was not called
+	encodedAssignment(t, c, 1) // 2 is gone, and onRevoked was not called
 	c.onAssigned(t.Context(), cl, nil)
 	events, dirty, _ = c.take()
 	require.Equal(t, []event{{topicPartition{rawTopic, 2}, false}}, events)
 	require.False(t, dirty)
 
-	assignment(t, c, 1, 2)
+	encodedAssignment(t, c, 1, 2)
 	c.onAssigned(t.Context(), cl, map[string][]int32{rawTopic: {2}})
 	events, _, _ = c.take()
 	require.Equal(t, []event{{topicPartition{rawTopic, 2}, true}}, events)
