@@ -30,26 +30,26 @@ func TestAnAnswerWakesTheSessionsThatWait(t *testing.T) {
 		sessionOf := func(i int) *session {
 			s := newSession(&env{proc: proc, cfg: &proc.cfg, m: proc.m, state: proc.states[i], log: slog.New(slog.DiscardHandler)})
 			s.assigned.parts = map[topicPartition]*part{{"raw", 0}: {phase: pending}}
-			s.backoff = newBackoff(retryMax, retryMax)
+			s.retries.backoff = newBackoff(retryMax, retryMax)
 			return s
 		}
 		first, postponed, busy := sessionOf(0), sessionOf(1), sessionOf(2)
-		first.noteFailure("asking", ledger.ErrUnavailable)
-		postponed.postpone(ledger.ErrUnavailable)
-		postponed.wake()
+		first.retries.noteFailure("asking", ledger.ErrUnavailable)
+		postponed.retries.postpone(ledger.ErrUnavailable)
+		postponed.retries.wake()
 		require.Empty(t, postponed.assigned.waiting(), "before anybody has had an answer")
 
 		began := time.Now()
 		waited := make(chan time.Duration)
 		go func() {
-			busy.afterFailure(t.Context(), "registering", ledger.ErrUnavailable)
+			busy.retries.afterFailure(t.Context(), "registering", ledger.ErrUnavailable)
 			waited <- time.Since(began)
 		}()
 		synctest.Wait()
 		<-time.After(time.Second) // of the bubble
-		first.ledgerAnswered()
+		first.retries.ledgerAnswered()
 		require.Equal(t, time.Second, <-waited, "a session that waits between two batches")
-		postponed.wake()
+		postponed.retries.wake()
 		require.Len(t, postponed.assigned.waiting(), 1, "partitions that wait for the position rule")
 	})
 }
