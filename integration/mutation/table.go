@@ -591,7 +591,7 @@ const (
 	},
 	{
 		name: "a raw topic whose clean topic is missing consumed",
-		file: "processor/layout.go",
+		file: "processor/router.go",
 		changes: []change{{`			faults[missing.Raw] = err
 		case errors.As(err, &route):`, `		case errors.As(err, &route):`}},
 		in: integration, test: "TestOutputTopicMissing", says: `/readyz does not say`,

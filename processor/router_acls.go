@@ -59,7 +59,7 @@ func isDenied(err error) bool {
 
 // blockDenied blocks the partitions with an output for a denied topic. Their
 // records stay uncommitted and in order, and the other partitions continue.
-func (s *session) blockDenied(b *batch, outs []*kgo.Record, denied map[string]acl.List) {
+func (rt *router) blockDenied(b *batch, outs []*kgo.Record, denied map[string]acl.List) {
 	lacks := map[*part]acl.List{}
 	for i := range b.items {
 		p := b.items[i].part
@@ -72,19 +72,19 @@ func (s *session) blockDenied(b *batch, outs []*kgo.Record, denied map[string]ac
 	for p, acls := range lacks {
 		if p.phase != blocked {
 			p.lacks = acls
-			s.assigned.block(p, blockedACLs, s.deniedMessage(p, acls))
+			rt.assigned.block(p, blockedACLs, rt.deniedMessage(p, acls))
 		}
 	}
 }
 
 // missingACLs returns WRITE and any other missing ACL for each denied topic. No
 // other check covers a per-scope topic that cannot be described.
-func (s *session) missingACLs(ctx context.Context, denied map[string]bool) map[string]acl.List {
+func (rt *router) missingACLs(ctx context.Context, denied map[string]bool) map[string]acl.List {
 	names := slices.Sorted(maps.Keys(denied))
-	// Leave s.layout alone: lookUp must detect any other change.
-	now, err := topics.FetchLayout(ctx, s.kafka.adm, names...)
+	// Leave rt.layout alone: lookUp must detect any other change.
+	now, err := topics.FetchLayout(ctx, rt.kafka.adm, names...)
 	if err != nil {
-		s.log.Debug("checking ACLs on output topics failed", "error", err)
+		rt.log.Debug("checking ACLs on output topics failed", "error", err)
 	}
 	lacks := map[string]acl.List{}
 	for _, name := range names {
@@ -98,10 +98,10 @@ func (s *session) missingACLs(ctx context.Context, denied map[string]bool) map[s
 }
 
 // hidden returns the ACLs needed on the topics that cannot be described.
-func (s *session) hidden(names []string) map[string]acl.List {
+func (rt *router) hidden(names []string) map[string]acl.List {
 	lacks := map[string]acl.List{}
 	for _, name := range names {
-		if s.layout.Hidden(name) {
+		if rt.layout.Hidden(name) {
 			lacks[name] = acl.Output(acl.Named(name))
 		}
 	}
@@ -110,10 +110,10 @@ func (s *session) hidden(names []string) map[string]acl.List {
 
 // lookForHidden requests, by name, the topics that blocked partitions wait for. In
 // a full listing a denied topic looks like a missing one.
-func (s *session) lookForHidden(ctx context.Context, waiting []*part) error {
+func (rt *router) lookForHidden(ctx context.Context, waiting []*part) error {
 	var names []string
 	add := func(name string) {
-		if s.layout.Count(name) == 0 && !s.layout.Hidden(name) && !slices.Contains(names, name) {
+		if rt.layout.Count(name) == 0 && !rt.layout.Hidden(name) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -127,20 +127,20 @@ func (s *session) lookForHidden(ctx context.Context, waiting []*part) error {
 			}
 		}
 	}
-	if err := s.extend(ctx, names); err != nil {
+	if err := rt.extend(ctx, names); err != nil {
 		return fmt.Errorf("looking for output topics: %w", err)
 	}
 	return nil
 }
 
 // stillLacks returns the ACLs that a blocked partition is still missing.
-func (s *session) stillLacks(p *part) acl.List {
-	p.lacks = s.layout.Lacks(p.lacks)
+func (rt *router) stillLacks(p *part) acl.List {
+	p.lacks = rt.layout.Lacks(p.lacks)
 	return p.lacks
 }
 
-func (s *session) deniedMessage(p *part, lacks acl.List) string {
-	return (&topics.DeniedError{Raw: p.topic, Rights: lacks}).Error() + "; grant: " + strings.Join(s.cfg.Principal.Commands(lacks), " && ")
+func (rt *router) deniedMessage(p *part, lacks acl.List) string {
+	return (&topics.DeniedError{Raw: p.topic, Rights: lacks}).Error() + "; grant: " + strings.Join(rt.cfg.Principal.Commands(lacks), " && ")
 }
 
 // stopsFor reports whether missing ACLs block the partition. Once blocked, it

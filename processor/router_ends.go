@@ -14,11 +14,11 @@ import (
 // outputPartitions returns the partitions that may receive a raw partition's
 // outputs: the same number if the counts match, otherwise all, even if it keeps its
 // partition in clean.
-func (s *session) outputPartitions(p *part) []topicPartition {
+func (rt *router) outputPartitions(p *part) []topicPartition {
 	var ps []topicPartition
-	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
-		n := s.layout.Count(topic)
-		if n == s.layout.Count(p.topic) {
+	for _, topic := range rt.layout.Outputs(rt.routes[p.topic]) {
+		n := rt.layout.Count(topic)
+		if n == rt.layout.Count(p.topic) {
 			ps = append(ps, topicPartition{topic, p.partition})
 			continue
 		}
@@ -32,27 +32,27 @@ func (s *session) outputPartitions(p *part) []topicPartition {
 // outputBounds holds the last stable offsets of the outputs. Future outputs are at
 // or after them.
 type outputBounds struct {
-	s    *session
+	rt   *router
 	ends kadm.ListedOffsets
 }
 
-func (s *session) outputEnds(ctx context.Context, parts []*part) (outputBounds, error) {
+func (rt *router) outputEnds(ctx context.Context, parts []*part) (outputBounds, error) {
 	var all []topicPartition
 	for _, p := range parts {
-		all = append(all, s.outputPartitions(p)...)
+		all = append(all, rt.outputPartitions(p)...)
 	}
-	ends, err := s.kafka.adm.ListCommittedOffsets(ctx, topicsOf(all)...)
+	ends, err := rt.kafka.adm.ListCommittedOffsets(ctx, topicsOf(all)...)
 	if err != nil && !isPartial(err) {
 		return outputBounds{}, fmt.Errorf("listing output end offsets: %w", err)
 	}
-	return outputBounds{s, ends}, nil
+	return outputBounds{rt, ends}, nil
 }
 
 // of returns the output end offsets for one raw partition. It omits unknown ones,
 // which recovery then reads from the log start.
 func (o outputBounds) of(p *part) ledger.Outputs {
 	outs := ledger.Outputs{}
-	for _, w := range o.s.outputPartitions(p) {
+	for _, w := range o.rt.outputPartitions(p) {
 		l, ok := o.ends.Lookup(w.topic, w.partition)
 		if !ok || l.Err != nil {
 			continue
@@ -62,9 +62,9 @@ func (o outputBounds) of(p *part) ledger.Outputs {
 		}
 		outs[w.topic][w.partition] = l.Offset
 	}
-	o.s.counts(p).addTo(outs)
-	o.s.bind(p, outs)
-	p.carryKept(outs, o.s.routes[p.topic].Clean)
+	o.rt.counts(p).addTo(outs)
+	o.rt.bind(p, outs)
+	p.carryKept(outs, o.rt.routes[p.topic].Clean)
 	return outs
 }
 
@@ -83,10 +83,10 @@ func (o outputBounds) refreshed(p *part) ledger.Outputs {
 }
 
 // keepPartition applies topics.KeepsPartition to a raw partition's outputs.
-func (s *session) keepPartition(p *part, outs []*kgo.Record) {
-	clean := s.routes[p.topic].Clean
-	count := s.layout.Count(clean)
-	if count == s.layout.Count(p.topic) || p.partition >= count || !topics.KeepsPartition(p.Outputs(), p.topic, clean) {
+func (rt *router) keepPartition(p *part, outs []*kgo.Record) {
+	clean := rt.routes[p.topic].Clean
+	count := rt.layout.Count(clean)
+	if count == rt.layout.Count(p.topic) || p.partition >= count || !topics.KeepsPartition(p.Outputs(), p.topic, clean) {
 		return
 	}
 	for _, out := range outs {
@@ -104,9 +104,9 @@ func (p *part) carryKept(outs ledger.Outputs, clean string) {
 }
 
 // bind ties output offsets to the topics that exist now.
-func (s *session) bind(p *part, outs ledger.Outputs) {
-	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
-		if id, ok := s.layout.ID(topic); ok {
+func (rt *router) bind(p *part, outs ledger.Outputs) {
+	for _, topic := range rt.layout.Outputs(rt.routes[p.topic]) {
+		if id, ok := rt.layout.ID(topic); ok {
 			outs.Bind(topic, id)
 		}
 	}
@@ -115,10 +115,10 @@ func (s *session) bind(p *part, outs ledger.Outputs) {
 // partitionCounts maps a raw topic and its outputs to their partition counts.
 type partitionCounts map[string]int32
 
-func (s *session) counts(p *part) partitionCounts {
-	c := partitionCounts{p.topic: s.layout.Count(p.topic)}
-	for _, topic := range s.layout.Outputs(s.routes[p.topic]) {
-		c[topic] = s.layout.Count(topic)
+func (rt *router) counts(p *part) partitionCounts {
+	c := partitionCounts{p.topic: rt.layout.Count(p.topic)}
+	for _, topic := range rt.layout.Outputs(rt.routes[p.topic]) {
+		c[topic] = rt.layout.Count(topic)
 	}
 	return c
 }
