@@ -215,7 +215,7 @@ var controls = []control{
 	},
 	{
 		name:    "verdicts not compared with the cache",
-		file:    "processor/cachecheck.go",
+		file:    "processor/losses_cache.go",
 		changes: []change{{`if len(conflicts) == 0 {`, `if len(conflicts) >= 0 {`}},
 		in:      integration, test: "TestCachePreventsDoublesAfterRestore", says: `records in clean`,
 	},
@@ -731,7 +731,7 @@ const (
 	},
 	{
 		name:    "nobody looks which server PostgreSQL is",
-		file:    "processor/insync.go",
+		file:    "processor/losses.go",
 		changes: []change{{`was := p.server.Swap(&server);`, `was := p.server.Load();`}},
 		in:      integration, test: "TestCallsWhilePostgresIsBehind", says: `waited too long`,
 	},

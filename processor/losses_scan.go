@@ -30,35 +30,35 @@ type scopeScan struct {
 }
 
 // narrowStale follows the progress of the stale partitions, and scans those that make none.
-func (s *session) narrowStale(ctx context.Context) error {
-	if len(s.stale.parts) == 0 {
+func (ld *lossDetector) narrowStale(ctx context.Context) error {
+	if len(ld.stale.parts) == 0 {
 		return nil
 	}
-	all, err := s.listPositions(ctx)
+	all, err := ld.listPositions(ctx)
 	if err != nil {
 		return err
 	}
 	var due []*stalePartition
 	room := maxRecoveries // each scan needs a client too
-	for id, sp := range s.stale.parts {
-		sp.follow(all[id], s.assigned.parts[sp.topicPartition])
-		s.takeScan(sp)
+	for id, sp := range ld.stale.parts {
+		sp.follow(all[id], ld.assigned.parts[sp.topicPartition])
+		ld.takeScan(sp)
 		stalled := sp.held != "" || time.Since(sp.moved) >= stalePatience
 		switch {
 		case sp.scan != nil:
 			room--
 		case sp.fed != nil && len(sp.fed) == 0:
-			delete(s.stale.parts, id)
-		case stalled && sp.row != nil && sp.row.Group != s.cfg.Group: // its topic may be on another cluster
-			s.log.Warn("a partition of another group is not recovered; if PostgreSQL lost its records, their resends can be NEW. "+
+			delete(ld.stale.parts, id)
+		case stalled && sp.row != nil && sp.row.Group != ld.cfg.Group: // its topic may be on another cluster
+			ld.log.Warn("a partition of another group is not recovered; if PostgreSQL lost its records, their resends can be NEW. "+
 				"If the topic is no longer consumed, run dedup topics retire", "topic", sp.topic, "partition", sp.partition, "group", sp.row.Group)
-			delete(s.stale.parts, id)
+			delete(ld.stale.parts, id)
 		case stalled && !sp.scanned && time.Now().After(sp.rescan):
 			due = append(due, sp)
 		}
 	}
 	for _, sp := range due[:min(len(due), room)] {
-		s.startScan(sp)
+		ld.startScan(sp)
 	}
 	return nil
 }
@@ -77,19 +77,19 @@ func (sp *stalePartition) follow(row *ledger.PartitionState, own *part) {
 	}
 }
 
-func (s *session) startScan(sp *stalePartition) {
-	ctx, cancel := context.WithCancel(s.backgroundCtx)
+func (ld *lossDetector) startScan(sp *stalePartition) {
+	ctx, cancel := context.WithCancel(ld.backgroundCtx)
 	scan, copied := &scopeScan{cancel: cancel, done: make(chan struct{})}, *sp
 	sp.scan = scan
-	s.background.Go(func() {
+	ld.background.Go(func() {
 		defer close(scan.done)
 		defer cancel()
-		scan.fed, scan.err = s.scanScopes(ctx, &copied)
+		scan.fed, scan.err = ld.scanScopes(ctx, &copied)
 	})
 }
 
 // takeScan applies the result of a finished scan.
-func (s *session) takeScan(sp *stalePartition) {
+func (ld *lossDetector) takeScan(sp *stalePartition) {
 	if sp.scan == nil {
 		return
 	}
@@ -99,16 +99,16 @@ func (s *session) takeScan(sp *stalePartition) {
 		return
 	}
 	if err := sp.scan.err; err != nil {
-		s.log.Debug("reading the scopes of a stale partition failed", "topic", sp.topic, "partition", sp.partition, "error", err)
+		ld.log.Debug("reading the scopes of a stale partition failed", "topic", sp.topic, "partition", sp.partition, "error", err)
 	}
 	sp.fed, sp.scanned, sp.rescan, sp.scan = sp.scan.fed, sp.scan.err == nil, time.Now().Add(stalePatience), nil
 }
 
 // scanScopes returns the scopes of the records that PostgreSQL may lack, or nil if retention has
 // deleted some of those records.
-func (s *session) scanScopes(ctx context.Context, sp *stalePartition) (map[string]scopesFound, error) {
+func (ld *lossDetector) scanScopes(ctx context.Context, sp *stalePartition) (map[string]scopesFound, error) {
 	p := &part{topicPartition: sp.topicPartition, id: sp.id}
-	offsets, err := s.cluster.groupOffsets(ctx, []*part{p})
+	offsets, err := ld.cluster.groupOffsets(ctx, []*part{p})
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (s *session) scanScopes(ctx context.Context, sp *stalePartition) (map[strin
 	if !stable {
 		return nil, errors.New("a transaction is open on its offset")
 	}
-	b, err := s.cluster.rawBounds(ctx, []*part{p})
+	b, err := ld.cluster.rawBounds(ctx, []*part{p})
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (s *session) scanScopes(ctx context.Context, sp *stalePartition) (map[strin
 	case from < logStart.Offset, to > logEnd.Offset, sp.route.Fixed():
 		return nil, nil //nolint:nilnil // the route is all that is known
 	}
-	return s.readScopes(ctx, sp, from, to)
+	return ld.readScopes(ctx, sp, from, to)
 }
 
 // doubtful returns the offsets of the records that may be in clean and not in PostgreSQL. Unless
@@ -150,13 +150,13 @@ func (sp *stalePartition) doubtful(g groupOffset, logEnd int64) (from, to int64)
 	return from, logEnd
 }
 
-func (s *session) readScopes(ctx context.Context, sp *stalePartition, from, to int64) (map[string]scopesFound, error) {
-	r, err := s.proc.openRanges(sp.span(from, to))
+func (ld *lossDetector) readScopes(ctx context.Context, sp *stalePartition, from, to int64) (map[string]scopesFound, error) {
+	r, err := ld.proc.openRanges(sp.span(from, to))
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	fed, count, d := map[string]scopesFound{}, 0, decoder{input: s.cfg.Input}
+	fed, count, d := map[string]scopesFound{}, 0, decoder{input: ld.cfg.Input}
 	for !r.Done() {
 		records, err := r.Poll(ctx)
 		if err != nil {

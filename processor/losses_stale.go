@@ -89,9 +89,9 @@ func (sp *stalePartition) mayFeed(keyer Keyer, k ledger.Key) bool {
 }
 
 // feeders returns the stale partitions that may feed the ledger scope of k.
-func (s *session) feeders(k ledger.Key) (found []*stalePartition) {
-	for _, sp := range s.stale.parts {
-		if sp.mayFeed(s.cfg.Keyer, k) {
+func (ld *lossDetector) feeders(k ledger.Key) (found []*stalePartition) {
+	for _, sp := range ld.stale.parts {
+		if sp.mayFeed(ld.cfg.Keyer, k) {
 			found = append(found, sp)
 		}
 	}
@@ -99,37 +99,37 @@ func (s *session) feeders(k ledger.Key) (found []*stalePartition) {
 }
 
 // refreshStale reads which partitions are stale, if the server has changed or some still are.
-func (s *session) refreshStale(ctx context.Context) error {
-	reader, ok := s.cfg.Ledger.Positions.(SyncReader)
-	watched := s.proc.server.Load()
-	known := s.stale.server != "" && (watched == nil || *watched == s.stale.server)
-	if !ok || known && (len(s.stale.parts) == 0 || time.Since(s.stale.checked) < staleRecheck) {
+func (ld *lossDetector) refreshStale(ctx context.Context) error {
+	reader, ok := ld.cfg.Ledger.Positions.(SyncReader)
+	watched := ld.proc.server.Load()
+	known := ld.stale.server != "" && (watched == nil || *watched == ld.stale.server)
+	if !ok || known && (len(ld.stale.parts) == 0 || time.Since(ld.stale.checked) < staleRecheck) {
 		return nil
 	}
-	s.stale.checked = time.Now()
+	ld.stale.checked = time.Now()
 	server, inSync, err := reader.PositionsInSync(ctx)
 	if err != nil {
 		return err
 	}
-	if server != s.stale.server {
-		s.forgetStale()
-		if s.stale.parts, err = s.findStale(ctx, inSync); err != nil {
+	if server != ld.stale.server {
+		ld.forgetStale()
+		if ld.stale.parts, err = ld.findStale(ctx, inSync); err != nil {
 			return err
 		}
-		s.stale.server = server
+		ld.stale.server = server
 	}
-	s.dropStale(func(sp *stalePartition) bool { return inSync[sp.id] })
-	return s.narrowStale(ctx)
+	ld.dropStale(func(sp *stalePartition) bool { return inSync[sp.id] })
+	return ld.narrowStale(ctx)
 }
 
 // forgetStale makes the next check read the set again.
-func (s *session) forgetStale() {
-	s.dropStale(func(*stalePartition) bool { return true })
-	s.stale = staleSet{}
+func (ld *lossDetector) forgetStale() {
+	ld.dropStale(func(*stalePartition) bool { return true })
+	ld.stale = staleSet{}
 }
 
-func (s *session) dropStale(match func(*stalePartition) bool) {
-	maps.DeleteFunc(s.stale.parts, func(_ ledger.Partition, sp *stalePartition) bool {
+func (ld *lossDetector) dropStale(match func(*stalePartition) bool) {
+	maps.DeleteFunc(ld.stale.parts, func(_ ledger.Partition, sp *stalePartition) bool {
 		drop := match(sp)
 		if drop && sp.scan != nil {
 			sp.scan.cancel()
@@ -141,12 +141,12 @@ func (s *session) dropStale(match func(*stalePartition) bool) {
 // findStale lists the stale partitions that a filter can still recover. A restore may have lost a
 // position too. The group's marker then shows the partition, unless the offsets were reset, so the
 // session also counts its own partitions that have no row.
-func (s *session) findStale(ctx context.Context, inSync map[ledger.Partition]bool) (map[ledger.Partition]*stalePartition, error) {
-	all, err := s.listPositions(ctx)
+func (ld *lossDetector) findStale(ctx context.Context, inSync map[ledger.Partition]bool) (map[ledger.Partition]*stalePartition, error) {
+	all, err := ld.listPositions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	offsets, err := s.kafka.adm.FetchOffsets(ctx, s.cfg.Group)
+	offsets, err := ld.kafka.adm.FetchOffsets(ctx, ld.cfg.Group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("reading the group's offsets: %w", err)
 	}
@@ -157,11 +157,11 @@ func (s *session) findStale(ctx context.Context, inSync map[ledger.Partition]boo
 		}
 	}
 	for _, o := range offsets.Sorted() {
-		if m, err := topics.ParseMarker(o.Metadata); err == nil && m.Ledger == s.cfg.Ledger.ID {
+		if m, err := topics.ParseMarker(o.Metadata); err == nil && m.Ledger == ld.cfg.Ledger.ID {
 			add(o.Topic, ledger.Partition{Topic: m.Topic, Partition: o.Partition})
 		}
 	}
-	for _, p := range s.assigned.parts {
+	for _, p := range ld.assigned.parts {
 		if p.phase != blocked {
 			add(p.topic, p.id)
 		}
@@ -169,32 +169,32 @@ func (s *session) findStale(ctx context.Context, inSync map[ledger.Partition]boo
 	for id, row := range all {
 		add(row.Topic, id)
 	}
-	return found, s.routeStale(ctx, found, all)
+	return found, ld.routeStale(ctx, found, all)
 }
 
 // routeStale gives this group's partitions their routes, and removes those of deleted topics. For a
 // topic outside this configuration, the ledger says whether another process recovers it.
-func (s *session) routeStale(ctx context.Context, found map[ledger.Partition]*stalePartition, all positions) error {
+func (ld *lossDetector) routeStale(ctx context.Context, found map[ledger.Partition]*stalePartition, all positions) error {
 	names := map[string]bool{}
 	for _, sp := range found {
-		if s.cfg.Router.IsRaw(sp.topic) {
+		if ld.cfg.Router.IsRaw(sp.topic) {
 			names[sp.topic] = true
 		}
 	}
-	layout, err := topics.FetchLayout(ctx, s.kafka.adm, slices.Collect(maps.Keys(names))...)
+	layout, err := topics.FetchLayout(ctx, ld.kafka.adm, slices.Collect(maps.Keys(names))...)
 	if err != nil {
 		return err
 	}
 	routes := map[string]topics.Route{}
 	for name := range names {
-		if route, err := s.cfg.Router.Route(name); err == nil { // otherwise its owner blocks it
+		if route, err := ld.cfg.Router.Route(name); err == nil { // otherwise its owner blocks it
 			routes[name] = *route
 		}
 	}
-	_, marked := s.cfg.Ledger.Positions.(RemovalMarker)
+	_, marked := ld.cfg.Ledger.Positions.(RemovalMarker)
 	for id, sp := range found {
 		sp.route = routes[sp.topic]
-		elsewhere := all[id] != nil && (all[id].Group != s.cfg.Group || marked && !names[sp.topic])
+		elsewhere := all[id] != nil && (all[id].Group != ld.cfg.Group || marked && !names[sp.topic])
 		if current, _ := layout.ID(sp.topic); current != id.Topic && !elsewhere {
 			delete(found, id)
 		}
@@ -204,25 +204,25 @@ func (s *session) routeStale(ctx context.Context, found map[ledger.Partition]*st
 
 // checkStale returns errAwaitsRecovery if a stale partition may feed the scope of a record. The
 // record's partition then waits.
-func (s *session) checkStale(ctx context.Context, b *batch) (err error) {
+func (ld *lossDetector) checkStale(ctx context.Context, b *batch) (err error) {
 	// Some registrations cannot be corrected (see checkAliases), so checkAnswerServer would come too late.
-	if changes := s.proc.serverChanges.Load(); s.stale.server != "" && (b.checkFirst || changes != s.stale.changes) {
-		server, err := s.cfg.Ledger.Positions.Server(ctx)
+	if changes := ld.proc.serverChanges.Load(); ld.stale.server != "" && (b.checkFirst || changes != ld.stale.changes) {
+		server, err := ld.cfg.Ledger.Positions.Server(ctx)
 		if err != nil {
 			return err
 		}
-		if server != s.stale.server {
-			s.forgetStale()
+		if server != ld.stale.server {
+			ld.forgetStale()
 		}
-		s.stale.changes = changes
+		ld.stale.changes = changes
 	}
-	if err := s.refreshStale(ctx); err != nil || len(s.stale.parts) == 0 {
+	if err := ld.refreshStale(ctx); err != nil || len(ld.stale.parts) == 0 {
 		return err
 	}
 	waits := map[*part]bool{}
 	for i := range b.items {
 		it := &b.items[i]
-		if len(it.reg.Keys) > 0 && !waits[it.part] && len(s.feeders(it.reg.Keys[0])) > 0 {
+		if len(it.reg.Keys) > 0 && !waits[it.part] && len(ld.feeders(it.reg.Keys[0])) > 0 {
 			it.part.wait = &recoveryWait{key: it.reg.Keys[0], since: time.Now()}
 			waits[it.part], err = true, errAwaitsRecovery
 		}
@@ -232,11 +232,11 @@ func (s *session) checkStale(ctx context.Context, b *batch) (err error) {
 
 // checkAnswerServer drops a batch that another server has registered than the one that
 // checkStale knew. Recovery closes the rows that it should not have got.
-func (s *session) checkAnswerServer(a *ledger.Answer) error {
-	if s.stale.server == "" || a.Server == "" || a.Server == s.stale.server {
+func (ld *lossDetector) checkAnswerServer(a *ledger.Answer) error {
+	if ld.stale.server == "" || a.Server == "" || a.Server == ld.stale.server {
 		return nil
 	}
-	s.forgetStale()
+	ld.forgetStale()
 	return errAwaitsRecovery
 }
 
@@ -249,9 +249,9 @@ type recoveryWait struct {
 
 // awaitStale pauses the running partitions that must wait, and resumes those that no longer must.
 // It saves fetching and dropping a batch where the route alone shows that any record would wait.
-func (s *session) awaitStale(ctx context.Context) {
+func (ld *lossDetector) awaitStale(ctx context.Context) {
 	var started, paused, resumed []*part
-	for _, p := range s.assigned.parts {
+	for _, p := range ld.assigned.parts {
 		if p.phase == running {
 			started = append(started, p)
 		}
@@ -259,30 +259,30 @@ func (s *session) awaitStale(ctx context.Context) {
 	if len(started) == 0 {
 		return
 	}
-	if err := s.refreshStale(ctx); err != nil { // the next batch reports it
-		s.log.Debug("looking for stale partitions failed", "error", err)
+	if err := ld.refreshStale(ctx); err != nil { // the next batch reports it
+		ld.log.Debug("looking for stale partitions failed", "error", err)
 	}
 	for _, p := range started {
-		if p.wait == nil && len(s.stale.parts) == 0 {
+		if p.wait == nil && len(ld.stale.parts) == 0 {
 			continue
 		}
 		wait := p.wait
 		if wait == nil {
-			wait = &recoveryWait{key: anyKeyOf(s.router.routes[p.topic]), since: time.Now()}
+			wait = &recoveryWait{key: anyKeyOf(ld.router.routes[p.topic]), since: time.Now()}
 		}
-		switch awaited := s.feeders(wait.key); {
+		switch awaited := ld.feeders(wait.key); {
 		case len(awaited) > 0:
 			p.wait, paused = wait, append(paused, p)
-			s.reportWait(p, awaited)
+			ld.reportWait(p, awaited)
 		case p.wait != nil:
 			if p.wait, resumed = nil, append(resumed, p); wait.why != "" {
-				s.log.Info("the partition no longer waits for a recovery", "topic", p.topic, "partition", p.partition)
+				ld.log.Info("the partition no longer waits for a recovery", "topic", p.topic, "partition", p.partition)
 			}
 		}
 	}
-	s.kafka.pause(paused)
+	ld.kafka.pause(paused)
 	if len(resumed) > 0 {
-		s.kafka.seek(resumed)
+		ld.kafka.seek(resumed)
 	}
 }
 
@@ -295,7 +295,7 @@ func anyKeyOf(route *topics.Route) ledger.Key {
 }
 
 // reportWait describes a long wait for /readyz, and logs it once a minute.
-func (s *session) reportWait(p *part, awaited []*stalePartition) {
+func (ld *lossDetector) reportWait(p *part, awaited []*stalePartition) {
 	if time.Since(p.wait.since) < quietWait {
 		return
 	}
@@ -313,7 +313,7 @@ func (s *session) reportWait(p *part, awaited []*stalePartition) {
 	p.wait.why = "PostgreSQL may lack keys of its next record's scope until these partitions have recovered: " + list
 	if time.Since(p.wait.logged) >= time.Minute {
 		p.wait.logged = time.Now()
-		s.log.Warn("PostgreSQL may lack records of partitions that feed the same scope; waiting for their recovery",
+		ld.log.Warn("PostgreSQL may lack records of partitions that feed the same scope; waiting for their recovery",
 			"topic", p.topic, "partition", p.partition, "awaited", list)
 	}
 }

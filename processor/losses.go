@@ -9,6 +9,20 @@ import (
 	"dedupledger/topics"
 )
 
+// lossDetector notices that PostgreSQL may have lost commits, by the server ID and by the cache. It
+// marks the session's positions in sync, and holds records back until other partitions have recovered.
+type lossDetector struct {
+	*env
+	cluster  *cluster
+	assigned *assignment
+	router   *router
+
+	inSyncRetry time.Time // earliest retry of markInSync
+	preparedAt  int64     // Processor.serverChanges when the ledger was last prepared
+	stalls      stalls
+	stale       staleSet
+}
+
 // The interval and timeout for polling the PostgreSQL server ID.
 const (
 	serverEvery   = time.Second
@@ -39,58 +53,58 @@ func (p *Processor) watchServer(ctx context.Context) {
 }
 
 // prepareAgain makes the next checkServer prepare the ledger.
-func (s *session) prepareAgain() { s.preparedAt = -1 }
+func (ld *lossDetector) prepareAgain() { ld.preparedAt = -1 }
 
 // prepareLedger calls the ledger's Preparer, if it has one.
-func (s *session) prepareLedger(ctx context.Context) error {
-	changes := s.proc.serverChanges.Load()
-	if p := s.cfg.Ledger.Preparer; p != nil {
+func (ld *lossDetector) prepareLedger(ctx context.Context) error {
+	changes := ld.proc.serverChanges.Load()
+	if p := ld.cfg.Ledger.Preparer; p != nil {
 		if err := p.Prepare(ctx); err != nil {
 			return err
 		}
 	}
-	s.preparedAt = changes
+	ld.preparedAt = changes
 	return nil
 }
 
 // checkServer prepares the ledger again if PostgreSQL was away. The fencing token does not
 // reveal a restore that lost only operator decisions.
-func (s *session) checkServer(ctx context.Context) error {
-	if s.preparedAt == s.proc.serverChanges.Load() {
+func (ld *lossDetector) checkServer(ctx context.Context) error {
+	if ld.preparedAt == ld.proc.serverChanges.Load() {
 		return nil
 	}
-	return s.prepareLedger(ctx)
+	return ld.prepareLedger(ctx)
 }
 
 // markInSync marks started partitions as in sync with Kafka, once per server ID.
 // If a row differs from what the session last wrote, PostgreSQL has lost commits
 // and the start offset is resolved again.
-func (s *session) markInSync(ctx context.Context) {
+func (ld *lossDetector) markInSync(ctx context.Context) {
 	var ps []*part
 	var as []ledger.Advance
-	now := s.proc.server.Load()
-	for _, p := range s.assigned.parts {
+	now := ld.proc.server.Load()
+	for _, p := range ld.assigned.parts {
 		started := p.phase == running || p.phase == blocked && p.inSyncOn != ""
 		if started && (p.inSyncOn == "" || now != nil && p.inSyncOn != *now) {
 			ps, as = append(ps, p), append(as, p.advance(p.Decided()))
 		}
 	}
-	if len(ps) == 0 || time.Now().Before(s.inSyncRetry) {
+	if len(ps) == 0 || time.Now().Before(ld.inSyncRetry) {
 		return
 	}
 	var server string
 	var refused []ledger.Partition
-	err := s.prepareLedger(ctx)
+	err := ld.prepareLedger(ctx)
 	if err == nil {
-		server, refused, err = s.cfg.Ledger.Positions.Vouch(ctx, as)
+		server, refused, err = ld.cfg.Ledger.Positions.Vouch(ctx, as)
 	}
 	if err != nil { // the next batch reports the same failure
-		s.inSyncRetry = time.Now().Add(serverEvery)
-		s.log.Debug("marking positions in sync failed", "partitions", len(ps), "error", err)
+		ld.inSyncRetry = time.Now().Add(serverEvery)
+		ld.log.Debug("marking positions in sync failed", "partitions", len(ps), "error", err)
 		return
 	}
-	s.inSyncRetry = time.Time{}
-	s.at("positions vouched for")
+	ld.inSyncRetry = time.Time{}
+	ld.at("positions vouched for")
 	var lost []*part
 	for _, p := range ps {
 		if p.inSyncOn = server; !slices.Contains(refused, p.id) {
@@ -105,12 +119,12 @@ func (s *session) markInSync(ctx context.Context) {
 	if len(lost) == 0 {
 		return
 	}
-	s.log.Info("positions changed in PostgreSQL; resolving start offsets again", "partitions", len(lost))
+	ld.log.Info("positions changed in PostgreSQL; resolving start offsets again", "partitions", len(lost))
 	for _, p := range lost {
 		p.retry(0)
 	}
-	s.kafka.pause(lost)
-	s.m.partitions(s.index, s.assigned.parts)
+	ld.kafka.pause(lost)
+	ld.m.partitions(ld.index, ld.assigned.parts)
 }
 
 // verifiedOnly is the inSyncOn of a partition that markInSync has yet to mark.
@@ -192,4 +206,31 @@ func (s *session) nothingToRecover(p *part, g groupOffset, b bounds) bool {
 	// Nothing suggests a commit, and keys could be recovered only from clean.
 	route, err := s.cfg.Router.Route(p.topic)
 	return err == nil && !g.found && s.router.layout.Count(route.Clean) == 0 && !s.router.layout.Hidden(route.Clean)
+}
+
+// PositionLister is an optional part of Positions. The processor needs it to notice
+// predecessor topics and to verify positions against the cache.
+type PositionLister interface {
+	PartitionStates(ctx context.Context) ([]ledger.PartitionState, error)
+}
+
+// positions holds the ledger's position rows.
+type positions map[ledger.Partition]*ledger.PartitionState
+
+// listPositions returns nil if the ledger is no PositionLister.
+func (ld *lossDetector) listPositions(ctx context.Context) (all positions, err error) {
+	lister, ok := ld.cfg.Ledger.Positions.(PositionLister)
+	if !ok {
+		return all, nil
+	}
+	states, err := lister.PartitionStates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all = make(positions, len(states))
+	for i := range states {
+		all[states[i].Partition] = &states[i]
+	}
+	ld.stalls.forgetMoved(all)
+	return all, nil
 }

@@ -37,7 +37,7 @@ func (s *session) checkAliases(ctx context.Context, b *batch, cached func() []ca
 	if !b.checkFirst {
 		return nil
 	}
-	_, err := s.verifyOrigins(ctx, cached())
+	_, err := s.losses.verifyOrigins(ctx, cached())
 	return err
 }
 
@@ -51,7 +51,7 @@ func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cach
 	if len(conflicts) == 0 {
 		return nil
 	}
-	lost, err := s.verifyOrigins(ctx, conflicts)
+	lost, err := s.losses.verifyOrigins(ctx, conflicts)
 	if err != nil {
 		return err
 	}
@@ -79,19 +79,19 @@ func (s *session) registerAgain(ctx context.Context, b *batch) error {
 
 // startLookup reads the batch's keys from the cache in the background. The returned
 // function waits for the hits. A failed lookup has none.
-func (s *session) startLookup(ctx context.Context, b *batch) func() []cacheHit {
+func (ld *lossDetector) startLookup(ctx context.Context, b *batch) func() []cacheHit {
 	keys, owners := make([]ledger.Key, 0, len(b.keys)), make([]*item, 0, len(b.keys))
 	for i := range b.items {
 		for _, key := range b.items[i].reg.Keys {
 			keys, owners = append(keys, key), append(owners, &b.items[i])
 		}
 	}
-	return s.lookUpKeys(ctx, keys, owners)
+	return ld.lookUpKeys(ctx, keys, owners)
 }
 
 // lookUpKeys is startLookup for the given keys, each with its item.
-func (s *session) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
-	cache, ok := s.cfg.Ledger.Memory.(ledger.CacheLookup)
+func (ld *lossDetector) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*item) func() []cacheHit {
+	cache, ok := ld.cfg.Ledger.Memory.(ledger.CacheLookup)
 	if !ok || len(keys) == 0 {
 		return func() []cacheHit { return nil }
 	}
@@ -99,7 +99,7 @@ func (s *session) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*i
 	go func() {
 		found, err := cache.Lookup(ctx, keys)
 		if err != nil {
-			s.log.Debug("a batch was not compared with the cache", "error", err)
+			ld.log.Debug("a batch was not compared with the cache", "error", err)
 		}
 		done <- found
 	}()
@@ -117,11 +117,11 @@ func (s *session) lookUpKeys(ctx context.Context, keys []ledger.Key, owners []*i
 // verifyOrigins checks that PostgreSQL has decided the origins of the hits. If not, it
 // makes the items' partitions wait and returns errAwaitsRecovery. lost lists the
 // items whose wait has timed out.
-func (s *session) verifyOrigins(ctx context.Context, hits []cacheHit) (lost []*item, err error) {
+func (ld *lossDetector) verifyOrigins(ctx context.Context, hits []cacheHit) (lost []*item, err error) {
 	if len(hits) == 0 {
 		return nil, nil
 	}
-	all, err := s.listPositions(ctx)
+	all, err := ld.listPositions(ctx)
 	if all == nil {
 		return nil, err
 	}
@@ -129,12 +129,12 @@ func (s *session) verifyOrigins(ctx context.Context, hits []cacheHit) (lost []*i
 	for _, h := range hits {
 		switch p := h.item.part; {
 		case !all.lack(h.origin):
-		case s.stalls.timedOut(all, h.origin, now):
+		case ld.stalls.timedOut(all, h.origin, now):
 			lost = append(lost, h.item)
 		default:
 			if len(p.awaits) == 0 {
-				s.log.Warn("Redis knows records that PostgreSQL has lost; waiting for their recovery", "topic", p.topic, "partition", p.partition,
-					"lost_topic", s.proc.names.of(h.origin.Topic), "lost_partition", h.origin.Partition)
+				ld.log.Warn("Redis knows records that PostgreSQL has lost; waiting for their recovery", "topic", p.topic, "partition", p.partition,
+					"lost_topic", ld.proc.names.of(h.origin.Topic), "lost_partition", h.origin.Partition)
 			}
 			p.awaits, err = append(p.awaits, h.origin), errAwaitsRecovery
 		}
@@ -197,17 +197,17 @@ func (s *stalls) forgetMoved(all positions) {
 
 // awaitsRecovery reports whether p must keep waiting for lost records of other
 // partitions.
-func (s *session) awaitsRecovery(p *part, all positions, now time.Time) bool {
+func (ld *lossDetector) awaitsRecovery(p *part, all positions, now time.Time) bool {
 	gaveUp := 0
 	p.awaits = slices.DeleteFunc(p.awaits, func(o ledger.Origin) bool {
-		if all.lack(o) && s.stalls.timedOut(all, o, now) {
+		if all.lack(o) && ld.stalls.timedOut(all, o, now) {
 			gaveUp++
 			return true
 		}
 		return !all.lack(o)
 	})
 	if gaveUp > 0 {
-		s.log.Error("lost records were not recovered in time; their resends will be NEW", "topic", p.topic, "partition", p.partition, "records", gaveUp)
+		ld.log.Error("lost records were not recovered in time; their resends will be NEW", "topic", p.topic, "partition", p.partition, "records", gaveUp)
 	}
 	return len(p.awaits) > 0
 }

@@ -19,8 +19,8 @@ func TestWaitForRecoveryIsBounded(t *testing.T) {
 	now := time.Unix(0, 0)
 	waitsAfter := func(d time.Duration) bool {
 		now = now.Add(d)
-		s.stalls.forgetMoved(all)
-		return s.awaitsRecovery(&part{awaits: []ledger.Origin{lost}}, all, now)
+		s.losses.stalls.forgetMoved(all)
+		return s.losses.awaitsRecovery(&part{awaits: []ledger.Origin{lost}}, all, now)
 	}
 	require.True(t, waitsAfter(0), "the position was lost too")
 	all[partitionOfOrigin(lost)], row.D = row, at(0, 10)
