@@ -29,54 +29,6 @@ func (h cacheHit) agrees() bool {
 	return res.Entry.Origin == h.origin || res.Orphan || h.item.verdict == ledger.Invalid || !h.expires.After(res.Entry.FirstSeenAt)
 }
 
-// checkAliases compares a batch that has aliases with the cache before it is registered.
-// Such a record stays NEW while it owns any of its keys, so registering it again would
-// correct nothing. The same goes for window_clock: record, where a record without a lost
-// original starts a window at another time, and where the cached row is often not the original.
-func (s *session) checkAliases(ctx context.Context, b *batch, cached func() []cacheHit) error {
-	if !b.checkFirst {
-		return nil
-	}
-	_, err := s.losses.verifyOrigins(ctx, cached())
-	return err
-}
-
-// checkCache compares the verdicts of any other batch with the cache, which may know rows
-// that PostgreSQL lost (ARCHITECTURE §9).
-func (s *session) checkCache(ctx context.Context, b *batch, cached func() []cacheHit) error {
-	if b.checkFirst {
-		return nil
-	}
-	conflicts := slices.DeleteFunc(cached(), cacheHit.agrees)
-	if len(conflicts) == 0 {
-		return nil
-	}
-	lost, err := s.losses.verifyOrigins(ctx, conflicts)
-	if err != nil {
-		return err
-	}
-	for _, it := range lost {
-		it.res.Inserted = it.verdict == ledger.New // count the mismatch, although this is a redelivery
-	}
-	return s.registerAgain(ctx, b)
-}
-
-// registerAgain follows a check of the positions, because a recovery may have finished
-// between the registration and that check.
-func (s *session) registerAgain(ctx context.Context, b *batch) error {
-	first := slices.Clone(b.results)
-	if err := s.register(ctx, b); err != nil {
-		return err
-	}
-	s.decide(b.items)
-	for i := range b.results {
-		if res := &b.results[i]; res.Entry.Origin == first[i].Entry.Origin && res.Refused == first[i].Refused && res.Drift == first[i].Drift {
-			b.results[i] = first[i] // only the first result says whether the row was inserted
-		}
-	}
-	return nil
-}
-
 // startLookup reads the batch's keys from the cache in the background. The returned
 // function waits for the hits. A failed lookup has none.
 func (ld *lossDetector) startLookup(ctx context.Context, b *batch) func() []cacheHit {

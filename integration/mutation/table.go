@@ -27,7 +27,7 @@ const (
 var controls = []control{
 	{
 		name:    "an original in the committing batch counts as compacted",
-		file:    "processor/compacted.go",
+		file:    "processor/classifier_checks.go",
 		changes: []change{{`s.committing.b.removeFrom(missing)`, ``}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `Should be empty|Not equal`,
 	},
@@ -51,7 +51,7 @@ var controls = []control{
 	},
 	{
 		name:    "a chunk is registered after an earlier one of its partition failed",
-		file:    "processor/register.go",
+		file:    "processor/classifier_register.go",
 		changes: []change{{"from, to); err != nil {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to", "from, to); err != nil && to == len(b.items) {\n\t\t\treturn err\n\t\t}\n\t\tfrom = to"}},
 		in:      unit, test: "TestNoChunkFollowsAFailedOne", says: `without the earlier ones`,
 	},
@@ -102,7 +102,7 @@ var controls = []control{
 	},
 	{
 		name: "a record that clean refused sent to clean again, for its flow only observes",
-		file: "processor/decide.go",
+		file: "processor/classifier.go",
 		changes: []change{{
 			`v != ledger.New && reason != reasonTooLarge && reason != reasonOutputRejected`, `v != ledger.New && reason != reasonTooLarge`,
 		}},
@@ -201,7 +201,7 @@ var controls = []control{
 	},
 	{
 		name: "mode: observe taken as enforce",
-		file: "processor/decide.go",
+		file: "processor/classifier.go",
 		changes: []change{{
 			`return v != ledger.New && reason`, `return v == ledger.New && reason`,
 		}},
@@ -209,7 +209,7 @@ var controls = []control{
 	},
 	{
 		name:    "a compacted original that keeps its key",
-		file:    "processor/compacted.go",
+		file:    "processor/classifier_checks.go",
 		changes: []change{{`if len(missing) == 0 {`, `if len(missing) >= 0 {`}},
 		in:      integration, test: "TestCompactionRemovesAnUncommittedOriginal", says: `actual +: "SEEN"`,
 	},
@@ -221,7 +221,7 @@ var controls = []control{
 	},
 	{
 		name:    "corrections not compared with the cache",
-		file:    "processor/correction.go",
+		file:    "processor/classifier_checks.go",
 		changes: []change{{`if len(hits) == 0 {`, `if len(hits) >= 0 {`}},
 		in:      integration, test: "TestCorrectionSurvivesRestore", says: `are the same correction`,
 	},
@@ -266,7 +266,7 @@ var controls = []control{
 	},
 	{
 		name: `the origin rule replaced by a "seen" flag`,
-		file: "processor/decide.go",
+		file: "processor/classifier.go",
 		changes: []change{{
 			`	v, reason := ledger.JudgeResult(r, res)`,
 			`	v, reason := ledger.JudgeResult(r, res)
@@ -404,7 +404,7 @@ var controls = []control{
 	},
 	{
 		name: "a batch collapsed by key before it is decided",
-		file: "processor/decide.go",
+		file: "processor/classifier.go",
 		changes: []change{{
 			`		it.verdict, it.reason = decide(it.reg, it.res)
 `,
@@ -613,7 +613,7 @@ const (
 	},
 	{
 		name:    "a record for a topic that is hidden waits for nothing",
-		file:    "processor/output.go",
+		file:    "processor/classifier.go",
 		changes: []change{{`	s.blockDenied(b, outs, s.hidden(unknown))`, `	_ = s.hidden(unknown)`}},
 		in:      integration, test: "TestRightOnATenantsTopic/all", says: `/readyz does not say .*rights`,
 	},

@@ -66,32 +66,32 @@ func (l *lockedScopes) fill(limits batchLimits) batchLimits {
 // chunk queues again: dropping the batch would cost several more commits. If one transaction keeps
 // the lock from one wait through the next, the partitions that need the scope are paused and the
 // error is errScopeLocked.
-func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
-	locks, ok := s.cfg.Ledger.Positions.(ScopeLocks)
+func (cl *classifier) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chunk) (*ledger.Answer, error) {
+	locks, ok := cl.cfg.Ledger.Positions.(ScopeLocks)
 	if !ok {
-		return s.send(ctx, c)
+		return cl.send(ctx, c)
 	}
-	if s.pauseLocked(b) {
+	if cl.pauseLocked(b) {
 		return nil, errScopeLocked
 	}
-	c.LockWait = lockWaitAfter(s.locked.took)
+	c.LockWait = lockWaitAfter(cl.locked.took)
 	var before map[string]string
 	for try := 1; ; try++ {
-		a, err := s.send(ctx, c)
+		a, err := cl.send(ctx, c)
 		if !errors.Is(err, ledger.ErrLocked) {
 			return a, err
 		}
 		holders, err := locks.LockedScopes(ctx, ledgerScopes(c))
 		if err != nil || len(holders) == 0 {
 			c.LockWait = 0 // the lock is gone, or is not a scope's
-			return s.send(ctx, c)
+			return cl.send(ctx, c)
 		}
 		stuck := maps.Clone(holders)
 		maps.DeleteFunc(stuck, func(scope, holder string) bool { return before[scope] != holder && try < maxLockTries })
 		if len(stuck) > 0 {
-			maps.Copy(stuck, s.locked.holders)
-			s.locked.holders, s.locked.checked = stuck, time.Now()
-			s.pauseLocked(b)
+			maps.Copy(stuck, cl.locked.holders)
+			cl.locked.holders, cl.locked.checked = stuck, time.Now()
+			cl.pauseLocked(b)
 			return nil, errScopeLocked
 		}
 		before, c.LockWait = holders, min(2*c.LockWait, maxLockWait)
@@ -99,10 +99,10 @@ func (s *session) sendUnlessLocked(ctx context.Context, b *batch, c *ledger.Chun
 }
 
 // send runs one statement and notes how long it took.
-func (s *session) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
-	s.state.moved()
-	defer func(began time.Time) { s.locked.took = time.Since(began) }(time.Now())
-	return s.cfg.Ledger.Registrar.Register(ctx, c)
+func (cl *classifier) send(ctx context.Context, c *ledger.Chunk) (*ledger.Answer, error) {
+	cl.state.moved()
+	defer func(began time.Time) { cl.locked.took = time.Since(began) }(time.Now())
+	return cl.cfg.Ledger.Registrar.Register(ctx, c)
 }
 
 func ledgerScopes(c *ledger.Chunk) []string {
@@ -116,41 +116,41 @@ func ledgerScopes(c *ledger.Chunk) []string {
 }
 
 // pauseLocked pauses the partitions that have a record of a locked scope in b.
-func (s *session) pauseLocked(b *batch) bool {
-	if len(s.locked.holders) == 0 {
+func (cl *classifier) pauseLocked(b *batch) bool {
+	if len(cl.locked.holders) == 0 {
 		return false
 	}
 	var paused []*part
 	for i := range b.items {
 		p, keys := b.items[i].part, b.items[i].reg.Keys
-		if len(keys) == 0 || s.locked.holders[keys[0].Scope] == "" || slices.Contains(paused, p) {
+		if len(keys) == 0 || cl.locked.holders[keys[0].Scope] == "" || slices.Contains(paused, p) {
 			continue
 		}
 		p.retry(lockRetry)
 		p.lockedScope, paused = keys[0].Scope, append(paused, p)
-		s.narrow.forget(p)
-		s.log.Warn("a ledger scope is locked in PostgreSQL; its partition waits", "topic", p.topic, "partition", p.partition,
-			"scope", p.lockedScope, "holder_xid", s.locked.holders[p.lockedScope])
+		cl.narrow.forget(p)
+		cl.log.Warn("a ledger scope is locked in PostgreSQL; its partition waits", "topic", p.topic, "partition", p.partition,
+			"scope", p.lockedScope, "holder_xid", cl.locked.holders[p.lockedScope])
 	}
-	s.kafka.pause(paused)
+	cl.kafka.pause(paused)
 	return len(paused) > 0
 }
 
 // resumeUnlocked retries the partitions whose scope is free or has a new holder. A
 // busy scope may never be seen free.
-func (s *session) resumeUnlocked(ctx context.Context) {
-	locks, ok := s.cfg.Ledger.Positions.(ScopeLocks)
-	if !ok || len(s.locked.holders) == 0 || time.Since(s.locked.checked) < lockRecheck {
+func (cl *classifier) resumeUnlocked(ctx context.Context) {
+	locks, ok := cl.cfg.Ledger.Positions.(ScopeLocks)
+	if !ok || len(cl.locked.holders) == 0 || time.Since(cl.locked.checked) < lockRecheck {
 		return
 	}
-	now, err := locks.LockedScopes(ctx, slices.Collect(maps.Keys(s.locked.holders)))
+	now, err := locks.LockedScopes(ctx, slices.Collect(maps.Keys(cl.locked.holders)))
 	if err != nil { // the retries report the failure
-		s.log.Debug("checking scope locks failed", "error", err)
+		cl.log.Debug("checking scope locks failed", "error", err)
 	}
-	s.locked.checked = time.Now()
-	maps.DeleteFunc(s.locked.holders, func(scope, holder string) bool { return now[scope] != holder })
-	for _, p := range s.assigned.parts {
-		if p.lockedScope != "" && s.locked.holders[p.lockedScope] == "" {
+	cl.locked.checked = time.Now()
+	maps.DeleteFunc(cl.locked.holders, func(scope, holder string) bool { return now[scope] != holder })
+	for _, p := range cl.assigned.parts {
+		if p.lockedScope != "" && cl.locked.holders[p.lockedScope] == "" {
 			p.lockedScope = ""
 			p.dueNow()
 		}

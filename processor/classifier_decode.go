@@ -26,11 +26,11 @@ const (
 // decode builds the registrations of a batch. INVALID records pass through the same
 // later steps as valid ones. If a schema is not available, it blocks the partitions that
 // need it and returns errAwaitsSchema.
-func (s *session) decode(ctx context.Context, b *batch) (err error) {
+func (cl *classifier) decode(ctx context.Context, b *batch) (err error) {
 	d := b.awaitDecoding()
-	if d == nil || d.preparedAt != s.losses.preparedAt { // preparing the ledger can change the rules in use
+	if d == nil || d.preparedAt != cl.losses.preparedAt { // preparing the ledger can change the rules in use
 		d = &decoding{}
-		s.decodeShares(ctx, b, d, len(s.decoders))
+		cl.decodeShares(ctx, b, d, len(cl.decoders))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -38,7 +38,7 @@ func (s *session) decode(ctx context.Context, b *batch) (err error) {
 	for _, parts := range d.waiting {
 		for p, e := range parts {
 			if err = errAwaitsSchema; p.phase != blocked { // unless an earlier record blocked it
-				s.awaitSchema(p, e)
+				cl.awaitSchema(p, e)
 			}
 		}
 	}
@@ -56,13 +56,13 @@ type decoding struct {
 }
 
 // decodeInBackground uses the session's decoders until b.awaitDecoding returns.
-func (s *session) decodeInBackground(ctx context.Context, b *batch) {
-	d := &decoding{done: make(chan struct{}), preparedAt: s.losses.preparedAt}
+func (cl *classifier) decodeInBackground(ctx context.Context, b *batch) {
+	d := &decoding{done: make(chan struct{}), preparedAt: cl.losses.preparedAt}
 	b.decoding = d
-	s.background.Go(func() {
+	cl.background.Go(func() {
 		defer close(d.done)
 		// With every core decoding, Go would notice the ledger's answers up to 10 ms late.
-		s.decodeShares(ctx, b, d, max(1, len(s.decoders)-1))
+		cl.decodeShares(ctx, b, d, max(1, len(cl.decoders)-1))
 	})
 }
 
@@ -75,12 +75,12 @@ func (b *batch) awaitDecoding() (d *decoding) {
 }
 
 // decodeShares divides a batch among the decoders. It must not touch the session's partitions.
-func (s *session) decodeShares(ctx context.Context, b *batch, d *decoding, decoders int) {
+func (cl *classifier) decodeShares(ctx context.Context, b *batch, d *decoding, decoders int) {
 	began := time.Now()
 	shares := min(decoders, (len(b.items)+shortChunk-1)/shortChunk)
 	d.waiting = make([]map[*part]*schemaError, shares)
 	share := func(n int) {
-		d.waiting[n] = s.decodeRange(ctx, &s.decoders[n], b, len(b.items)*n/shares, len(b.items)*(n+1)/shares)
+		d.waiting[n] = cl.decodeRange(ctx, &cl.decoders[n], b, len(b.items)*n/shares, len(b.items)*(n+1)/shares)
 	}
 	var others sync.WaitGroup
 	for n := 1; n < shares; n++ {
@@ -89,19 +89,19 @@ func (s *session) decodeShares(ctx context.Context, b *batch, d *decoding, decod
 	share(0)
 	others.Wait()
 	b.checkFirst = slices.ContainsFunc(b.items, func(it item) bool { return len(it.reg.Keys) > 1 || it.reg.RecordClock })
-	s.m.stage("decode", time.Since(began))
+	cl.m.stage("decode", time.Since(began))
 }
 
 // decodeRange decodes b.items[from:to], and returns the partitions that lack a schema. It
 // changes nothing but d and those items.
-func (s *session) decodeRange(ctx context.Context, d *decoder, b *batch, from, to int) map[*part]*schemaError {
+func (cl *classifier) decodeRange(ctx context.Context, d *decoder, b *batch, from, to int) map[*part]*schemaError {
 	waiting := map[*part]*schemaError{}
 	d.patience = schemaWait
 	for first, run := range runs(b.items[from:to]) {
 		if waiting[run[0].part] != nil || ctx.Err() != nil {
 			continue
 		}
-		if e, ok := errors.AsType[*schemaError](s.decodeRun(ctx, d, run, b.keys[from+first:])); ok {
+		if e, ok := errors.AsType[*schemaError](cl.decodeRun(ctx, d, run, b.keys[from+first:])); ok {
 			waiting[run[0].part], d.patience = e, time.Nanosecond // a batch waits in vain only once
 		}
 	}
@@ -109,8 +109,8 @@ func (s *session) decodeRange(ctx context.Context, d *decoder, b *batch, from, t
 }
 
 // decodeRun decodes adjacent records of one partition. keys has room for their primary keys.
-func (s *session) decodeRun(ctx context.Context, d *decoder, run []item, keys []ledger.Key) error {
-	route := s.router.routes[run[0].rec.Topic]
+func (cl *classifier) decodeRun(ctx context.Context, d *decoder, run []item, keys []ledger.Key) error {
+	route := cl.router.routes[run[0].rec.Topic]
 	for i := range run {
 		it := &run[i]
 		keyed, err := d.decode(ctx, it.reg, it.rec, it.reg.Origin, route)
@@ -121,7 +121,7 @@ func (s *session) decodeRun(ctx context.Context, d *decoder, run []item, keys []
 		if it.reg.Reason == "" {
 			it.reg.Keys = appendKeys(keys[i:i:i+1], keyed.Key, keyed.Aliases)
 		} else if !it.reg.IsTombstone() {
-			it.reg.Sender = s.cfg.Sender.of(d.input, it.rec)
+			it.reg.Sender = cl.cfg.Sender.of(d.input, it.rec)
 		}
 	}
 	return nil

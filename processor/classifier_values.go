@@ -207,28 +207,28 @@ type schemaError struct {
 func (e *schemaError) Unwrap() error { return e.error }
 
 // awaitSchema blocks a partition until resumeDecodable finds its value decodable.
-func (s *session) awaitSchema(p *part, e *schemaError) {
+func (cl *classifier) awaitSchema(p *part, e *schemaError) {
 	p.undecoded = &e.of
-	s.narrow.forget(p)
-	s.assigned.block(p, blockedRegistry, e.Error())
-	s.kafka.pause([]*part{p})
+	cl.narrow.forget(p)
+	cl.assigned.block(p, blockedRegistry, e.Error())
+	cl.kafka.pause([]*part{p})
 }
 
 // resumeDecodable retries the partitions whose schema has arrived. The others stay blocked
 // without a retry, which would cost the running partitions a batch.
-func (s *session) resumeDecodable(ctx context.Context) {
-	for _, p := range s.assigned.parts {
+func (cl *classifier) resumeDecodable(ctx context.Context) {
+	for _, p := range cl.assigned.parts {
 		if p.undecoded == nil {
 			continue
 		}
-		_, _, err := p.undecoded.appendJSON(s.decoders[0].impatient(ctx), s.cfg.Values, nil)
+		_, _, err := p.undecoded.appendJSON(cl.decoders[0].impatient(ctx), cl.cfg.Values, nil)
 		switch {
 		case err == nil:
-			s.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)
+			cl.log.Info("the Schema Registry has answered; resuming", "topic", p.topic, "partition", p.partition)
 			p.undecoded = nil
 			p.dueNow()
 		case p.why != err.Error():
-			s.assigned.block(p, blockedRegistry, err.Error())
+			cl.assigned.block(p, blockedRegistry, err.Error())
 		default:
 			p.dueIn(blockedWait)
 		}
@@ -240,9 +240,9 @@ func (s *session) resumeDecodable(ctx context.Context) {
 //	A is decoded and registered as NEW, and the filter crashes before the commit
 //	the next filter asks a registry that lacks A's schema, and A goes to dead-letter
 //	A's row makes every resend a duplicate of a record that is not in clean
-func (s *session) awaitForgottenSchemas(ctx context.Context, b *batch) error {
-	finder, ok := s.cfg.Ledger.Previous.(AcceptedFinder)
-	if !ok || s.cfg.Values == nil {
+func (cl *classifier) awaitForgottenSchemas(ctx context.Context, b *batch) error {
+	finder, ok := cl.cfg.Ledger.Previous.(AcceptedFinder)
+	if !ok || cl.cfg.Values == nil {
 		return nil
 	}
 	var items []*item
@@ -264,10 +264,10 @@ func (s *session) awaitForgottenSchemas(ctx context.Context, b *batch) error {
 			continue
 		}
 		ref, _, _ := topics.SchemaOf(it.rec)
-		s.narrow.forget(it.part)
-		s.assigned.block(it.part, blockedRegistry, fmt.Sprintf("%s was accepted with schema %s, which the Schema Registry now lacks: "+
+		cl.narrow.forget(it.part)
+		cl.assigned.block(it.part, blockedRegistry, fmt.Sprintf("%s was accepted with schema %s, which the Schema Registry now lacks: "+
 			"restore the schema, or give the record up with dedup skip", addressOf(it), ref))
-		s.kafka.pause([]*part{it.part})
+		cl.kafka.pause([]*part{it.part})
 	}
 	return err
 }

@@ -49,18 +49,18 @@ func (e *env) ledgerScopeOf(o *topics.Output) string {
 // The lookup needs no lock, because an activation fences the filters that make such keys.
 // If the row ends before the registration, the record is NEW under its previous key, and
 // its copies find that row in the same way.
-func (s *session) usePreviousKeys(ctx context.Context, b *batch) error {
-	if s.cfg.Ledger.Previous == nil {
+func (cl *classifier) usePreviousKeys(ctx context.Context, b *batch) error {
+	if cl.cfg.Ledger.Previous == nil {
 		return nil
 	}
-	c, err := s.previousKeys(ctx, b)
+	c, err := cl.previousKeys(ctx, b)
 	if err != nil || len(c.of) == 0 {
 		return err
 	}
-	if _, err := s.losses.verifyOrigins(ctx, s.losses.startLookup(ctx, c.asBatch())()); err != nil {
+	if _, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, c.asBatch())()); err != nil {
 		return err // PostgreSQL has lost the row of such a key
 	}
-	found, err := s.cfg.Ledger.Previous.SamePayload(ctx, c.lookups)
+	found, err := cl.cfg.Ledger.Previous.SamePayload(ctx, c.lookups)
 	if err != nil {
 		return err
 	}
@@ -73,24 +73,24 @@ func (s *session) usePreviousKeys(ctx context.Context, b *batch) error {
 }
 
 // previousKeys returns the registrations that the batch would have under replaced rules.
-func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, error) {
-	c := &candidates{routes: s.router.routes, current: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: s.cfg.Values}}
+func (cl *classifier) previousKeys(ctx context.Context, b *batch) (*candidates, error) {
+	c := &candidates{routes: cl.router.routes, current: decoder{input: cl.cfg.Input, keyer: cl.cfg.Keyer, values: cl.cfg.Values}}
 	for i := range b.items {
 		it := &b.items[i]
 		for keyed := it.previous; keyed != nil; keyed = keyed.Previous {
 			r := *it.reg
-			applyKeyed(&r, keyed, s.cfg.Input, it.rec)
+			applyKeyed(&r, keyed, cl.cfg.Input, it.rec)
 			c.add(ctx, it, &r, keyed, false)
 		}
 	}
-	history, ok := s.cfg.Keyer.(RuleHistory)
+	history, ok := cl.cfg.Keyer.(RuleHistory)
 	if !ok {
 		return c, nil
 	}
 	for _, rules := range history.EarlierRules() {
-		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: s.cfg.MaxRecord}
+		d := decoder{input: rules.Input, keyer: rules.Keyer, maxRecord: cl.cfg.MaxRecord}
 		if rules.Avro {
-			d.values = s.cfg.Values
+			d.values = cl.cfg.Values
 		}
 		for i := range b.items {
 			it := &b.items[i]
@@ -98,7 +98,7 @@ func (s *session) previousKeys(ctx context.Context, b *batch) (*candidates, erro
 				continue
 			}
 			var r ledger.Registration
-			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, s.router.routes[it.rec.Topic])
+			keyed, err := d.decode(ctx, &r, it.rec, it.reg.Origin, cl.router.routes[it.rec.Topic])
 			if err != nil {
 				return nil, err
 			}

@@ -52,7 +52,7 @@ func decodeOne(t *testing.T, s *session, it *item, rec *kgo.Record, o ledger.Ori
 	t.Helper()
 	it.rec, it.reg.Origin = rec, o
 	run := []item{*it}
-	require.NoError(t, s.decodeRun(t.Context(), &newDecoders(s.cfg)[0], run, make([]ledger.Key, 1)))
+	require.NoError(t, s.classifier.decodeRun(t.Context(), &newDecoders(s.cfg)[0], run, make([]ledger.Key, 1)))
 	*it = run[0]
 }
 

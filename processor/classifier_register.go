@@ -19,25 +19,25 @@ const reasonLedgerRejected = "ledger.rejected"
 
 // register registers the batch in chunks, in poll order. After an error nothing may be produced;
 // redelivery gives the same verdicts.
-func (s *session) register(ctx context.Context, b *batch) error {
+func (cl *classifier) register(ctx context.Context, b *batch) error {
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
 		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != reasonTooLarge
 	}
-	if err := s.usePreviousKeys(ctx, b); err != nil {
+	if err := cl.usePreviousKeys(ctx, b); err != nil {
 		return err
 	}
-	if err := s.awaitForgottenSchemas(ctx, b); err != nil {
+	if err := cl.awaitForgottenSchemas(ctx, b); err != nil {
 		return err
 	}
 	for from := 0; from < len(b.items); {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		to := from + chunkSize(s.cfg.ChunkRecords, b.regs[from:])
-		to = from + s.narrow.paces.chunk(b.items[from:to])
+		to := from + chunkSize(cl.cfg.ChunkRecords, b.regs[from:])
+		to = from + cl.narrow.paces.chunk(b.items[from:to])
 		to = from + beforeTakeover(b.regs[from:to])
-		if err := s.registerChunk(ctx, b, from, to); err != nil {
+		if err := cl.registerChunk(ctx, b, from, to); err != nil {
 			return err
 		}
 		from = to
@@ -48,36 +48,36 @@ func (s *session) register(ctx context.Context, b *batch) error {
 // registerChunk registers a chunk. If PostgreSQL rejects its data, it bisects the
 // chunk and registers the offending record as INVALID. A rejected statement has
 // written nothing.
-func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) error {
+func (cl *classifier) registerChunk(ctx context.Context, b *batch, from, to int) error {
 	items := b.items[from:to]
 	c, parts := b.chunk(from, to)
 	began := time.Now()
-	s.at("chunk laid out")
-	a, err := s.sendUnlessLocked(ctx, b, c)
+	cl.at("chunk laid out")
+	a, err := cl.sendUnlessLocked(ctx, b, c)
 	switch {
 	case err == nil:
-		s.narrow.paces.registered(parts[0].topicPartition, len(items), s.locked.took)
+		cl.narrow.paces.registered(parts[0].topicPartition, len(items), cl.locked.took)
 	case errors.Is(err, ledger.ErrTimedOut):
-		return s.timedOut(c, items, s.locked.took)
+		return cl.timedOut(c, items, cl.locked.took)
 	case !errors.Is(err, ledger.ErrRejected):
 		return err
 	case len(items) > 1:
-		s.at("chunk halved")
+		cl.at("chunk halved")
 		half := from + len(items)/2
-		if err := s.registerChunk(ctx, b, from, half); err != nil {
+		if err := cl.registerChunk(ctx, b, from, half); err != nil {
 			return err
 		}
-		return s.registerChunk(ctx, b, half, to)
+		return cl.registerChunk(ctx, b, half, to)
 	case len(items[0].reg.Keys) > 0 || items[0].reg.SourceService != "":
-		s.log.Warn("PostgreSQL rejected a record; sending it to dead-letter", "place", addressOf(&items[0]), "error", err)
-		s.at("record rejected")
+		cl.log.Warn("PostgreSQL rejected a record; sending it to dead-letter", "place", addressOf(&items[0]), "error", err)
+		cl.at("record rejected")
 		reg := items[0].reg
 		reg.Keys, reg.Reason, reg.SourceService = nil, reasonLedgerRejected, ""
-		return s.registerChunk(ctx, b, from, to)
+		return cl.registerChunk(ctx, b, from, to)
 	default:
 		return err
 	}
-	s.at("chunk answered")
+	cl.at("chunk answered")
 	if b.clock.Local.IsZero() {
 		b.clock = ledger.Clock{Postgres: a.Now, Local: began}
 	}
@@ -87,10 +87,10 @@ func (s *session) registerChunk(ctx context.Context, b *batch, from, to int) err
 	copy(b.results[from:to], a.Results) // a ledger may ignore c.Into
 	for i := range items {
 		if it := &items[i]; it.res.Orphan { // count now: a redelivery will not report it again
-			s.m.orphan(it.part.topic)
+			cl.m.orphan(it.part.topic)
 		}
 	}
-	return s.losses.checkAnswerServer(a)
+	return cl.losses.checkAnswerServer(a)
 }
 
 // maxAttempt is the longest "client/attempt" that an API registration can have.

@@ -73,7 +73,7 @@ func TestNoChunkFollowsAFailedOne(t *testing.T) {
 		b.add(p, &kgo.Record{})
 	}
 	s := newSession(&env{state: &sessionState{}, cfg: &Config{ChunkRecords: 2, Ledger: Ledger{Registrar: registrar}}})
-	err := s.register(t.Context(), b)
+	err := s.classifier.register(t.Context(), b)
 	require.Equal(t, 1, registrar.chunks, "a partition's later records were registered without the earlier ones")
 	require.ErrorIs(t, err, errFirstChunk)
 }

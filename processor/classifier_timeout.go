@@ -1,7 +1,6 @@
 package processor
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -89,43 +88,25 @@ func (ps paces) registered(w topicPartition, n int, took time.Duration) {
 
 // timedOut paces the partitions of a chunk that PostgreSQL cancelled after took. A single record
 // cannot be split, and blocks its partition.
-func (s *session) timedOut(c *ledger.Chunk, items []item, took time.Duration) error {
-	if s.narrow.paces == nil {
-		s.narrow.paces = paces{}
+func (cl *classifier) timedOut(c *ledger.Chunk, items []item, took time.Duration) error {
+	if cl.narrow.paces == nil {
+		cl.narrow.paces = paces{}
 	}
 	for _, run := range runs(items) {
 		records := min(firstPace, max(1, len(items)/firstPace))
-		s.narrow.paces[run[0].part.topicPartition] = pace{records, took, time.Now().Add(paceLasts * took)}
+		cl.narrow.paces[run[0].part.topicPartition] = pace{records, took, time.Now().Add(paceLasts * took)}
 	}
 	if it := &items[0]; len(items) == 1 {
-		s.assigned.block(it.part, blockedTimeout, fmt.Sprintf("PostgreSQL cannot register the record at offset %d within postgres.statement_timeout: "+
+		cl.assigned.block(it.part, blockedTimeout, fmt.Sprintf("PostgreSQL cannot register the record at offset %d within postgres.statement_timeout: "+
 			"find what makes the statement slow, or raise the timeout", it.rec.Offset))
 		it.part.dueIn(timeoutPause * took)
-		s.kafka.pause([]*part{it.part})
+		cl.kafka.pause([]*part{it.part})
 		return errTimedOut
 	}
 	scopes := ledgerScopes(c)
 	slices.Sort(scopes)
-	s.log.Warn("a registration exceeded postgres.statement_timeout; PostgreSQL is up, and the records are retried in smaller statements",
+	cl.log.Warn("a registration exceeded postgres.statement_timeout; PostgreSQL is up, and the records are retried in smaller statements",
 		"after", took.Round(time.Millisecond).String(), "records", len(items), "place", addressOf(&items[0]),
 		"scopes", scopes[:min(len(scopes), shownScopes)])
 	return errTimedOut
-}
-
-// learn saves a recovery batch, in halves if it times out. The first half stores the output
-// offsets at which the recovery began, because those in its middle are unknown.
-func (w *recovery) learn(ctx context.Context, b *ledger.RecoveryBatch) (seq int64, d ledger.Position, err error) {
-	seq, d, err = w.cfg.Ledger.Positions.Learn(ctx, b)
-	if !errors.Is(err, ledger.ErrTimedOut) || len(b.Learned) < 2 {
-		return seq, d, err
-	}
-	w.log.Warn("saving recovered rows exceeded postgres.statement_timeout; PostgreSQL is up, and they are retried in smaller statements",
-		"topic", w.p.topic, "partition", w.p.partition, "records", len(b.Learned))
-	first, second, half := *b, *b, len(b.Learned)/2
-	first.Learned, second.Learned = b.Learned[:half], b.Learned[half:]
-	first.To, first.Seq, first.Outputs = b.Learned[half-1].Origin.Next(), 0, w.l.outs
-	if second.KnownSeq, second.KnownD, err = w.learn(ctx, &first); err != nil {
-		return 0, ledger.Position{}, err
-	}
-	return w.learn(ctx, &second)
 }
