@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"dedupledger/ledger"
-	"dedupledger/topics"
 )
 
 // lossDetector notices that PostgreSQL may have lost commits, by the server ID and by the cache. It
@@ -125,87 +124,6 @@ func (ld *lossDetector) markInSync(ctx context.Context) {
 	}
 	ld.kafka.pause(lost)
 	ld.m.partitions(ld.index, ld.assigned.parts)
-}
-
-// verifiedOnly is the inSyncOn of a partition that markInSync has yet to mark.
-const verifiedOnly = "verified"
-
-// verifyBlocked lets markInSync mark partitions that a missing topic or ACL keeps from
-// starting. One unmarked position refuses the API requests of all tenants.
-func (s *session) verifyBlocked(ctx context.Context) {
-	var ps []*part
-	for _, p := range s.assigned.parts {
-		// reasonUnsaved is set once per retry.
-		if p.phase == blocked && p.reasonUnsaved && p.inSyncOn == "" && (p.reason == blockedTopics || p.reason == blockedACLs) {
-			ps = append(ps, p)
-		}
-	}
-	if len(ps) == 0 {
-		return
-	}
-	if err := s.verifyPositions(ctx, ps); err != nil {
-		s.log.Debug("verifying the positions of blocked partitions failed", "error", err)
-	}
-}
-
-func (s *session) verifyPositions(ctx context.Context, ps []*part) error {
-	layout, err := topics.FetchLayout(ctx, s.kafka.adm, topicNames(ps)...)
-	if err != nil {
-		return err
-	}
-	if ps = slices.DeleteFunc(ps, func(p *part) bool { return p.partition >= layout.Count(p.topic) }); len(ps) == 0 {
-		return nil
-	}
-	for _, p := range ps {
-		id, _ := layout.ID(p.topic)
-		p.identify(id)
-	}
-	offsets, err := s.cluster.groupOffsets(ctx, ps)
-	if err != nil {
-		return err
-	}
-	if ps = slices.DeleteFunc(ps, func(p *part) bool { _, stable := offsets[p]; return !stable }); len(ps) == 0 {
-		return nil
-	}
-	if ps, err = s.fence(ctx, ps, offsets); len(ps) == 0 {
-		return err
-	}
-	b, err := s.cluster.rawBounds(ctx, ps)
-	if err != nil {
-		return err
-	}
-	for _, p := range ps {
-		s.verifyPosition(p, offsets[p], b)
-	}
-	return nil
-}
-
-func (s *session) verifyPosition(p *part, g groupOffset, b bounds) {
-	p.forgetNeeds() // the new token hides whether a command skipped the record
-	switch {
-	case p.row == nil:
-		p.unfence() // there is no row to mark
-	case s.nothingToRecover(p, g, b):
-		p.verified()
-	default:
-		s.proc.warnOnce("unverified "+p.id.String(), func() {
-			s.log.Warn("PostgreSQL may lack committed records of a blocked partition; API requests for scopes that Kafka may feed can be refused until it starts",
-				"topic", p.topic, "partition", p.partition)
-		})
-	}
-}
-
-// nothingToRecover reports, without reading outputs, that recovery would add no key.
-func (s *session) nothingToRecover(p *part, g groupOffset, b bounds) bool {
-	if g.ours {
-		return decideStart(g, p.row).kind == startAt
-	}
-	if _, end, err := b.of(p); err == nil && end.Offset == p.row.D.Offset {
-		return true // every raw record is decided
-	}
-	// Nothing suggests a commit, and keys could be recovered only from clean.
-	route, err := s.cfg.Router.Route(p.topic)
-	return err == nil && !g.found && s.router.layout.Count(route.Clean) == 0 && !s.router.layout.Hidden(route.Clean)
 }
 
 // PositionLister is an optional part of Positions. The processor needs it to notice

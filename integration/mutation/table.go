@@ -73,7 +73,7 @@ var controls = []control{
 	},
 	{
 		name: "a partition started behind a transaction of ours that hangs",
-		file: "processor/assign.go",
+		file: "processor/starter.go",
 		changes: []change{{
 			`!stable || anyOf(open, s.outputPartitions(p)) {`, `!stable || len(open) < 0 {`,
 		}},
@@ -354,7 +354,7 @@ var controls = []control{
 	},
 	{
 		name: "the group is asked for the membership before the claim alone",
-		file: "processor/fencing.go",
+		file: "processor/starter_fencing.go",
 		changes: []change{{
 			`	if ours, err := s.member(ctx, fenced); !ours {
 		return nil, errors.Join(err, failed)
@@ -365,7 +365,7 @@ var controls = []control{
 	},
 	{
 		name:    "the group's offset is read before the claim alone",
-		file:    "processor/fencing.go",
+		file:    "processor/starter_fencing.go",
 		changes: []change{{`if g, stable := now[p]; !stable || g != before[p] {`, `if _ = now; false {`}},
 		in:      unit, test: "TestTheGroupsOffsetIsReadBehindTheClaim", says: `although the offset is about to change`,
 	},
@@ -466,7 +466,7 @@ var controls = []control{
 	},
 	{
 		name: "no row before the first poll",
-		file: "processor/assign.go",
+		file: "processor/starter.go",
 		changes: []change{
 			{`"fmt"`, `"errors"; "fmt"`},
 			{`	made, err := s.cfg.Ledger.Positions.OpenPosition(ctx, key, p.token, at, outs)
@@ -505,7 +505,7 @@ const (
 	},
 	{
 		name: "a partition that has no row is taken for new",
-		file: "processor/assign.go",
+		file: "processor/starter.go",
 		changes: []change{{
 			`mayHaveOutputs := st.kind != openRecover && logEnd.Offset > 0`,
 			`st.kind = openAt; mayHaveOutputs := logEnd.Offset < 0`,

@@ -10,13 +10,27 @@ import (
 	"dedupledger/ledger"
 )
 
+// starter takes a partition from pending to running: it writes the fencing token, applies the start
+// rule of position.go, and runs a recovery if the rule asks for one.
+type starter struct {
+	*env
+	cluster    *cluster
+	assigned   *assignment
+	retries    *retries
+	router     *router
+	losses     *lossDetector
+	classifier *classifier
+
+	recovered chan recoveryResult // from the recoveries to the loop
+}
+
 // timeoutScan is how long after its timeout a transaction may stay open. Brokers
 // scan for expired transactions every 10 s.
 const timeoutScan = 15 * time.Second
 
 // resolveStarts finds the start offset (ARCHITECTURE §4) of every waiting
 // partition. On error they stay pending. Running partitions are unaffected.
-func (s *session) resolveStarts(ctx context.Context) error {
+func (s *starter) resolveStarts(ctx context.Context) error {
 	waiting := s.assigned.waiting()
 	if len(waiting) == 0 {
 		return nil
@@ -62,7 +76,7 @@ func (s *session) resolveStarts(ctx context.Context) error {
 }
 
 // startAll fences and starts the partitions that need no operator.
-func (s *session) startAll(ctx context.Context, ready []*part, offsets map[*part]groupOffset, b bounds, ends outputBounds) error {
+func (s *starter) startAll(ctx context.Context, ready []*part, offsets map[*part]groupOffset, b bounds, ends outputBounds) error {
 	all, err := s.losses.listPositions(ctx)
 	if err != nil {
 		return err
@@ -98,7 +112,7 @@ func (s *session) startAll(ctx context.Context, ready []*part, offsets map[*part
 // withoutOpenTxn returns the partitions with no open transaction on their offset
 // or outputs. Fencing or a timeout normally ends such a transaction, but Kafka can
 // lose its markers (see `dedup topics hanging`).
-func (s *session) withoutOpenTxn(ready []*part, offsets map[*part]groupOffset, open map[topicPartition]bool) (closed []*part) {
+func (s *starter) withoutOpenTxn(ready []*part, offsets map[*part]groupOffset, open map[topicPartition]bool) (closed []*part) {
 	for _, p := range ready {
 		if _, stable := offsets[p]; !stable || anyOf(open, s.router.outputPartitions(p)) {
 			s.awaitStable(p)
@@ -110,7 +124,7 @@ func (s *session) withoutOpenTxn(ready []*part, offsets map[*part]groupOffset, o
 	return closed
 }
 
-func (s *session) awaitStable(p *part) {
+func (s *starter) awaitStable(p *part) {
 	limit := cmp.Or(s.cfg.overdue, s.cfg.Transaction+timeoutScan)
 	if overdue, shouldLog := p.awaitStable(time.Now(), limit); shouldLog {
 		s.log.Warn("partition is waiting for an overdue transaction", "topic", p.topic, "partition", p.partition,
@@ -120,7 +134,7 @@ func (s *session) awaitStable(p *part) {
 
 // startPartition applies the start rule to a partition whose fencing token has
 // been written.
-func (s *session) startPartition(ctx context.Context, p *part, g groupOffset, b bounds, outs ledger.Outputs) error {
+func (s *starter) startPartition(ctx context.Context, p *part, g groupOffset, b bounds, outs ledger.Outputs) error {
 	row := p.row
 	if row == nil {
 		return s.open(ctx, p, s.positionKey(p), g, b, outs)
@@ -159,7 +173,7 @@ func (s *session) startPartition(ctx context.Context, p *part, g groupOffset, b 
 //	raw grows too, so outputs go by partition number again
 //	PostgreSQL loses its last commits
 //	recovery reads one partition of clean and misses the outputs sent by key
-func (s *session) saveOutputEnds(ctx context.Context, p *part, stored ledger.Outputs) error {
+func (s *starter) saveOutputEnds(ctx context.Context, p *part, stored ledger.Outputs) error {
 	if p.phase != running || storedEnds(stored).all(p.Outputs()) {
 		return nil
 	}
@@ -191,7 +205,7 @@ func (t storedEnds) all(outs ledger.Outputs) bool {
 
 // open creates the position row before the first poll, so that a loss of the first
 // chunk in PostgreSQL can be detected.
-func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g groupOffset, b bounds, outs ledger.Outputs) error {
+func (s *starter) open(ctx context.Context, p *part, key ledger.PositionKey, g groupOffset, b bounds, outs ledger.Outputs) error {
 	st := decideStart(g, nil)
 	if st.kind == openRefused {
 		s.assigned.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(p.topic))
@@ -259,7 +273,7 @@ func (s *session) open(ctx context.Context, p *part, key ledger.PositionKey, g g
 
 // startAt starts a partition at the given position, or at the log start if that is
 // later. It blocks the partition if the position is past the log end.
-func (s *session) startAt(ctx context.Context, p *part, at ledger.Position, b bounds, outs ledger.Outputs) {
+func (s *starter) startAt(ctx context.Context, p *part, at ledger.Position, b bounds, outs ledger.Outputs) {
 	logStart, logEnd, err := b.of(p)
 	if err != nil {
 		s.assigned.later(p, err)
@@ -286,7 +300,7 @@ func (s *session) startAt(ctx context.Context, p *part, at ledger.Position, b bo
 // afterTruncation returns where to resume from a committed position. An unclean
 // election may have truncated the log below it, and records of a later epoch then
 // reuse those offsets. Resuming at the old offset would skip them (KIP-320).
-func (s *session) afterTruncation(ctx context.Context, p *part, at ledger.Position, latest int32) (ledger.Position, error) {
+func (s *starter) afterTruncation(ctx context.Context, p *part, at ledger.Position, latest int32) (ledger.Position, error) {
 	if latest <= at.Epoch {
 		return at, nil
 	}
@@ -301,7 +315,7 @@ func (s *session) afterTruncation(ctx context.Context, p *part, at ledger.Positi
 
 // foreign reports, once, a group offset that another tool changed. The filter
 // ignores such offsets.
-func (s *session) foreign(p *part, g groupOffset, row *ledger.PositionRow) {
+func (s *starter) foreign(p *part, g groupOffset, row *ledger.PositionRow) {
 	said := foreignOffset{found: g.found, offset: g.at.Offset, committed: row.W}
 	if p.loggedForeign == said {
 		return
@@ -314,4 +328,32 @@ func (s *session) foreign(p *part, g groupOffset, row *ledger.PositionRow) {
 	}
 	s.log.Warn(set+" and is ignored: resuming after the last committed output; to skip records use dedup skip",
 		"topic", p.topic, "partition", p.partition, "committed", row.W.Offset)
+}
+
+// passLogStart records a gap for records deleted between the position and the log
+// start, then starts the partition there. Both ends are exact. Any ledger rows
+// from that range were never committed.
+func (s *starter) passLogStart(ctx context.Context, p *part, at ledger.Position, b bounds, outs ledger.Outputs) {
+	logStart, _, err := b.of(p)
+	if err != nil {
+		s.assigned.later(p, err)
+		return
+	}
+	to, err := s.cluster.resolve(ctx, p, logStart.Offset, b)
+	switch {
+	case err != nil:
+		s.assigned.later(p, err)
+		return
+	case !at.Less(to):
+		s.assigned.block(p, blockedLogStart, fmt.Sprintf("position %d (epoch %d) is before the log start %d (epoch %d): the log was replaced",
+			at.Offset, at.Epoch, to.Offset, to.Epoch))
+		return
+	}
+	if err := s.assigned.recordGap(ctx, p, ledger.Range{From: at, To: to}, ledger.GapLogStart); err != nil {
+		s.assigned.later(p, err)
+		return
+	}
+	p.Skipped(to)
+	p.start(to, to, cloneOutputs(outs))
+	s.log.Debug("partition starts", "topic", p.topic, "partition", p.partition, "offset", to.Offset, "epoch", to.Epoch)
 }

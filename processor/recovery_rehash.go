@@ -17,10 +17,6 @@ type rehasher struct {
 	err     error // the first *schemaError; it fails the recovery
 }
 
-func (s *session) newRehasher(topic string) rehasher {
-	return rehasher{decoder: decoder{input: s.cfg.Input, keyer: s.cfg.Keyer, values: valuesOf(s.cfg.Values, topic, false)}, fixed: s.router.routes[topic].Fixed()}
-}
-
 // fill sets the canonical hash of an output. Outputs keep the raw record's key, value and headers.
 func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kgo.Record, scope topics.Scope) {
 	if h.err != nil {

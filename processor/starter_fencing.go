@@ -27,7 +27,7 @@ import (
 // group (KIP-447), still open and awaited, or visible in the offset.
 //
 // On error, the partitions fenced so far proceed and the rest wait.
-func (s *session) fence(ctx context.Context, ready []*part, offsets map[*part]groupOffset) ([]*part, error) {
+func (s *starter) fence(ctx context.Context, ready []*part, offsets map[*part]groupOffset) ([]*part, error) {
 	if ours, err := s.member(ctx, ready); !ours {
 		return nil, err
 	}
@@ -42,7 +42,7 @@ func (s *session) fence(ctx context.Context, ready []*part, offsets map[*part]gr
 	return same, errors.Join(err, failed)
 }
 
-func (s *session) fenceAll(ctx context.Context, ready []*part) (fenced []*part, err error) {
+func (s *starter) fenceAll(ctx context.Context, ready []*part) (fenced []*part, err error) {
 	for _, p := range ready {
 		done, err := s.fenceOne(ctx, p)
 		if err != nil {
@@ -55,13 +55,13 @@ func (s *session) fenceAll(ctx context.Context, ready []*part) (fenced []*part, 
 	return fenced, nil
 }
 
-func (s *session) positionKey(p *part) ledger.PositionKey {
+func (s *starter) positionKey(p *part) ledger.PositionKey {
 	return ledger.PositionKey{Partition: p.id, Topic: p.topic, Group: s.cfg.Group}
 }
 
 // fenceOne writes one fencing token. It blocks a partition that belongs to another
 // group.
-func (s *session) fenceOne(ctx context.Context, p *part) (bool, error) {
+func (s *starter) fenceOne(ctx context.Context, p *part) (bool, error) {
 	token := ledger.NewFencingToken()
 	row, found, err := s.cfg.Ledger.Positions.Claim(ctx, s.positionKey(p), token)
 	var other *ledger.OtherGroupError
@@ -79,7 +79,7 @@ func (s *session) fenceOne(ctx context.Context, p *part) (bool, error) {
 
 // member reports whether this session still owns the partitions. If not, they stay
 // pending until the client's next heartbeat revokes them.
-func (s *session) member(ctx context.Context, ps []*part) (bool, error) {
+func (s *starter) member(ctx context.Context, ps []*part) (bool, error) {
 	err := s.kafka.heartbeat(ctx, s.cfg.Group)
 	if err == nil && s.kafka.has(ps) {
 		s.at("membership confirmed")
@@ -101,7 +101,7 @@ func staleMember(err error) bool {
 }
 
 // unchanged returns the partitions whose group offset still equals before.
-func (s *session) unchanged(ctx context.Context, fenced []*part, before map[*part]groupOffset) (same []*part, err error) {
+func (s *starter) unchanged(ctx context.Context, fenced []*part, before map[*part]groupOffset) (same []*part, err error) {
 	now, err := s.cluster.groupOffsets(ctx, fenced)
 	if err != nil {
 		return nil, err

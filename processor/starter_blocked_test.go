@@ -38,6 +38,6 @@ func TestPredecessor(t *testing.T) {
 		if c.hasRow {
 			all[p.id] = &ledger.PartitionState{Topic: c.topic}
 		}
-		require.Equal(t, c.blocks, s.predecessor(p, all) != "", name)
+		require.Equal(t, c.blocks, s.starter.predecessor(p, all) != "", name)
 	}
 }

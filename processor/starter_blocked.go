@@ -1,0 +1,174 @@
+package processor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// guardStarts blocks the partitions that need an operator's decision before they
+// start, and returns the others.
+func (s *starter) guardStarts(ctx context.Context, ready []*part, all positions) (allowed []*part, err error) {
+	var otherLedger string
+	if all != nil && slices.ContainsFunc(ready, func(p *part) bool { return all[p.id] == nil }) {
+		if otherLedger, err = s.topicOfOtherLedger(ctx, all); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range ready {
+		switch old := s.predecessor(p, all); {
+		case all[p.id] == nil && otherLedger != "":
+			s.assigned.blockUnfenced(p, blockedOtherLedger, otherLedgerMessage(otherLedger))
+		case old != "":
+			s.assigned.blockUnfenced(p, blockedPredecessor, "the topic's predecessor has registered records that may never have been committed, "+
+				"and their copies here would be dropped as duplicates: run dedup topics retire "+old)
+		default:
+			allowed = append(allowed, p)
+		}
+	}
+	return allowed, nil
+}
+
+func otherLedgerMessage(topic string) string {
+	return "the group's offsets were committed with another ledger, so everything would be NEW again: " +
+		"correct postgres.url, restore a backup, or stop the filters and run dedup topics adopt " + topic
+}
+
+// topicOfOtherLedger returns a raw topic that this ledger does not know and that the
+// group filtered with another one, or "". It looks at the whole group, because a
+// partition without an offset can receive resends too.
+func (s *starter) topicOfOtherLedger(ctx context.Context, all positions) (string, error) {
+	offsets, err := s.kafka.adm.FetchOffsets(ctx, s.cfg.Group)
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+		return "", fmt.Errorf("reading the group's offsets: %w", err)
+	}
+	known := make(map[topicPartition]bool, len(all))
+	for id, row := range all {
+		known[topicPartition{row.Topic, id.Partition}] = true
+	}
+	for _, o := range offsets.Sorted() {
+		if topics.OfOtherLedger(s.cfg.Ledger.ID, o.Metadata) && s.cfg.Router.IsRaw(o.Topic) && !known[topicPartition{o.Topic, o.Partition}] {
+			return o.Topic, nil
+		}
+	}
+	return "", nil
+}
+
+// predecessor returns NAME@ID of a topic that p's topic replaces and that has records
+// of unknown outcome, or "". Another group's topic counts only until p has a
+// position, because it may be in use on another cluster.
+func (s *starter) predecessor(p *part, all positions) (old string) {
+	for id, row := range all {
+		switch {
+		case id.Topic == p.id.Topic, row.Retired, !row.W.Less(row.D), !topics.Succeeds(p.topic, row.Topic):
+		case row.Topic != p.topic && s.proc.names.of(id.Topic) == row.Topic: // both exist here
+		case all[p.id] == nil || row.Group == s.cfg.Group:
+			old = max(old, row.Topic+"@"+id.Topic.String()) // the same one each time
+		}
+	}
+	return old
+}
+
+// logFormer warns about positions left by a deleted topic of the same name. Its
+// uncommitted rows make resends look like duplicates until an operator retires the
+// topic.
+func (s *starter) logFormer(ctx context.Context, key ledger.PositionKey) {
+	former, err := s.cfg.Ledger.Positions.Former(ctx, key)
+	if err != nil {
+		s.log.Debug("listing the positions of deleted topics failed", "topic", key.Topic, "error", err)
+		return
+	}
+	for _, f := range former {
+		s.log.Warn("the raw topic was deleted and created again; starting from a new position",
+			"topic", key.Topic, "partition", f.Partition.Partition, "former_topic_id", f.Partition.Topic.String(),
+			"committed", f.W.Offset, "decided", f.D.Offset,
+			"settle", "dedup topics retire "+key.Topic+"@"+f.Partition.Topic.String())
+	}
+}
+
+// verifiedOnly is the inSyncOn of a partition that markInSync has yet to mark.
+const verifiedOnly = "verified"
+
+// verifyBlocked lets markInSync mark partitions that a missing topic or ACL keeps from
+// starting. One unmarked position refuses the API requests of all tenants.
+func (s *starter) verifyBlocked(ctx context.Context) {
+	var ps []*part
+	for _, p := range s.assigned.parts {
+		// reasonUnsaved is set once per retry.
+		if p.phase == blocked && p.reasonUnsaved && p.inSyncOn == "" && (p.reason == blockedTopics || p.reason == blockedACLs) {
+			ps = append(ps, p)
+		}
+	}
+	if len(ps) == 0 {
+		return
+	}
+	if err := s.verifyPositions(ctx, ps); err != nil {
+		s.log.Debug("verifying the positions of blocked partitions failed", "error", err)
+	}
+}
+
+func (s *starter) verifyPositions(ctx context.Context, ps []*part) error {
+	layout, err := topics.FetchLayout(ctx, s.kafka.adm, topicNames(ps)...)
+	if err != nil {
+		return err
+	}
+	if ps = slices.DeleteFunc(ps, func(p *part) bool { return p.partition >= layout.Count(p.topic) }); len(ps) == 0 {
+		return nil
+	}
+	for _, p := range ps {
+		id, _ := layout.ID(p.topic)
+		p.identify(id)
+	}
+	offsets, err := s.cluster.groupOffsets(ctx, ps)
+	if err != nil {
+		return err
+	}
+	if ps = slices.DeleteFunc(ps, func(p *part) bool { _, stable := offsets[p]; return !stable }); len(ps) == 0 {
+		return nil
+	}
+	if ps, err = s.fence(ctx, ps, offsets); len(ps) == 0 {
+		return err
+	}
+	b, err := s.cluster.rawBounds(ctx, ps)
+	if err != nil {
+		return err
+	}
+	for _, p := range ps {
+		s.verifyPosition(p, offsets[p], b)
+	}
+	return nil
+}
+
+func (s *starter) verifyPosition(p *part, g groupOffset, b bounds) {
+	p.forgetNeeds() // the new token hides whether a command skipped the record
+	switch {
+	case p.row == nil:
+		p.unfence() // there is no row to mark
+	case s.nothingToRecover(p, g, b):
+		p.verified()
+	default:
+		s.proc.warnOnce("unverified "+p.id.String(), func() {
+			s.log.Warn("PostgreSQL may lack committed records of a blocked partition; API requests for scopes that Kafka may feed can be refused until it starts",
+				"topic", p.topic, "partition", p.partition)
+		})
+	}
+}
+
+// nothingToRecover reports, without reading outputs, that recovery would add no key.
+func (s *starter) nothingToRecover(p *part, g groupOffset, b bounds) bool {
+	if g.ours {
+		return decideStart(g, p.row).kind == startAt
+	}
+	if _, end, err := b.of(p); err == nil && end.Offset == p.row.D.Offset {
+		return true // every raw record is decided
+	}
+	// Nothing suggests a commit, and keys could be recovered only from clean.
+	route, err := s.cfg.Router.Route(p.topic)
+	return err == nil && !g.found && s.router.layout.Count(route.Clean) == 0 && !s.router.layout.Hidden(route.Clean)
+}
