@@ -8,6 +8,17 @@ import (
 	"dedupledger/ledger"
 )
 
+// saver writes committed offsets and output end offsets to the position rows. Replay, reopen, the
+// purge and the archive wait for the former, and recovery reads from the latter.
+type saver struct {
+	*env
+	assigned *assignment
+	retries  *retries
+	router   *router
+
+	saveDue time.Time // of the next save of all partitions
+}
+
 // A chunk saves only its own partitions, and only the output end offsets that they have moved. So
 // a session also saves all its partitions at intervals, whether it is busy or idle.
 const (
@@ -29,7 +40,7 @@ func (s *session) idle() {
 }
 
 // save ends every turn, when no batch is in flight. An idle session saves its offsets at once.
-func (s *session) save(stop, work context.Context, idle bool) error {
+func (s *saver) save(stop, work context.Context, idle bool) error {
 	for _, p := range s.assigned.parts {
 		if p.phase == running {
 			p.Drained()
@@ -57,7 +68,7 @@ func (s *session) save(stop, work context.Context, idle bool) error {
 // raiseLast refreshes the output end offsets at shutdown. Otherwise they would
 // stay before the last transaction marker, and after retention deleted it recovery
 // would report missing outputs.
-func (s *session) raiseLast(ctx context.Context) {
+func (s *saver) raiseLast(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, finalListTimeout)
 	defer cancel()
 	s.raiseNow(ctx)
@@ -65,7 +76,7 @@ func (s *session) raiseLast(ctx context.Context) {
 
 // raiseNow refreshes the output end offsets. No batch is in flight, so all future outputs come
 // after them.
-func (s *session) raiseNow(ctx context.Context) {
+func (s *saver) raiseNow(ctx context.Context) {
 	var ps []*part
 	for _, p := range s.assigned.parts {
 		if p.phase == running {
@@ -88,7 +99,7 @@ func (s *session) raiseNow(ctx context.Context) {
 // flush saves the committed offsets that are ahead of their rows. If the ledger
 // rejects them, the fencing token has changed or PostgreSQL lost commits, so
 // the start offsets are resolved again. last skips that at shutdown.
-func (s *session) flush(ctx context.Context, last bool) error {
+func (s *saver) flush(ctx context.Context, last bool) error {
 	var as []ledger.Advance
 	for _, p := range s.assigned.parts {
 		if p.phase == running && p.Behind() {
@@ -123,7 +134,7 @@ func (s *session) flush(ctx context.Context, last bool) error {
 
 // flushQuietly saves the committed offsets of revoked partitions. A rejection is
 // expected if the next owner has already written its fencing token.
-func (s *session) flushQuietly(ctx context.Context, events []event) {
+func (s *saver) flushQuietly(ctx context.Context, events []event) {
 	var as []ledger.Advance
 	for _, e := range events {
 		if p := s.assigned.parts[e.topicPartition]; !e.gained && p != nil && p.phase == running && p.Unsaved() {

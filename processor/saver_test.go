@@ -38,11 +38,11 @@ func TestAFlushIsWrittenOnce(t *testing.T) {
 	s := newSession(&env{cfg: &Config{Ledger: Ledger{Positions: l}}, state: &sessionState{}, log: slog.New(slog.DiscardHandler)})
 	s.assigned.parts = map[topicPartition]*part{p.topicPartition: p}
 	for range 3 {
-		require.NoError(t, s.flush(t.Context(), false))
+		require.NoError(t, s.saver.flush(t.Context(), false))
 	}
 	require.Equal(t, 1, l.flushed)
 	p.Commit(at(0, 6), ledger.Outputs{cleanTopic: {0: 8}})
-	require.NoError(t, s.flush(t.Context(), false))
+	require.NoError(t, s.saver.flush(t.Context(), false))
 	require.Equal(t, 2, l.flushed)
 }
 
@@ -63,7 +63,7 @@ func TestTheLastFlushWarnsUnlessItWasFenced(t *testing.T) {
 		var logged strings.Builder
 		s := newSession(&env{cfg: &Config{Ledger: Ledger{Positions: refusedFlushes{newMemLedger(), err}}}, state: &sessionState{}, log: slog.New(slog.NewTextHandler(&logged, nil))})
 		s.assigned.parts = map[topicPartition]*part{p.topicPartition: p}
-		require.NoError(t, s.flush(t.Context(), true))
+		require.NoError(t, s.saver.flush(t.Context(), true))
 		require.Contains(t, logged.String(), level)
 		require.Equal(t, 1, strings.Count(logged.String(), "level="))
 	}
