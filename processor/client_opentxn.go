@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
-	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -19,15 +17,6 @@ var errProducer = errors.New("the Kafka producer ID is no longer usable")
 
 // offsetsTopic keeps the offsets of groups.
 const offsetsTopic = "__consumer_offsets"
-
-// The coordinator writes transaction markers after it responds, usually within
-// milliseconds. A batch waits up to markerWait for the previous transaction's
-// markers. After that its partitions go back to pending (part.awaitStable) and the
-// batch is fetched again.
-const (
-	markerWait = 3 * time.Second
-	markerPoll = 100 * time.Millisecond // longest pause between checks
-)
 
 // openTransactions returns the partitions where an earlier transaction of this
 // producer is still open. No new transaction may touch them, because the next
@@ -95,27 +84,6 @@ func (c *client) offsetsCount(ctx context.Context) int {
 		}
 	}
 	return c.offsets
-}
-
-// awaitEnded waits until no earlier transaction is open on outs. It returns false
-// if one stays open too long.
-func (s *session) awaitEnded(ctx context.Context, outs []topicPartition) (bool, error) {
-	backoff := retry.WithMaxDuration(markerWait, retry.WithCappedDuration(markerPoll, retry.NewExponential(time.Millisecond)))
-	for {
-		open, err := s.kafka.openTransactions(ctx, s.cfg.Group, outs)
-		if err != nil || len(open) == 0 {
-			return err == nil, err
-		}
-		wait, expired := backoff.Next()
-		if expired {
-			return false, nil
-		}
-		select {
-		case <-ctx.Done():
-			return false, nil
-		case <-time.After(wait):
-		}
-	}
 }
 
 // partitionsOf returns the distinct partitions of the records.

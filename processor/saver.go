@@ -31,14 +31,6 @@ const (
 	finalListTimeout = 2 * time.Second // the same at shutdown
 )
 
-// idle notes an empty poll.
-func (s *session) idle() {
-	s.at("nothing came")
-	if !s.assigned.anyPending() {
-		s.state.nothingInFlight()
-	}
-}
-
 // save ends every turn, when no batch is in flight. An idle session saves its offsets at once.
 func (s *saver) save(stop, work context.Context, idle bool) error {
 	for _, p := range s.assigned.parts {

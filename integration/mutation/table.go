@@ -33,7 +33,7 @@ var controls = []control{
 	},
 	{
 		name:    "a commit covers the transaction markers that the next poll passed",
-		file:    "processor/commit.go",
+		file:    "processor/pipeline_commit.go",
 		changes: []change{{`end.Max(b.passed[p])`, `end.Max(p.passed)`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
@@ -63,7 +63,7 @@ var controls = []control{
 	},
 	{
 		name: "a transaction begun behind one of ours that hangs",
-		file: "processor/commit.go",
+		file: "processor/pipeline_commit.go",
 		changes: []change{{
 			`	ended, err := s.awaitEnded(owned, partitionsOf(outs))
 `, `	ended, err := owned != nil, error(nil)
@@ -81,7 +81,7 @@ var controls = []control{
 	},
 	{
 		name: "a topic that the client has the old id of is held as unreadable",
-		file: "processor/unreadable.go",
+		file: "processor/pipeline_poll.go",
 		changes: []change{{
 			`if p.unread.blocked && errors.Is(err, kerr.UnknownTopicID) {`, `if p.unread.blocked && errors.Is(err, kerr.UnknownTopicID) && p == nil {`,
 		}},
@@ -348,7 +348,7 @@ var controls = []control{
 	},
 	{
 		name:    "(false, nil) is an abort",
-		file:    "processor/commit.go",
+		file:    "processor/pipeline_commit.go",
 		changes: []change{{`		s.resync("the transaction's outcome is unknown")`, ``}},
 		in:      integration, test: "TestCommitAnsweredWithAnError", says: `law 1: .* has 2 outputs`,
 	},
@@ -420,7 +420,7 @@ var controls = []control{
 	},
 	{
 		name: "a record that the ledger rejects is skipped",
-		file: "processor/commit.go",
+		file: "processor/pipeline_commit.go",
 		changes: []change{{
 			`	t.outcome, t.dataErr, t.err = s.kafka.transact(work, t.outs, t.marks, t.polled)
 `,

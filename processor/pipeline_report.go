@@ -25,12 +25,12 @@ type BatchReport struct {
 }
 
 // report passes an ended batch to Config.OnBatch.
-func (s *session) report(b *batch) {
-	if s.cfg.OnBatch == nil {
+func (pl *pipeline) report(b *batch) {
+	if pl.cfg.OnBatch == nil {
 		return
 	}
-	s.cfg.OnBatch(BatchReport{
-		Session: s.index, Polled: b.polled, Registered: b.registered, Committed: b.confirmed,
+	pl.cfg.OnBatch(BatchReport{
+		Session: pl.index, Polled: b.polled, Registered: b.registered, Committed: b.confirmed,
 		Records: func(yield func(*kgo.Record, ledger.Verdict) bool) {
 			for i := range b.items {
 				if !yield(b.items[i].rec, b.items[i].verdict) {
@@ -48,15 +48,15 @@ const (
 
 // logTraces logs, at DEBUG, the address and verdict of each record that has a
 // trace context.
-func (s *session) logTraces(b *batch) {
-	if !s.log.Enabled(context.Background(), slog.LevelDebug) {
+func (pl *pipeline) logTraces(b *batch) {
+	if !pl.log.Enabled(context.Background(), slog.LevelDebug) {
 		return
 	}
 	for i := range b.items {
 		it := &b.items[i]
 		value, _ := topics.Last(it.rec.Headers, traceHeader)
 		if trace := traceOf(value); trace != "" {
-			s.log.Debug("record committed", "traceparent", trace, "place", addressOf(it), "status", it.verdict.String(), "reason", it.reason)
+			pl.log.Debug("record committed", "traceparent", trace, "place", addressOf(it), "status", it.verdict.String(), "reason", it.reason)
 		}
 	}
 }
@@ -71,4 +71,33 @@ func traceOf(value []byte) string {
 		return ""
 	}
 	return text
+}
+
+// noteInvalid counts a committed batch, and logs the topics on which nothing passes.
+func (pl *pipeline) noteInvalid(b *batch) {
+	for _, run := range runs(b.items) {
+		topic := run[0].part.topic
+		if reason := pl.m.invalidTopics.add(topic, run, b.committed); reason != "" {
+			pl.log.Warn("nearly all records of a topic are INVALID", "topic", topic, "reason", reason, "fix", pl.m.invalidTopics.fix(reason))
+		}
+	}
+}
+
+func (pl *pipeline) noteWindowLag(b *batch) {
+	for _, run := range runs(b.items) {
+		for i := range run {
+			r := run[i].reg
+			if len(r.Keys) == 0 || r.RecordClock || r.RecordTime.Unix() <= 0 {
+				continue
+			}
+			if lag := b.clock.Postgres.Sub(r.RecordTime); lag > r.Keys[0].Window {
+				if topic := run[i].part.topic; pl.m.windowLag.note(topic, time.Now()) {
+					pl.log.Warn("records are filtered more than a window after their timestamp, so verdicts may differ from live ones: "+
+						"a new message can be SEEN and a resend NEW; set window_clock: record for the flow",
+						"topic", topic, "scope", r.Account, "window", r.Keys[0].Window.String(), "lag", lag.Round(time.Second).String())
+				}
+				break
+			}
+		}
+	}
 }
