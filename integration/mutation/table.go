@@ -28,19 +28,19 @@ var controls = []control{
 	{
 		name:    "an original in the committing batch counts as compacted",
 		file:    "processor/classifier_checks.go",
-		changes: []change{{`s.committing.b.removeFrom(missing)`, ``}},
+		changes: []change{{`committing.removeFrom(missing)`, ``}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `Should be empty|Not equal`,
 	},
 	{
 		name:    "a commit covers the transaction markers that the next poll passed",
 		file:    "processor/pipeline_commit.go",
-		changes: []change{{`end.Max(b.passed[p])`, `end.Max(p.passed)`}},
+		changes: []change{{`end.Max(b.passed[p])`, `end.Max(p.Passed())`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
 	{
 		name:    "a batch is committed although the one before it was not",
-		file:    "processor/session.go",
-		changes: []change{{`s.awaitCommit(work); !done {`, `s.awaitCommit(work); !done && failed != nil {`}},
+		file:    "processor/pipeline.go",
+		changes: []change{{`pl.awaitCommit(work); !done {`, `pl.awaitCommit(work); !done && failed != nil {`}},
 		in:      unit, test: "TestNextBatchIsJudgedWhileOneCommits", says: `outputs did not come`,
 	},
 	{
@@ -65,7 +65,7 @@ var controls = []control{
 		name: "a transaction begun behind one of ours that hangs",
 		file: "processor/pipeline_commit.go",
 		changes: []change{{
-			`	ended, err := s.awaitEnded(owned, partitionsOf(outs))
+			`	ended, err := pl.awaitEnded(owned, partitionsOf(outs))
 `, `	ended, err := owned != nil, error(nil)
 `,
 		}},
@@ -75,7 +75,7 @@ var controls = []control{
 		name: "a partition started behind a transaction of ours that hangs",
 		file: "processor/starter.go",
 		changes: []change{{
-			`!stable || anyOf(open, s.outputPartitions(p)) {`, `!stable || len(open) < 0 {`,
+			`!stable || anyOf(open, s.router.outputPartitions(p)) {`, `!stable || len(open) < 0 {`,
 		}},
 		in: unit, test: "TestNothingIsBegunBehindAHangingTransaction", says: `while it runs|at the start`,
 	},
@@ -91,11 +91,11 @@ var controls = []control{
 		name: "what is only observed is learned as accepted, for it is in clean",
 		file: "processor/recovery.go",
 		changes: []change{{
-			`	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
+			`	o.SourceService = w.cfg.Input.SourceService(rec.Headers)
 `, `	if o.ID != uuid.Nil && o.Key != "" {
 		o.Verdict = ledger.New
 	}
-	o.SourceService = w.s.cfg.Input.SourceService(rec.Headers)
+	o.SourceService = w.cfg.Input.SourceService(rec.Headers)
 `,
 		}},
 		in: unit, test: "TestObservedIsNoNewWhenItIsLearned", says: `expected: |Not equal`,
@@ -215,7 +215,7 @@ var controls = []control{
 	},
 	{
 		name:    "verdicts not compared with the cache",
-		file:    "processor/losses_cache.go",
+		file:    "processor/classifier_checks.go",
 		changes: []change{{`if len(conflicts) == 0 {`, `if len(conflicts) >= 0 {`}},
 		in:      integration, test: "TestCachePreventsDoublesAfterRestore", says: `records in clean`,
 	},
@@ -349,7 +349,7 @@ var controls = []control{
 	{
 		name:    "(false, nil) is an abort",
 		file:    "processor/pipeline_commit.go",
-		changes: []change{{`		s.resync("the transaction's outcome is unknown")`, ``}},
+		changes: []change{{`		pl.assigned.resync("the transaction's outcome is unknown")`, ``}},
 		in:      integration, test: "TestCommitAnsweredWithAnError", says: `law 1: .* has 2 outputs`,
 	},
 	{
@@ -397,8 +397,8 @@ var controls = []control{
 		name: "W written before the commit",
 		file: "processor/partition.go",
 		changes: []change{{
-			`NewD: p.decided.Max(newD).Max(p.committed), W: p.committed, Outputs: p.outs,`,
-			`NewD: p.decided.Max(newD).Max(p.committed), W: p.decided.Max(newD).Max(p.committed), Outputs: p.outs,`,
+			`NewD: p.Decided().Max(newD).Max(p.Committed()), W: p.Committed(), Outputs: p.Outputs(),`,
+			`NewD: p.Decided().Max(newD).Max(p.Committed()), W: p.Decided().Max(newD).Max(p.Committed()), Outputs: p.Outputs(),`,
 		}},
 		in: crash, test: everyStep, says: `lost: .* without an output`,
 	},
@@ -422,7 +422,7 @@ var controls = []control{
 		name: "a record that the ledger rejects is skipped",
 		file: "processor/pipeline_commit.go",
 		changes: []change{{
-			`	t.outcome, t.dataErr, t.err = s.kafka.transact(work, t.outs, t.marks, t.polled)
+			`	t.outcome, t.dataErr, t.err = pl.kafka.transact(work, t.outs, t.marks, t.polled)
 `,
 			`	var some []*kgo.Record
 	for i := range t.outs {
@@ -430,7 +430,7 @@ var controls = []control{
 			some = append(some, t.outs[i])
 		}
 	}
-	t.outcome, t.dataErr, t.err = s.kafka.transact(work, some, t.marks, t.polled)
+	t.outcome, t.dataErr, t.err = pl.kafka.transact(work, some, t.marks, t.polled)
 `,
 		}},
 		in: crash, test: everyStep, says: `lost: .* without an output`,
@@ -460,7 +460,7 @@ var controls = []control{
 	},
 	{
 		name:    "the transactions of other groups count as abandoned",
-		file:    "processor/client_opentxn.go",
+		file:    "processor/monitor_members.go",
 		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
 		in:      unit, test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
 	},
@@ -477,8 +477,7 @@ var controls = []control{
 		return err
 	}}
 `},
-			{`const (
-	blockedWait `, `type alwaysInSync struct{ Positions }
+			{`// resolveStarts finds`, `type alwaysInSync struct{ Positions }
 
 func (a alwaysInSync) Vouch(ctx context.Context, _ []ledger.Advance) (string, []ledger.Partition, error) {
 	server, err := a.Server(ctx)
@@ -498,8 +497,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	return a, err
 }
 
-const (
-	blockedWait `},
+// resolveStarts finds`},
 		},
 		in: unit, test: "TestTheFirstStartIsWrittenDownBeforeTheFirstPoll", says: `Messages: +\t(gaps|outputs did not come)`,
 	},
@@ -613,8 +611,8 @@ const (
 	},
 	{
 		name:    "a record for a topic that is hidden waits for nothing",
-		file:    "processor/classifier.go",
-		changes: []change{{`	s.blockDenied(b, outs, s.hidden(unknown))`, `	_ = s.hidden(unknown)`}},
+		file:    "processor/router.go",
+		changes: []change{{`	rt.blockDenied(b, outs, rt.hidden(unknown))`, `	_ = rt.hidden(unknown)`}},
 		in:      integration, test: "TestRightOnATenantsTopic/all", says: `/readyz does not say .*rights`,
 	},
 	{
