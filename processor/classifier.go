@@ -92,7 +92,7 @@ func decide(r *ledger.Registration, res *ledger.Result) (ledger.Verdict, string)
 // observes reports whether observe mode redirects a record to clean. Only records
 // that clean cannot accept are excluded.
 func observes(v ledger.Verdict, reason string) bool {
-	return v != ledger.New && reason != reasonTooLarge && reason != reasonOutputRejected
+	return v != ledger.New && reason != topics.CodeRecordTooLarge && reason != topics.CodeOutputRejected
 }
 
 // omits reports whether a duplicate is written without its payload. SEEN and DRIFT

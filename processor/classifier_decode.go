@@ -17,12 +17,6 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Reason codes of INVALID records, in addition to those of package msgkey.
-const (
-	reasonScopeMalformed = "scope.malformed"
-	reasonTooLarge       = topics.CodeRecordTooLarge
-)
-
 // decode builds the registrations of a batch. INVALID records pass through the same
 // later steps as valid ones. If a schema is not available, it blocks the partitions that
 // need it and returns errAwaitsSchema.
@@ -174,9 +168,9 @@ func (d *decoder) decode(ctx context.Context, r *ledger.Registration, rec *kgo.R
 	}
 	switch {
 	case recordSize(rec) > d.maxRecord:
-		r.Reason = reasonTooLarge
+		r.Reason = topics.CodeRecordTooLarge
 	case scopeErr != nil:
-		r.Reason = reasonScopeMalformed
+		r.Reason = topics.CodeScopeMalformed
 	case forged:
 		r.Reason = topics.CodeTenantMismatch
 		keyed.Observe = d.keyer.Observes(topics.Scope{Tenant: tenant, Flow: scope.Flow})

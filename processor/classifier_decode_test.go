@@ -23,8 +23,8 @@ func TestTenantOfTheRawTopic(t *testing.T) {
 		{name: "its own", tenant: "acme", key: "acme:as2", account: "acme:as2"},
 		{name: "another", tenant: "acme", key: "beta:as2", account: "acme:as2", reason: topics.CodeTenantMismatch},
 		{name: "another, by its case", tenant: "acme", key: "ACME:as2", account: "acme:as2", reason: topics.CodeTenantMismatch},
-		{name: "none that can be read", tenant: "acme", key: "beta", account: ledger.UnreadableScope, reason: reasonScopeMalformed},
-		{name: "another, too large", tenant: "acme", key: "beta:as2", value: 2000, account: "acme:as2", reason: reasonTooLarge},
+		{name: "none that can be read", tenant: "acme", key: "beta", account: ledger.UnreadableScope, reason: topics.CodeScopeMalformed},
+		{name: "another, too large", tenant: "acme", key: "beta:as2", value: 2000, account: "acme:as2", reason: topics.CodeRecordTooLarge},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
-
-// reasonOutputRejected is the code of a record that an output topic refused.
-const reasonOutputRejected = "output.rejected"
 
 // rejection records how to route a record that an output topic rejected.
 type rejection struct {
@@ -45,11 +43,11 @@ func (cl *classifier) isolate(ctx context.Context, b *batch, cause error) error 
 
 // reject reroutes a record to dead-letter, or drops its value if it was bound there.
 func (cl *classifier) reject(ctx context.Context, b *batch, it *item, cause error) error {
-	r := rejection{reason: reasonOutputRejected}
+	r := rejection{reason: topics.CodeOutputRejected}
 	switch {
 	case it.verdict != ledger.Invalid:
 		cl.at("refusal to be recorded")
-		if err := cl.cfg.Ledger.Registrar.Reject(ctx, it.part.token, it.reg, reasonOutputRejected); err != nil {
+		if err := cl.cfg.Ledger.Registrar.Reject(ctx, it.part.token, it.reg, topics.CodeOutputRejected); err != nil {
 			return err
 		}
 		cl.at("refusal recorded")
@@ -60,7 +58,7 @@ func (cl *classifier) reject(ctx context.Context, b *batch, it *item, cause erro
 		cl.at("observed record refused")
 		keyless := *it.reg // as its event is stored
 		keyless.Keys = nil
-		if err := cl.cfg.Ledger.Registrar.Reject(ctx, it.part.token, &keyless, reasonOutputRejected); err != nil {
+		if err := cl.cfg.Ledger.Registrar.Reject(ctx, it.part.token, &keyless, topics.CodeOutputRejected); err != nil {
 			return err
 		}
 	default:

@@ -13,16 +13,12 @@ import (
 	"dedupledger/topics"
 )
 
-// reasonLedgerRejected is the reason code of a record that PostgreSQL cannot
-// store.
-const reasonLedgerRejected = "ledger.rejected"
-
 // register registers the batch in chunks, in poll order. After an error nothing may be produced;
 // redelivery gives the same verdicts.
 func (cl *classifier) register(ctx context.Context, b *batch) error {
 	for i := range b.items {
 		b.regs[i].RecordTime = topics.RecordTime(b.items[i].rec)
-		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != reasonTooLarge
+		b.regs[i].Observe = b.items[i].observe && b.regs[i].Reason != topics.CodeRecordTooLarge
 	}
 	if err := cl.usePreviousKeys(ctx, b); err != nil {
 		return err
@@ -72,7 +68,7 @@ func (cl *classifier) registerChunk(ctx context.Context, b *batch, from, to int)
 		cl.log.Warn("PostgreSQL rejected a record; sending it to dead-letter", "place", addressOf(&items[0]), "error", err)
 		cl.at("record rejected")
 		reg := items[0].reg
-		reg.Keys, reg.Reason, reg.SourceService = nil, reasonLedgerRejected, ""
+		reg.Keys, reg.Reason, reg.SourceService = nil, topics.CodeLedgerRejected, ""
 		return cl.registerChunk(ctx, b, from, to)
 	default:
 		return err

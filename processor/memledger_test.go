@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // memLedger is the smallest ledger with the contract's positions, for tests of
@@ -87,7 +88,7 @@ func (m *memLedger) register(r *ledger.Registration, now time.Time) ledger.Resul
 		return ledger.Result{}
 	}
 	if m.closed[r.Origin] {
-		return ledger.Result{Refused: reasonOutputRejected}
+		return ledger.Result{Refused: topics.CodeOutputRejected}
 	}
 	k := r.Keys[0]
 	for _, by := range r.Keys {

@@ -104,7 +104,7 @@ var controls = []control{
 		name: "a record that clean refused sent to clean again, for its flow only observes",
 		file: "processor/classifier.go",
 		changes: []change{{
-			`v != ledger.New && reason != reasonTooLarge && reason != reasonOutputRejected`, `v != ledger.New && reason != reasonTooLarge`,
+			`v != ledger.New && reason != topics.CodeRecordTooLarge && reason != topics.CodeOutputRejected`, `v != ledger.New && reason != topics.CodeRecordTooLarge`,
 		}},
 		in: unit, test: "TestObservedThatCleanRefuses", says: `outputs did not come`,
 	},
@@ -426,7 +426,7 @@ var controls = []control{
 `,
 			`	var some []*kgo.Record
 	for i := range t.outs {
-		if b.items[i].reason != reasonLedgerRejected {
+		if b.items[i].reason != topics.CodeLedgerRejected {
 			some = append(some, t.outs[i])
 		}
 	}
