@@ -163,7 +163,7 @@ type narrowing struct {
 	suspects map[topicPartition]suspect
 	// rejectedAt is when a broker last rejected a batch; zero once caught up.
 	rejectedAt time.Time
-	// paces narrow batches for another reason; see timeout.go.
+	// paces narrow batches for another reason; see classifier_timeout.go.
 	paces paces
 }
 

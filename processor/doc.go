@@ -6,19 +6,13 @@
 // membership and transactional ID. Start reading at:
 //
 //	processor.go  session supervision and the watchdog
-//	loop.go       poll, decode, register, decide, produce, commit (ARCHITECTURE §4)
-//	fair.go       dividing a backlog's batches among the partitions
-//	commit.go     a batch's transaction and its outcome
-//	overlap.go    judging and decoding the next batches meanwhile
-//	session.go    the Kafka client and its transactions
-//	position.go   the rule for a partition's start offset (ARCHITECTURE §4)
-//	assign.go     applying that rule to assigned partitions
-//	fencing.go    keeping stale sessions from writing
+//	session.go    a session's loop, and the owners of its state
+//	pipeline.go   the steps of a batch (ARCHITECTURE §4)
+//	position.go   the rule for a partition's start offset
 //	recovery.go   restoring lost ledger rows from the output topics
-//	stale.go      holding a scope back until its partitions have recovered
-//	cachecheck.go detecting lost rows with the cache (ARCHITECTURE §9)
-//	timeout.go    smaller statements after one has timed out
-//	failure.go    retries and their log lines
+//	client.go     the Kafka client and its transactions
+//
+// Each owner's files start with its name in session, such as starter.go and starter_fencing.go.
 //
 // The package imports no database driver. It reaches the ledger through the
 // interfaces in config.go.

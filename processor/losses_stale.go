@@ -16,7 +16,7 @@ import (
 )
 
 // After a restart, failover or restore, PostgreSQL may lack keys that are in clean. A partition
-// is stale until its owner has recovered it and marked it in sync (insync.go). No record is
+// is stale until its owner has recovered it and marked it in sync (markInSync). No record is
 // registered while a stale partition may feed its ledger scope. Otherwise:
 //
 //	K reaches clean from partition 0, and PostgreSQL loses its row
