@@ -15,9 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/doctor"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/command/doctor"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // stage is what all phases share: the services, the filled topic, the program.

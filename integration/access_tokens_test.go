@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices/pki"
+	"dedupledger/internal/dev/devservices/pki"
 )
 
 // tokenEntry is a line of a tokens file.

@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/inbox"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/doctor"
+	"dedupledger/internal/command/doctor"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/outbox"
 	"dedupledger/topics/acl"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/client"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/movegroup"
+	"dedupledger/internal/command/movegroup"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/topics/acl"
 )
 

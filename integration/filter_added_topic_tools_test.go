@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/compat/released"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/devservices"
 )
 
 func TestANewTopicWithoutACLsStopsNoFilter(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/compat/released"
+	"dedupledger/internal/dev/compat/released"
 )
 
 // Every report that the release has accepted is sent again after the move, on another partition.

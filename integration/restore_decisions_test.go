@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 func operateOnOwnPostgres(t *testing.T, s setup) (*operated, *devservices.Postgres) {

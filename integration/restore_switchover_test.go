@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
-	"dedupledger/internal/compat/released"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/devservices"
 )
 
 // at returns the database as it is reached at another host and port.

@@ -13,8 +13,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 const (

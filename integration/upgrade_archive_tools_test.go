@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/compat/released"
+	"dedupledger/internal/dev/compat/released"
 )
 
 func TestArchiveOfTheReleaseIsContinued(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/compat/released"
+	"dedupledger/internal/dev/compat/released"
 	"dedupledger/migrations"
 )
 

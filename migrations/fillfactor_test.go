@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/compat/released"
+	"dedupledger/internal/dev/compat/released"
 	"dedupledger/migrations"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/migrations"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 const (

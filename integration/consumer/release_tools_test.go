@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/compat/released"
+	"dedupledger/internal/dev/compat/released"
 )
 
 // TestTheOracleFindsTheFaultsOfRelease030 shows that the oracle can fail. That release loses a

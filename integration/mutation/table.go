@@ -643,7 +643,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "an alias without its key passed over by doctor",
-		file:    "internal/doctor/deep.go",
+		file:    "internal/command/doctor/deep.go",
 		changes: []change{{`where p.alias_of is not null and not exists (`, `where p.alias_of = '' and not exists (`}},
 		in:      integration, test: "TestDoctorTellsLedgerAndRedis", says: `is the alias of a key|hdr:alone`,
 	},
@@ -693,15 +693,15 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	},
 	{
 		name:    "a dry import writes",
-		file:    "internal/importer/run.go",
+		file:    "internal/command/importer/run.go",
 		changes: []change{{`DryRun: w.DryRun, Lines: c.lines`, `DryRun: false, Lines: c.lines`}},
-		in:      "./internal/importer", test: "TestADryRunCountsAsTheImport", says: `should have`,
+		in:      "./internal/command/importer", test: "TestADryRunCountsAsTheImport", says: `should have`,
 	},
 	{
 		name:    "a dry import forgets the lines before",
-		file:    "internal/importer/run.go",
+		file:    "internal/command/importer/run.go",
 		changes: []change{{`			s = w.repeats.look(&c.lines[i], s)`, `			_ = w.repeats.look(&c.lines[i], s)`}},
-		in:      "./internal/importer", test: "TestADryRunCountsAsTheImport", says: `Not equal`,
+		in:      "./internal/command/importer", test: "TestADryRunCountsAsTheImport", says: `Not equal`,
 	},
 	{
 		name:    "a caller answered although a partition learns",

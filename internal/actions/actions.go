@@ -21,8 +21,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/audit/records"
 	"dedupledger/internal/installation"
-	"dedupledger/internal/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"

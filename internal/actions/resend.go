@@ -11,7 +11,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

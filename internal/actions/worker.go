@@ -12,7 +12,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/topics"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/explain"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

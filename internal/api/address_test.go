@@ -12,7 +12,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"

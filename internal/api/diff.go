@@ -9,9 +9,9 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/diff"
-	"dedupledger/internal/explain"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/audit/records"
+	"dedupledger/internal/payload/diff"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

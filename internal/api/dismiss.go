@@ -13,7 +13,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 )
 

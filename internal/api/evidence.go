@@ -13,9 +13,9 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/evidence"
-	"dedupledger/internal/explain"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/evidence"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/processor"

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/ledger"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"

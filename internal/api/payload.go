@@ -11,7 +11,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

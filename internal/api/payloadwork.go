@@ -7,9 +7,9 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"dedupledger/client"
-	"dedupledger/internal/container"
+	"dedupledger/internal/audit/records"
 	"dedupledger/internal/fair"
-	"dedupledger/internal/records"
+	"dedupledger/internal/payload/container"
 )
 
 // Limits of simultaneous requests. One client gets half of each.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/client"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 )
 
 // stalledClient reads a response only when the test ends.

@@ -10,7 +10,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/keysearch"
+	"dedupledger/internal/audit/keysearch"
 	"dedupledger/ledger"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )

@@ -8,10 +8,10 @@ import (
 
 	"dedupledger/internal/api"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/audit/records"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/explain"
 	"dedupledger/internal/monitor"
-	"dedupledger/internal/records"
 	"dedupledger/internal/register"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"

@@ -9,10 +9,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/admin"
+	"dedupledger/internal/command/admin"
+	"dedupledger/internal/command/importer"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/importer"
 	"dedupledger/internal/rollout"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"

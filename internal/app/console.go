@@ -12,10 +12,10 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/api"
 	"dedupledger/internal/archive"
+	"dedupledger/internal/audit/records"
+	"dedupledger/internal/command/doctor"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/doctor"
 	"dedupledger/internal/health"
-	"dedupledger/internal/records"
 	"dedupledger/ledger/cold"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/doctor"
+	"dedupledger/internal/command/doctor"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"dedupledger/internal/avro"
 	"dedupledger/internal/config"
+	"dedupledger/internal/payload/avro"
 	"dedupledger/internal/rules"
 	"dedupledger/processor"
 	"dedupledger/topics"

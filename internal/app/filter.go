@@ -7,9 +7,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/command/doctor"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/doctor"
-	"dedupledger/internal/explain"
 	"dedupledger/internal/installation"
 	"dedupledger/internal/monitor"
 	"dedupledger/ledger"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"dedupledger/internal/command/warm"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/warm"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/archive/store"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"

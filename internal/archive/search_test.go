@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/archive/store"
-	"dedupledger/internal/keysearch"
+	"dedupledger/internal/audit/keysearch"
 	"dedupledger/ledger"
 )
 

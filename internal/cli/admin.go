@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/admin"
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/admin"
 )
 
 // adminCommand holds what skip, repair, topics adopt and topics retire have in common.

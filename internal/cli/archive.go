@@ -16,8 +16,8 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/archive"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
-	"dedupledger/internal/table"
 )
 
 func newArchive(p *program) *cobra.Command {

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/archive"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
-	"dedupledger/internal/table"
 )
 
 func wouldBe(dryRun bool, result string) string {

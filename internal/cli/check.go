@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 	"dedupledger/topics/msgkey"
 )
 

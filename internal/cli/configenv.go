@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 )
 
 // variable is one line of `dedup config env`.

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/rules"
-	"dedupledger/internal/table"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )

@@ -10,9 +10,9 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/archive"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/installation"
-	"dedupledger/internal/table"
 )
 
 func newCopy(p *program) *cobra.Command {

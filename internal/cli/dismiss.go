@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 )
 
 type dismissCommand struct {

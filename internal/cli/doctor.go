@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/doctor"
+	"dedupledger/internal/command/doctor"
 )
 
 func newDoctor(p *program) *cobra.Command {

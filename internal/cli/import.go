@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/importer"
+	"dedupledger/internal/command/importer"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 )

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/command/setup"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/setup"
 )
 
 // initCommand is one run of `dedup init`. initsteps.go has its work on the services, and

@@ -14,8 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/command/setup"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setup"
 	"dedupledger/topics"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"dedupledger/internal/audit/records"
+	"dedupledger/internal/command/setup"
+	"dedupledger/internal/command/try"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/records"
-	"dedupledger/internal/setup"
-	"dedupledger/internal/try"
 	"dedupledger/topics"
 )
 

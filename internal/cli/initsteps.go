@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/avro"
+	"dedupledger/internal/command/doctor"
+	"dedupledger/internal/command/setup"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/doctor"
+	"dedupledger/internal/payload/avro"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/setup"
 	"dedupledger/migrations"
 	"dedupledger/topics"
 )

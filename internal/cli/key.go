@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
+	"dedupledger/internal/audit/explain"
 	"dedupledger/internal/config"
-	"dedupledger/internal/explain"
 	"dedupledger/topics/msgkey"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 
 	"dedupledger/client"
-	"dedupledger/internal/container"
+	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"dedupledger/client"
-	"dedupledger/internal/explain"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/rules"
-	"dedupledger/internal/table"
 	"dedupledger/topics"
 )
 

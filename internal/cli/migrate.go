@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 	"dedupledger/migrations"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 	"dedupledger/ledger"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 	"dedupledger/outbox"
 )
 

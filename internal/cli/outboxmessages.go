@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 	"dedupledger/outbox"
 )
 

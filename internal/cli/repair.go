@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/admin"
+	"dedupledger/internal/command/admin"
 )
 
 func newRepair(p *program) *cobra.Command {

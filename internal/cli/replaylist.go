@@ -8,7 +8,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 )
 
 func (r *replayCommand) printList(ctx context.Context, s *actions.Service) error {

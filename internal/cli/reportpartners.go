@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 )
 
 const estimatedNote = "~ marks an estimate: duplicates beyond sightings.keep_per_key have no time of their own."

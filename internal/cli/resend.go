@@ -13,7 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"dedupledger/client"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/keysearch"
+	"dedupledger/internal/audit/keysearch"
 	"dedupledger/internal/rules"
 	"dedupledger/topics/msgkey"
 )

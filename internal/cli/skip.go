@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/admin"
+	"dedupledger/internal/command/admin"
 )
 
 func newSkip(p *program) *cobra.Command {

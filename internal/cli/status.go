@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/client"
-	"dedupledger/internal/table"
+	"dedupledger/internal/command/table"
 )
 
 func newStatus(p *program) *cobra.Command {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/audit/records"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/records"
 	"dedupledger/topics/acl"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 )
 
 func tailedRecord() *records.TailRecord {

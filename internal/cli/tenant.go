@@ -11,9 +11,9 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/archive"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 )
 
 func newTenant(p *program) *cobra.Command {

@@ -10,8 +10,8 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/archive"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
-	"dedupledger/internal/table"
 )
 
 func newTenantHold(p *program) *cobra.Command {

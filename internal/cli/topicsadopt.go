@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/admin"
+	"dedupledger/internal/command/admin"
 )
 
 func newTopicsAdopt(p *program) *cobra.Command {

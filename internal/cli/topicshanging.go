@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/admin"
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/admin"
 	"dedupledger/internal/connect/clients"
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/command/movegroup"
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/movegroup"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/table"
 )
 
 func newTopicsMoveGroup(p *program) *cobra.Command {

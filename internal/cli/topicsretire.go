@@ -8,7 +8,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
-	"dedupledger/internal/admin"
+	"dedupledger/internal/command/admin"
 	"dedupledger/ledger"
 )
 

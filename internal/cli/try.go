@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/command/doctor"
+	"dedupledger/internal/command/setup"
+	"dedupledger/internal/command/try"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
-	"dedupledger/internal/doctor"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/setup"
-	"dedupledger/internal/try"
 )
 
 // tryCommand is one run of `dedup try`.

@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/setup"
+	"dedupledger/internal/command/try"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/setup"
-	"dedupledger/internal/try"
 )
 
 // topicFlags are the flags that `dedup try` and `dedup init` share.

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/warm"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
-	"dedupledger/internal/warm"
 )
 
 func newWarm(p *program) *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/migrations"
 )
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 )
 
 // filter is `dedup run` as a process of its own.

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"dedupledger/client"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/client"
-	"dedupledger/internal/records"
+	"dedupledger/internal/audit/records"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
-	"dedupledger/internal/table"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"dedupledger/internal/importer"
+	"dedupledger/internal/command/importer"
 	"dedupledger/ledger"
 )
 

@@ -3,7 +3,7 @@ package rules
 import (
 	"slices"
 
-	"dedupledger/internal/container"
+	"dedupledger/internal/payload/container"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )

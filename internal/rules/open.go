@@ -1,7 +1,7 @@
 package rules
 
 import (
-	"dedupledger/internal/container"
+	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
 

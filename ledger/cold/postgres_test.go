@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/ledgerdb"
-	"dedupledger/internal/devservices"
+	"dedupledger/internal/dev/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"
 )

@@ -29,7 +29,7 @@ func TestMoreVectors(t *testing.T) {
 	for _, c := range slices.Concat(version2Cases(), version3Cases(), documentKeyCases()) {
 		told[msgkey.Code(c.want)] = true
 	}
-	elsewhere := append(headBorne(), msgkey.RecordKey, msgkey.Headers, msgkey.Debezium, "container", "gzip", "pdf", "p7m") // internal/container tests the last four
+	elsewhere := append(headBorne(), msgkey.RecordKey, msgkey.Headers, msgkey.Debezium, "container", "gzip", "pdf", "p7m") // internal/payload/container tests the last four
 	for _, c := range msgkey.Codes() {
 		if scheme, _, _ := strings.Cut(string(c), "."); !slices.Contains(elsewhere, scheme) {
 			require.True(t, told[c], "no vector ends with %s", c)

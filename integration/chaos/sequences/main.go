@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/compat/released"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/devservices/docker"
+	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/devservices/docker"
 )
 
 type options struct {

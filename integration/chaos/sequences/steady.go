@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/compat/released"
-	"dedupledger/internal/devservices"
-	"dedupledger/internal/rig"
+	"dedupledger/internal/dev/compat/released"
+	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/dev/rig"
 )
 
 // The raw topics of the steady mode.

@@ -1,0 +1,73 @@
+package evidence
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"dedupledger/client"
+	"dedupledger/internal/payload/diff"
+)
+
+// maxComparisons bounds the payloads that one page reads.
+const maxComparisons = 10
+
+// comparison shows how one version differs from the one that was delivered before it.
+type comparison struct {
+	Original, Copy *arrival
+	diff.Result
+}
+
+func (v *version) content(s *Source) (*diff.Document, string) {
+	if !v.read {
+		payload, why := s.Content(v.first)
+		v.document, v.why, v.read = s.Avro.Open(payload), why, true
+	}
+	return v.document, v.why
+}
+
+func (p *page) compare(s *Source) {
+	done := map[[2]*version]bool{}
+	for _, c := range p.Copies {
+		if c.before == nil && c.Result == "Changed" {
+			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared, because its accepted copy is not listed.", c.Number))
+		}
+		if c.before == nil || c.before.Version == c.Version || done[[2]*version{c.before.Version, c.Version}] {
+			continue
+		}
+		if done[[2]*version{c.before.Version, c.Version}] = true; len(done) <= maxComparisons {
+			p.compareWithOriginal(s, c)
+		}
+	}
+	if n := int64(len(done) - maxComparisons); n > 0 {
+		p.Missing = append(p.Missing, fmt.Sprintf("Only the first %d differing versions are compared, and not the %s.", maxComparisons, count(n, "other", "others")))
+	}
+}
+
+func (p *page) compareWithOriginal(s *Source, c *arrival) {
+	var documents [2]*diff.Document
+	for i, side := range []*arrival{c.before, c} {
+		var why string
+		if documents[i], why = side.Version.content(s); why != "" {
+			p.Missing = append(p.Missing, fmt.Sprintf("Copy %d is not compared with copy %d. The content of copy %d is missing: %s. The checksums show that they differ.",
+				c.Number, c.before.Number, side.Number, why))
+			return
+		}
+	}
+	result := diff.Compare(documents[0], documents[1])
+	var notes []string
+	for _, note := range result.Notes {
+		note, _, _ = strings.Cut(note, " Download ") // a reader of paper cannot
+		notes = append(notes, strings.ReplaceAll(note, "payload", "file"))
+	}
+	if result.Incomplete {
+		p.Missing = append(p.Missing, fmt.Sprintf("The comparison of copy %d with copy %d is not complete. %s", c.Number, c.before.Number, strings.Join(notes, " ")))
+	}
+	if result.Notes = notes; !slices.ContainsFunc(result.Rows, func(row client.DiffRow) bool { return row.Changed }) {
+		result.Rows = nil
+	}
+	if len(result.Changes) > 0 && result.Changes[0].BankAccount {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("Copy %d names another bank account than copy %d.", c.Number, c.before.Number))
+	}
+	p.Comparisons = append(p.Comparisons, comparison{c.before, c, result})
+}

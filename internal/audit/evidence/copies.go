@@ -1,0 +1,190 @@
+package evidence
+
+import (
+	"cmp"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dedupledger/internal/audit/explain"
+	"dedupledger/internal/payload/diff"
+	"dedupledger/ledger"
+)
+
+// arrival is a row of the table of copies.
+type arrival struct {
+	Number              int
+	Received, Processed string
+	Through             string // the service that delivered it
+	Result, Detail      string
+	Version             *version
+
+	event    *ledger.Event
+	original *arrival // the accepted copy, or nil
+	before   *arrival // the delivered copy to compare it with, or nil
+	redriven bool     // a later row of the table is the same arrival
+}
+
+// version is the content of all copies with one hash.
+type version struct {
+	Name, SHA256 string
+
+	first    *explain.Arrival
+	read     bool
+	document *diff.Document
+	why      string // the payload is missing
+}
+
+// closedTakenOver marks an API registration that its own Kafka record replaced.
+const closedTakenOver = "taken_over"
+
+func (p *page) listCopies(s *Source) {
+	var accepted []*arrival
+	for _, e := range copiesIn(s.Events) {
+		a := explain.ArrivalOf(e)
+		c := &arrival{Number: len(p.Copies) + 1, Received: formatTime(a.RecordTime), Processed: formatTime(a.DecidedAt), Version: p.versionOf(a), event: e}
+		c.original = originalOf(a, accepted)
+		if e.Row != nil {
+			c.Through, accepted = e.Row.SourceService, append(accepted, c)
+			c.Result, c.Detail = describeAccepted(e.Row, s.Now)
+		} else {
+			c.Through = e.Sighting.SourceService
+			c.Result, c.Detail = describeRepeat(e.Sighting, c.original)
+		}
+		c.before = c.original
+		if e.Sighting != nil && e.Sighting.Verdict == ledger.Drift {
+			c.before = cmp.Or(p.copyOf(explain.Predecessor(a, s.Events)), c.original)
+		}
+		p.linkRedrive(s, c, a.Origin)
+		p.Copies = append(p.Copies, c)
+	}
+	p.summarize(s)
+	if slices.ContainsFunc(p.Copies, func(c *arrival) bool { return c.Received == "" }) {
+		p.Unknown = append(p.Unknown, "Where the time of receipt is unknown, the copy was reported by another system, or checked before this time was recorded.")
+	}
+}
+
+func (p *page) copyOf(e *ledger.Event) *arrival {
+	if i := slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event == e }); i >= 0 {
+		return p.Copies[i]
+	}
+	return nil
+}
+
+// linkRedrive gives a redriven record the time at which its file arrived. Its own timestamp is that of the redrive.
+func (p *page) linkRedrive(s *Source, c *arrival, o ledger.Origin) {
+	for i := range s.Trail.Redrives {
+		r := &s.Trail.Redrives[i]
+		for _, first := range p.Copies {
+			if x := first.event.Sighting; r.As == o && x != nil && x.Origin == r.Rejected.Origin {
+				first.redriven, c.Received = true, first.Received
+				c.Detail = fmt.Sprintf("This is copy %d, checked again. %s", first.Number, c.Detail)
+			}
+		}
+	}
+}
+
+// copiesIn orders the duplicates that were checked together by their time of receipt.
+func copiesIn(events []ledger.Event) (copies []*ledger.Event) {
+	for i := range events {
+		if events[i].Act == nil {
+			copies = append(copies, &events[i])
+		}
+	}
+	received := func(e *ledger.Event) time.Time {
+		if e.Sighting == nil {
+			return time.Time{} // an original precedes its duplicates
+		}
+		return e.Sighting.RecordTime
+	}
+	slices.SortStableFunc(copies, func(a, b *ledger.Event) int { return cmp.Or(a.At.Compare(b.At), received(a).Compare(received(b))) })
+	return copies
+}
+
+func (p *page) versionOf(a *explain.Arrival) *version {
+	if i := slices.IndexFunc(p.Versions, func(v *version) bool { return v.first.SHA256 == a.SHA256 }); i >= 0 {
+		return p.Versions[i]
+	}
+	n := len(p.Versions)
+	name := string(rune('A' + n%26))
+	if n >= 26 {
+		name += fmt.Sprint(n/26 + 1)
+	}
+	p.Versions = append(p.Versions, &version{Name: name, SHA256: hex.EncodeToString(a.SHA256[:]), first: a})
+	return p.Versions[n]
+}
+
+// originalOf returns the copy that a duplicate was compared with. For other copies it returns the
+// latest accepted one.
+func originalOf(a *explain.Arrival, accepted []*arrival) *arrival {
+	for _, c := range slices.Backward(accepted) {
+		if a.OriginalAt.IsZero() || c.event.Row.FirstSeenAt.Equal(a.OriginalAt) {
+			return c
+		}
+	}
+	return nil
+}
+
+// summarize takes the number of duplicates from the rows, because only the first are stored.
+func (p *page) summarize(s *Source) {
+	var accepted, same, changed, rejected, redriven, unlisted int64
+	var last time.Time
+	for _, c := range p.Copies {
+		r, x := c.event.Row, c.event.Sighting
+		switch {
+		case r != nil:
+			if r.ClosedBy != closedTakenOver {
+				accepted++
+			}
+			listed, drifts := p.listedFor(c) // a row's counts can lag its events
+			same += max(listed-drifts, r.RetryCount-r.DriftCount)
+			changed += max(drifts, r.DriftCount)
+			unlisted, last = unlisted+max(0, r.RetryCount-listed), r.LastSeenAt
+		case c.redriven:
+			redriven++
+		case x.Verdict == ledger.Invalid:
+			rejected++
+		case c.original != nil: // counted with its row
+		case x.Verdict == ledger.Drift:
+			changed++
+		default:
+			same++
+		}
+	}
+	var parts []string
+	for _, part := range []struct {
+		n    int64
+		what string
+	}{{accepted, "accepted"}, {same, "with the same content"}, {changed, "with different content"}, {rejected, "rejected"}} {
+		if part.n > 0 {
+			parts = append(parts, fmt.Sprint(part.n, " ", part.what))
+		}
+	}
+	atLeast := ""
+	if s.Truncated || len(s.Unsearched) > 0 || !s.PurgedUntil.IsZero() {
+		atLeast = "at least "
+	}
+	p.Summary = "No copy of this message is on record."
+	if len(parts) > 0 {
+		p.Summary = "This message arrived " + atLeast + count(accepted+same+changed+rejected, "time", "times") + ": " + strings.Join(parts, ", ") + "."
+	}
+	if redriven > 0 {
+		p.Summary += " It was rejected " + count(redriven, "time", "times") + " and checked again."
+	}
+	if unlisted > 0 && !s.Truncated {
+		p.Unknown = append(p.Unknown, fmt.Sprintf("%s counted but not recorded singly. The last copy was checked at %s.", count(unlisted, "further copy was", "further copies were"), formatTime(last)))
+	}
+}
+
+func (p *page) listedFor(original *arrival) (duplicates, drifts int64) {
+	for _, c := range p.Copies {
+		if x := c.event.Sighting; x != nil && x.Verdict != ledger.Invalid && c.original == original {
+			if duplicates++; x.Verdict == ledger.Drift {
+				drifts++
+			}
+		}
+	}
+	return duplicates, drifts
+}

@@ -1,0 +1,127 @@
+package evidence
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"dedupledger/client"
+	"dedupledger/internal/audit/explain"
+	"dedupledger/ledger"
+)
+
+func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
+	if r.ClosedBy == closedTakenOver {
+		return "Announced", "The sending system announced the next copy in this list. Both count as one."
+	}
+	switch {
+	case r.Origin.Gate == ledger.IngressAPI:
+		detail = r.Origin.Client + " asked and was told that it is new."
+	case r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient:
+		detail = "It was held as a copy of another message, and then passed on by decision."
+	case r.Origin.Gate != ledger.IngressKafka:
+		detail = "Imported from an earlier system."
+	default:
+		detail = explain.Delivery(r.Forwarded)
+	}
+	switch {
+	case r.ClosedBy == ledger.ClosedDoubled:
+		detail += " Another copy had been accepted already; a fault kept this one from being recognised."
+	case !r.ClosedAt.IsZero():
+		detail += " The acceptance ended at " + formatTime(r.ClosedAt) + ": " + whyClosed(r.ClosedBy) + "."
+	case r.Live(now):
+		detail += " Copies count as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
+	default:
+		detail += " Copies counted as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
+	}
+	return "Accepted", detail
+}
+
+func whyClosed(code string) string {
+	return cmp.Or(map[string]string{
+		"output.rejected": "it could not be passed on",
+		"learned":         "another acceptance was found after a restore",
+		"orphan":          "it was lost before it was passed on",
+		"withdrawn":       "it was withdrawn",
+		"reopened":        "an operator allowed another copy",
+	}[code], code)
+}
+
+func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail string) {
+	of := "an accepted copy of " + formatTime(x.RowFirstSeenAt) + ", which is not listed"
+	if original != nil {
+		of = fmt.Sprint("copy ", original.Number)
+	}
+	switch {
+	case x.Verdict == ledger.Invalid:
+		result, detail = "Rejected", explain.Rejection(x.Reason)
+	case x.Reason == ledger.ReasonReverted:
+		result, detail = "Changed", "It takes a change back, to the content of "+of+"."
+	case x.Verdict == ledger.Drift:
+		result, detail = "Changed", "The content differs from "+of+"."
+	case original == nil:
+		result, detail = "Duplicate", "The same content as "+of+"."
+	case original.event.Row.PayloadSHA256 == x.PayloadSHA256:
+		result, detail = "Duplicate", "Identical to "+of+"."
+	default:
+		result, detail = "Duplicate", "Differs from "+of+" only in parts that the check ignores."
+	}
+	if x.Key != "" && x.RowKey != "" && x.Key != x.RowKey {
+		detail += " It came as " + x.Key + " and was recognised by another identifier."
+	}
+	return result, strings.TrimSpace(detail + " " + explain.Fate(x))
+}
+
+// decision is a row of the table of decisions.
+type decision struct {
+	at                  time.Time
+	Actor, What, Reason string
+}
+
+// At is the time for the page.
+func (d decision) At() string { return formatTime(d.at) }
+
+// listDecisions leaves out reads of the content, which decide nothing.
+func (p *page) listDecisions(s *Source) {
+	listed := map[int64]bool{}
+	for _, e := range s.Events {
+		if a := e.Act; a != nil && a.Kind != "payload" {
+			listed[a.ID] = true
+			p.Decisions = append(p.Decisions, decision{a.At, a.Actor, p.describeDecision(a), a.Reason})
+		}
+	}
+	p.listReplays(s)
+	slices.SortStableFunc(p.Decisions, func(a, b decision) int { return a.at.Compare(b.at) })
+	for _, c := range p.Copies {
+		if x := c.event.Sighting; x != nil && x.State != "" && x.State != "open" && !listed[x.Action] {
+			p.Missing = append(p.Missing, fmt.Sprintf("Who decided on copy %d, and why, is not available to this reader.", c.Number))
+		}
+	}
+}
+
+func (p *page) describeDecision(a *ledger.AuditEvent) string {
+	what := "a copy"
+	if a.Place != "" { // a failed decision has closed no item
+		what = "the copy at " + a.Place
+	}
+	for _, c := range p.Copies {
+		// A release also closes the items of equal copies, which it does not send.
+		if x := c.event.Sighting; x != nil && x.Action == a.ID && (a.Kind != "release" || x.Outcome() != client.OutcomeDelivered) {
+			what = fmt.Sprint("copy ", c.Number)
+			break
+		}
+	}
+	text := cmp.Or(map[string]string{
+		"release": "Pass on " + what,
+		"dismiss": "Set aside " + what,
+		"redrive": "Check " + what + " again",
+		"close":   "Close the review of " + what,
+		"reopen":  "Accept the next copy as new",
+	}[a.Kind], a.Kind)
+	if outcome := (&client.Action{Detail: a.Detail}).Outcome(); outcome != "done" {
+		text += " (" + outcome + ")"
+	}
+	return text
+}

@@ -1,0 +1,41 @@
+package keysearch
+
+import (
+	"slices"
+
+	"dedupledger/internal/payload/container"
+	"dedupledger/topics/msgkey"
+)
+
+// KeysIn returns every key an extractor finds in value, in each key version and with each
+// choice of date.
+func KeysIn(value []byte) (keys []string) {
+	m := msgkey.Message{Value: value}
+	container.Unpack(&m)
+	for _, name := range msgkey.Names() {
+		for v := msgkey.Version1; v <= msgkey.Version3 && name != msgkey.Content; v++ { // the hash is searched anyway
+			keys = append(keys, keysOf(m.Value, name, v)...)
+			if m.Enclosed != nil {
+				keys = append(keys, keysOf(m.Enclosed.Value, name, v)...)
+			}
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+func keysOf(value []byte, extractor string, v msgkey.Version) (keys []string) {
+	for _, date := range []msgkey.InvoiceDate{msgkey.InvoiceDay, msgkey.InvoiceYear, msgkey.InvoiceNoDate} {
+		chain, err := msgkey.Options{Version: v, Lenient: true, InvoiceDate: date}.NewChain(extractor)
+		if err != nil {
+			return nil // it needs a flow's settings
+		}
+		if found, code := chain.AsAlias().Extract(&msgkey.Message{Value: value}); code == "" {
+			keys = append(keys, found.Key, found.KeyWithDate())
+		}
+		if v < msgkey.Version3 { // no ledger has invoice_date before
+			break
+		}
+	}
+	return keys
+}
