@@ -99,7 +99,7 @@ func borders() []border {
 		},
 		{
 			why: "only internal/app runs the processor; doctor, health, monitor and tracing only inspect it",
-			of:  []string{"..."}, but: []string{"internal/app", "internal/command/doctor", "internal/health", "internal/monitor", "internal/tracing", "bench/...", "integration"}, direct: true, never: in("processor"),
+			of:  []string{"..."}, but: []string{"processor", "internal/app", "internal/command/doctor", "internal/health", "internal/monitor", "internal/tracing", "bench/...", "integration"}, direct: true, never: in("processor"),
 		},
 		{
 			why: "nothing stands above the wiring but programs",
