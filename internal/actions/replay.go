@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -151,7 +152,15 @@ func (s *Service) planReplay(ctx context.Context, r *state.Replay, sel *selectio
 	if err := s.requireUnpurged(ctx, r, sel); err != nil {
 		return err
 	}
-	return s.requireRecords(ctx, r, sel)
+	if err := s.requireRecords(ctx, r, sel); err != nil {
+		return err
+	}
+	for _, want := range sel.offsets {
+		if end := logs[want.Partition].To; want.To > end {
+			r.Notes = append(r.Notes, fmt.Sprintf("%s/%d has no records from offset %d on", topic, want.Partition, end))
+		}
+	}
+	return nil
 }
 
 // requireRecords refuses an empty range before it uses up the ID.
@@ -178,6 +187,14 @@ func (s *Service) requireRecords(ctx context.Context, r *state.Replay, sel *sele
 	return invalid("the range is empty: %s has no committed record in it", r.Selection.Topic)
 }
 
+// expiredNote starts the note that the replays of every release store for deleted offsets.
+const expiredNote = "retention has deleted offsets"
+
+// PartlyExpired reports whether retention took offsets of a replay's range before they were read.
+func PartlyExpired(r *client.Replay) bool {
+	return slices.ContainsFunc(r.Notes, func(note string) bool { return strings.HasPrefix(note, expiredNote) })
+}
+
 // skipDeleted moves the ranges past what retention has deleted, with a note.
 func skipDeleted(r *state.Replay, logs []state.Range) {
 	for i := range r.Ranges {
@@ -186,7 +203,7 @@ func skipDeleted(r *state.Replay, logs []state.Range) {
 			continue
 		}
 		if start := min(logs[x.Partition].From, x.To); x.Next < start {
-			r.Notes = append(r.Notes, fmt.Sprintf("retention has deleted offsets %d to %d of %s/%d", x.Next, start-1, x.Topic, x.Partition))
+			r.Notes = append(r.Notes, fmt.Sprintf(expiredNote+" %d to %d of %s/%d", x.Next, start-1, x.Topic, x.Partition))
 			x.Next = start
 		}
 	}

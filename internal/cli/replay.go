@@ -135,6 +135,10 @@ func (r *replayCommand) run(c *cobra.Command) error {
 		return fmt.Errorf("replay %s is incomplete; the same command resumes it, as does --id with --reason", v.ID)
 	case v.Counts.Unjudged > 0:
 		return fmt.Errorf("%d records could not be judged and were not sent", v.Counts.Unjudged)
+	case actions.PartlyExpired(v):
+		return errors.New("retention has deleted part of the range, so those records were not sent")
+	case v.Counts == client.ReplayCounts{} && v.Key == "":
+		return errors.New("no record in the range matches --tenant and --flow")
 	case v.Counts == client.ReplayCounts{}:
 		return errors.New("no record in the range matches --tenant, --flow and --key; spell a key as dedup search prints it")
 	}
