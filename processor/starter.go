@@ -151,7 +151,7 @@ func (s *starter) startPartition(ctx context.Context, p *part, g groupOffset, b 
 		s.startRecovery(p, recoveryRange{from: row.W, to: st.at, seq: st.seq, outs: row.Outputs})
 	case startVerify:
 		l := recoveryRange{from: row.W, verify: true, outs: row.Outputs}
-		if g.found || row.Seq > 0 && row.D == row.W {
+		if g.found || row.Seq > 0 && row.D.Offset > 0 && row.D == row.W {
 			s.foreign(p, g, row)
 		} else {
 			// The offset may be missing because nothing was ever committed. Report it as

@@ -44,11 +44,14 @@ func (p *checker) checkHome(ctx context.Context) {
 		home.Saw(newest)
 	}
 	if err := home.Check(); err != nil {
-		level := Warn
+		level, page := Warn, "docs/restore.md#copies"
+		if home.Replaced() {
+			page = "docs/rare-cases.md#replaced"
+		}
 		if home.Beside || home.Replaced() {
 			level = Fail
 		}
-		p.found.add(level, "copies", "docs/restore.md#copies", "%v", err)
+		p.found.add(level, "copies", page, "%v", err)
 	}
 }
 

@@ -55,9 +55,6 @@ func (p *Partition) committed() int64 {
 	return max(at, p.Start)
 }
 
-// ageSteps bisections narrow days of retention down to minutes.
-const ageSteps = 10
-
 // AskBacklog sums the lag per topic and finds its age by offset lookups, without
 // fetching records.
 func AskBacklog(ctx context.Context, adm *kadm.Client, ps []Partition, r *topics.Report, isRaw func(string) bool) ([]Backlog, error) {
@@ -95,7 +92,7 @@ func (b *Backlog) age(ctx context.Context, adm *kadm.Client, ps []Partition) err
 	}
 	now := time.Now()
 	young, old := time.Duration(0), 2*reach
-	for range ageSteps + 2 {
+	for old-young > max(time.Second, young/200) { // a window may be only seconds long
 		middle := young + (old-young)/2
 		listed, err := adm.ListOffsetsAfterMilli(ctx, now.Add(-middle).UnixMilli(), b.Topic)
 		if err != nil {

@@ -78,7 +78,7 @@ func (p *Positions) judgeUnsynced(fs *Findings) {
 		}
 	}
 	if n > 0 {
-		fs.add(Warn, areaPositions, "start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment",
+		fs.add(Warn, areaPositions, "start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment; after a switchover, give every filter this postgres.url",
 			unsyncedText+"%s, such as %s",
 			counted(n, "partition"), first)
 	}
@@ -90,7 +90,7 @@ func (p *Partition) isForeign() bool {
 	if p.Row == nil || p.Open || p.Stand.Ours {
 		return false
 	}
-	return p.Stand.Found || p.Row.Seq > 0
+	return p.Stand.Found || p.Row.Seq > 0 && p.Row.D.Offset > 0 // a command also raises seq
 }
 
 func (p *Partition) judgeForeign(fs *Findings, running bool) {

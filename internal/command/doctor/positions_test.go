@@ -30,6 +30,10 @@ func TestJudgePositions(t *testing.T) {
 	t.Parallel()
 	requireOne(t, judged(func(*Partition) {}), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(func(p *Partition) { p.Row, p.Stand, p.Offset, p.Next = nil, processor.PartitionState{}, -1, at(0) }), "ok positions 1 partition consistent with Kafka", "")
+	unusedAfterACommand := func(p *Partition) {
+		p.Row, p.Stand, p.Offset = &ledger.PositionRow{Group: "g", Seq: 1}, processor.PartitionState{Learns: true}, -1
+	}
+	requireOne(t, judged(unusedAfterACommand), "ok positions 1 partition consistent with Kafka", "")
 	requireOne(t, judged(func(p *Partition) { p.Row.Seq, p.Stand = 0, processor.PartitionState{Learns: true}; p.Offset = -1 }), "ok positions 1 partition consistent with Kafka", "")
 	verify := processor.PartitionState{Found: true, Learns: true, From: at(7741), At: at(7741)}
 	foreign := func(p *Partition) { p.Offset, p.Stand, p.Row.W, p.Next = 0, verify, at(7741), at(7741) }
