@@ -64,6 +64,9 @@ func TestQuietPartitionIsSavedBesideBusyOnes(t *testing.T) {
 	actDone[map[string]any](t, o, "replay", "--topic", o.raw[0], "--offsets", "0:0-0", "--id", "r")
 	actDone[map[string]any](t, o, "reopen", "acme:edifact", quiet.Want.Key)
 	o.awaitPurge(t)
+	explained := o.try(t, []string{"DEDUP_SERVER=" + o.f.url}, "explain", o.raw[0]+"/0/0")
+	require.Zero(t, explained.code, explained.stderr)
+	require.NotContains(t, explained.stderr, "purge_after", "only another flow is purged")
 
 	o.deleteRecords(t, o.raw[0], 0, 2)
 	o.f.kill(t)

@@ -127,7 +127,7 @@ func (s *server) explainPlace(ctx context.Context, in *explainInput) (*explainOu
 			return nil, s.queryProblem(ctx, err)
 		}
 	}
-	out.Body.SkippedMonths, out.Body.PurgedUntil = ask.skipped(), ask.purged()
+	out.Body.SkippedMonths, out.Body.PurgedUntil = ask.skipped(), s.purgedUntil(ctx, report.Scope)
 	if report.History != nil {
 		s.describeEvents(&out.Body, report.History)
 	}
