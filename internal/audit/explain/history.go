@@ -98,7 +98,18 @@ func Next(events []ledger.Event, now time.Time) string {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
 	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
-		": SEEN with the same payload, DRIFT with another."
+		": SEEN with the same payload, DRIFT with another." + changeBack(events, last)
+}
+
+// changeBack qualifies the prediction once a later version has reached clean.
+func changeBack(events []ledger.Event, row *ledger.Found) string {
+	for i := range events {
+		x := events[i].Sighting
+		if x != nil && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
+			return " A later version was delivered, so the first payload in a new envelope can be a change back, which is DRIFT."
+		}
+	}
+	return ""
 }
 
 func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, windows Windows) string {

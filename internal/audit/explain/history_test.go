@@ -121,3 +121,10 @@ func TestHistoryNamesTimestampAndOutcome(t *testing.T) {
 	require.Contains(t, all[0].Words, "timestamp is unknown")
 	require.Regexp(t, "is a correction.*timestamp is 2026-11-02", all[1].Words)
 }
+
+func TestNextMentionsAChangeBackAfterACorrection(t *testing.T) {
+	t.Parallel()
+	corrected := sighting(2, ledger.Drift, 1, func(x *ledger.Sighting) { x.Reason = "correction" })
+	require.Contains(t, Next([]ledger.Event{row(1, nil), corrected}, day(5)), "change back")
+	require.NotContains(t, Next([]ledger.Event{row(1, nil), sighting(2, ledger.Drift, 1, nil)}, day(5)), "change back")
+}
