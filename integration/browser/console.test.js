@@ -213,7 +213,7 @@ test("drop a file, open the diff, release", async () => {
   await second.getByText(/Already decided, so nothing was done/).waitFor();
   await second.close();
   await click("Release again");
-  await page.getByLabel("although this content has been delivered").check();
+  await page.getByLabel("even if this content has been delivered").check();
   assert.match(await click("Dry run"), /--again.*1 item passed/s);
   await click("Close");
 });
