@@ -17,7 +17,7 @@ export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 export CGO_ENABLED ?= 0
 
 # Test brokers are short-lived: the JVM's optimising compiler costs more than it saves.
-WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/dev/devservices/cmd/with-services --
+WITH_SERVICES := JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' $(GO) run ./internal/devservices/cmd/with-services --
 # Tests create hundreds of topics and databases, which is faster in memory. Benchmarks use the disk.
 RAM_DISK := $(shell df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 && $$4 > 8000000 { print "/dev/shm" }')
 test test-full test-tools test-slow controls: export DEDUP_TEST_DATA ?= $(RAM_DISK)
@@ -46,13 +46,13 @@ demo: ## show the filter at work on built-in parts; ARGS=--exit ends by itself
 
 .PHONY: services
 services: ## install native Kafka, Redis, PostgreSQL and the test tools, or list what is missing
-	@internal/dev/devservices/install.sh
+	@internal/devservices/install.sh
 
 # Tests that stop a server start their own, from Docker or natively.
 .PHONY: servers
 servers:
 	@if [ "$$DEDUP_TEST_SERVICES" = native ] || { [ -z "$$DEDUP_TEST_SERVICES" ] && ! docker version >/dev/null 2>&1; }; then \
-		internal/dev/devservices/install.sh --servers; fi
+		internal/devservices/install.sh --servers; fi
 
 .PHONY: services-if-needed
 services-if-needed: $(if $(DEDUP_TEST_KAFKA)$(DEDUP_TEST_REDIS)$(DEDUP_TEST_POSTGRES),,servers)
@@ -95,7 +95,7 @@ test-full: services example-dependencies $(NPM) ## run test-tools and the tests 
 
 .PHONY: test-slow
 test-slow: ## run the tests with the build tag long
-	@internal/dev/devservices/install.sh --long
+	@internal/devservices/install.sh --long
 	@$(MAKE) --no-print-directory example-dependencies
 	examples/node/build-kafka.sh
 	@$(WITH_SERVICES) $(SUITE) long -p 1 $(TESTFLAGS)
@@ -104,7 +104,7 @@ test-slow: ## run the tests with the build tag long
 .PHONY: test-matrix
 test-matrix: export DEDUP_TEST_DATA ?= $(RAM_DISK)
 test-matrix: ## run kill -9 tests on each supported version of Kafka, PostgreSQL, Redis and Valkey
-	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/dev/devservices/matrix.sh $(ARGS)
+	@GO='$(GO)' TESTFLAGS='$(TESTFLAGS)' internal/devservices/matrix.sh $(ARGS)
 
 # Keep each part under 20 minutes on two cores. It can be run alone: make long-packages
 LONG_PARTS := long-integration long-packages long-race-integration long-race-packages long-controls-program long-controls-packages long-fuzz-keys long-fuzz-rest long-schemathesis long-docker
@@ -227,7 +227,7 @@ TestPostgresPutBackUnderARunningFilter|TestBrokerRestarts|TestCommitAnsweredWith
 
 .PHONY: docker-slice
 docker-slice: ## run a slice of the tests with services in containers
-	$(GO) test -tags docker -count=1 ./internal/dev/devservices/docker
+	$(GO) test -tags docker -count=1 ./internal/devservices/docker
 	DEDUP_TEST_SERVICES=docker $(WITH_SERVICES) \
 		$(GO) test -count=1 -timeout 15m -run '^($(DOCKER_SLICE))$$' ./integration
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"

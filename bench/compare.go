@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // compareCommand selects the comparison of builds; README.md has the method.

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // setting is one repetition of the filter: its own database, group and outputs.

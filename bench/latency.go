@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 const (

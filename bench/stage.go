@@ -16,8 +16,8 @@ import (
 
 	"dedupledger/bench/traffic"
 	"dedupledger/internal/command/doctor"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // stage is what all phases share: the services, the filled topic, the program.

@@ -15,7 +15,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/outbox"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/processor"
 	"dedupledger/topics/acl"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
 

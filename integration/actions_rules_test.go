@@ -9,7 +9,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/program"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 func TestTypeScriptRunner(t *testing.T) {

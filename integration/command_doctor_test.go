@@ -17,7 +17,7 @@ import (
 
 	"dedupledger/inbox"
 	"dedupledger/internal/command/doctor"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/outbox"
 	"dedupledger/topics/acl"
 )

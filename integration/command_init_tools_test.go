@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/pki"
 )
 
 func TestInitWithTLSAndLogins(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/command/movegroup"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
 

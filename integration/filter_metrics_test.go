@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // family is a metric: of the table in docs/metrics.md, or as a filter shows it.

@@ -12,7 +12,7 @@ import (
 
 	"dedupledger/integration/proxy"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // at returns the database as it is reached at another host and port.

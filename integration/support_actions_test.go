@@ -14,7 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/topics/acl"
 )
 

@@ -19,8 +19,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // seeded is a source of randomness whose seed is printed, so that what went

@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/integration/proxy"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 const maxFrame = 128 << 20

@@ -13,8 +13,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 const (

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/migrations"
 )
 

@@ -16,8 +16,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"dedupledger/bench/traffic"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // readyWithin bounds the start of `dedup serve`.

@@ -18,7 +18,7 @@ import (
 
 	"dedupledger/integration/invariants"
 	"dedupledger/integration/program"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 const (

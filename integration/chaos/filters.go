@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // crew are the filters of a campaign: one for each way at most. A filter that ends

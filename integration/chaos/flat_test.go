@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // lived is a made-up life of a spared filter, a sample a second.

@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // The counts of the table are checked: what is lost, doubled or left open in

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // Faults that end by an operator's word.

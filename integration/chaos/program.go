@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // shortWindow is that of the flows named short.

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/integration/invariants"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // Faults of the raw topics themselves.

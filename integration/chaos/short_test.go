@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // TestShortCampaign is a campaign of three minutes with a fixed seed, on services

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 func (c *campaign) anyRedis(rng *rand.Rand) *devservices.Redis {

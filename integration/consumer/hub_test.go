@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 var bed testbed.Bed

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/integration/ledgerdb"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"
 	"dedupledger/migrations"

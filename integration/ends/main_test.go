@@ -14,7 +14,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/integration/testbed"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 var bed testbed.Bed

@@ -22,8 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/leaks"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
 )
 
 // patience ends a test that hangs.

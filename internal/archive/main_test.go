@@ -17,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"dedupledger/internal/archive/store"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/migrations"

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/archive/store"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/internal/installation"
 )
 

@@ -26,7 +26,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/archive/store"
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 func tools(t *testing.T) *devservices.Services {

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/connect"
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 )
 
 // TestHealthcheck asks a listener in the filter's place; the real one is asked

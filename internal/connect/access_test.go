@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 	"dedupledger/internal/setting"
 )
 

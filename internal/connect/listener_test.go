@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"dedupledger/internal/connect"
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 )
 
 // handshake returns the name in the listener's certificate.

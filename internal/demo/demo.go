@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/migrations"
 )
 

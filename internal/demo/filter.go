@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // filter is `dedup run` as a process of its own.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 	"dedupledger/migrations"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // transactionalLog writes "a", a commit marker, "b", an abort marker, "c", a commit

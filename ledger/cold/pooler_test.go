@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger/cold"
 )
 

@@ -14,8 +14,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold"
 	"dedupledger/ledger/hot"

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // declareAdvice is in every refusal of a copy.

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/dev/rig"
 	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/rig"
 )
 
 // The roles of topics.

@@ -14,8 +14,8 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
 )
 
 type options struct {

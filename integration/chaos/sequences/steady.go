@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"dedupledger/internal/dev/compat/released"
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // The raw topics of the steady mode.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 // alertRules is the shipped rule file. promtool evaluates all of it, so a new alert needs no change here.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/rig"
 )
 
 const keepArchive = "keep-archive"

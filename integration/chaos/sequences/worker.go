@@ -6,8 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/rig"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/rig"
 )
 
 // worker has a PostgreSQL server and a port, and runs one sequence at a time.

@@ -112,20 +112,20 @@ func borders() []border {
 		},
 		{
 			why: "the rig is for tests and benchmarks",
-			of:  []string{"..."}, but: []string{"integration/...", "bench/..."}, direct: true, never: in("internal/dev/rig"),
+			of:  []string{"..."}, but: []string{"integration/...", "bench/..."}, direct: true, never: in("internal/rig"),
 		},
 		{
-			why: "stand-ins for services come from internal/dev/devservices",
-			of:  []string{"..."}, but: []string{"internal/dev/devservices", "bench/..."}, direct: true,
+			why: "stand-ins for services come from internal/devservices",
+			of:  []string{"..."}, but: []string{"internal/devservices", "bench/..."}, direct: true,
 			never: []string{"github.com/twmb/franz-go/pkg/kfake", "github.com/alicebob/miniredis", "github.com/fergusstrange/embedded-postgres"},
 		},
 		{
 			why: "the program carries no Docker client",
-			of:  []string{"cmd/dedup"}, never: []string{module + "/internal/dev/devservices/docker", "github.com/testcontainers", "github.com/moby", "github.com/docker"},
+			of:  []string{"cmd/dedup"}, never: []string{module + "/internal/devservices/docker", "github.com/testcontainers", "github.com/moby", "github.com/docker"},
 		},
 		{
-			why: "containers come from internal/dev/devservices/docker",
-			of:  []string{"..."}, but: []string{"internal/dev/devservices/docker"}, direct: true, tests: true,
+			why: "containers come from internal/devservices/docker",
+			of:  []string{"..."}, but: []string{"internal/devservices/docker"}, direct: true, tests: true,
 			never: []string{"github.com/testcontainers", "github.com/moby", "github.com/docker"},
 		},
 		{

@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// Engine starts containers. internal/dev/devservices/docker has the one there is. It
+// Engine starts containers. internal/devservices/docker has the one there is. It
 // is handed in by Options.Connect: the program, which has this package for its
 // demo, carries no Docker client.
 type Engine interface {

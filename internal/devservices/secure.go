@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 )
 
 // Server certificates are for the name and the address under which tests reach

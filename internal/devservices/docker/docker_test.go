@@ -1,6 +1,6 @@
 //go:build docker
 
-// These need an engine: go test -tags docker ./internal/dev/devservices/docker.
+// These need an engine: go test -tags docker ./internal/devservices/docker.
 
 package docker
 
@@ -21,7 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -102,7 +102,7 @@ func TestInterrupted(t *testing.T) {
 	t.Setenv(devservices.EnvServices, devservices.ServicesDocker)
 
 	program := filepath.Join(t.TempDir(), "with-services")
-	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "dedupledger/internal/dev/devservices/cmd/with-services").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "dedupledger/internal/devservices/cmd/with-services").CombinedOutput()
 	require.NoError(t, err, string(out))
 	told := filepath.Join(t.TempDir(), "run")
 	// The command tells its run, then its parent to end.

@@ -34,7 +34,7 @@ func (s *Services) StartS3(ctx context.Context) (*S3, error) {
 	path, err := exec.LookPath(s.Tool("minio/bin/minio"))
 	if err != nil {
 		if path, err = exec.LookPath("minio"); err != nil {
-			return nil, absent("minio is not installed: run internal/dev/devservices/install.sh")
+			return nil, absent("minio is not installed: run internal/devservices/install.sh")
 		}
 	}
 	folder, err := s.folder("s3")

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"dedupledger/internal/dev/devservices"
+	"dedupledger/internal/devservices"
 )
 
 // Build compiles this checkout's dedup to path.

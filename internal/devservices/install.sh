@@ -21,7 +21,7 @@ elif [ "${1:-}" = --long ]; then
 	shift
 fi
 here=$(cd "$(dirname "$0")" && pwd)
-root=$(cd "$here/../../.." && pwd)
+root=$(cd "$here/../.." && pwd)
 folder=${1:-${DEDUP_SERVICES:-$root/.services}/kafka${DEDUP_TEST_KAFKA_VERSION:+-$DEDUP_TEST_KAFKA_VERSION}}
 kafka=4.3.1
 kafka=${DEDUP_TEST_KAFKA_VERSION:-$kafka}

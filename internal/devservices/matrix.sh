@@ -5,8 +5,8 @@
 #
 # Kafka comes from Maven, the others from conda-forge, all into .services.
 set -eu
-cd "$(dirname "$0")/../../.."
-self=internal/dev/devservices/matrix.sh
+cd "$(dirname "$0")/../.."
+self=internal/devservices/matrix.sh
 services=${DEDUP_SERVICES:-$PWD/.services}
 go=${GO:-go}
 tests='TestKillAndRestart|TestKilledTenTimes|TestDoctorOnAHealthySetUp|TestDelayedCommit|TestDeploySQLWithoutASuperuser'
@@ -40,8 +40,8 @@ run() ( # KAFKA POSTGRESQL CACHE
 	unset DEDUP_TEST_KAFKA DEDUP_TEST_KAFKA_RESTRICTED DEDUP_TEST_REDIS DEDUP_TEST_POSTGRES
 	export DEDUP_TEST_SERVICES=native DEDUP_TEST_KAFKA_VERSION="$1" JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC'
 	use postgresql "$2" postgres && use "${3%-*}-server" "${3#*-}" "${3%-*}-server" &&
-		internal/dev/devservices/install.sh --servers &&
-		"$go" run ./internal/dev/devservices/cmd/with-services -- "$self" --started "$@"
+		internal/devservices/install.sh --servers &&
+		"$go" run ./internal/devservices/cmd/with-services -- "$self" --started "$@"
 )
 
 only=$* summary='' code=0

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 )
 
 // PostgresSecurity says how a secure PostgreSQL is set up.

@@ -22,7 +22,7 @@ func (k *Keycloak) Issuer() string { return "http://" + k.Addr() + "/realms/hub"
 func (s *Services) StartKeycloak(ctx context.Context, realm []byte) (*Keycloak, error) {
 	installed := s.Tool("keycloak")
 	if _, err := os.Stat(installed); err != nil {
-		return nil, absent("Keycloak is not installed: run internal/dev/devservices/install.sh --long")
+		return nil, absent("Keycloak is not installed: run internal/devservices/install.sh --long")
 	}
 	java, err := exec.LookPath("java")
 	if err != nil {

@@ -2,7 +2,7 @@
 // finds them in its environment (DEDUP_TEST_KAFKA, DEDUP_TEST_REDIS,
 // DEDUP_TEST_POSTGRES), and ends them:
 //
-//	go run ./internal/dev/devservices/cmd/with-services -- go test ./...
+//	go run ./internal/devservices/cmd/with-services -- go test ./...
 //
 // It exits as the command does; 2 is wrong usage, 1 also services that cannot
 // be had.
@@ -17,8 +17,8 @@ import (
 	"os/signal"
 	"syscall"
 
-	"dedupledger/internal/dev/devservices"
-	"dedupledger/internal/dev/devservices/docker"
+	"dedupledger/internal/devservices"
+	"dedupledger/internal/devservices/docker"
 )
 
 func main() { os.Exit(run(os.Args[1:])) }

@@ -22,7 +22,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"dedupledger/internal/dev/devservices/pki"
+	"dedupledger/internal/devservices/pki"
 )
 
 // issuers are an authority for servers and one for clients.
@@ -70,7 +70,7 @@ func TestSecureKafka(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	i := newIssuers(t, "client")
-	root, err := filepath.Abs("../../..")
+	root, err := filepath.Abs("../..")
 	require.NoError(t, err)
 	s := &Services{temp: folder(t), opts: Options{Root: root}}
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
