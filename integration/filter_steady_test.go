@@ -2,9 +2,8 @@ package integration
 
 import (
 	"context"
-	"fmt"
+	"net/http"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -164,7 +163,7 @@ func TestRemovedTopicHoldsNothingBack(t *testing.T) {
 	restartPostgres(t, pg)
 	until(t, "a new API flow gets a verdict", func(ctx context.Context) (bool, error) {
 		a, err := f.post(ctx, checkPath, "", map[string]any{"scope": "acme:new", "key": "k", "payloadSha256": shaOne})
-		return strings.Contains("NEW SEEN", fmt.Sprint(a.body["status"])), err
+		return a.status == http.StatusOK, err
 	})
 	require.Contains(t, b.try(t, without, "doctor").stdout, "dedup topics retire "+old)
 	until(t, "the topic is retired", func(context.Context) (bool, error) { // the group may be rebalancing

@@ -50,7 +50,8 @@ func (s *adminCommand) run(c *cobra.Command, do func(context.Context, *admin.Sto
 	if err != nil {
 		return app.ExplainSettle(cfg, err)
 	}
-	return errors.Join(s.p.print(report, report.Print), report.Err())
+	p := s.p
+	return errors.Join(p.print(report, report.Print), report.Err())
 }
 
 // checkReason requires a reason except in a dry run.
