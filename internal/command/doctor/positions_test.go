@@ -78,7 +78,7 @@ func TestJudgePositions(t *testing.T) {
 		"waited for": {
 			func(p *Partition) { p.Unsynced = true },
 			"warn positions API requests for scopes shared with Kafka get 503 ledger.behind_kafka: since PostgreSQL was restarted or restored, no filter has verified 1 partition, such as raw-ingest.as2/3",
-			"start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment",
+			"start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment; after a switchover, give every filter this postgres.url",
 		},
 		"open": {func(p *Partition) { p.Open, p.Offset = true, -1 }, "warn positions raw-ingest.as2/3: an open transaction holds the group's offset", "run dedup doctor again in a moment; if it stays: dedup topics hanging"},
 		"behind": {func(p *Partition) {
