@@ -95,10 +95,10 @@ func TestActionsAfterRetention(t *testing.T) {
 	require.Equal(t, client.StateReleased, o.resent(t, "release", at[1].String()).State)
 	o.refused(t, client.CodePayloadExpired, "release", at[2].String())
 	o.refused(t, "retention has deleted offsets 0 to 2", "replay", "--topic", o.raw[0], "--offsets", "0:0-2")
-	partly := o.act(t, "replay", "--topic", o.raw[0], "--offsets", "0:0-9")
+	partly := o.act(t, "replay", "--topic", o.raw[0], "--offsets", "0:0-4")
 	require.Equal(t, 1, partly.code)
 	require.Contains(t, partly.stdout, "retention has deleted offsets 0 to 3 of "+o.raw[0]+"/0")
-	require.Contains(t, partly.stdout, "no records from offset")
+	require.Contains(t, o.act(t, "replay", "--topic", o.raw[0], "--offsets", "0:4-9", "--dry-run").stdout, "no records from offset")
 	var values []string
 	for _, rec := range o.committed(t, o.clean[0]) {
 		values = append(values, string(rec.Value))
