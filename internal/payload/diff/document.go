@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"regexp"
 
 	"dedupledger/client"
 	"dedupledger/internal/payload/container"
@@ -26,8 +27,11 @@ type Document struct {
 	pdf          supplements
 	// Hashes of the payload, of its JSON form if it is Avro, and of what its containers hold.
 	payload, decoded, content [sha256.Size]byte
-	body                      [sha256.Size]byte // the hash of the mode body
+	body                      [sha256.Size]byte // the hash of the mode body, without indentation
 }
+
+// indentation is the white space between XML tags. The mode body counts it, but it repairs nothing.
+var indentation = regexp.MustCompile(`>\s+<`)
 
 // Open decodes and unpacks a payload.
 func (a Avro) Open(payload []byte) *Document {
@@ -37,8 +41,8 @@ func (a Avro) Open(payload []byte) *Document {
 			decoded, d.avro = text, true
 		}
 	}
-	content, m := decoded, &msgkey.Message{Value: decoded}
-	switch opened := container.Unpack(m); {
+	content := decoded
+	switch opened := container.Unpack(&msgkey.Message{Value: decoded}); {
 	case opened.Code != "":
 		d.why = "is binary, a container without a readable document (" + string(opened.Code) + ")"
 		return d
@@ -63,7 +67,7 @@ func (a Avro) Open(payload []byte) *Document {
 	}
 	if d.why == "" && !large {
 		body, _ := msgkey.NewMode(msgkey.HashBody) // a known name
-		d.body, _ = body.Canonical(m)
+		d.body, _ = body.Canonical(&msgkey.Message{Value: indentation.ReplaceAllLiteral(content, []byte("><"))})
 	}
 	return d
 }

@@ -18,6 +18,36 @@ func TestARepairedEnvelopeIsNamed(t *testing.T) {
 	require.NotContains(t, notes("0930", 3), "repair")
 }
 
+// A clerk who is told of a repair releases the copy, and the receiver gets the invoice twice.
+func TestIndentationIsNoRepair(t *testing.T) {
+	t.Parallel()
+	const (
+		invoice = `<Invoice xmlns="urn:oasis:names:specification:ubl:schema:xsd:Invoice-2"><ID>42</ID><Note></Note></Invoice>`
+		header  = `<StandardBusinessDocument xmlns="http://www.unece.org/cefact/namespaces/StandardBusinessDocumentHeader">` +
+			`<StandardBusinessDocumentHeader><HeaderVersion>%s</HeaderVersion>` +
+			`<DocumentIdentification><InstanceIdentifier>%s</InstanceIdentifier></DocumentIdentification></StandardBusinessDocumentHeader>`
+	)
+	indented := func(text string) string {
+		return "<?xml version=\"1.0\"?>\n" + strings.ReplaceAll(strings.ReplaceAll(text, "<Note></Note>", "<Note/>"), "><", ">\r\n\t<")
+	}
+	wrapped := func(version, id string) string {
+		return fmt.Sprintf(header, version, id) + invoice + "</StandardBusinessDocument>"
+	}
+	for name, c := range map[string]struct {
+		original, resent string
+		isRepair         bool
+	}{
+		"bare":               {invoice, indented(invoice), false},
+		"in a new envelope":  {wrapped("1.0", "a"), indented(wrapped("1.0", "b")), false},
+		"corrected envelope": {wrapped("7", "a"), indented(wrapped("1.0", "b")), true},
+		"corrected xmlns":    {strings.Replace(invoice, "Invoice-2", "Invoice", 1), indented(invoice), true},
+	} {
+		result := comparePayloads([]byte(c.original), []byte(c.resent))
+		require.Zero(t, result.ChangeCount, name)
+		require.Equal(t, c.isRepair, strings.Contains(result.Summary(), "repair"), "%s: %s", name, result.Summary())
+	}
+}
+
 func TestAnotherAttachmentIsNamed(t *testing.T) {
 	t.Parallel()
 	with := func(hours string) []byte {
