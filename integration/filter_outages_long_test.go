@@ -25,6 +25,9 @@ func TestOutagesAreNamed(t *testing.T) {
 
 	require.NoError(t, pg.Stop(t.Context()))
 	f.awaitLog(t, "is unreachable. No data is at risk within raw topic retention")
+	_, body, err = f.get(t.Context(), "/readyz")
+	require.NoError(t, err)
+	require.NotContains(t, body, `"postgres":"ok"`)
 	require.NoError(t, pg.Start(t.Context()))
 	f.awaitLog(t, "PostgreSQL is reachable again")
 

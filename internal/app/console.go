@@ -25,7 +25,7 @@ func (a *app) consoleSources() api.Console {
 		Totals: a.cold.Totals, Reviews: cold.ReviewStore{Ledger: a.cold}, LoopThreshold: int64(a.Config.Sightings.LoopThreshold), Archived: a.archivedMonths,
 		Trail: cold.ReviewStore{Ledger: a.cold}.Trail,
 		Status: func(ctx context.Context) *client.Findings {
-			return health.Merge(in.Status(ctx), a.ready.Findings(a.reg), a.pgOutage.Reason())
+			return health.Merge(in.Status(ctx), a.ready.Findings(a.reg))
 		},
 	}
 	if len(a.Config.Kafka.Brokers) == 0 {

@@ -57,7 +57,7 @@ func (a *app) filterOnce(ctx context.Context, newProcessor func(prometheus.Regis
 	var once sync.Once
 	leave := func() { once.Do(func() { close(leaving) }) }
 	p := newProcessor(reg, leaving)
-	a.ready.FilterStarted(p, a.redisStatus, a.kafkaProblem)
+	a.ready.FilterStarted(p, a.pgOutage.Reason, a.redisStatus, a.kafkaProblem)
 	defer a.ready.FilterStopped()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

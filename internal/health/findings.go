@@ -33,14 +33,10 @@ func (fs *findings) fix(level, area, text, repair string) {
 
 func blockedText(partition, why string) string { return partition + " is blocked: " + why }
 
-// Merge adds a process's own findings to those of the installation. postgres is why pings
-// fail, which an idle filter does not notice by itself.
-func Merge(installation client.Findings, own []client.Finding, postgres string) *client.Findings {
+// Merge adds a process's own findings to those of the installation.
+func Merge(installation client.Findings, own []client.Finding) *client.Findings {
 	all := slices.Clone(installation.Items)
 	for _, f := range own {
-		if f.Area == "PostgreSQL" && f.Level == client.LevelOK && postgres != "" {
-			f.Level, f.Text = client.LevelFail, postgres
-		}
 		told := func(other client.Finding) bool {
 			return other == f || other.Area == f.Area && f.Level == client.LevelOK
 		}

@@ -23,7 +23,7 @@ func TestFindings(t *testing.T) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name}, func() float64 { return value }))
 	}
 	r := ForFilter()
-	r.FilterStarted(recoveringFilter{}, func() string { return "unreachable" }, func() (string, bool) { return "unreachable", false })
+	r.FilterStarted(recoveringFilter{}, pingsSucceed, func() string { return "unreachable" }, func() (string, bool) { return "unreachable", false })
 	areas := map[string][]string{}
 	for _, f := range r.Findings(reg) {
 		areas[f.Level] = append(areas[f.Level], f.Area)
@@ -38,7 +38,7 @@ func TestFindings(t *testing.T) {
 func TestRunningWithoutRedisIsNoWarning(t *testing.T) {
 	t.Parallel()
 	r := ForFilter()
-	r.FilterStarted(recoveringFilter{}, func() string { return NoRedis }, func() (string, bool) { return "", false })
+	r.FilterStarted(recoveringFilter{}, pingsSucceed, func() string { return NoRedis }, func() (string, bool) { return "", false })
 	require.Contains(t, r.Findings(prometheus.NewRegistry()), client.Finding{Level: client.LevelOK, Area: "Redis", Text: "Not configured"})
 }
 
@@ -63,9 +63,9 @@ func TestMerge(t *testing.T) {
 		return client.Finding{Level: client.LevelFail, Area: area, Text: text}
 	}
 	merged := func(installation client.Finding, own ...client.Finding) []client.Finding {
-		return Merge(client.Findings{Items: []client.Finding{installation}}, own, "unreachable").Items
+		return Merge(client.Findings{Items: []client.Finding{installation}}, own).Items
 	}
-	require.Equal(t, []client.Finding{ok("Kafka"), fail("PostgreSQL", "unreachable")}, merged(ok("Kafka"), ok("Kafka"), ok("PostgreSQL")))
+	require.Equal(t, []client.Finding{ok("Kafka"), fail("PostgreSQL", "unreachable")}, merged(ok("Kafka"), ok("Kafka"), fail("PostgreSQL", "unreachable")))
 	require.Equal(t, []client.Finding{fail("Kafka", "refused")}, merged(ok("Kafka"), fail("Kafka", "refused")))
 	require.Equal(t, []client.Finding{fail("Kafka", "silent")}, merged(fail("Kafka", "silent"), ok("Kafka")))
 	blocked := fail("Partitions", blockedText("raw/0", "why"))

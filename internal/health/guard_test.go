@@ -68,7 +68,7 @@ func (troubledFilter) Status() processor.Status {
 func TestReadinessHidesTenants(t *testing.T) {
 	t.Parallel()
 	filter := ForFilter()
-	filter.FilterStarted(troubledFilter{}, func() string { return "ok" }, func() (string, bool) { return "acme", false })
+	filter.FilterStarted(troubledFilter{}, pingsSucceed, func() string { return "ok" }, func() (string, bool) { return "acme", false })
 	filter.SetMissingACLs("READ on raw.acme")
 	filter.SetWaiting("kafka", "raw.acme")
 	filter.SetOpenTransactions(func() []string { return []string{"raw.acme/0"} })

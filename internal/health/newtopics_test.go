@@ -15,7 +15,7 @@ func (f *changingFilter) Status() processor.Status { return f.status }
 func TestNewTopicsLeaveTheOthersReady(t *testing.T) {
 	t.Parallel()
 	f, r, onlyNew := &changingFilter{}, ForFilter(), true
-	r.FilterStarted(f, func() string { return "ok" }, func() (string, bool) { return "", false })
+	r.FilterStarted(f, pingsSucceed, func() string { return "ok" }, func() (string, bool) { return "", false })
 	r.SetNewTopics(func(topic string) bool { return topic == "new" }, func() bool { return onlyNew })
 	ready := func(waiting []string, held ...processor.BlockedPartition) bool {
 		f.status = processor.Status{Sessions: 1, Waiting: waiting, Held: held}

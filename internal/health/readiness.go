@@ -19,7 +19,7 @@ type Readiness struct {
 	missingACLs      string            // missing Kafka ACLs
 	stopping         bool
 	filter           Filter
-	redis            func() string
+	postgres, redis  func() string
 	kafka            func() (why string, refused bool)
 	openTransactions func() []string // open transactions that block raw partitions
 	newTopics        newTopics
@@ -73,12 +73,13 @@ func (r *Readiness) Partitions() []string {
 	return r.filter.Status().Running
 }
 
-// FilterStarted makes readiness follow p. redis returns the Redis status, and kafka
-// why Kafka is unusable and whether it refuses connections.
-func (r *Readiness) FilterStarted(p Filter, redis func() string, kafka func() (string, bool)) {
+// FilterStarted makes readiness follow p. postgres returns why pings fail, which an idle filter
+// does not notice by itself. redis returns the Redis status, and kafka why Kafka is unusable
+// and whether it refuses connections.
+func (r *Readiness) FilterStarted(p Filter, postgres, redis func() string, kafka func() (string, bool)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.filter, r.redis, r.kafka = p, redis, kafka
+	r.filter, r.postgres, r.redis, r.kafka = p, postgres, redis, kafka
 	delete(r.starting, "filter")
 }
 
@@ -118,9 +119,8 @@ type blockedReport struct {
 }
 
 // report is ready only if every assigned partition can make progress, new topics aside.
-// Refused Kafka
-// connections count even while older ones work, so that operators can act in time.
-// Redis and failed Kafka pings do not count: the API works without either.
+// Refused Kafka connections count even while older ones work, so that operators can act in time.
+// Redis and failed pings are only reported, so that the API and the status page stay reachable.
 // The caller holds the mutex.
 func (r *Readiness) report() (report, bool) {
 	if r.filter == nil {
@@ -129,7 +129,7 @@ func (r *Readiness) report() (report, bool) {
 	st := r.filter.Status()
 	kafka, refused := r.kafka()
 	out := report{
-		Status: "ready", Postgres: "ok", Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
+		Status: "ready", Postgres: cmp.Or(r.postgres(), "ok"), Redis: r.redis(), Kafka: cmp.Or(kafka, "ok"), Rights: r.missingACLs, Slot: &st.Slot, Waiting: r.waitingFor(),
 		Sessions: st.Sessions, Joining: st.Joining, Running: st.Running, Pending: st.Waiting, Strangers: st.Strangers,
 	}
 	if st.Blocked > 0 {
