@@ -65,6 +65,7 @@ func TestDemo(t *testing.T) {
 	// A production filter's settings are not the demo's.
 	production := append(os.Environ(), "DEDUP_POSTGRES_URL=postgres://production.invalid/dedup", "DEDUP_KAFKA_GROUP=production")
 
+	inherited := children(t) // a wrapper that ends in exec leaves its own
 	o := call{environ: production}.run(t, "demo", "--exit")
 	require.Equal(t, exitDone, o.code, "%s\n%s", o.stdout, o.stderr)
 	pattern := `^` + varying.Replace(regexp.QuoteMeta(transcript)) + `$`
@@ -74,7 +75,7 @@ func TestDemo(t *testing.T) {
 	left, err := os.ReadDir(temp)
 	require.NoError(t, err)
 	require.Empty(t, left, "the demo leaves nothing behind")
-	require.Empty(t, children(t), "no process is left")
+	require.ElementsMatch(t, inherited, children(t), "no process is left")
 }
 
 // startDemo runs the demo until the test ends, and returns its output.

@@ -16,6 +16,7 @@ import (
 func TestEmbedded(t *testing.T) {
 	ctx := t.Context()
 	t.Setenv(EnvPostgres, "")
+	started := newChildren(t)
 	e, err := StartEmbedded(ctx, Options{})
 	require.NoError(t, err)
 	closed := false
@@ -46,9 +47,7 @@ func TestEmbedded(t *testing.T) {
 	closed = true
 	require.NoError(t, e.Close())
 	require.NoDirExists(t, e.temp)
-	kids, err := children(os.Getpid())
-	require.NoError(t, err)
-	require.Empty(t, kids)
+	require.Empty(t, started())
 }
 
 func TestEmbeddedInAGivenServer(t *testing.T) {

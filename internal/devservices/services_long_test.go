@@ -5,6 +5,7 @@ package devservices
 import (
 	"context"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,6 +20,7 @@ func TestNative(t *testing.T) {
 	for _, v := range []string{EnvKafka, EnvRedis, EnvPostgres, EnvLine, EnvServices} {
 		t.Setenv(v, "")
 	}
+	started := newChildren(t)
 	s, err := Start(t.Context(), Options{})
 	require.NoError(t, err)
 	require.Regexp(t, `^services: kafka \d+\.\d+\.\d+ native 127\.0\.0\.1:\d+ · `+
@@ -32,14 +34,23 @@ func TestNative(t *testing.T) {
 	again := start(t)
 	require.Equal(t, s.Describe(), again.Describe(), "a program that was handed the services says where they came from")
 
-	kids, err := children(os.Getpid())
-	require.NoError(t, err)
-	require.Len(t, kids, 3)
+	require.Len(t, started(), 3)
 	require.NoError(t, s.Close())
-	kids, err = children(os.Getpid())
-	require.NoError(t, err)
-	require.Empty(t, kids, "a process was left")
+	require.Empty(t, started(), "a process was left")
 	require.NoDirExists(t, s.temp)
+}
+
+// newChildren returns a function that lists the child processes that were started after this
+// call. A wrapper that ends in exec, such as .ci/show-failures, leaves the test one of its own.
+func newChildren(t *testing.T) func() []int {
+	t.Helper()
+	inherited, err := children(os.Getpid())
+	require.NoError(t, err)
+	return func() []int {
+		kids, err := children(os.Getpid())
+		require.NoError(t, err)
+		return slices.DeleteFunc(kids, func(pid int) bool { return slices.Contains(inherited, pid) })
+	}
 }
 
 func TestPostgresRestartsAndIsRestored(t *testing.T) {
