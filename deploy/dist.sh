@@ -18,7 +18,8 @@ tar -cf "$work/linked.tar" examples/README.md examples/*.edi examples/*.sql exam
 	examples/node/*.js examples/node/package.json examples/node/tsconfig.json \
 	clients/typescript/README.md inbox/migrations inbox/example_test.go outbox/example_test.go \
 	client/README.md inbox/README.md outbox/README.md ledger/README.md migrations/README.md processor/README.md \
-	topics/msgkey/README.md internal/archive/README.md internal/payload/diff/README.md \
+	topics/msgkey/README.md internal/archive/README.md internal/payload/diff/README.md internal/payload/avro/README.md \
+	internal/actions/README.md internal/console/README.md internal/installation/README.md internal/intake/README.md \
 	Dockerfile docker-compose.yml migrations/current integration/testdata/generated_client.py
 
 for platform; do

@@ -3,10 +3,8 @@ package ledger
 // Reason codes of Kafka records with a null value and no key in their headers. They have no
 // row, and the ledger only counts them.
 const (
-	// ReasonTombstone is NEW. It needs a topic with a fixed scope.
-	ReasonTombstone = "tombstone"
-	// ReasonHeldTombstone is SEEN. In a change stream, it repeats the delete event before it.
-	ReasonHeldTombstone = "tombstone.held"
+	ReasonTombstone     = "tombstone"      // NEW: a null value, in a topic with a fixed scope
+	ReasonHeldTombstone = "tombstone.held" // SEEN: a null value that repeats the delete event before it, in a change stream
 )
 
 // IsTombstone reports whether the record passes without a key; see [ReasonTombstone].

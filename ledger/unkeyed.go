@@ -4,7 +4,7 @@ import "strings"
 
 // Unkeyed is the key scheme and reason code of a record that lacks its flow's ID and passes
 // under on_missing_key: pass.
-const Unkeyed = "unkeyed"
+const Unkeyed = "unkeyed" // NEW: the record lacks its ID, and passed under on_missing_key: pass
 
 // UnkeyedKey returns a key that no other record has. With it the record is an ordinary NEW:
 // a redelivery finds its row, and recovery, replay and search need no special case.

@@ -27,27 +27,20 @@ func (v Verdict) String() string {
 	}
 }
 
-// ReasonNotComparable marks a DRIFT whose bytes differ and whose hash has another mode than
-// the row's. The payloads may be equivalent, but only a review can tell.
-const ReasonNotComparable = "hash.not_comparable"
-
-// ReasonAlias marks a duplicate matched by an alias, if no other reason applies.
-const ReasonAlias = "alias"
+// Reason codes of duplicates. ReasonAlias applies only if no other does.
+const (
+	ReasonAlias         = "alias"                // SEEN through an alias, or DRIFT through one under hash: raw
+	ReasonNotComparable = "hash.not_comparable"  // DRIFT: the bytes differ and the copies were hashed in different modes, so only a review can tell whether that matters
+	ReasonReverted      = "drift.reverted"       // DRIFT: the document goes back to an earlier version, in a new envelope. It may equal the first copy
+	ReasonOtherDocument = "drift.other_document" // DRIFT: another document has reused a control number or transport ID. It needs a review whatever on_drift says
+)
 
 // Reason codes of a DRIFT that opens no review item. They replace any other reason.
 const (
-	ReasonCorrection = "correction"     // it goes to clean (a declared change, or on_drift: pass)
-	ReasonRepeated   = "drift.repeated" // an equal payload was delivered or has a review item
-	ReasonDropped    = "drift.dropped"  // on_drift: drop
+	ReasonCorrection = "correction"     // DRIFT that goes to clean, as a declared change or under on_drift: pass
+	ReasonRepeated   = "drift.repeated" // DRIFT held without a review, because an equal payload was delivered or has a review item
+	ReasonDropped    = "drift.dropped"  // DRIFT held without a review, under on_drift: drop
 )
-
-// ReasonReverted marks a DRIFT that goes back to an earlier version of its document, in a new
-// envelope. It may equal the row's payload.
-const ReasonReverted = "drift.reverted"
-
-// ReasonOtherDocument marks a DRIFT that shares a control number or transport ID with its
-// original, but is another document. It opens a review item whatever on_drift says.
-const ReasonOtherDocument = "drift.other_document"
 
 // IsCorrection reports whether a verdict and its reason send a changed payload to clean.
 func IsCorrection(v Verdict, reason string) bool { return v == Drift && reason == ReasonCorrection }

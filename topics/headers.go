@@ -8,33 +8,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Header names: the table of docs/records.md. They never change once released.
-// All values are text in UTF-8.
+// Header names, which never change once released. All values are text in UTF-8. Each comment
+// says where the header is, and then what it holds; docs/reference/headers.md is made from them.
 const (
-	HeaderKey         = "dedup-key"        // in: explicit key; out: the final key
-	HeaderScope       = "dedup-scope"      // in: where scope_from says so; out: tenant:flow
-	HeaderAttempt     = "dedup-attempt"    // input only: client/attempt of an API registration
-	HeaderAction      = "dedup-action"     // on a redriven record in raw
-	HeaderID          = "dedup-id"         // UUIDv5 of the accepted record: the reader's idempotency key
-	HeaderVersionOf   = "dedup-version-of" // in clean: the dedup-id of the document's first version
-	HeaderStatus      = "dedup-status"
-	HeaderOrigin      = "dedup-origin"   // topic/partition/offset of this raw record
-	HeaderTopicID     = "dedup-topic-id" // of the raw topic; in clean, HeaderID is derived from it
-	HeaderFirstSeenAt = "dedup-first-seen-at"
-	HeaderExpiresAt   = "dedup-expires-at"
-	HeaderWindow      = "dedup-record-window" // start/end of a NEW record's window under window_clock: record
-	HeaderFirstOrigin = "dedup-first-origin"  // of the accepted record, on duplicates
-	HeaderFirstID     = "dedup-first-id"
-	HeaderFirstSHA256 = "dedup-first-payload-sha256"
-	HeaderSHA256      = "dedup-payload-sha256" // of the raw bytes, lower-case hex
-	HeaderRetryCount  = "dedup-retry-count"
-	HeaderReason      = "dedup-reason"        // a reason code, never free text
-	HeaderMatched     = "dedup-matched"       // the key that matched, if an alias was involved
-	HeaderAliases     = "dedup-aliases"       // the record's other keys, separated by spaces
-	HeaderPayload     = "dedup-payload"       // PayloadReference, PayloadOmitted: the value is not the payload
-	HeaderBytes       = "dedup-payload-bytes" // with HeaderPayload: the raw value's size in decimal
-	HeaderReplayID    = "dedup-replay-id"
-	HeaderTimestamp   = "dedup-timestamp" // the raw record's, in Unix milliseconds, if the output has another
+	HeaderKey         = "dedup-key"                  // raw, clean, duplicates; dead-letter if known: the message's key, in raw the producer's own
+	HeaderScope       = "dedup-scope"                // clean, duplicates; dead-letter if known; raw under topics.scope_from: tenant:flow
+	HeaderAttempt     = "dedup-attempt"              // raw: client/attempt of the API registration that the record takes over
+	HeaderAction      = "dedup-action"               // redriven records in raw: redrive/ and the original address
+	HeaderID          = "dedup-id"                   // clean: a UUID that is stable across crashes and redelivery, the consumer's idempotency key
+	HeaderVersionOf   = "dedup-version-of"           // later versions in clean: the dedup-id of the document's first version
+	HeaderStatus      = "dedup-status"               // all outputs: the verdict. In clean it is NEW, RELEASED, DRIFT for a correction, or any in observe mode
+	HeaderOrigin      = "dedup-origin"               // all outputs: topic/partition/offset of the raw record
+	HeaderTopicID     = "dedup-topic-id"             // duplicates, dead-letter: the raw topic's ID as a UUID, which tells apart topics of the same name
+	HeaderFirstSeenAt = "dedup-first-seen-at"        // clean, duplicates: the start of the window, in RFC 3339 and UTC
+	HeaderExpiresAt   = "dedup-expires-at"           // clean, duplicates: the end of the window, in the same form
+	HeaderWindow      = "dedup-record-window"        // NEW records under window_clock record: start/end of the window by the records' timestamps
+	HeaderFirstOrigin = "dedup-first-origin"         // duplicates, except of imported keys: the dedup-origin of the first copy
+	HeaderFirstID     = "dedup-first-id"             // duplicates, except of imported keys: the dedup-id of the first copy
+	HeaderFirstSHA256 = "dedup-first-payload-sha256" // duplicates: the dedup-payload-sha256 of the first copy
+	HeaderSHA256      = "dedup-payload-sha256"       // all outputs: SHA-256 of the raw value, in lower-case hex
+	HeaderRetryCount  = "dedup-retry-count"          // duplicates: the number of duplicates so far, including this one
+	HeaderReason      = "dedup-reason"               // dead-letter; other outputs if they have one: a reason code, never free text
+	HeaderMatched     = "dedup-matched"              // duplicates matched by an alias; in clean, corrections and observed copies: the key that matched
+	HeaderAliases     = "dedup-aliases"              // clean; duplicates if they fit: the record's other keys, separated by spaces
+	HeaderPayload     = "dedup-payload"              // outputs without their value: omitted in duplicates, reference in dead-letter. The value is at dedup-origin while raw retains it
+	HeaderBytes       = "dedup-payload-bytes"        // outputs without their value: the raw value's size, in decimal
+	HeaderReplayID    = "dedup-replay-id"            // replayed records: the replay that sent this copy
+	HeaderTimestamp   = "dedup-timestamp"            // dead letters with another timestamp: the raw record's, in Unix milliseconds
 )
 
 // Values of HeaderPayload.

@@ -19,9 +19,9 @@ import (
 // A dead letter that has its payload keeps the producer's dedup-key, dedup-scope and
 // dedup-attempt under these names. A redrive needs them once the raw record has expired.
 const (
-	HeaderInputKey     = "dedup-input-key" // in canonical form
-	HeaderInputScope   = "dedup-input-scope"
-	HeaderInputAttempt = "dedup-input-attempt"
+	HeaderInputKey     = "dedup-input-key"     // dead letters with their value: the producer's dedup-key, if any, in canonical form
+	HeaderInputScope   = "dedup-input-scope"   // dead letters with their value: the producer's dedup-scope, if any
+	HeaderInputAttempt = "dedup-input-attempt" // dead letters with their value: the producer's dedup-attempt, if any
 )
 
 // keptAs returns the name under which a dead letter keeps one of ownHeaders.

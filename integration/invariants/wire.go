@@ -95,7 +95,7 @@ func foreign(headers []kgo.RecordHeader) (left []kgo.RecordHeader) {
 
 func isOurs(name string) bool { return strings.HasPrefix(strings.ToLower(name), "dedup-") }
 
-// allowed are the filter's headers by output topic (docs/records.md).
+// allowed are the filter's headers by output topic (docs/reference/headers.md).
 var allowed = map[Kind]string{
 	Clean: " dedup-key dedup-scope dedup-id dedup-status dedup-origin dedup-first-seen-at dedup-expires-at dedup-payload-sha256" +
 		" dedup-reason dedup-matched dedup-aliases dedup-replay-id dedup-version-of ",
@@ -126,7 +126,7 @@ func OurHeaders(o *Observation) (faults []error) {
 	return faults
 }
 
-// maxOurHeaders is their bound, names and values together (docs/records.md).
+// maxOurHeaders is their bound, names and values together (docs/reference/headers.md).
 const maxOurHeaders = 1024
 
 // maxWithAliases is that of a record with aliases.

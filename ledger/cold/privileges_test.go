@@ -112,7 +112,7 @@ func (b *bundle) separator() string {
 func TestDocumentedGrants(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	page, err := os.ReadFile("../../docs/rights.md")
+	page, err := os.ReadFile("../../migrations/README.md")
 	require.NoError(t, err)
 	tables := map[string][]string{}
 	for _, right := range append(b.granted(), keys(forOperators)...) {

@@ -2,7 +2,6 @@ package msgkey_test
 
 import (
 	"os"
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,9 +18,14 @@ func TestDocumentNamesEveryCode(t *testing.T) {
 	for _, c := range msgkey.Codes() {
 		require.Contains(t, string(page), "`"+string(c)+"`")
 	}
+	page, err = os.ReadFile("README.md")
+	require.NoError(t, err)
+	for _, name := range msgkey.Names() {
+		require.Contains(t, string(page), "\n| `"+name+"` |")
+	}
 	page, err = os.ReadFile("../../docs/message-keys.md")
 	require.NoError(t, err)
-	for _, name := range slices.Concat(msgkey.Names(), msgkey.HeaderNames()) {
+	for _, name := range msgkey.HeaderNames() {
 		require.Contains(t, string(page), "`"+name+"`")
 	}
 	page, err = os.ReadFile("../../docs/payload-hash.md")

@@ -6,7 +6,7 @@ import "bytes"
 // because ledgers store them.
 type Version int
 
-// The versions. docs/upgrade.md#key-versions lists their differences.
+// The versions. README.md lists their differences.
 const (
 	Version1 Version = 1
 	Version2 Version = 2

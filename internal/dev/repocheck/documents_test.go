@@ -28,7 +28,8 @@ type line struct {
 // manualFolders hold the manual: its pages, the reference and the pages beside the code.
 var manualFolders = strings.Fields(`
 	. docs docs/reference client deploy inbox outbox ledger migrations processor
-	topics/msgkey internal/archive internal/payload/diff`)
+	topics/msgkey internal/archive internal/payload/diff internal/payload/avro
+	internal/actions internal/console internal/installation internal/intake`)
 
 // documents are the pages in manualFolders.
 func documents(t *testing.T) []document {

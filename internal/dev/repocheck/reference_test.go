@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -29,20 +30,22 @@ func generatedHead(title, source string) string {
 func TestReasonCodesPage(t *testing.T) {
 	t.Parallel()
 	values := map[string]string{} // by name, for the codes that package topics takes from ledger
-	for _, c := range codesOf(t, nil, "ledger/request.go") {
+	for _, c := range constantsOf(t, "Code", nil, "ledger/request.go") {
 		values[c.name] = c.value
 	}
 	var page strings.Builder
 	page.WriteString(generatedHead("Reason codes", "the comments of their constants") +
-		"An INVALID record has one of these codes in its header `dedup-reason`. [Records and headers](../records.md#reasons) lists the reasons of other records.\n")
-	for _, section := range []struct{ title, files string }{
-		{"Records", "topics/doc.go internal/payload/split/split.go"},
-		{"Keys", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
-		{"API problems", "client/codes.go client/actions.go"},
+		"A record's code is in its header `dedup-reason`. An INVALID record has one of those under Records or Keys. " +
+		"Most DRIFT records have the name of the [hash mode](../payload-hash.md) in which their payloads differ, such as `hash.body/1`, or none under `hash: raw`.\n")
+	for _, section := range []struct{ title, prefix, files string }{
+		{"Valid records", "Reason|Unkeyed", "ledger/verdict.go ledger/tombstone.go ledger/unkeyed.go"},
+		{"Records", "Code", "topics/doc.go internal/payload/split/split.go"},
+		{"Keys", "Code", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
+		{"API problems", "Code", "client/codes.go client/actions.go"},
 	} {
 		var meanings []string
 		codes := map[string][]string{} // by meaning
-		for _, c := range codesOf(t, values, strings.Fields(section.files)...) {
+		for _, c := range constantsOf(t, section.prefix, values, strings.Fields(section.files)...) {
 			require.NotEmpty(t, c.value, c.name)
 			require.NotEmpty(t, c.meaning, "%s needs a comment", c.name)
 			if codes[c.meaning] == nil {
@@ -58,11 +61,27 @@ func TestReasonCodesPage(t *testing.T) {
 	requireMade(t, codesPage, page.String())
 }
 
-type reasonCode struct{ name, value, meaning string }
+// TestHeadersPage generates the list of headers from the comments of their constants.
+func TestHeadersPage(t *testing.T) {
+	t.Parallel()
+	var page strings.Builder
+	page.WriteString(generatedHead("Record headers", "the comments of their constants") +
+		"The filter removes incoming headers that start with `dedup-`, in upper or lower case, and adds its own. They are UTF-8 and total under 1 KiB, or 1.25 KiB with aliases. " +
+		"[Write to a raw topic](../ingest.md#headers) lists the transports' headers.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
+	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "internal/payload/split/source.go") {
+		where, value, found := strings.Cut(c.meaning, ": ")
+		require.True(t, found, "%s needs a comment of the form WHERE: VALUE", c.name)
+		fmt.Fprintf(&page, "| `%s` | %s | %s |\n", c.value, where, value)
+	}
+	requireMade(t, "docs/reference/headers.md", page.String())
+}
 
-// codesOf reads the constants whose name starts with Code, or whose type is Code.
-func codesOf(t *testing.T, imported map[string]string, files ...string) (all []reasonCode) {
+type documentedConstant struct{ name, value, meaning string }
+
+// constantsOf reads the constants whose name or type starts with the expression prefix.
+func constantsOf(t *testing.T, prefix string, imported map[string]string, files ...string) (all []documentedConstant) {
 	t.Helper()
+	wanted := regexp.MustCompile("^(" + prefix + ")")
 	for _, name := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), name, readRoot(t, name), parser.ParseComments)
 		require.NoError(t, err)
@@ -74,8 +93,8 @@ func codesOf(t *testing.T, imported map[string]string, files ...string) (all []r
 			for _, s := range decl.Specs {
 				spec, ok := s.(*ast.ValueSpec)
 				require.True(t, ok)
-				c := reasonCode{name: spec.Names[0].Name, meaning: spec.Comment.Text()}
-				if !strings.HasPrefix(c.name, "Code") && fmt.Sprint(spec.Type) != "Code" {
+				c := documentedConstant{name: spec.Names[0].Name, meaning: spec.Comment.Text()}
+				if !wanted.MatchString(c.name) && !wanted.MatchString(fmt.Sprint(spec.Type)) {
 					continue
 				}
 				switch v := spec.Values[0].(type) {

@@ -10,11 +10,11 @@ import (
 // Headers that the split stage adds. They do not start with dedup-, so every output, release,
 // replay and redrive keeps them as it keeps the producer's.
 const (
-	HeaderOrigin  = "split-origin"  // the file's address in its intake topic
-	HeaderSHA256  = "split-sha256"  // of the file
-	HeaderPart    = "split-part"    // as in "3 of 50"
-	HeaderRefused = "split-refused" // the reason code with which the filter makes the record INVALID
-	HeaderCopy    = "split-copy"    // the address in dead-letter of a file that the raw topic refused
+	HeaderOrigin  = "split-origin"  // every record of the split stage: the file's address, such as intake.raw-ingest.edi/0/17
+	HeaderSHA256  = "split-sha256"  // parts: SHA-256 of the whole file
+	HeaderPart    = "split-part"    // parts: the number of the part, as in "3 of 50"
+	HeaderRefused = "split-refused" // files that the stage refuses: the reason code with which the filter makes the record INVALID
+	HeaderCopy    = "split-copy"    // the short record for a file that the raw topic refused: that file's address in dead-letter
 )
 
 // IsHeader reports whether name is one of the stage's headers, ignoring case.
