@@ -60,6 +60,7 @@ func ownFiles(term *terminal) {
 	term.start("dedup run")
 	term.followAll("dedup try ./inbox -c", "dedup send")
 	term.delivered("clean.edi", 5)
+	term.says("Bank account changed", "dedup review --changes --limit 0")
 }
 
 // splitBatches switches a running hub to the split stage. Its partner then resets a counter.

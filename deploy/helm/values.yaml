@@ -79,7 +79,7 @@ ingress:
 # The migration, topics, activation and months jobs.
 jobs:
   # Runs `dedup config activate` before each upgrade and rollback, so that a change of key
-  # rules needs no command. Adding a topic does not need it (docs/deploy.md).
+  # rules needs no command. Adding a topic does not need it (deploy/README.md).
   activate: false
   migrationDeadlineSeconds: 3600 # also raise helm's --timeout
   monthsSchedule: "17 1 * * *" # UTC; daily, so that a failed run is retried

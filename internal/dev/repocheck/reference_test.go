@@ -35,12 +35,12 @@ func TestReasonCodesPage(t *testing.T) {
 	}
 	var page strings.Builder
 	page.WriteString(generatedHead("Reason codes", "the comments of their constants") +
-		"A record's code is in its header `dedup-reason`. An INVALID record has one of those under Records or Keys. " +
+		"A record's code is in its header `dedup-reason`. A DRIFT is held for review, unless its code says otherwise. " +
 		"Most DRIFT records have the name of the [hash mode](../payload-hash.md) in which their payloads differ, such as `hash.body/1`, or none under `hash: raw`.\n")
 	for _, section := range []struct{ title, prefix, files string }{
 		{"Valid records", "Reason|Unkeyed", "ledger/verdict.go ledger/tombstone.go ledger/unkeyed.go"},
-		{"Records", "Code", "topics/doc.go internal/payload/split/split.go"},
-		{"Keys", "Code", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
+		{"Invalid records", "Code", "topics/doc.go internal/payload/split/split.go"},
+		{"Invalid records without a key", "Code", "topics/msgkey/codes.go topics/msgkey/debezium.go"},
 		{"API problems", "Code", "client/codes.go client/actions.go"},
 	} {
 		var meanings []string
@@ -66,8 +66,9 @@ func TestHeadersPage(t *testing.T) {
 	t.Parallel()
 	var page strings.Builder
 	page.WriteString(generatedHead("Record headers", "the comments of their constants") +
-		"The filter removes incoming headers that start with `dedup-`, in upper or lower case, and adds its own. They are UTF-8 and total under 1 KiB, or 1.25 KiB with aliases. " +
-		"[Write to a raw topic](../ingest.md#headers) lists the transports' headers.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
+		"The filter copies no header that starts with `dedup-`, in upper or lower case, to its outputs, and adds its own. They are UTF-8 and total under 1 KiB, or 1.25 KiB with aliases. " +
+		"[Write to a raw topic](../ingest.md#headers) lists the transports' headers. " +
+		"An output lacks its value in [a retry loop](../topics.md#payloads-in-duplicates), under `payload: none`, or if dead-letter cannot take it.\n\n| Header | Where | Value |\n| --- | --- | --- |\n")
 	for _, c := range constantsOf(t, "Header", nil, "topics/headers.go", "topics/operator.go", "internal/payload/split/source.go") {
 		where, value, found := strings.Cut(c.meaning, ": ")
 		require.True(t, found, "%s needs a comment of the form WHERE: VALUE", c.name)
