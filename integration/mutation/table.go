@@ -573,8 +573,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		name:    "connections to Kafka live for ever",
 		file:    "internal/connect/lifetime.go",
 		changes: []change{{`if age > 2*a.limit || age > a.limit && a.awaited == 0 {`, `if false {`}},
-		// Two steps each need a new connection. One that opens for another reason can pass the first.
-		in: integration, test: "TestSecretsRotated", says: `/readyz does not say "(Kafka refuses the login|password file \S+/kafka: empty)`,
+		in:      integration, test: "TestSecretsRotated", says: `/readyz does not say "Kafka refuses the login`,
 	},
 	{
 		name:    "an output whose name the raw pattern matches let through",
