@@ -1,0 +1,2 @@
+-- +goose Up
+-- functions: 232600b666d8627f
