@@ -31,10 +31,11 @@ var (
 	V020 = Release{Version: "0.2.0", Commit: "ce49a302d529bafde3d830bcf836df5001cf5cc9", Schema: 32}
 	V030 = Release{Version: "0.3.0", Commit: "f03c545bd7e84df33602122769f857f4312bec6f", Schema: 49}
 	V040 = Release{Version: "0.4.0", Commit: "f1051eb2afca021d26b7934013f2f0350aa2a23e", Schema: 57}
+	V050 = Release{Version: "0.5.0", Commit: "40fb966a5547cbf57a11a97f73f44ad93933c09f", Schema: 69}
 )
 
 // All returns the releases, oldest first.
-func All() []Release { return []Release{V010, V020, V030, V040} }
+func All() []Release { return []Release{V010, V020, V030, V040, V050} }
 
 // Last returns the newest release.
 func Last() Release {
