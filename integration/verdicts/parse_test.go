@@ -19,6 +19,7 @@ import (
 const (
 	rawTopic    = "raw"
 	opensReview = " +review"
+	namesFirst  = " version-of="
 )
 
 type verdictCase struct {
@@ -32,10 +33,18 @@ type send struct {
 	flow   string
 	record *kgo.Record
 	want   string
+
+	releases []release // that follow it
+}
+
+type release struct {
+	of   int // the index of the record
+	want string
 }
 
 var (
-	sendLine    = regexp.MustCompile("^(send +(`[^`]*`|[^` ]+)(.*?)) +-> +((?:NEW|SEEN|DRIFT|INVALID)(?: [^ +]+)?(?: \\+review)?)$")
+	sendLine    = regexp.MustCompile("^(send +(`[^`]*`|[^` ]+)(.*?)) +-> +((?:NEW|SEEN|DRIFT|INVALID)(?: [^ +]+)?(?: \\+review| version-of=\\d+)?)$")
+	releaseLine = regexp.MustCompile(`^release +(\d+) +-> +(sent(?: version-of=\d+)?|refused \w+)$`)
 	placeholder = regexp.MustCompile(`\$\{(\w+)=([^}]*)\}`)
 )
 
@@ -51,6 +60,8 @@ func parseCases(text string) (cases []verdictCase, err error) {
 			err = errors.New("expected: case TITLE")
 		case word == "flow":
 			flow = rest
+		case word == "release":
+			err = cases[len(cases)-1].addRelease(line)
 		default:
 			err = cases[len(cases)-1].add(line, flow)
 		}
@@ -84,6 +95,56 @@ func (c *verdictCase) add(line, flow string) (err error) {
 	}
 	c.sends = append(c.sends, send{text: parts[1], flow: flow, record: rec, want: parts[4]})
 	return nil
+}
+
+func (c *verdictCase) addRelease(line string) error {
+	parts := releaseLine.FindStringSubmatch(line)
+	if parts == nil {
+		return errors.New("expected: release RECORD -> sent [version-of=RECORD], or refused CAUSE")
+	}
+	n, err := strconv.Atoi(parts[1])
+	if err != nil || n < 1 || n > len(c.sends) {
+		return errors.New("no such record so far")
+	}
+	last := &c.sends[len(c.sends)-1]
+	last.releases = append(last.releases, release{n - 1, parts[2]})
+	return nil
+}
+
+func (x release) line(result string) string { return fmt.Sprintf("\nrelease %d -> %s", x.of+1, result) }
+
+// wanted returns each record's result, with the releases that follow it.
+func (c *verdictCase) wanted() (all []string) {
+	for _, s := range c.sends {
+		for _, x := range s.releases {
+			s.want += x.line(x.want)
+		}
+		all = append(all, s.want)
+	}
+	return all
+}
+
+// verdicts returns only the verdicts and reasons.
+func (c *verdictCase) verdicts() (all []string) {
+	for _, s := range c.sends {
+		verdict, _, _ := strings.Cut(strings.TrimSuffix(s.want, opensReview), namesFirst)
+		all = append(all, verdict)
+	}
+	return all
+}
+
+// untilReleased returns the records before the first release that is sent, for what has no review queue.
+func (c *verdictCase) untilReleased() *verdictCase {
+	head := *c
+	head.sends = nil
+	for _, s := range c.sends {
+		sent := slices.ContainsFunc(s.releases, func(x release) bool { return strings.HasPrefix(x.want, "sent") })
+		s.releases = nil
+		if head.sends = append(head.sends, s); sent {
+			break
+		}
+	}
+	return &head
 }
 
 func readPayload(word string) ([]byte, error) {
@@ -125,7 +186,7 @@ func setOption(rec *kgo.Record, option string) error {
 // with writes the case with these results, so that a failure is a difference of two texts.
 func (c *verdictCase) with(results []string) string {
 	var text strings.Builder
-	for i, s := range c.sends {
+	for i, s := range c.sends[:len(results)] {
 		if i == 0 || s.flow != c.sends[i-1].flow {
 			fmt.Fprintln(&text, "flow", s.flow)
 		}
@@ -140,6 +201,7 @@ func TestAMistypedCaseIsRefused(t *testing.T) {
 		"send null -> NEW":                        "line 1",
 		"case a":                                  "needs a record",
 		"case a\nsent null -> NEW":                "line 2",
+		"case a\nrelease 1 -> sent":               "no such record",
 		"case a\nsend null":                       "VERDICT",
 		"case a\nsend absent.edi -> NEW":          "absent.edi",
 		"case a\nsend order.edi quantum=1 -> NEW": "placeholder",

@@ -39,6 +39,9 @@ type run struct {
 	flows   map[string]flow // by their settings
 	regs    []ledger.Registration
 	results []ledger.Result
+
+	released map[int][]string  // the results of the releases after a record
+	ids      map[uuid.UUID]int // the records by their dedup-id
 }
 
 type flow struct {
@@ -50,7 +53,7 @@ func newRun(t *testing.T, c *verdictCase, s store) *run {
 	t.Helper()
 	r := &run{
 		t: t, sends: c.sends, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
-		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)),
+		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)), released: map[int][]string{}, ids: map[uuid.UUID]int{},
 	}
 	streams := map[int32]*changes.Stream{}
 	for i, s := range c.sends {
@@ -61,7 +64,7 @@ func newRun(t *testing.T, c *verdictCase, s store) *run {
 		}
 		streams[s.record.Partition].Add(s.record, &reg)
 		reg.RecordTime = topics.RecordTime(s.record)
-		r.regs = append(r.regs, reg)
+		r.regs, r.ids[reg.Origin.ID()] = append(r.regs, reg), i
 	}
 	for _, a := range r.advances(0, len(r.regs)) {
 		_, err := s.OpenPosition(t.Context(), ledger.PositionKey{Partition: a.Partition, Topic: r.topic.String(), Group: "dedup"}, r.token, ledger.Position{}, nil)
@@ -107,28 +110,54 @@ func (r *run) advances(from, to int) (all []ledger.Advance) {
 
 // register sends the records from an index on, in chunks of a size. A second call redelivers them.
 func (r *run) register(from, size int) *run {
-	for ; from < len(r.regs); from += size {
-		to := min(from+size, len(r.regs))
+	for from < len(r.regs) {
+		to := r.untilRelease(from, min(from+size, len(r.regs)))
 		answer, err := r.store.Register(r.t.Context(), &ledger.Chunk{Gate: ledger.IngressKafka, Advances: r.advances(from, to), Registrations: r.regs[from:to]})
 		require.NoError(r.t, err)
 		copy(r.results[from:], answer.Results)
+		r.releaseAfter(to - 1)
+		from = to
 	}
 	return r
 }
 
+// untilRelease ends a range of records before its first release.
+func (r *run) untilRelease(from, to int) int {
+	for from < to-1 && len(r.sends[from].releases) == 0 {
+		from++
+	}
+	return from + 1
+}
+
 // recoverFrom restores the first n records from the outputs that another run gave them.
 func (r *run) recoverFrom(lost *run, n int) *run {
+	for from := 0; from < n; {
+		to := r.untilRelease(from, n)
+		r.learn(lost, from, to)
+		r.releaseAfter(to - 1)
+		from = to
+	}
+	return r
+}
+
+func (r *run) learn(lost *run, from, to int) {
 	outputs := map[int32][]ledger.RecoveredOutput{}
-	for i := range n {
+	for i := from; i < to; i++ {
 		r.results[i] = lost.results[i]
+		if e := &r.results[i].Entry; e.Origin.Client == ledger.ReleaseClient { // this run's release has made that row
+			const made = `select first_seen_at from dedup_ledger where scope = $1 and key = $2 and origin_client = 'release'`
+			require.NoError(r.t, pool.QueryRow(r.t.Context(), made, r.regs[i].Keys[0].Scope, e.Key).Scan(&e.FirstSeenAt))
+			if e.FactID != uuid.Nil {
+				r.ids[e.FactID] = lost.ids[e.FactID]
+			}
+		}
 		r.results[i].Entry.Origin.Topic = r.topic
 		outputs[r.regs[i].Origin.Partition] = append(outputs[r.regs[i].Origin.Partition], r.output(i))
 	}
-	for _, a := range r.advances(0, n) {
+	for _, a := range r.advances(from, to) {
 		_, _, err := postgres.Learn(r.t.Context(), &ledger.RecoveryBatch{Partition: a.Partition, Claim: r.token, To: a.NewD, Learned: outputs[a.Partition.Partition]})
 		require.NoError(r.t, err)
 	}
-	return r
 }
 
 // output is what recovery reads from the output of the ith record.
@@ -164,7 +193,8 @@ func (r *run) verdicts() (all []string) {
 	return all
 }
 
-// withItems returns the verdicts, marked where PostgreSQL has opened a review item.
+// withItems returns the verdicts, marked where PostgreSQL has opened a review item, and with the
+// releases. It names a first version where the case does.
 func (r *run) withItems() []string {
 	const items = `select array(select origin_offset from dedup_sighting
 		where origin_topic = $1 and state is not null and delivered_as is distinct from 'observed')`
@@ -173,6 +203,14 @@ func (r *run) withItems() []string {
 	all := r.verdicts()
 	for _, offset := range offsets {
 		all[offset] += opensReview
+	}
+	for i, s := range r.sends {
+		if r.results[i].Drift == ledger.ReasonCorrection && strings.Contains(s.want, namesFirst) {
+			all[i] += r.versionOf(r.results[i].Entry.FirstID())
+		}
+		for n, x := range s.releases {
+			all[i] += x.line(r.released[i][n])
+		}
 	}
 	return all
 }

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -75,18 +73,15 @@ func TestCases(t *testing.T) {
 
 // check holds every copy of the rule to the case.
 func (c *verdictCase) check(t *testing.T) {
-	var withItems, verdicts []string
-	for _, s := range c.sends {
-		withItems, verdicts = append(withItems, s.want), append(verdicts, strings.TrimSuffix(s.want, opensReview))
-	}
+	withItems, head := c.wanted(), c.untilReleased()
 	agree := func(name string, want, got []string) bool {
 		return t.Run(name, func(t *testing.T) { require.Equal(t, c.with(want), c.with(got)) })
 	}
 	all := len(c.sends)
 	single := newRun(t, c, postgres).register(0, 1)
 	agree("single records", withItems, single.withItems())
-	agree("explain", verdicts, single.explained())
-	agree("try", verdicts, single.tried())
+	agree("explain", c.verdicts(), single.explained())
+	agree("try", head.verdicts(), newRun(t, head, ledgertest.NewReference(time.Now)).tried())
 	for n := 1; n <= all; n++ {
 		if !agree(fmt.Sprintf("%d recovered", n), withItems, newRun(t, c, postgres).recoverFrom(single, n).register(n, all).withItems()) {
 			break
@@ -98,33 +93,7 @@ func (c *verdictCase) check(t *testing.T) {
 	agree("one chunk", withItems, chunk.register(0, all).withItems())
 	agree("redelivered as single records", withItems, chunk.register(0, 1).withItems())
 
-	reference := newRun(t, c, ledgertest.NewReference(time.Now))
-	agree("reference", verdicts, reference.register(0, all).verdicts())
-	agree("reference redelivered", verdicts, reference.register(0, all).verdicts())
-}
-
-// Few values, so that numbers and payloads meet in ways that nobody has written down.
-//
-//suite:full
-func TestDrawnCases(t *testing.T) {
-	t.Parallel()
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			random := rand.New(rand.NewPCG(seed, 0))
-			oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
-			flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
-			var c verdictCase
-			for range 10 {
-				require.NoError(t, c.add(fmt.Sprintf("send order.edi control=%d number=%s quantity=%s time=%s function=%s -> NEW",
-					1+random.IntN(5), oneOf("A", "A", "A", "B"), oneOf("10", "20", "30"), oneOf("0800", "0900"), oneOf("9", "9", "5")), flow))
-			}
-			results := newRun(t, &c, postgres).register(0, 1).withItems()
-			for i := range c.sends {
-				c.sends[i].want = results[i]
-			}
-			if c.check(t); t.Failed() {
-				t.Log("\n" + c.with(results))
-			}
-		})
-	}
+	reference := newRun(t, head, ledgertest.NewReference(time.Now))
+	agree("reference", head.verdicts(), reference.register(0, all).verdicts())
+	agree("reference redelivered", head.verdicts(), reference.register(0, all).verdicts())
 }

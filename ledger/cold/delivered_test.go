@@ -245,28 +245,14 @@ func TestChangeBackAfterAReleaseIsReviewed(t *testing.T) {
 	require.Equal(t, "0/5", b.openItems())
 }
 
-func TestOutdatedVersionIsNotReleased(t *testing.T) {
+func TestCopyOfAReopenedKeyIsNotReleased(t *testing.T) {
 	t.Parallel()
-	for sent, want := range map[string]string{ // the second record is released, after the fourth if that is held
-		"1/A=20 2/A=10 3/A=20":       "later",
-		"1/A=20 2/A=10 1/A=20":       "",
-		"1/A=20 2/A=10 3/A=5":        "",
-		"1/A=20 2/A=10 1/A=20 3/A=5": "later",
-		"1/A=20 1/B=10 2/B=99":       "document",
-		"1/A=20 1/A=10 2/B=99":       "",
-		"1/A=20 1/A=10":              "reopened",
-	} {
-		b := setup(t)
-		s, all := b.session(1, 0), interchanges(ledger.DriftReview, 0, sent)
-		results := s.register(all...).Results
-		if len(all) == 4 {
-			require.Empty(t, b.release(s.releaseOf(all[3], results[3].Matched)))
-		} else if want == "reopened" {
-			b.endWindows()
-		}
-		require.Equal(t, want, b.release(s.releaseOf(all[1], results[1].Matched)), sent)
-		require.Equal(t, want != "", strings.Contains(b.openItems(), "0/1"), sent)
-	}
+	b := setup(t)
+	s, all := b.session(1, 0), interchanges(ledger.DriftReview, 0, "1/A=20 1/A=10")
+	s.register(all...)
+	b.endWindows()
+	require.Equal(t, "reopened", b.release(s.releaseOf(all[1], "")))
+	require.Equal(t, "0/1", b.openItems())
 }
 
 func TestObservedCopiesAreDelivered(t *testing.T) {

@@ -1,6 +1,6 @@
 -- Says why releasing a payload that never went to clean would still harm the consumer, or returns no row.
 --
---   later     a newer version of the document was delivered, or the partner went back to the delivered one
+--   later     a newer version of the document was delivered, or a delivered version arrived later, in a new envelope
 --   document  the copy is another document than its original, and that document was delivered with other content
 --   reopened  the key was reopened for a resend, which would pass as well
 --
@@ -19,24 +19,26 @@ declare
         select k.key from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n) where k.n > 1 and not dedup_envelope_1(k.key));
     -- Under replaced key rules the document has another alias, and an XML invoice needs none.
     v_names     constant text[] := v_documents || array(select k from unnest(array[p_doc->>'matched', p_doc->>'key']) k where dedup_numbered_1(k));
+    v_offset    constant bigint := p_doc#>>'{raw,offset}';
+    v_version   constant bytea := decode(coalesce(p_doc#>>'{document,canonical}', p_doc->>'sha256'), 'hex');
+    v_queued_at constant timestamptz := (select o.queued_at from dedup_resend o where o.id = (p_doc->>'id')::uuid and o.state = 'queued');
 begin
     return query
-    select 'later', s.seen_at from dedup_row_events_1(v_scope, p_key, v_first) s
-    where cardinality(v_documents) > 0 and s.row_key = p_key and exists (select from unnest(v_names) k where dedup_same_document_1(s.matched, k))
-      and (s.seen_at, s.origin_offset) > (p_seen_at, (p_doc#>>'{raw,offset}')::bigint) and s.key <> p_doc->>'key'
-      and (s.reason = 'correction' or s.state = 'released' or s.status = 'SEEN' and not exists ( -- in a new envelope
-              select from dedup_sighting r
-              where r.scope = v_scope and r.key = s.key and (r.seen_at, r.origin_offset) < (p_seen_at, (p_doc#>>'{raw,offset}')::bigint)))
-    union all -- under the original's primary key, or the copy's
-    select 'later', s.seen_at from dedup_row_events_1(v_scope, p_key, v_first) s
-    where cardinality(v_names) > 0 and s.key in (p_key, p_doc->>'key')
-      and (s.seen_at, s.origin_offset) > (p_seen_at, (p_doc#>>'{raw,offset}')::bigint) and (s.reason = 'correction' or s.state = 'released')
-      and exists (select from unnest(s.key::text || string_to_array((s.event).aliases, ' ')) a, unnest(v_names) k where dedup_same_document_1(a, k))
-    union all
-    select 'later', r.at from dedup_releases_1(v_scope, p_key, v_first) r, dedup_resend q -- its item is open until it is sent
-    where cardinality(v_names) > 0 and q.id = r.id and r.keys && v_names
-      and (q.doc->'raw') - 'offset' = (p_doc->'raw') - 'offset' and q.doc#>'{raw,offset}' > p_doc#>'{raw,offset}'
-      and not (r.queued and exists (select from dedup_resend o where o.id = (p_doc->>'id')::uuid and o.state = 'queued' and o.queued_at < r.at))
+    with history as (
+        select a.*, bool_or(a.delivered_at is not null) over (partition by a.version) as version_delivered,
+               rank() over (partition by a.envelope, a.version order by a.seen_at, a."offset") = 1 as new_envelope
+        from dedup_arrivals_1(v_scope, p_key, v_first) a
+        where cardinality(v_names) > 0
+          and ((a.release).state = 'queued' and a.delivered_at > v_queued_at) is not true -- that one will be sent after this one
+    ), later as (
+        select h.* from history h
+        where coalesce((h.seen_at, h."offset") > (p_seen_at, v_offset), ((h.release).doc->'raw') - 'offset' = (p_doc->'raw') - 'offset' and h."offset" > v_offset)
+          and exists (select from unnest(h.keys) own, unnest(v_names) k where dedup_same_document_1(own, k))
+    )
+    select 'later', coalesce(x.delivered_at, x.seen_at) from later x
+    where x.delivered_at is not null
+       or x.version_delivered and x.new_envelope and not exists ( -- unless the partner has returned to this copy since
+              select from later again where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset"))
     union all
     select 'document', d.first_seen_at
     from unnest(v_documents) k, dedup_rows_since_1(v_scope, k, p_doc) d

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 232600b666d8627f
+-- functions: abdb4b602c215d96

@@ -1,0 +1,102 @@
+package verdicts
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// drawnOrder is what a drawn record says.
+type drawnOrder struct{ envelope, number, version string }
+
+// Few values, so that numbers and payloads meet in ways that nobody has written down.
+//
+//suite:full
+func TestDrawnCases(t *testing.T) {
+	t.Parallel()
+	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			var c verdictCase
+			defer func() {
+				if t.Failed() {
+					t.Log("\n" + c.with(c.wanted()))
+				}
+			}()
+			orders := c.drawRecords(t, random)
+			c.drawRelease(t, random, random.IntN(len(orders)))
+			c.drawRelease(t, random, len(orders)-1)
+			c.checkLastWord(t, orders)
+			c.check(t)
+		})
+	}
+}
+
+func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand) (orders []drawnOrder) {
+	t.Helper()
+	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
+	flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
+	controls, quantities := 5+random.IntN(2)*20, 1+random.IntN(3)
+	for range 10 {
+		o := drawnOrder{
+			envelope: fmt.Sprint("control=", 1+random.IntN(controls)), number: "number=" + oneOf("A", "A", "A", "B"),
+			version: fmt.Sprintf("quantity=%d0 function=%s", 1+random.IntN(quantities), oneOf("9", "9", "5")),
+		}
+		require.NoError(t, c.add(fmt.Sprintf("send order.edi %s %s %s time=%s -> NEW", o.envelope, o.number, o.version, oneOf("0800", "0900")), flow))
+		orders = append(orders, o)
+	}
+	c.takeResults(t)
+	return orders
+}
+
+// drawRelease releases, after a record, one of the review items up to there.
+func (c *verdictCase) drawRelease(t *testing.T, random *rand.Rand, after int) {
+	t.Helper()
+	for _, i := range random.Perm(after + 1) {
+		if strings.HasSuffix(c.sends[i].want, opensReview) {
+			c.sends[after].releases = append(c.sends[after].releases, release{of: i})
+			c.takeResults(t)
+			return
+		}
+	}
+}
+
+// takeResults expects what PostgreSQL makes of single records.
+func (c *verdictCase) takeResults(t *testing.T) {
+	t.Helper()
+	for i := range c.sends {
+		c.sends[i].want = namesFirst
+	}
+	for i, result := range newRun(t, c, postgres).register(0, 1).withItems() {
+		lines := strings.Split(result, "\n")
+		c.sends[i].want = lines[0]
+		for n, line := range lines[1:] {
+			_, c.sends[i].releases[n].want, _ = strings.Cut(line, " -> ")
+		}
+	}
+}
+
+// checkLastWord fails if a release has replaced the version that its partner sent last. It knows nothing of the ledger.
+func (c *verdictCase) checkLastWord(t *testing.T, orders []drawnOrder) {
+	t.Helper()
+	consumer, lastWord := map[string]string{}, map[string]int{}
+	for i, o := range orders {
+		if !slices.Contains(orders[:i], o) { // else it is a retry
+			lastWord[o.number] = i
+		}
+		if want := c.sends[i].want; want == "NEW" || strings.HasPrefix(want, "DRIFT correction") {
+			consumer[o.number] = o.version
+		}
+		for _, x := range c.sends[i].releases {
+			if sent := orders[x.of]; strings.HasPrefix(x.want, "sent") {
+				last := lastWord[sent.number]
+				require.False(t, last > x.of && orders[last].version == consumer[sent.number], "release %d undoes record %d", x.of+1, last+1)
+				consumer[sent.number] = sent.version
+			}
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package verdicts
+
+import (
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+// releaseAfter takes the steps of the releases that follow the ith record. A redelivery does not repeat them.
+func (r *run) releaseAfter(i int) {
+	for _, x := range r.sends[i].releases[len(r.released[i]):] {
+		r.released[i] = append(r.released[i], r.release(x.of))
+	}
+}
+
+// release asks the ledger as internal/actions does: for the request, and again for the sender.
+func (r *run) release(i int) string {
+	ctx, actions, request := r.t.Context(), cold.ActionStore{Ledger: postgres}, r.releaseOf(i)
+	held, err := actions.Held(ctx, request, state.StepAsk)
+	require.NoError(r.t, err)
+	if request.RowKey = held.RowKey; held.How != "" {
+		return "refused " + held.How
+	}
+	require.NoError(r.t, actions.Enqueue(ctx, []state.Resend{*request}))
+	held, err = actions.Held(ctx, request, state.StepSend)
+	require.NoError(r.t, err)
+	require.Empty(r.t, held.How, "nothing has arrived since the request")
+	request.RegisteredAt, request.VersionOf, r.ids[request.ID] = held.RegisteredAt, held.VersionOf, i
+	require.NoError(r.t, pool.QueryRow(ctx, `select clock_timestamp()`).Scan(&request.SentAt))
+	_, err = actions.Apply(ctx, &state.Receipts{Resends: []state.Resend{*request}})
+	require.NoError(r.t, err)
+	require.NoError(r.t, actions.CloseReviews(ctx))
+	return "sent" + r.versionOf(held.VersionOf)
+}
+
+func (r *run) releaseOf(i int) *state.Resend {
+	reg, res := &r.regs[i], &r.results[i]
+	key := reg.Keys[0]
+	d := &state.Document{Scope: key.Scope, Flow: "in", Seconds: int64(key.Window / time.Second), Mode: reg.HashMode}
+	if reg.HashMode != ledger.HashRaw {
+		d.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
+	}
+	for _, k := range reg.Keys {
+		d.Keys = append(d.Keys, k.Key)
+	}
+	return &state.Resend{
+		ID: uuid.New(), Kind: state.KindRelease, Actor: "clerk", Reason: "checked", SHA256: hex.EncodeToString(reg.PayloadSHA256[:]),
+		Raw: state.Address{Topic: r.topic.String(), Partition: reg.Origin.Partition, Offset: reg.Origin.Offset}, RawTopicID: uuid.UUID(r.topic),
+		Scope: key.Scope, Key: key.Key, Matched: res.Matched, HeldKeys: append([]string{res.Matched}, d.Keys[1:]...), FirstSeenAt: res.Entry.FirstSeenAt, Document: d,
+	}
+}
+
+// versionOf writes the header dedup-version-of as the number of the record that went to clean with that ID.
+func (r *run) versionOf(id uuid.UUID) string {
+	if i, known := r.ids[id]; known {
+		return fmt.Sprint(namesFirst, i+1)
+	}
+	require.Equal(r.t, uuid.Nil, id, "dedup-version-of names no record of the case")
+	return ""
+}
