@@ -53,8 +53,10 @@ func currentFiles(t *testing.T) map[string]string {
 	t.Helper()
 	paths, err := filepath.Glob("current/*.sql")
 	require.NoError(t, err)
+	kept, err := filepath.Glob("current/kept/*.sql")
+	require.NoError(t, err)
 	files := map[string]string{}
-	for _, path := range paths {
+	for _, path := range append(paths, kept...) {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		files[strings.TrimSuffix(filepath.Base(path), ".sql")] = string(text)

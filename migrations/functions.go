@@ -22,13 +22,11 @@ var numbered = regexp.MustCompile(`_\d+$`)
 
 // functionStatements returns the statements that install current/ and record that they did.
 func functionStatements() ([]Statement, error) {
-	paths, err := fs.Glob(files, "current/*.sql")
-	if err != nil {
-		return nil, fmt.Errorf("listing the embedded functions: %w", err)
-	}
+	paths, _ := fs.Glob(files, "current/*.sql") // the patterns are valid
+	kept, _ := fs.Glob(files, "current/kept/*.sql")
 	// Unchecked bodies take no table locks, and may call a function of a later file.
 	all := []Statement{{SQL: "set local check_function_bodies = off;"}}
-	for _, file := range paths {
+	for _, file := range append(paths, kept...) {
 		text, err := fs.ReadFile(files, file)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", file, err)

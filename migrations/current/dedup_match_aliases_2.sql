@@ -28,16 +28,19 @@ declare
     v_keys    integer[];          -- the visited keys, as indexes into p_lines
     v_lines   integer[];          -- per visited key
     v_heads   integer[];
-    v_from    integer;            -- the visited keys of line i
+    v_from    integer;            -- the visited keys of v_line
     v_to      integer := 0;
     v_passed  bytea[] := '{}';    -- the versions of earlier duplicates under on_drift: pass
     v_watched bytea[] := '{}';    -- and in observe mode
     v_offered bytea;
-    i         integer;
-    k         integer;
-    l         dedup_line_1;
-    m         dedup_match_1;
-    c         dedup_match_1;
+    v_line    integer;
+    v_key     integer;            -- the head of one of its keys
+    v_record  dedup_line_1;
+    v_match   dedup_match_1;      -- the best so far
+    v_other   dedup_match_1;      -- that of v_key
+
+    names_document  boolean;
+    about_to_pass   boolean;
 begin
     matches := '{}';
     stored := dedup_primary_rows_1(p_lines, p_live || p_expired);
@@ -46,8 +49,8 @@ begin
         v_hit[stored[n].nth] := n;
     end loop;
     if p_redelivered is not null then
-        foreach m in array dedup_earlier_matches_1(p_gate, p_lines, p_redelivered, stored, v_hit) loop
-            v_earlier[m.line] := m;
+        foreach v_match in array dedup_earlier_matches_1(p_gate, p_lines, p_redelivered, stored, v_hit) loop
+            v_earlier[v_match.line] := v_match;
         end loop;
     end if;
     for n in cardinality(p_live) + 1 .. cardinality(stored) loop
@@ -63,44 +66,45 @@ begin
           where u.nth is not null offset 0) x;
     while v_to < cardinality(v_keys) loop
         v_from := v_to + 1;
-        i := v_lines[v_from];
-        while v_lines[v_to + 1] = i loop
+        v_line := v_lines[v_from];
+        while v_lines[v_to + 1] = v_line loop
             v_to := v_to + 1;
         end loop;
-        m := coalesce(v_earlier[i], row(i, null, 0, null)::dedup_match_1);
-        for n in v_from .. case when m.hit = 0 then v_to else 0 end loop
-            k := v_heads[n];
-            continue when k is null or v_hit[k] + v_taker[k] = 0;
-            c := row(i, v_taker[k], v_hit[k], null);
-            if m.head is not null then
-                continue when m.head = c.head and v_same[m.hit] is not distinct from v_same[c.hit];
-                l := p_lines[i];
-                exit when dedup_has_payload_1(l, stored[m.hit], p_lines[m.head]) or dedup_version_1(coalesce(v_same[m.hit], -m.head), l) = any(v_watched);
-                v_offered := dedup_version_1(coalesce(v_same[c.hit], -c.head), l);
-                continue when not (p_lines[v_keys[n]].key like 'document:%' or dedup_has_payload_1(l, stored[c.hit], p_lines[c.head]) or v_offered = any(v_watched)
-                                   or not dedup_envelope_1(p_lines[v_keys[n]].key) and v_offered = any(v_passed));
+        v_match := coalesce(v_earlier[v_line], row(v_line, null, 0, null)::dedup_match_1);
+        for n in v_from .. case when v_match.hit = 0 then v_to else 0 end loop
+            v_key := v_heads[n];
+            continue when v_key is null or v_hit[v_key] + v_taker[v_key] = 0;
+            v_other := row(v_line, v_taker[v_key], v_hit[v_key], null);
+            if v_match.head is not null then
+                continue when v_match.head = v_other.head and v_same[v_match.hit] is not distinct from v_same[v_other.hit];
+                v_record := p_lines[v_line];
+                exit when dedup_has_payload_1(v_record, stored[v_match.hit], p_lines[v_match.head]) or dedup_version_1(coalesce(v_same[v_match.hit], -v_match.head), v_record) = any(v_watched);
+                v_offered := dedup_version_1(coalesce(v_same[v_other.hit], -v_other.head), v_record);
+                names_document := p_lines[v_keys[n]].key like 'document:%';
+                about_to_pass := v_offered = any(v_watched) or not dedup_envelope_1(p_lines[v_keys[n]].key) and v_offered = any(v_passed);
+                continue when not (names_document or about_to_pass or dedup_has_payload_1(v_record, stored[v_other.hit], p_lines[v_other.head]));
             end if;
-            m := c;
-            if v_keys[n] > i or stored[m.hit].alias_of is not null or p_lines[m.head].head <> k then
-                m.matched := p_lines[v_keys[n]].key;
+            v_match := v_other;
+            if v_keys[n] > v_line or stored[v_match.hit].alias_of is not null or p_lines[v_match.head].head <> v_key then
+                v_match.matched := p_lines[v_keys[n]].key;
             end if;
         end loop;
-        if m.hit > 0 then
-            m.hit := v_same[m.hit];
-            m.head := coalesce(v_first[m.hit], i);
-            v_first[m.hit] := m.head;
+        if v_match.hit > 0 then
+            v_match.hit := v_same[v_match.hit];
+            v_match.head := coalesce(v_first[v_match.hit], v_line);
+            v_first[v_match.hit] := v_match.head;
         end if;
-        if m.head is not null or v_heads[v_from] is null then
-            matches := matches || m;
-            continue when m.head is null;
-            if p_observed[i] then
-                v_watched := array_append(v_watched, dedup_version_1(coalesce(v_same[m.hit], -m.head), p_lines[i]));
-            elsif p_on_drift[i] in ('pass', 'declared') then
-                v_passed := array_append(v_passed, dedup_version_1(coalesce(v_same[m.hit], -m.head), p_lines[i]));
+        if v_match.head is not null or v_heads[v_from] is null then
+            matches := matches || v_match;
+            continue when v_match.head is null;
+            if p_observed[v_line] then
+                v_watched := array_append(v_watched, dedup_version_1(coalesce(v_same[v_match.hit], -v_match.head), p_lines[v_line]));
+            elsif p_on_drift[v_line] in ('pass', 'declared') then
+                v_passed := array_append(v_passed, dedup_version_1(coalesce(v_same[v_match.hit], -v_match.head), p_lines[v_line]));
             end if;
         else
-            foreach k in array v_heads[v_from : v_to] loop
-                v_taker[k] := i;
+            foreach v_key in array v_heads[v_from : v_to] loop
+                v_taker[v_key] := v_line;
             end loop;
         end if;
     end loop;

@@ -30,15 +30,20 @@ declare
     copies          record;
     release_modes   text[];      -- the hash modes of the message's releases; null until they are needed
     delivered       boolean;
+    maybe_sent      boolean;     -- an equal copy or a release may have delivered the payload
+    observed_again  boolean;     -- the line is the redelivery of an observed first copy
+    by_document     boolean;     -- it matched by a key that stays the same in a new envelope
+    returns_anew    boolean;     -- it brings a delivered payload, and is no retry
     replaced_at     timestamptz; -- the delivery that this line takes back, or null
     on_drift        text;
     decision        text;
 begin
     for verdict in
-        select x.* from unnest(p_verdicts) with ordinality x
-        where x.status = 'DRIFT' or p_reverts and x.status = 'SEEN' and x.matched is not null
-          and (x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
-               or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
+        select x.* from (
+            select v.*, p_reverts and v.status = 'SEEN' and v.matched is not null as may_revert from unnest(p_verdicts) with ordinality v) x
+        where x.status = 'DRIFT' or x.may_revert and ( -- and its message has other versions
+            x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
+            or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
     loop
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
@@ -52,14 +57,18 @@ begin
             release_modes := array(select r.mode from dedup_releases_1(this.scope, message_key, verdict.row_first) r);
         end if;
         -- An observed first copy that is redelivered must not become the repeat of a later change back.
-        if not delivered and (copies.exist or cardinality(release_modes) > 0) and (copies.observed_first and p_observed[verdict.line]) is not true then
+        maybe_sent := copies.exist or cardinality(release_modes) > 0;
+        observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
+        if not delivered and maybe_sent and not observed_again then
             delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
                                  where d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
         end if;
 
         -- Does it come back in a new envelope, after another version?
         replaced_at := null;
-        if delivered and p_reverts and verdict.fresh and verdict.matched <> this.key and not dedup_envelope_1(verdict.matched) and not copies.same_envelope then
+        by_document := verdict.matched <> this.key and not dedup_envelope_1(verdict.matched);
+        returns_anew := delivered and verdict.fresh and not copies.same_envelope;
+        if p_reverts and by_document and returns_anew then
             replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, verdict.matched, chunk_last[verdict.head]);
         end if;
         if replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events

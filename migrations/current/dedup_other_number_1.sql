@@ -9,18 +9,16 @@ language plpgsql stable
 as $$
 begin
     -- An invoice that keeps its control number and is redated into the next year has only a new alias.
-    if exists (select from unnest(p_keys) k, substring(k from '^document:(?:[^/]*/){4}([0-9]{4})/') y,
-                           regexp_replace(k, '^((?:[^/]*/){3}[^/]*)/[0-9]{4}', '\1/' || (y::integer - 1)) earlier, dedup_ledger d
-               where d.h = dedup_digest_1(p_scope, earlier) and d.first_seen_at = p_first and d.scope = p_scope and d.alias_of = p_key) then
+    if exists (select from unnest(p_keys) k, dedup_alias_fields_1(k) own, dedup_ledger d
+               where d.h = dedup_digest_1(p_scope, own.head || (own.year - 1) || own.tail) and d.first_seen_at = p_first and d.scope = p_scope and d.alias_of = p_key) then
         return false;
     end if;
     if not exists (select from dedup_meta m where m.rules_at > p_first) then
         return exists (select from unnest(p_keys) k where dedup_numbered_1(k));
     end if;
     return exists (
-        select from unnest(p_keys) k, dedup_ledger d
+        select from unnest(p_keys) k, dedup_alias_fields_1(k) own, dedup_ledger d, dedup_alias_fields_1(d.key) original
         where d.first_seen_at = p_first and d.alias_of is not null and d.alias_of = p_key and d.scope = p_scope
-          and split_part(k, ':', 1) = 'document' and split_part(d.key, ':', 1) = 'document' and k || d.key !~ '/set:|/ORDCHG'
-          and split_part(split_part(k, '/', 4), ':', 1) <> split_part(split_part(d.key, '/', 4), ':', 1));
+          and own.number <> original.number and not array[own.type, original.type] && array['set', 'ORDCHG']);
 end
 $$;

@@ -290,7 +290,7 @@ func TestFunctionsAreListed(t *testing.T) {
 	const page = "migrations/current/README.md"
 	index := readRoot(t, page)
 	for _, f := range treeFiles(t, ".sql") {
-		if path.Dir(f.path) == path.Dir(page) && !strings.Contains(index, "]("+path.Base(f.path)+")") {
+		if name, below := strings.CutPrefix(f.path, path.Dir(page)+"/"); below && !strings.Contains(index, "]("+name+")") {
 			t.Errorf("%s does not list %s", page, f.path)
 		}
 	}
