@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"github.com/google/uuid"
+
+	"dedupledger/internal/docalias"
 )
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A
@@ -38,21 +40,7 @@ func HasNumber(key string) bool {
 
 // WithoutIssuer returns the alias that a document has if it omits its seller or buyer, and any
 // other key as it is. The two aliases match each other, while those of two issuers do not.
-func WithoutIssuer(key string) string {
-	const before = 5 // fields
-	rest, ok := strings.CutPrefix(key, "document:")
-	if !ok || !strings.Contains(rest, "@") {
-		return key
-	}
-	for range before {
-		_, rest, _ = strings.Cut(rest, "/")
-	}
-	field, _, _ := strings.Cut(rest, "/")
-	if function, _, _ := strings.Cut(field, "@"); function == "9" || function == "00" || function == "any" {
-		return strings.ReplaceAll(key, "/"+field, "/"+function)
-	}
-	return key
-}
+func WithoutIssuer(key string) string { return docalias.WithoutIssuer(key) }
 
 // FirstID returns the dedup-id of the first version of the row's document. If that was imported
 // or came through the API, it returns an ID that only the later versions share.

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/text/encoding/charmap"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
@@ -82,24 +83,15 @@ func DocumentKey(x *ledger.Sighting) string {
 // DocumentNumbers returns the numbers of the business documents that a key names, percent-encoded.
 // A transport's key names none.
 func DocumentNumbers(key string) []string {
+	if a, ok := docalias.Parse(key); ok {
+		return a.Numbers()
+	}
 	scheme, rest, _ := strings.Cut(key, ":")
-	fields := strings.Split(rest, "/")
-	n := layouts[scheme].Number
-	if n == 0 || n >= len(fields) || fields[n-1] == "" {
+	fields, n := strings.Split(rest, "/"), layouts[scheme].Number
+	if !ledger.HasNumber(key) || n >= len(fields) || fields[n-1] == "" {
 		return nil
 	}
-	switch numbers := strings.Split(fields[n-1], ":"); scheme {
-	case msgkey.Document:
-		if strings.HasPrefix(fields[n-2], "set:") {
-			return numbers
-		}
-		if numbers[0] != "" {
-			return numbers[:1] // a version may follow
-		}
-	case msgkey.UBL, msgkey.CII, "inv", msgkey.FatturaPA, msgkey.KSeF:
-		return fields[n-1 : n]
-	}
-	return nil
+	return fields[n-1 : n]
 }
 
 // Decoded returns a key's field as the partner wrote it.

@@ -3,14 +3,13 @@ package cold
 import (
 	"context"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -32,7 +31,7 @@ from unnest($1::text[], $2::text[], $3::timestamptz[]) with ordinality x (scope,
     where x.first is null and d.scope = x.scope and d.key = x.key and d.closed_at is null and d.expires_at > now()
     union all
     select d.* from dedup_ledger d
-    where x.key like 'document:%' and d.h = dedup_digest_1(x.scope, x.key) and d.first_seen_at = x.first and d.scope = x.scope
+    where x.key like '` + docalias.Prefix + `%' and d.h = dedup_digest_1(x.scope, x.key) and d.first_seen_at = x.first and d.scope = x.scope
       and dedup_same_document_1(d.key, x.key)
     limit 1) d`
 
@@ -94,9 +93,9 @@ func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, err
 	var names rowNames
 	keys := documentKeys(r.Document.Keys)
 	for _, key := range r.HeldKeys { // which replaced rules may have made
-		if isDocumentAlias(key) && len(keys) > 0 {
+		if docalias.Is(key) && len(keys) > 0 {
 			names.add(r.Scope, key, &r.FirstSeenAt)
-			names.add(r.Scope, yearBefore(key), &r.FirstSeenAt)
+			names.add(r.Scope, docalias.YearBefore(key), &r.FirstSeenAt)
 		}
 	}
 	for _, key := range keys {
@@ -111,23 +110,9 @@ func (l *Ledger) versionOf(ctx context.Context, r *state.Resend) (uuid.UUID, err
 	return uuid.Nil, err
 }
 
-// yearBefore returns the alias that a document had if it was redated into the next year.
-func yearBefore(alias string) string {
-	const at = 4
-	fields := strings.Split(alias, "/")
-	if len(fields) > at {
-		if year, err := strconv.Atoi(fields[at]); err == nil {
-			fields[at] = strconv.Itoa(year - 1)
-		}
-	}
-	return strings.Join(fields, "/")
-}
-
-func isDocumentAlias(key string) bool { return strings.HasPrefix(key, "document:") }
-
 // documentKeys returns those of a record's keys that best name its document.
 func documentKeys(keys []string) []string {
-	for _, names := range []func(string) bool{isDocumentAlias, ledger.HasNumber, ledger.NamesDocument} {
+	for _, names := range []func(string) bool{docalias.Is, ledger.HasNumber, ledger.NamesDocument} {
 		if n := slices.IndexFunc(keys, names); n >= 0 {
 			return keys[n : n+1]
 		}

@@ -2,9 +2,9 @@ package ledgertest
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 )
 
@@ -24,7 +24,7 @@ func (c *refCopy) has(key string) bool {
 	return slices.ContainsFunc(c.Keys, func(k ledger.Key) bool { return k.Key == key })
 }
 
-func isDocument(k ledger.Key) bool { return strings.HasPrefix(k.Key, "document:") }
+func isDocument(k ledger.Key) bool { return docalias.Is(k.Key) }
 
 // refCopies are the records of one message, in the order of their registration.
 type refCopies []*refCopy

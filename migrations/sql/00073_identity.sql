@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: abdb4b602c215d96
+-- functions: 65311ce1577bb389

@@ -3,11 +3,9 @@ package msgkey
 import (
 	"slices"
 	"strings"
-)
 
-// anyVersion replaces the function in the alias that all versions of a document share.
-// ledger.WithoutIssuer relies on it.
-const anyVersion = "any"
+	"dedupledger/internal/docalias"
+)
 
 // typedDocument is a document as key version 4 reads it. The embedded fields hold the alias
 // that version 3 gave its original.
@@ -17,7 +15,6 @@ type typedDocument struct {
 	class    documentClass
 	series   string // tells documents of one type and number apart, as a credit note from an invoice
 	release  string // of a blanket order
-	issuer   string
 	body     string // the hash of a document of classOnce
 	declared bool   // it calls itself a change, replacement or cancellation
 	unpaid   bool   // it is a remittance of zero
@@ -44,15 +41,15 @@ func (d *typedDocument) identity(sender string) businessDocument {
 	case classMoney:
 		id.year = d.year
 	case classVersions:
-		id.function = anyVersion
+		id.function = docalias.AnyVersion
 	case classOnce:
 		if id.version = d.body; d.number != "" && strings.Trim(d.number, "0") == "" {
 			id.number = "zero" // a constant like any other
 		}
 		return id
 	}
-	if d.issuer != "" && d.issuer != sender && d.issuer != d.from {
-		id.function += "@" + d.issuer
+	if d.issuer != sender && d.issuer != d.from {
+		id.issuer = d.issuer
 	}
 	return id
 }
@@ -75,6 +72,7 @@ type contents struct {
 func (c *contents) add(d *typedDocument) bool {
 	if len(c.all) == 0 && d.class != classOnce {
 		c.first = d.businessDocument
+		c.first.issuer = ""
 	}
 	c.undeclared = c.undeclared || !d.declared || d.class == classMoney
 	id := d.identity(c.sender)

@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"dedupledger/internal/docalias"
 )
 
 const (
 	maxDocumentHeader = 1024 // bytes of a segment that identifies a document
-	documentSet       = "set:"
+	documentSet       = docalias.BatchType
 )
 
 // businessDocument is what identifies one EDIFACT message or X12 transaction set,
@@ -19,7 +21,7 @@ const (
 type businessDocument struct {
 	kind, subtype             string // as INVOIC and 380
 	number, version, revision string
-	year, function            string
+	year, function, issuer    string
 	isCopy                    bool // its function marks it as one
 	group
 }
@@ -46,14 +48,17 @@ func (all *documents) add(d *businessDocument) bool {
 	if isPlaceholderNumber(d.number) || strings.Trim(d.number, "0") == "" {
 		return false
 	}
-	fields := []Field{{d.kind, d.subtype}, {d.number, d.version, d.revision}, {d.year}, {d.function}}
+	a := docalias.Alias{
+		Type: encodeField(d.kind, d.subtype), Number: encodeField(d.number, d.version, d.revision),
+		Year: encodeField(d.year), Function: encodeField(d.function), Issuer: encodeField(d.issuer),
+	}
 	if d.from != "" {
-		fields = append(fields, Field{"from", d.from})
+		a.Rest += "/from:" + encodeField(d.from)
 	}
 	if d.to != "" {
-		fields = append(fields, Field{"to", d.to})
+		a.Rest += "/to:" + encodeField(d.to)
 	}
-	*all = append(*all, encode("", fields...)[len(":"):])
+	*all = append(*all, a.Document())
 	return true
 }
 

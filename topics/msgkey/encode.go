@@ -31,6 +31,15 @@ func encode(scheme string, fields ...Field) string {
 	return string(appendKey(stack[:0], scheme, fields...))
 }
 
+// encodeField allocates only if the field differs from its first part.
+func encodeField(parts ...string) string {
+	var stack [128]byte
+	if b := appendKey(stack[:0], "", parts)[len(":"):]; string(b) != parts[0] {
+		return string(b)
+	}
+	return parts[0]
+}
+
 func appendKey(b []byte, scheme string, fields ...Field) []byte {
 	b = append(reserve(b, encodedLength(fields)), scheme...)
 	for i, f := range fields {

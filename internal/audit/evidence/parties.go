@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
@@ -56,16 +57,15 @@ func keyFacts(key string) (facts []fact) {
 	scheme, rest, _ := strings.Cut(key, ":")
 	rest, _, shortened := strings.Cut(rest, "~")
 	values, names := strings.Split(rest, "/"), keyFields(scheme)
-	switch {
+	switch a, isAlias := docalias.Parse(key); {
 	case shortened: // the last field is cut
 		values = values[:len(values)-1]
 	case scheme == msgkey.CXML && len(values) < len(names): // the second field would be the test flag
 		values = values[:1]
-	case scheme == msgkey.Document && len(values) > 3:
-		if values[3] = strings.Join(review.DocumentNumbers(key), "; "); strings.HasPrefix(values[2], "set:") {
-			values[2] = ""
-		}
-		values[2], _, _ = strings.Cut(values[2], ":")
+	case docalias.IsBatch(key):
+		values = []string{a.Sender, a.Recipient, "", strings.Join(a.Numbers(), "; ")}
+	case isAlias:
+		values = append([]string{a.Sender, a.Recipient, strings.Split(a.Type, ":")[0]}, a.Numbers()...)
 	}
 	for i, value := range values[:min(len(values), len(names))] {
 		if names[i] == documentType {

@@ -7,13 +7,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 // partKey matches the primary keys that a part can have, so that no other record is read for this.
-var partKey = regexp.MustCompile(`^(edifact|x12):(.*~|([^/]*/){3}.*:)|^document:|part(:|%3A)\d+$`)
+var partKey = regexp.MustCompile(`^(edifact|x12):(.*~|([^/]*/){3}.*:)|^` + docalias.Prefix + `|part(:|%3A)\d+$`)
 
 // SourceOf returns the file from which the split stage cut a copy. It returns nil if there is none,
 // or if neither the raw record nor its output can be read. The event must come from the ledger,

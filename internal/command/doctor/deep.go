@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/docalias"
 )
 
 const areaDeep = "deep"
@@ -68,7 +70,7 @@ with page as (
 	select p.scope, p.key, p.first_seen_at from page p
 	where p.h <> ('x' || left(encode(sha256(convert_to(p.scope, 'UTF8') || '\x00'::bytea || convert_to(
 		-- dedup_without_issuer_1, which dedup_read may not call
-		case when p.key like 'document:%@%' then regexp_replace(p.key, '^((?:[^/]*/){5}(?:9|00|any))@[^/]*', '\1') else p.key end, 'UTF8')), 'hex'), 16))::bit(64)::bigint
+		case when p.key like '` + docalias.Prefix + `%@%' then regexp_replace(p.key, '^((?:[^/]*/){5}(?:9|00|any))@[^/]*', '\1') else p.key end, 'UTF8')), 'hex'), 16))::bit(64)::bigint
 ), twice as (
 	select p.scope, p.key, p.first_seen_at, o.first_seen_at as second
 	from page p join lateral (

@@ -4,17 +4,16 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
-	"strings"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
-	"dedupledger/topics/msgkey"
 )
 
 // maxItems bounds the review items that are remembered. Beyond it, a copy that the filter would
 // hold as drift.repeated has the reason of its first.
 const maxItems = 100_000
 
-func isDocument(k ledger.Key) bool { return strings.HasPrefix(k.Key, msgkey.Document+":") }
+func isDocument(k ledger.Key) bool { return docalias.Is(k.Key) }
 
 // delivers reports whether r's flow sends changed payloads to clean.
 func delivers(r *ledger.Registration) bool { return r.OnDrift.Passes() || r.Observe }

@@ -46,12 +46,12 @@ func borders() []border {
 		},
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
-			of:  []string{"processor"}, tests: true, except: in("internal/kafkarange", "internal/changes"),
+			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes"),
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
 		},
 		{
-			why: "the contract knows no driver and no Kafka client",
-			of:  []string{"ledger"}, never: append(in("ledger/cold", "ledger/hot", "topics", "processor", "internal"), pgx, redis, kafka),
+			why: "the contract knows no driver and no Kafka client", except: in("internal/docalias"),
+			of: []string{"ledger"}, never: append(in("ledger/cold", "ledger/hot", "topics", "processor", "internal"), pgx, redis, kafka),
 		},
 		{
 			why: "the tiers never import each other",
@@ -63,11 +63,11 @@ func borders() []border {
 			of:  []string{"ledger/hot"}, tests: true, never: append(in("ledger/cold", "processor", "topics", "migrations"), pgx, kafka),
 		},
 		{
-			why: "the wire contract knows no ledger tier and no wiring",
-			of:  []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
+			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/docalias"),
+			of: []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
-			why: "msgkey is pure: the standard library and x/text alone", except: []string{"golang.org/x/text"},
+			why: "msgkey is pure: the standard library and x/text alone", except: []string{module + "/internal/docalias", "golang.org/x/text"},
 			of: []string{"topics/msgkey"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
@@ -87,6 +87,10 @@ func borders() []border {
 		{
 			why: "the marks alone make a small program",
 			of:  []string{"inbox/marks"}, never: append(in("inbox$", "internal", "client"), kafka, redis, "github.com/prometheus", "github.com/pressly/goose"),
+		},
+		{
+			why: "a document's alias is a leaf",
+			of:  []string{"internal/docalias"}, never: []string{module + "/ledger", module + "/topics", "github.com", "golang.org/x", "os", "time"},
 		},
 		{
 			why: "the schema stands alone",
