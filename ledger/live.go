@@ -11,6 +11,8 @@ import (
 type LiveKey struct {
 	Key
 	Both bool // the ledger scope has a flow with entry: both
+	// NotBy is an API client whose rows PostgreSQL leaves out.
+	NotBy string
 }
 
 // LiveRow identifies a key's live row. It is zero if there is none.

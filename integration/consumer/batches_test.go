@@ -48,12 +48,12 @@ func TestEachDocumentOfABatchGetsItsVerdict(t *testing.T) {
 	miscounted := bytes.Replace(whole, []byte("UNZ+2"), []byte("UNZ+3"), 1)
 	h.send(t, h.intake, whole[:len(whole)-9])
 	h.send(t, h.intake, miscounted)
-	require.Equal(t, miscounted, h.expect(t, "edifact.no_unz", "NEW")[1].Value)
+	require.Equal(t, miscounted, h.expect(t, "edifact.no_unz", split.CodeIncomplete)[1].Value)
 	h.send(t, h.intake, whole)
-	h.expect(t, "DRIFT")
+	h.expect(t, "NEW", "NEW")
 	require.NoError(t, h.kafka.ProduceSync(t.Context(), &kgo.Record{Topic: h.intake, Key: []byte("other:edi"), Value: whole}).FirstErr())
 	h.expect(t, "scope.tenant_mismatch")
-	require.Contains(t, h.run(t, "doctor"), "cannot be split")
+	require.Contains(t, h.run(t, "search", "--open=invalid", h.server()), split.CodeIncomplete)
 	require.Contains(t, h.run(t, "status", h.server()), h.intake)
 
 	_, evidence, err := h.filter.Get(t.Context(), "/v1/evidence?place="+placeOf(parts[1]))
@@ -81,23 +81,15 @@ func TestAnUnsplitBatchThatRepeatsAPartIsHeld(t *testing.T) {
 	t.Parallel()
 	h := initBatchHub(t, "--split")
 	h.start(t)
-	miscount := func(file []byte) []byte { return bytes.Replace(file, []byte("UNZ+2"), []byte("UNZ+3"), 1) }
 	h.send(t, h.intake, edifactBatch(1, "A=1", "B=1"))
 	h.expect(t, "NEW", "NEW")
-	for _, c := range []struct {
-		topic string
-		file  []byte
-	}{
-		{h.intake, miscount(edifactBatch(1, "A=1", "B=1"))},
-		{h.intake, miscount(edifactBatch(2, "C=1", "B=1"))},
-		{h.documents, edifactBatch(3, "D=1", "A=1")},
-	} {
-		h.send(t, c.topic, c.file)
+	for _, file := range [][]byte{edifactBatch(1, "A=1", "B=1"), edifactBatch(2, "C=1", "B=1"), edifactBatch(3, "D=1", "A=1")} {
+		h.send(t, h.documents, file)
 		require.Contains(t, h.fails(t, "release", placeOf(h.expect(t, "DRIFT")[0]), "--reason=repeats a part", h.server()), "--again")
 	}
 	h.send(t, h.intake, edifactBatch(4, "C=1", "D=1"))
 	h.expect(t, "NEW", "NEW")
-	h.send(t, h.intake, miscount(edifactBatch(5, "E=1", "F=1")))
+	h.send(t, h.documents, edifactBatch(5, "E=1", "F=1"))
 	h.expect(t, "NEW")
 	h.send(t, h.intake, edifactBatch(6, "E=1"))
 	h.expect(t, "DRIFT")

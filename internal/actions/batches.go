@@ -112,7 +112,7 @@ func (s *Service) restoreFile(ctx context.Context, h *held, rec *kgo.Record) err
 		sum := sha256.Sum256(value)
 		return hex.EncodeToString(sum[:]) == string(want)
 	}
-	if isFile(rec.Value) {
+	if _, isPart := topics.Last(rec.Headers, split.HeaderPart); isPart || isFile(rec.Value) {
 		return nil
 	}
 	gone := refuse(client.CodePayloadExpired, "the dead letter is a notice, and the dead-letter topic does not have its file; have the file sent again")
@@ -135,7 +135,7 @@ func (s *Service) restoreFile(ctx context.Context, h *held, rec *kgo.Record) err
 
 // partsOf yields what is sent for rec. In a splitting hub, a redriven file is split as by the stage.
 func (s *Service) partsOf(ctx context.Context, rec *kgo.Record, r *state.Resend) (iter.Seq[*kgo.Record], error) {
-	if _, isPart := topics.Last(rec.Headers, split.HeaderPart); isPart || s.cfg.Router.Intake(rec.Topic) == "" {
+	if s.cfg.Router.Intake(rec.Topic) == "" {
 		return slices.Values([]*kgo.Record{rec}), nil
 	}
 	origin, found := topics.Last(rec.Headers, split.HeaderOrigin)

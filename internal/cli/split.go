@@ -23,6 +23,8 @@ type splitResult struct {
 	SHA256 string   `json:"sha256"`
 	Files  []string `json:"files"`
 	Fault  string   `json:"fault,omitempty"`
+	// Repeats has the header split-repeat of the files that need one.
+	Repeats map[string]int `json:"repeats,omitempty"`
 }
 
 func newSplit(p *program) *cobra.Command {
@@ -32,9 +34,9 @@ func newSplit(p *program) *cobra.Command {
 		Use:   "split FILE --out DIR",
 		Short: "cut an EDIFACT or X12 file into one interchange per message",
 		Long: "Writes the parts of FILE (- for stdin) to DIR, as the split stage would make them, and prints their\n" +
-			"names in order. Their flow needs message_level: message. A file with one message, or of another\n" +
-			"format, is copied unchanged. So is a batch that is truncated, miscounted, signed or packed, and the\n" +
-			"exit code is then 1. No file in DIR is ever replaced.",
+			"names in order. Their flow needs message_level: message. A packed or signed batch is unpacked. A file\n" +
+			"with one message, or of another format, is copied unchanged. So is one of which the stage would\n" +
+			"refuse anything, and the exit code is then 1. No file in DIR is ever replaced.",
 		Example:     "  dedup split invoices.edi --out parts",
 		Annotations: map[string]string{heading: underAlso, opens: opensNone},
 		Args:        arguments(cobra.ExactArgs(1)),
@@ -46,7 +48,7 @@ func newSplit(p *program) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&out, "out", "", "`DIR` for the parts; it is created if necessary")
-	c.Flags().BoolVar(&lenient, "lenient", false, "also split X12 whose ISA is not padded, for a flow with lenient: true")
+	c.Flags().BoolVar(&lenient, "lenient", false, "also split X12 whose ISA is not padded, and batches that may be incomplete, for a flow with lenient: true")
 	return c
 }
 
@@ -55,17 +57,27 @@ func (p *program) split(name, dir string, lenient bool) error {
 	if err != nil && !errors.Is(err, errTooLarge) {
 		return err
 	}
-	batch := split.Read(value, lenient)
-	if err != nil || batch.Refused() != "" {
+	unpacked, damage := container.Content(value, nil)
+	batch := split.Read(unpacked, lenient)
+	if code := batch.Refused(); err != nil || code == split.CodeTooLarge || code == split.CodeTooManyParts {
 		return fmt.Errorf("%q exceeds the limit of %d parts or %d MiB in all; nothing was written", name, split.MaxParts, split.MaxBytes>>20)
 	}
-	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(batch, value)}
+	result := splitResult{SHA256: fmt.Sprintf("%x", msgkey.PayloadSHA256(value)), Fault: whyWhole(batch, damage), Repeats: map[string]int{}}
 	if name == "-" {
 		name = result.SHA256[:16] + ".edi"
 	}
-	content := batch.Part
-	if result.Files = partNames(filepath.Join(dir, filepath.Base(name)), batch.Len()); batch.Len() == 0 {
-		content = func(int) []byte { return value }
+	content, n := batch.Part, batch.Len()
+	if n == 0 || result.Fault != "" {
+		content, n = func(int) []byte { return value }, 0
+	} else if !bytes.Equal(unpacked, value) {
+		name = strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".p7m")
+	}
+	result.Files = partNames(filepath.Join(dir, filepath.Base(name)), n)
+	for i := range n {
+		if repeat := batch.Repeat(i); repeat > 0 {
+			result.Repeats[result.Files[i]] = repeat
+			p.progress("%q repeats a reference: produce it with the header %s: %d", result.Files[i], split.HeaderRepeat, repeat)
+		}
 	}
 	if err := p.writeParts(dir, result.Files, content); err != nil {
 		return err
@@ -81,12 +93,12 @@ func (p *program) split(name, dir string, lenient bool) error {
 }
 
 // whyWhole returns "" unless a file that may have several messages was not split.
-func whyWhole(batch *split.Batch, value []byte) string {
+func whyWhole(batch *split.Batch, damage msgkey.Code) string {
 	if batch.Fault != nil {
 		return batch.Fault.Error()
 	}
-	if batch.Messages == 0 && container.Batch(value).Messages > 1 {
-		return "it is packed or signed; unpack it first"
+	if damage != "" {
+		return "it cannot be unpacked (" + string(damage) + ")"
 	}
 	return ""
 }

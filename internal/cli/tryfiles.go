@@ -134,7 +134,7 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	}
 	o := &try.FileOptions{Scope: scope, Keyer: rules.NewKeyer(set)}
 	if splits && flow.Splits() {
-		o.Stage = &intake.Planner{Rules: set, MaxRecord: t.cfg.Topics.MaxRecordBytes, Ledger: intake.EmptyLedger{}}
+		o.Stage = &intake.Planner{Rules: set, MaxRecord: t.cfg.Topics.MaxRecordBytes}
 	}
 	o.Rules, o.Reader, o.Flow = topic.Rules, files.NewReader(t.cfg.Topics.MaxRecordBytes, flow), flow
 	return o, nil

@@ -4,7 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"iter"
+	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -16,8 +19,8 @@ import (
 const (
 	resultSplit   = "split"
 	resultSingle  = "single" // or not EDI
-	resultFaulty  = "faulty"
-	resultKnown   = "known" // the ledger has it as a whole
+	resultFaulty  = "faulty" // split, but some of its parts are refused
+	resultKnown   = "known"  // the ledger has it as a whole
 	resultFlow    = "other_flow"
 	resultRefused = "refused"
 )
@@ -30,12 +33,19 @@ type File struct {
 	partition int32        // of the raw topic
 	scope     topics.Scope // zero if it is malformed
 	batch     *split.Batch // nil unless its flow is split
+	unpacked  bool         // the batch was in a container
+	held      int          // the bytes of its content
+	parent    int          // its number, if it is a redriven part
 
 	result  string
 	refusal string // a reason code
 }
 
 func (f *File) refuse(code string) { f.result, f.refusal = resultRefused, code }
+
+func (f *File) lookup(input topics.Input) split.Lookup {
+	return func(name string, back int) ([]byte, bool) { return input.Lookup(f.in, name, back) }
+}
 
 // size estimates the bytes of its records.
 func (f *File) size() int64 {
@@ -54,21 +64,38 @@ func (f *File) Records() iter.Seq[*kgo.Record] {
 			return
 		}
 		for i := range f.batch.Len() {
-			position := header(split.HeaderPart, split.Position(i+1, f.batch.Len()))
-			if !yield(f.record(f.batch.Part(i), slices.Concat(shared, []kgo.RecordHeader{position}))) {
+			headers := slices.Concat(shared, []kgo.RecordHeader{header(split.HeaderPart, split.Position(i+1, f.batch.Len()))})
+			if n := f.batch.Repeat(i); n > 0 {
+				headers = append(headers, header(split.HeaderRepeat, strconv.Itoa(n)))
+			}
+			if code := f.batch.Refusal(i); code != "" {
+				headers = append(headers, header(split.HeaderRefused, code))
+			}
+			if !yield(f.record(f.batch.Part(i), headers)) {
 				return
 			}
 		}
 	}
 }
 
-// headers adds the file's to the producer's, of which it drops those under the stage's names.
+// ofContainer matches the headers that are wrong for what was taken out of a container.
+var ofContainer = regexp.MustCompile(`(?i)^content-(type|length|(transfer-)?encoding)$`)
+
+// headers adds the file's to the producer's, of which it drops those under the stage's names. A
+// redriven part goes on naming its file.
 func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
-	all := slices.DeleteFunc(slices.Clone(sent), func(h kgo.RecordHeader) bool { return split.IsHeader(h.Key) })
-	all = append(all, header(split.HeaderOrigin, f.origin))
-	if f.result == resultSplit || f.result == resultRefused {
-		sum := sha256.Sum256(f.in.Value)
-		all = append(all, header(split.HeaderSHA256, hex.EncodeToString(sum[:])))
+	cut := f.result == resultSplit
+	all := slices.DeleteFunc(slices.Clone(sent), func(h kgo.RecordHeader) bool {
+		return f.parent == 0 && split.IsHeader(h.Key) || cut && (strings.EqualFold(h.Key, split.HeaderPart) || f.unpacked && ofContainer.MatchString(h.Key))
+	})
+	switch {
+	case f.parent == 0:
+		if all = append(all, header(split.HeaderOrigin, f.origin)); cut || f.result == resultRefused {
+			sum := sha256.Sum256(f.in.Value)
+			all = append(all, header(split.HeaderSHA256, hex.EncodeToString(sum[:])))
+		}
+	case cut:
+		all = append(all, header(split.HeaderParent, strconv.Itoa(f.parent)))
 	}
 	if f.result == resultRefused {
 		all = append(all, header(split.HeaderRefused, f.refusal))

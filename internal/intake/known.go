@@ -6,7 +6,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"dedupledger/internal/payload/split"
@@ -25,12 +24,13 @@ type unit struct {
 	file        *File
 	interchange int // -1 for the file
 	value       []byte
+	asked       []ledger.Key // by findLive
 	known       bool
 }
 
 // keepKnown leaves those batches whole that the filter will hold as copies of a whole one:
 //
-//	a batch reaches clean before the hub splits, or with a wrong count
+//	a batch reaches clean before the hub splits
 //	the partner sends it again
 //	its parts have no keys in the ledger, so they would be NEW
 func (p *Planner) keepKnown(ctx context.Context, files []*File) error {
@@ -38,19 +38,22 @@ func (p *Planner) keepKnown(ctx context.Context, files []*File) error {
 	var units []*unit
 	keys, owners := map[string][]ledger.LiveKey{}, map[string][]*unit{}
 	for _, f := range files {
+		// Under entry: both, a gateway registers a file before it produces it. That has delivered nothing.
+		attempt, _ := p.Input.Header(f.in.Headers, topics.HeaderAttempt)
+		gateway, _, _ := strings.Cut(string(attempt), "/")
 		for _, u := range f.units() {
-			own := wholeKeys(new(keyer.WholeKey(f.scope, u.value, u.lookup(p.Input))))
-			if u.known = p.recent.firstWasWhole(own, f.result != resultSplit); f.result != resultSplit {
-				continue
-			}
 			units = append(units, u)
-			for _, k := range own {
-				keys[k.Scope], owners[k.Scope] = append(keys[k.Scope], ledger.LiveKey{Key: k, Both: true}), append(owners[k.Scope], u)
+			u.asked = wholeKeys(new(keyer.WholeKey(f.scope, u.value, u.lookup(p.Input))))
+			for _, k := range u.asked {
+				keys[k.Scope], owners[k.Scope] = append(keys[k.Scope], ledger.LiveKey{Key: k, Both: true, NotBy: gateway}), append(owners[k.Scope], u)
 			}
 		}
 	}
 	history := keyer.EarlierRules()
 	if err := p.findLive(ctx, keys, owners); errors.Is(err, ledger.ErrBehind) && p.waitedEnough() {
+		for _, u := range units {
+			u.asked = nil
+		}
 		history = append(slices.Clone(history), topics.EarlierRules{Input: p.Input, Keyer: keyer, Differ: func(string) bool { return true }})
 	} else if err != nil {
 		return err
@@ -118,8 +121,9 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 			}
 			keyed := earlier.Keyer.Key(u.file.scope, u.value, u.lookup(earlier.Input))
 			keyed.Previous = nil
+			keys := slices.DeleteFunc(wholeKeys(&keyed), func(k ledger.Key) bool { return slices.Contains(u.asked, k) })
 			owners, regs = append(owners, u), append(regs, ledger.Registration{
-				Keys: wholeKeys(&keyed), PayloadSHA256: sha256.Sum256(u.value), HashMode: keyed.HashMode, CanonicalSHA256: keyed.CanonicalSHA256,
+				Keys: keys, PayloadSHA256: sha256.Sum256(u.value), HashMode: keyed.HashMode, CanonicalSHA256: keyed.CanonicalSHA256,
 			})
 		}
 	}
@@ -143,34 +147,4 @@ func wholeKeys(keyed *ledger.Keyed) (keys []ledger.Key) {
 		}
 	}
 	return keys
-}
-
-// recent remembers how the latest batches passed, because the filter may not have registered
-// them yet. Only the first copy counts, so a repeated transaction decides the same.
-type recent struct {
-	mu         sync.Mutex
-	young, old map[int64]bool // by a key's digest
-	since      time.Time      // of young
-}
-
-func (r *recent) firstWasWhole(keys []ledger.Key, whole bool) (was bool) {
-	const most, life = 100_000, time.Hour
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if age := time.Since(r.since); age > life || len(r.young) > most {
-		if r.old, r.young, r.since = r.young, map[int64]bool{}, time.Now(); age > 2*life {
-			r.old = nil
-		}
-	}
-	for _, k := range keys {
-		digest := k.Digest()
-		first, found := r.young[digest]
-		if !found {
-			first, found = r.old[digest]
-		}
-		if was = was || first; !found {
-			r.young[digest] = whole
-		}
-	}
-	return was
 }

@@ -1,6 +1,8 @@
 package intake
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"sync/atomic"
 
@@ -27,7 +29,6 @@ type Planner struct {
 	MaxRecord int64
 	Ledger    Ledger
 
-	recent      recent
 	behindSince atomic.Int64 // in Unix nanoseconds; 0 while the ledger answers
 }
 
@@ -39,6 +40,7 @@ func (p *Planner) Plan(ctx context.Context, rec *kgo.Record, origin string) (*Fi
 		return nil, err
 	}
 	f := p.read(rec, origin, route)
+	f.parent, _ = split.PositionOf(f.lookup(p.Input))
 	if f.partition = rec.Partition; f.result == resultSplit {
 		err = p.keepKnown(ctx, []*File{f})
 	}
@@ -63,18 +65,21 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	if !known || !flow.Splits() {
 		return f
 	}
-	f.batch, f.result = flow.Batch(rec.Value), resultSplit
-	switch code := f.batch.Refused(); {
+	content, damage := container.Content(rec.Value, f.lookup(p.Input))
+	f.batch, f.result, f.unpacked = flow.Batch(content), resultSplit, !bytes.Equal(content, rec.Value)
+	f.held = len(content)
+	switch code := cmp.Or(string(damage), f.batch.Refused()); {
 	case code != "":
 		f.refuse(code)
-	case f.batch.Truncated != "": // with a key from a header, the filter would deliver it
-		f.refuse(string(f.batch.Truncated))
-	case f.batch.Fault != nil && f.batch.Messages > 1, f.batch.Messages == 0 && container.Is(rec.Value) && container.Batch(rec.Value).Messages > 1:
-		f.result = resultFaulty
 	case f.batch.Len() == 0:
 		f.result = resultSingle
 	case f.size() > split.MaxBytes, sizeOf(rec) > p.MaxRecord:
 		f.refuse(split.CodeTooLarge)
 	}
 	return f
+}
+
+// Preview decides on a file as if the ledger were empty, for `dedup try`.
+func (p *Planner) Preview(scope topics.Scope, value []byte) *File {
+	return p.read(&kgo.Record{Value: value}, "", &topics.Route{Scope: scope})
 }

@@ -1,16 +1,24 @@
 package intake
 
 import (
+	"compress/gzip"
 	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/smallstep/pkcs7"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -95,4 +103,57 @@ func TestTheWaitForARestoredLedgerEnds(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, slices.Collect(f.Records()), 2)
 	})
+}
+
+func gzipped(t *testing.T, content string) string {
+	t.Helper()
+	var packed strings.Builder
+	w, err := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
+	require.NoError(t, err)
+	_, err = io.WriteString(w, content)
+	require.NoError(t, errors.Join(err, w.Close()))
+	return packed.String()
+}
+
+func recordsOf(t *testing.T, value, contentType string) []*kgo.Record {
+	t.Helper()
+	rec := fileOf("acme:edi")
+	rec.Value, rec.Headers = []byte(value), []kgo.RecordHeader{header("Content-Type", contentType)}
+	f, err := newPlanner(t, rules.Rule{}, emptyLedger{}).Plan(t.Context(), rec, "intake/0/0")
+	require.NoError(t, err)
+	return slices.Collect(f.Records())
+}
+
+func TestPackedBatchesAreSplit(t *testing.T) {
+	t.Parallel()
+	const entity, signedType = "Content-Type: application/edifact\r\n\r\n" + twoInvoices, "multipart/signed; boundary=b"
+	const signed = "--b\r\n" + entity + "\r\n--b\r\nContent-Type: application/pkcs7-signature\r\n\r\nAAAA\r\n--b--\r\n"
+	data, err := pkcs7.NewSignedData([]byte(entity))
+	require.NoError(t, err)
+	p7m, err := data.Finish()
+	require.NoError(t, err)
+	plain := recordsOf(t, twoInvoices, "")
+	for value, contentType := range map[string]string{
+		gzipped(t, twoInvoices): "application/gzip", entity: "", string(p7m): "", gzipped(t, string(p7m)): "",
+		"a preamble\r\n" + signed: signedType, "Content-Type: " + signedType + "\r\n\r\n" + signed: "",
+	} {
+		parts := recordsOf(t, value, contentType)
+		require.Len(t, parts, 2, "%q", value)
+		for i, part := range parts {
+			require.Equal(t, string(plain[i].Value), string(part.Value))
+			require.Contains(t, part.Headers, header(split.HeaderSHA256, fmt.Sprintf("%x", sha256.Sum256([]byte(value)))))
+			require.NotContains(t, part.Headers, header("Content-Type", contentType))
+		}
+	}
+}
+
+func TestAnArchiveThatCannotBeOpenedIsRefused(t *testing.T) {
+	t.Parallel()
+	for code, value := range map[string]string{
+		"container.too_large": strings.Repeat(gzipped(t, strings.Repeat(" ", 1<<20)), 1000), "gzip.broken": gzipped(t, twoInvoices)[:40],
+	} {
+		records := recordsOf(t, value, "")
+		require.Len(t, records, 1)
+		require.Contains(t, records[0].Headers, header(split.HeaderRefused, code))
+	}
 }

@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,8 +21,6 @@ const pauseTime = 3 * time.Second
 // errAgain aborts a transaction, whose records are then polled again. Whoever returns it has
 // changed what will happen to them.
 var errAgain = errors.New("the transaction must be repeated")
-
-var errPacked = errors.New("it is packed or signed")
 
 type partition struct {
 	topic  string
@@ -122,7 +119,7 @@ func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File,
 		}
 		f := x.Planner.read(rec, addressOf(rec), to.route)
 		f.partition = to.partition(rec)
-		files, size = append(files, f), size+f.size()
+		files, size = append(files, f), size+max(f.size(), 8*int64(f.held))
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +134,7 @@ func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File,
 func (x *session) consultLedger(ctx context.Context, files []*File) error {
 	batches := map[topics.Scope][]*File{}
 	for _, f := range files {
-		if f.result == resultSplit || f.result == resultFaulty {
+		if f.result == resultSplit {
 			batches[f.scope] = append(batches[f.scope], f)
 		}
 	}
@@ -153,16 +150,17 @@ func (x *session) consultLedger(ctx context.Context, files []*File) error {
 
 func (x *session) count(files []*File) {
 	for _, f := range files {
-		x.files.WithLabelValues(f.result).Inc()
 		switch f.result {
 		case resultSplit:
-			x.parts.Add(float64(f.batch.Len()))
-		case resultFaulty:
-			x.warn("a batch cannot be split and gets one verdict", f.in.Topic, "record", f.origin, "why", cmp.Or(f.batch.Fault, errPacked))
+			if x.parts.Add(float64(f.batch.Len())); f.batch.Fault != nil {
+				f.result = resultFaulty
+				x.warn("a part of a file goes to dead-letter", f.in.Topic, "record", f.origin, "why", f.batch.Fault)
+			}
 		case resultRefused:
 			x.warn("a file goes to dead-letter whole", f.in.Topic, "record", f.origin, "reason", f.refusal, "error", x.rejections.files[f.origin].cause)
 			delete(x.rejections.files, f.origin)
 		}
+		x.files.WithLabelValues(f.result).Inc()
 	}
 }
 

@@ -33,9 +33,70 @@ func (f *Flow) partKey(found *msgkey.Found, m *msgkey.Message) string {
 	if part == 0 {
 		return found.Key
 	}
-	// Not every scheme has room for another field. Such a key moves under hdr, where a search finds it.
-	key, _ := f.with.Version.Explicit([]byte(found.Key + "/part:" + strconv.Itoa(part)))
+	return withPart(f.with.Version, withPart(f.with.Version, found.Key, split.Number(m.Header, split.HeaderParent)), part)
+}
+
+// withPart adds a number other than 0. Not every scheme has room for another field. Such a key
+// moves under hdr, where a search finds it.
+func withPart(v msgkey.Version, key string, n int) string {
+	if n > 0 {
+		key, _ = v.Explicit([]byte(key + "/part:" + strconv.Itoa(n)))
+	}
 	return key
+}
+
+// numberRepeats keeps apart the parts whose envelopes are equal, as under a constant ST02.
+func (s *Set) numberRepeats(keyed *ledger.Keyed, header split.Lookup) {
+	number := func(key *string) {
+		if strings.HasPrefix(*key, msgkey.EDIFACT+":") || strings.HasPrefix(*key, msgkey.X12+":") {
+			*key = withPart(s.version, *key, split.Number(header, split.HeaderRepeat))
+		}
+	}
+	for ; keyed != nil && header != nil; keyed = keyed.Previous {
+		number(&keyed.Key.Key)
+		for i := range keyed.Aliases {
+			number(&keyed.Aliases[i])
+		}
+	}
+}
+
+// linkUnsplit lets a file join the row that its interchange got before the flow was split,
+// whatever its payload. Otherwise a batch that returns with one correction would pass again.
+func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
+	for _, earlier := range k.EarlierRules() {
+		scope := of.String()
+		before, ours := earlier.Keyer.(Keyer)
+		if keyed.Code != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
+			continue
+		}
+		old := before.set.keyAfter(false, of, value, header)
+		if old.Code != "" || old.Key == keyed.Key || strings.HasPrefix(old.Key.Key, msgkey.Content+":") {
+			continue
+		}
+		linked := *keyed
+		linked.Key.Scope, linked.AnyPayload, linked.Aliases = old.Key.Scope, true, nil
+		if old.Key.Key != keyed.Key.Key {
+			others := slices.DeleteFunc(slices.Clone(keyed.Aliases), func(key string) bool { return key == old.Key.Key })
+			linked.Aliases = slices.Concat(others[:min(len(others), ledger.MaxAliases-1)], []string{old.Key.Key})
+		}
+		keyed.Previous = &linked
+	}
+}
+
+func (k Keyer) splits(scope string) bool {
+	flow, known := k.set.Flow(scope)
+	return known && flow.Splits()
+}
+
+// isStagedOrBatch is false for the parts that a gateway has cut, which the old key confused.
+func isStagedOrBatch(value []byte, header split.Lookup) bool {
+	if header != nil {
+		if _, staged := header(split.HeaderOrigin, 0); staged {
+			return true
+		}
+	}
+	content, _ := container.Content(value, header)
+	return split.Read(content, true).Messages > 1
 }
 
 // refusal returns the reason for which the split stage has refused a record, or "".
@@ -43,7 +104,7 @@ func refusal(header split.Lookup) string {
 	if header == nil {
 		return ""
 	}
-	if code, found := header(split.HeaderRefused, 0); found && slices.Contains(append(split.Codes(), string(msgkey.EDIFACTNoUNZ), string(msgkey.X12NoIEA)), string(code)) {
+	if code, found := header(split.HeaderRefused, 0); found && (slices.Contains(split.Codes(), string(code)) || slices.Contains(msgkey.Codes(), msgkey.Code(code))) {
 		return string(code)
 	}
 	return ""
@@ -62,7 +123,9 @@ func NamesBatch(key string) bool {
 
 // WholeKey is Key without the keys of a batch's single documents.
 func (k Keyer) WholeKey(s topics.Scope, value []byte, header split.Lookup) ledger.Keyed {
-	return k.set.inUse().keyAfter(k.set.followsVersion3(), s, value, header)
+	keyed := k.set.inUse().keyAfter(k.set.followsVersion3(), s, value, header)
+	k.linkUnsplit(&keyed, s, value, header)
+	return keyed
 }
 
 // maxLinked bounds the look-ups for one unsplit batch.
@@ -72,6 +135,7 @@ const maxLinked = 200
 // looked up. A record has room for only two aliases, so only the first is also registered, which
 // finds a part in the same chunk.
 func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
+	s.numberRepeats(keyed, header)
 	at := slices.IndexFunc(keyed.Aliases, NamesBatch)
 	if at < 0 || s.version < msgkey.Version4 {
 		return

@@ -30,6 +30,9 @@ func (l *Ledger) Live(ctx context.Context, keys []ledger.LiveKey) ([]ledger.Live
 	const query = `select * from dedup_live_1($1::text, $2::boolean, $3::bigint[], $4::text[])`
 	rows, _ := l.pool.Query(ctx, query, e.Scope, keys[0].Both, digests, names) // ForEachRow returns the error
 	_, err := pgx.ForEachRow(rows, columns, func() error {
+		if o.Gate == ledger.IngressAPI && o.Client == keys[line-1].NotBy {
+			return nil
+		}
 		e.Key, o.Topic = names[line-1], topic.Bytes
 		found[line-1] = ledger.LiveRow{ID: e.ID(l.ID()), FirstSeenAt: e.FirstSeenAt.UTC(), ExpiresAt: e.ExpiresAt.UTC()}
 		return nil

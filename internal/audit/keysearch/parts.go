@@ -3,7 +3,7 @@ package keysearch
 import (
 	"fmt"
 
-	"dedupledger/internal/payload/split"
+	"dedupledger/internal/payload/container"
 	"dedupledger/topics/msgkey"
 )
 
@@ -14,8 +14,8 @@ const Batches = "Batches that were not split are searched only in part: their ke
 // PartsIn returns the hashes and keys of a batch's first parts, and the number of all. A hash finds
 // a part under any rules, and a key finds it after the file was saved again.
 func PartsIn(value []byte, limit int) (hashes, keys []string, parts int) {
-	batch := split.Read(value, true)
-	if batch.Refused() != "" {
+	batch := container.Batch(value)
+	if batch.Len() > 0 && batch.Refused() != "" {
 		return nil, nil, 0
 	}
 	for i := range min(batch.Len(), limit) {

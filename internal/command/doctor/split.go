@@ -82,10 +82,6 @@ func (p *checker) checkBatches(ctx context.Context) {
 		case intake == "":
 		case !staged:
 			repair = "have its gateway write to " + intake
-		case split.Read(rec.Value, true).Messages == 0:
-			repair = "have its gateway unpack files, because the split stage opens no container or signature"
-		case batch.Fault != nil:
-			repair = "tell its sender that it cannot be split: " + batch.Fault.Error()
 		default: // by its flow's rule, as a resend, or as a dead letter
 			return
 		}

@@ -129,10 +129,10 @@ func (s *sender) produceAll(ctx context.Context) error {
 }
 
 func (s *sender) warnOfBatch(rec *files.Record) {
-	if s.flow == nil || rec.Line > 0 {
+	if s.flow == nil || rec.Line > 0 || s.topic != s.route.Raw && s.flow.Splits() {
 		return
 	}
-	if w := rec.StaysWhole(s.flow.Batch(rec.Value), s.topic != s.route.Raw && s.flow.Splits()); w != "" {
+	if w := rec.StaysWhole(); w != "" {
 		s.report.Warnings = append(s.report.Warnings, w)
 	}
 }

@@ -110,7 +110,7 @@ func Files(ctx context.Context, o *FileOptions) (*FileReport, error) {
 func (t *fileTrial) add(ctx context.Context, batch []piece) error {
 	records := make([]*kgo.Record, len(batch))
 	for i := range batch {
-		records[i] = &kgo.Record{Value: batch[i].Value, Offset: int64(len(t.report.Documents) + i)}
+		records[i] = &kgo.Record{Value: batch[i].Value, Headers: batch[i].headers, Offset: int64(len(t.report.Documents) + i)}
 	}
 	if err := t.judge.decode(ctx, records); err != nil {
 		return err

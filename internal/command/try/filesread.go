@@ -6,7 +6,10 @@ import (
 	"errors"
 	"iter"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/payload/split"
 	"dedupledger/topics"
 )
 
@@ -19,6 +22,7 @@ type piece struct {
 	file    int    // index in the listing
 	refused string // the reason code, if it is past a limit
 	warning string
+	headers []kgo.RecordHeader // of the split stage
 }
 
 // failed reports whether the piece could not be read, and so gets no verdict.
@@ -43,16 +47,12 @@ func (o *FileOptions) cut(p piece, yield func(piece) bool) bool {
 		return yield(p)
 	}
 	if o.Stage == nil {
-		p.warning = p.StaysWhole(o.Flow.Batch(p.Value), false)
+		p.warning = p.StaysWhole()
 		return yield(p)
 	}
-	plan := o.Stage.Preview(o.Scope, p.Value)
-	b := plan.Batch
-	if p.refused, p.warning = plan.Refusal, p.StaysWhole(b, true); !plan.Split {
-		return yield(p)
-	}
-	for i := range b.Len() {
-		if p.Part, p.Parts, p.Value = i+1, b.Len(), b.Part(i); !yield(p) {
+	for rec := range o.Stage.Preview(o.Scope, p.Value).Records() {
+		p.Part, p.Parts = split.PositionOf(func(name string, back int) ([]byte, bool) { return topics.Nth(rec.Headers, name, back) })
+		if p.Value, p.headers = rec.Value, rec.Headers; !yield(p) {
 			return false
 		}
 	}

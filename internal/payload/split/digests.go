@@ -8,12 +8,12 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// Documents yields the part of each complete message, also of a file that stays whole, up to
+// Documents yields the part of each complete message, also of a refused interchange, up to
 // MaxBytes. They are for comparing files, never for delivery.
 func (b *Batch) Documents() iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for i, size := 0, 0; i < len(b.parts) && size <= MaxBytes; i++ {
-			part := b.Part(i)
+		for i, size := 0, 0; i < len(b.documents) && size <= MaxBytes; i++ {
+			part := b.build(&b.documents[i])
 			if size += len(part); !yield(part) {
 				return
 			}

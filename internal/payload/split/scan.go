@@ -2,7 +2,7 @@ package split
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,71 +12,82 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// ErrSecured is the Fault of a file with security segments or binary objects, which can
-// refer to its other messages and to its envelope.
-var ErrSecured = errors.New("it is signed or encrypted, or has a binary object")
-
 // level is an interchange, a group or a message that is being read.
 type level struct {
 	*envelope
 	opening msgkey.ServiceSegment
 	open    bool
-	count   int                // of what its trailer counts
-	inner   map[[2]string]bool // the references and types of its groups or messages
+	count   int // of its groups or messages
 }
 
-// scanner checks the nesting and counts of a file, and notes its parts. It reads on after a
-// fault, to find the remaining messages.
+// How far a fault keeps an interchange from being split.
+const (
+	doubtful = iota + 1 // messages may be missing, which a lenient flow accepts
+	broken              // it is unclear where messages begin and end
+	secured             // its segments can refer to other messages and to the envelope
+)
+
+// scanner checks the nesting and counts of each interchange, and notes its parts.
 type scanner struct {
 	*Batch
+	reading
+	lenient bool
+	alone   bool // the walk ends before the next interchange's header
+	done    int  // the end of the last interchange that has its parts
+	none    envelope
+}
+
+// reading is the state within one interchange.
+type reading struct {
 	interchange, group, message level
 
-	first     int // the interchange's first part
-	ungrouped int // its messages outside groups
-	none      envelope
+	last                msgkey.ServiceSegment
+	own                 []part
+	references          map[[3]string]int // counts the messages of each group, reference and type
+	messages, ungrouped int
+	signatures          int    // AUTACK messages
+	terminator          []byte // with the white space after it
+	irregular           bool   // it has a fault, if only a harmless one
+
+	severity int // of the worst fault
+	code     string
+	fault    error
 }
 
-func (s *scanner) scan(lenient bool) {
-	var last msgkey.ServiceSegment
-	code := msgkey.WalkEnvelopes(s.text, lenient, func(segment msgkey.ServiceSegment) bool {
-		last = segment
+// walk reads from s.done on.
+func (s *scanner) walk(end int) msgkey.Code {
+	s.reading = reading{}
+	from := s.done
+	return msgkey.WalkEnvelopes(s.text[from:end], s.lenient, func(segment msgkey.ServiceSegment) bool {
+		segment.Start, segment.End = segment.Start+from, segment.End+from
 		s.take(&segment)
-		return len(s.parts) <= MaxParts
-	})
-	if !lenient && !errors.Is(s.Fault, ErrSecured) && s.isCut(code, &last) {
-		s.Truncated = msgkey.EDIFACTNoUNZ
-		if s.interchange.opening.Tag == "ISA" {
-			s.Truncated = msgkey.X12NoIEA
+		if s.last = segment; len(s.own) > MaxParts {
+			s.parts = s.own
 		}
-	}
-	if code != "" && code != msgkey.KeyNotFound && s.Fault == nil {
-		s.Fault = fmt.Errorf("it is truncated or damaged (%s)", code)
+		return !s.tooMany() && (s.alone || !s.irregular)
+	})
+}
+
+// note keeps the first of the worst faults.
+func (s *scanner) note(severity int, code string, at *msgkey.ServiceSegment, fault string) {
+	if s.irregular = true; severity > s.severity {
+		s.severity, s.code, s.fault = severity, code, faultAt(at.Tag, at.Start, fault)
 	}
 }
 
-// interchangeStart matches the start of an interchange, however little of it there is.
-var interchangeStart = regexp.MustCompile(`^\W*(UN[AB]|ISA|(UN?|IS?)\W*$)`)
-
-// isCut reports whether a trailer is missing, given how the walk ended and its last segment.
-func (s *scanner) isCut(code msgkey.Code, last *msgkey.ServiceSegment) bool {
-	switch rest := s.text[last.End:]; {
-	case last.Tag == "":
-		return false
-	case s.interchange.open:
-		return code == msgkey.EDIFACTNoUNZ || code == msgkey.X12NoIEA
-	case code != "": // in the next header, unless that is only damaged
-		return interchangeStart.Match(rest) && !bytes.Contains(rest, []byte(last.Tag))
-	}
-	// An IEA can lack its terminator and the end of its number.
-	missing, begins := strings.CutPrefix(s.interchange.opening.Reference, last.Reference)
-	end := s.text[len(s.text)-1]
-	return begins && missing != "" && (end == last.Separator || '0' <= end && end <= '9')
+func faultAt(what string, at int, fault string) error {
+	return fmt.Errorf("the %s at byte %d %s", what, at, fault)
 }
 
-// require notes the first fault.
 func (s *scanner) require(ok bool, at *msgkey.ServiceSegment, fault string) {
-	if !ok && s.Fault == nil {
-		s.Fault = fmt.Errorf("the %s at byte %d %s", at.Tag, at.Start, fault)
+	if !ok {
+		s.note(broken, CodeMalformed, at, fault)
+	}
+}
+
+func (s *scanner) expect(ok bool, at *msgkey.ServiceSegment, fault string) {
+	if !ok {
+		s.note(doubtful, CodeIncomplete, at, fault)
 	}
 }
 
@@ -87,13 +98,12 @@ var remnant = regexp.MustCompile(`\b(UN[TZ]|SE|IEA)[^\w ]\d+[^\w ]\w+\W\s*(UN[AB
 
 func (s *scanner) take(segment *msgkey.ServiceSegment) {
 	s.require(s.message.open || segment.After == 0, segment, "follows segments that belong to no message")
-	s.message.count += segment.After + 1
 	switch segment.Tag {
 	case "UNB", "ISA":
 		s.beginInterchange(segment)
 	case "UNG", "GS":
-		s.require(!s.group.open && !s.message.open, segment, misplaced)
-		s.enter(&s.interchange, segment)
+		s.endOpenGroup(segment)
+		s.interchange.count++
 		s.group = s.begin(segment)
 	case "UNH", "ST":
 		s.beginMessage(segment)
@@ -107,16 +117,18 @@ func (s *scanner) take(segment *msgkey.ServiceSegment) {
 	case "TA1":
 		s.acknowledgement(segment)
 	default:
-		s.Fault = ErrSecured
+		if !s.message.open { // inside a message, it secures only that
+			s.note(secured, CodeSecured, segment, "signs or encrypts several messages, or begins a binary object")
+		}
 	}
 }
 
 func (s *scanner) begin(header *msgkey.ServiceSegment) level {
-	return level{envelope: &envelope{header: s.text[header.Start:header.End]}, opening: *header, open: true, inner: map[[2]string]bool{}}
+	return level{envelope: &envelope{header: s.text[header.Start:header.End]}, opening: *header, open: true}
 }
 
 func (s *scanner) beginInterchange(header *msgkey.ServiceSegment) {
-	s.interchange, s.first, s.ungrouped = s.begin(header), len(s.parts), 0
+	s.reading = reading{interchange: s.begin(header), references: map[[3]string]int{}}
 	text := s.interchange.header
 	at := bytes.IndexAny(bytes.TrimRight(text, " \r\n"), "\r\n")
 	if at < 0 {
@@ -132,26 +144,30 @@ func (s *scanner) beginInterchange(header *msgkey.ServiceSegment) {
 	}
 }
 
-// enter counts a group or message. Under a repeated reference, two parts would get one key.
-func (s *scanner) enter(outer *level, header *msgkey.ServiceSegment) {
-	id := [2]string{header.Reference, header.Type}
-	s.require(header.Reference != "", header, "has no reference")
-	s.require(!outer.inner[id], header, "repeats a reference")
-	s.require(outer.count <= 2*MaxParts, header, "follows too many empty groups")
-	if outer.count++; s.Fault == nil {
-		outer.inner[id] = true
+// end checks the trailer of a group or interchange. A count that is too low hides no loss, and
+// some senders count an interchange's messages in place of its groups.
+func (s *scanner) end(l *level, trailer *msgkey.ServiceSegment) {
+	if s.expect(l.open, trailer, misplaced); !l.open {
+		return
 	}
+	count, err := strconv.Atoi(trailer.Count)
+	s.expect(err == nil && (count <= l.count || l == &s.interchange && count == s.messages), trailer, "counts more than there is")
+	s.expect(strings.TrimLeft(trailer.Reference, "0") == strings.TrimLeft(l.opening.Reference, "0"), trailer, "has another reference than its header")
+	l.trailer, l.open, s.irregular = s.recounted(trailer, "1"), false, s.irregular || count != l.count
 }
 
-func (s *scanner) end(l *level, trailer *msgkey.ServiceSegment) {
-	count, err := strconv.ParseUint(trailer.Count, 10, 31)
-	s.require(l.open, trailer, misplaced)
-	s.require(err == nil && int(count) == l.count, trailer, "has a wrong count")
-	s.require(trailer.Reference == l.opening.Reference, trailer, "has another reference than its header")
-	if l.open && l.envelope != nil {
-		l.trailer = s.recounted(trailer, "1")
+func (s *scanner) endOpenGroup(at *msgkey.ServiceSegment) {
+	s.require(!s.message.open, at, misplaced)
+	s.expect(!s.group.open, at, "follows a group without a trailer")
+	s.complete(&s.group)
+}
+
+// complete writes a missing trailer, so that a lenient flow's consumer can read the parts.
+func (s *scanner) complete(l *level) {
+	if l.open {
+		tag := map[string]string{"UNB": "UNZ", "UNG": "UNE", "ISA": "IEA", "GS": "GE"}[l.opening.Tag]
+		l.trailer, l.open = slices.Concat([]byte(tag), []byte{l.opening.Separator, '1', l.opening.Separator}, []byte(l.opening.Reference), s.terminator), false
 	}
-	l.open = false
 }
 
 func (s *scanner) recounted(trailer *msgkey.ServiceSegment, count string) []byte {
@@ -162,26 +178,37 @@ func (s *scanner) recounted(trailer *msgkey.ServiceSegment, count string) []byte
 }
 
 func (s *scanner) beginMessage(header *msgkey.ServiceSegment) {
-	s.require(!s.message.open && (s.group.open || header.Tag == "UNH"), header, misplaced)
+	s.require(!s.message.open, header, misplaced)
+	s.expect(s.group.open || header.Tag == "UNH", header, "is in no group")
 	if s.group.open {
-		s.enter(&s.group, header)
+		s.group.count++
 	} else {
-		s.enter(&s.interchange, header)
+		s.interchange.count++
 		s.ungrouped++
 	}
-	s.message = level{opening: *header, open: true, count: 1}
-	s.Messages++
+	if header.Type == "AUTACK" {
+		s.signatures++
+		s.note(secured, CodeSecured, header, "begins the signature of other messages")
+	}
+	s.message = level{opening: *header, open: true}
+	s.messages++
 }
 
+// endMessage checks neither count nor reference. The part keeps this trailer, so it cannot look sound.
 func (s *scanner) endMessage(trailer *msgkey.ServiceSegment) {
-	p := part{s.interchange.envelope, &s.none, s.message.opening.Start, trailer.End}
+	if s.require(s.message.open, trailer, misplaced); !s.message.open {
+		return
+	}
+	header := &s.message.opening
+	p, id := part{interchange: s.interchange.envelope, group: &s.none, start: header.Start, end: trailer.End}, [3]string{header.Reference, header.Type}
 	if s.group.open {
-		p.group = s.group.envelope
+		p.group, id[2] = s.group.envelope, s.group.opening.Reference
 	}
-	if s.message.open {
-		s.parts = append(s.parts, p)
-	}
-	s.end(&s.message, trailer)
+	p.repeat = s.references[id]
+	s.references[id]++
+	s.own, s.message.open = append(s.own, p), false
+	text := s.text[trailer.Start:trailer.End]
+	s.terminator = text[1+bytes.LastIndexFunc(text, func(r rune) bool { return '0' <= r && r <= '9' || 'a' <= r|' ' && r|' ' <= 'z' }):]
 }
 
 // acknowledgement collects the TA1 segments, which precede the groups, in a part of their own.
@@ -189,25 +216,52 @@ func (s *scanner) acknowledgement(ta1 *msgkey.ServiceSegment) {
 	switch {
 	case s.interchange.count > 0:
 		s.require(false, ta1, misplaced)
-	case len(s.parts) == s.first:
-		s.parts = append(s.parts, part{&envelope{header: s.interchange.header}, &s.none, ta1.Start, ta1.End})
+	case len(s.own) == 0:
+		s.own = append(s.own, part{interchange: &envelope{header: s.interchange.header}, group: &s.none, start: ta1.Start, end: ta1.End})
 	default:
-		s.parts[s.first].end = ta1.End
+		s.own[0].end = ta1.End
 	}
 }
 
 func (s *scanner) endInterchange(trailer *msgkey.ServiceSegment) {
-	s.require(!s.group.open && !s.message.open, trailer, misplaced)
-	s.require(s.ungrouped == 0 || s.ungrouped == s.interchange.count, trailer, "ends messages both in and outside groups")
+	// Only an IEA gets here with another number. It may have lost its end with its terminator.
+	if missing, begins := strings.CutPrefix(s.interchange.opening.Reference, trailer.Reference); !begins || missing != "" {
+		code := msgkey.X12IEAMismatch
+		if last := s.text[trailer.End-1]; begins && (last == trailer.Separator || '0' <= last && last <= '9') {
+			code = msgkey.X12NoIEA
+		}
+		s.note(doubtful, string(code), trailer, "has another reference than its header")
+	}
+	s.endOpenGroup(trailer)
+	s.expect(s.ungrouped == 0 || s.ungrouped == s.interchange.count, trailer, "ends messages both in and outside groups")
 	s.end(&s.interchange, trailer)
-	whole := part{&envelope{header: s.interchange.header}, &s.none, s.interchange.opening.End, trailer.End}
-	own := s.parts[s.first:]
-	if len(own) < 2 { // it needs no new counts
-		s.parts = append(s.parts[:s.first], whole)
-		return
+	if len(s.own) > 0 && s.own[0].interchange != s.interchange.envelope { // TA1 is in no group
+		s.own[0].interchange.trailer = s.recounted(trailer, "0")
 	}
-	s.cut = append(s.cut, cutInterchange{whole, s.first, len(s.parts)})
-	if own[0].interchange != s.interchange.envelope { // TA1 is in no group
-		own[0].interchange.trailer = s.recounted(trailer, "0")
+	if s.alone || !s.irregular {
+		s.settle(trailer.End)
 	}
+}
+
+// settle gives the interchange its parts, and reports whether it was cut. One with a single
+// message is left to the filter, unless it is cut off: under a key from a header, that would pass.
+func (s *scanner) settle(end int) (cut bool) {
+	whole := part{interchange: &envelope{header: s.interchange.header}, group: &s.none, start: s.interchange.opening.End, end: end}
+	s.done, s.Messages, s.documents = end, s.Messages+s.messages, append(s.documents, s.own...)
+	single := max(s.messages, len(s.own))-s.signatures < 2
+	switch accepted := s.severity == 0 || s.severity == doubtful && s.lenient; {
+	case single && (s.lenient || s.code != string(msgkey.EDIFACTNoUNZ) && s.code != string(msgkey.X12NoIEA)):
+		s.parts = append(s.parts, whole)
+	case accepted:
+		s.cut = append(s.cut, cutInterchange{whole, len(s.parts), len(s.parts) + len(s.own)})
+		s.parts, cut = append(s.parts, s.own...), true
+	default:
+		whole.refusal = s.code
+		s.refuse(whole, s.fault)
+	}
+	return cut
+}
+
+func (s *scanner) refuse(p part, why error) {
+	s.parts, s.Fault = append(s.parts, p), cmp.Or(s.Fault, why)
 }

@@ -13,13 +13,15 @@ const (
 	HeaderOrigin  = "split-origin"  // every record of the split stage: the file's address, such as intake.raw-ingest.edi/0/17
 	HeaderSHA256  = "split-sha256"  // parts: SHA-256 of the whole file
 	HeaderPart    = "split-part"    // parts: the number of the part, as in "3 of 50"
-	HeaderRefused = "split-refused" // files that the stage refuses: the reason code with which the filter makes the record INVALID
+	HeaderRepeat  = "split-repeat"  // parts whose references an earlier message of their interchange has too: the number of those messages
+	HeaderParent  = "split-parent"  // parts of a refused part that was redriven: the number of that part
+	HeaderRefused = "split-refused" // files and parts that the stage refuses: the reason code with which the filter makes the record INVALID
 	HeaderCopy    = "split-copy"    // the short record for a file that the raw topic refused: that file's address in dead-letter
 )
 
 // IsHeader reports whether name is one of the stage's headers, ignoring case.
 func IsHeader(name string) bool {
-	for _, ours := range [...]string{HeaderOrigin, HeaderSHA256, HeaderPart, HeaderRefused, HeaderCopy} {
+	for _, ours := range [...]string{HeaderOrigin, HeaderSHA256, HeaderPart, HeaderRepeat, HeaderParent, HeaderRefused, HeaderCopy} {
 		if strings.EqualFold(name, ours) {
 			return true
 		}
@@ -52,6 +54,15 @@ func PositionOf(header Lookup) (part, parts int) {
 		return 0, 0
 	}
 	return part, parts
+}
+
+// Number reads HeaderRepeat or HeaderParent. It returns 0 if the record has no valid one.
+func Number(header Lookup, name string) int {
+	if text, found := header(name, 0); found {
+		n, _ := strconv.ParseUint(string(text), 10, 31)
+		return int(n)
+	}
+	return 0
 }
 
 var (

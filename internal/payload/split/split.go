@@ -1,8 +1,8 @@
 // Package split cuts an EDIFACT or X12 file into interchanges of one message each. A part has
 // the file's envelope with corrected counts, and the message's bytes as they were.
 //
-// A file is split completely or not at all. Parts get new counts, so a file whose own counts
-// are wrong stays whole: its parts would look sound.
+// Each interchange is split or refused by itself. Parts get new counts, so one that may be
+// incomplete is refused: its parts would look sound.
 package split
 
 import (
@@ -12,8 +12,6 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-
-	"dedupledger/topics/msgkey"
 )
 
 // Limits of one file. Each part repeats the envelope, so parts can be far larger than their file.
@@ -22,15 +20,20 @@ const (
 	MaxBytes = 128 << 20 // of all parts
 )
 
-// Reason codes of a file that goes to dead-letter whole.
+// Reason codes of a file or interchange that goes to dead-letter whole.
 const (
 	CodeTooManyParts = "split.too_many_parts" // the file has more than 100,000 messages
 	CodeTooLarge     = "split.too_large"      // the file or its parts exceed a size limit
 	CodeRejected     = "split.rejected"       // the raw topic refused a part's size or timestamp
+	CodeIncomplete   = "split.incomplete"     // a batch's envelope shows that messages may be missing
+	CodeMalformed    = "split.malformed"      // a batch has text outside its messages, or a message without a trailer
+	CodeSecured      = "split.secured"        // a batch has a signature over several messages, or a binary object
 )
 
 // Codes lists the reason codes.
-func Codes() []string { return []string{CodeTooManyParts, CodeTooLarge, CodeRejected} }
+func Codes() []string {
+	return []string{CodeTooManyParts, CodeTooLarge, CodeRejected, CodeIncomplete, CodeMalformed, CodeSecured}
+}
 
 // Advice is for a user whose records hold several messages.
 const Advice = "A batch gets one verdict, so a document that is resent alone or in another batch passes again. " +
@@ -38,17 +41,15 @@ const Advice = "A batch gets one verdict, so a document that is resent alone or 
 
 // Batch is a file and the places of its parts.
 type Batch struct {
-	// Messages counts the messages that were read, also of a file that stays whole.
+	// Messages counts the messages that were read, also of a refused interchange.
 	Messages int
-	// Fault says why an EDI file cannot be split. It quotes nothing from the file.
+	// Fault says why the first refused interchange cannot be split. It quotes nothing from the file.
 	Fault error
-	// Truncated is the reason code of a file that lacks a trailer, unless it was read leniently.
-	Truncated msgkey.Code
 
-	text  []byte
-	wide  encoding.Encoding // of a file in UTF-16, whose text is UTF-8
-	parts []part
-	cut   []cutInterchange
+	text             []byte
+	wide             encoding.Encoding // of a file in UTF-16, whose text is UTF-8
+	parts, documents []part
+	cut              []cutInterchange
 }
 
 // cutInterchange is an interchange with several parts.
@@ -63,12 +64,15 @@ type envelope struct{ header, trailer []byte }
 type part struct {
 	interchange, group *envelope
 	start, end         int
+	repeat             int
+	refusal            string
 }
 
 // File reads a file, which must not change while the Batch is in use.
 func File(value []byte) *Batch { return Read(value, false) }
 
-// Read is like File. With lenient it also accepts an ISA that is not padded.
+// Read is like File. With lenient it also accepts an ISA that is not padded, and splits
+// an interchange that may be incomplete.
 func Read(value []byte, lenient bool) *Batch {
 	b := &Batch{text: value}
 	if wide := utf16Of(value); wide != nil {
@@ -76,7 +80,7 @@ func Read(value []byte, lenient bool) *Batch {
 			b.text, b.wide = text, wide
 		}
 	}
-	(&scanner{Batch: b}).scan(lenient)
+	b.scan(lenient)
 	return b
 }
 
@@ -93,7 +97,7 @@ func utf16Of(value []byte) encoding.Encoding {
 
 // Len returns the number of parts, or 0 if the file stays whole.
 func (b *Batch) Len() int {
-	if b.Fault != nil || len(b.parts) < 2 || len(b.parts) > MaxParts {
+	if len(b.parts) < 2 || b.tooMany() {
 		return 0
 	}
 	return len(b.parts)
@@ -101,6 +105,14 @@ func (b *Batch) Len() int {
 
 // Part builds a part. The first is 0.
 func (b *Batch) Part(i int) []byte { return b.build(&b.parts[i]) }
+
+// Refusal returns the reason code of a part that must not be delivered, or "".
+func (b *Batch) Refusal(i int) string { return b.parts[i].refusal }
+
+// Repeat returns how many earlier messages of a part's interchange have its references.
+func (b *Batch) Repeat(i int) int { return b.parts[i].repeat }
+
+func (b *Batch) tooMany() bool { return max(len(b.parts), len(b.documents)) > MaxParts }
 
 // Interchanges yields those that are cut into several parts, unless the file has only one.
 func (b *Batch) Interchanges() iter.Seq2[int, []byte] {
@@ -151,10 +163,12 @@ func (b *Batch) Size() (n int64) {
 	return n
 }
 
-// Refused returns the reason code of a file past a limit, or "".
+// Refused returns the reason code of a file of which nothing is delivered, or "".
 func (b *Batch) Refused() string {
 	switch {
-	case len(b.parts) > MaxParts:
+	case len(b.parts) == 1:
+		return b.Refusal(0)
+	case b.tooMany():
 		return CodeTooManyParts
 	case b.Len() > 0 && b.Size() > MaxBytes:
 		return CodeTooLarge

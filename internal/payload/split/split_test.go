@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -88,60 +89,100 @@ func TestPartsAreExactlyTheFilesMessages(t *testing.T) {
 	}
 }
 
-func TestTruncatedFilesStayWhole(t *testing.T) {
+// outcome returns the parts that are delivered, and the reason codes of the rest.
+func outcome(file string, lenient bool) (delivered, refused []string) {
+	b := split.Read([]byte(file), lenient)
+	if code := b.Refused(); code != "" {
+		return nil, []string{code}
+	}
+	for i, part := range partsOf(b) {
+		if code := b.Refusal(i); code != "" {
+			refused = append(refused, code)
+		} else {
+			delivered = append(delivered, part)
+		}
+	}
+	return delivered, refused
+}
+
+func TestACutInterchangeIsRefusedAlone(t *testing.T) {
 	t.Parallel()
-	for _, file := range []string{edifact, x12} {
+	for file, code := range map[string]msgkey.Code{edifact: msgkey.EDIFACTNoUNZ, "UNA:+.? '" + edifact: msgkey.EDIFACTNoUNZ, x12: msgkey.X12NoIEA} {
+		sound, _ := outcome(file, false)
 		for n := 1; n < len(file)-1; n++ { // the last terminator is optional
 			require.Zero(t, split.File([]byte(file[:n])).Len(), file[:n])
-			require.Zero(t, split.File([]byte(file+file[:n])).Len(), file[:n])
-			require.Zero(t, split.File([]byte(file[:n]+file)).Len(), file[:n])
+			for _, between := range []string{"", " \r\n", " \n\uFEFF"} {
+				delivered, refused := outcome(file+between+file[:n], false)
+				require.Equal(t, [][]string{sound, {string(code)}}, [][]string{delivered, refused}, "%q", between+file[:n])
+			}
+			delivered, refused := outcome(file+file[:n]+file, false)
+			require.Equal(t, slices.Concat(sound, sound), delivered, file[:n])
+			require.Len(t, refused, 1, file[:n])
 		}
 	}
 }
 
-// Under a key from a header, only Truncated keeps half a file from clean.
-func TestACutAfterTheFirstHeaderIsATruncation(t *testing.T) {
+func TestALenientFlowGetsTheCompleteMessagesOfACutBatch(t *testing.T) {
 	t.Parallel()
-	for file, want := range map[string]msgkey.Code{edifact: msgkey.EDIFACTNoUNZ, "UNA:+.? '" + edifact: msgkey.EDIFACTNoUNZ, x12: msgkey.X12NoIEA} {
-		for _, between := range []string{"", "\r\n", "\n\uFEFF"} {
-			for n := 1; n < len(file)-1; n++ {
-				require.Equal(t, want, split.File([]byte(file+between+file[:n])).Truncated, "%q", between+file[:n])
+	for file, second := range map[string]string{edifact: second, x12: set2} {
+		sound, _ := outcome(file, false)
+		end := strings.Index(file, second) + len(second)
+		delivered, refused := outcome(file[:end]+file+"END OF MAILBOX", true)
+		require.Equal(t, slices.Concat(sound, sound), delivered)
+		require.Empty(t, refused)
+		delivered, refused = outcome(file[:end-12], true)
+		require.Equal(t, sound[:1], delivered)
+		require.Len(t, refused, 1)
+	}
+}
+
+func TestAFaultyInterchangeIsSplitOrRefusedAlone(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		file, old, now, refusal string
+		lenientSplits           bool
+	}{
+		{edifact, "UNT+3+2", "UNT+4+2", "", true},
+		{edifact, "UNT+3+2", "UNT+3+9", "", true},
+		{edifact, second, first, "", true},
+		{edifact, "BGM+380+RE-2+9", "USH+1+1", "", true},
+		{edifact, "UNZ+2", "UNZ+3", split.CodeIncomplete, true},
+		{edifact, "UNZ+2+7", "UNZ+2+8", "edifact.unz_mismatch", true},
+		{edifact, second, "UNG+INVOIC+A+B++5'" + second + "UNE+1+5'", split.CodeIncomplete, true},
+		{edifact, "UNT+3+1'", "", split.CodeMalformed, false},
+		{edifact, second, "FTX+x'" + second, split.CodeMalformed, false},
+		{edifact, first, "USH+1+1'" + first, split.CodeSecured, false},
+		{edifact, "UNZ+2", "UNH+3+AUTACK'USH+7+1'UNT+3+3'UNZ+3", split.CodeSecured, false},
+		{x12, "SE*3*0002", "SE**0002", "", true},
+		{x12, "GE*2", "GE*1", "", true},
+		{x12, "IEA*1", "IEA*2", "", true},
+		{x12, "GE*2", "GE*3", split.CodeIncomplete, true},
+		{x12, "GE*2*5~", "", split.CodeIncomplete, true},
+		{x12, gs, "", split.CodeIncomplete, true},
+		{x12, "IEA*1*000000101", "IEA*1*000000102", "x12.iea_mismatch", true},
+		{x12, "ALPHA          ", "ALPHA", "x12.isa_layout", true},
+		{x12, set1, "S1S*AA~" + set1, split.CodeSecured, false},
+	} {
+		faulty := strings.Replace(c.file, c.old, c.now, 1)
+		for file, others := range map[string]int{faulty: 0, c.file + faulty + c.file: 4, faulty + x12 + edifact: 4} {
+			for _, lenient := range []bool{false, true} {
+				want, n := []string{c.refusal}, others
+				if c.refusal == "" || lenient && c.lenientSplits {
+					want, n = nil, others+2
+				}
+				delivered, refused := outcome(file, lenient)
+				require.Equal(t, want, refused, "%v %s", lenient, file)
+				require.Len(t, delivered, n, "%v %s", lenient, file)
 			}
 		}
-		require.Empty(t, split.File([]byte(file+"END OF MAILBOX")).Truncated)
-		require.Empty(t, split.Read([]byte(file+file[:5]), true).Truncated)
-	}
-	for _, damaged := range []string{x12 + strings.Replace(x12, "ALPHA ", "ALPHA", 1), strings.Replace(x12, "IEA*1*000000101", "IEA*1*0", 1)} {
-		require.Empty(t, split.File([]byte(damaged)).Truncated, damaged)
 	}
 }
 
-func TestFaultyFilesStayWhole(t *testing.T) {
+func TestTheRestOfAnInterchangeIsNoMailboxLine(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ file, old, now, fault string }{
-		{edifact, "UNZ+2", "UNZ+3", "count"},
-		{edifact, "UNT+3+2", "UNT+4+2", "count"},
-		{edifact, "UNT+3+2", "UNT+3+9", "reference"},
-		{edifact, "UNZ+2+7", "UNZ+2+8", "unz_mismatch"},
-		{edifact, second, first, "repeats"},
-		{edifact, "UNT+3+1'", "", "place"},
-		{edifact, second, "FTX+x'" + second, "no message"},
-		{edifact, second, "UNG+INVOIC+A+B++5'" + second + "UNE+1+5'", "groups"},
-		{edifact, first, "USH+1+1'" + first, "signed"},
-		{edifact, "BGM+380+RE-2+9", "USH+1+1", "signed"},
-		{edifact, unb, second + "UNZ+2+6'\n" + unb, "without a header"},
-		{x12, "GE*2", "GE*1", "count"},
-		{x12, "IEA*1", "IEA*2", "count"},
-		{x12, "SE*3*0002", "SE**0002", "count"},
-		{x12, "IEA*1*000000101", "IEA*1*000000102", "reference"},
-		{x12, gs, "", "place"},
-		{x12, set1, "S1S*AA~" + set1, "signed"},
-		{x12, "ALPHA          ", "ALPHA", "isa_layout"},
-	} {
-		b := split.File([]byte(strings.Replace(c.file, c.old, c.now, 1)))
-		require.ErrorContains(t, b.Fault, c.fault, c.now)
-		require.Zero(t, b.Len(), c.now)
-	}
+	delivered, refused := outcome(second+"UNZ+2+6'\n"+edifact, false)
+	require.Equal(t, partsOf(split.File([]byte(edifact))), delivered)
+	require.Equal(t, []string{split.CodeMalformed}, refused)
 }
 
 func TestOtherFormatsHaveNoFault(t *testing.T) {
@@ -230,12 +271,15 @@ func FuzzFile(f *testing.F) {
 		before := bytes.Clone(file)
 		b, messages := split.Read(file, lenient), 0
 		for i := range b.Len() {
+			if b.Refusal(i) != "" {
+				continue
+			}
 			again := split.Read(b.Part(i), lenient)
 			require.NoError(t, again.Fault, "%q", b.Part(i))
 			require.Zero(t, again.Len())
 			messages += again.Messages
 		}
-		require.True(t, b.Len() == 0 || messages == b.Messages)
+		require.True(t, b.Len() == 0 || b.Fault != nil || messages == b.Messages)
 		require.Equal(t, before, file)
 	})
 }
