@@ -109,9 +109,6 @@ func (r *Result) compareFields(original, resent string) {
 	}
 	a, b := parse(original), parse(resent)
 	if a == nil || b == nil {
-		if a != b { // lines show only IBANs
-			r.Bank = client.BankUnchecked
-		}
 		if a, b = lineTree(format(original)), lineTree(format(resent)); a.full() || b.full() {
 			r.finding, r.Bank, r.Incomplete = "The documents have too many fields to list the changes. "+Unchecked, client.BankUnchecked, true
 			return
@@ -119,6 +116,9 @@ func (r *Result) compareFields(original, resent string) {
 	}
 	if a.kind() == b.kind() {
 		r.listChanges(a, b)
+		if r.ChangeCount > 0 && !r.Changes[0].BankAccount && r.finding == "" && (!a.showsAccounts(original) || !b.showsAccounts(resent)) {
+			r.Bank, r.finding = client.BankUnchecked, Unchecked+" No field of this format is known to hold it."
+		}
 		return
 	}
 	r.Changes = changedAccounts(a, b)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -67,6 +68,10 @@ func TestCompareSaysWhatItLeavesOut(t *testing.T) {
 		"identical":                   []byte("a"),
 	} {
 		r := comparePayloads([]byte("a"), payload)
+		if r.ChangeCount > 0 {
+			require.Contains(t, r.Notes[1], Unchecked)
+			r.Notes = slices.Delete(r.Notes, 1, 2)
+		}
 		require.Len(t, r.Notes, 1)
 		require.Contains(t, r.Notes[0], want)
 		require.LessOrEqual(t, len(r.Rows), maxRows)

@@ -52,6 +52,21 @@ var payeeName = regexp.MustCompile(`^(Payee(Trade)?Party|(Ultmt)?Cdtr|Contact|Po
 // accountInText finds a number that a note calls an account.
 var accountInText = regexp.MustCompile(`(?i)(?:\b(?:account|acct|a/c|routing|aba|sort code|remit to|kto|compte|conto|cuenta)\b|konto|rekening|giro\b)\D{0,16}(\d[\d -]{4,30}\d)`)
 
+// standard matches the XML formats whose fields for accounts are all listed above.
+var standard = regexp.MustCompile(`urn:oasis:names:specification:ubl|urn:un:unece:uncefact|urn:iso:std:iso:20022|crd\.gov\.pl|[<:](FatturaElettronica|cXML|Finvoice|EDI_DC40)\b`)
+
+// showsAccounts reports whether a document's accounts were read, or its standard shows that it has none.
+func (t *tree) showsAccounts(text string) bool {
+	switch t.syntax {
+	case asLines:
+		return strings.HasPrefix(text, "EDI_DC40")
+	case asXML, asJSON:
+		return t.syntax == asXML && standard.MatchString(text) || len(step{node: &t.root}.addAccounts(map[string]bool{})) > 0
+	default:
+		return true
+	}
+}
+
 // below returns the step to a child, which knows whether it says where money goes.
 func (s step) below(child step) step {
 	switch {
