@@ -2,12 +2,12 @@ package msgkey
 
 import (
 	"bytes"
-	"iter"
+
+	"dedupledger/internal/payload/edi"
 )
 
 const (
-	maxMailboxLines = 3
-	maxMailboxBytes = 1024
+	maxMailboxBytes = edi.MaxMailboxBytes
 	// registryFrame is the length of a Schema Registry prefix: a zero byte and the schema ID.
 	registryFrame = 5
 )
@@ -30,7 +30,7 @@ func detect(value []byte) payload {
 	case p.utf16:
 		return p
 	case p.format == FormatEDIFACT || p.format == FormatX12:
-		if len(p.data) <= 3 || !alphanumeric(p.data[3]) && p.data[3] != ' ' || startsWithUNA(p.data) {
+		if len(p.data) <= 3 || !alphanumeric(p.data[3]) && p.data[3] != ' ' || edi.StartsWithUNA(p.data) {
 			return p
 		}
 		// Otherwise it is a word, such as ISABEL.
@@ -69,35 +69,15 @@ func detectText(data []byte) payload {
 
 // skipMailboxLines finds an interchange after the lines that some networks prepend.
 func skipMailboxLines(data []byte) payload {
-	for rest := range afterMailboxLines(data) {
+	for rest := range edi.AfterMailboxLines(data) {
 		switch {
-		case hasPrefix(rest, "UNB+"), startsWithUNA(rest):
+		case hasPrefix(rest, "UNB+"), edi.StartsWithUNA(rest):
 			return payload{data: rest, format: FormatEDIFACT}
 		case hasPrefix(rest, "ISA") && len(rest) > 6 && !alphanumeric(rest[3]) && rest[4] == '0' && rest[3] == rest[6]:
 			return payload{data: rest, format: FormatX12}
 		}
 	}
 	return payload{data: data}
-}
-
-// afterMailboxLines yields what follows each line that may be a mailbox line.
-func afterMailboxLines(data []byte) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
-		rest := data
-		for range maxMailboxLines {
-			end := bytes.IndexAny(head(rest, maxMailboxBytes), "\r\n")
-			if end < 0 || hasPrefix(rest, "--") { // a MIME part is not the whole payload
-				return
-			}
-			if rest = skipBlanks(rest[end:]); !yield(rest) {
-				return
-			}
-		}
-	}
-}
-
-func startsWithUNA(data []byte) bool {
-	return hasPrefix(data, "UNA") && len(data) > unaLength && hasPrefix(skipBlanks(data[unaLength:]), "UNB")
 }
 
 // containerCode names a binary container, or returns KeyNotFound.

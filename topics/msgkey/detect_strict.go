@@ -2,6 +2,8 @@ package msgkey
 
 import (
 	"bytes"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // wideFrame is the length of Apicurio's prefix: a zero byte and an ID of eight bytes.
@@ -32,7 +34,7 @@ func detect3(value []byte) payload {
 		return payload{data: unframed, format: FormatHL7, mllp: mllp}
 	}
 	if p.format == Unknown {
-		for rest := range afterMailboxLines(p.data) {
+		for rest := range edi.AfterMailboxLines(p.data) {
 			if hasPrefix(rest, "STX=ANA") {
 				return payload{data: rest, format: FormatTradacoms}
 			}
@@ -60,18 +62,18 @@ func (p *payload) isHeading() bool {
 }
 
 func opensEDIFACT(data []byte) bool {
-	if hasPrefix(data, "UNB+") || startsWithUNA(data) {
+	if hasPrefix(data, "UNB+") || edi.StartsWithUNA(data) {
 		return true
 	}
-	start := head(data, 3*unaLength)
+	start := head(data, 3*edi.UNALength)
 	if _, level, found := bytes.Cut(start, []byte("UNO")); found && len(level) > 0 && isUpper(level[0]) {
 		return true // a syntax identifier, after damaged or undeclared separators
 	}
 	if hasPrefix(data, "UNA") {
-		return !bytes.ContainsFunc(head(data[len("UNA"):], unaLength-len("UNA")), isAlphanumeric) || bytes.Contains(start, []byte("UNB+"))
+		return !bytes.ContainsFunc(head(data[len("UNA"):], edi.UNALength-len("UNA")), isAlphanumeric) || bytes.Contains(start, []byte("UNB+"))
 	}
 	after := bytes.TrimLeft(data[len("UNB"):], "\r\n")
-	return len(after) == 0 || after[0] == '+' || after[0] == levelBElement
+	return len(after) == 0 || after[0] == '+' || after[0] == edi.LevelB().Element
 }
 
 func opensX12(data []byte) bool {
@@ -87,7 +89,7 @@ func opensX12(data []byte) bool {
 	if digits(trimmed(qualifier)) && (len(qualifier) == 2 || !closed) && !bytes.ContainsAny(start, "\r\n") {
 		return true
 	}
-	_, _, code := readLooseISA(head(data, maxMailboxBytes))
+	_, _, code := openISA(head(data, maxMailboxBytes), true)
 	return code == ""
 }
 

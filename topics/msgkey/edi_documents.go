@@ -24,12 +24,12 @@ func eachMessage(data []byte, read func(s *service, unb []byte, d businessDocume
 	data, _ = s.openUNB(data)
 	var current group
 	for {
-		data = s.skipBlanks(s.skipUserSegments(data))
-		end, ok := s.segmentEnd(data)
+		data = s.SkipBlanks(s.skipUserSegments(data))
+		end, ok := s.SegmentEnd(data)
 		if !ok {
 			return true
 		}
-		tag, _ := s.tag(data)
+		tag, _ := s.Tag(data)
 		if string(tag[:]) == "UNG" {
 			current = s.parties(data[:end+1]).within(s.parties(unb))
 		}
@@ -47,23 +47,19 @@ func eachMessage(data []byte, read func(s *service, unb []byte, d businessDocume
 
 // parties reads UNB or UNG, which have them at the same positions.
 func (s *service) parties(segment []byte) group {
-	end, _ := s.segmentEnd(segment)
-	return group{s.valueAt(segment[:end+1], unbSender, 0), s.valueAt(segment[:end+1], unbRecipient, 0)}
+	return group{s.valueAt(segment, unbSender, 0), s.valueAt(segment, unbRecipient, 0)}
 }
 
 // readHeading reads the segments after UNH, up to the first group that has dates of its
 // own, and returns the rest.
 func (s *service) readHeading(data []byte, d *businessDocument) []byte {
 	var issued, own string // years
-	for begun := false; ; {
-		data = s.skipBlanks(data)
-		end, ok := s.segmentEnd(data)
-		tag, _ := s.tag(data)
-		if !ok || endsHeading(tag) {
-			d.year = cmp.Or(issued, own)
-			return data
+	begun := false
+	for tag, segment := range s.Segments(&data) {
+		if endsHeading(tag) {
+			break
 		}
-		switch segment := data[:end+1]; {
+		switch {
 		case string(tag[:]) == "BGM" && !begun:
 			begun = true
 			s.readBGM(segment, d)
@@ -75,8 +71,9 @@ func (s *service) readHeading(data []byte, d *businessDocument) []byte {
 				own = s.dtmYear(segment)
 			}
 		}
-		data = data[end+1:]
 	}
+	d.year = cmp.Or(issued, own)
+	return data
 }
 
 func endsHeading(tag [3]byte) bool {
@@ -126,21 +123,12 @@ func (s *service) dtmYear(segment []byte) string {
 
 // valueAt returns one component of a segment, whose tag is element 0.
 func (s *service) valueAt(segment []byte, element, position int) string {
-	var scratch [64]byte
-	segment = head(segment, maxDocumentHeader)
-	for e, p := 0, 0; e <= element; {
-		value, rest, end, ok := s.next(segment, scratch[:0])
-		switch {
-		case !ok:
-			return ""
-		case e == element && p == position:
+	for at, value := range s.Values(head(segment, maxDocumentHeader)) {
+		if at.Element == element && at.Position == position {
 			return string(trimmed(value))
-		case end == endComponent:
-			p++
-		default:
-			e, p = e+1, 0
+		} else if at.Element > element {
+			break
 		}
-		segment = rest
 	}
 	return ""
 }
@@ -186,11 +174,7 @@ func x12Documents(data []byte, with *settings) (all documents, numbered bool) {
 // eachSet calls read with each ST and what follows it, and reports whether all calls returned
 // true. It goes on with the rest that read returns.
 func eachSet(data []byte, with *settings, read func(h *isa, in group, st, body []byte) (rest []byte, ok bool)) bool {
-	open := readISA
-	if with.Lenient {
-		open = readLooseISA
-	}
-	h, data, _ := open(data)
+	h, data, _ := openISA(data, with.Lenient)
 	var current group
 	ok := true
 	for ok && len(data) > 0 {

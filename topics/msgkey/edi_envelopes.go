@@ -3,6 +3,8 @@ package msgkey
 import (
 	"bytes"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // ServiceSegment is a header, trailer or security segment of EDIFACT or X12.
@@ -84,11 +86,12 @@ func (w *envelopeWalk) finish(trailer ServiceSegment, rest, terminator []byte) {
 }
 
 func (w *envelopeWalk) edifact(start int) Code {
-	s, header, code := readWrappedUNA(w.rest)
-	var data []byte
-	if code == "" {
-		data, code = s.openUNB(header)
+	advice, header, ok := edi.ReadWrappedUNA(w.rest)
+	if !ok {
+		return EDIFACTBadUNA
 	}
+	s := service{advice}
+	data, code := s.openUNB(header)
 	var u unb
 	if code == "" {
 		u, data, code = u.read(&s, data)
@@ -97,9 +100,9 @@ func (w *envelopeWalk) edifact(start int) Code {
 		return code
 	}
 	reference := u.key[u.field:]
-	w.emit(ServiceSegment{Tag: "UNB", Start: start, Separator: s.element, Reference: string(reference)}, s.skipBlanks(data))
+	w.emit(ServiceSegment{Tag: "UNB", Start: start, Separator: s.Element, Reference: string(reference)}, s.SkipBlanks(data))
 	for !w.stopped {
-		end, closed := s.segmentEnd(w.rest)
+		end, closed := s.SegmentEnd(w.rest)
 		var segment, behind []byte
 		switch {
 		case closed:
@@ -110,13 +113,13 @@ func (w *envelopeWalk) edifact(start int) Code {
 			return EDIFACTNoUNZ
 		}
 		if segment[0] != 'U' {
-			w.others, w.rest = w.others+min(end, 1), s.skipBlanks(behind)
+			w.others, w.rest = w.others+min(end, 1), s.SkipBlanks(behind)
 			continue
 		}
 		found := s.serviceSegment(segment)
 		switch found.Start = w.offset(); found.Tag {
 		case "":
-			w.others, w.rest = w.others+1, s.skipBlanks(behind)
+			w.others, w.rest = w.others+1, s.SkipBlanks(behind)
 		case "UNA", "UNB", "UIB":
 			return EDIFACTNoUNZ
 		case "UNZ":
@@ -124,34 +127,19 @@ func (w *envelopeWalk) edifact(start int) Code {
 				return EDIFACTUNZMismatch
 			}
 			found.Reference = string(reference)
-			w.finish(found, behind, []byte{s.terminator})
+			w.finish(found, behind, []byte{s.Terminator})
 			return ""
 		default:
-			w.emit(found, s.skipBlanks(behind))
+			w.emit(found, s.SkipBlanks(behind))
 		}
 	}
 	return ""
 }
 
-// readWrappedUNA is readUNA for an interchange that can start anywhere in a wrapped line.
-func readWrappedUNA(data []byte) (service, []byte, Code) {
-	at := bytes.IndexAny(head(data, unaLength), "\r\n")
-	if at < 0 || startsWithUNA(data) && (at == unaLength-1 || data[unaLength-1] > ' ') {
-		return readUNA(data)
-	}
-	rest := bytes.TrimLeft(data[at:], "\r\n")
-	una := append(bytes.Clone(data[:at]), head(rest, unaLength-at)...)
-	if !hasPrefix(una, "UNA") {
-		return readUNA(data)
-	}
-	s, _, code := readUNA(una)
-	return s, bytes.TrimLeft(rest[len(una)-at:], leadingBlanks), code
-}
-
 // serviceSegment returns no tag for any other segment.
 func (s *service) serviceSegment(segment []byte) ServiceSegment {
-	found := ServiceSegment{Separator: s.element}
-	tag, _ := s.tag(segment)
+	found := ServiceSegment{Separator: s.Element}
+	tag, _ := s.Tag(segment)
 	switch string(tag[:]) {
 	case "UNG":
 		found.Reference = s.valueAt(segment, unbRef, 0)
@@ -178,13 +166,10 @@ func (w *envelopeWalk) isa() (isa, []byte, Code) {
 		w.rest = unwrap(w.rest)
 		w.wrapped, w.at, w.left = true, at, len(w.rest)
 	}
-	switch {
-	case !hasPrefix(w.rest, "ISA"):
+	if !hasPrefix(w.rest, "ISA") {
 		return isa{}, nil, X12NoIEA
-	case w.lenient:
-		return readLooseISA(w.rest)
 	}
-	return readISA(w.rest)
+	return openISA(w.rest, w.lenient)
 }
 
 func (w *envelopeWalk) x12(start int) Code {
@@ -242,4 +227,26 @@ func afterBlanks(data []byte) []byte {
 		data = data[1:]
 	}
 	return data
+}
+
+// Interchanges lists up to 1000 control numbers (encoded 0020, or ISA13) of a bundle,
+// to help split it. The list ends at the first unreadable header.
+func Interchanges(value []byte) (numbers []string) {
+	const maxListed = 1000
+	list := func(s ServiceSegment) bool { numbers = append(numbers, s.Reference); return false }
+	var header []byte
+	for s := range edi.Segments(string(detect3(value).data)) { // a walk would end at a missing trailer
+		tag := s.Element(0)
+		if !s.Opens && tag != "UNB" && tag != "ISA" {
+			continue
+		}
+		if header = append(header, strings.TrimSuffix(s.Text, s.Terminator)+s.Terminator...); tag == "" {
+			continue // a UNA
+		}
+		if !s.Closed || WalkEnvelopes(header, true, list) != "" || len(numbers) == maxListed {
+			break
+		}
+		header = nil
+	}
+	return numbers
 }

@@ -93,7 +93,7 @@ func edifactForm(b *bufio.Writer, data []byte) bool {
 		return false
 	}
 	decimal, repetition := byte('.'), byte('*')
-	if s.advised {
+	if s.Advised {
 		decimal, repetition = data[5], data[7]
 	}
 	if rest, code = s.openUNB(rest); code != "" {
@@ -119,30 +119,30 @@ func (f *edifactWriter) write(data []byte) bool {
 	for i := 0; i < len(data); i++ {
 		c := data[i]
 		switch {
-		case f.dropped(c):
-		case f.releases && c == f.release:
+		case f.Dropped(c):
+		case f.Releases && c == f.Release:
 			if i = f.skipDropped(data, i+1); i < len(data) {
 				f.octet(data[i])
 			}
-		case c == f.component:
+		case c == f.Component:
 			f.close(formComponent)
 			f.position++
 		case f.repeats && c == f.repetition:
 			f.close(formRepetition)
 			f.position = 0
-		case c == f.service.element:
+		case c == f.service.Element:
 			if !f.closeTag() {
 				return false
 			}
 			f.close(formElement)
 			f.element, f.position = f.element+1, 0
-		case c == f.terminator:
+		case c == f.Terminator:
 			if !f.closeTag() {
 				return false
 			}
 			f.close(formTerminator)
 			f.first, f.element, f.position = false, 0, 0
-			rest := f.skipBlanks(data[i+1:])
+			rest := f.SkipBlanks(data[i+1:])
 			i = len(data) - len(rest) - 1
 			if len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
 				return true
@@ -155,7 +155,7 @@ func (f *edifactWriter) write(data []byte) bool {
 }
 
 func (f *edifactWriter) skipDropped(data []byte, i int) int {
-	for i < len(data) && f.dropped(data[i]) {
+	for i < len(data) && f.Dropped(data[i]) {
 		i++
 	}
 	return i

@@ -1,6 +1,10 @@
 package msgkey
 
-import "bytes"
+import (
+	"bytes"
+
+	"dedupledger/internal/payload/edi"
+)
 
 // edifactSpots reads UNB and, where the key has them, the UNH of an interchange that gave
 // a key.
@@ -11,14 +15,9 @@ func edifactSpots(data []byte, with *settings) spots {
 	body := s.begins(data, elements[:])
 	found := inValue(elements[unbSender], elements[unbRecipient], elements[unbRef])
 	found.test.in, found.date.in = elements[unbTest], elements[unbDate]
-	for with.EDIFACTMessages || with.edifactGroups() {
-		body = s.skipBlanks(body)
-		end, ok := s.segmentEnd(body)
-		if !ok {
-			break
-		}
-		if tag, rest := s.tag(body); string(tag[:]) == "UNH" && with.EDIFACTMessages || string(tag[:]) == "UNG" && with.edifactGroups() {
-			_, rest, _, _ = s.next(rest, nil) // the separator after the tag
+	for range s.Segments(&body) {
+		if tag, rest := s.Tag(body); string(tag[:]) == "UNH" && with.EDIFACTMessages || string(tag[:]) == "UNG" && with.edifactGroups() {
+			_, rest, _, _ = s.Next(rest, nil) // the separator after the tag
 			var message [3][]byte
 			s.begins(rest, message[:])
 			if len(message[1]) == 0 {
@@ -26,7 +25,6 @@ func edifactSpots(data []byte, with *settings) spots {
 			}
 			found.fields = append(found.fields, spot{in: message[1]})
 		}
-		body = body[end+1:]
 	}
 	return found
 }
@@ -36,7 +34,7 @@ func edifactSpots(data []byte, with *settings) spots {
 func (s *service) begins(data []byte, elements [][]byte) []byte {
 	var scratch [64]byte
 	for element := 1; ; {
-		value, rest, end, ok := s.next(data, scratch[:0])
+		value, rest, end, ok := s.Next(data, scratch[:0])
 		if !ok {
 			return nil
 		}
@@ -44,10 +42,10 @@ func (s *service) begins(data []byte, elements [][]byte) []byte {
 			elements[element] = s.begin(data)
 		}
 		switch data = rest; end {
-		case endComponent:
-		case endElement:
+		case edi.EndComponent:
+		case edi.EndElement:
 			element++
-		case endSegment:
+		case edi.EndSegment:
 			return data
 		}
 	}
@@ -58,8 +56,8 @@ func (s *service) begin(data []byte) []byte {
 	released := false
 	for i, c := range data {
 		switch {
-		case s.dropped(c), c == ' ':
-		case s.releases && c == s.release && !released:
+		case s.Dropped(c), c == ' ':
+		case s.Releases && c == s.Release && !released:
 			released = true
 		default:
 			return data[i:]
@@ -85,13 +83,16 @@ func x12Spots(data []byte, with *settings) spots {
 	found := inValue(orElse(h.senderQualifier, h.sender), orElse(h.receiverQualifier, h.receiver), h.control)
 	found.test.in, found.date.in = usage[max(0, len(usage)-1):], h.date
 	if with.X12Level != X12Interchange {
-		found.fields = append(found.fields, h.levelSpots(body, with.X12Level)...)
+		for segment := range h.levels(body, with.X12Level) {
+			found.fields = append(found.fields, spot{in: bytes.TrimLeft(segment[len("GS*"):], " ")})
+		}
 	}
 	if within(data, h.terminator) != Nowhere {
 		return found
 	}
-	for _, s := range append([]*spot{&found.test, &found.date}, pointers(found.fields)...) {
-		s.in = wrapped(data, within(plain, s.in))
+	found.test.in, found.date.in = wrapped(data, within(plain, found.test.in)), wrapped(data, within(plain, found.date.in))
+	for i, s := range found.fields {
+		found.fields[i].in = wrapped(data, within(plain, s.in))
 	}
 	return found
 }
@@ -101,13 +102,6 @@ func orElse(qualifier, id []byte) []byte {
 		return qualifier
 	}
 	return id
-}
-
-func pointers(all []spot) (each []*spot) {
-	for i := range all {
-		each = append(each, &all[i])
-	}
-	return each
 }
 
 // wrapped skips n bytes, not counting line breaks.
@@ -122,19 +116,4 @@ func wrapped(data []byte, n int) []byte {
 		n--
 	}
 	return nil
-}
-
-// levelSpots finds the segments whose elements appendLevels adds.
-func (h *isa) levelSpots(data []byte, level X12Level) (found []spot) {
-	for {
-		data = bytes.TrimLeft(data, " \t\r\n")
-		if len(data) == 0 {
-			return found
-		}
-		segment, behind := h.cut(data)
-		if h.is(segment, "GS") || h.is(segment, "ST") && level == X12Transactions {
-			found = append(found, spot{in: bytes.TrimLeft(segment[len("GS*"):], " ")})
-		}
-		data = behind
-	}
 }

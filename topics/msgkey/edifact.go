@@ -3,6 +3,8 @@ package msgkey
 import (
 	"bytes"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // fromEDIFACT is the extractor "edifact":
@@ -23,7 +25,7 @@ func edifact(data []byte, with *settings) (Found, Code) {
 		return Found{}, code
 	}
 	if with.v3() && len(data) > maxValue {
-		if _, ok := s.segmentEnd(data[:maxValue]); !ok {
+		if _, ok := s.SegmentEnd(data[:maxValue]); !ok {
 			return Found{}, EDIFACTUNBUnterminated
 		}
 	}
@@ -43,9 +45,19 @@ func edifact(data []byte, with *settings) (Found, Code) {
 	return newInterchange(u.key, u.suffix(with), u.date), ""
 }
 
+// service adds what keys and hashes read to the tokenizer.
+type service struct{ edi.Service }
+
+func readUNA(data []byte) (service, []byte, Code) {
+	if s, rest, ok := edi.ReadUNA(data); ok {
+		return service{s}, rest, ""
+	}
+	return service{}, nil, EDIFACTBadUNA
+}
+
 // openUNB consumes the tag and the element separator after it.
 func (s *service) openUNB(data []byte) ([]byte, Code) {
-	tag, rest := s.tag(data)
+	tag, rest := s.Tag(data)
 	switch string(tag[:]) {
 	case "UNB":
 	case "UIB":
@@ -53,15 +65,15 @@ func (s *service) openUNB(data []byte) ([]byte, Code) {
 	default:
 		return nil, EDIFACTNoUNB
 	}
-	for len(rest) > 0 && s.dropped(rest[0]) {
+	for len(rest) > 0 && s.Dropped(rest[0]) {
 		rest = rest[1:]
 	}
 	switch {
 	case len(rest) == 0:
 		return nil, EDIFACTUNBUnterminated
-	case rest[0] == levelBElement && !s.advised:
-		*s = levelB()
-	case rest[0] != s.element:
+	case rest[0] == edi.LevelB().Element && !s.Advised:
+		s.Service = edi.LevelB()
+	case rest[0] != s.Element:
 		return nil, EDIFACTNoUNB
 	}
 	return rest[1:], ""
@@ -97,24 +109,24 @@ type unb struct {
 func (u unb) read(s *service, data []byte) (unb, []byte, Code) {
 	var scratch [64]byte
 	for element, position := unbSyntax, 0; ; {
-		value, rest, end, ok := s.next(data, scratch[:0])
+		value, rest, end, ok := s.Next(data, scratch[:0])
 		if !ok {
 			return u, nil, EDIFACTUNBUnterminated
 		}
 		u = u.take(element, position, bytes.Trim(value, " "), end)
 		switch data = rest; end {
-		case endComponent:
+		case edi.EndComponent:
 			position++
-		case endElement:
+		case edi.EndElement:
 			element, position = element+1, 0
-		case endSegment:
+		case edi.EndSegment:
 			return u, data, u.check()
 		}
 	}
 }
 
 // take adds one component.
-func (u unb) take(element, position int, value []byte, end ending) unb {
+func (u unb) take(element, position int, value []byte, end edi.Ending) unb {
 	first := position == 0
 	switch element {
 	case unbSyntax:
@@ -133,7 +145,7 @@ func (u unb) take(element, position int, value []byte, end ending) unb {
 		u.refLen += len(value)
 		u = u.append(value, '/', first, end)
 	case unbTest:
-		if first && end != endComponent && len(value) == 1 {
+		if first && end != edi.EndComponent && len(value) == 1 {
 			u.test = value[0]
 		}
 	}
@@ -142,7 +154,7 @@ func (u unb) take(element, position int, value []byte, end ending) unb {
 
 // append writes a component as a part of the key. All components are kept, the
 // routing address included: the standard identifies by the whole composites.
-func (u unb) append(value []byte, separator byte, first bool, end ending) unb {
+func (u unb) append(value []byte, separator byte, first bool, end edi.Ending) unb {
 	if first {
 		u.key = append(u.key, separator)
 		u.field = len(u.key)
@@ -150,7 +162,7 @@ func (u unb) append(value []byte, separator byte, first bool, end ending) unb {
 		u.key = append(u.key, ':')
 	}
 	u.key = appendPart(u.key, value)
-	if end != endComponent {
+	if end != edi.EndComponent {
 		u.key = endField(u.key, u.field)
 	}
 	return u
@@ -197,42 +209,27 @@ func isUpper(c byte) bool { return c >= 'A' && c <= 'Z' }
 // number, and 0065, the message type. ISO 9735: 0062 with S009 is unique within
 // its group, so version 2 also adds a field for every UNG.
 func (s *service) appendMessages(key, data []byte, with *settings) []byte {
-	for {
-		data = s.skipBlanks(data)
-		end, ok := s.segmentEnd(data)
-		if !ok {
-			return key
-		}
-		switch tag, _ := s.tag(data); {
+	for tag, segment := range s.Segments(&data) {
+		switch {
 		case string(tag[:]) == "UNG" && with.edifactGroups():
-			key = s.appendGroup(key, data[:end+1])
+			key = s.appendGroup(key, segment)
 		case string(tag[:]) == "UNH" && with.EDIFACTMessages:
-			key = s.appendMessage(key, data[:end+1])
+			key = s.appendMessage(key, segment)
 		}
-		data = data[end+1:]
 	}
+	return key
 }
 
 // appendMessage adds the first components of elements 1 and 2.
 func (s *service) appendMessage(key, segment []byte) []byte {
 	start := len(key) + 1
 	key = append(key, '/')
-	var scratch [64]byte
-	for element, position := 0, 0; element <= 2; {
-		value, rest, end, ok := s.next(segment, scratch[:0])
-		if !ok || element == 0 && string(value) != "UNH" {
+	for at, value := range s.Values(segment) {
+		if at.Element > 2 || at.Element == 0 && string(value) != "UNH" {
 			break
 		}
-		if segment = rest; element > 0 && position == 0 {
-			key = append(appendPart(key, bytes.Trim(value, " ")), ':')
-		}
-		switch end {
-		case endComponent:
-			position++
-		case endElement:
-			element, position = element+1, 0
-		case endSegment:
-			element = 3
+		if at.Element > 0 && at.Position == 0 {
+			key = append(appendPart(key, trimmed(value)), ':')
 		}
 	}
 	return endField(key, start)
@@ -255,9 +252,7 @@ func (s *service) appendGroup(key, segment []byte) []byte {
 	return endField(key, start)
 }
 
-// trailingBlanks may follow the last segment: white space, NUL and Ctrl-Z, the
-// end-of-file mark of old systems.
-const trailingBlanks = " \t\r\n\x00\x1A"
+const trailingBlanks = edi.Padding
 
 // checkTrailer scans from after UNB to the end: one UNZ whose element 2 is
 // ref (0020, encoded), and nothing after it. A second interchange is refused:
@@ -270,12 +265,12 @@ func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
 		blanks = trailingBlanks // as after a UNZ, which is a segment like any other
 	}
 	for {
-		data = s.skip(s.skipUserSegments(data), blanks)
-		tag, _ := s.tag(data)
+		data = s.Skip(s.skipUserSegments(data), blanks)
+		tag, _ := s.Tag(data)
 		if opensInterchange(tag) {
 			return EDIFACTMultipleInterchanges
 		}
-		end, ok := s.segmentEnd(data)
+		end, ok := s.SegmentEnd(data)
 		switch {
 		case !ok && lenient:
 			return ""
@@ -294,14 +289,14 @@ func (s *service) checkTrailer(data, ref []byte, with *settings) Code {
 func (s *service) skipUserSegments(data []byte) []byte {
 	for {
 		before, _, _ := bytes.Cut(data, []byte{'U'}) // every service segment's tag starts with it
-		last := bytes.LastIndexByte(before, s.terminator)
-		for last >= 0 && s.released(data[:last]) {
-			last = bytes.LastIndexByte(data[:last], s.terminator)
+		last := bytes.LastIndexByte(before, s.Terminator)
+		for last >= 0 && s.Released(data[:last]) {
+			last = bytes.LastIndexByte(data[:last], s.Terminator)
 		}
 		if data = data[last+1:]; len(data) == 0 || data[0] <= ' ' || data[0] == 'U' {
 			return data
 		}
-		end, ok := s.segmentEnd(data)
+		end, ok := s.SegmentEnd(data)
 		if !ok {
 			return data
 		}
@@ -312,7 +307,7 @@ func (s *service) skipUserSegments(data []byte) []byte {
 // isOpenUNZ reports whether tail is a matching UNZ that lacks only its terminator.
 func (s *service) isOpenUNZ(tail, ref []byte) bool {
 	tail = bytes.TrimRight(tail, trailingBlanks)
-	return len(tail) <= maxValue && s.refersTo(append(bytes.Clone(tail), s.terminator), ref)
+	return len(tail) <= maxValue && s.refersTo(append(bytes.Clone(tail), s.Terminator), ref)
 }
 
 func opensInterchange(tag [3]byte) bool {
@@ -327,13 +322,13 @@ func (s *service) checkUNZ(segment, behind, ref []byte) Code {
 	if !s.refersTo(segment, ref) {
 		return EDIFACTUNZMismatch
 	}
-	for len(behind) > 0 && (behind[0] == s.terminator || strings.IndexByte(trailingBlanks, behind[0]) >= 0) {
+	for len(behind) > 0 && (behind[0] == s.Terminator || strings.IndexByte(trailingBlanks, behind[0]) >= 0) {
 		behind = behind[1:]
 	}
 	if len(behind) == 0 {
 		return ""
 	}
-	if tag, _ := s.tag(behind); opensInterchange(tag) {
+	if tag, _ := s.Tag(behind); opensInterchange(tag) {
 		return EDIFACTMultipleInterchanges
 	}
 	return EDIFACTNoUNZ
@@ -342,37 +337,18 @@ func (s *service) checkUNZ(segment, behind, ref []byte) Code {
 // refersTo compares UNZ element 2 with 0020 of UNB, both encoded. A segment
 // whose tag only begins with UNZ refers to nothing.
 func (s *service) refersTo(segment, ref []byte) bool {
-	var scratch, encoded [64]byte
+	var encoded [64]byte
 	got := encoded[:0]
-	for element := 0; element <= 2; { // element 0 is the tag
-		value, rest, end, ok := s.next(segment, scratch[:0])
-		if !ok || element == 0 && (string(value) != "UNZ" || end != endElement) {
-			return false
+	for at, value := range s.Values(segment) {
+		if at.Element == 0 && (string(value) != "UNZ" || at.End != edi.EndElement) {
+			break
 		}
-		segment = rest
-		if element == 2 {
-			got = appendPart(got, bytes.Trim(value, " "))
+		if at.Element == 2 {
+			got = append(appendPart(got, trimmed(value)), ':')
 		}
-		switch end {
-		case endComponent:
-			if element == 2 {
-				got = append(got, ':')
-			}
-		case endElement:
-			element++
-		case endSegment:
-			element = 3
+		if at.End == edi.EndSegment || at.Element == 2 && at.End == edi.EndElement {
+			return bytes.Equal(endField(got, 0), ref)
 		}
 	}
-	return bytes.Equal(endField(got, 0), ref)
-}
-
-// skipBlanks passes white space between segments.
-func (s *service) skipBlanks(data []byte) []byte { return s.skip(data, " \t\r\n") }
-
-func (s *service) skip(data []byte, blanks string) []byte {
-	for len(data) > 0 && data[0] <= ' ' && strings.IndexByte(blanks, data[0]) >= 0 && !s.active(data[0]) {
-		data = data[1:]
-	}
-	return data
+	return false
 }

@@ -66,14 +66,12 @@ func (d *businessDocument) isRevised() bool {
 // readReferences finds, before the first line, the issuer and the document that a change refers to.
 func (s *service) readReferences(data []byte, t *documentType, d *typedDocument) {
 	var changed string
-	for done := t.issuers == nil && t.refers == ""; !done && d.issuerRank != 1; { // RFF precedes NAD
-		data = s.skipBlanks(data)
-		end, ok := s.segmentEnd(data)
-		if !ok {
+	done := t.issuers == nil && t.refers == ""
+	for tag, segment := range s.Segments(&data) {
+		if done || d.issuerRank == 1 { // RFF precedes NAD
 			break
 		}
-		segment := data[:end+1]
-		switch tag, _ := s.tag(segment); string(tag[:]) {
+		switch string(tag[:]) {
 		case "NAD":
 			d.offerIssuer(t.issuers, s.valueAt(segment, 1, 0), func() string { return s.valueAt(segment, 2, 0) })
 		case "RFF":
@@ -83,7 +81,6 @@ func (s *service) readReferences(data []byte, t *documentType, d *typedDocument)
 		case "LIN", "CPS", "GID", "UNS", "UNT", "UNH":
 			done = true
 		}
-		data = data[end+1:]
 	}
 	d.number = cmp.Or(changed, d.number)
 }
@@ -92,16 +89,13 @@ func (s *service) readReferences(data []byte, t *documentType, d *typedDocument)
 // the message's own date, and with declared its function, as hashSet does.
 func (c *contents) hashMessage(s *service, data []byte, unstamp, declared bool) string {
 	hash := sha256.New()
-	var form, value, stamp []byte
+	var form, stamp []byte
 	dated := false
-	for {
-		data = s.skipBlanks(data)
-		end, ok := s.segmentEnd(data)
-		tag, _ := s.tag(data)
-		if !ok || string(tag[:]) == "UNT" || string(tag[:]) == "UNH" {
+	for tag, segment := range s.Segments(&data) {
+		if string(tag[:]) == "UNT" || string(tag[:]) == "UNH" {
 			break
 		}
-		form, value = s.segmentForm(form[:0], value, data[:end+1])
+		form = s.segmentForm(form[:0], segment)
 		switch {
 		case string(tag[:]) == "BGM" && declared:
 			form = bgmContent(withoutElement(form, bgmFunction))
@@ -113,26 +107,17 @@ func (c *contents) hashMessage(s *service, data []byte, unstamp, declared bool) 
 			dated = true
 		}
 		_, _ = hash.Write(append(form, formTerminator)) // a hash returns no error
-		data = data[end+1:]
 	}
-	if end, ok := s.segmentEnd(stamp); ok && dated { // as in hashSet
+	if end, ok := s.SegmentEnd(stamp); ok && dated { // as in hashSet
 		c.replace(stamp, end, []byte("DTM"))
 	}
 	return hex.EncodeToString(hash.Sum(nil)[:contentHex/2])
 }
 
-// segmentForm appends a segment with the separators of a form. It reuses and returns scratch.
-func (s *service) segmentForm(form, scratch, segment []byte) (longer, used []byte) {
-	for {
-		var end ending
-		scratch, segment, end, _ = s.next(segment, scratch[:0])
-		switch form = asData.all(form, scratch); end {
-		case endComponent:
-			form = append(form, formComponent)
-		case endElement:
-			form = append(form, formElement)
-		case endSegment:
-			return form, scratch
-		}
+// segmentForm appends a segment with the separators of a form, and without its terminator.
+func (s *service) segmentForm(form, segment []byte) []byte {
+	for at, value := range s.Values(segment) {
+		form = append(asData.all(form, value), byte(at.End))
 	}
+	return form[:len(form)-1]
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // translation maps the bytes of an interchange to those of its form, which has the
@@ -78,7 +80,7 @@ func edifactBody(form, data []byte) ([]byte, remarks, bool) {
 		return nil, nil, false
 	}
 	x := interchange{service: s, repetition: '*'}
-	if s.advised {
+	if s.Advised {
 		x.comma, x.repetition = data[5] == ',', data[7]
 	}
 	start := len(form)
@@ -116,18 +118,18 @@ func onlyASCII(data []byte) bool {
 }
 
 func tradacomsBody(form, data []byte) ([]byte, remarks, bool) {
-	x := interchange{service: levelA(), tradacoms: true}
+	x := interchange{service: service{edi.LevelA()}, tradacoms: true}
 	form, ok := x.rewrite(form, data)
 	return form, x.check.finish(), ok
 }
 
 func (x *interchange) compile() {
 	x.table = asData
-	x.table['\r'], x.table['\n'], x.table[x.terminator] = formEscape, formEscape, formEscape
-	if x.releases {
-		x.table[x.release] = formEscape
+	x.table['\r'], x.table['\n'], x.table[x.Terminator] = formEscape, formEscape, formEscape
+	if x.Releases {
+		x.table[x.Release] = formEscape
 	}
-	x.table[x.element], x.table[x.component] = formElement, formComponent
+	x.table[x.Element], x.table[x.Component] = formElement, formComponent
 }
 
 func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
@@ -139,13 +141,13 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 		}
 		c := data[0]
 		switch data = data[1:]; {
-		case c == x.terminator:
+		case c == x.Terminator:
 			form, ok = x.endSegment(form, start)
-			form, data = x.ordinary(form, x.skipBlanks(data))
+			form, data = x.ordinary(form, x.SkipBlanks(data))
 			start = len(form)
-		case x.dropped(c):
-		case x.releases && c == x.release:
-			if data = x.skip(data, "\r\n"); len(data) == 0 {
+		case x.Dropped(c):
+		case x.Releases && c == x.Release:
+			if data = x.Skip(data, "\r\n"); len(data) == 0 {
 				return nil, false
 			}
 			form, data = appendData(form, data[0]), data[1:]
@@ -159,11 +161,11 @@ func (x *interchange) rewrite(form, data []byte) ([]byte, bool) {
 // ordinary is a shortcut for rewrite. It appends whole segments as long as they are no
 // envelope or BGM and need only the table, as nearly all do.
 func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
-	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == 'B' || data[0] == x.terminator {
+	if x.tradacoms || x.comma || len(data) == 0 || data[0] == 'U' || data[0] == 'B' || data[0] == x.Terminator {
 		return form, data
 	}
 	form = slices.Grow(form, len(data))
-	room, table, terminator, done := form[len(form):][:len(data)], &x.table, x.terminator, 0
+	room, table, terminator, done := form[len(form):][:len(data)], &x.table, x.Terminator, 0
 	for i, c := range data {
 		if room[i] = table[c]; room[i] != formEscape {
 			continue
@@ -178,7 +180,7 @@ func (x *interchange) ordinary(form, data []byte) (longer, rest []byte) {
 		}
 	}
 	x.content = x.content || done > 0
-	return form[:len(form)+done], x.skipBlanks(data[done:])
+	return form[:len(form)+done], x.SkipBlanks(data[done:])
 }
 
 // finish accepts a last segment without its terminator only if it is the trailer. For the
@@ -234,7 +236,7 @@ func closeSegment(form []byte, start int, kept []byte) []byte {
 // readSyntax enables repetitions, which came with version 4 (ISO 9735-1).
 func (x *interchange) readSyntax(s001 []byte) {
 	version := s001[bytes.IndexByte(s001, formComponent)+1:]
-	if hasPrefix(version, "4") && x.repetition != ' ' && !alphanumeric(x.repetition) && !x.active(x.repetition) {
+	if hasPrefix(version, "4") && x.repetition != ' ' && !alphanumeric(x.repetition) && !x.Active(x.repetition) {
 		x.table[x.repetition] = formRepetition
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // Elements of STX, counted from 0.
@@ -19,8 +21,8 @@ const (
 // fromTradacoms extracts tradacoms:{FROM}/{UNTO}/{SNRF}/{APRF} from STX. The application
 // reference separates file types that a sender numbers independently.
 func fromTradacoms(_ *Message, p payload, with *settings) (Found, Code, bool) {
-	s := levelA() // the same separators and release character
-	end, ok := s.segmentEnd(head(p.data, maxValue))
+	s := service{edi.LevelA()} // the same separators and release character
+	end, ok := s.SegmentEnd(head(p.data, maxValue))
 	if !ok {
 		return Found{}, TradacomsBadSTX, true
 	}
@@ -53,15 +55,15 @@ func tradacomsParty(codeAndName [2]string) string {
 // checkEND requires END as the last segment, and no second STX.
 func (s *service) checkEND(data []byte, with *settings) Code {
 	for closed, messages := false, 0; ; {
-		data = s.skip(data, trailingBlanks)
-		tag, _ := s.tag(data)
+		data = s.Skip(data, trailingBlanks)
+		tag, _ := s.Tag(data)
 		switch string(tag[:]) {
 		case "STX":
 			return TradacomsMultipleTransmissions
 		case "MHD":
 			messages++
 		}
-		end, ok := s.segmentEnd(data)
+		end, ok := s.SegmentEnd(data)
 		switch {
 		case ok && end == 0 && with.v3(): // a repeated terminator
 			data = data[1:]
@@ -86,17 +88,9 @@ func isOpenEND(tail []byte, messages int) bool {
 
 // split stores the first two components of a segment's leading elements.
 func (s *service) split(segment []byte, elements [][2]string) {
-	var scratch [64]byte
-	for element, position := 0, 0; element < len(elements); {
-		value, rest, end, ok := s.next(segment, scratch[:0])
-		if !ok {
-			return
-		}
-		if position < 2 {
-			elements[element][position] = string(bytes.Trim(value, " "))
-		}
-		if segment, position = rest, position+1; end != endComponent {
-			element, position = element+1, 0
+	for at, value := range s.Values(segment) {
+		if at.Element < len(elements) && at.Position < 2 {
+			elements[at.Element][at.Position] = string(trimmed(value))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package msgkey
 
 import (
 	"bytes"
+	"iter"
 	"strings"
 	"unicode/utf8"
 )
@@ -16,11 +17,7 @@ func fromX12(_ *Message, p payload, with *settings) (Found, Code, bool) {
 }
 
 func x12(data []byte, with *settings) (Found, Code) {
-	read := readISA
-	if with.Lenient {
-		read = readLooseISA
-	}
-	h, body, code := read(data)
+	h, body, code := openISA(data, with.Lenient)
 	if code != "" {
 		return Found{}, code
 	}
@@ -32,7 +29,13 @@ func x12(data []byte, with *settings) (Found, Code) {
 	var date [32]byte
 	key := h.key(stack[:0])
 	if with.X12Level != X12Interchange {
-		key = h.appendLevels(key, body, with.X12Level)
+		for segment := range h.levels(body, with.X12Level) {
+			if h.is(segment, "GS") {
+				key = h.appendElements(key, segment, 1, 2, 3, 6) // X12.6 §3.9.1 identifies a group by them
+			} else {
+				key = h.appendElements(key, segment, 1, 2)
+			}
+		}
 	}
 	return newInterchange(key, h.suffix(), appendPart(date[:0], h.date)), ""
 }
@@ -173,12 +176,12 @@ const (
 	controlDigits = 9  // of ISA13
 )
 
-// readLooseISA takes an ISA whose elements are not of their fixed width: it
+// openISA is readISA, but if lenient it takes an ISA whose elements are not of their fixed width: it
 // counts separators. ISA16 is one octet, and the terminator stands behind it.
 // ISA13 has 1 to 9 digits and is padded with zeros, as it would be in a strict
 // ISA. The codes are those of the strict reader.
-func readLooseISA(data []byte) (h isa, body []byte, code Code) {
-	if len(data) <= isaElement {
+func openISA(data []byte, lenient bool) (h isa, body []byte, code Code) {
+	if !lenient || len(data) <= isaElement {
 		return readISA(data)
 	}
 	h, body, component, ok := splitISA(data)
@@ -226,23 +229,16 @@ func splitISA(data []byte) (h isa, body []byte, component byte, ok bool) {
 	return h, data[at+1+size:], data[at], true
 }
 
-// appendLevels adds a field for every group, GS01, GS02, GS03 and GS06 (X12.6
-// §3.9.1 identifies a group by them), and at the lower level one for every
-// transaction set, ST01 and ST02.
-func (h *isa) appendLevels(key, data []byte, level X12Level) []byte {
-	for {
-		data = bytes.TrimLeft(h.skipUserSegments(data), " \t\r\n")
-		if len(data) == 0 {
-			return key
+// levels yields every GS, and at the lower level every ST.
+func (h *isa) levels(data []byte, level X12Level) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for len(data) > 0 {
+			var segment []byte
+			segment, data = h.cut(afterBlanks(h.skipUserSegments(data)))
+			if (h.is(segment, "GS") || h.is(segment, "ST") && level == X12Transactions) && !yield(segment) {
+				return
+			}
 		}
-		segment, behind := h.cut(data)
-		switch {
-		case h.is(segment, "GS"):
-			key = h.appendElements(key, segment, 1, 2, 3, 6)
-		case h.is(segment, "ST") && level == X12Transactions:
-			key = h.appendElements(key, segment, 1, 2)
-		}
-		data = behind
 	}
 }
 

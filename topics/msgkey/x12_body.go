@@ -21,9 +21,7 @@ func x12Body(form, data []byte) ([]byte, remarks, bool) {
 			check.segments++
 			continue
 		}
-		for len(rest) > 0 && blank(rest[0]) {
-			rest = rest[1:]
-		}
+		rest = afterBlanks(rest)
 		if len(rest) == 0 || rest[0] < ' ' && len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
 			return form, check.finish(), content
 		}

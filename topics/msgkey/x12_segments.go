@@ -19,9 +19,7 @@ func isUserSegment(data []byte) bool {
 
 // nextUserSegment splits off the first complete segment, if isUserSegment accepts it.
 func (h *isa) nextUserSegment(data []byte) (segment, rest []byte, ok bool) {
-	for len(data) > 0 && blank(data[0]) {
-		data = data[1:]
-	}
+	data = afterBlanks(data)
 	if len(h.terminator) > 1 || !isUserSegment(data) {
 		return nil, nil, false
 	}

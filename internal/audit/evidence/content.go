@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/payload/edi"
 )
 
 const (
@@ -103,7 +104,7 @@ func (v values) readXML(text string) {
 // readEDI reads EDIFACT or X12 segments.
 func (v values) readEDI(text string) {
 	parties := map[string]string{"SE": seller, "SU": seller, "BY": buyer}
-	for segment := range diff.Segments(text) {
+	for segment := range edi.Segments(text) {
 		switch e, tag := segment.Element, segment.Element(0); {
 		case tag == "BGM", tag == "BIG", tag == "BSN":
 			v.add(documentNumber, e(2))

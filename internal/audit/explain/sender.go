@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/payload/container"
-	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/payload/edi"
 	"dedupledger/internal/review"
 	"dedupledger/topics/msgkey"
 )
@@ -49,7 +49,7 @@ func Sender(value []byte, header Headers) string {
 
 // interchangeSender requires a later element, which shows that the sender is not cut.
 func interchangeSender(head string) msgkey.Field {
-	for s := range diff.Segments(head) {
+	for s := range edi.Segments(head) {
 		switch tag := s.Element(0); {
 		case tag == "UNB" && s.Element(2) != "" && s.Element(3) != "":
 			return s.Components(2)

@@ -46,7 +46,7 @@ func borders() []border {
 		},
 		{
 			why: "the processor asks ledger's contract, never a driver or a tier",
-			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes"),
+			of:  []string{"processor"}, tests: true, except: in("internal/docalias", "internal/kafkarange", "internal/changes", "internal/payload/edi"),
 			never: append(in("ledger/cold", "ledger/hot", "migrations", "internal", "cmd"), pgx, redis),
 		},
 		{
@@ -63,16 +63,16 @@ func borders() []border {
 			of:  []string{"ledger/hot"}, tests: true, never: append(in("ledger/cold", "processor", "topics", "migrations"), pgx, kafka),
 		},
 		{
-			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/docalias"),
+			why: "the wire contract knows no ledger tier and no wiring", except: in("internal/docalias", "internal/payload/edi"),
 			of: []string{"topics"}, never: append(in("ledger/cold", "ledger/hot", "processor", "internal", "migrations"), pgx, redis),
 		},
 		{
-			why: "msgkey is pure: the standard library and x/text alone", except: []string{module + "/internal/docalias", "golang.org/x/text"},
-			of: []string{"topics/msgkey"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
+			why: "msgkey is pure: the standard library and x/text alone", except: append(in("internal/docalias", "internal/payload/edi"), "golang.org/x/text"),
+			of: []string{"topics/msgkey", "internal/payload/edi"}, never: []string{module + "/ledger", module + "/topics", module + "/internal", "github.com", "golang.org/x", "go.yaml.in"},
 		},
 		{
 			why: "msgkey is pure: no I/O, no clock, nothing to wait for",
-			of:  []string{"topics/msgkey"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
+			of:  []string{"topics/msgkey", "internal/payload/edi"}, direct: true, never: []string{"os", "net", "io/fs", "time", "context", "sync", "log"},
 		},
 		{
 			why:   "rules and settings know neither stores nor the loop",

@@ -8,6 +8,8 @@ import (
 	"hash"
 	"slices"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // In characters of base64. Shorter runs, and those with shorter lines, may be text.
@@ -19,8 +21,9 @@ const embeddedPrefix = "(file of "
 // withoutFiles replaces each value in base64 with the file's size and checksum. It gives up, and
 // returns content, once the rest exceeds maxBytes.
 func withoutFiles(content []byte) []byte {
-	s, isEDI := separatorsOf(string(bytes.TrimLeft(content[:min(len(content), 256)], "\ufeff"+space)))
-	if s.syntax == asEDIFACT { // its separator + is a character of base64
+	found := syntaxOf(content)
+	isEDI := found != "" && !mimeStart.Match(content[:min(len(content), maxHead)])
+	if isEDI && found == edi.EDIFACT { // its separator + is a character of base64
 		return content
 	}
 	var out []byte

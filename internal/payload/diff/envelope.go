@@ -57,7 +57,7 @@ var (
 
 func openEnvelope(content []byte) (name string, inner []byte) {
 	content = bytes.TrimLeft(content, "\ufeff"+space)
-	switch head := content[:min(len(content), 4096)]; {
+	switch head := content[:min(len(content), maxHead)]; {
 	case bytes.HasPrefix(head, []byte("<")) && xmlStart.Match(head):
 		return openXML(content)
 	case bytes.HasPrefix(head, []byte("--")): // the Content-Type was a header of the record
@@ -159,7 +159,7 @@ func onlyPart(body io.Reader, boundary string) (document []byte) {
 }
 
 func isEmptyEnvelope(content []byte) bool {
-	if !xmlStart.Match(content[:min(len(content), 4096)]) {
+	if !xmlStart.Match(content[:min(len(content), maxHead)]) {
 		return false
 	}
 	name, inner := openXML(content)

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"io"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 const (
@@ -18,9 +20,13 @@ const (
 // space. Anything else, or malformed, keeps its own lines.
 func format(text string) []string {
 	body := strings.TrimLeft(text, space)
-	switch s, isEDI := separatorsOf(body); {
-	case isEDI:
-		return s.segments(body)
+	switch found, mailbox := edi.Detect(body); {
+	case found != "":
+		all := splitLines(strings.TrimSpace(mailbox))
+		for s := range edi.Segments(body) {
+			all = append(all, s.Text)
+		}
+		return all
 	case strings.HasPrefix(body, "EDI_DC40") && !strings.Contains(strings.TrimRight(body, space), "\n"):
 		return idocRecords(body)
 	case strings.HasPrefix(body, "<"):

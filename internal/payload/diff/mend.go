@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"dedupledger/internal/payload/edi"
+
 	"golang.org/x/text/encoding/charmap"
 )
 
@@ -21,9 +23,9 @@ func Mend(payload []byte) []byte {
 	}
 	text, _ := decode(payload)
 	text = strings.TrimLeft(text, space)
-	switch s, isEDI := separatorsOf(text); {
-	case isEDI && s.syntax != asHL7:
-		text = s.mend(text)
+	switch found, _ := edi.Detect(text); {
+	case found == edi.EDIFACT, found == edi.X12:
+		text = mendEDI(text)
 	case strings.HasPrefix(text, "<"):
 		text = mendXML(text)
 	default:
@@ -41,36 +43,30 @@ var trailers = map[string]struct {
 	reference int
 }{"UNB": {"UNZ", 5}, "UNG": {"UNE", 5}, "UNH": {"UNT", 1}, "ISA": {"IEA", 13}, "GS": {"GE", 6}, "ST": {"SE", 2}}
 
-// whole drops what follows the last terminator.
-func (s separators) whole(text string) string {
-	return text[:max(0, strings.LastIndex(text, string(s.terminator)))] + string(s.terminator)
-}
-
-func (s separators) mend(text string) string {
+func mendEDI(text string) string {
 	var kept []string
 	var open [][]string // trailers, as tag, count and reference
-	message := 0
-	for _, line := range s.segments(s.whole(text)) {
-		values := s.split(line)
-		tag := values.Element(0)
-		if len(open) > 3 || slices.ContainsFunc(open, func(t []string) bool { return t[0] == tag }) {
+	message, s := 0, &edi.Segment{}
+	for s = range edi.Segments(text) {
+		tag := s.Element(0)
+		if !s.Closed || len(open) > 3 || slices.ContainsFunc(open, func(t []string) bool { return t[0] == tag }) {
 			break
 		}
 		if t, opens := trailers[tag]; opens {
-			open = append(open, []string{t.tag, "1", values.Element(t.reference)})
+			open = append(open, []string{t.tag, "1", s.Element(t.reference)})
 		}
-		if tag == grammars[s.syntax].message {
+		if tag == grammars[syntax(s.Syntax)].message {
 			message = len(kept)
 		}
-		kept = append(kept, strings.TrimSuffix(line, string(s.terminator)))
+		kept = append(kept, strings.TrimSuffix(s.Text, s.Terminator))
 	}
 	if message > 0 {
 		open[len(open)-1][1] = strconv.Itoa(len(kept) - message + 1)
 	}
 	for _, t := range slices.Backward(open) {
-		kept = append(kept, strings.Join(t, string(s.element)))
+		kept = append(kept, strings.Join(t, s.Separator))
 	}
-	return strings.Join(append(kept, ""), string(s.terminator))
+	return strings.Join(append(kept, ""), s.Terminator)
 }
 
 // mendXML cuts after the last tag, because a value that follows it may be incomplete.
@@ -109,15 +105,12 @@ func (d *Document) Covers(damaged *Document) bool {
 }
 
 func (d *Document) beginnings() map[string]bool {
-	all, text := map[string]bool{}, strings.TrimLeft(d.inner, space)
-	if s, isEDI := separatorsOf(text); isEDI {
-		follows := false
-		for _, line := range s.segments(s.whole(text)) {
-			if follows {
-				all[strings.Trim(line, space)] = true
-			}
-			follows = s.split(line).Element(0) == grammars[s.syntax].message
+	all, follows := map[string]bool{}, false
+	for s := range edi.Segments(d.inner) {
+		if follows && s.Closed {
+			all[strings.Trim(s.Text, space)] = true
 		}
+		follows = s.Element(0) == grammars[syntax(s.Syntax)].message
 	}
 	return all
 }

@@ -8,6 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"dedupledger/internal/payload/edi"
+
 	"golang.org/x/text/encoding/charmap"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -39,10 +41,18 @@ func readable(payload []byte) (text, why string) {
 		return "", fmt.Sprintf("is too large to show (%.1f MiB; the limit is %d MiB without embedded files)", float64(size)/(1<<20), maxBytes>>20)
 	}
 	text, ok := decode(payload)
-	if !ok {
+	if !ok && syntaxOf(payload) == "" { // EDI can have any control character as padding or separator
 		return "", "is binary"
 	}
 	return text, ""
+}
+
+// maxHead is how much of a payload tells its format.
+const maxHead = 4096
+
+func syntaxOf(payload []byte) string {
+	found, _ := edi.Detect(string(payload[:min(len(payload), maxHead)]))
+	return found
 }
 
 // decode follows a byte order mark. Without one it reads UTF-8, or else Latin-1,

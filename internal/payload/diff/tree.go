@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // A document beyond these limits is compared by lines.
@@ -22,9 +24,9 @@ const (
 	asLines   syntax = "text"
 	asXML     syntax = "XML"
 	asJSON    syntax = "JSON"
-	asEDIFACT syntax = "EDIFACT"
-	asX12     syntax = "X12"
-	asHL7     syntax = "HL7"
+	asEDIFACT syntax = edi.EDIFACT
+	asX12     syntax = edi.X12
+	asHL7     syntax = edi.HL7
 )
 
 type nodeKind uint8
@@ -72,9 +74,12 @@ func (t *tree) full() bool { return t.nodes > maxNodes }
 func parse(text string) *tree {
 	t, body := &tree{}, strings.TrimLeft(text, space)
 	var ok bool
-	switch s, isEDI := separatorsOf(body); {
-	case isEDI:
-		t.syntax, ok = s.syntax, t.readEDI(s, body)
+	switch found, mailbox := edi.Detect(body); {
+	case found != "":
+		for _, account := range accountsIn(mailbox) { // the rest of these lines is envelope
+			t.add(&t.root, plain, "Bank account", account)
+		}
+		t.syntax, ok = syntax(found), t.readEDI(body)
 	case strings.HasPrefix(body, "<"):
 		t.syntax, ok = asXML, t.readXML(body)
 	case strings.HasPrefix(body, "{"), strings.HasPrefix(body, "["):

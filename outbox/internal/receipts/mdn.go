@@ -12,6 +12,8 @@ import (
 	"net/textproto"
 	"regexp"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 )
 
 // The reject codes of an MDN that need not be a rejection.
@@ -71,7 +73,7 @@ func readMDNFile(data string) ([]Receipt, error) {
 }
 
 func splitHeader(entity []byte) (textproto.MIMEHeader, []byte, error) {
-	in := bufio.NewReader(io.MultiReader(bytes.NewReader(bytes.TrimLeft(entity, blanks)), strings.NewReader("\n\n")))
+	in := bufio.NewReader(io.MultiReader(bytes.NewReader(bytes.TrimLeft(entity, edi.Padding)), strings.NewReader("\n\n")))
 	header, err := textproto.NewReader(in).ReadMIMEHeader()
 	if err != nil {
 		return nil, nil, errors.New("the MDN has a malformed header field")

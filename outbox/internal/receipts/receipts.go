@@ -7,7 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	"dedupledger/internal/payload/edi"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
@@ -28,8 +31,7 @@ const (
 	levelContent
 )
 
-// blanks may stand around interchanges and between segments.
-const blanks = " \t\r\n\x00\x1a"
+var errNoHeader = errors.New("segment UNB or ISA is incomplete, or other text stands in its place")
 
 // Receipt is the answer to one interchange, functional group or AS2 message.
 type Receipt struct {
@@ -55,14 +57,13 @@ func (r Receipt) NamesGroup() bool { return r.Kind == "997" || r.Kind == "999" }
 // Answers reports whether the payload that begins with head went between the parties that
 // the receipt names. A test receipt answers no production interchange.
 func (r Receipt) Answers(head []byte) bool {
-	if r.Kind == MDN {
-		return true
+	for seg := range edi.Segments(string(head)) {
+		if tag, sent := seg.Element(0), partiesOf(seg); r.Kind != MDN && tag != "" {
+			return (tag == "UNB") == (r.Kind == CONTRL) &&
+				sent.sender == r.subject.sender && sent.recipient == r.subject.recipient && (sent.test || !r.subject.test)
+		}
 	}
-	sent, ok := edifactParties(trim(head))
-	if r.Kind != CONTRL {
-		sent, ok = x12Parties(trim(head))
-	}
-	return ok && sent.sender == r.subject.sender && sent.recipient == r.subject.recipient && (sent.test || !r.subject.test)
+	return r.Kind == MDN
 }
 
 // Read returns all receipts of a file, or an error if any part of it is malformed.
@@ -71,52 +72,60 @@ func Read(file []byte) ([]Receipt, error) {
 	if err != nil {
 		return nil, errors.New("the file is not valid UTF-16")
 	}
-	data := trim(file)
+	data := strings.TrimLeft(string(file), edi.Padding+"\ufeff")
 	if data == "" {
 		return nil, errors.New("the file is empty")
 	}
-	if readerOf(data) == nil {
+	if syntax, _ := edi.Detect(data); syntax == "" && !slices.Contains([]string{"ISA", "UNA", "UNB"}, data[:min(3, len(data))]) {
 		return readMDNFile(data)
 	}
-	var all []Receipt
-	for n := 1; data != ""; n++ {
-		read := readerOf(data)
-		if read == nil {
-			return nil, fmt.Errorf("interchange %d is followed by other text", n-1)
+	return readInterchanges(data)
+}
+
+// interchange collects the receipts of a file, one interchange at a time.
+type interchange struct {
+	header *edi.Segment // UNB or ISA; nil after the trailer
+	found  []Receipt
+	open   *Receipt // the CONTRL that still lacks its UNT, or the 997 or 999 its AK9
+}
+
+func readInterchanges(data string) ([]Receipt, error) {
+	var x interchange
+	n := 0
+	for seg := range edi.Segments(data) {
+		var err error
+		switch {
+		case len(seg.Values) == 0:
+		case x.header == nil && (!seg.Opens || seg.Syntax == edi.HL7 || seg.Syntax == edi.EDIFACT && seg.Element(5) == ""):
+			n, err = n+1, errNoHeader
+		case x.header == nil:
+			n, x.header = n+1, seg
+		case x.header.Syntax == edi.X12:
+			err = x.takeX12(seg)
+		default:
+			err = x.takeEDIFACT(seg)
 		}
-		found, rest, err := read(data)
 		if err != nil {
 			return nil, fmt.Errorf("interchange %d: %w", n, err)
 		}
-		all, data = append(all, found...), strings.TrimLeft(rest, blanks+"\ufeff")
 	}
-	if len(all) == 0 {
+	switch {
+	case x.header != nil:
+		trailer := map[string]string{edi.EDIFACT: "UNZ", edi.X12: "IEA"}[x.header.Syntax]
+		return nil, fmt.Errorf("interchange %d: segment %s is missing, so the file is cut off", n, trailer)
+	case n == 0:
+		return nil, errNoHeader
+	case len(x.found) == 0:
 		return nil, errors.New("the file has no CONTRL, TA1, 997 or 999")
 	}
-	return all, nil
+	return x.found, nil
 }
 
-func readerOf(data string) func(string) (found []Receipt, rest string, err error) {
-	switch data[:min(3, len(data))] {
-	case "ISA":
-		return readX12
-	case "UNA", "UNB":
-		return readEDIFACT
+func partiesOf(header *edi.Segment) parties {
+	if header.Syntax == edi.X12 {
+		return parties{header.Element(6), header.Element(8), header.Element(15) == "T"}
 	}
-	return nil
-}
-
-func trim(data []byte) string { return strings.TrimLeft(string(data), blanks+"\ufeff") }
-
-// segment is a tag and its elements. Of a composite, it holds the first component.
-type segment []string
-
-// at returns element n without padding, or "".
-func (s segment) at(n int) string {
-	if n >= len(s) {
-		return ""
-	}
-	return strings.Trim(s[n], blanks)
+	return parties{header.Element(2), header.Element(3), header.Element(11) == "1"}
 }
 
 var (
