@@ -103,7 +103,7 @@ type Loop struct {
 	Scope, Key    string
 	Flow          string
 	SourceService string // of the latest sighting kept
-	Repeats       int64  // of the row, since FirstSeenAt
+	Repeats       int64  // of the row since FirstSeenAt, without new versions
 	Drifts        int64  // duplicates with a different payload
 	FirstSeenAt   time.Time
 	LastSeenAt    time.Time
@@ -158,6 +158,17 @@ type Hour struct {
 	At                        time.Time
 	Scope                     string
 	New, Seen, Drift, Invalid Tally
+
+	// Parts of Drift: new versions, resends, and those that an older release counted. The rest went to review.
+	Versions, Repeats, Unknown int64
+
+	// Totals leaves the following zero.
+	Incomplete bool                                             // an older release counted some records, so the figures below may be too low
+	WholeDay   bool                                             // the first hour of a day has the counts of all its hours
+	Requests   int64                                            // the part of New that came through the API
+	Observed   int64                                            // records that observe mode sent to clean
+	Items      struct{ Open, Released, Dismissed, Equal int64 } // the review items of these DRIFT records, today
+	Sent       struct{ Released, Redriven, Replayed int64 }     // by operators in this period
 }
 
 // In returns the total: NEW + SEEN + DRIFT + INVALID.

@@ -16,16 +16,19 @@ import (
 const onlineIndexes = `array[to_regclass('dedup_ledger_payload_head'), 'dedup_ledger_alias', 'dedup_ledger_origin', 'dedup_ledger_windows',
 	'dedup_sighting_drift', 'dedup_sighting_canonical', 'dedup_sighting_payload_head',
 	'dedup_sighting_version', 'dedup_sighting_waiting', 'dedup_sighting_waiting_hash',
-	'dedup_sighting_origin', 'dedup_sighting_window', 'dedup_sighting_window_hash']`
+	'dedup_sighting_origin', 'dedup_sighting_window', 'dedup_sighting_window_hash', to_regclass('dedup_sighting_any_key')]`
 
 // Each month that lacks its part of an online index, with that part's name and definition.
-// Release 0.2.0 may have left a part of the first index under that name.
+// Release 0.2.0 may have left a part of the first index under that name. dedup_hour has no months, so its index has no parent.
 const unindexedMonthsSQL = `
 select c.relname as month, i.relname as parent, substring(pg_get_indexdef(i.oid) from ' USING .*') as definition,
        c.relname || case when i.relname = 'dedup_ledger_payload_head' then '_substr' else regexp_replace(i.relname, '^dedup_[a-z]+', '') end || '_idx' as part
 from pg_class i join pg_index o on o.indexrelid = i.oid join pg_inherits m on m.inhparent = o.indrelid join pg_class c on c.oid = m.inhrelid
 where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
-  and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)`
+  and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)
+union all
+select 'dedup_hour', '', ' (hour)', 'dedup_hour_time'
+where not exists (select from pg_index where indexrelid = to_regclass('dedup_hour_time') and indisvalid)`
 
 // The newest of them, whether an earlier run finished building it, and how many months and parts are left.
 const nextPartSQL = `
@@ -111,7 +114,10 @@ func indexNextMonth(ctx context.Context, conn *sql.Conn, log *slog.Logger) error
 			"set lock_timeout = " + timeout,
 		}
 	}
-	for _, step := range append(steps, "alter index "+pgx.Identifier{parent}.Sanitize()+" attach partition "+index) {
+	if parent != "" {
+		steps = append(steps, "alter index "+pgx.Identifier{parent}.Sanitize()+" attach partition "+index)
+	}
+	for _, step := range steps {
 		if _, err := conn.ExecContext(ctx, step); err != nil {
 			return fmt.Errorf("%s: %w", table, err)
 		}

@@ -65,6 +65,7 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	r.Held, r.Raw = state.Address(addressOf(h.Record.Record)), state.Address(h.out.Origin)
 	r.RawTopicID = cmp.Or(uuid.UUID(h.out.TopicID), r.RawTopicID)
 	if h.out.Scope != (topics.Scope{}) {
+		r.Account = h.out.Scope.String()
 		r.Scope, r.Key = s.cfg.LedgerScope(h.out.Scope, h.out.Key, h.out.FirstSeenAt), h.out.Key
 	}
 	if h.Kind == topics.KindDuplicates {

@@ -18,8 +18,9 @@ import (
 // receipt is a record of the operator topic.
 type receipt struct {
 	installation.Signature
-	Resend *state.Resend `json:"resend,omitempty"`
-	Replay *state.Replay `json:"replay,omitempty"`
+	Resend   *state.Resend   `json:"resend,omitempty"`
+	Replay   *state.Replay   `json:"replay,omitempty"`
+	Replayed *state.Replayed `json:"replayed,omitempty"`
 }
 
 // receiptBatch is the number of receipts per statement.
@@ -38,6 +39,8 @@ func (s *Service) record(r receipt) (*kgo.Record, error) {
 	rec := &kgo.Record{Topic: s.cfg.Router.Operator(), Value: value}
 	if r.Resend != nil {
 		rec.Key = fmt.Appendf(nil, "%s/%s/%s", r.Group, r.Resend.Kind, r.Resend.ID)
+	} else if r.Replayed != nil {
+		rec.Key = fmt.Appendf(nil, "%s/replayed/%s", r.Group, r.Replayed.ID)
 	} else {
 		rec.Key = fmt.Appendf(nil, "%s/%s/%s", r.Group, state.KindReplay, r.Replay.ID)
 	}
@@ -112,6 +115,8 @@ func (s *Service) copyReceipts(ctx context.Context, topic uuid.UUID, log state.R
 				batch.Resends = append(batch.Resends, *r.Resend)
 			case r.Replay != nil:
 				batch.Replays = append(batch.Replays, *r.Replay)
+			case r.Replayed != nil:
+				batch.Replayed = append(batch.Replayed, *r.Replayed)
 			}
 		}
 		applied, err := s.cfg.Store.Apply(ctx, batch)

@@ -34,8 +34,9 @@ type judge struct {
 	emit     func(step) error
 	batch    int
 
-	outs    []*kgo.Record
-	emitted time.Time
+	outs     []*kgo.Record
+	accounts map[string]int64 // of outs
+	emitted  time.Time
 }
 
 // decoded is the selected records of one poll, which ended at scanned.
@@ -112,9 +113,9 @@ func (j *judge) take(ctx context.Context, recs []*kgo.Record, regs []ledger.Regi
 
 func (j *judge) flush() error {
 	j.replay.Seq++
-	st := step{recs: j.outs, after: *j.replay}
+	st := step{recs: j.outs, accounts: j.accounts, after: *j.replay}
 	st.after.Ranges = slices.Clone(st.after.Ranges)
-	j.outs, j.emitted = nil, time.Now()
+	j.outs, j.accounts, j.emitted = nil, map[string]int64{}, time.Now()
 	return j.emit(st)
 }
 
@@ -193,12 +194,12 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 		return nil
 	case v.Verdict == ledger.New:
 		if counts.New++; j.to.target != nil {
-			j.send(rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
+			j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
 		}
 	case v.Correction:
 		counts.Drift++
 		if counts.Released++; j.to.target != nil {
-			j.send(rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
+			j.send(reg.Account, rec, topics.Replayed(rec, decision(reg, v), j.replay.ID, j.replay.Selection.NewID))
 		}
 	case v.Verdict == ledger.Seen:
 		counts.Seen++
@@ -217,14 +218,15 @@ func (j *judge) add(ctx context.Context, rec *kgo.Record, reg *ledger.Registrati
 			j.unjudged("%s was released, but the ledger no longer has its window", rec)
 		default:
 			if counts.Released++; j.to.target != nil {
-				j.send(rec, topics.ReplayedRelease(rec, d, r.ID, j.replay.ID, j.replay.Selection.NewID))
+				j.send(reg.Account, rec, topics.ReplayedRelease(rec, d, r.ID, j.replay.ID, j.replay.Selection.NewID))
 			}
 		}
 	}
 	return nil
 }
 
-func (j *judge) send(raw, out *kgo.Record) {
+func (j *judge) send(account string, raw, out *kgo.Record) {
+	j.accounts[account]++
 	j.to.address(out, raw.Partition)
 	j.outs = append(j.outs, out)
 }

@@ -3,6 +3,7 @@ package actions
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/google/uuid"
@@ -13,6 +14,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
 
@@ -57,8 +59,9 @@ func (s *Service) RunReplay(ctx context.Context, r *state.ReplayStatus, progress
 
 // step is one transaction of a replay: records, and the progress that includes them.
 type step struct {
-	recs  []*kgo.Record
-	after state.Replay
+	recs     []*kgo.Record
+	accounts map[string]int64 // of recs
+	after    state.Replay
 }
 
 // resume continues from the last receipt. It judges one batch while it commits the one before.
@@ -114,13 +117,18 @@ func (s *Service) resume(ctx context.Context, started *state.ReplayStatus, progr
 
 // commitStep returns errStop if the replay is now done or cancelled.
 func (p *sender) commitStep(ctx context.Context, st *step, perSecond int, progress func(*client.Replay)) error {
-	if err := p.commit(ctx, st.recs, func() []receipt { return []receipt{{Replay: &st.after}} }); err != nil {
+	receipts, batch := []receipt{{Replay: &st.after}}, &state.Receipts{Replays: []state.Replay{st.after}}
+	if len(st.recs) > 0 && p.cfg.Router.Kind(st.recs[0].Topic) == topics.KindClean {
+		batch.Replayed = []state.Replayed{{ID: fmt.Sprintf("%s/%d", st.after.ID, st.after.Seq), At: time.Now(), Accounts: st.accounts}}
+		receipts = append(receipts, receipt{Replayed: &batch.Replayed[0]})
+	}
+	if err := p.commit(ctx, st.recs, func() []receipt { return receipts }); err != nil {
 		return err
 	}
 	// Store the progress even after Ctrl-C, so that the final counts are exact.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopGrace)
 	defer cancel()
-	if _, err := p.cfg.Store.Apply(ctx, &state.Receipts{Replays: []state.Replay{st.after}}); err != nil {
+	if _, err := p.cfg.Store.Apply(ctx, batch); err != nil {
 		return err
 	}
 	stored, err := p.storedReplay(ctx, st.after.ID)
@@ -191,7 +199,7 @@ func (s *Service) read(ctx context.Context, r state.Replay, released releases, t
 	}
 	j := &judge{
 		Service: s, replay: &r, sel: sel, decoder: s.cfg.Decoder(topic), released: released, erased: erased,
-		to: way, emit: emit, batch: batch, emitted: time.Now(),
+		to: way, emit: emit, batch: batch, emitted: time.Now(), accounts: map[string]int64{},
 	}
 	if err := j.takeAll(ctx); err != nil {
 		return err

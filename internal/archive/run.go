@@ -165,7 +165,9 @@ func (v *inventory) runMonth(ctx context.Context, o RunOptions, out *Outcome) (e
 }
 
 // Counts stay as long as their month's rows, online or archived, and while their tenant is held.
-const purgeSQL = `delete from dedup_hour where hour < $1 and to_char(hour at time zone 'UTC', 'YYYY-MM') <> all($2)
+const purgeSQL = `with h as (delete from dedup_handled` + expiredCounts + `) delete from dedup_hour` + expiredCounts
+
+const expiredCounts = ` where hour < $1 and to_char(hour at time zone 'UTC', 'YYYY-MM') <> all($2)
 and not exists (select from dedup_archive where month = to_char(hour at time zone 'UTC', 'YYYY-MM') and retain_until > now())
 and split_part(scope, ':', 1) not in (select tenant from dedup_tenant where held)`
 

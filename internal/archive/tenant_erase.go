@@ -152,7 +152,7 @@ func (v *inventory) eraseFiles(ctx context.Context, tenant string, files []store
 // The pattern also finds partitions that were detached by hand. dedup_day comes last,
 // because a background job refills it from dedup_hour.
 const tenantTablesSQL = `select name from (select relname::text from pg_class
-where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|hour|day)$'
+where relnamespace = 'public'::regnamespace and relkind = 'r' and relname ~ '^dedup_((ledger|sighting)_\d{4}_\d\d|hour|handled|day)$'
 union all ` + restoredSQL + `) t(name) order by name = 'dedup_day', name`
 
 // The sums of events name keys and partners. The job that holds this lock rebuilds them.

@@ -11,8 +11,8 @@ import (
 // The ledger's clock cannot be set back, so the charts' past is generated: a daily wave
 // with quiet weekends and occasional bursts of resends.
 const sampleCountsSQL = `
-insert into dedup_hour (scope, hour, status, count, bytes)
-select scope, hour, status, n, 420 * n
+insert into dedup_hour (scope, hour, status, count, bytes, versions, repeats, observed, requests)
+select scope, hour, status, n, 420 * n, 0, 0, 0, 0
 from (select scope, hour, status,
              floor(share * 11000 / (rank + 2) * (1.2 - 0.7 * cos((extract(hour from hour) - 1) * pi() / 12))
                    * case when extract(isodow from hour) > 5 then 0.6 else 1 end

@@ -27,12 +27,14 @@ func Deadlines(c *deadline.Calculator, interval time.Duration, reg prometheus.Re
 	}
 }
 
-// deadlineSeries gives the most urgent queues their own series.
+// deadlineSeries gives the most urgent queues their own series. Those past their deadline come last.
 func deadlineSeries(earliest map[deadline.Queue]time.Time, now time.Time) map[[2]string]int64 {
 	series := map[[2]string]int64{}
-	for i, q := range slices.SortedFunc(maps.Keys(earliest), func(a, b deadline.Queue) int { return earliest[a].Compare(earliest[b]) }) {
+	queues := slices.SortedFunc(maps.Keys(earliest), func(a, b deadline.Queue) int { return earliest[a].Compare(earliest[b]) })
+	past := max(0, slices.IndexFunc(queues, func(q deadline.Queue) bool { return earliest[q].After(now) }))
+	for i, q := range slices.Concat(queues[past:], queues[:past]) {
 		labels := [2]string{q.Tenant, q.Kind}
-		if i >= maxTenants {
+		if i >= maxQueues {
 			labels[0] = otherLabel
 		}
 		if _, taken := series[labels]; !taken {

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	leaseIntervals = 3  // polling intervals that a lease lasts
-	maxLoopLine    = 20 // loops logged individually per check
-	maxLoops       = 50 // flows of dedup_retry_loop_keys
-	maxTenants     = 200
+	leaseIntervals = 3      // polling intervals that a lease lasts
+	maxLoopLine    = 20     // loops logged individually per check
+	maxLoops       = 1000   // flows of dedup_retry_loop_keys
+	maxQueues      = 50_000 // series of dedup_open_items and of its deadlines; the alert DedupReviewUnnamed has the same
 	otherLabel     = "other"
 )
 
@@ -60,7 +60,7 @@ func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prome
 	o := &RetryLoops{
 		ledger: l, interval: interval, threshold: int64(threshold), log: log.With("component", "lookout"), holder: uuid.New(),
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "dedup_open_items", Help: "Events awaiting operator review, up to 10000. Reported by one process per ledger.",
+			Name: "dedup_open_items", Help: "Events awaiting operator review; tenants beyond 50000 series count as other. Reported by one process per ledger.",
 		}, []string{"tenant", "kind"}),
 		loops: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "dedup_retry_loop_keys", Help: "Keys being resent in a loop. Reported by one process per ledger.",
@@ -193,7 +193,7 @@ func openSeries(open []ledger.OpenItems) map[[2]string]int64 {
 	for _, i := range open {
 		series[[2]string{i.Tenant, i.Kind}] = i.Count
 	}
-	return bounded(series, maxTenants, func(of [2]string) [2]string { return [2]string{otherLabel, of[1]} })
+	return bounded(series, maxQueues, func(of [2]string) [2]string { return [2]string{otherLabel, of[1]} })
 }
 
 // bounded keeps the largest series and adds up the rest under other labels.

@@ -37,11 +37,11 @@ func TestLoopSeries(t *testing.T) {
 func TestOpenSeries(t *testing.T) {
 	t.Parallel()
 	open := []ledger.OpenItems{{Tenant: "big", Kind: "drift", Count: 9}}
-	for i := range maxTenants {
+	for i := range maxQueues {
 		open = append(open, ledger.OpenItems{Tenant: fmt.Sprintf("t%03d", i), Kind: "invalid", Count: 2})
 	}
 	series := openSeries(open)
-	require.Len(t, series, maxTenants+1)
+	require.Len(t, series, maxQueues+1)
 	require.Equal(t, int64(9), series[[2]string{"big", "drift"}])
 	require.Equal(t, int64(2), series[[2]string{"other", "invalid"}])
 }

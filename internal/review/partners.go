@@ -13,12 +13,15 @@ type PartnersQuery struct {
 	Filter
 	ledger.Page
 	By        ledger.By
-	Sort      string // resends, drifts, deadLetters or loops; otherwise all messages
+	Sort      string // resends, review, drifts, deadLetters or loops; otherwise all held messages
 	Threshold int64  // duplicates of one key that make a loop
 }
 
-// Tally counts a partner's held messages.
-type Tally struct{ Resends, Drifts, DeadLetters, Loops int64 }
+// Tally counts a partner's events.
+type Tally struct {
+	Resends, Drifts, DeadLetters, Loops int64
+	Versions, Repeats                   int64 // parts of Drifts, as in ledger.Hour
+}
 
 // Period is the tally of an hour, day or month.
 type Period struct {
@@ -71,6 +74,7 @@ func (p *PartnerStats) AddPeriod(at time.Time, t Tally) {
 
 func (t *Tally) add(more Tally) {
 	t.Resends, t.Drifts, t.DeadLetters = t.Resends+more.Resends, t.Drifts+more.Drifts, t.DeadLetters+more.DeadLetters
+	t.Versions, t.Repeats = t.Versions+more.Versions, t.Repeats+more.Repeats
 }
 
 // AddLoop counts a loop, and keeps the largest for listing.
@@ -85,11 +89,13 @@ func (p *PartnerStats) AddLoop(l Loop) {
 
 // Rank sorts partners, the worst first.
 func Rank(all []*PartnerStats, by string) {
-	held := func(p *PartnerStats) int64 { return p.Resends + p.Drifts + p.DeadLetters }
+	held := func(p *PartnerStats) int64 { return p.Resends + p.Drifts - p.Versions + p.DeadLetters }
 	chosen := func(p *PartnerStats) int64 {
 		switch by {
 		case "resends":
-			return p.Resends
+			return p.Resends + p.Repeats
+		case "review":
+			return p.Drifts - p.Versions - p.Repeats
 		case "drifts":
 			return p.Drifts
 		case "deadLetters":

@@ -34,7 +34,7 @@ select pg_try_advisory_xact_lock(hashtext('dedup_sums')), set_config('jit', 'off
 const dropSumsSQL = `
 with changes as (delete from dedup_sum_change returning day, earliest)
 delete from dedup_sum_day s
-where s.day < now() - ($1::integer + 1) * interval '24 hours'
+where s.day < now() - ($1::integer + 1) * interval '24 hours' or s.outcomes_to is distinct from s.summed_to
    or exists (select from changes c where c.day = s.day and c.earliest < s.summed_to)
    or $2 and s.day = (select day from dedup_sum_day where begun_at < now() - interval '24 hours' order by begun_at limit 1)`
 
@@ -53,19 +53,21 @@ order by t.day desc limit 1`
 // retry_number. The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
 var addSumsSQL = `
 with s as (
-    insert into dedup_sum_day (day, summed_to, hourly) values ($1, $3, $1::timestamptz > now() - interval '48 hours')
-    on conflict (day) do update set summed_to = excluded.summed_to returning hourly),
+    insert into dedup_sum_day (day, summed_to, outcomes_to, hourly) values ($1, $3, $3, $1::timestamptz > now() - interval '48 hours')
+    on conflict (day) do update set summed_to = excluded.summed_to, outcomes_to = excluded.summed_to returning hourly),
 hours as (
     select date_bin('1 hour', d.seen_at, $1) as start, split_part(d.scope, ':', 1) as tenant, d.flow, ` + query.PartnerSQL + ` as partner, ` + query.EventTallies + `
     from dedup_sighting d where d.seen_at >= $2 and d.seen_at < $3 group by 1, 2, 3, 4),
 partners as (
-    insert into dedup_sum_partner as p (day, hourly, start, tenant, flow, partner, resends, drifts, dead_letters)
-    select $1, false, $1, h.tenant, h.flow, h.partner, sum(h.resends), sum(h.drifts), sum(h.dead_letters) from hours h group by 4, 5, 6
+    insert into dedup_sum_partner as p (day, hourly, start, tenant, flow, partner, resends, drifts, dead_letters, versions, repeats)
+    select $1, false, $1, h.tenant, h.flow, h.partner, sum(h.resends), sum(h.drifts), sum(h.dead_letters), sum(h.versions), sum(h.repeats)
+    from hours h group by 4, 5, 6
     union all
     select $1, true, h.* from hours h, s where s.hourly
     order by 2, 3, 4, 6, 5 -- as in the key, so that a scan by it reads each page once
     on conflict on constraint dedup_sum_partner_pkey do update
-    set resends = p.resends + excluded.resends, drifts = p.drifts + excluded.drifts, dead_letters = p.dead_letters + excluded.dead_letters)
+    set resends = p.resends + excluded.resends, drifts = p.drifts + excluded.drifts, dead_letters = p.dead_letters + excluded.dead_letters,
+        versions = p.versions + excluded.versions, repeats = p.repeats + excluded.repeats)
 insert into dedup_sum_key as k (day, scope, key, row_first_seen_at, events)
 select $1, x.scope, x.key, x.first, x.events
 from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as first, count(*) as events, max(d.retry_number) as number

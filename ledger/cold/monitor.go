@@ -11,12 +11,12 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
+	"dedupledger/ledger/cold/internal/query"
 )
 
 const (
-	maxResent = 1000   // keys per run; the gauge saturates here
-	maxOpen   = 10_000 // open events counted; the gauge saturates here
-	maxFlows  = 200    // flows checked for storms
+	maxResent = 1000 // keys per run; the gauge saturates here
+	maxFlows  = 200  // flows checked for storms
 )
 
 const holdWatchSQL = `
@@ -89,7 +89,7 @@ const (
 const resentSQL = `
 with frequent as (select x.hash from (select ` + keyHashSQL + ` as hash from ` + hoursEventsSQL + ` order by 1) x group by 1 having count(*) >= $3)
 select d.scope, coalesce(d.row_key, d.key), (array_agg(d.flow order by d.seen_at desc))[1], max(d.row_first_seen_at),
-       count(*), min(d.seen_at), max(d.seen_at)
+       count(*) filter (where ` + query.Held + `), min(d.seen_at), max(d.seen_at)
 from ` + hoursEventsSQL + ` and exists (select from frequent)
   and ((` + keyHashSQL + `) in (select hash from frequent)) is true
 group by 1, 2 having count(*) >= $3
@@ -97,10 +97,10 @@ order by 5 desc, 1, 2 limit $4`
 
 // Reads each key's row from its own month.
 const resentRowsSQL = `
-select w.n, d.retry_count, d.last_seen_at
+select w.n, d.retry_count - ` + query.VersionsSQL + `, d.last_seen_at
 from unnest($1::text[], $2::text[], $3::bigint[], $4::timestamptz[]) with ordinality w (scope, key, h, first, n)
 cross join lateral (
-    select d.retry_count, d.last_seen_at from dedup_ledger d
+    select d.* from dedup_ledger d
     where d.h = w.h and d.key = w.key and d.scope = w.scope and d.first_seen_at = w.first
     order by d.closed_at is null desc limit 1) d`
 
@@ -130,7 +130,7 @@ func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched
 	return l.resentRows(ctx, all)
 }
 
-// resentRows adds each row's full duplicate count and omits keys whose row is gone.
+// resentRows adds each row's full duplicate count, without new versions, and omits keys whose row is gone.
 func (l *Ledger) resentRows(ctx context.Context, all []ledger.Resent) ([]ledger.Resent, error) {
 	if len(all) == 0 {
 		return nil, nil
@@ -159,25 +159,21 @@ func (l *Ledger) resentRows(ctx context.Context, all []ledger.Resent) ([]ledger.
 	return found, nil
 }
 
-// Uses only the primary key: skip-scans scopes, reads the current and previous hour ($1,
-// $2), and for busy flows the previous week ($3). $4 weights the previous hour to form a
-// sliding hour.
+// Reads the current and previous hour ($1, $2), and for busy flows the previous week ($3). $4
+// weights the previous hour to form a sliding hour.
 const flowHoursSQL = `
-with recursive a as (
-    (select h.scope from dedup_hour h order by h.scope limit 1)
-    union all
-    select (select h.scope from dedup_hour h where h.scope > a.scope order by h.scope limit 1) from a where a.scope is not null)
-select a.scope, n.repeats, n.alls, w.repeats, w.alls
-from a
+select n.scope, n.repeats, n.alls, w.repeats, w.alls
+from (select * from (
+          select h.scope, coalesce(sum(` + heldCountSQL + ` * p.part), 0)::float8 as repeats, sum(h.count * p.part)::float8 as alls
+          from dedup_hour h cross join lateral (select case when h.hour = $1 then 1 else $4::float8 end as part) p
+          where h.hour in ($1, $2) and h.status <> 'INVALID' group by h.scope) n
+      where n.repeats >= $5 order by n.repeats desc, n.scope limit $6) n
 cross join lateral (
-    select coalesce(sum(h.count * p.part) filter (where h.status in ('SEEN', 'DRIFT')), 0)::float8 as repeats, coalesce(sum(h.count * p.part), 0)::float8 as alls
-    from dedup_hour h cross join lateral (select case when h.hour = $1 then 1 else $4::float8 end as part) p
-    where h.scope = a.scope and h.hour in ($1, $2) and h.status in ('NEW', 'SEEN', 'DRIFT')) n
-cross join lateral (
-    select coalesce(sum(h.count) filter (where h.status in ('SEEN', 'DRIFT')), 0)::bigint as repeats, coalesce(sum(h.count), 0)::bigint as alls
-    from dedup_hour h where h.scope = a.scope and h.hour >= $3 and h.hour < $2 and h.status in ('NEW', 'SEEN', 'DRIFT') and n.repeats >= $5) w
-where a.scope is not null and n.repeats >= $5
-order by n.repeats desc limit $6`
+    select coalesce(sum(` + heldCountSQL + `), 0)::bigint as repeats, coalesce(sum(h.count), 0)::bigint as alls
+    from dedup_hour h where h.scope = n.scope and h.hour >= $3 and h.hour < $2 and h.status <> 'INVALID') w
+order by n.repeats desc, n.scope`
+
+const heldCountSQL = `case when h.status <> 'NEW' then h.count - coalesce(h.versions, 0) end`
 
 // FlowHours returns the counts of flows with at least least duplicates in the hour before now.
 func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error) {
@@ -200,21 +196,12 @@ func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]l
 
 const openItemsSQL = `
 select split_part(d.scope, ':', 1), case d.status when 'DRIFT' then 'drift' else 'invalid' end, count(*)
-from (select d.scope, d.status from dedup_sighting d where d.state = 'open' limit $1) d
-group by 1, 2 order by 1, 2`
+from dedup_sighting d where d.state = 'open' group by 1, 2 order by 1, 2`
 
-// OpenItems counts events that await review, up to 10,000.
+// OpenItems counts events that await review.
 func (l *Ledger) OpenItems(ctx context.Context) ([]ledger.OpenItems, error) {
-	rows, err := l.pool.Query(ctx, openItemsSQL, maxOpen)
+	all, err := l.openItems.Query(ctx, l.pool, openItemsSQL)
 	if err != nil {
-		return nil, classify("counting open review items", err)
-	}
-	var all []ledger.OpenItems
-	var o ledger.OpenItems
-	if _, err := pgx.ForEachRow(rows, []any{&o.Tenant, &o.Kind, &o.Count}, func() error {
-		all = append(all, o)
-		return nil
-	}); err != nil {
 		return nil, classify("counting open review items", err)
 	}
 	return all, nil

@@ -48,12 +48,12 @@ func TestTheLookOutReadsLittle(t *testing.T) {
 	}
 	require.Equal(t, 1, run, "the month of the row alone: %s", plan)
 
-	plan = b.explain(cold.OpenItemsSQL, 100_000)
+	plan = b.explain(cold.OpenItemsSQL)
 	require.NotContains(t, plan, "Seq Scan")
 	require.NotContains(t, plan, "rows=1000 loops", "what is not open is not read")
 
 	plan = b.explain(cold.FlowHoursSQL, hour, hour.Add(-time.Hour), hour.AddDate(0, 0, -7), 0.5, 100.0, 200)
 	require.NotContains(t, plan, "Seq Scan")
 	require.Contains(t, plan, "dedup_hour_pkey")
-	require.Contains(t, plan, "One-Time Filter", "of flows with few repeats the week is not read")
+	require.Contains(t, plan, "dedup_hour_time", "idle flows are not read")
 }

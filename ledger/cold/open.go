@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"dedupledger/internal/review/opencache"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 	"dedupledger/migrations"
@@ -34,6 +35,7 @@ type Ledger struct {
 	behindLoggedAt  atomic.Int64 // Unix nanoseconds
 	silentCheckedAt atomic.Pointer[time.Time]
 	lastClock       atomic.Pointer[ledger.Clock]
+	openItems       opencache.Rows[ledger.OpenItems]
 }
 
 // Open connects, checks the schema and reads the ledger's id. A schema of

@@ -42,6 +42,8 @@ func needs() (privileges, objects []string) {
 		{"select insert update", "dedup_outdated_cache"},
 		{"select insert update", "dedup_decision"},
 		{"select insert update delete", "dedup_day"},
+		{"select insert delete", "dedup_day_change"},
+		{"select insert", "dedup_handled"},
 		{"select insert update delete", "dedup_sum_day"},
 		{"select insert update", "dedup_sum_partner"},
 		{"select insert update", "dedup_sum_key"},

@@ -140,20 +140,20 @@ func TestPartnersAreRankedWithTheirLoops(t *testing.T) {
 		return lines, first
 	}
 	lines, worst := rank(tenants{"*"}, 0, "")
-	require.Equal(t, []string{"acme LOOP {6100 0 0 1}", "acme MANY {150 0 0 0}", "beta LOOP {0 9 0 0}", "acme flow/edi {0 0 4 0}"}, lines)
+	require.Equal(t, []string{"acme LOOP {6100 0 0 1 0 0}", "acme MANY {150 0 0 0 0 0}", "beta LOOP {0 9 0 0 0 0}", "acme flow/edi {0 0 4 0 0 0}"}, lines)
 	require.True(t, worst.Estimated)
 	require.Len(t, worst.Periods, 12)
 	require.Equal(t, review.Tally{Resends: 600, Loops: 1}, worst.Periods[5].Tally)
 	require.Equal(t, []review.Loop{{Scope: "acme:edi", Key: looping, Duplicates: 6100, Last: reviewDay().Add(699 * time.Minute)}}, worst.Looping)
 	lines, _ = rank(tenants{"*"}, 0, "deadLetters")
-	require.Equal(t, "acme flow/edi {0 0 4 0}", lines[0])
+	require.Equal(t, "acme flow/edi {0 0 4 0 0 0}", lines[0])
 
 	b.exec(`update dedup_watch set seen = jsonb_build_object('watched', jsonb_build_array(
 		jsonb_build_object('scope', 'acme:edi', 'key', $1::text, 'flow', 'edi', 'first', $2::timestamptz)))`, looping, reviewDay())
 	lines, _ = rank(tenants{"*"}, 10, "")
-	require.Equal(t, []string{"acme LOOP {990 0 0 1}"}, lines, "a loop whose events all precede the range")
+	require.Equal(t, []string{"acme LOOP {990 0 0 1 0 0}"}, lines, "a loop whose events all precede the range")
 	lines, _ = rank(tenants{"beta"}, 0, "")
-	require.Equal(t, []string{"beta LOOP {0 9 0 0}"}, lines)
+	require.Equal(t, []string{"beta LOOP {0 9 0 0 0 0}"}, lines)
 
 	_, err := cold.ReviewStore{Ledger: b.l}.Partners(t.Context(), &review.PartnersQuery{
 		By: ledger.ByHour, Filter: review.Filter{Tenants: tenants{"*"}, Span: ledger.Span{Since: time.Unix(1, 0)}},

@@ -38,14 +38,15 @@ func TestDailySumsAgreeWithHourlyCounts(t *testing.T) {
 
 	b.exec(`update dedup_hour set count = 2 * count`)
 	require.NoError(t, b.l.SumDays(t.Context()))
-	require.Equal(t, want[0], totals()[0], "the sums are used, and not yet due again")
-	b.exec(`delete from dedup_lease`)
+	require.Equal(t, want[0], totals()[0], "the sums are used, and not computed again")
+	b.exec(`select dedup_account_1('acme:as2', $1, 'NEW', 0, 0)`, want[0][0].At)
+	require.Equal(t, 2*want[0][0].New.Count, totals()[0][0].New.Count, "the sums of a changed day are ignored")
 	require.NoError(t, b.l.SumDays(t.Context()))
 	require.Equal(t, 2*want[0][0].New.Count, totals()[0][0].New.Count)
 
-	b.exec(`update dedup_hour set count = count / 2; update dedup_day set summed_at = now() - interval '2 hours'`)
-	require.Equal(t, want, totals(), "outdated sums are ignored")
-	b.exec(`delete from dedup_lease; delete from dedup_hour`)
+	b.exec(`update dedup_hour set count = count / 2; update dedup_day set summed_at = now()`)
+	require.Equal(t, want, totals(), "an older release's sums are ignored")
+	b.exec(`delete from dedup_hour`)
 	require.NoError(t, b.l.SumDays(t.Context()))
 	require.Equal(t, "0", b.one(`select count(*) from dedup_day`))
 }

@@ -64,9 +64,9 @@ begin
     values (p_h, v_at, v_at, v_at + make_interval(secs => p_window), 1, 2,
             p_scope, p_key, p_payload, p_canonical, coalesce(p_mode, 'raw'), p_source, split_part(p_account, ':', 2),
             p_client, p_attempt);
-    insert into dedup_hour as d (scope, hour, status, count, bytes)
-    values (p_account, date_trunc('hour', v_at, 'UTC'), 'NEW', 1, p_bytes)
-    on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes;
+    insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
+    values (p_account, date_trunc('hour', v_at, 'UTC'), 'NEW', 1, p_bytes, 0, 0, 0, 1)
+    on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes, requests = d.requests + 1;
     return v_at;
 end
 $$;

@@ -32,6 +32,7 @@ begin
                 nullif(p_times[x.line], '-infinity'));
         perform dedup_account_1(x.account, date_trunc('hour', x.first_seen_at, 'UTC'), 'NEW', -1, -x.bytes);
         perform dedup_account_1(x.account, date_trunc('hour', p_at, 'UTC'), x.status, 1, x.bytes);
+        perform dedup_count_outcome_1(x.account, date_trunc('hour', p_at, 'UTC'), x.status, x.reason, false, 1);
     end loop;
     return p_verdicts;
 end

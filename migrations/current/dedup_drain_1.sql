@@ -93,11 +93,12 @@ begin
     where x.state <> 2;
 
     -- Same lock order as dedup_register_7.
-    insert into dedup_hour as d (scope, hour, status, count, bytes)
-    select x.account, date_trunc('hour', x.first, 'UTC'), 'NEW', count(*), 0
+    insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
+    select x.account, date_trunc('hour', x.first, 'UTC'), 'NEW', count(*), 0, 0, 0, 0, count(*)
     from (select unnest(l_account) account, unnest(v_begins) first, unnest(states) state) x
     where x.state <> 2 group by 1, 2 order by x.account collate "C", 2
-    on conflict (scope, hour, status) do update set count = d.count + excluded.count;
+    on conflict (scope, hour, status) do update set count = d.count + excluded.count, requests = d.requests + excluded.count;
+    perform dedup_late_counts_1(v_begins);
 
     -- No second lookup is needed if every line was inserted unchanged.
     if 1 = all(states) and v_begins = l_first then

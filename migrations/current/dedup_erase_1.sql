@@ -37,6 +37,7 @@ begin
     order by c.relname limit 1;
     if not found then
         delete from dedup_hour h where h.scope >= v_low and h.scope < v_high and h.hour <= v_at;
+        delete from dedup_handled h where h.scope >= v_low and h.scope < v_high and h.hour <= v_at;
         delete from dedup_day d where d.scope >= v_low and d.scope < v_high; -- refilled from dedup_hour
         update dedup_decision d set erase_table = null, erase_page = 0 where d.id = v_due.id;
         return 'dedup_hour';

@@ -113,6 +113,7 @@ begin
         if not v_counted then
             perform dedup_account_1(v_output.account, date_trunc('hour', coalesce(case when v_output.status = 'NEW' then v_output.first_seen_at end, v_now), 'UTC'),
                                     v_output.status, 1, v_output.bytes);
+            perform dedup_count_outcome_1(v_output.account, date_trunc('hour', v_now, 'UTC'), v_output.status, v_output.reason, v_output.observed, 1);
         end if;
         continue when v_output.status = 'NEW' or v_output.status = 'SEEN' and v_output.key is null;
         if not v_counted or v_output.status = 'DRIFT' and v_output.reason = 'correction' then

@@ -37,6 +37,9 @@ begin
             verdicts[v_index[e.line]].adds := true;
             perform dedup_account_1(e.account, date_trunc('hour', e.seen_at, 'UTC'), v.status, 1, e.bytes);
         else
+            -- For dedup_event_recounted, which ignores deletions so that a purge keeps the counts.
+            update dedup_sighting s set reason = null, state = null, delivered_as = null
+            where s.ctid = e.place and s.seen_at = e.seen_at returning s.ctid into e.place;
             delete from dedup_sighting s where s.ctid = e.place and s.seen_at = e.seen_at;
             perform dedup_account_1(e.account, date_trunc('hour', coalesce(v.row_first, p_at), 'UTC'), 'NEW', 1, e.bytes);
         end if;

@@ -3,7 +3,7 @@
 --
 --   p_batch  topicId, from, to  the offsets that were read; equal for a receipt that
 --                               its writer passes on directly
---            resends, replays   the receipts (package internal/actions/state)
+--            resends, replays, replayed  the receipts (package internal/actions/state)
 --
 -- Returns false, and stores nothing, if the stored offset is not `from`: another
 -- process was faster, or PostgreSQL lost earlier receipts.
@@ -43,7 +43,16 @@ begin
                                    'to', concat_ws('/', v_doc#>>'{to,topic}', v_doc#>>'{to,partition}', v_doc#>>'{to,offset}')))
         returning id into v_action;
         update dedup_resend r set action = v_action where r.id = (v_doc->>'id')::uuid;
+        -- A receipt of an older release has no account.
+        insert into dedup_handled (scope, hour, kind, count)
+        values (coalesce(v_doc->>'account', split_part(v_doc->>'scope', ':', 1) || ':' || (v_doc#>>'{document,flow}'), nullif(v_doc->>'scope', ''), '?:?'),
+                date_trunc('hour', (v_doc->>'sentAt')::timestamptz, 'UTC'), v_doc->>'kind', 1);
     end loop;
+
+    insert into dedup_handled (scope, hour, kind, count, receipt)
+    select a.key, date_trunc('hour', (r->>'at')::timestamptz, 'UTC'), 'replay', a.value::bigint, r->>'id'
+    from jsonb_array_elements(p_batch->'replayed') r, jsonb_each(r->'accounts') a
+    on conflict do nothing;
 
     for v_doc in select jsonb_array_elements(p_batch->'replays') loop
         insert into dedup_replay as r (id, state, doc) values (v_doc->>'id', 'running', v_doc)

@@ -145,7 +145,7 @@ begin
     if v_moved is not null then
         perform dedup_uncount_1(p_lines, v_moved);
     end if;
-    perform dedup_count_1(at, p_totals, p_lines, v_redelivered, verdicts);
+    perform dedup_count_2(p_gate, at, p_totals, p_lines, v_redelivered, verdicts, p_observed);
     if cardinality(p_advances) > 0 then
         perform dedup_advance_positions_1(at, p_advances);
     end if;

@@ -128,11 +128,12 @@ begin
     where l.ctid = x.place and l.first_seen_at = x.first;
 
     -- Same lock order as dedup_register_7.
-    insert into dedup_hour as d (scope, hour, status, count, bytes)
-    select p_accounts[c.account], date_trunc('hour', c.seen, 'UTC'), 'SEEN', sum(c.n), sum(c.bytes)
+    insert into dedup_hour as d (scope, hour, status, count, bytes, versions, repeats, observed, requests)
+    select p_accounts[c.account], date_trunc('hour', c.seen, 'UTC'), 'SEEN', sum(c.n), sum(c.bytes), 0, 0, 0, 0
     from (select unnest(l_account) account, unnest(v_seen) seen, unnest(l_count) n, unnest(l_bytes) bytes) c
     where c.n > 0 group by 1, 2 order by p_accounts[c.account] collate "C", 2
     on conflict (scope, hour, status) do update set count = d.count + excluded.count, bytes = d.bytes + excluded.bytes;
+    perform dedup_late_counts_1(v_seen);
 
     retry := array(select coalesce(v_retry[x.i] + v_added[x.i], 0) from (select generate_subscripts(r_h, 1) i) x order by x.i);
 end

@@ -27,6 +27,10 @@ begin
             select p_at, v.row_first, v.row_key, v.matched, v.status, v.reason, 1, l.topic, l.partition, l.epoch, l."offset",
                    l.scope, l.key, l.payload, l.source, split_part(l.account, ':', 2), nullif(p_times[v.line], '-infinity'), l.canonical, l.mode, v_keys[v.line]
             where v.reason = 'correction';
+            if found then -- the hour in which it was counted as held is unknown
+                perform dedup_count_outcome_1(l.account, date_trunc('hour', p_at, 'UTC'), 'DRIFT', 'drift.repeated', p_observed[v.line], -1);
+                perform dedup_count_outcome_1(l.account, date_trunc('hour', p_at, 'UTC'), 'DRIFT', v.reason, false, 1);
+            end if;
             continue;
         end if;
         if e.status = v.status and e.reason is distinct from 'output.rejected'
@@ -42,6 +46,10 @@ begin
             update dedup_sighting s set status = v.status, reason = v.reason, canonical_sha256 = l.canonical, hash_mode = l.mode, aliases = v_keys[v.line]
             where s.ctid = e.place and s.seen_at = e.seen_at
               and (s.reason, s.canonical_sha256, s.hash_mode, s.aliases) is distinct from (v.reason, l.canonical, l.mode, v_keys[v.line]);
+            if e.status <> v.status then
+                perform dedup_account_1(l.account, date_trunc('hour', e.seen_at, 'UTC'), v.status, 1, l.bytes);
+                perform dedup_account_1(l.account, date_trunc('hour', e.seen_at, 'UTC'), e.status, -1, -l.bytes);
+            end if;
         end if;
     end loop;
 end

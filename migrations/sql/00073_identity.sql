@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 65311ce1577bb389
+-- functions: d092b77ae8bfd1ae

@@ -64,6 +64,8 @@ type Resend struct {
 	VersionOf uuid.UUID `json:"versionOf,omitzero"` // as the header dedup-version-of; 0.4.0 did not write it
 	HeldKeys  []string  `json:"-"`                  // the held copy's aliases and matched key
 
+	Account string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
+
 	// Only the topic is known before the record is sent.
 	To        Address   `json:"to"`
 	ToTopicID uuid.UUID `json:"toTopicId"`
@@ -158,6 +160,14 @@ type Replay struct {
 	Finished bool                `json:"finished"`
 }
 
+// Replayed counts what one transaction of a replay sent to a clean topic. It is a receipt of its
+// own, because a total for each of a hub's scopes would not fit into every receipt of the Replay.
+type Replayed struct {
+	ID       string           `json:"id"` // the replay's ID and Seq
+	At       time.Time        `json:"at"`
+	Accounts map[string]int64 `json:"accounts"` // by tenant:flow
+}
+
 // ReplayStatus is a row of dedup_replay.
 type ReplayStatus struct {
 	Replay
@@ -170,11 +180,12 @@ type ReplayStatus struct {
 
 // Receipts are the contents of offsets [From, To) of the operator topic.
 type Receipts struct {
-	TopicID uuid.UUID `json:"topicId"`
-	From    int64     `json:"from"`
-	To      int64     `json:"to"`
-	Resends []Resend  `json:"resends,omitempty"`
-	Replays []Replay  `json:"replays,omitempty"`
+	TopicID  uuid.UUID  `json:"topicId"`
+	From     int64      `json:"from"`
+	To       int64      `json:"to"`
+	Resends  []Resend   `json:"resends,omitempty"`
+	Replays  []Replay   `json:"replays,omitempty"`
+	Replayed []Replayed `json:"replayed,omitempty"`
 }
 
 // Query selects the contents of a Snapshot.

@@ -8,7 +8,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"dedupledger/internal/review"
 	"dedupledger/internal/review/deadline"
 )
 
@@ -48,10 +47,9 @@ func OpenItems(ctx context.Context, c *deadline.Calculator) (fs Findings) {
 
 func describeQueue(s *deadline.Summary, now time.Time) string {
 	text := fmt.Sprintf("%s, the oldest for %s", counted(s.Open, "open item"), days(max(0, now.Sub(s.Oldest))))
-	if s.Open == review.MaxCounted {
-		text = "at least " + text
-	}
-	if s.Overdue > 0 {
+	if s.MoreOverdue {
+		text += fmt.Sprintf("; at least %d past the deadline, so Kafka may have deleted the payload", s.Overdue)
+	} else if s.Overdue > 0 {
 		text += fmt.Sprintf("; %d past the deadline, so Kafka may have deleted the payload", s.Overdue)
 	}
 	if !s.Next.IsZero() {

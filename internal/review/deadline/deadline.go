@@ -14,7 +14,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/config"
-	"dedupledger/internal/review"
+	"dedupledger/internal/review/opencache"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -30,6 +30,7 @@ type Calculator struct {
 	ReadOnly func(context.Context, func(context.Context, pgx.Tx) error) error
 
 	retentions retentions
+	open       opencache.Rows[group]
 }
 
 // group is open items whose payloads lie in the same topics.
@@ -38,7 +39,8 @@ type group struct {
 	Invalid           bool
 	OnlyInRaw         bool // their outputs have no payload
 	Oldest            time.Time
-	Stamps            []time.Time // from which retention counts
+	Count             int
+	Stamps            []time.Time // from which retention counts; the earliest 10,000
 	Indexes           []int       // of the caller's events
 
 	kept    time.Duration
@@ -51,18 +53,19 @@ type group struct {
 func groupsSQL(events string) string {
 	return `
 select x.tenant, x.flow, coalesce((select p.topic::text from dedup_position p where p.topic_id = x.topic limit 1), ''),
-       x.invalid, x.only_in_raw, x.oldest, x.stamps, x.indexes
+       x.invalid, x.only_in_raw, x.oldest, x.count, x.stamps[:10000], x.indexes
 from (select split_part(d.scope, ':', 1) as tenant, d.flow::text, d.origin_topic as topic, d.status = 'INVALID' as invalid,
              coalesce(case when d.status = 'INVALID' then d.reason in ('` + topics.CodeRecordTooLarge + `', '` + topics.CodeOutputRejected + `')
                            when d.retry_number > $1::bigint then (
                                select l.drift_count > $1 from dedup_ledger l
                                where l.h = dedup_digest_1(d.scope, coalesce(d.row_key, d.key)) and l.first_seen_at = d.row_first_seen_at limit 1) end, false) as only_in_raw,
-             min(d.seen_at) as oldest, array_agg(least(d.seen_at, d.record_time)) as stamps, array_agg(d.n) filter (where d.n is not null) as indexes
+             min(d.seen_at) as oldest, count(*), array_agg(least(d.seen_at, d.record_time) order by d.n, least(d.seen_at, d.record_time)) as stamps,
+             array_agg(d.n order by d.n) filter (where d.n is not null) as indexes
       from (` + events + `) d group by 1, 2, 3, 4, 5) x`
 }
 
 const (
-	openEvents  = `select d.*, null::bigint as n from dedup_sighting d where d.state = 'open' limit $2`
+	openEvents  = `select d.*, null::bigint as n from dedup_sighting d where d.state = 'open'`
 	givenEvents = `
     select d.*, e.n - 1 as n from unnest($2::uuid[], $3::integer[], $4::bigint[], $5::timestamptz[]) with ordinality e (topic, partition, "offset", at, n),
     lateral (select d.* from dedup_sighting d
@@ -70,14 +73,18 @@ const (
     where d.seen_at = e.at and d.state = 'open'`
 )
 
-func (c *Calculator) groups(ctx context.Context, events string, args ...any) (all []*group, err error) {
+func (c *Calculator) groups(ctx context.Context, events string, args ...any) (all []group, err error) {
 	err = c.ReadOnly(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, `select set_config('jit', 'off', true), set_config('work_mem', '32MB', true)`); err != nil {
 			return err
 		}
+		if events == openEvents {
+			all, err = c.open.Query(ctx, tx, groupsSQL(events), c.Config.Duplicates.PayloadCopies)
+			return err
+		}
 		rows, err := tx.Query(ctx, groupsSQL(events), append([]any{c.Config.Duplicates.PayloadCopies}, args...)...)
 		if err == nil {
-			all, err = pgx.CollectRows(rows, pgx.RowToAddrOfStructByPos[group])
+			all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[group])
 		}
 		return err
 	})
@@ -88,19 +95,20 @@ func (c *Calculator) groups(ctx context.Context, events string, args ...any) (al
 	return all, nil
 }
 
-func (c *Calculator) setRetentions(ctx context.Context, all []*group) {
+func (c *Calculator) setRetentions(ctx context.Context, all []group) {
 	routes, needs := map[string]*topics.Route{}, make([]map[string]time.Duration, len(all))
 	var names []string
 	for i, g := range all {
 		if _, known := routes[g.Raw]; !known {
 			routes[g.Raw], _ = c.Router.Route(g.Raw) // without a route, nothing can be sent anyway
 		}
-		needs[i] = c.topicsOf(g, routes[g.Raw])
+		needs[i] = c.topicsOf(&g, routes[g.Raw])
 		names = slices.AppendSeq(names, maps.Keys(needs[i]))
 	}
 	slices.Sort(names)
 	found := c.retentions.read(ctx, c.Kafka, slices.Compact(names))
-	for i, g := range all {
+	for i := range all {
+		g := &all[i]
 		g.kept = forever
 		for topic, configured := range needs[i] {
 			kept, known := found[topic]
@@ -150,9 +158,10 @@ func (c *Calculator) Of(ctx context.Context, events []ledger.Sighting) (map[int]
 // Queue names a tenant's drifts or dead letters, as the labels of dedup_open_items do.
 type Queue struct{ Tenant, Kind string }
 
-// Summary describes the open items, up to review.MaxCounted.
+// Summary describes the open items.
 type Summary struct {
 	Open, Overdue int
+	MoreOverdue   bool                // Overdue stopped at the limit of a group
 	Oldest        time.Time           // when it was held
 	Next          time.Time           // the first deadline that has not passed, or zero
 	Earliest      map[Queue]time.Time // deadline, passed or not
@@ -161,10 +170,10 @@ type Summary struct {
 
 // Summarize reads the open items of all tenants.
 func (c *Calculator) Summarize(ctx context.Context, now time.Time) (*Summary, error) {
-	groups, err := c.groups(ctx, openEvents, review.MaxCounted)
+	groups, err := c.groups(ctx, openEvents)
 	s := &Summary{Earliest: map[Queue]time.Time{}}
 	for _, g := range groups {
-		s.Open, s.Oldest, s.Assumed = s.Open+len(g.Stamps), earlier(s.Oldest, g.Oldest), s.Assumed || g.assumed
+		s.Open, s.Oldest, s.Assumed = s.Open+g.Count, earlier(s.Oldest, g.Oldest), s.Assumed || g.assumed
 		if g.kept == forever {
 			continue
 		}
@@ -172,7 +181,8 @@ func (c *Calculator) Summarize(ctx context.Context, now time.Time) (*Summary, er
 		if g.Invalid {
 			q.Kind = "invalid"
 		}
-		s.Earliest[q] = earlier(s.Earliest[q], slices.MinFunc(g.Stamps, time.Time.Compare).Add(g.kept))
+		s.Earliest[q] = earlier(s.Earliest[q], g.Stamps[0].Add(g.kept))
+		s.MoreOverdue = s.MoreOverdue || g.Count > len(g.Stamps) && !g.Stamps[len(g.Stamps)-1].Add(g.kept).After(now)
 		for _, stamp := range g.Stamps {
 			if at := stamp.Add(g.kept); at.After(now) {
 				s.Next = earlier(s.Next, at)

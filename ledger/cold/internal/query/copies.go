@@ -22,11 +22,14 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 const copiesByPayloadSQL = sightingColumns + `
 from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15 offset 0) d` + copiesWhere
 
-// $15: scopes, $16: whole keys. $17 to $19: scope, key and first_seen_at of originals that
+// $15: scopes, null is all; $16: whole keys. $17 to $19: scope, key and first_seen_at of originals that
 // were found by an alias.
 const copiesOfKeys = `
     select d.* from unnest($15::text[]) x(scope)
-    cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d`
+    cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d
+    where $15 is not null
+    union all select d.* from (select distinct unnest($16)) x(key)
+    cross join lateral (select d.* from dedup_sighting d where hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key`
 
 const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope, key, first)`
 
@@ -38,7 +41,7 @@ const andOfOriginals = `
                         union all select d.* from dedup_sighting d where d.scope = o.scope and d.row_key = o.key offset 0) d
     where d.row_first_seen_at = o.first`
 
-const copiesByKeySQL = sightingColumns + ` from (` + copiesOfKeys + andOfOriginals + `) d` + copiesWhere
+const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `) d` + andOfOriginals + `) d` + copiesWhere
 
 // No index serves a part of a key. Nearly all events are SEEN under their row's own key, and
 // the row counts those. The others have small partial indexes, and only they are scanned.
@@ -58,14 +61,8 @@ const (
         and exists (select from unnest(string_to_array(d.aliases, ' ')) d(key) where ` + keyHasPart + `)`
 )
 
-// The scopes that may have events, by a skip scan of the hourly counts. $1: tenants, null is all.
-const eventScopesSQL = `
-with recursive h(scope) as (
-    select min(scope) from dedup_hour
-    union all
-    select (select min(d.scope) from dedup_hour d where d.scope > h.scope) from h where h.scope is not null)
-select scope from (select scope from h union select scope from dedup_scope) s
-where scope is not null and ($1::text[] is null or split_part(scope, ':', 1) = any($1))`
+// The scopes that may have events, by a skip scan of the hourly counts. $1: tenants.
+const eventScopesSQL = countedScopes + ` select scope from s where scope is not null union (` + scopesSQL + `)`
 
 // messageOf returns the criteria of q that name a message, and how many there are.
 func messageOf(q *ledger.SightingsQuery) (m *ledger.RegistrationsQuery, given int) {
@@ -107,9 +104,11 @@ func copyRows(ctx context.Context, s snapshot, q *ledger.SightingsQuery, m *ledg
 	if m.PayloadSHA256 != nil {
 		return collect(ctx, s, readSeen, copiesByPayloadSQL, append(args, m.PayloadSHA256[:])...)
 	}
-	scopes, err := collect(ctx, s, pgx.RowTo[string], eventScopesSQL, names)
-	if err != nil {
-		return nil, err
+	var scopes []string
+	if names != nil {
+		if scopes, err = collect(ctx, s, pgx.RowTo[string], eventScopesSQL, names); err != nil {
+			return nil, err
+		}
 	}
 	args = append(args, scopes, append([]string{}, wholeKeys(m)...))
 	args = append(args, originalArgs(q.Found)...)

@@ -3,43 +3,75 @@ package query
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
-// CountedScopes skip-scans the scopes of dedup_hour into s, whose last row is null.
-const CountedScopes = `
-with recursive s(scope) as (
-    (select d.scope from dedup_hour d order by d.scope limit 1)
+// countedScopes skip-scans the scopes of dedup_hour into s, for the tenants $1 or, if that is null,
+// for all. Some rows are null.
+const countedScopes = `
+with recursive s(scope, till) as (
+    select (select min(d.scope) from dedup_hour d where d.scope >= t.since and d.scope < t.till), t.till
+    from (select n || ':', n || ';' from unnest($1::text[]) n union all select '', '~' where $1 is null) t(since, till)
     union all
-    select (select d.scope from dedup_hour d where d.scope > s.scope order by d.scope limit 1) from s where s.scope is not null)`
+    select (select min(d.scope) from dedup_hour d where d.scope > s.scope and d.scope < s.till), s.till from s where s.scope is not null)`
+
+// countsOf selects the rows of a table of counts whose column lies in a time range. It reads those of
+// the tenants $1 scope by scope, and those of all tenants by time.
+func countsOf(table, column, since, till string) string {
+	return fmt.Sprintf(`(
+    select d.* from s, lateral (select * from %[1]s d where d.scope = s.scope and d.%[2]s >= %[3]s and d.%[2]s < %[4]s offset 0) d where $1 is not null
+    union all
+    select * from %[1]s d where $1 is null and d.%[2]s >= %[3]s and d.%[2]s < %[4]s offset 0) d`, table, column, since, till)
+}
 
 // $1: tenants, null is all; $2: flow, null is any; $3: hour, day or month; $4, $5: time
-// range. Cursor: $6 time, $7 scope.
-const hoursSQL = CountedScopes + `
-select x.at, x.scope, ` + talliesSQL + `
-from (select date_trunc($3, d.hour, 'UTC') as at, d.scope, d.status, d.count, d.bytes
-      from s cross join lateral (select * from dedup_hour d where d.scope = s.scope and d.hour >= $4 and d.hour < $5) d
-      where s.scope is not null and ($1::text[] is null or split_part(s.scope, ':', 1) = any($1))
-        and ($2::text is null or split_part(s.scope, ':', 2) = $2)) x
+// range. Cursor: $6 time, $7 scope. Open items are neither purged nor archived, so they need no count.
+var hoursSQL = countedScopes + `
+select x.at, x.scope, ` + talliesSQL + `,
+       coalesce(sum(x.unknown) > 0, false), coalesce($3 = 'hour' and bool_or(x.whole_day), false),
+       coalesce(sum(x.requests), 0)::bigint, coalesce(sum(x.observed), 0)::bigint, ` + sums("count", "open released dismissed equal release redrive replay") + `
+from (select date_trunc($3, d.hour, 'UTC') as at, d.* from (
+      select ` + hourColumns + `, d.requests, d.observed, d.whole_day from ` + countsOf("dedup_hour", "hour", "$4", "$5") + `
+      union all
+      select d.*, 0, 0, 0, 0, 0, 0, false from (
+          select d.hour, d.scope, d.kind, d.count from dedup_handled d where d.hour >= $4 and d.hour < $5 and ` + ofTenants("$1") + `
+          union all
+          select d.seen_at, split_part(d.scope, ':', 1) || ':' || d.flow, 'open', 1 from dedup_sighting d
+          where d.state = 'open' and d.status = 'DRIFT' and d.seen_at >= $4 and d.seen_at < $5 and ` + ofTenants("$1") + `) d) d
+      where $2::text is null or split_part(d.scope, ':', 2) = $2) x
 where $6::timestamptz is null or (x.at, x.scope) > ($6, $7)
 group by x.at, x.scope having count(*) filter (where x.count <> 0 or x.bytes <> 0) > 0
 order by x.at, x.scope limit $8`
 
-// talliesSQL are the sums that readHour scans.
-const talliesSQL = `
-       coalesce(sum(x.count) filter (where x.status = 'NEW'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'NEW'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'SEEN'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'SEEN'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'DRIFT'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'DRIFT'), 0)::bigint,
-       coalesce(sum(x.count) filter (where x.status = 'INVALID'), 0)::bigint, coalesce(sum(x.bytes) filter (where x.status = 'INVALID'), 0)::bigint`
+const hourColumns = `d.hour, d.scope, d.status, d.count, d.bytes, d.versions, d.repeats, case when d.versions is null then d.count end as unknown`
+
+// talliesSQL are the first sums that readHour scans.
+var talliesSQL = sums("count bytes", "NEW SEEN DRIFT INVALID") + ", " + sums("versions repeats unknown", "DRIFT")
+
+// sums adds up the columns of the rows x for each status.
+func sums(columns, statuses string) string {
+	var all []string
+	for status := range strings.FieldsSeq(statuses) {
+		for column := range strings.FieldsSeq(columns) {
+			all = append(all, fmt.Sprintf("coalesce(sum(x.%s) filter (where x.status = '%s'), 0)::bigint", column, status))
+		}
+	}
+	return strings.Join(all, ", ")
+}
 
 func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
-	err = r.Scan(&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes,
-		&h.Drift.Count, &h.Drift.Bytes, &h.Invalid.Count, &h.Invalid.Bytes)
-	if err != nil {
+	into := []any{
+		&h.At, &h.Scope, &h.New.Count, &h.New.Bytes, &h.Seen.Count, &h.Seen.Bytes, &h.Drift.Count, &h.Drift.Bytes, &h.Invalid.Count, &h.Invalid.Bytes,
+		&h.Versions, &h.Repeats, &h.Unknown, &h.Incomplete, &h.WholeDay, &h.Requests, &h.Observed,
+		&h.Items.Open, &h.Items.Released, &h.Items.Dismissed, &h.Items.Equal, &h.Sent.Released, &h.Sent.Redriven, &h.Sent.Replayed,
+	}
+	if err = r.Scan(into[:len(r.RawValues())]...); err != nil {
 		return h, fmt.Errorf("reading an hourly count: %w", err)
 	}
 	h.At = h.At.UTC()
@@ -48,9 +80,6 @@ func readHour(r pgx.CollectableRow) (h ledger.Hour, err error) {
 
 // Hours returns verdict counts by period.
 func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours, error) {
-	if err := Authorize(q.Tenants, "", q.Flow); err != nil {
-		return nil, err
-	}
 	by, err := period(q.By)
 	if err != nil {
 		return nil, err
@@ -60,7 +89,7 @@ func (r *Reader) Hours(ctx context.Context, q *ledger.HoursQuery) (*ledger.Hours
 		return nil, err
 	}
 	answer := &ledger.Hours{}
-	err = r.read(ctx, r.Timeout, "reading hourly counts", func(ctx context.Context, s snapshot) error {
+	err = r.filtered(ctx, "reading hourly counts", &review.Filter{Tenants: q.Tenants, Flow: q.Flow}, func(ctx context.Context, s snapshot) error {
 		g.whole(q.Span, s.now, by)
 		names, err := tenantNames(ctx, s, q.Tenants)
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // Finds candidates by their stored events. $14: scope, null is any; $15: minimum events.
-// Cursor: $16 time, $17 scope, $18 key.
+// Cursor: $16 time, $17 scope, $18 key. From $20 duplicates on, only the row tells how many were held.
 var loopsSQL = `
 select c.scope, c.key, c.first, coalesce(e.source, ''), coalesce(e.received, interval '0')
 from (select * from (` + frequentRowsSQL + `) c
@@ -22,12 +22,14 @@ from (select * from (` + frequentRowsSQL + `) c
 cross join lateral (
     select (array_agg(d.source_service order by d.seen_at desc))[1] as source,
            (max(d.record_time) - min(d.record_time)) / nullif(count(d.record_time) - 1, 0) as received
-    from ` + rowEventsSQL + ` having count(*) >= $15) e
+    from ` + rowEventsSQL + `
+    having count(*) >= $15 and (count(*) filter (where ` + Held + `) >= $15 or max(d.retry_number) >= $20)) e
 order by c.first desc, c.scope, c.key limit $19`
 
 const loopRowSQL = `
-select d.flow, d.retry_count, d.drift_count, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()
-from dedup_ledger d where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_seen_at = $4 and d.last_seen_at >= $5 and d.retry_count >= $6`
+select d.flow, d.retry_count - v.n, d.drift_count - v.n, d.last_seen_at, d.closed_at is null and d.expires_at > clock_timestamp()
+from dedup_ledger d, lateral ` + VersionsSQL + ` v(n)
+where d.h = $1 and d.scope = $2 and d.key = $3 and d.first_seen_at = $4 and d.last_seen_at >= $5 and d.retry_count - v.n >= $6`
 
 type looping struct {
 	ledger.Loop
@@ -90,7 +92,7 @@ func (r *Reader) loopRows(ctx context.Context, s snapshot, q *ledger.LoopsQuery,
 	if g.begun {
 		at = micro(g.At)
 	}
-	return collect(ctx, s, readLooping, loopsSQL, slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1})...)
+	return collect(ctx, s, readLooping, loopsSQL, slices.Concat(args, frequent, []any{OrNull(q.Scope), least, at, g.key(0), g.key(1), g.limit + 1, r.KeepPerKey})...)
 }
 
 // loopsOf confirms candidates against their rows, which count every duplicate.

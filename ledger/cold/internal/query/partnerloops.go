@@ -19,7 +19,7 @@ const maxLoops = 5000
 var loopCandidatesSQL = `
 select c.scope, c.key, c.first, e.*
 from (` + frequentRowsSQL + `) c
-cross join lateral (select min(d.flow), count(*), min(d.seen_at), max(d.seen_at) from ` + rowEventsSQL + ` having count(*) >= $14) e
+cross join lateral (select min(d.flow), count(*) filter (where ` + Held + `), min(d.seen_at), max(d.seen_at) from ` + rowEventsSQL + ` having count(*) >= $14) e
 order by 5 desc limit $15`
 
 // For the rows that have more duplicates than events: how many more, and between which times.
@@ -43,7 +43,7 @@ cross join lateral (
 type candidate struct {
 	scope, key, flow string
 	first            time.Time // of the row
-	stored           int64     // events in the range
+	stored           int64     // events in the range, without new versions
 	oldest, newest   time.Time // of those
 	rest             unstored
 }
@@ -143,6 +143,7 @@ func (p *partnerSums) addLoop(c *candidate) {
 	for i, to := range p.bounds[1:] {
 		from := p.bounds[i]
 		t := review.Tally{Resends: between(from, to, u.resends), Drifts: between(from, to, u.drifts)}
+		t.Repeats = t.Drifts // a new version and a review item always have an event
 		if loops && (t != review.Tally{} || c.oldest.Before(to) && !c.newest.Before(from)) {
 			t.Loops = 1
 		}

@@ -15,12 +15,13 @@ import (
 
 // EventTallies are the counts of review.Tally, for events d.
 const EventTallies = `count(*) filter (where d.status = 'SEEN') as resends, count(*) filter (where d.status = 'DRIFT') as drifts,
-count(*) filter (where d.status = 'INVALID') as dead_letters`
+count(*) filter (where d.status = 'INVALID') as dead_letters, count(*) filter (where d.reason = '` + ledger.ReasonCorrection + `') as versions,
+count(*) filter (where d.reason in ('` + ledger.ReasonRepeated + `', '` + ledger.ReasonDropped + `')) as repeats`
 
 // $10: the starts of the periods.
 var unsummedPartnersSQL = `
 select d.tenant, d.partner, ($10::timestamptz[])[d.period], ` + EventTallies + `
-from (` + unsummedEvents(`split_part(d.scope, ':', 1) as tenant, `+PartnerSQL+` as partner, width_bucket(d.seen_at, $10) as period, d.status`) + `) d
+from (` + unsummedEvents(`split_part(d.scope, ':', 1) as tenant, `+PartnerSQL+` as partner, width_bucket(d.seen_at, $10) as period, d.status, d.reason`) + `) d
 group by 1, 2, d.period`
 
 // $1: days; $2: whether by hour; $3, $4: time range; $5: tenants, $6: flow, $7: partner, each
@@ -28,14 +29,16 @@ group by 1, 2, d.period`
 const (
 	partnerSumsSQL = ` p.hourly = $2
   and ($5::text[] is null or p.tenant = any($5)) and ($6::text is null or p.flow = $6) and ($7::text is null or p.partner = $7)`
+	periodsSQL = `unnest($1::timestamptz[]) d (day), generate_series(d.day, d.day + interval '23 hours', case when $2 then interval '1 hour' else '1 day' end) s (start)`
 	// A sum of bigints is a numeric, which is slower. These are exact up to 2^53.
 	partnerTotalsSQL = `
-select p.tenant, p.partner, $3::timestamptz, sum(p.resends::float8)::bigint, sum(p.drifts::float8)::bigint, sum(p.dead_letters::float8)::bigint
-from dedup_sum_partner p where p.day = any($1::timestamptz[]) and p.start >= $3 and p.start < $4 and` + partnerSumsSQL + ` group by 1, 2`
+select p.tenant, p.partner, $3::timestamptz, sum(p.resends::float8)::bigint, sum(p.drifts::float8)::bigint, sum(p.dead_letters::float8)::bigint,
+       sum(p.versions::float8)::bigint, sum(p.repeats::float8)::bigint
+from ` + periodsSQL + `, lateral (select * from dedup_sum_partner p where (p.day, p.start) = (d.day, s.start) and` + partnerSumsSQL + ` offset 0) p
+where s.start >= $3 and s.start < $4 group by 1, 2`
 	partnerPeriodsSQL = `
-select p.* from unnest($1::timestamptz[]) d (day), generate_series(d.day, d.day + interval '23 hours', case when $2 then interval '1 hour' else '1 day' end) s (start),
-     unnest($8::text[], $9::text[]) w (tenant, partner), lateral (
-    select p.tenant, p.partner, p.start, p.resends, p.drifts, p.dead_letters from dedup_sum_partner p
+select p.* from ` + periodsSQL + `, unnest($8::text[], $9::text[]) w (tenant, partner), lateral (
+    select p.tenant, p.partner, p.start, p.resends, p.drifts, p.dead_letters, p.versions, p.repeats from dedup_sum_partner p
     where (p.day, p.start, p.tenant, p.partner) = (d.day, s.start, w.tenant, w.partner) and` + partnerSumsSQL + ` offset 0) p
 where s.start >= $3 and s.start < $4`
 )
@@ -153,7 +156,7 @@ func (p *partnerSums) tallies(ctx context.Context, s snapshot, add func(*review.
 	var tenant, partner string
 	var at time.Time
 	var t review.Tally
-	_, err = pgx.ForEachRow(rows, []any{&tenant, &partner, &at, &t.Resends, &t.Drifts, &t.DeadLetters}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&tenant, &partner, &at, &t.Resends, &t.Drifts, &t.DeadLetters, &t.Versions, &t.Repeats}, func() error {
 		add(p.of(tenant, partner), start(at.UTC(), p.by), t)
 		return nil
 	})

@@ -28,10 +28,15 @@ const (
 const reasonSQL = `case when d.reason = '` + revisedReason + `' and d.row_first_seen_at <= (` + revisedAtSQL + `) then '` + ledger.ReasonNotComparable + `'
     else coalesce(d.reason, case d.status when 'DRIFT' then '` + review.Changed + `' end) end`
 
+// ofTenants tests d.scope against a parameter with tenants, where null is all. The second test of a
+// single tenant lets PostgreSQL use an index on the scope.
+func ofTenants(parameter string) string {
+	return strings.ReplaceAll(`($::text[] is null or split_part(d.scope, ':', 1) = any($))
+  and (cardinality($) is distinct from 1 or d.scope >= ($)[1] || ':' and d.scope < ($)[1] || ';')`, "$", parameter)
+}
+
 // MatchesFilter tests the event d against the first seven parameters, from FilterArgs.
-// The second test of a single tenant lets PostgreSQL use the index on scope and key.
-var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ($3::text[] is null or split_part(d.scope, ':', 1) = any($3))
-  and (cardinality($3) is distinct from 1 or d.scope >= $3[1] || ':' and d.scope < $3[1] || ';')
+var MatchesFilter = `d.seen_at >= $1 and d.seen_at < $2 and ` + ofTenants("$3") + `
   and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
   and ($6::text is null or ` + reasonSQL + ` = $6) and ($7::text is null or ` + PartnerSQL + ` = $7)`
 
@@ -135,8 +140,8 @@ func markRevised(ctx context.Context, s snapshot, events []ledger.Sighting) erro
 
 const (
 	maxScopeNames = 5000
-	scopeNamesSQL = CountedScopes + `
-select s.scope from s where s.scope <> '` + ledger.UnreadableScope + `' and ($1::text[] is null or split_part(s.scope, ':', 1) = any($1)) limit $2`
+	scopeNamesSQL = countedScopes + `
+select * from (select s.scope from s where s.scope <> '` + ledger.UnreadableScope + `' limit $2) s order by 1`
 	topicNamesSQL = `select distinct topic from dedup_position where retired_at is null order by 1`
 )
 

@@ -13,10 +13,18 @@ import (
 // most FrequentKey-1 of a row's events are missing from dedup_sum_key.
 const FrequentKey = 10
 
+// Held is true unless the event d is a new version, which is no duplicate and makes no loop.
+const Held = `d.reason is distinct from '` + ledger.ReasonCorrection + `'`
+
+// VersionsSQL counts the new versions among the duplicates of the ledger row d. Each has an event.
+const VersionsSQL = `(select count(*) from dedup_sighting v
+    where d.drift_count > 0 and coalesce(v.row_key, v.key) || ' ' || v.scope = d.key || ' ' || d.scope and v.seen_at >= d.first_seen_at - interval '1 hour'
+      and v.reason = '` + ledger.ReasonCorrection + `' and v.row_first_seen_at = d.first_seen_at)`
+
 // $3: whether the sums must have hours.
 const eventSumsSQL = `
 select s.day, s.summed_to from dedup_sum_day s
-where s.summed_to > $1 and s.day < $2 and (s.hourly or not $3)
+where s.summed_to > $1 and s.day < $2 and (s.hourly or not $3) and s.outcomes_to = s.summed_to
   and not exists (select from dedup_sum_change c where c.day = s.day and c.earliest < s.summed_to)
 order by s.day`
 
@@ -63,8 +71,8 @@ select d.* from unnest($8::timestamptz[], $9::timestamptz[]) r(since, till) cros
 // others. It and rowEventsSQL take the parameters of MatchesFilter and then those of frequentArgs.
 var frequentRowsSQL = `
 select x.scope, x.key, x.first
-from (select k.scope, k.key, k.row_first_seen_at as first, k.events from dedup_sum_key k
-      where k.day = any($10::timestamptz[]) and ($3::text[] is null or split_part(k.scope, ':', 1) = any($3))
+from (select d.scope, d.key, d.row_first_seen_at as first, d.events from dedup_sum_key d
+      where d.day = any($10::timestamptz[]) and ` + ofTenants("$3") + `
       union all ` + unsummedEvents(`d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at, 1::bigint`) + `) x
 where x.first is not null group by 1, 2, 3 having sum(x.events) >= $11::bigint`
 

@@ -1,6 +1,4 @@
--- Adds a chunk to the hourly counts, in sorted order to avoid deadlocks. What remains of
--- p_totals without the redeliveries and the records that have a verdict is NEW. A record
--- that found its own row was counted before.
+-- dedup_count_2 without the outcomes, for the registration functions of migrations 29 and 40.
 create or replace function dedup_count_1(
     p_at timestamptz, p_totals dedup_total_1[], p_lines dedup_line_1[], p_redelivered boolean[], p_verdicts dedup_verdict_1[]
 ) returns void

@@ -1,0 +1,130 @@
+package cold_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/actions/state"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+	"dedupledger/ledger/cold"
+)
+
+// reported adds up the report's months, and leaves out what is zero.
+func (b *bundle) reported() map[string]int64 {
+	b.Helper()
+	a, err := b.l.Hours(b.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, By: ledger.ByMonth, Span: ledger.Span{Since: ago(100 * 24 * time.Hour)}})
+	require.NoError(b, err)
+	all := map[string]int64{}
+	for _, h := range a.Items {
+		for name, n := range map[string]int64{
+			"in": h.In().Count, "drift": h.Drift.Count, "versions": h.Versions, "repeats": h.Repeats, "unknown": h.Unknown, "observed": h.Observed, "requests": h.Requests,
+			"open": h.Items.Open, "released": h.Items.Released, "dismissed": h.Items.Dismissed, "equal": h.Items.Equal, "sent": h.Sent.Released, "replayed": h.Sent.Replayed,
+		} {
+			if all[name] += n; all[name] == 0 {
+				delete(all, name)
+			}
+		}
+	}
+	return all
+}
+
+func TestOutcomesOutlastARedeliveryAndTheirEvents(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s := b.session(1, 0)
+	records := []rec{
+		{payload: "a"},
+		{payload: "b", onDrift: ledger.DriftPass},
+		{payload: "b", onDrift: ledger.DriftPass},
+		{payload: "c"},
+		{payload: "d"},
+		{payload: "e", observe: true},
+		{payload: "f", onDrift: ledger.DriftDrop},
+	}
+	for i := range records {
+		records[i].offset, records[i].key = int64(i), "k"
+	}
+	s.run(records...)
+	require.Equal(t, map[string]int64{"in": 7, "drift": 6, "versions": 1, "repeats": 2, "observed": 1, "open": 2}, b.reported())
+
+	records[5].observe, records[6].onDrift = false, ledger.DriftPass
+	s.run(records...)
+	require.Equal(t, map[string]int64{"in": 7, "drift": 6, "versions": 2, "repeats": 1, "open": 3}, b.reported(), "redelivered under other rules")
+
+	b.exec(`update dedup_sighting set state = 'dismissed' where origin_offset in (3, 4)`)
+	release := s.releaseOf(records[3], "")
+	release.Again = true // it replaces a later version
+	require.Empty(t, b.release(release))
+	for range 2 {
+		_, err := cold.ActionStore{Ledger: b.l}.Apply(t.Context(), &state.Receipts{Replayed: []state.Replayed{{ID: "r/1", At: b.now(), Accounts: map[string]int64{"t1:as2": 4, "t2:as2": 9}}}})
+		require.NoError(t, err)
+	}
+	b.exec(`delete from dedup_sighting where state is distinct from 'open'`)
+	require.Equal(t, map[string]int64{"in": 7, "drift": 6, "versions": 2, "repeats": 1, "open": 1, "released": 1, "dismissed": 1, "sent": 1, "replayed": 4}, b.reported())
+}
+
+func TestOnlyOldAndWideDaysAreMerged(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.exec(`insert into dedup_hour (scope, hour, status, count, bytes, versions, repeats, observed, requests)
+		select 't' || s || ':as2', date_trunc('day', now(), 'UTC') + make_interval(hours => h - 24 * d), 'DRIFT', 9, 1, nullif(d, 70) / d, nullif(d, 70) / d, 0, 0
+		from (values (40, 500), (50, 500), (70, 2)) x (d, scopes), generate_series(1, scopes) s, generate_series(1, 23) h`)
+	want := map[string]int64{"in": 621, "drift": 621, "versions": 46, "repeats": 46, "unknown": 207}
+	require.Equal(t, want, b.reported())
+	require.NoError(t, b.l.SumDays(t.Context()))
+	require.Equal(t, want, b.reported())
+	a, err := b.l.Hours(t.Context(), &ledger.HoursQuery{Tenants: tenants{"t1"}, Span: ledger.Span{Since: ago(100 * 24 * time.Hour)}})
+	require.NoError(t, err)
+	require.Len(t, a.Items, 23+1+23)
+	for i, h := range a.Items {
+		require.Equal(t, []bool{i < 23, i == 23}, []bool{h.Incomplete, h.WholeDay}, h.At)
+	}
+}
+
+func TestNewVersionsAreNoLoop(t *testing.T) {
+	t.Parallel()
+	b, ctx := setup(t), t.Context()
+	var records []rec
+	for i := range int64(210) { // enough to be summed
+		records = append(records, rec{offset: i, key: "edifact:BUSY/R/1", payload: fmt.Sprint(i), onDrift: ledger.DriftPass})
+	}
+	for i := range int64(22) {
+		records = append(records, rec{offset: 210 + i, key: "edifact:LOOP/R/1", payload: fmt.Sprint(min(i, 1)), onDrift: ledger.DriftPass})
+	}
+	b.session(1, 0).run(records...)
+	now := b.now()
+	resent, err := b.l.Resent(ctx, now, 20, nil)
+	require.NoError(t, err)
+	loops, _ := ledger.JudgeLoops(now, 20, nil, resent)
+	require.Len(t, loops, 1)
+	require.EqualValues(t, 20, loops[0].Repeats)
+	storms, err := b.l.FlowHours(ctx, now, 21)
+	require.NoError(t, err)
+	require.Empty(t, storms)
+	for range 2 {
+		listed, err := b.l.Loops(ctx, &ledger.LoopsQuery{Tenants: tenants{"t1"}, MinRepeats: 20})
+		require.NoError(t, err)
+		require.Len(t, listed.Items, 1)
+		require.EqualValues(t, 20, listed.Items[0].Repeats)
+		ranked, err := cold.ReviewStore{Ledger: b.l}.Partners(ctx, &review.PartnersQuery{Filter: review.Filter{Tenants: tenants{"t1"}}, By: ledger.ByDay, Threshold: 20})
+		require.NoError(t, err)
+		require.Equal(t, review.Tally{Drifts: 21, Versions: 1, Repeats: 20, Loops: 1}, ranked.Items[0].Tally)
+		require.Equal(t, review.Tally{Drifts: 209, Versions: 209}, ranked.Items[1].Tally)
+		require.NoError(t, b.l.SumEventsBefore(ctx, now))
+	}
+}
+
+func TestOneTenantsQueueHidesNoOther(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, status, state, payload_sha256, flow)
+		select clock_timestamp(), 1, 't' || greatest(0, n - 10500) || ':as2', 'INVALID', 'open', sha256(''), 'as2' from generate_series(1, 10800) n`)
+	open, err := b.l.OpenItems(t.Context())
+	require.NoError(t, err)
+	require.Len(t, open, 301)
+	require.Equal(t, ledger.OpenItems{Tenant: "t0", Kind: "invalid", Count: 10500}, open[0])
+}
