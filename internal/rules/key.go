@@ -25,6 +25,7 @@ func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back i
 	set := k.set.inUse()
 	keyed := set.keyAfter(k.set.followsVersion3(), s, value, header)
 	set.linkDocuments(&keyed, s, value, header)
+	k.linkUnsplit(&keyed, s, value, header)
 	return keyed
 }
 
