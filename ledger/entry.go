@@ -66,6 +66,7 @@ type Registration struct {
 	Attempt         string    // "client/attempt" of the API registration this record takes over, or ""
 	Both            bool      // entry: both; the record may use either ingress
 	HashRevised     bool      // release 0.3.0 may have hashed it otherwise, so it never corrects a row of that time
+	InsertedRow     uint64    // see msgkey.Message.InsertedRow; it is not stored
 	Observe         bool      // it goes to clean whatever its verdict (mode: observe)
 	OnDrift         OnDrift   // an API request is never passed
 	RecordTime      time.Time // timestamp of the Kafka record, or zero

@@ -202,7 +202,7 @@ func isTombstone(keyed *ledger.Keyed) bool {
 // applyKeyed copies the result of key extraction into r, except for the keys.
 func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input, rec *kgo.Record) {
 	r.HashMode, r.CanonicalSHA256, r.HashRevised, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised, keyed.OnDrift
-	r.RecordClock, r.AnyPayload = keyed.RecordClock, keyed.AnyPayload
+	r.RecordClock, r.AnyPayload, r.InsertedRow = keyed.RecordClock, keyed.AnyPayload, keyed.InsertedRow
 	if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
 		r.Both, r.Attempt = true, attemptOf(input, rec.Headers)
 	}

@@ -24,6 +24,7 @@ type series struct {
 	whole      bool   // the Stream has had the change before it
 	counts     map[string]int
 	last       map[uint64]change // by row
+	rows       map[string]uint64 // the first that was inserted, by key
 }
 
 type change struct {
@@ -48,8 +49,11 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 	case place != s.place:
 		s.whole, s.place = s.place != "", place
 		s.begin(key)
-	case restarted && key == s.first, len(s.counts) >= maxSeries:
+	case restarted && key == s.first, len(s.counts)+len(s.rows) >= maxSeries:
 		s.begin(key)
+	}
+	if r.InsertedRow != 0 {
+		return s.tellRowsApart(r, s.whole || knowsAll)
 	}
 	if s.run == "" || hasPrefix(r, snapshot) {
 		return true
@@ -68,6 +72,18 @@ func (s *series) number(rec *kgo.Record, row uint64, r *ledger.Registration, kno
 	return true
 }
 
+// tellRowsApart is for a connector that does not name its run, so that a repeat cannot be counted.
+// An insert that differs from the series' first with its key gets a key from its row.
+func (s *series) tellRowsApart(r *ledger.Registration, complete bool) bool {
+	key := r.Keys[0].Key
+	if first, known := s.rows[key]; !known {
+		s.rows[key] = r.InsertedRow
+	} else if complete && first != r.InsertedRow {
+		r.Keys[0].Key = derive(key, "row "+strconv.FormatUint(r.InsertedRow, 16))
+	}
+	return complete
+}
+
 // derive returns another key with the same operation and place.
 func derive(key, by string) string {
 	sum := sha256.Sum256([]byte(key + " " + by))
@@ -76,9 +92,10 @@ func derive(key, by string) string {
 
 func (s *series) begin(key string) {
 	const small = 8 // clearing a map takes as long as the map has ever been large
-	if s.first = key; s.counts == nil || len(s.counts) > small {
-		s.counts, s.last = map[string]int{}, map[uint64]change{}
+	if s.first = key; s.counts == nil || len(s.counts)+len(s.rows) > small {
+		s.counts, s.last, s.rows = map[string]int{}, map[uint64]change{}, map[string]uint64{}
 	}
 	clear(s.counts)
 	clear(s.last)
+	clear(s.rows)
 }

@@ -61,7 +61,7 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string)
 	if extractor == msgkey.Debezium {
 		keyed.HashMode, keyed.CanonicalSHA256 = hashChange, sha256.Sum256([]byte(keyed.Key.Key))
 		if f.with.Version >= msgkey.Version4 {
-			keyed.HashMode = changes.HashMode
+			keyed.HashMode, keyed.InsertedRow = changes.HashMode, m.InsertedRow()
 		}
 		return
 	}

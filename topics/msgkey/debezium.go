@@ -2,6 +2,8 @@ package msgkey
 
 import (
 	"bufio"
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"strconv"
 )
@@ -67,6 +69,10 @@ func fromDebezium(m *Message, p payload, with *settings) (Found, Code, bool) {
 	if place.identifies(op) {
 		of := place.sum()
 		copy(sum[:8], of[:])
+		if run, _ := m.header("__debezium.context.runid"); op == 'c' && len(run) == 0 {
+			image := sha256.Sum256(memo.written(event, "after"))
+			m.row = binary.BigEndian.Uint64(image[:])
+		}
 	} else if with.v4() {
 		copy(sum[:16], sum[16:]) // a key of version 3 shows that the tombstone was held
 	}

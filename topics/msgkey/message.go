@@ -23,7 +23,12 @@ type Message struct {
 	kept *buffers   // nil until Reset
 
 	remarked bool // the last body hash had remarks
+	row      uint64
 }
+
+// InsertedRow returns a hash of the row that a Debezium change inserts, if its key leaves the row out
+// and the connector does not name its run. Otherwise it is 0.
+func (m *Message) InsertedRow() uint64 { return m.row }
 
 // HashRevised reports whether release 0.3.0 may have given the message another canonical hash
 // than the last call of Mode.Canonical.
