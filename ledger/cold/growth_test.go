@@ -44,7 +44,7 @@ func (r *recurring) next(n int, onDrift ledger.OnDrift) (all []rec) {
 func (b *bundle) tuplesRead(do func()) int {
 	b.Helper()
 	read := func() int {
-		n, err := strconv.Atoi(b.one(`select sum(pg_stat_get_tuples_returned(oid)) from pg_class where relname ~ '^dedup_(ledger|sighting)'`))
+		n, err := strconv.Atoi(b.one(`select sum(pg_stat_get_tuples_returned(oid)) from pg_class where relname ~ '^dedup_(ledger|sighting|waiting)'`))
 		require.NoError(b, err)
 		return n
 	}

@@ -1,29 +1,46 @@
 -- Closes the open review items whose payload a chunk sends to clean, as after a reopen or a window's end.
 -- The record must share a key with the item. After a change of key rules it need only be of the same
--- flow, unless both keys are IDs that the sender gave beside the payload.
+-- flow, unless both keys are IDs that the sender gave beside the payload. It reads dedup_waiting with the owner's privileges.
 --
 --   p_verdicts, p_observed  as in dedup_register_7
 create or replace function dedup_close_items_1(p_lines dedup_line_1[], p_verdicts dedup_verdict_1[], p_observed boolean[]) returns void
-language plpgsql volatile
+language plpgsql volatile security definer
+set search_path = pg_catalog, public, pg_temp
 as $$
 declare
-    c_most   constant integer := cardinality(p_lines);
-    v_hashes bytea[];
-    v        record;
+    c_most    constant integer := cardinality(p_lines);
+    v_tenants text[];
+    v_hashes  bytea[];
+    v_from    timestamptz;
+    v         record;
 begin
-    -- Usually there are fewer items than lines, and reading them all is cheaper than a lookup for each line.
-    v_hashes := array(select coalesce(s.canonical_sha256, s.payload_sha256) from dedup_sighting s where s.state like 'open' and s.status = 'DRIFT' limit c_most);
+    if not exists (select from dedup_waiting) then
+        return;
+    end if;
+    -- Usually the chunk's tenants have fewer items than lines, and reading them all is cheaper than a lookup for each line.
+    v_tenants := array(select split_part(x.scope, ':', 1) from (select distinct (unnest(p_lines)).scope) x);
+    v_hashes := array(select w.hash from dedup_waiting w where w.tenant = any(v_tenants) limit c_most);
     if cardinality(v_hashes) = 0 then
+        return;
+    end if;
+    select array_agg(w.hash), min(w.seen_at) into v_hashes, v_from
+    from unnest(p_lines) l,
+         lateral (values (l.payload), (nullif(l.canonical, l.payload))) h (hash),
+         lateral (select w.* from dedup_waiting w where w.tenant = split_part(l.scope, ':', 1) and w.hash = h.hash order by w.seen_at limit 1) w
+    where l.alias_of is null and (cardinality(v_hashes) = c_most or l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)));
+    if v_hashes is null then
         return;
     end if;
     for v in
         select distinct on (s.seen_at, s.ctid) s.ctid as place, s.seen_at, concat_ws('/', l.topic, l.partition, l."offset") as raw
         from (select l.* from unnest(p_lines) l
-              where (cardinality(v_hashes) = c_most or l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)))
+              where (l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)))
                 and l.scope is not null and (l.line in (select x.line from unnest(p_verdicts) x where x.status <> 'NEW' and x.reason is distinct from 'correction'
                                                           and p_observed[x.line] is not true)) is not true offset 0) l,
+             lateral (values (l.payload), (l.canonical)) h (hash),
              lateral (select s.ctid, s.* from dedup_sighting s
-                      where coalesce(s.canonical_sha256, s.payload_sha256) = any(array[l.payload, l.canonical]) and s.state like 'open' and s.status = 'DRIFT'
+                      where coalesce(s.canonical_sha256, s.payload_sha256) = h.hash and s.state like 'open' and s.status = 'DRIFT'
+                        and (s.seen_at > v_from or s.seen_at = v_from) -- see dedup_equal_drifts_2
                       offset 0) s
         where split_part(s.scope, ':', 1) = split_part(l.scope, ':', 1) and (s.payload_sha256 = l.payload or s.hash_mode = l.mode)
           -- A backlog or a recovery can bring an earlier delivery, which another version has replaced since.
