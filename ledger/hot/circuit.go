@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"sync"
 	"time"
 
@@ -15,24 +16,28 @@ var ErrCircuitOpen = errors.New("hot: Redis is not answering, circuit open")
 
 // Circuit configures the circuit breaker.
 type Circuit struct {
-	Errors int           // consecutive failed calls that open it; 0 means 5
+	Errors int           // failed calls without a success that open it; 0 means 5
 	Open   time.Duration // then one call is let through; 0 means 2 s
 }
 
 // circuit keeps a Redis that is down or slow from costing a timeout per call.
 //
-//	closed --Errors failures in a row--> open --Open passed, one probe--> closed or open
+//	closed --Errors failures, no success for patience--> open --Open passed, one probe--> closed or open
 type circuit struct {
-	cfg   Circuit
-	now   func() time.Time
-	log   *slog.Logger
-	grant string // command that grants the required ACLs
+	cfg Circuit
+	// patience is how long calls must have failed, because one short pause of Redis or of this
+	// process fails all that are under way.
+	patience time.Duration
+	now      func() time.Time
+	log      *slog.Logger
+	grant    string // command that grants the required ACLs
 	// explain returns advice for a connection error, or "".
 	explain func(error) string
 
 	mu      sync.Mutex
-	reached bool // a call has succeeded
-	errors  int  // in a row, while closed
+	reached bool      // a call has succeeded
+	errors  int       // in a row, while closed
+	since   time.Time // of the first of them
 	open    bool
 	until   time.Time // while open: no call before
 	probing bool      // while open: the probe is out
@@ -67,14 +72,22 @@ func (c *circuit) done(ctx context.Context, probe bool, err error) {
 	case err == nil:
 		c.reached, c.errors, c.why, c.words = true, 0, nil, ""
 	default:
-		c.errors++
+		if c.errors++; c.errors == 1 {
+			c.since = c.now()
+		}
 		c.why, c.words = err, c.explain(err)
 		// An ACL error will recur, so open at once.
-		if refused := redis.IsPermissionError(err); refused || c.errors >= c.cfg.Errors {
+		if refused := redis.IsPermissionError(err); refused || c.errors >= c.cfg.Errors && c.now().Sub(c.since) >= c.patience {
 			c.open, c.until = true, c.now().Add(c.cfg.Open)
 			c.logFailure(ctx, refused)
 		}
 	}
+}
+
+// timedOut covers the wait for a free connection, dialling and the login as well as the command.
+func timedOut(err error) bool {
+	timeout, is := errors.AsType[net.Error](err)
+	return is && timeout.Timeout() || errors.Is(err, redis.ErrPoolTimeout)
 }
 
 func (c *circuit) logFailure(ctx context.Context, refused bool) {
@@ -84,6 +97,11 @@ func (c *circuit) logFailure(ctx context.Context, refused bool) {
 	}
 	if c.words != "" {
 		c.log.WarnContext(ctx, "Redis refuses the connection; continuing without the cache", "why", c.words, "error", c.why)
+		return
+	}
+	if timedOut(c.why) {
+		c.log.WarnContext(ctx, "no call to Redis ends within redis.timeout, which includes waiting in this process; continuing without the cache",
+			"errors", c.errors, "for", c.now().Sub(c.since), "error", c.why)
 		return
 	}
 	c.log.WarnContext(ctx, "Redis is unreachable; continuing without the cache", "errors", c.errors, "error", c.why)

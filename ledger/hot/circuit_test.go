@@ -69,6 +69,27 @@ func TestCircuitOpensAfterErrorsInARow(t *testing.T) {
 	require.False(t, ok)
 }
 
+func TestAShortPauseLeavesTheCircuitClosed(t *testing.T) {
+	t.Parallel()
+	b := setupCircuit(t)
+	b.patience = open(t, realRedis(t).Addr(), func(c *Config) { c.Timeout = 0 }).circuit.patience
+	pause := func(milliseconds int) {
+		for ; milliseconds > 0 && !b.isOpen(); milliseconds-- {
+			b.clock = b.clock.Add(time.Millisecond)
+			b.call(t, context.DeadlineExceeded)
+		}
+	}
+	for range 3 {
+		pause(120)
+		require.False(t, b.isOpen())
+		b.call(t, nil)
+		b.clock = b.clock.Add(time.Minute) // idle time does not count
+	}
+	pause(250)
+	require.True(t, b.isOpen())
+	require.Contains(t, b.log.all()[0], "redis.timeout")
+}
+
 func TestCircuitLetsOneProbeThrough(t *testing.T) {
 	t.Parallel()
 	b := setupCircuit(t)

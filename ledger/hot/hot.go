@@ -109,6 +109,8 @@ func Open(cfg Config) (*Hot, error) {
 		reserve: redis.NewScript(reserveSource), take: redis.NewScript(takeSource), ack: redis.NewScript(ackSource),
 		streams: streamsOf(base, cluster), fastQueue: cfg.FastQueue, abandoned: abandonedAfter,
 	}
+	// As long as the other failures would take one after the other.
+	h.circuit.patience = min(time.Duration(cfg.Circuit.Errors-1)*cfg.Timeout, time.Second)
 	if err := h.connect(cfg); err != nil {
 		return nil, err
 	}

@@ -178,8 +178,7 @@ func TestRealRedisComesBack(t *testing.T) {
 		require.False(t, h.CircuitOpen())
 		requireStored(t, h, f)
 	}
-	warn, info := "WARN Redis is unreachable; continuing without the cache", "INFO Redis is reachable again"
-	require.Equal(t, []string{warn, info, warn, info, warn, info}, log.all())
+	require.Regexp(t, `^(WARN [^|]*without the cache\|INFO [^|]*again\|){2}WARN [^|]*redis.timeout[^|]*\|INFO [^|]*again$`, strings.Join(log.all(), "|"))
 }
 
 // The server is made a replica and a primary again under the same address.
