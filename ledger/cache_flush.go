@@ -16,7 +16,7 @@ func (r *Repeats) flush(ctx context.Context, l *lane, keys []Key) error {
 		if left <= 0 {
 			return nil
 		}
-		b, n := r.cut(keys)
+		b, n := r.cut(keys, l.lockWait > 0)
 		if n == 0 {
 			return nil
 		}
@@ -58,9 +58,10 @@ func (r *Repeats) each(keys []Key, do func(*bufferedRow) bool) {
 func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
 	for len(l.stuck) > 0 {
 		b := l.stuck[0]
-		if b.flush.Number == 0 {
+		first := b.flush.Number == 0
+		if first {
 			l.number++
-			b.flush.Process, b.flush.Number = l.process, l.number
+			b.flush.Process, b.flush.Number, b.flush.LockWait = l.process, l.number, l.lockWait
 		}
 		local := time.Now()
 		answer, err := r.cfg.Cold.Repeat(ctx, &b.flush)
@@ -68,6 +69,9 @@ func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
 		case err == nil:
 			l.stuck = l.stuck[1:]
 			r.counted(b, answer, local)
+		case first && l.lockWait > 0 && errors.Is(err, ErrLocked): // after an earlier try, it may have been counted
+			l.stuck = l.stuck[1:]
+			r.giveBack(context.WithoutCancel(ctx), b)
 		case errors.Is(err, ErrRejected):
 			r.failed()
 			l.stuck = l.stuck[1:]
@@ -78,6 +82,18 @@ func (r *Repeats) sendPending(ctx context.Context, l *lane) error {
 		}
 	}
 	return nil
+}
+
+// giveBack lets each scope of a shared batch that wrote nothing flush alone.
+func (r *Repeats) giveBack(ctx context.Context, b *batch) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	keys := make([]Key, len(b.of))
+	for i, k := range b.of {
+		keys[i], k.lines, k.shared = b.flush.Rows[i].Key, append(b.flush.Rows[i].Lines, k.lines...), false
+		r.move(k, &r.unsent)
+	}
+	r.start(ctx, r.due(keys, r.flushing))
 }
 
 func (r *Repeats) failed() {
@@ -107,6 +123,7 @@ func (b *batch) release(r *Repeats) (repeats int64) {
 	for i, k := range b.of {
 		lines := b.flush.Rows[i].Lines
 		k.pending -= len(lines)
+		k.shared = k.shared && b.flush.LockWait == 0
 		r.held -= len(lines)
 		if k.tick = r.tick; k.pending == 0 {
 			r.move(k, &r.idle)
@@ -143,14 +160,15 @@ func (r *Repeats) counted(b *batch, answer *RepeatAnswer, local time.Time) {
 	r.cfg.Confirm(entries, now)
 }
 
-// cut takes the next batch from the buffer and returns its line count.
-func (r *Repeats) cut(keys []Key) (b *batch, n int) {
+// cut takes the next batch from the buffer and returns its line count. A shared batch leaves
+// out the scopes that have a lane by now, because a request may wait there for these lines.
+func (r *Repeats) cut(keys []Key, shared bool) (b *batch, n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	most := min(len(keys), MaxChunk)
 	b = &batch{of: make([]*bufferedRow, 0, most), flush: RepeatFlush{Rows: make([]RepeatedRow, 0, most)}}
 	r.each(keys, func(k *bufferedRow) bool {
-		if len(k.lines) == 0 {
+		if len(k.lines) == 0 || shared && r.lanes[k.entry.Scope] != nil {
 			return true
 		}
 		if len(b.of) == MaxChunk || n >= maxRepeatLines {
@@ -162,7 +180,7 @@ func (r *Repeats) cut(keys []Key) (b *batch, n int) {
 			PayloadSHA256: k.entry.PayloadSHA256, Lines: k.lines,
 		})
 		n += len(k.lines)
-		k.lines = nil
+		k.lines, k.shared = nil, k.shared || shared
 		r.move(k, nil)
 		return true
 	})

@@ -4,17 +4,27 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/google/uuid"
 )
 
+const (
+	// sharedLane flushes the scopes that have few rows together, if there are more than fewScopes.
+	// It holds the locks of some while it waits for another, so it waits only for sharedLockWait.
+	sharedLane     = ""
+	sharedLockWait = 100 * time.Millisecond
+	fewScopes      = 4
+)
+
 // lane flushes one ledger scope, so that a locked scope delays no other. PostgreSQL keeps
 // a row per sender ID, so idle lanes are reused for other scopes.
 type lane struct {
-	process uuid.UUID
-	turn    chan struct{} // flush lock
-	users   int           // guarded by Repeats.mu
+	process  uuid.UUID
+	lockWait time.Duration // 0 except in the shared lane
+	turn     chan struct{} // flush lock
+	users    int           // guarded by Repeats.mu
 
 	// Guarded by turn.
 	number int64
@@ -24,10 +34,15 @@ type lane struct {
 // enterLane returns the scope's lane. The caller holds r.mu and must call flushLane.
 func (r *Repeats) enterLane(scope string) *lane {
 	l := r.lanes[scope]
-	if last := len(r.spare) - 1; l == nil && last >= 0 {
-		l, r.spare = r.spare[last], r.spare[:last]
-	} else if l == nil {
-		l = &lane{process: uuid.New(), turn: make(chan struct{}, 1)}
+	if l == nil {
+		if last := len(r.spare) - 1; last >= 0 {
+			l, r.spare = r.spare[last], r.spare[:last]
+		} else {
+			l = &lane{process: uuid.New(), turn: make(chan struct{}, 1)}
+		}
+		if l.lockWait = 0; scope == sharedLane {
+			l.lockWait = sharedLockWait
+		}
 	}
 	r.lanes[scope] = l
 	l.users++
@@ -78,8 +93,19 @@ func (r *Repeats) flushWithin(ctx context.Context, keys []Key) error {
 		return eachScope(scopes, func(scope string, keys []Key) error {
 			r.mu.Lock()
 			l := r.enterLane(scope)
+			var shared *lane
+			r.each(keys, func(k *bufferedRow) bool {
+				if k.shared {
+					shared = r.enterLane(sharedLane)
+				}
+				return shared == nil
+			})
 			r.mu.Unlock()
-			return r.flushLane(ctx, scope, l, keys)
+			var err error
+			if shared != nil {
+				err = r.flushLane(ctx, sharedLane, shared, []Key{})
+			}
+			return cmp.Or(r.flushLane(ctx, scope, l, keys), err)
 		})
 	})
 }
@@ -104,14 +130,26 @@ func (r *Repeats) startFlushes(ctx context.Context, tick bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.added = 0
+	scopes := r.due(nil, r.flushing)
+	if len(scopes) > fewScopes && !r.failing[sharedLane] {
+		for scope, keys := range scopes {
+			if scope != sharedLane && r.lanes[scope] == nil && !r.failing[scope] && len(keys) < MaxChunk/fewScopes {
+				scopes[sharedLane] = append(scopes[sharedLane], keys...)
+				delete(scopes, scope)
+			}
+		}
+	}
+	maps.DeleteFunc(scopes, func(scope string, _ []Key) bool { return r.flushing[scope] || !tick && r.failing[scope] })
+	r.start(ctx, scopes)
+}
+
+// start flushes each scope's keys in its lane. The caller holds r.mu.
+func (r *Repeats) start(ctx context.Context, scopes map[string][]Key) {
 	patience := flushPatience
 	if r.held >= r.cfg.Lines/2 {
 		patience = 0
 	}
-	for scope, keys := range r.due(nil, r.flushing) {
-		if r.flushing[scope] || !tick && r.failing[scope] {
-			continue
-		}
+	for scope, keys := range scopes {
 		r.flushing[scope] = true
 		l := r.enterLane(scope)
 		go func() {
@@ -128,6 +166,9 @@ func (r *Repeats) flushEnded(ctx context.Context, scope string, err error) {
 	delete(r.flushing, scope)
 	if r.failing[scope] = true; err == nil {
 		delete(r.failing, scope)
+	}
+	if scope == sharedLane && err == nil && r.unsent.Len() >= r.cfg.Early {
+		r.signal() // an early flush found this lane busy
 	}
 	after, lines := len(r.failing), r.held
 	r.mu.Unlock()

@@ -84,6 +84,7 @@ type bufferedRow struct {
 	high    int64 // highest known duplicate ordinal
 	lines   []RepeatLine
 	pending int           // lines without an answer, those in flight too
+	shared  bool          // some of them are in the shared lane
 	tick    int64         // of the last use
 	link    *list.Element // in unsent or idle; nil while all its lines are in flight
 }
@@ -322,8 +323,10 @@ func (r *Repeats) Close(ctx context.Context) error {
 	for {
 		delay, _ := backoff.Next()
 		err := r.flushWithin(ctx, nil)
-		if err == nil {
+		if err == nil && r.Stats().Lines == 0 {
 			return nil
+		} else if err == nil {
+			continue // the shared lane has given lines back
 		}
 		select {
 		case <-ctx.Done():

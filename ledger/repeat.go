@@ -19,6 +19,8 @@ type RepeatFlush struct {
 	Process uuid.UUID
 	Number  int64 // per-process sequence from 1; unchanged on retry
 	Rows    []RepeatedRow
+	// LockWait is set if the rows may be of several ledger scopes; see Request.LockWait.
+	LockWait time.Duration
 }
 
 // RepeatedRow is a row and the duplicates of it that Redis answered.

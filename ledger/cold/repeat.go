@@ -19,7 +19,7 @@ func (l *Ledger) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.Rep
 		out ledger.RepeatAnswer
 		now time.Time
 	)
-	err := l.call(ctx, repeatsFunction, p, func(r *row) {
+	err := l.callWithin(ctx, f.LockWait, repeatsFunction, p, func(r *row) {
 		for _, dst := range []any{&now, &out.Again, &out.Retry} {
 			r.scan(dst)
 		}
