@@ -63,7 +63,7 @@ func TestRuleChangesUnderLoad(t *testing.T) {
 	const partitions, later = 4, 300
 	b := newBundle(t, setup{Partitions: partitions})
 	other := b.withRules(t, "  - {match: \"acme:*\", with_date: true, namespace: b2b}\n")
-	filters := []*filter{b.start(t, 0, oneSession), b.start(t, 1, oneSession), other.launch(t, 2, oneSession), other.launch(t, 3, oneSession)}
+	filters := []*filter{b.start(t, 0, oneSession), b.start(t, 1, oneSession)}
 
 	var orders atomic.Int64
 	sending, stop := context.WithCancel(t.Context())
@@ -87,6 +87,8 @@ func TestRuleChangesUnderLoad(t *testing.T) {
 	awaitMoreRows := func() {
 		b.awaitSQL(t, `select count(*) >= $1 from dedup_ledger`, orders.Load()+later)
 	}
+	b.awaitSQL(t, `select count(*) > 0 from dedup_ledger`) // or the other rules would activate themselves
+	filters = append(filters, other.launch(t, 2, oneSession), other.launch(t, 3, oneSession))
 	for _, next := range []*bundle{other, b, other, b} {
 		awaitMoreRows()
 		next.command(t, nil, "config", "activate")

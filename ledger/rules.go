@@ -10,6 +10,16 @@ type Rules struct {
 	Empty       bool // no rules, and the ledger has no keys
 }
 
+// Usage is what a change of key rules can affect.
+type Usage struct {
+	At     time.Time
+	Expiry time.Time // when every existing row has expired
+	Topics []string  // the raw topics that a filter has started
+	Scopes []string  // the ledger scopes that have ever had a key
+	// Incomplete is set while a recovery may still bring the keys of further scopes.
+	Incomplete bool
+}
+
 // LiveKeys counts live rows, without aliases, by ledger scope, flow and key scheme.
 type LiveKeys struct {
 	Scope  string // ledger scope

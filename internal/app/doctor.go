@@ -42,7 +42,7 @@ func runDoctor(ctx context.Context, o doctor.Options, servers *cold.Servers) (do
 		},
 		ProbeLedger: func(ctx context.Context) error { return cold.Probe(ctx, c) },
 		ActiveRules: cold.QueryRules,
-		Used:        cold.QueryUsed,
+		Usage:       func(ctx context.Context, conn *pgx.Conn) (*ledger.Usage, error) { return cold.QueryUsage(ctx, conn) },
 		OpenArchive: archiveStore,
 		CheckOwnerURL: func(ctx context.Context, conn *pgx.Conn) error {
 			return checkOwnerURL(ctx, conn, o.Config.ForArchiving(), log)

@@ -22,8 +22,8 @@ func newConfigActivate(p *program) *cobra.Command {
 			"This command activates the key rules of the given configuration. It first prints how many live keys\n" +
 			"the new rules will not find. For one window the filter looks those up under the replaced rules, so a\n" +
 			"resend with the same payload stays SEEN. Filters with the old rules stop at once.\n" +
-			"The change is recorded in dedup_action, and repeating it has no effect. A change that only adds\n" +
-			"topics needs no activation: the first filter with the new configuration does it.\n\n" +
+			"The change is recorded in dedup_action, and repeating it has no effect. Rules for new topics or\n" +
+			"tenants need no activation: the first filter with the new configuration does it.\n\n" +
 			"A replaced content key holds back no record that its new key tells apart, so earlier resends can\n" +
 			"pass. --wrong-keys says the same of other replaced keys, also after their activation.\n\n" +
 			"It also moves a ledger to the latest key version, so upgrade all processes first.\n\n" +
@@ -65,7 +65,7 @@ func newConfigActivate(p *program) *cobra.Command {
 	}
 	c.Flags().StringVar(&o.Reason, "reason", "", "`WHY` you are doing this; recorded in dedup_action")
 	c.Flags().StringArrayVar(&o.WrongKeys, "wrong-keys", nil, "declare the replaced keys of this tenant:flow `GLOB` wrong, so that they hold back no distinct record; repeatable")
-	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules in one window")
+	c.Flags().BoolVar(&o.Force, "force", false, "activate even if duplicates can pass: with filters of an older release, or beyond 8 replaced sets of rules for the same scopes")
 	c.Flags().BoolVar(&o.DryRun, "dry-run", false, "show what would be done, change nothing")
 	return c
 }

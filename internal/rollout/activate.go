@@ -48,7 +48,7 @@ type Activation struct {
 	// KeyVersion and WasKeyVersion are set if the ledger moves to another key version.
 	KeyVersion    int `json:"keyVersion,omitempty"`
 	WasKeyVersion int `json:"wasKeyVersion,omitempty"`
-	// Added is set if the change only adds these topics, so that running filters go on.
+	// Added is set if the change alters no key, so that running filters go on.
 	Added rules.Additions `json:"added,omitzero"`
 	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
@@ -67,10 +67,10 @@ type LostGroup struct {
 	Why    string `json:"why"`
 }
 
-// Adder is the part of the ledger that adding topics uses.
+// Adder is the part of the ledger that a filter uses to activate its own rules.
 type Adder interface {
-	Used(ctx context.Context, topics, scopes []string) ([]string, error)
-	ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error
+	Usage(ctx context.Context) (*ledger.Usage, error)
+	ChangeRules(ctx context.Context, was ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error
 }
 
 // Activator is the part of the ledger that Activate uses.
@@ -78,8 +78,6 @@ type Activator interface {
 	Adder
 	ActiveRules(ctx context.Context) (ledger.Rules, error)
 	LiveKeys(ctx context.Context, progress func(month time.Time)) ([]ledger.LiveKeys, error)
-	LatestExpiry(ctx context.Context) (time.Time, error)
-	FilteredTopics(ctx context.Context) ([]string, error)
 	FiltersWith(ctx context.Context, fingerprints []string) (int, error)
 }
 
@@ -102,13 +100,11 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return out, nil // no replaced key is left to declare wrong
 	}
 	c.wrong, out.WrongKeys = o.WrongKeys, o.WrongKeys
-	if out.Added, err = c.keepAdded(ctx, l, &active); err != nil {
+	if c.usage, err = l.Usage(ctx); err != nil {
 		return nil, err
 	}
-	if c.filtered, err = l.FilteredTopics(ctx); err != nil {
-		return nil, err
-	}
-	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.filtered)), ours.reads)
+	out.Added = c.keepAdded()
+	out.Omitted = slices.DeleteFunc(slices.Sorted(slices.Values(c.usage.Topics)), ours.reads)
 	if c.set != nil {
 		out.Differences, _ = ours.differences(&active) // newChange has read them
 	}
@@ -124,11 +120,7 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 		return nil, err
 	}
 	c.warnOfChangeStreams(keys)
-	expiry, err := l.LatestExpiry(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("reading the longest window: %w", err)
-	}
-	if _, err := out.plan(c, time.Now(), expiry); err != nil || o.DryRun {
+	if _, err := out.plan(c); err != nil || o.DryRun {
 		return out, err
 	}
 	if err := out.store(ctx, l, c, &active, o.Actor, o.Reason); err != nil {
@@ -139,8 +131,9 @@ func Activate(ctx context.Context, l Activator, set *rules.Set, ours *KeyRules, 
 
 // store replaces the active rules, with a as the audit event's detail.
 func (a *Activation) store(ctx context.Context, l Adder, c *change, active *ledger.Rules, actor, reason string) error {
-	err := l.ReplaceRules(ctx, *active, func(now, expiry time.Time) (ledger.Action, ledger.Rules, error) {
-		stored, err := a.plan(c, now, expiry)
+	err := l.ChangeRules(ctx, *active, func(u *ledger.Usage) (ledger.Action, ledger.Rules, error) {
+		c.usage = u
+		stored, err := a.plan(c)
 		return ledger.Action{Actor: actor, Kind: "config.activate", Place: a.Fingerprint, Reason: reason, Detail: a}, stored, err
 	})
 	a.Activated = err == nil
@@ -148,13 +141,13 @@ func (a *Activation) store(ctx context.Context, l Adder, c *change, active *ledg
 }
 
 // plan returns the rules to store, and notes which replaced rules the filter will look up.
-func (a *Activation) plan(c *change, now, expiry time.Time) (ledger.Rules, error) {
-	definition, err := c.stored(now, expiry)
+func (a *Activation) plan(c *change) (ledger.Rules, error) {
+	definition, err := c.stored()
 	if err != nil {
 		return ledger.Rules{}, err
 	}
-	history := definition.History(now)
-	if a.Replaced = distinct(history, a.Fingerprint); a.Replaced > 0 {
+	history := definition.History(c.usage.At)
+	if a.Replaced = distinct(history, c.ours.definition); a.Replaced > 0 {
 		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
 	is, _ := c.ours.definition.Version()
@@ -234,7 +227,7 @@ func (a *Activation) Print(w io.Writer) error {
 	case a.Was == a.Fingerprint:
 		_, _ = fmt.Fprintln(t, "active now; running filters follow at once")
 	case !a.Added.Empty():
-		_, _ = fmt.Fprintln(t, "active now; running filters go on, and filter the added topics once they are restarted with this configuration")
+		_, _ = fmt.Fprintln(t, "active now; running filters go on, and filter any added topics once they are restarted with this configuration")
 	default:
 		_, _ = fmt.Fprintln(t, "active now; processes with other rules stop filtering within seconds, and processes with these rules start")
 	}
@@ -253,10 +246,10 @@ func (a *Activation) printLookup(w io.Writer) {
 		}
 	}
 	if a.Replaced > 0 && a.Added.Empty() {
-		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d of at most %d sets kept).\n"+
+		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
 			"If the hash mode changes too, only identical bytes are the same payload: a resend with a new envelope time is NEW.\n",
-			a.PreviousUntil.Format(time.RFC3339), a.Replaced, maxReplaced)
+			a.PreviousUntil.Format(time.RFC3339), a.Replaced)
 	}
 	for _, warning := range a.Warnings {
 		_, _ = fmt.Fprintf(w, "warning: %s\n", warning)

@@ -14,15 +14,6 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-// listedScopes returns the scopes that topics.scopes gives.
-func listedScopes(m rules.KeyRules) (scopes []string) {
-	for _, item := range m.Outside(rules.Scopes) {
-		_, scope, _ := strings.Cut(item, "=")
-		scopes = append(scopes, scope)
-	}
-	return scopes
-}
-
 // listedScope returns the scope that topics.scopes gives a topic, or "".
 func listedScope(m rules.KeyRules, topic string) string {
 	for _, item := range m.Outside(rules.Scopes) {
@@ -33,10 +24,6 @@ func listedScope(m rules.KeyRules, topic string) string {
 	return ""
 }
 
-// UsedFunc returns those of the raw topics that have been filtered, and those of the ledger
-// scopes that have had a key.
-type UsedFunc func(ctx context.Context, topics, scopes []string) ([]string, error)
-
 // under returns m's rules under the key version of theirs, so that an upgraded ledger can add topics
 // before it moves to the newest. Versions before 3 lack the extractors that such topics use.
 func (m *KeyRules) under(theirs rules.KeyRules) rules.KeyRules {
@@ -46,23 +33,26 @@ func (m *KeyRules) under(theirs rules.KeyRules) rules.KeyRules {
 	return m.definition
 }
 
-// differsInTopics returns the active rules if m only adds topics to them, lacks some that were
-// added, or both. Otherwise it returns nil.
-func (m *KeyRules) differsInTopics(active *ledger.Rules) rules.KeyRules {
+// extended returns m's rules with the additions that they lack, and what they add themselves.
+// It returns nil if they differ from the active rules in another way.
+func (m *KeyRules) extended(active *ledger.Rules) (rules.KeyRules, rules.Additions) {
 	theirs, err := rules.ParseKeyRules(active.Text)
-	if err != nil || theirs.Fingerprint() != active.Fingerprint || !m.under(theirs).DifferOnlyInTopics(theirs) {
-		return nil
+	if err != nil || theirs.Fingerprint() != active.Fingerprint {
+		return nil, rules.Additions{}
 	}
-	ours := m.definition.Beyond(theirs)
+	all := m.under(theirs).Extend(theirs)
+	added, only := all.Beyond(theirs)
 	// A process that does not list such a topic would filter it too, with another scope.
-	if slices.ContainsFunc(ours.With(theirs.Beyond(m.definition)).TopicNames(), m.matchesPattern) {
-		return nil
+	if !only || slices.ContainsFunc(added.With(theirs.TopicsBeyond(m.definition)).TopicNames(), m.matchesPattern) {
+		return nil, rules.Additions{}
 	}
-	listed, byName := listedScopes(m.definition), slices.Contains(m.definition.Outside(rules.ScopeFrom), topics.ScopeFromTopic)
-	if !byName && slices.ContainsFunc(ours.Scopes, func(scope string) bool { return !slices.Contains(listed, scope) }) {
-		return nil // the rule of a flow, not of a topic
-	}
-	return theirs
+	return all, added
+}
+
+// mayAdd reports whether a filter with m activates it, provided that this alters no key.
+func (m *KeyRules) mayAdd(active *ledger.Rules) bool {
+	_, added := m.extended(active)
+	return !added.Empty()
 }
 
 func (m *KeyRules) matchesPattern(topic string) bool {
@@ -75,84 +65,69 @@ func (m *KeyRules) reads(topic string) bool {
 	return m.matchesPattern(topic) || listedScope(m.definition, topic) != ""
 }
 
-// Adds returns the topics and rules that a filter with m adds to the active rules by itself,
-// because they alter no key. It returns none for any other change. used names the topics and
-// scopes that rule it out although nothing else changes.
-func (m *KeyRules) Adds(ctx context.Context, active *ledger.Rules, isUsed UsedFunc) (a rules.Additions, used []string, err error) {
-	theirs := m.differsInTopics(active)
-	if a = m.definition.Beyond(theirs); theirs == nil || a.Empty() {
-		return rules.Additions{}, nil, nil
+// inUse returns the topics and patterns of a whose keys it could alter.
+// After a restore, only the replaced rules may show that an outdated file would undo an activation.
+func inUse(a rules.Additions, was, is rules.KeyRules, u *ledger.Usage) []string {
+	used := slices.DeleteFunc(a.TopicNames(), func(topic string) bool { return !slices.Contains(u.Topics, topic) })
+	for _, p := range a.Patterns() {
+		goesBack := func(r rules.Replaced) bool { return r.Rules.For(p).Fingerprint() == is.For(p).Fingerprint() }
+		if u.Incomplete && slices.ContainsFunc(was.History(u.At), goesBack) {
+			used = append(used, p)
+		}
 	}
-	if used, err = isUsed(ctx, a.TopicNames(), theirs.LedgerScopesOf(a.Scopes)); err != nil || len(used) > 0 {
-		return rules.Additions{}, used, err
-	}
-	return a, nil, nil
+	return append(used, was.WithKeys(a.Patterns(), u.Scopes)...)
 }
 
-// addTopics extends the active rules by the topics that ours adds, if that is its only
-// change. It removes nothing, so processes that add different topics do not undo each
-// other's change. It fences the filters and keeps the replaced rules like any activation, which
-// covers a key that they register after the check.
-func addTopics(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (added rules.Additions, err error) {
-	added, used, err := ours.Adds(ctx, active, l.Used)
-	if len(used) > 0 {
-		err = fmt.Errorf("the ledger already has records of %s, whose keys could change", someOf(used))
-	}
-	if added.Empty() {
-		return added, err
-	}
+// Adds reports whether a filter with m activates it by itself, because that alters no key.
+func (m *KeyRules) Adds(active *ledger.Rules, u *ledger.Usage) bool {
+	is, added := m.extended(active)
+	was, _ := rules.ParseKeyRules(active.Text) // unreadable rules get no additions
+	return !added.Empty() && len(inUse(added, was, is, u)) == 0
+}
+
+// add extends the active rules by what ours adds, if that alters no key. It removes nothing, so
+// processes that add different tenants do not undo each other's change. If a filter registers a
+// key between the check and the fence, the replaced rules are kept as in any activation.
+func add(ctx context.Context, l Adder, ours *KeyRules, active *ledger.Rules) (added rules.Additions, err error) {
 	extended := *ours
+	extended.definition, added = ours.extended(active)
+	extended.Fingerprint = extended.definition.Fingerprint()
 	c, err := newChange(&extended, active, false)
 	if err != nil {
 		return added, err
 	}
-	extended.definition, c.added = ours.under(c.was).Extend(c.was), c.was.Added().With(added)
-	extended.Fingerprint = extended.definition.Fingerprint()
+	if c.usage, err = l.Usage(ctx); err != nil {
+		return added, err
+	}
+	if used := inUse(added, c.was, c.ours.definition, c.usage); len(used) > 0 {
+		return added, fmt.Errorf("the ledger already has records of %s, whose keys could change", someOf(used))
+	}
+	c.added = c.was.Added().With(added)
 	out := &Activation{Fingerprint: extended.Fingerprint, Was: active.Fingerprint, Added: added}
-	return added, out.store(ctx, l, c, active, "dedup run", "the configuration adds topics and alters no key")
+	return added, out.store(ctx, l, c, active, "dedup run", "the configuration alters no key")
 }
 
-// keepAdded lets running filters go on after an activation by hand that only adds topics.
-func (c *change) keepAdded(ctx context.Context, l Adder, active *ledger.Rules) (added rules.Additions, err error) {
-	if was, _ := c.was.Version(); was < msgkey.CurrentVersion() { // the activation also changes the key version
-		return added, nil
+// keepAdded lets running filters go on after an activation by hand that alters no key.
+func (c *change) keepAdded() rules.Additions {
+	added, only := c.ours.definition.Beyond(c.was)
+	if !only || c.movesRecords() || len(inUse(added, c.was, c.ours.definition, c.usage)) > 0 {
+		return rules.Additions{}
 	}
-	if c.ours.differsInTopics(active) == nil || !c.was.Beyond(c.ours.definition).Empty() {
-		return added, nil
-	}
-	added, used, err := c.ours.Adds(ctx, active, l.Used)
-	if len(used) == 0 {
-		c.added = c.was.Added().With(added)
-	}
-	return added, err
-}
-
-// standIn returns the index of a set in history that makes it needless to keep was, or -1.
-//
-// If ours only adds topics, it makes the same keys as was except in their scopes. was may have
-// keyed those, since records can name any scope, but so does every set that differs from was
-// only in other listed scopes. Adding any number of topics therefore keeps one set.
-func standIn(history []rules.Replaced, was, ours rules.KeyRules) int {
-	before := append(listedScopes(was), was.Added().Scopes...)
-	added := slices.DeleteFunc(append(listedScopes(ours), ours.Added().Scopes...), func(scope string) bool { return slices.Contains(before, scope) })
-	if was.ApartFrom(nil) != ours.ApartFrom(added) {
-		return -1
-	}
-	common := was.ApartFrom(before)
-	return slices.IndexFunc(history, func(r rules.Replaced) bool { return r.Rules.ApartFrom(before) == common })
+	c.added = c.was.Added().With(added)
+	return added
 }
 
 // keepsFixedScopes reports whether every filtered topic had a fixed scope, and is now listed
 // with the same one.
 func (c *change) keepsFixedScopes() bool {
 	byName := slices.Contains(c.was.Outside(rules.ScopeFrom), topics.ScopeFromTopic) && c.was.Outside(rules.TenantFromTopic) == nil
-	return byName && len(c.filtered) > 0 && !slices.ContainsFunc(c.filtered, func(topic string) bool {
+	return byName && len(c.usage.Topics) > 0 && !slices.ContainsFunc(c.usage.Topics, func(topic string) bool {
 		return listedScope(c.ours.definition, topic) != cmp.Or(listedScope(c.was, topic), topics.TopicScope(topic).String())
 	})
 }
 
 // movesRecords reports whether the change of topics.scopes gives a filtered topic another scope.
 func (c *change) movesRecords() bool {
-	added, removed := c.ours.definition.Beyond(c.was), c.was.Beyond(c.ours.definition)
+	added, removed := c.ours.definition.TopicsBeyond(c.was), c.was.TopicsBeyond(c.ours.definition)
 	return len(removed.Topics) > 0 || slices.ContainsFunc(added.TopicNames(), c.ours.matchesPattern)
 }

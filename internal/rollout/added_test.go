@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -22,7 +21,7 @@ func withTopics(pointers ...string) string {
 	return fmt.Sprintf("topics: {scopes: {%s}}\nflows: [%s]", strings.Join(scopes, ", "), strings.Join(flows, ", "))
 }
 
-func TestAddedTopicsKeepOneSet(t *testing.T) {
+func TestAddedTopicsKeepSetsOnlyForScopesWithKeys(t *testing.T) {
 	t.Parallel()
 	_, _, m := configured(t, "")
 	l := ledgerWith(m.rules())
@@ -33,13 +32,14 @@ func TestAddedTopicsKeepOneSet(t *testing.T) {
 		require.NoError(t, err)
 		require.Empty(t, a.Warnings)
 		require.Equal(t, sets, a.Replaced)
-		require.Equal(t, l.now.Add(day+clockMargin).Truncate(time.Second), a.PreviousUntil)
+		require.Equal(t, sets == 0, a.PreviousUntil.IsZero())
 	}
-	for range maxReplaced + 2 {
+	l.used = []string{"default:t5"}
+	for i := range maxReplaced + 2 {
 		pointers = append(pointers, "/id")
-		activate(1)
+		activate(i / 5)
 	}
-	pointers[3] = "/no"
+	pointers[3], l.used = "/no", append(l.used, "default:t3")
 	activate(2)
 	pointers = append(pointers, "/id")
 	activate(2)
@@ -66,6 +66,7 @@ func TestAnAddedTopicDoesNotHideOtherChanges(t *testing.T) {
 	} {
 		_, _, m := configured(t, "")
 		l := ledgerWith(m.rules())
+		l.used = []string{"default:t0", "default:t1"}
 		l.mustActivate(t, withTopics("/id"))
 		a, err := l.activate(t, config, false)
 		require.NoError(t, err)

@@ -113,17 +113,17 @@ func TestOtherChangesStillNeedAnActivation(t *testing.T) {
 		"another scope of an added topic": strings.ReplaceAll(all, "shop:a", "shop:z"),
 		"a removed original topic":        listing("b"),
 		"another rule too":                strings.Replace(all, "with_date: true", "with_date: false", 1),
-		"a glob":                          strings.Replace(all, "match: 'shop:b'", "match: 'shop:b*'", 1),
-		"a namespace":                     strings.Replace(listing("b", "c", "a"), "extractors", "namespace: n, extractors", 1),
-		"a flow without a topic":          strings.Replace(all, ", b: 'shop:b'", "", 1),
+		"a glob on a scope with keys":     strings.Replace(all, "match: 'shop:b'", "match: 'shop:k*'", 1),
+		"a removed rule":                  strings.Replace(all, ", {match: 'acme:*', with_date: true}", "", 1),
+		"a rule for all scopes":           strings.Replace(all, "match: 'shop:b'", "match: '*:*'", 1),
 		"a topic of the pattern":          strings.Replace(all, " b: 'shop:b'", " raw-ingest.b: 'shop:b'", 1),
 		"a topic that was filtered":       listing("c", "a", "filtered"),
 		"a scope that has keys":           listing("c", "a", "keyed"),
 		"a first Schema Registry":         all + "\nschema_registry: {url: 'http://registry'}",
 	} {
 		l := ledgerOf(t, listing("c"))
-		l.used = []string{"filtered", "shop:keyed"}
 		require.True(t, l.process(t, listing("c", "a")).filters(t))
+		l.filtered, l.used = []string{"filtered"}, []string{"shop:keyed", "shop:a", "acme:as2"}
 		before := l.active
 		require.False(t, l.process(t, config).filters(t), name)
 		require.Equal(t, before, l.active, name)
@@ -149,7 +149,7 @@ func TestTopicsWhoseNameIsTheirScopeAreAdded(t *testing.T) {
 	}
 	l := ledgerOf(t, config(1))
 	for n := 2; n < maxReplaced+4; n++ {
-		require.True(t, l.process(t, config(n)).filters(t), "one set of replaced rules serves all")
+		require.True(t, l.process(t, config(n)).filters(t))
 	}
 	require.True(t, l.process(t, config(1)).filters(t))
 }
@@ -183,6 +183,7 @@ func TestWrongKeysAreDeclaredInAllReplacedRules(t *testing.T) {
 	l := ledgerOf(t, listing("a"))
 	l.live = []ledger.LiveKeys{{Scope: "shop:a", Flow: "a", Scheme: "json", Count: 3}}
 	fixed := strings.Replace(listing("a", "b"), "[/a]", "[/c]", 1)
+	l.used = []string{"shop:a", "shop:b"}
 	l.mustActivate(t, listing("a", "b"), fixed)
 	_, err := l.activate(t, fixed, false, "shop:x")
 	require.ErrorContains(t, err, "shop:x matches no")

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxReplaced bounds the extractions per record.
+	// maxReplaced bounds the sets that are kept for one pattern, and so the extractions per record.
 	maxReplaced = 8
 	// maxStoredBytes keeps the activation's receipt within Kafka's default record size.
 	maxStoredBytes = 900 << 10
@@ -30,10 +30,10 @@ type change struct {
 	force bool
 	risks []string // accepted by force
 
-	filtered []string        // the raw topics that have positions
-	added    rules.Additions // to be listed in the new rules
-	wrong    []string        // globs of the scopes whose old keys are wrong
-	resends  []string        // warnings of resends that replaced keys do not hold
+	usage   *ledger.Usage
+	added   rules.Additions // to be listed in the new rules
+	wrong   []string        // globs of the scopes whose old keys are wrong
+	resends []string        // warnings of resends that replaced keys do not hold
 }
 
 // newChange reads the rules that are to be replaced.
@@ -85,36 +85,68 @@ func (c *change) checkReleases(ctx context.Context, l Activator) error {
 	return c.risk(fmt.Sprintf("%d filter(s) of an older release would go on for two seconds, and can pass a duplicate then", n), "upgrade or stop them first")
 }
 
-// stored returns the new rules with their history. now is the time of the activation, and
-// every existing row has expired by expiry.
-func (c *change) stored(now, expiry time.Time) (rules.KeyRules, error) {
+// stored returns the new rules with their history.
+func (c *change) stored() (rules.KeyRules, error) {
 	if c.was == nil {
 		return c.ours.definition, nil
 	}
-	for history := c.history(now, expiry); ; history = history[:len(history)-1] {
+	history, err := c.bound(c.history())
+	for narrowed := false; err == nil; narrowed = true {
 		all := c.ours.definition.WithAdded(c.added).WithHistory(history)
-		text, err := json.Marshal(all)
-		if err != nil || len(history) == 0 || distinct(history, c.ours.Fingerprint) <= maxReplaced && len(text) <= maxStoredBytes {
+		var text []byte
+		if text, err = json.Marshal(all); err != nil || len(history) == 0 || len(text) <= maxStoredBytes && (narrowed || len(history) <= maxReplaced) {
 			return all, err
 		}
-		oldest := history[len(history)-1]
-		what := fmt.Sprintf("the ledger keeps %d replaced sets of key rules, of %d KiB in all, so resends of keys made by the rules %s can be NEW",
-			maxReplaced, maxStoredBytes>>10, oldest.Rules.Fingerprint())
-		if err := c.risk(what, "wait until "+oldest.Until.Format(time.RFC3339)); err != nil {
-			return nil, err
+		if narrowed {
+			oldest := &history[len(history)-1]
+			err = c.forget(oldest, fmt.Sprintf("%d KiB of key rules", maxStoredBytes>>10), oldest.Scopes)
+			history = history[:len(history)-1]
+		}
+		// Older releases apply a set to all scopes, so sets stay complete within their limits.
+		for i, r := range history {
+			history[i].Rules = r.Rules.For(r.Scopes...)
 		}
 	}
+	return nil, err
+}
+
+// bound takes each pattern out of its oldest sets if it has too many. Other patterns keep theirs.
+func (c *change) bound(history []rules.Replaced) ([]rules.Replaced, error) {
+	sets := map[string][]rules.Replaced{}
+	for i, r := range history {
+		var kept, lost []string
+		for _, p := range r.Scopes {
+			sets[p] = append(sets[p], rules.Replaced{Rules: r.Rules, Scopes: []string{p}})
+			if len(sets[p]) > maxReplaced && distinct(sets[p], c.ours.definition) > maxReplaced {
+				lost = append(lost, p)
+			} else {
+				kept = append(kept, p)
+			}
+		}
+		if history[i].Scopes = kept; lost != nil {
+			if err := c.forget(&r, fmt.Sprintf("%d replaced sets of key rules for the same scopes", maxReplaced), lost); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return slices.DeleteFunc(history, func(r rules.Replaced) bool { return r.Scopes == nil }), nil
+}
+
+func (c *change) forget(r *rules.Replaced, limit string, patterns []string) error {
+	return c.risk(fmt.Sprintf("the ledger keeps %s, so resends of the oldest keys of %s can be NEW", limit, someOf(patterns)), "wait until "+r.Until.Format(time.RFC3339))
 }
 
 // history returns the replaced rules after this change, newest first.
-func (c *change) history(now, expiry time.Time) []rules.Replaced {
-	history, until := c.was.History(now), expiry.Add(clockMargin).Truncate(time.Second)
-	switch i := standIn(history, c.was, c.ours.definition.WithAdded(c.added)); {
-	case c.was.Fingerprint() == c.ours.Fingerprint: // it only declares keys wrong
-	case i < 0:
-		history = slices.Insert(history, 0, rules.Replaced{Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), At: now, Until: until})
-	case until.After(history[i].Until):
-		history[i].Until = until
+func (c *change) history() []rules.Replaced {
+	history, changed := c.was.History(c.usage.At), c.was.Changed(c.ours.definition)
+	if !c.usage.Incomplete {
+		changed = c.was.WithKeys(changed, c.usage.Scopes)
+	}
+	if len(changed) > 0 {
+		history = slices.Insert(history, 0, rules.Replaced{
+			Rules: c.was.WithAdded(rules.Additions{}).WithHistory(nil), Scopes: changed,
+			At: c.usage.At, Until: c.usage.Expiry.Add(clockMargin).Truncate(time.Second),
+		})
 	}
 	for i := range history {
 		history[i] = history[i].WithWrong(c.wrong)
@@ -124,12 +156,14 @@ func (c *change) history(now, expiry time.Time) []rules.Replaced {
 
 // distinct counts the sets of rules that the filter looks up beside the active ones. Going
 // back to earlier rules adds none.
-func distinct(history []rules.Replaced, active string) int {
-	fingerprints := map[string]bool{active: true}
+func distinct(history []rules.Replaced, active rules.KeyRules) int {
+	sets := map[string]bool{}
 	for _, r := range history {
-		fingerprints[r.Rules.Fingerprint()] = true
+		if was := r.Rules.For(r.Scopes...).Fingerprint(); was != active.For(r.Scopes...).Fingerprint() {
+			sets[fmt.Sprint(was, r.Scopes)] = true
+		}
 	}
-	return len(fingerprints) - 1
+	return len(sets)
 }
 
 // limits lists what the look-up of replaced keys does not cover in this change.

@@ -60,7 +60,7 @@ func (m *KeyRules) rules() ledger.Rules {
 }
 
 // Mismatch explains how m differs from the active rules, or returns "". An older key
-// version or an added topic is no mismatch, because the process can follow it.
+// version or an addition is no mismatch, because the process can follow it.
 func (m *KeyRules) Mismatch(active *ledger.Rules) string {
 	switch {
 	case m.matches(active):
@@ -97,8 +97,8 @@ func (m *KeyRules) advice(active *ledger.Rules) string {
 	switch {
 	case m.replacedBy(active):
 		return "The rules of this process were replaced: restart it with the new configuration"
-	case m.differsInTopics(active) != nil:
-		return "The first `dedup run` with this configuration adds its topics, unless the ledger already has records of them. In that case, " + howToActivate
+	case m.mayAdd(active):
+		return "The first `dedup run` with this configuration activates it, unless the ledger already has records of the topics or scopes that it changes. In that case, " + howToActivate
 	}
 	return "If this configuration is outdated, use the one that was activated. Only if it is meant to replace the active rules, " + howToActivate
 }

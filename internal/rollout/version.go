@@ -27,14 +27,14 @@ func (m *KeyRules) Outdated(active *ledger.Rules) bool {
 }
 
 // matches reports whether the active rules are these, perhaps under an older key version or
-// with added topics.
+// with additions.
 func (m *KeyRules) matches(active *ledger.Rules) bool {
 	if was := m.followed.Load(); active.Fingerprint == m.Fingerprint || m.Outdated(active) ||
 		active.Fingerprint == was.Fingerprint && bytes.Equal(active.Text, was.Text) {
 		return true
 	}
-	theirs := m.differsInTopics(active)
-	return theirs != nil && m.definition.Beyond(theirs).Empty()
+	all, added := m.extended(active)
+	return all != nil && added.Empty()
 }
 
 // Follow gives the rule set the ledger's key version and replaced rules, if the active

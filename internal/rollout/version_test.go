@@ -3,7 +3,6 @@ package rollout
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,12 +22,16 @@ type memory struct {
 	active   ledger.Rules
 	now      time.Time
 	filters  map[string]int // by fingerprint
-	used     []string       // topics and ledger scopes
+	used     []string       // ledger scopes
+	restored bool
+	fenced   func()
 	live     []ledger.LiveKeys
 	filtered []string
 }
 
-func ledgerWith(active ledger.Rules) *memory { return &memory{active: active, now: time.Now()} }
+func ledgerWith(active ledger.Rules) *memory {
+	return &memory{active: active, now: time.Now(), used: []string{"a:as2"}, fenced: func() {}}
+}
 
 func (l *memory) ActiveRules(context.Context) (ledger.Rules, error) { return l.active, nil }
 
@@ -36,17 +39,13 @@ func (l *memory) LiveKeys(context.Context, func(time.Time)) ([]ledger.LiveKeys, 
 	return l.live, nil
 }
 
-func (l *memory) FilteredTopics(context.Context) ([]string, error) { return l.filtered, nil }
-
-func (l *memory) Used(_ context.Context, topics, scopes []string) ([]string, error) {
-	return slices.DeleteFunc(slices.Concat(topics, scopes), func(name string) bool { return !slices.Contains(l.used, name) }), nil
+func (l *memory) Usage(context.Context) (*ledger.Usage, error) {
+	return &ledger.Usage{At: l.now, Expiry: l.now.Add(day), Topics: l.filtered, Scopes: l.used, Incomplete: l.restored}, nil
 }
 
 func (l *memory) FirstRules(context.Context, ledger.Rules, bool) (ledger.Rules, error) {
 	return l.active, nil
 }
-
-func (l *memory) LatestExpiry(context.Context) (time.Time, error) { return l.now.Add(day), nil }
 
 func (l *memory) FiltersWith(_ context.Context, fingerprints []string) (n int, _ error) {
 	for _, f := range fingerprints {
@@ -55,9 +54,11 @@ func (l *memory) FiltersWith(_ context.Context, fingerprints []string) (n int, _
 	return n, nil
 }
 
-func (l *memory) ReplaceRules(_ context.Context, _ ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error {
+func (l *memory) ChangeRules(ctx context.Context, _ ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error {
 	l.now = l.now.Add(time.Minute)
-	_, r, err := build(l.now, l.now.Add(day))
+	l.fenced()
+	u, _ := l.Usage(ctx)
+	_, r, err := build(u)
 	if err == nil {
 		l.active, l.active.Since = r, l.now
 	}
@@ -178,7 +179,7 @@ func TestTheHistoryIsBounded(t *testing.T) {
 	l.mustActivate(t, inNamespace(0), inNamespace(1)) // going back adds no set
 	full := l.active
 	_, err := l.activate(t, inNamespace("x"), false)
-	require.ErrorContains(t, err, m.Fingerprint+" can be NEW; wait until")
+	require.ErrorContains(t, err, "a:* can be NEW; wait until")
 	require.Equal(t, full, l.active)
 
 	forced, err := l.activate(t, inNamespace("x"), true)

@@ -28,7 +28,7 @@ type Watcher struct {
 	Retry func(ctx context.Context, query func(context.Context) error) error
 	// Restore, if set, repeats an activation that a restore of PostgreSQL has lost.
 	Restore func(ctx context.Context) error
-	// Adder, if set, lets Await activate added topics. It needs Restore.
+	// Adder, if set, lets Await activate rules that alter no key. It needs Restore.
 	Adder Adder
 }
 
@@ -97,7 +97,7 @@ func (w *Watcher) follow(active *ledger.Rules) error {
 		w.Log.Warn("following the ledger's key version, which is not the latest; `dedup doctor` says what it lacks, "+
 			"and `dedup config activate` moves it", "key_version", version, "fingerprint", is)
 	case is != w.Rules.Fingerprint:
-		w.Log.Info("following the active key rules, which have added topics that this configuration lacks", "fingerprint", is)
+		w.Log.Info("following the active key rules, which have additions that this configuration lacks", "fingerprint", is)
 	default:
 		w.Log.Info("following the ledger's key version", "key_version", version, "fingerprint", is)
 	}
@@ -105,11 +105,11 @@ func (w *Watcher) follow(active *ledger.Rules) error {
 }
 
 // Await blocks until this process's rules are active; it activates them on an empty ledger,
-// or if they only add topics. It passes each change of the mismatch to changed ("" for none),
+// or if they alter no key. It passes each change of the mismatch to changed ("" for none),
 // and logs it after the words in consequence.
 func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mismatch string)) error {
 	matches := w.comparer(consequence, changed)
-	add := w.adder()
+	added := w.adder()
 	for {
 		var active ledger.Rules
 		err := w.Retry(ctx, func(ctx context.Context) (err error) {
@@ -118,7 +118,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 			})
 			return err
 		})
-		if err == nil && add(ctx, &active) {
+		if err == nil && added(ctx, &active) {
 			continue
 		}
 		if err != nil || matches(&active) {
@@ -130,27 +130,27 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 	}
 }
 
-// adder returns a function that adds this process's new topics to the active rules, and reports
+// adder returns a function that adds this process's new topics and rules to the active rules, and reports
 // whether those have changed. It logs each cause of failure once.
 func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
 	logged := ""
 	return func(ctx context.Context, active *ledger.Rules) bool {
-		if w.Adder == nil || w.Rules.matches(active) || w.Rules.replacedBy(active) {
+		if w.Adder == nil || w.Rules.matches(active) || w.Rules.replacedBy(active) || !w.Rules.mayAdd(active) {
 			return false
 		}
 		var added rules.Additions
 		err := w.Restore(ctx) // otherwise this activation would overrule one that a restore has lost
 		if err == nil {
-			added, err = addTopics(ctx, w.Adder, w.Rules, active)
+			added, err = add(ctx, w.Adder, w.Rules, active)
 		}
 		switch {
 		case errors.Is(err, ledger.ErrRulesChanged):
 			return true
-		case err != nil && err.Error() != logged && ctx.Err() == nil && w.Rules.differsInTopics(active) != nil:
+		case err != nil && err.Error() != logged && ctx.Err() == nil:
 			logged = err.Error()
-			w.Log.Warn("the added topics were not activated", "error", err)
-		case err == nil && !added.Empty():
-			w.Log.Info("activated the added topics; no existing key changes", "topics", added.TopicNames(), "scopes", added.Scopes)
+			w.Log.Warn("the configured key rules were not activated", "error", err)
+		case err == nil:
+			w.Log.Info("activated the configured key rules; no existing key changes", "topics", added.TopicNames(), "scopes", added.Patterns())
 			return true
 		}
 		return false

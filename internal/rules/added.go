@@ -5,19 +5,21 @@ import (
 	"strings"
 )
 
-// Additions are the parts of key rules that concern only some topics. The active rules list
-// those that were added without altering a key, so that a process which lacks them can go on.
+// Additions are the changes of key rules that altered no key, because their topics and scopes had
+// none. The active rules list them, so that a process which lacks them can go on.
 type Additions struct {
 	Topics []string `json:"topics,omitempty"` // entries of topics.scopes, as topic=tenant:flow
-	Scopes []string `json:"scopes,omitempty"` // scopes that have rules of their own
+	Scopes []string `json:"scopes,omitempty"` // patterns that got their first rules
+	// Edited has the other patterns, as pattern=fingerprint of the rules that it had before.
+	Edited []string `json:"edited,omitempty"`
 }
 
 // Empty reports whether there are none.
-func (a Additions) Empty() bool { return len(a.Topics)+len(a.Scopes) == 0 }
+func (a Additions) Empty() bool { return len(a.Topics)+len(a.Scopes)+len(a.Edited) == 0 }
 
 // With returns the union of both.
 func (a Additions) With(b Additions) Additions {
-	return Additions{Topics: union(a.Topics, b.Topics), Scopes: union(a.Scopes, b.Scopes)}
+	return Additions{Topics: union(a.Topics, b.Topics), Scopes: union(a.Scopes, b.Scopes), Edited: union(a.Edited, b.Edited)}
 }
 
 func union(a, b []string) []string {
@@ -30,6 +32,11 @@ func (a Additions) TopicNames() (names []string) {
 		names = append(names, topicOf(item))
 	}
 	return names
+}
+
+// Patterns returns the patterns whose rules were added or edited.
+func (a Additions) Patterns() []string {
+	return union(a.Scopes, Additions{Topics: a.Edited}.TopicNames())
 }
 
 func topicOf(item string) string {
@@ -53,96 +60,79 @@ func (m KeyRules) WithAdded(a Additions) KeyRules {
 	return m
 }
 
-// ownsScope reports whether the rule concerns exactly one scope. A namespace would let it
-// reach the keys of others.
-func (m *KeyRule) ownsScope() bool {
-	return m.Match != "" && !strings.ContainsAny(m.Match, "*?{") && m.Set["namespace"] == nil
+// TopicsBeyond returns the entries of topics.scopes that only m has.
+func (m KeyRules) TopicsBeyond(o KeyRules) Additions {
+	theirs := o.Outside(Scopes)
+	return Additions{Topics: slices.DeleteFunc(slices.Clone(m.Outside(Scopes)), func(item string) bool { return slices.Contains(theirs, item) })}
 }
 
-// Beyond returns the topics that only m lists, and the scopes for which only m has rules.
-func (m KeyRules) Beyond(o KeyRules) (a Additions) {
-	theirs := map[string]bool{}
-	for _, item := range o.Outside(Scopes) {
-		theirs[item] = true
-	}
-	for i := range o {
-		theirs[o[i].Match] = true
-	}
-	a.Topics = slices.DeleteFunc(slices.Clone(m.Outside(Scopes)), func(item string) bool { return theirs[item] })
-	for i := range m {
-		if m[i].ownsScope() && !theirs[m[i].Match] {
-			a.Scopes, theirs[m[i].Match] = append(a.Scopes, m[i].Match), true
+// Beyond returns what m adds to the active rules. It reports false if m also removes a rule or
+// topic, or changes all scopes: a process that was started with the wrong file would do that.
+func (m KeyRules) Beyond(active KeyRules) (Additions, bool) {
+	a, ours, theirs := m.TopicsBeyond(active), m.byPattern(), active.byPattern()
+	for _, p := range m.Changed(active) {
+		switch {
+		case p == AllScopes || len(ours[p]) < len(theirs[p]):
+			return Additions{}, false
+		case theirs[p] == nil:
+			a.Scopes = append(a.Scopes, p)
+		default:
+			a.Edited = append(a.Edited, p+"="+theirs[p].Fingerprint())
 		}
 	}
-	return a
+	return a, active.TopicsBeyond(m).Empty()
 }
 
-// concerns reports whether the entry is topics.scopes, or a rule of one of the scopes alone.
-func (m *KeyRule) concerns(scopes []string) bool {
-	return m.Set[Scopes] != nil || m.ownsScope() && slices.Contains(scopes, m.Match)
-}
-
-// ApartFrom returns a fingerprint of what decides the keys of all other scopes.
-func (m KeyRules) ApartFrom(scopes []string) string {
-	return slices.DeleteFunc(slices.Clone(m), func(r KeyRule) bool { return r.concerns(scopes) }).Fingerprint()
-}
-
-// DifferOnlyInTopics reports whether m and the active rules agree on every topic and scope that
-// both have, and all that m lacks is listed as added.
-func (m KeyRules) DifferOnlyInTopics(active KeyRules) bool {
-	ours, theirs, added := m.Beyond(active), active.Beyond(m), active.Added()
-	all, moved := added.With(theirs), theirs.TopicNames()
-	if len(all.Topics) > len(added.Topics) || len(all.Scopes) > len(added.Scopes) ||
-		slices.ContainsFunc(ours.TopicNames(), func(topic string) bool { return slices.Contains(moved, topic) }) {
-		return false
+// Extend returns m with the additions that the active rules have got since m was written, or
+// nil if their orders contradict each other.
+func (m KeyRules) Extend(active KeyRules) KeyRules {
+	added, ours, outdated := active.Added(), m.byPattern(), []string{}
+	for _, p := range added.Patterns() {
+		if ours[p] == nil && slices.Contains(added.Scopes, p) || slices.Contains(added.Edited, p+"="+ours[p].Fingerprint()) {
+			outdated = append(outdated, p)
+		}
 	}
-	if own := added.With(ours).Scopes; m.ApartFrom(own) != active.ApartFrom(own) {
-		return false
+	listed := m.TopicsBeyond(nil).TopicNames()
+	lacking := slices.DeleteFunc(slices.Clone(added.Topics), func(item string) bool { return slices.Contains(listed, topicOf(item)) })
+	if len(outdated)+len(lacking) == 0 {
+		return m
 	}
-	// The order of the added rules is free, as long as each scope gets the same ones.
-	here, there := m.byScope(), active.byScope()
-	return !slices.ContainsFunc(added.Scopes, func(scope string) bool {
-		return !slices.Contains(theirs.Scopes, scope) && here(scope).Fingerprint() != there(scope).Fingerprint()
+	outside := m.For()
+	if items := union(m.Outside(Scopes), lacking); len(items) > 0 {
+		outside = append(outside, KeyRule{Path: "topics.scopes", At: "the active rules", Set: map[string][]string{Scopes: items}})
+	}
+	current := m.without(outdated)
+	flows := active.replace(current.Changed(active.without(outdated)), m)
+	if len(current.Changed(flows.without(outdated))) > 0 {
+		return nil
+	}
+	return append(outside, flows...)
+}
+
+func (m KeyRules) without(sorted []string) KeyRules {
+	return slices.DeleteFunc(m.single(), func(r KeyRule) bool {
+		_, found := slices.BinarySearch(sorted, r.Match)
+		return found
 	})
 }
 
-// Extend returns m with what only the active rules have. Each rule keeps its place among the
-// common ones, so every scope keeps its keys. The two must differ only in topics.
-func (m KeyRules) Extend(active KeyRules) (all KeyRules) {
-	ours, theirs := m.Beyond(active), active.Beyond(m)
-	movable := active.Added().With(ours).Scopes
-	listed := union(m.Outside(Scopes), theirs.Topics)
-	slices.SortFunc(listed, func(a, b string) int { return strings.Compare(topicOf(a), topicOf(b)) })
-	for _, r := range m {
-		if r.Set[Scopes] != nil {
-			r.Set = map[string][]string{Scopes: listed}
-		}
-		if !r.concerns(movable) {
-			for ; active[0].concerns(movable); active = active[1:] {
-				lacking := slices.Contains(theirs.Scopes, active[0].Match) || active[0].Match == "" && m.Outside(Scopes) == nil
-				if lacking {
-					all = append(all, active[0])
+// replace returns m's rules of flows, with those of the sorted patterns taken from o. Each goes
+// before the first rule that it precedes in o and that shares a scope with it.
+func (m KeyRules) replace(patterns []string, o KeyRules) KeyRules {
+	flows, later := m.without(patterns), map[string]int{}
+	for _, r := range slices.Backward(o.single()) {
+		if slices.Contains(patterns, r.Match) {
+			at, passed := len(flows), map[string]int{}
+			for i, f := range slices.Backward(flows) {
+				if passed[f.Match]++; passed[f.Match] <= later[f.Match] && overlap(f.Match, r.Match) {
+					at = i
 				}
 			}
-			active = active[1:]
+			flows = slices.Insert(flows, at, r)
 		}
-		all = append(all, r)
+		later[r.Match]++
 	}
-	return all
-}
-
-// LedgerScopesOf returns every ledger scope in which these rules can put the keys of scopes.
-func (m KeyRules) LedgerScopesOf(scopes []string) []string {
-	all, applying := slices.Clone(scopes), m.byScope()
-	for _, scope := range scopes {
-		tenant, _, _ := strings.Cut(scope, ":")
-		for _, r := range applying(scope) {
-			for _, namespace := range r.Set["namespace"] {
-				all = append(all, tenant+":"+namespace)
-			}
-		}
-	}
-	return all
+	return flows
 }
 
 // withAddedScopes returns the set at the active key version. A scope whose rule was added by
@@ -153,24 +143,10 @@ func (s *Set) withAddedScopes(active KeyRules) (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, applying := s.At(version), active.byScope()
-	var lacking KeyRules
-	for _, scope := range active.Beyond(own.KeyRules()).Scopes {
-		if !slices.Contains(active.Added().Scopes, scope) {
-			continue
-		}
-		for _, r := range applying(scope) {
-			if slices.ContainsFunc(keySettings(), func(name string) bool { return r.Set[name] != nil }) {
-				lacking = append(lacking, KeyRule{At: "the active rules", Match: scope, Key: r.Key, Set: r.Set})
-			}
-		}
-	}
-	if len(lacking) == 0 {
+	if own := s.At(version); active.Added().Empty() || len(own.KeyRules().single().Changed(active.single())) == 0 {
 		return own, nil
 	}
-	first, err := lacking.read()
-	if err != nil {
-		return nil, err
-	}
-	return compileSet(append(first, own.Rules()...), false, version)
+	// The last entry has the defaults, which as a rule would make every flow a known one.
+	set, _, err := s.withKeyRules(active[:len(active)-1], AllScopes)
+	return set, err
 }

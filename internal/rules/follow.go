@@ -2,7 +2,6 @@ package rules
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -18,8 +17,9 @@ type followed struct {
 }
 
 type replacedSet struct {
-	set *Set
-	at  time.Time
+	set    *Set
+	at     time.Time
+	covers func(scope string) bool
 }
 
 // Follow switches the set to the key version of a ledger's active rules, and to the
@@ -30,10 +30,11 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		return err
 	}
 	f := &followed{set: inUse}
-	distinct := []string{active.Fingerprint()}
+	var distinct []string
 	for _, r := range active.History(now) {
-		fingerprint := r.Rules.Fingerprint()
-		set, input, err := s.withKeyRules(r.Rules)
+		was := r.Rules.For(r.Scopes...)
+		fingerprint := was.Fingerprint()
+		set, input, err := s.withKeyRules(was, r.Scopes...)
 		if err != nil {
 			return fmt.Errorf("compiling the replaced key rules %s: %w", fingerprint, err)
 		}
@@ -41,11 +42,13 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		if err != nil {
 			return fmt.Errorf("reading the wrong keys of the replaced rules %s: %w", fingerprint, err)
 		}
-		f.replaced = append(f.replaced, replacedSet{set, r.At})
-		if !slices.Contains(distinct, fingerprint) {
-			distinct = append(distinct, fingerprint)
+		covers, changed := globOf(r.Scopes).match, globOf(was.Changed(active.For(r.Scopes...)))
+		f.replaced = append(f.replaced, replacedSet{set, r.At, covers})
+		if id := fmt.Sprint(fingerprint, r.Scopes); len(changed) > 0 && !slices.Contains(distinct, id) {
+			distinct = append(distinct, id)
 			f.earlier = append(f.earlier, topics.EarlierRules{
-				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Differ: differ(r.Rules, active), Wrong: wrong,
+				Input: input, Keyer: NewKeyer(set), Avro: r.Rules.Outside(Avro) != nil, Wrong: wrong,
+				Differ: func(scope string) bool { return covers(scope) && changed.match(scope) },
 			})
 		}
 	}
@@ -54,8 +57,8 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 }
 
 // withKeyRules compiles a set that makes the keys of m, and takes windows and all other
-// settings from s.
-func (s *Set) withKeyRules(m KeyRules) (*Set, topics.Input, error) {
+// settings from s. It serves only the scopes that match the patterns.
+func (s *Set) withKeyRules(m KeyRules, patterns ...string) (*Set, topics.Input, error) {
 	version, err := m.Version()
 	if err != nil {
 		return nil, topics.Input{}, err
@@ -69,7 +72,9 @@ func (s *Set) withKeyRules(m KeyRules) (*Set, topics.Input, error) {
 		return nil, topics.Input{}, err
 	}
 	for _, r := range s.At(version).Rules() {
-		all = append(all, r.withoutKeySettings())
+		if reaches(r.Match.Value, patterns) {
+			all = append(all, r.withoutKeySettings())
+		}
 	}
 	set, err := compileSet(all, false, version)
 	return set, input, err
@@ -109,35 +114,11 @@ func (m KeyRules) input() (topics.Input, error) {
 	return topics.NewInput(m.Outside(ScopeFrom), names)
 }
 
-// differ returns a test of whether two sets of key rules treat a scope differently. Most
-// changes concern few flows, and the others need no second extraction.
-func differ(a, b KeyRules) func(scope string) bool {
-	var known cache[bool]
-	ofA, ofB := a.byScope(), b.byScope()
-	compare := func(scope string) bool { return !reflect.DeepEqual(ofA(scope), ofB(scope)) }
-	return func(scope string) bool {
-		var text [longestScope]byte
-		return known.get(append(text[:0], scope...), compare)
+func globOf(patterns []string) (g glob) {
+	for _, p := range patterns {
+		g = append(g, newAlternative(p))
 	}
-}
-
-// byScope returns a function that selects what applies to a scope, without its source.
-func (m KeyRules) byScope() func(scope string) KeyRules {
-	globs := make([]glob, len(m))
-	for i := range m {
-		globs[i], _ = compileGlob(m[i].Match, scopeOctets) // nil for a setting outside flows
-	}
-	return func(scope string) (applying KeyRules) {
-		for i, r := range m {
-			if r.Set[Scopes] != nil {
-				continue // it chooses scopes, but no key within one
-			}
-			if globs[i] == nil || globs[i].match(scope) {
-				applying = append(applying, KeyRule{Key: r.Key, Set: r.Set})
-			}
-		}
-		return applying
-	}
+	return g
 }
 
 // EarlierRules returns the replaced key rules whose keys may be live, newest first.
@@ -153,7 +134,7 @@ func (k Keyer) EarlierRules() []topics.EarlierRules {
 func (k Keyer) LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string {
 	if f := k.set.followed.Load(); f != nil && !firstSeen.IsZero() {
 		for _, r := range slices.Backward(f.replaced) {
-			if firstSeen.Before(r.at) {
+			if firstSeen.Before(r.at) && r.covers(s.String()) {
 				return NewKeyer(r.set).LedgerScope(s, key)
 			}
 		}

@@ -16,6 +16,9 @@ type Replaced struct {
 	Until time.Time `json:"until"` // when the last of their keys has expired
 	// Wrong has globs of the scopes whose keys an operator has declared wrong.
 	Wrong []string `json:"wrong,omitempty"`
+	// Scopes has patterns of the scopes that had keys and got other rules. Rules may lack the rules
+	// of all others.
+	Scopes []string `json:"scopes,omitempty"`
 }
 
 // WithWrong returns a copy whose keys are also wrong in these scopes.
@@ -45,6 +48,11 @@ func (m KeyRules) History(now time.Time) []Replaced {
 	all := slices.Clone(m[0].Replaced)
 	if until := m[0].PreviousUntil; now.Before(until) {
 		all = append(all, Replaced{Rules: m.At(msgkey.Version1), Until: until})
+	}
+	for i := range all {
+		if all[i].Scopes == nil { // written by an older release
+			all[i].Scopes = []string{AllScopes}
+		}
 	}
 	return slices.DeleteFunc(all, func(r Replaced) bool { return !now.Before(r.Until) })
 }

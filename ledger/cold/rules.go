@@ -85,17 +85,22 @@ func (l *Ledger) ActivateRules(ctx context.Context, a ledger.Action, was string,
 	return l.ReplaceRules(ctx, ledger.Rules{Fingerprint: was}, func(_, _ time.Time) (ledger.Action, ledger.Rules, error) { return a, r, nil })
 }
 
-// ReplaceRules activates the rules that build returns and audits the change. If was is no
+// ReplaceRules is ChangeRules for a caller that needs only the times.
+func (l *Ledger) ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error {
+	return l.ChangeRules(ctx, was, func(u *ledger.Usage) (ledger.Action, ledger.Rules, error) { return build(u.At, u.Expiry) })
+}
+
+// ChangeRules activates the rules that build returns and audits the change. If was is no
 // longer active, it writes nothing and returns ledger.ErrRulesChanged.
 //
 // It replaces every fencing token, and a session checks the rules after it has written a
-// new one. So the old rules make no row after now, and their rows have expired by expiry.
+// new one. So the old rules make no row after the usage was read.
 // Otherwise:
 //
 //	a filter with the new rules finds no old key for a message
 //	a filter that has not noticed the change registers a copy under the old key
 //	the first registers its copy under the new key: both are NEW
-func (l *Ledger) ReplaceRules(ctx context.Context, was ledger.Rules, build func(now, expiry time.Time) (ledger.Action, ledger.Rules, error)) error {
+func (l *Ledger) ChangeRules(ctx context.Context, was ledger.Rules, build func(*ledger.Usage) (ledger.Action, ledger.Rules, error)) error {
 	// Never cancel: the outcome of a cancelled commit is unknown.
 	ctx = context.WithoutCancel(ctx)
 	var refused error
@@ -103,13 +108,13 @@ func (l *Ledger) ReplaceRules(ctx context.Context, was ledger.Rules, build func(
 		if _, err := tx.Exec(ctx, fenceFiltersSQL, pgx.QueryExecModeSimpleProtocol); err != nil {
 			return err
 		}
-		now, expiry, err := latestExpiry(ctx, tx)
+		usage, err := QueryUsage(ctx, tx)
 		if err != nil {
 			return err
 		}
 		var a ledger.Action
 		var r ledger.Rules
-		if a, r, refused = build(now, expiry); refused != nil {
+		if a, r, refused = build(usage); refused != nil {
 			return refused
 		}
 		return storeRules(ctx, tx, &a, &was, &r)

@@ -4,7 +4,32 @@ import (
 	"context"
 
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/ledger"
 )
+
+// A database without positions may have been restored to before the first start.
+const usageSQL = `
+select array(select distinct topic::text from dedup_position where retired_at is null), array(select scope::text from dedup_scope where max_window > 0),
+       (select bool_and(known_by is not distinct from (select dedup_server_1())) is not true from dedup_filtered_positions_1())`
+
+// Usage returns the topics and scopes in use.
+func (l *Ledger) Usage(ctx context.Context) (*ledger.Usage, error) {
+	u, err := QueryUsage(ctx, l.pool)
+	if err != nil {
+		return nil, l.failed(ctx, "checking which topics and scopes are in use", err)
+	}
+	return u, nil
+}
+
+// QueryUsage is Usage over a connection from Connect.
+func QueryUsage(ctx context.Context, from Querier) (u *ledger.Usage, err error) {
+	u = new(ledger.Usage)
+	if u.At, u.Expiry, err = latestExpiry(ctx, from); err != nil {
+		return nil, err
+	}
+	return u, from.QueryRow(ctx, usageSQL).Scan(&u.Topics, &u.Scopes, &u.Incomplete)
+}
 
 const usedSQL = `
 select topic::text from dedup_position where topic = any($1::text[]) and retired_at is null

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: d092b77ae8bfd1ae
+-- functions: 52eabd481200c51c

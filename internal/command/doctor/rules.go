@@ -20,8 +20,8 @@ type Rules struct {
 	Refused   string // why a process with this configuration does not filter, or ""
 	Empty     bool   // the ledger has no keys yet
 	Outdated  bool   // the ledger uses an older key version
-	Adds      bool   // the configuration only adds topics, which its first filter activates
-	Extended  bool   // topics were added to the active rules
+	Adds      bool   // the configuration alters no key, so its first filter activates it
+	Extended  bool   // topics or rules were added to the active rules
 	Version   int    // the ledger's key version
 	Processes map[string]int
 	Observing []string // rules that are not enforced, in words
@@ -68,7 +68,7 @@ func (r *Rules) Judge() (fs Findings) {
 	case r.Active == "" && r.Empty:
 		fs.add(OK, areaRules, "", "fingerprint %s; no rules are active yet: the first process activates its own", r.Ours)
 	case r.Adds:
-		fs.add(OK, areaRules, "", "fingerprint %s only adds topics to the active rules: the first filter with this configuration activates them", r.Ours)
+		fs.add(OK, areaRules, "", "fingerprint %s alters no key: the first filter with this configuration activates it", r.Ours)
 	case r.Active != r.Ours:
 		fs.add(Fail, areaRules, "dedup config activate --dry-run, or use the configuration of the active rules", "%s", r.Refused)
 	default:
@@ -86,8 +86,8 @@ func (r *Rules) Judge() (fs Findings) {
 		switch {
 		case r.Active == "" || fingerprint == r.Active:
 		case r.Extended:
-			fs.add(Warn, areaRules, "restart them with the configuration that has all topics",
-				"%s with other rules, fingerprint %s: filtering only if they merely lack the added topics", processes(r.Processes[fingerprint]), fingerprint)
+			fs.add(Warn, areaRules, "restart them with the newest configuration",
+				"%s with other rules, fingerprint %s: filtering only if they merely lack added topics or rules", processes(r.Processes[fingerprint]), fingerprint)
 		default:
 			fs.add(Warn, areaRules, "restart them with the configuration of the active rules, unless their rules are new and await activation",
 				"%s not filtering: other rules, fingerprint %s", processes(r.Processes[fingerprint]), fingerprint)

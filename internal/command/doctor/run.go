@@ -40,7 +40,7 @@ type Tiers struct {
 	LedgerID    func(context.Context) (uuid.UUID, error) // fails if the ledger is unusable
 	ProbeLedger func(context.Context) error
 	ActiveRules func(context.Context, *pgx.Conn) (ledger.Rules, error)
-	Used        func(ctx context.Context, conn *pgx.Conn, topics, scopes []string) ([]string, error)
+	Usage       func(ctx context.Context, conn *pgx.Conn) (*ledger.Usage, error)
 	Months      func(context.Context) ([]ledger.Month, error)
 	OpenArchive func(*config.Archive) (store.Store, error)
 	OpenRedis   func(ledgerID string) (Redis, error)

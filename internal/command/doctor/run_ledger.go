@@ -70,14 +70,12 @@ func (p *checker) askRules(ctx context.Context, set *rules.Set, r *Rules) error 
 	if err := AskRules(ctx, p.conn, r); err != nil {
 		return err
 	}
-	adds, _, err := ours.Adds(ctx, &active, func(ctx context.Context, topics, scopes []string) ([]string, error) {
-		return p.tiers.Used(ctx, p.conn, topics, scopes)
-	})
+	usage, err := p.tiers.Usage(ctx, p.conn)
 	if err != nil {
 		return err
 	}
 	stored, _ := rules.ParseKeyRules(active.Text) // Mismatch reports unreadable rules
-	r.Adds, r.Extended = !adds.Empty(), !stored.Added().Empty()
+	r.Adds, r.Extended = ours.Adds(&active, usage), !stored.Added().Empty()
 	r.Outdated = r.Active != "" && (r.Refused == "" || r.Adds) && r.Version < int(msgkey.CurrentVersion())
 	if r.Refused == "" && r.Ours != r.Active {
 		// Connections are named after the configuration, but their processes follow the ledger.

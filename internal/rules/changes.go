@@ -1,0 +1,114 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// AllScopes is the pattern of a change that reaches every scope.
+const AllScopes = "*:*"
+
+// single returns the rules of flows, with one for each alternative of a glob. A glob without
+// braces is a pattern.
+func (m KeyRules) single() (all KeyRules) {
+	for _, r := range m {
+		if r.Match == "" {
+			continue
+		}
+		patterns, _ := expand(r.Match) // checked when the rules were compiled
+		for _, r.Match = range patterns {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+func (m KeyRules) byPattern() map[string]KeyRules {
+	all := map[string]KeyRules{}
+	for _, r := range m.single() {
+		all[r.Match] = append(all[r.Match], r)
+	}
+	return all
+}
+
+// overlap reports whether a scope can match both patterns.
+func overlap(p, q string) bool {
+	a, b := newAlternative(p), newAlternative(q)
+	switch {
+	case !strings.HasPrefix(a.prefix, b.prefix) && !strings.HasPrefix(b.prefix, a.prefix):
+		return false
+	case !strings.Contains(p, ":") || !strings.Contains(q, ":"):
+		return true
+	}
+	return glob{a}.overlaps(glob{b})
+}
+
+// reaches reports whether a scope can match both the glob and one of the patterns.
+func reaches(match string, patterns []string) bool {
+	own, _ := expand(match) // checked when the rules were compiled
+	return slices.ContainsFunc(own, func(p string) bool {
+		return slices.ContainsFunc(patterns, func(q string) bool { return overlap(p, q) })
+	})
+}
+
+// For returns what decides the keys of the scopes that match the patterns. It leaves out
+// topics.scopes, which chooses scopes but no key within one.
+func (m KeyRules) For(patterns ...string) KeyRules {
+	return slices.DeleteFunc(slices.Clone(m), func(r KeyRule) bool {
+		return r.Set[Scopes] != nil || r.Match != "" && !reaches(r.Match, patterns)
+	})
+}
+
+func (m KeyRules) equal(o KeyRules) bool {
+	return slices.EqualFunc(m, o, func(a, b KeyRule) bool { return a.same(&b) })
+}
+
+// Changed returns sorted patterns that cover every scope to which m and o can give different keys.
+func (m KeyRules) Changed(o KeyRules) []string {
+	ours, theirs := m.byPattern(), o.byPattern()
+	changed, places := map[string]bool{}, map[string][]int{}
+	for i, r := range o.single() {
+		if places[r.Match] = append(places[r.Match], i); ours[r.Match] == nil {
+			changed[r.Match] = true
+		}
+	}
+	// An insertion sort by the order of o meets each pair of rules that have changed places.
+	var patterns []string
+	var order []int
+	for _, r := range m.single() {
+		if !ours[r.Match].equal(theirs[r.Match]) {
+			changed[r.Match] = true
+			continue
+		}
+		at, _ := slices.BinarySearch(order, places[r.Match][0])
+		for _, passed := range patterns[at:] {
+			if wildcard(r.Match, passed) { // either would do, so take the narrower one
+				changed[passed] = true
+			} else if overlap(r.Match, passed) {
+				changed[r.Match] = true
+			}
+		}
+		patterns, order = slices.Insert(patterns, at, r.Match), slices.Insert(order, at, places[r.Match][0])
+		places[r.Match] = places[r.Match][1:]
+	}
+	if changed[AllScopes] || !m.For().equal(o.For()) {
+		return []string{AllScopes}
+	}
+	return slices.Sorted(maps.Keys(changed))
+}
+
+// WithKeys returns those of the patterns whose flows can have keys in one of the ledger scopes.
+// That includes a flow without records if it shares the keys of another.
+func (m KeyRules) WithKeys(patterns, ledgerScopes []string) []string {
+	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
+		tenant, _, _ := strings.Cut(pattern, ":")
+		spaces := glob{newAlternative(pattern)}
+		for _, r := range m.For(pattern) {
+			for _, namespace := range r.Set["namespace"] {
+				spaces = append(spaces, newAlternative(tenant+":"+namespace))
+			}
+		}
+		return !slices.ContainsFunc(ledgerScopes, spaces.match)
+	})
+}
