@@ -21,6 +21,8 @@ func TestSecretsRotated(t *testing.T) {
 	facts := s.redisAdmin(t)
 	l := b.startLoad(t, rng, "r", 8)
 	l.passMore(t, 200)
+	// A connection may open for any reason, but so far only its age can make one refuse a request.
+	f.awaitMetric(t, "kafka_write_errors_total", nil, func(n float64) bool { return n >= 5 })
 
 	s.rotateAuthority(t)
 	f.awaitReady(t)

@@ -573,7 +573,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 		name:    "connections to Kafka live for ever",
 		file:    "internal/connect/lifetime.go",
 		changes: []change{{`if age > 2*a.limit || age > a.limit && a.awaited == 0 {`, `if false {`}},
-		in:      integration, test: "TestSecretsRotated", says: `/readyz does not say "Kafka refuses the login`,
+		in:      integration, test: "TestSecretsRotated", says: `kafka_write_errors_total\[\] is [0-4]\b`,
 	},
 	{
 		name:    "an output whose name the raw pattern matches let through",
