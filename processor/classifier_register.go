@@ -19,7 +19,8 @@ func (cl *classifier) register(ctx context.Context, b *batch) error {
 	if err := cl.chooseKeys(ctx, b); err != nil {
 		return err
 	}
-	if err := cl.completeChanges(ctx, b); err != nil {
+	streams := changeStreams{cl.env, cl.losses.cluster, cl.router, cl.findKeys}
+	if err := streams.completeChanges(ctx, b); err != nil {
 		return err
 	}
 	if err := cl.awaitForgottenSchemas(ctx, b); err != nil {
@@ -38,6 +39,16 @@ func (cl *classifier) register(ctx context.Context, b *batch) error {
 		from = to
 	}
 	return nil
+}
+
+// findKeys gives earlier records of a partition the keys that their own batch did.
+func (cl *classifier) findKeys(ctx context.Context, p *part, b *batch) error {
+	// The session's own decoders may be busy with the next batch.
+	if e := cl.decodeRange(ctx, &newDecoders(cl.cfg)[0], b, 0, len(b.items))[p]; e != nil {
+		cl.awaitSchema(p, e)
+		return errAwaitsSchema
+	}
+	return errors.Join(ctx.Err(), cl.chooseKeys(ctx, b))
 }
 
 // chooseKeys decides between the current and the previous keys of decoded records.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,14 +56,11 @@ func newRun(t *testing.T, c *verdictCase, s store) *run {
 		t: t, sends: c.sends, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
 		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)), released: map[int][]string{}, ids: map[uuid.UUID]int{},
 	}
-	streams := map[int32]*changes.Stream{}
+	streams := changes.Topic{}
 	for i, s := range c.sends {
 		reg, err := r.flowOf(i).Topic(rawTopic).Registration(t.Context(), s.record, r.raw(int64(i)).Origin())
 		require.NoError(t, err)
-		if streams[s.record.Partition] == nil {
-			streams[s.record.Partition] = changes.From(0)
-		}
-		streams[s.record.Partition].Add(s.record, &reg)
+		streams.Add(s.record, &reg, r.isRepeat, func(rec *kgo.Record) []byte { return rec.Value })
 		reg.RecordTime = topics.RecordTime(s.record)
 		r.regs, r.ids[reg.Origin.ID()] = append(r.regs, reg), i
 	}
@@ -71,6 +69,12 @@ func newRun(t *testing.T, c *verdictCase, s store) *run {
 		require.NoError(t, err)
 	}
 	return r
+}
+
+// isRepeat reports whether the first record with the same key has other bytes.
+func (r *run) isRepeat(reg *ledger.Registration) bool {
+	first := slices.IndexFunc(r.regs, func(earlier ledger.Registration) bool { return slices.Contains(earlier.Keys, reg.Keys[0]) })
+	return first >= 0 && r.regs[first].PayloadSHA256 != reg.PayloadSHA256
 }
 
 // flowOf returns the rules under which the ith record is sent.

@@ -105,3 +105,25 @@ func positionOf(document []byte) []int64 {
 	s := cmp.Or(e.Payload, &e.event).Source
 	return []int64{s.Time, s.LSN, s.Ord, s.Pos, s.Row}
 }
+
+// Topic applies Stream and Order for a reader that judges one record at a time, from the first on.
+type Topic map[int32]*partition
+
+type partition struct {
+	stream *Stream
+	order  Order
+}
+
+// Add completes the key of the next record. See [Order.Add] for repeat and document.
+func (t Topic) Add(rec *kgo.Record, r *ledger.Registration, repeat func(*ledger.Registration) bool, document func(*kgo.Record) []byte) {
+	p := t[rec.Partition]
+	if p == nil {
+		p = &partition{stream: From(0)}
+		t[rec.Partition] = p
+	}
+	if p.stream.Add(rec, r); InOrder(rec, r) {
+		if p.order.Add(rec, r, repeat(r), document); p.order.after == rec {
+			p.order.Detach()
+		}
+	}
+}

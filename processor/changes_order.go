@@ -13,19 +13,19 @@ import (
 
 // keepOrder applies changes.Order to a batch. Its lookups need no lock, because the copies of a
 // change share a partition.
-func (cl *classifier) keepOrder(ctx context.Context, b *batch) error {
-	items, regs := cl.inOrder(b)
+func (cs *changeStreams) keepOrder(ctx context.Context, b *batch) error {
+	items, regs := cs.inOrder(b)
 	if len(items) == 0 {
 		return nil
 	}
-	repeats, err := cl.findRepeats(ctx, regs)
+	repeats, err := cs.findRepeats(ctx, regs)
 	if err != nil {
 		return err
 	}
-	values := TopicEvaluator{decoder: newDecoders(cl.cfg)[0]}
+	values := TopicEvaluator{decoder: newDecoders(cs.cfg)[0]}
 	values.decoder.patience = schemaWait
 	document := func(rec *kgo.Record) []byte {
-		values.route = cl.router.routes[rec.Topic]
+		values.route = cs.router.routes[rec.Topic]
 		value, failed := values.Value(ctx, rec)
 		err = errors.Join(err, failed)
 		return value
@@ -39,9 +39,9 @@ func (cl *classifier) keepOrder(ctx context.Context, b *batch) error {
 	return err
 }
 
-func (cl *classifier) inOrder(b *batch) (items []*item, regs []ledger.Registration) {
+func (cs *changeStreams) inOrder(b *batch) (items []*item, regs []ledger.Registration) {
 	for i := range b.items {
-		if it := &b.items[i]; it.part.changes != nil && cl.cfg.Ledger.Previous != nil && changes.InOrder(it.rec, it.reg) {
+		if it := &b.items[i]; it.part.changes != nil && cs.cfg.Ledger.Previous != nil && changes.InOrder(it.rec, it.reg) {
 			items, regs = append(items, it), append(regs, *it.reg)
 		}
 	}
@@ -49,8 +49,8 @@ func (cl *classifier) inOrder(b *batch) (items []*item, regs []ledger.Registrati
 }
 
 // findRepeats marks the changes whose key a record with other bytes has, in the ledger or before them.
-func (cl *classifier) findRepeats(ctx context.Context, regs []ledger.Registration) ([]bool, error) {
-	known, err := cl.cfg.Ledger.Previous.SamePayload(ctx, regs)
+func (cs *changeStreams) findRepeats(ctx context.Context, regs []ledger.Registration) ([]bool, error) {
+	known, err := cs.cfg.Ledger.Previous.SamePayload(ctx, regs)
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (cl *classifier) findRepeats(ctx context.Context, regs []ledger.Registratio
 			repeats[i] = first.PayloadSHA256 != r.PayloadSHA256
 		}
 	}
-	same, err := cl.sameBytes(ctx, stored)
+	same, err := cs.sameBytes(ctx, stored)
 	for _, n := range same {
 		repeats[known[n]] = false
 	}
@@ -76,27 +76,27 @@ func (cl *classifier) findRepeats(ctx context.Context, regs []ledger.Registratio
 }
 
 // sameBytes returns, in order, the indexes of the registrations whose key is live with their bytes.
-func (cl *classifier) sameBytes(ctx context.Context, regs []ledger.Registration) ([]int, error) {
+func (cs *changeStreams) sameBytes(ctx context.Context, regs []ledger.Registration) ([]int, error) {
 	if len(regs) == 0 {
 		return nil, nil
 	}
 	for i := range regs {
 		regs[i].HashMode = ledger.HashRaw
 	}
-	found, err := cl.cfg.Ledger.Previous.SamePayload(ctx, regs)
+	found, err := cs.cfg.Ledger.Previous.SamePayload(ctx, regs)
 	slices.Sort(found)
 	return found, err
 }
 
 // restoreOrder tells a partition's Order which of its earlier records have passed.
-func (cl *classifier) restoreOrder(ctx context.Context, b *batch) error {
-	items, regs := cl.inOrder(b)
+func (cs *changeStreams) restoreOrder(ctx context.Context, b *batch) error {
+	items, regs := cs.inOrder(b)
 	both := make([]ledger.Registration, 0, 2*len(regs))
 	for i, it := range items {
 		regs[i].Keys = []ledger.Key{changes.KeyAgain(it.rec, it.reg)}
 		both = append(both, *it.reg, regs[i])
 	}
-	found, err := cl.sameBytes(ctx, both)
+	found, err := cs.sameBytes(ctx, both)
 	for _, n := range found {
 		it := items[n/2]
 		it.part.order.Passed(it.rec, it.reg, n%2 == 1)

@@ -19,9 +19,17 @@ const (
 	lookBackWait  = 10 * time.Second // for each poll
 )
 
+// changeStreams follows the partitions that have Debezium's records.
+type changeStreams struct {
+	*env
+	cluster  *cluster
+	router   *router
+	findKeys func(context.Context, *part, *batch) error // as the classifier does before completeChanges
+}
+
 // completeChanges gives Debezium's records the keys that depend on earlier records. It follows
 // usePreviousKeys, because a tombstone goes by the key that its delete has in the ledger.
-func (cl *classifier) completeChanges(ctx context.Context, b *batch) error {
+func (cs *changeStreams) completeChanges(ctx context.Context, b *batch) error {
 	if b.completed {
 		return nil
 	}
@@ -33,18 +41,18 @@ func (cl *classifier) completeChanges(ctx context.Context, b *batch) error {
 			it.part.changes = changes.From(it.rec.Offset)
 		}
 		for back := int64(shortLookBack); it.part.changes != nil && !it.part.changes.Add(it.rec, it.reg); back *= 8 {
-			if err := cl.lookBack(ctx, it.part, it.rec.Offset, min(back, changes.MaxLookBack), first); err != nil {
+			if err := cs.lookBack(ctx, it.part, it.rec.Offset, min(back, changes.MaxLookBack), first); err != nil {
 				return fmt.Errorf("reading the changes before %s: %w", addressOf(it), err)
 			}
 		}
 	}
-	return cl.keepOrder(ctx, b)
+	return cs.keepOrder(ctx, b)
 }
 
 // lookBack rebuilds a partition's stream from the raw records before an offset. A partition needs
 // that only soon after it has started. Before its first change, the order is restored as well.
-func (cl *classifier) lookBack(ctx context.Context, p *part, to, back int64, first bool) error {
-	bounds, err := (&cluster{cl.env}).rawBounds(ctx, []*part{p})
+func (cs *changeStreams) lookBack(ctx context.Context, p *part, to, back int64, first bool) error {
+	bounds, err := cs.cluster.rawBounds(ctx, []*part{p})
 	if err != nil {
 		return err
 	}
@@ -59,7 +67,7 @@ func (cl *classifier) lookBack(ctx context.Context, p *part, to, back int64, fir
 	if first {
 		p.order = changes.Order{}
 	}
-	log, err := cl.proc.openRanges(p.span(from, to))
+	log, err := cs.proc.openRanges(p.span(from, to))
 	if err != nil {
 		return err
 	}
@@ -67,9 +75,9 @@ func (cl *classifier) lookBack(ctx context.Context, p *part, to, back int64, fir
 	for err == nil && !log.Done() {
 		var records []*kgo.Record
 		if records, err = pollWithin(ctx, log); err == nil {
-			err = cl.addEarlier(ctx, p, records, first)
+			err = cs.addEarlier(ctx, p, records, first)
 		} else if isCorrupt(err) { // an operator has skipped it, and must not be asked again
-			cl.log.Warn("earlier records are unreadable; a tombstone that belongs to them passes", "topic", p.topic, "partition", p.partition, "error", err)
+			cs.log.Warn("earlier records are unreadable; a tombstone that belongs to them passes", "topic", p.topic, "partition", p.partition, "error", err)
 			p.changes = changes.From(0)
 			return nil
 		}
@@ -91,8 +99,8 @@ func isCorrupt(err error) bool {
 	return !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, errReaderSilent)
 }
 
-// addEarlier finds the keys of earlier records as their own batch did.
-func (cl *classifier) addEarlier(ctx context.Context, p *part, records []*kgo.Record, withOrder bool) error {
+// addEarlier gives a partition's stream records from before its start.
+func (cs *changeStreams) addEarlier(ctx context.Context, p *part, records []*kgo.Record, withOrder bool) error {
 	var b batch
 	b.reset(len(records))
 	for _, rec := range records {
@@ -100,12 +108,7 @@ func (cl *classifier) addEarlier(ctx context.Context, p *part, records []*kgo.Re
 			Gate: ledger.IngressKafka, Topic: p.id.Topic, Partition: p.partition, Epoch: max(rec.LeaderEpoch, 0), Offset: rec.Offset,
 		}
 	}
-	// The session's own decoders may be busy with the next batch.
-	if e := cl.decodeRange(ctx, &newDecoders(cl.cfg)[0], &b, 0, len(records))[p]; e != nil {
-		cl.awaitSchema(p, e)
-		return errAwaitsSchema
-	}
-	if err := errors.Join(ctx.Err(), cl.chooseKeys(ctx, &b)); err != nil {
+	if err := cs.findKeys(ctx, p, &b); err != nil {
 		return err
 	}
 	for i := range b.items {
@@ -114,5 +117,5 @@ func (cl *classifier) addEarlier(ctx context.Context, p *part, records []*kgo.Re
 	if !withOrder {
 		return nil
 	}
-	return cl.restoreOrder(ctx, &b)
+	return cs.restoreOrder(ctx, &b)
 }
