@@ -2,52 +2,39 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/app"
 	"dedupledger/internal/command/setup"
+	"dedupledger/internal/command/try"
 	"dedupledger/internal/config"
-	"dedupledger/internal/setting"
+	"dedupledger/ledger"
 )
 
-// initCommand is one run of `dedup init`. initsteps.go has its work on the services,
-// initkey.go what --key adds, and inithub.go what a hub gets.
+// initCommand reads the arguments of `dedup init`.
 type initCommand struct {
 	*program
 	topicFlags
-	redis, postgres, owner string
-	split                  bool
-
-	path    string
-	option  string // what later commands need to find path
-	cfg     *config.Config
-	unsaved setup.Settings // nil if the file exists
-
-	keyed    []string       // the topics of --key
-	added    []string       // those, or the raw topics that are named for an existing file
-	addition setup.Addition // what they add to the configuration
-
-	keepsWindow bool     // init has chosen the retention of clean
-	keyInDoubt  bool     // the records of a topic do not fit its key
-	backlogged  []string // the topics whose history the filter will read
+	redis, postgres string
+	work            setup.Init
 }
 
 func newInit(p *program) *cobra.Command {
-	i := &initCommand{program: p}
+	i := &initCommand{program: p, work: setup.Init{
+		Note: p.note, Progress: p.progress, PrintFindings: p.printFindings, KeyWarnings: keyWarnings,
+		ActiveRules: app.ActiveRules, CheckRedis: app.CheckRedis, ExplainPostgres: app.ExplainPostgres, Doctor: app.Doctor,
+	}}
 	c := &cobra.Command{
 		Use:   "init [TOPIC...]",
 		Short: "set up the configuration, schema and topics, then run doctor",
 		Long: "Connects to the services, migrates the database, creates the named raw topics and their\n" +
 			"outputs, writes the configuration (--config, default dedup.yaml) and summarises the checks of\n" +
-			"`dedup doctor`. If no raw topic is named or exists, it creates " + firstRawTopic + ". Topics get three\n" +
+			"`dedup doctor`. If no raw topic is named or exists, it creates " + setup.FirstRawTopic + ". Topics get three\n" +
 			"replicas, or one per broker in a smaller cluster.\n\n" +
 			"With --key it filters topics whose producers name no tenant:flow. If the file exists, it adds the\n" +
 			"topics to it and keeps a copy of the old file.\n\n" +
@@ -63,15 +50,15 @@ func newInit(p *program) *cobra.Command {
 			if err := i.configure(raw); err != nil {
 				return usage(c, err)
 			}
-			return i.run(c.Context(), raw)
+			return i.work.Run(c.Context(), raw)
 		},
 	}
 	i.add(c)
 	f := c.Flags()
 	f.StringVar(&i.redis, "redis", "", "`ADDRESS` as host[:port],... or a redis:// or rediss:// URL; optional")
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
-	f.StringVar(&i.owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
-	f.BoolVar(&i.split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic")
+	f.StringVar(&i.work.Owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
+	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic")
 	return c
 }
 
@@ -86,27 +73,11 @@ func (i *initCommand) configure(names []string) error {
 	if err != nil {
 		return err
 	}
-	for _, k := range config.Keys() {
-		variable, set := environment[k.Path]
-		if value, given := flags[k.Path]; set && given && value != variable {
-			i.note("warning: %s differs from the flags; unset it, or it overrides the file in `dedup run`", k.Env)
-		}
+	i.work.Path, i.work.Environ = cmp.Or(i.file(), localFile), i.environ
+	if i.verbose {
+		i.work.Logger = i.logger
 	}
-	i.path = cmp.Or(i.file(), localFile)
-	i.option = " -c " + setup.ShellWord(i.path) // without it, variables can make a command skip the file
-	if _, err = os.Lstat(i.path); errors.Is(err, fs.ErrNotExist) {
-		err = i.loadNew(flags, environment)
-	} else {
-		err = i.loadExisting(flags)
-	}
-	if err != nil {
-		return err
-	}
-	if i.added = i.keyed; len(i.keyed) == 0 && i.unsaved == nil {
-		i.added = names
-		i.addition.AddHubTopics(i.cfg, names)
-	}
-	return errors.Join(i.addTopics(rule), i.addIntake(), i.keepCleanForWindow())
+	return i.work.Configure(names, rule, flags, environment)
 }
 
 func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, error) {
@@ -117,59 +88,54 @@ func (i *initCommand) parseFlags(environment setup.Settings) (setup.Settings, er
 	return s, parseGiven(
 		givenFlag{"redis", i.redis, s.Redis},
 		givenFlag{"postgres", i.postgres, func(text string) (err error) { s["postgres.url"], err = setup.PostgresURL(text); return err }},
-		givenFlag{"postgres-owner", i.owner, func(text string) (err error) { i.owner, err = setup.PostgresURL(text); return err }})
+		givenFlag{"postgres-owner", i.work.Owner, func(text string) (err error) { i.work.Owner, err = setup.PostgresURL(text); return err }})
 }
 
-// loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.
-func (i *initCommand) loadExisting(flags setup.Settings) error {
-	if err := i.loadFrom(i.path, flags); err != nil {
-		return err
+// parseKey validates the topics of --key.
+func (i *initCommand) parseKey(names []string) (setup.Rule, error) {
+	rule, err := i.rule()
+	switch {
+	case err != nil:
+		return rule, err
+	case len(i.keys) == 0 && i.window != "":
+		return rule, errors.New("--window needs --key; set the windows of other topics in flows")
+	case len(i.keys) == 0:
+		return rule, nil
+	case len(names) == 0:
+		return rule, errors.New("--key needs a topic, as in: dedup init orders --key /id")
 	}
-	paths := config.Overridden(i.path, flags.Environ())
-	const registry = "schema_registry."
-	if len(i.keyed) > 0 && len(config.Overridden(i.path, setup.Settings{registry + "url": ""}.Environ())) == 0 {
-		i.addition.Settings = maps.Clone(flags)
-		maps.DeleteFunc(i.addition.Settings, func(path, _ string) bool { return !strings.HasPrefix(path, registry) })
-		paths = slices.DeleteFunc(paths, func(path string) bool { return strings.HasPrefix(path, registry) })
+	i.work.Keyed = slices.Compact(slices.Sorted(slices.Values(names)))
+	for _, name := range i.work.Keyed {
+		err = errors.Join(err, setup.CheckTopic(name))
 	}
-	if i.split && len(config.Overridden(i.path, setup.Settings{"topics.intake": ""}.Environ())) == 0 {
-		paths = slices.DeleteFunc(paths, func(path string) bool { return path == "topics.intake" })
-	}
-	if len(paths) > 0 {
-		return fmt.Errorf("%s exists and has another value for %s; edit or remove it, or name a new file with --config", i.path, strings.Join(paths, ", "))
-	}
-	return nil
+	return rule, err
 }
 
-func (i *initCommand) loadNew(flags, environment setup.Settings) error {
-	if len(i.keyed) > 0 {
-		flags.OnlyTopics(i.keyed, environment)
+// trialRecords is how many records init reads to see whether they have the key.
+const trialRecords = 1000
+
+// keyWarnings warns before a wrong key holds back the topic, or sends it to dead-letter.
+func keyWarnings(ctx context.Context, cfg *config.Config, topic string) ([]string, error) {
+	o, err := tryOptions(cfg, topic)
+	if err != nil {
+		return nil, err
 	}
-	maps.Copy(environment, flags)
-	i.unsaved = environment
-	var absent []string
-	for _, path := range config.Required() {
-		if service, _, _ := strings.Cut(path, "."); i.unsaved[path] == "" && path != config.UsesRedis {
-			absent = append(absent, "--"+service)
+	o.Limit = trialRecords
+	r, err := try.Run(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	warnings := slices.Concat(r.Warnings, changelogWarnings(ctx, cfg, o, r))
+	values := r.Records
+	for _, reason := range r.Reasons {
+		if reason.Code == ledger.ReasonTombstone || reason.Code == ledger.ReasonHeldTombstone {
+			values -= reason.Records
 		}
 	}
-	if len(absent) > 0 {
-		return fmt.Errorf("%s does not exist yet, so give %s", i.path, strings.Join(absent, ", "))
+	if 2*r.Verdicts.Invalid > values {
+		most := r.Reasons[slices.IndexFunc(r.Reasons, func(reason try.Reason) bool { return reason.Verdict == ledger.Invalid.String() })]
+		warnings = append(warnings, fmt.Sprintf("%d of %d sampled records of %s would go to dead-letter, most as %s\n  %s",
+			r.Verdicts.Invalid, r.Records, topic, most.Code, most.Advice))
 	}
-	if _, err := os.Stat(filepath.Dir(i.path)); err != nil {
-		return fmt.Errorf("cannot write %s: %w", i.path, err)
-	}
-	return i.loadFrom("", flags)
-}
-
-func (i *initCommand) loadFrom(file string, flags setup.Settings) error {
-	i.environ = slices.Concat(i.environ, flags.Environ())
-	cfg, warnings, err := config.Load(file, i.environ)
-	for _, w := range warnings {
-		i.note("warning: %s", w)
-	}
-	problems, _ := errors.AsType[setting.Problems](err)
-	blameFlags(problems, flags, "dedup init")
-	i.cfg = cfg
-	return err
+	return warnings, nil
 }

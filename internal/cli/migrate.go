@@ -9,14 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/command/setup"
 	"dedupledger/internal/command/table"
 	"dedupledger/internal/config"
 	"dedupledger/internal/setting"
 	"dedupledger/migrations"
 )
-
-// lockRetries is how often a migration is retried after a lock timeout.
-const lockRetries = 30
 
 func newMigrate(p *program) *cobra.Command {
 	c := &cobra.Command{
@@ -64,7 +62,7 @@ func newMigrateUp(p *program) *cobra.Command {
 				return err
 			}
 			err = migrations.Up(c.Context(), url.Reveal(), migrations.Options{
-				LockTimeout: lockTimeout, Retries: lockRetries, Logger: p.logger(cfg),
+				LockTimeout: lockTimeout, Retries: setup.LockRetries, Logger: p.logger(cfg),
 			})
 			if err != nil && c.Context().Err() != nil { // the driver's text lists each request that was cancelled
 				return errors.New("interrupted; run dedup migrate up again to finish")

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/config"
+	"dedupledger/internal/command/setup"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/topics"
 )
@@ -57,7 +57,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			plan := planOf(cfg, router, args)
+			plan := setup.PlanOf(cfg, router, args)
 			plan.Scopes, plan.DryRun = of, dryRun
 			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
 			err = clients.ExplainKafka(cfg.Kafka, err)
@@ -101,7 +101,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 				return fmt.Errorf("creating the Kafka client: %w", err)
 			}
 			defer client.Close()
-			plan := planOf(cfg, router, args)
+			plan := setup.PlanOf(cfg, router, args)
 			plan.Scopes, plan.CheckOnly = of, true
 			report, err := topics.Ensure(c.Context(), kadm.NewClient(client), plan)
 			if err != nil {
@@ -160,14 +160,6 @@ func readScopes(c *cobra.Command, router *topics.Router, texts []string) ([]topi
 		all = append(all, s)
 	}
 	return all, nil
-}
-
-func planOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan {
-	return topics.Plan{
-		Router: router, Raw: raw, MaxRecordBytes: cfg.Topics.MaxRecordBytes,
-		Create: topics.Create(cfg.Topics.Create), Bootstrap: strings.Join(cfg.Kafka.Brokers, ","),
-		Principal: cfg.Kafka.Principal(), Operator: true,
-	}
 }
 
 // ensured is the JSON output of `dedup topics ensure`.

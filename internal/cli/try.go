@@ -137,7 +137,7 @@ func (t *tryCommand) loadWithFlags(required string) error {
 	if len(problems) == 1 && problems.Incomplete() {
 		return errors.New("give the brokers with --kafka, or a configuration with --config")
 	}
-	blameFlags(problems, flags, "dedup try")
+	setup.BlameFlags(problems, flags, "dedup try")
 	return err
 }
 

@@ -75,15 +75,6 @@ func parseGiven(flags ...givenFlag) error {
 	return nil
 }
 
-// blameFlags attributes problems to the command line, because flags are loaded as variables.
-func blameFlags(problems setting.Problems, flags setup.Settings, command string) {
-	for n := range problems {
-		if _, given := flags[problems[n].Path]; given {
-			problems[n].At = setting.Place{Name: command}
-		}
-	}
-}
-
 // tryOptions reads a topic with the filter's code under a configuration.
 func tryOptions(cfg *config.Config, topic string) (*try.Options, error) {
 	set, err := cfg.Rules()

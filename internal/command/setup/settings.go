@@ -1,5 +1,5 @@
-// Package setup turns the arguments of `dedup init` and `dedup try` into a configuration. Its
-// errors never quote an address, which may hold a password.
+// Package setup turns the arguments of `dedup init` and `dedup try` into a configuration, and does
+// the work of init. Its errors never quote an address, which may hold a password.
 package setup
 
 import (

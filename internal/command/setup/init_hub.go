@@ -1,4 +1,4 @@
-package cli
+package setup
 
 import (
 	"errors"
@@ -6,18 +6,17 @@ import (
 	"strconv"
 	"time"
 
-	"dedupledger/internal/command/setup"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
 
 // addIntake turns the split stage on, unless a setting has done so.
-func (i *initCommand) addIntake() error {
+func (i *Init) addIntake() error {
 	const path, template = "topics.intake", "intake.{raw}"
 	switch {
-	case i.split && len(i.keyed) > 0:
+	case i.Split && len(i.Keyed) > 0:
 		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --key")
-	case !i.split:
+	case !i.Split:
 		return nil
 	case i.cfg.Topics.Intake == "":
 		i.cfg.Topics.Intake = template
@@ -27,16 +26,16 @@ func (i *initCommand) addIntake() error {
 	if i.unsaved != nil {
 		i.unsaved[path] = i.cfg.Topics.Intake
 	} else {
-		i.addition.Settings = setup.Settings{path: i.cfg.Topics.Intake}
+		i.addition.Settings = Settings{path: i.cfg.Topics.Intake}
 	}
 	_, err := i.cfg.Router()
 	return err
 }
 
 // keepCleanForWindow lets a new hub compare a late correction with its original.
-func (i *initCommand) keepCleanForWindow() error {
+func (i *Init) keepCleanForWindow() error {
 	const path = "topics.create.clean_retention"
-	if i.unsaved == nil || len(i.keyed) > 0 || i.unsaved[path] != "" {
+	if i.unsaved == nil || len(i.Keyed) > 0 || i.unsaved[path] != "" {
 		return nil
 	}
 	set, err := i.cfg.Rules()
@@ -50,18 +49,18 @@ func (i *initCommand) keepCleanForWindow() error {
 }
 
 // describeHub says what clean's retention costs, and where gateways must write.
-func (i *initCommand) describeHub(router *topics.Router, report *topics.Report) {
+func (i *Init) describeHub(router *topics.Router, report *topics.Report) {
 	kept := i.cfg.Topics.Create.CleanRetention
 	if n := slices.IndexFunc(report.Created, func(t topics.NewTopic) bool {
 		return router.Kind(t.Name) == topics.KindClean && t.Settings["retention.ms"] == strconv.FormatInt(kept.Milliseconds(), 10)
 	}); n >= 0 && i.keepsWindow {
-		i.progress("clean keeps messages for the longest window, %s, so that a late correction can be compared with its original;\n"+
+		i.Progress("clean keeps messages for the longest window, %s, so that a late correction can be compared with its original;\n"+
 			"  each GB a day then takes up to %d GB of Kafka's disks (topics.create.clean_retention)",
 			setting.FormatDuration(kept), int(kept/(24*time.Hour))*report.Created[n].Replication)
 	}
 	for _, t := range slices.Concat(report.Created, report.Present) {
-		if raw := router.RawOf(t.Name); raw != "" && (i.split || slices.Contains(i.added, raw)) {
-			i.progress("gateways write to %s; the filter splits their batches into %s", t.Name, raw)
+		if raw := router.RawOf(t.Name); raw != "" && (i.Split || slices.Contains(i.added, raw)) {
+			i.Progress("gateways write to %s; the filter splits their batches into %s", t.Name, raw)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package setup
 
 import (
 	"context"
@@ -15,9 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"dedupledger/internal/app"
 	"dedupledger/internal/command/doctor"
-	"dedupledger/internal/command/setup"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
 	"dedupledger/internal/payload/avro"
@@ -27,19 +25,22 @@ import (
 )
 
 const (
-	firstRawTopic = "raw-ingest.default"
+	// LockRetries is how often a migration is retried after a lock timeout.
+	LockRetries = 30
+	// FirstRawTopic is created if no raw topic is named or exists.
+	FirstRawTopic = "raw-ingest.default"
 	probeTimeout  = 30 * time.Second
 )
 
-// run changes nothing until all services have answered. It writes the file after the
+// Run changes nothing until all services have answered. It writes the file after the
 // changes, so that a failed attempt can be repeated with other flags.
-func (i *initCommand) run(ctx context.Context, raw []string) error {
+func (i *Init) Run(ctx context.Context, raw []string) error {
 	kafka, err := kgo.NewClient(append(clients.KafkaOptions(i.cfg.Kafka), kgo.ClientID("dedup-ledger-topics"))...)
 	if err != nil {
 		return fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer kafka.Close()
-	i.progress("connecting to the services")
+	i.Progress("connecting to the services")
 	var plan topics.Plan
 	var pending bool
 	if err := errors.Join(
@@ -60,7 +61,7 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 	if err := i.addDocuments(ctx); err != nil {
 		return err
 	}
-	if i.split {
+	if i.Split {
 		if err := i.addition.AddSplitRule(i.cfg); err != nil {
 			return fmt.Errorf("--split: %w", err)
 		}
@@ -68,9 +69,9 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 	}
 	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
 	for _, t := range report.Created {
-		i.progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
+		i.Progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
 		if t.Settings["retention.ms"] == "-1" && plan.Router.Kind(t.Name) == topics.KindClean {
-			i.note("%s keeps every record for ever, because its source has no time limit, and it is not compacted; watch its size", t.Name)
+			i.Note("%s keeps every record for ever, because its source has no time limit, and it is not compacted; watch its size", t.Name)
 		}
 	}
 	if err != nil {
@@ -80,7 +81,7 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 		report.Notes = append(report.Notes, *report.Operator)
 	}
 	for _, n := range report.Notes {
-		i.note("warning: %s: %s\n  repair: %s", n.Topic, n.Text, i.withFile(n.Repair))
+		i.Note("warning: %s: %s\n  repair: %s", n.Topic, n.Text, i.withFile(n.Repair))
 	}
 	if err := i.save(); err != nil {
 		return err
@@ -91,34 +92,34 @@ func (i *initCommand) run(ctx context.Context, raw []string) error {
 }
 
 // detail is progress that only --verbose shows.
-func (i *initCommand) detail(format string, args ...any) {
-	if i.verbose {
-		i.progress(format, args...)
+func (i *Init) detail(format string, args ...any) {
+	if i.Logger != nil {
+		i.Progress(format, args...)
 	}
 }
 
 // addDocuments gives a hub's new configuration its aliases.
-func (i *initCommand) addDocuments(ctx context.Context) error {
-	if i.unsaved == nil || len(i.keyed) > 0 {
+func (i *Init) addDocuments(ctx context.Context) error {
+	if i.unsaved == nil || len(i.Keyed) > 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	active, err := app.ActiveRules(ctx, i.cfg)
+	active, err := i.ActiveRules(ctx, i.cfg)
 	if err != nil {
 		return err
 	}
 	added, err := i.addition.AddDocuments(i.cfg, active)
 	if added {
-		i.progress("a document that is resent under a new control number will be held too (aliases: [document])")
+		i.Progress("a document that is resent under a new control number will be held too (aliases: [document])")
 	}
 	return err
 }
 
 // probeOptional checks the services that are configured, of those that need not be.
-func (i *initCommand) probeOptional(ctx context.Context) (err error) {
+func (i *Init) probeOptional(ctx context.Context) (err error) {
 	if len(i.cfg.Redis.Addrs) > 0 {
-		err = i.probe(ctx, "Redis", func(ctx context.Context) error { return app.CheckRedis(ctx, i.cfg) })
+		err = i.probe(ctx, "Redis", func(ctx context.Context) error { return i.CheckRedis(ctx, i.cfg) })
 	}
 	if r := &i.cfg.SchemaRegistry; !r.URL.Empty() {
 		err = errors.Join(err, i.probe(ctx, "the Schema Registry", (*avro.Registry)(r).Check))
@@ -126,7 +127,7 @@ func (i *initCommand) probeOptional(ctx context.Context) (err error) {
 	return err
 }
 
-func (i *initCommand) probe(ctx context.Context, service string, check func(context.Context) error) error {
+func (i *Init) probe(ctx context.Context, service string, check func(context.Context) error) error {
 	i.detail("connecting to %s", service)
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -137,7 +138,7 @@ func (i *initCommand) probe(ctx context.Context, service string, check func(cont
 }
 
 // planTopics tries the plan, and fits a new configuration to the cluster's size and policy.
-func (i *initCommand) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) (topics.Plan, error) {
+func (i *Init) planTopics(ctx context.Context, kafka *kgo.Client, raw []string) (topics.Plan, error) {
 	router, err := i.cfg.Router()
 	if err != nil {
 		return topics.Plan{}, err
@@ -156,31 +157,40 @@ func (i *initCommand) planTopics(ctx context.Context, kafka *kgo.Client, raw []s
 		create.Replication, i.unsaved[replication] = int16(n), strconv.Itoa(n) //nolint:gosec // below an int16
 	}
 	if len(raw) == 0 && !slices.ContainsFunc(cluster.Topics.Names(), router.IsRaw) {
-		if !router.IsRaw(firstRawTopic) {
+		if !router.IsRaw(FirstRawTopic) {
 			return topics.Plan{}, fmt.Errorf("no topic matches topics.raw (%s); name the first one: dedup init RAW", router.Pattern())
 		}
-		raw = []string{firstRawTopic}
+		raw = []string{FirstRawTopic}
 	}
 	for _, name := range raw {
-		if !router.IsRaw(name) && setup.CheckTopic(name) == nil {
+		if !router.IsRaw(name) && CheckTopic(name) == nil {
 			return topics.Plan{}, fmt.Errorf("%q is not a raw topic: it does not match topics.raw, %s. "+
 				"To filter it as it is, give --key; `dedup try %[1]s` suggests one. If its record keys are tenant:flow, see docs/rule-changes.md#add-a-hub-topic", name, router.Pattern())
 		}
 	}
-	plan := planOf(i.cfg, router, raw)
+	plan := PlanOf(i.cfg, router, raw)
 	trial := plan
 	trial.DryRun = true
 	report, err := topics.Ensure(ctx, admin, trial)
 	const maxRecord = "topics.max_record_bytes"
 	if limit := report.RecordLimit; limit > 0 && i.unsaved != nil && i.unsaved[maxRecord] == "" {
 		plan.MaxRecordBytes, i.cfg.Topics.MaxRecordBytes, i.unsaved[maxRecord] = limit, limit, setting.FormatSize(limit)
-		i.note("warning: the cluster limits %s to %s", maxRecord, i.unsaved[maxRecord])
+		i.Note("warning: the cluster limits %s to %s", maxRecord, i.unsaved[maxRecord])
 	}
 	return plan, err
 }
 
+// PlanOf returns the topics that a configuration needs.
+func PlanOf(cfg *config.Config, router *topics.Router, raw []string) topics.Plan {
+	return topics.Plan{
+		Router: router, Raw: raw, MaxRecordBytes: cfg.Topics.MaxRecordBytes,
+		Create: topics.Create(cfg.Topics.Create), Bootstrap: strings.Join(cfg.Kafka.Brokers, ","),
+		Principal: cfg.Kafka.Principal(), Operator: true,
+	}
+}
+
 // needsMigration logs in as the filter. With a current schema, init needs no owner.
-func (i *initCommand) needsMigration(ctx context.Context) (bool, error) {
+func (i *Init) needsMigration(ctx context.Context) (bool, error) {
 	url, err := i.cfg.Postgres.ConnString()
 	if err != nil {
 		return false, err
@@ -190,7 +200,7 @@ func (i *initCommand) needsMigration(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	pending := slices.ContainsFunc(states, func(s migrations.State) bool { return !s.Applied })
-	return pending || i.owner != "", app.ExplainPostgres(i.cfg.Postgres, err)
+	return pending || i.Owner != "", i.ExplainPostgres(i.cfg.Postgres, err)
 }
 
 func lacksPrivilege(err error) bool {
@@ -198,61 +208,61 @@ func lacksPrivilege(err error) bool {
 	return is && (refusal.Code == "42501" || refusal.Code == "3F000") // the second: no USAGE on public
 }
 
-func (i *initCommand) migrate(ctx context.Context) error {
+func (i *Init) migrate(ctx context.Context) error {
 	owner := i.cfg.Postgres
-	if i.owner != "" {
-		owner = config.Postgres{URL: setting.NewSecret(i.owner)}
+	if i.Owner != "" {
+		owner = config.Postgres{URL: setting.NewSecret(i.Owner)}
 	}
 	url, err := owner.ConnString()
 	if err != nil {
 		return err
 	}
-	i.progress("migrating the database")
-	o := migrations.Options{Retries: lockRetries}
-	if i.verbose {
-		o.Logger = i.logger(i.cfg)
+	i.Progress("migrating the database")
+	o := migrations.Options{Retries: LockRetries}
+	if i.Logger != nil {
+		o.Logger = i.Logger(i.cfg)
 	}
 	err = migrations.Up(ctx, url.Reveal(), o)
 	switch {
 	case lacksPrivilege(err):
-		return setup.CannotMigrate(url.Reveal(), i.owner != "", err)
-	case i.owner == "":
-		return app.ExplainPostgres(owner, err)
+		return CannotMigrate(url.Reveal(), i.Owner != "", err)
+	case i.Owner == "":
+		return i.ExplainPostgres(owner, err)
 	case err != nil:
-		return fmt.Errorf("migrating as --postgres-owner: %w", app.ExplainPostgres(owner, err))
+		return fmt.Errorf("migrating as --postgres-owner: %w", i.ExplainPostgres(owner, err))
 	}
 	return i.checkGrants(ctx)
 }
 
 // checkGrants fails if the owner's migration has given the filter's role no rights.
-func (i *initCommand) checkGrants(ctx context.Context) error {
+func (i *Init) checkGrants(ctx context.Context) error {
 	url, err := i.cfg.Postgres.ConnString()
 	if err != nil {
 		return err
 	}
 	if _, err = migrations.Status(ctx, url.Reveal()); lacksPrivilege(err) {
-		return setup.NotGranted(url.Reveal())
+		return NotGranted(url.Reveal())
 	}
-	return app.ExplainPostgres(i.cfg.Postgres, err)
+	return i.ExplainPostgres(i.cfg.Postgres, err)
 }
 
-func (i *initCommand) save() error {
+func (i *Init) save() error {
 	switch {
 	case i.unsaved != nil:
-		if err := i.unsaved.Write(i.path, i.addition.Rules...); err != nil {
+		if err := i.unsaved.Write(i.Path, i.addition.Rules...); err != nil {
 			return fmt.Errorf("writing the configuration: %w", err)
 		}
-		i.progress("wrote %s, readable only by you", i.path)
+		i.Progress("wrote %s, readable only by you", i.Path)
 	case i.addition.Empty():
-		i.progress("kept %s", i.path)
+		i.Progress("kept %s", i.Path)
 	default:
-		backup, err := i.addition.Extend(i.path, i.environ)
+		backup, err := i.addition.Extend(i.Path, i.Environ)
 		if err != nil {
-			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.path, err)
+			return fmt.Errorf("adding %s to %s: %w", strings.Join(i.added, ", "), i.Path, err)
 		}
-		i.progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.path, backup)
+		i.Progress("added %s to %s; the old file is %s", strings.Join(i.added, ", "), i.Path, backup)
 		if len(i.addition.Removed) > 0 {
-			i.note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
+			i.Note("warning: the filter will now read every topic that matches %s; narrow topics.raw if another installation filters some of them", i.cfg.Topics.Names.Raw)
 		}
 	}
 	return nil
@@ -262,7 +272,7 @@ func (i *initCommand) save() error {
 var advisedCommand = regexp.MustCompile(`\bdedup ((topics|config|months|copy|archive) [a-z-]+|run|doctor|migrate|init|try|repair|skip|redrive|review|status)\b`)
 
 // withFile makes them use the file that init wrote.
-func (i *initCommand) withFile(advice string) string {
+func (i *Init) withFile(advice string) string {
 	if strings.Contains(advice, " -c ") {
 		return advice
 	}
@@ -270,30 +280,30 @@ func (i *initCommand) withFile(advice string) string {
 }
 
 // finish runs the doctor and names the next step.
-func (i *initCommand) finish(ctx context.Context) error {
-	i.progress("checking the setup")
-	found, err := app.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail})
+func (i *Init) finish(ctx context.Context) error {
+	i.Progress("checking the setup")
+	found, err := i.Doctor(ctx, doctor.Options{Config: i.cfg, Say: i.detail})
 	if err != nil {
 		return err
 	}
 	// An added topic changes the key rules. Activating them would stop the running filters,
 	// so the operator chooses the moment.
-	extended := (i.unsaved == nil || i.split) && len(i.addition.Rules)+len(i.addition.Removed) > 0
+	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed) > 0
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
-		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.path+" have changed and are not active yet"
+		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"
 	}
 	for n := range found {
 		found[n].Repair = i.withFile(found[n].Repair)
 	}
 	brief := func(w io.Writer) error { return found.PrintBrief(w, "dedup doctor"+i.option, i.keyInDoubt) }
-	if err := i.printFindings(found, brief); err != nil {
+	if err := i.PrintFindings(found, brief); err != nil {
 		return err
 	}
 	if inactive >= 0 {
-		i.note("activate the new rules, which stops running filters until you restart them:\n  dedup config activate%s", i.option)
+		i.Note("activate the new rules, which stops running filters until you restart them:\n  dedup config activate%s", i.option)
 	}
 	i.describeSkip()
-	i.progress("start the filter with: dedup run%s", i.option)
+	i.Progress("start the filter with: dedup run%s", i.option)
 	return nil
 }
