@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/plugin/kprom"
 	"github.com/twmb/franz-go/plugin/kslog"
 
-	"dedupledger/ledger"
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/topics/fetchbudget"
 	"dedupledger/topics/laterequest"
 )
@@ -112,7 +112,7 @@ func (p *Processor) clientOptions(i int, c *client) []kgo.Opt {
 	id := p.transactionalID(i)
 	opts := []kgo.Opt{
 		kgo.SeedBrokers(p.cfg.Brokers...),
-		kgo.ClientID(clientIDPrefix + id),
+		kgo.ClientID(resume.ClientIDPrefix + id),
 		kgo.WithLogger(kafkaLog{kslog.New(p.cfg.Log.With("component", "kafka", "session", i))}),
 		kgo.ConsumerGroup(p.cfg.Group),
 		kgo.TransactionalID(id),
@@ -232,7 +232,7 @@ const (
 // set if a record was rejected. Cancelling work stops producing, so shutdown does
 // not wait for an unreachable broker, but it never interrupts the end of the
 // transaction. The commit waits for polled, unless that is nil.
-func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[topicPartition]mark, polled <-chan struct{}) (o outcome, dataErr, err error) {
+func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resume.Mark, polled <-chan struct{}) (o outcome, dataErr, err error) {
 	c.produced = time.Now() // in case Begin fails
 	if err := c.late.Check(); err != nil {
 		return broken, nil, err
@@ -264,7 +264,7 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[to
 	produced := first.Err()
 	c.at("outputs produced")
 	ctx := kgo.PreTxnCommitFnContext(bg, func(req *kmsg.TxnOffsetCommitRequest) error {
-		stamp(req, marks)
+		resume.Stamp(req, marks)
 		return nil
 	})
 	if polled != nil {
@@ -291,36 +291,6 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks map[to
 		return unknown, nil, fmt.Errorf("producing: %w", produced)
 	default:
 		return unknown, nil, nil
-	}
-}
-
-// mark is what is committed for one raw partition.
-type mark struct {
-	topic    ledger.TopicID
-	end      ledger.Position
-	metadata string
-}
-
-// stamp replaces the request's offsets with exactly those of the batch. The client
-// would omit the marker, include partitions that were only seeked, and drop an
-// offset that it believes is committed, as after an external reset. A transaction
-// without offsets is not checked against the group generation, so a replaced
-// session could then still commit outputs.
-func stamp(req *kmsg.TxnOffsetCommitRequest, marks map[topicPartition]mark) {
-	req.Topics = nil
-	index := make(map[string]int, len(marks))
-	for w, m := range marks {
-		i, ok := index[w.topic]
-		if !ok {
-			i = len(req.Topics)
-			index[w.topic] = i
-			t := kmsg.NewTxnOffsetCommitRequestTopic()
-			t.Topic, t.TopicID = w.topic, m.topic
-			req.Topics = append(req.Topics, t)
-		}
-		p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = w.partition, m.end.Offset, m.end.Epoch, new(m.metadata)
-		req.Topics[i].Partitions = append(req.Topics[i].Partitions, p)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -22,16 +23,15 @@ func TestStampCommitsTheBatch(t *testing.T) {
 	foreign.Partitions = append(foreign.Partitions, kmsg.NewTxnOffsetCommitRequestTopicPartition())
 	req.Topics = append(req.Topics, foreign)
 	id := ledger.TopicID{7}
-	stamp(req, map[topicPartition]mark{
-		{rawTopic, 3}: {topic: id, end: ledger.Position{Epoch: 2, Offset: 40}, metadata: "m"},
-	})
+	marker := topics.Marker{Topic: id, Offset: 40}
+	resume.Stamp(req, []resume.Mark{{Topic: rawTopic, Partition: 3, Epoch: 2, Marker: marker}})
 	require.Len(t, req.Topics, 1)
 	require.Equal(t, rawTopic, req.Topics[0].Topic)
 	require.Equal(t, [16]byte(id), req.Topics[0].TopicID)
 	require.Len(t, req.Topics[0].Partitions, 1)
 	p := req.Topics[0].Partitions[0]
 	require.Equal(t, [3]int64{3, 40, 2}, [3]int64{int64(p.Partition), p.Offset, int64(p.LeaderEpoch)})
-	require.Equal(t, "m", *p.Metadata)
+	require.Equal(t, marker.String(), *p.Metadata)
 }
 
 // A raw topic created at run time is found by the next metadata refresh.

@@ -2,15 +2,12 @@ package processor
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"sort"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -20,71 +17,24 @@ type cluster struct {
 	*env
 }
 
-// groupOffsets reads the group's committed offsets with RequireStable (KIP-447).
-// It omits partitions with an open transaction, whose offsets are about to change.
+// groupOffsets omits partitions with an open transaction, whose offsets are about to change.
 func (c *cluster) groupOffsets(ctx context.Context, parts []*part) (map[*part]groupOffset, error) {
-	req := kmsg.NewPtrOffsetFetchRequest()
-	req.RequireStable = true
-	g := kmsg.NewOffsetFetchRequestGroup()
-	g.Group = c.cfg.Group
-	index := make(map[topicPartition]*part, len(parts))
-	byID := make(map[ledger.Partition]*part, len(parts))
-	byTopic := map[string]int{}
+	names := make(map[ledger.Partition]string, len(parts))
 	for _, p := range parts {
-		index[p.topicPartition], byID[p.id] = p, p
-		n, ok := byTopic[p.topic]
-		if !ok {
-			n = len(g.Topics)
-			byTopic[p.topic] = n
-			t := kmsg.NewOffsetFetchRequestGroupTopic()
-			t.Topic, t.TopicID = p.topic, p.id.Topic
-			g.Topics = append(g.Topics, t)
-		}
-		g.Topics[n].Partitions = append(g.Topics[n].Partitions, p.partition)
+		names[p.id] = p.topic
 	}
-	req.Groups = append(req.Groups, g)
-	resp, err := req.RequestWith(ctx, c.kafka.gts.Client())
-	if err != nil {
-		return nil, fmt.Errorf("reading the group's offsets: %w", err)
-	}
-	if len(resp.Groups) != 1 {
-		return nil, fmt.Errorf("reading the group's offsets: the response has %d groups, expected 1", len(resp.Groups))
-	}
-	if err := kerr.ErrorForCode(resp.Groups[0].ErrorCode); err != nil {
-		return nil, fmt.Errorf("reading the group's offsets: %w", err)
-	}
+	offsets, err := resume.Offsets(ctx, c.kafka.gts.Client(), c.cfg.Group, names)
 	out := make(map[*part]groupOffset, len(parts))
-	for _, t := range resp.Groups[0].Topics {
-		for _, pr := range t.Partitions {
-			p := index[topicPartition{t.Topic, pr.Partition}]
-			if p == nil {
-				p = byID[ledger.Partition{Topic: t.TopicID, Partition: pr.Partition}]
-			}
-			if p == nil {
-				continue
-			}
-			err := kerr.ErrorForCode(pr.ErrorCode)
-			if errors.Is(err, kerr.UnstableOffsetCommit) {
-				continue
-			}
-			if err != nil {
-				return nil, fmt.Errorf("reading the group's offset of %s/%d: %w", p.topic, p.partition, err)
-			}
-			out[p] = c.judgeOffset(p, pr.Offset, pr.LeaderEpoch, pr.Metadata)
+	for _, p := range parts {
+		if o, stable := offsets[p.id]; stable {
+			out[p] = judgeOffset(c.cfg.Ledger.ID, p.id.Topic, o.At, o.LeaderEpoch, o.Metadata)
 		}
 	}
-	return out, nil
+	return out, err
 }
 
 // judgeOffset checks whether the filter committed this offset. A reset by another
 // tool erases the marker or leaves it naming a different offset.
-func (c *cluster) judgeOffset(p *part, offset int64, epoch int32, metadata *string) groupOffset {
-	if metadata == nil {
-		metadata = new(string)
-	}
-	return judgeOffset(c.cfg.Ledger.ID, p.id.Topic, offset, epoch, *metadata)
-}
-
 func judgeOffset(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch int32, metadata string) groupOffset {
 	if offset < 0 {
 		return groupOffset{}
@@ -96,26 +46,11 @@ func judgeOffset(ledgerID uuid.UUID, topic ledger.TopicID, offset int64, epoch i
 }
 
 // bounds are the log start and end of raw partitions.
-type bounds struct{ start, end kadm.ListedOffsets }
+type bounds struct{ resume.Bounds }
 
 func (c *cluster) rawBounds(ctx context.Context, parts []*part) (bounds, error) {
-	names := topicNames(parts)
-	start, err := c.kafka.adm.ListStartOffsets(ctx, names...)
-	if err != nil && !isPartial(err) {
-		return bounds{}, fmt.Errorf("listing log starts of %v: %w", names, err)
-	}
-	end, err := c.kafka.adm.ListEndOffsets(ctx, names...)
-	if err != nil && !isPartial(err) {
-		return bounds{}, fmt.Errorf("listing log ends of %v: %w", names, err)
-	}
-	return bounds{start, end}, nil
-}
-
-// isPartial reports whether only some brokers failed. Partitions on the other
-// brokers can proceed.
-func isPartial(err error) bool {
-	var shards *kadm.ShardErrors
-	return errors.As(err, &shards) && !shards.AllFailed
+	b, err := resume.ListBounds(ctx, c.kafka.adm, topicNames(parts)...)
+	return bounds{b}, err
 }
 
 func topicNames(parts []*part) []string {
@@ -133,12 +68,7 @@ func topicNames(parts []*part) []string {
 
 // of is the log start and end of one partition.
 func (b bounds) of(p *part) (start, end kadm.ListedOffset, err error) {
-	start, ok := b.start.Lookup(p.topic, p.partition)
-	end, ok2 := b.end.Lookup(p.topic, p.partition)
-	if !ok || !ok2 {
-		return start, end, fmt.Errorf("%s/%d: the broker returned no offsets", p.topic, p.partition)
-	}
-	return start, end, errors.Join(start.Err, end.Err)
+	return b.Of(p.topic, p.partition)
 }
 
 // resolve clamps an offset into [log start, end] and gives it the epoch of the
@@ -148,15 +78,7 @@ func (c *cluster) resolve(ctx context.Context, p *part, offset int64, b bounds) 
 	if err != nil {
 		return ledger.Position{}, err
 	}
-	offset = min(max(offset, start.Offset), end.Offset)
-	if start.Offset == end.Offset {
-		return ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}, nil
-	}
-	es, err := c.epochs(ctx, p, max(end.LeaderEpoch, start.LeaderEpoch, 0))
-	if err != nil {
-		return ledger.Position{}, err
-	}
-	return ledger.Position{Epoch: es.at(max(offset-1, start.Offset)), Offset: offset}, nil
+	return resume.Resolve(ctx, c.kafka.adm, min(max(offset, start.Offset), end.Offset), start, end)
 }
 
 // epochEnds lists leader epochs with their end offsets, in ascending order.
@@ -178,7 +100,7 @@ func (es epochEnds) at(offset int64) int32 {
 func (c *cluster) epochs(ctx context.Context, p *part, last int32) (epochEnds, error) {
 	var es epochEnds
 	for e := last; e >= 0; {
-		end, known, err := c.epochEnd(ctx, p, e)
+		end, known, err := resume.EpochEnd(ctx, c.kafka.adm, p.topic, p.partition, e)
 		if err != nil {
 			return nil, err
 		}
@@ -193,27 +115,4 @@ func (c *cluster) epochs(ctx context.Context, p *part, last int32) (epochEnds, e
 		es = epochEnds{{Epoch: max(last, 0)}}
 	}
 	return es, nil
-}
-
-// epochEnd returns the end of the latest non-empty epoch at or before epoch
-// (OffsetForLeaderEpoch, KIP-320).
-func (c *cluster) epochEnd(ctx context.Context, p *part, epoch int32) (end ledger.Position, known bool, err error) {
-	var req kadm.OffsetForLeaderEpochRequest
-	req.Add(p.topic, p.partition, epoch)
-	rs, err := c.kafka.adm.OffsetForLeaderEpoch(ctx, req)
-	if err != nil {
-		return end, false, fmt.Errorf("fetching the leader epochs of %s/%d: %w", p.topic, p.partition, err)
-	}
-	r, ok := rs[p.topic][p.partition]
-	if !ok || r.Err != nil {
-		return end, false, fmt.Errorf("fetching the leader epochs of %s/%d: %w", p.topic, p.partition, errors.Join(r.Err, errNoAnswer(ok)))
-	}
-	return ledger.Position{Epoch: r.LeaderEpoch, Offset: r.EndOffset}, r.LeaderEpoch >= 0 && r.EndOffset >= 0, nil
-}
-
-func errNoAnswer(ok bool) error {
-	if ok {
-		return nil
-	}
-	return errors.New("the response omits the partition")
 }

@@ -4,14 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/topics/consumergroup"
@@ -171,89 +169,4 @@ func (gm *groupMonitor) sums(ctx context.Context) (members, partitions int, err 
 		}
 	}
 	return len(g.Members), partitions, nil
-}
-
-const (
-	clientIDPrefix = "dedup-ledger-" // followed by the transactional ID
-	ongoing        = "Ongoing"       // the state of an open transaction
-	abandonedLimit = 10 * time.Second
-)
-
-// abortAbandoned aborts the open transactions of sessions that are no longer in the group.
-// Until its successor starts or it times out, a dead process's transaction blocks the
-// group's offsets and every consumer of its outputs. If this fails, that wait remains.
-func (gm *groupMonitor) abortAbandoned(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, abandonedLimit)
-	defer cancel()
-	all, err := gm.kafka.abandoned(ctx, gm.cfg.Group)
-	for _, t := range all {
-		if failed := gm.kafka.fenceProducer(ctx, &t); failed != nil {
-			err = errors.Join(err, failed)
-		} else {
-			gm.log.Info("aborting the open transaction of a session that left the group", "transactional_id", t.TxnID)
-		}
-	}
-	if err != nil {
-		gm.log.Debug("looking for abandoned transactions failed", "error", err)
-	}
-}
-
-// abandoned reads the members last, so a session that began its transaction as a member
-// is missing only if it has left.
-func (c *client) abandoned(ctx context.Context, group string) ([]kadm.DescribedTransaction, error) {
-	listed, err := c.adm.ListTransactions(ctx, nil, []string{ongoing}) // partial while a broker is down
-	ours := sessionIDs(group)
-	ids := slices.DeleteFunc(listed.TransactionalIDs(), func(id string) bool { return !ours.MatchString(id) })
-	if len(ids) == 0 {
-		return nil, err
-	}
-	open, err := c.adm.DescribeTransactions(ctx, ids...)
-	if err != nil {
-		return nil, fmt.Errorf("describing transactions: %w", err)
-	}
-	g, err := consumergroup.Describe(ctx, c.adm, group)
-	if err != nil {
-		return nil, err
-	}
-	return withoutMember(open.Sorted(), g.Members, ours), nil
-}
-
-// sessionIDs matches the results of TransactionalID for one group, and no other group's.
-func sessionIDs(group string) *regexp.Regexp {
-	return regexp.MustCompile(`^` + regexp.QuoteMeta(group) + `-\d+-\d+$`)
-}
-
-// withoutMember returns the open transactions that belong to no member. It returns none if
-// a member does not reveal its transactional ID.
-func withoutMember(all []kadm.DescribedTransaction, members []kadm.DescribedGroupMember, ours *regexp.Regexp) []kadm.DescribedTransaction {
-	present := map[string]bool{}
-	for i := range members {
-		id := strings.TrimPrefix(members[i].ClientID, clientIDPrefix)
-		if instance := members[i].InstanceID; instance != nil {
-			id = *instance
-		}
-		if !ours.MatchString(id) {
-			return nil
-		}
-		present[id] = true
-	}
-	return slices.DeleteFunc(all, func(t kadm.DescribedTransaction) bool {
-		return t.Err != nil || t.State != ongoing || present[t.TxnID]
-	})
-}
-
-// fenceProducer makes the coordinator abort t, as at its timeout. Naming the epoch (KIP-360)
-// spares a successor that has taken the transactional ID meanwhile and has no open transaction.
-func (c *client) fenceProducer(ctx context.Context, t *kadm.DescribedTransaction) error {
-	req := kmsg.NewPtrInitProducerIDRequest()
-	req.TransactionalID, req.TransactionTimeoutMillis = &t.TxnID, t.TimeoutMillis
-	req.ProducerID, req.ProducerEpoch = t.ProducerID, t.ProducerEpoch
-	resp, err := req.RequestWith(ctx, c.gts.Client())
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
-	if err != nil && !errors.Is(err, kerr.ConcurrentTransactions) { // the abort has begun
-		return fmt.Errorf("fencing %s: %w", t.TxnID, err)
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/topics"
 )
 
@@ -29,7 +30,7 @@ func (pl *pipeline) awaitPreviousTxn(work, owned context.Context, outs []*kgo.Re
 type transaction struct {
 	b     *batch
 	outs  []*kgo.Record
-	marks map[topicPartition]mark
+	marks []resume.Mark
 
 	// Both are nil unless it commits in the background.
 	polled chan struct{} // closed once the session has polled
@@ -95,12 +96,11 @@ func (pl *pipeline) conclude(work context.Context, t *transaction) (bool, error)
 }
 
 // marks returns the offset and marker to commit for each partition.
-func (pl *pipeline) marks(b *batch) map[topicPartition]mark {
-	m := make(map[topicPartition]mark, 8)
+func (pl *pipeline) marks(b *batch) (m []resume.Mark) {
 	for p, end := range b.ends() {
-		m[p.topicPartition] = mark{topic: p.id.Topic, end: end, metadata: topics.Marker{
+		m = append(m, resume.Mark{Topic: p.topic, Partition: p.partition, Epoch: end.Epoch, Marker: topics.Marker{
 			Ledger: pl.cfg.Ledger.ID, Topic: p.id.Topic, Seq: p.Seq(), Offset: end.Offset,
-		}.String()}
+		}})
 	}
 	return m
 }

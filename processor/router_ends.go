@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -42,7 +43,7 @@ func (rt *router) outputEnds(ctx context.Context, parts []*part) (outputBounds, 
 		all = append(all, rt.outputPartitions(p)...)
 	}
 	ends, err := rt.kafka.adm.ListCommittedOffsets(ctx, topicsOf(all)...)
-	if err != nil && !isPartial(err) {
+	if err != nil && !resume.IsPartial(err) {
 		return outputBounds{}, fmt.Errorf("listing output end offsets: %w", err)
 	}
 	return outputBounds{rt, ends}, nil

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 )
 
@@ -279,7 +280,11 @@ func (s *starter) startAt(ctx context.Context, p *part, at ledger.Position, b bo
 		s.assigned.later(p, err)
 		return
 	}
-	next, err := s.afterTruncation(ctx, p, at, logEnd.LeaderEpoch)
+	next, err := resume.AfterTruncation(ctx, s.kafka.adm, at, logEnd)
+	if next != at {
+		s.log.Warn("the log was truncated below the committed offset; resuming at the truncation point",
+			"topic", p.topic, "partition", p.partition, "committed", at.Offset, "epoch", at.Epoch, "offset", next.Offset)
+	}
 	switch {
 	case err != nil:
 		s.assigned.later(p, err)
@@ -295,22 +300,6 @@ func (s *starter) startAt(ctx context.Context, p *part, at ledger.Position, b bo
 		}
 		s.log.Debug("partition starts", "topic", p.topic, "partition", p.partition, "offset", next.Offset, "epoch", next.Epoch)
 	}
-}
-
-// afterTruncation returns where to resume from a committed position. An unclean
-// election may have truncated the log below it, and records of a later epoch then
-// reuse those offsets. Resuming at the old offset would skip them (KIP-320).
-func (s *starter) afterTruncation(ctx context.Context, p *part, at ledger.Position, latest int32) (ledger.Position, error) {
-	if latest <= at.Epoch {
-		return at, nil
-	}
-	end, known, err := s.cluster.epochEnd(ctx, p, at.Epoch)
-	if err != nil || !known || end.Offset >= at.Offset {
-		return at, err
-	}
-	s.log.Warn("the log was truncated below the committed offset; resuming at the truncation point",
-		"topic", p.topic, "partition", p.partition, "committed", at.Offset, "epoch", at.Epoch, "offset", end.Offset)
-	return end, nil
 }
 
 // foreign reports, once, a group offset that another tool changed. The filter

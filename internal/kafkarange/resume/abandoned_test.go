@@ -1,4 +1,4 @@
-package processor
+package resume
 
 import (
 	"testing"
@@ -11,9 +11,9 @@ import (
 func TestSessionIDsAreOfOneGroup(t *testing.T) {
 	t.Parallel()
 	ours := sessionIDs("hub.a")
-	require.True(t, ours.MatchString(TransactionalID("hub.a", 12, 3)))
+	require.True(t, ours.MatchString("hub.a-12-3"))
 	for _, id := range []string{
-		TransactionalID("hub.a-1", 0, 0), TransactionalID("hub.a-eu", 0, 0), TransactionalID("hubxa", 0, 0), TransactionalID("my-hub.a", 0, 0),
+		"hub.a-1-0-0", "hub.a-eu-0-0", "hubxa-0-0", "my-hub.a-0-0",
 		"hub.a-operator", "hub.a-replay-1",
 	} {
 		require.False(t, ours.MatchString(id), id)
@@ -35,7 +35,7 @@ func TestOnlyOpenTransactionsWithoutAMemberAreAbandoned(t *testing.T) {
 		return ids
 	}
 	static := kadm.DescribedGroupMember{InstanceID: new("g-0-0"), ClientID: "renamed"}
-	dynamic := kadm.DescribedGroupMember{ClientID: clientIDPrefix + "g-1-0"}
+	dynamic := kadm.DescribedGroupMember{ClientID: ClientIDPrefix + "g-1-0"}
 	require.Equal(t, []string{"g-2-0"}, abandoned(static, dynamic))
 	require.Empty(t, abandoned(static, kadm.DescribedGroupMember{ClientID: "renamed"}), "that member may own any of them")
 }
