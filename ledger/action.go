@@ -20,6 +20,7 @@ type PartitionState struct {
 	// Unfiltered is true if no filter is expected to advance or recover the position: its topic
 	// is retired, deleted, replaced or left out of its group's configuration.
 	Unfiltered bool
+	Intake     bool // it is the split stage's, and therefore Unfiltered
 }
 
 // Action is an operator action to record in dedup_action. Detail is stored as JSON.

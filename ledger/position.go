@@ -60,6 +60,7 @@ type PositionKey struct {
 	Partition Partition
 	Topic     string // the topic's present name
 	Group     string // the asking session's consumer group
+	Intake    bool   // the split stage reads it
 }
 
 // RecoveredOutput is a committed output read back after PostgreSQL lost commits. NEW

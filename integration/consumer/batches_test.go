@@ -131,6 +131,15 @@ func TestARunningHubSwitchesToSplitting(t *testing.T) {
 	h.expect(t, "SEEN", "DRIFT", "SEEN", "NEW")
 	h.run(t, "redrive", placeOf(out[6]), "--reason=now split", h.server())
 	h.expect(t, "SEEN", "NEW", "NEW")
+
+	corrected := func(amount string) []byte {
+		return bytes.Replace(unnumbered, []byte("TDS*2"), []byte("TDS*"+amount), 1)
+	}
+	h.send(t, h.intake, corrected("3"))
+	h.send(t, h.intake, slices.Concat(corrected("4"), x12Batch(11, "H=1")))
+	h.expect(t, "DRIFT", "DRIFT", "NEW")
+	h.send(t, h.documents, corrected("5"))
+	h.expect(t, "DRIFT")
 }
 
 //suite:full

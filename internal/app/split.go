@@ -29,8 +29,8 @@ func (a *app) openSplitStage(ctx context.Context, set *rules.Set) error {
 	k := a.Config.Kafka
 	a.split = intake.New(intake.Config{
 		Planner: newPlanner(a.evaluator, set, a.cold), Kafka: k, Client: append(a.kafkaOptions(), a.ClientOptions...), Budget: a.fetchBudget,
-		ID:     func() string { return processor.TransactionalID(k.SplitGroup(), int(a.number.Load()), 0) },
-		Static: a.Config.Processor.StaticMembership, Metrics: metrics, Log: a.Log.With("component", "split"),
+		ID:        func(i int) string { return processor.TransactionalID(k.SplitGroup(), int(a.number.Load()), i) },
+		Positions: a.cold, Static: a.Config.Processor.StaticMembership, Metrics: metrics, Log: a.Log.With("component", "split"),
 	})
 	return nil
 }
@@ -40,6 +40,7 @@ func (a *app) splitStatus() (_ *health.Installation, err error) {
 	if a.stage == nil && a.Config.Topics.Intake != "" {
 		var end func()
 		if a.stage, end, err = health.OpenSplitStage(a.Config, a.evaluator.Router, a.ClientOptions...); err == nil {
+			a.stage.Positions, a.stage.LedgerID = a.cold.PartitionStates, a.cold.ID()
 			a.cleanup.onStop("split status", func(context.Context) error { end(); return nil })
 		}
 	}

@@ -98,7 +98,7 @@ func (f *searchFlags) advice(key string, queries int) string {
 	const byHash = "A hash finds only the same bytes. Duplicates beyond sightings.keep_per_key are not stored; search for their key."
 	switch {
 	case f.sha256 != "":
-		return byHash
+		return byHash + " The ledger has only the parts of a split file; use --file."
 	case f.file != "" && queries == 1:
 		return "The file contains no key. " + byHash
 	case sha256Hex.MatchString(key):

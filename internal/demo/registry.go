@@ -35,7 +35,7 @@ func (r *registry) close(ctx context.Context) error {
 // decided is how many raw records the ledger has decided.
 func (r *registry) decided(ctx context.Context) (int, error) {
 	var n int
-	if err := r.conn.QueryRow(ctx, "select coalesce(sum(d_offset), 0) from dedup_position").Scan(&n); err != nil {
+	if err := r.conn.QueryRow(ctx, "select coalesce(sum(d_offset), 0) from dedup_position where not intake").Scan(&n); err != nil {
 		return 0, fmt.Errorf("reading the ledger's positions: %w", err)
 	}
 	return n, nil

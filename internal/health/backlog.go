@@ -13,6 +13,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/audit/records"
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -45,6 +46,10 @@ func (b *backlog) waiting() int64 {
 // committedOffset follows the filter's rule: a group offset that another tool has set does not
 // count once the ledger has a position.
 func (in *Installation) committedOffset(id ledger.Partition, group kadm.OffsetResponse, row *ledger.PartitionState) int64 {
+	if in.isStage {
+		at, _ := resume.OfStage(in.LedgerID, id.Topic, in.Group, group.Offset)
+		return at.Max(cmp.Or(row, &ledger.PartitionState{}).W).Offset
+	}
 	if row == nil {
 		return group.At
 	}

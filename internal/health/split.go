@@ -27,7 +27,7 @@ const areaSplit = "Split stage"
 const NotSplitting = "It is not running, so files stay in the intake topics"
 
 // OpenSplitStage returns an Installation that looks at the intake topics and their group. Its
-// clients connect on first use.
+// clients connect on first use. The caller sets Positions and LedgerID.
 func OpenSplitStage(c *config.Config, router *topics.Router, opts ...kgo.Opt) (in *Installation, end func(), err error) {
 	names := c.Topics.Names
 	names.Raw = router.IntakePattern() // a Reader refuses topics that its router does not know
@@ -58,7 +58,9 @@ func (in *Installation) lookAtStage(ctx context.Context) (found client.Findings)
 	}
 	var all []*backlog
 	if err == nil {
-		all, err = in.backlogs(ctx, intakes, nil)
+		rows := in.positions(ctx)
+		fs.addBlocked(intakes, rows)
+		all, err = in.backlogs(ctx, intakes, rows)
 	}
 	if err != nil && !errors.Is(err, errNoAge) {
 		fs.add(client.LevelWarn, areaSplit, "Unknown: "+err.Error())

@@ -67,7 +67,9 @@ func (p *Planner) read(rec *kgo.Record, origin string, route *topics.Route) *Fil
 	}
 	content, damage := container.Content(rec.Value, f.lookup(p.Input))
 	f.batch, f.result, f.unpacked = flow.Batch(content), resultSplit, !bytes.Equal(content, rec.Value)
-	f.held = len(content)
+	if f.held = len(content); damage != "" {
+		f.held = maxWork // it may have been unpacked up to the limit
+	}
 	switch code := cmp.Or(string(damage), f.batch.Refused()); {
 	case code != "":
 		f.refuse(code)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -11,21 +13,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"dedupledger/internal/payload/split"
+	"dedupledger/internal/kafkarange/resume"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/laterequest"
 )
 
-const pauseTime = 3 * time.Second
-
 // errAgain aborts a transaction, whose records are then polled again. Whoever returns it has
 // changed what will happen to them.
 var errAgain = errors.New("the transaction must be repeated")
-
-type partition struct {
-	topic  string
-	number int32
-}
 
 // session is the life of one Kafka client.
 type session struct {
@@ -36,98 +32,138 @@ type session struct {
 	adm  *kadm.Client
 	late laterequest.Guard
 
-	paused  map[partition]time.Time // until
-	targets map[string]*target      // by intake topic
+	assigned   assignment
+	mine       map[partition]*part // a copy of assigned, for the loop
+	targets    map[string]*target  // by intake topic
+	background sync.WaitGroup
+	starts     chan struct{} // limits the calls of locate
+	watchdog   *time.Timer   // ends the client, which alone interrupts records in flight
 }
 
 // step copies one poll in one transaction.
 func (x *session) step(stop, ctx context.Context) error {
-	fetches, err := x.poll(stop)
+	defer x.save(ctx)
+	fetches, err := x.poll(stop, ctx)
 	if err != nil || fetches.NumRecords() == 0 {
 		return err
+	}
+	defer func() { // some records may be left, and an abort rewinds to the group's offsets
+		for _, p := range x.mine {
+			if p.running {
+				x.seek(p)
+			}
+		}
+	}()
+	files, ends := x.plan(ctx, fetches)
+	if len(ends) == 0 {
+		return nil
 	}
 	if err := errors.Join(x.late.Check(), x.gts.Begin()); err != nil {
 		return fmt.Errorf("beginning a transaction: %w", err)
 	}
-	from := x.cl.CommittedOffsets()
-	files, err := x.plan(ctx, fetches)
-	if err == nil {
-		err = x.write(ctx, files)
+	for _, next := range []func(context.Context, []*File) error{x.consultLedger, x.awaitMarkers, x.write} {
+		if err == nil {
+			err = next(ctx, files)
+		}
 	}
-	tried := false
-	ctx = kgo.PreTxnCommitFnContext(ctx, func(*kmsg.TxnOffsetCommitRequest) error { tried = true; return nil })
-	committed, endErr := x.gts.End(ctx, err == nil)
+	committed, endErr := x.end(ctx, ends, err == nil)
 	if committed {
 		x.limit = min(2*x.limit, maxPoll)
 		x.count(files)
-		x.countLost(fetches, from)
 		return nil
 	}
-	x.limit = max(1, fetches.NumRecords()/2)
-	if tried && endErr == nil {
-		return errors.New("a commit was not confirmed")
-	}
-	if errors.Is(err, errAgain) {
+	if x.limit = max(1, len(files)/2); errors.Is(err, errAgain) {
 		return endErr
 	}
 	return errors.Join(err, endErr)
 }
 
-func (x *session) poll(ctx context.Context) (kgo.Fetches, error) {
-	for p, until := range x.paused {
-		if time.Now().After(until) {
-			delete(x.paused, p)
-			x.cl.ResumeFetchPartitions(map[string][]int32{p.topic: {p.number}})
+// end commits the offsets with their markers, or aborts.
+func (x *session) end(ctx context.Context, ends map[*part]ledger.Position, commit kgo.TransactionEndTry) (bool, error) {
+	var marks []resume.Mark
+	ctx = kgo.PreTxnCommitFnContext(ctx, func(req *kmsg.TxnOffsetCommitRequest) error {
+		for p, at := range ends {
+			marks = append(marks, resume.Mark{
+				Topic: p.topic, Partition: p.number, Epoch: at.Epoch, Marker: topics.Marker{Ledger: x.Positions.ID(), Topic: p.Partition.Topic, Offset: at.Offset},
+			})
 		}
+		resume.Stamp(req, marks)
+		return nil
+	})
+	x.watchdog.Reset(x.patience())
+	committed, err := x.gts.End(ctx, commit)
+	if committed {
+		for p, at := range ends {
+			p.W, p.next = at, at
+		}
+	} else if marks != nil && err == nil {
+		err = errors.New("a commit was not confirmed")
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	return committed, err
+}
+
+func (x *session) poll(stop, ctx context.Context) (kgo.Fetches, error) {
+	wait := 250 * time.Millisecond
+	if x.startWaiting(ctx) {
+		wait /= 10
+	}
+	polling, cancel := context.WithTimeout(stop, wait)
 	defer cancel()
-	fetches := x.gts.PollRecords(ctx, x.limit)
+	fetches := x.gts.PollRecords(polling, x.limit)
+	x.refresh(ctx)
 	for _, e := range fetches.Errors() {
-		switch {
-		case errors.Is(e.Err, ctx.Err()):
+		switch p := x.mine[partition{e.Topic, e.Partition}]; {
+		case errors.Is(e.Err, polling.Err()):
 		case e.Topic == "", errors.Is(e.Err, kerr.UnknownTopicID): // the group's, or the topic was created again
 			return nil, fmt.Errorf("polling: %w", e.Err)
-		default:
-			x.warn("reading an intake topic failed", e.Topic, "topic", e.Topic, "partition", e.Partition, "error", e.Err)
+		case p == nil:
+			x.warn("reading an intake topic failed", e.Topic, "topic", e.Topic, "error", e.Err)
+		case p.running && !hasRecords(fetches, p): // those before an unreadable one go first
+			x.block(ctx, p, p.Partition, e.Err)
 		}
 	}
 	return fetches, nil
 }
 
-// pause lets the other partitions go on without that of rec.
-func (x *session) pause(rec *kgo.Record, why error) error {
-	x.paused[partition{rec.Topic, rec.Partition}] = time.Now().Add(pauseTime)
-	x.cl.PauseFetchPartitions(map[string][]int32{rec.Topic: {rec.Partition}})
-	x.warn("files wait in an intake topic", rec.Topic, "record", addressOf(rec), "why", why)
-	return errAgain
+func hasRecords(fetches kgo.Fetches, p *part) bool {
+	return slices.ContainsFunc(fetches.Records(), func(r *kgo.Record) bool { return partition{r.Topic, r.Partition} == p.partition })
 }
 
-func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File, err error) {
-	var size int64
-	for rec := range fetches.RecordsAll() {
-		if rec.Attrs.IsControl() {
-			continue
-		}
-		to := x.target(ctx, rec.Topic)
-		if to.err != nil {
-			err = x.pause(rec, to.err)
-			continue
-		}
-		if size > split.MaxBytes { // the transaction could time out
-			return nil, errAgain
-		}
-		f := x.Planner.read(rec, addressOf(rec), to.route)
-		f.partition = to.partition(rec)
-		files, size = append(files, f), size+max(f.size(), 8*int64(f.held))
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := x.consultLedger(ctx, files); err != nil {
-		return nil, err
-	}
-	return files, x.awaitMarkers(ctx, files)
+// maxWork bounds the memory and duration of a transaction. Its last file may exceed that.
+const maxWork = 16 << 20
+
+// plan reads the first files of a poll, and returns the position after them.
+func (x *session) plan(ctx context.Context, fetches kgo.Fetches) (files []*File, ends map[*part]ledger.Position) {
+	var work int64
+	ends = map[*part]ledger.Position{}
+	fetches.EachTopic(func(t kgo.FetchTopic) {
+		t.EachRecord(func(rec *kgo.Record) {
+			p := x.mine[partition{rec.Topic, rec.Partition}]
+			if p != nil && p.running && t.TopicID != p.Partition.Topic {
+				x.suspend(p, pauseTime)
+			}
+			if p == nil || !p.running || work > maxWork || !p.W.Less(after(rec)) {
+				return
+			}
+			if !rec.Attrs.IsControl() {
+				to := x.target(ctx, rec.Topic)
+				number, err := to.partition(rec)
+				if err != nil {
+					if _, begun := ends[p]; begun {
+						work = maxWork + 1 // a blocked partition must commit nothing
+					} else {
+						x.block(ctx, p, p.Partition, err)
+					}
+					return
+				}
+				f := x.Planner.read(rec, addressOf(rec), to.route)
+				f.partition = number
+				files, work = append(files, f), work+max(f.size(), int64(f.held))
+			}
+			ends[p] = after(rec)
+		})
+	})
+	return files, ends
 }
 
 // consultLedger asks scope by scope, because after a restore only some may have to wait.
@@ -139,10 +175,10 @@ func (x *session) consultLedger(ctx context.Context, files []*File) error {
 		}
 	}
 	for _, own := range batches {
-		ctx, cancel := context.WithTimeout(ctx, x.Kafka.TransactionTimeout/2)
-		err := x.Planner.keepKnown(ctx, own)
+		asking, cancel := context.WithTimeout(ctx, x.Kafka.TransactionTimeout/2)
+		err := x.Planner.keepKnown(asking, own)
 		if cancel(); err != nil {
-			return x.pause(own[0].in, err)
+			return x.pause(ctx, own[0].in, err)
 		}
 	}
 	return nil
@@ -162,19 +198,4 @@ func (x *session) count(files []*File) {
 		}
 		x.files.WithLabelValues(f.result).Inc()
 	}
-}
-
-// countLost reports the offsets between the previous commit and the start of the log.
-func (x *session) countLost(fetches kgo.Fetches, from map[string]map[int32]kgo.EpochOffset) {
-	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		at, known := from[p.Topic][p.Partition]
-		if !known || at.Offset < 0 || len(p.Records) == 0 {
-			return
-		}
-		if n := min(p.LogStartOffset, p.Records[0].Offset) - at.Offset; n > 0 {
-			x.lost.Add(float64(n))
-			x.Log.Error("files were deleted from an intake topic before they were split; ask their senders to resend",
-				"topic", p.Topic, "partition", p.Partition, "from", at.Offset, "offsets", n, "before", p.Records[0].Timestamp)
-		}
-	})
 }

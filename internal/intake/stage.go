@@ -1,11 +1,12 @@
 // Package intake is the split stage: a transactional consumer group that copies each intake
 // topic to its raw topic, with one record for each message of a batch.
 //
-// Its only state is the group's offsets, which commit with the parts. So a restore of PostgreSQL
-// does not move it. The filter makes its dead letters, from records that the stage has marked.
+// Its partitions have markers, positions and gaps like the filter's. The filter makes its dead
+// letters, from records that the stage has marked.
 package intake
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,10 +17,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
 )
@@ -33,13 +36,14 @@ const (
 
 // Config holds a Stage's dependencies.
 type Config struct {
-	Planner *Planner
-	Kafka   config.Kafka
-	Client  []kgo.Opt // brokers and security
-	Budget  *fetchbudget.Budget
-	ID      func() string // the transactional ID, which follows the process's slot
-	Static  bool
-	Log     *slog.Logger
+	Planner   *Planner
+	Positions Positions
+	Kafka     config.Kafka
+	Client    []kgo.Opt // brokers and security
+	Budget    *fetchbudget.Budget
+	ID        func(i int) string // the transactional IDs, which follow the process's slot
+	Static    bool
+	Log       *slog.Logger
 	*Metrics
 }
 
@@ -48,6 +52,7 @@ type Stage struct {
 	Config
 
 	limit      int // of the next poll
+	stalls     int // chooses the transactional ID
 	rejections rejections
 	logged     map[string]time.Time
 }
@@ -76,7 +81,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 }
 
 // Run splits until ctx ends. After an error a commit may or may not have happened, so a new
-// client starts from the group's offsets.
+// client starts from the committed offsets.
 func (s *Stage) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.runSession(ctx); err != nil && ctx.Err() == nil {
@@ -90,29 +95,42 @@ func (s *Stage) runSession(stop context.Context) error {
 	work, abort := context.WithCancel(context.WithoutCancel(stop))
 	defer abort()
 	defer context.AfterFunc(stop, func() { time.AfterFunc(stopGrace, abort) })()
-	x := &session{Stage: s, id: s.ID(), paused: map[partition]time.Time{}, targets: map[string]*target{}}
+	x := &session{Stage: s, id: s.currentID(), targets: map[string]*target{}, starts: make(chan struct{}, maxStarts)}
+	x.assigned.GroupBalancer, x.assigned.parts = kgo.CooperativeStickyBalancer(), map[partition]*part{}
 	gts, err := kgo.NewGroupTransactSession(append(x.options(), kgo.WithContext(work))...)
 	if err != nil {
 		return fmt.Errorf("preparing the Kafka client: %w", err)
 	}
 	x.gts, x.cl, x.adm = gts, gts.Client(), kadm.NewClient(gts.Client())
-	defer func() {
-		defer time.AfterFunc(stopGrace, abort).Stop()
-		if err == nil {
-			x.leave(work)
-		}
-		gts.Close()
-	}()
+	x.watchdog = time.AfterFunc(s.patience(), abort)
 	// Abort a killed predecessor's transaction now, because the filter cannot read past it.
 	_, _, err = x.cl.ProducerID(stop)
-	for err == nil && stop.Err() == nil && x.id == s.ID() {
-		// Only the end of the client interrupts records in flight.
-		watchdog := time.AfterFunc(s.Kafka.TransactionTimeout+askTimeout, abort)
+	for err == nil && stop.Err() == nil && x.id == s.currentID() {
+		x.watchdog.Reset(s.Kafka.TransactionTimeout + askTimeout)
 		err = errors.Join(x.step(stop, work), work.Err())
-		watchdog.Stop()
+	}
+	stalled := !x.watchdog.Reset(stopGrace) || errors.Is(err, kerr.ConcurrentTransactions)
+	member, _ := x.cl.GroupMetadata()
+	gts.Close()
+	x.watchdog.Stop()
+	abort()
+	x.background.Wait()
+	if stalled {
+		s.stalls++
+		err = fmt.Errorf("a transaction did not end: %w", cmp.Or(err, work.Err()))
+	}
+	if member != "" && (stalled || err == nil && s.Static) {
+		x.leave(context.WithoutCancel(stop), member)
 	}
 	return err
 }
+
+// patience is how long a broker may take to accept records or to end a transaction.
+func (s *Stage) patience() time.Duration { return max(2*askTimeout, s.Kafka.TransactionTimeout/4) }
+
+// currentID changes after a stall. A transaction cannot end while one of its partitions is below
+// its minimum ISR, and its ID can begin no other until then.
+func (s *Stage) currentID() string { return s.ID(s.stalls % 4) }
 
 func (x *session) options() []kgo.Opt {
 	k := &x.Kafka
@@ -121,10 +139,11 @@ func (x *session) options() []kgo.Opt {
 		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
 	opts := []kgo.Opt{
-		kgo.ClientID("dedup-ledger-" + x.id), kgo.ConsumerGroup(k.SplitGroup()), kgo.TransactionalID(x.id),
+		kgo.ClientID(resume.ClientIDPrefix + x.id), kgo.ConsumerGroup(k.SplitGroup()), kgo.TransactionalID(x.id),
 		kgo.TransactionTimeout(k.TransactionTimeout), kgo.RebalanceTimeout(k.RebalanceTimeout), kgo.SessionTimeout(k.SessionTimeout),
 		kgo.ConsumeRegex(), kgo.ConsumeTopics(x.Planner.Router.IntakePattern()), kgo.MetadataMaxAge(20 * time.Second),
-		kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.Balancers(&x.assigned), kgo.OnPartitionsAssigned(x.assigned.onAssigned),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(), // so that offsets pass a gateway's markers
 		kgo.FetchMaxBytes(k.FetchMax), kgo.FetchMaxWait(250 * time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(largest), kgo.ProducerBatchCompression(codecs[k.Compression]),
@@ -139,14 +158,18 @@ func (x *session) options() []kgo.Opt {
 
 // leave hands the partitions over at once, which franz-go omits for a static member. If it
 // fails, they move after the session timeout.
-func (x *session) leave(ctx context.Context) {
-	member, _ := x.cl.GroupMetadata()
-	if !x.Static || member == "" || x.cl.LeaveGroupContext(ctx) != nil {
-		return
-	}
+func (x *session) leave(ctx context.Context, member string) {
+	ctx, cancel := context.WithTimeout(ctx, stopGrace/2)
+	defer cancel()
 	req := kmsg.NewPtrLeaveGroupRequest()
-	req.Group, req.Members = x.Kafka.SplitGroup(), []kmsg.LeaveGroupRequestMember{{MemberID: member, InstanceID: &x.id}}
-	_, _ = req.RequestWith(ctx, x.cl)
+	req.Group, req.Members = x.Kafka.SplitGroup(), []kmsg.LeaveGroupRequestMember{{MemberID: member}}
+	if x.Static {
+		req.Members[0].InstanceID = &x.id
+	}
+	if cl, err := kgo.NewClient(x.Client...); err == nil { // the session's is closed
+		defer cl.Close()
+		_, _ = req.RequestWith(ctx, cl)
+	}
 }
 
 // warn logs a message at most once a minute for each topic.

@@ -93,7 +93,7 @@ func (w *writer) file(ctx context.Context, f *File) error {
 		return w.add(ctx, f, w.notice(f, r.cause, ""))
 	}
 	delete(w.rejections.files, f.origin)
-	return w.pause(f.in, r.cause)
+	return w.pause(ctx, f.in, r.cause)
 }
 
 func (w *writer) add(ctx context.Context, f *File, rec *kgo.Record) error {
@@ -111,6 +111,7 @@ func (w *writer) add(ctx context.Context, f *File, rec *kgo.Record) error {
 }
 
 func (w *writer) flush(ctx context.Context) error {
+	w.watchdog.Reset(w.patience())
 	results := w.gts.ProduceSync(ctx, w.pending...)
 	for _, r := range results {
 		tooLarge := errors.Is(r.Err, kerr.MessageTooLarge) || errors.Is(r.Err, kerr.RecordListTooLarge)
@@ -155,7 +156,7 @@ func (w *writer) deadLetter(ctx context.Context, f *File) (string, error) {
 		b, err = topics.NewBuilder(f.route, l, l.Name)
 	}
 	if err != nil {
-		return "", w.pause(f.in, err)
+		return "", w.pause(ctx, f.in, err)
 	}
 	id, _ := l.ID(f.in.Topic) // recovery ignores outputs of other topics than raw
 	d := topics.Decision{

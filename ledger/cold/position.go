@@ -54,8 +54,8 @@ func (l *Ledger) Claim(ctx context.Context, key ledger.PositionKey, claim ledger
 
 const openSQL = `
 insert into dedup_position (topic_id, partition, topic, group_name, claim, timeline, seq,
-                            d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by)
-values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), '')
+                            d_epoch, d_offset, w_epoch, w_offset, outputs, updated_at, known_by, intake)
+values ($1, $2, $3, $4, $5, dedup_timeline_1(), 0, $6, $7, $6, $7, $8::jsonb, clock_timestamp(), case when not $9::boolean then '' end, $9)
 on conflict (topic_id, partition) do nothing`
 
 // OpenPosition creates a partition's row with both offsets at start, not yet marked in
@@ -71,7 +71,7 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
 		tag, err := conn.Exec(sent, openSQL,
 			uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group, uuid.UUID(claim),
-			start.Epoch, start.Offset, outputs)
+			start.Epoch, start.Offset, outputs, key.Intake)
 		created = tag.RowsAffected() == 1
 		return err
 	})

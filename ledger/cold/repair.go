@@ -16,7 +16,7 @@ const partitionStatesSQL = `
 select p.topic_id, p.partition, p.topic, p.group_name, p.claim, p.seq, p.d_epoch, p.d_offset, p.w_epoch, p.w_offset, p.outputs::text,
        case when p.held_claim = p.claim then coalesce(p.held, '') else '' end,
        case when p.held_claim = p.claim then coalesce(p.held_why, '') else '' end,
-       p.retired_at is not null, p.updated_at, coalesce(p.held, ''), ` + unfilteredSQL + `
+       p.retired_at is not null, p.updated_at, coalesce(p.held, ''), p.intake, ` + unfilteredSQL + `
 from dedup_position p `
 
 // PartitionStates lists all positions, by topic and partition.
@@ -46,7 +46,7 @@ func scanPartitionState(r pgx.CollectableRow) (s ledger.PartitionState, err erro
 	var topic, claim uuid.UUID
 	var outputs string
 	err = r.Scan(&topic, &s.Partition.Partition, &s.Topic, &s.Group, &claim, &s.Seq, &s.D.Epoch, &s.D.Offset,
-		&s.W.Epoch, &s.W.Offset, &outputs, &s.Held, &s.HeldWhy, &s.Retired, &s.UpdatedAt, &s.LastHeld, &s.Unfiltered)
+		&s.W.Epoch, &s.W.Offset, &outputs, &s.Held, &s.HeldWhy, &s.Retired, &s.UpdatedAt, &s.LastHeld, &s.Intake, &s.Unfiltered)
 	if err != nil {
 		return s, fmt.Errorf("reading a position: %w", err)
 	}

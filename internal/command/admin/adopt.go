@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"dedupledger/ledger"
@@ -12,8 +13,25 @@ const groupHasMembers = "group %q has %d members: stop every filter of that grou
 // Adopt assigns a raw topic's partitions to the configured group. The previous group must
 // be empty. If the filter wrote that group's offset, the ledger's committed offset
 // advances to it, which shortens the new group's recovery. It also takes over offsets
-// that the configured group committed with another ledger.
+// that the configured group committed with another ledger, and the topic's intake topic.
 func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, error) {
+	r, err := s.of(topic).adoptTopic(ctx, o, topic)
+	intake := s.Router.Intake(topic)
+	if err != nil || intake == "" {
+		return r, err
+	}
+	switch stage, err := s.of(intake).adoptTopic(ctx, o, intake); {
+	case err == nil:
+		r.Acts, r.Done = append(r.Acts, stage.Acts...), r.Done || stage.Done
+	case !errors.Is(err, errNoPositions):
+		return nil, fmt.Errorf("%s can be filtered, but its intake topic is not adopted: %w", topic, err)
+	}
+	return r, nil
+}
+
+var errNoPositions = errors.New("has no positions, so there is nothing to adopt: start the filter")
+
+func (s *Stores) adoptTopic(ctx context.Context, o Order, topic string) (*Report, error) {
 	return s.apply(ctx, "adopt", o, func(ctx context.Context) (*plan, error) {
 		id, err := s.topicID(ctx, topic)
 		if err != nil {
@@ -51,7 +69,7 @@ func (s *Stores) Adopt(ctx context.Context, o Order, topic string) (*Report, err
 		switch {
 		case len(p.acts) > 0:
 		case rows == 0:
-			return nil, fmt.Errorf("%s has no positions, so there is nothing to adopt: start the filter", topic)
+			return nil, fmt.Errorf("%s %w", topic, errNoPositions)
 		default:
 			p.acts = []Act{{Partition: topic, Text: fmt.Sprintf("all %d partitions are filtered by group %q", rows, s.Group)}}
 		}

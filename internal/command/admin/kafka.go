@@ -7,8 +7,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"
@@ -66,43 +67,29 @@ type groupOffset struct {
 // offset fetches the group's offset with RequireStable (KIP-447). It fails if an open
 // transaction could still change it.
 func (s *Stores) offset(ctx context.Context, group string, state ledger.PartitionState) (g groupOffset, err error) {
-	req := kmsg.NewPtrOffsetFetchRequest()
-	req.RequireStable = true
-	rg := kmsg.NewOffsetFetchRequestGroup()
-	rg.Group = group
-	rt := kmsg.NewOffsetFetchRequestGroupTopic()
-	rt.Topic, rt.TopicID, rt.Partitions = state.Topic, state.Partition.Topic, []int32{state.Partition.Partition}
-	rg.Topics = append(rg.Topics, rt)
-	req.Groups = append(req.Groups, rg)
-	resp, err := req.RequestWith(ctx, s.Client)
-	if err == nil && len(resp.Groups) != 1 {
-		err = fmt.Errorf("expected one group in the response, got %d", len(resp.Groups))
-	}
-	if err == nil {
-		err = kerr.ErrorForCode(resp.Groups[0].ErrorCode)
-	}
-	if errors.Is(err, kerr.GroupIDNotFound) {
+	all, err := resume.Offsets(ctx, s.Client, group, map[ledger.Partition]string{state.Partition: state.Topic})
+	switch o, stable := all[state.Partition]; {
+	case errors.Is(err, kerr.GroupIDNotFound):
 		return g, nil
+	case err != nil:
+		return g, fmt.Errorf("group %s: %w", group, err)
+	case !stable:
+		return g, refuse(state, "a transaction of the filter is open on its offset: try again when it ends, within kafka.transaction_timeout")
+	case state.Intake:
+		g.at, g.ours = resume.OfStage(s.Ledger.ID(), state.Partition.Topic, group, o)
+		return g, nil
+	default:
+		return s.classifyOffset(state, o.At, o.LeaderEpoch, &o.Metadata), nil
 	}
-	if err != nil {
-		return g, fmt.Errorf("reading the offsets of group %s: %w", group, err)
+}
+
+// of returns the stores with the group that consumes a raw or intake topic.
+func (s *Stores) of(topic string) *Stores {
+	own := *s
+	if s.Router.RawOf(topic) != "" {
+		own.Group = config.Kafka{Group: s.Group}.SplitGroup()
 	}
-	for _, t := range resp.Groups[0].Topics {
-		for _, p := range t.Partitions {
-			if p.Partition != state.Partition.Partition {
-				continue
-			}
-			err := kerr.ErrorForCode(p.ErrorCode)
-			if errors.Is(err, kerr.UnstableOffsetCommit) {
-				return g, refuse(state, "a transaction of the filter is open on its offset: try again when it ends, within kafka.transaction_timeout")
-			}
-			if err != nil {
-				return g, fmt.Errorf("reading the offset of group %s: %w", group, err)
-			}
-			return s.classifyOffset(state, p.Offset, p.LeaderEpoch, p.Metadata), nil
-		}
-	}
-	return g, nil
+	return &own
 }
 
 // classifyOffset uses the commit marker to decide whether the filter wrote the offset.
@@ -119,8 +106,9 @@ func (s *Stores) classifyOffset(state ledger.PartitionState, offset int64, epoch
 }
 
 // ledgerLostCommits reports whether the group's offset shows that PostgreSQL lost commits.
+// The split stage saves its position only after a commit.
 func (g groupOffset) ledgerLostCommits(state ledger.PartitionState) bool {
-	return g.ours && (state.D.Less(g.at) || state.Seq < g.seq)
+	return g.ours && !state.Intake && (state.D.Less(g.at) || state.Seq < g.seq)
 }
 
 // bounds returns a raw partition's log start and end offsets.
@@ -129,45 +117,9 @@ func (s *Stores) bounds(ctx context.Context, state ledger.PartitionState) (start
 }
 
 func (s *Stores) logBounds(ctx context.Context, topic string, partition int32) (start, end kadm.ListedOffset, err error) {
-	starts, err := s.admin().ListStartOffsets(ctx, topic)
+	b, err := resume.ListBounds(ctx, s.admin(), topic)
 	if err != nil {
-		return start, end, fmt.Errorf("listing log starts of %s: %w", topic, err)
+		return start, end, err
 	}
-	ends, err := s.admin().ListEndOffsets(ctx, topic)
-	if err != nil {
-		return start, end, fmt.Errorf("listing log ends of %s: %w", topic, err)
-	}
-	start, ok := starts.Lookup(topic, partition)
-	end, ok2 := ends.Lookup(topic, partition)
-	if !ok || !ok2 || start.Err != nil || end.Err != nil {
-		return start, end, fmt.Errorf("%s/%d: the broker lists no offsets: %w", topic, partition, errors.Join(start.Err, end.Err))
-	}
-	return start, end, nil
-}
-
-// resolve pairs an offset with the leader epoch of the preceding record. With the current
-// epoch, later records of an older epoch would sort below the position and be skipped.
-func (s *Stores) resolve(ctx context.Context, state ledger.PartitionState, offset int64, start, end kadm.ListedOffset) (ledger.Position, error) {
-	at := ledger.Position{Epoch: max(end.LeaderEpoch, start.LeaderEpoch, 0), Offset: offset}
-	if start.Offset == end.Offset {
-		return at, nil
-	}
-	before := max(offset-1, start.Offset)
-	for e := at.Epoch; e >= 0; {
-		var req kadm.OffsetForLeaderEpochRequest
-		req.Add(state.Topic, state.Partition.Partition, e)
-		rs, err := s.admin().OffsetForLeaderEpoch(ctx, req)
-		r := rs[state.Topic][state.Partition.Partition]
-		if err == nil {
-			err = r.Err
-		}
-		if err != nil {
-			return at, fmt.Errorf("reading the leader epochs of %s: %w", partitionName(state), err)
-		}
-		if r.LeaderEpoch < 0 || r.EndOffset <= before {
-			break // the preceding record belongs to at.Epoch
-		}
-		at.Epoch, e = r.LeaderEpoch, r.LeaderEpoch-1
-	}
-	return at, nil
+	return b.Of(topic, partition)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/sethvargo/go-retry"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -169,7 +170,7 @@ func (s *Stores) resumeAt(ctx context.Context, state ledger.PartitionState, t Te
 	case to < start.Offset && !t.AcceptGap:
 		return nil, refuse(state, "%s were deleted and cannot be reprocessed: use --accept-gap to resume after them and record a gap", recordRange(to, start.Offset))
 	}
-	at, err := s.resolve(ctx, state, *t.ResumeAt, start, end)
+	at, err := resume.Resolve(ctx, s.admin(), *t.ResumeAt, start, end)
 	return &at, err
 }
 

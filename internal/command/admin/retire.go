@@ -27,7 +27,7 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 			return nil, err
 		}
 		name, exists := names[id]
-		if exists && s.Router.IsRaw(name) {
+		if exists && (s.Router.IsRaw(name) || s.Router.RawOf(name) != "") {
 			return nil, fmt.Errorf("topic id %s belongs to %s, which still exists: first delete it, or take it out of the configuration", id, name)
 		}
 		all, err := s.Ledger.PartitionStates(ctx)
@@ -51,6 +51,9 @@ func (s *Stores) Retire(ctx context.Context, o Order, topic string, id ledger.To
 			if err := s.requireUnconsumed(ctx, all); err != nil {
 				return nil, err
 			}
+		}
+		if all[0].Intake {
+			return p, s.retireIntake(ctx, p, all, exists, assume)
 		}
 		return p, s.retireAll(ctx, p, all, names, assume)
 	})
@@ -77,6 +80,32 @@ func (s *Stores) requireUnconsumed(ctx context.Context, states []ledger.Partitio
 		if offset.ours && !offset.ledgerLostCommits(states[i]) {
 			states[i].W = states[i].W.Max(offset.at)
 		}
+	}
+	return nil
+}
+
+// retireIntake records the waiting files as a gap. For a deleted topic, one offset stands for them.
+func (s *Stores) retireIntake(ctx context.Context, p *plan, states []ledger.PartitionState, exists bool, assume Assumption) error {
+	p.detail = map[string]any{"assume": assume}
+	for _, state := range states {
+		to := state.W
+		if exists {
+			_, end, err := s.bounds(ctx, state)
+			if err != nil {
+				return err
+			}
+			to = ledger.Position{Epoch: max(to.Epoch, end.LeaderEpoch), Offset: end.Offset}
+		} else if assume != AssumeCommitted {
+			to.Offset++
+		}
+		change := ledger.Change{Partition: state.Partition, Claim: state.Claim, To: &to, Retire: true}
+		if to.Offset > state.W.Offset {
+			change.Gap = &ledger.Gap{Partition: state.Partition, Range: ledger.Range{From: state.W, To: to}, Kind: ledger.GapRetired}
+			p.report(state, "retired: any files from offset %d on get no output; a gap is recorded", state.W.Offset)
+		} else {
+			p.report(state, "retired: every file, up to %d, is split", state.W.Offset)
+		}
+		p.changes = append(p.changes, change)
 	}
 	return nil
 }

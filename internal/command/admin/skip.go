@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 )
 
@@ -19,7 +20,7 @@ func (s *Stores) Skip(ctx context.Context, o Order, topic string, partition int3
 		if err != nil {
 			return nil, err
 		}
-		return s.skip(ctx, state, to)
+		return s.of(topic).skip(ctx, state, to)
 	})
 }
 
@@ -50,7 +51,7 @@ func (s *Stores) skip(ctx context.Context, state ledger.PartitionState, to int64
 	if to > end.Offset {
 		return nil, refuse(state, "--to %d is past the log end offset %d", to, end.Offset)
 	}
-	at, err := s.resolve(ctx, state, to, start, end)
+	at, err := resume.Resolve(ctx, s.admin(), to, start, end)
 	if err != nil {
 		return nil, err
 	}
@@ -95,7 +96,7 @@ func (s *Stores) committedPosition(ctx context.Context, state ledger.PartitionSt
 		return ledger.Position{}, err
 	case g.ledgerLostCommits(state):
 		return ledger.Position{}, refuse(state, "PostgreSQL lost records that group %q committed up to offset %d: start the filter to recover them from the outputs, then try again", state.Group, g.at.Offset)
-	case g.ours:
+	case g.ours, state.Intake: // a gap of files frees no key, so its start need not be exact
 		return state.W.Max(g.at), nil
 	}
 	scan, err := s.scanOutputs(ctx, state)

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/kafkarange/resume"
 	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
@@ -163,7 +164,7 @@ const rowsSQL = `
 select topic_id, partition, topic, group_name, seq, d_epoch, d_offset, w_epoch, w_offset, outputs::text,
 	case when held_claim = claim then coalesce(held, '') else '' end, case when held_claim = claim then coalesce(held_why, '') else '' end,
 	(topic_id, partition) in (select f.topic_id, f.partition from dedup_filtered_positions_1() f where f.known_by <> (select dedup_server_1()))
-from dedup_position where retired_at is null`
+from dedup_position where retired_at is null and not intake`
 
 func (p *snapshot) readRows(ctx context.Context, q Querier) error {
 	rows, err := q.Query(ctx, rowsSQL)
@@ -250,19 +251,11 @@ func (s *Stores) partition(ctx context.Context, snap *snapshot, topic string, id
 	p.Start, p.Stable, p.End = start.Offset, stable.Offset, end.Offset
 	p.Stand = about.State()
 	p.Next = p.Stand.At
-	if p.Row == nil || end.LeaderEpoch <= p.Next.Epoch {
-		return p, nil
+	var err error
+	if p.Row != nil {
+		p.Next, err = resume.AfterTruncation(ctx, s.Kafka, p.Next, end)
 	}
-	var req kadm.OffsetForLeaderEpochRequest
-	req.Add(topic, id.Partition, p.Next.Epoch)
-	answer, err := s.Kafka.OffsetForLeaderEpoch(ctx, req)
-	if err != nil {
-		return p, fmt.Errorf("asking for the epochs of %s: %w", &p, err)
-	}
-	if e, ok := answer[topic][id.Partition]; ok && e.Err == nil && e.LeaderEpoch >= 0 && e.EndOffset >= 0 && e.EndOffset < p.Next.Offset {
-		p.Next = ledger.Position{Epoch: e.LeaderEpoch, Offset: e.EndOffset}
-	}
-	return p, nil
+	return p, err
 }
 
 func (p *snapshot) counts(raw string) map[string]int32 {

@@ -13,6 +13,7 @@ import (
 	"dedupledger/internal/health"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
 )
@@ -28,7 +29,11 @@ const (
 
 // checkSplitStage reports on the stage, if there is one.
 func (p *checker) checkSplitStage(ctx context.Context) {
-	if p.adm == nil || p.Config.Topics.Intake == "" {
+	if p.adm == nil {
+		return
+	}
+	rows := p.checkIntakePositions(ctx)
+	if p.Config.Topics.Intake == "" {
 		return
 	}
 	if !p.Config.SplitsAnyFlow() && !p.Drained {
@@ -40,6 +45,7 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 		return
 	}
 	defer end()
+	stage.LedgerID, stage.Positions = p.ledger, func(context.Context) ([]ledger.PartitionState, error) { return rows, nil }
 	status := stage.Status(ctx)
 	for _, f := range status.Items {
 		switch {
