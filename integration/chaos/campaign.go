@@ -51,6 +51,8 @@ type campaign struct {
 	destroyed []destroyed
 	asked     invariants.Actions
 	unread    int // records of those that nobody had read
+
+	filesExpired bool
 }
 
 // inflicted is a fault that was done.
@@ -206,7 +208,7 @@ func (c *campaign) endEarly(err error) error {
 // kinds are those that the campaign inflicts.
 func (o options) kinds() (all []kind) {
 	for _, k := range kinds() {
-		if len(o.only) > 0 && !slices.Contains(o.only, k.name) || k.sentinel && o.cluster {
+		if len(o.only) > 0 && !slices.Contains(o.only, k.name) || k.sentinel && o.cluster || k.split && !o.split {
 			continue
 		}
 		all = append(all, k)
@@ -303,6 +305,11 @@ func (c *campaign) settle(ctx context.Context) error {
 	c.say("traffic ended; waiting for the rest of the outputs")
 	within, cancel := context.WithTimeoutCause(ctx, settleWithin, fmt.Errorf("not settled within %s", settleWithin))
 	defer cancel()
+	if c.o.split {
+		if err := c.awaitFiles(within); err != nil {
+			return err
+		}
+	}
 	// A transaction that its sender left open is aborted by its timeout.
 	if err := c.stable(within); err != nil {
 		return err
@@ -361,7 +368,7 @@ func (c *campaign) awaitHandled(ctx context.Context, names ...string) error {
 // doctor looks while the filters run, and must find nothing.
 func (c *campaign) doctor(ctx context.Context) error {
 	said, err := c.s.command(ctx, nil, "doctor", "--deep")
-	bad := ailments(said, c.losses > 0)
+	bad := slices.DeleteFunc(ailments(said, c.losses > 0), func(line string) bool { return c.filesExpired && strings.Contains(line, "before they were split") })
 	c.say("dedup doctor --deep: %d lines, %d of them bad", strings.Count(said, "\n"), len(bad))
 	switch {
 	case len(bad) > 0:

@@ -158,12 +158,20 @@ func offsets(how string) func(context.Context, *campaign, *rand.Rand) (time.Time
 }
 
 // vacate takes static members out of the group, as an operator does.
-func (c *campaign) vacate(ctx context.Context) error {
+func (c *campaign) vacate(ctx context.Context) (err error) {
+	groups, _ := c.s.groups()
+	for _, group := range groups {
+		err = errors.Join(err, c.vacateGroup(ctx, group))
+	}
+	return err
+}
+
+func (c *campaign) vacateGroup(ctx context.Context, group string) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, recoverWithin, errors.New("the group does not become empty"))
 	defer cancel()
 	return rig.Until(ctx, func() (bool, error) {
-		d, err := c.s.admin.DescribeGroups(ctx, c.s.group)
-		g := d[c.s.group]
+		d, err := c.s.admin.DescribeGroups(ctx, group)
+		g := d[group]
 		if err != nil || g.Err != nil {
 			return false, nil //nolint:nilerr // asked again
 		}
@@ -177,21 +185,29 @@ func (c *campaign) vacate(ctx context.Context) error {
 			}
 		}
 		// Who is left is asked again.
-		_, _ = c.s.admin.LeaveGroup(ctx, kadm.LeaveGroup(c.s.group).InstanceIDs(leave...))
+		_, _ = c.s.admin.LeaveGroup(ctx, kadm.LeaveGroup(group).InstanceIDs(leave...))
 		return false, nil
 	})
 }
 
 // reset sets the group's offsets "forward", "back", "to a time", or has them
 // "deleted".
-func (c *campaign) reset(ctx context.Context, rng *rand.Rand, how string) error {
-	was, err := c.s.admin.FetchOffsets(ctx, c.s.group)
+func (c *campaign) reset(ctx context.Context, rng *rand.Rand, how string) (err error) {
+	groups, topics := c.s.groups()
+	for i, group := range groups {
+		err = errors.Join(err, c.resetGroup(ctx, rng, how, group, topics[i]))
+	}
+	return err
+}
+
+func (c *campaign) resetGroup(ctx context.Context, rng *rand.Rand, how, group string, topics []string) error {
+	was, err := c.s.admin.FetchOffsets(ctx, group)
 	if err != nil {
 		return fmt.Errorf("asking for the group's offsets: %w", err)
 	}
 	var to kadm.Offsets
 	gone := kadm.TopicsSet{}
-	byTime, err := c.s.admin.ListOffsetsAfterMilli(ctx, time.Now().Add(-10*time.Second).UnixMilli(), c.s.raw...)
+	byTime, err := c.s.admin.ListOffsetsAfterMilli(ctx, time.Now().Add(-10*time.Second).UnixMilli(), topics...)
 	if err != nil {
 		return fmt.Errorf("asking for offsets by time: %w", err)
 	}
@@ -211,9 +227,9 @@ func (c *campaign) reset(ctx context.Context, rng *rand.Rand, how string) error 
 		gone.Add(o.Topic, o.Partition)
 	})
 	if how == "deleted" {
-		_, err = c.s.admin.DeleteOffsets(ctx, c.s.group, gone)
+		_, err = c.s.admin.DeleteOffsets(ctx, group, gone)
 	} else {
-		_, err = c.s.admin.CommitOffsets(ctx, c.s.group, to)
+		_, err = c.s.admin.CommitOffsets(ctx, group, to)
 	}
 	if err != nil {
 		return fmt.Errorf("setting the group's offsets: %w", err)

@@ -25,6 +25,8 @@ type kind struct {
 	sentinel bool
 	// redis: affects only Redis.
 	redis bool
+	// split: needs the split stage.
+	split bool
 }
 
 func kinds() []kind {
@@ -67,6 +69,8 @@ func kinds() []kind {
 		{name: "group", what: "group renamed: refused, dedup topics adopt", do: rename, waits: true, ends: true},
 		{name: "recreate", what: "raw topic deleted and created again, dedup topics retire", do: recreate, waits: true, ends: true},
 		{name: "grow", what: "partitions added: outputs, then raw", do: grow, waits: true, ends: true},
+		{name: "files-lost", what: "waiting files expired or skipped: gap", do: loseFiles, waits: true, ends: true, split: true},
+		{name: "min-isr", what: "one raw topic below its minimum ISR", do: starveRaw, waits: true, split: true},
 		{name: "truncate", what: "unclean election cuts a raw partition", do: truncate, waits: true, ends: true},
 	}
 }

@@ -46,6 +46,7 @@ type options struct {
 	apart   bool          // the next fault waits until the one before is over
 	async   bool          // no commit waits for the standby: a broken set-up, for the negative control
 
+	split        bool // files go through the split stage too
 	defaultSizes bool // the filters choose their batches and chunks
 }
 
@@ -62,6 +63,7 @@ func parse(args []string) (options, error) {
 	f.IntVar(&o.rate, "rate", 150, "raw records a second")
 	f.BoolVar(&o.cluster, "redis-cluster", false, "a Redis Cluster instead of primary, replica and Sentinel")
 	f.BoolVar(&o.noRedis, "no-redis", false, "the filters run without Redis")
+	f.BoolVar(&o.split, "split", false, "also send files through the split stage, and aim the faults of the group at its group too")
 	f.BoolVar(&o.defaultSizes, "default-sizes", false, "the filters choose their batch and chunk sizes; default: 50 and 10 records")
 	f.StringVar(&o.slots, "slots", "", "fixed or auto: how filters get their slots; default fixed where the seed can be divided by 4")
 	f.StringVar(&only, "only", "", "kinds of faults, with commas; default all: "+strings.Join(kindNames(), ","))
@@ -85,7 +87,9 @@ func parse(args []string) (options, error) {
 	if only != "" {
 		o.only = strings.Split(only, ",")
 		for _, name := range o.only {
-			if _, ok := kindNamed(name); !ok {
+			if k, ok := kindNamed(name); k.split && !o.split {
+				return o, fmt.Errorf("-only %s needs -split", name)
+			} else if !ok {
 				return o, fmt.Errorf("-only %s: no such kind of fault; there are %s", name, strings.Join(kindNames(), ", "))
 			}
 		}

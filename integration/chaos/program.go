@@ -34,6 +34,9 @@ func (s *stage) config() rig.Config {
 			"processor.slot": "auto", "postgres.pool": "{max: 6}",
 		},
 	}
+	if s.o.split {
+		c.Settings["topics.intake"], c.Flows = intakePrefix+"{raw}", flows+"\n"+`- {match: "t*:batch", message_level: message}`
+	}
 	if !s.o.defaultSizes {
 		c.Settings["processor.batch_records"], c.Settings["processor.chunk_records"] = "50", "10"
 	}

@@ -41,6 +41,7 @@ type tail struct {
 	waiting map[chan struct{}]struct{} // are told that something came
 
 	redriven []invariants.Place // raw records, once per redriven copy
+	ids      map[string]int     // how often raw has had each booked record, without those copies
 
 	last  time.Time // an output came
 	pause time.Duration
@@ -55,7 +56,7 @@ func newTail(s *stage) (*tail, error) {
 	}
 	return &tail{
 		client: c, s: s, gens: &generations{}, read: map[invariants.Place]int64{}, done: map[invariants.Place]int{}, open: map[invariants.Place]int32{},
-		ends: places{}, reached: places{}, waiting: map[chan struct{}]struct{}{},
+		ids: map[string]int{}, ends: places{}, reached: places{}, waiting: map[chan struct{}]struct{}{},
 	}, nil
 }
 
@@ -97,8 +98,10 @@ func (t *tail) takeRaw(r *kgo.Record) {
 	if of, is := invariants.RedriveOf(r); is {
 		of.Topic = p.Topic
 		t.redriven = append(t.redriven, of)
+	} else {
+		t.ids[idOf(r)]++
 	}
-	t.kept = append(t.kept, rawRecord{p, r.LeaderEpoch, invariants.Header(r, idHeader), r.Timestamp})
+	t.kept = append(t.kept, rawRecord{p, r.LeaderEpoch, idOf(r), r.Timestamp})
 	t.ends[partitionOf(p.Topic, p.Partition)] = p.Offset + 1
 	if t.done[p] == 0 {
 		t.open[p] = r.LeaderEpoch

@@ -35,6 +35,7 @@ type traffic struct {
 
 	mu      sync.Mutex
 	books   map[string]booked
+	files   []file
 	aborted int // records in transactions that were not committed, or perhaps not
 
 	recent []invariants.Message // of long windows, to be sent again
@@ -100,6 +101,9 @@ func (t *traffic) send(ctx context.Context, c *kgo.Client, round int) (*kgo.Clie
 		err = t.transact(ctx, batch, t.rng.IntN(2) == 0)
 	} else {
 		err = c.ProduceSync(ctx, t.records(batch)...).FirstErr()
+	}
+	if err == nil && t.s.o.split {
+		err = t.sendFile(ctx, c)
 	}
 	if err != nil {
 		return c, fmt.Errorf("sending traffic: %w", err)

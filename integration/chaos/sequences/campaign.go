@@ -32,6 +32,7 @@ type campaign struct {
 	logs    string        // directory for the trace of each job, or ""
 	shorten time.Duration // per failed sequence
 	noRedis bool
+	split   bool
 	steady  *steadyOptions // nil outside the steady mode
 }
 
@@ -51,7 +52,7 @@ func (c *campaign) hire(ctx context.Context, services *devservices.Services, pro
 func (c *campaign) execute(ctx context.Context, q sequence, trace io.Writer) result {
 	w := <-c.idle
 	defer func() { c.idle <- w }()
-	w.noRedis = c.noRedis
+	w.noRedis, w.split = c.noRedis, c.split
 	return w.execute(ctx, q, trace)
 }
 

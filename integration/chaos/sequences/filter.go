@@ -13,7 +13,11 @@ import (
 func (r *run) start() (err error) {
 	if r.filter == nil {
 		r.inSync = false
-		r.filter, err = r.dedup().With("GOMAXPROCS=2").Start(r.logFile(), "run")
+		program := r.dedup().With("GOMAXPROCS=2")
+		if r.split {
+			program = program.With("DEDUP_TOPICS_INTAKE={raw}.intake")
+		}
+		r.filter, err = program.Start(r.logFile(), "run")
 	}
 	return err
 }
@@ -26,7 +30,10 @@ func (r *run) stop(ctx context.Context) error {
 	if r.filter = nil; err != nil {
 		return fmt.Errorf("stopping the filter: %w", err)
 	}
-	return r.observe(ctx)
+	if r.split {
+		err = r.sendFile(ctx)
+	}
+	return errors.Join(err, r.observe(ctx))
 }
 
 // get returns the body of a response, or nothing if the filter does not answer.
@@ -84,7 +91,7 @@ func (r *run) await(ctx context.Context) error {
 	var body []byte
 	rulesMatched := time.Now()
 	err := until(ctx, func() (bool, error) {
-		if err := r.start(); err != nil {
+		if err := errors.Join(r.addIntake(ctx), r.start()); err != nil {
 			return false, err
 		}
 		if err := r.filter.Ended(); err != nil {
@@ -94,7 +101,11 @@ func (r *run) await(ctx context.Context) error {
 		if answer := r.get(ctx, "/readyz"); json.Unmarshal(answer, &state) == nil {
 			body = answer
 		}
-		if err := r.observe(ctx); err != nil {
+		split, err := r.takeParts(ctx)
+		if split && err == nil { // otherwise an output may belong to a part that the model lacks
+			err = r.observe(ctx)
+		}
+		if err != nil {
 			return false, err
 		}
 		if state.Starting["rules"] == "" {
@@ -105,13 +116,13 @@ func (r *run) await(ctx context.Context) error {
 			_, err := r.mustSucceed(ctx, []string{"config", "activate"})
 			return false, err
 		}
-		if len(state.Held) > 0 {
+		if split && len(state.Held) > 0 {
 			return false, r.unblock(ctx, state)
 		}
-		if state.Status != "ready" || len(state.Running) < int(r.kafka.topics[raw].partitions) {
+		if !split || state.Status != "ready" || len(state.Running) < int(r.kafka.topics[raw].partitions) {
 			return false, nil
 		}
-		err := r.observeGaps(ctx)
+		err = r.observeGaps(ctx)
 		return len(r.model.awaited())+len(r.model.unexplained) == 0, err
 	})
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {

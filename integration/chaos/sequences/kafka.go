@@ -44,6 +44,7 @@ type cluster struct {
 	client  *kgo.Client
 	admin   *kadm.Client
 	topics  map[string]*topic // by role
+	files   files
 }
 
 func openCluster(ctx context.Context, brokers []string, id string, partitions map[string]int32) (*cluster, error) {
@@ -115,6 +116,7 @@ func (c *cluster) awaitTopics(ctx context.Context) error {
 
 func (c *cluster) recreate(ctx context.Context, role string) error {
 	old := c.topics[role]
+	c.files.rawLost = c.files.rawLost || role == raw
 	if _, err := c.admin.DeleteTopic(ctx, old.name); err != nil {
 		return fmt.Errorf("deleting %s: %w", role, err)
 	}
@@ -140,6 +142,7 @@ func (c *cluster) extend(ctx context.Context, limit int32, roles ...string) erro
 // expire deletes all records of a topic, as retention would.
 func (c *cluster) expire(ctx context.Context, role string) error {
 	t := c.topics[role]
+	c.files.rawLost = c.files.rawLost || role == raw
 	ends, err := c.admin.ListEndOffsets(ctx, t.name)
 	if err := errors.Join(err, ends.Error()); err != nil {
 		return err
@@ -150,9 +153,16 @@ func (c *cluster) expire(ctx context.Context, role string) error {
 }
 
 // reset does what kafka-consumer-groups.sh does.
-func (c *cluster) reset(ctx context.Context, to string) error {
+func (c *cluster) reset(ctx context.Context, to string) (err error) {
+	if c.topics[intake] != nil {
+		err = c.resetGroup(ctx, to, c.group+"-split", intake)
+	}
+	return errors.Join(err, c.resetGroup(ctx, to, c.group, raw))
+}
+
+func (c *cluster) resetGroup(ctx context.Context, to, group, role string) error {
 	if to == "delete" {
-		_, err := c.admin.DeleteGroup(ctx, c.group)
+		_, err := c.admin.DeleteGroup(ctx, group)
 		if errors.Is(err, kerr.GroupIDNotFound) {
 			return nil
 		}
@@ -162,13 +172,13 @@ func (c *cluster) reset(ctx context.Context, to string) error {
 	if to == "latest" {
 		list = c.admin.ListEndOffsets
 	}
-	listed, err := list(ctx, c.topics[raw].name)
+	listed, err := list(ctx, c.topics[role].name)
 	if err := errors.Join(err, listed.Error()); err != nil {
 		return err
 	}
 	var offsets kadm.Offsets
 	listed.Each(func(o kadm.ListedOffset) { offsets.AddOffset(o.Topic, o.Partition, o.Offset, -1) })
-	return c.admin.CommitAllOffsets(ctx, c.group, offsets)
+	return c.admin.CommitAllOffsets(ctx, group, offsets)
 }
 
 // read passes on the committed records that are new since the last call. It waits for open

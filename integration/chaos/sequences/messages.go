@@ -17,6 +17,7 @@ const (
 	strict  = "strict"  // INVALID under the first rules, valid under the second
 	dated   = "dated"   // has another key under the second rules, and a canonical hash
 	invoice = "invoice" // has another key under key version 2
+	batch   = "batch"   // comes through the split stage, and never changes
 )
 
 var (
@@ -26,8 +27,8 @@ var (
 
 // ruleSets are the two configurations between which `activate rules` switches.
 var ruleSets = [2]string{
-	`[{match: "*:strict", extractors: [x12]}, {match: "*:dated", hash: edi}]`,
-	`[{match: "*:strict", extractors: [edifact]}, {match: "*:dated", hash: edi, with_date: true}]`,
+	`[{match: "*:strict", extractors: [x12]}, {match: "*:dated", hash: edi}, {match: "*:batch", message_level: message}]`,
+	`[{match: "*:strict", extractors: [edifact]}, {match: "*:dated", hash: edi, with_date: true}, {match: "*:batch", message_level: message}]`,
 }
 
 // message is what a partner sends, resends and corrects. It is written acme/keyed1.

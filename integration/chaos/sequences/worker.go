@@ -19,6 +19,7 @@ type worker struct {
 	migrated string // a copy of the server with an empty ledger
 	listen   string // the filter's address
 	noRedis  bool
+	split    bool
 
 	steady        *steadyOptions
 	beforeUpgrade string // like migrated, with the schema of steady.previous

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/integration/invariants"
+)
+
+const intake = raw + ".intake"
+
+// files is what has gone through the split stage. A file has two messages, and its tag is the
+// negative number of the first.
+type files struct {
+	sent    int
+	waiting map[message]bool
+	rawLost bool // with it goes the last proof that a file was split
+}
+
+// sendFile leaves a file waiting during whatever is done to the stopped filter.
+func (r *run) sendFile(ctx context.Context) error {
+	f := &r.kafka.files
+	one, two := message{probeTenant, batch, 2*f.sent + 1}, message{probeTenant, batch, 2*f.sent + 2}
+	rec := one.record(0, -one.number)
+	rec.Topic, rec.Value = r.kafka.topics[intake].name, slices.Concat(rec.Value, two.payload(0))
+	f.sent, f.waiting[one], f.waiting[two] = f.sent+1, true, true
+	return r.kafka.client.ProduceSync(ctx, rec).FirstErr()
+}
+
+// takeParts gives the model the parts in raw, and reports whether no file waits.
+func (r *run) takeParts(ctx context.Context) (bool, error) {
+	f := &r.kafka.files
+	if len(f.waiting) == 0 {
+		return true, nil
+	}
+	err := r.kafka.read(ctx, func(_ string, rec *kgo.Record) error {
+		var part int
+		if n, _ := fmt.Sscan(invariants.Header(rec, "split-part"), &part); n == 0 {
+			return nil
+		}
+		m := message{probeTenant, batch, part - 1 - tagOf(rec)}
+		if !f.waiting[m] && !f.rawLost {
+			return violated("split again", "%s is in raw twice", m)
+		}
+		delete(f.waiting, m)
+		r.model.counts["parts"]++
+		r.model.records = append(r.model.records, &record{tag: tagOf(rec), message: m, at: r.kafka.addressOf(raw, rec)})
+		return nil
+	}, raw)
+	return len(f.waiting) == 0, err
+}
+
+// addIntake creates the intake topic before the first start.
+func (r *run) addIntake(ctx context.Context) error {
+	if !r.split || r.kafka.topics[intake] != nil {
+		return nil
+	}
+	r.kafka.files.waiting = map[message]bool{}
+	if err := r.kafka.create(ctx, intake, 1); err != nil {
+		return err
+	}
+	return r.sendFile(ctx)
+}
