@@ -16,7 +16,7 @@ func newSkip(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "skip RAW/PARTITION --to OFFSET",
 		Short: "skip unreadable records and record the gap",
-		Long: "Makes the partition resume at OFFSET. Uncommitted records before OFFSET never get an output. The\n" +
+		Long: "Makes a raw or intake partition resume at OFFSET. Uncommitted records before OFFSET never get an output. The\n" +
 			"range is recorded in dedup_gap and the action in dedup_action. Messages in the range that were\n" +
 			"registered but never committed are listed: their next copy is NEW.\n\n" +
 			"The consumer group must be empty or the partition blocked. The group's offset in Kafka is not\n" +

@@ -13,7 +13,7 @@ func newTopicsAdopt(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "adopt RAW",
 		Short: "move a raw topic's partitions to the configured consumer group",
-		Long: "Assigns the raw topic's partitions to the configured group. Use it after changing kafka.group. Fails\n" +
+		Long: "Assigns a raw topic and its intake topic to the configured group. Use it after changing kafka.group. Fails\n" +
 			"while the previous group has members. Also takes over offsets that were committed with a lost database.\n" +
 			"Needs kafka.brokers, the new kafka.group and postgres.url.",
 		Example: "  dedup topics adopt raw-ingest.as2 --reason 'group renamed' -c /etc/dedup.yaml",

@@ -18,7 +18,7 @@ func newTopicsRetire(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "retire RAW@TOPIC-ID",
 		Short: "close the positions of a deleted, recreated or removed raw topic",
-		Long: "Closes the positions of a raw topic, given by its ID from dedup_position.topic_id. Messages that\n" +
+		Long: "Closes the positions of a raw or intake topic, by its ID from dedup_position.topic_id. Messages that\n" +
 			"were registered but not committed are listed and recorded as a gap: their next copy is NEW.\n" +
 			"Committed messages stay registered. Fails if the topic exists and is still configured or consumed.\n" +
 			"Needs kafka.brokers and postgres.url.",

@@ -1,2 +1,2 @@
 -- +goose Up
--- functions: 52eabd481200c51c
+-- functions: 659a255e138ce5ee
