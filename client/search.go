@@ -37,6 +37,7 @@ type Registration struct {
 	ID              uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the accepted message"`
 	Scope           string    `json:"scope" doc:"scope in which the key is unique: tenant:flow or tenant:namespace"`
 	Key             string    `json:"key"`
+	Envelope        string    `json:"envelope,omitempty" doc:"the key of the transmission, if the document is its own key"`
 	AliasOf         string    `json:"aliasOf,omitempty" doc:"the message's primary key, if this key is an alias"`
 	Flow            string    `json:"flow"`
 	PayloadSHA256   string    `json:"payloadSha256"`
@@ -90,6 +91,7 @@ type Sighting struct {
 	Origin         Origin `json:"origin"`
 	Place          string `json:"place" doc:"record address, for explain and dismiss"`
 
+	Envelope    string `json:"envelope,omitempty" doc:"the key of the transmission, if the document is its own key"`
 	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
 	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
 }

@@ -137,7 +137,7 @@ func TestIsolationOfTheDatabase(t *testing.T) {
 			b.check(t)
 			b.requireRefusal(t, "dedup_register_7", level)
 			b.requireRefusal(t, "dedup_reject_3", level)
-			b.requireRefusal(t, "dedup_learn_6", level)
+			b.requireRefusal(t, "dedup_learn_7", level)
 			f.term(t)
 			g.term(t)
 			b.checkStopped(t)

@@ -74,6 +74,10 @@ type Registration struct {
 	// AnyPayload makes a lookup under replaced key rules ask only whether the last key is live.
 	// That key names a document, whose further versions belong to the same row.
 	AnyPayload bool
+	// AnyIssuer also finds that document with or without its issuer, and
+	// leaves out the rows of API calls with a key.
+	AnyIssuer bool
+	Document  Document
 }
 
 // Entry is the ledger row that a registration found or created.
@@ -139,7 +143,7 @@ type Result struct {
 	// Refused is a reason code, such as "scope.fed_by_api", if the ledger refused the record.
 	// Entry is then empty and the record is INVALID.
 	Refused string
-	// Drift is ReasonCorrection, ReasonRepeated, ReasonDropped, ReasonReverted, ReasonOtherDocument or "".
+	// Drift is ReasonCorrection, ReasonRepeated, ReasonDropped, another reason that starts with "drift.", or "".
 	Drift string
 }
 

@@ -51,8 +51,11 @@ type Keyed struct {
 	// Previous is the result under earlier key rules, if it has other keys that may still
 	// be live. It may have a Previous of its own.
 	Previous *Keyed
-	// AnyPayload is as in Registration.
-	AnyPayload bool
+	// AnyPayload, AnyIssuer and Document are as in Registration.
+	AnyPayload, AnyIssuer bool
+	Document              Document
+	// Fallback lets a Previous count only if the record's own key has no row.
+	Fallback bool
 	// Outranks prefers that row even to one with the same payload, because it holds a later version.
 	Outranks bool
 }

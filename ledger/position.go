@@ -87,6 +87,7 @@ type RecoveredOutput struct {
 	// Of a NEW or DRIFT, as in Registration. An empty mode means HashRaw.
 	HashMode        string
 	CanonicalSHA256 [32]byte
+	Document        Document
 }
 
 // RecoveryBatch holds recovered outputs in origin order and the position after them. D

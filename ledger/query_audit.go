@@ -57,6 +57,7 @@ type Sighting struct {
 	Released       bool      // an operator released it, although it had no review item
 	Queued         bool      // the item is open, but its release or redrive is under way
 	Aliases        string    // of a DRIFT, separated by spaces; releases up to 0.3.0 stored none
+	Envelope       string    // as in Document
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
 }

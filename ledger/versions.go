@@ -9,11 +9,25 @@ import (
 	"dedupledger/internal/docalias"
 )
 
+// SharedNamespace follows the tenant in the ledger scope where its channels keep their numbered
+// documents, under preset: hub. Either ingress may write to it.
+const SharedNamespace = "_documents"
+
+// SharedScope returns that ledger scope for the tenant of a scope.
+func SharedScope(scope string) string { return Tenant(scope) + ":" + SharedNamespace }
+
+// Document describes a record whose primary key is its document's number, as under preset: hub.
+// It is zero for any other record.
+type Document struct {
+	Kind     string // what it does to the document, such as "change"
+	Envelope string // the key of the transmission, or ""; it is stored for searches
+}
+
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A
 // corrected document comes with a new one.
 func NamesEnvelope(key string) bool {
 	switch scheme, _, _ := strings.Cut(key, ":"); scheme {
-	case "as2", "as4", "edifact", "oftp2", "sbdh", "x12":
+	case "as2", "as4", "body", "edifact", "oftp2", "sbdh", "x12":
 		return true
 	}
 	return false
@@ -36,6 +50,14 @@ func HasNumber(key string) bool {
 		return true
 	}
 	return false
+}
+
+// IsDocumentKey reports whether a key is the number of one document, whatever its version and envelope.
+func IsDocumentKey(key string) bool {
+	if kind, isUBL := strings.CutPrefix(key, "ubl:"); isUBL && kind != "" && kind[0] >= 'A' && kind[0] <= 'Z' {
+		return (strings.HasPrefix(kind, "DebitNote/") || strings.HasPrefix(kind, "FreightInvoice/")) && !strings.Contains(kind, "/sha256:")
+	}
+	return HasNumber(key) && !docalias.IsBatch(key)
 }
 
 // WithoutIssuer returns the alias that a document has if it omits its seller or buyer, and any

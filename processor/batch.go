@@ -21,6 +21,7 @@ type item struct {
 	noPayload bool // the flow omits the payload of duplicates
 
 	previous *ledger.Keyed // see usePreviousKeys
+	rekeyed  bool          // it has got such keys
 
 	res     *ledger.Result
 	verdict ledger.Verdict

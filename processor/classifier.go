@@ -125,6 +125,7 @@ func (cl *classifier) output(it *item) *kgo.Record {
 	}
 	if len(it.reg.Keys) > 0 {
 		f.Key, f.Aliases, f.Matched = it.reg.Keys[0].Key, it.reg.Keys[1:], it.res.Matched
+		f.Envelope, f.Namespace = it.reg.Document.Envelope, cl.namespaceOf(it)
 	}
 	build := cl.router.build[it.part.topic]
 	if cl.rejected[it.reg.Origin].reference {

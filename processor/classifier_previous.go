@@ -31,16 +31,32 @@ type RuleHistory interface {
 
 // ledgerScopeOf returns the ledger scope of an output's key.
 func (e *env) ledgerScopeOf(o *topics.Output) string {
+	if o.LedgerScope != "" {
+		return o.LedgerScope
+	}
 	if history, ok := e.cfg.Keyer.(RuleHistory); ok {
 		return history.LedgerScopeAt(o.Scope, o.Key, o.FirstSeenAt)
 	}
 	return e.cfg.Keyer.LedgerScope(o.Scope, o.Key)
 }
 
+// namespaceOf returns the value of topics.HeaderNamespace, or "" if ledgerScopeOf needs none.
+func (e *env) namespaceOf(it *item) string {
+	if !it.rekeyed {
+		return ""
+	}
+	key := it.reg.Keys[0]
+	scope, _ := topics.ParseScope(it.reg.Account) // it has a key
+	if e.ledgerScopeOf(&topics.Output{Scope: scope, Key: key.Key, FirstSeenAt: it.res.Entry.FirstSeenAt}) == key.Scope {
+		return ""
+	}
+	return strings.TrimPrefix(key.Scope, scope.Tenant+":")
+}
+
 // usePreviousKeys gives a record its keys under replaced rules if one of them is live with
 // the same payload. A resend is then SEEN, and a redelivered original still finds its own
 // row. An alias would not do: it would also match the distinct documents that those rules
-// confused.
+// confused. Keys with AnyPayload count whatever the payload is.
 //
 // A content key or a wrong key is no evidence of a resend, because distinct events can have
 // the same payload. It counts only where the current key would agree: the bytes are identical,
@@ -60,21 +76,7 @@ func (cl *classifier) usePreviousKeys(ctx context.Context, b *batch) error {
 	if _, err := cl.losses.verifyOrigins(ctx, cl.losses.startLookup(ctx, c.asBatch())()); err != nil {
 		return err // PostgreSQL has lost the row of such a key
 	}
-	found, err := cl.cfg.Ledger.Previous.SamePayload(ctx, c.lookups)
-	if err != nil {
-		return err
-	}
-	slices.Sort(found)
-	equal := map[*item]bool{}                  // a row with the same payload outranks that of the same document
-	for _, i := range slices.Backward(found) { // so the newest rules win
-		of := &c.of[i]
-		if of.reg.AnyPayload && equal[of.item] {
-			continue
-		}
-		equal[of.item] = !of.reg.AnyPayload
-		*of.item.reg, of.item.observe, of.item.noPayload = of.reg, of.observe, of.noPayload
-	}
-	return nil
+	return c.choose(ctx, cl.cfg.Ledger.Previous)
 }
 
 // previousKeys returns the registrations that the batch would have under replaced rules.
@@ -82,11 +84,7 @@ func (cl *classifier) previousKeys(ctx context.Context, b *batch) (*candidates, 
 	c := &candidates{routes: cl.router.routes, current: decoder{input: cl.cfg.Input, keyer: cl.cfg.Keyer, values: cl.cfg.Values}}
 	for i := range b.items {
 		it := &b.items[i]
-		for keyed := it.previous; keyed != nil; keyed = keyed.Previous {
-			r := *it.reg
-			applyKeyed(&r, keyed, cl.cfg.Input, it.rec)
-			c.add(ctx, it, &r, keyed, false)
-		}
+		c.addAll(ctx, it, it.reg, it.previous, cl.cfg.Input, false)
 	}
 	history, ok := cl.cfg.Keyer.(RuleHistory)
 	if !ok {
@@ -107,7 +105,11 @@ func (cl *classifier) previousKeys(ctx context.Context, b *batch) (*candidates, 
 			if err != nil {
 				return nil, err
 			}
-			c.add(ctx, it, &r, &keyed, rules.Wrong != nil && rules.Wrong(r.Account))
+			wrong := rules.Wrong != nil && rules.Wrong(r.Account)
+			r.RecordTime, r.Observe = it.reg.RecordTime, it.reg.Observe
+			if c.add(ctx, it, &r, &keyed, wrong); keyed.Previous != nil && (keyed.Previous.AnyIssuer || keyed.Previous.Fallback) {
+				c.addAll(ctx, it, &r, keyed.Previous, rules.Input, wrong)
+			}
 		}
 	}
 	return c, nil
@@ -126,29 +128,97 @@ type candidate struct {
 	item               *item
 	reg                ledger.Registration
 	observe, noPayload bool
+	rank               rank
+}
+
+// rank says which of a record's live keys counts.
+type rank int
+
+const (
+	byEnvelope rank = iota + 1 // ledger.Keyed.Fallback
+	byDocument
+	byPayload
+)
+
+// choose gives each item its best candidate that is live. Among equals the newest rules win.
+func (c *candidates) choose(ctx context.Context, ledgerOf PayloadFinder) error {
+	found, err := ledgerOf.SamePayload(ctx, c.lookups)
+	if err != nil {
+		return err
+	}
+	best := map[*item]*candidate{}
+	for _, i := range slices.Sorted(slices.Values(found)) {
+		if of := &c.of[i]; best[of.item] == nil || of.rank > best[of.item].rank {
+			best[of.item] = of
+		}
+	}
+	var doubtful []*item
+	var own []ledger.Registration
+	for it, of := range best {
+		if n := slices.IndexFunc(it.reg.Keys, namesDocument); of.rank == byEnvelope && len(it.reg.Keys) > 0 {
+			lookup := *it.reg
+			lookup.Keys, lookup.AnyPayload, lookup.AnyIssuer = it.reg.Keys[:max(n, 0)+1], true, n >= 0
+			doubtful, own = append(doubtful, it), append(own, lookup)
+		}
+	}
+	if len(own) > 0 {
+		if found, err = ledgerOf.SamePayload(ctx, own); err != nil {
+			return err
+		}
+		for _, i := range found {
+			delete(best, doubtful[i])
+		}
+	}
+	for it, of := range best {
+		*it.reg, it.observe, it.noPayload, it.rekeyed = of.reg, of.observe, of.noPayload, true
+	}
+	return nil
+}
+
+func namesDocument(k ledger.Key) bool { return ledger.IsDocumentKey(k.Key) }
+
+// addAll adds keyed and those before it, as variants of a registration.
+func (c *candidates) addAll(ctx context.Context, it *item, of *ledger.Registration, keyed *ledger.Keyed, input topics.Input, wrong bool) {
+	for ; keyed != nil; keyed = keyed.Previous {
+		r := *of
+		applyKeyed(&r, keyed, input, it.rec)
+		c.add(ctx, it, &r, keyed, wrong)
+	}
 }
 
 // add skips a registration without a key, one that the item's own covers, and one of
 // another tenant, whose rows must not hold back this tenant's record.
 func (c *candidates) add(ctx context.Context, it *item, r *ledger.Registration, keyed *ledger.Keyed, wrong bool) {
 	otherTenant := it.reg.Account != ledger.UnreadableScope && ledger.Tenant(r.Account) != ledger.Tenant(it.reg.Account)
-	if r.Reason != "" || otherTenant || covers(it.reg.Keys, keyed) {
+	if r.Reason != "" || otherTenant || covers(it.reg.Keys, keyed) && samePreset(it.reg, r) {
 		return
 	}
 	r.Keys = appendKeys(nil, keyed.Key, keyed.Aliases)
-	lookUp := func(keys []ledger.Key, hashMode string) {
+	lookUp := func(keys []ledger.Key, hashMode string, by rank) {
 		lookup := *r
 		lookup.Keys, lookup.HashMode = keys, hashMode
-		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload})
+		c.lookups, c.of = append(c.lookups, lookup), append(c.of, candidate{it, *r, keyed.Observe, keyed.NoPayload, by})
 	}
 	sound := slices.DeleteFunc(slices.Clone(r.Keys), func(k ledger.Key) bool {
 		return wrong || strings.HasPrefix(k.Key, msgkey.Content+":") && !hasKey(it.reg.Keys, k.Key)
 	})
-	if len(sound) > 0 {
-		lookUp(sound, r.HashMode)
+	switch {
+	case len(sound) == 0:
+	case keyed.Fallback || keyed.AnyIssuer:
+		for n, k := range sound {
+			if keyed.AnyIssuer && namesDocument(k) {
+				lookUp(sound[:n+1], r.HashMode, byDocument)
+			} else if keyed.Fallback && !namesDocument(k) {
+				lookUp(sound[:n+1], r.HashMode, byEnvelope)
+			}
+		}
+	case keyed.AnyPayload:
+		lookUp(sound, r.HashMode, byDocument)
+	default:
+		lookUp(sound, r.HashMode, byPayload)
 	}
 	if len(sound) < len(r.Keys) && !r.AnyPayload && c.keyedByValue(ctx, it) {
-		lookUp(r.Keys, ledger.HashRaw)
+		lookUp(r.Keys, ledger.HashRaw, byPayload)
 	}
 }
 
@@ -178,6 +248,11 @@ func covers(keys []ledger.Key, keyed *ledger.Keyed) bool {
 		return false
 	}
 	return !slices.ContainsFunc(keyed.Aliases, func(alias string) bool { return !hasKey(keys, alias) })
+}
+
+// samePreset is false if preset: hub has changed how a record is hashed or judged.
+func samePreset(a, b *ledger.Registration) bool {
+	return a.Document.Kind == b.Document.Kind && strings.HasPrefix(a.HashMode, msgkey.HashIdentity) == strings.HasPrefix(b.HashMode, msgkey.HashIdentity)
 }
 
 // asBatch returns the candidates as items, for the cache lookup.

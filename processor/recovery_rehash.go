@@ -1,13 +1,30 @@
 package processor
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
+
+// DatedKeyer is a Keyer that hashes the copies of older rows as it did then.
+type DatedKeyer interface {
+	Keyer
+	KeyAt(firstSeen time.Time, s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed
+}
+
+type keyerAt struct {
+	DatedKeyer
+	firstSeen time.Time
+}
+
+func (k keyerAt) Key(s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+	return k.KeyAt(k.firstSeen, s, value, header)
+}
 
 // rehasher computes the canonical hashes of recovered outputs, which no header has.
 // Without them, every equivalent resend would be reviewed.
@@ -23,6 +40,11 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 		return
 	}
 	var keyed ledger.Keyed
+	if dated, ok := h.decoder.keyer.(DatedKeyer); ok {
+		defer func(now Keyer) { h.decoder.keyer = now }(h.decoder.keyer)
+		h.decoder.keyer = keyerAt{dated, to.FirstSeenAt}
+	}
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	to.HashMode, to.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
+	to.Document = ledger.Document{Kind: keyed.Document.Kind, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
 }

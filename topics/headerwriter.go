@@ -52,7 +52,7 @@ type headerWriter struct {
 // newHeaderWriter copies the producer's headers and reserves room for ours more.
 // fixed is their size excluding keys, scope and reason.
 func (b *Builder) newHeaderWriter(in *kgo.Record, f *Decision, ours, fixed int) headerWriter {
-	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f)
+	size := fixed + len(f.Key) + len(f.Scope) + len(f.Reason) + aliasesLength(f) + matchedLength(f) + len(f.Envelope)
 	w := headerWriter{
 		headers: b.arena.headers.take(countForeign(in.Headers) + ours),
 		buf:     b.arena.values.take(size),
@@ -73,11 +73,29 @@ func aliasesLength(f *Decision) int {
 	return n
 }
 
-func matchedLength(f *Decision) int {
-	if f.Matched == "" {
-		return 0
+// matchedLength returns the size of the headers that say which row has matched.
+func matchedLength(f *Decision) (n int) {
+	if f.Matched != "" {
+		n = len(HeaderMatched) + len(f.Matched)
 	}
-	return len(HeaderMatched) + len(f.Matched)
+	if f.Namespace != "" {
+		n += len(HeaderNamespace) + len(f.Namespace)
+	}
+	return n
+}
+
+// envelope writes that header if it fits beside the others.
+func (w *headerWriter) envelope(key string, foreign []kgo.RecordHeader) {
+	if key == "" {
+		return
+	}
+	size := len(w.buf) + len(HeaderEnvelope) + len(key)
+	for _, h := range w.headers[countForeign(foreign):] {
+		size += len(h.Key)
+	}
+	if size < maxOurHeaders {
+		w.text(HeaderEnvelope, key)
+	}
 }
 
 // aliases writes the keys separated by spaces, which keys cannot contain.

@@ -38,6 +38,8 @@ type Output struct {
 	Key           string   // "" for an INVALID without one
 	Aliases       []string // complete for NEW; may be omitted otherwise
 	Matched       string   // the key that matched, if an alias was involved
+	Envelope      string   // as in ledger.Document; may be omitted
+	LedgerScope   string   // "" unless the output names it
 	Reason        string
 	PayloadSHA256 [32]byte
 	FirstSeenAt   time.Time // of the row, UTC; zero for INVALID
@@ -137,7 +139,13 @@ func (r *headerReader) readJudged(o *Output) {
 		r.fail(HeaderKey, "present")
 	}
 	o.Aliases = r.aliases(o.Key)
-	o.Matched = r.keyOf(HeaderMatched)
+	o.Matched, o.Envelope = r.keyOf(HeaderMatched), r.keyOf(HeaderEnvelope)
+	if namespace := r.last(HeaderNamespace); namespace != "" {
+		o.LedgerScope = o.Scope.Tenant + ":" + namespace
+		if _, err := ParseScope(o.LedgerScope); err != nil {
+			r.fail(HeaderNamespace, "a namespace")
+		}
+	}
 	o.FirstSeenAt = r.time(HeaderFirstSeenAt)
 	o.ExpiresAt = r.time(HeaderExpiresAt)
 	if !o.ExpiresAt.After(o.FirstSeenAt) {

@@ -18,6 +18,8 @@ type Decision struct {
 	Key           string        // the final key; "" where there is none
 	Aliases       []ledger.Key  // further keys of the record
 	Matched       string        // as ledger.Result
+	Envelope      string        // as in ledger.Document
+	Namespace     string        // of the row, if the record's flow and key do not tell it
 	Verdict       ledger.Verdict
 	Reason        string // reason code, or ""
 	PayloadSHA256 [32]byte
@@ -119,6 +121,9 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	if f.Reason != "" {
 		ours++
 	}
+	if f.Envelope != "" {
+		ours++
+	}
 	own, timed := in.Topic, 0
 	if f.Verdict == ledger.New && !f.Entry.WindowEnd.IsZero() {
 		ours, timed = ours+1, len(HeaderWindow)+2*timeLength+1
@@ -152,7 +157,9 @@ func (b *Builder) Clean(in *kgo.Record, f *Decision) *kgo.Record {
 	w.hash(HeaderSHA256, &f.PayloadSHA256)
 	w.optional(HeaderReason, f.Reason)
 	w.optional(HeaderMatched, f.Matched)
+	w.optional(HeaderNamespace, f.Namespace)
 	w.aliases(f.Aliases)
+	w.envelope(f.Envelope, in.Headers)
 	return b.record(in, b.clean, w.headers)
 }
 
@@ -192,12 +199,14 @@ func (b *Builder) Duplicate(in *kgo.Record, f *Decision) *kgo.Record {
 	w.number(HeaderRetryCount, f.Repeat)
 	w.optional(HeaderReason, f.Reason)
 	w.optional(HeaderMatched, f.Matched)
+	w.optional(HeaderNamespace, f.Namespace)
 	if aliasesLength(f) <= room-len(own)-len(first) {
 		w.aliases(f.Aliases)
 	}
 	if f.Omit {
 		w.without(PayloadOmitted, len(in.Value))
 	}
+	w.envelope(f.Envelope, in.Headers)
 	out := b.record(in, b.target(b.duplicates, b.route.Duplicates, f.Scope), w.headers)
 	if f.Omit {
 		out.Value = nil

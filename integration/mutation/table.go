@@ -389,7 +389,7 @@ var controls = []control{
 	},
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
-		file:    "migrations/current/dedup_learn_6.sql",
+		file:    "migrations/current/dedup_learn_7.sql",
 		changes: []change{{`v_retries[v_output.line], v_drifts[v_output.line]);`, `0, 0);`}},
 		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
 	},

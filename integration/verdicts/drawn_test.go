@@ -21,7 +21,7 @@ func TestDrawnCases(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			var c verdictCase
+			c := verdictCase{hub: seed%2 == 1}
 			defer func() {
 				if t.Failed() {
 					t.Log("\n" + c.with(c.wanted()))
@@ -41,12 +41,20 @@ func (c *verdictCase) drawRecords(t *testing.T, random *rand.Rand) (orders []dra
 	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
 	flow := "aliases: [document], " + oneOf("on_drift: review", "on_drift: review", "on_drift: drop", "on_drift: pass", "on_drift: pass", "mode: observe")
 	controls, quantities := 5+random.IntN(2)*20, 1+random.IntN(3)
+	types := strings.Split(oneOf("ORDERS bgm=220,ORDCHG bgm=230", "DESADV bgm=351"), ",")
 	for range 10 {
 		o := drawnOrder{
 			envelope: fmt.Sprint("control=", 1+random.IntN(controls)), number: "number=" + oneOf("A", "A", "A", "B"),
 			version: fmt.Sprintf("quantity=%d0 function=%s", 1+random.IntN(quantities), oneOf("9", "9", "5")),
 		}
-		require.NoError(t, c.add(fmt.Sprintf("send order.edi %s %s %s time=%s -> NEW", o.envelope, o.number, o.version, oneOf("0800", "0900")), flow))
+		time := " time=" + oneOf("0800", "0900")
+		line := fmt.Sprintf("send order.edi %s %s %s%s", o.envelope, o.number, o.version, time)
+		if c.hub { // only identical bytes are a retry
+			made := " date=20261102" + oneOf("0800", "0900")
+			o.envelope, o.version = o.envelope+made, fmt.Sprintf("quantity=%d0 type=%s+%s+%s", 1+random.IntN(quantities), oneOf(types...), o.number[len("number="):], oneOf("9", "9", "5", "1"))
+			line = fmt.Sprintf("send message.edi %s %s format=203 @flow=%s", o.envelope, o.version, oneOf("as2", "sftp"))
+		}
+		require.NoError(t, c.add(line+" -> NEW", flow))
 		orders = append(orders, o)
 	}
 	c.takeResults(t)

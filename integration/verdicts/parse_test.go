@@ -1,6 +1,7 @@
 package verdicts
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/topics"
 )
 
 const (
@@ -24,22 +27,26 @@ const (
 
 type verdictCase struct {
 	title string
+	hub   bool // it runs under preset: hub
 	sends []send
 }
 
 // send is one record of a case.
 type send struct {
-	text   string // the line before its arrow
-	flow   string
-	record *kgo.Record
-	want   string
+	text     string // the line before its arrow
+	flow     string
+	record   *kgo.Record
+	want     string
+	underHub string // the result under the preset, if that differs
+	channel  string
 
 	releases []release // that follow it
 }
 
 type release struct {
-	of   int // the index of the record
-	want string
+	of       int // the index of the record
+	want     string
+	underHub string
 }
 
 var (
@@ -60,6 +67,10 @@ func parseCases(text string) (cases []verdictCase, err error) {
 			err = errors.New("expected: case TITLE")
 		case word == "flow":
 			flow = rest
+		case line == "preset hub":
+			cases[len(cases)-1].hub = true
+		case word == "hub" && len(cases[len(cases)-1].sends) > 0:
+			cases[len(cases)-1].differ(strings.TrimLeft(rest, " ->"))
 		case word == "release":
 			err = cases[len(cases)-1].addRelease(line)
 		default:
@@ -93,7 +104,8 @@ func (c *verdictCase) add(line, flow string) (err error) {
 	if placeholder.Match(rec.Value) {
 		rec.Value = placeholder.ReplaceAll(rec.Value, []byte("$2"))
 	}
-	c.sends = append(c.sends, send{text: parts[1], flow: flow, record: rec, want: parts[4]})
+	channel, _ := topics.Last(rec.Headers, "flow")
+	c.sends = append(c.sends, send{text: parts[1], flow: flow, channel: cmp.Or(string(channel), "in"), record: rec, want: parts[4]})
 	return nil
 }
 
@@ -107,11 +119,37 @@ func (c *verdictCase) addRelease(line string) error {
 		return errors.New("no such record so far")
 	}
 	last := &c.sends[len(c.sends)-1]
-	last.releases = append(last.releases, release{n - 1, parts[2]})
+	last.releases = append(last.releases, release{of: n - 1, want: parts[2]})
 	return nil
 }
 
 func (x release) line(result string) string { return fmt.Sprintf("\nrelease %d -> %s", x.of+1, result) }
+
+// differ gives the last line another result under the preset.
+func (c *verdictCase) differ(want string) {
+	if last := &c.sends[len(c.sends)-1]; len(last.releases) > 0 {
+		last.releases[len(last.releases)-1].underHub = want
+	} else {
+		last.underHub = want
+	}
+}
+
+// underPreset returns the case as the preset must decide it. It needs no alias, and has its own hash.
+func (c *verdictCase) underPreset() *verdictCase {
+	spelling := strings.NewReplacer(" alias", "", "hash.body/1", "hash.body/3", "hash.body/2", "hash.body/3")
+	hub := verdictCase{title: c.title, hub: true}
+	for _, s := range c.sends {
+		if !strings.Contains(s.flow, "extractors") {
+			s.want = spelling.Replace(s.want)
+		}
+		s.want, s.releases = cmp.Or(s.underHub, s.want), slices.Clone(s.releases)
+		for i, x := range s.releases {
+			s.releases[i].want = cmp.Or(x.underHub, x.want)
+		}
+		hub.sends = append(hub.sends, s)
+	}
+	return &hub
+}
 
 // wanted returns each record's result, with the releases that follow it.
 func (c *verdictCase) wanted() (all []string) {

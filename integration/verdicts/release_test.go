@@ -22,6 +22,9 @@ func (r *run) releaseAfter(i int) {
 
 // release asks the ledger as internal/actions does: for the request, and again for the sender.
 func (r *run) release(i int) string {
+	if r.results[i].Entry.Origin == r.regs[i].Origin { // it has no held copy
+		return "refused original"
+	}
 	ctx, actions, request := r.t.Context(), cold.ActionStore{Ledger: postgres}, r.releaseOf(i)
 	held, err := actions.Held(ctx, request, state.StepAsk)
 	require.NoError(r.t, err)
@@ -43,7 +46,8 @@ func (r *run) release(i int) string {
 func (r *run) releaseOf(i int) *state.Resend {
 	reg, res := &r.regs[i], &r.results[i]
 	key := reg.Keys[0]
-	d := &state.Document{Scope: key.Scope, Flow: "in", Seconds: int64(key.Window / time.Second), Mode: reg.HashMode}
+	d := &state.Document{Scope: key.Scope, Flow: r.sends[i].channel, Seconds: int64(key.Window / time.Second), Mode: reg.HashMode}
+	d.Kind, d.Envelope = reg.Document.Kind, reg.Document.Envelope
 	if reg.HashMode != ledger.HashRaw {
 		d.Canonical = hex.EncodeToString(reg.CanonicalSHA256[:])
 	}

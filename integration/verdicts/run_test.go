@@ -34,6 +34,7 @@ type store interface {
 type run struct {
 	t       *testing.T
 	sends   []send
+	hub     bool
 	store   store
 	topic   ledger.TopicID
 	token   ledger.FencingToken
@@ -53,7 +54,7 @@ type flow struct {
 func newRun(t *testing.T, c *verdictCase, s store) *run {
 	t.Helper()
 	r := &run{
-		t: t, sends: c.sends, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
+		t: t, sends: c.sends, hub: c.hub, store: s, topic: ledger.TopicID(uuid.New()), token: ledger.NewFencingToken(),
 		flows: map[string]flow{}, results: make([]ledger.Result, len(c.sends)), released: map[int][]string{}, ids: map[uuid.UUID]int{},
 	}
 	streams := changes.Topic{}
@@ -79,13 +80,15 @@ func (r *run) isRepeat(reg *ledger.Registration) bool {
 
 // flowOf returns the rules under which the ith record is sent.
 func (r *run) flowOf(i int) flow {
-	settings := r.sends[i].flow
+	settings := fmt.Sprintf("topics: {scopes: {%s: '%s:%s'}}\nflows: [{match: '*:*', %s}]", rawTopic, r.topic, r.sends[i].channel, r.sends[i].flow)
+	if r.hub {
+		settings += "\npreset: hub"
+	}
 	if f, known := r.flows[settings]; known {
 		return f
 	}
 	path := filepath.Join(r.t.TempDir(), "dedup.yaml")
-	text := fmt.Appendf(nil, "topics: {scopes: {%s: '%s:in'}}\nflows: [{match: '*:*', %s}]", rawTopic, r.topic, settings)
-	require.NoError(r.t, os.WriteFile(path, text, 0o600))
+	require.NoError(r.t, os.WriteFile(path, []byte(settings), 0o600))
 	cfg, _, err := config.Load(path, nil, "topics.scopes")
 	require.NoError(r.t, err)
 	set, err := cfg.Rules()
@@ -173,8 +176,8 @@ func (r *run) output(i int) ledger.RecoveredOutput {
 	}
 	o.Verdict, o.Reason = r.flowOf(i).Decide(reg, res)
 	o.Observed = reg.Observe && o.Verdict != ledger.New && !ledger.IsCorrection(o.Verdict, o.Reason)
-	if o.Verdict != ledger.Seen {
-		o.HashMode, o.CanonicalSHA256 = reg.HashMode, reg.CanonicalSHA256
+	if o.Document.Envelope = reg.Document.Envelope; o.Verdict != ledger.Seen {
+		o.HashMode, o.CanonicalSHA256, o.Document = reg.HashMode, reg.CanonicalSHA256, reg.Document
 	}
 	for n, k := range reg.Keys {
 		if n == 0 {

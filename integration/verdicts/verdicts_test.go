@@ -67,6 +67,9 @@ func TestCases(t *testing.T) {
 		require.NoError(t, err, file)
 		for _, c := range cases {
 			t.Run(filepath.Base(file)+"/"+c.title, c.check)
+			if !c.hub {
+				t.Run(filepath.Base(file)+"/hub: "+c.title, c.underPreset().check)
+			}
 		}
 	}
 }

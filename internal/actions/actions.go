@@ -73,6 +73,7 @@ type Config struct {
 	Transaction time.Duration
 	// Decoder and LedgerScope apply the rules as the filter does.
 	Decoder     func(rawTopic string) Decoder
+	DecoderAt   func(rawTopic string, firstSeen time.Time) Decoder // for the copies of a row; may be nil
 	LedgerScope func(s topics.Scope, key string, firstSeen time.Time) string
 	Log         *slog.Logger
 }

@@ -88,14 +88,14 @@ func arrivalOf(r *state.Resend, d *state.Delivery, raw topics.RecordAddress) rec
 // equalToday compares a delivered record of a raw topic with the copy that r releases, under the
 // copy's rules. It returns nil if they cannot read that record.
 func (s *Service) equalToday(ctx context.Context, r *state.Resend, topic string, delivered *kgo.Record) (equal *bool, err error) {
-	reg := s.cfg.Decoder(topic)(delivered, ledger.Origin{})
+	reg := s.decoderOf(r, topic)(delivered, ledger.Origin{})
 	if reg.HashMode != r.Document.Mode && reg.Reason != topics.CodeRegistryUnavailable {
 		// It may be of another flow of the namespace, so give it the copy's scope and headers.
 		h, err := s.readHeld(ctx, topics.RecordAddress(r.Held))
 		if err != nil {
 			return nil, err
 		}
-		reg = s.cfg.Decoder(r.Raw.Topic)(&kgo.Record{Key: h.Key, Headers: h.Headers, Value: delivered.Value}, ledger.Origin{})
+		reg = s.decoderOf(r, r.Raw.Topic)(&kgo.Record{Key: h.Key, Headers: h.Headers, Value: delivered.Value}, ledger.Origin{})
 	}
 	if reg.Reason == topics.CodeRegistryUnavailable {
 		return nil, errNoSchema()

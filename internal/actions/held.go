@@ -66,12 +66,15 @@ func (s *Service) identify(h *held, r *state.Resend) {
 	r.RawTopicID = cmp.Or(uuid.UUID(h.out.TopicID), r.RawTopicID)
 	if h.out.Scope != (topics.Scope{}) {
 		r.Account = h.out.Scope.String()
-		r.Scope, r.Key = s.cfg.LedgerScope(h.out.Scope, h.out.Key, h.out.FirstSeenAt), h.out.Key
+		r.Scope, r.Key = cmp.Or(h.out.LedgerScope, s.cfg.LedgerScope(h.out.Scope, h.out.Key, h.out.FirstSeenAt)), h.out.Key
 	}
 	if h.Kind == topics.KindDuplicates {
 		r.Original, r.FirstSeenAt, r.ExpiresAt = h.original(r.Scope), h.out.FirstSeenAt, h.out.ExpiresAt
 		r.Matched, r.Reverts = h.out.Matched, h.out.Reason == ledger.ReasonReverted
 		r.HeldKeys = append([]string{h.out.Matched}, h.out.Aliases...)
+		if h.out.Reason != ledger.ReasonOtherDocument && (ledger.IsDocumentKey(r.Key) || slices.ContainsFunc(r.HeldKeys, ledger.IsDocumentKey)) {
+			r.KeyedAt = r.FirstSeenAt
+		}
 	}
 }
 

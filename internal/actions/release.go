@@ -40,9 +40,17 @@ func (h *held) resendID(r *state.Resend) uuid.UUID {
 	return h.id()
 }
 
+// decoderOf reads records as the filter reads the other versions of the document that r releases.
+func (s *Service) decoderOf(r *state.Resend, topic string) Decoder {
+	if s.cfg.DecoderAt == nil {
+		return s.cfg.Decoder(topic)
+	}
+	return s.cfg.DecoderAt(topic, r.KeyedAt)
+}
+
 // addDocument sets the keys and hashes of a release. payload is the raw record or the held copy.
 func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
-	reg := s.cfg.Decoder(r.Raw.Topic)(payload, ledger.Origin{})
+	reg := s.decoderOf(r, r.Raw.Topic)(payload, ledger.Origin{})
 	if reg.Reason == topics.CodeRegistryUnavailable {
 		return errNoSchema()
 	}
@@ -51,6 +59,7 @@ func (s *Service) addDocument(payload *kgo.Record, r *state.Resend) error {
 	}
 	_, flow, _ := strings.Cut(reg.Account, ":")
 	r.Document = &state.Document{Scope: reg.Keys[0].Scope, Flow: flow, Seconds: int64(reg.Keys[0].Window / time.Second), Mode: reg.HashMode}
+	r.Document.Kind, r.Document.Envelope = reg.Document.Kind, reg.Document.Envelope
 	for _, k := range reg.Keys {
 		r.Document.Keys = append(r.Document.Keys, k.Key)
 	}

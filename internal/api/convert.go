@@ -50,7 +50,7 @@ func optional(t time.Time) *client.Time {
 
 func (s *server) registrationOf(f *ledger.Found) client.Registration {
 	r := client.Registration{
-		ID: f.ID(s.cfg.LedgerID), Scope: f.Scope, Key: f.Key, AliasOf: f.AliasOf, Flow: f.Flow,
+		ID: f.ID(s.cfg.LedgerID), Scope: f.Scope, Key: f.Key, AliasOf: f.AliasOf, Envelope: f.Envelope, Flow: f.Flow,
 		PayloadSHA256: hex.EncodeToString(f.PayloadSHA256[:]), HashMode: f.HashMode,
 		FirstSeenAt: client.Time(f.FirstSeenAt), LastSeenAt: client.Time(f.LastSeenAt), ExpiresAt: client.Time(f.ExpiresAt),
 		ClosedAt: optional(f.ClosedAt), ClosedBy: f.ClosedBy, RetryCount: f.RetryCount, DriftCount: f.DriftCount,
@@ -69,7 +69,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		Action: idText(x.Action), Reason: x.Reason, PayloadSHA256: hex.EncodeToString(x.PayloadSHA256[:]),
 		SourceService: x.SourceService, RowKey: x.RowKey, RowFirstSeenAt: optional(x.RowFirstSeenAt), Matched: x.Matched,
 		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
-		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, DeliveredAt: optional(x.DeliveredAt()),
+		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, Envelope: x.Envelope, DeliveredAt: optional(x.DeliveredAt()),
 	}
 }
 

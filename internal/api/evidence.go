@@ -80,7 +80,7 @@ func (s *server) evidenceSubject(ctx context.Context, in *explainInput, ask requ
 		return nil, problem
 	}
 	if in.Place == "" {
-		key, problem := s.ledgerKey(clientOf(ctx), in.Scope, in.Key)
+		key, problem := s.messageKey(ctx, ask, in.Scope, in.Key)
 		return &evidence.Source{Scope: key.Scope, Key: key.Key}, problem
 	}
 	report, problem := s.inspect(ctx, in, ask)

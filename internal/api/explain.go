@@ -62,11 +62,11 @@ func (s *server) explain(ctx context.Context, in *explainInput) (*explainOutput,
 		return s.explainPlace(ctx, in)
 	}
 	c := clientOf(ctx)
-	key, problem := s.ledgerKey(c, in.Scope, in.Key)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
+	key, problem := s.messageKey(ctx, ask, in.Scope, in.Key)
 	if problem != nil {
 		return nil, problem
 	}
-	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Page: ledger.Page{Limit: ledger.MaxPage}})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)

@@ -30,7 +30,8 @@ func (s *server) historyRoute() {
 
 func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput, error) {
 	c := clientOf(ctx)
-	key, problem := s.ledgerKey(c, in.Scope, in.Key)
+	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
+	key, problem := s.messageKey(ctx, ask, in.Scope, in.Key)
 	if problem != nil {
 		return nil, problem
 	}
@@ -38,7 +39,6 @@ func (s *server) history(ctx context.Context, in *historyInput) (*historyOutput,
 	if problem != nil {
 		return nil, problem
 	}
-	ask := s.querier(ctx, in.ArchiveInput, in.Scope)
 	a, err := ask.History(ctx, &ledger.HistoryQuery{Tenants: c, Scope: key.Scope, Key: key.Key, Span: span, Page: in.page()})
 	if err != nil {
 		return nil, s.queryProblem(ctx, err)

@@ -123,7 +123,8 @@ func registrationSearch(q *ledger.RegistrationsQuery) *search {
 		s.terms = []string{q.Key}
 	}
 	s.match = func(r *record) bool {
-		return (r.is("scope", q.Scope) || q.Pattern != nil && q.Flow != "" && r.is("flow", q.Flow)) && matches(r.text(s.column))
+		return (r.inScope(q.Scope) || q.Pattern != nil && q.Flow != "" && r.is("flow", q.Flow)) &&
+			(matches(r.text(s.column)) || r.bytes("envelope") != nil && matches(r.text("envelope")))
 	}
 	return s
 }
@@ -151,7 +152,7 @@ func (v *view) Sightings(ctx context.Context, asked *ledger.SightingsQuery) (pag
 
 func sightingSearch(q *ledger.SightingsQuery) *search {
 	s := &search{tenants: q.Tenants, span: q.Span}
-	selects := func(r *record) bool { return r.is("scope", q.Scope) && r.is("flow", q.Flow) }
+	selects := func(r *record) bool { return r.inScope(q.Scope) && r.is("flow", q.Flow) }
 	if q.Key != "" || q.Prefix != "" || q.Pattern != nil || q.PayloadSHA256 != nil {
 		s = registrationSearch(&ledger.RegistrationsQuery{
 			Tenants: q.Tenants, Span: q.Span, Key: q.Key, Prefix: q.Prefix, Pattern: q.Pattern, PayloadSHA256: q.PayloadSHA256,

@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/parquet-go/parquet-go"
@@ -28,6 +29,11 @@ func (r *record) text(name string) string  { return string(r.bytes(name)) }
 
 // is reports whether a column equals want. An empty want matches anything.
 func (r *record) is(name, want string) bool { return want == "" || string(r.bytes(name)) == want }
+
+// inScope reports whether the record is in a ledger scope, or is a document that its flow keeps in the shared one.
+func (r *record) inScope(scope string) bool {
+	return r.is("scope", scope) || strings.HasSuffix(scope, ":"+r.text("flow")) && r.is("scope", ledger.SharedScope(scope))
+}
 
 func (r *record) time(name string) time.Time {
 	if v := r.value(name); !v.IsNull() {
@@ -58,6 +64,7 @@ func (r *record) found() *ledger.Found {
 	}
 	f.Scope, f.Key, f.HashMode, f.Origin = r.text("scope"), r.text("key"), r.text("hash_mode"), r.origin()
 	f.FirstSeenAt, f.ExpiresAt, f.WindowEnd = r.time("first_seen_at"), r.time("expires_at"), r.time("window_end")
+	f.Envelope = r.text("envelope")
 	f.RetryCount, f.DriftCount = r.value("retry_count").Int64(), r.value("drift_count").Int64()
 	copy(f.PayloadSHA256[:], r.bytes("payload_sha256"))
 	copy(f.CanonicalSHA256[:], r.bytes("canonical_sha256"))
@@ -70,7 +77,7 @@ func (r *record) sighting() *ledger.Sighting {
 		Action: r.value("action").Int64(), Reason: r.text("reason"), SourceService: r.text("source_service"), Origin: r.origin(),
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
 	}
-	s.Aliases, s.DeliveredAs = r.text("aliases"), r.text("delivered_as")
+	s.Aliases, s.Envelope, s.DeliveredAs = r.text("aliases"), r.text("envelope"), r.text("delivered_as")
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item
 	}

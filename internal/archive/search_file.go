@@ -123,6 +123,11 @@ func (q *search) mayHold(group parquet.RowGroup, r *record) bool {
 		return true
 	}
 	chunks := group.ColumnChunks()
+	if at, has := r.leaves["envelope"]; has && q.column == "key" { // nor has the envelope
+		if envelopes, ok := chunks[at].(*parquet.FileColumnChunk); !ok || envelopes.NullCount() < group.NumRows() {
+			return true
+		}
+	}
 	if keys, ok := chunks[r.leaves["key"]].(*parquet.FileColumnChunk); ok && q.prefix != "" {
 		low, high, known := keys.Bounds()
 		return !known || high.String() >= q.prefix && (low.String() < q.prefix || strings.HasPrefix(low.String(), q.prefix))

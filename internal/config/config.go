@@ -34,6 +34,8 @@ type Config struct {
 
 	SchemaRegistry SchemaRegistry
 
+	Preset       string // rules.PresetNone or rules.PresetHub
+	Channels     []string
 	BuiltinRules bool         // the built-in rules follow Flows
 	Flows        []rules.Rule // the user's own
 
@@ -223,7 +225,7 @@ type Metrics struct {
 // Rules compiles the flows. It cannot fail after Load; otherwise the error is
 // setting.Problems.
 func (c *Config) Rules() (*rules.Set, error) {
-	return rules.New(c.Flows, c.BuiltinRules)
+	return rules.Preset{Hub: c.Preset == rules.PresetHub, Channels: c.Channels, Splits: c.Topics.Intake != ""}.New(c.Flows, c.BuiltinRules)
 }
 
 // FastQueue is redis.fast_queue, or 0 where no rule says durability: fast.
@@ -238,7 +240,7 @@ func (c *Config) FastQueue() int {
 
 // SplitsAnyFlow reports whether a rule lets the split stage cut batches.
 func (c *Config) SplitsAnyFlow() bool {
-	return slices.ContainsFunc(c.Flows, func(r rules.Rule) bool { return r.MessageLevel.Value == rules.LevelMessage })
+	return c.Preset == rules.PresetHub || slices.ContainsFunc(c.Flows, func(r rules.Rule) bool { return r.MessageLevel.Value == rules.LevelMessage })
 }
 
 // Contradictions warns of windows shorter than the raw retention. An outage longer than

@@ -1,11 +1,13 @@
 package config
 
 import (
+	"errors"
 	"time"
 
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 )
 
 // Bounds that several keys share.
@@ -27,7 +29,14 @@ func (c *Config) keys() []key {
 	} {
 		all = append(all, section...)
 	}
-	return append(all, flag("builtin_rules", &c.BuiltinRules, "true"))
+	channels := list("channels", &c.Channels, func(flow string) error {
+		if _, err := topics.ParseScope("tenant:" + flow); err != nil {
+			return errors.New("write the names of flows, without a tenant or *, as [as2, sftp]")
+		}
+		return nil
+	})
+	channels.defaultValue = rules.DefaultChannels
+	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub), channels, flag("builtin_rules", &c.BuiltinRules, "true"))
 }
 
 func (c *Config) logKeys() []key {

@@ -22,6 +22,8 @@ var advices = []struct {
 	Advice
 }{
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
+	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
+	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, adjustment or call-off. Release it if so, and dismiss it if it is a resend."}},
 	{codes(Changed), Advice{"Same number, but the file differs", compareFirst + " An administrator can set a hash mode for a partner that reformats its resends."}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
 	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to have both compared under today's rules. " + compareFirst + " These end once the windows from before the upgrade or the change of hash mode have ended."}},

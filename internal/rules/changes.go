@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"dedupledger/ledger"
 )
 
 // AllScopes is the pattern of a change that reaches every scope.
@@ -104,6 +106,9 @@ func (m KeyRules) WithKeys(patterns, ledgerScopes []string) []string {
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
 		tenant, _, _ := strings.Cut(pattern, ":")
 		spaces := glob{newAlternative(pattern)}
+		if m.Preset().Hub {
+			spaces = append(spaces, newAlternative(ledger.SharedScope(pattern)))
+		}
 		for _, r := range m.For(pattern) {
 			for _, namespace := range r.Set["namespace"] {
 				spaces = append(spaces, newAlternative(tenant+":"+namespace))

@@ -32,7 +32,7 @@ func (c *checker) documentClasses() {
 
 // asEnvelope applies msgkey.Found.AsEnvelope if the flow knows the classes of documents.
 func (f *Flow) asEnvelope(found msgkey.Found, m *msgkey.Message) msgkey.Found {
-	if found.Extractor != msgkey.UBL || f.with.Version < msgkey.Version4 || !slices.Contains(f.Aliases, msgkey.Document) {
+	if found.Extractor != msgkey.UBL || f.set.preset.Hub || f.with.Version < msgkey.Version4 || !slices.Contains(f.Aliases, msgkey.Document) {
 		return found
 	}
 	return found.AsEnvelope(m)
@@ -69,5 +69,5 @@ func addFormer(keyed *ledger.Keyed, alias, former string) {
 // followsVersion3 reports whether rows of key version 3 may still be live.
 func (s *Set) followsVersion3() bool {
 	f := s.followed.Load()
-	return f != nil && slices.ContainsFunc(f.replaced, func(r replacedSet) bool { return r.set.version == msgkey.Version3 })
+	return s.afterVersion3 || f != nil && slices.ContainsFunc(f.replaced, func(r replacedSet) bool { return r.set.version == msgkey.Version3 })
 }

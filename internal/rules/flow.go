@@ -23,18 +23,20 @@ type Flow struct {
 	// PassesUnkeyed sends records without the ID to clean (on_missing_key: pass).
 	PassesUnkeyed bool
 
-	set     *Set
-	chain   msgkey.Chain   // of Extractors
-	aliases []msgkey.Chain // of one extractor each
-	with    msgkey.Options // of the chains
-	hash    msgkey.Mode    // compares payloads whose bytes differ
-	scope   string
-	keyed   bitset // rules with key that match the scope
-	hashed  bitset // those of them that name hashed keys
+	set           *Set
+	chain         msgkey.Chain   // of Extractors
+	aliases       []msgkey.Chain // of one extractor each
+	formats, sbdh msgkey.Chain   // for the preset
+	with          msgkey.Options // of the chains
+	hash          msgkey.Mode    // compares payloads whose bytes differ
+	scope         string
+	keyed         bitset // rules with key that match the scope
+	hashed        bitset // those of them that name hashed keys
 
 	// The deciding rules among those without key, and the resulting ledger scope.
-	chosen chosen
-	space  string
+	chosen    chosen
+	space     string
+	documents string // the ledger scope of numbered documents under the preset
 }
 
 // chosen holds the index of the deciding rule for each key-dependent setting.
@@ -93,6 +95,11 @@ func (f *Flow) Decide(key string) Decision {
 			c.withDate = byStored.withDate
 		}
 	}
+	return f.decision(c)
+}
+
+func (f *Flow) decision(c chosen) Decision {
+	s := f.set
 	d := Decision{
 		Window:      s.rules[c.window].Window.Value,
 		TTLMax:      s.rules[c.ttlMax].TTLMax.Value,

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"dedupledger/topics"
+	"dedupledger/topics/msgkey"
 )
 
 // followed is what a Set takes from the rules stored in a ledger.
@@ -29,7 +30,7 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	f := &followed{set: inUse}
+	f, newer := &followed{set: inUse}, inUse
 	var distinct []string
 	for _, r := range active.History(now) {
 		was := r.Rules.For(r.Scopes...)
@@ -42,6 +43,13 @@ func (s *Set) Follow(active KeyRules, now time.Time) error {
 		if err != nil {
 			return fmt.Errorf("reading the wrong keys of the replaced rules %s: %w", fingerprint, err)
 		}
+		if set.preset.Hub || newer.preset.Hub {
+			set.active = inUse
+		}
+		for _, later := range f.replaced {
+			later.set.afterVersion3 = later.set.afterVersion3 || later.set.active != nil && set.version == msgkey.Version3
+		}
+		newer = set
 		covers, changed := globOf(r.Scopes).match, globOf(was.Changed(active.For(r.Scopes...)))
 		f.replaced = append(f.replaced, replacedSet{set, r.At, covers})
 		if id := fmt.Sprint(fingerprint, r.Scopes); len(changed) > 0 && !slices.Contains(distinct, id) {
@@ -76,7 +84,7 @@ func (s *Set) withKeyRules(m KeyRules, patterns ...string) (*Set, topics.Input, 
 			all = append(all, r.withoutKeySettings())
 		}
 	}
-	set, err := compileSet(all, false, version)
+	set, err := compileSet(all, false, version, m.Preset())
 	return set, input, err
 }
 
@@ -132,12 +140,16 @@ func (k Keyer) EarlierRules() []topics.EarlierRules {
 // LedgerScopeAt is LedgerScope under the rules that were active when a key was first seen.
 // A zero time means now.
 func (k Keyer) LedgerScopeAt(s topics.Scope, key string, firstSeen time.Time) string {
+	return NewKeyer(k.setAt(s, firstSeen)).LedgerScope(s, key)
+}
+
+func (k Keyer) setAt(s topics.Scope, firstSeen time.Time) *Set {
 	if f := k.set.followed.Load(); f != nil && !firstSeen.IsZero() {
 		for _, r := range slices.Backward(f.replaced) {
 			if firstSeen.Before(r.at) && r.covers(s.String()) {
-				return NewKeyer(r.set).LedgerScope(s, key)
+				return r.set
 			}
 		}
 	}
-	return k.LedgerScope(s, key)
+	return k.set.inUse()
 }

@@ -3,6 +3,7 @@ package rules
 import (
 	"strings"
 	"sync"
+	"time"
 
 	"dedupledger/ledger"
 	"dedupledger/topics"
@@ -13,7 +14,10 @@ import (
 const FlowUnknown = topics.CodeFlowUnknown
 
 // Keyer extracts record keys according to the rules. It is safe for concurrent use.
-type Keyer struct{ set *Set }
+type Keyer struct {
+	set       *Set
+	firstSeen time.Time // see At
+}
 
 // NewKeyer makes a Keyer of a compiled set.
 func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
@@ -22,10 +26,13 @@ func NewKeyer(s *Set) Keyer { return Keyer{set: s} }
 // a reason code and the settings of the rules without key. header looks up a header as in
 // msgkey.Message.
 func (k Keyer) Key(s topics.Scope, value []byte, header func(name string, back int) ([]byte, bool)) ledger.Keyed {
-	set := k.set.inUse()
+	set := k.rules(s)
 	keyed := set.keyAfter(k.set.followsVersion3(), s, value, header)
 	set.linkDocuments(&keyed, s, value, header)
 	k.linkUnsplit(&keyed, s, value, header)
+	if k.set.active != nil && keyed.Code == "" {
+		set.keepHolding(&keyed, s, value, header)
+	}
 	return keyed
 }
 
@@ -55,27 +62,45 @@ func (s *Set) keyAfter(version3 bool, of topics.Scope, value []byte, header func
 	defer release(m)
 	m.Reset(value, header)
 	found, code := flow.extract(m)
+	var c content
+	if s.preset.Hub {
+		if c = flow.identify(m, &found, code); c.Key != "" {
+			return flow.keyDocument(m, &found, &c)
+		}
+		if m.Enclosed != nil && c.own.Key != "" && !isSendersID(&found) {
+			found, code = c.own, ""
+		}
+	}
 	if code != "" {
 		return flow.withoutKey(m, code)
 	}
-	found.Key = flow.partKey(&found, m)
+	return flow.keyMessage(version3, m, found, &c)
+}
+
+// keyMessage completes the key that an extractor has found.
+func (f *Flow) keyMessage(version3 bool, m *msgkey.Message, found msgkey.Found, c *content) ledger.Keyed {
+	found.Key = f.partKey(&found, m)
 	plain := found
-	found = flow.asEnvelope(found, m)
-	d := flow.Decide(found.FullKey())
-	keyed := flow.keyedAs(found.Key, &d)
+	found = f.asEnvelope(found, m)
+	d := f.Decide(found.FullKey())
+	keyed := f.keyedAs(found.Key, &d)
 	if d.WithDate {
 		keyed.Key.Key = found.KeyWithDate()
 		// Recovery and the API know only this key, and the date may have made it a hashed one.
-		if s.version >= msgkey.Version3 && strings.Contains(keyed.Key.Key, "~") {
-			keyed.Key.Scope = flow.Decide(keyed.Key.Key).LedgerScope
+		if f.set.version >= msgkey.Version3 && strings.Contains(keyed.Key.Key, "~") {
+			keyed.Key.Scope = f.Decide(keyed.Key.Key).LedgerScope
 		}
 	}
 	var document msgkey.Found
-	if len(flow.aliases) > 0 || m.Enclosed != nil {
-		keyed.Aliases, document = flow.aliasKeys(m, found, keyed.Key, d)
+	if len(f.aliases) > 0 || m.Enclosed != nil {
+		keyed.Aliases, document = f.aliasKeys(m, found, keyed.Key, d)
 	}
-	flow.addHash(&keyed, m, found.Extractor)
-	flow.applyClass(&keyed, m, document)
+	if f.set.preset.Hub {
+		f.addBody(&keyed, m, &found, c)
+		keyed.Key.Scope = f.LedgerScopeOf(keyed.Key.Key)
+	}
+	f.addHash(&keyed, m, found.Extractor, c)
+	f.applyClass(&keyed, m, document)
 	if version3 && document.Key != "" && plain.Key != found.Key {
 		addFormer(&keyed, document.Key, plain.Key)
 	} else if version3 {
@@ -133,5 +158,5 @@ func (k Keyer) LedgerScope(s topics.Scope, key string) string {
 	if !known {
 		return s.String()
 	}
-	return flow.Decide(key).LedgerScope
+	return flow.LedgerScopeOf(key)
 }

@@ -53,8 +53,16 @@ func (s *Set) KeyRules(outside ...KeyRule) KeyRules {
 	if s.version > msgkey.Version1 {
 		m = slices.Insert(m, 0, versionRule(s.version))
 	}
+	if s.preset.Hub {
+		m = append(m, s.preset.keyRule())
+	}
 	for i := range s.rules {
-		if made := s.rules[i].made(); len(made.Set) > 0 {
+		r := &s.rules[i]
+		made := r.made()
+		if s.preset.Hub && r.Mode.Set && !r.keyed { // it decides where documents are kept
+			made.Set["mode"] = []string{r.Mode.Value}
+		}
+		if len(made.Set) > 0 {
 			m = append(m, made)
 		}
 	}
@@ -200,7 +208,7 @@ func (m KeyRules) Rules() (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	return compileSet(all, false, version)
+	return compileSet(all, false, version, m.Preset())
 }
 
 func (m KeyRules) read() (all []Rule, err error) {

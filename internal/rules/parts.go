@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
 	"dedupledger/ledger"
@@ -66,7 +67,7 @@ func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, h
 	for _, earlier := range k.EarlierRules() {
 		scope := of.String()
 		before, ours := earlier.Keyer.(Keyer)
-		if keyed.Code != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
+		if keyed.Code != "" || keyed.Document.Kind != "" || !ours || !k.splits(scope) || before.splits(scope) || earlier.Wrong(scope) || !isStagedOrBatch(value, header) {
 			continue
 		}
 		old := before.set.keyAfter(false, of, value, header)
@@ -152,16 +153,20 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 			return
 		}
 		own := s.keyAfter(false, of, part, header)
-		i := slices.IndexFunc(own.Aliases, func(key string) bool { return strings.HasPrefix(key, msgkey.Document+":") })
+		keys := slices.Concat(own.Aliases, []string{own.Key.Key})
+		i := slices.IndexFunc(keys, docalias.Is)
 		if i < 0 || own.OnDrift == ledger.DriftDeclared { // a change is meant to have a known number
 			continue
 		}
-		if len(keyed.Aliases) < ledger.MaxAliases && keyed.OnDrift == ledger.DriftReview {
-			keyed.Aliases = append(keyed.Aliases, own.Aliases[i])
+		if len(keyed.Aliases) < ledger.MaxAliases && keyed.OnDrift == ledger.DriftReview && !s.preset.Hub {
+			keyed.Aliases = append(keyed.Aliases, keys[i])
 			continue
 		}
 		linked := *keyed // always reviewed: to drop or pass it would lose or double its other documents
-		linked.Aliases, linked.AnyPayload, linked.OnDrift, linked.Previous = []string{keyed.Aliases[at], own.Aliases[i]}, true, ledger.DriftReview, nil
+		linked.Aliases, linked.AnyPayload, linked.OnDrift, linked.Previous = []string{keyed.Aliases[at], keys[i]}, true, ledger.DriftReview, nil
+		if s.preset.Hub {
+			linked.Key.Scope = own.Key.Scope
+		}
 		last.Previous, last = &linked, &linked
 	}
 }

@@ -12,6 +12,10 @@ const (
 	MinWindow     = time.Second
 	MaxWindow     = 400 * setting.Day
 	DefaultWindow = 30 * setting.Day
+
+	interchangeWindow = 60 * setting.Day
+	ublWindow         = 90 * setting.Day
+	moneyWindow       = 180 * setting.Day // under the preset
 )
 
 // The values of entry: which ingress may register a flow's keys.
@@ -106,9 +110,9 @@ func builtinOf(v msgkey.Version) []Rule {
 	windows := []keyWindow{
 		{"as2:*", 7 * setting.Day},
 		{"as4:*", 30 * setting.Day},
-		{"edifact:*", 60 * setting.Day},
-		{"x12:*", 60 * setting.Day},
-		{"{ubl,cii,inv}:*", 90 * setting.Day},
+		{"edifact:*", interchangeWindow},
+		{"x12:*", interchangeWindow},
+		{"{ubl,cii,inv}:*", ublWindow},
 		{"{fatturapa,ksef}:*", 90 * setting.Day},
 	}
 	chains := []struct {

@@ -24,6 +24,13 @@ type Set struct {
 
 	version msgkey.Version
 
+	preset          Preset
+	keyedNamespaces bool // a rule with key sets a namespace
+
+	// These are set only for replaced rules that keepHolding applies to.
+	active        *Set
+	afterVersion3 bool
+
 	// These are set only by New.
 	own      []Rule
 	versions []*Set // from version 1 up to this set
@@ -41,7 +48,10 @@ type compiled struct {
 
 // New validates and compiles the user's rules, followed by Builtin if builtinRules is set.
 // The error is setting.Problems.
-func New(own []Rule, builtinRules bool) (*Set, error) {
+func New(own []Rule, builtinRules bool) (*Set, error) { return Preset{}.New(own, builtinRules) }
+
+// New is the function New under a preset.
+func (p Preset) New(own []Rule, builtinRules bool) (*Set, error) {
 	if len(own) > maxRules {
 		return nil, setting.Problems{{
 			At: own[maxRules].At, Path: "flows",
@@ -50,7 +60,7 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 	}
 	var versions []*Set
 	for v := msgkey.Version1; v <= msgkey.CurrentVersion(); v++ {
-		s, err := compileSet(own, builtinRules, v)
+		s, err := compileSet(own, builtinRules, v, p)
 		if err != nil {
 			return nil, err
 		}
@@ -61,12 +71,15 @@ func New(own []Rule, builtinRules bool) (*Set, error) {
 	return latest, nil
 }
 
-func compileSet(own []Rule, builtinRules bool, v msgkey.Version) (*Set, error) {
+func compileSet(own []Rule, builtinRules bool, v msgkey.Version, p Preset) (*Set, error) {
+	if !p.Hub {
+		p = Preset{}
+	}
 	all := own
 	if builtinRules {
-		all = append(slices.Clip(all), builtinOf(v)...)
+		all = append(slices.Clip(all), p.apply(builtinOf(v))...)
 	}
-	s := &Set{version: v}
+	s := &Set{version: v, preset: p}
 	var problems setting.Problems
 	for i := range all {
 		c := checker{rule: &all[i]}
@@ -81,10 +94,11 @@ func compileSet(own []Rule, builtinRules bool, v msgkey.Version) (*Set, error) {
 	keys := make([]glob, len(s.rules))
 	for i := range s.rules {
 		keys[i] = s.rules[i].key
+		s.keyedNamespaces = s.keyedNamespaces || s.rules[i].keyed && s.rules[i].Namespace.Set
 	}
 	s.keys, s.grams = newKeyIndex(keys)
 	s.shared, s.claimed = shared(s.rules), namespacesOf(s.rules, (*Rule).IsFast)
-	s.rules = append(s.rules, compiled{Rule: defaults(v)})
+	s.rules = append(s.rules, compiled{Rule: p.apply([]Rule{defaults(v)})[0]})
 	return s, nil
 }
 
@@ -118,6 +132,9 @@ func (s *Set) Windows() (shortest, longest Setting[time.Duration]) {
 		}
 		if r.WindowClock.Value != ClockRecord && (!shortest.Set || r.Window.Value < shortest.Value) {
 			shortest = r.Window
+		}
+		if s.preset.Hub && r.At == builtinPlace() && longest.Value < moneyWindow {
+			longest = builtin(moneyWindow)
 		}
 		if r.Window.Value > longest.Value {
 			longest = r.Window
@@ -181,24 +198,27 @@ func (s *Set) resolve(scope string) *Flow {
 	f.with = with.of(s.rules)
 	f.with.Version = s.version
 	shared := s.chains.get(fmt.Append(nil, with, chain, aliases), func(string) *chains { return f.compileChains() })
-	f.chain, f.aliases = shared.key, shared.aliases
+	f.chain, f.aliases, f.formats, f.sbdh = shared.key, shared.aliases, shared.formats, shared.sbdh
 	f.hash = hash.of(s.rules).For(s.version)
 	f.HashIgnore = s.rules[hash.ignore].HashIgnore.Value
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
+	f.documents = f.documentScope()
 	return f
 }
 
 // chains are the compiled extractors of a flow's key and of each alias.
 type chains struct {
-	key     msgkey.Chain
-	aliases []msgkey.Chain
+	key, formats, sbdh msgkey.Chain
+	aliases            []msgkey.Chain
 }
 
 // compileChains cannot fail, because the rules were checked when they were compiled.
 func (f *Flow) compileChains() *chains {
 	c := &chains{}
 	c.key, _ = f.with.NewChain(f.Extractors...)
+	c.formats, _ = f.with.NewChain(msgkey.DocumentFormats()...)
+	c.sbdh, _ = f.with.NewChain(msgkey.SBDH)
 	for _, name := range f.Aliases {
 		alone, _ := f.with.NewChain(name)
 		c.aliases = append(c.aliases, alone.AsAlias())

@@ -57,7 +57,7 @@ func lacksID(code msgkey.Code) bool {
 }
 
 // addHash sets the canonical hash. A payload that the mode cannot parse keeps only its raw hash.
-func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string) {
+func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string, c *content) {
 	if extractor == msgkey.Debezium {
 		keyed.HashMode, keyed.CanonicalSHA256 = hashChange, sha256.Sum256([]byte(keyed.Key.Key))
 		if f.with.Version >= msgkey.Version4 {
@@ -65,14 +65,25 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string)
 		}
 		return
 	}
-	sum, ok := f.hash.Canonical(m)
+	mode, sum, ok := f.canonical(m, c)
 	if !ok {
 		return
 	}
-	keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised = f.hash.String(), sum, m.HashRevised()
-	if len(f.HashIgnore) > 0 && (extractor == msgkey.Content || slices.Contains(f.Aliases, msgkey.Content)) {
+	keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised = mode, sum, m.HashRevised()
+	if len(f.HashIgnore) > 0 && c.Key == "" && (extractor == msgkey.Content || slices.Contains(f.Aliases, msgkey.Content)) {
 		f.addContentAlias(keyed, m)
 	}
+}
+
+func (f *Flow) canonical(m *msgkey.Message, c *content) (mode string, sum [sha256.Size]byte, ok bool) {
+	switch {
+	case !f.set.preset.Hub:
+		sum, ok = f.hash.Canonical(m)
+		return f.hash.String(), sum, ok
+	case c.decided.WithDate:
+		return f.hash.Identified(m, &c.Identity, c.own.KeyWithDate())
+	}
+	return f.hash.Identified(m, &c.Identity, "")
 }
 
 // addContentAlias makes the extractor content honour hash_ignore. The key of the raw bytes

@@ -66,6 +66,6 @@ func (m KeyRules) At(v msgkey.Version) KeyRules {
 	own := slices.DeleteFunc(slices.Clone(m), isBuiltin)
 	// Without builtin_rules, the defaults are the only built-in entry with a glob.
 	builtinRules := slices.ContainsFunc(m, func(r KeyRule) bool { return isBuiltin(r) && r.Match != "" && r.Match != "*:*" })
-	none, _ := compileSet(nil, builtinRules, v) // the built-in rules are valid
+	none, _ := compileSet(nil, builtinRules, v, Preset{}) // the built-in rules are valid
 	return none.KeyRules(own...)
 }

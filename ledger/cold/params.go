@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -81,9 +82,9 @@ func (k *chunk) addObserved(p *params) {
 	p.sparse(pgtype.BoolArrayOID, observed, some)
 }
 
-// addOnDrift adds the on_drift of each record, or null if all are review.
+// addOnDrift adds the on_drift of each record, or null as dedup_on_drift_3 allows.
 func (k *chunk) addOnDrift(p *params) {
-	if !k.some(func(r *ledger.Registration) bool { return r.OnDrift != ledger.DriftReview }) {
+	if !k.some(func(r *ledger.Registration) bool { return r.OnDrift != ledger.DriftReview || r.Document.Kind != "" }) {
 		p.add(pgtype.TextArrayOID, nil)
 		return
 	}
@@ -253,10 +254,20 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.optional(r.SourceService)
 	c.textIf(!kafka, r.Origin.Client)
 	c.textIf(!kafka, r.Origin.Attempt)
-	c.optional(k.reason(i))
+	switch {
+	case !keyed || r.Document.Kind == "":
+		c.optional(k.reason(i))
+	case ref.key == 0:
+		c.text(documentText(r.Document))
+	default:
+		c.text(documentText(ledger.Document{Kind: r.Document.Kind}))
+	}
 	c.textIf(ref.key > 0, primary.Key)
 	c.end()
 }
+
+// documentText is what dedup_document_1 reads. No key has a bar.
+func documentText(d ledger.Document) string { return "|" + d.Kind + "|" + d.Envelope }
 
 // offsetOf returns a record's offset. API requests use their index instead, to order
 // duplicates with equal timestamps.
@@ -280,8 +291,8 @@ func (k *chunk) entries() (all *array, some bool) {
 		}
 	}
 	all = texts(len(both))
-	for _, b := range both {
-		if !b {
+	for i, b := range both {
+		if !b && !strings.HasSuffix(k.scopes[i], ":"+ledger.SharedNamespace) {
 			all.null()
 			continue
 		}

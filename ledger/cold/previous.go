@@ -13,11 +13,14 @@ import (
 const samePayloadSQL = `
 select distinct x.i
 from unnest($1::integer[], $2::bigint[], $3::text[], $4::text[], $5::bytea[], $6::text[], $7::bytea[],
-            $8::text[], $9::uuid[], $10::integer[], $11::integer[], $12::bigint[], $13::timestamptz[])
-         x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o, stamp)
+            $8::text[], $9::uuid[], $10::integer[], $11::integer[], $12::bigint[], $13::timestamptz[], $14::boolean[], $15::boolean[])
+         x(i, h, scope, key, payload, mode, canonical, primary_key, topic, part, epoch, o, stamp, any_issuer, own_key)
 join dedup_scope s on s.scope = x.scope,
 lateral (select from dedup_ledger d
-         where d.h = x.h and d.key = x.key and d.scope = x.scope
+         where d.h = x.h and d.scope = x.scope
+           and case when x.any_issuer then dedup_same_document_1(d.key, x.key) and (d.origin_gate, d.hash_mode) <> (2, 'raw') else d.key = x.key end
+           -- With and without the preset, one text can be the key of rows whose hashes cannot be compared.
+           and ((d.document_kind is not null) = x.own_key or x.own_key and d.origin_gate = 3 or x.payload is null and not x.any_issuer)
            and d.first_seen_at >= dedup_window_start_1(x.stamp, now()) - make_interval(secs => s.max_window) - interval '1 hour'
            and case when (d.origin_topic, d.origin_partition, d.origin_epoch, d.origin_offset) = (x.topic, x.part, x.epoch, x.o)
                     then coalesce(d.alias_of, d.key) = x.primary_key
@@ -44,6 +47,7 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 		topics               [][16]byte
 		partitions, epochs   []int32
 		offsets              []int64
+		anyIssuer, ownKey    []bool
 		stamps               []pgtype.Timestamptz // null on the ledger's clock
 	)
 	for i := range regs {
@@ -58,11 +62,12 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 			payloads, canonicals = append(payloads, payload), append(canonicals, r.CanonicalSHA256[:])
 			primaries, topics = append(primaries, r.Keys[0].Key), append(topics, r.Origin.Topic)
 			partitions, epochs, offsets = append(partitions, r.Origin.Partition), append(epochs, r.Origin.Epoch), append(offsets, r.Origin.Offset)
+			anyIssuer, ownKey = append(anyIssuer, r.AnyIssuer), append(ownKey, r.Document.Kind != "")
 			stamps = append(stamps, pgtype.Timestamptz{Time: storable(r.RecordTime), Valid: r.RecordClock})
 		}
 	}
 	rows, _ := l.pool.Query(ctx, samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals,
-		primaries, topics, partitions, epochs, offsets, stamps) // CollectRows returns the error
+		primaries, topics, partitions, epochs, offsets, stamps, anyIssuer, ownKey) // CollectRows returns the error
 	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
 	if err != nil {
 		return nil, l.failed(ctx, "looking up keys of replaced rules", err)

@@ -10,7 +10,7 @@ import (
 	"dedupledger/ledger"
 )
 
-var learn = newFunction("dedup_learn_6", "seq, d_epoch, d_offset", 38)
+var learn = newFunction("dedup_learn_7", "seq, d_epoch, d_offset", 39)
 
 // Learn applies a recovery batch in one statement and returns the new seq and decided
 // offset. Repeating it changes only seq.
@@ -61,12 +61,15 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	addRecovered(p, batch.Learned)
 	addGaps(p, batch.Gaps)
 	ends, observed := times(len(batch.Learned)), newArray(pgtype.BoolOID, len(batch.Learned), 1)
+	documents := texts(len(batch.Learned))
 	for i := range batch.Learned {
+		documents.text(documentText(batch.Learned[i].Document))
 		ends.time(batch.Learned[i].WindowEnd)
 		observed.bool(batch.Learned[i].Observed)
 	}
 	p.array(pgtype.TimestamptzArrayOID, ends)
 	p.array(pgtype.BoolArrayOID, observed)
+	p.array(pgtype.TextArrayOID, documents)
 	return p, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -104,6 +105,9 @@ func (h *Hot) lifeOf(f *ledger.CacheEntry, now ledger.Clock, elapsed time.Durati
 	return 0
 }
 
+// documentLife caps the entries of preset: hub, whose windows are long. They only reveal lost commits.
+const documentLife = 30 * 24 * time.Hour
+
 // ttl returns the rest of the window in milliseconds, rounded down. Elapsed time also
 // reduces the cap, so a delayed entry cannot outlive a tombstone.
 func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) int64 {
@@ -113,6 +117,9 @@ func ttl(f *ledger.CacheEntry, now ledger.Clock, elapsed, limit time.Duration) i
 	}
 	if limit > 0 {
 		left = min(left, limit)
+	}
+	if !f.Closed && strings.HasPrefix(f.HashMode, "body/3") || strings.HasSuffix(f.Scope, ":"+ledger.SharedNamespace) {
+		left = min(left, documentLife)
 	}
 	left -= elapsed
 	if left < time.Millisecond {

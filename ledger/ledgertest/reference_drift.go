@@ -2,6 +2,7 @@ package ledgertest
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/docalias"
@@ -39,6 +40,9 @@ func (all refCopies) inReview(reg *ledger.Registration) bool {
 
 // otherDocument reports whether reg, which matched by a key, only shares a number with the original.
 func (all refCopies) otherDocument(reg *ledger.Registration, by string) bool {
+	if reg.Document.Kind != "" {
+		return ledger.WithoutIssuer(by) != ledger.WithoutIssuer(reg.Keys[0].Key)
+	}
 	if n := slices.IndexFunc(reg.Keys, isDocument); n > 0 {
 		return !all[0].has(reg.Keys[n].Key)
 	}
@@ -50,7 +54,10 @@ func (all refCopies) otherDocument(reg *ledger.Registration, by string) bool {
 // an earlier version in a new envelope.
 func (all refCopies) reverted(reg *ledger.Registration, by string) refCopies {
 	resent := slices.ContainsFunc(all, func(c *refCopy) bool { return c.Keys[0].Key == reg.Keys[0].Key && c.equals(reg) })
-	if resent || by == reg.Keys[0].Key || ledger.NamesEnvelope(by) || !all.delivered(reg) {
+	if resent = resent || by == reg.Keys[0].Key || ledger.NamesEnvelope(by); reg.Document.Kind != "" {
+		resent = slices.ContainsFunc(all, func(c *refCopy) bool { return c.PayloadSHA256 == reg.PayloadSHA256 })
+	}
+	if resent || !all.delivered(reg) {
 		return nil
 	}
 	last := len(all) - 1
@@ -63,21 +70,44 @@ func (all refCopies) reverted(reg *ledger.Registration, by string) refCopies {
 	return all[last:]
 }
 
+// expects reports whether the consumer waits for an original: it has only changes of the order,
+// or the ship notice's cancellation.
+func (all refCopies) expects(kind string) bool {
+	has := slices.DeleteFunc(slices.Clone(all), func(c *refCopy) bool { return !c.delivered })
+	if kind == docalias.Shipment {
+		return has[0].Document.Kind != docalias.Cancellation && has[len(has)-1].Document.Kind == docalias.Cancellation
+	}
+	return kind == docalias.Original && !slices.ContainsFunc(has, func(c *refCopy) bool { return c.Document.Kind != docalias.Change })
+}
+
+// treatment returns the on_drift that applies to a duplicate, and the reason that its review item would have.
+func (all refCopies) treatment(reg *ledger.Registration, by string) (on ledger.OnDrift, difference string) {
+	otherNumber := slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k.Key != by })
+	switch other := all.otherDocument(reg, by); {
+	case strings.HasPrefix(by, docalias.BodyPrefix):
+		return ledger.DriftReview, ledger.ReasonSameBody
+	case other && otherNumber, reg.OnDrift == ledger.DriftReport && reg.HashMode == all[0].HashMode:
+		return ledger.DriftReview, ledger.ReasonOtherDocument
+	case other, reg.OnDrift == ledger.DriftReport:
+		return ledger.DriftReview, ""
+	case all.delivered(reg):
+	case docalias.OtherSyntax(reg.Document.Kind, all[0].Document.Kind) && reg.OnDrift != ledger.DriftDrop:
+		return ledger.DriftReview, ledger.ReasonOtherSyntax
+	case all.expects(reg.Document.Kind) && !all.inReview(reg):
+		return ledger.DriftDeclared, ""
+	}
+	return reg.OnDrift, ""
+}
+
 // drift is the rule of "Corrections" in ARCHITECTURE §4. It returns Result.Drift for a duplicate.
 func (all refCopies) drift(reg *ledger.Registration, by string) string {
-	on, kafka, difference := reg.OnDrift, reg.Origin.Gate == ledger.IngressKafka, ""
-	if on == ledger.DriftReport {
-		if on = ledger.DriftReview; reg.HashMode == all[0].HashMode {
-			difference = ledger.ReasonOtherDocument
-		}
-	}
-	if all.otherDocument(reg, by) {
-		on = ledger.DriftReview
-		if slices.ContainsFunc(reg.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k.Key != by }) {
-			difference = ledger.ReasonOtherDocument
-		}
-	}
+	on, difference := all.treatment(reg, by)
+	kafka := reg.Origin.Gate == ledger.IngressKafka
 	if since := all.reverted(reg, by); kafka && since != nil {
+		sameEnvelope := func(c *refCopy) bool { return c.equals(reg) && c.Document.Envelope == reg.Document.Envelope }
+		if on == ledger.DriftPass && reg.Document.Kind != "" && slices.ContainsFunc(all, sameEnvelope) {
+			on = ledger.DriftReview
+		}
 		return since.changeBack(reg, on)
 	}
 	switch {
@@ -127,7 +157,7 @@ func (r *Reference) onDrift(reg *ledger.Registration, row *ledger.Entry, by stri
 // meetIssuers returns reg with the oldest live alias of its document, if it adds or omits the issuer.
 func (r *Reference) meetIssuers(reg *ledger.Registration, now time.Time) *ledger.Registration {
 	n := slices.IndexFunc(reg.Keys, isDocument)
-	if n <= 0 || reg.RecordClock || r.live(reg, reg.Keys[n], now) != nil {
+	if n < 0 || n == 0 && reg.Document.Kind == "" || reg.RecordClock || r.live(reg, reg.Keys[n], now) != nil {
 		return reg
 	}
 	own := reg.Keys[n]

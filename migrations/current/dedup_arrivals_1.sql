@@ -3,25 +3,28 @@
 --
 --   p_scope, p_key, p_first  the message's row: ledger scope, primary key, first_seen_at
 --   keys                     the copy's own, and the one that matched
---   envelope                 with version, it is the same for a retry of the transport
---   version                  a hash that equal payloads share
+--   kind, envelope           see dedup_document_1
+--   payload, version         the hash of its bytes, and one that equal payloads share
 --   delivered_at             when this very copy went to clean or was queued for it, or null
 --   release                  the row of dedup_resend, for a release. Without an event it has no seen_at.
 create or replace function dedup_arrivals_1(p_scope text, p_key text, p_first timestamptz) returns table (
-    seen_at timestamptz, "offset" bigint, keys text[], envelope text, version bytea, delivered_at timestamptz, release dedup_resend
+    seen_at timestamptz, "offset" bigint, keys text[], kind text, envelope text, payload bytea, version bytea, delivered_at timestamptz, release dedup_resend
 )
 language sql stable
 as $$
     with original as (
-        select coalesce(d.canonical_sha256, d.payload_sha256) as version from public.dedup_ledger d
-        where d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first limit 1)
-    select p_first, -1, array[p_key], p_key, coalesce((select o.version from original o), ''), p_first, null::public.dedup_resend
+        select d.document_kind, d.envelope, d.payload_sha256, coalesce(d.canonical_sha256, d.payload_sha256, '') as version
+        from (select) even_if_purged left join public.dedup_ledger d
+            on d.ctid = any(public.dedup_places_1(p_scope, p_key, p_first, null)) and d.first_seen_at = p_first limit 1)
+    select p_first, -1, array[p_key], o.document_kind, o.envelope, o.payload_sha256, o.version, p_first, null::public.dedup_resend from original o
     union all
-    select s.seen_at, s.origin_offset, array[s.key, s.matched] || string_to_array((s.event).aliases, ' '), s.key,
-           case when s.status = 'SEEN' then coalesce((select o.version from original o), '') else coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end,
+    select s.seen_at, s.origin_offset, array[s.key, s.matched] || string_to_array((s.event).aliases, ' '),
+           (s.event).document_kind, (s.event).envelope, (s.event).payload_sha256,
+           case when s.status = 'SEEN' then o.version else coalesce((s.event).canonical_sha256, (s.event).payload_sha256) end,
            case when s.reason = 'correction' or s.state = 'released' then s.seen_at end, null
-    from public.dedup_row_events_1(p_scope, p_key, p_first) s
+    from original o, public.dedup_row_events_1(p_scope, p_key, p_first) s
     union all
-    select (select e.seen_at from public.dedup_event_sent_1(q.doc) e), (q.doc#>>'{raw,offset}')::bigint, r.keys, q.doc->>'key', coalesce(r.canonical, r.payload), r.at, q
+    select (select e.seen_at from public.dedup_event_sent_1(q.doc) e), (q.doc#>>'{raw,offset}')::bigint, r.keys,
+           q.doc#>>'{document,kind}', q.doc#>>'{document,envelope}', r.payload, coalesce(r.canonical, r.payload), r.at, q
     from public.dedup_releases_1(p_scope, p_key, p_first) r join public.dedup_resend q on q.id = r.id
 $$;

@@ -45,7 +45,7 @@ begin
         where split_part(s.scope, ':', 1) = split_part(l.scope, ':', 1) and (s.payload_sha256 = l.payload or s.hash_mode = l.mode)
           -- A backlog or a recovery can bring an earlier delivery, which another version has replaced since.
           and ((s.origin_topic, s.origin_partition) = (l.topic, l.partition) and s.origin_offset > l."offset") is not true
-          and (s.reason is distinct from 'drift.reverted' or s.row_key is distinct from coalesce(l.alias_of, l.key))
+          and (s.reason is distinct from 'drift.reverted' or coalesce(s.row_key, s.key) is distinct from coalesce(l.alias_of, l.key))
           and (s.scope = l.scope and l.key = any(string_to_array(concat_ws(' ', s.key, s.row_key, s.aliases), ' '))
                or s.flow = split_part(l.account, ':', 2) and s.seen_at < (select m.rules_at from dedup_meta m)
                   and (s.key = l.key or not array[split_part(s.key, ':', 1), split_part(coalesce(l.alias_of, l.key), ':', 1)]

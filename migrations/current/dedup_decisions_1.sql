@@ -44,7 +44,7 @@ begin
             update dedup_meta set fingerprint = v_doc->>'place', rules = v_doc->'rules', rules_at = v_at
             where not exists (select from dedup_decision d where d.kind = 'config.activate' and (d.doc->>'at')::timestamptz > v_at);
         elsif v_doc->>'kind' = 'reopen' then
-            -- A row that is yet to be recovered is closed by dedup_learn_6.
+            -- A row that is yet to be recovered is closed by dedup_learn_7.
             select d.* into v_row from dedup_ledger d
             where d.h = dedup_digest_1(v_doc->>'scope', v_doc->>'key') and d.scope = v_doc->>'scope' and d.key = v_doc->>'key'
               and d.first_seen_at = (v_doc->>'firstSeenAt')::timestamptz;

@@ -1,6 +1,6 @@
 -- Finds the duplicates that another partition recovered before their original. Returns how many
 -- each NEW output has, and how many of those are DRIFT, and moves their events from an alias to
--- the primary key. The parameters are those of dedup_learn_6.
+-- the primary key. The parameters are those of dedup_learn_7.
 --
 -- The row must count them, because dedup_on_drift_3 looks for a change back only after a DRIFT.
 create or replace function dedup_early_duplicates_1(

@@ -3,5 +3,5 @@
 create or replace function dedup_envelope_1(p_key text) returns boolean
 language sql immutable
 as $$
-    select split_part(p_key, ':', 1) in ('as2', 'as4', 'edifact', 'oftp2', 'sbdh', 'x12')
+    select split_part(p_key, ':', 1) in ('as2', 'as4', 'body', 'edifact', 'oftp2', 'sbdh', 'x12')
 $$;

@@ -25,6 +25,9 @@ begin
             r := row(m.head, null, coalesce(p_firsts[m.head], p_at), null, 0, 0, p_gate, v_head.topic, v_head.partition, v_head.epoch, v_head."offset",
                      v_head.client, v_head.attempt, v_head.payload, v_head.canonical, v_head.mode, v_head.key, null)::dedup_row_1;
         end if;
+        if m.matched is null and r.key <> l.key and dedup_same_document_1(r.key, l.key) then -- it adds or omits the issuer
+            m.matched := r.key;
+        end if;
         v_status := case
             when m.head is null and l.reason = 'tombstone.held' then 'SEEN'
             when m.head is null then 'INVALID'

@@ -13,7 +13,8 @@ as $$
              and (s.reason = 'correction' or s.delivered_as = 'observed' and s.status = 'DRIFT')
            order by s.seen_at desc, s.origin_offset desc offset 0) s
      where s.row_first_seen_at = p_first
-       and (s.reason = 'correction' or s.reason is distinct from 'drift.repeated' and p_document = any(string_to_array(s.aliases, ' ')))
+       and (s.reason = 'correction' or s.reason is distinct from 'drift.repeated' and (p_document = any(string_to_array(s.aliases, ' '))
+            or s.document_kind is not null and public.dedup_same_document_1(p_document, s.key)))
        and not exists (select from public.dedup_in_gap_1(s.origin_topic, s.origin_partition, s.origin_epoch, s.origin_offset))
      limit 1)
     union all

@@ -1,4 +1,4 @@
--- A step of dedup_learn_6: finds the primary row of a SEEN or DRIFT output, and counts the output
+-- A step of dedup_learn_7: finds the primary row of a SEEN or DRIFT output, and counts the output
 -- there unless p_counted.
 --
 --   message_key  the row's key. If the row is not recovered yet, the matching key stands in until

@@ -1,6 +1,6 @@
 -- Returns the latest live row of each distinct key. Liveness is tested first, or a closed
 -- row would hide a live one. p_windows comes from dedup_lock_scopes_1; a scope with null is left out.
--- An alias without a row gets the oldest one of the same document with or without its issuer.
+-- A document without a row gets its oldest one with or without its issuer.
 create or replace function dedup_live_rows_1(p_at timestamptz, p_lines dedup_line_1[], p_windows integer[]) returns dedup_row_1[]
 language plpgsql volatile
 as $$
@@ -30,7 +30,8 @@ begin
                           from dedup_ledger d
                           where d.h = l.h and d.first_seen_at >= v_from and d.first_seen_at < v_until
                             and d.closed_at is null and d.expires_at > p_at and d.scope = p_lines[l.nth].scope
-                            and (d.key = p_lines[l.nth].key or p_lines[l.nth].alias_of is not null and dedup_same_document_1(d.key, p_lines[l.nth].key))
+                            and (d.key = p_lines[l.nth].key or dedup_same_document_1(d.key, p_lines[l.nth].key)
+                                 and coalesce(p_lines[l.nth].alias_of, dedup_document_1(p_lines[l.nth].reason, 'kind')) is not null)
                           offset 0) x
             where (l.h in (select unnest(v_found))) is true -- IS TRUE makes it a hashed subplan, not a join
             order by l.nth, case when x.own then x.first_seen_at end desc nulls last, x.first_seen_at, x.origin_offset);

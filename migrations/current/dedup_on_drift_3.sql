@@ -1,7 +1,8 @@
 -- Applies on_drift: gathers the facts about each DRIFT in poll order, and gives it the reason that
 -- dedup_drift_reason_1 decides on.
 --
---   p_on_drift  per record: its flow's review, drop or pass, or declared or report as in ledger.OnDrift; null if all are review
+--   p_on_drift  per record: its flow's review, drop or pass, or declared or report as in ledger.OnDrift; 
+--               null if all are review, and none is a document under its own key
 --   p_revised   per record: release 0.3.0 may have hashed it otherwise; may be null
 --   p_observed  see dedup_register_7
 --   p_reverts   look for changes back, which can also turn a SEEN into a DRIFT:
@@ -19,12 +20,17 @@ declare
     chunk_delivered bytea[] := '{}';
     chunk_in_review bytea[] := '{}';
     chunk_last      integer[];   -- per head: the last line that delivers a version of its document
+    chunk_kinds     text[];      -- per head: the kinds of all such lines, separated by spaces
     other_document  boolean[];   -- per line; null until it is needed
     aliases         text[];      -- likewise
 
     verdict         record;
     this            dedup_line_1;
     message_key     text;
+    own_kind        text;        -- null unless the line is a document under its own key
+    first_kind      text;
+    known           record;
+    undecided       boolean;     -- nothing has become of this payload yet
     versions        bytea[];     -- by the raw hash, then by the canonical one
     items           bytea[];     -- their names in chunk_in_review
     copies          record;
@@ -40,13 +46,16 @@ declare
 begin
     for verdict in
         select x.* from (
-            select v.*, p_reverts and v.status = 'SEEN' and v.matched is not null as may_revert from unnest(p_verdicts) with ordinality v) x
+            select v.*, p_reverts and v.status = 'SEEN' and coalesce(v.matched, dedup_document_1(p_lines[v.line].reason, 'kind')) is not null as may_revert
+            from unnest(p_verdicts) with ordinality v) x
         where x.status = 'DRIFT' or x.may_revert and ( -- and its message has other versions
             x.hit in (select r.ordinality from unnest(p_stored) with ordinality r where r.drift_count > 0)
             or x.head in (select d.head from unnest(p_verdicts) d where d.status = 'DRIFT'))
     loop
         this := p_lines[verdict.line];
         message_key := coalesce(verdict.row_key, this.key);
+        own_kind := dedup_document_1(this.reason, 'kind');
+        on_drift := coalesce(p_on_drift[verdict.line], 'review');
         versions := array[int4send(verdict.head) || this.payload, int4send(verdict.head) || this.canonical || convert_to(this.mode, 'UTF8')];
         select * into copies from dedup_equal_copies_1(p_gate, this, message_key, verdict.row_first);
 
@@ -66,12 +75,16 @@ begin
 
         -- Does it come back in a new envelope, after another version?
         replaced_at := null;
-        by_document := verdict.matched <> this.key and not dedup_envelope_1(verdict.matched);
-        returns_anew := delivered and verdict.fresh and not copies.same_envelope;
+        by_document := own_kind is not null or verdict.matched <> this.key and not dedup_envelope_1(verdict.matched);
+        returns_anew := delivered and verdict.fresh and (own_kind is not null or not copies.same_envelope);
         if p_reverts and by_document and returns_anew then
-            replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, verdict.matched, chunk_last[verdict.head]);
+            replaced_at := dedup_reverts_1(p_lines, verdict.line, message_key, verdict.row_first, coalesce(verdict.matched, this.key), chunk_last[verdict.head]);
         end if;
-        if replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events
+        if replaced_at is not null and own_kind is not null then
+            select * into known from dedup_known_copy_1(p_lines, p_verdicts, verdict.ordinality::integer);
+            replaced_at := case when not known.same_bytes then replaced_at end;
+            on_drift := case when on_drift = 'pass' and known.same_envelope then 'review' else on_drift end; -- more likely a resend
+        elsif replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events
             perform from (select s.* from dedup_sighting s where s.scope = this.scope and s.key = this.key limit 200) s
             where s.status = 'SEEN' and s.row_first_seen_at = verdict.row_first and s.row_key = message_key limit 1;
             replaced_at := case when not found then replaced_at end;
@@ -80,12 +93,28 @@ begin
 
         -- Does it need a person whatever the flow says? Another document does, and so does a
         -- correction whose hash may differ from a delivered one only by how it was computed.
-        on_drift := coalesce(p_on_drift[verdict.line], 'review');
         if other_document is null then
             other_document := dedup_other_documents_1(p_lines, p_verdicts);
             aliases := dedup_aliases_1(p_lines);
         end if;
-        if other_document[verdict.line] and dedup_other_number_1(
+        if verdict.matched like 'body:%' and verdict.row_key is not null then
+            verdict.reason := 'drift.same_body';
+        elsif own_kind is not null and other_document[verdict.line] then
+            verdict.reason := 'drift.other_document';
+        elsif own_kind is not null and not delivered then
+            first_kind := case when verdict.hit = 0 then dedup_document_1(p_lines[verdict.head].reason, 'kind') else (
+                select d.document_kind from dedup_ledger d where d.ctid = p_stored[verdict.hit].place and d.first_seen_at = verdict.row_first) end;
+            undecided := not copies.own and copies.item_at is null and not versions && chunk_in_review;
+            if own_kind <> first_kind and substring(own_kind from '/.*') = substring(first_kind from '/.*') then -- as docalias.OtherSyntax
+                verdict.reason := 'drift.other_syntax';
+                on_drift := case when on_drift = 'drop' then 'drop' else 'review' end;
+            elsif undecided and (first_kind = 'change' or own_kind = 'shipment') then
+                on_drift := case when dedup_follows_1(own_kind, first_kind || array(
+                    select a.kind from dedup_arrivals_1(this.scope, message_key, verdict.row_first) a
+                    where a.delivered_at is not null and a."offset" >= 0 order by a.delivered_at, a."offset"
+                ) || string_to_array(chunk_kinds[verdict.head], ' ')) then 'declared' else on_drift end;
+            end if;
+        elsif other_document[verdict.line] and dedup_other_number_1(
             array_remove(this.key || string_to_array(aliases[verdict.line], ' '), coalesce(verdict.matched, this.key)), this.scope, message_key, verdict.row_first)
         then
             verdict.reason := 'drift.other_document';
@@ -120,6 +149,7 @@ begin
             chunk_delivered := chunk_delivered || versions;
             if decision = 'correction' or not other_document[verdict.line] then
                 chunk_last[verdict.head] := verdict.line;
+                chunk_kinds[verdict.head] := nullif(concat_ws(' ', chunk_kinds[verdict.head], own_kind), '');
             end if;
         elsif dedup_reviewed_1(decision) then
             chunk_in_review := chunk_in_review || items;

@@ -25,6 +25,10 @@ begin
     end loop;
     foreach v in array p_verdicts loop
         continue when v.status <> 'DRIFT';
+        if dedup_document_1(p_lines[v.line].reason, 'kind') is not null then -- its primary key decides
+            v_other[v.line] := not dedup_same_document_1(coalesce(v.matched, p_lines[v.line].key), p_lines[v.line].key);
+            continue;
+        end if;
         v_other[v.line] := v.row_key is not null and coalesce(dedup_envelope_1(v.matched), false);
         i := v_aliases[v.line];
         while p_lines[i].line = v.line loop

@@ -6,7 +6,7 @@
 --   p_keep          duplicate events to keep per row
 --   p_advances      the raw partitions, sorted by topic ID and partition
 --   p_totals        the records and bytes per tenant:flow
---   p_lines         the records, then their aliases. Only a line without a row has a reason.
+--   p_lines         the records, then their aliases. For the reason of a line with a row, see dedup_document_1.
 --   p_takeovers     see dedup_takeover_3; null if there are none
 --   p_times         per record: its timestamp, or -infinity if unknown; null if all are.
 --                   Null elements would make each subscript scan the array.
@@ -85,7 +85,7 @@ begin
         -- A rejected correction has no row that says so, only its event.
         refused_lines := refused_lines || array(
             select l.line from unnest(p_lines) l
-            where l.nth = l.line and v_redelivered[l.nth] and p_on_drift[l.nth] in ('pass', 'declared') and exists (
+            where l.nth = l.line and v_redelivered[l.nth] and (p_on_drift[l.nth] in ('pass', 'declared') or dedup_document_1(l.reason, 'kind') is not null) and exists (
                 select from dedup_sighting s
                 where (s.origin_topic, s.origin_partition, s.origin_offset, s.origin_epoch) = (l.topic, l.partition, l."offset", l.epoch)
                   and s.state is not null and s.reason = 'output.rejected' offset 0));
@@ -114,10 +114,11 @@ begin
         -- On the records' clock, the record that replaces an orphan moves the windows after it.
         exit when v_closed is null or p_clocks is null;
     end loop;
-    if v_aliases then
+    if v_aliases or p_on_drift is not null then
         select * into v_met, p_on_drift from dedup_meet_issuers_1(at, stored, p_clocks, p_lines, p_on_drift);
         if v_met is not null then
             p_lines := v_met;
+            v_aliases := true; -- several keys lead to one row
         end if;
     end if;
     if v_aliases or cardinality(v_expired) > 0 then

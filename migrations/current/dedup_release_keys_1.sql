@@ -22,7 +22,8 @@ declare
     v_ended timestamptz;
 begin
     select min(x.made), array_agg(k.key order by k.n) filter (where x.taken is not true),
-           bool_or(x.taken is not true and case when k.n > 1 then not dedup_envelope_1(k.key) else dedup_envelope_1(p_doc->>'matched') end)
+           bool_or(x.taken is not true and case when p_doc#>'{document,kind}' is not null then k.n = 1
+                                                when k.n > 1 then not dedup_envelope_1(k.key) else dedup_envelope_1(p_doc->>'matched') end)
     into v_made, v_free, v_other
     from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n),
          lateral (select bool_or(d.closed_at is null and d.expires_at > p_at or d.first_seen_at = (p_doc->>'firstSeenAt')::timestamptz)
@@ -49,10 +50,11 @@ begin
     end if;
     perform dedup_lock_scopes_1(3::smallint, array[v_scope], null, array[(p_doc#>>'{document,seconds}')::integer]); -- notes the window
     insert into dedup_ledger (h, first_seen_at, last_seen_at, expires_at, origin_gate, origin_client, origin_attempt,
-                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by)
+                              scope, key, alias_of, payload_sha256, canonical_sha256, hash_mode, flow, closed_at, closed_by, document_kind, envelope)
     select dedup_digest_1(v_scope, k), p_at, p_at, p_at + make_interval(secs => (p_doc#>>'{document,seconds}')::integer), 3, 'release', v_raw,
            v_scope, k, nullif(v_free[1], k), decode(p_doc->>'sha256', 'hex'), decode(p_doc#>>'{document,canonical}', 'hex'),
-           p_doc#>>'{document,mode}', p_doc#>>'{document,flow}', v_ended, case when v_ended is not null then 'reopened' end
+           p_doc#>>'{document,mode}', p_doc#>>'{document,flow}', v_ended, case when v_ended is not null then 'reopened' end,
+           p_doc#>>'{document,kind}', case when k = v_free[1] then p_doc#>>'{document,envelope}' end
     from unnest(v_free) k;
     return p_at;
 end

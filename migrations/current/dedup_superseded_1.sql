@@ -15,8 +15,10 @@ as $$
 declare
     v_scope     constant text := p_doc->>'scope';
     v_first     constant timestamptz := p_doc->>'firstSeenAt';
+    v_own_key   constant boolean := p_doc#>'{document,kind}' is not null; -- the document is its primary key
     v_documents constant text[] := array(
-        select k.key from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n) where k.n > 1 and not dedup_envelope_1(k.key));
+        select k.key from jsonb_array_elements_text(p_doc#>'{document,keys}') with ordinality k (key, n)
+        where case when v_own_key then k.n = 1 else k.n > 1 and not dedup_envelope_1(k.key) end);
     -- Under replaced key rules the document has another alias, and an XML invoice needs none.
     v_names     constant text[] := v_documents || array(select k from unnest(array[p_doc->>'matched', p_doc->>'key']) k where dedup_numbered_1(k));
     v_offset    constant bigint := p_doc#>>'{raw,offset}';
@@ -26,9 +28,9 @@ begin
     return query
     with history as (
         select a.*, bool_or(a.delivered_at is not null) over (partition by a.version) as version_delivered,
-               rank() over (partition by a.envelope, a.version order by a.seen_at, a."offset") = 1 as new_envelope
+               rank() over (partition by a.keys[1], case when v_own_key then a.payload else a.version end order by a.seen_at, a."offset") = 1 as new_envelope
         from dedup_arrivals_1(v_scope, p_key, v_first) a
-        where cardinality(v_names) > 0
+        where cardinality(v_names) > 0 and (a.release).id is distinct from (p_doc->>'id')::uuid
           and ((a.release).state = 'queued' and a.delivered_at > v_queued_at) is not true -- that one will be sent after this one
     ), later as (
         select h.* from history h
@@ -36,12 +38,14 @@ begin
           and exists (select from unnest(h.keys) own, unnest(v_names) k where dedup_same_document_1(own, k))
     )
     select 'later', coalesce(x.delivered_at, x.seen_at) from later x
-    where x.delivered_at is not null
-       or x.version_delivered and x.new_envelope and not exists ( -- unless the partner has returned to this copy since
-              select from later again where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset"))
+    where (x.delivered_at is not null or x.version_delivered and x.new_envelope)
+      and not exists ( -- the partner has returned to this copy since, and no newer item stands for that
+          select from later again
+          where again.version = v_version and again.new_envelope and (again.seen_at, again."offset") >= (x.seen_at, x."offset")
+            and (x.delivered_at is null or not again.version_delivered))
     union all
     select 'document', d.first_seen_at
-    from unnest(v_documents) k, dedup_rows_since_1(v_scope, k, p_doc) d
+    from unnest(v_documents) k, dedup_rows_since_1(case when v_own_key then p_doc#>>'{document,scope}' else v_scope end, k, p_doc) d
     where d.closed_at is null and d.expires_at > now() and coalesce(d.alias_of, d.key) <> p_key and k is distinct from p_doc->>'matched'
       and d.payload_sha256 <> decode(p_doc->>'sha256', 'hex')
       and not exists (select from dedup_rows_since_1(v_scope, k, p_doc) o where o.first_seen_at = v_first and o.alias_of = p_key)

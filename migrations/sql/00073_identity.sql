@@ -1,2 +1,16 @@
 -- +goose Up
--- functions: 659a255e138ce5ee
+-- functions: a66a668fc01e8062
+
+-- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
+-- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE
+-- +goose StatementBegin
+do $$
+begin
+    perform pg_advisory_xact_lock(hashtext('dedup_months'));
+    alter table dedup_ledger add column document_kind text collate "C", add column envelope text collate "C";
+    alter table dedup_sighting add column document_kind text collate "C", add column envelope text collate "C";
+    create index dedup_ledger_envelope on only dedup_ledger (envelope) where envelope is not null;
+    create index dedup_sighting_envelope on only dedup_sighting (envelope) where envelope is not null;
+end
+$$;
+-- +goose StatementEnd

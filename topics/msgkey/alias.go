@@ -19,7 +19,8 @@ type typedDocument struct {
 	declared bool   // it calls itself a change, replacement or cancellation
 	unpaid   bool   // it is a remittance of zero
 
-	issuerRank int // 1 + the index of the issuer's role
+	effect     string // its docalias kind
+	issuerRank int    // 1 + the index of the issuer's role
 }
 
 // offerIssuer keeps the party with the best role.
@@ -35,7 +36,7 @@ func (d *typedDocument) offerIssuer(roles []string, role string, id func() strin
 
 // identity returns the fields of the alias. A document with versions has no year, because a
 // change has a date of its own.
-func (d *typedDocument) identity(sender string) businessDocument {
+func (d *typedDocument) identity(c *contents) businessDocument {
 	id := businessDocument{kind: d.kind, subtype: d.series, number: d.number, version: d.release, function: d.function, group: d.group}
 	switch d.class { //nolint:exhaustive // a state has no alias
 	case classMoney:
@@ -48,7 +49,7 @@ func (d *typedDocument) identity(sender string) businessDocument {
 		}
 		return id
 	}
-	if d.issuer != sender && d.issuer != d.from {
+	if c.alone || d.issuer != c.sender && d.issuer != d.from {
 		id.issuer = d.issuer
 	}
 	return id
@@ -63,6 +64,9 @@ type contents struct {
 	first      businessDocument
 	undeclared bool
 
+	alone bool // the document will be its own key, which names any issuer
+	last  typedDocument
+
 	data      []byte
 	unstamped []byte // data up to copied, without what a resend of classOnce may change
 	copied    int
@@ -75,7 +79,8 @@ func (c *contents) add(d *typedDocument) bool {
 		c.first.issuer = ""
 	}
 	c.undeclared = c.undeclared || !d.declared || d.class == classMoney
-	id := d.identity(c.sender)
+	c.last = *d
+	id := d.identity(c)
 	return c.all.add(&id)
 }
 

@@ -3,6 +3,8 @@ package msgkey
 import (
 	"slices"
 	"strings"
+
+	"dedupledger/internal/docalias"
 )
 
 // documentClass says what a known number means for a type of document.
@@ -125,6 +127,34 @@ var (
 	x12Changes     = strings.Fields("01 02 03 04 05 17 CO D F G L R U V") // 353; the letters are of 473 and 558
 	x12Copies      = strings.Fields("07 15 18 22")
 )
+
+// What preset: hub needs beyond the classes.
+var (
+	shipNotices = strings.Fields("856 DESADV DespatchAdvice ShipNoticeRequest")
+	postings    = strings.Fields("823 947")                   // each is booked: a lockbox deposit, a stock adjustment
+	callOffs    = strings.Fields("DELFOR DELJIT 830 862 866") // each may start a delivery
+	x12Created  = strings.Fields("097 102 168")               // 374: created, issued, released
+
+	// The codes of all formats: 1225, 353, 473, 558, UBL's status and cXML's operation.
+	originalCodes = []string{"", "9", "00", "07", "N", "NoStatus", "new"}
+	partialCodes  = strings.Fields("2 3 4 19 20 21 33 36 02 04 Revised")
+	cancelCodes   = strings.Fields("1 17 01 03 Cancelled delete")
+)
+
+// effectOf returns the docalias kind of a document with a function code. An unknown code may cancel.
+func effectOf(kind string, t *documentType, function string) string {
+	switch original := slices.Contains(originalCodes, function); {
+	case slices.Contains(cancelCodes, function) || kind == "OrderCancellation":
+		return docalias.Cancellation
+	case t.changes != "" && (original || slices.Contains(partialCodes, function)):
+		return docalias.Change
+	case !original:
+		return docalias.Other
+	case slices.Contains(shipNotices, kind):
+		return docalias.Shipment
+	}
+	return docalias.Original
+}
 
 // WithClasses returns the chain with some document types in another class. Each move reads
 // TYPE=CLASS, as 820=once, and must have passed CheckClass.

@@ -33,6 +33,7 @@ func (c *contents) readEDIFACT(with *settings) (numbered bool) {
 		default:
 			d.series = d.subtype
 		}
+		d.effect = effectOf(d.kind, &t, d.function)
 		if d.declared = slices.Contains(edifactChanges, d.function); !d.declared && t.changes == "" {
 			t.refers = "" // an original's references are to other documents
 		}

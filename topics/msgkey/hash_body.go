@@ -15,7 +15,7 @@ const (
 // bodySum hashes the business content of a message.
 func (m Mode) bodySum(msg *Message) ([sha256.Size]byte, bool) {
 	b := bodyHasher{mode: &m, budget: maxBodyUnpacked, kept: msg.kept}
-	defer func() { msg.remarked = b.remarked }()
+	defer func() { msg.remarked, msg.hasXML = b.remarked, b.hasXML }()
 	if sum, ok := b.enclosedSum(msg.Enclosed); ok {
 		return sum, true
 	}
@@ -37,11 +37,11 @@ func bodyPayload(value []byte) payload {
 
 // bodyHasher holds the limits that the nested parts of one message share.
 type bodyHasher struct {
-	mode     *Mode
-	budget   int // bytes that may still be unpacked
-	depth    int // of MIME in MIME
-	kept     *buffers
-	remarked bool
+	mode             *Mode
+	budget           int // bytes that may still be unpacked
+	depth            int // of MIME in MIME
+	kept             *buffers
+	remarked, hasXML bool
 }
 
 // with mixes remarks into a hash, and notes whether there were any.
@@ -68,7 +68,8 @@ func (b *bodyHasher) sum(contentType []byte, p payload) ([sha256.Size]byte, bool
 }
 
 func (b *bodyHasher) xmlSum(data []byte, header *sbdhCheck) ([sha256.Size]byte, bool) {
-	sum, ok := sumOf(b.kept, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, b.mode.ignored, header) })
+	sum, ok := sumOf(b.kept, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, b.mode, header) })
+	b.hasXML = true
 	return b.with(header.finish(), sum), ok
 }
 
@@ -114,6 +115,9 @@ func (b *bodyHasher) segmentsSum(p payload) (sum [sha256.Size]byte, ok bool) {
 	}
 	if !ok {
 		return sum, false
+	}
+	if b.mode.timeless {
+		form = withoutTime(form)
 	}
 	return b.with(r, sha256.Sum256(form)), true
 }

@@ -23,10 +23,11 @@ const (
 // Mode is a canonical form that ignores differences a resend may introduce. The raw
 // hash is always stored too. The zero Mode is raw.
 type Mode struct {
-	name    string
-	version int
-	ignored ignored
-	stored  string // what String returns, made once
+	name              string
+	version           int
+	ignored           ignored
+	compact, timeless bool   // see Identified
+	stored            string // what String returns, made once
 	// write writes the form of a payload; false if it cannot be read. Raw has no form, and
 	// body hashes its own.
 	write func(Mode, *bufio.Writer, *Message) bool

@@ -22,6 +22,7 @@ type Message struct {
 	sbdh *sbdhCheck // the header of the envelope that Unwrap took Value from
 	kept *buffers   // nil until Reset
 
+	hasXML   bool // the last body hash has read XML
 	remarked bool // the last body hash had remarks
 	row      uint64
 }

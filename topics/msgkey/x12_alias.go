@@ -7,6 +7,8 @@ import (
 	"encoding/hex"
 	"slices"
 	"strings"
+
+	"dedupledger/internal/docalias"
 )
 
 // readX12 adds the transaction sets of a checked interchange, except those that report a state.
@@ -15,7 +17,7 @@ func (c *contents) readX12(with *settings) (numbered bool) {
 	return eachSet(c.data, with, func(h *isa, in group, st, body []byte) ([]byte, bool) {
 		kind := h.field(head(st, maxDocumentHeader), 1)
 		t := documentTypes[kind]
-		d := typedDocument{class: with.classOf(kind, &t)}
+		d := typedDocument{class: with.classOf(kind, &t), effect: docalias.Other}
 		if d.class == classState {
 			return body, true
 		}
@@ -75,6 +77,7 @@ func (h *isa) readBeginning(segment []byte, t *documentType, d *typedDocument) {
 	date, function := value(at.date), value(at.function)
 	d.number, d.release, d.subtype = value(at.number), value(at.release), value(at.subtype)
 	d.version, d.year = d.release, yearOf(date, len(date) == len("YYMMDD"))
+	d.effect = effectOf(d.kind, t, function)
 	d.declared = slices.Contains(x12Changes, function) || t.changes != "" && !slices.Contains(x12Copies, function)
 	if issuer := value(at.issuer); issuer != "" && !isPlaceholder(SellerID, []byte(issuer)) {
 		d.issuer = issuer

@@ -1,6 +1,7 @@
 package msgkey
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/hex"
 	"slices"
@@ -38,23 +39,44 @@ func (f Found) AsEnvelope(m *Message) Found {
 
 // fromXMLDocument gives UBL and cXML the alias of an interchange's documents.
 func fromXMLDocument(p payload, with *settings) (Found, Code, bool) {
-	c, read := &contents{}, (*contents).readUBL
-	if string(p.root) == "cXML" {
-		read = (*contents).readCXML
-	}
-	d, ok := read(c, &p, with)
-	if !ok {
+	c := &contents{}
+	numbered, known := c.readXML(&p, with)
+	if !known {
 		return Found{}, KeyNotFound, false
 	}
+	return c.found(numbered)
+}
+
+func (c *contents) readXML(p *payload, with *settings) (numbered, known bool) {
+	read := c.readUBL
+	if string(p.root) == "cXML" {
+		read = c.readCXML
+	}
+	d, ok := read(p, with)
+	if !ok {
+		return false, false
+	}
 	t := documentTypes[d.kind]
+	d.effect = effectOf(d.kind, &t, d.function)
 	d.class, d.kind, d.function = with.classOf(d.kind, &t), cmp.Or(t.changes, d.kind), "9"
 	if d.class == classOnce {
-		body := bodyHasher{mode: &Mode{}}
-		var sum [32]byte
-		sum, ok = body.xmlSum(p.data, &sbdhCheck{})
-		d.body = hex.EncodeToString(sum[:contentHex/2])
+		d.body = xmlBody(p.data, Mode{compact: c.alone, timeless: c.alone}, !c.alone)
+		ok = d.body != ""
 	}
-	return c.found(ok && d.class != classState && c.add(&d))
+	return ok && d.class != classState && c.add(&d), true
+}
+
+// xmlBody returns a hash of a document for its key, with or without the remarks on its SBDH, or "".
+func xmlBody(data []byte, mode Mode, remarks bool) string {
+	header := &sbdhCheck{}
+	sum, ok := sumOf(nil, len(data), func(w *bufio.Writer) bool { return writeXML(w, data, &mode, header) })
+	if !ok {
+		return ""
+	}
+	if remarks {
+		sum = extend(sum, "remarks", header.finish())
+	}
+	return hex.EncodeToString(sum[:contentHex/2])
 }
 
 // ublChanges are the values of DocumentStatusCode that declare a change, beside those of EDIFACT.
@@ -73,6 +95,7 @@ func (c *contents) readUBL(p *payload, with *settings) (d typedDocument, ok bool
 	d.kind, d.number, d.year = u.kind, u.number, InvoiceYear.of(u.date)
 	d.version = u.qualifiers[0]
 	status := u.qualifiers[ublStatus-ublVersion]
+	d.function = status
 	d.declared = slices.Contains(ublChanges, status) || slices.Contains(edifactChanges, status) || d.isRevised()
 	if documentTypes[u.kind].changes != "" {
 		d.number, d.declared = cmp.Or(u.qualifiers[ublReferenceID-ublVersion], u.number), true
@@ -113,6 +136,6 @@ func (c *contents) readCXML(p *payload, _ *settings) (d typedDocument, ok bool) 
 		d.series = strings.TrimPrefix(bill[1], "standard")
 	}
 	operation := cmp.Or(order[1], notice[1])
-	d.declared = operation == "update" || operation == "delete"
+	d.function, d.declared = operation, operation == "update" || operation == "delete"
 	return d, code == "" && from[1] != "" && to[1] != ""
 }

@@ -21,11 +21,12 @@ const (
 
 // xmlSelection decides which elements and attributes a form leaves out.
 type xmlSelection struct {
-	ignored   ignored
-	envelopes bool // are left out
-	open      []selected
-	blanks    []byte // text that waits for the next element: it goes if that does
-	content   bool   // something was written
+	ignored           ignored
+	envelopes         bool // are left out
+	compact, timeless bool // as in Mode
+	open              []selected
+	blanks            []byte // text that waits for the next element: it goes if that does
+	content           bool   // something was written
 }
 
 type selected struct {
@@ -75,7 +76,7 @@ func (s *xmlSelection) child(w *walker, parent selected, name []byte, colon int)
 	}
 	var skip bool
 	// The root stays: /id is meant for JSON, and must not empty a document <id>.
-	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 {
+	if e.paths, skip = s.follow(parent, name, colon, ""); skip && parent.depth > 0 || s.timeless && isCreationTime(e.depth, name[colon+1:]) {
 		e.role = asSkipped
 	}
 	return e

@@ -14,12 +14,12 @@ import (
 // and what is not well-formed, is not read.
 func (m Mode) xmlForm(b *bufio.Writer, msg *Message) bool {
 	p := clean(msg.Value)
-	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, m.ignored, nil)
+	return p.format == FormatXML && !p.utf16 && writeXML(b, p.data, &m, nil)
 }
 
 // writeXML writes the form without the ignored paths and, with a header to check, without envelopes.
-func writeXML(b *bufio.Writer, data []byte, skip ignored, header *sbdhCheck) bool {
-	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: skip, envelopes: header != nil}, header: header}
+func writeXML(b *bufio.Writer, data []byte, m *Mode, header *sbdhCheck) bool {
+	c := canonicalXML{Writer: b, xmlSelection: xmlSelection{ignored: m.ignored, compact: m.compact, timeless: m.timeless, envelopes: header != nil}, header: header}
 	return c.read(data) && c.content
 }
 
@@ -71,7 +71,7 @@ func (c *canonicalXML) start(w *walker, name []byte, colon int) {
 		c.blanks = nil
 		return
 	}
-	c.flushBlanks(w)
+	c.beforeTag(w)
 	c.content, c.levels = true, append(c.levels, len(c.rendered))
 	if c.budget < 0 {
 		return
@@ -87,7 +87,11 @@ func (c *canonicalXML) start(w *walker, name []byte, colon int) {
 		_ = c.WriteByte(' ')
 		c.plain(w, a.name)
 		_, _ = c.WriteString(`="`)
-		c.value(w, a.value)
+		if c.timeless {
+			c.value(w, withoutCXMLTime(name, a.attribute))
+		} else {
+			c.value(w, a.value)
+		}
 		_ = c.WriteByte('"')
 	}
 	_ = c.WriteByte('>')
@@ -174,7 +178,7 @@ func (c *canonicalXML) end(w *walker, name []byte) {
 	if !c.leave() {
 		return
 	}
-	c.flushBlanks(w)
+	c.beforeTag(w)
 	_, _ = c.WriteString("</")
 	c.plain(w, name)
 	_ = c.WriteByte('>')
@@ -209,6 +213,8 @@ func (c *canonicalXML) instruction(w *walker, target, text []byte) {
 func (c *canonicalXML) text(w *walker, raw []byte) {
 	switch r := c.inner().role; {
 	case len(raw) == 0, r == asSkipped, r >= asWrapper && isBlank(raw):
+	case c.compact && isBlank(raw):
+		c.blanks = raw
 	case (len(c.ignored) > 0 || r > asContent) && isBlank(raw):
 		c.flushBlanks(w)
 		c.blanks = raw
@@ -217,6 +223,13 @@ func (c *canonicalXML) text(w *walker, raw []byte) {
 		c.content = true
 		c.characters(w, raw, true, false)
 	}
+}
+
+func (c *canonicalXML) beforeTag(w *walker) {
+	if c.compact {
+		c.blanks = nil
+	}
+	c.flushBlanks(w)
 }
 
 func (c *canonicalXML) flushBlanks(w *walker) {

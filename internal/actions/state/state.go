@@ -62,6 +62,7 @@ type Resend struct {
 	Reverts      bool      `json:"-"`                     // the copy was held as ledger.ReasonReverted
 
 	VersionOf uuid.UUID `json:"versionOf,omitzero"` // as the header dedup-version-of; 0.4.0 did not write it
+	KeyedAt   time.Time `json:"-"`                  // the rules of this time judge the document's versions; zero means today's
 	HeldKeys  []string  `json:"-"`                  // the held copy's aliases and matched key
 
 	Account string `json:"account,omitempty"` // tenant:flow; 0.5.0 did not write it
@@ -80,6 +81,8 @@ type Document struct {
 	Seconds   int64    `json:"seconds"` // of the window
 	Mode      string   `json:"mode"`
 	Canonical string   `json:"canonical,omitempty"`
+	Kind      string   `json:"kind,omitempty"` // with Envelope, as in ledger.Document
+	Envelope  string   `json:"envelope,omitempty"`
 
 	// Compared says, by their SHA-256, whether delivered payloads equal this one under these rules.
 	// An entry is nil if the payload is unreadable. Without the map, only stored hashes count.

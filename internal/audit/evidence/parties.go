@@ -103,6 +103,9 @@ func (p *page) describe(s *Source) {
 	why := "the identifier and the content name none in a known form"
 	if len(p.Copies) > 0 {
 		c := p.Copies[max(0, slices.IndexFunc(p.Copies, func(c *arrival) bool { return c.event.Row != nil }))]
+		if c.event.Row != nil {
+			addNew(keyFacts(c.event.Row.Envelope))
+		}
 		document, missing := c.Version.content(s)
 		addNew(contentFacts(document))
 		if x := c.event.Sighting; x != nil && x.Sender != "" {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -100,9 +101,11 @@ func (in *Inspector) reevaluate(q *inspection) {
 func recordedDrift(x *ledger.Sighting, reg *ledger.Registration, row *ledger.Entry) string {
 	v, reason := ledger.Judge(reg, row)
 	switch {
-	case v == ledger.Seen && x.Matched == "": // only a change back equals its row, and that needs an alias
+	case v == ledger.Seen && x.Matched == "" && reg.Document.Kind == "": // only a change back equals its row, and that needs a document's key
 		return ""
 	case x.Reason == ledger.ReasonRepeated, x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonOtherDocument,
+		x.Reason == ledger.ReasonOtherSyntax, x.Reason == ledger.ReasonSameBody,
+		x.Reason == ledger.ReasonCorrection && (reg.Document.Kind == docalias.Original || reg.Document.Kind == docalias.Shipment),
 		x.Reason == ledger.ReasonDropped && reg.OnDrift == ledger.DriftDrop,
 		x.Reason == ledger.ReasonCorrection && reg.OnDrift.Passes() && reason != ledger.ReasonNotComparable:
 		return x.Reason

@@ -14,7 +14,7 @@ func OfFlow(set *rules.Set, scope, key string) (client.Flow, bool) {
 	if !known || !alsoKnown {
 		return client.Flow{}, false
 	}
-	f := client.Flow{Scope: scope, Key: key, LedgerScope: flow.Decide(key).LedgerScope}
+	f := client.Flow{Scope: scope, Key: key, LedgerScope: flow.LedgerScopeOf(key)}
 	for _, s := range settings {
 		for _, c := range s.Choices {
 			e := client.FlowSetting{

@@ -121,6 +121,9 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 	if row.AliasOf != "" {
 		text += " as an alias of " + row.AliasOf
 	}
+	if row.Envelope != "" {
+		text += ", from the envelope " + row.Envelope
+	}
 	text += "; its window of " + setting.FormatDuration(windowOf(row))
 	if from := windows(row); from != "" {
 		text += " (" + from + ")"
@@ -188,6 +191,9 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	}
 	if x.Matched != "" {
 		text += "; found by the key " + x.Matched
+	}
+	if x.Envelope != "" {
+		text += "; it came in the envelope " + x.Envelope
 	}
 	return text + ending(x)
 }

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -109,11 +110,8 @@ func (in *Inspector) findByHeaders(ctx context.Context, q *inspection, rec *reco
 	out := q.output
 	var keys []ledger.Key
 	if out.Key != "" && out.Scope.Tenant != "" {
-		scope := out.Scope.String()
-		if target, code := in.Rules.Ask(out.Scope, out.Key); code == "" {
-			scope = target.Key.Scope
-		}
-		keys = []ledger.Key{{Scope: scope, Key: out.Key}}
+		keys = []ledger.Key{in.auditKey(out.Scope, out.Key)}
+		keys[0].Scope = cmp.Or(out.LedgerScope, keys[0].Scope)
 	}
 	place := rawPlace(out)
 	q.Origin = ledger.Origin{Gate: ledger.IngressKafka, Partition: place.Partition, Offset: place.Offset}

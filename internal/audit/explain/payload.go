@@ -106,6 +106,9 @@ func (in *Inspector) auditKey(scope topics.Scope, key string) ledger.Key {
 	if scope.Tenant == "" {
 		return ledger.Key{Scope: ledger.UnreadableScope, Key: key}
 	}
+	if flow, known := in.Flows.Set.Flow(scope.String()); known && ledger.IsDocumentKey(key) {
+		return ledger.Key{Scope: flow.LedgerScopeOf(key), Key: key}
+	}
 	if target, code := in.Rules.Ask(scope, key); key != "" && code == "" {
 		return ledger.Key{Scope: target.Key.Scope, Key: key}
 	}

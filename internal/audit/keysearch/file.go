@@ -1,6 +1,7 @@
 package keysearch
 
 import (
+	"cmp"
 	"slices"
 
 	"dedupledger/internal/payload/container"
@@ -32,6 +33,9 @@ func keysOf(value []byte, extractor string, v msgkey.Version) (keys []string) {
 		}
 		if found, code := chain.AsAlias().Extract(&msgkey.Message{Value: value}); code == "" {
 			keys = append(keys, found.Key, found.KeyWithDate())
+			if v == msgkey.CurrentVersion() && slices.Contains(msgkey.DocumentFormats(), extractor) {
+				keys = append(keys, cmp.Or(v.Shorten(chain.Identify(&msgkey.Message{Value: value}, &found).Key), found.Key))
+			}
 		}
 		if v < msgkey.Version3 { // no ledger has invoice_date before
 			break

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/maphash"
 	"slices"
+	"strings"
 
 	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
@@ -15,11 +16,16 @@ const maxItems = 100_000
 
 func isDocument(k ledger.Key) bool { return docalias.Is(k.Key) }
 
-// delivers reports whether r's flow sends changed payloads to clean.
-func delivers(r *ledger.Registration) bool { return r.OnDrift.Passes() || r.Observe }
+// delivers reports whether r's flow may send changed payloads to clean.
+func delivers(r *ledger.Registration) bool {
+	return r.OnDrift.Passes() || r.Observe || r.Document.Kind != ""
+}
 
 // otherDocument is dedup_other_documents_1 for a record whose nth key found a row.
 func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool {
+	if r.Document.Kind != "" {
+		return nth > 0
+	}
 	if n := slices.IndexFunc(r.Keys, isDocument); n > 0 {
 		of, _ := j.memory.find(r, r.Keys[n:n+1])
 		return of != found
@@ -36,7 +42,7 @@ func (j *judge) otherDocument(found *row, r *ledger.Registration, nth int) bool 
 // meetIssuers is dedup_meet_issuers_1. It changes r.
 func (m *memory) meetIssuers(r *ledger.Registration) {
 	n := slices.IndexFunc(r.Keys, isDocument)
-	if n <= 0 || r.RecordClock || m.first(&r.Keys[n]) != nil {
+	if n < 0 || n == 0 && r.Document.Kind == "" || r.RecordClock || m.first(&r.Keys[n]) != nil {
 		return
 	}
 	bare := r.Keys[n]
@@ -64,12 +70,33 @@ func (m *memory) noteIssuer(k ledger.Key) {
 }
 
 // reverts is dedup_reverts_1: r brings a delivered payload in a new envelope, after another version.
+// It changes r.
 func (m *memory) reverts(of *row, r *ledger.Registration, nth int) bool {
-	if nth == 0 || ledger.NamesEnvelope(r.Keys[nth].Key) {
+	ownKey := r.Document.Kind != ""
+	if !ownKey && (nth == 0 || ledger.NamesEnvelope(r.Keys[nth].Key)) {
 		return false
 	}
-	v := versionOf(of, r, r.Keys[0].Key)
-	return m.note(v) && of.corrected != 0 && of.corrected != short(&v.hash) && m.hasPayload(of, r)
+	v := versionOf(of, r, cmp.Or(r.Document.Envelope, r.Keys[0].Key))
+	newEnvelope, replaced := m.note(v), of.corrected != 0 && of.corrected != short(&v.hash) && m.hasPayload(of, r)
+	if !ownKey {
+		return newEnvelope && replaced
+	}
+	firstEnvelope := of.envelope == m.shortText(r.Document.Envelope) && of.canonical == short(&v.hash)
+	if replaced && r.OnDrift == ledger.DriftPass && (firstEnvelope || !newEnvelope) {
+		r.OnDrift = ledger.DriftReview
+	}
+	return m.note(version{of: of, hash: r.PayloadSHA256, envelope: "any"}) && of.payload != short(&r.PayloadSHA256) && replaced
+}
+
+// expects is dedup_follows_1.
+func (m *memory) expects(of *row, kind string) bool {
+	return kind == docalias.Original && of.onlyChanges || kind == docalias.Shipment && of.cancelled && of.kind != m.shortText(docalias.Cancellation)
+}
+
+// otherSyntax is docalias.OtherSyntax for a row.
+func (m *memory) otherSyntax(of *row, kind string) bool {
+	syntax, amount, isInvoice := strings.Cut(kind, "/")
+	return isInvoice && of.kind == m.shortText(docalias.InvoiceKind(map[string]string{"ubl": "cii", "cii": "ubl"}[syntax], amount))
 }
 
 // onDrift returns ledger.Result.Drift as PostgreSQL would, and notes what becomes of the payload.
@@ -82,7 +109,8 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 		return ""
 	}
 	on, other, v := r.OnDrift, j.otherDocument(found, r, nth), versionOf(found, r, "")
-	if other || on == ledger.DriftReport {
+	translated := !other && !reverts && on != ledger.DriftDrop && m.otherSyntax(found, r.Document.Kind)
+	if other || translated || on == ledger.DriftReport {
 		on = ledger.DriftReview
 	}
 	item := v
@@ -92,12 +120,18 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	switch bytes, inReview := m.items[m.digestOf(item)]; {
 	case !reverts && m.hasPayload(found, r), inReview && (reverts || on != ledger.DriftReview || bytes != short(&r.PayloadSHA256)):
 		return ledger.ReasonRepeated
+	case !reverts && !inReview && !other && reason != ledger.ReasonNotComparable && m.expects(found, r.Document.Kind):
+		code = ledger.ReasonCorrection
 	case on == ledger.DriftDrop:
 		code = ledger.ReasonDropped
 	case on == ledger.DriftPass && reverts, on.Passes() && !reverts && reason != ledger.ReasonNotComparable:
 		code = ledger.ReasonCorrection
 	case reverts:
 		code = ledger.ReasonReverted
+	case translated:
+		code = ledger.ReasonOtherSyntax
+	case strings.HasPrefix(r.Keys[nth].Key, docalias.BodyPrefix):
+		code = ledger.ReasonSameBody
 	case r.OnDrift == ledger.DriftReport && reason != ledger.ReasonNotComparable,
 		other && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return ledger.HasNumber(k.Key) && k != r.Keys[nth] }):
 		code = ledger.ReasonOtherDocument
@@ -105,6 +139,7 @@ func (j *judge) onDrift(found *row, r *ledger.Registration, nth int) (code strin
 	if code == ledger.ReasonCorrection || r.Observe {
 		if m.note(v); !other {
 			found.corrected = short(&v.hash)
+			found.onlyChanges, found.cancelled = found.onlyChanges && r.Document.Kind == docalias.Change, r.Document.Kind == docalias.Cancellation
 		}
 	} else if code != ledger.ReasonDropped && len(m.items) < maxItems {
 		m.items[m.digestOf(item)] = short(&r.PayloadSHA256)

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
@@ -19,14 +20,16 @@ func (d digest) short() uint32 { return uint32(d[0] >> 32) }
 // row is what a ledger row holds, without pointers and with the first 8 bytes of each hash.
 // A hash is compared only with those of its own key, so that is enough.
 type row struct {
-	payload, canonical uint64
-	corrected          uint64 // the hash of the last changed version that was delivered, or 0
-	first, last        int64  // the extreme timestamps of the copies, in milliseconds
-	duplicates, drift  uint32 // as in ledger.Entry
-	start              int64  // of its window under window_clock: record, in milliseconds
-	seconds            uint32 // the window's length
-	mode               uint32 // index in memory.modes
-	primary            uint32 // the primary key's short digest, which tells it from the aliases
+	payload, canonical     uint64
+	corrected              uint64 // the hash of the last changed version that was delivered, or 0
+	first, last            int64  // the extreme timestamps of the copies, in milliseconds
+	duplicates, drift      uint32 // as in ledger.Entry
+	start                  int64  // of its window under window_clock: record, in milliseconds
+	seconds                uint32 // the window's length
+	mode                   uint16 // index in memory.modes
+	onlyChanges, cancelled bool   // what the delivered versions have done to the document
+	kind, envelope         uint32 // short digests of the first one's ledger.Document
+	primary                uint32 // the primary key's short digest, which tells it from the aliases
 }
 
 // pageRows is the size of a page. One growing slice would need twice the memory while it is copied.
@@ -63,6 +66,8 @@ func (m *memory) digest(k *ledger.Key) digest {
 	text := [2]string{k.Scope, k.Key}
 	return digest{maphash.Comparable(m.seeds[0], text), maphash.Comparable(m.seeds[1], text)}
 }
+
+func (m *memory) shortText(text string) uint32 { return uint32(maphash.String(m.seeds[0], text) >> 32) }
 
 // find returns the row that the first of r's keys to have one matches, and that key's index,
 // or nil.
@@ -124,7 +129,8 @@ func (m *memory) insert(r *ledger.Registration, at int64) {
 	}
 	made := m.row(m.rows)
 	*made = row{payload: short(&r.PayloadSHA256), canonical: short(&r.CanonicalSHA256), first: at, last: at}
-	made.mode = uint32(mode) //nolint:gosec // at most one mode per rule
+	made.mode = uint16(mode) //nolint:gosec // at most one mode per rule
+	made.kind, made.envelope, made.onlyChanges = m.shortText(r.Document.Kind), m.shortText(r.Document.Envelope), r.Document.Kind == docalias.Change
 	made.start = rules.WindowOf(r, m.now).Start.UnixMilli()
 	made.seconds = uint32(r.Keys[0].Window / time.Second) //nolint:gosec // at most 400 days
 	for i := range slices.Backward(r.Keys) {

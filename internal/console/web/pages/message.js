@@ -50,6 +50,7 @@ function details(row) {
     [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
     Duplicates: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
     "Sent to clean": badge(row.forwarded),
+    Envelope: row.envelope,
     "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
     "dedup-id": code(row.id),
     "SHA-256": code(row.payloadSha256),

@@ -29,7 +29,8 @@ const copiesOfKeys = `
     cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d
     where $15 is not null
     union all select d.* from (select distinct unnest($16)) x(key)
-    cross join lateral (select d.* from dedup_sighting d where hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key`
+    cross join lateral (select d.* from dedup_sighting d where hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key
+    union all select d.* from (select d.* from dedup_sighting d where d.envelope = any($16) offset 0) d where d.key <> all($16)`
 
 const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope, key, first)`
 
@@ -47,15 +48,17 @@ const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKe
 // the row counts those. The others have small partial indexes, and only they are scanned.
 // $20: prefix; $21, $22, $23: LIKE and ILIKE patterns, and a regular expression or null.
 const copiesByPatternSQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `
-    union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + `)
+    union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + `) and (` + envelopeHasPart + `) is not true
+    union all select d.* from dedup_sighting d where d.envelope is not null` + inRange + ` and ` + envelopeHasPart + `
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID'` + partOfKey + `
     offset 0) d` + andOfOriginals + `) d` + copiesWhere
 
 const (
-	partOfKey  = inRange + ` and ` + keyHasPart
-	inRange    = ` and d.seen_at >= $1 and d.seen_at < $2 and d.key <> all($16)`
-	keyHasPart = `strpos(d.key, $20) = 1 and ($23::text is null or d.key like $21 and d.key ilike $22 and d.key ~ $23)`
+	partOfKey       = inRange + ` and ` + keyHasPart
+	inRange         = ` and d.seen_at >= $1 and d.seen_at < $2 and d.key <> all($16)`
+	keyHasPart      = `strpos(d.key, $20) = 1 and ($23::text is null or d.key like $21 and d.key ilike $22 and d.key ~ $23)`
+	envelopeHasPart = `strpos(d.envelope, $20) = 1 and ($23::text is null or d.envelope like $21 and d.envelope ilike $22 and d.envelope ~ $23)`
 	// A held copy registers no key, so only its event has the number of another document.
 	aliasHasPart = `strpos(d.aliases, $20) > 0 and ($23::text is null or d.aliases like $21)
         and exists (select from unnest(string_to_array(d.aliases, ' ')) d(key) where ` + keyHasPart + `)`

@@ -15,12 +15,17 @@ import (
 // quickSearch lets a search for fields, which no index serves, answer within two seconds.
 const quickSearch = 1700 * time.Millisecond
 
-// inScope limits rows to the ledger scope $11 and the flow $12, unless $12 is null.
-const inScope = ` and ($12::text is null or d.scope = $11::text or d.flow = $12)`
+// inScope limits the rows of the searched scopes to the ledger scope $11, unless it is empty, and to those
+// of the flow $12 or of that scope's own flow.
+const inScope = ` and ($11::text in ('', d.scope) or d.flow = coalesce($12::text, split_part($11, ':', 2)))`
+
+// inScope3 selects the ledger scope $3, with the documents that its flow keeps in the tenant's shared scope.
+const inScope3 = `(d.scope = $3 or d.scope = split_part($3, ':', 1) || ':` + ledger.SharedNamespace + `' and d.flow = split_part($3, ':', 2))`
 
 // matches tests the cheapest condition first. $13: whole keys; $14, $15: LIKE and ILIKE
 // patterns; $16: regular expression, null for any key.
-const matches = ` and ($16::text is null or d.key like $14 and d.key ilike $15 and d.key ~ $16 or d.key = any($13::text[]))`
+const matches = ` and ($16::text is null or d.key like $14 and d.key ilike $15 and d.key ~ $16 or d.key = any($13::text[])
+  or d.envelope like $14 and d.envelope ilike $15 and d.envelope ~ $16)`
 
 // A sequential scan uses a ring buffer, so it does not evict the pages that registration needs.
 const allowScanSQL = `select set_config('enable_seqscan', 'on', true)`
@@ -72,6 +77,9 @@ func searchedScopes(ctx context.Context, s snapshot, q *ledger.RegistrationsQuer
 		scopes, err = collect(ctx, s, pgx.RowTo[string], scopesSQL, []string{ledger.Tenant(q.Scope)})
 	} else {
 		scopes, err = scopesOf(ctx, s, q.Tenants, q.Scope)
+	}
+	if shared := ledger.SharedScope(q.Scope); q.Scope != "" && !slices.Contains(scopes, shared) {
+		scopes = append(scopes, shared)
 	}
 	if err != nil {
 		return nil, err

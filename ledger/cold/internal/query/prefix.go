@@ -32,19 +32,24 @@ const monthsSQL = `select ` + MonthName + `, ` + ServesPrefixes + `, case when $
 // scopes; $2, $3: sorted ranges of keys; $4, $5: from and to. The cursor of this month:
 // $6 scope, $7 key, $8 time, $9 tie; $6 null where none is in it.
 const rangedSQL = rowColumns + `
-from unnest($1::text[]) x(scope) cross join unnest($2::text[], $3::text[]) k(low, high)
+from (select d.* from unnest($1::text[]) x(scope) cross join unnest($2::text[], $3::text[]) k(low, high)
 cross join lateral (select d.* from dedup_ledger d
     where d.scope = x.scope and d.key >= k.low and d.key < k.high and d.first_seen_at >= $4 and d.first_seen_at < $5
       and ($6::text is null or (d.scope, d.key) >= ($6, $7))` + inScope + matches + afterKey + `
     order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10) d
+union all select d.* from unnest($2::text[], $3::text[]) k(low, high)
+cross join lateral (select d.* from dedup_ledger d
+    where d.envelope >= k.low and d.envelope < k.high and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
+where d.scope = any($1) and not (d.key >= k.low and d.key < k.high)` + inScope + matches + afterKey + `) d
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 
 // A month without the index is scanned once. $17 rejects most rows before the other tests.
 const scannedSQL = rowColumns + `
-from (select * from dedup_ledger d where $17::text is null or strpos(d.key, $17) > 0) d` + scannedWhere
+from (select * from dedup_ledger d where $17::text is null or strpos(d.key, $17) > 0 or strpos(d.envelope, $17) > 0) d` + scannedWhere
 
 const scannedWhere = `
-where d.scope = any($1::text[]) and ($2::text[] is null or d.key >= $2[1] and d.key < ($3::text[])[cardinality($2)])
+where d.scope = any($1::text[]) and ($2::text[] is null or d.key >= $2[1] and d.key < ($3::text[])[cardinality($2)]
+                                     or d.envelope >= $2[1] and d.envelope < $3[cardinality($2)])
   and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + matches + afterKey + `
 order by d.scope, d.key, d.first_seen_at desc, ` + tie + ` limit $10`
 

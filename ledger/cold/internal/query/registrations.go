@@ -9,19 +9,21 @@ import (
 	"dedupledger/ledger"
 )
 
-// By key: a probe of the hash index per ledger scope and month. $1, $2: digests and
+// By key: a probe of the hash index per ledger scope and month, and one of the envelopes. $1, $2: digests and
 // scopes; $3: keys; $4, $5: from and to. The cursor: $6 the time, $7 scope, $8 key,
 // $9 tie, all null on the first page.
 const byKeySQL = rowColumns + `
-from (select unnest($1::bigint[]) h, unnest($2::text[]) scope) x
+from (select d.* from (select unnest($1::bigint[]) h, unnest($2::text[]) scope) x
 cross join lateral (select d.* from dedup_ledger d
-    where d.h = x.h and d.scope = x.scope and d.key = any($3::text[]) and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + `) d` + afterSQL
+    where d.h = x.h and d.scope = x.scope and d.key = any($3::text[]) and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + `) d
+union all select d.* from (select d.* from dedup_ledger d where d.envelope = any($3) and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
+where d.scope = any($2) and d.key <> all($3)` + inScope + `) d` + afterSQL
 
 // By payload: $1 hash, $2 tenants (null is all), $3 scope (null is any).
 const byPayloadSQL = rowColumns + `
 from (select d.* from dedup_ledger d
     where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
-where ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or d.scope = $3)` + andAfterSQL
+where ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or ` + inScope3 + `)` + andAfterSQL
 
 // AllowBloomSQL lets the rest of a transaction use a month's BRIN index, which has only bitmap scans.
 const AllowBloomSQL = `set local enable_bitmapscan = on`

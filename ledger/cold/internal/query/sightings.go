@@ -17,7 +17,7 @@ const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
-       coalesce(d.sender, ''), ` + originColumns + `, ` + tie
+       coalesce(d.sender, ''), coalesce(d.envelope, ''), ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
 type seen struct {
@@ -32,7 +32,7 @@ func readSeen(r pgx.CollectableRow) (s seen, err error) {
 	var first, stamped *time.Time
 	err = r.Scan(append(append([]any{
 		&s.SeenAt, &s.Scope, &s.Key, &s.Flow, &status, &s.State, &s.Action, &s.Reason, &payload,
-		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender,
+		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender, &s.Envelope,
 	}, o.into()...), &s.tie)...)
 	if err != nil {
 		return s, fmt.Errorf("reading a sighting: %w", err)
@@ -55,7 +55,7 @@ func verdictOf(status string) ledger.Verdict {
 // $1, $2: from and to; $3: scope, $4: flow, $5: status, $6: state, $7: reason, each
 // null for any. The cursor: $8 the time, $9 scope, $10 tie.
 const sightingsWhere = `d.seen_at >= $1 and d.seen_at < $2
-  and ($3::text is null or d.scope = $3) and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
+  and ($3::text is null or ` + inScope3 + `) and ($4::text is null or d.flow = $4) and ($5::text is null or d.status = $5)
   and ($6::text is null or d.state = $6 and d.delivered_as is distinct from 'observed') and ($7::text is null or d.reason = $7)
   and ($8::timestamptz is null or d.seen_at < $8 or d.seen_at = $8 and (d.scope, ` + tie + `) > ($9, $10))`
 

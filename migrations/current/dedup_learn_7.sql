@@ -20,6 +20,7 @@
 --   l_matched                the matching key, unless it is the primary key of both
 --   l_mode, l_canonical      hash mode and canonical hash of a NEW or DRIFT, from its payload; or null
 --   l_observed               observe mode sent it to clean; the array may be null
+--   l_document               see dedup_document_1; the array may be null
 --   l_time                   the raw record's timestamp, or null
 --   l_end                    window_end of a NEW, or null on the ledger's clock
 --
@@ -27,7 +28,7 @@
 --   g_*                      raw ranges without an output, recorded as gaps
 --
 -- Returns the position's seq, d_epoch and d_offset. Raises DL001 and DL002.
-create or replace function dedup_learn_6(
+create or replace function dedup_learn_7(
     p_topic uuid, p_partition integer, p_claim uuid, p_seq bigint,
     p_known_seq bigint, p_known_d_epoch integer, p_known_d_offset bigint,
     p_to_epoch integer, p_to_offset bigint, p_outputs text, p_keep integer, p_scopes text[],
@@ -36,7 +37,7 @@ create or replace function dedup_learn_6(
     l_payload bytea[], l_source text[], l_first timestamptz[], l_expires timestamptz[],
     l_matched text[], l_mode text[], l_canonical bytea[], l_time timestamptz[], k_line integer[], k_h bigint[], k_key text[],
     g_from_epoch integer[], g_from_offset bigint[], g_to_epoch integer[], g_to_offset bigint[], l_end timestamptz[],
-    l_observed boolean[],
+    l_observed boolean[], l_document text[],
     out seq bigint, out d_epoch integer, out d_offset bigint
 )
 language plpgsql volatile
@@ -60,7 +61,7 @@ declare
     v_counted  boolean;
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
-        raise exception 'dedup_learn_6 works under read committed only, not %', current_setting('transaction_isolation')
+        raise exception 'dedup_learn_7 works under read committed only, not %', current_setting('transaction_isolation')
             using errcode = 'DL001';
     end if;
 
@@ -105,7 +106,7 @@ begin
             v_alias := v_alias + 1;
         end loop;
         if v_output.status = 'NEW' and v_output.key is not null then -- a Kafka tombstone has no key
-            v_restored := dedup_learn_rows_1(v_now, v_output, v_retries[v_output.line], v_drifts[v_output.line]);
+            v_restored := dedup_learn_rows_2(v_now, v_output, v_retries[v_output.line], v_drifts[v_output.line], l_document[v_output.line]);
             continue when not v_restored;
         end if;
         -- Below the decided offset it was counted. It may have become a correction since.
@@ -117,7 +118,7 @@ begin
         end if;
         continue when v_output.status = 'NEW' or v_output.status = 'SEEN' and v_output.key is null;
         if not v_counted or v_output.status = 'DRIFT' and v_output.reason = 'correction' then
-            perform dedup_learn_event_1(v_now, p_keep, v_output, v_counted);
+            perform dedup_learn_event_2(v_now, p_keep, v_output, v_counted, l_document[v_output.line]);
         end if;
     end loop;
 

@@ -1,0 +1,24 @@
+package docalias
+
+import "strings"
+
+// Kinds say what a record does to its document. The ledger stores them, and dedup_follows_1 reads them.
+const (
+	Original     = "original"
+	Shipment     = "shipment"     // an original ship notice, which may be cancelled and issued anew
+	Change       = "change"       // an order change, which is of no use without its order
+	Cancellation = "cancellation" // of the whole document
+	Other        = "other"        // such as a replacement, or one with an unknown code
+)
+
+// InvoiceKind is the kind of an invoice of EN 16931: its syntax, and a digest of the amount due.
+func InvoiceKind(syntax, amount string) string { return syntax + "/" + amount }
+
+// OtherSyntax reports whether two kinds are of invoices over one amount, one in UBL and one in CII.
+func OtherSyntax(a, b string) bool {
+	_, amount, isInvoice := strings.Cut(a, "/")
+	return isInvoice && a != b && strings.HasSuffix(b, "/"+amount)
+}
+
+// BodyPrefix starts the alias of a message without a number whose repetition would do harm.
+const BodyPrefix = "body:"

@@ -1,0 +1,99 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/internal/setting"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// The values of preset, and the default of channels.
+const (
+	PresetNone      = "none"
+	PresetHub       = "hub"
+	DefaultChannels = "as2,as4,oftp2,sftp,peppol,rest"
+)
+
+// The names of the preset's entry in the key rules.
+const (
+	presetSetting   = "preset"
+	channelsSetting = "channels"
+)
+
+// Preset says whether numbered documents are their own keys. The zero value keys them by their envelopes.
+type Preset struct {
+	Hub      bool
+	Channels []string // the flows of a tenant that share those keys
+	Splits   bool     // the split stage runs
+}
+
+// Preset returns the one in use.
+func (s *Set) Preset() Preset { return s.inUse().preset }
+
+// Preset returns the one that made the rules. Splits is not needed, because the stored rules have its effect.
+func (m KeyRules) Preset() Preset {
+	return Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting)}
+}
+
+func (p Preset) keyRule() KeyRule {
+	return KeyRule{Path: presetSetting, At: "the configuration", Set: map[string][]string{presetSetting: {PresetHub}, channelsSetting: union(p.Channels, nil)}}
+}
+
+// apply changes the built-in rules and the defaults, which are the last of them.
+func (p Preset) apply(builtins []Rule) []Rule {
+	if !p.Hub {
+		return builtins
+	}
+	at := setting.Place{Name: "preset hub"}
+	for i := range builtins {
+		r := &builtins[i]
+		if r.Aliases.Set { // for a batch that is not split
+			r.Aliases = Setting[[]string]{append(slices.Clip(r.Aliases.Value), msgkey.Document), true, at}
+		}
+		if r.InvoiceDate.Set {
+			r.InvoiceDate = Setting[string]{string(msgkey.InvoiceYear), true, at}
+		}
+		if r.MessageLevel.Set && p.Splits {
+			r.MessageLevel = Setting[string]{LevelMessage, true, at}
+		}
+	}
+	return builtins
+}
+
+// LedgerScopeOf returns where the filter keeps a primary key. Recovery knows no more than the flow and that key.
+func (f *Flow) LedgerScopeOf(key string) string {
+	d := f.Decide(key)
+	if !f.set.preset.Hub || d.Namespace != "" || !ledger.IsDocumentKey(key) {
+		return d.LedgerScope
+	}
+	if f.set.keyedNamespaces {
+		if e := f.Decide(envelopeLike(key)); e.Namespace != "" {
+			return e.LedgerScope
+		}
+	}
+	return f.documents
+}
+
+// envelopeLike returns as much of a document's envelope as its key tells, for the globs on a partner.
+func envelopeLike(key string) string {
+	a, ok := docalias.Parse(key)
+	switch {
+	case !ok:
+		return strings.Replace(key, SchemeInvoice+":", msgkey.UBL+":", 1)
+	case a.Type < "A":
+		return msgkey.X12 + ":" + a.Sender + "/" + a.Recipient + "/"
+	}
+	return msgkey.EDIFACT + ":" + a.Sender + "/" + a.Recipient + "/"
+}
+
+// documentScope returns the ledger scope of the flow's numbered documents. An observed flow stays apart:
+// nobody may be reading its clean topic, so it must not hold back another flow's copy.
+func (f *Flow) documentScope() string {
+	if _, name, _ := strings.Cut(f.scope, ":"); slices.Contains(f.set.preset.Channels, name) && !f.Observes() && f.set.rules[f.chosen.namespace].Namespace.Value == "" {
+		return ledger.SharedScope(f.scope)
+	}
+	return f.space
+}

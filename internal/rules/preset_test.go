@@ -1,0 +1,83 @@
+package rules
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/setting"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+func presetSet(t *testing.T, flows ...Rule) *Set {
+	t.Helper()
+	for i := range flows {
+		flows[i].Match = Setting[string]{Value: "*:*", Set: true}
+	}
+	set, err := Preset{Hub: true, Channels: []string{"as2", "sftp"}}.New(flows, true)
+	require.NoError(t, err)
+	return set
+}
+
+func presetKey(k Keyer, flow, kind, bgm string) ledger.Keyed {
+	const text = "UNB+UNOC:3+ALPHA+HUB+261102:0800+9'UNH+1+%s:D:96A:UN'BGM+%s'DTM+137:202611020800:203'NAD+SU+ALPHA'UNT+5+1'UNZ+1+9'"
+	return k.Key(topics.Scope{Tenant: "acme", Flow: flow}, fmt.Appendf(nil, text, kind, bgm), nil)
+}
+
+// Ledgers store these, so they must never change.
+func TestKeysAndHashesOfThePreset(t *testing.T) {
+	t.Parallel()
+	k := NewKeyer(presetSet(t))
+	var got string
+	for _, keyed := range []ledger.Keyed{
+		presetKey(k, "as2", "INVOIC", "380+7+9"), presetKey(k, "test", "ORDCHG", "230+7+4"),
+		presetKey(k, "as2", "INVRPT", "35+7+9"), presetKey(k, "as2", "PAYORD", "450++9"),
+	} {
+		got += fmt.Sprintf("\n%v %v %v %s %.8x", keyed.Key, keyed.Aliases, keyed.Document, keyed.HashMode, keyed.CanonicalSHA256)
+	}
+	require.Equal(t, `
+{acme:_documents document:ALPHA/HUB/INVOIC:380/7/2026/9@ALPHA 4320h0m0s} [] {original edifact:ALPHA/HUB/9} body/3 8893b6a3600edc0e
+{acme:test document:ALPHA/HUB/ORDERS/7//any 1440h0m0s} [] {change edifact:ALPHA/HUB/9} body/3 3085639019c0d78d
+{acme:as2 edifact:ALPHA/HUB/9/sha256:9d16c30d034bfb98e9fdb0e6a651579e 1440h0m0s} [] { } body/1 e8a26b0010684e8e
+{acme:as2 edifact:ALPHA/HUB/9 1440h0m0s} [body:ALPHA/HUB/PAYORD/1f82b6223f3722cbe8d132ae0909bd53] { } body/3 f92b79106a90936e`, got)
+}
+
+func TestAPartnersGlobSelectsItsDocuments(t *testing.T) {
+	t.Parallel()
+	partner := Rule{Key: builtin("edifact:ALPHA/*"), Window: builtin(90 * setting.Day), OnDrift: builtin(OnDriftDrop), Namespace: builtin("alpha")}
+	k := NewKeyer(presetSet(t, partner))
+	invoice := presetKey(k, "as2", "INVOIC", "380+7+9")
+	require.Equal(t, ledger.DriftDrop, invoice.OnDrift)
+	require.Equal(t, 180*setting.Day, invoice.Key.Window, "it does not shorten a window")
+	require.Equal(t, 90*setting.Day, presetKey(k, "as2", "ORDERS", "220+7+9").Key.Window)
+	require.Equal(t, "acme:alpha", invoice.Key.Scope)
+	require.Equal(t, "acme:alpha", k.LedgerScope(topics.Scope{Tenant: "acme", Flow: "as2"}, invoice.Key.Key), "in recovery")
+
+	for _, own := range []Rule{{Window: builtin(time.Hour)}, {Key: builtin("document:ALPHA/*"), Window: builtin(time.Hour)}} {
+		require.Equal(t, time.Hour, presetKey(NewKeyer(presetSet(t, own)), "as2", "INVOIC", "380+7+9").Key.Window)
+	}
+}
+
+func TestACallWithAKeyStaysInItsFlow(t *testing.T) {
+	t.Parallel()
+	k := NewKeyer(presetSet(t))
+	asked, code := k.Ask(topics.Scope{Tenant: "acme", Flow: "as2"}, presetKey(k, "as2", "INVOIC", "380+7+9").Key.Key)
+	require.Empty(t, code)
+	require.Equal(t, "acme:as2", asked.Key.Scope)
+}
+
+func TestAChannelThatIsEnforcedKeepsWhatItObserved(t *testing.T) {
+	t.Parallel()
+	observed, enforced, now := presetSet(t, Rule{Mode: builtin(ModeObserve)}).KeyRules(), presetSet(t), time.Unix(1e9, 0)
+	require.NotEqual(t, observed.Fingerprint(), enforced.KeyRules().Fingerprint(), "its documents move to another ledger scope")
+	require.NoError(t, enforced.Follow(enforced.KeyRules().WithHistory([]Replaced{{Rules: observed, At: now, Until: now.Add(time.Hour)}}), now))
+	earlier := NewKeyer(enforced).EarlierRules()
+	require.Len(t, earlier, 1)
+	was := presetKey(earlier[0].Keyer.(Keyer), "as2", "INVOIC", "380+7+9").Previous
+	require.Equal(t, "acme:as2", was.Key.Scope)
+	require.True(t, was.AnyPayload)
+	require.False(t, was.Observe)
+}

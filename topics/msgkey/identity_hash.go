@@ -1,0 +1,96 @@
+package msgkey
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"strings"
+)
+
+// HashIdentity starts the stored name of the body hash under preset: hub, where that differs from body/1.
+const HashIdentity = HashBody + "/3"
+
+// Identified is Canonical under preset: hub, and also returns the hash's stored name. The mode body then
+// leaves out the whitespace between XML elements, and the time of day at which a numbered document was
+// created. The hash of a message with id.Body includes its envelope and a date, if one is given: the same
+// body in another envelope may be a second payment, so it must not be SEEN.
+func (m Mode) Identified(msg *Message, id *Identity, date string) (stored string, sum [sha256.Size]byte, ok bool) {
+	m.compact, m.timeless = m.name == HashBody, m.name == HashBody && id.timeless
+	known := id.Key != "" || id.Report != "" || id.Body != ""
+	if inner := msg.Enclosed; m.compact && id.unstamped != nil {
+		msg = &Message{Value: id.unstamped}
+	} else if m.compact && known && inner != nil && (inner.sbdh == nil || bodyPayload(inner.Value).format != FormatXML) {
+		msg = inner
+	}
+	if sum, ok = m.Canonical(msg); !ok || !m.compact || id.Key == "" && id.Body == "" && !msg.hasXML {
+		return m.String(), sum, ok
+	}
+	if id.Body != "" {
+		sum = extend(sum, "envelope", []byte(id.message+" "+date))
+	}
+	return HashIdentity + m.stored[len(HashIdentity):], sum, true
+}
+
+// withoutTime shortens the form of an interchange, in place, by its document's time of day of creation.
+// That is among the segments before the first party, reference or line.
+func withoutTime(form []byte) []byte {
+	for start := 0; start < len(form); {
+		segment, rest, _ := bytes.Cut(form[start:], []byte{formTerminator})
+		tag, _, _ := bytes.Cut(head(segment, len("DTM+")), []byte{formElement})
+		kept := segment
+		switch string(tag) {
+		case "RFF", "NAD", "DOC", "LIN", "UNS", "UNT", "N1", "HL", "IT1", "PO1", "POC", "ENT", "LX", "SE":
+			return form
+		case "BSN":
+			kept = bytes.TrimRight(withoutElement(segment, 4), "\x1D")
+		case "DTM":
+			kept = dayOfCreation(segment)
+		}
+		if len(kept) < len(segment) {
+			form = append(closeSegment(form, start, kept), rest...)
+		}
+		start += len(kept) + 1
+	}
+	return form
+}
+
+// dayOfCreation cuts a DTM after the day if it says when the document was made.
+func dayOfCreation(dtm []byte) []byte {
+	const edifact, x12 = "DTM\x1D137\x1F", "DTM\x1D097\x1D"
+	if hasPrefix(dtm, x12) && fits(dtm, 4) {
+		_, end := elementBounds(dtm, formElement, 2)
+		return dtm[:end]
+	}
+	if !hasPrefix(dtm, edifact) {
+		return dtm
+	}
+	stamp, format, _ := bytes.Cut(dtm[len(edifact):], []byte{formComponent})
+	if day := dayLength(len(stamp), string(format)); day < len(stamp) || string(format) == "101" || string(format) == "102" {
+		return dtm[:len(edifact)+day]
+	}
+	return dtm
+}
+
+// dayLength says how much of a value in a format of UNTDID 2379 is the day. Of an unknown format it is all.
+func dayLength(length int, format string) int {
+	switch format {
+	case "203", "204", "205", "303", "304":
+		return min(length, len("CCYYMMDD"))
+	case "201", "202", "301", "302":
+		return min(length, len("YYMMDD"))
+	}
+	return length
+}
+
+// isCreationTime recognizes that element of UBL and of KSeF, at a depth in the document.
+func isCreationTime(depth int, local []byte) bool {
+	return depth == 2 && string(local) == "IssueTime" || depth == 3 && string(local) == "DataWytworzeniaFa"
+}
+
+// withoutCXMLTime returns the value of an attribute, but only the day of a request's own date.
+func withoutCXMLTime(element []byte, a *attribute) []byte {
+	if name := string(a.name); (name == "orderDate" || name == "noticeDate" || name == "invoiceDate") && strings.HasSuffix(string(element), "Header") {
+		day, _, _ := bytes.Cut(a.value, []byte("T"))
+		return day
+	}
+	return a.value
+}
