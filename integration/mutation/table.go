@@ -460,9 +460,9 @@ var controls = []control{
 	},
 	{
 		name:    "the transactions of other groups count as abandoned",
-		file:    "processor/monitor_members.go",
+		file:    "internal/kafkarange/resume/abandoned.go",
 		changes: []change{{"`-\\d+-\\d+$`", "`-.*`"}},
-		in:      unit, test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
+		in:      "./internal/kafkarange/resume", test: "TestSessionIDsAreOfOneGroup", says: `hub.a-1-0-0`,
 	},
 	{
 		name: "no row before the first poll",

@@ -10,7 +10,7 @@ import (
 
 // A database without positions may have been restored to before the first start.
 const usageSQL = `
-select array(select distinct topic::text from dedup_position where retired_at is null), array(select scope::text from dedup_scope where max_window > 0),
+select array(select distinct topic::text from dedup_position where retired_at is null and not intake), array(select scope::text from dedup_scope where max_window > 0),
        (select bool_and(known_by is not distinct from (select dedup_server_1())) is not true from dedup_filtered_positions_1())`
 
 // Usage returns the topics and scopes in use.
@@ -56,7 +56,7 @@ func QueryUsed(ctx context.Context, conn *pgx.Conn, topics, scopes []string) ([]
 
 // FilteredTopics returns the raw topics that a filter has started.
 func (l *Ledger) FilteredTopics(ctx context.Context) ([]string, error) {
-	rows, _ := l.pool.Query(ctx, `select distinct topic::text from dedup_position where retired_at is null`) // CollectRows returns the error
+	rows, _ := l.pool.Query(ctx, `select distinct topic::text from dedup_position where retired_at is null and not intake`) // CollectRows returns the error
 	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return nil, l.failed(ctx, "listing the filtered topics", err)

@@ -142,7 +142,7 @@ const (
 	maxScopeNames = 5000
 	scopeNamesSQL = countedScopes + `
 select * from (select s.scope from s where s.scope <> '` + ledger.UnreadableScope + `' limit $2) s order by 1`
-	topicNamesSQL = `select distinct topic from dedup_position where retired_at is null order by 1`
+	topicNamesSQL = `select distinct topic from dedup_position where retired_at is null and not intake order by 1`
 )
 
 // Names lists the caller's scopes. Raw topics mix tenants, so they require access to all.
