@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -39,10 +38,12 @@ func (p *checker) checkIntakePositions(ctx context.Context) []ledger.PartitionSt
 		}
 		return s, err
 	})
-	listed, listErr := p.adm.ListTopics(ctx)
-	if err = cmp.Or(err, listErr); err != nil {
-		p.failed(areaSplit, "", p.explain(err))
-		return nil
+	if err != nil {
+		p.failed(areaSplit, "", err)
+	}
+	listed, err := p.adm.ListTopics(kadm.WithAuthorizedOps(ctx))
+	if err != nil {
+		return all // the check of the filter's positions reports it
 	}
 	for _, s := range slices.CompactFunc(slices.Clone(all), func(a, b ledger.PartitionState) bool { return a.Partition.Topic == b.Partition.Topic }) {
 		raw, ours := p.router.RawOf(s.Topic), s.Group == p.Config.Kafka.SplitGroup()

@@ -72,7 +72,9 @@ func (s *scanner) breakOff(code msgkey.Code, end int) {
 	}
 	s.note(doubtful, string(code), &s.interchange.opening, "lacks its trailer")
 	rest := part{interchange: &envelope{header: s.interchange.header}, group: &envelope{}, start: s.last.End, end: end, refusal: string(code)}
-	if s.group.open {
+	if s.group.open && s.group.count == 0 { // its header may have run into other text
+		rest.start = s.group.opening.Start
+	} else if s.group.open {
 		rest.group.header = s.group.header
 	}
 	if s.message.open {
@@ -86,7 +88,7 @@ func (s *scanner) breakOff(code msgkey.Code, end int) {
 	}
 }
 
-var onlyTrailer = regexp.MustCompile(`^(UN[EZ]|GE|IEA)(?s:.{0,40})$`)
+var onlyTrailer = regexp.MustCompile(`^(UN[EZ]|GE|IEA)(?s:.{0,24})$`)
 
 // unreadable handles text that does not begin with a whole header.
 func (s *scanner) unreadable(end int) {

@@ -91,6 +91,9 @@ func (s *scanner) expect(ok bool, at *msgkey.ServiceSegment, fault string) {
 	}
 }
 
+// maxTrailer is generous for a trailer without its reference.
+const maxTrailer = 32
+
 const misplaced = "is out of place"
 
 // remnant finds the end of an interchange in what looks like a mailbox's lines.
@@ -147,6 +150,7 @@ func (s *scanner) beginInterchange(header *msgkey.ServiceSegment) {
 // end checks the trailer of a group or interchange. A count that is too low hides no loss, and
 // some senders count an interchange's messages in place of its groups.
 func (s *scanner) end(l *level, trailer *msgkey.ServiceSegment) {
+	s.require(len(bytes.TrimRight(s.text[trailer.Start:trailer.End], padding)) <= maxTrailer+len(l.opening.Reference), trailer, "runs into other text")
 	if s.expect(l.open, trailer, misplaced); !l.open {
 		return
 	}

@@ -299,3 +299,29 @@ func BenchmarkFile(b *testing.B) {
 		})
 	}
 }
+
+// If a stretch is missing, a flow gets no part that would be split or refused by itself, and no
+// message that is still whole disappears.
+func TestDamageLosesNoMessage(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(4000) {
+		r := rand.New(rand.NewPCG(seed, 1))
+		file := []string{edifact + edifact + x12, x12 + x12 + edifact}[r.IntN(2)]
+		at := r.IntN(len(file))
+		file = file[:at] + file[min(len(file), at+r.IntN(150)):]
+		lenient := seed%2 == 0
+		parts := partsOf(split.Read([]byte(file), lenient))
+		if len(parts) == 0 {
+			continue
+		}
+		for _, message := range []string{first, second, set1, set2} {
+			require.Equal(t, strings.Count(file, message), strings.Count(strings.Join(parts, "\n"), message), "%v %s", lenient, file)
+		}
+		delivered, _ := outcome(file, lenient)
+		for _, part := range delivered {
+			again := split.Read([]byte(part), lenient)
+			require.NoError(t, again.Fault, "%v %s\n%s", lenient, file, part)
+			require.Zero(t, again.Len(), "%v %s\n%s", lenient, file, part)
+		}
+	}
+}
