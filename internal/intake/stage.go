@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -102,6 +103,8 @@ func (s *Stage) runSession(stop context.Context) error {
 		return fmt.Errorf("preparing the Kafka client: %w", err)
 	}
 	x.gts, x.cl, x.adm = gts, gts.Client(), kadm.NewClient(gts.Client())
+	closeClient := sync.OnceFunc(gts.Close)
+	context.AfterFunc(work, closeClient) // no context fails a record whose outcome is unknown
 	x.watchdog = time.AfterFunc(s.patience(), abort)
 	// Abort a killed predecessor's transaction now, because the filter cannot read past it.
 	_, _, err = x.cl.ProducerID(stop)
@@ -109,9 +112,10 @@ func (s *Stage) runSession(stop context.Context) error {
 		x.watchdog.Reset(s.Kafka.TransactionTimeout + askTimeout)
 		err = errors.Join(x.step(stop, work), work.Err())
 	}
-	stalled := !x.watchdog.Reset(stopGrace) || errors.Is(err, kerr.ConcurrentTransactions)
+	stalled := work.Err() != nil && stop.Err() == nil || errors.Is(err, kerr.ConcurrentTransactions)
+	x.watchdog.Reset(stopGrace)
 	member, _ := x.cl.GroupMetadata()
-	gts.Close()
+	closeClient()
 	x.watchdog.Stop()
 	abort()
 	x.background.Wait()
@@ -126,7 +130,9 @@ func (s *Stage) runSession(stop context.Context) error {
 }
 
 // patience is how long a broker may take to accept records or to end a transaction.
-func (s *Stage) patience() time.Duration { return max(2*askTimeout, s.Kafka.TransactionTimeout/4) }
+func (s *Stage) patience() time.Duration {
+	return max(min(2*askTimeout, s.Kafka.TransactionTimeout), s.Kafka.TransactionTimeout/4)
+}
 
 // currentID changes after a stall. A transaction cannot end while one of its partitions is below
 // its minimum ISR, and its ID can begin no other until then.

@@ -1,0 +1,84 @@
+package intake
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/topics/fetchbudget"
+)
+
+// zeroPositions has every partition at offset 0.
+type zeroPositions struct{ Positions }
+
+func (zeroPositions) ID() uuid.UUID                                 { return uuid.Max }
+func (zeroPositions) Flush(context.Context, []ledger.Advance) error { return nil }
+
+func (zeroPositions) Claim(context.Context, ledger.PositionKey, ledger.FencingToken) (ledger.PositionRow, bool, error) {
+	return ledger.PositionRow{}, true, nil
+}
+
+func (zeroPositions) Hold(context.Context, ledger.Partition, ledger.FencingToken, string, string) (bool, error) {
+	return true, nil
+}
+
+// franz-go repeats a write with an unknown outcome for ever, whatever its context says.
+//
+//suite:full
+func TestAStalledTransactionIsLeftBehind(t *testing.T) {
+	t.Parallel()
+	const raw = "raw-ingest.edi"
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, raw, "intake."+raw))
+	require.NoError(t, err)
+	defer cluster.Close()
+	cluster.ControlKey(kmsg.Produce.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		cluster.KeepControl()
+		req := r.(*kmsg.ProduceRequest)
+		resp := req.ResponseKind().(*kmsg.ProduceResponse)
+		resp.Topics = []kmsg.ProduceResponseTopic{{
+			Topic: raw, TopicID: req.Topics[0].TopicID, Partitions: []kmsg.ProduceResponseTopicPartition{{ErrorCode: kerr.NotEnoughReplicasAfterAppend.Code}},
+		}}
+		return resp, nil, req.TransactionID != nil && *req.TransactionID == "g-split-0-0"
+	})
+	brokers := kgo.SeedBrokers(cluster.ListenAddrs()...)
+	cl, err := kgo.NewClient(brokers, kgo.ConsumeTopics(raw), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
+	require.NoError(t, err)
+	defer cl.Close()
+	file := fileOf("acme:edi")
+	file.Topic = "intake." + raw
+	require.NoError(t, cl.ProduceSync(t.Context(), file).FirstErr())
+
+	planner := newPlanner(t, rules.Rule{}, emptyLedger{})
+	planner.Router, err = planner.Router.WithIntake("intake.{raw}")
+	require.NoError(t, err)
+	stage := New(Config{
+		Planner: planner, Positions: zeroPositions{}, Client: []kgo.Opt{brokers}, Budget: fetchbudget.New(16 << 20), Static: true,
+		Kafka: config.Kafka{Group: "g", TransactionTimeout: 3 * time.Second, SessionTimeout: 4 * time.Minute, RebalanceTimeout: 4 * time.Minute, FetchMax: 1 << 20},
+		ID:    func(i int) string { return fmt.Sprint("g-split-0-", i) },
+		Log:   slog.New(slog.NewTextHandler(t.Output(), nil)), Metrics: NewMetrics(prometheus.NewRegistry()),
+	})
+	var running sync.WaitGroup
+	defer running.Wait()
+	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer stop()
+	running.Go(func() { stage.Run(ctx) })
+	for parts := 0; parts < 2; {
+		fetches := cl.PollFetches(ctx)
+		require.NoError(t, fetches.Err())
+		parts += fetches.NumRecords()
+	}
+}
