@@ -21,6 +21,11 @@ type PeriodCounts struct {
 	Seen    Tally  `json:"seen"`
 	Drift   Tally  `json:"drift"`
 	Invalid Tally  `json:"invalid"`
+
+	Outcomes *Outcomes      `json:"outcomes,omitempty"`
+	Reviews  *ReviewResults `json:"reviews,omitempty" doc:"only in /v1/hours; absent if an older release counted a DRIFT of the period"`
+	Clean    *CleanRecords  `json:"clean,omitempty" doc:"only in /v1/hours; absent if an older release counted a part of the period"`
+	WholeDay bool           `json:"wholeDay,omitempty" doc:"the hours of this old day were merged into this one"`
 }
 
 // CountsPage is a response of GET /v1/hours.

@@ -31,7 +31,7 @@ func (s *Sighting) Describe() string {
 	case OutcomeReleased:
 		return "released by an operator"
 	case OutcomeCorrection:
-		return "passed on as a correction"
+		return "delivered as a new version"
 	case OutcomeLost:
 		return "meant to be passed on, but never delivered"
 	case OutcomeDropped:

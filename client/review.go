@@ -93,6 +93,8 @@ type PartnerPeriod struct {
 	Drifts      int64 `json:"drifts"`
 	DeadLetters int64 `json:"deadLetters"`
 	Loops       int64 `json:"loops" doc:"its loops that were active in this period"`
+
+	Outcomes Outcomes `json:"outcomes,omitzero" required:"false" doc:"first copies are not counted by partner, so only new versions are delivered"`
 }
 
 // PartnerLoop is a key that a partner resent at least sightings.loop_threshold times in the range.
@@ -119,6 +121,8 @@ type Partner struct {
 	Estimated   bool            `json:"estimated" doc:"duplicates beyond sightings.keep_per_key have no time of their own, and were spread evenly up to the key's last one"`
 	Periods     []PartnerPeriod `json:"periods" nullable:"false" doc:"those with a message, oldest first"`
 	Looping     []PartnerLoop   `json:"looping" nullable:"false" doc:"its 20 largest loops"`
+
+	Outcomes Outcomes `json:"outcomes,omitzero" required:"false" doc:"first copies are not counted by partner, so only new versions are delivered"`
 }
 
 // PartnerPage is a response of GET /v1/partners.

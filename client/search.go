@@ -92,6 +92,7 @@ type Sighting struct {
 	Place          string `json:"place" doc:"record address, for explain and dismiss"`
 
 	Envelope    string `json:"envelope,omitempty" doc:"the key of the transmission, if the document is its own key"`
+	Result      string `json:"result,omitempty" enum:"new version,resend,review,unreadable" doc:"what the filter did with it; outcome also covers later decisions"`
 	Aliases     string `json:"aliases,omitempty" doc:"the other keys of a DRIFT, separated by spaces"`
 	DeliveredAt *Time  `json:"deliveredAt,omitempty" doc:"when this very copy went to clean, as a correction, by a release or in observe mode"`
 }

@@ -76,8 +76,8 @@ func TestOtherDocumentIsNoResend(t *testing.T) {
 	require.Len(t, actDone[client.ResendResponse](t, o, "release", "--reason-code", ledger.ReasonOtherDocument).Items, 2)
 	require.Empty(t, o.openItems(t))
 	require.Len(t, o.committed(t, o.clean[0]), 4)
-	require.Regexp(t, `(?s)<h1><bdi>Invoice NEW-1<.*arrived 1 time: 1 accepted.*Pass on copy 1`, evidence(at[2].String()))
-	require.Regexp(t, `(?s)<h1><bdi>Invoice OLD-1<.*arrived 2 times: 1 accepted, 1 with different`, evidence("acme:bills", "edifact:ALPHA:14/HUB:14/3"), "by the correction's own key")
+	require.Regexp(t, `(?s)<h1><bdi>Invoice NEW-1<.*arrived 1 time: 1 delivered.*Pass on copy 1`, evidence(at[2].String()))
+	require.Regexp(t, `(?s)<h1><bdi>Invoice OLD-1<.*arrived 2 times: 1 delivered, 1 held`, evidence("acme:bills", "edifact:ALPHA:14/HUB:14/3"), "by the correction's own key")
 
 	late := o.feed(t, bill(4, "OLD-1", 80, usualAccount), bill(1, "NEW-3", 1, usualAccount), bill(5, "NEW-1", 200, otherAccount))
 	require.Equal(t, client.BankChanged, o.releaseAll(t, true, late[2])[0].BankAccount, "a released document is the original of its corrections")

@@ -61,7 +61,7 @@ func TestQueueAndEvidenceFollowADocument(t *testing.T) {
 		require.Contains(t, page, "<h1><bdi>Order ORD-PO77001<")
 		require.Contains(t, page, "arrived 2 times")
 		arrived := first.Time.UTC().Format(time.DateTime)
-		require.Regexp(t, `(?s)`+arrived+`.*Rejected\..*`+arrived+`.*Accepted\..*This is copy 1.*Check copy 1 again.*Replay: deliver copy 2 again.*the ERP lost a day`, page)
+		require.Regexp(t, `(?s)`+arrived+`.*Unreadable\..*`+arrived+`.*Delivered\..*This is copy 1.*Check copy 1 again.*Replay: deliver copy 2 again.*the ERP lost a day`, page)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestReviewByCommand(t *testing.T) {
 	say := func(args ...string) string { return o.command(t, []string{"DEDUP_SERVER=" + o.f.url}, args...) }
 
 	const partner = "4098765000014:14"
-	require.Equal(t, "tenant,partner,resends,drifts,deadLetters,loops,estimated\nacme,"+partner+",30,2,1,1,true\n",
+	require.Equal(t, "tenant,partner,resends,drifts,deadLetters,loops,estimated,outcomes.versions,outcomes.resends,outcomes.review\nacme,"+partner+",30,2,1,1,true,0,30,2\n",
 		say("report", "--by", "partner", "-o", "csv"))
 	require.Regexp(t, `acme:edifact +32 +edifact:`+partner, say("report", "--partner", partner))
 	require.Regexp(t, partner+` +77001 +DRIFT open +`+o.rawPlaceOf(31), say("review", "--kind", "drift"))
@@ -35,6 +35,7 @@ func TestReviewByCommand(t *testing.T) {
 
 	const open = `select count(*) from dedup_sighting where state = 'open'`
 	require.Regexp(t, `3 +acme +`+partner, say("dismiss", "--partner", partner, "--dry-run"))
+	o.refused(t, "no open item matches", "dismiss", "--partner", "NOBODY")
 	o.refused(t, "--partner is empty", "dismiss", "--tenant", "acme", "--partner", "")
 	require.Equal(t, 3, ask[int](t, o.bundle, open))
 	require.Equal(t, int64(2), actDone[client.DismissMatchingResponse](t, o, "dismiss", "--partner", partner, "--kind", "drift").Dismissed)
@@ -125,5 +126,5 @@ func TestBulkDismissalOfAUserWithUnequalRoles(t *testing.T) {
 	require.Equal(t, []any{1, "dismissed 1\n"}, []any{r.code, r.stdout})
 	require.Regexp(t, `left open: 1\b.* operate`, r.stderr)
 	require.Equal(t, "acme:as4", ask[string](t, b, `select string_agg(scope, ' ') from dedup_action where kind = 'dismiss'`), "nothing that the preview lacked")
-	b.command(t, env, "dismiss", "--tenant", "acme", "--reason", "test")
+	require.Contains(t, b.try(t, env, "dismiss", "--tenant", "acme", "--reason", "test").stderr, "no open item matches", "and none is forbidden")
 }

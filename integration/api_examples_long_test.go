@@ -61,7 +61,7 @@ func TestExamples(t *testing.T) {
 			awaitCommit := startConsumer(t, b, name, command, append([]string{"CONSUMER=" + name, "PGAPPNAME=" + name}, env...))
 			awaitCommit(end)
 			require.Equal(t, []int{3, 4, 3, 160_000}, ask[[]int](t, b,
-				"select array[count(*), sum(records), count(distinct payload), max(length(payload))] from received_invoice where consumer = $1", name))
+				"select array[count(*), sum(cardinality(versions)), count(distinct versions[1]), max(length(versions[2]))] from received_invoice where consumer = $1", name))
 			if language == "node" { // node-postgres ends the process when an idle connection drops, unless the pool has a listener
 				b.asOwner(t, "select pg_terminate_backend(pid, 60000) from pg_stat_activity where application_name = '"+name+"'")
 				awaitCommit(redeliverFirst(t, b, 4))

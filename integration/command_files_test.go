@@ -111,8 +111,8 @@ func TestSend(t *testing.T) {
 	send(1, "do not send them again", invoice, "--topic", hub, "--scope=acme:edi", "--wait=10ms")
 
 	f := b.start(t, 0)
-	require.Regexp(t, `^NEW .*\nSEEN .*\n$`, send(1, "max.message.bytes", invoice, dir+"/large", invoice, "--topic", hub, "--scope=beta:edi", "--wait=2m"))
-	require.Regexp(t, `^NEW .*:1 .*\nSEEN .*\nDRIFT .*\nINVALID .*:4 `, send(0, "", dir+"/a.jsonl", "--topic", orders))
+	require.Regexp(t, `^delivered +NEW .*\nresend +SEEN .*\n$`, send(1, "max.message.bytes", invoice, dir+"/large", invoice, "--topic", hub, "--scope=beta:edi", "--wait=2m"))
+	require.Regexp(t, `^delivered +NEW .*:1 .*\nresend +SEEN .*\nreview +DRIFT .*\nunreadable +INVALID .*:4 `, send(0, "", dir+"/a.jsonl", "--topic", orders))
 	records := b.committedIn(t, hub)
 	require.Len(t, records, 4)
 	for _, rec := range records {

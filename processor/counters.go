@@ -9,11 +9,12 @@ import (
 	"dedupledger/topics"
 )
 
-// Counters holds dedup_messages_total and dedup_scope_messages_total. The filter
+// Counters holds the counters of messages, by verdict, outcome and scope. The filter
 // and the API share one set, so a flow's duplicate ratio covers both.
 type Counters struct {
-	all    byVerdict
-	scopes *scopeCounters
+	all      byVerdict
+	outcomes [ledger.OutcomeUnreadable + 1]prometheus.Counter
+	scopes   *scopeCounters
 }
 
 // NewCounters registers the counters at 0. scopes limits the number of tenant/flow
@@ -25,11 +26,19 @@ func NewCounters(reg prometheus.Registerer, scopes int) *Counters {
 	for v := ledger.New; v <= ledger.Invalid; v++ {
 		c.all[v] = all.WithLabelValues(v.String())
 	}
+	outcomes := f.counter("dedup_outcomes_total", "Raw records and API calls by outcome: delivered, new version, resend, review or unreadable.", "outcome")
+	for o := range ledger.OutcomeUnreadable + 1 {
+		c.outcomes[o] = outcomes.WithLabelValues(o.String())
+	}
 	return c
 }
 
 // Count counts one verdict for a scope (tenant:flow).
-func (c *Counters) Count(account string, v ledger.Verdict) {
+func (c *Counters) Count(account string, v ledger.Verdict) { c.CountReason(account, v, "") }
+
+// CountReason is Count for a verdict with a reason code.
+func (c *Counters) CountReason(account string, v ledger.Verdict, reason string) {
+	c.outcomes[ledger.OutcomeOf(v, reason)].Inc()
 	var one verdicts
 	one[v] = 1
 	c.add(account, &one)
@@ -51,13 +60,17 @@ const (
 // has the exact figures. All verdicts of a pair start at 0, so that their first
 // increase is visible.
 type scopeCounters struct {
-	vec  *prometheus.CounterVec // nil if disabled
-	most int
+	vec      *prometheus.CounterVec // nil if disabled
+	versions *prometheus.CounterVec
+	most     int
 
 	mu    sync.Mutex
 	pairs map[string]byVerdict // by scope
 	other byVerdict
 }
+
+// newVersions is the index that no verdict has. A scope's counts use it for that part of DRIFT.
+const newVersions = 0
 
 type byVerdict [ledger.Invalid + 1]prometheus.Counter
 
@@ -69,7 +82,8 @@ func newScopeCounters(f factory, most int) *scopeCounters {
 	c := &scopeCounters{
 		vec: f.counter("dedup_scope_messages_total", "Raw records and API calls by tenant, flow and verdict; pairs beyond metrics.scopes count as other.",
 			"tenant", "flow", "status"),
-		most: most, pairs: map[string]byVerdict{},
+		versions: f.counter("dedup_scope_versions_total", "The DRIFT records of dedup_scope_messages_total that were delivered as new versions.", "tenant", "flow"),
+		most:     most, pairs: map[string]byVerdict{},
 	}
 	c.other = c.initSeries(otherScope, otherScope)
 	return c
@@ -79,6 +93,7 @@ func (c *scopeCounters) initSeries(tenant, flow string) (series byVerdict) {
 	for v := ledger.New; v <= ledger.Invalid; v++ {
 		series[v] = c.vec.WithLabelValues(tenant, flow, v.String())
 	}
+	series[newVersions] = c.versions.WithLabelValues(tenant, flow)
 	return series
 }
 
@@ -88,6 +103,7 @@ func (c *scopeCounters) add(account string, counts *verdicts) {
 		return
 	}
 	of := c.of(account)
+	of[newVersions].Add(float64(counts[newVersions]))
 	counts.each(func(v ledger.Verdict, n float64) { of[v].Add(n) })
 }
 

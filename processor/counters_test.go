@@ -46,7 +46,7 @@ func TestScopesAreBounded(t *testing.T) {
 		sessions.Go(func() {
 			for j := range 100 {
 				c.add("t"+strconv.Itoa(i)+":f"+strconv.Itoa(j), &verdicts{ledger.Seen: 2})
-				c.add("acme:as2", &verdicts{ledger.Drift: 1})
+				c.add("acme:as2", &verdicts{ledger.Drift: 1, newVersions: j % 2})
 			}
 		})
 	}
@@ -55,6 +55,7 @@ func TestScopesAreBounded(t *testing.T) {
 		"acme:as2 NEW": 3, "acme:as2 SEEN": 0, "acme:as2 DRIFT": 400, "acme:as2 INVALID": 0,
 		"?:? NEW": 0, "?:? SEEN": 0, "?:? DRIFT": 0, "?:? INVALID": 1,
 		"other:other NEW": 0, "other:other SEEN": 800, "other:other DRIFT": 0, "other:other INVALID": 0,
+		"acme:as2 ": 200, "?:? ": 0, "other:other ": 0, // new versions
 	}, series(t, reg))
 }
 

@@ -160,7 +160,9 @@ func (b *batch) countByScope() map[string]*verdicts {
 				all[account] = of
 			}
 		}
-		of[b.items[i].verdict]++
+		if of[b.items[i].verdict]++; b.items[i].correction() {
+			of[newVersions]++
+		}
 	}
 	return all
 }
@@ -172,6 +174,7 @@ func (m *metrics) committed(session int, b *batch, outs []*kgo.Record) {
 	var endToEnd prometheus.Observer
 	for i := range b.items {
 		it := &b.items[i]
+		m.messages.outcomes[ledger.OutcomeOf(it.verdict, it.reason)].Inc()
 		if it.verdict == ledger.Invalid {
 			m.invalid.WithLabelValues(it.reason).Inc()
 		} else if it.reason == ledger.Unkeyed {

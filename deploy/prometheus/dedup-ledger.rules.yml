@@ -6,7 +6,7 @@ groups:
       # Duplicate ratio per flow. Unavailable if metrics.scopes is 0.
       - record: dedup:repeat_ratio:15m
         expr: |
-          sum by (tenant, flow) (rate(dedup_scope_messages_total{status=~"SEEN|DRIFT"}[15m]))
+          sum by (tenant, flow) (rate(dedup_scope_messages_total{status=~"SEEN|DRIFT"}[15m]) or -rate(dedup_scope_versions_total[15m]))
             / sum by (tenant, flow) (rate(dedup_scope_messages_total{status=~"NEW|SEEN|DRIFT"}[15m]))
 
       # The other metrics vanish with the process, so absence needs its own rule.
@@ -142,6 +142,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.tenant }}: an open {{ $labels.kind }} record {{ if gt $value 0.0 }}must be decided within {{ humanizeDuration $value }}, or its payload may be deleted{{ else }}is past its deadline, and its payload may be gone{{ end }}"
+          runbook: docs/runbook.md#review
+
+      - alert: DedupReviewUnnamed
+        expr: max(dedup_open_items_unnamed_queues) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} review queues are beyond the limit of series, so their tenants get no alert"
           runbook: docs/runbook.md#review
 
       - alert: DedupMostlyInvalid

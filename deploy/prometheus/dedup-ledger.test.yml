@@ -14,6 +14,8 @@ tests:
       - {series: 'dedup_scope_messages_total{instance="a",tenant="acme",flow="as2",status="INVALID"}', values: '0+100x30'}
       - {series: 'dedup_scope_messages_total{instance="a",tenant="beta",flow="peppol",status="NEW"}', values: '0+30x30'}
       - {series: 'dedup_scope_messages_total{instance="a",tenant="beta",flow="peppol",status="SEEN"}', values: '0x30'}
+      - {series: 'dedup_scope_messages_total{instance="a",tenant="beta",flow="peppol",status="DRIFT"}', values: '0+90x30'}
+      - {series: 'dedup_scope_versions_total{instance="a",tenant="beta",flow="peppol"}', values: '0+90x30'}
     promql_expr_test:
       - expr: dedup:repeat_ratio:15m
         eval_time: 20m
@@ -510,3 +512,17 @@ tests:
               summary: "Records were filtered more than a window late, so verdicts may differ; set window_clock: record"
               runbook: docs/runbook.md#window-lag
       - {alertname: DedupLagExceedsWindow, eval_time: 75m, exp_alerts: []}
+
+  - name: review queues beyond the limit of series
+    interval: 1m
+    input_series:
+      - {series: 'dedup_open_items_unnamed_queues', values: '0x9 3x10'}
+    alert_rule_test:
+      - {alertname: DedupReviewUnnamed, eval_time: 9m, exp_alerts: []}
+      - alertname: DedupReviewUnnamed
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "3 review queues are beyond the limit of series, so their tenants get no alert"
+              runbook: docs/runbook.md#review

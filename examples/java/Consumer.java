@@ -9,7 +9,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
-/** Keeps the current version of each document of a clean topic. */
+/** Keeps the versions of each document of a clean topic in order. */
 public class Consumer {
   public static void main(String[] args) throws SQLException {
     String name = System.getenv("CONSUMER");

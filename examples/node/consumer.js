@@ -1,4 +1,4 @@
-// Keeps the current version of each document of a clean topic.
+// Keeps the versions of each document of a clean topic in order.
 import process from "node:process";
 import { KafkaJS } from "@confluentinc/kafka-javascript";
 import { KafkaRunner } from "dedup-ledger-client";

@@ -1,4 +1,4 @@
-"""Keep the current version of each document of a clean topic."""
+"""Keep the versions of each document of a clean topic in order."""
 
 import os
 from contextlib import closing, suppress

@@ -72,7 +72,7 @@ func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.Next
 		return step
 	}
 	raw := topics.RecordAddress{Topic: x.Origin.Topic.String(), Partition: x.Origin.Partition, Offset: x.Origin.Offset}
-	bank, err := s.compareAccounts(ctx, raw)
+	changes, err := s.compareWithOriginal(ctx, raw)
 	if errors.Is(err, errCopyGone) {
 		if found, err := s.cfg.Console.Reviews.Substitute(ctx, clientOf(ctx), &ledger.RecordAddress{Topic: raw.Topic, Partition: raw.Partition, Offset: raw.Offset}); err == nil {
 			step = explain.ByLoss(x, found.Place)
@@ -80,10 +80,10 @@ func (s *server) driftStep(ctx context.Context, x *ledger.Sighting) explain.Next
 			if err != nil { // none has come yet
 				return step
 			}
-			bank, _ = s.compareAccounts(ctx, resend) // an error leaves it unchecked
+			changes, _ = s.compareWithOriginal(ctx, resend) // an error leaves it unchecked
 		}
 	}
-	step.Advice = withAccount(step.Advice, explain.ByReason(x).Advice, bank) // a release checks again
+	step.Advice = withAccount(explain.ByChanges(step.Advice, x, &changes), explain.ByReason(x).Advice, changes.Bank) // a release checks again
 	return step
 }
 
@@ -94,7 +94,7 @@ func withAccount(advice, general, bank string) string {
 	case bank == client.BankChanged && isGeneral:
 		return call + facts + "Release this one if the partner confirms the account, and dismiss it if not."
 	case bank == client.BankChanged:
-		return call + "Dismiss this one unless the partner confirms the account. If so: " + advice
+		return call + "Dismiss this one unless the partner confirms the account. If the partner does: " + advice
 	case bank == client.BankUnchecked:
 		return advice + " " + diff.Unchecked + " If the document asks for money, compare its account with your own records first."
 	}
@@ -110,8 +110,8 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 		if r.Repeated || r.Problem != nil && r.DeliveredAt == nil {
 			continue
 		}
-		var err error
-		r.BankAccount, err = s.compareAccounts(ctx, topics.RecordAddress(items[i].Held))
+		changes, err := s.compareWithOriginal(ctx, topics.RecordAddress(items[i].Held))
+		r.BankAccount = changes.Bank
 		// What a retry can check must not pass as unchecked.
 		if err != nil && ctx.Err() != nil || errors.Is(err, records.ErrUnavailable) || errors.Is(err, ledger.ErrUnavailable) {
 			r.State, r.Problem = "", newProblem(client.CodeRecordsUnavailable, "The bank account could not be checked just now. Try again, with fewer records if they are large.")
@@ -119,22 +119,23 @@ func (s *server) checkAccounts(ctx context.Context, items []actions.Item, result
 	}
 }
 
-func (s *server) compareAccounts(ctx context.Context, at topics.RecordAddress) (string, error) {
+func (s *server) compareWithOriginal(ctx context.Context, at topics.RecordAddress) (diff.Result, error) {
+	unchecked := diff.Result{Bank: client.BankUnchecked}
 	defer records.EndTurn(ctx)
 	resent, err := s.inspector.Payload(ctx, clientOf(ctx), at, ledger.Key{})
 	if errors.As(err, new(explain.ExpiredError)) {
-		return client.BankUnchecked, errCopyGone
+		return unchecked, errCopyGone
 	} else if err != nil {
-		return client.BankUnchecked, err
+		return unchecked, err
 	}
 	second := s.open(ctx, resent)
 	original, err := s.inspector.Original(ctx, clientOf(ctx), resent)
 	if err != nil {
-		return client.BankUnchecked, err
+		return unchecked, err
 	}
 	first := s.open(ctx, original)
 	if err := records.TakeTurn(ctx); err != nil {
-		return client.BankUnchecked, err
+		return unchecked, err
 	}
-	return diff.Compare(first, second).Bank, nil
+	return diff.Compare(first, second), nil
 }

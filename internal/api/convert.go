@@ -70,6 +70,7 @@ func sightingOf(x *ledger.Sighting) client.Sighting {
 		SourceService: x.SourceService, RowKey: x.RowKey, RowFirstSeenAt: optional(x.RowFirstSeenAt), Matched: x.Matched,
 		Origin: originOf(&x.Origin, x.Topic), Place: placeOf(&x.Origin, x.Topic, x.NameReused),
 		RecordTime: optional(x.RecordTime), Outcome: x.Outcome(), Aliases: x.Aliases, Envelope: x.Envelope, DeliveredAt: optional(x.DeliveredAt()),
+		Result: ledger.OutcomeOf(x.Verdict, x.Reason).String(),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -25,7 +26,7 @@ type hoursOutput struct{ Body client.CountsPage }
 func (s *server) hoursRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "hours", Method: http.MethodGet, Path: "/v1/hours",
-		Summary: "Count messages per scope, period and verdict",
+		Summary: "Count messages per scope, period, outcome and verdict",
 	}, auth.RoleRead, s.hours, http.StatusUnprocessableEntity, http.StatusGatewayTimeout)
 }
 
@@ -44,7 +45,7 @@ func (s *server) hours(ctx context.Context, in *hoursInput) (*hoursOutput, error
 	}
 	out := &hoursOutput{client.CountsPage{Items: []client.PeriodCounts{}, Next: next(a.Next), Searched: searched(a.Searched, nil)}}
 	for i := range a.Items {
-		out.Body.Items = append(out.Body.Items, countsOf(&a.Items[i]))
+		out.Body.Items = append(out.Body.Items, reportOf(&a.Items[i]))
 	}
 	return out, nil
 }
@@ -56,5 +57,24 @@ func tally(t ledger.Tally) client.Tally {
 func countsOf(h *ledger.Hour) client.PeriodCounts {
 	return client.PeriodCounts{
 		At: client.Time(h.At), Scope: h.Scope, In: tally(h.In()), New: tally(h.New), Seen: tally(h.Seen), Drift: tally(h.Drift), Invalid: tally(h.Invalid),
+		Outcomes: new(review.OutcomesOf(*h)), WholeDay: h.WholeDay,
 	}
+}
+
+// reportOf leaves out what an older release did not count, because a zero would be wrong.
+func reportOf(h *ledger.Hour) client.PeriodCounts {
+	c, items := countsOf(h), h.Items
+	if h.Unknown == 0 {
+		c.Reviews = &client.ReviewResults{
+			Open: items.Open, Released: items.Released, Dismissed: items.Dismissed, Equal: items.Equal,
+			NoItem: max(0, c.Outcomes.Review-items.Open-items.Released-items.Dismissed-items.Equal),
+		}
+	}
+	if delivered := c.Outcomes.Delivered - h.Requests; !h.Incomplete {
+		c.Clean = &client.CleanRecords{
+			Total:     delivered + h.Observed + h.Sent.Released + h.Sent.Replayed,
+			Delivered: delivered, Observed: h.Observed, Released: h.Sent.Released, Replayed: h.Sent.Replayed, Redriven: h.Sent.Redriven,
+		}
+	}
+	return c
 }

@@ -17,7 +17,7 @@ import (
 type partnersInput struct {
 	PartnerInput
 	By   string `query:"by" enum:"hour,day,month" default:"day" doc:"period length; days and months are in UTC"`
-	Sort string `query:"sort" enum:"all,resends,drifts,deadLetters,loops" default:"all" doc:"what makes a partner the worst; all adds up the messages"`
+	Sort string `query:"sort" enum:"all,resends,review,drifts,deadLetters,loops" default:"all" doc:"what makes a partner the worst; all adds up the messages that were held"`
 	PageInput
 }
 
@@ -64,10 +64,10 @@ func (s *server) partners(ctx context.Context, in *partnersInput) (*partnersOutp
 func partnerOf(p *review.PartnerStats) client.Partner {
 	out := client.Partner{
 		Tenant: p.Tenant, Partner: p.Partner, Resends: p.Resends, Drifts: p.Drifts, DeadLetters: p.DeadLetters, Loops: p.Loops, Estimated: p.Estimated,
-		Periods: make([]client.PartnerPeriod, len(p.Periods)), Looping: make([]client.PartnerLoop, len(p.Looping)),
+		Periods: make([]client.PartnerPeriod, len(p.Periods)), Looping: make([]client.PartnerLoop, len(p.Looping)), Outcomes: p.Outcomes(),
 	}
 	for i, x := range p.Periods {
-		out.Periods[i] = client.PartnerPeriod{At: client.Time(x.At), Resends: x.Resends, Drifts: x.Drifts, DeadLetters: x.DeadLetters, Loops: x.Loops}
+		out.Periods[i] = client.PartnerPeriod{At: client.Time(x.At), Resends: x.Resends, Drifts: x.Drifts, DeadLetters: x.DeadLetters, Loops: x.Loops, Outcomes: x.Outcomes()}
 	}
 	for i, l := range p.Looping {
 		out.Looping[i] = client.PartnerLoop{Scope: l.Scope, Key: l.Key, Document: review.Document(l.Key), Duplicates: l.Duplicates, LastSeenAt: client.Time(l.Last)}

@@ -68,7 +68,7 @@ type Config struct {
 	Trace func(r *http.Request, route, requestID string, status int, start time.Time)
 	// Count is called for each verdict with its tenant:flow, except for retries of an
 	// attempt.
-	Count func(account string, v ledger.Verdict)
+	Count func(account string, v ledger.Verdict, reason string)
 	// Acted is called for each audited request except dry runs. See Acts and Outcomes.
 	Acted func(kind, outcome string)
 }
@@ -100,7 +100,7 @@ func (c *Config) withDefaults() {
 		c.Observe = func(Observed) {}
 	}
 	if c.Count == nil {
-		c.Count = func(string, ledger.Verdict) {}
+		c.Count = func(string, ledger.Verdict, string) {}
 	}
 	if c.Acted == nil {
 		c.Acted = func(string, string) {}

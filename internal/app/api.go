@@ -109,7 +109,7 @@ func (a *app) openAPI(ctx context.Context, authenticator *auth.Authenticator, se
 		Actions: a.actions, Reopen: a.reopener(calls.HotCaller), Protect: a.journal.Protect, Lookup: calls.Lookup, Running: calls.Running,
 		Console:       a.consoleSources(),
 		DefaultTenant: c.DefaultTenant, MaxBody: c.MaxBody, BatchLimit: c.BatchLimit, CallTimeout: c.CallTimeout,
-		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.Count, Trace: a.trace.Request,
+		Log: a.Log.With("component", "api"), Observe: observe, Count: a.verdicts.CountReason, Trace: a.trace.Request,
 	})
 	a.background(ctx, "API rules watcher", func(ctx context.Context) {
 		a.watcher().Watch(ctx, "not serving the API", func(mismatch string) {

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -11,7 +12,9 @@ import (
 	"dedupledger/internal/command/doctor"
 	"dedupledger/internal/health"
 	"dedupledger/internal/monitor"
+	"dedupledger/internal/review"
 	"dedupledger/internal/review/deadline"
+	"dedupledger/ledger"
 )
 
 const deadlinesInterval = 30 * time.Second
@@ -37,7 +40,23 @@ func (a *app) withDeadlines(c api.Console, in *health.Installation) api.Console 
 		for _, f := range doctor.OpenItems(ctx, deadlines) {
 			all = append(all, client.Finding{Level: string(f.Level), Area: "Review", Text: f.Text, Repair: f.Repair})
 		}
-		return all, nil
+		return append(all, a.recentOutcomes(ctx)...), nil
 	}
 	return c
 }
+
+// recentOutcomes is empty without messages. Other findings report a PostgreSQL that does not answer.
+func (a *app) recentOutcomes(ctx context.Context) []client.Finding {
+	t, err := a.cold.Totals(ctx, &ledger.HoursQuery{Tenants: everyTenant{}, Span: ledger.Span{Since: time.Now().Add(-time.Hour)}})
+	if err != nil || len(t.Items) == 0 {
+		return nil
+	}
+	periods := slices.DeleteFunc(t.Items, func(h ledger.Hour) bool { return h.Scope != "" })
+	return []client.Finding{{Level: client.LevelOK, Area: "Messages", Text: "Since " + t.Searched.Since.Format("15:04") + " UTC: " + review.OutcomesOf(periods...).String()}}
+}
+
+type everyTenant struct{}
+
+func (everyTenant) AllTenants() bool           { return true }
+func (everyTenant) MayTenant(string) bool      { return true }
+func (everyTenant) OnlyTenant() (string, bool) { return "", false }

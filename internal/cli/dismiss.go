@@ -29,7 +29,8 @@ func newDismiss(p *program) *cobra.Command {
 			"api:client/attempt for an API request. If an item cannot be closed, the others still are and the\n" +
 			"exit code is 1. Filter flags select all open drifts and dead letters that match; --dry-run counts\n" +
 			"them by partner and reason. Other documents under a used control number stay open, unless\n" +
-			"--reason-code is drift.other_document. Needs `dedup run` or `dedup serve`.",
+			"--reason-code is drift.other_document. If no item matches, the exit code is 1.\n" +
+			"Needs `dedup run` or `dedup serve`.",
 		Example: "  dedup dismiss dead-letter/1/0 --reason 'INC-88: partner informed'\n" +
 			"  dedup dismiss --partner 4098765000014:14 --kind drift --dry-run",
 		Annotations: map[string]string{heading: underAct, opens: opensServer},
@@ -125,13 +126,13 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 			d.p.progress("dismissed %d of %s", total.Dismissed, describeCounts(counts))
 		}
 	}
-	if total.Dismissed+total.Queued+total.Forbidden+total.OtherDocuments == 0 {
-		c.PrintErrln("no open item matches; dedup review --by partner lists the partners that have some")
-	}
 	err = d.p.printAnswer(total, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "dismissed %d\n", total.Dismissed)
 		return err
 	}, "dismissed", total)
+	if total.Dismissed+total.Queued+total.Forbidden+total.OtherDocuments == 0 {
+		return errors.Join(err, errNoItem)
+	}
 	if total.Queued > 0 {
 		err = errors.Join(err, fmt.Errorf("matching items left open: %d. Their release or redrive is queued and cannot be taken back; dedup review lists them", total.Queued))
 	}
@@ -140,6 +141,8 @@ func (d *dismissCommand) matching(c *cobra.Command, server *apiClient, q url.Val
 	}
 	return errors.Join(err, spared(total.OtherDocuments))
 }
+
+var errNoItem = errors.New("no open item matches; dedup review --by partner lists the partners that have some")
 
 // spared explains why a filter leaves n other documents open.
 func spared(n int64) error {
@@ -162,6 +165,9 @@ func (d *dismissCommand) preview(c *cobra.Command, server *apiClient, counts *cl
 		if g.Reason == ledger.ReasonOtherDocument && d.filter.code == "" {
 			err = errors.Join(err, spared(g.Count))
 		}
+	}
+	if len(counts.Reasons) == 0 {
+		err = errors.Join(err, errNoItem)
 	}
 	if counts.Forbidden > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of them would not be dismissed: you lack the role operate for their tenants", counts.Forbidden))

@@ -2,8 +2,8 @@ package cli
 
 import (
 	"errors"
-	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,14 +15,19 @@ func newReport(p *program) *cobra.Command {
 	var tenant, flow, by, partner, sort string
 	var span spanFlags
 	list := listing[client.PeriodCounts]{
-		fetch: pagesOf((*client.Client).Hours), head: []string{"FROM", "SCOPE", "IN", "NEW", "SEEN", "DRIFT", "INVALID"}, row: countsRow,
-		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes",
+		fetch: pagesOf((*client.Client).Hours), row: countsRow,
+		head: strings.Fields("FROM SCOPE IN DELIVERED RESENDS REVIEW UNREADABLE CLEAN NEW SEEN DRIFT INVALID"),
+		columns: "at scope in.count new.count seen.count drift.count invalid.count in.bytes " +
+			"outcomes.delivered outcomes.versions outcomes.resends outcomes.review outcomes.unreadable outcomes.unknown " +
+			"reviews.open reviews.released reviews.dismissed reviews.equal reviews.noItem " +
+			"clean.total clean.delivered clean.observed clean.released clean.replayed clean.redriven wholeDay",
 	}
 	c := &cobra.Command{
 		Use:   "report [flags]",
-		Short: "count messages per tenant, flow, period and verdict",
+		Short: "count messages per tenant, flow, period and outcome",
 		Long: "Shows message counts per scope and period. Each message is counted once, so\n" +
-			"IN = NEW + SEEN + DRIFT + INVALID. --by partner ranks the senders of resends, drifts, dead letters\n" +
+			"IN = DELIVERED + RESENDS + REVIEW + UNREADABLE. CLEAN is the number of records that the clean\n" +
+			"topics got. --by month adds each month's totals. --by partner ranks the senders of held messages\n" +
 			"and loops instead, the worst first. The range is widened to whole periods: for a ranking, to hours\n" +
 			"if it is at most two days long, otherwise to days. Needs `dedup run` or `dedup serve`.",
 		Example:     "  dedup report --tenant acme --since 30d --by day -o csv\n  dedup report --by partner --since 7d --limit 10",
@@ -47,6 +52,9 @@ func newReport(p *program) *cobra.Command {
 				return usage(c, errors.New("--sort needs --by partner"))
 			}
 			err := list.run(c, p, q)
+			if err == nil && p.output == outputTable {
+				err = printTotals(p.stdout, list.all.Items, by == "month" && !list.more)
+			}
 			if s := &list.all.Searched; err == nil && s.Since != "" {
 				p.note("Counted from %s to %s.", s.Since, s.Until)
 			}
@@ -58,7 +66,7 @@ func newReport(p *program) *cobra.Command {
 	c.Flags().StringVar(&flow, "flow", "", "only this `FLOW`")
 	c.Flags().StringVar(&by, "by", "hour", "`hour`, day or month, in UTC; or partner")
 	c.Flags().StringVar(&partner, "partner", "", "show this `PARTNER` over time, with its loops")
-	c.Flags().StringVar(&sort, "sort", "", "rank partners by `COUNT`: resends, drifts, deadLetters or loops (default: all messages)")
+	c.Flags().StringVar(&sort, "sort", "", "rank partners by `COUNT`: resends, review, drifts, deadLetters or loops (default: all held)")
 	suggestNames(c, p)
 	span.add(c)
 	limitFlag(c, &list.limit, 0)
@@ -72,12 +80,4 @@ func isShort(q url.Values, now time.Time) bool {
 		now = until
 	}
 	return err == nil && now.Sub(since) < 48*time.Hour+time.Minute
-}
-
-func countsRow(a *client.PeriodCounts) []string {
-	row := []string{a.At.String(), a.Scope}
-	for _, n := range []client.Tally{a.In, a.New, a.Seen, a.Drift, a.Invalid} {
-		row = append(row, fmt.Sprint(n.Count))
-	}
-	return row
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/url"
@@ -10,6 +11,8 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/command/table"
 )
+
+const partnerOutcomes = " outcomes.versions outcomes.resends outcomes.review"
 
 const estimatedNote = "~ marks an estimate: duplicates beyond sightings.keep_per_key have no time of their own."
 
@@ -24,12 +27,15 @@ func estimateMark(p *client.Partner) string {
 func reportPartners(c *cobra.Command, p *program, q url.Values, limit int) error {
 	estimated := false
 	list := listing[client.Partner]{
-		fetch: pagesOf((*client.Client).Partners), limit: limit, head: []string{"TENANT", "PARTNER", "RESENDS", "DRIFTS", "DEAD LETTERS", "LOOPS"},
+		fetch: pagesOf((*client.Client).Partners), limit: limit, head: []string{"TENANT", "PARTNER", "RESENDS", "REVIEW", "DEAD LETTERS", "LOOPS", "NEW VERSIONS", "DRIFTS"},
 		row: func(x *client.Partner) []string {
 			estimated = estimated || x.Estimated
-			return []string{x.Tenant, x.Partner, estimateMark(x) + fmt.Sprint(x.Resends), fmt.Sprint(x.Drifts), fmt.Sprint(x.DeadLetters), fmt.Sprint(x.Loops)}
+			o := cmp.Or(x.Outcomes, client.Outcomes{Resends: x.Resends, Review: x.Drifts}) // an older server has none
+			return []string{
+				x.Tenant, x.Partner, estimateMark(x) + fmt.Sprint(o.Resends), fmt.Sprint(o.Review), fmt.Sprint(x.DeadLetters), fmt.Sprint(x.Loops), fmt.Sprint(o.Versions), fmt.Sprint(x.Drifts),
+			}
 		},
-		columns: "tenant partner resends drifts deadLetters loops estimated",
+		columns: "tenant partner resends drifts deadLetters loops estimated" + partnerOutcomes,
 	}
 	if err := list.run(c, p, q); err != nil {
 		return err
@@ -69,7 +75,7 @@ func reportPartner(c *cobra.Command, p *program, q url.Values) error {
 		}
 	}
 	text := func(w io.Writer) error { return printPartner(w, page.Items) }
-	err = p.printAnswer(server.response(), text, "at tenant partner resends drifts deadLetters loops", rowsOf(rows)...)
+	err = p.printAnswer(server.response(), text, "at tenant partner resends drifts deadLetters loops"+partnerOutcomes, rowsOf(rows)...)
 	if len(rows) == 0 {
 		p.note("This partner has no duplicates or dead letters in the range. --by partner lists the names, which have no prefix such as edifact:.")
 	}
@@ -78,12 +84,13 @@ func reportPartner(c *cobra.Command, p *program, q url.Values) error {
 }
 
 func printPartner(w io.Writer, all []client.Partner) error {
-	t := table.New(w, "FROM", "TENANT", "RESENDS", "DRIFTS", "DEAD LETTERS", "LOOPS")
+	t := table.New(w, "FROM", "TENANT", "RESENDS", "REVIEW", "DEAD LETTERS", "LOOPS", "NEW VERSIONS", "DRIFTS")
 	var loops []client.PartnerLoop
 	for i := range all {
 		loops = append(loops, all[i].Looping...)
 		for _, x := range all[i].Periods {
-			safeRow(t, x.At, all[i].Tenant, estimateMark(&all[i])+fmt.Sprint(x.Resends), x.Drifts, x.DeadLetters, x.Loops)
+			o := cmp.Or(x.Outcomes, client.Outcomes{Resends: x.Resends, Review: x.Drifts})
+			safeRow(t, x.At, all[i].Tenant, estimateMark(&all[i])+fmt.Sprint(o.Resends), o.Review, x.DeadLetters, x.Loops, o.Versions, x.Drifts)
 		}
 	}
 	if len(loops) > 0 {

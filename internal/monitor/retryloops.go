@@ -20,7 +20,7 @@ const (
 	leaseIntervals = 3      // polling intervals that a lease lasts
 	maxLoopLine    = 20     // loops logged individually per check
 	maxLoops       = 1000   // flows of dedup_retry_loop_keys
-	maxQueues      = 50_000 // series of dedup_open_items and of its deadlines; the alert DedupReviewUnnamed has the same
+	maxQueues      = 50_000 // series of dedup_open_items and of its deadlines
 	otherLabel     = "other"
 )
 
@@ -50,6 +50,7 @@ type RetryLoops struct {
 	log       *slog.Logger
 	holder    uuid.UUID
 	open      *prometheus.GaugeVec
+	unnamed   prometheus.Gauge
 	loops     *prometheus.GaugeVec
 	held      time.Time // local time of the last lease renewal; zero if not held
 	restUntil time.Time // no check for loops before this; see restFactor
@@ -62,11 +63,12 @@ func NewRetryLoops(l LoopStore, threshold int, interval time.Duration, reg prome
 		open: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "dedup_open_items", Help: "Events awaiting operator review; tenants beyond 50000 series count as other. Reported by one process per ledger.",
 		}, []string{"tenant", "kind"}),
+		unnamed: prometheus.NewGauge(prometheus.GaugeOpts{Name: "dedup_open_items_unnamed_queues", Help: "Pairs of tenant and kind that dedup_open_items counts as other."}),
 		loops: prometheus.NewGaugeVec(prometheus.GaugeOpts{
 			Name: "dedup_retry_loop_keys", Help: "Keys being resent in a loop. Reported by one process per ledger.",
 		}, []string{"tenant", "flow"}),
 	}
-	reg.MustRegister(o.open, o.loops)
+	reg.MustRegister(o.open, o.unnamed, o.loops)
 	return o
 }
 
@@ -100,6 +102,7 @@ func (o *RetryLoops) check(ctx context.Context) error {
 	case err != nil || !held:
 		o.held, o.restUntil = time.Time{}, time.Time{}
 		o.open.Reset()
+		o.unnamed.Set(0)
 		o.loops.Reset()
 		return err
 	}
@@ -109,6 +112,7 @@ func (o *RetryLoops) check(ctx context.Context) error {
 		return err
 	}
 	setSeries(o.open, openSeries(open))
+	o.unnamed.Set(float64(max(0, len(open)-maxQueues)))
 	if began.Before(o.restUntil) {
 		return nil
 	}

@@ -93,9 +93,9 @@ func Rank(all []*PartnerStats, by string) {
 	chosen := func(p *PartnerStats) int64 {
 		switch by {
 		case "resends":
-			return p.Resends + p.Repeats
+			return p.Outcomes().Resends
 		case "review":
-			return p.Drifts - p.Versions - p.Repeats
+			return p.Outcomes().Review
 		case "drifts":
 			return p.Drifts
 		case "deadLetters":

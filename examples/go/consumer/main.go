@@ -1,4 +1,4 @@
-// Command consumer keeps the current version of each document of a clean topic.
+// Command consumer keeps the versions of each document of a clean topic in order.
 package main
 
 import (

@@ -20,6 +20,7 @@
 //
 // Every raw record has one output, with the verdict that model.go gives. Releases, redrives
 // and replays send what model_actions.go gives, and each held payload has one review item.
+// The report's figures equal what a consumer counts in the three output topics (report.go).
 // Old rows are listed once, online or archived, until they are erased (model_custody.go).
 // No release sends a payload that has reached clean, without --again or a reopen since. Nothing
 // that is done on a copy of the database changes a verdict, and slow commits drop no batch.

@@ -24,6 +24,7 @@ func (r *run) observe(ctx context.Context) error {
 			return err
 		}
 		r.note("%s: %s %s", o.of, o.status, o.replayID)
+		r.consume(o, invariants.Header(rec, "dedup-reason"))
 		if o.status == statusReleased || o.replayID != "" {
 			r.sent = append(r.sent, o)
 		} else {

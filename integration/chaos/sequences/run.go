@@ -34,6 +34,7 @@ type run struct {
 	// cannot show this, so a record must pass through each partition.
 	inSync, doubtful bool
 	gaps             map[gap]bool
+	consumed         map[figure]int64
 	sent             []*output // by the action in progress
 
 	backup                   string
@@ -68,7 +69,7 @@ type mode interface {
 
 // execute runs a sequence and describes each step to trace.
 func (w *worker) execute(ctx context.Context, q sequence, trace io.Writer) (end result) {
-	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}}
+	r := &run{worker: w, id: "seq-" + strings.ToLower(rand.Text()[:10]), trace: trace, model: newModel(), gaps: map[gap]bool{}, consumed: map[figure]int64{}}
 	r.archiving = slices.ContainsFunc(q, step.needsArchive)
 	end.counts = r.model.counts
 	var m mode = r
@@ -226,6 +227,8 @@ func (r *run) finish(ctx context.Context) error {
 	if err := r.traffic(ctx, step{}); err != nil {
 		return err
 	}
-	_, err := r.openItems(ctx)
-	return err
+	if _, err := r.openItems(ctx); err != nil {
+		return err
+	}
+	return r.checkReport(ctx)
 }

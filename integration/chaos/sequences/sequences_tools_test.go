@@ -45,6 +45,7 @@ func TestShortSequences(t *testing.T) {
 	for name, want := range map[string]int{"redriven": 1, "released": 1, "replayed": 2, "failed command: reopen": 0} {
 		require.Equal(t, want, actions.counts[name], name)
 	}
+	require.Positive(t, actions.counts["figures of the report"])
 	for _, name := range []string{"archive runs", "adopted", "erasures refused under hold"} {
 		require.Equal(t, 1, custody.counts[name], name)
 	}

@@ -137,44 +137,47 @@ func originalOf(a *explain.Arrival, accepted []*arrival) *arrival {
 
 // summarize takes the number of duplicates from the rows, because only the first are stored.
 func (p *page) summarize(s *Source) {
-	var accepted, same, changed, rejected, redriven, held, foreign, unlisted int64
+	var sent, versions, accepted, resent, held, rejected, redriven, foreign, unlisted int64
 	var last time.Time
 	for _, c := range p.Copies {
-		r, x := c.event.Row, c.event.Sighting
-		switch {
+		switch r, x := c.event.Row, c.event.Sighting; {
 		case r != nil:
-			if r.ClosedBy != closedTakenOver {
+			if delivered(r) {
+				sent++
+			} else if r.ClosedBy != closedTakenOver {
 				accepted++
 			}
-			listed, drifts := p.listedFor(c) // a row's counts can lag its events
-			same += max(listed-drifts, r.RetryCount-r.DriftCount)
-			changed += max(drifts, r.DriftCount)
-			unlisted, last = unlisted+max(0, r.RetryCount-listed), r.LastSeenAt
+			unlisted, last = unlisted+max(0, r.RetryCount-p.listedFor(c)), r.LastSeenAt // a row's counts can lag its events
 		case c.foreign:
-			if foreign++; c.original != nil { // its row has counted it
-				changed--
-			}
-		case c.Result == heldResult:
-			if x.Outcome() != client.OutcomeReleased { // or else the row of its release counts
-				held++
-			}
+			foreign++
+		case c.Result == heldResult && x.Outcome() == client.OutcomeReleased: // the row of its release counts
 		case c.redriven:
 			redriven++
+		case x.Outcome() == client.OutcomeCorrection:
+			sent, versions = sent+1, versions+1
+		case x.Outcome() == client.OutcomeReleased, x.Outcome() == client.OutcomeObserved:
+			sent++
+		case x.Outcome() == client.OutcomeLost:
+			accepted++
 		case x.Verdict == ledger.Invalid:
 			rejected++
-		case c.original != nil: // counted with its row
-		case x.Verdict == ledger.Drift:
-			changed++
+		case ledger.OutcomeOf(x.Verdict, x.Reason) == ledger.OutcomeReview:
+			held++
 		default:
-			same++
+			resent++
 		}
 	}
+	asVersions := ""
+	if versions > 0 {
+		asVersions = " (" + count(versions, "new version", "new versions") + ")"
+	}
 	var parts []string
+	var total int64
 	for _, part := range []struct {
 		n    int64
 		what string
-	}{{accepted, "accepted"}, {same, "with the same content"}, {changed, "with different content"}, {held, "held"}, {rejected, "rejected"}} {
-		if part.n > 0 {
+	}{{sent, "delivered" + asVersions}, {accepted, "accepted"}, {resent, "resent and held"}, {held, "held for review"}, {rejected, "unreadable"}, {unlisted, "not listed"}} {
+		if total += part.n; part.n > 0 {
 			parts = append(parts, fmt.Sprint(part.n, " ", part.what))
 		}
 	}
@@ -184,7 +187,7 @@ func (p *page) summarize(s *Source) {
 	}
 	p.Summary = "No copy of this message is on record."
 	if len(parts) > 0 {
-		p.Summary = "This message arrived " + atLeast + count(accepted+same+changed+held+rejected, "time", "times") + ": " + strings.Join(parts, ", ") + "."
+		p.Summary = "This message arrived " + atLeast + count(total, "time", "times") + ": " + strings.Join(parts, ", ") + "."
 	}
 	if redriven > 0 {
 		p.Summary += " It was rejected " + count(redriven, "time", "times") + " and checked again."
@@ -193,19 +196,17 @@ func (p *page) summarize(s *Source) {
 		p.Summary += " Its transmission number was used " + count(foreign, "more time", "more times") + " for another document."
 	}
 	if unlisted > 0 && !s.Truncated {
-		p.Unknown = append(p.Unknown, fmt.Sprintf("%s counted but not recorded singly. The last copy was checked at %s.", count(unlisted, "further copy was", "further copies were"), formatTime(last)))
+		p.Unknown = append(p.Unknown, fmt.Sprintf("%s only counted. The last copy was checked at %s.", count(unlisted, "further copy was", "further copies were"), formatTime(last)))
 	}
 }
 
-func (p *page) listedFor(original *arrival) (duplicates, drifts int64) {
+func (p *page) listedFor(original *arrival) (duplicates int64) {
 	for _, c := range p.Copies {
 		if x := c.event.Sighting; x != nil && x.Verdict != ledger.Invalid && c.original == original {
-			if duplicates++; x.Verdict == ledger.Drift {
-				drifts++
-			}
+			duplicates++
 		}
 	}
-	return duplicates, drifts
+	return duplicates
 }
 
 // nameFiles reads one record per copy, so it stops after the first few.

@@ -75,12 +75,12 @@ func TestCopiesDifferencesAndDecisions(t *testing.T) {
 	h.resend(ledger.Drift, "UNB+A'BGM+380+R1'NAD+SU+A'NAD+BY+B'QTY+6'")
 	x.State, x.Action = "released", 7
 	h.act(&ledger.AuditEvent{ID: 7, Action: ledger.Action{Actor: "maria", Kind: "release", Reason: "INC-88"}})
-	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "viewer", Kind: "payload"}})
+	h.act(&ledger.AuditEvent{ID: 8, Action: ledger.Action{Actor: "onlooker", Kind: "payload"}})
 	h.act(&ledger.AuditEvent{ID: 9, Action: ledger.Action{Actor: "maria", Kind: "release", Place: "raw/0/1"}, Detail: []byte(`{"outcome":"failed"}`)})
-	page := h.write(t, true, "Pass on the copy at raw/0/1 (failed)", "Document R1", "arrived 4 times: 1 accepted, 1 with the same content, 2 with different content",
+	page := h.write(t, true, "Pass on the copy at raw/0/1 (failed)", "Document R1", "arrived 4 times: 2 delivered, 1 resent and held, 1 held for review",
 		"2026-11-02 08:00:00", "2026-11-02 09:00:00", fmt.Sprintf("%x", x.PayloadSHA256), "<del>5</del>", "<ins>6</ins>", "Pass on copy 3", "maria", "INC-88")
 	require.Equal(t, 2, h.reads, "one for each version")
-	require.NotContains(t, page, "viewer")
+	require.NotContains(t, page, "onlooker")
 	require.NotContains(t, page, "missing or unknown")
 }
 
@@ -90,16 +90,16 @@ func TestSaysWhatIsUnknownOrMissing(t *testing.T) {
 		change   func(*history, *ledger.Sighting)
 		complete bool
 	}{
-		"time of receipt is unknown":      {func(h *history, _ *ledger.Sighting) { h.row.RecordTime = time.Time{} }, true},
-		"499 further copies were counted": {func(h *history, _ *ledger.Sighting) { h.row.RetryCount = 500 }, true},
-		"arrived 501 times":               {func(h *history, _ *ledger.Sighting) { h.row.RetryCount, h.row.DriftCount = 500, 1 }, true},
-		"Not known: the sender":           {func(*history, *ledger.Sighting) {}, true},
-		"copy 1 is missing: expired":      {func(h *history, _ *ledger.Sighting) { delete(h.payloads, h.row.PayloadSHA256) }, false},
-		"The copy is binary":              {func(h *history, x *ledger.Sighting) { x.PayloadSHA256 = h.keep("\x00") }, false},
-		"at least 2 times":                {func(h *history, _ *ledger.Sighting) { h.Truncated = true }, false},
-		"further copies: 2025-01":         {func(h *history, _ *ledger.Sighting) { h.Unsearched = []string{"2025-01"} }, false},
-		"Who decided on copy 2":           {func(_ *history, x *ledger.Sighting) { x.State, x.Action = "dismissed", 9 }, false},
-		"accepted copy is not listed":     {func(h *history, _ *ledger.Sighting) { h.Events = h.Events[1:] }, false},
+		"time of receipt is unknown":           {func(h *history, _ *ledger.Sighting) { h.row.RecordTime = time.Time{} }, true},
+		"499 further copies were only counted": {func(h *history, _ *ledger.Sighting) { h.row.RetryCount = 500 }, true},
+		"arrived 501 times":                    {func(h *history, _ *ledger.Sighting) { h.row.RetryCount, h.row.DriftCount = 500, 1 }, true},
+		"Not known: the sender":                {func(*history, *ledger.Sighting) {}, true},
+		"copy 1 is missing: expired":           {func(h *history, _ *ledger.Sighting) { delete(h.payloads, h.row.PayloadSHA256) }, false},
+		"The copy is binary":                   {func(h *history, x *ledger.Sighting) { x.PayloadSHA256 = h.keep("\x00") }, false},
+		"at least 2 times":                     {func(h *history, _ *ledger.Sighting) { h.Truncated = true }, false},
+		"further copies: 2025-01":              {func(h *history, _ *ledger.Sighting) { h.Unsearched = []string{"2025-01"} }, false},
+		"Who decided on copy 2":                {func(_ *history, x *ledger.Sighting) { x.State, x.Action = "dismissed", 9 }, false},
+		"accepted copy is not listed":          {func(h *history, _ *ledger.Sighting) { h.Events = h.Events[1:] }, false},
 		"not the 3 others": {func(h *history, _ *ledger.Sighting) {
 			for i := range maxComparisons + 2 {
 				h.resend(ledger.Drift, fmt.Sprint(i))
@@ -119,7 +119,7 @@ func TestCopiesOfOneBatchAreInOrderOfReceipt(t *testing.T) {
 	h.resend(ledger.Seen, "a")
 	h.resend(ledger.Drift, "b").RecordTime = h.row.RecordTime.Add(-time.Hour)
 	h.Events[1].At, h.Events[2].At = h.Events[0].At, h.Events[0].At
-	require.Regexp(t, `(?s)Accepted\..*Changed\..*Duplicate\.`, h.write(t, true))
+	require.Regexp(t, `(?s)Delivered\..*Sent to review\..*Resend\.`, h.write(t, true))
 }
 
 func TestPartnerTextStaysText(t *testing.T) {

@@ -20,7 +20,7 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	case r.Origin.Gate == ledger.IngressAPI:
 		detail = r.Origin.Client + " asked and was told that it is new."
 	case r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient:
-		detail = "It was held as a copy of another message, and then passed on by decision. This row records that decision, not a further arrival."
+		detail = "It was held as a copy of another message, and a reviewer released it. This row records the release, not a further arrival."
 	case r.Origin.Gate != ledger.IngressKafka:
 		detail = "Imported from an earlier system."
 	default:
@@ -36,7 +36,15 @@ func describeAccepted(r *ledger.Found, now time.Time) (result, detail string) {
 	default:
 		detail += " Copies counted as duplicates until " + formatTime(r.ExpiresAt) + " UTC."
 	}
+	if delivered(r) {
+		return "Delivered", detail
+	}
 	return "Accepted", detail
+}
+
+// delivered is false for an API request and an import, which send nothing.
+func delivered(r *ledger.Found) bool {
+	return r.Origin.Gate == ledger.IngressKafka && r.Forwarded != ledger.ForwardedNever || r.Origin.Gate == ledger.IngressImport && r.Origin.Client == ledger.ReleaseClient
 }
 
 func whyClosed(code string) string {
@@ -56,18 +64,21 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	}
 	switch {
 	case x.Verdict == ledger.Invalid:
-		result, detail = "Rejected", explain.Rejection(x.Reason)
+		detail = explain.Rejection(x.Reason)
 	case x.Reason == ledger.ReasonReverted:
-		result, detail = "Changed", "It takes a change back, to the content of "+of+"."
+		detail = "It takes a change back, and returns to an earlier version."
 	case x.Verdict == ledger.Drift:
-		result, detail = "Changed", "The content differs from "+of+"."
+		detail = "The content differs from " + of + "."
 	case original == nil:
-		result, detail = "Duplicate", "The same content as "+of+"."
+		detail = "The same content as " + of + "."
 	case original.event.Row.PayloadSHA256 == x.PayloadSHA256:
-		result, detail = "Duplicate", "Identical to "+of+"."
+		detail = "Identical to " + of + "."
 	default:
-		result, detail = "Duplicate", "Differs from "+of+" only in parts that the check ignores."
+		detail = "Differs from " + of + " only in parts that the check ignores."
 	}
+	result = map[ledger.Outcome]string{
+		ledger.OutcomeVersion: "New version", ledger.OutcomeResend: "Resend", ledger.OutcomeReview: "Sent to review", ledger.OutcomeUnreadable: "Unreadable",
+	}[ledger.OutcomeOf(x.Verdict, x.Reason)]
 	if x.Key != "" && x.RowKey != "" && x.Key != x.RowKey {
 		detail += " It came as " + x.Key + " and was recognised by another identifier."
 	}
@@ -95,7 +106,7 @@ func (p *page) listDecisions(s *Source) {
 	p.listReplays(s)
 	slices.SortStableFunc(p.Decisions, func(a, b decision) int { return a.at.Compare(b.at) })
 	for _, c := range p.Copies {
-		if x := c.event.Sighting; x != nil && x.State != "" && x.State != "open" && !listed[x.Action] {
+		if x := c.event.Sighting; x != nil && x.State != "" && x.State != "open" && x.DeliveredAs != ledger.DeliveredObserved && !listed[x.Action] {
 			p.Missing = append(p.Missing, fmt.Sprintf("Who decided on copy %d, and why, is not available to this reader.", c.Number))
 		}
 	}

@@ -98,7 +98,7 @@ func Next(events []ledger.Event, now time.Time) string {
 	if last.Forwarded == ledger.ForwardedNever {
 		return "The next copy is NEW: the record registered at " + formatTime(last.FirstSeenAt) + " will never reach the clean topic."
 	}
-	return "The next copy is a duplicate of " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
+	return "The next copy is compared with " + origin(&last.Origin, last.Topic, last.NameReused) + ", until the window ends at " + formatTime(endOf(last)) +
 		": SEEN with the same payload, DRIFT with another." + changeBack(events, last)
 }
 
@@ -107,7 +107,7 @@ func changeBack(events []ledger.Event, row *ledger.Found) string {
 	for i := range events {
 		x := events[i].Sighting
 		if x != nil && x.RowFirstSeenAt.Equal(row.FirstSeenAt) && (ledger.IsCorrection(x.Verdict, x.Reason) || x.Verdict == ledger.Drift && !x.ReleasedAt.IsZero()) {
-			return " A later version was delivered, so the first payload in a new envelope can be a change back, which is DRIFT."
+			return " A later version was delivered. If the first version comes again in a new envelope, it may be a change back, which is DRIFT."
 		}
 	}
 	return ""
@@ -118,6 +118,9 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 		return describeDoubled(row)
 	}
 	text := "NEW: " + whyNew(row, before) + "; " + origin(&row.Origin, row.Topic, row.NameReused) + " registered it at " + formatTime(row.FirstSeenAt)
+	if row.Origin.Gate == ledger.IngressKafka && row.Forwarded != ledger.ForwardedNever {
+		text = lead(ledger.New, "") + text
+	}
 	if row.AliasOf != "" {
 		text += " as an alias of " + row.AliasOf
 	}
@@ -140,7 +143,7 @@ func describeNew(row *ledger.Found, before []ledger.Event, now time.Time, window
 		text += " by the records' timestamps"
 	}
 	if row.RetryCount > 0 {
-		text += fmt.Sprintf("; duplicates so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
+		text += fmt.Sprintf("; later copies so far: %d, of which DRIFT: %d", row.RetryCount, row.DriftCount)
 	}
 	return text + "." + stamp(&row.Origin, row.RecordTime)
 }
@@ -177,10 +180,12 @@ func describeClosed(row *ledger.Found) string {
 func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	from := origin(&x.Origin, x.Topic, x.NameReused)
 	if x.Verdict == ledger.Invalid {
-		return "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
+		return lead(x.Verdict, x.Reason) + "INVALID " + x.Reason + ": " + from + " was not accepted" + ending(x)
 	}
 	text := x.Verdict.String() + ": " + from + " is a duplicate of "
-	if x.Reason == ledger.ReasonOtherDocument {
+	if ledger.IsCorrection(x.Verdict, x.Reason) {
+		text = "DRIFT: " + from + " is a later version of "
+	} else if x.Reason == ledger.ReasonOtherDocument {
 		text = "DRIFT: " + from + " is another document, " + review.DocumentKey(x) + ", under the key of "
 	}
 	row := comparedWith(x, before)
@@ -195,7 +200,13 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 	if x.Envelope != "" {
 		text += "; it came in the envelope " + x.Envelope
 	}
-	return text + ending(x)
+	return lead(x.Verdict, x.Reason) + text + ending(x)
+}
+
+// lead puts the outcome before a verdict.
+func lead(v ledger.Verdict, reason string) string {
+	word := ledger.OutcomeOf(v, reason).String()
+	return strings.ToUpper(word[:1]) + word[1:] + ", "
 }
 
 // stamp gives a Kafka record's own time. All other times are those of processing.

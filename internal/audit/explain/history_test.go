@@ -47,11 +47,11 @@ func withdrawn(f *ledger.Found) { f.ClosedAt, f.ClosedBy = day(3), "withdrawn" }
 // TestHistory: on the 5th, or on the 20th where a case says so.
 func TestHistory(t *testing.T) {
 	t.Parallel()
-	const first = "NEW: the ledger has no registration of this key in acme:edifact before it; raw-ingest.as2/3/1 registered it at 2026-11-01T12:00:00.000Z; its window of 10d (dedup.yaml:93) "
+	const first = "Delivered, NEW: the ledger has no registration of this key in acme:edifact before it; raw-ingest.as2/3/1 registered it at 2026-11-01T12:00:00.000Z; its window of 10d (dedup.yaml:93) "
 	const open = first + "ends at 2026-11-11T12:00:00.000Z."
-	const repeats = "The next copy is a duplicate of raw-ingest.as2/3/1, until the window ends at 2026-11-11T12:00:00.000Z: SEEN with the same payload, DRIFT with another."
+	const repeats = "The next copy is compared with raw-ingest.as2/3/1, until the window ends at 2026-11-11T12:00:00.000Z: SEEN with the same payload, DRIFT with another."
 	const closing = "Closed by withdrawn at 2026-11-03T12:00:00.000Z: the window of raw-ingest.as2/3/1 ended early, and the first copy after that is NEW."
-	const seen = "SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same payload 9f2c0000…."
+	const seen = "Resend, SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same payload 9f2c0000…."
 	for _, c := range []struct {
 		name   string
 		now    time.Time
@@ -61,29 +61,29 @@ func TestHistory(t *testing.T) {
 	}{
 		{"new", day(5), []ledger.Event{row(1, nil)}, repeats, []string{open}},
 		{"seen", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.RetryCount, f.DriftCount = 3, 1 }), sighting(2, ledger.Seen, 0x9f, nil)}, repeats, []string{
-			first + "ends at 2026-11-11T12:00:00.000Z; duplicates so far: 3, of which DRIFT: 1.", seen,
+			first + "ends at 2026-11-11T12:00:00.000Z; later copies so far: 3, of which DRIFT: 1.", seen,
 		}},
 		{"seen by a canonical hash", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Seen, 0x41, nil)}, repeats, []string{
-			open, "SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
+			open, "Resend, SEEN: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, payload 412c0000… counts as 9f2c0000… of the first (hash raw).",
 		}},
 		{"drift", day(5), []ledger.Event{row(1, nil), sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.State, x.Action = "dismissed", 17 })}, repeats, []string{
-			open, "DRIFT: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first. It was set aside by decision.",
+			open, "Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of raw-ingest.as2/3/1 of 2026-11-01T12:00:00.000Z, same key, payload 412c0000… differs from 9f2c0000… of the first. A reviewer dismissed it, so it was not passed on.",
 		}},
 		{"the row is not among it", day(5), []ledger.Event{sighting(2, ledger.Drift, 0x41, func(x *ledger.Sighting) { x.RowKey, x.Matched = "p", "k" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
-			"DRIFT: raw-ingest.as2/3/2 is a duplicate of the message registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k. It is not reviewed on its own.",
+			"Review, DRIFT: raw-ingest.as2/3/2 is a duplicate of the message registered under p at 2026-11-01T12:00:00.000Z; its payload is 412c0000…; found by the key k. An earlier copy with the same content went to review, and that decision covers this one.",
 		}},
 		{"invalid", day(5), []ledger.Event{sighting(2, ledger.Invalid, 0, func(x *ledger.Sighting) { x.Reason, x.State = "edifact.no_unz", "open" })}, "The next copy is NEW: no copy was accepted under this key.", []string{
-			"INVALID edifact.no_unz: raw-ingest.as2/3/2 was not accepted. It awaits a decision.",
+			"Unreadable, INVALID edifact.no_unz: raw-ingest.as2/3/2 was not accepted. It awaits a decision.",
 		}},
 		{"closed", day(5), []ledger.Event{row(1, withdrawn), sighting(2, ledger.Seen, 0x9f, nil)}, "The next copy is NEW: the window was closed by withdrawn at 2026-11-03T12:00:00.000Z.", []string{
 			first + "would have ended at 2026-11-11T12:00:00.000Z.", seen, closing,
 		}},
-		{"closed, and again", day(5), []ledger.Event{row(1, withdrawn), row(4, nil)}, "The next copy is a duplicate of raw-ingest.as2/3/4, until the window ends at 2026-11-14T12:00:00.000Z: SEEN with the same payload, DRIFT with another.", []string{
+		{"closed, and again", day(5), []ledger.Event{row(1, withdrawn), row(4, nil)}, "The next copy is compared with raw-ingest.as2/3/4, until the window ends at 2026-11-14T12:00:00.000Z: SEEN with the same payload, DRIFT with another.", []string{
 			first + "would have ended at 2026-11-11T12:00:00.000Z.", closing,
-			"NEW: the previous registration in acme:edifact was closed by withdrawn at 2026-11-03T12:00:00.000Z; raw-ingest.as2/3/4 registered it at 2026-11-04T12:00:00.000Z; its window of 10d (dedup.yaml:93) ends at 2026-11-14T12:00:00.000Z.",
+			"Delivered, NEW: the previous registration in acme:edifact was closed by withdrawn at 2026-11-03T12:00:00.000Z; raw-ingest.as2/3/4 registered it at 2026-11-04T12:00:00.000Z; its window of 10d (dedup.yaml:93) ends at 2026-11-14T12:00:00.000Z.",
 		}},
 		{"expired", day(20), []ledger.Event{row(1, nil)}, "The next copy is NEW: the window ended at 2026-11-11T12:00:00.000Z.", []string{first + "ended at 2026-11-11T12:00:00.000Z."}},
-		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open}},
+		{"an orphan", day(5), []ledger.Event{row(1, func(f *ledger.Found) { f.Forwarded = ledger.ForwardedNever })}, "The next copy is NEW: the record registered at 2026-11-01T12:00:00.000Z will never reach the clean topic.", []string{open[len("Delivered, "):]}},
 		{"an act", day(5), []ledger.Event{{At: day(1), Act: &ledger.AuditEvent{Action: ledger.Action{Actor: "maria", Kind: "dismiss", Place: "raw/0/1", Reason: "why"}}}}, "The next copy is NEW: no copy was accepted under this key.", []string{
 			"maria ran dismiss at raw/0/1: why",
 		}},
@@ -119,7 +119,7 @@ func TestHistoryNamesTimestampAndOutcome(t *testing.T) {
 	passed := &ledger.Sighting{Origin: kafka(2), Verdict: ledger.Drift, Reason: ledger.ReasonCorrection, RecordTime: day(2)}
 	all := History([]ledger.Event{{At: day(1), Row: row}, {At: day(3), Sighting: passed}}, day(5), func(*ledger.Found) string { return "" })
 	require.Contains(t, all[0].Words, "timestamp is unknown")
-	require.Regexp(t, "is a correction.*timestamp is 2026-11-02", all[1].Words)
+	require.Regexp(t, "^New version.*timestamp is 2026-11-02", all[1].Words)
 }
 
 func TestNextMentionsAChangeBackAfterACorrection(t *testing.T) {

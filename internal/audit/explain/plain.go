@@ -7,6 +7,7 @@ import (
 
 	"dedupledger/client"
 	"dedupledger/internal/actions/state"
+	"dedupledger/internal/payload/diff"
 	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
@@ -17,21 +18,21 @@ import (
 func Fate(x *ledger.Sighting) string {
 	switch outcome := x.Outcome(); {
 	case outcome == client.OutcomeCorrection:
-		return "It is a correction, by rule. " + Delivery(x.Forwarded)
+		return "A new version needs no review. " + Delivery(x.Forwarded)
 	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
 		return "An earlier copy has the same content, so this one needs no decision."
 	case outcome == client.OutcomeDuplicate && x.Verdict == ledger.Drift:
-		return "It is not reviewed on its own."
+		return "An earlier copy with the same content went to review, and that decision covers this one."
 	default:
 		return map[string]string{
 			client.OutcomeReview:     "It awaits a decision.",
 			client.OutcomeDeadLetter: "It awaits a decision.",
 			client.OutcomeQueued:     "It was decided, and is about to be sent.",
-			client.OutcomeReleased:   "It was passed on by decision.",
-			client.OutcomeDismissed:  "It was set aside by decision.",
-			client.OutcomeDropped:    "It was set aside by rule.",
-			client.OutcomeRedriven:   "It was submitted for a new check by decision.",
-			client.OutcomeLost:       "It is a correction, by rule. " + Delivery(ledger.ForwardedNever),
+			client.OutcomeReleased:   "A reviewer released it, and it was passed on.",
+			client.OutcomeDismissed:  "A reviewer dismissed it, so it was not passed on.",
+			client.OutcomeDropped:    "It was not passed on: this flow holds changed copies without a review.",
+			client.OutcomeRedriven:   "A reviewer had it checked again.",
+			client.OutcomeLost:       "A new version needs no review. " + Delivery(ledger.ForwardedNever),
 			client.OutcomeObserved:   "It was passed on, because this flow is only observed.",
 			client.OutcomeDelivered:  "Another copy with the same content was passed on, so this one needs no decision.",
 		}[outcome]
@@ -64,19 +65,20 @@ func (p *Report) Summary() string {
 	case x == nil && p.Row == nil:
 		return ""
 	case x == nil && p.Row.Origin.Gate == ledger.IngressKafka:
-		return "No earlier copy counted, so this one was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded)
+		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + ". " + Delivery(p.Row.Forwarded)
 	case x == nil:
-		return "No earlier copy counted, so this one was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
+		return "It repeats no known message, so it was accepted on " + plainTime(p.Row.FirstSeenAt) + "."
 	case x.Reason == ledger.ReasonOtherDocument:
 		return strings.TrimSpace("This is no resend: it has its own document number, but the control number or transport ID of a document that was accepted on " +
 			plainTime(x.RowFirstSeenAt) + ". " + Fate(x))
+	case ledger.IsCorrection(x.Verdict, x.Reason):
+		return "This is a new version of a document that was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + Fate(x)
 	case x.Verdict == ledger.Invalid:
 		return Rejection(x.Reason) + " " + Fate(x)
 	}
 	difference := "This copy has the same content."
 	if x.Verdict == ledger.Drift {
 		difference = cmp.Or(map[string]string{
-			ledger.ReasonAlias:         "This copy is recognized by another of its numbers, and its file differs.",
 			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
 		}[x.Reason], "This copy's file differs.")
@@ -95,6 +97,20 @@ func ByReason(x *ledger.Sighting) NextStep {
 	return NextStep{Advice: strings.ReplaceAll(review.Advise(cmp.Or(x.Reason, review.Changed)).Action, " these", " this one")} // the advice is for a group
 }
 
+// ByChanges fits the general advice for a changed copy to what its comparison shows.
+func ByChanges(advice string, x *ledger.Sighting, d *diff.Result) string {
+	facts, general := strings.CutSuffix(advice, review.Advise(ledger.ReasonAlias).Action)
+	switch {
+	case !general || d.Bank != client.BankUnchanged:
+		return advice
+	case d.SameFields():
+		return facts + "The document's fields are unchanged. Dismiss it, unless the receiver rejected the earlier copy, or the partner meant to send the same thing twice."
+	case review.DocumentNumbers(review.DocumentKey(x)) != nil:
+		return facts + "Release a correction. If the receiver needs none of these changes, dismiss this copy."
+	}
+	return advice
+}
+
 // ByDelivery advises from what a release would find.
 func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	on := plainTime(held.DeliveredAt)
@@ -107,29 +123,29 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 	case "original", "correction", "observed", "release":
 		return NextStep{Settled: "A mere resend: the same content was delivered on " + on + ".", Advice: "Dismiss it. The receiver has this content already."}
 	case "unknown":
-		return NextStep{Advice: "Ask the receiver what it got on " + on + ": that copy is no longer stored, and this may be a mere resend of it. Release it only if the content differs."}
+		return NextStep{Advice: "Ask the receiver what it got on " + on + ". That copy is no longer stored, so the two cannot be compared here. Release this one only if the content differs."}
 	case "document":
-		return NextStep{Advice: "A document with this one's own number was delivered on " + on + ", with other content. Release this one only if it corrects that document."}
+		return NextStep{Advice: "A document with the same number was delivered on " + on + ", with other content. Release this one only if it corrects that document."}
 	case "batch":
 		return NextStep{Advice: "This file holds several documents, and a release would also deliver those that the receiver has. " +
 			"Ask the partner to send each new or corrected one by itself, and dismiss this file once they have arrived."}
 	case "reopened":
 		return NextStep{Advice: "The partner's next resend will pass, because the key was reopened on " + on + ". Dismiss this copy once that has arrived."}
 	}
-	return NextStep{Advice: "Ask the partner which version counts. The one that the receiver has came, or came again, after this copy, on " + on + ". A release would replace it."}
+	return NextStep{Advice: "Ask the partner which version counts. The receiver has another version, which the partner last sent on " + on + ", later than this copy. Releasing this copy would replace that version."}
 }
 
 // ByLoss advises on a duplicate whose payload Kafka has deleted. resend is the address of an equal copy, or "".
 func ByLoss(x *ledger.Sighting, resend string) NextStep {
 	if resend != "" {
-		return NextStep{Gone: true, Advice: "Its file is no longer stored, but the same content came again as " + resend + ", which a release sends instead. " + ByReason(x).Advice}
+		return NextStep{Gone: true, Advice: "Its file is no longer stored, but the same content came again as " + resend + ". A release sends that copy instead. " + ByReason(x).Advice}
 	}
-	return NextStep{Gone: true, Advice: "Ask the partner to send it again, because its file is no longer stored. Keep this item open: the resend opens no new one, and releasing this one then sends it."}
+	return NextStep{Gone: true, Advice: "Ask the partner to send it again, because its file is no longer stored. Keep this item open, and release it once the resend has arrived."}
 }
 
 // ByRepair advises on a dead letter whose repaired resend has the given row.
 func ByRepair(row *ledger.Found) NextStep {
-	return NextStep{Settled: "A repaired resend was delivered on " + plainTime(row.FirstSeenAt) + ", as " + cmp.Or(row.AliasOf, row.Key) + ".", Advice: "Dismiss it, unless its missing part held further documents that have not come again."}
+	return NextStep{Settled: "A repaired resend was delivered on " + plainTime(row.FirstSeenAt) + ", as " + cmp.Or(row.AliasOf, row.Key) + ".", Advice: "Dismiss it. If the file was cut off, first make sure that all of its documents have come again."}
 }
 
 // Decision says who closed a review item, when and why.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"dedupledger/internal/command/files"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -30,6 +31,9 @@ type Result struct {
 	Reason  string `json:"reason,omitempty"`
 	Key     string `json:"key,omitempty"`
 	Output  string `json:"output,omitempty"`
+	Outcome string `json:"outcome,omitempty"`
+
+	outcome ledger.Outcome
 }
 
 func (r *Report) add(sent []Result, verdicts map[string][]Result) {
@@ -61,7 +65,7 @@ func (r *Report) Print(w io.Writer) error {
 		if d.Verdict == ledger.Invalid.String() || d.Verdict == ledger.Drift.String() && d.Reason != "" {
 			note += " (" + d.Reason + ")"
 		}
-		if _, err := fmt.Fprintf(w, "%-7s  %-*s  %s%s\n", cmp.Or(d.Verdict, "sent"), width, d.Place, d.Source, note); err != nil {
+		if _, err := fmt.Fprintf(w, "%-11s  %-7s  %-*s  %s%s\n", cmp.Or(d.Outcome, "sent"), d.Verdict, width, d.Place, d.Source, note); err != nil {
 			return err
 		}
 	}
@@ -81,17 +85,15 @@ func (r *Report) Notes() (lines []string) {
 
 // Summary gives the counts in one line.
 func (r *Report) Summary() string {
-	counts := map[string]int{}
+	var counts review.OutcomeCounts
 	for i := range r.Documents {
-		counts[r.Documents[i].Verdict]++
+		if d := &r.Documents[i]; d.Verdict != "" {
+			counts[d.outcome]++
+		}
 	}
 	text := fmt.Sprintf("%s sent to %s, %s", files.Counted(r.Sent, "record"), r.Topic, r.Order)
-	if counts[""] == len(r.Documents) {
+	if counts == (review.OutcomeCounts{}) {
 		return text
 	}
-	var verdicts []string
-	for v := ledger.New; v <= ledger.Invalid; v++ {
-		verdicts = append(verdicts, fmt.Sprint(counts[v.String()], " ", v))
-	}
-	return text + ": " + strings.Join(verdicts, ", ")
+	return text + ": " + counts.Outcomes().String()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/payload/split"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"
 	"dedupledger/topics/fetchbudget"
@@ -107,6 +108,8 @@ func (s *sender) verdictOf(rec *kgo.Record) (sent string, r Result) {
 		return "", r
 	}
 	r = Result{Place: out.Origin.String(), Verdict: out.Verdict.String(), Reason: out.Reason, Key: out.Key, Output: addressOf(rec)}
+	r.outcome = ledger.OutcomeOf(out.Verdict, out.Reason)
+	r.Outcome = r.outcome.String()
 	if s.topic == s.route.Raw {
 		return r.Place, r
 	}

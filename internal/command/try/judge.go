@@ -104,7 +104,7 @@ func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	if len(r.Keys) > 0 {
 		v.key = r.Keys[nth].Key
 	}
-	if found != nil {
+	if found != nil && !ledger.IsCorrection(v.Verdict, v.reason) {
 		j.tally.duplicate(first, &r.Keys[nth], rec, v.Verdict)
 	}
 	if first != nil {

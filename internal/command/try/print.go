@@ -61,7 +61,7 @@ func (r *Report) printRange(t table.Table) {
 }
 
 func (r *Report) printVerdicts(t table.Table) {
-	t.Row()
+	line(t, "\n%s", r.Outcomes)
 	t.Row("NEW", r.Verdicts.New, share(r.Verdicts.New, r.Records), "first copy of its key")
 	t.Row("SEEN", r.Verdicts.Seen, share(r.Verdicts.Seen, r.Records), "same key, same payload")
 	t.Row("DRIFT", r.Verdicts.Drift, share(r.Verdicts.Drift, r.Records), "same key, different payload")
@@ -133,7 +133,7 @@ func (r *Report) printSuggestions(t table.Table) {
 
 func (r *Report) printComparison(t table.Table) {
 	now, c := r.Verdicts, r.Against
-	t.Row()
+	line(t, "\ncurrent: %s\nagainst: %s\n", r.Outcomes, c.Outcomes)
 	t.Row("", "current", "against")
 	t.Row("NEW", now.New, c.Verdicts.New)
 	t.Row("SEEN", now.Seen, c.Verdicts.Seen)

@@ -1,6 +1,10 @@
 package try
 
-import "time"
+import (
+	"time"
+
+	"dedupledger/client"
+)
 
 // Report is the result of Run, and the JSON of `dedup try`.
 type Report struct {
@@ -36,10 +40,11 @@ type Partition struct {
 
 // Outcome is what one configuration makes of the records.
 type Outcome struct {
-	Verdicts Verdicts   `json:"verdicts"`
-	Reasons  []Reason   `json:"reasons"`
-	Repeated []Repeated `json:"mostRepeated"`
-	Delays   *Delays    `json:"delays,omitempty"`
+	Outcomes client.Outcomes `json:"outcomes"`
+	Verdicts Verdicts        `json:"verdicts"`
+	Reasons  []Reason        `json:"reasons"`
+	Repeated []Repeated      `json:"mostRepeated"`
+	Delays   *Delays         `json:"delays,omitempty"`
 }
 
 // Verdicts counts the records. Tombstones are NEW, as in the filter.
@@ -63,7 +68,7 @@ type Reason struct {
 type Repeated struct {
 	Scope      string `json:"scope"`
 	Key        string `json:"key"`
-	Duplicates int64  `json:"duplicates"` // SEEN and DRIFT
+	Duplicates int64  `json:"duplicates"` // SEEN and DRIFT, without new versions
 	Drift      int64  `json:"drift"`
 	Example    string `json:"example"` // the address of a duplicate
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -16,6 +17,7 @@ const maxRepeated = 10
 // tally counts the verdicts under one configuration.
 type tally struct {
 	verdicts [ledger.Invalid + 1]int64
+	outcomes review.OutcomeCounts
 	reasons  []Reason // few: the codes are a fixed set
 	repeated []repeated
 	delays   histogram
@@ -35,6 +37,7 @@ func address(rec *kgo.Record) topics.RecordAddress {
 
 func (t *tally) count(v *verdict, rec *kgo.Record) {
 	t.verdicts[v.Verdict]++
+	t.outcomes[ledger.OutcomeOf(v.Verdict, v.reason)]++
 	if v.reason == "" {
 		return
 	}
@@ -96,7 +99,7 @@ func (t *tally) rank(r *row, key *ledger.Key, rec *kgo.Record) {
 func (t *tally) report() Outcome {
 	o := Outcome{
 		Verdicts: Verdicts{New: t.verdicts[ledger.New], Seen: t.verdicts[ledger.Seen], Drift: t.verdicts[ledger.Drift], Invalid: t.verdicts[ledger.Invalid]},
-		Reasons:  append([]Reason{}, t.reasons...), Repeated: []Repeated{}, Delays: t.delays.report(),
+		Reasons:  append([]Reason{}, t.reasons...), Repeated: []Repeated{}, Delays: t.delays.report(), Outcomes: t.outcomes.Outcomes(),
 	}
 	slices.SortFunc(o.Reasons, func(a, b Reason) int { return cmp.Or(cmp.Compare(b.Records, a.Records), cmp.Compare(a.Code, b.Code)) })
 	for _, r := range t.repeated {

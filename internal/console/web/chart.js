@@ -3,10 +3,18 @@ import { HOUR, number, timestamp } from "./format.js";
 import { here } from "./navigation.js";
 import { tabs } from "./ui.js";
 
-export const VERDICTS = /** @type {const} */ (["new", "seen", "drift", "invalid"]);
+export const OUTCOMES = /** @type {const} */ (["delivered", "resends", "review", "unreadable", "unknown"]);
+export const LABELS = { delivered: "Delivered", resends: "Resends", review: "Sent to review", unreadable: "Unreadable", unknown: "Unknown" };
+const NONE = { delivered: 0, versions: 0, resends: 0, review: 0, unreadable: 0, unknown: 0 };
 
-/** @typedef {(typeof VERDICTS)[number]} Verdict */
-/** @typedef {{at: string} & Record<Verdict, number>} Period */
+/** Only hours that an older release counted have unknown outcomes. @param {Period[]} periods */
+export const outcomesIn = (periods) => OUTCOMES.filter((name) => name !== "unknown" || periods.some((p) => p.unknown > 0));
+
+/** @param {{outcomes?: Api["Outcomes"]}} item */
+export const outcomesOf = (item) => ({ ...NONE, ...item.outcomes });
+
+/** @typedef {(typeof OUTCOMES)[number]} Outcome */
+/** @typedef {{at: string} & Record<Outcome, number>} Period */
 /** @typedef {ReturnType<typeof rangeOf>} Range */
 
 const ranges = [
@@ -27,35 +35,35 @@ export function rangeOf(name) {
   };
 }
 
-/** @param {Api["HourItem"]} item @returns {Period} */
-export const countsOf = (item) => ({ at: item.at, new: item.new.count, seen: item.seen.count, drift: item.drift.count, invalid: item.invalid.count });
+/** @param {Api["HourItem"] | Api["PartnerPeriod"]} item @returns {Period} */
+export const countsOf = (item) => ({ at: item.at, ...outcomesOf(item) });
 
 /** @param {Period} period */
-export const totalOf = (period) => VERDICTS.reduce((sum, verdict) => sum + period[verdict], 0);
+export const totalOf = (period) => OUTCOMES.reduce((sum, outcome) => sum + period[outcome], 0);
 
 /** Every period of the range, including those without traffic. @param {Period[]} known @param {Api["Searched"]} searched @param {number} hours per period */
 export function periodsOf(known, { since, until }, hours) {
   const [start, length] = [Date.parse(since), hours * HOUR];
-  const all = Array.from({ length: (Date.parse(until) - start) / length }, (_, i) => ({ at: new Date(start + i * length).toISOString(), new: 0, seen: 0, drift: 0, invalid: 0 }));
+  const all = Array.from({ length: (Date.parse(until) - start) / length }, (_, i) => ({ at: new Date(start + i * length).toISOString(), ...NONE }));
   for (const period of known) {
     const sum = all[(Date.parse(period.at) - start) / length];
-    if (sum) for (const verdict of VERDICTS) sum[verdict] += period[verdict];
+    if (sum) for (const outcome of OUTCOMES) sum[outcome] += period[outcome];
   }
   return all;
 }
 
-/** Segments in proportion to the verdicts. @param {string} className @param {Period} counts */
+/** Segments in proportion to the outcomes. @param {string} className @param {Period} counts */
 export function stack(className, counts) {
-  const segments = VERDICTS.filter((verdict) => counts[verdict] > 0).map((verdict) => {
-    const segment = h("i", verdict.toUpperCase());
-    segment.style.flexGrow = String(counts[verdict]);
+  const segments = OUTCOMES.filter((outcome) => counts[outcome] > 0).map((outcome) => {
+    const segment = h("i", outcome);
+    segment.style.flexGrow = String(counts[outcome]);
     return segment;
   });
   return h("div", className, segments);
 }
 
-/** @param {string} verdict */
-export const swatch = (verdict) => h("span", `swatch ${verdict.toUpperCase()}`, verdict.toUpperCase());
+/** @param {Outcome} outcome */
+export const swatch = (outcome) => h("span", `swatch ${outcome}`, LABELS[outcome]);
 
 /** @param {Period} period @param {number} top the count at full height */
 function bar(period, top) {
@@ -64,15 +72,15 @@ function bar(period, top) {
   return element;
 }
 
-/** @param {Period[]} periods @param {boolean} hourly @param {readonly Verdict[]} verdicts in the tooltips */
-export function barChart(periods, hourly, verdicts = VERDICTS) {
+/** @param {Period[]} periods @param {boolean} hourly @param {readonly Outcome[]} outcomes in the tooltips */
+export function barChart(periods, hourly, outcomes = outcomesIn(periods)) {
   const step = roundUp(Math.max(4, ...periods.map(totalOf)) / 4);
   const axis = [4, 3, 2, 1, 0].map((i) => h("span", {}, (i * step).toLocaleString("en", { notation: "compact" })));
   const labelEvery = Math.ceil(periods.length / 6);
   const bars = periods.map((period, i) => {
     const { at } = period;
     const title = hourly ? `${timestamp(at).slice(0, 16)} UTC` : at.slice(0, 10);
-    const lines = verdicts.map((verdict) => h("div", {}, swatch(verdict), number(period[verdict])));
+    const lines = outcomes.map((outcome) => h("div", {}, swatch(outcome), number(period[outcome])));
     return h(
       "div",
       { className: "period", tabIndex: 0, role: "group", ariaLabel: title },

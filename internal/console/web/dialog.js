@@ -36,7 +36,8 @@ export function confirm(action) {
   const inputs = h("fieldset", "fields", action.fields, reason);
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
-  const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), action.subject, inputs, command, result, h("footer", {}, close, buttons));
+  const forScripts = h("details", {}, h("summary", "muted", "For administrators"), command);
+  const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), action.subject, inputs, result, h("footer", {}, close, buttons), forScripts);
   const dialog = h("dialog", { ariaLabel: action.title, tabIndex: -1 }, body);
   dialog.toggleAttribute("data-irreversible", Boolean(action.irreversible));
   let attempted = false;

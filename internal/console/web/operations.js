@@ -13,8 +13,8 @@ import { badge, button, code, field, later, loading, notice, shortcut, time } fr
 const BATCH = 100; // the API's limit
 
 export const operations = {
-  release: { verb: "Release", effect: "Sends each copy to its clean topic, once. Consumers get it in addition to the original. This cannot be undone." },
-  redrive: { verb: "Redrive", effect: "Judges each dead letter again under the current rules. Those that are NEW go to clean." },
+  release: { verb: "Release", effect: "Delivers each copy once. The receiver gets it in addition to the original. This cannot be undone." },
+  redrive: { verb: "Redrive", effect: "Checks each file again under today's rules. Those that are new are delivered." },
   dismiss: { verb: "Dismiss", effect: "Closes the review. Nothing is sent." },
 };
 
@@ -161,7 +161,7 @@ export function reopen(scope, key) {
   confirm({
     title: "Reopen this key",
     verb: "Reopen",
-    effect: "Ends the window now, so the next copy is NEW and goes to clean. Copies that are already held stay held.",
+    effect: "The next copy of this message will count as new, and be delivered. Copies that are already held stay held.",
     command: () => ["reopen", scope, key],
     async send({ common }) {
       const { expiresAt } = await post("/v1/reopen", { scope, key, ...common });

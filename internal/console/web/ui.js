@@ -33,6 +33,9 @@ export function later(content, text) {
 /** @param {string | undefined} state a verdict or state, which also selects the colour */
 export const badge = (state) => state && h("span", `badge ${state}`, state.replace("_", " "));
 
+/** What the filter did with a copy, and its verdict. @param {{result?: string, status?: string}} copy */
+export const verdict = ({ result, status }) => [badge(result), h("small", {}, status)];
+
 /** @param {string | undefined} text */
 export const code = (text) => text && h("code", {}, text);
 
@@ -88,11 +91,11 @@ const outcomes = {
   released: "Released to clean",
   observed: "Sent to clean, because the flow is only observed",
   delivered: "Closed, because the same content was sent to clean",
-  correction: "Sent to clean as a correction",
+  correction: "Delivered as a new version",
   dropped: "Dropped by the flow's rule",
   dead_letter: "Dead letter, waiting for review",
-  redriven: "Redriven",
-  lost: "Accepted as a correction, but lost in a gap",
+  redriven: "Redriven, to be checked again",
+  lost: "Accepted as a new version, but lost through a fault",
 };
 
 /** What became of a copy. @param {{outcome?: string}} copy */

@@ -1,5 +1,5 @@
 import { get, upload } from "../api.js";
-import { countsOf, stack, VERDICTS } from "../chart.js";
+import { countsOf, LABELS, outcomesIn, outcomesOf, stack } from "../chart.js";
 import { h } from "../dom.js";
 import { bytes, hoursAgo, percent, scopeName } from "../format.js";
 import { live } from "../live.js";
@@ -37,13 +37,16 @@ function windowColumn(windows) {
 /** @param {Api["Totals"]} totals */
 export async function flowTable({ scopes, windows }) {
   /** @type {Column<Api["HourItem"]>[]} */
-  const verdicts = VERDICTS.map((v) => ({ name: v.toUpperCase(), kind: "number", value: (s) => s[v].count }));
+  const outcomes = outcomesIn(scopes.map(countsOf)).map((name) => ({ name: LABELS[name], kind: "number", value: (s) => outcomesOf(s)[name] }));
+  /** @type {Column<Api["HourItem"]>[]} */
+  const verdicts = /** @type {const} */ (["new", "seen", "drift", "invalid"]).map((v) => ({ name: v.toUpperCase(), kind: "csv", value: (s) => s[v].count }));
   /** @type {Column<Api["HourItem"]>[]} */
   const columns = [
     { name: "Flow", kind: "wide", value: (s) => s.scope, cell: ({ scope }) => (scope === "?:?" ? scopeName(scope) : link(url("/flows", { scope }), scope)) },
     { name: "Processed", kind: "number", value: (s) => s.in.count },
     ...verdicts,
-    { name: "Duplicates", kind: "number", value: (s) => percent(s.seen.count + s.drift.count, s.in.count) },
+    ...outcomes,
+    { name: "Duplicates", kind: "number", value: (s) => percent(outcomesOf(s).resends + outcomesOf(s).review, s.in.count) },
     windowColumn(windows),
     { name: "", cell: (s) => stack("share", countsOf(s)) },
   ];

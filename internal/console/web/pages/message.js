@@ -6,7 +6,7 @@ import { live } from "../live.js";
 import { url } from "../navigation.js";
 import { operationButtons, reopen } from "../operations.js";
 import { listing } from "../table.js";
-import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, technical, time, timeFacts } from "../ui.js";
+import { badge, button, card, code, empty, evidenceLink, facts, heading, keyText, link, messageLink, notice, outcome, partyColumns, received, technical, time, timeFacts, verdict } from "../ui.js";
 
 /** @typedef {Api["HistoryEvent"]} HistoryEvent */
 
@@ -48,7 +48,7 @@ function details(row) {
     ...timeFacts(row.recordTime, row.firstSeenAt),
     "Last copy processed": time(row.lastSeenAt),
     [isOpen(row) ? "Window ends" : "Window ended"]: [time(row.closedAt ?? row.expiresAt), row.closedBy && ` (${row.closedBy})`],
-    Duplicates: `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
+    "Later copies": `${number(row.retryCount)}, of which ${number(row.driftCount)} changed`,
     "Sent to clean": badge(row.forwarded),
     Envelope: row.envelope,
     "Alias of": messageLink({ scope: row.scope, key: row.aliasOf }),
@@ -70,9 +70,9 @@ function columns(me, { scope, key }, archive) {
   return [
     { name: "Key", kind: "csv", value: () => key },
     ...partyColumns(() => ({ scope, key })),
-    { name: "Processed", value: (e) => e.at, cell: (e) => h("span", `swatch ${kind(e)}`, time(e.at)) },
+    { name: "Processed", value: (e) => e.at, cell: (e) => h("span", `swatch ${e.sighting?.result ?? kind(e)}`, time(e.at)) },
     { name: "Received", kind: "time", value: recordTime, cell: (e) => !e.action && received(recordTime(e)) },
-    { name: "Event", value: kind, cell: (e) => badge(kind(e)) },
+    { name: "Event", value: kind, cell: (e) => (e.sighting ? verdict(e.sighting) : badge(kind(e))) },
     { name: "What happened", kind: "wide", value: describe, cell: (e) => [describe(e), h("small", {}, code(place(e)))] },
     { name: "Record", kind: "csv", value: place },
     { name: "SHA-256", kind: "csv", value: (e) => (e.registration ?? e.sighting)?.payloadSha256 },
@@ -85,7 +85,7 @@ function describe({ registration, sighting, action }) {
   if (action?.kind === "payload") return `${action.actor} read the payload`;
   if (action) return `${action.actor}: ${action.reason}${Object(action.detail).outcome === "failed" ? " (failed)" : ""}`;
   const source = (registration ?? sighting)?.sourceService;
-  const what = { SEEN: "Resent", DRIFT: `Resent with a different payload (${sighting?.payloadSha256.slice(0, 8)})`, INVALID: "Rejected" };
+  const what = { SEEN: "Resent", DRIFT: `${sighting?.result === "new version" ? "Changed" : "Resent with a different payload"} (${sighting?.payloadSha256.slice(0, 8)})`, INVALID: "Rejected" };
   const parts = [
     sighting ? (isOtherDocument(sighting) ? `Another document under this number (${sighting.aliases ?? sighting.key})` : what[sighting.status]) : "Accepted as the first copy",
     source && `from ${source}`,

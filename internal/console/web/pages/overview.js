@@ -1,16 +1,15 @@
 import { get } from "../api.js";
-import { barChart, countsOf, periodsOf, rangeOf, sparkline, swatch, totalOf, VERDICTS } from "../chart.js";
+import { barChart, countsOf, outcomesIn, outcomesOf, periodsOf, rangeOf, sparkline, swatch, totalOf } from "../chart.js";
 import { h } from "../dom.js";
-import { atLeast, bytes, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
+import { atLeast, bytes, counted, duration, hoursAgo, messageName, number, percent, scopeName } from "../format.js";
 import { live, shared } from "../live.js";
 import { url } from "../navigation.js";
 import { statusBanner } from "../status.js";
 import { listing } from "../table.js";
-import { badge, card, code, empty, filters, heading, link, messageLink, partyColumns, time } from "../ui.js";
+import { badge, card, code, empty, filters, heading, link, messageLink, notice, partyColumns, time } from "../ui.js";
 import { flowTable } from "./flows.js";
 
 const SECONDS = 30;
-const meanings = { new: "first copies", seen: "identical duplicates", drift: "changed duplicates", invalid: "dead letters" };
 
 /** @param {View} view */
 export async function overview(view) {
@@ -25,7 +24,7 @@ export async function overview(view) {
     card("Retry loops", loops(tenant), link(url("/partners", { tenant, flow, sort: "loops" }), "By partner")),
   );
   return [
-    heading("Overview", `Verdicts of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
+    heading("Overview", `Outcomes of the last ${range.label}`, filters(view, { tenant: "Tenant", flow: "Flow" }), range.tabs),
     view.me.allTenants ? statusBanner() : h("p", "muted", "This page does not show whether the filter is running: that needs access to all tenants."),
     live(SECONDS, totals, (t) => charts(t, range.hours)),
     lists,
@@ -38,25 +37,28 @@ function charts(totals, hours) {
   const periods = periodsOf(totals.periods.map(countsOf), totals.searched, hours);
   const processed = totals.periods.reduce((sum, p) => sum + p.in.count, 0);
   const volume = totals.periods.reduce((sum, p) => sum + Number(p.in.bytes), 0);
-  const tiles = /** @type {const} */ (["in", ...VERDICTS]).map((name) => {
+  const versions = totals.periods.reduce((sum, p) => sum + outcomesOf(p).versions, 0);
+  const unknown = periods.reduce((sum, p) => sum + p.unknown, 0);
+  const tiles = /** @type {const} */ (["in", "delivered", "resends", "review", "unreadable"]).map((name) => {
     const values = periods.map((p) => (name === "in" ? totalOf(p) : p[name]));
     const total = values.reduce((sum, n) => sum + n, 0);
-    const [label, note] = name === "in" ? ["Processed", bytes(volume)] : [swatch(name), `${percent(total, processed)} ${meanings[name]}`];
-    return h("div", `card tile ${name.toUpperCase()}`, label, h("strong", {}, number(total)), h("small", {}, note), sparkline(values));
+    const [label, note] = name === "in" ? ["Processed", bytes(volume)] : [swatch(name), [percent(total, processed), name === "delivered" && versions > 0 && `, with ${counted(versions, "new version")}`]];
+    return h("div", `card tile ${name}`, label, h("strong", {}, number(total)), h("small", {}, note), sparkline(values));
   });
   const none = empty("overview", "No messages were processed in this range", ["Produce to a raw topic with the record key ", code("tenant:flow"), "."]);
   return [
     h("div", "tiles", tiles),
-    card(hours === 1 ? "Verdicts per hour" : "Verdicts per day", processed ? barChart(periods, hours === 1) : none, VERDICTS.map(swatch)),
+    unknown > 0 && notice("info", `The outcome of ${counted(unknown, "changed message")} is unknown, because an older release counted only verdicts.`),
+    card(hours === 1 ? "Outcomes per hour" : "Outcomes per day", processed ? barChart(periods, hours === 1) : none, outcomesIn(periods).map(swatch)),
   ];
 }
 
 /** @param {[Api["ReviewPage"], Api["ReviewCounts"]]} newest */
 function openItems([{ items }, counts]) {
-  if (items.length === 0) return empty("ok", "Nothing to review", "Changed duplicates and dead letters appear here.");
+  if (items.length === 0) return empty("ok", "Nothing to review", "Changed resends and dead letters appear here.");
   const rows = items.map((s) => {
     const about = h("div", {}, s.document ? messageName(s) : s.summary, h("small", {}, `${scopeName(s.scope)} · processed `, time(s.seenAt)));
-    return link(url("/review", { place: s.place }), [about, badge(s.status)], "item");
+    return link(url("/review", { place: s.place }), [about, badge(s.result)], "item");
   });
   return [rows, h("footer", "total", `The newest of ${atLeast(counts.drifts + counts.deadLetters, counts.capped)}`)];
 }

@@ -53,6 +53,8 @@ export async function record({ me, query }, place) {
 /** @param {Api["PlaceExplained"]} r */
 function titleOf(r) {
   if (r.status === "DRIFT" && r.settled) return "Resend, already delivered";
+  if (r.sighting?.result === "new version") return "New version";
+  if (r.reason === "drift.repeated") return "Resend of a changed copy";
   if (isOtherDocument(r)) return "Another document";
   return r.status ? titles[r.status] : "Record";
 }

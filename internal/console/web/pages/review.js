@@ -78,7 +78,7 @@ function items({ me, query }) {
     { name: "Source", kind: "csv", value: (s) => s.sourceService },
     { name: "Deadline", kind: "csv", value: (s) => s.deadline?.at },
   ];
-  const about = drift ? "A DRIFT has a known key but a different payload, such as a corrected invoice." : "Records without a usable key or tenant appear here.";
+  const about = drift ? "A message appears here if its number is known but its content differs, such as a corrected invoice." : "Records without a usable key or tenant appear here.";
   const none = filtered ? empty("search", "No open item matches", link(url("/review", { queue: query.queue }), "Clear the filter")) : empty("ok", drift ? "No open drifts" : "No open dead letters", about);
   /** @param {import("../table.js").Page<Api["ReviewItem"]>} first */
   const draw = (first) => listing("review", sourceOf(query), columns, none, { first, before: (all) => (rows = all), after: work.attach });

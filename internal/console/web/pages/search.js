@@ -4,7 +4,7 @@ import { fill, h } from "../dom.js";
 import { HOUR, isOtherDocument, scopeName } from "../format.js";
 import { go, here, url } from "../navigation.js";
 import { listing } from "../table.js";
-import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, time, timeColumns } from "../ui.js";
+import { badge, card, code, dropZone, empty, field, form, heading, later, link, messageLink, notice, outcome, partyColumns, reasonCode, recordLink, time, timeColumns, verdict } from "../ui.js";
 
 const SHA256 = /^[0-9a-f]{64}$/i;
 const RECORD_ADDRESS = /^([\w.-]+\/\d+\/\d+|api:.+\/.+)$/;
@@ -128,7 +128,7 @@ function columns(archive, fileSha256) {
     ...partyColumns((/** @type {Api["Registration"]} */ r) => r),
     ...timeColumns((/** @type {Api["Registration"]} */ r) => [r.recordTime, r.firstSeenAt]),
     { name: "Window end", value: (r) => r.closedAt ?? r.expiresAt, cell: (r) => time(r.closedAt ?? r.expiresAt) },
-    { name: "Duplicates", kind: "number", value: (r) => r.retryCount },
+    { name: "Later copies", kind: "number", value: (r) => r.retryCount },
     { name: "Changed", kind: "number", value: (r) => r.driftCount },
     { name: "Record", kind: "csv", value: (r) => r.place },
     { name: "dedup-id", kind: "csv", value: (r) => r.id },
@@ -143,7 +143,7 @@ function copyColumns(archive, fileSha256) {
     { name: "Scope", value: (s) => s.scope, cell: (s) => scopeName(s.scope) },
     ...partyColumns((/** @type {Api["SightingItem"]} */ s) => s),
     ...timeColumns((/** @type {Api["SightingItem"]} */ s) => [s.recordTime, s.seenAt]),
-    { name: "Verdict", value: (s) => s.status, cell: (s) => badge(s.status) },
+    { name: "Verdict", value: (s) => s.status, cell: verdict },
     { name: "What became of it", value: outcome, cell: (s) => [link(url("/review", { place: s.place, archive }), outcome(s)), h("small", {}, reasonCode(s))] },
     { name: "Reason", kind: "csv", value: (s) => s.reason },
     { name: "Record", kind: "csv", value: (s) => s.place },
