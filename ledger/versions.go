@@ -21,6 +21,7 @@ func SharedScope(scope string) string { return Tenant(scope) + ":" + SharedNames
 type Document struct {
 	Kind     string // what it does to the document, such as "change"
 	Envelope string // the key of the transmission, or ""; it is stored for searches
+	Number   string // of an EDIFACT change whose key has the number that it refers to; also for searches
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A

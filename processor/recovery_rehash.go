@@ -46,5 +46,5 @@ func (h *rehasher) fill(ctx context.Context, to *ledger.RecoveredOutput, out *kg
 	}
 	keyed, h.err = h.decoder.key(ctx, out, scope, h.fixed)
 	to.HashMode, to.CanonicalSHA256 = keyed.HashMode, keyed.CanonicalSHA256
-	to.Document = ledger.Document{Kind: keyed.Document.Kind, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
+	to.Document = ledger.Document{Kind: keyed.Document.Kind, Number: keyed.Document.Number, Envelope: cmp.Or(to.Document.Envelope, keyed.Document.Envelope)}
 }

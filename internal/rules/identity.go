@@ -57,7 +57,7 @@ func (f *Flow) keyDocument(m *msgkey.Message, found *msgkey.Found, c *content) l
 	d := f.decision(byAny)
 	d.Window, d.LedgerScope = documentWindow(c, &f.set.rules[byNumber.window].Rule, d.WindowRule), f.LedgerScopeOf(key)
 	keyed := f.keyedAs(key, &d)
-	keyed.Document = ledger.Document{Kind: c.Kind, Envelope: f.envelopeOf(m, found, c)}
+	keyed.Document = ledger.Document{Kind: c.Kind, Number: c.Number, Envelope: f.envelopeOf(m, found, c)}
 	f.addHash(&keyed, m, "", c)
 	if c.Declared && keyed.OnDrift != ledger.DriftPass && strings.HasPrefix(keyed.HashMode, msgkey.HashIdentity) { // as in applyClass
 		keyed.OnDrift = ledger.DriftDeclared

@@ -29,7 +29,13 @@ func (b *bundle) blocksRead(do func()) int {
 }
 
 // fillTenants gives each tenant one scope, with counts, rows and events on three days. The last hours are idle.
-func (b *bundle) fillTenants(n int) {
+// In each earlier month, the first tenant has left 50 items open.
+func (b *bundle) fillTenants(n, months int) {
+	for i := range months {
+		b.exec(`select dedup_month_1(now() - make_interval(months => $1))`, i+2)
+	}
+	b.exec(`insert into dedup_sighting (seen_at, origin_gate, scope, status, state, payload_sha256, flow)
+		select now() - make_interval(months => m + 1), 1, 't1:as2', 'INVALID', 'open', sha256(''), 'as2' from generate_series(1, $1::integer) m, generate_series(1, 50)`, months)
 	b.exec(`select dedup_month_1(now() - interval '5 days')`)
 	b.exec(`do $$ declare t regclass; begin
 		for t in select oid from pg_class where relkind = 'r' and relname like 'dedup\_%' loop
@@ -50,10 +56,10 @@ func (b *bundle) fillTenants(n int) {
 }
 
 // pageReads measures one tenant's pages and the idle jobs, and apart from them the pages of all tenants.
-func pageReads(t *testing.T, scopes int) (own, all map[string]int) {
+func pageReads(t *testing.T, scopes, months int) (own, all map[string]int) {
 	t.Helper()
 	b, ctx, now := setup(t), t.Context(), time.Now()
-	b.fillTenants(scopes)
+	b.fillTenants(scopes, months)
 	must := func(_ any, err error) { require.NoError(t, err) }
 	pages := func(of tenants) map[string]int {
 		day, month := ledger.Span{Since: now.Add(-24 * time.Hour)}, ledger.Span{Since: now.AddDate(0, 0, -30)}
@@ -93,12 +99,17 @@ func pageReads(t *testing.T, scopes int) (own, all map[string]int) {
 func TestPagesAndIdleJobsReadNoOtherScopes(t *testing.T) {
 	t.Parallel()
 	const few, many = 40, 4000
-	narrow, _ := pageReads(t, few)
-	wide, all := pageReads(t, many)
+	narrow, _ := pageReads(t, few, 0)
+	wide, all := pageReads(t, many, 0)
+	old, _ := pageReads(t, few, 84)
+	t.Logf("with 84 months: %v", old)
 	t.Logf("pages read with %d scopes: %v\nwith %d: %v\nfor all tenants: %v", few, narrow, many, wide, all)
 	for path, n := range narrow {
 		require.Positive(t, n, path)
 		require.LessOrEqual(t, wide[path], 2*n, path)
+		if path != "review" { // an open item can lie in any month, so that page probes each
+			require.LessOrEqual(t, old[path], 2*n, path)
+		}
 	}
 	require.Less(t, all["overview of a day"], many/2, "far less than a probe for each scope")
 	require.Less(t, all["open items again"], many/100)

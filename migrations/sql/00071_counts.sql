@@ -51,12 +51,13 @@ end
 $$;
 -- +goose StatementEnd
 
--- dedup_sighting_any_key finds a key's events in all tenants.
--- plan: locks dedup_sighting SHARE ROW EXCLUSIVE
+-- dedup_sighting_any_key finds a key's events in all tenants. own_number is ledger.Document.Number.
+-- plan: locks dedup_sighting ACCESS EXCLUSIVE
 -- +goose StatementBegin
 do $$
 begin
     perform pg_advisory_xact_lock(hashtext('dedup_months'));
+    alter table dedup_sighting add column own_number text collate "C";
     create trigger dedup_event_recounted after update of status, reason, state, delivered_as on dedup_sighting
     for each row execute function dedup_event_recounted();
     create trigger dedup_reason_changed after update of reason on dedup_sighting

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: a66a668fc01e8062
+-- functions: 85974df15e046a4f
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE

@@ -18,6 +18,7 @@ type Identity struct {
 	Kind     string // what it does to the document, such as "change"
 	Declared bool   // as Found.Declared
 	Money    bool
+	Number   string // its own, encoded, if it is an EDIFACT change and Key has another
 
 	// Report is a hash of a message that reports a state. With its envelope, that identifies it.
 	Report string
@@ -54,7 +55,16 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 		read, readLone, envelope = c.readX12, c.loneSet, x12
 	}
 	if read(with) && len(slices.Compact(c.all)) == 1 {
-		return c.identity()
+		id := c.identity()
+		if id.Declared && own.Extractor == EDIFACT {
+			eachMessage(data, func(_ *service, _ []byte, head businessDocument, _ []byte) bool {
+				if number := encodeField(head.number); head.number != c.last.number && len(number) <= MaxKey {
+					id.Number = number
+				}
+				return false
+			})
+		}
+		return id
 	}
 	lone, ok := readLone(with)
 	if !ok {

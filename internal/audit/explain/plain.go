@@ -18,7 +18,7 @@ import (
 func Fate(x *ledger.Sighting) string {
 	switch outcome := x.Outcome(); {
 	case outcome == client.OutcomeCorrection:
-		return "A new version needs no review. " + Delivery(x.Forwarded)
+		return "It needs no review. " + Delivery(x.Forwarded)
 	case outcome == client.OutcomeDuplicate && x.Reason == ledger.ReasonRepeated:
 		return "An earlier copy has the same content, so this one needs no decision."
 	case outcome == client.OutcomeDuplicate && x.Verdict == ledger.Drift:
@@ -32,7 +32,7 @@ func Fate(x *ledger.Sighting) string {
 			client.OutcomeDismissed:  "A reviewer dismissed it, so it was not passed on.",
 			client.OutcomeDropped:    "It was not passed on: this flow holds changed copies without a review.",
 			client.OutcomeRedriven:   "A reviewer had it checked again.",
-			client.OutcomeLost:       "A new version needs no review. " + Delivery(ledger.ForwardedNever),
+			client.OutcomeLost:       "It needs no review. " + Delivery(ledger.ForwardedNever),
 			client.OutcomeObserved:   "It was passed on, because this flow is only observed.",
 			client.OutcomeDelivered:  "Another copy with the same content was passed on, so this one needs no decision.",
 		}[outcome]

@@ -7,7 +7,7 @@ import (
 	"dedupledger/client"
 )
 
-const changeNote = "An order change names only what it changes, so the two are not compared field by field. A line that it leaves out stays as it was."
+const changeNote = "An order change is not a whole order, so the two are not compared field by field."
 
 // SameFields reports whether all fields were compared, and are equal.
 func (r Result) SameFields() bool {

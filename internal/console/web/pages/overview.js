@@ -42,7 +42,7 @@ function charts(totals, hours) {
   const tiles = /** @type {const} */ (["in", "delivered", "resends", "review", "unreadable"]).map((name) => {
     const values = periods.map((p) => (name === "in" ? totalOf(p) : p[name]));
     const total = values.reduce((sum, n) => sum + n, 0);
-    const [label, note] = name === "in" ? ["Processed", bytes(volume)] : [swatch(name), [percent(total, processed), name === "delivered" && versions > 0 && `, with ${counted(versions, "new version")}`]];
+    const [label, note] = name === "in" ? ["Processed", bytes(volume)] : [swatch(name), [percent(total, processed), name === "delivered" && versions > 0 && ` · ${counted(versions, "new version")}`]];
     return h("div", `card tile ${name}`, label, h("strong", {}, number(total)), h("small", {}, note), sparkline(values));
   });
   const none = empty("overview", "No messages were processed in this range", ["Produce to a raw topic with the record key ", code("tenant:flow"), "."]);

@@ -22,15 +22,18 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 const copiesByPayloadSQL = sightingColumns + `
 from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15 offset 0) d` + copiesWhere
 
+// eventsOfMonths skips the months before $1. With $1 itself, the planner could prefer the index on the time.
+const eventsOfMonths = `dedup_sighting d where d.seen_at >= date_trunc('month', $1::timestamptz at time zone 'UTC') at time zone 'UTC'`
+
 // $15: scopes, null is all; $16: whole keys. $17 to $19: scope, key and first_seen_at of originals that
 // were found by an alias.
 const copiesOfKeys = `
     select d.* from unnest($15::text[]) x(scope)
-    cross join lateral (select d.* from dedup_sighting d where d.scope = x.scope and d.key = any($16::text[]) offset 0) d
+    cross join lateral (select d.* from ` + eventsOfMonths + ` and d.scope = x.scope and d.key = any($16::text[]) offset 0) d
     where $15 is not null
     union all select d.* from (select distinct unnest($16)) x(key)
-    cross join lateral (select d.* from dedup_sighting d where hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key
-    union all select d.* from (select d.* from dedup_sighting d where d.envelope = any($16) offset 0) d where d.key <> all($16)`
+    cross join lateral (select d.* from ` + eventsOfMonths + ` and hashtext(d.key) = hashtext(x.key) offset 0) d where $15 is null and d.key = x.key
+    union all select d.* from (select d.* from ` + eventsOfMonths + ` and d.envelope = any($16) offset 0) d where d.key <> all($16)`
 
 const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope, key, first)`
 
@@ -38,8 +41,8 @@ const originals = `unnest($17::text[], $18::text[], $19::timestamptz[]) o(scope,
 const andOfOriginals = `
     where (d.scope, coalesce(d.row_key, d.key), d.row_first_seen_at) in (select * from ` + originals + `) is not true
     union all select d.* from ` + originals + `
-    cross join lateral (select d.* from dedup_sighting d where d.scope = o.scope and d.key = o.key and d.row_key is null
-                        union all select d.* from dedup_sighting d where d.scope = o.scope and d.row_key = o.key offset 0) d
+    cross join lateral (select d.* from ` + eventsOfMonths + ` and d.scope = o.scope and d.key = o.key and d.row_key is null
+                        union all select d.* from ` + eventsOfMonths + ` and d.scope = o.scope and d.row_key = o.key offset 0) d
     where d.row_first_seen_at = o.first`
 
 const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `) d` + andOfOriginals + `) d` + copiesWhere
@@ -48,7 +51,7 @@ const copiesByKeySQL = sightingColumns + ` from (select d.* from (` + copiesOfKe
 // the row counts those. The others have small partial indexes, and only they are scanned.
 // $20: prefix; $21, $22, $23: LIKE and ILIKE patterns, and a regular expression or null.
 const copiesByPatternSQL = sightingColumns + ` from (select d.* from (` + copiesOfKeys + `
-    union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + `) and (` + envelopeHasPart + `) is not true
+    union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + ` or d.own_number ~ $23) and (` + envelopeHasPart + `) is not true
     union all select d.* from dedup_sighting d where d.envelope is not null` + inRange + ` and ` + envelopeHasPart + `
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
     union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID'` + partOfKey + `

@@ -21,13 +21,13 @@ with recursive s(scope, till) as (
     union all
     select (select min(d.scope) from dedup_hour d where d.scope > s.scope and d.scope < s.till), s.till from s where s.scope is not null)`
 
-// countsOf selects the rows of a table of counts whose column lies in a time range. It reads those of
+// countsOf selects the rows of dedup_hour or dedup_day that lie in a time range. It reads those of
 // the tenants $1 scope by scope, and those of all tenants by time.
-func countsOf(table, column, since, till string) string {
+func countsOf(unit, since, till string) string {
 	return fmt.Sprintf(`(
-    select d.* from s, lateral (select * from %[1]s d where d.scope = s.scope and d.%[2]s >= %[3]s and d.%[2]s < %[4]s offset 0) d where $1 is not null
+    select d.* from s, lateral (select * from dedup_%[1]s d where d.scope = s.scope and d.%[1]s >= %[2]s and d.%[1]s < %[3]s offset 0) d where $1 is not null
     union all
-    select * from %[1]s d where $1 is null and d.%[2]s >= %[3]s and d.%[2]s < %[4]s offset 0) d`, table, column, since, till)
+    select * from dedup_%[1]s d where $1 is null and d.%[1]s >= %[2]s and d.%[1]s < %[3]s offset 0) d`, unit, since, till)
 }
 
 // $1: tenants, null is all; $2: flow, null is any; $3: hour, day or month; $4, $5: time
@@ -37,7 +37,7 @@ select x.at, x.scope, ` + talliesSQL + `,
        coalesce(sum(x.unknown) > 0, false), coalesce($3 = 'hour' and bool_or(x.whole_day), false),
        coalesce(sum(x.requests), 0)::bigint, coalesce(sum(x.observed), 0)::bigint, ` + sums("count", "open released dismissed equal release redrive replay") + `
 from (select date_trunc($3, d.hour, 'UTC') as at, d.* from (
-      select ` + hourColumns + `, d.requests, d.observed, d.whole_day from ` + countsOf("dedup_hour", "hour", "$4", "$5") + `
+      select ` + hourColumns + `, d.requests, d.observed, d.whole_day from ` + countsOf("hour", "$4", "$5") + `
       union all
       select d.*, 0, 0, 0, 0, 0, 0, false from (
           select d.hour, d.scope, d.kind, d.count from dedup_handled d where d.hour >= $4 and d.hour < $5 and ` + ofTenants("$1") + `

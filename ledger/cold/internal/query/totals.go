@@ -27,10 +27,10 @@ x as (
     select date_trunc($3, max(d.hour), 'UTC') as at, coalesce(d.scope, '') as scope, d.status, sum(d.count) as count, sum(d.bytes) as bytes,
            sum(d.versions) as versions, sum(d.repeats) as repeats, sum(d.unknown) as unknown
     from (select ` + hourColumns + `
-          from unnest($4::timestamptz[], $5::timestamptz[]) r(since, till), lateral ` + countsOf("dedup_hour", "hour", "r.since", "r.till") + `
+          from unnest($4::timestamptz[], $5::timestamptz[]) r(since, till), lateral ` + countsOf("hour", "r.since", "r.till") + `
           union all
           select d.day, d.scope, d.status, d.count, d.bytes, d.versions, d.repeats, d.unknown
-          from unnest($7::timestamptz[], $8::timestamptz[]) r(since, till), lateral ` + countsOf("dedup_day", "day", "r.since", "r.till") + `) d
+          from unnest($7::timestamptz[], $8::timestamptz[]) r(since, till), lateral ` + countsOf("day", "r.since", "r.till") + `) d
     where $2::text is null or split_part(d.scope, ':', 2) = $2
     group by grouping sets ((d.hour, d.status), (d.scope, d.status)))
 (select x.at, x.scope, ` + talliesSQL + ` from x where x.scope = '' group by x.at, x.scope order by x.at)
