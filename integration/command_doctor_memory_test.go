@@ -1,0 +1,26 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+
+	"dedupledger/internal/command/doctor"
+)
+
+func TestDoctorCountsTheMonthsThatWindowsReach(t *testing.T) {
+	t.Parallel()
+	b := newBundle(t, setup{NoTopics: true})
+	b.migrate(t)
+	conn, err := pgx.Connect(t.Context(), b.db.OwnerURL)
+	require.NoError(t, err)
+	defer conn.Close(t.Context())
+	_, err = conn.Exec(t.Context(), `select dedup_month_1(now() - make_interval(months => m)) from generate_series(1, 9) m;
+		insert into dedup_scope (scope, max_window) values ('acme:as2', 180 * 86400)`)
+	require.NoError(t, err)
+	s, err := doctor.AskServer(t.Context(), conn)
+	require.NoError(t, err)
+	require.EqualValues(t, 180, s.WindowDays)
+	require.Contains(t, []int64{6, 7}, s.KeyIndexes/s.LargerKeyIndex, "empty months have indexes of one size")
+}
