@@ -100,3 +100,18 @@ func TestWaitingHashesFollowTheOpenItems(t *testing.T) {
 			from dedup_sighting where state = 'open' and status = 'DRIFT') x`), b.one(`select string_agg(x::text, ' ' order by x) from dedup_waiting x`), change)
 	}
 }
+
+func TestDuplicatesOfManyScopesShareTransactions(t *testing.T) {
+	t.Parallel()
+	const scopes = 1000
+	b := setup(t)
+	b.exec(ignoredQueueSQL, scopes, 0, 0)
+	r := ledger.NewRepeats(ledger.RepeatsConfig{Cold: b.l, Every: time.Hour, Early: scopes})
+	for i := range scopes {
+		scope := fmt.Sprintf("other%d:as2", i+1)
+		r.Take(&ledger.CacheEntry{Scope: scope, Key: "k", FirstSeenAt: time.Now()}, &ledger.Request{Registration: ledger.Registration{Account: scope}}, time.Now())
+	}
+	require.Eventually(t, func() bool { return r.Stats().Flushed == scopes }, time.Minute, 5*time.Millisecond)
+	require.NoError(t, r.Close(t.Context()))
+	require.Equal(t, "1000 in 2", b.one(`select (select sum(count) from dedup_hour) || ' in ' || sum(number) from dedup_flush`))
+}
