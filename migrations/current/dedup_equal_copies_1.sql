@@ -8,7 +8,7 @@
 --   observed_first   by that event, observe mode delivered the line as a new payload
 --   same_envelope    one has the line's primary key
 --   item_at          when the last review item was opened, or null
---   open_item_at     likewise, among those that are still open and that no correction of their chunk follows
+--   open_item_at     likewise, among those that are not released and that no correction of their chunk follows
 --   bytes_in_review  an item has the line's very bytes
 --
 -- A redelivered record keeps its correction or item, whatever on_drift is now:
@@ -26,9 +26,10 @@ as $$
            min(case when e.reason in ('correction', 'drift.reverted', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
            bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true,
            bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item),
-           max(e.seen_at) filter (where e.item and e.state = 'open' and not exists (
+           max(e.seen_at) filter (where e.item and e.state <> 'released' and not exists (
                select from public.dedup_sighting s
                where coalesce(s.row_key, s.key) || ' ' || s.scope = p_key || ' ' || p_line.scope and s.seen_at = e.seen_at
+                 and (s.seen_at > least(p_first, now()) - interval '31 days' or s.seen_at = p_first) -- or the index of every month is locked
                  and s.origin_offset > e."offset" and s.reason = 'correction')),
            bool_or(e.item and e.payload = p_line.payload) is true
     from (select d.*, (d."offset", d.epoch, d.partition, d.topic) = (p_line."offset", p_line.epoch, p_line.partition, p_line.topic) as own,
