@@ -29,6 +29,7 @@ type hub struct {
 	id              rig.ID
 	documents, rows string
 	database        string
+	program         rig.Program
 }
 
 // startHub takes the settings that the program's manual recommends for Debezium.
@@ -59,6 +60,7 @@ func startHub(t *testing.T, program, debezium string) hub {
 			t.Log(filter.Log())
 		}
 	})
+	h.program = p
 	return h
 }
 

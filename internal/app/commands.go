@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"dedupledger/internal/archive"
 	"dedupledger/internal/command/admin"
 	"dedupledger/internal/command/importer"
 	"dedupledger/internal/config"
@@ -96,6 +97,35 @@ func LongestImported(cfg *config.Config) time.Duration {
 
 // Import registers the keys in o.In. The report is nil if the import did not start.
 func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slog.Logger) (*importer.Report, error) {
+	return withImportGuard(ctx, cfg, o.DryRun, log, func(_ *cold.Ledger, set *rules.Set, guard *rollout.ImportGuard) (*importer.Report, error) {
+		o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), guard
+		report, err := importer.Run(ctx, o)
+		if _, inFile := errors.AsType[*importer.FileError](err); err != nil && !inFile {
+			err = ExplainPostgres(cfg.Postgres, err)
+		}
+		return report, err
+	})
+}
+
+// ImportTenant runs `dedup import` on a tenant's export.
+func ImportTenant(ctx context.Context, cfg *config.Config, a *archive.Archive, o *archive.ImportOptions, log *slog.Logger) (*archive.Imported, error) {
+	if err := requireOneDatabase(ctx, a.Conn, cfg, log); err != nil {
+		return nil, err
+	}
+	// An empty ledger gets its rules only once they are known to be the export's.
+	return withImportGuard(ctx, cfg, true, log, func(l *cold.Ledger, _ *rules.Set, guard *rollout.ImportGuard) (*archive.Imported, error) {
+		guard.DryRun = o.DryRun
+		o.Admit = func(ctx context.Context, m *archive.Move) error {
+			return guard.AdmitTenant(ctx, l, m.Tenant, m.Rules, a.Actor)
+		}
+		o.Outdate = func(ctx context.Context, tenant string) error { return cold.OutdateCacheIn(ctx, a.Conn, tenant+":") }
+		return a.ImportTenant(ctx, o)
+	})
+}
+
+func withImportGuard[T any](
+	ctx context.Context, cfg *config.Config, dryRun bool, log *slog.Logger, do func(*cold.Ledger, *rules.Set, *rollout.ImportGuard) (*T, error),
+) (*T, error) {
 	set, err := cfg.Rules()
 	if err != nil {
 		return nil, fmt.Errorf("compiling the rules: %w", err)
@@ -109,14 +139,9 @@ func Import(ctx context.Context, cfg *config.Config, o *importer.Order, log *slo
 		return nil, err
 	}
 	defer l.Close()
-	guard := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: o.DryRun}
+	guard := &rollout.ImportGuard{Store: l, Ledger: l, Rules: &ours, Interval: rulesInterval, DryRun: dryRun}
 	if err := guard.Check(ctx); err != nil {
 		return nil, ExplainPostgres(cfg.Postgres, err)
 	}
-	o.Rules, o.Longest, o.Ledger = set, LongestImported(cfg), guard
-	report, err := importer.Run(ctx, o)
-	if _, inFile := errors.AsType[*importer.FileError](err); err != nil && !inFile {
-		err = ExplainPostgres(cfg.Postgres, err)
-	}
-	return report, err
+	return do(l, set, guard)
 }

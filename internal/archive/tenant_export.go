@@ -80,7 +80,7 @@ func (a *Archive) ExportTenant(ctx context.Context, o *TenantOptions, dir string
 		return nil, err
 	}
 	var incomplete error
-	sumsName := "SHA256SUMS"
+	sumsName := sumsFile
 	if len(lost) > 0 {
 		incomplete, sumsName = fmt.Errorf("the export has all that is left, but %w of %v", ErrForgotten, lost), sumsName+".incomplete"
 	}
@@ -149,5 +149,13 @@ func (a *Archive) writeTenant(ctx context.Context, to store.Store, o *TenantOpti
 	for _, f := range e.manifest.Files {
 		fmt.Fprintf(&sums, "%s  %s\n", f.SHA256, f.name(e.manifest.Month))
 	}
+	move, err := a.describeMove(ctx, o, e.manifest)
+	if err != nil {
+		return err
+	}
+	if err := to.Put(ctx, moveFile, move, store.PutOptions{}); err != nil {
+		return err
+	}
+	fmt.Fprintf(&sums, "%s  %s\n", hashOf(move), moveFile)
 	return to.Put(ctx, sumsName, []byte(sums.String()), store.PutOptions{})
 }

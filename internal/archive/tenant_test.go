@@ -34,7 +34,7 @@ func TestExportTenant(t *testing.T) {
 	}
 	sums, err := os.ReadFile(filepath.Join(dir, "SHA256SUMS"))
 	require.NoError(t, err)
-	require.Regexp(t, `^(\w{64}  tenant=acme/.*\n){6}$`, string(sums))
+	require.Regexp(t, `^(\w{64}  tenant=acme/.*\n){6}\w{64}  ledger.json\n$`, string(sums))
 	for line := range strings.Lines(string(sums)) {
 		data, err := os.ReadFile(filepath.Join(dir, strings.Fields(line)[1]))
 		require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"dedupledger/internal/app"
+	"dedupledger/internal/archive"
 	"dedupledger/internal/command/importer"
 	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
@@ -19,7 +20,7 @@ func newImport(p *program) *cobra.Command {
 	var o importer.Order
 	window := ""
 	c := &cobra.Command{
-		Use:   "import FILE|- --reason WHY",
+		Use:   "import FILE|DIRECTORY|- --reason WHY",
 		Short: "import keys that another system has accepted",
 		Long: "Registers messages that another system has accepted, so that their resends are duplicates. The input\n" +
 			"is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
@@ -30,6 +31,7 @@ func newImport(p *program) *cobra.Command {
 			"Expired, future and already known keys are counted and skipped. Invalid lines are reported and\n" +
 			"skipped, and the exit code is then 1. Importing a file again changes nothing. The filter may keep\n" +
 			"running.\n\n" +
+			"A DIRECTORY from `dedup tenant export` moves that tenant here, with its hashes, aliases and versions.\n\n" +
 			"Needs postgres.url and flows. The key rules must match the active ones.",
 		Example: "  dedup import --dry-run legacy-as2.csv -c /etc/dedup.yaml\n" +
 			"  dedup import cache.jsonl.gz --window 90d --reason 'cache of the old AS4 gateway' -c /etc/dedup.yaml",
@@ -38,6 +40,9 @@ func newImport(p *program) *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := checkReason(c, o.Reason, o.DryRun); err != nil {
 				return err
+			}
+			if info, err := os.Stat(args[0]); err == nil && info.IsDir() {
+				return p.importTenant(c, &archive.ImportOptions{Dir: args[0], Reason: o.Reason, DryRun: o.DryRun})
 			}
 			if err := readWindow(c, window, rules.MaxWindow, &o.Window); err != nil {
 				return err

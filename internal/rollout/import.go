@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/internal/command/importer"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 )
 
@@ -31,6 +34,32 @@ func (r *ImportGuard) Import(ctx context.Context, in *ledger.Import) ([]ledger.I
 		}
 	}
 	return r.Ledger.Import(ctx, in)
+}
+
+// AdmitTenant fails unless the rules of another ledger give a tenant the same keys. It adds their
+// replaced rules to the active ones, because the tenant's older rows have those keys.
+func (r *ImportGuard) AdmitTenant(ctx context.Context, l Adder, tenant string, theirs rules.KeyRules, actor string) error {
+	ours, err := rules.ParseKeyRules(r.Rules.followed.Load().Text)
+	if err != nil {
+		return err
+	}
+	now := time.Now()
+	if here := ours.OfTenant(tenant, now); len(here.Changed(theirs)) > 0 {
+		differ := strings.ReplaceAll(strings.Join(here.Differences(theirs), "; "), "active rules", "exported rules")
+		return fmt.Errorf("not importing: both ledgers must have the same key rules for %s: %s", tenant, differ)
+	}
+	history, active := ours.History(now), r.Rules.followed.Load().Rules
+	lacking := slices.DeleteFunc(theirs.History(now), func(a rules.Replaced) bool {
+		return slices.ContainsFunc(history, func(b rules.Replaced) bool { return a.At.Equal(b.At) && slices.Equal(a.Scopes, b.Scopes) })
+	})
+	if err := r.Check(ctx); err != nil || r.DryRun || len(lacking) == 0 {
+		return err
+	}
+	history = append(history, lacking...)
+	slices.SortStableFunc(history, func(a, b rules.Replaced) int { return b.At.Compare(a.At) })
+	c := &change{ours: &KeyRules{definition: ours, Fingerprint: active.Fingerprint}, was: ours.WithHistory(history), added: ours.Added()}
+	out := &Activation{Fingerprint: active.Fingerprint, Was: active.Fingerprint}
+	return out.store(ctx, l, c, &active, actor, "the replaced rules of the imported tenant "+tenant)
 }
 
 // Check fails unless Rules are active.

@@ -37,13 +37,7 @@ func (m KeyRules) byPattern() map[string]KeyRules {
 // overlap reports whether a scope can match both patterns.
 func overlap(p, q string) bool {
 	a, b := newAlternative(p), newAlternative(q)
-	switch {
-	case !strings.HasPrefix(a.prefix, b.prefix) && !strings.HasPrefix(b.prefix, a.prefix):
-		return false
-	case !strings.Contains(p, ":") || !strings.Contains(q, ":"):
-		return true
-	}
-	return glob{a}.overlaps(glob{b})
+	return (strings.HasPrefix(a.prefix, b.prefix) || strings.HasPrefix(b.prefix, a.prefix)) && glob{a}.overlaps(glob{b})
 }
 
 // reaches reports whether a scope can match both the glob and one of the patterns.

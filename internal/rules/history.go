@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"dedupledger/topics/msgkey"
@@ -55,6 +56,39 @@ func (m KeyRules) History(now time.Time) []Replaced {
 		}
 	}
 	return slices.DeleteFunc(all, func(r Replaced) bool { return !now.Before(r.Until) })
+}
+
+// OfTenant returns the rules and replaced rules of one tenant, which name no other.
+func (m KeyRules) OfTenant(tenant string, now time.Time) KeyRules {
+	own := m.For()
+	for _, r := range m {
+		for _, r.Match = range patternsOf(tenant, r.Match) {
+			own = append(own, r)
+		}
+	}
+	var history []Replaced
+	for _, r := range m.History(now) {
+		if r.Scopes, r.Wrong = patternsOf(tenant, r.Scopes...), patternsOf(tenant, r.Wrong...); r.Scopes != nil {
+			r.Rules = r.Rules.OfTenant(tenant, now)
+			history = append(history, r)
+		}
+	}
+	return own.WithAdded(Additions{}).WithHistory(history)
+}
+
+// patternsOf narrows globs to one tenant.
+func patternsOf(tenant string, globs ...string) (narrowed []string) {
+	for _, g := range globs {
+		patterns, _ := expand(g) // checked when the rules were compiled
+		for _, p := range patterns {
+			if tenants, flows, cut := strings.Cut(p, ":"); cut && wildcard(tenants, tenant) {
+				narrowed = append(narrowed, tenant+":"+flows)
+			} else if !cut && p != "" && wildcard(p, tenant+":") { // --wrong-keys may be "*"
+				narrowed = append(narrowed, tenant+":*")
+			}
+		}
+	}
+	return narrowed
 }
 
 // WithHistory returns a copy that has only this history. Its fingerprint is the same.
