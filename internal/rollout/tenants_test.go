@@ -116,3 +116,15 @@ func TestAnOutdatedFileUndoesNoActivationAfterARestore(t *testing.T) {
 	l.used, l.restored = nil, true
 	require.False(t, l.process(t, hub("a")).filters(t))
 }
+
+func TestAChannelHasTheKeysOfItsTenantsDocuments(t *testing.T) {
+	t.Parallel()
+	for match, activates := range map[string]bool{"t0:sftp": false, "t0:as*": false, "t0:test": true, "t1:*": true} {
+		l := ledgerOf(t, "preset: hub")
+		l.used = []string{"t0:_documents"}
+		require.Equal(t, activates, l.process(t, "preset: hub\nflows: [{match: '"+match+"', namespace: n}]").filters(t), match)
+		old := l.process(t, "preset: hub")
+		require.True(t, old.filters(t))
+		require.True(t, old.set.Preset().Hub)
+	}
+}

@@ -97,10 +97,11 @@ func (m KeyRules) Changed(o KeyRules) []string {
 // WithKeys returns those of the patterns whose flows can have keys in one of the ledger scopes.
 // That includes a flow without records if it shares the keys of another.
 func (m KeyRules) WithKeys(patterns, ledgerScopes []string) []string {
+	channels := m.Preset().Channels
 	return slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
-		tenant, _, _ := strings.Cut(pattern, ":")
+		tenant, flows, _ := strings.Cut(pattern, ":")
 		spaces := glob{newAlternative(pattern)}
-		if m.Preset().Hub {
+		if slices.ContainsFunc(channels, func(flow string) bool { return wildcard(flows, flow) }) {
 			spaces = append(spaces, newAlternative(ledger.SharedScope(pattern)))
 		}
 		for _, r := range m.For(pattern) {
