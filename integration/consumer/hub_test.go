@@ -33,7 +33,7 @@ type hub struct {
 }
 
 // startHub takes the settings that the program's manual recommends for Debezium.
-func startHub(t *testing.T, program, debezium string) hub {
+func startHub(t *testing.T, program, debezium string, env ...string) hub {
 	t.Helper()
 	id, ctx := rig.ID(testbed.Name()), context.WithoutCancel(t.Context())
 	db, err := bed.CreateDatabase(ctx, string(id))
@@ -44,7 +44,7 @@ func startHub(t *testing.T, program, debezium string) hub {
 		_, err := admin.DeleteTopics(ctx, append(h.outputs(), h.documents)...)
 		require.NoError(t, errors.Join(err, db.Drop(ctx)))
 	})
-	p := rig.Program{Path: program, Config: filepath.Join(t.TempDir(), "dedup.yaml")}
+	p := rig.Program{Path: program, Config: filepath.Join(t.TempDir(), "dedup.yaml")}.With(env...)
 	require.NoError(t, p.Install(t.Context(), rig.Config{
 		ID: id, Brokers: bed.KafkaBrokers, Redis: []string{bed.RedisAddr}, Postgres: db.AppURL, Partitions: 2,
 		Settings: rig.Settings{"topics.scopes": fmt.Sprintf(`{%s: "shop:rows"}`, h.rows), "processor.sessions": "1", "processor.batch_records": "100"},

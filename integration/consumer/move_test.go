@@ -48,9 +48,19 @@ func decisions(outputs ...map[string][]*kgo.Record) map[string]string {
 //suite:full
 func TestATenantMovesInTheMiddleOfItsOrders(t *testing.T) {
 	t.Parallel()
+	for _, preset := range []string{"none"} {
+		t.Run(preset, func(t *testing.T) {
+			t.Parallel()
+			moveTenant(t, "DEDUP_PRESET="+preset)
+		})
+	}
+}
+
+func moveTenant(t *testing.T, preset string) {
+	t.Helper()
 	path, err := program.Path()
 	require.NoError(t, err)
-	from, to := startHub(t, path, "extractors: [debezium]"), startHub(t, path, "extractors: [debezium]")
+	from, to := startHub(t, path, "extractors: [debezium]", preset), startHub(t, path, "extractors: [debezium]", preset)
 	var stories []story
 	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
 		stories = slices.Concat(stories, drawDocuments(seed), drawLifecycles(seed))
