@@ -117,8 +117,14 @@ func TestARunningHubSwitchesToSplitting(t *testing.T) {
 	require.Contains(t, h.run(t, "doctor"), "init --split")
 	require.Contains(t, h.run(t, "try", h.documents), "init --split")
 	unnumbered := bytes.ReplaceAll(x12Batch(8, "=1", "=2"), []byte("RE-"), nil)
+	entity := slices.Concat([]byte("Content-Type: application/edi-x12\r\n\r\n"), replaced(x12Batch(20, "=7", "=8"), "RE-", ""))
 	h.send(t, h.documents, unnumbered)
-	h.expect(t, "NEW")
+	overAS2 := func(topic, id string, value []byte) {
+		headers := []kgo.RecordHeader{{Key: "AS2-From", Value: []byte("A")}, {Key: "Message-ID", Value: []byte(id)}}
+		require.NoError(t, h.kafka.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte("hub:as2"), Value: value, Headers: headers}).FirstErr())
+	}
+	overAS2(h.documents, "<1@a>", entity)
+	h.expect(t, "NEW", "NEW")
 
 	require.Contains(t, h.run(t, "init", "--split"), "config activate -c "+h.Config)
 	h.run(t, "config", "activate")
@@ -139,7 +145,8 @@ func TestARunningHubSwitchesToSplitting(t *testing.T) {
 	h.send(t, h.intake, slices.Concat(corrected("4"), x12Batch(11, "H=1")))
 	h.expect(t, "DRIFT", "DRIFT", "NEW")
 	h.send(t, h.documents, corrected("5"))
-	h.expect(t, "DRIFT")
+	overAS2(h.intake, "<2@a>", replaced(entity, "TDS*8", "TDS*9"))
+	h.expect(t, "DRIFT", "DRIFT")
 }
 
 //suite:full

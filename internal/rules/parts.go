@@ -71,16 +71,19 @@ func (k Keyer) linkUnsplit(keyed *ledger.Keyed, of topics.Scope, value []byte, h
 			continue
 		}
 		old := before.set.keyAfter(false, of, value, header)
-		if old.Code != "" || old.Key == keyed.Key || strings.HasPrefix(old.Key.Key, msgkey.Content+":") {
-			continue
+		own := slices.Concat(keyed.Aliases, []string{keyed.Key.Key})
+		for _, key := range slices.Concat(old.Aliases, []string{old.Key.Key}) { // a signed file's envelope is an alias
+			if old.Code != "" || old.Key.Scope == keyed.Key.Scope && slices.Contains(own, key) || docalias.Is(key) || strings.HasPrefix(key, msgkey.Content+":") {
+				continue
+			}
+			linked := *keyed
+			linked.Key.Scope, linked.AnyPayload, linked.Aliases = old.Key.Scope, true, nil
+			if key != keyed.Key.Key {
+				others := slices.DeleteFunc(slices.Clone(keyed.Aliases), func(alias string) bool { return alias == key })
+				linked.Aliases = slices.Concat(others[:min(len(others), ledger.MaxAliases-1)], []string{key})
+			}
+			keyed.Previous = &linked
 		}
-		linked := *keyed
-		linked.Key.Scope, linked.AnyPayload, linked.Aliases = old.Key.Scope, true, nil
-		if old.Key.Key != keyed.Key.Key {
-			others := slices.DeleteFunc(slices.Clone(keyed.Aliases), func(key string) bool { return key == old.Key.Key })
-			linked.Aliases = slices.Concat(others[:min(len(others), ledger.MaxAliases-1)], []string{old.Key.Key})
-		}
-		keyed.Previous = &linked
 	}
 }
 
