@@ -13,7 +13,7 @@ import (
 func TestSeedDrawsEverything(t *testing.T) {
 	t.Parallel()
 	draw := func(seed uint64) (all []string) {
-		c := &campaign{rng: rand.New(rand.NewPCG(seed, 0))}
+		c := &campaign{o: options{split: true}, rng: rand.New(rand.NewPCG(seed, 0))}
 		for _, k := range c.bag() {
 			all = append(all, k.name)
 		}
@@ -41,6 +41,7 @@ func TestBadOptions(t *testing.T) {
 		says string
 	}{
 		{[]string{"-minutes", "0"}, "above 0"},
+		{[]string{"-only", "min-isr"}, "needs -split"},
 		{[]string{"-rate", "-1"}, "1 to 5000"},
 		{[]string{"-only", "kill,storm"}, "no such kind of fault; there are kill, "},
 	} {
