@@ -28,7 +28,7 @@ from pg_class i join pg_index o on o.indexrelid = i.oid join pg_inherits m on m.
 where i.oid = any(` + onlineIndexes + `) and not m.inhdetachpending
   and not exists (select from pg_inherits p join pg_index x on x.indexrelid = p.inhrelid where p.inhparent = i.oid and x.indrelid = c.oid)
 union all
-select 'dedup_hour', '', ' (hour)', 'dedup_hour_time'
+select 'dedup_hour', '', ' (hour) where status like ''%''', 'dedup_hour_time'
 where not exists (select from pg_index where indexrelid = to_regclass('dedup_hour_time') and indisvalid)`
 
 // The newest of them, whether an earlier run finished building it, and how many months and parts are left.

@@ -166,7 +166,7 @@ select n.scope, n.repeats, n.alls, w.repeats, w.alls
 from (select * from (
           select h.scope, coalesce(sum(` + heldCountSQL + ` * p.part), 0)::float8 as repeats, sum(h.count * p.part)::float8 as alls
           from dedup_hour h cross join lateral (select case when h.hour = $1 then 1 else $4::float8 end as part) p
-          where h.hour in ($1, $2) and h.status <> 'INVALID' group by h.scope) n
+          where ` + query.ByTime + ` and h.hour in ($1, $2) and h.status <> 'INVALID' group by h.scope) n
       where n.repeats >= $5 order by n.repeats desc, n.scope limit $6) n
 cross join lateral (
     select coalesce(sum(` + heldCountSQL + `), 0)::bigint as repeats, coalesce(sum(h.count), 0)::bigint as alls

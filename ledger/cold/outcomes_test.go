@@ -128,3 +128,25 @@ func TestOneTenantsQueueHidesNoOther(t *testing.T) {
 	require.Len(t, open, 301)
 	require.Equal(t, ledger.OpenItems{Tenant: "t0", Kind: "invalid", Count: 10500}, open[0])
 }
+
+func TestRecoveryAndTheAPICountOutcomes(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	s, first := b.session(1, 0), ago(time.Minute)
+	var outputs []ledger.RecoveredOutput
+	for i, reason := range []string{"", ledger.ReasonCorrection, ledger.ReasonRepeated, "", ""} {
+		o := outputOf(new(s.registration(rec{offset: int64(i), key: "k", payload: fmt.Sprint(i)})), &ledger.Entry{FirstSeenAt: first, ExpiresAt: first.Add(time.Hour)})
+		if i > 0 {
+			o.Verdict, o.Reason, o.Observed = ledger.Drift, reason, i == 4
+		}
+		outputs = append(outputs, o)
+	}
+	s.learn(5, 0, outputs...)
+	s.learn(5, 0, outputs...)
+	require.Equal(t, map[string]int64{"in": 5, "drift": 4, "versions": 1, "repeats": 1, "observed": 1, "open": 1}, b.reported())
+
+	b = setup(t)
+	b.asked(ask{key: "a", attempt: "1"})
+	b.asked(ask{key: "a", attempt: "2"}, ask{key: "b", attempt: "3"})
+	require.Equal(t, map[string]int64{"in": 3, "requests": 2}, b.reported())
+}

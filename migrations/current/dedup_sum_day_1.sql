@@ -3,6 +3,7 @@
 --
 -- summed_at is infinity, because the sums hold until dedup_day_change names their day. Any other
 -- value was written by an older release, without the outcomes.
+-- The test of status selects the index on the time; see migration 71.
 create or replace function dedup_sum_day_1(p_days integer) returns boolean
 language plpgsql volatile
 set search_path = pg_catalog, public, pg_temp
@@ -19,20 +20,20 @@ begin
     if not pg_try_advisory_xact_lock(hashtext('dedup_day')) then
         return false;
     end if;
-    delete from dedup_day d where d.day < v_first;
+    delete from dedup_day d where d.status like '%' and d.day < v_first;
     with changed as (delete from dedup_day_change returning day)
-    delete from dedup_day d where d.day = any(array(select distinct c.day from changed c));
+    delete from dedup_day d where d.status like '%' and d.day = any(array(select distinct c.day from changed c));
 
     select t into v_day from generate_series(v_last, v_first, -c_day) t
-    where (select d.summed_at from dedup_day d where d.day = t limit 1) is distinct from 'infinity'
-      and (select min(h.hour) from dedup_hour h where h.hour >= t) < t + c_day limit 1;
+    where (select d.summed_at from dedup_day d where d.status like '%' and d.day = t limit 1) is distinct from 'infinity'
+      and (select min(h.hour) from dedup_hour h where h.status like '%' and h.hour >= t) < t + c_day limit 1;
     if not found then
         return false;
     end if;
-    delete from dedup_day d where d.day = v_day;
+    delete from dedup_day d where d.status like '%' and d.day = v_day;
     insert into dedup_day (scope, day, status, summed_at, count, bytes, versions, repeats, unknown)
     select h.scope, v_day, h.status, 'infinity', sum(h.count), sum(h.bytes), sum(h.versions), sum(h.repeats), sum(h.count) filter (where h.versions is null)
-    from dedup_hour h where h.hour >= v_day and h.hour < v_day + c_day group by h.scope, h.status;
+    from dedup_hour h where h.status like '%' and h.hour >= v_day and h.hour < v_day + c_day group by h.scope, h.status;
     return true;
 end
 $$;

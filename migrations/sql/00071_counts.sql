@@ -76,13 +76,15 @@ alter table dedup_hour add column versions bigint, add column repeats bigint, ad
 create trigger dedup_hours_deleted after delete on dedup_hour referencing old table as deleted
 for each statement execute function dedup_hours_deleted();
 
+-- The condition is always true. Only a statement that repeats it can use this index or dedup_day_time,
+-- so a lookup of one scope never reads the rows of all.
 -- A table above 8 MB gets this index afterwards, by CREATE INDEX CONCURRENTLY, which blocks no registration.
 -- plan: scans dedup_hour
 -- +goose StatementBegin
 do $$
 begin
     if pg_relation_size('dedup_hour') <= 8 << 20 then
-        create index dedup_hour_time on dedup_hour (hour);
+        create index dedup_hour_time on dedup_hour (hour) where status like '%';
     end if;
 end
 $$;
@@ -92,7 +94,7 @@ $$;
 alter table dedup_day add column versions bigint, add column repeats bigint, add column unknown bigint;
 
 -- plan: scans dedup_day
-create index dedup_day_time on dedup_day (day);
+create index dedup_day_time on dedup_day (day) where status like '%';
 
 -- An older release advances only summed_to, which shows that its sums lack the new columns.
 -- plan: locks dedup_sum_day ACCESS EXCLUSIVE

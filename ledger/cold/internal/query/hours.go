@@ -21,13 +21,16 @@ with recursive s(scope, till) as (
     union all
     select (select min(d.scope) from dedup_hour d where d.scope > s.scope and d.scope < s.till), s.till from s where s.scope is not null)`
 
+// ByTime is always true. It lets a statement use the index on the time of dedup_hour or dedup_day.
+const ByTime = `status like '%'`
+
 // countsOf selects the rows of dedup_hour or dedup_day that lie in a time range. It reads those of
 // the tenants $1 scope by scope, and those of all tenants by time.
 func countsOf(unit, since, till string) string {
 	return fmt.Sprintf(`(
     select d.* from s, lateral (select * from dedup_%[1]s d where d.scope = s.scope and d.%[1]s >= %[2]s and d.%[1]s < %[3]s offset 0) d where $1 is not null
     union all
-    select * from dedup_%[1]s d where $1 is null and d.%[1]s >= %[2]s and d.%[1]s < %[3]s offset 0) d`, unit, since, till)
+    select * from dedup_%[1]s d where $1 is null and %[4]s and d.%[1]s >= %[2]s and d.%[1]s < %[3]s offset 0) d`, unit, since, till, ByTime)
 }
 
 // $1: tenants, null is all; $2: flow, null is any; $3: hour, day or month; $4, $5: time

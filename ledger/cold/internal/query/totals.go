@@ -15,8 +15,9 @@ import (
 // The days from $1 to $2 that have valid sums; see dedup_sum_day_1.
 const summedDaysSQL = `
 select t, t + interval '24 hours'
-from generate_series((select min(day) from dedup_day where day >= $1), (select max(day) from dedup_day where day < $2), interval '24 hours') t
-where (select d.summed_at from dedup_day d where d.day = t limit 1) = 'infinity' and not exists (select from dedup_day_change c where c.day = t)
+from generate_series((select min(day) from dedup_day where ` + ByTime + ` and day >= $1),
+                     (select max(day) from dedup_day where ` + ByTime + ` and day < $2), interval '24 hours') t
+where (select d.summed_at from dedup_day d where ` + ByTime + ` and d.day = t limit 1) = 'infinity' and not exists (select from dedup_day_change c where c.day = t)
 order by 1`
 
 // $1 to $3 as in hoursSQL; $4, $5: the ranges to read from dedup_hour; $6 limits the scopes;
