@@ -57,7 +57,8 @@ func identifyInterchange(data []byte, own *Found, with *settings) Identity {
 	if read(with) && len(slices.Compact(c.all)) == 1 {
 		id := c.identity()
 		if id.Declared && own.Extractor == EDIFACT {
-			eachMessage(data, func(_ *service, _ []byte, head businessDocument, _ []byte) bool {
+			eachMessage(data, func(s *service, _ []byte, head businessDocument, body []byte) bool {
+				s.readHeading(body, &head)
 				if number := encodeField(head.number); head.number != c.last.number && len(number) <= MaxKey {
 					id.Number = number
 				}
