@@ -145,7 +145,7 @@ test("fields suggest names, and an unknown address gets a page", async () => {
   await page.locator("#known-topic option").waitFor({ state: "attached" });
   assert.deepEqual(await page.locator("datalist:not(#known-scope) option").evaluateAll((all) => all.map((o) => o.getAttribute("value"))), ["acme", "bulk", "edifact", "rest", fixture.raw]);
   assert.equal((await page.goto("/no/such/page"))?.status(), 404);
-  assert.match(await click("Open the overview", "link"), /Verdicts/);
+  assert.match(await click("Open the overview", "link"), /Outcomes/);
 });
 
 test("axe-core finds nothing serious, in light or dark", async () => {
@@ -204,7 +204,9 @@ test("drop a file, open the diff, release", async () => {
   await page.getByLabel("Results").getByRole("link", { name: "77001" }).click();
   await click("Compare", "link");
   assert.deepEqual(await page.locator("del, ins").allInnerTexts(), ["5", "6"]);
-  assert.match(await click("Release"), /dedup release raw-ingest/);
+  assert.doesNotMatch(await click("Release"), /dedup release/);
+  await page.getByText("For administrators").click();
+  assert.match(await text(), /dedup release raw-ingest/);
   assert.match(await click("Dry run"), /1 item passed. Nothing was changed/);
   assert.match(await submit("Release"), new RegExp(`Done.*${fixture.clean}/0/\\d`, "s"));
   await click("Close");
@@ -215,7 +217,8 @@ test("drop a file, open the diff, release", async () => {
   await second.close();
   await click("Release again");
   await page.getByLabel("even if this content has been delivered").check();
-  assert.match(await click("Dry run"), /--again.*1 item passed/s);
+  await page.getByText("For administrators").click();
+  assert.match(await click("Dry run"), /1 item passed.*--again/s);
   await click("Close");
 });
 

@@ -145,7 +145,7 @@ function summary(all, { common }, items = []) {
   const passed = all.filter((item) => !item.problem && !item.repeated);
   const total = counted(passed.length, "item");
   const rows = [...failed, ...earlier, ...passed].slice(0, BATCH).map(({ place, problem, state, to, verdict }) =>
-    h("li", {}, names.has(place) && h("bdi", {}, names.get(place)), code(place), problem ? describe(problem) : [badge(state), badge(verdict), to && code(`→ ${to}`)]),
+    h("li", {}, names.has(place) && h("bdi", {}, names.get(place)), code(place), problem ? describe(problem).replace(/(release )?--again/g, "the box “Send it even if…”") : [badge(state), badge(verdict), to && code(`→ ${to}`)]),
   );
   return [
     stale > 0 && notice("FAIL", `Already decided, so nothing was done: ${counted(stale, "item")}.`),
