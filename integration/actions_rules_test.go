@@ -50,9 +50,9 @@ func TestActionsAfterARuleChange(t *testing.T) {
 	require.Equal(t, "api", a.body["id"], a.body)
 
 	require.Contains(t, o.act(t, "redrive", "--reason-code", "key.not_found", "--dry-run").stderr, "102 of 102 records can be sent")
-	for _, action := range []string{"redrive", "dismiss"} {
+	for action, withoutMatch := range map[string]int{"redrive": 0, "dismiss": 1} {
 		require.Equal(t, 2, o.act(t, action, "--reason-code", "key.notfound").code, action)
-		require.Zero(t, o.act(t, action, "--reason-code", "x12.no_iea").code, action)
+		require.Equal(t, withoutMatch, o.act(t, action, "--reason-code", "x12.no_iea").code, action)
 	}
 	redriven := actDone[client.ResendResponse](t, o, "redrive", "--reason-code", "key.not_found", "--tenant", "acme").Items
 	require.Len(t, redriven, 102)
