@@ -135,18 +135,19 @@ func TestExplainByPlace(t *testing.T) {
 		return said
 	}
 	verdicts := []string{"NEW", "SEEN", "DRIFT", "INVALID"}
+	outcomes := []string{"Delivered", "Resend", "Review", "Unreadable"}
 	copies := []string{}
 	for n := range verdicts {
 		copies = append(copies, b.placeOf(t, n))
 	}
 	for n, verdict := range verdicts {
 		said := explain(b.rawPlaceOf(n))
-		require.True(t, strings.HasPrefix(said, verdict), said)
+		require.True(t, strings.HasPrefix(said, outcomes[n]+", "+verdict), said)
 		require.Contains(t, said, b.rawPlaceOf(n)+" ")
 		require.Contains(t, said, "Under the current rules it is "+verdict)
 		require.Contains(t, said, ", as recorded.")
 		said = explain(copies[n])
-		require.True(t, strings.HasPrefix(said, verdict), said)
+		require.True(t, strings.HasPrefix(said, outcomes[n]+", "+verdict), said)
 		require.Contains(t, said, "Its copy is "+copies[n])
 	}
 	require.Contains(t, explain(b.rawPlaceOf(3)), "auto: edifact.no_unz")
@@ -162,10 +163,10 @@ func TestExplainByPlace(t *testing.T) {
 	}
 	for n, verdict := range verdicts {
 		said := explain(b.rawPlaceOf(n))
-		require.True(t, strings.HasPrefix(said, verdict), said)
+		require.True(t, strings.HasPrefix(said, outcomes[n]+", "+verdict), said)
 		require.Contains(t, said, "The raw record was not read: the record has expired")
 		said = explain(copies[n])
-		require.True(t, strings.HasPrefix(said, verdict), said)
+		require.True(t, strings.HasPrefix(said, outcomes[n]+", "+verdict), said)
 	}
 	require.Contains(t, explain(copies[3]), "evaluated from the output record")
 }
