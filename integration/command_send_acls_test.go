@@ -24,7 +24,7 @@ func TestSendUsesTheConfiguredLogin(t *testing.T) {
 	b.allow(t, devservices.UserFilter, write)
 	b.allow(t, devservices.UserMaker, write)
 	f := b.start(t, 0)
-	require.Regexp(t, `^NEW `, b.command(t, nil, append(args, "--wait=2m")...))
+	require.Regexp(t, `^delivered +NEW `, b.command(t, nil, append(args, "--wait=2m")...))
 
 	r = b.try(t, b.asMaker([]string{"topics", "ensure"}), args...)
 	require.Zero(t, r.code, r.stderr)
