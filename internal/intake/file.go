@@ -36,6 +36,7 @@ type File struct {
 	unpacked  bool         // the batch was in a container
 	held      int          // the bytes of its content
 	parent    int          // its number, if it is a redriven part
+	asSent    bool         // it is redriven, and there is nothing to split
 
 	result  string
 	refusal string // a reason code
@@ -84,6 +85,9 @@ var ofContainer = regexp.MustCompile(`(?i)^content-(type|length|(transfer-)?enco
 // headers adds the file's to the producer's, of which it drops those under the stage's names. A
 // redriven part goes on naming its file.
 func (f *File) headers(sent []kgo.RecordHeader) []kgo.RecordHeader {
+	if f.asSent {
+		return sent
+	}
 	cut := f.result == resultSplit
 	all := slices.DeleteFunc(slices.Clone(sent), func(h kgo.RecordHeader) bool {
 		return f.parent == 0 && split.IsHeader(h.Key) || cut && (strings.EqualFold(h.Key, split.HeaderPart) || f.unpacked && ofContainer.MatchString(h.Key))

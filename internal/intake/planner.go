@@ -40,6 +40,7 @@ func (p *Planner) Plan(ctx context.Context, rec *kgo.Record, origin string) (*Fi
 		return nil, err
 	}
 	f := p.read(rec, origin, route)
+	f.asSent = f.result == resultSingle || f.result == resultFlow
 	f.parent, _ = split.PositionOf(f.lookup(p.Input))
 	if f.partition = rec.Partition; f.result == resultSplit {
 		err = p.keepKnown(ctx, []*File{f})

@@ -157,3 +157,8 @@ func TestAnArchiveThatCannotBeOpenedIsRefused(t *testing.T) {
 		require.Contains(t, records[0].Headers, header(split.HeaderRefused, code))
 	}
 }
+
+func TestARedrivenSingleMessageKeepsItsHeaders(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, []kgo.RecordHeader{header("Content-Type", "application/json")}, recordsOf(t, "{}", "application/json")[0].Headers)
+}
