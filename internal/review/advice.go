@@ -11,9 +11,9 @@ type Advice struct{ Summary, Action string }
 
 const (
 	// Without an alias, the ledger cannot tell a correction from another document.
-	compareFirst = "Release a correction, and a file with another document number. Dismiss a copy only if the receiver needs none of its changes."
+	compareFirst = "Release a correction. Also release a file if its document number has changed. Dismiss a copy whose changes the receiver does not need."
 	askPartner   = "Ask the partner to correct and resend it, and dismiss these once the resend has arrived."
-	changeRule   = "Check a file with dedup key. If it is valid, change the flow's rule and redrive these."
+	changeRule   = "If the file is valid, have an administrator change the flow's rule, then redrive these."
 )
 
 // advices are tried in order. Codes share their endings across formats.
@@ -24,24 +24,26 @@ var advices = []struct {
 	{codes(ledger.ReasonOtherDocument), Advice{"Another document under a used control number", "Release these. A document with its own number is no resend, and the receiver never gets a dismissed one. Ask the partner not to reuse control numbers."}},
 	{codes(ledger.ReasonOtherSyntax), Advice{"The same invoice in another syntax", "The receiver has this invoice, with the same seller, number and amount due. Dismiss these, unless the receiver could not read the first one."}},
 	{codes(ledger.ReasonSameBody), Advice{"The same content in another envelope", "Ask the partner whether it meant a second payment, adjustment or call-off. Release it if so, and dismiss it if it is a resend."}},
-	{codes(Changed), Advice{"Same number, but the file differs", compareFirst + " An administrator can set a hash mode for a partner that reformats its resends."}},
+	{codes(Changed), Advice{"Same number, but the file differs", compareFirst}},
 	{codes(ledger.ReasonAlias), Advice{"Known document number or transport ID, but the file differs", compareFirst}},
-	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to have both compared under today's rules. " + compareFirst + " These end once the windows from before the upgrade or the change of hash mode have ended."}},
+	{codes(ledger.ReasonNotComparable), Advice{"Possibly a mere resend: its first copy was checked under older rules", "Open it to compare the two copies. " + compareFirst}},
 	{codes(`hash\..*`), Advice{"Same number, different content", compareFirst}},
 	{codes(ledger.ReasonReverted), Advice{"Back to an earlier version", "Ask the partner which version counts. Release it if a change or a cancellation was taken back, and dismiss it if it is a late resend."}},
-	{codes(`correction|drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},
+	{codes(ledger.ReasonCorrection), Advice{"A new version of the document", "It was delivered, and needs no decision."}},
+	{codes(ledger.ReasonRepeated), Advice{"A resend of an earlier version", "It needs no decision."}},
+	{codes(`drift\..*`), Advice{"Same number, different content", "The flow's rule has decided it."}},
 	{codes(`scope\.malformed`), Advice{"The message names no valid tenant and flow", "Correct the producer's record key and resend them. If the topic has only one flow, name it in topics.scopes and redrive these."}},
 	{codes(`scope\.tenant_mismatch`), Advice{"The tenant is not the raw topic's", "Send the messages to their tenant's topic, then dismiss these."}},
 	{codes(`scope\.fed_by_api`), Advice{"The flow accepts only API registrations", "Set entry: both for the flow, then redrive these."}},
 	{codes(`flow\.unknown`), Advice{"No rule matches the flow", "Add a rule for the flow, then redrive these."}},
 	{codes(`record\.too_large`), Advice{"The file is too large", "Raise topics.max_record_bytes and the topics' max.message.bytes, then redrive these."}},
-	{codes(`output\.rejected`), Advice{"The output topic refused its size or timestamp", "Run dedup topics check, correct the topic's settings, then redrive these."}},
+	{codes(`output\.rejected`), Advice{"The output topic refused its size or timestamp", "Have an administrator correct the topic's settings, then redrive these."}},
 	{codes(`split\.rejected`), Advice{"The raw topic refused the file or one of its parts", "Give the raw topic the size and timestamp limits of its intake topic, then redrive these."}},
 	{codes(`split\.incomplete`), Advice{"The batch's envelope shows that documents may be missing", "Ask the partner to resend it, then dismiss these. If it always miscounts, set lenient: true and redrive these."}},
-	{codes(`split\.malformed`), Advice{"The batch has text that belongs to no complete message", "dedup split names the place. " + askPartner}},
+	{codes(`split\.malformed`), Advice{"The batch has text that belongs to no complete message", askPartner}},
 	{codes(`split\.secured`), Advice{"Splitting would break the batch's signature or attachment", "Have the gateway verify and remove it. To pass such batches whole, give the flow message_level: interchange and redrive these."}},
 	{codes(`split\..*`), Advice{"The batch is too large to split", "Ask the partner to send its documents in smaller files, then dismiss these."}},
-	{codes(`.*\.multiple_interchanges`), Advice{"Several interchanges in one file", "Have an administrator run dedup init --split, then redrive these."}},
+	{codes(`.*\.multiple_interchanges`), Advice{"Several interchanges in one file", "Have an administrator turn on the splitting of batches, then redrive these."}},
 	{codes(`ledger\.rejected`), Advice{"PostgreSQL refused one of its values", "The filter's log has the cause. Correct it, then redrive these."}},
 	{codes(`key\.not_found|.*\.(unknown_root|missing_key|no_isa)`), Advice{"The flow cannot read this format", "Send a dedup-key header, or add an extractor to the flow and redrive these."}},
 	{codes(`empty_payload`), Advice{"The payload is empty", "Find out why the gateway sends empty records, then dismiss these."}},
@@ -70,5 +72,5 @@ func Advise(reason string) Advice {
 			return a.Advice
 		}
 	}
-	return Advice{"The file is malformed or cannot be read", "Run dedup key on the file to see the cause. " + askPartner}
+	return Advice{"The file is malformed or cannot be read", askPartner}
 }

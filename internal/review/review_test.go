@@ -53,11 +53,12 @@ func TestConsoleKnowsTheSameSenders(t *testing.T) {
 func TestAdvice(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{
-		review.Changed: "hash mode", "edifact.no_unz": "complete file", "x12.isa_truncated": "complete file", "flow.unknown": "Add a rule",
-		"scope.tenant_mismatch": "tenant's topic", "x12.iea_mismatch": "lenient", "hl7.multiple_messages": "Split", "later.code": "dedup key",
-		"hash.body/1": "Release a correction", "hash.not_comparable": "hash mode have ended", "scope.malformed": "topics.scopes",
+		review.Changed: "Release a correction", "edifact.no_unz": "complete file", "x12.isa_truncated": "complete file", "flow.unknown": "Add a rule",
+		"scope.tenant_mismatch": "tenant's topic", "x12.iea_mismatch": "lenient", "hl7.multiple_messages": "Split", "later.code": "Ask the partner",
+		"hash.body/1": "Release a correction", "hash.not_comparable": "compare", "scope.malformed": "topics.scopes",
 	} {
 		require.Contains(t, review.Advise(code).Action, want, code)
+		require.NotRegexp(t, "dedup |hash mode", review.Advise(code).Action, "a clerk reads it")
 	}
 }
 

@@ -267,7 +267,9 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 }
 
 // documentText is what dedup_document_1 reads. No key has a bar.
-func documentText(d ledger.Document) string { return "|" + d.Kind + "|" + d.Envelope }
+func documentText(d ledger.Document) string {
+	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number
+}
 
 // offsetOf returns a record's offset. API requests use their index instead, to order
 // duplicates with equal timestamps.

@@ -9,6 +9,7 @@ import (
 	"dedupledger/client"
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/payload/diff"
+	"dedupledger/internal/review"
 	"dedupledger/ledger"
 )
 
@@ -18,9 +19,10 @@ const shownFields = 10
 // It has no columns, which one long name would widen for all.
 func (r *FileReport) Print(w io.Writer) error {
 	var resent, bank, changed, invalid []*Document
-	reasons := map[string]int{}
+	var counts review.OutcomeCounts
+	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid}
 	for _, d := range r.Documents {
-		reasons[d.Reason]++
+		counts[ledger.OutcomeOf(verdicts[d.Verdict], d.Reason)]++
 		switch {
 		case d.Fields != nil && d.BankAccount == client.BankChanged:
 			bank = append(bank, d)
@@ -47,10 +49,7 @@ func (r *FileReport) Print(w io.Writer) error {
 		fmt.Fprintf(w, "; %d skipped", len(r.Skipped))
 	}
 	v := r.Verdicts
-	_, err := fmt.Fprintf(w, "\n%d NEW, %d SEEN (resent), %d DRIFT (changed), %d INVALID (unreadable)\n", v.New, v.Seen, v.Drift, v.Invalid)
-	if passed, repeated := reasons[ledger.ReasonCorrection], reasons[ledger.ReasonRepeated]; passed+repeated > 0 {
-		_, err = fmt.Fprintf(w, "DRIFT that needs no review: %s, and %s of a change\n", files.Counted(passed, "new version"), files.Counted(repeated, "resend"))
-	}
+	_, err := fmt.Fprintf(w, "\n%s\n%d NEW, %d SEEN, %d DRIFT, %d INVALID\n", counts.Outcomes(), v.New, v.Seen, v.Drift, v.Invalid)
 	return err
 }
 
@@ -72,7 +71,7 @@ func (d *Document) printChanges(w io.Writer) {
 		fmt.Fprintf(w, "  %s is another document, %s, under the control number of %s\n", d.Source, files.Quote(d.Number), d.Original)
 		return
 	case ledger.ReasonCorrection:
-		format = "  %s changes %s of %s, and passes without a review\n"
+		format = "  %s is a new version of %s of %s, and passes without a review\n"
 	case ledger.ReasonReverted:
 		format = "  %s takes %s of %s back to an earlier version\n"
 	}

@@ -114,6 +114,7 @@ func (r *Result) compareFields(original, resent string) {
 			return
 		}
 	}
+	defer r.keepComparable(a, b, resent)
 	if a.kind() == b.kind() {
 		r.listChanges(a, b)
 		if r.ChangeCount > 0 && !r.Changes[0].BankAccount && r.finding == "" && (!a.showsAccounts(original) || !b.showsAccounts(resent)) {
