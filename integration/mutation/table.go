@@ -285,9 +285,10 @@ var controls = []control{
 				`	outside := kgo.PreCommitFnContext(bg, func(req *kmsg.OffsetCommitRequest) error {
 		for _, t := range req.Topics {
 			for i := range t.Partitions {
-				if m, ok := marks[topicPartition{t.Topic, t.Partitions[i].Partition}]; ok {
-					p := &t.Partitions[i]
-					p.Offset, p.LeaderEpoch, p.Metadata = m.end.Offset, m.end.Epoch, kmsg.StringPtr(m.metadata)
+				for _, m := range marks {
+					if p := &t.Partitions[i]; m.Topic == t.Topic && m.Partition == p.Partition {
+						p.Offset, p.LeaderEpoch, p.Metadata = m.Marker.Offset, m.Epoch, new(m.Marker.String())
+					}
 				}
 			}
 		}
@@ -296,7 +297,7 @@ var controls = []control{
 	c.gts.Client().CommitOffsetsSync(outside, c.gts.Client().UncommittedOffsets(), nil)
 	first := kgo.AbortingFirstErrPromise(c.gts.Client())`,
 			},
-			{`stamp(req, marks)`, `stamp(req, nil)`},
+			{`Stamp(req, marks)`, `Stamp(req, nil)`},
 		},
 		in: integration, test: "TestInABatch/killed,_offsets_in", says: `law 1: .* has 0 outputs`,
 	},
