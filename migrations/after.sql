@@ -20,7 +20,7 @@ begin
             ('dedup_app', 'update', 'dedup_gap.acknowledged_at dedup_gap.action dedup_meta.fingerprint dedup_meta.rules dedup_meta.rules_at
                 dedup_meta.witness_kafka dedup_meta.witness_api dedup_meta.witness_last_at dedup_meta.witness_last'),
             ('dedup_read', 'select', 'dedup_resend dedup_replay dedup_journal dedup_lease dedup_day dedup_day_change dedup_handled dedup_merged dedup_decision
-                dedup_sum_day dedup_sum_partner dedup_sum_key dedup_sum_change dedup_outdated_cache dedup_bloom dedup_purged dedup_caught_up
+                dedup_sum_day dedup_sum_partner dedup_sum_key dedup_sum_change dedup_outdated_cache dedup_bloom dedup_waiting dedup_purged dedup_caught_up
                 dedup_archive dedup_archive_file dedup_archive_change dedup_archive_owner dedup_tenant dedup_home
                 dedup_migration dedup_ledger dedup_ledger_v dedup_sighting dedup_hour dedup_scope
                 dedup_position dedup_gap dedup_action dedup_watch dedup_flush dedup_meta')
