@@ -18,6 +18,7 @@ type classifier struct {
 	retries  *retries
 	router   *router
 	losses   *lossDetector
+	streams  *changeStreams
 
 	decoders []decoder                   // owned by the goroutines that decode a batch, until awaitDecoding returns
 	rejected map[ledger.Origin]rejection // records an output refused, until they are committed

@@ -19,8 +19,7 @@ func (cl *classifier) register(ctx context.Context, b *batch) error {
 	if err := cl.chooseKeys(ctx, b); err != nil {
 		return err
 	}
-	streams := changeStreams{cl.env, cl.losses.cluster, cl.router, cl.findKeys}
-	if err := streams.completeChanges(ctx, b); err != nil {
+	if err := cl.streams.completeChanges(ctx, b); err != nil {
 		return err
 	}
 	if err := cl.awaitForgottenSchemas(ctx, b); err != nil {

@@ -1,26 +1,30 @@
 package try
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	streams "dedupledger/internal/changes"
 	"dedupledger/internal/command/setup"
 	"dedupledger/ledger"
 	"dedupledger/topics/msgkey"
 )
 
-// partitionStreams completes the keys of tombstones and numbered changes, as the filter does.
-type partitionStreams map[int32]*streams.Stream
-
-func (p partitionStreams) add(rec *kgo.Record, r *ledger.Registration) {
-	if p[rec.Partition] == nil {
-		p[rec.Partition] = streams.From(0)
-	}
-	p[rec.Partition].Add(rec, r)
+// completeKey gives the ith record of the batch the key that depends on earlier records, as the filter does.
+func (j *judge) completeKey(ctx context.Context, i int, rec *kgo.Record) (err error) {
+	j.streams.Add(rec, &j.batch[i], func(r *ledger.Registration) bool {
+		found, _ := j.memory.find(r, r.Keys)
+		return found != nil && found.payload != short(&r.PayloadSHA256)
+	}, func(rec *kgo.Record) []byte {
+		value, failed := j.decoders[0].Value(ctx, rec)
+		err = errors.Join(err, failed)
+		return value
+	})
+	return err
 }
 
 // changeStream counts the sampled records that come from Debezium.

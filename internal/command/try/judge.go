@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
 
+	streams "dedupledger/internal/changes"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -36,7 +37,7 @@ type judge struct {
 	result   ledger.Result // kept here, because it would escape to the heap for each record
 	memory   *memory
 	tally    tally
-	streams  partitionStreams
+	streams  streams.Topic
 }
 
 // verdict is the result for one record.
@@ -47,7 +48,7 @@ type verdict struct {
 }
 
 func newJudge(r Rules) *judge {
-	j := &judge{rules: r, memory: newMemory(), streams: partitionStreams{}}
+	j := &judge{rules: r, memory: newMemory(), streams: streams.Topic{}}
 	for range min(maxDecoders, runtime.GOMAXPROCS(0)) {
 		j.decoders = append(j.decoders, r.NewDecoder())
 	}
@@ -82,7 +83,6 @@ func (j *judge) grows(i int) bool {
 // judge registers and counts the ith record of the batch.
 func (j *judge) judge(i int, rec *kgo.Record) (v verdict) {
 	r := &j.batch[i]
-	j.streams.add(rec, r)
 	found, nth := j.match(r)
 	var first *row // of the key, in whichever window
 	if len(r.Keys) > 0 {

@@ -46,6 +46,11 @@ func (t *trial) add(ctx context.Context, batch []*kgo.Record) error {
 		}
 	}
 	for i, rec := range batch {
+		for _, j := range t.judges {
+			if err := j.completeKey(ctx, i, rec); err != nil {
+				return err
+			}
+		}
 		if err := t.room(i); err != nil {
 			return err
 		}
