@@ -148,6 +148,7 @@ services:
     profiles: [serve]
     command: [serve]
     environment:
+      <<: *kafka # the console compares and releases records
       DEDUP_REDIS_ADDRS: redis:6379
       DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
       DEDUP_HTTP_TOKENS_FILE: /etc/dedup/tokens.yaml
@@ -162,6 +163,7 @@ services:
       retries: 30
     depends_on:
       migrate: {condition: service_completed_successfully}
+      topics: {condition: service_completed_successfully}
       redis: {condition: service_healthy}
 
   # One run per start: docs/archive.md.
