@@ -39,8 +39,7 @@ func (t *Terms) line(f *fields) (l ledger.ImportLine, zoneless bool, bad *fieldE
 	if code != "" {
 		return l, false, &fieldError{columnKey, "", fmt.Sprintf("%s: write 1 to %d bytes", code, msgkey.MaxExplicit)}
 	}
-	key, d := t.Rules.Version().Shorten(full), flow.Decide(full)
-	l = ledger.ImportLine{Key: ledger.Key{Scope: d.LedgerScope, Key: key, Window: d.Window}, Flow: scope.Flow}
+	l = ledger.ImportLine{Key: flow.Imported(full), Flow: scope.Flow}
 	if bad = t.window(f.Window, &l.Key.Window); bad != nil {
 		return l, false, bad
 	}

@@ -44,7 +44,7 @@ func (r *reader) checkKey(c *chunk, f *fields, key string) {
 	case hasScheme && (msgkey.Known(scheme) || scheme == "inv") && !msgkey.Extractable(key):
 		c.suspect++
 		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, "no extractor produces this key, so it matches only an explicit key; " +
-			"compare with `dedup key FILE` (a / inside a value is %2F)"})
+			"compare with `dedup key --scope SCOPE FILE` (a / inside a value is %2F)"})
 	case neverMade != "":
 		c.suspect++
 		r.warn(columnKey, maxErrorsShown, &fieldError{columnKey, written, neverMade + "; compare with `dedup key --scope " + strings.TrimSpace(f.Scope) + " FILE`"})

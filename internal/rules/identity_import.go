@@ -1,0 +1,25 @@
+package rules
+
+import (
+	"strings"
+
+	"dedupledger/internal/docalias"
+	"dedupledger/ledger"
+	"dedupledger/topics/msgkey"
+)
+
+// Imported returns a key with the ledger scope and the window that the filter would give it.
+func (f *Flow) Imported(full string) ledger.Key {
+	d := f.Decide(full)
+	key := ledger.Key{Scope: d.LedgerScope, Key: f.with.Version.Shorten(full), Window: d.Window}
+	if !f.set.preset.Hub || !ledger.IsDocumentKey(full) {
+		return key
+	}
+	var c content
+	a, isAlias := docalias.Parse(full)
+	if c.Money = !isAlias || len(a.Year) == len("2026"); a.Type != strings.ToUpper(a.Type) { // only that class has a year
+		c.own.Extractor = msgkey.UBL
+	}
+	key.Scope, key.Window = f.LedgerScopeOf(key.Key), documentWindow(&c, d.WindowRule, f.Decide(envelopeLike(full)).WindowRule)
+	return key
+}
