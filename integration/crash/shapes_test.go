@@ -87,7 +87,14 @@ func (keyer) Observes(s topics.Scope) bool { return s.Flow == watched }
 // LedgerScope is the scope itself.
 func (keyer) LedgerScope(s topics.Scope, _ string) string { return s.String() }
 
-var _ processor.RuleHistory = keyer{}
+var (
+	_ processor.RuleHistory = keyer{}
+	_ processor.DatedKeyer  = keyer{}
+)
+
+func (k keyer) KeyAt(_ time.Time, s topics.Scope, value []byte, header func(string, int) ([]byte, bool)) ledger.Keyed {
+	return k.Key(s, value, header)
+}
 
 // EarlierRules makes the filter look for the keys of one flow under replaced rules too.
 func (keyer) EarlierRules() []topics.EarlierRules {

@@ -391,7 +391,7 @@ var controls = []control{
 	{
 		name:    "a recovered row lacks the duplicates that were recovered before it",
 		file:    "migrations/current/dedup_learn_7.sql",
-		changes: []change{{`v_retries[v_output.line], v_drifts[v_output.line]);`, `0, 0);`}},
+		changes: []change{{`v_retries[v_output.line], v_drifts[v_output.line],`, `0, 0,`}},
 		in:      cold, test: "TestDuplicatesRecoveredBeforeTheirOriginalCount", says: `SEEN alias`,
 	},
 	{
@@ -639,7 +639,7 @@ func (r *rowWithChunk) Register(ctx context.Context, c *ledger.Chunk) (*ledger.A
 	{
 		name:    "aliases not learned",
 		file:    "processor/recovery.go",
-		changes: []change{{`l.Aliases, l.Matched = o.Aliases, o.Matched`, `l.Matched = o.Matched`}},
+		changes: []change{{`= o.Aliases, o.Matched,`, `= nil, o.Matched,`}},
 		in:      unit, test: "TestAliasesGoThrough", says: `outputs did not come|Not equal|expected: `,
 	},
 	{

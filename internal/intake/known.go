@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/payload/split"
 	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
-	"dedupledger/topics/msgkey"
 )
 
 // recoveryWait limits the wait for a restored ledger, which one blocked partition could
@@ -141,7 +141,7 @@ func (p *Planner) findEqual(ctx context.Context, units []*unit, history []topics
 func wholeKeys(keyed *ledger.Keyed) (keys []ledger.Key) {
 	for ; keyed != nil && keyed.Code == ""; keyed = keyed.Previous {
 		for _, key := range slices.Concat([]string{keyed.Key.Key}, keyed.Aliases) {
-			if !strings.HasPrefix(key, msgkey.Document+":") || rules.NamesBatch(key) {
+			if !docalias.Is(key) || rules.NamesBatch(key) {
 				keys = append(keys, ledger.Key{Scope: keyed.Key.Scope, Key: key})
 			}
 		}

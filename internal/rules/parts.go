@@ -122,7 +122,7 @@ func (f *Flow) refused(code string) ledger.Keyed {
 
 // NamesBatch reports whether a key stands for several documents.
 func NamesBatch(key string) bool {
-	return strings.HasPrefix(key, msgkey.Document+":") && strings.Contains(key, "/set:")
+	return docalias.IsBatch(key)
 }
 
 // WholeKey is Key without the keys of a batch's single documents.

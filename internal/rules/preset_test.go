@@ -36,7 +36,7 @@ func TestKeysAndHashesOfThePreset(t *testing.T) {
 		presetKey(k, "as2", "INVOIC", "380+7+9"), presetKey(k, "test", "ORDCHG", "230+7+4"),
 		presetKey(k, "as2", "INVRPT", "35+7+9"), presetKey(k, "as2", "PAYORD", "450++9"),
 	} {
-		got += fmt.Sprintf("\n%v %v %v %s %.8x", keyed.Key, keyed.Aliases, keyed.Document, keyed.HashMode, keyed.CanonicalSHA256)
+		got += fmt.Sprintf("\n%v %v {%s %s} %s %.8x", keyed.Key, keyed.Aliases, keyed.Document.Kind, keyed.Document.Envelope, keyed.HashMode, keyed.CanonicalSHA256)
 	}
 	require.Equal(t, `
 {acme:_documents document:ALPHA/HUB/INVOIC:380/7/2026/9@ALPHA 4320h0m0s} [] {original edifact:ALPHA/HUB/9} body/3 8893b6a3600edc0e
