@@ -48,7 +48,7 @@ func decisions(outputs ...map[string][]*kgo.Record) map[string]string {
 //suite:full
 func TestATenantMovesInTheMiddleOfItsOrders(t *testing.T) {
 	t.Parallel()
-	for _, preset := range []string{"none"} {
+	for _, preset := range []string{"none", "hub"} {
 		t.Run(preset, func(t *testing.T) {
 			t.Parallel()
 			moveTenant(t, "DEDUP_PRESET="+preset)

@@ -83,7 +83,10 @@ begin
         if replaced_at is not null and own_kind is not null then
             select * into known from dedup_known_copy_1(p_lines, p_verdicts, verdict.ordinality::integer);
             replaced_at := case when not known.same_bytes then replaced_at end;
-            on_drift := case when on_drift = 'pass' and known.same_envelope then 'review' else on_drift end; -- more likely a resend
+            -- Without a new control number it is more likely a resend, and an XML invoice has none.
+            if on_drift = 'pass' and (known.same_envelope or this.key not like 'document:%') then
+                on_drift := 'review';
+            end if;
         elsif replaced_at is not null and verdict.status = 'SEEN' then -- copies of the first version are no DRIFT events
             perform from (select s.* from dedup_sighting s where s.scope = this.scope and s.key = this.key limit 200) s
             where s.status = 'SEEN' and s.row_first_seen_at = verdict.row_first and s.row_key = message_key limit 1;
