@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 7885aaa20f571e4f
+-- functions: 12eaa295407e1967
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE
