@@ -3,6 +3,7 @@ package rules
 import (
 	"time"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/internal/setting"
 	"dedupledger/topics/msgkey"
 )
@@ -129,7 +130,7 @@ func builtinOf(v msgkey.Version) []Rule {
 		chains[2].extractors = []string{msgkey.Header, msgkey.Auto}
 	}
 	if v >= msgkey.Version3 { // most documents are invoices
-		windows = append(windows, keyWindow{"document:*", 90 * setting.Day})
+		windows = append(windows, keyWindow{docalias.Prefix + "*", 90 * setting.Day})
 	}
 	rules := make([]Rule, 0, len(windows)+len(chains)+1)
 	for _, w := range windows {
