@@ -47,7 +47,8 @@ select split_part(current_setting('server_version'), ' ', 1), current_setting('s
 	(select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum') and state = 'streaming'),
 	coalesce(sum(key_index), 0)::bigint, coalesce(max(key_index), 0), to_regclass('public.dedup_ledger_payload_head') is not null, max(w.days)
 from (select (coalesce(max(max_window), 0) + 86399) / 86400 as days from %s) w,
-	generate_series(date_trunc('month', now() at time zone 'UTC' - make_interval(days => greatest(w.days, 30))), now() at time zone 'UTC', '1 month') month,
+	generate_series(date_trunc('month', least(now() at time zone 'UTC' - make_interval(days => w.days), now() at time zone 'UTC' - interval '1 month')),
+		now() at time zone 'UTC', '1 month') month,
 	pg_relation_size(to_regclass('public.dedup_ledger' || to_char(month, '_YYYY_MM') || '_h_idx')) key_index`
 
 // AskServer reads the settings.
