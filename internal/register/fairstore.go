@@ -60,8 +60,8 @@ func (s fairStore) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.E
 // Repeat implements ledger.Repeater.
 func (s fairStore) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.RepeatAnswer, error) {
 	if f.LockWait > 0 {
-return inTurn(ctx, s, "shared counts", s.Store.Repeat, f)
-}
+		return inTurn(ctx, s, "shared counts", s.Store.Repeat, f)
+	}
 	return inTurn(ctx, s, f.Rows[0].Key.Scope, s.Store.Repeat, f)
 }
 

@@ -73,7 +73,7 @@ func (in *Inspector) Retrieve(ctx context.Context, a *Arrival, events []ledger.E
 	}
 	switch rec, err := in.Records.FindPayload(ctx, a.SHA256, copies); {
 	case errors.Is(err, records.ErrNotKept):
-		return nil, ExpiredError("Its raw record has expired, and no output with the same payload was found. dedup doctor shows how long payloads are kept.")
+		return nil, ExpiredError("Its raw record has expired or belongs to another ledger, and no output with the same payload was found. dedup doctor shows how long payloads are kept.")
 	case err != nil:
 		return nil, &ReadError{err}
 	default:

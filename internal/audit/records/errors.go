@@ -38,7 +38,7 @@ func (e *AbsentError) Error() string { return e.Place.String() + ": " + e.Words(
 func (e *AbsentError) Words() string {
 	switch e.Why {
 	case NotOurs:
-		return "this topic is neither raw nor an output of the filter"
+		return "this topic is neither raw nor an output of the filter; dedup search --file finds the parts of a file in an intake topic"
 	case NoTopic:
 		return "Kafka has no such topic"
 	case NoPartition:
