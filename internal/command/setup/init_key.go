@@ -27,7 +27,7 @@ func (i *Init) addTopics(rule Rule, overridden bool) error {
 		return nil
 	}
 	if overridden {
-		return errors.New("topics.scopes is set by a variable or flag, which would override the file: add the topic there too")
+		return fmt.Errorf("topics.scopes is set by a variable or flag, which would override the file: add the topic to %s or the flag too", "DEDUP_TOPICS_SCOPES")
 	}
 	if i.unsaved != nil {
 		var pairs []string
