@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -125,7 +126,16 @@ func (x *session) fitLog(ctx context.Context, p *position, start, end kadm.Liste
 	if p.W, p.next = p.W.Max(gap.To), gap.To; fresh {
 		x.lost.Add(float64(gap.Offsets()))
 		x.Log.Error("files were deleted from an intake topic before they were split; ask their senders to resend",
-			"topic", start.Topic, "partition", start.Partition, "from", gap.From.Offset, "offsets", gap.Offsets())
+			"topic", start.Topic, "partition", start.Partition, "from", gap.From.Offset, "offsets", gap.Offsets(), "before", x.oldestFile(ctx, start))
 	}
 	return err
+}
+
+// oldestFile returns the time of a partition's first record, or now if Kafka names none.
+func (x *session) oldestFile(ctx context.Context, start kadm.ListedOffset) time.Time {
+	listed, err := x.adm.ListOffsetsAfterMilli(ctx, 0, start.Topic)
+	if first, ok := listed.Lookup(start.Topic, start.Partition); err == nil && ok && first.Timestamp > 0 {
+		return time.UnixMilli(first.Timestamp)
+	}
+	return time.Now()
 }
