@@ -233,7 +233,8 @@ type Place struct {
 func (s *Service) Values(data []byte) iter.Seq2[Place, []byte] {
 	return func(yield func(Place, []byte) bool) {
 		var at Place
-		for value, ok := make([]byte, 0, 64), true; at.End != EndSegment; {
+		var ok bool
+		for value := make([]byte, 0, 64); at.End != EndSegment; {
 			if value, data, at.End, ok = s.Next(data, value[:0]); !ok || !yield(at, value) {
 				return
 			}
