@@ -15,7 +15,7 @@ import (
 const byKeySQL = rowColumns + `
 from (select d.* from (select unnest($1::bigint[]) h, unnest($2::text[]) scope) x
 cross join lateral (select d.* from dedup_ledger d
-    where d.h = x.h and d.scope = x.scope and d.key = any($3::text[]) and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + `) d
+    where d.h = x.h and d.scope = x.scope and d.key = any($3::text[]) and d.first_seen_at >= $4 and d.first_seen_at < $5` + inScope + ` offset 0) d
 union all select d.* from (select d.* from dedup_ledger d where d.envelope = any($3) and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
 where d.scope = any($2) and d.key <> all($3)` + inScope + `) d` + afterSQL
 
