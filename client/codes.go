@@ -28,6 +28,7 @@ const (
 	CodeQueryMalformed     = "query.malformed"           // 422: invalid parameters
 	CodeQueryTooWide       = "query.too_wide"            // 422: invalid parameters
 	CodeRejected           = "ledger.rejected"           // 422: PostgreSQL rejected a value
+	CodeDocumentBatch      = "document.batch"            // 422: the document holds several messages; send each by itself
 	CodeRateLimited        = "rate.limited"              // 429: exceeds the token's rate
 	CodeInternal           = "internal"                  // 500: search the log for the request ID
 	CodeLedgerUnavailable  = "ledger.unavailable"        // 503: PostgreSQL failed or exceeded http.call_timeout. The outcome is unknown

@@ -29,13 +29,16 @@ type Verdict struct {
 	FirstSeenAt      Time      `json:"firstSeenAt"`
 	FirstSHA256      string    `json:"firstPayloadSha256,omitempty" pattern:"^[0-9a-f]{64}$" doc:"hash of the original, if it differs from the one sent"`
 	Reason           string    `json:"reason,omitempty" doc:"reason code, such as hash.not_comparable"`
-	ID               uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the original; usable as a downstream idempotency key"`
+	ID               uuid.UUID `json:"id" format:"uuid" doc:"dedup-id of the original, or of a new version; usable as a downstream idempotency key"`
 	Scope            string    `json:"scope" doc:"tenant:flow"`
 	LedgerScope      string    `json:"ledgerScope,omitempty" doc:"scope in which the key is unique; present if the flow uses a namespace"`
 	Key              string    `json:"key" doc:"canonical key"`
 	ExpiresAt        Time      `json:"expiresAt" doc:"end of the window"`
 	AnsweredBy       string    `json:"answeredBy" enum:"hot,cold" doc:"hot: Redis. cold: PostgreSQL"`
 	SameAttempt      bool      `json:"sameAttempt" doc:"this attempt was decided before, and this is the same verdict"`
+
+	Process   *bool     `json:"process,omitempty" doc:"of a document: the filter would pass it, because it is new or a new version. Go by this, not by status"`
+	VersionOf uuid.UUID `json:"versionOf,omitzero" format:"uuid" doc:"of a new version: the first version's id, as in the header dedup-version-of"`
 }
 
 // BatchRequest is the body of POST /v1/check-and-register/batch.
@@ -67,7 +70,7 @@ type WithdrawRequest struct {
 type Withdrawal struct {
 	_ struct{} `additionalProperties:"true"`
 
-	ID          uuid.UUID `json:"id" format:"uuid" doc:"id from the verdict"`
+	ID          uuid.UUID `json:"id" format:"uuid" doc:"id from the verdict on a key"`
 	Scope       string    `json:"scope" doc:"tenant:flow"`
 	Key         string    `json:"key" doc:"canonical key"`
 	FirstSeenAt Time      `json:"firstSeenAt"`

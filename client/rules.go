@@ -34,6 +34,7 @@ type KeyReport struct {
 	Size           int      `json:"size" doc:"bytes"`
 	ControlNumbers []string `json:"controlNumbers,omitempty" nullable:"false" doc:"control numbers, if the file holds several interchanges"`
 
+	Note string   `json:"note,omitempty" doc:"present if the request named no scope, and the rules make another key"`
 	Flow *KeyFlow `json:"flow,omitempty" doc:"present if the request named a scope"`
 }
 

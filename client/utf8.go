@@ -41,7 +41,7 @@ func findInvalid(v reflect.Value) (path string, found bool) {
 	case reflect.Struct:
 		return findInvalidField(v)
 	case reflect.Slice, reflect.Array:
-		for i := range v.Len() {
+		for i := 0; v.Type().Elem().Kind() != reflect.Uint8 && i < v.Len(); i++ {
 			if path, found := findInvalid(v.Index(i)); found {
 				return fmt.Sprintf("[%d]%s", i, path), true
 			}

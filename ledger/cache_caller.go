@@ -260,14 +260,14 @@ func (h *HotCaller) forward(ctx context.Context, requests []Request, which []int
 }
 
 // confirm caches PostgreSQL's results. It skips replayed attempts, whose rows may have
-// expired or been taken over.
+// expired or been taken over, and documents, which the cache never answers.
 func (h *HotCaller) confirm(requests []Request, answer *Response, local time.Time) {
 	now := Clock{Postgres: answer.Now, Local: local}
 	h.SetClock(now)
 	registrations, results := make([]Registration, 0, len(requests)), make([]Result, 0, len(requests))
 	sole := map[scopedKey]bool{}
 	for i := range answer.Called {
-		if c := &answer.Called[i]; !c.SameAttempt && c.Refused == "" {
+		if c := &answer.Called[i]; !c.SameAttempt && c.Refused == "" && !requests[i].ByDocument {
 			registrations, results = append(registrations, requests[i].Registration), append(results, c.Result)
 			if c.Sole && h.mayAsk(&requests[i]) {
 				sole[keyOf(&requests[i])] = true

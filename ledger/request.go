@@ -16,6 +16,9 @@ type Request struct {
 	Entry string
 	// Shared means that another flow of the ledger scope has entry: both, so Kafka may feed it.
 	Shared bool
+	// ByDocument means that the filter's decoder made the Registration. The request can then be a
+	// correction, and may write to a ledger scope of either ingress. It needs Shared.
+	ByDocument bool
 	// Fresh bypasses the cache.
 	Fresh bool
 	// Claimed means that a flow of the ledger scope has durability: fast, so its keys are

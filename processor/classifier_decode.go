@@ -204,8 +204,8 @@ func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input,
 	r.HashMode, r.CanonicalSHA256, r.HashRevised, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised, keyed.OnDrift
 	r.RecordClock, r.AnyPayload, r.InsertedRow = keyed.RecordClock, keyed.AnyPayload, keyed.InsertedRow
 	r.AnyIssuer, r.Document = keyed.AnyIssuer, keyed.Document
-	if r.Reason = keyed.Code; r.Reason == "" && keyed.Both {
-		r.Both, r.Attempt = true, attemptOf(input, rec.Headers)
+	if r.Reason = keyed.Code; r.Reason == "" { // a document can come through the API whatever entry says
+		r.Both, r.Attempt = keyed.Both, attemptOf(input, rec.Headers)
 	}
 }
 

@@ -51,7 +51,8 @@ func (s *server) nextStep(ctx context.Context, x *ledger.Sighting) explain.NextS
 	defer cancel()
 	switch {
 	case x.Origin.Gate != ledger.IngressKafka:
-		return explain.NextStep{Advice: "An API request has no file to release. If the change is needed, reopen the key and have it sent again. Then dismiss this one."}
+		return explain.NextStep{Advice: "An API request has no file to release: the client " + x.Origin.Client + " has it, as its attempt " + x.Origin.Attempt +
+			". If the change is needed, reopen the key and have it sent again under a new attempt. Then dismiss this one."}
 	case s.cfg.Actions == nil:
 	case x.Verdict == ledger.Invalid:
 		if row, err := s.inspector.Repaired(ctx, clientOf(ctx), x); err == nil && row != nil {

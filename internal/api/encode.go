@@ -48,7 +48,7 @@ func writeResults[T any](w io.Writer, results []T, appendOne func([]byte, *T) []
 
 func appendBatchResult(b []byte, r *client.BatchResult) []byte {
 	v := r.Verdict
-	if v == nil || v.FirstSHA256 != "" || v.Reason != "" {
+	if v == nil || v.FirstSHA256 != "" || v.Reason != "" || v.Process != nil {
 		return appendJSON(b, r)
 	}
 	b = appendText(b, `{"status":`, v.Status)

@@ -33,12 +33,6 @@ const (
 	maxAttempt = 200
 )
 
-// readItem parses a request body. at is its location, for errors.
-func readItem(raw []byte, at string) (item, *object) {
-	o := readObject(raw, at)
-	return o.item(), o
-}
-
 func (o *object) item() (it item) {
 	if o.members == nil {
 		return it

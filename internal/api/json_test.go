@@ -66,7 +66,8 @@ func FuzzReadItem(f *testing.F) {
 	s := newServer(Config{Rules: rules.NewKeyer(set)})
 	c := &auth.Client{Name: "gw", Tenants: bound(f, "acme")}
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		it, o := readItem(raw, "body")
+		o := readObject(raw, "body")
+		it := o.item()
 		q, problem := s.buildRequest(c, it, o)
 		if problem != nil {
 			require.NotZero(t, kindOf(problem.Code).status)

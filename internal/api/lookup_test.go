@@ -61,7 +61,7 @@ func TestLookup(t *testing.T) {
 
 func TestBatchEncodingEqualsEncodingJSON(t *testing.T) {
 	t.Parallel()
-	require.Equal(t, 14, reflect.TypeFor[client.Verdict]().NumField(), "add new fields to encode.go")
+	require.Equal(t, 16, reflect.TypeFor[client.Verdict]().NumField(), "add new fields to encode.go")
 	require.Equal(t, 6, reflect.TypeFor[client.LookupResult]().NumField(), "add new fields to encode.go")
 	batch := client.BatchResponse{Results: []client.BatchResult{
 		{Problem: newProblem(client.CodeKeyEmpty, "x")}, {Verdict: &client.Verdict{Reason: "alias"}}, {Verdict: &client.Verdict{FirstSHA256: hashA}},

@@ -93,6 +93,7 @@ func kindOfMember(code string) kind {
 		client.CodeReasonMissing:  "The reason is missing",
 		client.CodeQueryMalformed: "A query parameter is invalid",
 		client.CodeQueryTooWide:   "The query is too wide",
+		client.CodeDocumentBatch:  "The document is a batch",
 		client.CodeRejected:       "The ledger rejected a value",
 	}
 	if title, known := titles[code]; known {

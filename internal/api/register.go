@@ -31,17 +31,14 @@ func (s *server) registerRoute() {
 	handle(s, &huma.Operation{
 		OperationID: "checkAndRegister", Method: http.MethodPost, Path: "/v1/check-and-register",
 		Summary:     "Check a message and register it if it is new",
-		Description: "An error is never a verdict. After a timeout or 503 the outcome may be unknown: retry with the same attempt.",
+		Description: "Send a key and a hash, or a document. An error is never a verdict. After a timeout or 503 the outcome may be unknown: retry with the same attempt.",
 	}, auth.RoleRegister, s.register, http.StatusBadRequest, http.StatusConflict, http.StatusRequestEntityTooLarge,
 		http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity)
-	documentBody[client.CheckRequest](s, "/v1/check-and-register")
+	documentBody[checkSchema](s, "/v1/check-and-register")
 }
 
 func (s *server) register(ctx context.Context, in *registerInput) (*registerOutput, error) {
-	c := clientOf(ctx)
-	it, o := readItem(in.RawBody, "body")
-	it.attempt = o.attemptOr(it.attempt, in.Attempt)
-	q, problem := s.buildRequest(c, it, o)
+	q, problem := s.readRequest(ctx, in)
 	if problem != nil {
 		return nil, problem
 	}

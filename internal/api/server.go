@@ -31,6 +31,7 @@ type Config struct {
 	Auth     Authenticator
 	Rules    explain.Rules
 	Ledger   ledger.Caller
+	Decode   Decoder
 	Withdraw ledger.Withdrawer
 	Lookup   func(ctx context.Context, keys []ledger.LiveKey, fresh bool) ([]ledger.LiveRow, error)
 	Ask      ledger.Querier

@@ -40,5 +40,8 @@ func (s *server) verdictOf(q *request, result *ledger.RequestResult) *client.Ver
 	if space := q.call.Keys[0].Scope; space != v.Scope {
 		v.LedgerScope = space
 	}
+	if q.call.ByDocument {
+		completeVerdict(v, &q.call, result)
+	}
 	return v
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"dedupledger/client"
 	"dedupledger/internal/api/auth"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 )
@@ -48,9 +50,14 @@ func (s *server) withdraw(ctx context.Context, in *withdrawInput) (*withdrawOutp
 	}
 	work, stop := context.WithTimeout(context.WithoutCancel(ctx), s.cfg.CallTimeout)
 	defer stop()
-	e, err := s.cfg.Withdraw.Withdraw(work, ledger.Withdrawal{
-		Key: resolved.Key, Client: c.Name, Attempt: it.attempt, Entry: resolved.Entry, Shared: resolved.Shared, Claimed: resolved.Claimed,
-	})
+	w := ledger.Withdrawal{Key: resolved.Key, Client: c.Name, Attempt: it.attempt, Entry: resolved.Entry, Shared: resolved.Shared, Claimed: resolved.Claimed}
+	e, err := s.cfg.Withdraw.Withdraw(work, w)
+	for _, other := range s.documentScopes(scope, w.Key.Key) {
+		if errors.Is(err, ledger.ErrNotFound) {
+			w.Key.Scope, w.Shared, w.Claimed = other, true, false
+			e, err = s.cfg.Withdraw.Withdraw(work, w)
+		}
+	}
 	if err != nil {
 		return nil, s.withdrawProblem(ctx, scope, err)
 	}
@@ -74,4 +81,22 @@ func (s *server) withdrawProblem(ctx context.Context, scope topics.Scope, err er
 	s.log.ErrorContext(ctx, "A ledger request failed", "request_id", requestInfoOf(ctx).id, "error", err)
 	return newProblem(client.CodeLedgerUnavailable, "The ledger failed or did not respond within "+s.cfg.CallTimeout.String()+
 		". The outcome is unknown: the key may have been withdrawn. It is safe to retry.")
+}
+
+// documentScopes returns where else the preset may have put a document: in the tenant's shared
+// scope, or as a version of a row that another channel made before the hub moved to the preset.
+func (s *server) documentScopes(scope topics.Scope, key string) (all []string) {
+	preset := s.cfg.Flows.Set.Preset()
+	if !preset.Hub || !slices.Contains(preset.Channels, scope.Flow) {
+		return nil
+	}
+	if ledger.IsDocumentKey(key) {
+		all = []string{ledger.SharedScope(scope.String())}
+	}
+	if len(rules.NewKeyer(s.cfg.Flows.Set).EarlierRules()) > 0 {
+		for _, channel := range preset.Channels {
+			all = append(all, scope.Tenant+":"+channel)
+		}
+	}
+	return all
 }

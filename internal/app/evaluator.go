@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"dedupledger/internal/config"
 	"dedupledger/internal/payload/avro"
 	"dedupledger/internal/rules"
+	"dedupledger/ledger"
 	"dedupledger/processor"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
@@ -53,4 +56,9 @@ func (a *app) avroAsJSON(ctx context.Context, payload []byte) []byte {
 		return nil
 	}
 	return json
+}
+
+// decodeDocument is the API's decoder.
+func (a *app) decodeDocument(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+	return a.evaluator.Request(ctx, a.cold, scope, rec, o)
 }

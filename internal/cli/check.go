@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -28,20 +29,25 @@ const (
 
 type checkFlags struct {
 	scope, key, payload, sha256, attempt, ttl, source string
+	document                                          string
+	headers                                           []string
 	peek, fresh, exitCode                             bool
 }
 
 func newCheck(p *program) *cobra.Command {
 	var f checkFlags
 	c := &cobra.Command{
-		Use:   "check --scope SCOPE --key KEY (--payload FILE | --sha256 HASH) [flags]",
+		Use:   "check --scope SCOPE (--document FILE | --key KEY (--payload FILE | --sha256 HASH)) [flags]",
 		Short: "check a message and register it if it is new",
 		Long: "Checks a message against the ledger and registers it if it is new. NEW: process it. SEEN: it is a\n" +
 			"duplicate. DRIFT: its key is known with a different payload. On an error the exit code is 1 and the\n" +
 			"outcome may be unknown, so retry. Needs `dedup run` or `dedup serve`.\n\n" +
+			"With --document the server judges the file as the filter would. A new version is DRIFT, but is to be\n" +
+			"processed: the output says so, and --exit-code gives 0.\n\n" +
 			"Set --attempt to a stable ID of the delivery, such as a queue's message ID. A retry with the same\n" +
 			"attempt gets the same verdict. Without it, the retry of a NEW whose response was lost is SEEN.",
-		Example: "  dedup check --scope acme:as4 --key 1@x --payload m.xml --attempt delivery-1 --exit-code\n" +
+		Example: "  dedup check --scope acme:rest --document invoice.edi --attempt delivery-1 --exit-code\n" +
+			"  dedup check --scope acme:as4 --key 1@x --payload m.xml --attempt delivery-1 --exit-code\n" +
 			"  dedup check --scope acme:sftp --key order-77001 --sha256 \"$(sha256sum < m.edi | cut -c1-64)\" --attempt \"$PWD/m.edi\"",
 		Annotations: map[string]string{heading: underAsk, opens: opensServer},
 		Args:        arguments(cobra.NoArgs),
@@ -49,7 +55,9 @@ func newCheck(p *program) *cobra.Command {
 	}
 	c.Flags().SortFlags = false
 	c.Flags().StringVar(&f.scope, "scope", "", "`SCOPE` as tenant:flow; a single-tenant token may omit the tenant")
-	c.Flags().StringVar(&f.key, "key", "", "message `KEY`: the output of dedup key, or any text")
+	c.Flags().StringVar(&f.document, "document", "", "send this `FILE`, or - for stdin, in place of a key and a hash")
+	c.Flags().StringArrayVar(&f.headers, "header", nil, "record header `K=V` of the document; repeatable")
+	c.Flags().StringVar(&f.key, "key", "", "message `KEY`: any text that identifies it within the flow")
 	c.Flags().StringVar(&f.payload, "payload", "", "message `FILE`, or - for stdin; only its SHA-256 is sent")
 	c.Flags().StringVar(&f.sha256, "sha256", "", "`HASH`: SHA-256 of the message, 64 hexadecimal digits")
 	c.Flags().StringVar(&f.attempt, "attempt", "", "stable `NAME` of this delivery; reuse it on retries")
@@ -64,6 +72,9 @@ func newCheck(p *program) *cobra.Command {
 const checkColumns = "status payloadHashDrift retryCount scope key id firstSeenAt expiresAt firstPayloadSha256 answeredBy sameAttempt"
 
 func (f *checkFlags) run(c *cobra.Command, p *program) error {
+	if f.document != "" || len(f.headers) > 0 {
+		return f.runDocument(c, p)
+	}
 	body, err := f.request(c, p)
 	if err != nil {
 		return err
@@ -85,6 +96,34 @@ func (f *checkFlags) run(c *cobra.Command, p *program) error {
 		return err
 	}
 	return answer.exit(f.exitCode)
+}
+
+func (f *checkFlags) runDocument(c *cobra.Command, p *program) error {
+	if f.scope == "" || f.document == "" {
+		return usage(c, errors.New("--scope and --document are required"))
+	}
+	_, err := lookUp(f.headers)
+	if err := errors.Join(err, refuseFlags(c, "cannot be combined with --document", "key", "payload", "sha256", "ttl", "peek")); err != nil {
+		return usage(c, err)
+	}
+	body := &client.DocumentRequest{Scope: f.scope, Attempt: f.attempt, SourceService: f.source, Headers: map[string]string{}}
+	for _, h := range f.headers {
+		name, value, _ := strings.Cut(h, "=")
+		body.Headers[strings.ToLower(name)] = value
+	}
+	if body.Document, err = p.read(f.document); err != nil {
+		return err
+	}
+	server, err := p.client(c)
+	if err != nil {
+		return err
+	}
+	v, err := server.CheckDocumentOnce(c.Context(), body)
+	if err != nil {
+		return err
+	}
+	answer := checkResult{raw: server.response(), Verdict: *v}
+	return cmp.Or(p.printAnswer(answer.raw, answer.table, checkColumns+" process reason versionOf", answer.raw), answer.exit(f.exitCode && !*v.Process))
 }
 
 var sha256Hex = regexp.MustCompile(`^[0-9a-fA-F]{64}$`)
@@ -166,6 +205,12 @@ func (a *checkResult) table(w io.Writer) error {
 		}
 	}
 	row("verdict", a.verdict())
+	if a.Process != nil {
+		row("process", map[bool]string{true: "yes", false: "no"}[*a.Process])
+	}
+	if a.VersionOf != uuid.Nil {
+		row("version of", a.VersionOf.String())
+	}
 	if a.SameAttempt {
 		row("", "retry of an earlier attempt: same verdict")
 	}

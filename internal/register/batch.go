@@ -137,6 +137,9 @@ func (b Batch) chunk(ctx context.Context, timeout time.Duration, requests []ledg
 	apply(ctx, b.bisect, timeout, open, requests, outcomes)
 	var again []int
 	for i := range outcomes {
+		if b.Undelivered.mayRepeat(&requests[i], outcomes[i].Result) {
+			outcomes[i] = Outcome{Err: errUndelivered}
+		}
 		s := b.Undelivered.matched(outcomes[i].Result)
 		if s == nil {
 			continue

@@ -107,6 +107,16 @@ func (u *Undelivered) matched(result *ledger.RequestResult) *suspect {
 	return nil
 }
 
+// mayRepeat reports whether a document may be held as the repeat of a version that nobody got.
+func (u *Undelivered) mayRepeat(r *ledger.Request, result *ledger.RequestResult) bool {
+	if u == nil || result == nil || !r.ByDocument || result.Reason != ledger.ReasonRepeated {
+		return false
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(u.scopes[r.Keys[0].Scope])), func(s *suspect) bool { return s.Key == r.Keys[0] })
+}
+
 func (u *Undelivered) work(ctx context.Context, scope string) {
 	for {
 		last := u.stopping()

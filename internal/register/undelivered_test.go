@@ -113,3 +113,23 @@ func TestDropsAreLoggedOnceAMinute(t *testing.T) {
 		require.Equal(t, 2, strings.Count(log.String(), "scope=a:b"))
 	})
 }
+
+// repeating holds every request as the repeat of a version.
+type repeating struct{}
+
+func (repeating) Call(context.Context, []ledger.Request) (*ledger.Response, error) {
+	return &ledger.Response{Called: []ledger.RequestResult{{Verdict: ledger.Drift, Reason: ledger.ReasonRepeated}}}, nil
+}
+
+func TestNoDocumentRepeatsAnUndeliveredVersion(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		u, r := newUndelivered(&oneKey{}, uuid.Nil, time.Second, slog.New(slog.DiscardHandler)), anonymousRequest()
+		r.ByDocument = true
+		b := Batch{Ledger: repeating{}, Undelivered: u, Timeout: time.Second}
+		u.add(t.Context(), r)
+		require.ErrorIs(t, b.Register(t.Context(), []ledger.Request{*r})[0].Err, ledger.ErrUnavailable)
+		u.workers.Wait()
+		require.NoError(t, b.Register(t.Context(), []ledger.Request{*r})[0].Err)
+	})
+}

@@ -13,7 +13,7 @@ import (
 	"dedupledger/ledger"
 )
 
-// params are the arguments that dedup_register_7 and dedup_call_4 share.
+// params are the arguments that dedup_register_7 and dedup_call_5 share.
 func (k *chunk) params(keep int) (*params, error) {
 	p := &params{values: make([][]byte, 0, registerArgs+7), oids: make([]uint32, 0, registerArgs+7)}
 	p.int2(int16(k.Gate))

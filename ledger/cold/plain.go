@@ -15,14 +15,20 @@ var plainFunction = function{
 		where $14::bigint is null or dedup_deadline_1($14)`,
 }
 
+var documentFunction = function{
+	name: "dedup_call_document_1",
+	sql: `select at from dedup_call_document_1($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) at
+		where $16::bigint is null or dedup_deadline_1($16)`,
+}
+
 // isPlain reports whether calls is one request that may use the single-key path.
 func isPlain(calls []ledger.Request) bool {
 	if len(calls) != 1 {
 		return false
 	}
 	c := &calls[0]
-	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.Entry != "both" && !c.Shared &&
-		c.LockWait == 0
+	return len(c.Keys) == 1 && c.Origin.Gate == ledger.IngressAPI && c.Attempt == "" && c.Reason == "" && c.HashMode != "" && c.LockWait == 0 &&
+		(c.ByDocument || c.Entry != "both" && !c.Shared)
 }
 
 // callPlain registers a new key more cheaply than the chunk function. A nil response means
@@ -48,8 +54,14 @@ func (l *Ledger) callPlain(ctx context.Context, c *ledger.Request) (*ledger.Resp
 	p.text(c.Origin.Client)
 	p.text(c.Origin.Attempt)
 	p.bool(c.Named)
+	f := plainFunction
+	if c.ByDocument {
+		f = documentFunction
+		p.optional(c.Document.Kind)
+		p.optional(c.Document.Envelope)
+	}
 	var at *time.Time
-	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, plainFunction, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
+	if err := l.callBeforeDeadline(ctx, []ledger.Request{*c}, f, p, func(r *row) { r.scan(&at) }); err != nil || at == nil {
 		return nil, err
 	}
 	called := ledger.RequestResult{Verdict: ledger.New, Result: ledger.Result{Inserted: true}, Sole: c.Named}

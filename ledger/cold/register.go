@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	registerArgs = 9 // the number of parameters that dedup_register_7 and dedup_call_4 share
+	registerArgs = 9 // the number of parameters that dedup_register_7 and dedup_call_5 share
 	linesArg     = 7 // the index of p_lines
 )
 

@@ -13,16 +13,16 @@ import (
 
 // callFunction has three checks, each of which a null parameter turns off:
 //
-//   - $12, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
+//   - $15, see callerEntries: dedup_caller_1 aborts the statement if PostgreSQL may be missing
 //     committed records. A separate check would race with a restore.
-//   - $13, see soleCheck.
-//   - $14, see callBeforeDeadline.
+//   - $16, see soleCheck.
+//   - $17, see callBeforeDeadline.
 var callFunction = function{
-	name: "dedup_call_4",
-	sql: `select ` + registerAnswer + `, retries, case when $13::bigint[] is not null then dedup_reused_1($3, $13) end
-		from dedup_call_4(case when $12::text[] is null then $1::smallint else dedup_caller_1($3, $12) end,
-		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11)
-		where $14::bigint is null or dedup_deadline_1($14)`,
+	name: "dedup_call_5",
+	sql: `select ` + registerAnswer + `, retries, case when $16::bigint[] is not null then dedup_reused_1($3, $16) end
+		from dedup_call_5(case when $15::text[] is null then $1::smallint else dedup_caller_1($3, $15) end,
+		                  $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14)
+		where $17::bigint is null or dedup_deadline_1($17)`,
 }
 
 // Call registers API requests, usually in one statement. Retried attempts, refused scopes
@@ -33,7 +33,7 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		return nil, fmt.Errorf("%d requests at once; %d are allowed", len(calls), ledger.MaxChunk)
 	}
 	if isPlain(calls) {
-		if answer, err := l.callPlain(ctx, &calls[0]); err != nil || answer != nil {
+		if answer, err := l.callPlain(ctx, &calls[0]); answer != nil || err != nil && !errors.Is(err, ledger.ErrBehind) {
 			return answer, err
 		}
 	}
@@ -43,11 +43,24 @@ func (l *Ledger) Call(ctx context.Context, calls []ledger.Request) (*ledger.Resp
 		if rounds == 0 {
 			return nil, fmt.Errorf("registering requests: %w: requests still rejected at the retry limit", ledger.ErrUnavailable)
 		}
-		left, err := l.callRound(ctx, calls, open, out)
-		if err != nil {
+		// A statement takes either documents or keys.
+		same := func(j int) bool { return calls[open[j]].ByDocument == calls[open[0]].ByDocument }
+		left, err := l.callRound(ctx, calls, without(open, func(j int) bool { return !same(j) }), out)
+		if err != nil && calls[open[0]].ByDocument != calls[0].ByDocument {
+			return nil, fmt.Errorf("%w: only some requests were registered: %s", ledger.ErrUnavailable, err.Error())
+		} else if err != nil {
 			return nil, err
 		}
-		open = left
+		open = append(left, without(open, same)...)
+	}
+	for i := range out.Called {
+		if c := &out.Called[i]; c.Reason == ledger.ReasonCorrection {
+			version := []ledger.Result{{Entry: c.Entry, Drift: c.Reason}}
+			if err := l.nameReleased(ctx, version); err != nil {
+				return nil, err
+			}
+			c.Entry = version[0].Entry
+		}
 	}
 	for i, of := range twins {
 		out.Called[i] = out.Called[of]
@@ -88,6 +101,7 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	for j, i := range open {
 		c.Registrations[j] = calls[i].Registration
 		c.Registrations[j].Both = calls[i].Entry == "both"
+		c.Registrations[j].Observe = calls[i].Observe && calls[i].ByDocument
 		named.bool(calls[i].Named)
 	}
 	k, err := layOut(c, make(refusals, len(open)))
@@ -102,6 +116,9 @@ func (l *Ledger) callRound(ctx context.Context, calls []ledger.Request, open []i
 	}
 	p.array(pgtype.BoolArrayOID, named)
 	k.addOnDrift(p)
+	p.bool(calls[open[0]].ByDocument)
+	k.addObserved(p)
+	k.addRevised(p)
 	entries, mayBeBehind := k.callerEntries(calls, open)
 	p.sparse(pgtype.TextArrayOID, entries, mayBeBehind)
 	var sole soleCheck

@@ -14,7 +14,7 @@ create or replace function dedup_drift_reason_1(
     p_changes_back boolean,    -- but another version followed, and this one has a new envelope
     p_in_review boolean,       -- an equal payload has an item; for a change back, since that version
     p_bytes_in_review boolean, -- the same bytes have an item
-    p_has_record boolean       -- an API request has nothing to send
+    p_has_record boolean       -- an API request with a key has nothing to send
 ) returns text
 language sql immutable
 as $$

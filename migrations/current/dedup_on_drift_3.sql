@@ -70,7 +70,7 @@ begin
         observed_again := (copies.observed_first and p_observed[verdict.line]) is true;
         if not delivered and maybe_sent and not observed_again then
             delivered := exists (select from dedup_delivered_1(this.scope, message_key, verdict.row_first, this.payload, this.mode, this.canonical) d
-                                 where d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
+                                 where p_gate <> 1 or d.raw <> concat_ws('/', this.topic, this.partition, this."offset"));
         end if;
 
         -- Does it come back in a new envelope, after another version?
@@ -144,7 +144,7 @@ begin
             p_in_review => copies.item_at > coalesce(replaced_at, '-infinity') or items && chunk_in_review
                            or copies.open_item_at = replaced_at, -- the events of one chunk have one time
             p_bytes_in_review => copies.bytes_in_review or versions[1] = any(chunk_in_review),
-            p_has_record => p_gate = 1);
+            p_has_record => p_gate = 1 or p_reverts);
 
         p_verdicts[verdict.ordinality].status := 'DRIFT';
         p_verdicts[verdict.ordinality].reason := decision;

@@ -13,7 +13,8 @@
 --   p_record_windows, p_clocks  see dedup_record_clock_1; null if no record has window_clock:
 --                   record. A scope that has one has 0 in p_windows.
 --   p_observed      per record: it goes to clean whatever its verdict; null if none does
---   p_reverts       the caller understands a DRIFT whose payload equals the row's
+--   p_reverts       the caller understands a DRIFT whose payload equals the row's. From the API it means
+--                   documents: they can be corrections, and leave a scope's ingress as it is.
 --   p_on_drift, p_revised  see dedup_on_drift_3
 --
 --   at              the registration time
@@ -61,7 +62,7 @@ declare
     v_met         dedup_line_1[];
     v_timed       dedup_row_1[];
 begin
-    select * into refused_scopes, v_windows from dedup_lock_scopes_1(p_gate, p_scopes, p_entry, p_windows);
+    select * into refused_scopes, v_windows from dedup_lock_scopes_1(case when p_gate = 2 and p_reverts then 3::smallint else p_gate end, p_scopes, p_entry, p_windows);
     if cardinality(refused_scopes) > 0 then
         return;
     end if;

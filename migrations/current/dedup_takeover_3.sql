@@ -1,7 +1,7 @@
 -- Handles records with the dedup-attempt header: a gateway registered the message through
 -- the API and then produced it to Kafka. If that attempt owns the live row of one of the
 -- record's keys, the row is closed, so the record is NEW. A second record with the same
--- attempt is a duplicate of the first.
+-- attempt is a duplicate of the first. A correction is taken over in the same way.
 --
 --   p_takeovers  per line: "client/attempt" of the API request, or null
 --   p_starts, p_since  see dedup_record_clock_1. A lagging record also closes a row that has
@@ -19,5 +19,6 @@ begin
     where x.attempt is not null and d.h = x.h and d.first_seen_at >= v_from and d.key = x.key and d.scope = x.scope
           and d.closed_at is null and d.expires_at > x.start
           and d.origin_gate = 2 and d.origin_client || '/' || d.origin_attempt = x.attempt;
+    perform from unnest(p_lines) l, dedup_return_version_1(l.scope, l.key, p_takeovers[l.nth]) where p_takeovers[l.nth] is not null;
 end
 $$;

@@ -1,4 +1,5 @@
--- Closes an API registration at its client's request, so the next copy is NEW.
+-- Closes an API registration at its client's request, so the next copy is NEW. That includes
+-- the aliases of a document. A correction is taken back, and its event stands for the row.
 --
 --   p_scope, p_key, p_h  ledger scope, key and digest
 --   p_client, p_attempt  the origin that must own the row
@@ -20,6 +21,7 @@ as $$
 declare
     v_window integer;
     v_row    record;
+    v_places tid[];
 begin
     if current_setting('transaction_isolation') <> 'read committed' then
         raise exception 'dedup_withdraw_1 works under read committed only, not %', current_setting('transaction_isolation')
@@ -32,7 +34,7 @@ begin
         return;
     end if;
     -- Look for the attempt's latest row, then for a live row of any origin.
-    select d.ctid as place, d.*, d.closed_at is null and d.expires_at > at as live,
+    select d as whole, d.*, d.closed_at is null and d.expires_at > at as live,
            d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt as own into v_row
     from dedup_ledger d
     where d.h = p_h and d.key = p_key and d.scope = p_scope
@@ -40,7 +42,14 @@ begin
       and (d.closed_at is null and d.expires_at > at
            or d.closed_by = 'withdrawn' and d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt)
     order by d.origin_gate = 2 and d.origin_client = p_client and d.origin_attempt = p_attempt desc, d.closed_at is null desc, d.first_seen_at desc limit 1;
-    if not found then
+    if not coalesce(v_row.own and v_row.live, false) then
+        select 1, e.row_first_seen_at, clock_timestamp(), e.payload_sha256, e.hash_mode, 0, 0 into state, first, expires, payload, mode, retry, drift
+        from dedup_return_version_1(p_scope, p_key, p_client || '/' || p_attempt) e;
+        if found then
+            return;
+        end if;
+    end if;
+    if v_row.key is null then
         state := 4;
         return;
     end if;
@@ -50,8 +59,9 @@ begin
     end if;
     state := 2;
     if v_row.live then
+        v_places := dedup_record_rows_1(v_row.whole);
         update dedup_ledger d set closed_at = at, closed_by = 'withdrawn'
-        where d.ctid = v_row.place and d.first_seen_at = v_row.first_seen_at;
+        where d.ctid = any(v_places) and d.first_seen_at = v_row.first_seen_at;
         state := 1;
     end if;
     first := v_row.first_seen_at;

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { checkText, DedupError, isProblem, isTemporary, retry, send, textProblem, type ClientOptions } from "./http.js";
-import type { BatchResult, CheckOptions, CheckRequest, Entry, LookupResult, SearchPage, SearchQuery, Verdict } from "./types.js";
+import type { BatchResult, CheckOptions, CheckRequest, DocumentOptions, DocumentVerdict, Entry, LookupResult, SearchPage, SearchQuery, Verdict } from "./types.js";
 
 /** Calls one dedup-ledger server. Retries reuse the attempt, so a lost NEW is answered NEW again. */
 export class DedupClient {
@@ -16,6 +16,15 @@ export class DedupClient {
     const request = withAttempt({ ...options, scope, key, payloadSha256, ttlSeconds });
     const response = await retry(this.#options, () => send(this.#options, "/v1/check-and-register", nextTry(request)));
     return toVerdict(response, request.attempt);
+  }
+
+  /** Has the server judge one document as the filter would, and register it. */
+  async checkDocument(scope: string, document: Uint8Array, options: DocumentOptions = {}): Promise<DocumentVerdict> {
+    const attempt = options.attempt ?? randomUUID();
+    const response = await this.#call<DocumentVerdict>("/v1/check-and-register", { ...options, scope, attempt, document: Buffer.from(document).toString("base64") });
+    const verdict = toVerdict(response, attempt);
+    if (typeof response.process !== "boolean") throw new DedupError("the response is not the verdict on a document");
+    return { ...verdict, process: response.process };
   }
 
   /** Returns a verdict or a problem for each item, in order. */

@@ -40,6 +40,18 @@ export interface Verdict extends Entry {
   attempt: string;
 }
 
+export interface DocumentOptions extends Pick<CheckOptions, "attempt" | "sourceService"> {
+  /** The headers that its Kafka record would have, such as dedup-key. */
+  headers?: Record<string, string>;
+}
+
+export interface DocumentVerdict extends Verdict {
+  /** The document is new, or a new version. Go by this, not by `status`. */
+  process: boolean;
+  /** Of a new version: the first version's `id`. */
+  versionOf?: string;
+}
+
 export type LookupResult =
   | { found: true; id: string; firstSeenAt: string; expiresAt: string; answeredBy: "hot" | "cold" }
   | { found: false; answeredBy: "cold" };

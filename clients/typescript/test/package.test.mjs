@@ -1,6 +1,7 @@
 // TestTypeScriptPackage in integration/ installs the packed package and runs this file
 // against a real server and PostgreSQL.
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { env } from "node:process";
 import { after, test } from "node:test";
 import { DedupClient, DedupError, Inbox } from "dedup-ledger-client";
@@ -23,6 +24,14 @@ test("register, resend, search, look up and withdraw", async () => {
   assert.deepEqual(found.map((result) => result.found && result.id), [first.id, false]);
   await client.withdraw("as4", "a+1", first.attempt);
   assert.equal((await client.checkAndRegister("as4", "a+1", hash)).status, "NEW");
+});
+
+test("a document is judged by its content", async () => {
+  const order = (time) => Buffer.from(`UNB+UNOC:3+A+B+261102:${time}+7'UNH+1+ORDERS:D:96A:UN'BGM+220+PO-1+9'UNT+3+1'UNZ+1+7'`);
+  assert.equal((await client.checkDocument("edi", order("0800"))).process, true);
+  const resent = await client.checkDocument("edi", order("0900"));
+  assert.deepEqual([resent.process, resent.payloadHashDrift], [false, false]);
+  await assert.rejects(client.checkDocument("edi", order("0800").subarray(0, 60)), (e) => e.problem.code === "edifact.no_unz");
 });
 
 test("a lost response does not turn NEW into SEEN", async () => {

@@ -56,8 +56,12 @@ func diffOpenAPI(old, now any) result {
 	return r
 }
 
-// widened returns today's form of an input pattern that accepts more than the release's.
+// widened returns today's form of an input that accepts more than the release's.
 func widened(line string) (string, bool) {
+	const body = " paths /v1/check-and-register post requestBody content application/json schema "
+	if ref, is := strings.CutPrefix(line, body+"$ref"); is { // it is one of two bodies, which exclude each other
+		return body + "oneOf $ref" + ref, true
+	}
 	input, ok := strings.CutSuffix(line, " pattern = ^[0-9a-f]{64}$")
 	return input + " pattern = ^[0-9a-fA-F]{64}$", ok && slices.Contains([]string{
 		" components schemas CheckRequest properties payloadSha256",

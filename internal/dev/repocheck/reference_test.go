@@ -121,6 +121,7 @@ type apiSchema struct {
 	Description string
 	Required    []string
 	Properties  map[string]apiSchema
+	OneOf       []apiSchema
 }
 
 type apiOperation struct {
@@ -173,13 +174,17 @@ func apiFields(op apiOperation, schemas map[string]apiSchema) string {
 	}
 	for _, media := range slices.Sorted(maps.Keys(op.RequestBody.Content)) {
 		schema := op.RequestBody.Content[media].Schema
-		if schema.Ref == "" {
+		if schema.Ref == "" && schema.OneOf == nil {
 			add(media, "body", cmp.Or(schema.Description, "the message itself"), false)
 			continue
 		}
-		body := schemas[path.Base(schema.Ref)]
-		for _, name := range slices.Sorted(maps.Keys(body.Properties)) {
-			add(name, "body", body.Properties[name].Description, slices.Contains(body.Required, name))
+		in := "body"
+		for _, one := range append(schema.OneOf, schema) {
+			body := schemas[path.Base(one.Ref)]
+			for _, name := range slices.Sorted(maps.Keys(body.Properties)) {
+				add(name, in, body.Properties[name].Description, slices.Contains(body.Required, name))
+			}
+			in = "other body"
 		}
 	}
 	return rows.String()

@@ -2,11 +2,13 @@
 -- parameters and results. A request's origin is (client, attempt).
 --
 --   l_named  per line: the client chose the attempt ID, so it may retry with it
+--   p_documents  all lines are documents, which their callers process; see p_reverts
 --   retries  the original answers to retried attempts. If there are any, nothing is
 --            registered, and the caller sends the other lines again.
-create or replace function dedup_call_4(
+create or replace function dedup_call_5(
     p_gate smallint, p_keep integer, p_scopes text[], p_entry text[], p_windows integer[],
     p_advances dedup_advance_1[], p_totals dedup_total_1[], p_lines dedup_line_1[], p_takeovers text[], l_named boolean[], p_on_drift text[],
+    p_documents boolean, p_observed boolean[], p_revised boolean[],
     out at timestamptz, out seqs bigint[], out refused_scopes integer[], out refused_lines integer[],
     out orphans integer[], out verdicts dedup_verdict_1[], out stored dedup_row_1[], out retries dedup_retry_1[]
 )
@@ -33,6 +35,6 @@ begin
         end if;
     end if;
     select * into at, seqs, refused_scopes, refused_lines, orphans, verdicts, stored
-    from dedup_register_7(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null, null, false, p_on_drift, null);
+    from dedup_register_7(p_gate, p_keep, p_scopes, p_entry, p_windows, p_advances, p_totals, p_lines, p_takeovers, null, null, null, p_observed, p_documents, p_on_drift, p_revised);
 end
 $$;

@@ -1,0 +1,180 @@
+package verdicts
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/api"
+	"dedupledger/internal/api/auth"
+	"dedupledger/internal/config"
+	"dedupledger/internal/payload/container"
+	"dedupledger/internal/rules"
+	"dedupledger/ledger"
+	"dedupledger/ledger/ledgertest"
+	"dedupledger/processor"
+	"dedupledger/topics"
+)
+
+// It is not parallel: the API would wait for a filter to confirm the positions that other tests open.
+func TestCasesThroughTheAPI(t *testing.T) {
+	_, err := pool.Exec(t.Context(), "update dedup_position set known_by = dedup_server_1()")
+	require.NoError(t, err)
+	files, err := filepath.Glob("cases/*")
+	require.NoError(t, err)
+	s, sent := newServer(t), 0
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		require.NoError(t, err)
+		cases, err := parseCases(string(text))
+		require.NoError(t, err)
+		for _, c := range cases {
+			if !c.hub {
+				cases = append(cases, *c.underPreset())
+			}
+		}
+		for _, c := range cases {
+			if head := c.untilReleased(); head.fitsRequests() {
+				sent++
+				t.Run(fmt.Sprint(c.title, ", preset ", c.hub), func(t *testing.T) {
+					newRun(t, head, ledgertest.NewReference(time.Now)).checkRequests(s, head.wanted())
+				})
+			}
+		}
+	}
+	require.Greater(t, sent, 100)
+}
+
+// fitsRequests is false if a case needs what only a Kafka record has.
+func (c *verdictCase) fitsRequests() bool {
+	return !slices.ContainsFunc(c.sends, func(s send) bool {
+		return s.record.Key != nil || s.record.Value == nil || strings.Contains(s.text, "@time=") || container.Batch(s.record.Value).Messages > 1
+	})
+}
+
+// server is the API under the rules of one record at a time.
+type server struct {
+	*client.Client
+	handler http.Handler
+	flow    flow
+}
+
+func newServer(t testing.TB) *server {
+	t.Helper()
+	s := &server{}
+	s.handler = api.New(api.Config{
+		Auth: &auth.Authenticator{}, Rules: s, Ledger: postgres, CallTimeout: time.Minute,
+		Decode: func(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error) {
+			return s.flow.Request(ctx, postgres, scope, rec, o)
+		},
+	})
+	var err error
+	s.Client, err = client.New("http://127.0.0.1", client.Options{Transport: s, Tries: 1, Timeout: time.Minute})
+	require.NoError(t, err)
+	return s
+}
+
+func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	r.RemoteAddr = "127.0.0.1:1"
+	s.handler.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+func (s *server) Ask(scope topics.Scope, key string) (rules.Asked, string) {
+	return rules.NewKeyer(s.flow.set).Ask(scope, key)
+}
+
+// checkRequests sends each record as a document, and then retries all of them.
+func (r *run) checkRequests(s *server, wanted []string) {
+	const hasItem = `select exists (select from dedup_sighting where scope = $1 and key = $2 and origin_attempt = $3 and state = 'open')`
+	answers := make([]*client.Verdict, len(r.sends))
+	for _, retry := range []bool{false, true} {
+		for i, sent := range r.sends {
+			want, _, _ := strings.Cut(wanted[i], "\n") // without its releases
+			req := &client.DocumentRequest{Scope: r.regs[i].Account, Document: sent.record.Value, Attempt: strconv.Itoa(i), Headers: map[string]string{}}
+			for _, h := range sent.record.Headers {
+				req.Headers[h.Key] = string(h.Value)
+			}
+			s.flow = r.flowOf(i)
+			v, err := s.CheckDocument(r.t.Context(), req)
+			if refused, is := errors.AsType[*client.Error](err); is {
+				require.Equal(r.t, strings.TrimSuffix(want, opensReview), "INVALID "+refused.Code, "API: %s", sent.text)
+				continue
+			}
+			require.NoError(r.t, err)
+			got := strings.TrimSpace(map[bool]string{false: v.Status, true: "DRIFT"}[v.PayloadHashDrift] + " " + v.Reason)
+			require.Equal(r.t, v.Status == "NEW" || got == "DRIFT correction" || r.regs[i].Observe, *v.Process, sent.text)
+			if strings.Contains(want, "version-of=") {
+				got += fmt.Sprint(" version-of=", 1+slices.IndexFunc(answers[:i], func(first *client.Verdict) bool { return first != nil && *first.Process && first.ID == v.VersionOf }))
+			}
+			var open bool
+			require.NoError(r.t, pool.QueryRow(r.t.Context(), hasItem, cmp.Or(v.LedgerScope, v.Scope), v.Key, req.Attempt).Scan(&open))
+			require.Equal(r.t, want, got+map[bool]string{true: opensReview}[open], "API, retry %v: %s", retry, sent.text)
+			if retry {
+				require.Equal(r.t, []uuid.UUID{answers[i].ID, answers[i].VersionOf}, []uuid.UUID{v.ID, v.VersionOf}, sent.text)
+			}
+			answers[i] = v
+		}
+	}
+}
+
+// BenchmarkRequest sends new invoices of 2 KB one at a time. Its time includes the client and PostgreSQL.
+func BenchmarkRequest(b *testing.B) {
+	cfg, _, err := config.Load("", []string{"DEDUP_PRESET=hub"}, "topics.raw")
+	require.NoError(b, err)
+	set, err := cfg.Rules()
+	require.NoError(b, err)
+	s := newServer(b)
+	s.flow = flow{&processor.Evaluator{Keyer: rules.NewKeyer(set), MaxRecord: cfg.Topics.MaxRecordBytes}, set}
+	lines := strings.Repeat("LIN+1++4000862141404:SRV'QTY+47:5'PRI+AAA:12.5'", 40)
+	for _, with := range []string{"key", "document"} {
+		b.Run(with, func(b *testing.B) {
+			for b.Loop() {
+				n := uuid.NewString()[:30]
+				invoice := []byte("UNB+UNOC:3+A+B+261102:0930+7'UNH+1+INVOIC:D:96A:UN'BGM+380+" + n + "+9'DTM+137:20261102:102'" + lines + "UNT+124+1'UNZ+1+7'")
+				var v *client.Verdict
+				if with == "key" {
+					v, err = s.CheckAndRegister(b.Context(), &client.CheckRequest{Scope: "acme:api", Key: n, PayloadSHA256: fmt.Sprintf("%x", sha256.Sum256(invoice))})
+				} else {
+					v, err = s.CheckDocument(b.Context(), &client.DocumentRequest{Scope: "acme:rest", Document: invoice})
+				}
+				require.NoError(b, err)
+				require.Equal(b, client.StatusNew, v.Status)
+			}
+		})
+	}
+}
+
+func TestOfOneCallOnlyDocumentsAreCorrections(t *testing.T) {
+	t.Parallel()
+	scope, calls := uuid.NewString()+":in", make([]ledger.Request, 4)
+	for i := range calls {
+		calls[i] = ledger.Request{Entry: "api", ByDocument: i%2 == 1, Registration: ledger.Registration{
+			Origin:  ledger.Origin{Gate: ledger.IngressAPI, Client: "gw", Attempt: strconv.Itoa(i)},
+			Account: scope, Keys: []ledger.Key{{Scope: scope, Key: "hdr:1", Window: time.Hour}},
+			PayloadSHA256: [32]byte{byte(i)}, HashMode: ledger.HashRaw, OnDrift: ledger.DriftPass,
+		}}
+	}
+	answer, err := postgres.Call(t.Context(), calls)
+	require.NoError(t, err)
+	for i, want := range []string{"NEW", "DRIFT correction", "DRIFT", "DRIFT correction"} {
+		require.Equal(t, want, result(answer.Called[i].Verdict, answer.Called[i].Reason), i)
+	}
+}

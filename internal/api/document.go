@@ -1,0 +1,118 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/client"
+	"dedupledger/internal/payload/container"
+	"dedupledger/internal/review"
+	"dedupledger/ledger"
+	"dedupledger/topics"
+)
+
+// Decoder is the filter's code for a document; see processor.Evaluator.Request.
+type Decoder func(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (ledger.Registration, error)
+
+// checkSchema is the body of a single registration.
+type checkSchema struct{}
+
+func (checkSchema) Schema(r huma.Registry) *huma.Schema {
+	return &huma.Schema{OneOf: []*huma.Schema{schemaOf[client.CheckRequest](r), schemaOf[client.DocumentRequest](r)}}
+}
+
+// readRequest reads a client.CheckRequest or a client.DocumentRequest.
+func (s *server) readRequest(ctx context.Context, in *registerInput) (request, *Problem) {
+	c, o := clientOf(ctx), readObject(in.RawBody, "body")
+	if _, given := o.given("document"); !given {
+		it := o.item()
+		it.attempt = o.attemptOr(it.attempt, in.Attempt)
+		return s.buildRequest(c, it, o)
+	}
+	o.allowOnly("scope", "document", "headers", "sourceService", "attempt", "fresh")
+	it := item{scope: o.scope(), key: "unknown", source: o.name("sourceService", client.CodeSourceService, maxSource), fresh: o.boolean("fresh")}
+	it.attempt = o.attemptOr(o.name("attempt", client.CodeAttempt, maxAttempt), in.Attempt)
+	rec := o.record()
+	q, problem := s.buildRequest(c, it, o) // checks the scope and its flow
+	if problem != nil {
+		return q, problem
+	}
+	r, problem := s.decode(ctx, q.scope, rec, q.call.Origin)
+	r.SourceService = cmp.Or(it.source, r.SourceService)
+	q.call = ledger.Request{Registration: r, Named: q.call.Named, Entry: q.call.Entry, Shared: true, ByDocument: true}
+	return q, problem
+}
+
+// record returns the members document and headers as the filter would get them.
+func (o *object) record() *kgo.Record {
+	text, _ := o.text("document")
+	value, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
+		o.addError(client.CodeJSONMalformed, "document", "must be base64 with padding", nil)
+	}
+	rec := &kgo.Record{Value: value}
+	if raw, given := o.given("headers"); given {
+		headers := readObject(raw, o.location("headers"))
+		for _, name := range slices.Sorted(maps.Keys(headers.members)) {
+			text, _ := headers.text(name)
+			rec.Headers = append(rec.Headers, kgo.RecordHeader{Key: name, Value: []byte(text)})
+		}
+		o.code, o.fieldErrors = cmp.Or(o.code, headers.code), append(o.fieldErrors, headers.fieldErrors...)
+	}
+	return rec
+}
+
+// decode refuses what the filter would call INVALID, and a batch, which has no one verdict.
+func (s *server) decode(ctx context.Context, scope topics.Scope, rec *kgo.Record, o ledger.Origin) (r ledger.Registration, problem *Problem) {
+	release, problem := s.awaitUnpacking(ctx, rec.Value)
+	if problem != nil {
+		return r, problem
+	}
+	defer release()
+	if n := container.Batch(rec.Value).Messages; n > 1 {
+		return r, newProblem(client.CodeDocumentBatch, fmt.Sprintf("It has %d messages, and nothing was registered. "+
+			"Cut it with `dedup split` and send each part, or produce it to the hub's intake topic.", n))
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.CallTimeout)
+	defer cancel()
+	r, err := s.cfg.Decode(ctx, scope, rec, o)
+	if err != nil {
+		s.log.ErrorContext(ctx, "A document's key could not be determined", "request_id", requestInfoOf(ctx).id, "error", err)
+		return r, newProblem(client.CodeLedgerUnavailable, "PostgreSQL or the Schema Registry did not answer. Nothing was registered. Retry with the same attempt.")
+	}
+	if len(r.Keys) == 0 {
+		problem = newProblem(r.Reason, "Nothing was registered. The filter would send this document to dead-letter.")
+		if problem.Title, problem.Status = review.Advise(r.Reason).Summary, http.StatusUnprocessableEntity; r.Reason == topics.CodeRecordTooLarge {
+			problem.Status = http.StatusRequestEntityTooLarge
+		}
+	}
+	return r, problem
+}
+
+// completeVerdict says what the filter would do with a document. The id of a first version is the
+// one that later versions name, also those that come through Kafka.
+func completeVerdict(v *client.Verdict, r *ledger.Request, result *ledger.RequestResult) {
+	version := ledger.IsCorrection(result.Verdict, result.Reason)
+	v.Process, v.ID = new(result.Verdict == ledger.New || version || r.Observe), result.Entry.FirstID()
+	if r.IsUnkeyed() {
+		v.Reason = ledger.Unkeyed
+	}
+	if result.Verdict == ledger.Seen { // other bytes with the same content
+		v.PayloadHashDrift = false
+	}
+	if version && slices.ContainsFunc(r.Keys, func(k ledger.Key) bool { return ledger.NamesDocument(k.Key) }) {
+		v.VersionOf = v.ID
+	}
+	if *v.Process && result.Verdict != ledger.New {
+		v.ID = uuid.NewSHA1(v.ID, []byte(r.Origin.Client+"/"+r.Origin.Attempt))
+	}
+}

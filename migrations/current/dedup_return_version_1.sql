@@ -1,0 +1,19 @@
+-- Takes back the correction that an API attempt was told to process, and returns its event, also when it is
+-- called again. The payload then counts as not delivered, so its next copy passes. The event's attempt is
+-- renamed, so that it answers no retry. The caller holds the scope lock.
+--
+--   p_attempt  client/attempt
+create or replace function dedup_return_version_1(p_scope text, p_key text, p_attempt text) returns setof dedup_sighting
+language plpgsql volatile
+as $$
+declare
+    c_attempt  constant text := substr(p_attempt, strpos(p_attempt, '/') + 1);
+    c_returned constant text := left(c_attempt, 180) || ' (given back)';
+begin
+    return query
+    update dedup_sighting s set reason = 'drift.dropped', origin_attempt = c_returned
+    where s.scope = p_scope and s.key = p_key and s.origin_gate = 2 and s.origin_client = split_part(p_attempt, '/', 1)
+      and (s.reason, s.origin_attempt) in (('correction', c_attempt), ('drift.dropped', c_returned))
+    returning s.*;
+end
+$$;
