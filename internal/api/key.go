@@ -29,7 +29,7 @@ func (s *server) keyRoute() {
 		OperationID: "keyOf", Method: http.MethodPost, Path: "/v1/key",
 		Summary: "Extract a message's key and hashes",
 		Description: "Send the message as the body and its record headers as HTTP headers (Message-ID, AS2-From, Content-Type, dedup-key, …). " +
-			"Nothing is stored or looked up. If there is no key, the response has a reason code.",
+			"Only with scope is it the key that the filter makes. Nothing is stored or looked up. If there is no key, the response has a reason code.",
 	}, auth.RoleRegister, s.key, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity)
 	s.api.OpenAPI().Paths["/v1/key"].Post.RequestBody.Required = false // an empty body gives empty_payload
 }
@@ -67,7 +67,11 @@ func (s *server) keyOfFormat(in *keyInput, header explain.Headers) (*keyOutput, 
 	}
 	extract, err := explain.Extract(s.cfg.Flows.Set.Version(), format, in.Lenient, header)
 	if err == nil {
-		return &keyOutput{Body: extract(in.RawBody)}, nil
+		k := extract(in.RawBody)
+		if format == msgkey.Auto {
+			k.Note = s.cfg.Flows.Note(k.Key, in.RawBody, header)
+		}
+		return &keyOutput{Body: k}, nil
 	}
 	if _, is := errors.AsType[*msgkey.UnknownError](err); is {
 		return nil, invalidField(client.CodeFormat, "query.format", "must be one of "+strings.Join(msgkey.Names(), ", "))

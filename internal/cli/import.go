@@ -25,7 +25,8 @@ func newImport(p *program) *cobra.Command {
 		Long: "Registers messages that another system has accepted, so that their resends are duplicates. The input\n" +
 			"is CSV with the header scope,key,sha256,first_seen and optionally window, in any order, or JSON\n" +
 			"with these fields. Exports from psql and Excel are read as they are, also with gzip.\n\n" +
-			"scope is TENANT:FLOW. key is what `dedup key` prints; any other text becomes hdr:TEXT. sha256 is the\n" +
+			"scope is TENANT:FLOW. key is the member key of `dedup key --scope SCOPE -o jsonl FILE...` under this\n" +
+			"configuration, for a batch after `dedup split`; any other text becomes hdr:TEXT. sha256 is the\n" +
 			"payload hash in 64 hex digits. first_seen is a time, a date or Unix time. window is a duration\n" +
 			"counted from first_seen; it defaults to --window, then to the flow's rules.\n\n" +
 			"Expired, future and already known keys are counted and skipped. Invalid lines are reported and\n" +

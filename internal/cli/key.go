@@ -34,11 +34,11 @@ func newKey(p *program) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key [flags] FILE...|-",
 		Short: "print a message's dedup key and payload hash",
-		Long: "Prints the dedup key that the filter would extract from each file. -o json (jsonl for several files)\n" +
+		Long: "Prints each file's dedup key. For your hub's own key, give --scope. -o json (jsonl for several files)\n" +
 			"adds the extractor, payload size and SHA-256. If a file has no key, the reason code goes to stderr,\n" +
 			"after the file name if there are several, and the exit code is 1. For a file with several\n" +
 			"interchanges it lists their control numbers.\n\n" +
-			"Without --scope no rules are read, so the key has no with_date suffix. With --scope it applies that\n" +
+			"Without --scope no rules apply: no preset, splitting or with_date. With --scope it applies that\n" +
 			"flow's rules and shows every extractor tried, each key field with its header or byte offset (from\n" +
 			"0), aliases, hashes and the source of each setting.\n\n" +
 			"--hash body adds that payload hash, or raw if the mode cannot read the file. gzip, .p7m and\n" +
@@ -97,7 +97,27 @@ func (p *program) extractor(c *cobra.Command, f *keyFlags, header headerFunc) (f
 	if err != nil {
 		return nil, usage(c, err)
 	}
-	return extract, nil
+	e, _, invalid := config.Explain(p.fileOrLocal(), p.environ)
+	warns := invalid == nil && f.format == msgkey.Auto
+	return func(value []byte) *client.KeyReport {
+		k := extract(value)
+		if !warns {
+			return k
+		}
+		if note := (explain.Flows{Set: e.Set}).Note(k.Key, value, header); note != "" {
+			p.note("warning: %s: --scope TENANT:FLOW", note)
+			warns = false
+		}
+		return k
+	}, nil
+}
+
+// fileOrLocal returns the named configuration, or else the local one if it exists.
+func (p *program) fileOrLocal() string {
+	if p.skipsLocalFile() {
+		return localFile
+	}
+	return p.file()
 }
 
 // keysOf prints each file's key and stops at the first unreadable file.

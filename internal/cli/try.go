@@ -42,8 +42,8 @@ func newTry(p *program) *cobra.Command {
 		Short: "find the duplicates in files or a topic, writing nothing",
 		Long: "With files or folders, it lists each resend, each changed document and each unreadable file. That needs\n" +
 			"no service. It uses the rules of `dedup init --split`, or those of --config. With --key, each line of a\n" +
-			"JSON Lines file is a record. A single word is a topic, so write ./inbox for a folder. It exits with 1\n" +
-			"if a file could not be opened, not if it finds duplicates.\n\n" +
+			"JSON Lines file is a record. Windows are ignored. If Kafka is configured, write a folder as ./inbox.\n" +
+			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
 			"with an empty ledger. It needs only Kafka, joins no group and writes nothing. Without --key it\n" +
 			"uses the configured or built-in rules, and suggests fields that look like IDs.\n\n" +
@@ -56,10 +56,15 @@ func newTry(p *program) *cobra.Command {
 		Annotations: map[string]string{heading: underRun, opens: opensAll, formats: "table json csv"},
 		Args:        arguments(cobra.MinimumNArgs(1)),
 		RunE: func(c *cobra.Command, args []string) error {
-			if namesFiles(args) {
-				return t.runFiles(c, args)
+			_, absent := os.Stat(args[0])
+			if namesFiles(args) || absent == nil && !t.hasKafka() {
+				err := t.runFiles(c, args)
+				if err == nil {
+					t.progress("Windows were ignored: a hub lets a copy pass that comes after its original's window.")
+				}
+				return err
 			}
-			if _, err := os.Stat(args[0]); err == nil {
+			if absent == nil {
 				t.progress("%[1]s is taken as a topic; for the file or folder, write ./%[1]s", args[0])
 			}
 			if err := refuseFlags(c, "is for files", "scope", "order", "lenient"); err != nil {
@@ -82,6 +87,14 @@ func newTry(p *program) *cobra.Command {
 	f.Var(&t.order, "order", orderUsage)
 	f.BoolVar(&t.lenient, "lenient", false, lenientUsage)
 	return c
+}
+
+// hasKafka reports whether a flag, a variable or a file may name brokers.
+func (t *tryCommand) hasKafka() bool {
+	flags, bad := t.settings(setup.FromEnvironment(t.lookup))
+	_, _, err := config.Load(t.fileOrLocal(), slices.Concat(t.environ, flags.Environ()), "kafka.brokers")
+	problems, _ := errors.AsType[setting.Problems](err)
+	return bad != nil || !problems.Incomplete()
 }
 
 // configure validates the arguments before Kafka is contacted.
@@ -108,6 +121,9 @@ func (t *tryCommand) configure(topic string) (*try.Options, error) {
 	if set, err := t.cfg.Rules(); err == nil {
 		for _, w := range set.Unreachable() {
 			t.note("warning: %s", w.Error())
+		}
+		if t.file() == "" && len(t.keys) == 0 && !set.Preset().Hub {
+			t.progress("using the built-in rules, which know an EDI document only by its envelope; for a hub's keys, give its --config or --set preset=hub")
 		}
 	}
 	if err := setup.ForTry(t.cfg, topic, rule, t.file() != ""); err != nil {

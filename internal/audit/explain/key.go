@@ -85,6 +85,15 @@ type Flows struct {
 	Input topics.Input // header renames and scope source
 }
 
+// Note warns if a key that was made without rules is not the one that the rules for all flows give the message.
+func (f Flows) Note(key string, value []byte, header Headers) string {
+	anyFlow := topics.Scope{Tenant: "default", Flow: "files"}
+	if own := rules.NewKeyer(f.Set).Key(anyFlow, value, header); key == "" || own.Code != "" || own.Key.Key == key {
+		return ""
+	}
+	return "this key was made without rules, and this hub's rules make another; name the message's scope to get that one"
+}
+
 // Key reports every extractor's result, the key's fields and each setting's source.
 // The flow must match a rule.
 func (f Flows) Key(scope topics.Scope, value []byte, header Headers) *client.KeyReport {

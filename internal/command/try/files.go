@@ -211,6 +211,11 @@ func numberOf(keys []ledger.Key) string {
 
 // causeOf words a reason for someone who has a file and no flow.
 func (o *FileOptions) causeOf(d *Document, value []byte) string {
+	if d.Verdict == ledger.Invalid.String() {
+		if hint := hintFor(d.Reason, value); hint != "" {
+			return hint
+		}
+	}
 	switch d.Reason {
 	case string(msgkey.KeyNotFound), string(msgkey.JSONPointerNotFound), string(msgkey.JSONNotJSON):
 		return o.causeOfNoKey(d.Reason, string(value[:min(len(value), 512)]))
@@ -250,7 +255,7 @@ func (o *FileOptions) causeOfNoKey(reason, head string) string {
 	case strings.HasPrefix(text, "{"):
 		return "JSON: name the field that identifies a record, as in --key /id"
 	case slices.Equal(o.Flow.Extractors, []string{msgkey.JSON}):
-		return "Not JSON; EDI and XML documents need no --key"
+		return "Not JSON; EDI documents need no --key"
 	default:
 		return "No known format"
 	}
