@@ -23,7 +23,10 @@ returns table (
 language sql stable
 as $$
     select count(*) > 0, bool_or(e.own) is true,
-           min(case when e.reason in ('correction', 'drift.reverted', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
+           coalesce(
+               min(case when e.reason in ('correction', 'drift.reverted', 'drift.dropped') then e.reason when e.item then 'difference' end) filter (where e.own),
+               case when bool_or(e.own and e.state is null and public.dedup_reviewed_1(e.reason)) -- it came while its bytes were in review
+                     and bool_or(e.item and e.state = 'released' and e.payload = p_line.payload) then 'difference' end),
            bool_or(e.own and e.delivered_as = 'observed' and e.reason is distinct from 'drift.repeated') is true,
            bool_or(e.key = p_line.key) is true, max(e.seen_at) filter (where e.item),
            max(e.seen_at) filter (where e.item and e.state <> 'released' and not exists (

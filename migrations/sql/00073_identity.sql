@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 12eaa295407e1967
+-- functions: 92d64fae20379c8b
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE
