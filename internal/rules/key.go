@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -97,6 +98,11 @@ func (f *Flow) keyMessage(version3 bool, m *msgkey.Message, found msgkey.Found, 
 	}
 	if f.set.preset.Hub {
 		f.addBody(&keyed, m, &found, c)
+		if at := slices.IndexFunc(keyed.Aliases, NamesBatch); at >= 0 && f.Splits() && ledger.NamesEnvelope(keyed.Key.Key) {
+			// A batch that has bypassed the stage is kept with the documents, so that a later part finds it.
+			keyed.Key.Key, keyed.Aliases[at] = keyed.Aliases[at], keyed.Key.Key
+			c.Key = keyed.Key.Key // and hashed like them
+		}
 		keyed.Key.Scope = f.LedgerScopeOf(keyed.Key.Key)
 	}
 	f.addHash(&keyed, m, found.Extractor, c)

@@ -141,6 +141,9 @@ const maxLinked = 200
 func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, header split.Lookup) {
 	s.numberRepeats(keyed, header)
 	at := slices.IndexFunc(keyed.Aliases, NamesBatch)
+	if s.preset.Hub && NamesBatch(keyed.Key.Key) {
+		at = slices.IndexFunc(keyed.Aliases, ledger.NamesEnvelope)
+	}
 	if at < 0 || s.version < msgkey.Version4 {
 		return
 	}
@@ -161,7 +164,7 @@ func (s *Set) linkDocuments(keyed *ledger.Keyed, of topics.Scope, value []byte, 
 		if i < 0 || own.OnDrift == ledger.DriftDeclared { // a change is meant to have a known number
 			continue
 		}
-		if len(keyed.Aliases) < ledger.MaxAliases && keyed.OnDrift == ledger.DriftReview && !s.preset.Hub {
+		if len(keyed.Aliases) < ledger.MaxAliases && keyed.OnDrift == ledger.DriftReview && (!s.preset.Hub || own.Key.Scope == keyed.Key.Scope) {
 			keyed.Aliases = append(keyed.Aliases, keys[i])
 			continue
 		}

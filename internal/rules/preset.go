@@ -66,7 +66,7 @@ func (p Preset) apply(builtins []Rule) []Rule {
 // LedgerScopeOf returns where the filter keeps a primary key. Recovery knows no more than the flow and that key.
 func (f *Flow) LedgerScopeOf(key string) string {
 	d := f.Decide(key)
-	if !f.set.preset.Hub || d.Namespace != "" || !ledger.IsDocumentKey(key) {
+	if !f.set.preset.Hub || d.Namespace != "" || !ledger.IsDocumentKey(key) && !NamesBatch(key) {
 		return d.LedgerScope
 	}
 	if f.set.keyedNamespaces {
