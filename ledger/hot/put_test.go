@@ -42,7 +42,12 @@ func TestTTLIsWhatIsLeftOfTheWindow(t *testing.T) {
 		first := now.Postgres.Add(-age)
 		return &ledger.CacheEntry{FirstSeenAt: first, ExpiresAt: first.Add(window), Closed: closed}
 	}
-	const hour = time.Hour
+	const hour, day = time.Hour, 24 * time.Hour
+	invoice := func(scope, mode string) *ledger.CacheEntry {
+		f := row(180*day, 0, false)
+		f.Scope, f.HashMode = scope, mode
+		return f
+	}
 	for name, c := range map[string]struct {
 		f              *ledger.CacheEntry
 		elapsed, limit time.Duration
@@ -57,6 +62,9 @@ func TestTTLIsWhatIsLeftOfTheWindow(t *testing.T) {
 		"capped":                      {row(hour, 0, false), 0, time.Minute, time.Minute},
 		"capped, and late":            {row(hour, 0, false), 2 * time.Second, time.Minute, 58 * time.Second},
 		"cap beyond the end":          {row(hour, 0, false), 0, 2 * hour, hour},
+		"a channel's document":        {invoice("acme:_documents", "raw"), 0, 0, 30 * day},
+		"another flow's document":     {invoice("acme:test", "body/3"), 0, 0, 30 * day},
+		"without the preset":          {invoice("acme:as2", "body/2"), 0, 0, 180 * day},
 		"tombstone outlives":          {row(hour, 0, true), 0, 0, hour + tombstoneMargin},
 		"tombstone of an expired row": {row(hour, 2*hour, true), 0, 0, 0},
 	} {
