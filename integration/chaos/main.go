@@ -46,6 +46,7 @@ type options struct {
 	apart   bool          // the next fault waits until the one before is over
 	async   bool          // no commit waits for the standby: a broken set-up, for the negative control
 
+	preset       bool // the filters have preset: hub
 	split        bool // files go through the split stage too
 	defaultSizes bool // the filters choose their batches and chunks
 }
@@ -63,6 +64,7 @@ func parse(args []string) (options, error) {
 	f.IntVar(&o.rate, "rate", 150, "raw records a second")
 	f.BoolVar(&o.cluster, "redis-cluster", false, "a Redis Cluster instead of primary, replica and Sentinel")
 	f.BoolVar(&o.noRedis, "no-redis", false, "the filters run without Redis")
+	f.BoolVar(&o.preset, "preset", false, "run with preset: hub, and send copies of orders over other channels and in new envelopes")
 	f.BoolVar(&o.split, "split", false, "also send files through the split stage, and aim the faults of the group at its group too")
 	f.BoolVar(&o.defaultSizes, "default-sizes", false, "the filters choose their batch and chunk sizes; default: 50 and 10 records")
 	f.StringVar(&o.slots, "slots", "", "fixed or auto: how filters get their slots; default fixed where the seed can be divided by 4")

@@ -37,6 +37,9 @@ func (s *stage) config() rig.Config {
 	if s.o.split {
 		c.Settings["topics.intake"], c.Flows = intakePrefix+"{raw}", flows+"\n"+`- {match: "t*:batch", message_level: message}`
 	}
+	if s.o.preset {
+		c.Settings["preset"] = "hub"
+	}
 	if !s.o.defaultSizes {
 		c.Settings["processor.batch_records"], c.Settings["processor.chunk_records"] = "50", "10"
 	}

@@ -46,7 +46,12 @@ func (t *traffic) sendFile(ctx context.Context, c *kgo.Client) error {
 	parts := make([]invariants.Message, 2+t.rng.IntN(4))
 	for i := range parts {
 		m := invariants.Order(scope, fmt.Sprint(t.n, "P", i), 5)
-		m.Topic, m.Partition, m.Want = topic, rec.Partition, invariants.Want{Key: fmt.Sprint("hdr:", id, "/part:", i+1)}
+		m.Topic, m.Partition, m.Want.Aliases = topic, rec.Partition, []string{fmt.Sprint("hdr:", id, "/part:", i+1)}
+		if t.s.o.preset {
+			t.asDocument(&m)
+		} else {
+			m.Want = invariants.Want{Key: m.Want.Aliases[0]}
+		}
 		if i == 4 {
 			m.Value, m.Want = m.Value[:len(m.Value)*2/3], invariants.Want{Code: "edifact.no_unz"}
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -229,10 +230,31 @@ func (t *traffic) batch(n int) (batch []invariants.Message) {
 			m = t.fresh()
 		}
 		m.Headers = foreign(m.Headers)
+		if t.s.o.preset {
+			t.asDocument(&m)
+		}
 		m.Topic, m.Partition = t.place(t.rng.IntN(len(t.s.raw)), t.rng.IntN(1<<16))
 		batch = append(batch, m)
 	}
 	return batch
+}
+
+// asDocument expects the preset's keys of an order. One without a dedup-key gets any channel of its
+// tenant, and one of a few control numbers.
+func (t *traffic) asDocument(m *invariants.Message) {
+	const parties = invariants.EDISender + ":14/" + invariants.EDIReceiver + ":14/"
+	control, isOrder := strings.CutPrefix(m.Want.Key, "edifact:"+parties)
+	if !isOrder {
+		return
+	}
+	m.Want.Key = "document:" + parties + "ORDERS/PO" + control + "//any@" + invariants.EDIReceiver
+	tenant, flow, _ := strings.Cut(m.Key, ":")
+	if len(m.Want.Aliases) > 0 {
+		m.Want.Aliases = []string{m.Want.Aliases[0] + "/flow:" + flow}
+		return
+	}
+	m.Key, m.Want.Scope = tenant+[]string{":as2", ":sftp", ":oftp2"}[t.rng.IntN(3)], tenant+":_documents"
+	m.Value = bytes.ReplaceAll(m.Value, []byte("+"+control+"'"), fmt.Appendf(nil, "+%d'", 1+t.rng.IntN(50)))
 }
 
 // place is a partition of the topic drawn, or of the next that nobody holds.

@@ -297,8 +297,8 @@ func repeatOf(o *Observation, out *Output, s *Sent, byOrigin map[Place]*Output) 
 		return errors.New("is called a repeat of itself")
 	case !slices.Contains(s.keys(), by) || !slices.Contains(first.keys(), by):
 		return fmt.Errorf("first %s has another scope or key than %s %s", at, by.scope, by.key)
-	case bytes.Equal(first.Value, s.Value) != (out.Status() == "SEEN"):
-		return fmt.Errorf("status %s, but bytes equal to the first's: %v", out.Status(), bytes.Equal(first.Value, s.Value))
+	case bytes.Equal(first.content(), s.content()) != (out.Status() == "SEEN"):
+		return fmt.Errorf("status %s, but bytes equal to the first's: %v", out.Status(), out.Status() != "SEEN")
 	}
 	if got, want := Header(out.Record, "dedup-first-id"), o.IDOf(at); got != want {
 		return fmt.Errorf("first id %q, wanted %q", got, want)

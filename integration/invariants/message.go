@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
@@ -109,6 +110,15 @@ func (s *Sent) keys() []scopedKey {
 		all = append(all, scopedKey{s.LedgerScope(), alias})
 	}
 	return all
+}
+
+// content is what decides between SEEN and DRIFT: the value, without the envelope if a document is its own key.
+func (s *Sent) content() []byte {
+	from, to := bytes.Index(s.Value, []byte("UNH+")), bytes.LastIndex(s.Value, []byte("UNZ+"))
+	if !strings.HasPrefix(s.Want.Key, "document:") || from < 0 || to < from {
+		return s.Value
+	}
+	return s.Value[from:to]
 }
 
 // Window of the record's keys.

@@ -139,7 +139,8 @@ func headerFaults(o *Observation, out *Output, s *Sent) (faults []error) {
 		if !isOurs(h.Key) {
 			continue
 		}
-		if !strings.Contains(allowed[out.Kind], " "+h.Key+" ") {
+		ofDocument := h.Key == "dedup-envelope" && strings.HasPrefix(s.Want.Key, "document:")
+		if !ofDocument && !strings.Contains(allowed[out.Kind], " "+h.Key+" ") {
 			faults = append(faults, fmt.Errorf("%s does not belong in %s", h.Key, out.Kind))
 		}
 		if seen[h.Key] {

@@ -68,11 +68,15 @@ func list(items []string) string { return `["` + strings.Join(items, `", "`) + `
 // key, every other section is one line, and flows comes last.
 func (c Config) Write(path string) error {
 	all, sections := c.settings(), map[string][]string{}
+	var text []byte
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		section, key, _ := strings.Cut(name, ".")
-		sections[section] = append(sections[section], key+": "+all[name])
+		if section, key, nested := strings.Cut(name, "."); nested {
+			sections[section] = append(sections[section], key+": "+all[name])
+		} else {
+			text = fmt.Appendf(text, "%s: %s\n", name, all[name])
+		}
 	}
-	text := fmt.Appendf(nil, "topics:\n  %s\n", strings.Join(sections["topics"], "\n  "))
+	text = fmt.Appendf(text, "topics:\n  %s\n", strings.Join(sections["topics"], "\n  "))
 	delete(sections, "topics")
 	for _, section := range slices.Sorted(maps.Keys(sections)) {
 		text = fmt.Appendf(text, "%s: {%s}\n", section, strings.Join(sections[section], ", "))
