@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/docalias"
 	"dedupledger/ledger"
 	"dedupledger/ledger/cold/internal/query"
 )
@@ -50,7 +51,7 @@ order by t.day desc limit 1`
 
 // Adds the events from $2 to $3 to the sums of the day $1. $4 is query.FrequentKey. Only today and
 // yesterday get hours. Looking up ledger rows is slow, so it is done only for events without a
-// retry_number. The digest is spelled out, because a call of dedup_digest_1 costs more than the lookup.
+// retry_number.
 var addSumsSQL = `
 with s as (
     insert into dedup_sum_day (day, summed_to, outcomes_to, hourly) values ($1, $3, $3, $1::timestamptz > now() - interval '48 hours')
@@ -77,7 +78,7 @@ from (select d.scope, coalesce(d.row_key, d.key) as key, d.row_first_seen_at as 
 where x.number is not null or x.events >= $4 or coalesce((
     select bool_or(l.retry_count >= $4) from dedup_ledger l
     where l.first_seen_at = x.first
-      and l.h = ('x' || left(encode(sha256(convert_to(x.scope, 'UTF8') || '\x00'::bytea || convert_to(x.key, 'UTF8')), 'hex'), 16))::bit(64)::bigint), true)
+      and l.h = ` + docalias.DigestSQL("x.scope", "x.key") + `), true)
 on conflict on constraint dedup_sum_key_pkey do update set events = k.events + excluded.events`
 
 // SumEvents brings up to date the sums that speed up Loops and the ranking of partners. Those

@@ -68,9 +68,7 @@ with page as (
 	where l.first_seen_at >= $1 and l.first_seen_at < $2 and l.ctid >= $3::text::tid and l.ctid < $4::text::tid
 ), digests as (
 	select p.scope, p.key, p.first_seen_at from page p
-	where p.h <> ('x' || left(encode(sha256(convert_to(p.scope, 'UTF8') || '\x00'::bytea || convert_to(
-		-- dedup_without_issuer_1, which dedup_read may not call
-		case when p.key like '` + docalias.Prefix + `%@%' then regexp_replace(p.key, '^((?:[^/]*/){5}(?:9|00|any))@[^/]*', '\1') else p.key end, 'UTF8')), 'hex'), 16))::bit(64)::bigint
+	where p.h <> ` + docalias.DigestSQL("p.scope", "p.key") + `
 ), twice as (
 	select p.scope, p.key, p.first_seen_at, o.first_seen_at as second
 	from page p join lateral (
@@ -88,7 +86,7 @@ with page as (
 	select p.scope, p.key, p.first_seen_at from page p
 	where p.alias_of is not null and not exists (
 		select from dedup_ledger o
-		where o.h = ('x' || left(encode(sha256(convert_to(p.scope, 'UTF8') || '\x00'::bytea || convert_to(p.alias_of, 'UTF8')), 'hex'), 16))::bit(64)::bigint
+		where o.h = ` + docalias.DigestSQL("p.scope", "p.alias_of") + `
 		  and o.scope = p.scope and o.key = p.alias_of and o.alias_of is null
 		  and o.first_seen_at = p.first_seen_at
 		  and o.origin_topic is not distinct from p.origin_topic and o.origin_partition is not distinct from p.origin_partition

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+
+	"dedupledger/internal/docalias"
 )
 
 const areaOrder = "order"
@@ -21,12 +23,13 @@ type Spread struct {
 	Were, Are int32
 }
 
-const spreadSQL = `
+// Another flow has another record key, so its copies are expected elsewhere.
+var spreadSQL = `
 select s.scope, s.key, l.first_seen_at, l.origin_partition, s.origin_partition
 from dedup_sighting s join lateral (
 	select l.first_seen_at, l.origin_partition from dedup_ledger l
-	where l.h = ('x' || left(encode(sha256(convert_to(s.scope, 'UTF8') || '\x00'::bytea || convert_to(coalesce(s.row_key, s.key), 'UTF8')), 'hex'), 16))::bit(64)::bigint
-	  and l.scope = s.scope and l.key = coalesce(s.row_key, s.key) and l.first_seen_at = s.row_first_seen_at and l.origin_topic = s.origin_topic
+	where l.h = ` + docalias.DigestSQL("s.scope", "coalesce(s.row_key, s.key)") + `
+	  and l.scope = s.scope and l.key = coalesce(s.row_key, s.key) and l.first_seen_at = s.row_first_seen_at and l.origin_topic = s.origin_topic and l.flow = s.flow
 ) l on l.origin_partition <> s.origin_partition
 where s.seen_at > clock_timestamp() - interval '7 days' and s.key is not null limit $1`
 
