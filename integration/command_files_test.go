@@ -36,7 +36,7 @@ func mixedFolder(t *testing.T) string {
 	dir := t.TempDir()
 	samples, err := filepath.Glob("../examples/inbox/*")
 	require.NoError(t, err)
-	changed := strings.NewReplacer("238.00", "283.00", "*12*", "*21*", "4760", "4670")
+	changed := strings.NewReplacer("238.00", "283.00", "59.50", "95.50", "*12*", "*21*", "4760", "4670")
 	versions := strings.NewReplacer("BEG*00", "BEG*05", "501", "601", "502", "602", "8800", "9900", "2026-11-05", "2026-11-06")
 	for _, path := range samples {
 		raw, err := os.ReadFile(path)
@@ -65,7 +65,7 @@ func TestTryAndTheFilterGiveAFolderTheSameVerdicts(t *testing.T) {
 	b, flags := newPlainBundle(t)
 	topic, dir := b.id+".edi", mixedFolder(t)
 	b.raw, b.clean = []string{topic}, []string{"clean." + topic}
-	b.command(t, nil, slices.Concat([]string{"init", "--split", topic, "--set=topics.raw=^(" + topic + ")$"}, flags)...)
+	b.command(t, nil, slices.Concat([]string{"init", topic, "--set=topics.raw=^(" + topic + ")$"}, flags)...)
 	f := b.start(t, 0)
 	filtered := judgedFiles(t, b.command(t, nil, "send", dir, "--scope", "acme:edi", "--wait", "2m", "-o", "json"))
 	// The filter finds an unsplit batch's second document only if that passed in an earlier chunk.
@@ -88,7 +88,7 @@ func TestSend(t *testing.T) {
 	b, flags := newPlainBundle(t)
 	hub, dir := b.plainTopic(t, "edi", map[string]*string{"max.message.bytes": new("20000")}), t.TempDir()
 	orders := b.plainTopic(t, "orders", nil)
-	b.command(t, nil, slices.Concat([]string{"init", hub, "--set=topics.raw=^(" + hub + ")$", "--set=topics.scope_from=header"}, flags)...)
+	b.command(t, nil, slices.Concat([]string{"init", "--split=false", hub, "--set=topics.raw=^(" + hub + ")$", "--set=topics.scope_from=header"}, flags)...)
 	b.command(t, nil, "init", orders, "--key", "/id")
 	noise := make([]byte, 30000)
 	_, _ = rand.Read(noise)
@@ -151,10 +151,10 @@ func TestRulesThatAreNotInForceAreReported(t *testing.T) {
 		return r.stderr
 	}
 	const warning = `(?s)not in force.*dedup run -c dedup.yaml`
-	observing := strings.Replace(b.configText(t), "flows:\n", "flows:\n  - {match: 'acme:*', mode: observe}\n", 1)
-	require.Empty(t, status(b.configText(t)))
+	observing := b.configText(t) + "flows: [{match: 'acme:*', mode: observe}]\n"
 	require.Empty(t, status(strings.ReplaceAll(observing, b.group, "other")), "the file of another installation")
 	require.Regexp(t, warning, status(observing))
+	require.Empty(t, status(b.configText(t)), "the preset is the only rule from here on")
 	f.term(t)
 
 	environ := []string{"DEDUP_KAFKA_BROKERS=" + b.brokers[0], "DEDUP_POSTGRES_URL=" + b.db.AppURL, "DEDUP_KAFKA_GROUP=" + b.group, "DEDUP_TOPICS_RAW=^(" + topic + ")$"}

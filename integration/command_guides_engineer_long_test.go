@@ -56,7 +56,7 @@ func ownFiles(term *terminal) {
 	term.write("orders.jsonl", "{\"id\":1}\n{\"id\":2}\n{\"id\":1}\n")
 	term.open("files")
 	term.followAll("dedup try ./inbox", "dedup try ./inbox", "dedup try ./orders", "dedup diff")
-	term.run("createdb -U me dedup && dedup init --split raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
+	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
 	term.start("dedup run")
 	term.followAll("dedup try ./inbox -c", "dedup send")
 	term.delivered("clean.edi", 5)
@@ -66,7 +66,7 @@ func ownFiles(term *terminal) {
 // splitBatches switches a running hub to the split stage. Its partner then resets a counter.
 func splitBatches(term *terminal) {
 	term.copySamples("inbox")
-	term.run("createdb -U me dedup && dedup init raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
+	term.run("createdb -U me dedup && dedup init --split=false raw-ingest.edi --kafka localhost --postgres postgres://me@localhost/dedup")
 	term.start("dedup run")
 	term.run("dedup send inbox/1-invoice.edi --scope acme:edi")
 	term.run("dedup init --split && dedup config activate --reason 'split batches'")
@@ -78,8 +78,7 @@ func splitBatches(term *terminal) {
 	term.await("exit 0", "dedup doctor --drained ; echo exit $?")
 	term.says("3", "dedup split invoices.edi --out parts && ls parts | wc -l")
 
-	term.says("DRIFT", "sed s/INV-4/INV-5/ invoices.edi > reset.edi && dedup send reset.edi --scope acme:edi")
-	term.run("dedup release --reason-code drift.other_document --reason 'the counter was reset'")
+	term.says("NEW", "sed s/INV-4/INV-5/ invoices.edi > reset.edi && dedup send reset.edi --scope acme:edi")
 	term.delivered("clean.edi", 6)
 }
 

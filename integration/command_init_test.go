@@ -36,10 +36,10 @@ func (b *bundle) configText(t *testing.T) string {
 	return string(text)
 }
 
-// hubOrder is an order with the alias that it has under the rules that init writes.
+// hubOrder is an order with the key that it has under the preset.
 func hubOrder(control string, quantity int) message {
 	m := order("acme:edifact", control, quantity)
-	m.Want.Aliases = []string{"document:4098765000014:14/4012345000023:14/ORDERS/PO" + control + "//any@4012345000023"}
+	m.Want.Key = "document:4098765000014:14/4012345000023:14/ORDERS/PO" + control + "//any@4012345000023"
 	return m
 }
 
@@ -69,11 +69,11 @@ func TestInitThenRun(t *testing.T) {
 	first := run(0, "created topic "+b.clean[0], owner)
 	require.Contains(t, first.stdout, "PostgreSQL's durability")
 	require.NotRegexp(t, `repair:|witness|exact|no member|slot|fingerprint|postgres:`, first.stdout+first.stderr)
-	require.Contains(t, first.stderr, "90 GB", "what the retention of clean costs")
+	require.Contains(t, first.stderr, "180 GB", "what the retention of clean costs")
 	described, err := b.admin.DescribeTopicConfigs(t.Context(), b.clean[0])
 	require.NoError(t, err)
 	kept := described[0].Configs[slices.IndexFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == "retention.ms" })]
-	require.Equal(t, fmt.Sprint((90 * 24 * time.Hour).Milliseconds()), kept.MaybeValue(), "clean is kept for the longest window")
+	require.Equal(t, fmt.Sprint((180 * 24 * time.Hour).Milliseconds()), kept.MaybeValue(), "clean is kept for the longest window")
 	written := b.configText(t)
 	require.NotContains(t, written, "dedup_owner")
 	f := b.start(t, 0)
@@ -111,17 +111,23 @@ func TestANewHubKnowsDocumentsByTheirNumber(t *testing.T) {
 	require.Contains(t, b.command(t, nil, "search", "INV-1", "--server", f.url), "INV-1")
 	f.term(t)
 
-	// A new file for a ledger in use gets that ledger's rules, with or without the alias.
+	// A new file for a ledger in use gets that ledger's rules, with or without the preset.
 	again := func() string {
 		require.NoError(t, os.Remove(b.config))
 		b.command(t, nil, args...)
 		return b.configText(t)
 	}
-	without, _, found := strings.Cut(again(), "flows:")
-	require.True(t, found)
-	require.NoError(t, os.WriteFile(b.config, []byte(without), 0o600))
-	b.command(t, nil, "config", "activate", "--force")
-	require.Equal(t, without, again())
+	written := again()
+	require.Regexp(t, "(?s)intake: .*\npreset: hub", written)
+	without := regexp.MustCompile(`(?m)^ *(preset|intake):.*\n`).ReplaceAllString(written, "")
+	for _, flows := range []string{"", "flows: [{match: '*:*', aliases: [document], invoice_date: year}]\n"} {
+		require.NoError(t, os.WriteFile(b.config, []byte(without+flows), 0o600))
+		b.command(t, nil, "config", "activate", "--force")
+		b.command(t, nil, args...)
+		require.Equal(t, without+flows, b.configText(t), "a second init")
+		require.NotRegexp(t, "preset|intake", again())
+		require.Equal(t, flows == "", strings.Contains(b.command(t, nil, "doctor"), "passes twice"))
+	}
 }
 
 //suite:full

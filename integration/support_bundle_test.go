@@ -121,7 +121,11 @@ func (b *bundle) connect(t *testing.T) {
 func (b *bundle) deleteTopics(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), deleteWithin)
 	defer cancel()
-	if _, err := b.admin.DeleteTopics(ctx, append(b.outputs(), b.raw...)...); err != nil {
+	names := b.outputs()
+	for _, raw := range b.raw {
+		names = append(names, raw, "intake."+raw)
+	}
+	if _, err := b.admin.DeleteTopics(ctx, names...); err != nil {
 		t.Logf("deleting the bundle's topics: %v", err)
 	}
 }

@@ -15,13 +15,13 @@ import (
 	"dedupledger/internal/payload/split"
 )
 
-// addRule puts a rule before those of init.
+// addRule puts a rule before the others.
 func (h *batchHub) addRule(t *testing.T, rule string) {
 	t.Helper()
 	text, err := os.ReadFile(h.Config)
 	require.NoError(t, err)
-	require.Contains(t, string(text), "\nflows:\n")
-	require.NoError(t, os.WriteFile(h.Config, replaced(text, "\nflows:\n", "\nflows:\n  - "+rule+"\n"), 0o600))
+	settings, others, _ := strings.Cut(string(text), "\nflows:\n")
+	require.NoError(t, os.WriteFile(h.Config, []byte(settings+"\nflows:\n  - "+rule+"\n"+others), 0o600))
 }
 
 func replaced(file []byte, old, now string) []byte {

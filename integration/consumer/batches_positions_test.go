@@ -130,6 +130,7 @@ func TestLostFilesFailDoctorUntilTheyAreSettled(t *testing.T) {
 	text, err := os.ReadFile(h.Config)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(h.Config, regexp.MustCompile(`(?m)^ +intake:.*\n`).ReplaceAll(text, nil), 0o600))
+	h.run(t, "config", "activate") // the preset keys messages only while it splits
 	require.Contains(t, h.fails(t, "doctor", "--drained"), h.intake)
 	h.run(t, h.advised(t, "topics retire")...)
 	h.run(t, "doctor")

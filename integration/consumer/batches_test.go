@@ -27,8 +27,8 @@ func TestEachDocumentOfABatchGetsItsVerdict(t *testing.T) {
 	t.Parallel()
 	h := initBatchHub(t, "--split")
 	require.Contains(t, h.said, "dedup run -c "+h.Config)
-	require.Contains(t, h.said, "90 GB")
-	require.Equal(t, fmt.Sprint(90*24*time.Hour.Milliseconds()), h.setting(t, h.id.Clean("hub"), "retention.ms"))
+	require.Contains(t, h.said, "180 GB")
+	require.Equal(t, fmt.Sprint(180*24*time.Hour.Milliseconds()), h.setting(t, h.id.Clean("hub"), "retention.ms"))
 	file := h.send(t, h.intake, x12Batch(1, "A=1", "B=2", "C=3"), "dedup-key", "file-1", "own", "kept", "Split-Refused", split.CodeRejected)
 	require.Contains(t, h.fails(t, "doctor", "--drained"), h.intake)
 	h.start(t)
@@ -98,7 +98,7 @@ func TestAnUnsplitBatchThatRepeatsAPartIsHeld(t *testing.T) {
 //suite:full
 func TestARunningHubSwitchesToSplitting(t *testing.T) {
 	t.Parallel()
-	h := initBatchHub(t)
+	h := initBatchHub(t, "--split=false")
 	h.start(t)
 	for _, file := range [][]byte{
 		x12Batch(1, "A=1", "B=1"), x12Batch(2, "A=1", "B=2"), x12Batch(3, "A=3", "B=3"), x12Batch(4, "A=3", "B=4"),

@@ -162,7 +162,7 @@ func (a *app) start(ctx context.Context) (func(prometheus.Registerer, <-chan str
 	if err := a.readSlot(); err != nil {
 		return nil, err
 	}
-	set, err := a.compile()
+	set, err := a.compile(ctx)
 	if err != nil {
 		return nil, err
 	}

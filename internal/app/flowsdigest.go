@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
 )
 
 // SettingFlows is the name of FlowsDigest among the settings of Installation.
@@ -15,6 +16,9 @@ const SettingFlows = "flows"
 // covers every setting, such as mode and window.
 func FlowsDigest(cfg *config.Config) string {
 	sum := sha256.New()
+	if cfg.Preset == rules.PresetHub {
+		fmt.Fprintln(sum, cfg.Preset)
+	}
 	for i := range cfg.Flows {
 		for _, t := range cfg.Flows[i].Texts() { // each rule starts with match
 			fmt.Fprintf(sum, "%s %q %q\n", t.Name, t.Value, t.Items)

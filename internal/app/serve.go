@@ -38,10 +38,6 @@ func (a *app) startServe(ctx context.Context) error {
 	if err := a.openTracing(ctx); err != nil {
 		return err
 	}
-	set, err := a.compile()
-	if err != nil {
-		return err
-	}
 	authenticator, err := a.openAuth(ctx)
 	if err != nil {
 		return err
@@ -51,6 +47,10 @@ func (a *app) startServe(ctx context.Context) error {
 		return err
 	}
 	a.Log.Info("starting", "version", a.Version, "http", addr.http, "ops", addr.ops)
+	set, err := a.compile(ctx)
+	if err != nil {
+		return err
+	}
 	if err := a.openCold(ctx, "dedup api rules "+a.keyRules.Fingerprint); err != nil {
 		return err
 	}
@@ -77,7 +77,10 @@ func (a *app) startServe(ctx context.Context) error {
 }
 
 // compile builds the flow rules, their fingerprint and the evaluator of records.
-func (a *app) compile() (*rules.Set, error) {
+func (a *app) compile(ctx context.Context) (*rules.Set, error) {
+	if err := a.awaitPreset(ctx); err != nil {
+		return nil, err
+	}
 	set, err := a.Config.Rules()
 	if err != nil {
 		return nil, fmt.Errorf("compiling the rules: %w", err)

@@ -34,7 +34,7 @@ func (s *adminCommand) run(c *cobra.Command, do func(context.Context, *admin.Sto
 	if err := checkReason(c, s.order.Reason, s.order.DryRun); err != nil {
 		return err
 	}
-	cfg, err := s.p.load("kafka.brokers", "postgres.url")
+	cfg, err := s.p.loadHub("kafka.brokers", "postgres.url")
 	if err != nil {
 		return err
 	}

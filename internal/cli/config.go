@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/app"
 	"dedupledger/internal/config"
 )
 
@@ -109,7 +111,15 @@ func newConfigShow(p *program) *cobra.Command {
 // reads the local file wherever `dedup run` would.
 func (p *program) explainFlows() (*config.Effective, error) {
 	p.selectFileOfRun()
-	return p.explain()
+	e, err := p.explain()
+	if err != nil {
+		return nil, err
+	}
+	if err := app.ResolvePreset(context.Background(), e.Config); err != nil {
+		return nil, err
+	}
+	e.Set, err = e.Config.Rules()
+	return e, err
 }
 
 // explain loads the configuration for display, requiring no setting.

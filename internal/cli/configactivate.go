@@ -42,7 +42,7 @@ func newConfigActivate(p *program) *cobra.Command {
 			if strings.TrimSpace(o.Reason) == "" {
 				o.Reason = "dedup config activate"
 			}
-			if o.Config, err = p.load("postgres.url"); err != nil {
+			if o.Config, err = p.loadHub("postgres.url"); err != nil {
 				return err
 			}
 			if o.Actor, err = p.actor(); err != nil {

@@ -102,8 +102,8 @@ func startDemo(t *testing.T, args ...string) *bufio.Scanner {
 // TestDemoLookAround: the commands that the demo suggests work as they are printed.
 func TestDemoLookAround(t *testing.T) {
 	want := map[string]string{
-		"why?": "^DRIFT", "search": "acme:edifact .*/77001", "review": "DRIFT +acme:edifact", "accounts": "acme:edifact",
-		"your own": "1 NEW", "topic": "dedup-status: SEEN", "archive": "acme:edifact .*/19001", "audit": "2019-03 +2 +0",
+		"why?": "^Review, DRIFT", "search": "acme:edifact .*RE77001", "review": "DRIFT +acme:edifact", "accounts": "acme:edifact",
+		"your own": "1 delivered", "topic": "dedup-status: SEEN", "archive": "acme:edifact .*RE19001", "audit": "2019-03 +2 +0",
 	}
 	hint := regexp.MustCompile(`^ +(.+?) +` + regexp.QuoteMeta(os.Args[0]) + ` (.+?) {2}`)
 	for lines := startDemo(t); lines.Scan() && !strings.Contains(lines.Text(), "for real"); {
@@ -134,7 +134,7 @@ func TestDemoOfFilesEndsOnTheirReviewQueue(t *testing.T) {
 func TestLenientDemoWithAnUnreadableFile(t *testing.T) {
 	o := call{environ: os.Environ()}.run(t, "demo", "--exit", "--lenient", sampleInbox, os.DevNull)
 	require.Equal(t, exitFailed, o.code)
-	require.Contains(t, o.stdout, "0 INVALID")
+	require.Contains(t, o.stdout, "0 unreadable")
 	require.Regexp(t, `1 file could not be sent\n$`, o.stderr)
 }
 

@@ -36,6 +36,9 @@ func newDoctor(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := app.ResolvePreset(c.Context(), cfg); err != nil {
+				p.note("warning: %v", err) // the checks say more
+			}
 			if acls {
 				lines, err := doctor.MissingRights(c.Context(), cfg)
 				if err != nil {

@@ -82,9 +82,7 @@ func TestFileNamesStayText(t *testing.T) {
 	require.Equal(t, "'=1+1;'@x", rows[1][0])
 	require.Contains(t, rows[2], rows[1][0], "as the original")
 
-	o := call{}.run(t, "try", "word")
-	require.Equal(t, exitUsage, o.code)
-	require.Regexp(t, `(?s)\./word.*--kafka`, o.stderr, "a bare word is a topic")
+	require.Contains(t, call{}.run(t, "try", "word").stdout, "word", "without Kafka, a bare word names the file")
 }
 
 func TestTryComparesWithTheLastDeliveredVersion(t *testing.T) {

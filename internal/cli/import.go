@@ -81,7 +81,7 @@ func readWindow(c *cobra.Command, text string, longest time.Duration, into *time
 }
 
 func (p *program) importFile(c *cobra.Command, name, window string, o *importer.Order) error {
-	cfg, err := p.load("postgres.url")
+	cfg, err := p.loadHub("postgres.url")
 	if err != nil {
 		return err
 	}

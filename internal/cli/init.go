@@ -38,8 +38,8 @@ func newInit(p *program) *cobra.Command {
 			"replicas, or one per broker in a smaller cluster.\n\n" +
 			"With --key it filters topics whose producers name no tenant:flow. If the file exists, it adds the\n" +
 			"topics to it and keeps a copy of the old file.\n\n" +
-			"With --split, gateways write to intake topics, and each document of an EDIFACT or X12 batch gets its\n" +
-			"own verdict. This too can be added to an existing file.\n\n" +
+			"A new hub gets `preset: hub` and splitting: gateways write to intake topics, and each document of a\n" +
+			"batch is judged alone. --split=false leaves splitting out, and --split adds it to a hub in use.\n\n" +
 			"The file holds the flags and the DEDUP_ variables, passwords included, and only its owner can read\n" +
 			"it. Repeating the command is safe: it never changes an existing setting or topic.",
 		Example: "  dedup init --kafka localhost --redis localhost --postgres postgres://me@localhost/dedup\n" +
@@ -47,6 +47,7 @@ func newInit(p *program) *cobra.Command {
 			"  dedup init raw-ingest.sftp    # add a raw topic to the setup in dedup.yaml",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
 		RunE: func(c *cobra.Command, raw []string) error {
+			i.work.NoSplit = c.Flags().Changed("split") && !i.work.Split
 			if err := i.configure(raw); err != nil {
 				return usage(c, err)
 			}
@@ -58,7 +59,7 @@ func newInit(p *program) *cobra.Command {
 	f.StringVar(&i.redis, "redis", "", "`ADDRESS` as host[:port],... or a redis:// or rediss:// URL; optional")
 	f.StringVar(&i.postgres, "postgres", "", "`URL` or libpq keywords of an existing database, with the filter's role")
 	f.StringVar(&i.work.Owner, "postgres-owner", "", "`URL` with the role that migrates, if it is not the filter's; never saved")
-	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic")
+	f.BoolVar(&i.work.Split, "split", false, "split EDIFACT and X12 batches before the filter: creates intake.RAW for each raw topic; the default for a new hub")
 	return c
 }
 

@@ -12,6 +12,7 @@ import (
 	"dedupledger/internal/app"
 	"dedupledger/internal/command/doctor"
 	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/internal/setting/yamlfile"
 )
@@ -59,9 +60,12 @@ func (p *program) skippedRules() doctor.Findings {
 	if !p.skipsLocalFile() {
 		return nil
 	}
-	var file struct{ Flows []yaml.Node } // its other settings need not be valid
+	var file struct { // its other settings need not be valid
+		Preset string
+		Flows  []yaml.Node
+	}
 	text, err := yamlfile.Read(localFile, 4<<20)
-	if err != nil || yaml.Unmarshal(text, &file) != nil || len(file.Flows) == 0 {
+	if err != nil || yaml.Unmarshal(text, &file) != nil || len(file.Flows) == 0 && file.Preset != rules.PresetHub {
 		return nil
 	}
 	if _, _, err := config.Load("", p.environ, config.ForRun); err != nil {
@@ -80,7 +84,7 @@ func (p *program) warnOfUnusedRules(ctx context.Context, server *apiClient) {
 		return
 	}
 	cfg, _, err := config.Load(localFile, p.environ, "topics.raw") // has a default, so no setting is required
-	if err != nil || len(cfg.Flows) == 0 {
+	if err != nil || cfg.Preset == rules.PresetAuto || len(cfg.Flows) == 0 && cfg.Preset != rules.PresetHub {
 		return
 	}
 	defer func(was transport) { *server.transport = was }(*server.transport)

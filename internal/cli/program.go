@@ -140,6 +140,15 @@ func (p *program) load(required ...string) (*config.Config, error) {
 	return c, nil
 }
 
+// loadHub is load for a command that needs to know what preset: auto stands for.
+func (p *program) loadHub(required ...string) (*config.Config, error) {
+	c, err := p.load(required...)
+	if err != nil {
+		return nil, err
+	}
+	return c, app.ResolvePreset(context.Background(), c)
+}
+
 // logger logs to stderr: stdout is for data.
 func (p *program) logger(c *config.Config) *slog.Logger { return app.NewLogger(p.stderr, c.Log) }
 

@@ -105,7 +105,7 @@ func (r *replayCommand) run(c *cobra.Command) error {
 	if err := r.parse(c); err != nil {
 		return err
 	}
-	cfg, err := r.p.load("kafka.brokers", "postgres.url")
+	cfg, err := r.p.loadHub("kafka.brokers", "postgres.url")
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"dedupledger/internal/app"
 	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
 )
 
 func newRun(p *program) *cobra.Command {
@@ -52,7 +53,7 @@ func newRun(p *program) *cobra.Command {
 			defer end()
 			ctx, stop := context.WithCancel(c.Context())
 			defer stop()
-			go paceCollector(ctx, filterGC(cfg.Topics.Intake != ""))
+			go paceCollector(ctx, filterGC(cfg.Topics.Intake != "" || cfg.Preset == rules.PresetAuto))
 			return app.Run(ctx, app.Options{Config: cfg, Version: p.version, Log: p.logger(cfg), NoAPI: noAPI, Leaving: leaving.Done()})
 		},
 	}

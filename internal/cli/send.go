@@ -71,7 +71,7 @@ func (s *sendCommand) run(c *cobra.Command, names []string) error {
 		return err
 	}
 	s.selectFileOfRun()
-	if o.Config, err = s.load("kafka.brokers"); err != nil {
+	if o.Config, err = s.loadHub("kafka.brokers"); err != nil {
 		return err
 	}
 	o.Progress = bar.showIfSlow

@@ -40,7 +40,7 @@ func newTopicsEnsure(p *program) *cobra.Command {
 			"unsuitable setting is reported with the command that fixes it. Needs kafka.brokers.",
 		Example: "  dedup topics ensure raw-ingest.as2 --dry-run -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
-			cfg, err := p.load("kafka.brokers")
+			cfg, err := p.loadHub("kafka.brokers")
 			if err != nil {
 				return err
 			}
@@ -84,7 +84,7 @@ func newTopicsCheck(p *program) *cobra.Command {
 			"nothing. Needs kafka.brokers.",
 		Example: "  dedup topics check -c /etc/dedup.yaml",
 		RunE: func(c *cobra.Command, args []string) error {
-			cfg, err := p.load("kafka.brokers")
+			cfg, err := p.loadHub("kafka.brokers")
 			if err != nil {
 				return err
 			}

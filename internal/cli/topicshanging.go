@@ -38,7 +38,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cfg, err := p.load("kafka.brokers")
+			cfg, err := p.loadHub("kafka.brokers")
 			if err != nil {
 				return err
 			}
@@ -88,7 +88,7 @@ func newTopicsHanging(p *program) *cobra.Command {
 // recordedOutcome connects to PostgreSQL only when it is needed, so that the command works
 // without it otherwise.
 func (p *program) recordedOutcome(ctx context.Context, t *admin.Transaction) (admin.Decision, error) {
-	cfg, err := p.load("kafka.brokers", "postgres.url")
+	cfg, err := p.loadHub("kafka.brokers", "postgres.url")
 	if err != nil {
 		return admin.Unknown, err
 	}

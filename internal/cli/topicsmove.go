@@ -59,7 +59,7 @@ func newTopicsMoveGroup(p *program) *cobra.Command {
 }
 
 func (p *program) moveGroup(c *cobra.Command, o movegroup.Options) error {
-	cfg, err := p.load("kafka.brokers")
+	cfg, err := p.loadHub("kafka.brokers")
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"dedupledger/internal/app"
 	"dedupledger/internal/command/doctor"
 	"dedupledger/internal/command/files"
 	"dedupledger/internal/command/setup"
@@ -41,7 +42,7 @@ func newTry(p *program) *cobra.Command {
 		Use:   "try PATH... | TOPIC",
 		Short: "find the duplicates in files or a topic, writing nothing",
 		Long: "With files or folders, it lists each resend, each changed document and each unreadable file. That needs\n" +
-			"no service. It uses the rules of `dedup init --split`, or those of --config. With --key, each line of a\n" +
+			"no service. It uses the rules of `dedup init`, or those of --config. With --key, each line of a\n" +
 			"JSON Lines file is a record. Windows are ignored. If Kafka is configured, write a folder as ./inbox.\n" +
 			"It exits with 1 if a file could not be opened, not if it finds duplicates.\n\n" +
 			"With a topic, it reads the committed records up to its present end, and counts the verdicts of a filter\n" +
@@ -148,7 +149,7 @@ func (t *tryCommand) loadWithFlags(required string) error {
 		t.progress("using ./%s", localFile)
 		t.configFile = localFile
 	}
-	t.cfg, err = t.load(required)
+	t.cfg, err = t.loadHub(required)
 	problems, _ := errors.AsType[setting.Problems](err)
 	if len(problems) == 1 && problems.Incomplete() {
 		return errors.New("give the brokers with --kafka, or a configuration with --config")
@@ -163,6 +164,9 @@ func (t *tryCommand) otherRules(topic string) (*try.Rules, error) {
 		return nil, nil
 	}
 	cfg, _, err := config.Load(t.against, t.environ, "topics.raw")
+	if err == nil {
+		err = app.ResolvePreset(context.Background(), cfg)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,7 @@ import (
 	"dedupledger/internal/command/try"
 	"dedupledger/internal/intake"
 	"dedupledger/internal/rules"
+	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
@@ -86,7 +87,7 @@ func (t *tryCommand) runFiles(c *cobra.Command, names []string) error {
 		t.note("warning: %s", w)
 	}
 	if report.Batches > 0 && t.file() == "" {
-		t.progress("Batches were split, as in a hub that is set up with `dedup init --split`.")
+		t.progress("Batches were split, as in a hub that is set up with `dedup init`.")
 	}
 	switch {
 	case stopped != nil:
@@ -116,7 +117,7 @@ func (t *tryCommand) configureFiles() (*try.FileOptions, error) {
 	splits := t.cfg.Topics.Intake != ""
 	if t.file() == "" && len(t.keys) == 0 {
 		splits = true
-		err = new(setup.Addition).NewHub(t.cfg, splits)
+		t.cfg.FollowLedger(ledger.Rules{Empty: true})
 	} else if len(t.keys) == 0 && t.scope == "" {
 		t.progress("using the rules of the flow %s; name another with --scope", scope)
 	}

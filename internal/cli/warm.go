@@ -43,7 +43,7 @@ func (p *program) warm(c *cobra.Command, scope, rate string) (err error) {
 			return usage(c, fmt.Errorf("--scope %q: %w", scope, err))
 		}
 	}
-	cfg, err := p.load("postgres.url", "redis.addrs")
+	cfg, err := p.loadHub("postgres.url", "redis.addrs")
 	if err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ func (v Value) From() string {
 
 // Effective is a configuration with the source of each value. It holds no secrets.
 type Effective struct {
+	Config       *Config
 	Values       []Value
 	BuiltinRules bool
 	Flows        []rules.Rule
@@ -72,7 +73,7 @@ func Explain(path string, environ []string) (*Effective, []Warning, error) {
 	if err != nil {
 		return nil, warnings, err
 	}
-	e := &Effective{BuiltinRules: l.config.BuiltinRules, Flows: l.config.Flows, Set: set, Input: input}
+	e := &Effective{Config: l.config, BuiltinRules: l.config.BuiltinRules, Flows: l.config.Flows, Set: set, Input: input}
 	for _, k := range Keys() {
 		w, written := l.written[k.Path]
 		if !written {

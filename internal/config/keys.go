@@ -36,7 +36,7 @@ func (c *Config) keys() []key {
 		return nil
 	})
 	channels.defaultValue = rules.DefaultChannels
-	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub), channels, flag("builtin_rules", &c.BuiltinRules, "true"))
+	return append(all, choice("preset", &c.Preset, rules.PresetNone, rules.PresetNone, rules.PresetHub, rules.PresetAuto), channels, flag("builtin_rules", &c.BuiltinRules, "true"))
 }
 
 func (c *Config) logKeys() []key {

@@ -15,7 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"dedupledger/internal/command/setup"
 	"dedupledger/internal/devservices"
 )
 
@@ -46,12 +45,9 @@ func newFilter(folder string, o *Options, at *front, e *devservices.Embedded) (*
 	if err := os.Mkdir(f.archive, 0o750); err != nil {
 		return nil, fmt.Errorf("creating the archive directory: %w", err)
 	}
-	flows, err := setup.HubText(o.intake() != "")
-	if err != nil {
-		return nil, err
-	}
+	flows := "preset: hub\n"
 	if o.Lenient {
-		flows = append(flows, "  - {match: '*:*', lenient: true}\n"...)
+		flows += "flows: [{match: '*:*', lenient: true}]\n"
 	}
 	// JSON strings are valid YAML. Batches are half the default size, so that the
 	// kills hit more states.

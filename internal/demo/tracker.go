@@ -2,6 +2,7 @@ package demo
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -148,8 +149,8 @@ func (t *tally) compare(s *sent, o *output) {
 	if o.Verdict != s.want {
 		t.fault("%s is %s at %s, should be %s", s.place, o.Verdict, o.place, s.want)
 	}
-	if o.Key != s.key || o.Scope.String() != s.scope {
-		t.fault("%s has key %q of %s, should be %q of %s", s.place, o.Key, o.Scope, s.key, s.scope)
+	if key := cmp.Or(o.Envelope, o.Key); key != s.key || o.Scope.String() != s.scope {
+		t.fault("%s has key %q of %s, should be %q of %s", s.place, key, o.Scope, s.key, s.scope)
 	}
 	if !bytes.Equal(o.value, s.value) {
 		t.fault("%s has another payload at %s", s.place, o.place)

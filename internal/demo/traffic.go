@@ -17,7 +17,7 @@ const (
 type message struct {
 	scope     string // tenant:flow, the record key
 	partition int32
-	key       string // dedup key; "" where it has none
+	key       string // of its envelope; "" where it has none
 	value     []byte
 	want      ledger.Verdict
 }

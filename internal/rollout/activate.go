@@ -53,8 +53,8 @@ type Activation struct {
 	// WrongKeys are the scopes whose replaced keys this activation declares wrong.
 	WrongKeys []string `json:"wrongKeys,omitempty"`
 	// Omitted are the topics that have been filtered, and that this configuration leaves out.
-	Omitted []string `json:"omittedTopics,omitempty"`
-	dryRun  bool
+	Omitted             []string `json:"omittedTopics,omitempty"`
+	dryRun, movesPreset bool
 }
 
 // LostGroup counts the affected live keys of one scope, flow and scheme.
@@ -150,6 +150,7 @@ func (a *Activation) plan(c *change) (ledger.Rules, error) {
 	if a.Replaced = distinct(history, c.ours.definition); a.Replaced > 0 {
 		a.PreviousUntil = slices.MaxFunc(history, func(x, y rules.Replaced) int { return x.Until.Compare(y.Until) }).Until
 	}
+	a.movesPreset = c.was.Preset().Hub != c.ours.definition.Preset().Hub
 	is, _ := c.ours.definition.Version()
 	if was, _ := c.was.Version(); c.was != nil && was < is {
 		a.KeyVersion, a.WasKeyVersion = int(is), int(was)
@@ -245,7 +246,9 @@ func (a *Activation) printLookup(w io.Writer) {
 				"To hold redated XML invoices too, set invoice_date: year.")
 		}
 	}
-	if a.Replaced > 0 && a.Added.Empty() {
+	if a.Replaced > 0 && a.movesPreset {
+		_, _ = fmt.Fprintf(w, "Until %s, the rows of the replaced rules hold back what they did, and take their documents' versions.\n", a.PreviousUntil.Format(time.RFC3339))
+	} else if a.Replaced > 0 && a.Added.Empty() {
 		_, _ = fmt.Fprintf(w, "Until %s, a record is SEEN if its key under replaced rules is live with the same payload (%d sets kept).\n"+
 			"Where a key changes, a resend with another payload is NEW, and so is an API registration.\n"+
 			"If the hash mode changes too, only identical bytes are the same payload: a resend with a new envelope time is NEW.\n",

@@ -115,5 +115,9 @@ func (m *KeyRules) differences(active *ledger.Rules) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if is := m.definition.Preset().Hub; is != theirs.Preset().Hub {
+		name := map[bool]string{true: rules.PresetHub, false: rules.PresetNone}
+		return []string{fmt.Sprintf("preset is %s here and %s in the active rules", name[is], name[!is])}, nil
+	}
 	return m.definition.At(version).Differences(theirs), nil
 }

@@ -32,7 +32,7 @@ func (c *checker) documentClasses() {
 
 // asEnvelope applies msgkey.Found.AsEnvelope if the flow knows the classes of documents.
 func (f *Flow) asEnvelope(found msgkey.Found, m *msgkey.Message) msgkey.Found {
-	if found.Extractor != msgkey.UBL || f.set.preset.Hub || f.with.Version < msgkey.Version4 || !slices.Contains(f.Aliases, msgkey.Document) {
+	if found.Extractor != msgkey.UBL || f.ownKeys || f.with.Version < msgkey.Version4 || !slices.Contains(f.Aliases, msgkey.Document) {
 		return found
 	}
 	return found.AsEnvelope(m)

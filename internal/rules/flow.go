@@ -36,6 +36,7 @@ type Flow struct {
 	// The deciding rules among those without key, and the resulting ledger scope.
 	chosen    chosen
 	space     string
+	ownKeys   bool   // the preset applies, which aliases: [] prevents
 	documents string // the ledger scope of numbered documents under the preset
 }
 

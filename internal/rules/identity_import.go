@@ -12,7 +12,7 @@ import (
 func (f *Flow) Imported(full string) ledger.Key {
 	d := f.Decide(full)
 	key := ledger.Key{Scope: d.LedgerScope, Key: f.with.Version.Shorten(full), Window: d.Window}
-	if !f.set.preset.Hub || !ledger.IsDocumentKey(full) {
+	if !f.ownKeys || !ledger.IsDocumentKey(full) {
 		return key
 	}
 	var c content

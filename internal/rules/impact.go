@@ -36,11 +36,17 @@ func (s *Set) Fate(was *Set, k ledger.LiveKeys) (Fate, string) {
 		return Lost, "no rule matches " + scope + " any more"
 	}
 	now := flow.Decide(k.Scheme + ":")
+	if was != nil && was.preset.Hub != s.preset.Hub {
+		return Found, "" // see keepHolding
+	}
+	if flow.ownKeys && ledger.IsDocumentKey(k.Scheme+":") && k.Scope != now.LedgerScope {
+		now.LedgerScope = flow.LedgerScopeOf(k.Scheme + ":")
+	}
 	if now.LedgerScope != k.Scope {
 		return Lost, "the new rules use ledger scope " + now.LedgerScope
 	}
 	at := position(flow.Extractors, k.Scheme)
-	alias := position(flow.Aliases, k.Scheme) >= 0
+	alias := position(flow.Aliases, k.Scheme) >= 0 || flow.ownKeys && ledger.HasNumber(k.Scheme+":")
 	if at < 0 && !alias {
 		return Lost, fmt.Sprintf("the chain %s has no extractor for them", strings.Join(flow.Extractors, ", "))
 	}

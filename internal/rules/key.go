@@ -64,7 +64,7 @@ func (s *Set) keyAfter(version3 bool, of topics.Scope, value []byte, header func
 	m.Reset(value, header)
 	found, code := flow.extract(m)
 	var c content
-	if s.preset.Hub {
+	if flow.ownKeys {
 		if c = flow.identify(m, &found, code); c.Key != "" {
 			return flow.keyDocument(m, &found, &c)
 		}
@@ -96,7 +96,7 @@ func (f *Flow) keyMessage(version3 bool, m *msgkey.Message, found msgkey.Found, 
 	if len(f.aliases) > 0 || m.Enclosed != nil {
 		keyed.Aliases, document = f.aliasKeys(m, found, keyed.Key, d)
 	}
-	if f.set.preset.Hub {
+	if f.ownKeys {
 		f.addBody(&keyed, m, &found, c)
 		if at := slices.IndexFunc(keyed.Aliases, NamesBatch); at >= 0 && f.Splits() && ledger.NamesEnvelope(keyed.Key.Key) {
 			// A batch that has bypassed the stage is kept with the documents, so that a later part finds it.

@@ -24,7 +24,7 @@ func (f *Flow) NeverMade(key string) string {
 	switch {
 	case f.Entry == EntryAPI:
 		return "" // callers choose the keys
-	case f.set.preset.Hub && (scheme == msgkey.EDIFACT || scheme == msgkey.X12 || scheme == msgkey.SBDH):
+	case f.ownKeys && (scheme == msgkey.EDIFACT || scheme == msgkey.X12 || scheme == msgkey.SBDH):
 		return "under preset: hub an envelope's key holds no invoice, order or other numbered document"
 	case scheme == "hdr":
 		return unless(f.runs(msgkey.Header) || f.Entry == EntryBoth, "the flow has no extractor header")
@@ -110,9 +110,9 @@ func (f *Flow) wrongInvoice(scheme string, fields []string) string {
 	switch {
 	case scheme == msgkey.FatturaPA || scheme == msgkey.KSeF:
 		return ""
-	case f.set.preset.Hub && scheme != "inv":
+	case f.ownKeys && scheme != "inv":
 		return "under preset: hub the keys of invoices start with inv:"
-	case !f.set.preset.Hub && f.with.SharedInvoices != (scheme == "inv"):
+	case !f.ownKeys && f.with.SharedInvoices != (scheme == "inv"):
 		return "the flow's scheme setting writes invoices under another scheme"
 	}
 	return unless(len(f.with.Sellers) == 0 || slices.Contains(f.with.Sellers, msgkey.Seller(seller)), "the flow's sellers do not list "+seller)

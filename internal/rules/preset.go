@@ -7,6 +7,7 @@ import (
 	"dedupledger/internal/docalias"
 	"dedupledger/internal/setting"
 	"dedupledger/ledger"
+	"dedupledger/topics"
 	"dedupledger/topics/msgkey"
 )
 
@@ -14,6 +15,7 @@ import (
 const (
 	PresetNone      = "none"
 	PresetHub       = "hub"
+	PresetAuto      = "auto" // see config.Config.FollowLedger
 	DefaultChannels = "as2,as4,oftp2,sftp,peppol,rest"
 )
 
@@ -33,9 +35,10 @@ type Preset struct {
 // Preset returns the one in use.
 func (s *Set) Preset() Preset { return s.inUse().preset }
 
-// Preset returns the one that made the rules. Splits is not needed, because the stored rules have its effect.
+// Preset returns the one that made the rules.
 func (m KeyRules) Preset() Preset {
-	return Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting)}
+	splits := len(m) > 0 && slices.Contains(m[len(m)-1].Set["message_level"], LevelMessage) // of the defaults
+	return Preset{Hub: slices.Contains(m.Outside(presetSetting), PresetHub), Channels: m.Outside(channelsSetting), Splits: splits}
 }
 
 func (p Preset) keyRule() KeyRule {
@@ -66,7 +69,7 @@ func (p Preset) apply(builtins []Rule) []Rule {
 // LedgerScopeOf returns where the filter keeps a primary key. Recovery knows no more than the flow and that key.
 func (f *Flow) LedgerScopeOf(key string) string {
 	d := f.Decide(key)
-	if !f.set.preset.Hub || d.Namespace != "" || !ledger.IsDocumentKey(key) && !NamesBatch(key) {
+	if !f.ownKeys || d.Namespace != "" || !ledger.IsDocumentKey(key) && !NamesBatch(key) {
 		return d.LedgerScope
 	}
 	if f.set.keyedNamespaces {
@@ -92,8 +95,29 @@ func envelopeLike(key string) string {
 // documentScope returns the ledger scope of the flow's numbered documents. An observed flow stays apart:
 // nobody may be reading its clean topic, so it must not hold back another flow's copy.
 func (f *Flow) documentScope() string {
-	if _, name, _ := strings.Cut(f.scope, ":"); slices.Contains(f.set.preset.Channels, name) && !f.Observes() && f.set.rules[f.chosen.namespace].Namespace.Value == "" {
+	if _, name, _ := strings.Cut(f.scope, ":"); f.ownKeys && slices.Contains(f.set.preset.Channels, name) && !f.Observes() && f.set.rules[f.chosen.namespace].Namespace.Value == "" {
 		return ledger.SharedScope(f.scope)
 	}
 	return f.space
+}
+
+// What the log and the doctor say of a hub for which ByEnvelopeAlone holds.
+const (
+	EnvelopeAlone = "numbered documents are filtered by their envelope alone: an invoice that is resent under a new control number, in another batch or on another channel passes twice"
+	MoveToPreset  = "set preset: hub and topics.intake: 'intake.{raw}', run dedup topics ensure and dedup config activate, " +
+		"restart the processes, and point the gateways to the intake topics (docs/rule-changes.md#preset)"
+)
+
+// ByEnvelopeAlone reports whether a value holds numbered EDIFACT or X12 documents, and its flow does not read their numbers.
+func (k Keyer) ByEnvelopeAlone(scope string, value []byte) bool {
+	if _, err := topics.ParseScope(scope); err != nil {
+		return false
+	}
+	f, known := k.set.Flow(scope)
+	if !known || f.set.preset.Hub || slices.Contains(slices.Concat(f.Extractors, f.Aliases), msgkey.Document) || msgkey.Sniff(value) == msgkey.FormatXML {
+		return false
+	}
+	chain, _ := msgkey.Options{Version: msgkey.CurrentVersion()}.NewChain(msgkey.Document) // it is valid
+	_, code := chain.AsAlias().Extract(&msgkey.Message{Value: value})
+	return code == ""
 }

@@ -203,6 +203,7 @@ func (s *Set) resolve(scope string) *Flow {
 	f.HashIgnore = s.rules[hash.ignore].HashIgnore.Value
 	f.PassesUnkeyed = s.rules[missing].OnMissingKey.Value == OnMissingKeyPass
 	f.space = LedgerScope(scope, s.rules[f.chosen.namespace].Namespace.Value)
+	f.ownKeys = s.preset.Hub && len(f.Aliases) > 0
 	f.documents = f.documentScope()
 	return f
 }

@@ -77,7 +77,7 @@ func (f *Flow) addHash(keyed *ledger.Keyed, m *msgkey.Message, extractor string,
 
 func (f *Flow) canonical(m *msgkey.Message, c *content) (mode string, sum [sha256.Size]byte, ok bool) {
 	switch {
-	case !f.set.preset.Hub:
+	case !f.ownKeys:
 		sum, ok = f.hash.Canonical(m)
 		return f.hash.String(), sum, ok
 	case c.decided.WithDate:

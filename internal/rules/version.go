@@ -62,6 +62,9 @@ func (m KeyRules) Version() (msgkey.Version, error) {
 
 // At returns the rules that the same configuration has under another key version.
 func (m KeyRules) At(v msgkey.Version) KeyRules {
+	if own, _ := m.Version(); own == v {
+		return m
+	}
 	isBuiltin := func(r KeyRule) bool { return r.At == builtinPlace().Name }
 	own := slices.DeleteFunc(slices.Clone(m), isBuiltin)
 	// Without builtin_rules, the defaults are the only built-in entry with a glob.

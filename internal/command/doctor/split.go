@@ -13,6 +13,7 @@ import (
 	"dedupledger/internal/health"
 	"dedupledger/internal/payload/container"
 	"dedupledger/internal/payload/split"
+	"dedupledger/internal/rules"
 	"dedupledger/ledger"
 	"dedupledger/topics"
 	"dedupledger/topics/fetchbudget"
@@ -74,10 +75,18 @@ func (p *checker) checkSplitStage(ctx context.Context) {
 	}
 }
 
-// checkBatches counts the unsplit batches among the latest records of each raw topic.
+// checkBatches counts the unsplit batches among the latest records of each raw topic, and looks
+// there for documents whose numbers are not read.
 func (p *checker) checkBatches(ctx context.Context) {
 	counts, latest, times := map[string]int{}, map[string]Finding{}, map[string]time.Time{}
+	set, _ := p.Config.Rules() // both were checked when the configuration was loaded
+	input, _ := p.Config.Input()
+	warned := false
 	p.sampleRaw(ctx, func(rec *kgo.Record) {
+		if scope := string(input.Scope(rec)); !warned && rules.NewKeyer(set).ByEnvelopeAlone(scope, rec.Value) {
+			warned = true
+			p.found.add(Warn, areaRules, rules.MoveToPreset, "%s: %s", scope, rules.EnvelopeAlone)
+		}
 		batch := container.Batch(rec.Value)
 		if batch.Messages < 2 {
 			return

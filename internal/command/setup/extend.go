@@ -73,7 +73,11 @@ func (a *Addition) apply(text []byte) ([]byte, error) {
 	}
 	root := as(document.Content[0], yaml.MappingNode)
 	for _, path := range slices.Sorted(maps.Keys(a.Settings)) {
-		*descend(root, strings.Split(path, ".")...) = *scalar(a.Settings[path])
+		value := scalar(a.Settings[path])
+		if path == "channels" {
+			value = sequence(strings.Split(a.Settings[path], ","))
+		}
+		*descend(root, strings.Split(path, ".")...) = *value
 	}
 	for _, topic := range slices.Sorted(maps.Keys(a.Scopes)) {
 		*descend(root, "topics", "scopes", topic) = *scalar(a.Scopes[topic])
@@ -101,6 +105,14 @@ func descend(n *yaml.Node, path ...string) *yaml.Node {
 	value := &yaml.Node{}
 	n.Content = append(n.Content, scalar(name), value)
 	return descend(value, rest...)
+}
+
+func sequence(items []string) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, item := range items {
+		n.Content = append(n.Content, scalar(item))
+	}
+	return n
 }
 
 func remove(mapping *yaml.Node, name string) {
@@ -131,10 +143,7 @@ func addRules(root *yaml.Node, added []Rule, last int) {
 		for _, e := range added[i].entries() {
 			value := scalar(e.Value.Text)
 			if e.Value.Shape == setting.List {
-				value = &yaml.Node{Kind: yaml.SequenceNode}
-				for _, item := range e.Value.Items {
-					value.Content = append(value.Content, scalar(item))
-				}
+				value = sequence(e.Value.Items)
 			}
 			rule.Content = append(rule.Content, scalar(e.Name), value)
 		}

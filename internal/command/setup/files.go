@@ -5,29 +5,11 @@ import (
 
 	"dedupledger/internal/config"
 	"dedupledger/internal/rules"
-	"dedupledger/ledger"
 	"dedupledger/topics"
 )
 
 // FilesTopic stands for the raw topic when `dedup try` reads files.
 const FilesTopic = "files"
-
-// NewHub gives c the rules that `dedup init` writes for a new ledger, with or without --split.
-func (a *Addition) NewHub(c *config.Config, split bool) error {
-	if _, err := a.AddDocuments(c, ledger.Rules{Empty: true}); err != nil || !split {
-		return err
-	}
-	return a.AddSplitRule(c)
-}
-
-// HubText returns the rules of NewHub as the section flows of a configuration file.
-func HubText(split bool) ([]byte, error) {
-	var a Addition
-	if err := a.NewHub(config.Default(), split); err != nil {
-		return nil, err
-	}
-	return a.apply(nil)
-}
 
 // ForFiles changes c so that FilesTopic holds the records of one scope, with the key of r if
 // that has one.

@@ -22,10 +22,10 @@ import (
 // Init is one run of `dedup init`. init_steps.go has its work on the services,
 // init_key.go what --key adds, and init_hub.go what a hub gets.
 type Init struct {
-	Path, Owner string // of the configuration; the URL of --postgres-owner
-	Environ     []string
-	Keyed       []string // the topics of --key
-	Split       bool
+	Path, Owner    string // of the configuration; the URL of --postgres-owner
+	Environ        []string
+	Keyed          []string // the topics of --key
+	Split, NoSplit bool     // --split, and --split=false
 
 	Note, Progress func(format string, args ...any)
 	PrintFindings  func(doctor.Findings, func(io.Writer) error) error
@@ -72,7 +72,7 @@ func (i *Init) Configure(names []string, rule Rule, flags, environment Settings)
 		i.added = names
 		i.addition.AddHubTopics(i.cfg, names)
 	}
-	return errors.Join(i.addTopics(rule, byFlag || byVariable), i.addIntake(), i.keepCleanForWindow())
+	return errors.Join(i.addTopics(rule, byFlag || byVariable), i.addIntake())
 }
 
 // loadExisting refuses flags that contradict the file. A topic may bring the first Schema Registry.

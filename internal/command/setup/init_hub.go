@@ -1,51 +1,111 @@
 package setup
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
+	"dedupledger/internal/config"
+	"dedupledger/internal/rules"
 	"dedupledger/internal/setting"
 	"dedupledger/topics"
 )
 
 // addIntake turns the split stage on, unless a setting has done so.
 func (i *Init) addIntake() error {
-	const path, template = "topics.intake", "intake.{raw}"
+	const path = "topics.intake"
 	switch {
 	case i.Split && len(i.Keyed) > 0:
 		return errors.New("--split is for a hub's EDIFACT and X12 files, and cannot be combined with --key")
+	case i.NoSplit && i.cfg.Topics.Intake != "":
+		return errors.New("--split=false contradicts topics.intake; remove one of them")
 	case !i.Split:
 		return nil
 	case i.cfg.Topics.Intake == "":
-		i.cfg.Topics.Intake = template
+		i.cfg.Topics.Intake = config.DefaultIntake
 	case i.cfg.Places[path].Line > 0: // in the file
 		return nil
 	}
-	if i.unsaved != nil {
-		i.unsaved[path] = i.cfg.Topics.Intake
-	} else {
-		i.addition.Settings = Settings{path: i.cfg.Topics.Intake}
-	}
+	i.write(path, i.cfg.Topics.Intake)
 	_, err := i.cfg.Router()
 	return err
 }
 
-// keepCleanForWindow lets a new hub compare a late correction with its original.
-func (i *Init) keepCleanForWindow() error {
-	const path = "topics.create.clean_retention"
-	if i.unsaved == nil || len(i.Keyed) > 0 || i.unsaved[path] != "" {
-		return nil
+// write adds a setting to the new or the existing file.
+func (i *Init) write(path, value string) {
+	switch i.cfg.Places[path] = (setting.Place{Name: "dedup init"}); {
+	case i.unsaved != nil:
+		i.unsaved[path] = value
+	case i.addition.Settings == nil:
+		i.addition.Settings = Settings{path: value}
+	default:
+		i.addition.Settings[path] = value
 	}
-	set, err := i.cfg.Rules()
+}
+
+// chooseRules gives a new hub the preset with splitting. A ledger that is in use keeps its rules, unless --split changes them.
+func (i *Init) chooseRules(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	active, err := i.ActiveRules(ctx, i.cfg)
 	if err != nil {
 		return err
 	}
-	if _, longest := set.Windows(); longest.Value > i.cfg.Topics.Create.CleanRetention {
-		i.cfg.Topics.Create.CleanRetention, i.unsaved[path], i.keepsWindow = longest.Value, setting.FormatDuration(longest.Value), true
+	c, asked := i.cfg, i.cfg.Preset
+	if i.NoSplit && !c.IsSet("topics.intake") && active.Empty {
+		i.write("topics.intake", "") // or the next init would turn it on
+	}
+	isNew := len(i.Keyed) == 0 && (active.Empty || i.unsaved != nil)
+	switch {
+	case asked == rules.PresetAuto:
+		c.FollowLedger(active)
+	case isNew && (asked == rules.PresetHub || !c.IsSet("preset")):
+		if c.FollowLedger(active); c.Preset == rules.PresetHub || asked == rules.PresetHub {
+			i.writePreset()
+		}
+	}
+	if stored, _ := rules.ParseKeyRules(active.Text); i.unsaved != nil && len(i.Keyed) == 0 { // doctor reports rules that cannot be read
+		err = i.addition.keepAliases(c, stored)
+	}
+	err = errors.Join(err, i.splitWithoutPreset())
+	if i.keepsWindow = isNew && c.KeepCleanForWindow(); i.keepsWindow {
+		i.write("topics.create.clean_retention", setting.FormatDuration(c.Topics.Create.CleanRetention))
+	}
+	return err
+}
+
+// splitWithoutPreset lets an older hub find a document in another batch.
+func (i *Init) splitWithoutPreset() error {
+	if !i.Split {
+		return nil
+	}
+	switch i.added = append(i.added, "the split stage"); {
+	case i.cfg.Preset == rules.PresetHub:
+	case i.cfg.BuiltinRules && !hasAliases(i.cfg):
+		i.write("preset", rules.PresetHub) // also in place of none or auto
+		i.writePreset()
+	default:
+		return i.addition.addSplitRule(i.cfg)
 	}
 	return nil
+}
+
+// writePreset writes those of its settings that the file lacks.
+func (i *Init) writePreset() {
+	c, before := i.cfg, len(i.addition.Settings)
+	c.Preset = rules.PresetHub
+	for path, value := range map[string]string{"preset": c.Preset, "channels": strings.Join(c.Channels, ","), "topics.intake": c.Topics.Intake} {
+		if !c.IsSet(path) && value != "" {
+			i.write(path, value)
+		}
+	}
+	if len(i.addition.Settings) > before {
+		i.added = append(i.added, "preset: hub")
+	}
+	i.Progress("a numbered document will pass once, whatever its envelope, on the flows %s of its tenant (channels)", strings.Join(c.Channels, ", "))
 }
 
 // describeHub says what clean's retention costs, and where gateways must write.
@@ -59,7 +119,7 @@ func (i *Init) describeHub(router *topics.Router, report *topics.Report) {
 			setting.FormatDuration(kept), int(kept/(24*time.Hour))*report.Created[n].Replication)
 	}
 	for _, t := range slices.Concat(report.Created, report.Present) {
-		if raw := router.RawOf(t.Name); raw != "" && (i.Split || slices.Contains(i.added, raw)) {
+		if raw := router.RawOf(t.Name); raw != "" && (i.Split || i.unsaved != nil || len(i.addition.Settings) > 0 || slices.Contains(i.added, raw)) {
 			i.Progress("gateways write to %s; the filter splits their batches into %s", t.Name, raw)
 		}
 	}

@@ -58,15 +58,14 @@ func (i *Init) Run(ctx context.Context, raw []string) error {
 			return err
 		}
 	}
-	if err := i.addDocuments(ctx); err != nil {
+	if err := i.chooseRules(ctx); err != nil {
 		return err
 	}
-	if i.Split {
-		if err := i.addition.AddSplitRule(i.cfg); err != nil {
-			return fmt.Errorf("--split: %w", err)
-		}
-		i.added = append(i.added, "the split stage")
+	router, err := i.cfg.Router()
+	if err != nil {
+		return err
 	}
+	plan = PlanOf(i.cfg, router, plan.Raw) // with the intake topics and the retention that the rules need
 	report, err := topics.Ensure(ctx, kadm.NewClient(kafka), plan)
 	for _, t := range report.Created {
 		i.Progress("created topic %s (partitions %d, replicas %d)", t.Name, t.Partitions, t.Replication)
@@ -96,24 +95,6 @@ func (i *Init) detail(format string, args ...any) {
 	if i.Logger != nil {
 		i.Progress(format, args...)
 	}
-}
-
-// addDocuments gives a hub's new configuration its aliases.
-func (i *Init) addDocuments(ctx context.Context) error {
-	if i.unsaved == nil || len(i.Keyed) > 0 {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	active, err := i.ActiveRules(ctx, i.cfg)
-	if err != nil {
-		return err
-	}
-	added, err := i.addition.AddDocuments(i.cfg, active)
-	if added {
-		i.Progress("a document that is resent under a new control number will be held too (aliases: [document])")
-	}
-	return err
 }
 
 // probeOptional checks the services that are configured, of those that need not be.
@@ -288,7 +269,7 @@ func (i *Init) finish(ctx context.Context) error {
 	}
 	// An added topic changes the key rules. Activating them would stop the running filters,
 	// so the operator chooses the moment.
-	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed) > 0
+	extended := (i.unsaved == nil || i.Split) && len(i.addition.Rules)+len(i.addition.Removed) > 0 || i.Split && (i.unsaved != nil || !i.addition.Empty())
 	inactive := slices.IndexFunc(found, func(f doctor.Finding) bool { return extended && f.Level == doctor.Fail && f.Area == "rules" })
 	if inactive >= 0 {
 		found[inactive].Level, found[inactive].Text = doctor.Warn, "the key rules in "+i.Path+" have changed and are not active yet"

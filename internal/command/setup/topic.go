@@ -87,7 +87,7 @@ func outputs(r *topics.Router, topic string) []string {
 
 // Addition is what a configuration lacks to filter some more topics.
 type Addition struct {
-	Settings Settings          // scalars only
+	Settings Settings          // scalars, and channels
 	Scopes   map[string]string // entries of topics.scopes
 	Rules    []Rule
 	Removed  []string // settings that return to their defaults

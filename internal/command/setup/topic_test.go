@@ -68,14 +68,13 @@ func TestANewTopicRunsOnTheRecordsClock(t *testing.T) {
 	for window, purge := range map[time.Duration]time.Duration{0: 0, 24 * time.Hour: 0, 10 * time.Minute: 24 * time.Hour} {
 		cfg := load(t, "")
 		var a Addition
-		_, err := a.AddDocuments(cfg, ledger.Rules{Empty: true})
-		require.NoError(t, err)
+		cfg.FollowLedger(ledger.Rules{Empty: true})
 		require.NoError(t, a.Add(cfg, "orders", Rule{Key: Key{Extractor: "content"}, Window: window}, true))
 		set, err := cfg.Rules()
 		require.NoError(t, err)
 		flow, _ := set.Flow("default:orders")
 		require.Equal(t, []any{true, purge, 0}, []any{flow.RecordClock, flow.PurgeAfter, len(flow.Aliases)})
-		require.Equal(t, purge > 0, strings.Contains(a.Rules[2].Describe(), "purge_after: 1d"))
+		require.Equal(t, purge > 0, strings.Contains(a.Rules[0].Describe(), "purge_after: 1d"))
 		peppol, _ := set.Flow("acme:peppol")
 		require.Equal(t, []string{"sbdh", "document"}, peppol.Aliases)
 	}
