@@ -52,7 +52,7 @@ func (s *stage) measureBatches(ctx context.Context, name string, size int64) (fi
 	}
 	topic := "intake." + raw
 	if size == 1 {
-		topic, set.program = raw, set.program.With("DEDUP_TOPICS_INTAKE=")
+		topic = raw
 	}
 	if err := s.sendBatches(ctx, topic, size); err != nil {
 		return figures{}, err

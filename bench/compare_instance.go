@@ -67,7 +67,12 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 		return err
 	}
 	args := []string{"topics", "ensure", s.raw}
-	if w.extract || w.format == formatJSON {
+	if w.alias {
+		in.program.Config = in.file(".yaml")
+		if err := os.WriteFile(in.program.Config, []byte(`flows: [{match: "*:*", aliases: [document]}]`), 0o600); err != nil {
+			return err
+		}
+	} else if w.extract || w.format == formatJSON {
 		args, in.program.Config = []string{"init", s.raw}, in.file(".yaml")
 	}
 	if w.format == formatJSON {
@@ -76,7 +81,15 @@ func (in *instance) install(ctx context.Context, w workload) (err error) {
 	if _, err = in.program.Command(ctx, args...); err != nil {
 		_, err = in.program.Command(ctx, args...) // a lone broker that is busy knows a topic late
 	}
-	return err
+	if err != nil || w.months == 0 {
+		return err
+	}
+	conn, err := pgx.Connect(ctx, in.db.AdminURL)
+	if err != nil {
+		return err
+	}
+	defer conn.Close(ctx)
+	return preload(ctx, conn, w.months*w.records, w.months)
 }
 
 // drain runs the filter until it has committed and cached the backlog, and sets the cost.
@@ -134,7 +147,7 @@ func (in *instance) remove(ctx context.Context) {
 	if in.db != nil {
 		in.stage.drop(ctx, in.db)
 	}
-	in.stage.dropTopics(ctx, append(in.outputs(), in.operatorTopic())...)
+	in.stage.dropTopics(ctx, append(in.outputs(), in.operatorTopic(), "intake."+in.stage.raw)...)
 }
 
 // backends follows the CPU time of the PostgreSQL processes that serve one database's clients.

@@ -10,10 +10,12 @@ import (
 	"iter"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/bench/traffic"
+	"dedupledger/internal/rules"
 	"dedupledger/topics"
 )
 
@@ -22,9 +24,12 @@ const (
 	killWorkload = "kill"
 	resendReach  = 5000 // a resend repeats one of the last so many messages
 
-	syntaxX12 = "X12"
-	syntaxUBL = "UBL"
+	syntaxX12      = "X12"
+	syntaxUBL      = "UBL"
+	syntaxInvoices = "X12 invoices"
 )
+
+var channels = strings.Split(rules.DefaultChannels, ",")
 
 // workload describes the content of the raw topics.
 type workload struct {
@@ -41,6 +46,10 @@ type workload struct {
 	format  string // of a topic with a fixed scope, whose key is a field of the value
 	alias   bool   // the flows have aliases: [document]
 	syntax  string // of a hub's documents, if it is not EDIFACT
+
+	preset    bool  // the filter has preset: hub
+	oneTenant bool  // the scopes are its channels
+	months    int64 // of the ledger that are filled beforehand
 }
 
 func allWorkloads(base, kill, other int64) []workload {
@@ -58,6 +67,8 @@ func allWorkloads(base, kill, other int64) []workload {
 		{name: "avro", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatAvro},
 		{name: "debezium", records: base, size: valueSize, resends: 1, scopes: 1, alone: true, format: formatDebezium},
 		{name: "documents", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, alias: true},
+		{name: "preset", records: other, size: 2048, resends: 1, scopes: scopes, extract: true, alone: true, preset: true},
+		{name: "channels", records: other, size: 2048, resends: 1, scopes: int64(len(channels)), extract: true, alone: true, preset: true, oneTenant: true},
 	}
 }
 
@@ -65,6 +76,9 @@ func (w workload) String() string {
 	spread, key := thousands(float64(w.scopes))+" scopes", "key in a header"
 	if w.scopes == 1 {
 		spread = "one scope"
+	}
+	if w.oneTenant {
+		spread += " of one tenant"
 	}
 	if w.topics > 1 {
 		spread += fmt.Sprintf(", each on %d topics", w.topics)
@@ -133,10 +147,15 @@ func (w workload) record(flows []traffic.Flow, n int64) *kgo.Record {
 		document = traffic.X12
 	case syntaxUBL:
 		document = traffic.UBL
+	case syntaxInvoices:
+		document = func(f *traffic.Flow, n int64, _ int) []byte { return invoiceFile(f, n, 1) }
 	}
 	r := &kgo.Record{Key: []byte(flow.Scope), Value: document(flow, n, w.size)}
 	if w.scopes > scopes {
 		r.Key = fmt.Appendf(nil, "tenant%d:edifact", n%w.scopes)
+	}
+	if w.oneTenant {
+		r.Key = []byte("tenant0:" + channels[n%w.scopes])
 	}
 	r.Partition = topics.Partition(r.Key, 0, 0, w.partitions())
 	if w.spread {

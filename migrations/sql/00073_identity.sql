@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 92d64fae20379c8b
+-- functions: 6e095bac062505b3
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- plan: locks dedup_ledger, dedup_sighting ACCESS EXCLUSIVE
