@@ -115,6 +115,10 @@ services:
     <<: *dedup
     command: [topics, ensure, raw-ingest.as2]
     environment: &kafka
+      # A new ledger gets `preset: hub` with splitting, so gateways write to
+      # intake.raw-ingest.as2. Any other keeps its rules (deploy/README.md).
+      DEDUP_PRESET: auto
+      DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
       DEDUP_KAFKA_BROKERS: kafka:9092
       DEDUP_TOPICS_CREATE_REPLICATION: "1"
       DEDUP_TOPICS_CREATE_PARTITIONS: "4"
@@ -128,7 +132,6 @@ services:
     environment:
       <<: *kafka
       DEDUP_REDIS_ADDRS: redis:6379
-      DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
     ports: ["127.0.0.1:${HTTP_PORT:-28080}:8080"]
     restart: unless-stopped
     stop_grace_period: 30s
@@ -150,7 +153,6 @@ services:
     environment:
       <<: *kafka # the console compares and releases records
       DEDUP_REDIS_ADDRS: redis:6379
-      DEDUP_POSTGRES_URL: postgres://dedup_app:${DEDUP_APP_PASSWORD:-local}@postgres:5432/dedup?sslmode=disable
       DEDUP_HTTP_TOKENS_FILE: /etc/dedup/tokens.yaml
       DEDUP_ARCHIVE_DIR: /archive
     ports: ["127.0.0.1:${API_PORT:-28081}:8080"]

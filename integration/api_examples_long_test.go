@@ -16,6 +16,7 @@ import (
 
 	"dedupledger/integration/program"
 	"dedupledger/internal/devservices"
+	"dedupledger/topics/acl"
 )
 
 func TestTypeScriptRunner(t *testing.T) {
@@ -36,6 +37,9 @@ func TestExamples(t *testing.T) {
 	b, dir := newBundle(t, setup{Partitions: 1, Flows: `- {match: "acme:as2", on_drift: pass}`}), inRepository(t, "examples")
 	failed := "failed." + b.id
 	b.createTopic(t, failed, nil)
+	b.createTopic(t, "intake."+b.raw[0], nil)
+	b.allow(t, devservices.UserFilter, append(acl.Split(acl.Named("intake."+b.raw[0]), acl.Named(b.raw[0])),
+		acl.Entry{Resource: acl.Group, Name: acl.Named(b.group + "-split"), Operation: acl.Read})...)
 	brokers := strings.Join(b.brokers, ",")
 	env := []string{
 		"DATABASE_URL=" + b.db.OwnerURL, "JDBC_URL=" + jdbcURL(t, b.db.OwnerURL), "DEDUP_KAFKA_BROKERS=" + brokers,
@@ -46,7 +50,7 @@ func TestExamples(t *testing.T) {
 
 	// The correction is long enough to be compressed, in several LZ4 blocks.
 	b.produce(t, keyed("acme:as2", "large", []byte("draft")), keyed("acme:as2", "large", []byte(strings.Repeat("invoice ", 20_000))))
-	b.start(t, 0)
+	b.start(t, 0, "DEDUP_PRESET=auto")
 	end := redeliverFirst(t, b, 4)
 
 	for language, command := range map[string][]string{
@@ -70,7 +74,7 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// sendExampleInvoices puts two invoices twice each and relays them to the raw topic.
+// sendExampleInvoices puts two invoices twice each and relays them to the intake topic.
 func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
 	t.Helper()
 	dir := inRepository(t, "examples")
@@ -85,10 +89,10 @@ func sendExampleInvoices(t *testing.T, b *bundle, env []string) {
 	b.asOwner(t, "grant select on sent_invoice, received_invoice to public")
 	for range 2 {
 		runIn(t, dir, env, filepath.Join(b.dir, "sender"), "RE-1", "invoice.edi")
-		runIn(t, dir, env, pythonTool(t, "python"), "python/sender.py", "RE-2", "invoice.edi")
+		runIn(t, dir, env, pythonTool(t, "python"), "python/sender.py", "INV-41", "inbox/1-invoice.edi")
 	}
 	require.Equal(t, 2, ask[int](t, b, "select count(*) from sent_invoice"))
-	runIn(t, dir, env, dedup, "outbox", "relay", "--once", "--database", b.db.OwnerURL, "--topic", b.raw[0], "--scope", "acme:edifact")
+	runIn(t, dir, env, dedup, "outbox", "relay", "--once", "--database", b.db.OwnerURL, "--topic", "intake."+b.raw[0], "--scope", "acme:edifact")
 }
 
 // redeliverFirst waits for n clean records, appends the first one again and returns its offset.

@@ -78,6 +78,7 @@ echo "   image: $((size / 1000)) kB"
 await "4 records in clean" holds clean NEW 4
 await "3 records in duplicates" holds duplicates 'SEEN|DRIFT' 3
 compose logs --no-color clean duplicates
+expect "invoices with their own keys" 3 "$(compose logs --no-color clean | grep -c ' dedup-key: document:')"
 if [ -x bin/dedup ]; then
 	echo "   a client on this machine, at 127.0.0.1:$KAFKA_PORT, sees:"
 	DEDUP_KAFKA_BROKERS=127.0.0.1:$KAFKA_PORT DEDUP_TOPICS_CREATE_REPLICATION=1 DEDUP_TOPICS_CREATE_PARTITIONS=4 \

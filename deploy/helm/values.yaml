@@ -1,6 +1,8 @@
 # The content of dedup.yaml (docs/reference/settings.md). A change restarts the pods. If it
 # holds a password, it is stored in a Secret instead of a ConfigMap.
 config:
+  # A new ledger gets `preset: hub` with splitting; any other keeps its rules (deploy/README.md).
+  preset: auto
   kafka:
     brokers: [] # required: [kafka:9092]
   redis:
@@ -12,8 +14,8 @@ config:
 # Empty uses config.postgres.url, whose role must then own the database.
 postgresOwnerURL: ""
 
-# Raw topics that a job creates with their outputs. It uses the filter's login and never
-# alters a topic. [] omits the job.
+# Raw topics that a job creates with their intake topics and outputs. It uses the filter's
+# login and never alters a topic. [] omits the job.
 topics: [raw-ingest.as2]
 
 # Keys of existing Secrets. Each one with a name is mounted and entered in the

@@ -15,6 +15,7 @@ data:
     postgres:
       password_file: /etc/dedup/secrets/postgres-password
       url: postgres://dedup_owner@postgres:5432/dedup
+    preset: auto
     redis:
       addrs:
       - redis:6379

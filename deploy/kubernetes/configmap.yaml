@@ -32,6 +32,7 @@ data:
     postgres:
       password_file: /etc/dedup/secrets/postgres-password
       url: postgres://dedup_app@postgres:5432/dedup
+    preset: auto
     processor:
       shutdown_grace: 25s
       slot: $ordinal
@@ -51,3 +52,4 @@ data:
     postgres:
       password_file: /etc/dedup/secrets/postgres-password
       url: postgres://dedup_owner@postgres:5432/dedup
+    preset: auto

@@ -134,7 +134,7 @@ func installAndRun(t *testing.T, r *release) {
 	t.Cleanup(func() {
 		defer kafka.Close()
 		ctx := context.WithoutCancel(t.Context())
-		_, err := kadm.NewClient(kafka).DeleteTopics(ctx, raw, clean, "duplicates."+id, "dead-letter."+id, "operator."+id)
+		_, err := kadm.NewClient(kafka).DeleteTopics(ctx, "intake."+raw, raw, clean, "duplicates."+id, "dead-letter."+id, "operator."+id)
 		require.NoError(t, err)
 		require.NoError(t, db.Drop(ctx))
 	})
@@ -150,7 +150,7 @@ func installAndRun(t *testing.T, r *release) {
 	r.runJob(t, r.live(t).pod("dedup-months"))
 	r.runJob(t, r.live(t).pod("dedup-archive"))
 	filter := r.startServer(t, "dedup")
-	sent := &kgo.Record{Topic: raw, Key: []byte("acme:as2"), Value: []byte("hello"), Headers: []kgo.RecordHeader{{Key: "dedup-key", Value: []byte("1")}}}
+	sent := &kgo.Record{Topic: "intake." + raw, Key: []byte("acme:as2"), Value: []byte("hello"), Headers: []kgo.RecordHeader{{Key: "dedup-key", Value: []byte("1")}}}
 	require.NoError(t, kafka.ProduceSync(t.Context(), sent).FirstErr())
 	require.Equal(t, sent.Value, kafka.PollRecords(t.Context(), 1).Records()[0].Value)
 	require.NoError(t, filter.Stop(t.Context()))

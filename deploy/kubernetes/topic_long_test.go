@@ -121,7 +121,7 @@ func TestATopicIsAddedWhileRecordsFlow(t *testing.T) {
 	t.Cleanup(func() {
 		defer kafka.Close()
 		ctx := context.WithoutCancel(t.Context())
-		_, err := admin.DeleteTopics(ctx, raw, orders, "clean."+id+".as2", "clean."+orders, "duplicates."+id, "dead-letter."+id, "operator."+id)
+		_, err := admin.DeleteTopics(ctx, "intake."+raw, raw, orders, "clean."+id+".as2", "clean."+orders, "duplicates."+id, "dead-letter."+id, "operator."+id)
 		require.NoError(t, err)
 		require.NoError(t, db.Drop(ctx))
 	})
@@ -138,7 +138,7 @@ func TestATopicIsAddedWhileRecordsFlow(t *testing.T) {
 	set.upgrade(t, func(int) {}, hub)
 	_, err = admin.CreateTopic(t.Context(), 2, 1, nil, orders)
 	require.NoError(t, err)
-	stop := sendTwice(t, kafka, raw, orders)
+	stop := sendTwice(t, kafka, "intake."+raw, orders)
 
 	otherPodGoesOn := func(ordinal int) {
 		other := set.pods[1-ordinal]

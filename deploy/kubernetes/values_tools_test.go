@@ -105,3 +105,9 @@ func TestAReleaseNamesItsImage(t *testing.T) {
 	filter := decodeText(t, files(t, filepath.Join(folder, "kubernetes"))["statefulset.yaml"]).pod("dedup")
 	require.Equal(t, "ghcr.io/acme/dedup:"+appVersion(t), filter.main().Image)
 }
+
+func TestAPinnedImageGetsNoPresetThatItWouldRefuse(t *testing.T) {
+	t.Parallel()
+	require.NotContains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.5.0")), "preset:")
+	require.Contains(t, output(t, template(t, threeAddresses, "--set=image.tag=0.10.0")), "preset: auto")
+}

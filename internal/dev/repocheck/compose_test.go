@@ -107,9 +107,9 @@ func TestComposeIsOfThisMachineAlone(t *testing.T) {
 func TestComposeConfiguresTheProgram(t *testing.T) {
 	t.Parallel()
 	needs := map[string][]string{
-		"migrate": {"postgres.url"}, "topics": {"kafka.brokers"}, "dedup": config.Required(),
+		"migrate": {"postgres.url"}, "topics": config.Required(), "dedup": config.Required(),
 		"clean": {"kafka.brokers"}, "duplicates": {"kafka.brokers"}, "archive": {"postgres.url"},
-		"serve": {"redis.addrs", "postgres.url", "http.listen"},
+		"serve": {"kafka.brokers", "redis.addrs", "postgres.url", "http.listen"},
 	}
 	var ours []string
 	for name, s := range readComposition(t).Services {
