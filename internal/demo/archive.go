@@ -11,6 +11,7 @@ import (
 
 	"dedupledger/internal/archive"
 	"dedupledger/internal/archive/store"
+	"dedupledger/internal/docalias"
 )
 
 const (
@@ -28,7 +29,7 @@ from unnest($2::text[], $3::bytea[]) with ordinality m (key, payload, n),
 // oldInvoice is the first partner's nth invoice of oldMonth.
 func oldInvoice(n int) (key string, payload []byte) {
 	control := strconv.Itoa(19001 + n)
-	key = "document:" + gln(0) + ":14/" + hubGLN + ":14/INVOIC:380/RE" + control + "/2019/9@" + gln(0)
+	key = docalias.Prefix + gln(0) + ":14/" + hubGLN + ":14/INVOIC:380/RE" + control + "/2019/9@" + gln(0)
 	return key, []byte(strings.ReplaceAll(string(invoice(gln(0), control, 1+n%9)), "261129", "190315"))
 }
 
