@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/integration/invariants"
+	"dedupledger/internal/docalias"
 )
 
 // idHeader names each record: raw is read back, and what the sender knows of a
@@ -247,7 +248,7 @@ func (t *traffic) asDocument(m *invariants.Message) {
 	if !isOrder {
 		return
 	}
-	m.Want.Key = "document:" + parties + "ORDERS/PO" + control + "//any@" + invariants.EDIReceiver
+	m.Want.Key = docalias.Prefix + parties + "ORDERS/PO" + control + "//any@" + invariants.EDIReceiver
 	tenant, flow, _ := strings.Cut(m.Key, ":")
 	if len(m.Want.Aliases) > 0 {
 		m.Want.Aliases = []string{m.Want.Aliases[0] + "/flow:" + flow}

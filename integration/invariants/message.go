@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"dedupledger/internal/docalias"
 )
 
 // DefaultWindow is the built-in rule's for keys without a format.
@@ -115,7 +117,7 @@ func (s *Sent) keys() []scopedKey {
 // content is what decides between SEEN and DRIFT: the value, without the envelope if a document is its own key.
 func (s *Sent) content() []byte {
 	from, to := bytes.Index(s.Value, []byte("UNH+")), bytes.LastIndex(s.Value, []byte("UNZ+"))
-	if !strings.HasPrefix(s.Want.Key, "document:") || from < 0 || to < from {
+	if !docalias.Is(s.Want.Key) || from < 0 || to < from {
 		return s.Value
 	}
 	return s.Value[from:to]
