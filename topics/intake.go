@@ -63,5 +63,5 @@ func (r *Router) RawOf(intake string) string {
 
 // SplitCodes lists the reason codes of files that the split stage has refused.
 func SplitCodes() []string {
-	return []string{"split.too_many_parts", "split.too_large", "split.rejected", "split.incomplete", "split.malformed", "split.secured"}
+	return []string{"split.too_many_parts", "split.too_large", "split.rejected", "split.incomplete", "split.malformed", "split.secured", "split.attachments"}
 }

@@ -97,7 +97,9 @@ func whyWhole(batch *split.Batch, damage msgkey.Code) string {
 	if batch.Fault != nil {
 		return batch.Fault.Error()
 	}
-	if damage != "" {
+	if damage == split.CodeAttachments {
+		return "its parts would lack another attachment"
+	} else if damage != "" {
 		return "it cannot be unpacked (" + string(damage) + ")"
 	}
 	return ""

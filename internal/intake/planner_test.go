@@ -4,6 +4,7 @@ import (
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -144,6 +145,35 @@ func TestPackedBatchesAreSplit(t *testing.T) {
 			require.Contains(t, part.Headers, header(split.HeaderSHA256, fmt.Sprintf("%x", sha256.Sum256([]byte(value)))))
 			require.NotContains(t, part.Headers, header("Content-Type", contentType))
 		}
+	}
+}
+
+func TestAttachmentsAreSplitOrRefused(t *testing.T) {
+	t.Parallel()
+	mixed := func(boundary string, parts ...string) string {
+		line := "\r\n--" + boundary
+		return "Content-Type: multipart/mixed; boundary=" + boundary + "\r\n" + line + "\r\n" + strings.Join(parts, line+"\r\n") + line + "--\r\n"
+	}
+	const edi, pdf, signature = "Content-Type: application/edifact\r\n\r\n", "\r\n%PDF-1.7", "Content-Type: application/pkcs7-signature\r\n\r\nAAAA"
+	plain := recordsOf(t, twoInvoices, "")
+	first, second := edi+string(plain[0].Value), edi+string(plain[1].Value)
+	packed := "Content-Transfer-Encoding: base64\r\n\r\n" + base64.StdEncoding.EncodeToString([]byte(gzipped(t, twoInvoices)))
+	for _, value := range []string{mixed("a", first, second), mixed("a", "\r\n", packed), mixed("a", mixed("b", first, second), signature)} {
+		parts := recordsOf(t, value, "")
+		require.Len(t, parts, 2, value)
+		for i, part := range parts {
+			require.Equal(t, string(plain[i].Value), string(part.Value))
+		}
+	}
+	for value, refused := range map[string]bool{
+		mixed("a", packed, pdf): true, mixed("a", pdf, first, second): true, strings.TrimSuffix(mixed("a", packed, first), "--a--\r\n"): true,
+		mixed("a", first, pdf): false, mixed("a", pdf, pdf): false,
+	} {
+		records := recordsOf(t, value, "")
+		require.Len(t, records, 1)
+		require.Equal(t, value, string(records[0].Value))
+		code, _ := topics.Last(records[0].Headers, split.HeaderRefused)
+		require.Equal(t, map[bool]string{true: split.CodeAttachments}[refused], string(code), value)
 	}
 }
 

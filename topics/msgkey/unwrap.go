@@ -98,3 +98,30 @@ func (m *multipart) signedPart() (part, bool) {
 	signature, closed, ok := m.next()
 	return signed, ok && closed && isSignature(headerField(signature.header, HeaderContentType))
 }
+
+// Attachments returns the decoded parts of a MIME entity at any depth, without signatures and blank
+// parts. Any other value is its own only part. complete is false if some could not be read.
+func (m *Message) Attachments() (all [][]byte, complete bool) {
+	b := bodyHasher{budget: maxBodyUnpacked}
+	var walk func(contentType, content []byte, depth int) bool
+	walk = func(contentType, content []byte, depth int) bool {
+		e, ok := readEntity(contentType, bodyPayload(content))
+		if !ok || !e.parts && headerField(e.lone.header, HeaderContentType) == nil {
+			if !isSignature(contentType) && len(trimBlanks(content)) > 0 {
+				all = append(all, content)
+			}
+			return true
+		}
+		for closed := false; ok && !closed; closed = closed || !e.parts {
+			if e.parts {
+				e.lone, closed, ok = e.next()
+			}
+			content, decoded := b.contentOf(e.lone)
+			ok = ok && decoded && depth < maxBodyDepth && len(all) < maxBodyParts && walk(headerField(e.lone.header, HeaderContentType), content, depth+1)
+		}
+		return ok
+	}
+	contentType, _ := m.header(HeaderContentType)
+	complete = walk(contentType, m.Value, 0)
+	return all, complete
+}

@@ -28,11 +28,12 @@ const (
 	CodeIncomplete   = "split.incomplete"     // a batch's envelope shows that messages may be missing
 	CodeMalformed    = "split.malformed"      // a batch has text outside its messages, or a message without a trailer
 	CodeSecured      = "split.secured"        // a batch has a signature over several messages, or a binary object
+	CodeAttachments  = "split.attachments"    // a MIME message holds several EDI messages, and a part that is no EDI or cannot be read
 )
 
 // Codes lists the reason codes.
 func Codes() []string {
-	return []string{CodeTooManyParts, CodeTooLarge, CodeRejected, CodeIncomplete, CodeMalformed, CodeSecured}
+	return []string{CodeTooManyParts, CodeTooLarge, CodeRejected, CodeIncomplete, CodeMalformed, CodeSecured, CodeAttachments}
 }
 
 // Advice is for a user whose records hold several messages.
