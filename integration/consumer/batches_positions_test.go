@@ -82,8 +82,11 @@ func TestTheStageIgnoresForeignOffsets(t *testing.T) {
 
 	waiting := h.file(t)
 	h.commit(t, waiting, "")
+	h.commit(t, &kgo.Record{Partition: 1 - waiting.Partition, Offset: -1}, "") // the end of the empty partition
 	require.Contains(t, h.fails(t, "doctor", "--drained"), h.intake)
 	h.passes(t, waiting)
+	require.Contains(t, h.filter.Log(), "another tool")
+	require.NotRegexp(t, fmt.Sprint(`another tool.*partition\W+`, 1-waiting.Partition), h.filter.Log())
 
 	_, err := h.admin.DeleteGroup(t.Context(), h.id.Group()+"-split")
 	require.NoError(t, err)

@@ -70,10 +70,11 @@ func (x *session) locate(ctx context.Context, w partition, was position) (p posi
 		}
 	}
 	if err == nil && !exact {
-		if offset.At >= 0 {
+		p.W, err = x.afterLastOutput(ctx, l, p.W, start, end)
+		// Only the next file replaces the offset, so an idle partition would repeat this at each start.
+		if offset.At >= 0 && max(offset.At, p.W.Offset) > start.Offset && offset.At != p.W.Offset {
 			x.Log.Warn("the group's offset was set by another tool and is ignored; to skip files use dedup skip", "topic", w.topic, "partition", w.number, "offset", offset.At)
 		}
-		p.W, err = x.afterLastOutput(ctx, l, p.W, start, end)
 	}
 	if err == nil && !found { // if another session was first, the token is refused below
 		_, err = x.Positions.OpenPosition(ctx, key, p.Claim, p.W, nil)
