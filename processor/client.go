@@ -228,6 +228,9 @@ const (
 	broken                       // an error: rebuild the session, then ask
 )
 
+// flushGrace lets the records that were never sent fail, which needs no new client.
+const flushGrace = 3 * time.Second
+
 // transact produces outs and commits them with the offsets in marks. dataErr is
 // set if a record was rejected. Cancelling work stops producing, so shutdown does
 // not wait for an unreachable broker, but it never interrupts the end of the
@@ -247,6 +250,10 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resu
 	// produced.
 	within, cancel := context.WithTimeout(work, c.deliver)
 	defer cancel()
+	// No context fails a record whose outcome is unknown, as below the minimum ISR. Only closing the client does.
+	flushing, giveUp := context.WithCancel(bg)
+	defer giveUp()
+	defer context.AfterFunc(within, func() { time.AfterFunc(flushGrace, giveUp) })()
 	first := kgo.AbortingFirstErrPromise(c.gts.Client())
 	var refused refusals
 	for len(outs) > 0 && err == nil && first.Err() == nil {
@@ -255,11 +262,11 @@ func (c *client) transact(work context.Context, outs []*kgo.Record, marks []resu
 			c.gts.Produce(within, r, refused.promise(first.Promise()))
 			c.at("output handed over")
 		}
-		outs, err = outs[n:], c.gts.Client().Flush(bg)
+		outs, err = outs[n:], c.gts.Client().Flush(flushing)
 	}
 	c.produced = time.Now()
 	if err != nil {
-		return broken, nil, fmt.Errorf("flushing outputs: %w", err)
+		return broken, nil, errors.New("no broker confirmed the outputs; check the in-sync replicas of their topics")
 	}
 	produced := first.Err()
 	c.at("outputs produced")
