@@ -9,7 +9,7 @@ begin
     perform pg_advisory_xact_lock(hashtext('dedup_grants'));
     for v_command in
         with on_tables (role, privileges, objects) as (values
-            ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_meta'),
+            ('dedup_app', 'select', 'dedup_migration dedup_ledger_v dedup_archive dedup_archive_file dedup_archive_owner dedup_purged dedup_waiting dedup_meta'),
             ('dedup_app', 'select insert', 'dedup_action dedup_gap dedup_handled'),
             ('dedup_app', 'select insert delete', 'dedup_day_change'),
             ('dedup_app', 'select insert update', 'dedup_ledger dedup_hour dedup_scope dedup_position dedup_sum_partner dedup_sum_key

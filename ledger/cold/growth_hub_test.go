@@ -96,8 +96,8 @@ func TestWaitingHashesFollowTheOpenItems(t *testing.T) {
 		`delete from dedup_sighting where origin_offset in (2, 20)`,
 	} {
 		b.exec(change)
-		require.Equal(t, b.one(`select string_agg(x::text, ' ' order by x) from (select seen_at, split_part(scope, ':', 1), canonical_sha256
-			from dedup_sighting where state = 'open' and status = 'DRIFT') x`), b.one(`select string_agg(x::text, ' ' order by x) from dedup_waiting x`), change)
+		require.Equal(t, b.one(`select string_agg(x::text, ' ' order by x) from (select seen_at, split_part(scope, ':', 1), canonical_sha256, status = 'DRIFT'
+			from dedup_sighting where state = 'open') x`), b.one(`select string_agg(x::text, ' ' order by x) from dedup_waiting x`), change)
 	}
 }
 

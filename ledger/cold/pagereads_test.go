@@ -70,6 +70,7 @@ func pageReads(t *testing.T, scopes, months int) (own, all map[string]int) {
 			"overview of a month": func() { must(b.l.Totals(ctx, &ledger.HoursQuery{Tenants: of, Span: month, By: ledger.ByDay})) },
 			"report":              func() { must(b.l.Hours(ctx, &ledger.HoursQuery{Tenants: of, Span: month, By: ledger.ByMonth})) },
 			"review":              func() { must(store().Counts(ctx, &review.Filter{Tenants: of}, true)); must(store().Names(ctx, of)) },
+			"review list":         func() { must(store().Items(ctx, &review.ItemsQuery{Filter: review.Filter{Tenants: of}})) },
 			"partners": func() {
 				must(store().Partners(ctx, &review.PartnersQuery{Filter: review.Filter{Tenants: of, Span: month}, By: ledger.ByDay, Threshold: 20}))
 			},
@@ -88,6 +89,9 @@ func pageReads(t *testing.T, scopes, months int) (own, all map[string]int) {
 	if own, all = pages(tenants{"t7"}), map[string]int{}; scopes > 1000 {
 		all = pages(tenants{"*"})
 	}
+	ignored, err := cold.ReviewStore{Ledger: b.l}.Counts(ctx, &review.Filter{Tenants: tenants{"t1"}}, false)
+	require.NoError(t, err)
+	require.EqualValues(t, 1+50*months, ignored.DeadLetters)
 	own["loop check"] = b.blocksRead(func() { must(b.l.Resent(ctx, now, 20, nil)); must(b.l.FlowHours(ctx, now, 50)) })
 	b.exec(`delete from dedup_lease`)
 	own["daily sums"] = b.blocksRead(func() { require.NoError(t, b.l.SumDays(ctx)) })
@@ -107,9 +111,7 @@ func TestPagesAndIdleJobsReadNoOtherScopes(t *testing.T) {
 	for path, n := range narrow {
 		require.Positive(t, n, path)
 		require.LessOrEqual(t, wide[path], 2*n, path)
-		if path != "review" { // an open item can lie in any month, so that page probes each
-			require.LessOrEqual(t, old[path], 2*n, path)
-		}
+		require.LessOrEqual(t, old[path], 2*n, path)
 	}
 	require.Less(t, all["overview of a day"], many/2, "far less than a probe for each scope")
 	require.Less(t, all["open items again"], many/100)

@@ -19,14 +19,14 @@ begin
     end if;
     -- Usually the chunk's tenants have fewer items than lines, and reading them all is cheaper than a lookup for each line.
     v_tenants := array(select split_part(x.scope, ':', 1) from (select distinct (unnest(p_lines)).scope) x);
-    v_hashes := array(select w.hash from dedup_waiting w where w.tenant = any(v_tenants) limit c_most);
+    v_hashes := array(select w.hash from dedup_waiting w where w.tenant = any(v_tenants) and w.drift limit c_most);
     if cardinality(v_hashes) = 0 then
         return;
     end if;
     select array_agg(w.hash), min(w.seen_at) into v_hashes, v_from
     from unnest(p_lines) l,
          lateral (values (l.payload), (nullif(l.canonical, l.payload))) h (hash),
-         lateral (select w.* from dedup_waiting w where w.tenant = split_part(l.scope, ':', 1) and w.hash = h.hash order by w.seen_at limit 1) w
+         lateral (select w.* from dedup_waiting w where w.tenant = split_part(l.scope, ':', 1) and w.drift and w.hash = h.hash order by w.seen_at limit 1) w
     where l.alias_of is null and (cardinality(v_hashes) = c_most or l.payload in (select unnest(v_hashes)) or l.canonical in (select unnest(v_hashes)));
     if v_hashes is null then
         return;

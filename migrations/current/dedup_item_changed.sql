@@ -1,19 +1,19 @@
--- Trigger function: keeps one row in dedup_waiting for each open DRIFT event. Runs with the owner's privileges.
+-- Trigger function: keeps one row in dedup_waiting for each open item. Runs with the owner's privileges.
 create or replace function dedup_item_changed() returns trigger
 language plpgsql volatile security definer
 set search_path = pg_catalog, public, pg_temp
 set enable_seqscan = off
 as $$
 begin
-    if old.state = 'open' and old.status = 'DRIFT' then
+    if old.state = 'open' then
         -- Items can have equal rows, of which each transaction takes another.
         delete from dedup_waiting d where d.ctid = (
             select w.ctid from dedup_waiting w
-            where (w.tenant, w.hash, w.seen_at) = (split_part(old.scope, ':', 1), coalesce(old.canonical_sha256, old.payload_sha256), old.seen_at)
+            where (w.tenant, w.drift, w.hash, w.seen_at) = (split_part(old.scope, ':', 1), old.status = 'DRIFT', coalesce(old.canonical_sha256, old.payload_sha256), old.seen_at)
             limit 1 for update skip locked);
     end if;
-    if new.state = 'open' and new.status = 'DRIFT' then
-        insert into dedup_waiting values (new.seen_at, split_part(new.scope, ':', 1), coalesce(new.canonical_sha256, new.payload_sha256));
+    if new.state = 'open' then
+        insert into dedup_waiting values (new.seen_at, split_part(new.scope, ':', 1), coalesce(new.canonical_sha256, new.payload_sha256), new.status = 'DRIFT');
     end if;
     return null;
 end

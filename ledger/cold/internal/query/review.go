@@ -65,6 +65,17 @@ func filterArgs(ctx context.Context, s snapshot, f *review.Filter, since, until 
 	return []any{since, until, names, OrNull(f.Flow), status, OrNull(f.Reason), OrNull(f.Partner)}, err
 }
 
+const oldestItemSQL = `select greatest($1, coalesce(min(o.seen_at), $2)) from unnest($3::text[]) t(name),
+lateral (select w.seen_at from dedup_waiting w where w.tenant = t.name and w.tenant like '%' order by w.seen_at limit 1) o`
+
+// skipSettledMonths starts the range of filterArgs at its tenants' oldest open item.
+func skipSettledMonths(ctx context.Context, s snapshot, f *review.Filter, args []any) error {
+	if f.Tenants.AllTenants() {
+		return nil
+	}
+	return s.tx.QueryRow(ctx, oldestItemSQL, args[:3]...).Scan(&args[0])
+}
+
 // FilterArgs returns the parameters of MatchesFilter.
 func (r *Reader) FilterArgs(ctx context.Context, f *review.Filter) (args []any, err error) {
 	err = r.filtered(ctx, "listing tenants", f, func(ctx context.Context, s snapshot) error {
@@ -103,6 +114,9 @@ func (r *Reader) ReviewItems(ctx context.Context, q *review.ItemsQuery) (*ledger
 	return answer, r.filtered(ctx, "listing review items", &q.Filter, func(ctx context.Context, s snapshot) error {
 		g.span(q.Span, s.now, back)
 		args, err := filterArgs(ctx, s, &q.Filter, micro(g.Since), micro(g.Till))
+		if err == nil && !q.Closed {
+			err = skipSettledMonths(ctx, s, &q.Filter, args)
+		}
 		if err != nil {
 			return err
 		}

@@ -36,6 +36,9 @@ func (r *Reader) ReviewCounts(ctx context.Context, f *review.Filter, groups bool
 		}
 		c.Until = c.Until.Truncate(time.Millisecond) // as the API prints it
 		args, err := filterArgs(ctx, s, f, f.Since, c.Until)
+		if err == nil {
+			err = skipSettledMonths(ctx, s, f, args)
+		}
 		if err != nil {
 			return err
 		}
