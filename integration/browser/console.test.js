@@ -204,9 +204,8 @@ test("drop a file, open the diff, release", async () => {
   await page.getByLabel("Results").getByRole("link", { name: "77001" }).click();
   await click("Compare", "link");
   assert.deepEqual(await page.locator("del, ins").allInnerTexts(), ["5", "6"]);
-  assert.doesNotMatch(await click("Release"), /dedup release/);
-  await page.getByText("For administrators").click();
-  assert.match(await text(), /dedup release raw-ingest/);
+  assert.doesNotMatch(await click("Release"), /For administrators/);
+  assert.doesNotMatch((await page.locator("dialog").textContent()) ?? "", /dedup |--reason/);
   assert.match(await click("Dry run"), /1 item passed. Nothing was changed/);
   assert.match(await submit("Release"), new RegExp(`Done.*${fixture.clean}/0/\\d`, "s"));
   await click("Close");
@@ -217,8 +216,7 @@ test("drop a file, open the diff, release", async () => {
   await second.close();
   await click("Release again");
   await page.getByLabel("even if this content has been delivered").check();
-  await page.getByText("For administrators").click();
-  assert.match(await click("Dry run"), /1 item passed.*--again/s);
+  assert.match(await click("Dry run"), /1 item passed/);
   await click("Close");
 });
 

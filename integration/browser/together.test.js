@@ -57,7 +57,7 @@ test("the queue and the item lead with the changed fields", async () => {
 test("a dead letter names its sender", async () => {
   await maria.goto("/review?queue=invalid");
   await maria.locator("tr.current", { hasText: "4098765000014:14" }).getByRole("link").click();
-  await maria.getByText("The file ends before its trailer").waitFor();
+  await maria.getByText("ends before its trailer").waitFor();
   assert.deepEqual(await photograph(maria, "item-dead-letter"), []);
 });
 
@@ -94,7 +94,7 @@ test("keys typed before the next item shows are kept, but confirm no release", a
   await maria.route("**/v1/dismiss", async (route) => route.continue(await typed), { times: 1 });
   const typed = maria.keyboard.type("d\ndtyped aheax").then(() => maria.keyboard.press("Backspace")).then(() => maria.keyboard.type("d\nd\nrunseen\n")).then(() => ({}));
   await atItem(maria, "INV-7740");
-  await maria.locator("dialog", { hasText: "--reason unseen" }).waitFor();
+  await maria.waitForFunction(() => [...document.querySelectorAll("input")].some((input) => input.value === "unseen"));
   assert.equal(await maria.locator("dialog [name=reason]").isEnabled(), true);
   await maria.keyboard.press("Escape");
 });

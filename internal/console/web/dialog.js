@@ -19,7 +19,7 @@ import { button, failure, field, form, loading } from "./ui.js";
  * @property {(report: Attempt["report"]) => Promise<boolean>} [check] must end before anything is sent. True means that it has shown a warning
  * @property {boolean} [irreversible] it needs a reason of its own, and an Enter typed while it is in sight
  * @property {boolean} [noDryRun]
- * @property {(values: Record<string, string>) => string[]} command arguments of the equivalent dedup command
+ * @property {(values: Record<string, string>) => string[]} [command] arguments of the equivalent dedup command; not for what a clerk does
  * @property {(attempt: Attempt) => Promise<Child>} send
  * @property {() => unknown} [then] runs after a success, instead of showing the result
  */
@@ -36,7 +36,7 @@ export function confirm(action) {
   const inputs = h("fieldset", "fields", action.fields, reason);
   const buttons = h("fieldset", "tools", !action.noDryRun && button("Dry run", () => run(true)), h("button", "button primary", action.verb));
   const close = button("Close", () => dialog.close());
-  const forScripts = h("details", {}, h("summary", "muted", "For administrators"), command);
+  const forScripts = action.command && h("details", {}, h("summary", "muted", "For administrators"), command);
   const body = form("column", () => run(false), h("h2", {}, action.title), h("p", "muted", action.effect), action.subject, inputs, result, h("footer", {}, close, buttons), forScripts);
   const dialog = h("dialog", { ariaLabel: action.title, tabIndex: -1 }, body);
   dialog.toggleAttribute("data-irreversible", Boolean(action.irreversible));
@@ -49,7 +49,6 @@ export function confirm(action) {
     try {
       const warned = await action.check?.(report);
       checked = true;
-      showCommand();
       return report(null) && !warned;
     } catch (error) {
       report(failure(error));
@@ -92,6 +91,7 @@ export function confirm(action) {
   }
 
   function showCommand() {
+    if (!action.command) return;
     const values = formValues(body);
     const words = [...action.command(values), "--reason", values.reason ?? "REASON"];
     fill(command, "dedup", words.map((word) => [" ", h("span", word.startsWith("--") ? "flag" : "", shell(word))]));

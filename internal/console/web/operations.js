@@ -1,5 +1,5 @@
 import { describe, get, post } from "./api.js";
-import { confirm, flags } from "./dialog.js";
+import { confirm } from "./dialog.js";
 import { h } from "./dom.js";
 import { counted, isOtherDocument, messageName, number, partnerName, tenantName } from "./format.js";
 import { changedAccounts, NO_RESENDS, otherDocuments } from "./safeguards.js";
@@ -42,7 +42,6 @@ export function operate(name, items, then) {
     subject: [items.length === 1 && first.partner && h("strong", "about", messageName(first)), guard.warning],
     fields: [guard.box, name === "release" && again],
     check: guard.check,
-    command: (values) => [name, ...placesOf(values), ...flags({ sha256: expectSha256, "expect-state": expectState }), ...(values.again ? ["--again"] : []), ...(values.confirmed && name === "release" ? ["--account-confirmed"] : [])],
     async send({ common, ...rest }) {
       const places = placesOf(rest.values);
       const attempt = { ...rest, common: { ...common, ...(rest.values.again && { again: true }) } };
@@ -65,14 +64,12 @@ export function operate(name, items, then) {
 export function dismissMatching(filter) {
   const { reason: reasonCode, status, ...who } = filter;
   const counting = get("/v1/review/counts", { ...filter, groups: true });
-  const opened = new Date().toISOString();
   confirm({
     title: "Dismiss all that match",
     verb: "Dismiss all",
     effect: "Closes the review of these items, with an audit event for each. Nothing is sent. Items that arrive from now on stay open.",
     fields: h("div", "preview", later(counting.then((counts) => preview(counts, reasonCode)), "Counting…")),
     noDryRun: true,
-    command: () => ["dismiss", ...flags({ kind: status.toLowerCase(), ...who, "reason-code": reasonCode, until: opened })],
     async send({ common: { reason }, report }) {
       const { until } = await counting;
       let [total, more, queued, forbidden, others] = [0, true, 0, 0, 0];
@@ -109,7 +106,6 @@ export function redriveAll(reasonCode, tenant) {
   confirm({
     ...operations.redrive,
     title: `Redrive all open dead letters with ${reasonCode}`,
-    command: () => ["redrive", ...flags({ "reason-code": reasonCode, tenant })],
     async send(attempt) {
       /** @type {Outcome[]} */
       const all = [];
@@ -162,7 +158,6 @@ export function reopen(scope, key) {
     title: "Reopen this key",
     verb: "Reopen",
     effect: "The next copy of this message will count as new, and be delivered. Copies that are already held stay held.",
-    command: () => ["reopen", scope, key],
     async send({ common }) {
       const { expiresAt } = await post("/v1/reopen", { scope, key, ...common });
       if (common.dryRun) return notice("info", "Dry run: the window would end now instead of ", time(expiresAt), ".");
