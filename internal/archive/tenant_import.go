@@ -27,6 +27,9 @@ type Imported struct {
 	Sightings int64      `json:"sightings"`
 	Conflicts int64      `json:"conflicts"` // live keys that this ledger has accepted too
 	Open      []OpenItem `json:"open,omitempty"`
+
+	ExportedRows      int64 `json:"exportedRows"`
+	ExportedSightings int64 `json:"exportedSightings"`
 }
 
 // In these statements, $1 is Move.Tables, and dedup_moved has the rows of one file.
@@ -112,18 +115,19 @@ func (a *Archive) ImportTenant(ctx context.Context, o *ImportOptions) (*Imported
 	if err := o.Admit(ctx, m); err != nil {
 		return nil, err
 	}
+	done := &Imported{Tenant: m.Tenant, DryRun: o.DryRun, ExportedRows: m.Online.Rows[kindLedger], ExportedSightings: m.Online.Rows[kindSighting]}
 	if o.DryRun {
-		return &Imported{Tenant: m.Tenant, DryRun: true, Rows: m.Online.Rows[kindLedger], Sightings: m.Online.Rows[kindSighting], Open: m.Open}, nil
+		done.Rows, done.Sightings, done.Open = done.ExportedRows, done.ExportedSightings, m.Open
+		return done, nil
 	}
 	if err := a.lock(ctx); err != nil { // no month may move meanwhile
 		return nil, err
 	}
-	done := &Imported{Tenant: m.Tenant}
 	err = a.audited(ctx, "import", m.Tenant, o.Reason, done, func() error {
 		if err := a.exec(ctx, importTablesSQL, m.Tables); err != nil {
 			return err
 		}
-		advance := a.step("importing rows and sightings", m.Online.Rows[kindLedger]+m.Online.Rows[kindSighting])
+		advance := a.step("importing rows and sightings", done.ExportedRows+done.ExportedSightings)
 		for _, f := range m.Online.Files { // rows come before events
 			if f.Kind != kindLedger && f.Kind != kindSighting {
 				continue

@@ -28,8 +28,8 @@ func (p *program) importTenant(c *cobra.Command, o *archive.ImportOptions) error
 	}
 	return errors.Join(err, p.print(done, func(w io.Writer) error {
 		t := table.New(w, done.Tenant, map[bool]string{false: "imported", true: "in the export"}[done.DryRun])
-		t.Row("ledger rows", done.Rows)
-		t.Row("sightings", done.Sightings)
+		t.Row("ledger rows", partOf(done.Rows, done.ExportedRows, "have expired, were never delivered or are here already"))
+		t.Row("sightings", partOf(done.Sightings, done.ExportedSightings, "are dead letters, belong to no imported row or are here already"))
 		if err := t.Flush(); err != nil || len(done.Open) == 0 {
 			return err
 		}
@@ -40,4 +40,11 @@ func (p *program) importTenant(c *cobra.Command, o *archive.ImportOptions) error
 		}
 		return t.Flush()
 	}))
+}
+
+func partOf(n, all int64, why string) string {
+	if n == all {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%d of %d; the others %s", n, all, why)
 }
