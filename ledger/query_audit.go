@@ -60,6 +60,8 @@ type Sighting struct {
 	Envelope       string    // as in Document
 	DeliveredAs    string    // DeliveredObserved, DeliveredEqual or ""
 	ReleasedAt     time.Time // of this copy's first release, or zero
+
+	CanonicalSHA256 [32]byte // of a DRIFT, unless its hash mode is raw
 }
 
 // SightingsQuery selects duplicate and invalid events, newest first. Zero fields match all.

@@ -17,11 +17,12 @@ const SharedNamespace = "_documents"
 func SharedScope(scope string) string { return Tenant(scope) + ":" + SharedNamespace }
 
 // Document describes a record whose primary key is its document's number, as under preset: hub.
-// It is zero for any other record.
+// Any other record has at most Number and File.
 type Document struct {
 	Kind     string // what it does to the document, such as "change"
 	Envelope string // the key of the transmission, or ""; it is stored for searches
-	Number   string // of an EDIFACT change whose key has the number that it refers to; also for searches
+	Number   string // of an EDIFACT change whose key has the number that it refers to, or those that an INVALID record shows; also for searches
+	File     string // of a part: the first 16 hex digits of its file's SHA-256; also for searches
 }
 
 // NamesEnvelope reports whether a key names a transmission, as dedup_envelope_1 does. A

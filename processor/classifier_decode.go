@@ -116,7 +116,7 @@ func (cl *classifier) decodeRun(ctx context.Context, d *decoder, run []item, key
 		if it.reg.Reason == "" {
 			it.reg.Keys = appendKeys(keys[i:i:i+1], keyed.Key, keyed.Aliases)
 		} else if !it.reg.IsTombstone() {
-			it.reg.Sender = cl.cfg.Sender.of(d.input, it.rec)
+			it.reg.Sender, it.reg.Document.Number = cl.cfg.Sender.of(d.input, it.rec), cl.cfg.Numbers.of(d.input, it.rec)
 		}
 	}
 	return nil
@@ -204,6 +204,7 @@ func applyKeyed(r *ledger.Registration, keyed *ledger.Keyed, input topics.Input,
 	r.HashMode, r.CanonicalSHA256, r.HashRevised, r.OnDrift = keyed.HashMode, keyed.CanonicalSHA256, keyed.HashRevised, keyed.OnDrift
 	r.RecordClock, r.AnyPayload, r.InsertedRow = keyed.RecordClock, keyed.AnyPayload, keyed.InsertedRow
 	r.AnyIssuer, r.Document = keyed.AnyIssuer, keyed.Document
+	r.Document.File = fileOf(rec)
 	if r.Reason = keyed.Code; r.Reason == "" { // a document can come through the API whatever entry says
 		r.Both, r.Attempt = keyed.Both, attemptOf(input, rec.Headers)
 	}

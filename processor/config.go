@@ -2,6 +2,7 @@ package processor
 
 import (
 	"context"
+	"encoding/hex"
 	"log/slog"
 	"time"
 
@@ -80,6 +81,17 @@ func (read SenderReader) of(input topics.Input, rec *kgo.Record) string {
 	return read(rec.Value, func(name string, back int) ([]byte, bool) { return input.Lookup(rec, name, back) })
 }
 
+// fileOf returns ledger.Document.File.
+func fileOf(rec *kgo.Record) string {
+	var head [8]byte
+	if sum, _ := topics.Last(rec.Headers, "split-sha256"); len(sum) == 64 {
+		if _, err := hex.Decode(head[:], sum[:16]); err == nil {
+			return string(sum[:16])
+		}
+	}
+	return ""
+}
+
 // Keyer finds a record's key by the flow's rule.
 type Keyer interface {
 	// Key returns the key in its ledger scope, or a reason code, with the flow's
@@ -136,6 +148,7 @@ type Config struct {
 	Ledger   Ledger
 	Keyer    Keyer
 	Sender   SenderReader    // may be nil
+	Numbers  SenderReader    // optional; gives the document numbers of such a record instead, as fields of a key
 	Values   ValueDecoder    // nil without a Schema Registry
 	Slots    Slots           // assigns the process number; nil uses Slot
 	Leaving  <-chan struct{} // close it to leave the group at shutdown; may be nil

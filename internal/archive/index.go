@@ -24,7 +24,7 @@ const (
 
 // isTerm reports whether a column is indexed.
 func isTerm(kind, column string) bool {
-	return kind != kindAction && (column == "key" || column == "row_key" || column == "envelope" || column == "payload_sha256")
+	return kind != kindAction && (column == "key" || column == "row_key" || column == "envelope" || column == "payload_sha256" || column == "file_hash")
 }
 
 // index holds 48 bits of each term's hash, followed by 16 bits of its file's number.

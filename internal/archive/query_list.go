@@ -106,11 +106,11 @@ func (v *view) Registrations(ctx context.Context, asked *ledger.RegistrationsQue
 }
 
 func registrationSearch(q *ledger.RegistrationsQuery) *search {
-	s := &search{tenants: q.Tenants, scope: q.Scope, span: q.Span, kinds: []string{kindLedger}, column: "key", prefix: q.Prefix}
+	s := &search{tenants: q.Tenants, scope: q.Scope, span: q.Span, kinds: []string{kindLedger}, column: "key", also: "envelope", prefix: q.Prefix}
 	matches := func(value string) bool { return slices.Contains(s.terms, value) }
 	switch {
 	case q.PayloadSHA256 != nil:
-		s.column, s.terms = "payload_sha256", []string{string(q.PayloadSHA256[:])}
+		s.column, s.also, s.terms = "payload_sha256", "file_hash", []string{string(q.PayloadSHA256[:]), string(q.PayloadSHA256[:8])}
 	case q.Prefix != "":
 		matches = func(key string) bool { return strings.HasPrefix(key, q.Prefix) }
 	case q.Pattern != nil:
@@ -124,7 +124,7 @@ func registrationSearch(q *ledger.RegistrationsQuery) *search {
 	}
 	s.match = func(r *record) bool {
 		return (r.inScope(q.Scope) || q.Pattern != nil && q.Flow != "" && r.is("flow", q.Flow)) &&
-			(matches(r.text(s.column)) || r.bytes("envelope") != nil && matches(r.text("envelope")))
+			(matches(r.text(s.column)) || r.bytes(s.also) != nil && matches(r.text(s.also)) || s.pattern != "" && matches(r.text("own_number")))
 	}
 	return s
 }

@@ -78,6 +78,7 @@ func (r *record) sighting() *ledger.Sighting {
 		RowFirstSeenAt: r.time("row_first_seen_at"), Matched: r.text("matched"), RecordTime: r.time("record_time"),
 	}
 	s.Aliases, s.Envelope, s.DeliveredAs = r.text("aliases"), r.text("envelope"), r.text("delivered_as")
+	copy(s.CanonicalSHA256[:], r.bytes("canonical_sha256"))
 	if s.DeliveredAs == ledger.DeliveredObserved {
 		s.State = "" // it never had a review item
 	}

@@ -123,8 +123,8 @@ func (q *search) mayHold(group parquet.RowGroup, r *record) bool {
 		return true
 	}
 	chunks := group.ColumnChunks()
-	if at, has := r.leaves["envelope"]; has && q.column == "key" { // nor has the envelope
-		if envelopes, ok := chunks[at].(*parquet.FileColumnChunk); !ok || envelopes.NullCount() < group.NumRows() {
+	if at, has := r.leaves[q.also]; has { // nor has that column
+		if values, ok := chunks[at].(*parquet.FileColumnChunk); !ok || values.NullCount() < group.NumRows() {
 			return true
 		}
 	}

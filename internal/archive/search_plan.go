@@ -25,6 +25,7 @@ type search struct {
 	kinds   []string
 	terms   []string // values of column to look up in the index; without any, files are scanned
 	column  string
+	also    string // a second column that may have a term
 	prefix  string // of all matching keys
 	pattern string // identifies a search for fields
 	match   func(*record) bool

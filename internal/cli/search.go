@@ -98,13 +98,13 @@ func (f *searchFlags) advice(key string, queries int) string {
 	const byHash = "A hash finds only the same bytes. Duplicates beyond sightings.keep_per_key are not stored; search for their key."
 	switch {
 	case f.sha256 != "":
-		return byHash + " The ledger has only the parts of a split file; use --file."
+		return byHash
 	case f.file != "" && queries == 1:
 		return "The file contains no key. " + byHash
 	case sha256Hex.MatchString(key):
 		return "Only keys are searched. For a payload hash, use --sha256."
 	}
-	return "Only keys are searched. EDIFACT and X12 keys hold the control number. Invoice numbers need aliases: [document].\n" + keysearch.Batches
+	return "Only keys and the numbers that identify a message are searched. Try its control number, --file or an earlier --since.\n" + keysearch.Batches
 }
 
 func (f *searchFlags) check(key string) error {

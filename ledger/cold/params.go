@@ -255,8 +255,10 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 	c.textIf(!kafka, r.Origin.Client)
 	c.textIf(!kafka, r.Origin.Attempt)
 	switch {
-	case !keyed || r.Document.Kind == "":
+	case r.Document == ledger.Document{}, r.IsTombstone():
 		c.optional(k.reason(i))
+	case !keyed:
+		c.text(k.reason(i) + documentText(ledger.Document{Number: r.Document.Number, File: r.Document.File}))
 	case ref.key == 0:
 		c.text(documentText(r.Document))
 	default:
@@ -268,7 +270,7 @@ func (k *chunk) addLine(c *composites, ref keyRef) {
 
 // documentText is what dedup_document_1 reads. No key has a bar.
 func documentText(d ledger.Document) string {
-	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number
+	return "|" + d.Kind + "|" + d.Envelope + "|" + d.Number + "|" + d.File
 }
 
 // offsetOf returns a record's offset. API requests use their index instead, to order

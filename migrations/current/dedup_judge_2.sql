@@ -37,7 +37,7 @@ begin
             when l.mode <> r.mode or l.mode = 'raw' or l.canonical is distinct from r.canonical then 'DRIFT'
             else 'SEEN' end;
         v_reason := case
-            when v_status = 'INVALID' then l.reason
+            when v_status = 'INVALID' then split_part(l.reason, '|', 1)
             when v_status = 'NEW' then null
             when v_status = 'DRIFT' and l.mode <> r.mode then 'hash.not_comparable'
             when v_status = 'DRIFT' and l.mode <> 'raw' then 'hash.' || l.mode

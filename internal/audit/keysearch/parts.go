@@ -8,8 +8,7 @@ import (
 )
 
 // Batches says what a search by number can miss.
-const Batches = "Batches that were not split are searched only in part: their key holds only the first few document numbers. " +
-	"Search for the control number or with the file; dedup init --split makes every document searchable."
+const Batches = "Of a dead letter or a batch that was not split, only the first document numbers are known."
 
 // PartsIn returns the hashes and keys of a batch's first parts, and the number of all. A hash finds
 // a part under any rules, and a key finds it after the file was saved again.

@@ -20,7 +20,8 @@ where ($12::text[] is null or split_part(d.scope, ':', 1) = any($12)) and ($13::
 
 // "offset 0" keeps the planner from preferring the index on the time.
 const copiesByPayloadSQL = sightingColumns + `
-from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15 offset 0) d` + copiesWhere
+from (select d.* from dedup_sighting d where substr(d.payload_sha256, 1, 7) = substr($15::bytea, 1, 7) and d.payload_sha256 = $15
+    union all select d.* from ` + eventsOfMonths + ` and d.file_hash = substr($15, 1, 8) and d.payload_sha256 <> $15 offset 0) d` + copiesWhere
 
 // eventsOfMonths skips the months before $1. With $1 itself, the planner could prefer the index on the time.
 const eventsOfMonths = `dedup_sighting d where d.seen_at >= date_trunc('month', $1::timestamptz at time zone 'UTC') at time zone 'UTC'`
@@ -54,7 +55,8 @@ const copiesByPatternSQL = sightingColumns + ` from (select d.* from (` + copies
     union all select d.* from dedup_sighting d where d.status like 'DRIFT'` + inRange + ` and (` + keyHasPart + ` or ` + aliasHasPart + ` or d.own_number ~ $23) and (` + envelopeHasPart + `) is not true
     union all select d.* from dedup_sighting d where d.envelope is not null` + inRange + ` and ` + envelopeHasPart + `
     union all select d.* from dedup_sighting d where d.row_key is not null and d.status = 'SEEN'` + partOfKey + `
-    union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID'` + partOfKey + `
+    union all select d.* from dedup_sighting d where d.state is not null and d.status = 'INVALID' and d.seen_at >= $1 and d.seen_at < $2
+        and (d.key <> all($16) and ` + keyHasPart + ` or d.key is null and d.own_number ~ $23)
     offset 0) d` + andOfOriginals + `) d` + copiesWhere
 
 const (

@@ -19,10 +19,12 @@ cross join lateral (select d.* from dedup_ledger d
 union all select d.* from (select d.* from dedup_ledger d where d.envelope = any($3) and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
 where d.scope = any($2) and d.key <> all($3)` + inScope + `) d` + afterSQL
 
-// By payload: $1 hash, $2 tenants (null is all), $3 scope (null is any).
+// By payload, or by the file that it was cut from: $1 hash, $2 tenants (null is all), $3 scope (null is any).
 const byPayloadSQL = rowColumns + `
 from (select d.* from dedup_ledger d
-    where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
+    where substr(d.payload_sha256, 1, 7) = substr($1::bytea, 1, 7) and d.payload_sha256 = $1 and d.first_seen_at >= $4 and d.first_seen_at < $5
+    union all select d.* from dedup_ledger d
+    where d.file_hash = substr($1, 1, 8) and d.payload_sha256 <> $1 and d.first_seen_at >= $4 and d.first_seen_at < $5 offset 0) d
 where ($2::text[] is null or split_part(d.scope, ':', 1) = any($2)) and ($3::text is null or ` + inScope3 + `)` + andAfterSQL
 
 // AllowBloomSQL lets the rest of a transaction use a month's BRIN index, which has only bitmap scans.

@@ -17,7 +17,7 @@ const sightingColumns = `
 select d.seen_at, d.scope, coalesce(d.key, ''), d.flow, d.status, coalesce(` + shownState + `, ''), coalesce(d.action, 0), coalesce(d.reason, ''), d.payload_sha256,
        coalesce(d.source_service, ''), case when d.row_first_seen_at is not null then coalesce(d.row_key, d.key, '') else '' end,
        d.row_first_seen_at, coalesce(d.matched, ''), d.record_time, coalesce(d.aliases, ''), coalesce(d.delivered_as, ''),
-       coalesce(d.sender, ''), coalesce(d.envelope, ''), ` + originColumns + `, ` + tie
+       coalesce(d.sender, ''), coalesce(d.envelope, ''), d.canonical_sha256, ` + originColumns + `, ` + tie
 
 // seen is an event with its tie-breaker.
 type seen struct {
@@ -28,11 +28,11 @@ type seen struct {
 func readSeen(r pgx.CollectableRow) (s seen, err error) {
 	var o originRead
 	var status string
-	var payload []byte
+	var payload, canonical []byte
 	var first, stamped *time.Time
 	err = r.Scan(append(append([]any{
 		&s.SeenAt, &s.Scope, &s.Key, &s.Flow, &status, &s.State, &s.Action, &s.Reason, &payload,
-		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender, &s.Envelope,
+		&s.SourceService, &s.RowKey, &first, &s.Matched, &stamped, &s.Aliases, &s.DeliveredAs, &s.Sender, &s.Envelope, &canonical,
 	}, o.into()...), &s.tie)...)
 	if err != nil {
 		return s, fmt.Errorf("reading a sighting: %w", err)
@@ -40,6 +40,7 @@ func readSeen(r pgx.CollectableRow) (s seen, err error) {
 	s.SeenAt, s.Verdict, s.Origin = s.SeenAt.UTC(), verdictOf(status), o.origin()
 	s.RowFirstSeenAt, s.RecordTime = orZero(first), orZero(stamped)
 	copy(s.PayloadSHA256[:], payload)
+	copy(s.CanonicalSHA256[:], canonical)
 	return s, nil
 }
 
