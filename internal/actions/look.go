@@ -35,8 +35,8 @@ func (s *Service) Look(ctx context.Context, a *records.Arrival, sum [32]byte) (s
 		}
 	}
 	if err == nil && held.How == "" {
-		if held.DeliveredAt, err = s.checkPart(ctx, released, *r); isRefused(err) {
-			held.How, err = "original", nil
+		if held.DeliveredAt, held.How, err = s.checkPart(ctx, released, *r); isRefused(err) {
+			err = nil
 		}
 	}
 	return held, err

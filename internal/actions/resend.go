@@ -157,7 +157,7 @@ func (s *Service) check(ctx context.Context, q *Request, it *Item) error {
 		it.DeliveredAt, err = s.checkBatch(ctx, rec, &it.Resend)
 	}
 	if err == nil {
-		it.DeliveredAt, err = s.checkPart(ctx, rec, it.Resend)
+		it.DeliveredAt, _, err = s.checkPart(ctx, rec, it.Resend)
 	}
 	return err
 }

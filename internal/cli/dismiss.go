@@ -74,6 +74,8 @@ func (d *dismissCommand) run(c *cobra.Command, places []string) error {
 	}
 	if d.dry {
 		c.PrintErrln("dry run: nothing was changed; the open items would be dismissed")
+	} else if d.p.output == outputTable && slices.ContainsFunc(answer.Items, func(item client.DismissResult) bool { return item.Problem == nil }) {
+		d.p.progress("The last column is the ID of the audit event.")
 	}
 	if slices.ContainsFunc(answer.Items, func(item client.DismissResult) bool { return item.Problem != nil }) {
 		return bareError("")

@@ -35,6 +35,8 @@ func (s *summaries) of(ctx context.Context, x *client.ReviewItem) string {
 	case err != nil:
 		s.unread = fmt.Errorf("not every change could be read: %w", err)
 		return x.Summary
+	case x.Reason == ledger.ReasonReverted, x.Reason == ledger.ReasonSameBody, x.Reason == ledger.ReasonOtherSyntax: // no comparison shows these
+		return x.Summary + ". " + cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case x.Reason != ledger.ReasonOtherDocument:
 		return cmp.Or(d.Summary, strings.Join(d.Notes, " "))
 	case d.BankAccount == client.BankChanged:

@@ -67,6 +67,8 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 		detail = explain.Rejection(x.Reason)
 	case x.Reason == ledger.ReasonReverted:
 		detail = "It takes a change back, and returns to an earlier version."
+	case x.Reason == ledger.ReasonSameBody:
+		detail = "Only the envelope differs from " + of + "."
 	case x.Verdict == ledger.Drift:
 		detail = "The content differs from " + of + "."
 	case original == nil:
@@ -81,6 +83,9 @@ func describeRepeat(x *ledger.Sighting, original *arrival) (result, detail strin
 	}[ledger.OutcomeOf(x.Verdict, x.Reason)]
 	if x.Key != "" && x.RowKey != "" && x.Key != x.RowKey {
 		detail += " It came as " + x.Key + " and was recognised by another identifier."
+	}
+	if x.Envelope != "" && (original == nil || x.Envelope != original.event.Row.Envelope) {
+		detail += " It came in the envelope " + x.Envelope + "."
 	}
 	return result, strings.TrimSpace(detail + " " + explain.Fate(x))
 }

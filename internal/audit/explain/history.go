@@ -189,7 +189,9 @@ func describeSighting(x *ledger.Sighting, before []ledger.Event) string {
 		text = "DRIFT: " + from + " is another document, " + review.DocumentKey(x) + ", under the key of "
 	}
 	row := comparedWith(x, before)
-	if row == nil {
+	if version := repeated(x, before); version != nil {
+		text += origin(&version.Origin, version.Topic, version.NameReused) + " of " + formatTime(version.SeenAt) + ", a later version with the same content"
+	} else if row == nil {
 		text += "the message registered under " + x.RowKey + " at " + formatTime(x.RowFirstSeenAt) + "; its payload is " + shortHash(&x.PayloadSHA256)
 	} else {
 		text += origin(&row.Origin, row.Topic, row.NameReused) + " of " + formatTime(row.FirstSeenAt) + ", " + payloads(x, row)
@@ -220,6 +222,19 @@ func stamp(from *ledger.Origin, at time.Time) string {
 	return " Its timestamp is " + formatTime(at) + "."
 }
 
+// repeated returns the last version or held copy of which x is a resend, or nil.
+func repeated(x *ledger.Sighting, events []ledger.Event) *ledger.Sighting {
+	for _, e := range slices.Backward(events) {
+		if v := e.Sighting; x.Reason == ledger.ReasonRepeated && v != nil && v.Verdict == ledger.Drift && v.Reason != x.Reason &&
+			v.RowFirstSeenAt.Equal(x.RowFirstSeenAt) && !v.SeenAt.After(x.SeenAt) && contentOf(v) == contentOf(x) {
+			return v
+		}
+	}
+	return nil
+}
+
+func contentOf(x *ledger.Sighting) [32]byte { return cmp.Or(x.CanonicalSHA256, x.PayloadSHA256) }
+
 func comparedWith(x *ledger.Sighting, before []ledger.Event) *ledger.Found {
 	for i := range before {
 		if row := before[i].Row; row != nil && row.Key == x.RowKey && row.FirstSeenAt.Equal(x.RowFirstSeenAt) {
@@ -233,6 +248,8 @@ func payloads(x *ledger.Sighting, row *ledger.Found) string {
 	switch same := bytes.Equal(x.PayloadSHA256[:], row.PayloadSHA256[:]); {
 	case same:
 		return "same payload " + shortHash(&x.PayloadSHA256)
+	case x.Reason == ledger.ReasonSameBody, x.CanonicalSHA256 != [32]byte{} && x.CanonicalSHA256 == row.CanonicalSHA256:
+		return "payload " + shortHash(&x.PayloadSHA256) + " has the same content in another envelope"
 	case x.Reason == ledger.ReasonNotComparable:
 		return "same key, payload " + shortHash(&x.PayloadSHA256) + " has other bytes than " + shortHash(&row.PayloadSHA256) +
 			" of the first, whose hash (" + row.HashMode + ") has another mode and cannot show them equivalent"

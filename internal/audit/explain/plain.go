@@ -81,6 +81,8 @@ func (p *Report) Summary() string {
 		difference = cmp.Or(map[string]string{
 			ledger.ReasonNotComparable: "This copy's file differs. The rules have changed since, so its content could not be compared.",
 			ledger.ReasonReverted:      "A change was passed on later, and this copy takes it back.",
+			ledger.ReasonRepeated:      "This copy repeats a later version.",
+			ledger.ReasonSameBody:      "Only this copy's envelope differs.",
 		}[x.Reason], "This copy's file differs.")
 	}
 	return strings.TrimSpace("A message with the same number was accepted on " + plainTime(x.RowFirstSeenAt) + ". " + difference + " " + Fate(x))
@@ -126,6 +128,8 @@ func ByDelivery(x *ledger.Sighting, held *state.Held) NextStep {
 		return NextStep{Advice: "Ask the receiver what it got on " + on + ". That copy is no longer stored, so the two cannot be compared here. Release this one only if the content differs."}
 	case "document":
 		return NextStep{Advice: "A document with the same number was delivered on " + on + ", with other content. Release this one only if it corrects that document."}
+	case "envelope":
+		return NextStep{Advice: "The same document was delivered on " + on + ", and only its envelope or segment count differs. Dismiss it, unless the receiver rejected that copy."}
 	case "batch":
 		return NextStep{Advice: "This file holds several documents, and a release would also deliver those that the receiver has. " +
 			"Ask the partner to send each new or corrected one by itself, and dismiss this file once they have arrived."}
