@@ -51,6 +51,7 @@ type FileReport struct {
 // Document is a file, a line or a part of a batch, with its verdict.
 type Document struct {
 	files.Source
+	Outcome string `json:"outcome"`
 	Verdict string `json:"verdict"`
 	Reason  string `json:"reason,omitempty"`
 	Cause   string `json:"cause,omitempty"` // the reason in words
@@ -126,7 +127,7 @@ func (t *fileTrial) add(ctx context.Context, batch []piece) error {
 		}
 		d := &Document{Source: p.Source, size: len(p.Value)}
 		if p.refused != "" {
-			d.Verdict, d.Reason = ledger.Invalid.String(), p.refused
+			d.Outcome, d.Verdict, d.Reason = ledger.OutcomeUnreadable.String(), ledger.Invalid.String(), p.refused
 			t.refused++
 		} else {
 			t.decide(d, i, records[i])
@@ -158,6 +159,7 @@ func (t *fileTrial) decide(d *Document, i int, rec *kgo.Record) {
 	}
 	v := t.judge.judge(i, rec)
 	d.Verdict, d.Reason, d.sum = v.String(), v.reason, short(&r.PayloadSHA256)
+	d.Outcome = ledger.OutcomeOf(v.Verdict, v.reason).String()
 	if len(r.Keys) == 0 {
 		return
 	}
