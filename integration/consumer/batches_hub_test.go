@@ -26,6 +26,7 @@ type batchHub struct {
 	rig.Program
 
 	intake string
+	owner  string // the URL of the database for its owner
 	said   string // by init
 	filter *rig.Process
 	kafka  *kgo.Client
@@ -40,7 +41,7 @@ func initBatchHub(t *testing.T, flags ...string) *batchHub {
 	db, err := bed.CreateDatabase(ctx, string(id))
 	require.NoError(t, err)
 	h := &batchHub{
-		hub: hub{id: id, documents: id.Raw("hub"), database: db.AppURL}, intake: "intake." + id.Raw("hub"),
+		hub: hub{id: id, documents: id.Raw("hub"), database: db.AppURL}, intake: "intake." + id.Raw("hub"), owner: db.OwnerURL,
 		Program: rig.Program{Path: path, Config: filepath.Join(t.TempDir(), "dedup.yaml")},
 		kafka:   bed.Kafka(t, kgo.ProducerBatchMaxBytes(32<<20)),
 	}

@@ -1,5 +1,5 @@
 -- +goose Up
--- functions: 6e095bac062505b3
+-- functions: c75b23af71327c31
 
 -- Under preset: hub a numbered document is its own key. Both columns are null for any other message.
 -- A part of a split file has the first 8 bytes of that file's SHA-256 in file_hash.
