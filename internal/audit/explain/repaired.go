@@ -48,7 +48,7 @@ func (in *Inspector) shownKeys(ctx context.Context, x *ledger.Sighting) ([]ledge
 	rec := &kgo.Record{Topic: x.Topic, Key: b.record.Key, Headers: headers, Value: b.Value}
 	keys := in.Evaluator.Registration(rec, x.Origin).Keys
 	if len(keys) == 0 {
-		rec.Value = diff.Mend(b.Value)
+		rec.Value = diff.Complete(b.Value)
 		keys = in.Evaluator.Registration(rec, x.Origin).Keys
 	}
 	return keys, diff.Avro(nil).Open(b.Value), nil

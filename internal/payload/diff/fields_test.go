@@ -213,7 +213,7 @@ func FuzzCompare(f *testing.F) {
 	f.Fuzz(func(t *testing.T, original, resent string) {
 		r := comparePayloads([]byte(original), []byte(resent))
 		require.NotEmpty(t, r.Summary())
-		Avro(nil).Open(Mend([]byte(resent))).Covers(Avro(nil).Open([]byte(original)))
+		Avro(nil).Open(Complete([]byte(resent))).Covers(Avro(nil).Open([]byte(original)))
 		for _, c := range r.Changes {
 			require.Equal(t, c.String()+c.Where, Visible(c.String()+c.Where))
 		}

@@ -9,7 +9,7 @@ import (
 	"dedupledger/topics/msgkey"
 )
 
-func TestMendedFileHasItsOwnKeyOrNone(t *testing.T) {
+func TestCompletedFileHasItsOwnKeyOrNone(t *testing.T) {
 	t.Parallel()
 	const invoice = `<u:Invoice xmlns:u="urn:oasis:names:specification:ubl:schema:xsd:Invoice-2" xmlns:a="urn:oasis:names:specification:ubl:schema:xsd:CommonAggregateComponents-2" ` +
 		`xmlns="urn:oasis:names:specification:ubl:schema:xsd:CommonBasicComponents-2"><ID>RÄ-12</ID><IssueDate>2026-11-02</IssueDate><a:AccountingSupplierParty><a:Party>` +
@@ -21,7 +21,7 @@ func TestMendedFileHasItsOwnKeyOrNone(t *testing.T) {
 		want, code := chain.Extract(&msgkey.Message{Value: []byte(file)})
 		require.Empty(t, code, file)
 		for n := range len(file) {
-			if got, code := chain.Extract(&msgkey.Message{Value: Mend([]byte(file[:n]))}); code == "" || n > len(file)-40 {
+			if got, code := chain.Extract(&msgkey.Message{Value: Complete([]byte(file[:n]))}); code == "" || n > len(file)-40 {
 				require.Equal(t, want.Key, got.Key, file[:n])
 			}
 		}

@@ -12,10 +12,10 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// Mend completes a truncated XML document, or the first message of an interchange, so that an
+// Complete closes a truncated XML document, or the first message of an interchange, so that an
 // extractor can read the key that the file shows. It returns nil for other payloads. The result
 // is only for a lookup: it must never be registered or delivered.
-func Mend(payload []byte) []byte {
+func Complete(payload []byte) []byte {
 	payload = withoutFiles(payload)
 	payload = payload[:min(len(payload), maxBytes)]
 	for n := 1; n < utf8.UTFMax && len(payload) > 0 && payload[len(payload)-1] >= utf8.RuneSelf; n++ {
@@ -25,9 +25,9 @@ func Mend(payload []byte) []byte {
 	text = strings.TrimLeft(text, space)
 	switch found, _ := edi.Detect(text); {
 	case found == edi.EDIFACT, found == edi.X12:
-		text = mendEDI(text)
+		text = completeEDI(text)
 	case strings.HasPrefix(text, "<"):
-		text = mendXML(text)
+		text = completeXML(text)
 	default:
 		return nil
 	}
@@ -43,7 +43,7 @@ var trailers = map[string]struct {
 	reference int
 }{"UNB": {"UNZ", 5}, "UNG": {"UNE", 5}, "UNH": {"UNT", 1}, "ISA": {"IEA", 13}, "GS": {"GE", 6}, "ST": {"SE", 2}}
 
-func mendEDI(text string) string {
+func completeEDI(text string) string {
 	var kept []string
 	var open [][]string // trailers, as tag, count and reference
 	message, s := 0, &edi.Segment{}
@@ -69,8 +69,8 @@ func mendEDI(text string) string {
 	return strings.Join(append(kept, ""), s.Terminator)
 }
 
-// mendXML cuts after the last tag, because a value that follows it may be incomplete.
-func mendXML(text string) string {
+// completeXML cuts after the last tag, because a value that follows it may be incomplete.
+func completeXML(text string) string {
 	var open []string
 	var end int64
 	for d := newXMLDecoder(text); len(open) < maxDepth; {
