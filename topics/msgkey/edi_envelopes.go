@@ -177,7 +177,7 @@ func (w *envelopeWalk) x12(start int) Code {
 	if code != "" {
 		return code
 	}
-	w.emit(ServiceSegment{Tag: "ISA", Start: start, Separator: h.element, Reference: string(h.control)}, afterBlanks(body))
+	w.emit(ServiceSegment{Tag: "ISA", Start: start, Separator: h.element, Reference: string(h.control)}, skipBlanks(body))
 	for !w.stopped {
 		if len(w.rest) == 0 || hasPrefix(w.rest, "ISA") {
 			return X12NoIEA
@@ -186,7 +186,7 @@ func (w *envelopeWalk) x12(start int) Code {
 		found := h.serviceSegment(segment)
 		switch found.Start = w.offset(); found.Tag {
 		case "":
-			w.others, w.rest = w.others+min(len(segment), 1), afterBlanks(behind)
+			w.others, w.rest = w.others+min(len(segment), 1), skipBlanks(behind)
 		case "IEA":
 			if behind == nil {
 				found.Reference = strings.TrimRight(found.Reference, trailingBlanks)
@@ -197,7 +197,7 @@ func (w *envelopeWalk) x12(start int) Code {
 			w.finish(found, behind, h.terminator)
 			return ""
 		default:
-			w.emit(found, afterBlanks(behind))
+			w.emit(found, skipBlanks(behind))
 		}
 	}
 	return ""
@@ -220,13 +220,6 @@ func (h *isa) serviceSegment(segment []byte) ServiceSegment {
 	}
 	found.Tag = string(tag)
 	return found
-}
-
-func afterBlanks(data []byte) []byte {
-	for len(data) > 0 && blank(data[0]) {
-		data = data[1:]
-	}
-	return data
 }
 
 // Interchanges lists up to 1000 control numbers (encoded 0020, or ISA13) of a bundle,

@@ -234,7 +234,7 @@ func (h *isa) levels(data []byte, level X12Level) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(data) > 0 {
 			var segment []byte
-			segment, data = h.cut(afterBlanks(h.skipUserSegments(data)))
+			segment, data = h.cut(skipBlanks(h.skipUserSegments(data)))
 			if (h.is(segment, "GS") || h.is(segment, "ST") && level == X12Transactions) && !yield(segment) {
 				return
 			}

@@ -133,3 +133,12 @@ func (h *isa) unstamp(segment []byte, at *x12Layout, anyPurpose bool) []byte {
 	}
 	return bytes.Join(elements, separator)
 }
+
+// separatorsOf returns the translation of a checked interchange.
+func separatorsOf(data []byte) *translation {
+	table := asData
+	if _, _, ok := readSeparators(unwrap(data), &table); !ok {
+		table = asData
+	}
+	return &table
+}

@@ -21,7 +21,7 @@ func x12Body(form, data []byte) ([]byte, remarks, bool) {
 			check.segments++
 			continue
 		}
-		rest = afterBlanks(rest)
+		rest = skipBlanks(rest)
 		if len(rest) == 0 || rest[0] < ' ' && len(bytes.TrimLeft(rest, trailingBlanks)) == 0 {
 			return form, check.finish(), content
 		}

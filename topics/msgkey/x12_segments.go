@@ -19,7 +19,7 @@ func isUserSegment(data []byte) bool {
 
 // nextUserSegment splits off the first complete segment, if isUserSegment accepts it.
 func (h *isa) nextUserSegment(data []byte) (segment, rest []byte, ok bool) {
-	data = afterBlanks(data)
+	data = skipBlanks(data)
 	if len(h.terminator) > 1 || !isUserSegment(data) {
 		return nil, nil, false
 	}

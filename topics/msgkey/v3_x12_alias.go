@@ -34,15 +34,6 @@ var x12Unique = map[string]x12Reference{
 	"945": {"W06", 2}, // warehouse shipment
 }
 
-// separatorsOf returns the translation of a checked interchange.
-func separatorsOf(data []byte) *translation {
-	table := asData
-	if _, _, ok := readSeparators(unwrap(data), &table); !ok {
-		table = asData
-	}
-	return &table
-}
-
 // readUnique reads the segments between ST and SE, and returns the rest. It gives d the
 // set's number and, as its version, a hash that does not depend on the separators.
 func (h *isa) readUnique(data []byte, at x12Reference, table *translation, d *businessDocument) []byte {
