@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -29,13 +30,8 @@ func (a *app) watchOutdatedCache(ctx context.Context) {
 	a.hot.SetOutdated(&ledger.OutdatedCache{All: true})
 	read(ctx)
 	a.background(ctx, "outdated cache entries", func(ctx context.Context) {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(outdatedInterval):
-				read(ctx)
-			}
+		for wait.For(ctx, outdatedInterval) == nil {
+			read(ctx)
 		}
 	})
 }

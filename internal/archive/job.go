@@ -8,6 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"dedupledger/internal/wait"
 )
 
 // Job archives due months in the background and reports the backlog.
@@ -42,10 +44,8 @@ func (j *Job) Run(ctx context.Context) {
 			j.archive(ctx)
 			j.measure(ctx)
 		}
-		select {
-		case <-ctx.Done():
+		if wait.For(ctx, j.Interval) != nil {
 			return
-		case <-time.After(j.Interval):
 		}
 	}
 }

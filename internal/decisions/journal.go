@@ -20,6 +20,7 @@ import (
 
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/installation"
+	"dedupledger/internal/wait"
 	"dedupledger/topics"
 	"dedupledger/topics/acl"
 )
@@ -123,28 +124,21 @@ const (
 
 // Run writes new receipts and repeats lost decisions until ctx ends.
 func (j *Journal) Run(ctx context.Context) {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
 	var tried time.Time
 	var failure string
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range wait.Ticks(ctx, pollInterval) {
 		unwritten, err := j.cfg.Store.UnwrittenDecisions(ctx, "")
 		if err != nil {
 			continue // the filter reports PostgreSQL outages
 		}
-		wait := syncInterval
+		pause := syncInterval
 		if len(unwritten) > 0 {
-			wait = 0
+			pause = 0
 			if failure != "" {
-				wait = retryInterval
+				pause = retryInterval
 			}
 		}
-		if time.Since(tried) < wait {
+		if time.Since(tried) < pause {
 			continue
 		}
 		if err = j.write(ctx); errors.Is(err, errNotFiltered) {

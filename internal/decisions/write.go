@@ -12,6 +12,7 @@ import (
 
 	"dedupledger/internal/actions/state"
 	"dedupledger/internal/installation"
+	"dedupledger/internal/wait"
 	"dedupledger/topics/acl"
 )
 
@@ -45,16 +46,10 @@ func (j *Journal) awaitFilter(ctx context.Context) bool {
 	if filtered, _ := j.cfg.Store.FilteredBy(ctx, ""); !filtered { // an error gives the warning too
 		return false
 	}
-	for {
-		if unwritten, err := j.cfg.Store.UnwrittenDecisions(ctx, ""); err == nil && len(unwritten) == 0 {
-			return true
-		}
-		select {
-		case <-ctx.Done():
-			return false
-		case <-time.After(100 * time.Millisecond):
-		}
-	}
+	return wait.Until(ctx, 100*time.Millisecond, func() (bool, error) {
+		unwritten, err := j.cfg.Store.UnwrittenDecisions(ctx, "")
+		return err == nil && len(unwritten) == 0, nil
+	}) == nil
 }
 
 // Flush writes new receipts before a filter acts on their decisions. Only the owner of a

@@ -1,8 +1,11 @@
 package demo
 
 import (
+	"cmp"
 	"context"
 	"time"
+
+	"dedupledger/internal/wait"
 )
 
 // pollInterval is the pause between two checks.
@@ -11,20 +14,6 @@ const pollInterval = 5 * time.Millisecond
 // await polls until the check returns true or an error. If ctx ends first, it
 // returns the cause.
 func await(ctx context.Context, ask func() (bool, error)) error {
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for {
-		yes, err := ask()
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if yes || err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
-	}
+	err := wait.Until(ctx, pollInterval, ask)
+	return cmp.Or(context.Cause(ctx), err)
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"time"
+
+	"dedupledger/internal/wait"
 )
 
 // goneWithin bounds the wait for killed processes: they are the kernel's to end.
@@ -126,16 +128,5 @@ const pollEvery = 20 * time.Millisecond
 // poll asks until the answer is true or an error. The context's cause is
 // returned when it ends first.
 func poll(ctx context.Context, ask func() (bool, error)) error {
-	t := time.NewTicker(pollEvery)
-	defer t.Stop()
-	for {
-		if ok, err := ask(); ok || err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-t.C:
-		}
-	}
+	return wait.Until(ctx, pollEvery, ask)
 }

@@ -17,6 +17,7 @@ import (
 	"dedupledger/internal/audit/records"
 	"dedupledger/internal/config"
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/wait"
 	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"
 )
@@ -109,10 +110,8 @@ func (in *Installation) ExportLag(ctx context.Context, reg prometheus.Registerer
 			}
 			exported = lag
 		}
-		select {
-		case <-ctx.Done():
+		if wait.For(ctx, interval) != nil {
 			return
-		case <-time.After(interval):
 		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"dedupledger/internal/wait"
 )
 
 // A database that was replaced still names itself as the home. So each takeover at a new
@@ -72,18 +74,12 @@ func (g *Gate) Confirm(ctx context.Context, h *Home) error {
 
 // Keep calls Confirm until ctx ends or the database is replaced.
 func (g *Gate) Keep(ctx context.Context, h *Home) (replaced bool) {
-	tick := time.NewTicker(keepEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return false
-		case <-tick.C:
-		}
+	for range wait.Ticks(ctx, keepEvery) {
 		if err := g.Confirm(ctx, h); errors.Is(err, ErrReplaced) {
 			return true
 		} else if err != nil {
 			g.Log.Debug("confirming the ledger's home failed", "error", err) // others report the outage
 		}
 	}
+	return false
 }

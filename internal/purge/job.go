@@ -19,6 +19,7 @@ import (
 
 	"dedupledger/internal/purge/sweep"
 	"dedupledger/internal/rules"
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -81,7 +82,7 @@ func Interval(set *rules.Set) time.Duration {
 // Run sweeps until ctx ends. It starts at once, while a new ledger is still small.
 func (j *Job) Run(ctx context.Context) {
 	interval := Interval(j.rules)
-	for running := true; running; running = rest(ctx, interval) {
+	for running := true; running; running = wait.For(ctx, interval) == nil {
 		if err := j.Sweep(ctx); err != nil && ctx.Err() == nil {
 			j.log.Warn("the purge failed and will be tried again", "error", err, "in", interval.String())
 		}
@@ -211,7 +212,7 @@ func (j *Job) step(ctx context.Context, t sweep.Table, page, pages int64, after 
 	if err == nil && (step.Backlog || step.Rows+step.Events == 0) {
 		took *= restFactor
 	}
-	if !rest(ctx, took) {
+	if wait.For(ctx, took) != nil {
 		return context.Cause(ctx)
 	}
 	return err
@@ -228,14 +229,4 @@ func (j *Job) release(ctx context.Context) {
 func (j *Job) count(s sweep.Step) {
 	j.deleted.WithLabelValues("row").Add(float64(s.Rows))
 	j.deleted.WithLabelValues("event").Add(float64(s.Events))
-}
-
-// rest returns false if ctx ends first.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

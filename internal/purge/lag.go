@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"dedupledger/internal/kafkarange"
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -44,7 +45,7 @@ type LagWatch struct {
 
 // Run checks after each interval until ctx ends.
 func (w *LagWatch) Run(ctx context.Context, interval time.Duration) {
-	for warned := time.Now(); rest(ctx, interval); {
+	for warned := time.Now(); wait.For(ctx, interval) == nil; {
 		if err := w.Check(ctx); err == nil {
 			warned = time.Now()
 		} else if time.Since(warned) >= warnEvery {

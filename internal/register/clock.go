@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -17,13 +18,8 @@ type ClockSync struct {
 
 // Run calls Sync every interval until ctx ends.
 func (c *ClockSync) Run(ctx context.Context) {
-	for tick := time.Tick(c.Interval); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick:
-			c.Sync(ctx)
-		}
+	for range wait.Ticks(ctx, c.Interval) {
+		c.Sync(ctx)
 	}
 }
 

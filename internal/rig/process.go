@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"dedupledger/internal/devservices"
+	"dedupledger/internal/wait"
 )
 
 // Process is a started program.
@@ -33,16 +34,7 @@ func Until(ctx context.Context, done func() (bool, error)) error {
 
 // Poll is Until with another interval.
 func Poll(ctx context.Context, every time.Duration, done func() (bool, error)) error {
-	for tick := time.Tick(every); ; {
-		if yes, err := done(); yes || err != nil {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick:
-		}
-	}
+	return wait.Until(ctx, every, done)
 }
 
 // Ended returns an error, with the end of the log, once the process has ended.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"dedupledger/internal/rules"
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -124,7 +125,7 @@ func (w *Watcher) Await(ctx context.Context, consequence string, changed func(mi
 		if err != nil || matches(&active) {
 			return err
 		}
-		if !w.sleep(ctx) {
+		if wait.For(ctx, w.Interval) != nil {
 			return ctx.Err()
 		}
 	}
@@ -161,7 +162,7 @@ func (w *Watcher) adder() func(context.Context, *ledger.Rules) bool {
 // while PostgreSQL is down, nobody can activate other rules.
 func (w *Watcher) Watch(ctx context.Context, consequence string, changed func(mismatch string)) {
 	compare := w.comparer(consequence, changed)
-	for w.sleep(ctx) {
+	for wait.For(ctx, w.Interval) == nil {
 		if active, err := w.poll(ctx, w.active); err == nil {
 			compare(&active)
 		}
@@ -182,15 +183,6 @@ func (w *Watcher) comparer(consequence string, changed func(string)) func(*ledge
 			return false
 		}
 		w.Log.Info("the rules of this process are the active ones now", "fingerprint", active.Fingerprint)
-		return true
-	}
-}
-
-func (w *Watcher) sleep(ctx context.Context) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(w.Interval):
 		return true
 	}
 }

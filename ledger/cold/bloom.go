@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"dedupledger/internal/wait"
 )
 
 // A search by payload hash scans the rows that their month's bloom index lacks.
@@ -23,10 +25,8 @@ func keepSummarizing(ctx context.Context, log *slog.Logger, summarize func(conte
 			log.WarnContext(ctx, "cannot add rows to a payload bloom index; searches by hash scan them instead", "error", err)
 			worked = time.Now()
 		}
-		select {
-		case <-ctx.Done():
+		if wait.For(ctx, summarizeEvery) != nil {
 			return
-		case <-time.After(summarizeEvery):
 		}
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/sethvargo/go-retry"
+
+	"dedupledger/internal/wait"
 )
 
 // params are the arguments of one call, in binary format.
@@ -99,10 +101,8 @@ func (l *Ledger) call(ctx context.Context, f function, p *params, read func(*row
 			return l.failed(ctx, "calling "+f.name, err)
 		}
 		l.log.DebugContext(ctx, "lock contention in PostgreSQL; retrying", "function", f.name, "sqlstate", sqlstate(err), "try", try)
-		select {
-		case <-ctx.Done():
+		if wait.For(ctx, delay) != nil {
 			return l.failed(ctx, "calling "+f.name, err)
-		case <-time.After(delay):
 		}
 	}
 }

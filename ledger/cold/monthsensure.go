@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -97,10 +98,8 @@ func (k *monthMaintainer) awaitTurn(ctx context.Context) error {
 		if first {
 			k.Say("another `dedup months ensure` is running: waiting for it to end")
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("waiting for another `dedup months ensure`: %w", context.Cause(ctx))
-		case <-time.After(turnEvery):
+		if err := wait.For(ctx, turnEvery); err != nil {
+			return fmt.Errorf("waiting for another `dedup months ensure`: %w", err)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/sethvargo/go-retry"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -161,12 +162,7 @@ func (k *monthMaintainer) watch(ctx context.Context, m *listed) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(k.Every):
-			}
+		for wait.For(ctx, k.Every) == nil {
 			if phase := k.phase(ctx, m); ctx.Err() == nil {
 				k.Say("%s: %s", m.Name, phase)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -125,14 +126,7 @@ func (s *Slots) take(ctx context.Context, but int) error {
 // watch polls the lock, because only a query reveals that an idle connection was closed.
 func (s *Slots) watch(ctx context.Context, t *slotLock) {
 	defer close(t.watched)
-	tick := time.NewTicker(slotCheck)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range wait.Ticks(ctx, slotCheck) {
 		if err := s.look(ctx, t); err != nil {
 			if ctx.Err() == nil {
 				s.log.Warn("lost the slot lock in PostgreSQL", "slot", t.slot, "error", err)

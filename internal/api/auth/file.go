@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"time"
+
+	"dedupledger/internal/wait"
 )
 
 // reloadInterval bounds how long a removed token keeps working.
@@ -39,15 +41,8 @@ func (f *File) Now() *TokenSet { return f.tokenSet.Load() }
 
 // Watch reads the file again when it changes, until ctx ends.
 func (f *File) Watch(ctx context.Context) {
-	tick := time.NewTicker(reloadInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-			f.Reload()
-		}
+	for range wait.Ticks(ctx, reloadInterval) {
+		f.Reload()
 	}
 }
 

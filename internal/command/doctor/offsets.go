@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"dedupledger/internal/wait"
 )
 
 // stableOffsets asks again for the offsets that a transaction holds, for about a second. A
@@ -24,10 +26,8 @@ func stableOffsets(ctx context.Context, fetch func() (kadm.OffsetResponses, erro
 		if err != nil || len(held) == 0 {
 			break
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(pause):
+		if err := wait.For(ctx, pause); err != nil {
+			return nil, err
 		}
 		var later kadm.OffsetResponses
 		later, err = fetch()

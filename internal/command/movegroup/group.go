@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"dedupledger/internal/connect/clients"
+	"dedupledger/internal/wait"
 	"dedupledger/topics"
 	"dedupledger/topics/consumergroup"
 )
@@ -182,10 +183,8 @@ func (m *mover) awaitFilter(ctx context.Context, group offsets) (map[partition]f
 		if first || m.progressDue() {
 			m.Progress("waiting: %s", behind)
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(filterPoll):
+		if err := wait.For(ctx, filterPoll); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"dedupledger/internal/wait"
 	"dedupledger/ledger"
 )
 
@@ -80,10 +81,8 @@ func (r *run) month(ctx context.Context, m ledger.PageRange) error {
 // copyPages copies one page range. It throttles before reading, so entries are fresh when
 // written.
 func (r *run) copyPages(ctx context.Context, in ledger.PageRange) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(time.Until(r.due)):
+	if err := wait.For(ctx, time.Until(r.due)); err != nil {
+		return err
 	}
 	began := time.Now()
 	found, err := r.From.CacheEntriesIn(ctx, in, r.Scopes)
