@@ -112,13 +112,10 @@ func (r *Relay) load(ctx context.Context, l *lease) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	rows, err := r.pool.Query(ctx, loadPayload, l.ID)
-	if err != nil {
-		return err
-	}
+	rows, _ := r.pool.Query(ctx, loadPayload, l.ID) // ForEachRow returns the error
 	l.Payload = make([]byte, 0, l.size)
 	var piece pgtype.DriverBytes
-	_, err = pgx.ForEachRow(rows, []any{&piece}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&piece}, func() error {
 		l.Payload = append(l.Payload, piece...)
 		return nil
 	})

@@ -9,20 +9,16 @@ import (
 
 // ReadHours reads dedup_hour.
 func (o *Observation) ReadHours(ctx context.Context, db *pgx.Conn) error {
-	rows, err := db.Query(ctx, `select scope, status, sum(count)::bigint, sum(bytes)::bigint from dedup_hour group by 1, 2`)
-	if err != nil {
+	var a Account
+	var n Tally
+	rows, _ := db.Query(ctx, `select scope, status, sum(count)::bigint, sum(bytes)::bigint from dedup_hour group by 1, 2`) // ForEachRow returns the error
+	if _, err := pgx.ForEachRow(rows, []any{&a.Scope, &a.Status, &n.Count, &n.Bytes}, func() error {
+		o.Hours[a] = n
+		return nil
+	}); err != nil {
 		return fmt.Errorf("reading the accounts: %w", err)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var a Account
-		var n Tally
-		if err := rows.Scan(&a.Scope, &a.Status, &n.Count, &n.Bytes); err != nil {
-			return fmt.Errorf("reading the accounts: %w", err)
-		}
-		o.Hours[a] = n
-	}
-	return rows.Err()
+	return nil
 }
 
 // gaps are the kinds that are no fault: what was gone before it could be read, and
@@ -32,19 +28,15 @@ const gaps = `select topic_id::text, partition, from_epoch, from_offset, to_epoc
 // ReadGaps reads dedup_gap and marks the records that lie in one. Positions are
 // compared epoch first, as in the table.
 func (o *Observation) ReadGaps(ctx context.Context, db *pgx.Conn) error {
-	rows, err := db.Query(ctx, gaps)
-	if err != nil {
+	var g gap
+	rows, _ := db.Query(ctx, gaps) // ForEachRow returns the error
+	if _, err := pgx.ForEachRow(rows, []any{&g.topic, &g.partition, &g.fromEpoch, &g.from, &g.toEpoch, &g.to, &g.retired}, func() error {
+		o.mark(g)
+		return nil
+	}); err != nil {
 		return fmt.Errorf("reading the gaps: %w", err)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var g gap
-		if err := rows.Scan(&g.topic, &g.partition, &g.fromEpoch, &g.from, &g.toEpoch, &g.to, &g.retired); err != nil {
-			return fmt.Errorf("reading the gaps: %w", err)
-		}
-		o.mark(g)
-	}
-	return rows.Err()
+	return nil
 }
 
 // gap is a line of dedup_gap.

@@ -91,10 +91,7 @@ func (v *inventory) checkFiles(ctx context.Context) error {
 		return err
 	}
 	slices.Sort(stored)
-	rows, err := v.Conn.Query(ctx, entriesSQL+"f.kind <> 'index' and f.sequence = any($1)", sequences)
-	if err != nil {
-		return err
-	}
+	rows, _ := v.Conn.Query(ctx, entriesSQL+"f.kind <> 'index' and f.sequence = any($1)", sequences) // ForEachRow returns the error
 	var e entry
 	_, err = pgx.ForEachRow(rows, e.fields(), func() error {
 		if _, ok := slices.BinarySearch(stored, maphash.Comparable(seed, object{e.name(e.Month), e.Bytes})); !ok {

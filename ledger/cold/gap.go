@@ -60,10 +60,7 @@ from dedup_gap g join dedup_position p using (topic_id, partition) group by p.to
 // has had a gap.
 func (l *Ledger) OpenGaps(ctx context.Context) (map[string]int64, error) {
 	open := map[string]int64{}
-	rows, err := l.pool.Query(ctx, openGapsSQL)
-	if err != nil {
-		return nil, classify("counting the gaps", err)
-	}
+	rows, _ := l.pool.Query(ctx, openGapsSQL) // ForEachRow returns the error
 	var topic string
 	var offsets int64
 	if _, err := pgx.ForEachRow(rows, []any{&topic, &offsets}, func() error {

@@ -28,11 +28,8 @@ where holder = $1 or until < clock_timestamp() returning seen, clock_timestamp()
 func (l *Ledger) AcquireMonitorLease(ctx context.Context, holder uuid.UUID, lease time.Duration) (seen *ledger.LoopMonitorState, now time.Time, held bool, err error) {
 	var text []byte
 	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		rows, err := conn.Query(sent, holdWatchSQL, holder, lease)
-		if err != nil {
-			return err
-		}
-		_, err = pgx.ForEachRow(rows, []any{&text, &now}, func() error { held = true; return nil })
+		rows, _ := conn.Query(sent, holdWatchSQL, holder, lease) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&text, &now}, func() error { held = true; return nil })
 		return err
 	})
 	if err != nil {
@@ -107,10 +104,7 @@ cross join lateral (
 // Resent returns the watched keys and those with at least least duplicates in the hour
 // before now. The threshold is capped at KeepPerKey.
 func (l *Ledger) Resent(ctx context.Context, now time.Time, least int64, watched []ledger.Watched) ([]ledger.Resent, error) {
-	rows, err := l.pool.Query(ctx, resentSQL, now.Add(-time.Hour), now, min(least, int64(l.config.KeepPerKey)), maxResent)
-	if err != nil {
-		return nil, classify("listing resent keys", err)
-	}
+	rows, _ := l.pool.Query(ctx, resentSQL, now.Add(-time.Hour), now, min(least, int64(l.config.KeepPerKey)), maxResent) // ForEachRow returns the error
 	var all []ledger.Resent
 	var r ledger.Resent
 	known := map[[2]string]bool{}
@@ -140,10 +134,7 @@ func (l *Ledger) resentRows(ctx context.Context, all []ledger.Resent) ([]ledger.
 		scopes[i], keys[i], firsts[i] = all[i].Scope, all[i].Key, all[i].First
 		digests[i] = ledger.Key{Scope: all[i].Scope, Key: all[i].Key}.Digest()
 	}
-	rows, err := l.pool.Query(ctx, resentRowsSQL, scopes, keys, digests, firsts)
-	if err != nil {
-		return nil, classify("counting the repeats of keys", err)
-	}
+	rows, _ := l.pool.Query(ctx, resentRowsSQL, scopes, keys, digests, firsts) // ForEachRow returns the error
 	var n, count int64
 	var last time.Time
 	var found []ledger.Resent
@@ -179,10 +170,7 @@ const heldCountSQL = `case when h.status <> 'NEW' then h.count - coalesce(h.vers
 func (l *Ledger) FlowHours(ctx context.Context, now time.Time, least int64) ([]ledger.FlowHours, error) {
 	hour := now.UTC().Truncate(time.Hour)
 	rest := 1 - now.Sub(hour).Hours()
-	rows, err := l.pool.Query(ctx, flowHoursSQL, hour, hour.Add(-time.Hour), hour.AddDate(0, 0, -7), rest, float64(least), maxFlows)
-	if err != nil {
-		return nil, classify("listing flows with many duplicates", err)
-	}
+	rows, _ := l.pool.Query(ctx, flowHoursSQL, hour, hour.Add(-time.Hour), hour.AddDate(0, 0, -7), rest, float64(least), maxFlows) // ForEachRow returns the error
 	var all []ledger.FlowHours
 	var h ledger.FlowHours
 	if _, err := pgx.ForEachRow(rows, []any{&h.Account, &h.Repeats, &h.All, &h.WasRepeats, &h.Were}, func() error {

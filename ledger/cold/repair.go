@@ -31,10 +31,7 @@ func (l *Ledger) Former(ctx context.Context, key ledger.PositionKey) ([]ledger.P
 }
 
 func (l *Ledger) partitionStates(ctx context.Context, which string, args ...any) ([]ledger.PartitionState, error) {
-	rows, err := l.pool.Query(ctx, partitionStatesSQL+which, args...)
-	if err != nil {
-		return nil, classify("listing positions", err)
-	}
+	rows, _ := l.pool.Query(ctx, partitionStatesSQL+which, args...) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, scanPartitionState)
 	if err != nil {
 		return nil, classify("listing positions", err)
@@ -169,10 +166,7 @@ func (l *Ledger) Orphans(ctx context.Context, of ledger.Partition, in ledger.Ran
 		if _, err := tx.Exec(ctx, "set local statement_timeout = 0"); err != nil {
 			return err
 		}
-		rows, err := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset)
-		if err != nil {
-			return err
-		}
+		rows, _ := tx.Query(ctx, orphansSQL, uuid.UUID(of.Topic), of.Partition, in.From.Epoch, in.From.Offset, in.To.Epoch, in.To.Offset) // CollectRows returns the error
 		all, err = pgx.CollectRows(rows, func(r pgx.CollectableRow) (o ledger.Orphan, err error) {
 			o.Origin = ledger.Origin{Gate: ledger.IngressKafka, Topic: of.Topic, Partition: of.Partition}
 			var copies []string

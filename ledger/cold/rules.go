@@ -174,20 +174,14 @@ func (l *Ledger) LiveKeys(ctx context.Context, say func(month time.Time)) ([]led
 		if _, err := tx.Exec(ctx, "set local statement_timeout = 0; set local timezone = 'UTC'"); err != nil {
 			return err
 		}
-		rows, err := tx.Query(ctx, liveMonthsSQL)
-		if err != nil {
-			return err
-		}
+		rows, _ := tx.Query(ctx, liveMonthsSQL) // CollectRows returns the error
 		months, err := pgx.CollectRows(rows, pgx.RowTo[time.Time])
 		if err != nil {
 			return err
 		}
 		for _, month := range months {
 			say(month.UTC())
-			rows, err := tx.Query(ctx, liveKeysSQL, month)
-			if err != nil {
-				return err
-			}
+			rows, _ := tx.Query(ctx, liveKeysSQL, month) // ForEachRow returns the error
 			var k ledger.LiveKeys
 			var n int64
 			if _, err := pgx.ForEachRow(rows, []any{&k.Scope, &k.Flow, &k.Scheme, &n}, func() error {

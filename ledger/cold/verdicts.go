@@ -190,15 +190,12 @@ func (v *verdictLookup) lookUp(ctx context.Context, tx pgx.Tx, sql string) error
 	if len(open) == 0 {
 		return nil
 	}
-	rows, err := tx.Query(ctx, verdictInput+sql, args...)
-	if err != nil {
-		return err
-	}
+	rows, _ := tx.Query(ctx, verdictInput+sql, args...) // ForEachRow returns the error
 	verdicts := map[string]ledger.Verdict{"NEW": ledger.New, "SEEN": ledger.Seen, "DRIFT": ledger.Drift, "INVALID": ledger.Invalid, "correction": ledger.Drift}
 	var line int
 	var status, scope, rowKey string
 	var f state.Verdict
-	_, err = pgx.ForEachRow(rows, []any{&line, &status, &f.Account, &f.Key, &f.FirstSeenAt, &f.ExpiresAt, &scope, &rowKey}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&line, &status, &f.Account, &f.Key, &f.FirstSeenAt, &f.ExpiresAt, &scope, &rowKey}, func() error {
 		f.Verdict, f.Uncommitted, f.Correction = verdicts[status], status == "uncommitted", status == "correction"
 		v.found[open[line-1]], v.closed[open[line-1]] = f, true
 		if f.Correction {

@@ -158,13 +158,10 @@ type deepMonth struct {
 }
 
 func deepMonths(ctx context.Context, q Querier) ([]deepMonth, error) {
-	rows, err := q.Query(ctx, deepMonthsSQL)
-	if err != nil {
-		return nil, fmt.Errorf("listing the months: %w", err)
-	}
+	rows, _ := q.Query(ctx, deepMonthsSQL) // ForEachRow returns the error
 	var all []deepMonth
 	var m deepMonth
-	_, err = pgx.ForEachRow(rows, []any{&m.table, &m.pages}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&m.table, &m.pages}, func() error {
 		var err error
 		if m.from, err = time.Parse("dedup_ledger_2006_01", m.table); err != nil {
 			return fmt.Errorf("%s is not a month partition: %w", m.table, err)

@@ -27,14 +27,11 @@ from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired')
 
 // AskGaps reads dedup_gap.
 func AskGaps(ctx context.Context, q Querier) ([]Gaps, error) {
-	rows, err := q.Query(ctx, gapsSQL)
-	if err != nil {
-		return nil, fmt.Errorf("reading the gaps: %w", err)
-	}
+	rows, _ := q.Query(ctx, gapsSQL) // ForEachRow returns the error
 	var all []Gaps
 	var g Gaps
 	var seconds float64
-	_, err = pgx.ForEachRow(rows, []any{&g.TopicID, &g.Kind, &g.Count, &g.Offsets, &g.LastAt, &seconds}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&g.TopicID, &g.Kind, &g.Count, &g.Offsets, &g.LastAt, &seconds}, func() error {
 		g.Age = time.Duration(seconds * float64(time.Second))
 		all = append(all, g)
 		return nil

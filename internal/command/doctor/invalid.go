@@ -42,10 +42,7 @@ type invalidTopic struct {
 
 // MostlyInvalid reports the raw topics whose latest records are nearly all INVALID.
 func MostlyInvalid(ctx context.Context, q Querier, router *topics.Router) (fs Findings, err error) {
-	rows, err := q.Query(ctx, invalidSQL)
-	if err != nil {
-		return nil, fmt.Errorf("reading the latest INVALID records: %w", err)
-	}
+	rows, _ := q.Query(ctx, invalidSQL) // CollectRows returns the error
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[invalidTopic])
 	if err != nil {
 		return nil, fmt.Errorf("reading the latest INVALID records: %w", err)
@@ -87,10 +84,7 @@ func (t *invalidTopic) mostly(ctx context.Context, q Querier, router *topics.Rou
 	case density < nearlyAll/2:
 		return false, nil
 	}
-	rows, err := q.Query(ctx, invalidShareSQL, t.Since, account)
-	if err != nil {
-		return false, err
-	}
+	rows, _ := q.Query(ctx, invalidShareSQL, t.Since, account) // CollectOneRow returns the error
 	share, err := pgx.CollectOneRow(rows, pgx.RowTo[float64])
 	return share >= nearlyAll, err
 }

@@ -32,13 +32,10 @@ func AskMonths(ctx context.Context, q Querier) (Months, error) {
 	if err := q.QueryRow(ctx, "select clock_timestamp()").Scan(&m.Now); err != nil {
 		return Months{}, fmt.Errorf("reading PostgreSQL's clock: %w", err)
 	}
-	rows, err := q.Query(ctx, monthsSQL)
-	if err != nil {
-		return Months{}, fmt.Errorf("listing the months: %w", err)
-	}
+	rows, _ := q.Query(ctx, monthsSQL) // ForEachRow returns the error
 	var table string
 	var pending bool
-	_, err = pgx.ForEachRow(rows, []any{&table, &pending}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&table, &pending}, func() error {
 		if pending {
 			m.Pending = append(m.Pending, table)
 			return nil

@@ -167,10 +167,7 @@ select topic_id, partition, topic, group_name, seq, d_epoch, d_offset, w_epoch, 
 from dedup_position where retired_at is null and not intake`
 
 func (p *snapshot) readRows(ctx context.Context, q Querier) error {
-	rows, err := q.Query(ctx, rowsSQL)
-	if err != nil {
-		return fmt.Errorf("reading the positions: %w", err)
-	}
+	rows, _ := q.Query(ctx, rowsSQL) // ForEachRow returns the error
 	p.rows, p.names, p.holds = map[ledger.Partition]*ledger.PositionRow{}, map[ledger.Partition]string{}, map[ledger.Partition]Hold{}
 	var id uuid.UUID
 	var n int32
@@ -179,7 +176,7 @@ func (p *snapshot) readRows(ctx context.Context, q Querier) error {
 	var hold Hold
 	var waited bool
 	p.waited = map[ledger.Partition]bool{}
-	_, err = pgx.ForEachRow(rows, []any{&id, &n, &topic, &r.Group, &r.Seq, &r.D.Epoch, &r.D.Offset, &r.W.Epoch, &r.W.Offset, &outputs, &hold.Reason, &hold.Why, &waited}, func() error {
+	_, err := pgx.ForEachRow(rows, []any{&id, &n, &topic, &r.Group, &r.Seq, &r.D.Epoch, &r.D.Offset, &r.W.Epoch, &r.W.Offset, &outputs, &hold.Reason, &hold.Why, &waited}, func() error {
 		row := r
 		row.Outputs = nil
 		at := ledger.Partition{Topic: ledger.TopicID(id), Partition: n}

@@ -42,10 +42,7 @@ func AskRules(ctx context.Context, q Querier, r *Rules) error {
 	if err := q.QueryRow(ctx, "select coalesce((rules->0->'set'->'key_version'->>0)::integer, 1) from dedup_meta").Scan(&r.Version); err != nil {
 		return fmt.Errorf("reading the key version: %w", err)
 	}
-	rows, err := q.Query(ctx, askProcesses)
-	if err != nil {
-		return fmt.Errorf("listing the processes: %w", err)
-	}
+	rows, _ := q.Query(ctx, askProcesses) // ForEachRow returns the error
 	r.Processes = map[string]int{}
 	var fingerprint string
 	var n int

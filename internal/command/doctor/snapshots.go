@@ -41,10 +41,8 @@ order by 5 desc`
 
 // AskHolders lists the holders of snapshots that affect the ledger's database, oldest first.
 func AskHolders(ctx context.Context, q Querier) (all []Holder, err error) {
-	rows, err := q.Query(ctx, holdersSQL)
-	if err == nil {
-		all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Holder])
-	}
+	rows, _ := q.Query(ctx, holdersSQL) // CollectRows returns the error
+	all, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Holder])
 	if err != nil {
 		return nil, fmt.Errorf("looking for old snapshots: %w", err)
 	}

@@ -45,10 +45,7 @@ func AskSpread(ctx context.Context, q Beginner) (s Spread, err error) {
 			return Spread{}, fmt.Errorf("preparing: %w", err)
 		}
 	}
-	rows, err := tx.Query(ctx, spreadSQL, maxSpread)
-	if err != nil {
-		return Spread{}, fmt.Errorf("reading duplicate events: %w", err)
-	}
+	rows, _ := tx.Query(ctx, spreadSQL, maxSpread) // ForEachRow returns the error
 	var r Row
 	var were, are int32
 	_, err = pgx.ForEachRow(rows, []any{&r.Scope, &r.Key, &r.FirstSeen, &were, &are}, func() error {

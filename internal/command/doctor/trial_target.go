@@ -69,10 +69,7 @@ func (p *checker) storedEnds(ctx context.Context, topic string) (map[int32]int64
 		return nil, err
 	}
 	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }() // nothing was written
-	rows, err := conn.Query(ctx, storedEndsSQL, topic)
-	if err != nil {
-		return nil, err
-	}
+	rows, _ := conn.Query(ctx, storedEndsSQL, topic)              // ForEachRow returns the error
 	stored := map[int32]int64{}
 	var n int32
 	var at int64
