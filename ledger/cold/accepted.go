@@ -3,8 +3,6 @@ package cold
 import (
 	"context"
 
-	"github.com/jackc/pgx/v5"
-
 	"dedupledger/ledger"
 )
 
@@ -34,10 +32,5 @@ func (l *Ledger) Accepted(ctx context.Context, regs []ledger.Registration) ([]in
 		topics, partitions, epochs = append(topics, o.Topic), append(partitions, o.Partition), append(epochs, o.Epoch)
 		offsets, payloads = append(offsets, o.Offset), append(payloads, regs[i].PayloadSHA256[:])
 	}
-	rows, _ := l.pool.Query(ctx, acceptedSQL, topics, partitions, epochs, offsets, payloads) // CollectRows returns the error
-	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
-	if err != nil {
-		return nil, l.failed(ctx, "looking up redelivered records", err)
-	}
-	return found, nil
+	return column[int](ctx, l, "looking up redelivered records", acceptedSQL, topics, partitions, epochs, offsets, payloads)
 }

@@ -73,11 +73,9 @@ func (s ActionStore) Snapshot(ctx context.Context, q state.Query) (*state.Snapsh
 	if err != nil {
 		return nil, fmt.Errorf("encoding a query: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.config.StatementTimeout)
-	defer cancel()
 	var snap state.Snapshot
-	if err := s.pool.QueryRow(ctx, snapshotSQL, string(doc)).Scan(&snap); err != nil {
-		return nil, s.failed(ctx, "reading operator actions", err)
+	if err := s.ask(ctx, "reading operator actions", &snap, snapshotSQL, string(doc)); err != nil {
+		return nil, err
 	}
 	return &snap, nil
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgtype"
-
 	"dedupledger/ledger"
 )
 
@@ -54,8 +52,7 @@ func (l *Ledger) refuseBehind(ctx context.Context, k *chunk, calls []ledger.Requ
 	entry, _ := k.callerEntries(calls, open)
 	var scopes []int32
 	p := &params{}
-	p.array(pgtype.TextArrayOID, textArray(k.scopes))
-	p.array(pgtype.TextArrayOID, entry)
+	p.arrays(textArray(k.scopes), entry)
 	if err := l.call(ctx, behindFunction, p, func(r *row) { r.scan(&scopes) }); err != nil {
 		return nil, err
 	}

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
@@ -37,11 +37,9 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 	}
 	var state string
 	var action *int64
-	var what, scope, key *string
+	var what, scope, key pgtype.Text
 	err = l.call(ctx, dismiss, dismissParams(d, scopes, topics), func(r *row) {
-		for _, dst := range []any{&state, &action, &what, &scope, &key} {
-			r.scan(dst)
-		}
+		r.scan(&state, &action, &what, &scope, &key)
 	})
 	if err != nil {
 		return nil, err
@@ -49,7 +47,7 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 	if state == nothingThere {
 		return nil, fmt.Errorf("%s: %w", attempt, ledger.ErrNotFound)
 	}
-	answer := &ledger.Dismissed{State: state, What: text(what), Scope: text(scope), Key: text(key)}
+	answer := &ledger.Dismissed{State: state, What: what.String, Scope: scope.String, Key: key.String}
 	if action != nil {
 		answer.Action = *action
 	}
@@ -60,29 +58,18 @@ func (l *Ledger) Dismiss(ctx context.Context, d *ledger.Dismissal) (*ledger.Dism
 	return answer, ActionStore{l}.read(ctx, attempt, `select actor, reason, at from dedup_action where id = $1`, []any{*action}, &by.Actor, &by.Reason, &by.At)
 }
 
-func text(t *string) string {
-	if t == nil {
-		return ""
-	}
-	return *t
-}
-
 func dismissParams(d *ledger.Dismissal, scopes []string, topics []uuid.UUID) *params {
 	p := &params{}
 	p.bool(d.DryRun)
 	p.text(d.Actor)
 	p.text(d.Reason)
 	p.text(d.Place.Text)
-	may := texts(len(scopes))
-	for _, scope := range scopes {
-		may.text(scope)
-	}
-	p.sparse(pgtype.TextArrayOID, may, scopes != nil)
+	p.sparse(pgtype.TextArrayOID, textArray(scopes), scopes != nil)
 	ids := uuids(len(topics))
 	for _, id := range topics {
 		ids.raw(id[:])
 	}
-	p.array(pgtype.UUIDArrayOID, ids)
+	p.arrays(ids)
 	p.int4(d.Place.Partition)
 	p.int8(d.Place.Offset)
 	if d.Place.Attempt == "" {
@@ -102,14 +89,7 @@ func (l *Ledger) topicsNamed(ctx context.Context, name string) ([]uuid.UUID, err
 	if name == "" {
 		return nil, nil
 	}
-	rows, err := l.pool.Query(ctx, topicsNamedSQL, name)
-	if err == nil {
-		var ids []uuid.UUID
-		if ids, err = pgx.CollectRows(rows, pgx.RowTo[uuid.UUID]); err == nil {
-			return ids, nil
-		}
-	}
-	return nil, l.failed(ctx, "looking for a topic's ids", err)
+	return column[uuid.UUID](ctx, l, "looking for a topic's ids", topicsNamedSQL, name)
 }
 
 // An event's scope never changes, so it can be read before the update.
@@ -129,18 +109,7 @@ func (l *Ledger) scopesAt(ctx context.Context, d *ledger.Dismissal, topics []uui
 	for i := range topics {
 		ids[i] = topics[i].String()
 	}
-	rows, err := l.pool.Query(ctx, scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, query.OrNull(d.Place.Client), query.OrNull(d.Place.Attempt))
-	if err == nil {
-		var all []string
-		if all, err = pgx.CollectRows(rows, pgx.RowTo[string]); err == nil {
-			may := []string{}
-			for _, scope := range all {
-				if query.Authorize(d.Tenants, scope) == nil {
-					may = append(may, scope)
-				}
-			}
-			return may, nil
-		}
-	}
-	return nil, l.failed(ctx, "looking up a record address", err)
+	all, err := column[string](ctx, l, "looking up a record address", scopesAtSQL, ids, d.Place.Partition, d.Place.Offset, query.OrNull(d.Place.Client), query.OrNull(d.Place.Attempt))
+	// An empty result is not nil, which would permit every scope.
+	return slices.DeleteFunc(all, func(scope string) bool { return query.Authorize(d.Tenants, scope) != nil }), err
 }

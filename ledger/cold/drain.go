@@ -53,9 +53,7 @@ type drained struct {
 }
 
 func (d *drained) read(r *row) {
-	for _, dst := range []any{&d.now, &d.states, &d.gate, &d.client, &d.attempt, &d.first, &d.expires, &d.payload, &d.retry} {
-		r.scan(dst)
-	}
+	r.scan(&d.now, &d.states, &d.gate, &d.client, &d.attempt, &d.first, &d.expires, &d.payload, &d.retry)
 }
 
 // cacheEntry returns the entry that replaces the reservation f of line i.
@@ -90,15 +88,6 @@ func drainParams(rows []ledger.Queued) *params {
 		attempt.text(r.Origin.Attempt)
 	}
 	p := &params{}
-	p.array(pgtype.TextArrayOID, scope)
-	p.array(pgtype.TextArrayOID, account)
-	p.array(pgtype.Int8ArrayOID, digest)
-	p.array(pgtype.TextArrayOID, key)
-	p.array(pgtype.TimestamptzArrayOID, first)
-	p.array(pgtype.TimestamptzArrayOID, expires)
-	p.array(pgtype.ByteaArrayOID, payload)
-	p.array(pgtype.TextArrayOID, source)
-	p.array(pgtype.TextArrayOID, client)
-	p.array(pgtype.TextArrayOID, attempt)
+	p.arrays(scope, account, digest, key, first, expires, payload, source, client, attempt)
 	return p
 }

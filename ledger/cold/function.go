@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -26,6 +27,23 @@ func (p *params) add(oid uint32, value []byte) {
 }
 
 func (p *params) array(oid uint32, a *array) { p.add(oid, a.bytes()) }
+
+// arrays adds a parameter for each array, whose type follows from that of its elements.
+func (p *params) arrays(all ...*array) {
+	for _, a := range all {
+		p.array(arrayOIDs[a.oid], a)
+	}
+}
+
+var arrayOIDs = map[uint32]uint32{
+	pgtype.BoolOID:        pgtype.BoolArrayOID,
+	pgtype.ByteaOID:       pgtype.ByteaArrayOID,
+	pgtype.Int4OID:        pgtype.Int4ArrayOID,
+	pgtype.Int8OID:        pgtype.Int8ArrayOID,
+	pgtype.TextOID:        pgtype.TextArrayOID,
+	pgtype.TimestamptzOID: pgtype.TimestamptzArrayOID,
+	pgtype.UUIDOID:        pgtype.UUIDArrayOID,
+}
 
 // sparse passes null for an array in which nothing is set.
 func (p *params) sparse(oid uint32, a *array, set bool) {
@@ -72,16 +90,17 @@ type row struct {
 	err    error
 }
 
-func (r *row) scan(dst any) {
-	if r.err != nil {
-		return
+func (r *row) scan(dst ...any) {
+	for _, into := range dst {
+		if r.err != nil {
+			return
+		}
+		field := r.result.FieldDescriptions[r.next]
+		if err := r.types.Scan(field.DataTypeOID, field.Format, r.result.Rows[0][r.next], into); err != nil {
+			r.err = fmt.Errorf("reading column %s: %w", field.Name, err)
+		}
+		r.next++
 	}
-	field := r.result.FieldDescriptions[r.next]
-	r.err = r.types.Scan(field.DataTypeOID, field.Format, r.result.Rows[0][r.next], dst)
-	if r.err != nil {
-		r.err = fmt.Errorf("reading column %s: %w", field.Name, r.err)
-	}
-	r.next++
 }
 
 // call runs f, retrying on lock contention, and passes the result to read.
@@ -156,4 +175,27 @@ func (l *Ledger) send(ctx context.Context, do func(context.Context, *pgxpool.Con
 		_ = conn.Conn().Close(sent)
 	}
 	return err
+}
+
+// exec runs a statement through send, and reports whether it affected a row.
+func (l *Ledger) exec(ctx context.Context, attempt, sql string, args ...any) (affected bool, err error) {
+	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
+		tag, err := conn.Exec(sent, sql, args...)
+		affected = tag.RowsAffected() > 0
+		return err
+	})
+	if err != nil {
+		return false, l.failed(ctx, attempt, err)
+	}
+	return affected, nil
+}
+
+// column returns the values of a query with one column.
+func column[T any](ctx context.Context, l *Ledger, attempt, sql string, args ...any) ([]T, error) {
+	rows, _ := l.pool.Query(ctx, sql, args...) // CollectRows returns the error
+	all, err := pgx.CollectRows(rows, pgx.RowTo[T])
+	if err != nil {
+		return nil, l.failed(ctx, attempt, err)
+	}
+	return all, nil
 }

@@ -79,13 +79,5 @@ where p.topic_id = $1 and p.partition = $2 and p.claim = $3 and p.timeline = ded
 // Hold marks a partition as blocked, which lets admin commands change its position. The
 // mark lasts as long as the fencing token; kept is false if that changed.
 func (l *Ledger) Hold(ctx context.Context, of ledger.Partition, claim ledger.FencingToken, reason, why string) (kept bool, err error) {
-	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		tag, err := conn.Exec(sent, holdSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim), reason, why)
-		kept = tag.RowsAffected() > 0
-		return err
-	})
-	if err != nil {
-		return false, l.failed(ctx, fmt.Sprintf("recording why partition %s is blocked", of), err)
-	}
-	return kept, nil
+	return l.exec(ctx, fmt.Sprintf("recording why partition %s is blocked", of), holdSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim), reason, why)
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/jackc/pgx/v5/pgtype"
-
 	"dedupledger/ledger"
 )
 
@@ -47,12 +45,6 @@ func importParams(in *ledger.Import) *params {
 	p := &params{}
 	p.bool(in.DryRun)
 	p.text(in.From)
-	p.array(pgtype.TextArrayOID, scope)
-	p.array(pgtype.TextArrayOID, flow)
-	p.array(pgtype.Int8ArrayOID, digest)
-	p.array(pgtype.TextArrayOID, key)
-	p.array(pgtype.Int4ArrayOID, window)
-	p.array(pgtype.TimestamptzArrayOID, first)
-	p.array(pgtype.ByteaArrayOID, payload)
+	p.arrays(scope, flow, digest, key, window, first, payload)
 	return p
 }

@@ -115,13 +115,5 @@ where p.topic_id = $1 and p.partition = $2 and p.claim = $3`
 // Doubt marks a partition as stale. Until Vouch, API requests for scopes that Kafka may
 // feed are refused. kept is false if the fencing token changed.
 func (l *Ledger) Doubt(ctx context.Context, of ledger.Partition, claim ledger.FencingToken) (kept bool, err error) {
-	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		tag, err := conn.Exec(sent, markStaleSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))
-		kept = tag.RowsAffected() > 0
-		return err
-	})
-	if err != nil {
-		return false, l.failed(ctx, fmt.Sprintf("marking partition %s stale", of), err)
-	}
-	return kept, nil
+	return l.exec(ctx, fmt.Sprintf("marking partition %s stale", of), markStaleSQL, uuid.UUID(of.Topic), of.Partition, uuid.UUID(claim))
 }

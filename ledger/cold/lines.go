@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"dedupledger/ledger"
@@ -114,10 +115,7 @@ func (k *chunk) layScopes() {
 			numbers[k.Registrations[i].Keys[0].Scope] = 0
 		}
 	}
-	for s := range numbers {
-		k.scopes = append(k.scopes, s)
-	}
-	slices.Sort(k.scopes)
+	k.scopes = slices.Sorted(maps.Keys(numbers))
 	for i, s := range k.scopes {
 		numbers[s] = int32(i + 1)
 	}

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"dedupledger/ledger"
 )
 
@@ -28,14 +26,8 @@ func (l *Ledger) CountWitnesses(ctx context.Context, mismatches []ledger.CacheMi
 		}
 	}
 	last := describe(&mismatches[len(mismatches)-1])
-	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		_, err := conn.Exec(sent, mismatchSQL, kafka, api, last)
-		return err
-	})
-	if err != nil {
-		return l.failed(ctx, "counting cache mismatches", err)
-	}
-	return nil
+	_, err := l.exec(ctx, "counting cache mismatches", mismatchSQL, kafka, api, last)
+	return err
 }
 
 // describe formats the lost row's origin as dedup_ledger_v does.

@@ -53,26 +53,14 @@ func (l *Ledger) SaveMonitorState(ctx context.Context, holder uuid.UUID, seen *l
 	if err != nil {
 		return fmt.Errorf("encoding the retry-loop monitor's state: %w", err)
 	}
-	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		_, err := conn.Exec(sent, keepWatchSQL, holder, string(text))
-		return err
-	})
-	if err != nil {
-		return l.failed(ctx, "saving the retry-loop monitor's state", err)
-	}
-	return nil
+	_, err = l.exec(ctx, "saving the retry-loop monitor's state", keepWatchSQL, holder, string(text))
+	return err
 }
 
 // ReleaseMonitorLease lets another process take over immediately.
 func (l *Ledger) ReleaseMonitorLease(ctx context.Context, holder uuid.UUID) error {
-	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		_, err := conn.Exec(sent, `update dedup_watch set until = '-infinity', holder = null where holder = $1`, holder)
-		return err
-	})
-	if err != nil {
-		return l.failed(ctx, "releasing the retry-loop monitor's lease", err)
-	}
-	return nil
+	_, err := l.exec(ctx, "releasing the retry-loop monitor's lease", `update dedup_watch set until = '-infinity', holder = null where holder = $1`, holder)
+	return err
 }
 
 const (

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
@@ -118,22 +118,16 @@ func (l *Ledger) number(ctx context.Context, again []numbered) error {
 		partitions, eps, offsets = append(partitions, o.Partition), append(eps, o.Epoch), append(offsets, o.Offset)
 	}
 	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		rows, err := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk)
-		if err != nil {
-			return fmt.Errorf("querying: %w", err)
-		}
-		defer rows.Close()
-		for rows.Next() {
-			var i int
-			var repeat, kind int64
-			if err := rows.Scan(&i, &repeat, &kind); err != nil {
-				return fmt.Errorf("reading: %w", err)
-			}
+		var i int
+		var repeat, kind int64
+		rows, _ := conn.Query(sent, numberSQL, scopes, keys, firsts, of, partitions, eps, offsets, rowKeys, payloads, l.config.KeepPerKey+ledger.MaxKafkaChunk) // ForEachRow returns the error
+		_, err := pgx.ForEachRow(rows, []any{&i, &repeat, &kind}, func() error {
 			if repeat <= int64(l.config.KeepPerKey) { // later DRIFT events have uncounted duplicates before them
 				again[i-1].res.Repeat, again[i-1].res.Copy = repeat, kind
 			}
-		}
-		return rows.Err()
+			return nil
+		})
+		return err
 	})
 	if err != nil {
 		return l.failed(ctx, "numbering redelivered repeats", err)

@@ -107,9 +107,6 @@ func (l *Ledger) Rename(applicationName string) {
 func (l *Ledger) named(before func(context.Context, *pgx.ConnConfig) error) func(context.Context, *pgx.ConnConfig) error {
 	return func(ctx context.Context, cc *pgx.ConnConfig) error {
 		cc.RuntimeParams["application_name"] = *l.name.Load()
-		if before == nil {
-			return nil
-		}
 		return before(ctx, cc)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"dedupledger/ledger"
 )
@@ -17,14 +16,8 @@ on conflict (tenant_digest) do update set first_seen_to = excluded.first_seen_to
 
 // OutdateCache implements ledger.CacheOutdater.
 func (l *Ledger) OutdateCache(ctx context.Context, scope string, to time.Time) error {
-	err := l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		_, err := conn.Exec(sent, outdateSQL, ledger.TenantDigest(scope), to)
-		return err
-	})
-	if err != nil {
-		return l.failed(ctx, "marking cache entries as outdated", err)
-	}
-	return nil
+	_, err := l.exec(ctx, "marking cache entries as outdated", outdateSQL, ledger.TenantDigest(scope), to)
+	return err
 }
 
 // OutdateCacheIn marks all cache entries of the scope's tenant as outdated, in the transaction

@@ -68,17 +68,9 @@ func (l *Ledger) OpenPosition(ctx context.Context, key ledger.PositionKey, claim
 	if err := l.checkID(ctx); err != nil {
 		return false, err
 	}
-	err = l.send(ctx, func(sent context.Context, conn *pgxpool.Conn) error {
-		tag, err := conn.Exec(sent, openSQL,
-			uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group, uuid.UUID(claim),
-			start.Epoch, start.Offset, outputs, key.Intake)
-		created = tag.RowsAffected() == 1
-		return err
-	})
-	if err != nil {
-		return false, l.failed(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), err)
-	}
-	return created, nil
+	return l.exec(ctx, fmt.Sprintf("opening the position of partition %s", key.Partition), openSQL,
+		uuid.UUID(key.Partition.Topic), key.Partition.Partition, key.Topic, key.Group, uuid.UUID(claim),
+		start.Epoch, start.Offset, outputs, key.Intake)
 }
 
 // checkID fails if the database was replaced by another ledger since Open.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"dedupledger/ledger"
@@ -66,13 +65,8 @@ func (l *Ledger) SamePayload(ctx context.Context, regs []ledger.Registration) ([
 			stamps = append(stamps, pgtype.Timestamptz{Time: storable(r.RecordTime), Valid: r.RecordClock})
 		}
 	}
-	rows, _ := l.pool.Query(ctx, samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals,
-		primaries, topics, partitions, epochs, offsets, stamps, anyIssuer, ownKey) // CollectRows returns the error
-	found, err := pgx.CollectRows(rows, pgx.RowTo[int])
-	if err != nil {
-		return nil, l.failed(ctx, "looking up keys of replaced rules", err)
-	}
-	return found, nil
+	return column[int](ctx, l, "looking up keys of replaced rules", samePayloadSQL, indexes, digests, scopes, keys, payloads, modes, canonicals,
+		primaries, topics, partitions, epochs, offsets, stamps, anyIssuer, ownKey)
 }
 
 // LatestExpiry returns a time by which all current rows have expired.

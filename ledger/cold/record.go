@@ -22,11 +22,6 @@ func (l *Ledger) Record(ctx context.Context, of ledger.Key, a *ledger.Action) (i
 		return 0, fmt.Errorf("encoding an audit event: %w", err)
 	}
 	// Never cancel: the outcome of a cancelled commit is unknown.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), l.config.StatementTimeout)
-	defer cancel()
-	err = l.pool.QueryRow(ctx, recordSQL, a.Actor, a.Kind, query.OrNull(of.Scope), query.OrNull(of.Key), query.OrNull(a.Place), a.Reason, string(detail)).Scan(&id)
-	if err != nil {
-		return 0, l.failed(ctx, "recording an action", err)
-	}
-	return id, nil
+	err = l.ask(context.WithoutCancel(ctx), "recording an action", &id, recordSQL, a.Actor, a.Kind, query.OrNull(of.Scope), query.OrNull(of.Key), query.OrNull(a.Place), a.Reason, string(detail))
+	return id, err
 }

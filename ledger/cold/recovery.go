@@ -24,9 +24,7 @@ func (l *Ledger) Learn(ctx context.Context, batch *ledger.RecoveryBatch) (seq in
 		return 0, ledger.Position{}, err
 	}
 	err = l.call(ctx, learn, p, func(r *row) {
-		r.scan(&seq)
-		r.scan(&d.Epoch)
-		r.scan(&d.Offset)
+		r.scan(&seq, &d.Epoch, &d.Offset)
 	})
 	if err != nil {
 		return 0, ledger.Position{}, err
@@ -57,7 +55,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 	p.int8(batch.To.Offset)
 	p.text(outputs)
 	p.int4(int32(keep)) //nolint:gosec // a small setting
-	p.array(pgtype.TextArrayOID, textArray(recoveryScopes(batch.Learned)))
+	p.arrays(textArray(recoveryScopes(batch.Learned)))
 	addRecovered(p, batch.Learned)
 	addGaps(p, batch.Gaps)
 	ends, observed := times(len(batch.Learned)), newArray(pgtype.BoolOID, len(batch.Learned), 1)
@@ -67,9 +65,7 @@ func recoveryParams(batch *ledger.RecoveryBatch, keep int) (*params, error) {
 		ends.time(batch.Learned[i].WindowEnd)
 		observed.bool(batch.Learned[i].Observed)
 	}
-	p.array(pgtype.TimestamptzArrayOID, ends)
-	p.array(pgtype.BoolArrayOID, observed)
-	p.array(pgtype.TextArrayOID, documents)
+	p.arrays(ends, observed, documents)
 	return p, nil
 }
 
@@ -87,8 +83,7 @@ func addCanonical(p *params, recovered []ledger.RecoveredOutput) {
 			canonical.raw(o.CanonicalSHA256[:])
 		}
 	}
-	p.array(pgtype.TextArrayOID, mode)
-	p.array(pgtype.ByteaArrayOID, canonical)
+	p.arrays(mode, canonical)
 }
 
 func addGaps(p *params, gaps []ledger.Range) {
@@ -100,10 +95,7 @@ func addGaps(p *params, gaps []ledger.Range) {
 		toEpoch.int32(g.To.Epoch)
 		to.int64(g.To.Offset)
 	}
-	p.array(pgtype.Int4ArrayOID, fromEpoch)
-	p.array(pgtype.Int8ArrayOID, from)
-	p.array(pgtype.Int4ArrayOID, toEpoch)
-	p.array(pgtype.Int8ArrayOID, to)
+	p.arrays(fromEpoch, from, toEpoch, to)
 }
 
 func recoveryScopes(recovered []ledger.RecoveredOutput) []string {
@@ -153,23 +145,7 @@ func addRecovered(p *params, recovered []ledger.RecoveredOutput) {
 			alias.text(key)
 		}
 	}
-	p.array(pgtype.TextArrayOID, status)
-	p.array(pgtype.Int4ArrayOID, epoch)
-	p.array(pgtype.Int8ArrayOID, offset)
-	p.array(pgtype.TextArrayOID, account)
-	p.array(pgtype.TextArrayOID, scope)
-	p.array(pgtype.Int8ArrayOID, digest)
-	p.array(pgtype.TextArrayOID, key)
-	p.array(pgtype.TextArrayOID, reason)
-	p.array(pgtype.Int8ArrayOID, size)
-	p.array(pgtype.ByteaArrayOID, payload)
-	p.array(pgtype.TextArrayOID, source)
-	p.array(pgtype.TimestamptzArrayOID, first)
-	p.array(pgtype.TimestamptzArrayOID, expires)
-	p.array(pgtype.TextArrayOID, matched)
+	p.arrays(status, epoch, offset, account, scope, digest, key, reason, size, payload, source, first, expires, matched)
 	addCanonical(p, recovered)
-	p.array(pgtype.TimestamptzArrayOID, recordTime)
-	p.array(pgtype.Int4ArrayOID, line)
-	p.array(pgtype.Int8ArrayOID, aliasDigest)
-	p.array(pgtype.TextArrayOID, alias)
+	p.arrays(recordTime, line, aliasDigest, alias)
 }

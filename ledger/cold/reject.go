@@ -55,8 +55,7 @@ func (l *Ledger) Reject(ctx context.Context, claim ledger.FencingToken, r *ledge
 		digest.int64(r.Keys[i].Digest())
 		key.text(r.Keys[i].Key)
 	}
-	p.array(pgtype.Int8ArrayOID, digest)
-	p.array(pgtype.TextArrayOID, key)
+	p.arrays(digest, key)
 	var at []byte
 	if t := storable(r.RecordTime); !t.IsZero() {
 		at = binary.BigEndian.AppendUint64(nil, uint64(t.UnixMicro()-epoch2000)) //nolint:gosec // two's complement is the wire format

@@ -41,7 +41,7 @@ func (l *Ledger) Reopen(ctx context.Context, r *ledger.Reopening) (*ledger.Reope
 	var outcome string
 	var rows []closedRow
 	done := &ledger.Reopened{}
-	if err := l.call(ctx, reopen, p, func(r *row) { r.scan(&outcome); r.scan(&done.Action); r.scan(&rows) }); err != nil {
+	if err := l.call(ctx, reopen, p, func(r *row) { r.scan(&outcome, &done.Action, &rows) }); err != nil {
 		return nil, err
 	}
 	switch outcome {

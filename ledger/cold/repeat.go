@@ -20,9 +20,7 @@ func (l *Ledger) Repeat(ctx context.Context, f *ledger.RepeatFlush) (*ledger.Rep
 		now time.Time
 	)
 	err := l.callWithin(ctx, f.LockWait, repeatsFunction, p, func(r *row) {
-		for _, dst := range []any{&now, &out.Again, &out.Retry} {
-			r.scan(dst)
-		}
+		r.scan(&now, &out.Again, &out.Retry)
 	})
 	if err != nil {
 		return nil, err
@@ -52,14 +50,6 @@ func (n *numbers) number(text string) int32 {
 		n.of[text] = int32(len(n.texts)) //nolint:gosec // at most the lines of a flush
 	}
 	return n.of[text]
-}
-
-func (n *numbers) array() *array {
-	a := texts(len(n.texts))
-	for _, text := range n.texts {
-		a.text(text)
-	}
-	return a
 }
 
 // flushParams lays out a flush as the function takes it.
@@ -97,21 +87,8 @@ func flushParams(f *ledger.RepeatFlush, keep int) *params {
 			named.bool(r.Named)
 		}
 	}
-	p.array(pgtype.TextArrayOID, scopes.array())
-	p.array(pgtype.TextArrayOID, accounts.array())
-	p.array(pgtype.Int4ArrayOID, scope)
-	p.array(pgtype.Int8ArrayOID, digest)
-	p.array(pgtype.TextArrayOID, key)
-	p.array(pgtype.TimestamptzArrayOID, first)
-	p.array(pgtype.ByteaArrayOID, payload)
-	p.array(pgtype.Int4ArrayOID, of)
-	p.array(pgtype.Int4ArrayOID, account)
-	p.array(pgtype.TimestamptzArrayOID, at)
-	p.array(pgtype.Int8ArrayOID, count)
-	p.array(pgtype.Int8ArrayOID, size)
-	p.array(pgtype.TextArrayOID, client)
-	p.array(pgtype.TextArrayOID, attempt)
-	p.array(pgtype.TextArrayOID, source)
-	p.array(pgtype.BoolArrayOID, named)
+	p.arrays(textArray(scopes.texts), textArray(accounts.texts))
+	p.arrays(scope, digest, key, first, payload)
+	p.arrays(of, account, at, count, size, client, attempt, source, named)
 	return p
 }

@@ -106,10 +106,8 @@ func (s *Slots) connect(ctx context.Context) (*pgx.Conn, error) {
 	config := pool.ConnConfig.Copy()
 	// Prepared statements may fail through a pooler.
 	config.DefaultQueryExecMode = pgx.QueryExecModeExec
-	if pool.BeforeConnect != nil {
-		if err := pool.BeforeConnect(ctx, config); err != nil {
-			return nil, err
-		}
+	if err := pool.BeforeConnect(ctx, config); err != nil {
+		return nil, err
 	}
 	return pgx.ConnectConfig(ctx, config)
 }

@@ -40,12 +40,7 @@ order by 1`
 // Used returns those of the raw topics that a filter has started, and those of the ledger
 // scopes that have ever had a key.
 func (l *Ledger) Used(ctx context.Context, topics, scopes []string) ([]string, error) {
-	rows, _ := l.pool.Query(ctx, usedSQL, topics, scopes) // CollectRows returns the error
-	used, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	if err != nil {
-		return nil, l.failed(ctx, "checking which topics are in use", err)
-	}
-	return used, nil
+	return column[string](ctx, l, "checking which topics are in use", usedSQL, topics, scopes)
 }
 
 // QueryUsed is Used over a connection from Connect.
@@ -56,10 +51,5 @@ func QueryUsed(ctx context.Context, conn *pgx.Conn, topics, scopes []string) ([]
 
 // FilteredTopics returns the raw topics that a filter has started.
 func (l *Ledger) FilteredTopics(ctx context.Context) ([]string, error) {
-	rows, _ := l.pool.Query(ctx, `select distinct topic::text from dedup_position where retired_at is null and not intake`) // CollectRows returns the error
-	names, err := pgx.CollectRows(rows, pgx.RowTo[string])
-	if err != nil {
-		return nil, l.failed(ctx, "listing the filtered topics", err)
-	}
-	return names, nil
+	return column[string](ctx, l, "listing the filtered topics", `select distinct topic::text from dedup_position where retired_at is null and not intake`)
 }

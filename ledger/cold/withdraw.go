@@ -48,9 +48,7 @@ func (l *Ledger) Withdraw(ctx context.Context, w ledger.Withdrawal) (*ledger.Ent
 		retryCount, drifting *int64
 	)
 	err := l.call(ctx, f, p, func(r *row) {
-		for _, dst := range []any{&state, &now, &first, &expires, &payload, &mode, &retryCount, &drifting} {
-			r.scan(dst)
-		}
+		r.scan(&state, &now, &first, &expires, &payload, &mode, &retryCount, &drifting)
 	})
 	switch {
 	case err != nil:
