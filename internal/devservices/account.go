@@ -12,14 +12,7 @@ import (
 )
 
 // account is a user a child runs as.
-type account struct {
-	name     string
-	uid, gid uint32
-}
-
-func (a *account) credential() *syscall.Credential {
-	return &syscall.Credential{Uid: a.uid, Gid: a.gid}
-}
+type account syscall.Credential
 
 // postgresAccount is the user for initdb and postgres, which refuse to run as
 // root (fergusstrange/embedded-postgres#17); nil when we are not root.
@@ -37,7 +30,7 @@ func postgresAccount() (*account, error) {
 		if err := errors.Join(err1, err2); err != nil {
 			return nil, fmt.Errorf("reading the ids of user %s: %w", name, err)
 		}
-		return &account{name, uint32(uid), uint32(gid)}, nil
+		return &account{Uid: uint32(uid), Gid: uint32(gid)}, nil
 	}
 	return nil, errors.New("PostgreSQL refuses to run as root, and there is neither a user postgres nor nobody to run it as")
 }
@@ -51,7 +44,7 @@ func (a *account) own(folder string) error {
 		if err != nil {
 			return err
 		}
-		return os.Lchown(path, int(a.uid), int(a.gid))
+		return os.Lchown(path, int(a.Uid), int(a.Gid))
 	})
 }
 

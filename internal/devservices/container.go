@@ -3,6 +3,7 @@ package devservices
 import (
 	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -213,16 +214,9 @@ func containKafka(ctx context.Context, engine Engine, folder string, o KafkaOpti
 	k := &Kafka{Server: Server{name: "kafka", folder: folder, host: engine.Host()}}
 	_, k.version, _ = strings.Cut(KafkaImage, ":")
 	k.arrange = func([]int) (unit, error) {
-		advertised := o.Advertised
-		if advertised == "" {
-			advertised = k.Addr()
-		}
-		return k.contain(ctx, engine, kafkaContainer(advertised))
+		return k.contain(ctx, engine, kafkaContainer(cmp.Or(o.Advertised, k.Addr())))
 	}
-	k.ready = func(ctx context.Context) error {
-		_, err := kafkaVersion(ctx, []string{k.Addr()})
-		return err
-	}
+	k.ready = k.answers
 	return k, k.launch(ctx, 1)
 }
 

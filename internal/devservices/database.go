@@ -121,13 +121,5 @@ func createRoles(ctx context.Context, c *pgx.Conn) error {
 
 // Drop removes the database; whoever is connected is cut off.
 func (d *Database) Drop(ctx context.Context) error {
-	c, err := pgx.Connect(ctx, d.server)
-	if err != nil {
-		return fmt.Errorf("connecting to PostgreSQL: %w", err)
-	}
-	defer c.Close(context.WithoutCancel(ctx))
-	if _, err := c.Exec(ctx, "drop database if exists "+pgx.Identifier{d.Name}.Sanitize()+" with (force)"); err != nil {
-		return fmt.Errorf("dropping database %s: %w", d.Name, err)
-	}
-	return nil
+	return execOn(ctx, d.server, "dropping database "+d.Name, "drop database if exists "+pgx.Identifier{d.Name}.Sanitize()+" with (force)")
 }

@@ -1,6 +1,7 @@
 package devservices
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -22,6 +24,9 @@ import (
 type Kafka struct {
 	Server
 	version string
+
+	java, classes string // of a native one: the program and its class path
+	jvmOptions    []string
 }
 
 // KafkaOptions of one broker.
@@ -40,49 +45,70 @@ type KafkaOptions struct {
 
 const kafkaHeap = "-Xmx1g"
 
-func startKafka(ctx context.Context, folder, libs string, o KafkaOptions) (*Kafka, error) {
-	java, err := exec.LookPath("java")
+// newKafka is a native broker that has neither settings nor data yet.
+func newKafka(folder, root string, jvmOptions ...string) (*Kafka, error) {
+	libs, err := kafkaLibs(root)
 	if err != nil {
+		return nil, err
+	}
+	k := &Kafka{
+		Server:  Server{name: "kafka", folder: folder, dispose: syscall.SIGKILL},
+		version: jarVersion(libs), classes: filepath.Join(libs, "*"), jvmOptions: jvmOptions,
+	}
+	if k.java, err = exec.LookPath("java"); err != nil {
 		return nil, absent("java is not on PATH")
 	}
-	k := &Kafka{Server: Server{name: "kafka", folder: folder, dispose: syscall.SIGKILL}}
-	k.version = jarVersion(libs)
-	classes := filepath.Join(libs, "*")
+	k.ready = k.answers
+	return k, nil
+}
+
+func (k *Kafka) answers(ctx context.Context) error {
+	_, err := kafkaVersion(ctx, k.Addr())
+	return err
+}
+
+func (k *Kafka) run(args ...string) command {
+	return k.program(k.java, slices.Concat(k.jvmOptions, []string{"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", k.classes}, args)...)
+}
+
+// configure writes the broker's properties, formats its log folder before the first start, and
+// returns what starts it.
+func (k *Kafka) configure(ctx context.Context, cluster uuid.UUID, properties string, formatting ...string) (unit, error) {
+	file := filepath.Join(k.folder, "server.properties")
+	if err := os.WriteFile(file, []byte(properties), 0o600); err != nil {
+		return nil, fmt.Errorf("configuring Kafka: %w", err)
+	}
+	if k.unit == nil {
+		// One argument, not two: an id may begin with "-", and the tool would take
+		// it for an option. One start in 64 failed so.
+		id := "--cluster-id=" + base64.RawURLEncoding.EncodeToString(cluster[:])
+		// It runs once and briefly: the optimising compiler would cost more than it gives.
+		args := []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "kafka.tools.StorageTool", "format", id, "-c", file}
+		if err := runToEnd(ctx, k.run(append(args, formatting...)...)); err != nil {
+			return nil, fmt.Errorf("formatting Kafka's log folder: %w", err)
+		}
+	}
+	return k.run("kafka.Kafka", file), nil
+}
+
+func startKafka(ctx context.Context, folder, root string, o KafkaOptions) (*Kafka, error) {
+	k, err := newKafka(folder, root, kafkaHeap)
+	if err != nil {
+		return nil, err
+	}
 	if o.secure != nil && o.secure.Plugin != "" {
-		javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", classes, "-d", folder, o.secure.Plugin)
+		javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", k.classes, "-d", folder, o.secure.Plugin)
 		if out, err := javac.CombinedOutput(); err != nil {
 			return nil, fmt.Errorf("compiling %s: %w\n%s", o.secure.Plugin, err, out)
 		}
-		classes += string(os.PathListSeparator) + folder
+		k.classes += string(os.PathListSeparator) + folder
 	}
-	run := func(args ...string) command {
-		return command{
-			path: java, args: append([]string{kafkaHeap, "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classes}, args...),
-			dir: folder, log: filepath.Join(folder, "kafka.log"),
-			orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
-		}
-	}
-	properties := filepath.Join(folder, "server.properties")
-	formatted := false
 	k.arrange = func(ports []int) (unit, error) {
 		text, err := kafkaProperties(folder, ports, o)
 		if err != nil {
 			return command{}, err
 		}
-		if err := os.WriteFile(properties, []byte(text), 0o600); err != nil {
-			return command{}, fmt.Errorf("configuring Kafka: %w", err)
-		}
-		if !formatted {
-			if err := formatKafka(ctx, run, properties, o.secure.formatting()...); err != nil {
-				return command{}, err
-			}
-			formatted = true
-		}
-		return run("kafka.Kafka", properties), nil
-	}
-	k.ready = func(ctx context.Context) error {
-		_, err := kafkaVersion(ctx, []string{k.Addr()})
-		return err
+		return k.configure(ctx, uuid.New(), text, o.secure.formatting()...)
 	}
 	switch {
 	case o.secure != nil:
@@ -91,20 +117,6 @@ func startKafka(ctx context.Context, folder, libs string, o KafkaOptions) (*Kafk
 		return k, k.launch(ctx, restrictedPort+1)
 	}
 	return k, k.launch(ctx, 2)
-}
-
-func formatKafka(ctx context.Context, run func(...string) command, properties string, more ...string) error {
-	id := uuid.New()
-	cluster := base64.RawURLEncoding.EncodeToString(id[:])
-	// One argument, not two: an id may begin with "-", and the tool would take
-	// it for an option. One start in 64 failed so.
-	c := run(append([]string{"kafka.tools.StorageTool", "format", "--cluster-id=" + cluster, "-c", properties}, more...)...)
-	// It runs once and briefly: the optimising compiler would cost more than it gives.
-	c.args = append([]string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"}, c.args...)
-	if err := runToEnd(ctx, c); err != nil {
-		return fmt.Errorf("formatting Kafka's log folder: %w", err)
-	}
-	return nil
 }
 
 // runToEnd runs a command that ends by itself.
@@ -164,14 +176,13 @@ auto.create.topics.enable=false
 // guess from the requests it knows; that it answers, and knows itself as a
 // broker of the cluster, is what readiness needs. Only the given addresses are
 // asked: the advertised one may be a proxy that is not there yet.
-func kafkaVersion(ctx context.Context, brokers []string) (string, error) {
-	c, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.RequestRetries(0))
+func kafkaVersion(ctx context.Context, at string) (string, error) {
+	c, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(at, ",")...), kgo.RequestRetries(0))
 	if err != nil {
 		return "", fmt.Errorf("reading Kafka's address: %w", err)
 	}
 	defer c.Close()
 	seed := c.SeedBrokers()[0]
-	at := strings.Join(brokers, ",")
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Topics = []kmsg.MetadataRequestTopic{}
 	answer, err := seed.Request(ctx, metadata)
@@ -194,12 +205,14 @@ func kafkaVersion(ctx context.Context, brokers []string) (string, error) {
 	return kversion.FromApiVersionsResponse(v).VersionGuess(), nil
 }
 
-// kafkaLibs is the folder install.sh fills.
+// installFolder is the folder that install.sh fills.
+func installFolder(root string) string {
+	return cmp.Or(os.Getenv(EnvFolder), filepath.Join(root, ".services"))
+}
+
+// kafkaLibs is the folder of the broker's jars.
 func kafkaLibs(root string) (string, error) {
-	folder := os.Getenv(EnvFolder)
-	if folder == "" {
-		folder = filepath.Join(root, ".services")
-	}
+	folder := installFolder(root)
 	if version := os.Getenv(EnvKafkaVersion); version != "" {
 		libs := filepath.Join(folder, "kafka-"+version, "libs")
 		if jarVersion(libs) != version {

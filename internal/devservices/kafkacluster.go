@@ -2,14 +2,10 @@ package devservices
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
@@ -47,82 +43,34 @@ func (c *KafkaCluster) Via(n, way int) string { return address(c.Brokers[n].port
 // front of Via(n, way). Every way is a listener of its own, because clients follow
 // the address that the listener advertises.
 func (s *Services) StartKafkaCluster(ctx context.Context, advertised [][]string, settings ...string) (*KafkaCluster, error) {
-	libs, err := kafkaLibs(s.opts.Root)
-	if err != nil {
-		return nil, unavailable("kafka", err)
-	}
-	java, err := exec.LookPath("java")
-	if err != nil {
-		return nil, unavailable("kafka", absent("java is not on PATH"))
-	}
 	c := &KafkaCluster{}
-	for range advertised {
-		folder, err := s.folder("kafka")
+	var held heldPorts
+	defer held.release()
+	for _, ways := range advertised {
+		k, err := add(s, "kafka", func(folder string) (*Kafka, error) {
+			return newKafka(folder, s.opts.Root, clusterHeap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+		})
 		if err != nil {
 			return nil, err
 		}
-		k := &Kafka{Server: Server{name: "kafka", folder: folder, dispose: syscall.SIGKILL}, version: jarVersion(libs)}
-		k.ready = func(ctx context.Context) error {
-			_, err := kafkaVersion(ctx, []string{k.Addr()})
-			return err
+		// All ports are chosen before any broker starts: each must know the others' controllers.
+		if k.ports, err = held.take(firstVia + len(ways)); err != nil {
+			return nil, err
 		}
-		s.onClose(k.Close)
 		c.Brokers = append(c.Brokers, k)
 	}
-	if err := c.takePorts(advertised); err != nil {
-		return nil, err
-	}
+	held.release()
 	id := uuid.New()
 	var g errgroup.Group
 	for n, k := range c.Brokers {
-		g.Go(func() error {
-			return c.start(ctx, k, java, libs, base64.RawURLEncoding.EncodeToString(id[:]), c.properties(n, advertised[n], settings))
+		g.Go(func() (err error) {
+			if k.unit, err = k.configure(ctx, id, c.properties(n, advertised[n], settings)); err != nil {
+				return err
+			}
+			return k.Start(ctx)
 		})
 	}
 	return c, g.Wait()
-}
-
-// takePorts chooses all of them before any broker starts: each must know the
-// others' controllers.
-func (c *KafkaCluster) takePorts(advertised [][]string) error {
-	var held []*heldPort
-	defer func() {
-		for _, h := range held {
-			h.release()
-		}
-	}()
-	for n, k := range c.Brokers {
-		for range firstVia + len(advertised[n]) {
-			h, err := holdPort()
-			if err != nil {
-				return err
-			}
-			held, k.ports = append(held, h), append(k.ports, h.port)
-		}
-	}
-	return nil
-}
-
-func (c *KafkaCluster) start(ctx context.Context, k *Kafka, java, libs, cluster, text string) error {
-	run := func(args ...string) command {
-		return command{
-			path: java, dir: k.folder, log: filepath.Join(k.folder, "kafka.log"),
-			args: append([]string{
-				clusterHeap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-				"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", filepath.Join(libs, "*"),
-			}, args...),
-			orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
-		}
-	}
-	file := filepath.Join(k.folder, "server.properties")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("configuring Kafka: %w", err)
-	}
-	if err := runToEnd(ctx, run("kafka.tools.StorageTool", "format", "--cluster-id="+cluster, "-c", file)); err != nil {
-		return fmt.Errorf("formatting Kafka's log folder: %w", err)
-	}
-	k.unit = run("kafka.Kafka", file)
-	return k.Start(ctx)
 }
 
 func (c *KafkaCluster) properties(n int, advertised, settings []string) string {

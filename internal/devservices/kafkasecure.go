@@ -39,11 +39,8 @@ type KafkaSecurity struct {
 	// authenticating again (connections.max.reauth.ms, KIP-368); 0: for ever.
 	Reauthenticate time.Duration
 
-	// Advertised and AdvertisedPlain are the addresses told to clients of either
-	// listener, for a proxy; "" is the listener's own.
-	Advertised, AdvertisedPlain string
-	Settings                    []string // further properties, "name=value"
-	Plugin                      string   // Java source file of a class that Settings name
+	Settings []string // further properties, "name=value"
+	Plugin   string   // Java source file of a class that Settings name
 }
 
 // KafkaUser is a user of the listener SASL_SSL. A user of PLAIN is set when the
@@ -68,14 +65,10 @@ func (o *KafkaSecurity) properties(folder string, ports []int, plain string) (st
 	if err != nil {
 		return "", err
 	}
-	advertised := o.Advertised
-	if advertised == "" {
-		advertised = address(ports[securePort])
-	}
 	const listener = "listener.name.sasl_ssl."
 	lines := []string{
 		"listeners=PLAINTEXT://" + address(ports[0]) + ",CONTROLLER://" + address(ports[1]) + ",SASL_SSL://" + address(ports[securePort]),
-		"advertised.listeners=PLAINTEXT://" + plain + ",SASL_SSL://" + advertised,
+		"advertised.listeners=PLAINTEXT://" + plain + ",SASL_SSL://" + address(ports[securePort]),
 		"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL",
 		"inter.broker.listener.name=PLAINTEXT",
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 
 	embeddedpostgres "github.com/fergusstrange/embedded-postgres"
 )
@@ -87,21 +88,15 @@ func unpackLibrary(cache, unpacked, unused string) error {
 
 // libraryLogs are the library's log files in the system's temporary folder. It
 // makes one and leaves it there when it does not get to start a server.
-func libraryLogs() map[string]bool {
-	logs := map[string]bool{}
-	files, err := filepath.Glob(filepath.Join(os.TempDir(), "embedded_postgres_log*"))
-	if err == nil {
-		for _, f := range files {
-			logs[f] = true
-		}
-	}
-	return logs
+func libraryLogs() []string {
+	files, _ := filepath.Glob(filepath.Join(os.TempDir(), "embedded_postgres_log*")) // none after an error
+	return files
 }
 
 // removeLogs removes the library's logs that were not there before.
-func removeLogs(before map[string]bool) {
-	for f := range libraryLogs() {
-		if !before[f] {
+func removeLogs(before []string) {
+	for _, f := range libraryLogs() {
+		if !slices.Contains(before, f) {
 			_ = os.Remove(f) // a leftover in a temporary folder harms nobody
 		}
 	}

@@ -38,15 +38,7 @@ func (s *Services) StartPgBouncer(ctx context.Context, postgresURL string, o PgB
 	if err != nil || behind.Host == "" {
 		return nil, errors.New("starting PgBouncer: PostgreSQL's address is not a postgres:// URL")
 	}
-	folder, err := s.folder("pgbouncer")
-	if err != nil {
-		return nil, err
-	}
-	b, err := startPgBouncer(ctx, path, folder, *behind, o)
-	if b != nil {
-		s.onClose(b.Close)
-	}
-	return b, err
+	return add(s, "pgbouncer", func(folder string) (*PgBouncer, error) { return startPgBouncer(ctx, path, folder, *behind, o) })
 }
 
 func pgBouncerBinary() (string, error) {

@@ -56,6 +56,26 @@ func holdPort() (*heldPort, error) {
 
 func (h *heldPort) release() { _ = h.l.Close() }
 
+// heldPorts are released together.
+type heldPorts []*heldPort
+
+func (all *heldPorts) take(n int) (ports []int, err error) {
+	for range n {
+		h, err := holdPort()
+		if err != nil {
+			return nil, err
+		}
+		*all, ports = append(*all, h), append(ports, h.port)
+	}
+	return ports, nil
+}
+
+func (all *heldPorts) release() {
+	for _, h := range *all {
+		h.release()
+	}
+}
+
 // portTaken reports whether somebody listens there.
 func portTaken(port int) bool {
 	l, err := net.Listen("tcp", address(port))

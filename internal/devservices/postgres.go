@@ -198,15 +198,7 @@ func (p *Postgres) Demote(ctx context.Context) error {
 
 // Promote makes a standby the primary.
 func (p *Postgres) Promote(ctx context.Context) error {
-	c, err := pgx.Connect(ctx, p.URL())
-	if err != nil {
-		return fmt.Errorf("connecting to a standby: %w", err)
-	}
-	defer c.Close(context.WithoutCancel(ctx))
-	if _, err := c.Exec(ctx, "select pg_promote()"); err != nil {
-		return fmt.Errorf("promoting PostgreSQL: %w", err)
-	}
-	return nil
+	return execOn(ctx, p.URL(), "promoting PostgreSQL", "select pg_promote()")
 }
 
 // copyTree copies a data folder; PostgreSQL wants it closed to others.
@@ -244,10 +236,7 @@ func postgresBinaries() (string, error) {
 }
 
 func majorOf(bin string) int {
-	n, err := strconv.Atoi(filepath.Base(filepath.Dir(bin)))
-	if err != nil {
-		return 0
-	}
+	n, _ := strconv.Atoi(filepath.Base(filepath.Dir(bin))) // 0 if it is no number
 	return n
 }
 
@@ -268,4 +257,17 @@ func postgresVersion(ctx context.Context, dsn string) (string, error) {
 		return "", fmt.Errorf("asking PostgreSQL for its version: %w", err)
 	}
 	return v, nil
+}
+
+// execOn runs one statement on a connection of its own.
+func execOn(ctx context.Context, server, what, sql string, args ...any) error {
+	c, err := pgx.Connect(ctx, server)
+	if err != nil {
+		return fmt.Errorf("connecting to PostgreSQL: %w", err)
+	}
+	defer c.Close(context.WithoutCancel(ctx))
+	if _, err := c.Exec(ctx, sql, args...); err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return nil
 }

@@ -90,12 +90,12 @@ func SecureURL(plain, role string, parameters ...string) (string, error) {
 // Connections that are open stay so.
 func (p *SecurePostgres) SetPassword(ctx context.Context, role, password string) error {
 	literal := "'" + strings.ReplaceAll(password, "'", "''") + "'"
-	return p.asAdmin(ctx, "setting the password of "+role, "alter role "+pgx.Identifier{role}.Sanitize()+" password "+literal)
+	return execOn(ctx, p.URL(), "setting the password of "+role, "alter role "+pgx.Identifier{role}.Sanitize()+" password "+literal)
 }
 
 // Disconnect cuts off the connections of a role.
 func (p *SecurePostgres) Disconnect(ctx context.Context, role string) error {
-	return p.asAdmin(ctx, "cutting off "+role, "select pg_terminate_backend(pid) from pg_stat_activity where usename = $1", role)
+	return execOn(ctx, p.URL(), "cutting off "+role, "select pg_terminate_backend(pid) from pg_stat_activity where usename = $1", role)
 }
 
 // SetCertificate gives the server another certificate, and another authority
@@ -104,17 +104,5 @@ func (p *SecurePostgres) SetCertificate(ctx context.Context, pair pki.Pair, clie
 	if _, err := writeTLS(filepath.Dir(p.files.cert), p.user, pair, clientCA); err != nil {
 		return err
 	}
-	return p.asAdmin(ctx, "loading another certificate", "select pg_reload_conf()")
-}
-
-func (p *SecurePostgres) asAdmin(ctx context.Context, what, sql string, args ...any) error {
-	c, err := pgx.Connect(ctx, p.URL())
-	if err != nil {
-		return fmt.Errorf("connecting to PostgreSQL: %w", err)
-	}
-	defer c.Close(context.WithoutCancel(ctx))
-	if _, err := c.Exec(ctx, sql, args...); err != nil {
-		return fmt.Errorf("PostgreSQL: %s: %w", what, err)
-	}
-	return nil
+	return execOn(ctx, p.URL(), "loading another certificate", "select pg_reload_conf()")
 }

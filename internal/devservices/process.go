@@ -110,7 +110,7 @@ func (p *process) end(ctx context.Context) error {
 	if !p.alive() {
 		return nil
 	}
-	if err := p.signal(p.cmd.asked); err != nil {
+	if err := signalPID(p.pid, p.cmd.asked); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, stopGrace,
@@ -189,10 +189,6 @@ func (p *process) dispose(sig syscall.Signal) error {
 }
 
 func (p *process) id() int { return p.pid }
-
-func (p *process) signal(sig syscall.Signal) error {
-	return signalPID(p.pid, sig)
-}
 
 // signalPID takes a process that is gone for success: it ended by itself.
 func signalPID(pid int, sig syscall.Signal) error {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,27 +18,25 @@ type Redis struct{ Server }
 
 // startRedis adds more to the command line.
 func startRedis(ctx context.Context, folder string, more ...string) (*Redis, error) {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		return nil, absent("redis-server is not on PATH")
-	}
 	r := &Redis{Server{name: "redis", folder: folder, dispose: syscall.SIGKILL}}
-	r.arrange = func(ports []int) (unit, error) {
-		return command{
-			path: path,
-			args: append([]string{
-				"--port", strconv.Itoa(ports[0]), "--bind", loopback, "--dir", folder,
-				"--save", "", "--appendonly", "no", "--daemonize", "no",
-			}, more...),
-			dir: folder, log: filepath.Join(folder, "redis.log"),
-			orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
-		}, nil
-	}
+	r.arrange = func([]int) (unit, error) { return r.redisServer(append(r.redisArgs(), more...)...) }
 	r.ready = func(ctx context.Context) error {
 		_, err := redisVersion(ctx, r.Addr())
 		return err
 	}
 	return r, r.launch(ctx, 1)
+}
+
+func (s *Server) redisArgs() []string {
+	return []string{"--port", strconv.Itoa(s.ports[0]), "--bind", loopback, "--dir", s.folder, "--save", "", "--appendonly", "no", "--daemonize", "no"}
+}
+
+func (s *Server) redisServer(args ...string) (unit, error) {
+	path, err := exec.LookPath("redis-server")
+	if err != nil {
+		return nil, absent("redis-server is not on PATH")
+	}
+	return s.program(path, args...), nil
 }
 
 // PeerAddr is host:port where another server reaches this one: that of clients,

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -18,24 +17,12 @@ import (
 // StartRedisWith starts a native Redis server with arguments of its command line
 // added, such as "--replicaof", "127.0.0.1 6379".
 func (s *Services) StartRedisWith(ctx context.Context, args ...string) (*Redis, error) {
-	folder, err := s.folder("redis")
-	if err != nil {
-		return nil, err
-	}
-	r, err := startRedis(ctx, folder, args...)
-	if r != nil {
-		s.onClose(r.Close)
-	}
-	return r, unavailable("redis", err)
+	return add(s, "redis", func(folder string) (*Redis, error) { return startRedis(ctx, folder, args...) })
 }
 
 // StartSentinel starts a Redis Sentinel that watches the primary at host:port
 // under the name, and takes it for down after so long.
 func (s *Services) StartSentinel(ctx context.Context, name, primary string, down time.Duration) (*Redis, error) {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		return nil, unavailable("redis", absent("redis-server is not on PATH"))
-	}
 	host, port, err := net.SplitHostPort(primary)
 	if err != nil {
 		return nil, fmt.Errorf("reading the primary's address: %w", err)
@@ -53,13 +40,10 @@ func (s *Services) StartSentinel(ctx context.Context, name, primary string, down
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			return nil, fmt.Errorf("configuring Sentinel: %w", err)
 		}
-		return command{
-			path: path, args: []string{file, "--sentinel"}, dir: folder, log: filepath.Join(folder, "sentinel.log"),
-			orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
-		}, nil
+		return r.redisServer(file, "--sentinel")
 	}
 	r.ready = func(ctx context.Context) error { return answers(ctx, r.Addr()) }
-	return r, r.launch(ctx, 1)
+	return r, unavailable("redis", r.launch(ctx, 1))
 }
 
 // slots of a Redis Cluster.

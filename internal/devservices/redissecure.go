@@ -3,7 +3,6 @@ package devservices
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -38,21 +37,14 @@ type SecureRedis struct {
 // SecureAddr is host:port of the TLS listener.
 func (r *SecureRedis) SecureAddr() string { return address(r.ports[1]) }
 
-func startSecureRedis(ctx context.Context, folder string, o RedisSecurity) (*SecureRedis, error) {
-	path, err := exec.LookPath("redis-server")
-	if err != nil {
-		return nil, absent("redis-server is not on PATH")
-	}
+func startSecureRedis(ctx context.Context, folder string, o RedisSecurity) (_ *SecureRedis, err error) {
 	r := &SecureRedis{Server: Server{name: "redis", folder: folder, dispose: syscall.SIGKILL}, adminPassword: uuid.NewString()}
 	if r.files, err = writeTLS(filepath.Join(folder, "tls"), nil, o.Certificate, o.ClientCA); err != nil {
 		return nil, err
 	}
 	r.arrange = func(ports []int) (unit, error) {
-		args := []string{
-			"--port", strconv.Itoa(ports[0]), "--tls-port", strconv.Itoa(ports[1]), "--bind", loopback, "--dir", folder,
-			"--save", "", "--appendonly", "no", "--daemonize", "no", "--requirepass", r.adminPassword,
-			"--tls-cert-file", r.files.cert, "--tls-key-file", r.files.key,
-		}
+		args := append(r.redisArgs(), "--tls-port", strconv.Itoa(ports[1]), "--requirepass", r.adminPassword,
+			"--tls-cert-file", r.files.cert, "--tls-key-file", r.files.key)
 		if r.files.clientCA != "" {
 			args = append(args, "--tls-auth-clients", "yes", "--tls-ca-cert-file", r.files.clientCA)
 		} else {
@@ -63,10 +55,7 @@ func startSecureRedis(ctx context.Context, folder string, o RedisSecurity) (*Sec
 			args = append(args, "--user", u.Name)
 			args = append(args, u.rules()...)
 		}
-		return command{
-			path: path, args: args, dir: folder, log: filepath.Join(folder, "redis.log"),
-			orphaned: syscall.SIGKILL, asked: syscall.SIGTERM,
-		}, nil
+		return r.redisServer(args...)
 	}
 	r.ready = func(ctx context.Context) error {
 		return r.asAdmin(ctx, "asking for an answer", func(c *redis.Client) error { return c.Ping(ctx).Err() })

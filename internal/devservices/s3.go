@@ -1,11 +1,9 @@
 package devservices
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
@@ -25,7 +23,7 @@ func (s *S3) URL() string { return "http://" + s.Addr() }
 
 // Tool returns the path of something that install.sh put in the services folder.
 func (s *Services) Tool(name string) string {
-	return filepath.Join(cmp.Or(os.Getenv(EnvFolder), filepath.Join(s.opts.Root, ".services")), name)
+	return filepath.Join(installFolder(s.opts.Root), name)
 }
 
 // StartS3 starts MinIO on loopback. It inherits no environment, and its update check,

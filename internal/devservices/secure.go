@@ -9,13 +9,10 @@ import (
 	"dedupledger/internal/devservices/pki"
 )
 
-// Server certificates are for the name and the address under which tests reach
-// services; Issue one for less where a test wants a wrong name.
-func loopbackHosts() []string { return []string{"localhost", loopback} }
-
-// IssueServer is a certificate for a service on this machine.
+// IssueServer is a certificate for a service on this machine, by the name and the address under
+// which tests reach it.
 func IssueServer(a *pki.Authority) (pki.Pair, error) {
-	pair, err := a.Issue(pki.Leaf{Name: "server", Hosts: loopbackHosts()})
+	pair, err := a.Issue(pki.Leaf{Name: "server", Hosts: []string{"localhost", loopback}})
 	if err != nil {
 		return pair, fmt.Errorf("for a service on loopback: %w", err)
 	}
@@ -25,22 +22,14 @@ func IssueServer(a *pki.Authority) (pki.Pair, error) {
 // StartSecureKafka starts a Kafka broker with a SASL_SSL listener and an
 // authorizer that allows nothing unless an ACL does.
 func (s *Services) StartSecureKafka(ctx context.Context, o KafkaSecurity) (*SecureKafka, error) {
-	k, err := s.StartKafka(ctx, KafkaOptions{Advertised: o.AdvertisedPlain, secure: &o})
+	k, err := s.StartKafka(ctx, KafkaOptions{secure: &o})
 	return &SecureKafka{Kafka: k}, err
 }
 
 // StartSecureRedis starts a Redis server that takes TLS from everybody and plain
 // connections from its administrator.
 func (s *Services) StartSecureRedis(ctx context.Context, o RedisSecurity) (*SecureRedis, error) {
-	folder, err := s.folder("redis")
-	if err != nil {
-		return nil, err
-	}
-	r, err := startSecureRedis(ctx, folder, o)
-	if r != nil {
-		s.onClose(r.Close)
-	}
-	return r, unavailable("redis", err)
+	return add(s, "redis", func(folder string) (*SecureRedis, error) { return startSecureRedis(ctx, folder, o) })
 }
 
 // StartSecurePostgres starts a PostgreSQL server that takes TLS and a password
@@ -50,15 +39,9 @@ func (s *Services) StartSecurePostgres(ctx context.Context, o PostgresSecurity, 
 	if err != nil {
 		return nil, unavailable("postgres", err)
 	}
-	folder, err := s.folder("postgres")
-	if err != nil {
-		return nil, err
-	}
-	p, err := startSecurePostgres(ctx, folder, binaries, o, settings)
-	if p != nil {
-		s.onClose(p.Close)
-	}
-	return p, err
+	return add(s, "postgres", func(folder string) (*SecurePostgres, error) {
+		return startSecurePostgres(ctx, folder, binaries, o, settings)
+	})
 }
 
 // tlsFiles are the files that a server reads its certificates from.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -62,6 +63,11 @@ type life interface {
 	id() int
 }
 
+// program is a command that runs and logs in the server's folder.
+func (s *Server) program(path string, args ...string) command {
+	return command{path: path, args: args, dir: s.folder, log: filepath.Join(s.folder, s.name+".log"), orphaned: syscall.SIGKILL, asked: syscall.SIGTERM}
+}
+
 // launch starts a new server on ports of our choice.
 func (s *Server) launch(ctx context.Context, ports int) error {
 	for try := 1; ; try++ {
@@ -72,28 +78,15 @@ func (s *Server) launch(ctx context.Context, ports int) error {
 	}
 }
 
-func (s *Server) tryPorts(ctx context.Context, n int) error {
-	held := make([]*heldPort, 0, n)
-	release := func() {
-		for _, h := range held {
-			h.release()
-		}
+func (s *Server) tryPorts(ctx context.Context, n int) (err error) {
+	var held heldPorts
+	if s.ports, err = held.take(n); err == nil {
+		s.unit, err = s.arrange(s.ports)
 	}
-	s.ports = nil
-	for range n {
-		h, err := holdPort()
-		if err != nil {
-			release()
-			return err
-		}
-		held, s.ports = append(held, h), append(s.ports, h.port)
-	}
-	u, err := s.arrange(s.ports)
-	release()
+	held.release()
 	if err != nil {
 		return err
 	}
-	s.unit = u
 	return s.Start(ctx)
 }
 

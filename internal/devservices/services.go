@@ -83,9 +83,9 @@ func Start(ctx context.Context, o Options) (*Services, error) {
 		return nil, err
 	}
 	var g errgroup.Group
-	g.Go(func() error { return s.find(ctx, &s.kafka, "kafka", EnvKafka, s.kafkaWays()) })
-	g.Go(func() error { return s.find(ctx, &s.redis, "redis", EnvRedis, s.redisWays()) })
-	g.Go(func() error { return s.find(ctx, &s.postgres, "postgres", EnvPostgres, s.postgresWays()) })
+	g.Go(func() error { return s.find(ctx, &s.kafka, "kafka", EnvKafka, kafkaVersion, s.ownKafka) })
+	g.Go(func() error { return s.find(ctx, &s.redis, "redis", EnvRedis, redisVersion, s.ownRedis) })
+	g.Go(func() error { return s.find(ctx, &s.postgres, "postgres", EnvPostgres, postgresVersion, s.ownPostgres) })
 	if err := g.Wait(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -209,67 +209,30 @@ func (s *Services) own() string {
 // ones. It is a container where an engine answers, whatever the set's own server
 // is; the same holds for Redis and Kafka.
 func (s *Services) StartPostgres(ctx context.Context, settings ...string) (*Postgres, error) {
-	folder, err := s.folder("postgres")
-	if err != nil {
-		return nil, err
-	}
-	p, err := s.startPostgres(ctx, folder, settings)
-	if p != nil {
-		s.onClose(p.Close)
-	}
-	return p, unavailable("postgres", err)
-}
-
-func (s *Services) startPostgres(ctx context.Context, folder string, settings []string) (*Postgres, error) {
 	if s.engine != nil {
-		return containPostgres(ctx, s.engine, folder, settings)
+		return add(s, "postgres", func(folder string) (*Postgres, error) { return containPostgres(ctx, s.engine, folder, settings) })
 	}
-	binaries, err := postgresBinaries()
-	if err != nil {
-		return nil, err
-	}
-	return startPostgres(ctx, folder, binaries, settings)
+	return s.addPostgres(func(folder, binaries string) (*Postgres, error) {
+		return startPostgres(ctx, folder, binaries, settings)
+	})
 }
 
 // StartRedis starts a further Redis server.
 func (s *Services) StartRedis(ctx context.Context) (*Redis, error) {
-	folder, err := s.folder("redis")
-	if err != nil {
-		return nil, err
+	if s.engine == nil {
+		return s.StartRedisWith(ctx)
 	}
-	start := func(ctx context.Context, folder string) (*Redis, error) { return startRedis(ctx, folder) }
-	if s.engine != nil {
-		start = func(ctx context.Context, folder string) (*Redis, error) { return containRedis(ctx, s.engine, folder) }
-	}
-	r, err := start(ctx, folder)
-	if r != nil {
-		s.onClose(r.Close)
-	}
-	return r, unavailable("redis", err)
+	return add(s, "redis", func(folder string) (*Redis, error) { return containRedis(ctx, s.engine, folder) })
 }
 
 // StartKafka starts a further Kafka broker.
 func (s *Services) StartKafka(ctx context.Context, o KafkaOptions) (*Kafka, error) {
-	folder, err := s.folder("kafka")
-	if err != nil {
-		return nil, err
-	}
-	k, err := s.startKafka(ctx, folder, o)
-	if k != nil {
-		s.onClose(k.Close)
-	}
-	return k, unavailable("kafka", err)
-}
-
-func (s *Services) startKafka(ctx context.Context, folder string, o KafkaOptions) (*Kafka, error) {
-	if s.engine != nil && o.secure == nil && !o.Restricted {
-		return containKafka(ctx, s.engine, folder, o)
-	}
-	libs, err := kafkaLibs(s.opts.Root)
-	if err != nil {
-		return nil, err
-	}
-	return startKafka(ctx, folder, libs, o)
+	return add(s, "kafka", func(folder string) (*Kafka, error) {
+		if s.engine != nil && o.secure == nil && !o.Restricted {
+			return containKafka(ctx, s.engine, folder, o)
+		}
+		return startKafka(ctx, folder, s.opts.Root, o)
+	})
 }
 
 func (s *Services) folder(name string) (string, error) {
@@ -278,4 +241,21 @@ func (s *Services) folder(name string) (string, error) {
 		return "", fmt.Errorf("making a folder for %s: %w", name, err)
 	}
 	return dir, nil
+}
+
+// add starts a server in a folder of its own. Close ends it, even if its start has failed.
+func add[T interface {
+	comparable
+	Close() error
+}](s *Services, service string, start func(folder string) (T, error)) (T, error) {
+	var none T
+	folder, err := s.folder(service)
+	if err != nil {
+		return none, err
+	}
+	server, err := start(folder)
+	if server != none {
+		s.onClose(server.Close)
+	}
+	return server, unavailable(service, err)
 }

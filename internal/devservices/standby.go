@@ -50,19 +50,11 @@ func replication() []string {
 }
 
 func (s *Services) addPostgres(start func(folder, binaries string) (*Postgres, error)) (*Postgres, error) {
-	folder, err := s.folder("postgres")
-	if err != nil {
-		return nil, err
-	}
 	binaries, err := postgresBinaries()
 	if err != nil {
 		return nil, unavailable("postgres", err)
 	}
-	p, err := start(folder, binaries)
-	if p != nil {
-		s.onClose(p.Close)
-	}
-	return p, err
+	return add(s, "postgres", func(folder string) (*Postgres, error) { return start(folder, binaries) })
 }
 
 // copyFrom fills the data folder with a copy of a running server, and marks it as

@@ -3,13 +3,12 @@ package devservices
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"strconv"
+	"slices"
 	"time"
+
+	"github.com/prometheus/procfs"
 
 	"dedupledger/internal/wait"
 )
@@ -46,17 +45,7 @@ func awaitGone(pids []int) error {
 	defer cancel()
 	return poll(ctx, func() (bool, error) {
 		table, err := processTable()
-		if err != nil {
-			return false, err
-		}
-		for _, s := range table {
-			for _, pid := range pids {
-				if s.pid == pid && !s.zombie {
-					return false, nil
-				}
-			}
-		}
-		return true, nil
+		return !slices.ContainsFunc(table, func(s stat) bool { return !s.zombie && slices.Contains(pids, s.pid) }), err
 	})
 }
 
@@ -64,37 +53,17 @@ func processTable() ([]stat, error) {
 	if !onLinux {
 		return psTable()
 	}
-	files, err := filepath.Glob("/proc/[0-9]*/stat")
+	all, err := procfs.AllProcs()
 	if err != nil {
 		return nil, fmt.Errorf("listing processes: %w", err)
 	}
 	var table []stat
-	for _, f := range files {
-		b, err := os.ReadFile(f)
-		if err != nil {
-			continue // ended meanwhile
-		}
-		if s, ok := parseStat(b); ok {
-			table = append(table, s)
+	for _, p := range all {
+		if s, err := p.Stat(); err == nil { // otherwise it has ended meanwhile
+			table = append(table, stat{s.PID, s.PPID, isEnded(s.State)})
 		}
 	}
 	return table, nil
-}
-
-// parseStat reads /proc/PID/stat (proc_pid_stat(5)): "pid (name) state ppid …",
-// where the name may hold blanks and parentheses.
-func parseStat(b []byte) (stat, bool) {
-	open, end := bytes.IndexByte(b, '('), bytes.LastIndexByte(b, ')')
-	if open < 0 || end < open {
-		return stat{}, false
-	}
-	rest := bytes.Fields(b[end+1:])
-	if len(rest) < 2 {
-		return stat{}, false
-	}
-	pid, err1 := strconv.Atoi(string(bytes.TrimSpace(b[:open])))
-	parent, err2 := strconv.Atoi(string(rest[1]))
-	return stat{pid, parent, isEnded(rest[0])}, err1 == nil && err2 == nil
 }
 
 func psTable() ([]stat, error) {
@@ -104,21 +73,17 @@ func psTable() ([]stat, error) {
 	}
 	var table []stat
 	for line := range bytes.Lines(b) {
-		f := bytes.Fields(line)
-		if len(f) != 3 {
-			continue
-		}
-		pid, err1 := strconv.Atoi(string(f[0]))
-		parent, err2 := strconv.Atoi(string(f[1]))
-		if err := errors.Join(err1, err2); err != nil {
+		var pid, parent int
+		var state string
+		if _, err := fmt.Sscan(string(line), &pid, &parent, &state); err != nil {
 			return nil, fmt.Errorf("reading ps: %w", err)
 		}
-		table = append(table, stat{pid, parent, isEnded(f[2])})
+		table = append(table, stat{pid, parent, isEnded(state)})
 	}
 	return table, nil
 }
 
-func isEnded(state []byte) bool {
+func isEnded(state string) bool {
 	return state[0] == 'Z' || state[0] == 'X'
 }
 
