@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -57,12 +56,7 @@ func newActions(p *program) *cobra.Command {
 			if err != nil {
 				return usage(c, err)
 			}
-			q := url.Values{}
-			for name, text := range map[string]string{"tenant": tenant, "actor": actor, "kind": kind, "except": strings.Join(except, ",")} {
-				if text != "" {
-					q.Set(name, text)
-				}
-			}
+			q := nonEmptyValues(map[string]string{"tenant": tenant, "actor": actor, "kind": kind, "except": strings.Join(except, ",")})
 			if err := span.into(c, q, time.Now()); err != nil {
 				return err
 			}

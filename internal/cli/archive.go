@@ -21,20 +21,14 @@ import (
 )
 
 func newArchive(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:         "archive run|list|verify|restore|expire|repair|adopt|forget",
 		Short:       "move old months to S3 or a directory",
 		Long:        "Manages the Parquet archive of months past months.keep. Needs postgres.url and the archive settings.",
 		Example:     "  dedup archive list -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newArchiveRun(p), newArchiveList(p), newArchiveVerify(p), newArchiveRestore(p))
-	c.AddCommand(newArchiveExpire(p), newArchiveRepair(p), newArchiveAdopt(p), newArchiveForget(p))
-	return c
+	}, newArchiveRun(p), newArchiveList(p), newArchiveVerify(p), newArchiveRestore(p),
+		newArchiveExpire(p), newArchiveRepair(p), newArchiveAdopt(p), newArchiveForget(p))
 }
 
 // onArchive runs do with a progress bar. needs names further required settings.

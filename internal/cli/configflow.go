@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -81,14 +82,8 @@ func ruleText(s *client.FlowSetting) string {
 }
 
 func valueText(value any) string {
-	text, isText := value.(string)
 	if items, isList := value.([]string); isList {
-		text = strings.Join(items, ", ")
-	} else if !isText {
-		text = fmt.Sprint(value)
+		value = strings.Join(items, ", ")
 	}
-	if text == "" {
-		return "none"
-	}
-	return text
+	return cmp.Or(fmt.Sprint(value), "none")
 }

@@ -16,19 +16,13 @@ import (
 )
 
 func newCopy(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:         "copy declare|promote",
 		Short:       "say what a copy of the database is for",
 		Long:        "A copy of the database has its original's ledger ID. It either gets its own, or replaces the original.",
 		Example:     "  dedup copy declare --reason 'staging, from the dump of 3 March' -c staging.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newCopyDeclare(p), newCopyPromote(p))
-	return c
+	}, newCopyDeclare(p), newCopyPromote(p))
 }
 
 func newCopyDeclare(p *program) *cobra.Command {

@@ -20,10 +20,6 @@ func (p *program) runDemo(ctx context.Context, listing *files.Listing, lenient, 
 	return demo.Run(ctx, demo.Options{
 		Program: self, Environ: p.environ, Command: os.Args[0], Version: p.version, Exit: exit, Out: p.stdout,
 		Files: listing, Lenient: lenient, Bar: bar.showIfSlow, ClearBar: bar.clear,
-		Progress: func(what string) {
-			if !p.quiet {
-				p.note("... %s", what)
-			}
-		},
+		Progress: func(what string) { p.progress("... %s", what) },
 	})
 }

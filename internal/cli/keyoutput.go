@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
@@ -47,12 +46,7 @@ func fieldText(f *client.KeyField) string {
 // printKeyed prints one result, with the file name if there are several files.
 func (p *program) printKeyed(k keyResult, several bool) error {
 	if p.output == outputLines {
-		line := json.NewEncoder(terminalSafe{p.stdout})
-		line.SetEscapeHTML(false)
-		if err := line.Encode(k); err != nil {
-			return fmt.Errorf("writing the output: %w", err)
-		}
-		return nil
+		return (&rowWriter{p: p}).write(k)
 	}
 	return p.print(k, func(w io.Writer) error { return printKey(w, k, several) })
 }

@@ -17,19 +17,13 @@ import (
 )
 
 func newMigrate(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:         "migrate up|status|plan",
 		Short:       "apply or inspect ledger schema migrations",
 		Long:        "Manages the ledger's PostgreSQL schema. Needs only postgres.url.",
 		Example:     "  DEDUP_POSTGRES_URL=postgres://dedup_owner@db/dedup dedup migrate up",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newMigrateUp(p), newMigrateStatus(p), newMigratePlan(p))
-	return c
+	}, newMigrateUp(p), newMigrateStatus(p), newMigratePlan(p))
 }
 
 // loadPostgres requires only postgres.url, so a migration job needs no Kafka or Redis
@@ -40,10 +34,7 @@ func (p *program) loadPostgres() (*config.Config, setting.Secret, error) {
 		return nil, setting.Secret{}, err
 	}
 	url, err := cfg.Postgres.ConnString()
-	if err != nil {
-		return nil, setting.Secret{}, err
-	}
-	return cfg, url, nil
+	return cfg, url, err
 }
 
 func newMigrateUp(p *program) *cobra.Command {
@@ -67,8 +58,8 @@ func newMigrateUp(p *program) *cobra.Command {
 			if err != nil && c.Context().Err() != nil { // the driver's text lists each request that was cancelled
 				return errors.New("interrupted; run dedup migrate up again to finish")
 			}
-			if err == nil && !p.quiet {
-				p.note("the schema is version %d", migrations.Version())
+			if err == nil {
+				p.progress("the schema is version %d", migrations.Version())
 			}
 			return app.ExplainPostgres(cfg.Postgres, err)
 		},

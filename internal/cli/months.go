@@ -13,19 +13,13 @@ import (
 )
 
 func newMonths(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:         "months list|ensure",
 		Short:       "manage month partitions and their prefix indexes",
 		Long:        "Manages the ledger's monthly table partitions. Needs only postgres.url.",
 		Example:     "  dedup months list -c /etc/dedup.yaml",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newMonthsList(p), newMonthsEnsure(p))
-	return c
+	}, newMonthsList(p), newMonthsEnsure(p))
 }
 
 func newMonthsEnsure(p *program) *cobra.Command {

@@ -25,18 +25,13 @@ type outboxCommands struct {
 
 func newOutbox(p *program) *cobra.Command {
 	o := &outboxCommands{program: p}
-	c := &cobra.Command{
+	c := withSubcommands(&cobra.Command{
 		Use:         "outbox migrate|agree|agreements|relay|list|ack|retry|dismiss|cancel|purge|skip",
 		Short:       "send and manage the messages in a sender's outbox",
 		Long:        "Works on the outbox in a sending service's own database. It needs neither the filter nor the ledger.",
 		Example:     "  DEDUP_OUTBOX_URL=postgres://shop@db/shop dedup outbox list",
 		Annotations: map[string]string{heading: underRun, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(o.migrate(), o.agree(), o.agreements(), o.relay(), o.list(), o.ack(), o.retry(), o.dismiss(), o.cancel(), o.purge(), o.skip())
+	}, o.migrate(), o.agree(), o.agreements(), o.relay(), o.list(), o.ack(), o.retry(), o.dismiss(), o.cancel(), o.purge(), o.skip())
 	for _, sub := range c.Commands() {
 		sub.Flags().StringVar(&o.database, "database", "", "PostgreSQL `URL` of the sender's database (DEDUP_OUTBOX_URL)")
 	}

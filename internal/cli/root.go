@@ -172,6 +172,13 @@ func (p *program) withoutCommand(c *cobra.Command, args []string) error {
 	return err
 }
 
+// withSubcommands completes a command that does nothing by itself.
+func withSubcommands(c *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
+	c.Args, c.RunE, c.DisableFlagsInUseLine = noArguments, needsCommand, true
+	c.AddCommand(subcommands...)
+	return c
+}
+
 // needsCommand reports a missing subcommand.
 func needsCommand(c *cobra.Command, _ []string) error {
 	var names []string

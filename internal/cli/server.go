@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -105,11 +106,8 @@ func (p *program) expectedServer(cfg *config.Config) url.Values {
 
 // orVariable returns flag, or the environment variable if flag is empty.
 func (p *program) orVariable(flag, name string) string {
-	if flag != "" {
-		return flag
-	}
 	value, _ := p.lookup(name)
-	return value
+	return cmp.Or(flag, value)
 }
 
 // transport keeps the last response body, and adds advice to connection errors.

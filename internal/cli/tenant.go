@@ -17,19 +17,13 @@ import (
 )
 
 func newTenant(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:         "tenant export|erase|hold|reinstate",
 		Short:       "export, erase or hold a tenant's data",
 		Long:        "Exports, erases or protects what PostgreSQL, Redis and the archive store about one tenant.",
 		Example:     "  dedup tenant erase acme --dry-run",
 		Annotations: map[string]string{heading: underKeep, opens: opensAll},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newTenantExport(p), newTenantErase(p), newTenantHold(p), newTenantReinstate(p))
-	return c
+	}, newTenantExport(p), newTenantErase(p), newTenantHold(p), newTenantReinstate(p))
 }
 
 // withTenant completes a command that takes a tenant, --reason and --dry-run.

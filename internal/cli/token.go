@@ -21,20 +21,14 @@ import (
 const secretBytes = 32
 
 func newToken(p *program) *cobra.Command {
-	c := &cobra.Command{
+	return withSubcommands(&cobra.Command{
 		Use:   "token new|hash",
 		Short: "new | hash: manage API tokens",
 		Long: "A token identifies an API client. http.tokens_file stores only its SHA-256, tenants and roles,\n" +
 			"so a lost token cannot be recovered: create a new one.",
 		Example:     "  dedup token new as4-gateway --tenants 'acme,beta' --roles register",
 		Annotations: map[string]string{heading: underRun, opens: opensNone},
-		Args:        noArguments,
-		RunE:        needsCommand,
-
-		DisableFlagsInUseLine: true,
-	}
-	c.AddCommand(newTokenNew(p), newTokenHash(p))
-	return c
+	}, newTokenNew(p), newTokenHash(p))
 }
 
 // tokenLine holds the input and output of `dedup token new`.
