@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -183,10 +184,7 @@ func (s *Stores) describeOrphans(ctx context.Context, rows []ledger.Orphan) ([]O
 		return nil, err
 	}
 	place := func(o ledger.Origin) string {
-		name := names[o.Topic]
-		if name == "" {
-			name = o.Topic.String()
-		}
+		name := cmp.Or(names[o.Topic], o.Topic.String())
 		return topics.RecordAddress{Topic: name, Partition: o.Partition, Offset: o.Offset}.String()
 	}
 	all := make([]Orphan, 0, len(rows))

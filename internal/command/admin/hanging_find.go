@@ -51,7 +51,6 @@ type HangingOptions struct {
 // finder holds the clients of one search.
 type finder struct {
 	o   *HangingOptions
-	cl  *kgo.Client
 	adm *kadm.Client
 }
 
@@ -63,7 +62,7 @@ func FindHanging(ctx context.Context, o HangingOptions) ([]Transaction, error) {
 		return nil, fmt.Errorf("creating the Kafka client: %w", err)
 	}
 	defer cl.Close()
-	f := &finder{o: &o, cl: cl, adm: kadm.NewClient(cl)}
+	f := &finder{o: &o, adm: kadm.NewClient(cl)}
 	ids, err := f.ids(ctx)
 	if err != nil {
 		return nil, err

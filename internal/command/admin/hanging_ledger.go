@@ -67,7 +67,7 @@ func (s *Stores) knownProgress(ctx context.Context) ([]progress, error) {
 			if o.Err != nil {
 				return nil, fmt.Errorf("reading the offset of group %s on %s/%d: %w", s.Group, o.Topic, o.Partition, o.Err)
 			}
-			p.group = s.classifyOffset(state, o.At, o.LeaderEpoch, &o.Metadata)
+			p.group = s.classifyOffset(state, o.Offset)
 		}
 		all = append(all, p)
 	}

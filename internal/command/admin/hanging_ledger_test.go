@@ -32,7 +32,7 @@ func TestRecordedOutcomeOfAHangingTransaction(t *testing.T) {
 	value := kmsg.OffsetCommitValue{Version: 3, Offset: 110}
 	commit := &kgo.Record{Topic: offsetsTopic, Key: key.AppendTo(nil), Value: value.AppendTo(nil)}
 	at := func(committed, group int64, ours bool) []progress {
-		p := progress{group: groupOffset{found: true, ours: ours, at: ledger.Position{Offset: group}}}
+		p := progress{group: groupOffset{ours: ours, at: ledger.Position{Offset: group}}}
 		p.state.Topic, p.state.Partition.Partition, p.state.W.Offset = "raw", 3, committed
 		return []progress{p}
 	}

@@ -59,9 +59,9 @@ func (s *Stores) members(ctx context.Context, group string) (int, error) {
 
 // groupOffset is the group's committed offset of one partition.
 type groupOffset struct {
-	found, ours bool
-	at          ledger.Position
-	seq         int64
+	ours bool
+	at   ledger.Position
+	seq  int64
 }
 
 // offset fetches the group's offset with RequireStable (KIP-447). It fails if an open
@@ -79,7 +79,7 @@ func (s *Stores) offset(ctx context.Context, group string, state ledger.Partitio
 		g.at, g.ours = resume.OfStage(s.Ledger.ID(), state.Partition.Topic, group, o)
 		return g, nil
 	default:
-		return s.classifyOffset(state, o.At, o.LeaderEpoch, &o.Metadata), nil
+		return s.classifyOffset(state, o), nil
 	}
 }
 
@@ -93,15 +93,12 @@ func (s *Stores) of(topic string) *Stores {
 }
 
 // classifyOffset uses the commit marker to decide whether the filter wrote the offset.
-func (s *Stores) classifyOffset(state ledger.PartitionState, offset int64, epoch int32, metadata *string) groupOffset {
-	if offset < 0 {
+func (s *Stores) classifyOffset(state ledger.PartitionState, o kadm.Offset) groupOffset {
+	if o.At < 0 {
 		return groupOffset{}
 	}
-	g := groupOffset{found: true, at: ledger.Position{Epoch: epoch, Offset: offset}}
-	if metadata == nil {
-		return g
-	}
-	g.seq, g.ours = topics.Exact(s.Ledger.ID(), state.Partition.Topic, offset, epoch, *metadata)
+	g := groupOffset{at: ledger.Position{Epoch: o.LeaderEpoch, Offset: o.At}}
+	g.seq, g.ours = topics.Exact(s.Ledger.ID(), state.Partition.Topic, o.At, o.LeaderEpoch, o.Metadata)
 	return g
 }
 

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/google/uuid"
-
 	"dedupledger/internal/archive"
 	"dedupledger/internal/archive/store"
 	"dedupledger/internal/config"
@@ -16,11 +14,6 @@ import (
 const areaArchive = "archive"
 
 func (p *checker) checkArchive(ctx context.Context) {
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	fs, err := p.askArchive(ctx)
 	if err != nil {
 		fs.add(Fail, areaArchive, "", "%v", err)

@@ -3,8 +3,6 @@ package doctor
 import (
 	"context"
 
-	"github.com/google/uuid"
-
 	"dedupledger/internal/installation"
 	"dedupledger/internal/installation/generation"
 )
@@ -15,11 +13,6 @@ select count(*), coalesce(string_agg(distinct kind, ', '), '') from dedup_decisi
 // checkDecisions reports activations, reopens and erasures that have no receipt in Kafka,
 // and what else a restore or copy has left to do.
 func (p *checker) checkDecisions(ctx context.Context) {
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	p.checkHome(ctx)
 	p.checkHeldErasures(ctx)
 	var n int

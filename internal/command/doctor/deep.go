@@ -194,10 +194,7 @@ func (d *Deep) month(ctx context.Context, q Beginner, m *deepMonth, p *progress)
 		if page+deepPages >= m.pages {
 			end = "(4294967294,0)" // it may have grown since it was measured
 		}
-		rows, err := tx.Query(ctx, deepSQL(), m.from, m.to, fmt.Sprintf("(%d,0)", page), end, deepShown)
-		if err != nil {
-			return err
-		}
+		rows, _ := tx.Query(ctx, deepSQL(), m.from, m.to, fmt.Sprintf("(%d,0)", page), end, deepShown) // take returns the error
 		if err := d.take(rows); err != nil {
 			return err
 		}

@@ -22,20 +22,13 @@ type Gaps struct {
 
 const gapsSQL = `
 select topic_id::text, kind, count(*), coalesce(sum(greatest(0, to_offset - from_offset)), 0)::bigint, max(found_at),
-	extract(epoch from clock_timestamp() - max(found_at))::float8
+	clock_timestamp() - max(found_at)
 from dedup_gap where acknowledged_at is null and kind not in ('skip', 'retired') group by 1, 2 order by 1, 2`
 
 // AskGaps reads dedup_gap.
 func AskGaps(ctx context.Context, q Querier) ([]Gaps, error) {
-	rows, _ := q.Query(ctx, gapsSQL) // ForEachRow returns the error
-	var all []Gaps
-	var g Gaps
-	var seconds float64
-	_, err := pgx.ForEachRow(rows, []any{&g.TopicID, &g.Kind, &g.Count, &g.Offsets, &g.LastAt, &seconds}, func() error {
-		g.Age = time.Duration(seconds * float64(time.Second))
-		all = append(all, g)
-		return nil
-	})
+	rows, _ := q.Query(ctx, gapsSQL) // CollectRows returns the error
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Gaps])
 	if err != nil {
 		return nil, fmt.Errorf("reading the gaps: %w", err)
 	}

@@ -18,7 +18,7 @@ type Group struct {
 }
 
 // Member is a member of the consumer group.
-type Member struct{ Client, Instance, Host string }
+type Member struct{ Client, Host string }
 
 // AskGroup describes the group.
 func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error) {
@@ -28,11 +28,7 @@ func AskGroup(ctx context.Context, adm *kadm.Client, name string) (Group, error)
 	}
 	g := Group{Name: name, State: d.State}
 	for _, m := range d.Members {
-		member := Member{Client: m.ClientID, Host: m.ClientHost}
-		if m.InstanceID != nil {
-			member.Instance = *m.InstanceID
-		}
-		g.Members = append(g.Members, member)
+		g.Members = append(g.Members, Member{Client: m.ClientID, Host: m.ClientHost})
 	}
 	return g, nil
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -104,7 +105,7 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 	if out.Omitted, err = s.omitted(ctx, snap); err != nil {
 		return nil, err
 	}
-	for _, topic := range snap.raws() {
+	for _, topic := range slices.Sorted(maps.Keys(snap.routes)) {
 		id, _ := snap.layout.ID(topic)
 		for n := range snap.layout.Count(topic) {
 			p, err := s.partition(ctx, snap, topic, ledger.Partition{Topic: id, Partition: n})
@@ -116,15 +117,6 @@ func (s *Stores) AskPositions(ctx context.Context) (*Positions, error) {
 	}
 	out.Open = s.transactions(ctx)
 	return out, nil
-}
-
-func (p *snapshot) raws() []string {
-	var all []string
-	for topic := range p.routes {
-		all = append(all, topic)
-	}
-	slices.Sort(all)
-	return all
 }
 
 func (s *Stores) read(ctx context.Context) (*snapshot, error) {

@@ -67,20 +67,11 @@ const unsyncedText = "API requests for scopes shared with Kafka get 503 ledger.b
 // judgeUnsynced reports partitions that make API callers wait. A running filter marks
 // them in sync within a second.
 func (p *Positions) judgeUnsynced(fs *Findings) {
-	var first *Partition
-	n := 0
-	for i := range p.Partitions {
-		if !p.Partitions[i].Unsynced {
-			continue
-		}
-		if n++; n == 1 {
-			first = &p.Partitions[i]
-		}
-	}
-	if n > 0 {
+	unsynced := slices.DeleteFunc(slices.Clone(p.Partitions), func(part Partition) bool { return !part.Unsynced })
+	if len(unsynced) > 0 {
 		fs.add(Warn, areaPositions, "start the filter; if it is running and the partition is neither blocked nor recovering: run dedup doctor again in a moment; after a switchover, give every filter this postgres.url",
 			unsyncedText+"%s, such as %s",
-			counted(n, "partition"), first)
+			counted(len(unsynced), "partition"), &unsynced[0])
 	}
 }
 

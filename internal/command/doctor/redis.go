@@ -27,9 +27,8 @@ type Redis interface {
 }
 
 // AskRedis checks the Redis at addr and reads its clock.
-func AskRedis(ctx context.Context, r Redis, addr string) (Findings, Reading) {
+func AskRedis(ctx context.Context, r Redis, addr string) (fs Findings, clock Reading) {
 	if err := r.Check(ctx); err != nil {
-		var fs Findings
 		if unreachable(err) {
 			fs.add(Fail, areaRedis, "", "Redis at %s is unreachable. Start it or check redis.addrs. Cause: %s", addr, err)
 		} else {
@@ -38,7 +37,6 @@ func AskRedis(ctx context.Context, r Redis, addr string) (Findings, Reading) {
 		return fs, Reading{}
 	}
 	if err := r.Probe(ctx); err != nil {
-		var fs Findings
 		fs.add(Fail, areaRedis, "", "Redis at %s answers, but its trial run failed: %s", addr, err)
 		return fs, Reading{}
 	}
@@ -46,7 +44,6 @@ func AskRedis(ctx context.Context, r Redis, addr string) (Findings, Reading) {
 	m, err := r.Memory(ctx)
 	after := time.Now()
 	if err != nil {
-		var fs Findings
 		fs.add(Warn, areaRedis, "", "accepts writes, but its memory use and policy cannot be read: %s", err)
 		return fs, Reading{}
 	}

@@ -3,8 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-
-	"github.com/google/uuid"
 )
 
 const areaLedger = "ledger"
@@ -24,11 +22,6 @@ select array(
 
 // checkRegistration runs the ledger's write path.
 func (p *checker) checkRegistration(ctx context.Context) {
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	p.checkReplicaIdentity(ctx)
 	if err := p.tiers.ProbeLedger(ctx); err != nil {
 		p.failed(areaLedger, "", err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"dedupledger/internal/review/deadline"
@@ -14,11 +13,6 @@ import (
 const areaReview = "review"
 
 func (p *checker) checkReview(ctx context.Context) {
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	p.add(OpenItems(ctx, &deadline.Calculator{
 		Config: p.Config, Router: p.router, Kafka: p.adm,
 		ReadOnly: func(ctx context.Context, do func(context.Context, pgx.Tx) error) error {

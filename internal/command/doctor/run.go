@@ -77,7 +77,11 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 			_ = p.conn.Close(context.WithoutCancel(ctx)) // nothing was written
 		}
 	}()
-	areas := []func(context.Context){p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.checkRegistration, p.checkRules, p.checkRedis, p.checkRegistry, p.checkSignIn, p.checkClocks, p.checkGroup, p.checkPositions, p.checkSplitStage, p.checkBatches, p.checkLedger, p.checkReview, p.checkDecisions, p.checkArchive, p.checkDeep}
+	areas := []func(context.Context){
+		p.checkKafka, p.checkTopics, p.checkRights, p.checkPostgres, p.checkSnapshots, p.onLedger(p.checkRegistration), p.onLedger(p.checkRules),
+		p.checkRedis, p.checkRegistry, p.checkSignIn, p.checkClocks, p.checkGroup, p.checkPositions, p.checkSplitStage, p.checkBatches,
+		p.onLedger(p.checkLedger), p.onLedger(p.checkReview), p.onLedger(p.checkDecisions), p.onLedger(p.checkArchive), p.checkDeep,
+	}
 	if o.Drained {
 		areas = []func(context.Context){p.connect, p.checkSplitStage, p.checkDrained}
 	}
@@ -88,6 +92,17 @@ func Run(ctx context.Context, o Options, tiers Tiers) (Findings, error) {
 		}
 	}
 	return p.found, nil
+}
+
+// onLedger runs a check within checkTimeout, and only if the ledger is usable.
+func (p *checker) onLedger(check func(context.Context)) func(context.Context) {
+	return func(ctx context.Context) {
+		if p.ledger != uuid.Nil {
+			ctx, cancel := withTimeout(ctx)
+			defer cancel()
+			check(ctx)
+		}
+	}
 }
 
 func (p *checker) open() (err error) {

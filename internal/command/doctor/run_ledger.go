@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"time"
@@ -45,11 +46,6 @@ func (p *checker) checkRules(ctx context.Context) {
 	for _, rule := range set.Observing() {
 		r.Observing = append(r.Observing, strings.TrimSpace(rule.Match.Value+" "+rule.Key.Value)+" ("+rule.Mode.At.String()+")")
 	}
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	if err := p.askRules(ctx, set, &r); err != nil {
 		p.failed("rules", "", err)
 		return
@@ -168,11 +164,6 @@ func (p *checker) checkDrained(ctx context.Context) {
 
 // checkLedger checks month partitions, gaps and cache mismatches.
 func (p *checker) checkLedger(ctx context.Context) {
-	if p.ledger == uuid.Nil {
-		return
-	}
-	ctx, cancel := withTimeout(ctx)
-	defer cancel()
 	if m, err := AskMonths(ctx, p.conn); err != nil {
 		p.failed("months", "", err)
 	} else {
@@ -219,12 +210,7 @@ func (p *checker) topicName(ctx context.Context) func(id string) string {
 			}
 		}
 	}
-	return func(id string) string {
-		if name, ok := names[id]; ok {
-			return name
-		}
-		return id
-	}
+	return func(id string) string { return cmp.Or(names[id], id) }
 }
 
 func (p *checker) checkDeep(ctx context.Context) {

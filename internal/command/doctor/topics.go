@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -32,7 +33,7 @@ func JudgeTopics(r *topics.Report, isRaw func(string) bool, who acl.Principal) (
 		fs.add(Warn, areaTopics, m.Repair, "%s: %s", m.Topic, m.Text)
 	}
 	if len(r.Unread) > 0 {
-		fs.add(Warn, areaTopics, strings.Join(who.Commands(r.Unread), " && "), "not all settings could be compared: %s lacks %s", principal(who), r.Unread)
+		fs.add(Warn, areaTopics, strings.Join(who.Commands(r.Unread), " && "), "not all settings could be compared: %s lacks %s", cmp.Or(who.Name, "this client's Kafka principal"), r.Unread)
 	}
 	if len(r.Present)+len(r.Created) == 0 {
 		fs.add(Warn, areaTopics, "dedup topics ensure RAW-TOPIC", "no topic matches topics.raw %s, or ACLs hide them", r.Pattern)
@@ -50,13 +51,6 @@ func JudgeTopics(r *topics.Report, isRaw func(string) bool, who acl.Principal) (
 		fs = append(Findings{{Level: OK, Area: areaTopics, Text: strings.Join(append(raws, outputs...), ", ")}}, fs...)
 	}
 	return fs
-}
-
-func principal(who acl.Principal) string {
-	if who.Name == "" {
-		return "this client's Kafka principal"
-	}
-	return who.Name
 }
 
 const areaACL = "acl"
