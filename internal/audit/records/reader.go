@@ -1,6 +1,7 @@
 package records
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -100,10 +101,7 @@ func (r *Reader) Read(ctx context.Context, p topics.RecordAddress) (*Record, err
 	if err == nil || errors.Is(err, ErrUnavailable) {
 		return found, err
 	}
-	if _, is := errors.AsType[*AbsentError](err); is {
-		return nil, err
-	}
-	if _, is := errors.AsType[*DeniedError](err); is {
+	if errors.As(err, new(*AbsentError)) || errors.As(err, new(*DeniedError)) {
 		return nil, err
 	}
 	if r.cfg.Explain != nil {
@@ -155,18 +153,10 @@ func (r *Reader) denied(topic string) error {
 func detach(rec *kgo.Record) *kgo.Record {
 	kept := *rec
 	kept.Context = nil
-	kept.Key, kept.Value = clone(rec.Key), clone(rec.Value)
+	kept.Key, kept.Value = bytes.Clone(rec.Key), bytes.Clone(rec.Value)
 	kept.Headers = make([]kgo.RecordHeader, len(rec.Headers))
 	for i, h := range rec.Headers {
-		kept.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: clone(h.Value)}
+		kept.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: bytes.Clone(h.Value)}
 	}
 	return &kept
-}
-
-// clone preserves the difference between null and empty.
-func clone(b []byte) []byte {
-	if b == nil {
-		return nil
-	}
-	return append([]byte{}, b...)
 }

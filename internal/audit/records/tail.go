@@ -154,39 +154,16 @@ func (o *TailOptions) consumerOptions() []kgo.Opt {
 	})
 }
 
-// open creates a consumer at the given offsets.
-func (o *TailOptions) open(from map[topicPartition]int64) (*kgo.Client, error) {
-	at := map[string]map[int32]kgo.Offset{}
-	for p, offset := range from {
-		if at[p.topic] == nil {
-			at[p.topic] = map[int32]kgo.Offset{}
-		}
-		at[p.topic][p.partition] = kgo.NewOffset().At(offset)
-	}
-	client, err := kgo.NewClient(append(o.consumerOptions(), kgo.ConsumePartitions(at))...)
-	if err != nil {
-		return nil, fmt.Errorf("creating the Kafka consumer: %w", err)
-	}
-	return client, nil
-}
-
 // truncate copies only the part of a record that is shown.
 func (o *TailOptions) truncate(r *kgo.Record) TailRecord {
 	size := len(r.Value)
 	if r.Value == nil {
 		size = -1
 	}
-	kept := *r // lets the fetched batch be freed
+	kept := *r
 	kept.Key, kept.Value = append([]byte(nil), r.Key...), nil
-	if r.Key == nil {
-		kept.Key = nil
-	}
 	if o.Payload && size > 0 {
-		kept.Value = append([]byte(nil), r.Value[:min(size, MaxPayload)]...)
+		kept.Value = r.Value[:min(size, MaxPayload)]
 	}
-	kept.Headers = make([]kgo.RecordHeader, len(r.Headers))
-	for i, h := range r.Headers {
-		kept.Headers[i] = kgo.RecordHeader{Key: strings.Clone(h.Key), Value: clone(h.Value)}
-	}
-	return TailRecord{&kept, size}
+	return TailRecord{detach(&kept), size} // lets the fetched batch be freed
 }

@@ -2,7 +2,6 @@ package records
 
 import (
 	"cmp"
-	"container/heap"
 	"context"
 	"errors"
 	"fmt"
@@ -21,17 +20,16 @@ import (
 // newest returns the newest records of all partitions. Reading one at a time bounds
 // memory to twice the result.
 func newest(ctx context.Context, o *TailOptions, spans map[topicPartition]span) ([]TailRecord, error) {
-	var kept recent
+	var kept []TailRecord
 	for p, s := range spans {
 		found, err := o.last(ctx, p, s)
 		if err != nil {
 			return nil, err
 		}
-		for _, r := range found {
-			kept.add(r, o.Last)
-		}
+		kept = append(kept, found...)
+		slices.SortFunc(kept, compare)
+		kept = slices.Delete(kept, 0, max(0, len(kept)-o.Last))
 	}
-	slices.SortFunc(kept, compare)
 	return kept, nil
 }
 
@@ -67,18 +65,18 @@ func (o *TailOptions) read(ctx context.Context, p topicPartition, from, end int6
 
 // follow shows records after the spans, including those in new partitions.
 func follow(ctx context.Context, o *TailOptions, adm *kadm.Client, spans map[topicPartition]span, show func(TailRecord) error) error {
-	from := map[topicPartition]int64{}
+	var from kadm.Offsets
 	for p, s := range spans {
-		from[p] = s.end
+		from.AddOffset(p.topic, p.partition, s.end, -1)
 	}
-	client, err := o.open(from)
+	client, err := kgo.NewClient(append(o.consumerOptions(), kgo.ConsumePartitions(from.KOffsets()))...)
 	if err != nil {
-		return err
+		return fmt.Errorf("creating the Kafka consumer: %w", err)
 	}
 	defer client.Close()
 	for refreshed := time.Now(); ; {
 		if time.Since(refreshed) >= refreshInterval {
-			if err := o.addNew(ctx, adm, client, from); err != nil && ctx.Err() == nil {
+			if err := o.addNew(ctx, adm, client, spans); err != nil && ctx.Err() == nil {
 				return err
 			}
 			refreshed = time.Now()
@@ -122,24 +120,16 @@ func pollFor(ctx context.Context, client *kgo.Client, wait time.Duration) kgo.Fe
 }
 
 // addNew consumes new partitions from their start.
-func (o *TailOptions) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Client, known map[topicPartition]int64) error {
+func (o *TailOptions) addNew(ctx context.Context, adm *kadm.Client, client *kgo.Client, known map[topicPartition]span) error {
 	all, err := o.partitions(ctx, adm)
 	if err != nil {
 		return err
 	}
-	added := map[string]map[int32]kgo.Offset{}
 	for _, p := range all {
-		if _, ok := known[p]; ok {
-			continue
+		if _, ok := known[p]; !ok {
+			known[p] = span{}
+			client.AddConsumePartitions(map[string]map[int32]kgo.Offset{p.topic: {p.partition: kgo.NewOffset().AtStart()}})
 		}
-		known[p] = 0
-		if added[p.topic] == nil {
-			added[p.topic] = map[int32]kgo.Offset{}
-		}
-		added[p.topic][p.partition] = kgo.NewOffset().AtStart()
-	}
-	if len(added) > 0 {
-		client.AddConsumePartitions(added)
 	}
 	return nil
 }
@@ -150,28 +140,4 @@ func compare(a, b TailRecord) int {
 		cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.Offset, b.Offset))
 }
 
-// recent is a heap with the oldest record on top.
-type recent []TailRecord
-
-func (h recent) Len() int           { return len(h) }
-func (h recent) Less(i, j int) bool { return compare(h[i], h[j]) < 0 }
-func (h recent) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-
 // Push and Pop are for container/heap.
-func (h *recent) Push(x any) { *h = append(*h, x.(TailRecord)) } //nolint:forcetypeassert // ours alone
-
-// Pop takes the last.
-func (h *recent) Pop() any {
-	old := *h
-	last := old[len(old)-1]
-	*h = old[:len(old)-1]
-	return last
-}
-
-// add keeps the newest n.
-func (h *recent) add(r TailRecord, n int) {
-	heap.Push(h, r)
-	if h.Len() > n {
-		heap.Pop(h)
-	}
-}
